@@ -26,6 +26,10 @@ func defaultsOf(in any) any {
 		return wire.KeyConfigRequest{}
 	case *wire.KeysConfigRequest:
 		return wire.KeysConfigRequest{DisableUpsert: wire.BoolOf(true), DeletionGracePeriod: wire.DurationOf(kms.DefaultGrace)}
+	case *wire.IssuerRequest:
+		return wire.IssuerRequest{JWKSMaxAge: wire.DurationOf(kms.DefaultMaxAge), Leeway: wire.DurationOf(kms.DefaultLeeway)}
+	case *wire.IssuerRotation:
+		return wire.IssuerRotation{LeadTime: wire.DurationOf(kms.DefaultLead)}
 	case *wire.RotationRequest:
 		return wire.RotationRequest{Enabled: wire.BoolOf(true), MaxOperations: wire.IntOf(1 << 32), Interval: wire.DurationOf(90 * 24 * time.Hour)}
 	case *wire.AutopilotConfigRequest:
@@ -53,6 +57,9 @@ func takeBack(body []byte, in any) {
 	settings := reflect.ValueOf(in).Elem()
 	for i := range settings.NumField() {
 		name, _, _ := strings.Cut(settings.Type().Field(i).Tag.Get("json"), ",")
+		if rotation, nested := settings.Field(i).Addr().Interface().(*wire.IssuerRotation); nested {
+			takeBack(members[name], rotation)
+		}
 		written := string(members[name])
 		if written != `""` || older(members, name) {
 			continue

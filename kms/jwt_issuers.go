@@ -26,7 +26,7 @@ type IssuerRequest struct {
 	JWKSURI         *string        // "" for the issuer URL with /jwks.json
 	MaxAge          *time.Duration // of the JWKS; of a new issuer 5 minutes
 	Leeway          *time.Duration // of a new issuer 30 s
-	Lead            *time.Duration // of a new issuer twice MaxAge
+	Lead            *time.Duration // of a new issuer, and with DefaultLead, twice MaxAge
 	Period          *time.Duration // 0: no rotation by itself
 	DeletionAllowed *bool
 
@@ -111,7 +111,7 @@ func (s *Service) WriteIssuer(ctx context.Context, c *Call, name string, req Iss
 }
 
 func (s *Service) newIssuer(ctx context.Context, c *Call, a *gate.Admission, mount, name string, r *IssuerRequest) (state.Command, error) {
-	set := settings{maxAge: int64(defaultMaxAge / time.Second), lead: 2 * int64(defaultMaxAge/time.Second), leeway: int64(defaultLeeway / time.Second)}
+	set := settings{maxAge: int64(DefaultMaxAge / time.Second), lead: 2 * int64(DefaultMaxAge/time.Second), leeway: int64(DefaultLeeway / time.Second)}
 	if r.MaxAge != nil {
 		set.lead = 2 * int64(*r.MaxAge/time.Second)
 		set.maxAge = set.lead / 2

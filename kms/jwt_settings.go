@@ -2,6 +2,7 @@ package kms
 
 import (
 	"fmt"
+	"math"
 	"net/netip"
 	"net/url"
 	"strings"
@@ -15,11 +16,18 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
+// Default settings of an issuer.
+const (
+	DefaultMaxAge = 5 * time.Minute
+	DefaultLeeway = 30 * time.Second
+
+	// DefaultLead is not a duration: it asks for a lead time of twice the max age of the JWKS.
+	DefaultLead time.Duration = math.MinInt64
+)
+
 // What an issuer may be set to.
 const (
-	defaultAlg    = jose.ES256
-	defaultMaxAge = 5 * time.Minute
-	defaultLeeway = 30 * time.Second
+	defaultAlg = jose.ES256
 
 	minMaxAge = time.Second
 	maxMaxAge = 24 * time.Hour
@@ -64,11 +72,15 @@ type settings struct {
 // apply changes what r says, and checks the whole.
 func (s *settings) apply(r *IssuerRequest) error {
 	led := s.lead == 2*s.maxAge // nobody chose the lead, or they chose what nobody would have to
+	lead := r.Lead
+	if lead != nil && *lead == DefaultLead {
+		lead, led, s.lead = nil, true, 0
+	}
 	for _, f := range []struct {
 		name string
 		from *time.Duration
 		to   *int64
-	}{{"jwks_max_age", r.MaxAge, &s.maxAge}, {"leeway", r.Leeway, &s.leeway}, {"rotation.lead_time", r.Lead, &s.lead}, {"rotation.period", r.Period, &s.period}} {
+	}{{"jwks_max_age", r.MaxAge, &s.maxAge}, {"leeway", r.Leeway, &s.leeway}, {"rotation.lead_time", lead, &s.lead}, {"rotation.period", r.Period, &s.period}} {
 		if f.from == nil {
 			continue
 		}
@@ -77,7 +89,7 @@ func (s *settings) apply(r *IssuerRequest) error {
 		}
 		*f.to = int64(*f.from / time.Second)
 	}
-	if r.Lead == nil && led {
+	if lead == nil && led {
 		s.lead = max(s.lead, 2*s.maxAge)
 	}
 	if r.JWKSURI != nil {
