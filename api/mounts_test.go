@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/signet-kms/signet/client/wire"
 )
@@ -53,6 +54,8 @@ func TestMountsAsSetUpScriptsAsk(t *testing.T) {
 		{"POST", "sys/mounts/secret", `{"type":"kv"}`, 400, "nothing more can be enabled yet; there is sys/, transit/"},
 		{"POST", "sys/auth/userpass", `{"type":"userpass"}`, 400, "nothing more can be enabled yet; there is approle/, token/"},
 		{"DELETE", "sys/mounts/transit", "", 400, "cannot be disabled"},
+		{"DELETE", "sys/mounts/jwt", "", 400, "cannot be disabled"},
+		{"DELETE", "sys/auth/jwt", "", 204, ""},
 		{"DELETE", "sys/auth/userpass", "", 204, ""},
 		{"POST", "sys/rotate/keyring", "", 204, ""},
 		{"GET", "sys/quotas/config", "", 200, ""},
@@ -127,6 +130,24 @@ func TestTheGracePeriodOfAMount(t *testing.T) {
 	ask(t, s, "POST", "transit/keys/kept/config", `{"deletion_allowed":true}`, 200)
 	ask(t, s, "DELETE", "transit/keys/kept?undelete=true", "", 204)
 	ask(t, s, "POST", "transit/keys/kept/undelete", "", 200)
+}
+
+// An issuer's key is one of the mount: a longer grace period protects it too.
+func TestTheGracePeriodOfAMountHoldsForIssuers(t *testing.T) {
+	s := newServer(t)
+	ask(t, s, "POST", "jwt/issuers/i", `{"issuer":"https://i.example","deletion_allowed":true}`, 200)
+	for setting, want := range map[string]time.Duration{"720h": 720 * time.Hour, "0": 168 * time.Hour} {
+		ask(t, s, "POST", "transit/config/keys", `{"deletion_grace_period":"`+setting+`"}`, 200)
+		ask(t, s, "DELETE", "jwt/issuers/i", "", 204)
+		var deleted struct{ Data wire.DeletedIssuers }
+		if err := json.Unmarshal(do(s, "LIST", "/v1/jwt/issuers?deleted=true", rootToken, "").Body.Bytes(), &deleted); err != nil {
+			t.Fatal(err)
+		}
+		if i := deleted.Data.KeyInfo["i"]; i.DestroyTime.Sub(i.DeletionTime) != want {
+			t.Errorf("with %s: %+v, want %s between them", setting, i, want)
+		}
+		ask(t, s, "POST", "jwt/issuers/i/undelete", "", 200)
+	}
 }
 
 func TestListsComeInPages(t *testing.T) {

@@ -20,24 +20,21 @@ func deletedIssuer(v *view, i *state.Issuer) error {
 
 // DeleteIssuer takes an issuer out of use with its profiles and its documents, if
 // its settings allow that; with its key it is destroyed when the grace period is
-// over. nil is DefaultGrace, and a shorter one needs sudo too. To delete a deleted
-// issuer again changes nothing. It needs delete.
+// over. nil is that of its key's mount, and no less than DefaultGrace; a shorter one needs
+// sudo too. To delete a deleted issuer again changes nothing. It needs delete.
 //
 // Errors: ErrIssuerNotFound, ErrDeletionNotAllowed, ErrBadRequest.
 func (s *Service) DeleteIssuer(ctx context.Context, c *Call, name string, grace *time.Duration) error {
-	need, wait := policy.Delete, DefaultGrace
-	if grace != nil {
-		wait = *grace
-	}
-	if wait < DefaultGrace {
+	need := policy.Delete
+	if grace != nil && *grace < DefaultGrace {
 		need |= policy.Sudo
 	}
 	mount := ""
 	_, err := s.write(ctx, c, verb{operation: "jwt/issuers/delete", need: need}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
-		note(a, "grace", wait.String())
-		if wait < 0 || wait > MaxGrace {
-			return nil, saying(ErrBadRequest, "the grace period is 0 to %s", MaxGrace)
+		wait, err := c.deletionGrace(a, KeyRef{Mount: issuerMount}, grace, DefaultGrace)
+		if err != nil {
+			return nil, err
 		}
 		i := c.view.Issuer(name)
 		switch {

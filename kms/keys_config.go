@@ -117,6 +117,24 @@ func (c *Call) graceOf(ref KeyRef) time.Duration {
 	return time.Duration(m.Grace)
 }
 
+// deletionGrace returns and records the grace period of a deletion: the one asked for, or with
+// nil that of the mount and no less than least. Errors: ErrPermissionDenied for a shorter one
+// without sudo, ErrBadRequest.
+func (c *Call) deletionGrace(a *gate.Admission, ref KeyRef, asked *time.Duration, least time.Duration) (time.Duration, error) {
+	wait := max(c.graceOf(ref), least)
+	if asked != nil && *asked < wait && !c.Caller.Allow(c.Path, policy.Sudo) {
+		return 0, saying(ErrPermissionDenied, "permission denied: a shorter grace period than that of the mount, %s, needs sudo", wait)
+	}
+	if asked != nil {
+		wait = *asked
+	}
+	note(a, "grace", wait.String())
+	if wait < 0 || wait > MaxGrace {
+		return 0, saying(ErrBadRequest, "the grace period is 0 to %s", MaxGrace)
+	}
+	return wait, nil
+}
+
 // KeysConfig returns for how long the deleted keys of a mount can be undeleted. It needs read.
 func (s *Service) KeysConfig(c *Call, mount string) (grace time.Duration, err error) {
 	err = s.act(c, verb{operation: "transit/config/read", need: policy.Read}, func(*gate.Admission) error {
@@ -140,7 +158,13 @@ func (s *Service) ConfigKeys(ctx context.Context, c *Call, mount string, req Key
 	if req.Grace != nil && *req.Grace < DefaultGrace {
 		need |= policy.Sudo
 	}
-	_, err := s.write(ctx, c, verb{operation: "transit/config/write", need: need}, func(a *gate.Admission) (state.Command, error) {
+	v := verb{operation: "transit/config/write", need: need}
+	unlock, err := s.lockToWrite(ctx, c, v.operation, mount+"/config/keys", need)
+	if err != nil {
+		return 0, err
+	}
+	defer unlock()
+	_, err = s.write(ctx, c, v, func(a *gate.Admission) (state.Command, error) {
 		m, err := c.mount(KeyRef{Mount: mount})
 		switch {
 		case err != nil:
@@ -155,7 +179,7 @@ func (s *Service) ConfigKeys(ctx context.Context, c *Call, mount string, req Key
 			return nil, saying(ErrBadRequest, "deletion_grace_period is 0, or whole seconds up to %s", MaxGrace)
 		}
 		note(a, "deletion_grace_period", req.Grace.String())
-		cmd := &state.ConfigMount{UUID: m.UUID, Grace: int64(*req.Grace)}
+		cmd := &state.ConfigMount{UUID: m.UUID, Grace: int64(*req.Grace), Basis: state.BasedOn(m)}
 		if *req.Grace == 0 {
 			cmd.Grace = state.NoGrace
 		}

@@ -61,16 +61,9 @@ func (s *Service) DeleteKey(ctx context.Context, c *Call, ref KeyRef, grace *tim
 	var mount string
 	_, err := s.write(ctx, c, verb{operation: "transit/keys/delete", need: need}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
-		wait := max(c.graceOf(ref), least)
-		if grace != nil && *grace < wait && !c.Caller.Allow(c.Path, policy.Sudo) {
-			return nil, saying(ErrPermissionDenied, "permission denied: a shorter grace period than that of the mount, %s, needs sudo", wait)
-		}
-		if grace != nil {
-			wait = *grace
-		}
-		note(a, "grace", wait.String())
-		if wait < 0 || wait > MaxGrace {
-			return nil, saying(ErrBadRequest, "the grace period is 0 to %s", MaxGrace)
+		wait, err := c.deletionGrace(a, ref, grace, least)
+		if err != nil {
+			return nil, err
 		}
 		k, err := c.key(ref, saying(ErrKeyNotFound, "error deleting policy %s: could not delete key; not found", gate.Scrub(ref.Name)))
 		if err != nil {

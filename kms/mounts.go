@@ -102,7 +102,8 @@ func (s *Service) Enable(c *Call, kind MountKind, path string) error {
 // Error: ErrUnsupported.
 func (s *Service) Disable(c *Call, kind MountKind, path string) error {
 	return s.act(c, verb{operation: "sys/mounts/delete", need: policy.Delete}, func(*gate.Admission) error {
-		if _, there := c.mountAt(kind, path); there {
+		builtIn := kind == Engines && (path == "jwt" || path == "identity" || path == "auth") // served, and not listed
+		if _, there := c.mountAt(kind, path); there || builtIn {
 			return saying(ErrUnsupported, "%s/ is always there and cannot be disabled", path)
 		}
 		return nil

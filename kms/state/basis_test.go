@@ -79,7 +79,7 @@ func TestWhatWasMadeFromAnOldRecordIsRefused(t *testing.T) {
 
 // Every command with a basis does without it where a member does not know the field.
 func TestABasisIsLeftOutBelowItsLevel(t *testing.T) {
-	withBasis := map[reflect.Type]bool{}
+	withBasis := map[reflect.Type]bool{reflect.TypeFor[*ConfigMount](): true} // which no lower level has
 	for _, c := range basedCommands() {
 		cmd := c.make(BasedOn(&Quota{}))
 		withBasis[reflect.TypeOf(cmd)] = true

@@ -7,6 +7,7 @@ const KindConfigMount Kind = 63
 type ConfigMount struct {
 	UUID  string `codec:"u"`
 	Grace int64  `codec:"g"` // see Mount.Grace
+	Basis
 }
 
 // Kind is KindConfigMount.
@@ -20,6 +21,9 @@ func (c *ConfigMount) apply(tx *txn) error {
 	})
 	if old == nil || old.UUID != c.UUID {
 		return ErrMountMissing
+	}
+	if err := current(c.Basis, old); err != nil {
+		return err
 	}
 	m := *old
 	m.Grace = c.Grace
