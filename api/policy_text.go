@@ -23,13 +23,14 @@ func policyText(sent string) string {
 		}
 	}
 	var printed struct {
+		Path   any // rules: such an object is not a wrapper around the text
 		Policy string
 		Data   struct{ Policy string }
 	}
 	switch {
 	case strings.HasPrefix(text, `"`) && json.Unmarshal([]byte(text), &printed.Policy) == nil,
 		strings.HasPrefix(text, "{") && json.Unmarshal([]byte(text), &printed, json.MatchCaseInsensitiveNames(true)) == nil:
-		if policy := cmp.Or(printed.Policy, printed.Data.Policy); policy != "" {
+		if policy := cmp.Or(printed.Policy, printed.Data.Policy); policy != "" && printed.Path == nil {
 			return policy
 		}
 	case strings.Contains(text, "\r") && !strings.Contains(text, "\n"): // as old Macs end lines

@@ -34,6 +34,7 @@ func TestPolicyText(t *testing.T) {
 	for _, sent := range []string{
 		"", " ", "web", "abcd", "//ab", `{"path": {"a": {"policy": "read"}}}`, `{"path": {}}`, "{", `"path" "a" { policy = "read" }`, `"a" "b"`,
 		"path \"a\" { policy = \"read\" }\n# \\n stands for a line break\n", `path "a" { policy = "read" }`,
+		`{"path": {"a": {"policy": "deny"}}, "policy": "# of the web"}`,
 	} {
 		if got := policyText(sent); got != sent {
 			t.Errorf("%q became %q", sent, got)

@@ -98,6 +98,7 @@ func (s *Service) putAppRole(ctx context.Context, c *Call, v verb, name string, 
 		if inSeconds(role.MaxTTL) > MaxTTL {
 			c.Warnings = append(c.Warnings, fmt.Sprintf("token_max_ttl exceeds the longest lifetime of %s; tokens get no more", MaxTTL))
 		}
+		c.warnOfTokenType(role.TokenType)
 		return &state.PutAppRole{Role: role, Basis: state.BasedOn(old)}, nil
 	})
 	return err

@@ -84,14 +84,31 @@ func (s *Service) WritePolicy(ctx context.Context, c *Call, name, text string) e
 		if err != nil {
 			return nil, err
 		}
-		if c.view.Membership.Level < state.Level {
-			// Nodes of the release before read fewer forms, and refuse every token that has a
-			// policy that they cannot read.
-			text = parsed.String()
+		if c.view.Membership.Level < asWrittenLevel {
+			if text, err = c.policyForOlderNodes(parsed, text); err != nil {
+				return nil, err
+			}
 		}
 		return &state.PutPolicy{Policy: state.Policy{Name: name, Text: text}}, nil
 	})
 	return err
+}
+
+// asWrittenLevel is the feature level from which on policies and roles are stored as written.
+const asWrittenLevel = 2
+
+// policyForOlderNodes returns a policy in the plain form that nodes below asWrittenLevel read:
+// they know fewer forms, and refuse every token with a policy that they cannot read. Error:
+// ErrClusterLevel if that form is too long for any node to read.
+func (c *Call) policyForOlderNodes(p *policy.Policy, written string) (string, error) {
+	plain := p.String()
+	if len(plain) > policy.MaxText {
+		return "", saying(ErrClusterLevel, "in the form that nodes of the previous release read, this policy is longer than %d bytes; write it at such a node, split it, or upgrade every node first", policy.MaxText)
+	}
+	if plain != written {
+		c.Asides = append(c.Asides, "the rules are stored without comments and layout; to keep those, write the policy again when every node is upgraded")
+	}
+	return plain, nil
 }
 
 // HasRules reports whether a text is a policy as it stands, and has rules.

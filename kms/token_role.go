@@ -64,6 +64,7 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *Call, name string, chan
 		if change.Allowed != nil {
 			c.warnOfPolicies(&c.Asides, role.Allowed)
 		}
+		c.warnOfTokenType(role.TokenType)
 		return &state.PutTokenRole{Role: role, Basis: state.BasedOn(old)}, nil
 	})
 	return err
@@ -142,6 +143,13 @@ func setTokenType(to *string, from *string) error {
 		return saying(ErrUnsupported, "this token_type is not supported: tokens are of the type service")
 	}
 	return nil
+}
+
+// warnOfTokenType warns of a token type that the cluster cannot store yet: see state.At.
+func (c *Call) warnOfTokenType(typ string) {
+	if typ != "" && c.view.Membership.Level < asWrittenLevel {
+		c.Asides = append(c.Asides, "token_type is not stored until every node is upgraded; tokens are of the type service all the same")
+	}
 }
 
 func setBool(to *bool, from *bool, when bool) {
