@@ -29,6 +29,7 @@ func writeAppRole(rq *request, in *wire.AppRoleRequest) (nothing, error) {
 		rq.s.kms.Reject(rq.origin, rq.call, err)
 		return nothing{}, err
 	}
+	rq.warnOfOlderNames(in)
 	ctx, cancel := rq.context()
 	defer cancel()
 	return nothing{}, rq.s.kms.WriteAppRole(ctx, rq.call, rq.vars.get("role"), appRoleChange(in))

@@ -37,6 +37,8 @@ func handleWriteSetting(st setting) func(rq *request) error {
 			// The verb refuses a stranger before anybody hears of this.
 			return nothing{}, rq.s.kms.RefuseAppRole(rq.call, refuse(http.StatusBadRequest, wire.BadRequest, "missing "+st.member))
 		}
+		rq.warnOfOlderNames(in)
+		rq.warnOfOtherSettings(in, st.member)
 		ctx, cancel := rq.context()
 		defer cancel()
 		return nothing{}, rq.s.kms.SetAppRole(ctx, rq.call, rq.vars.get("role"), change)

@@ -27,10 +27,12 @@ type issued struct{ auth *wire.Auth }
 func handle[Req, Resp any](do func(rq *request, in *Req) (Resp, error)) func(rq *request) error {
 	return func(rq *request) error {
 		var in Req
+		rq.warned = nil // of an earlier decision of this request
 		if err := rq.decode(&in); err != nil {
 			rq.s.kms.Reject(rq.origin, rq.call, err)
 			return err
 		}
+		rq.warnOfQuery(&in)
 		out, err := do(rq, &in)
 		if err != nil {
 			return err
@@ -67,7 +69,7 @@ func (rq *request) decode(in any) error {
 		}
 	}
 	warning, err := decodeBody(text, in, rq.route.own)
-	if rq.warned = nil; warning != "" { // anew where the request is decided again
+	if warning != "" {
 		rq.warned = wire.Warnings{warning}
 	}
 	return err

@@ -18,6 +18,7 @@ func writeTokenRole(rq *request, in *wire.TokenRoleRequest) (nothing, error) {
 		rq.s.kms.Reject(rq.origin, rq.call, err)
 		return nothing{}, err
 	}
+	rq.warnOfOlderNames(in)
 	change := kms.TokenRoleChange{
 		Allowed: in.AllowedPolicies, Disallowed: in.DisallowedPolicies,
 		AllowedGlobs: in.AllowedPoliciesGlob, DisallowedGlobs: in.DisallowedPoliciesGlob,
