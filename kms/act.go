@@ -27,18 +27,19 @@ func (s *Service) act(c *Call, v verb, do func(a *gate.Admission) error) error {
 
 // finish ends a verb that changed nothing, with its one record. The record may
 // have taken its time, and the node may have been sealed, or have lost its right
-// to answer, meanwhile: then the result is withheld.
+// to answer, meanwhile: then the result is withheld. So is a refusal, whose text may
+// describe the state.
 func (s *Service) finish(c *Call, a *gate.Admission, err error) error {
-	if closeErr := s.close(a, err); closeErr != nil || err != nil {
+	if closeErr := s.close(a, err); closeErr != nil || err != nil && outcome(err) != audit.OutcomeRefused {
 		return firstError(closeErr, err)
 	}
-	if err := s.Confirm(c); err != nil {
+	withheld := s.Confirm(c)
+	if withheld != nil && Code(withheld) != Code(err) {
 		rec := a.Record
-		rec.Type, rec.Outcome, rec.Code = audit.TypeOutcome, audit.OutcomeWithheld, Code(err)
+		rec.Type, rec.Outcome, rec.Code = audit.TypeOutcome, audit.OutcomeWithheld, Code(withheld)
 		s.audit.AppendLate(&rec)
-		return err
 	}
-	return nil
+	return firstError(withheld, err)
 }
 
 // writeTimeout bounds how long a write without a deadline of its own waits for its
@@ -112,7 +113,7 @@ func (s *Service) write(ctx context.Context, c *Call, v verb, build func(a *gate
 		note(a, "idempotent", "first")
 	}
 	if err != nil {
-		return nil, firstError(s.close(a, err), err)
+		return nil, s.finish(c, a, err)
 	}
 	unchanged := cmd == nil // but whoever changed it may still be waiting until all nodes know
 	if unchanged && c.once == nil {
@@ -127,7 +128,7 @@ func (s *Service) write(ctx context.Context, c *Call, v verb, build func(a *gate
 	if err := translate(a.Intent(proposalText(id))); err != nil {
 		return nil, err
 	}
-	if err := abandoned(ctx, began); err != nil {
+	if err := firstError(abandoned(ctx, began), s.confirmCredentials(c)); err != nil {
 		return nil, firstError(s.close(a, err), err)
 	}
 	ctx, cancel := detached(ctx)

@@ -39,7 +39,7 @@ func (c *Call) credentials(roleID, secretID string) (*credentials, string) {
 	}
 	secret := c.view.SecretID(role.Name, text.hash(key, role.Name))
 	formed := wellFormed(key, text.Reveal())
-	allowed := len(role.SecretCIDRs) == 0 || within(role.SecretCIDRs, c.Remote)
+	allowed := c.mayLogInTo(role)
 	if !known {
 		return nil, "role_id"
 	}
@@ -54,15 +54,28 @@ func (c *Call) credentials(roleID, secretID string) (*credentials, string) {
 		return nil, "secret_id"
 	}
 	c.refused["secret_id_accessor"] = secret.Accessor
-	switch {
-	case secret.Expired(c.now()):
-		return nil, "expired"
-	case !allowed || len(secret.CIDRs) != 0 && !within(secret.CIDRs, c.Remote):
-		return nil, "address"
-	case !state.BoundsInside(secret.TokenCIDRs, role.TokenCIDRs):
-		return nil, "token_bound_cidrs" // the role was narrowed since
+	if wrong := c.outsideLimits(role, secret); wrong != "" {
+		return nil, wrong
 	}
 	return &credentials{role, secret}, ""
+}
+
+// mayLogInTo reports whether a role takes logins from the caller's address.
+func (c *Call) mayLogInTo(role *state.AppRole) bool {
+	return len(role.SecretCIDRs) == 0 || within(role.SecretCIDRs, c.Remote)
+}
+
+// outsideLimits names the limit in time or address that refuses a secret id; "" if none does.
+func (c *Call) outsideLimits(role *state.AppRole, secret *state.SecretID) string {
+	switch {
+	case secret.Expired(c.now()):
+		return "expired"
+	case !c.mayLogInTo(role) || len(secret.CIDRs) != 0 && !within(secret.CIDRs, c.Remote):
+		return "address"
+	case !state.BoundsInside(secret.TokenCIDRs, role.TokenCIDRs):
+		return "token_bound_cidrs" // the role was narrowed since
+	}
+	return ""
 }
 
 // admitted is credentials for a verb: ErrInvalidCredentials for what is wrong with
@@ -171,7 +184,11 @@ func (s *Service) spendCredentials(ctx context.Context, c *Call, rec *audit.Reco
 	ctx, cancel := detached(ctx)
 	defer cancel()
 	began := time.Now()
-	done, err := s.propose(ctx, id, cmd)
+	var done applied
+	err := s.confirmAddress(c, found.role.Name)
+	if err == nil {
+		done, err = s.propose(ctx, id, cmd)
+	}
 	if errors.Is(err, ErrInvalidCredentials) {
 		err = ErrInvalidCredentials // spent, expired or destroyed since the view was taken: the usual words
 	}
@@ -192,6 +209,20 @@ func (s *Service) spendCredentials(ctx context.Context, c *Call, rec *audit.Reco
 		c.view, c.fenced = &view{State: done.state, acls: c.view.acls, issuers: c.view.issuers}, true
 	}
 	return err
+}
+
+// confirmAddress checks the caller's address against the newest state of a role, which may have
+// changed while the intent was written. The state machine checks the rest of a login, but knows
+// no address. Errors: ErrInvalidCredentials, ErrSealed.
+func (s *Service) confirmAddress(c *Call, role string) error {
+	v := s.view.Load()
+	if v == nil {
+		return ErrSealed
+	}
+	if r := v.AppRole(role); r != nil && !c.mayLogInTo(r) {
+		return ErrInvalidCredentials
+	}
+	return nil
 }
 
 // loginToken is the token that a login gives: an orphan with the policies of role

@@ -71,7 +71,7 @@ func (s *Service) RestoreBackup(ctx context.Context, c *Call, r io.Reader, o Res
 	defer s.readingBackup.Unlock()
 	job := &restoring{s: s, c: c, a: a, o: o}
 	if err = translate(job.read(ctx, r)); err != nil {
-		return nil, firstError(s.close(a, err), err)
+		return nil, s.finish(c, a, err)
 	}
 	if o.DryRun {
 		_, job.out.Changes = state.Merge(c.view.State, job.b.state, job.caller())

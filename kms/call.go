@@ -50,6 +50,8 @@ type Call struct {
 	read []*state.KeyVersion // versions that decrypted or verified something for it
 	rule *state.Profile      // by which tokens were issued for the answer; nil: none were
 
+	conditions []condition // see requires
+
 	once     *state.Once // nil: see Idempotent
 	replayed bool        // an earlier request did the write, and its result is told again
 

@@ -158,29 +158,6 @@ func alive(v *view, t *state.Token, now int64) bool {
 	return false
 }
 
-// Confirm reports whether what was computed may still leave: the node was not sealed since
-// Begin and has a lease; the key versions behind it are still in use; and the caller may
-// still ask for it. Otherwise the result is withheld. Errors: ErrSealed, ErrNoLease,
-// ErrNoLeader, ErrKeyDeleted, ErrVersionState, ErrVersionTooOld, ErrInvalidToken, ErrApplicationBlocked,
-// ErrPermissionDenied.
-func (s *Service) Confirm(c *Call) error {
-	v, err := s.newest(c)
-	if err != nil {
-		return err
-	}
-	if err := c.stillUsable(v); err != nil {
-		return err
-	}
-	if c.token == nil || v == c.known && !c.expired() {
-		return nil
-	}
-	_, caller, err := s.callerIn(v, c)
-	if err == nil && !caller.Allow(c.Path, c.needs) {
-		err = ErrPermissionDenied
-	}
-	return err
-}
-
 // authority is the token that a command of this call stands on, and must still be there
 // when the command is applied. nil: no token, as of a login.
 //
@@ -211,7 +188,7 @@ type login struct {
 	_       [0]func()
 	roleID  string
 	secret  SecretIDText
-	removed bool // the secret id went with its last use, which was spent on this request
+	removed *state.SecretID // that went with its last use, which this request made; nil otherwise
 }
 
 // countLogin spends a use of the secret id that a request showed, if they are limited.
@@ -233,7 +210,9 @@ func (s *Service) countLogin(c *Call) (err error) {
 		if err := s.spendCredentials(ctx, c, rec, found, cmd); err != nil {
 			return err
 		}
-		c.login.removed = c.view.SecretID(found.role.Name, found.hash()) == nil
+		if c.view.SecretID(found.role.Name, found.hash()) == nil {
+			c.login.removed = found.secret
+		}
 	}
 	c.counted = true
 	return nil
@@ -244,9 +223,9 @@ func (s *Service) countLogin(c *Call) (err error) {
 func (s *Service) loginIn(v *view, c *Call) (*state.Token, policy.Caller, error) {
 	at := *c
 	at.view = v
-	if c.login.removed {
+	if secret := c.login.removed; secret != nil {
 		role := v.AppRoleByID(c.login.roleID)
-		if role == nil || role.Application != c.Caller.Application {
+		if role == nil || role.Name != secret.Role || role.Application != c.Caller.Application || at.outsideLimits(role, secret) != "" {
 			return nil, policy.Caller{}, ErrInvalidCredentials
 		}
 		if role.Application != "" {
@@ -254,10 +233,7 @@ func (s *Service) loginIn(v *view, c *Call) (*state.Token, policy.Caller, error)
 				return nil, policy.Caller{}, err
 			}
 		}
-		caller := c.Caller
-		caller.Policies = role.LoginPolicies(v.Application(role.Application))
-		caller.ACL = v.acls.of(v.State, caller.Policies)
-		return c.token, caller, nil
+		return at.loginCaller(&credentials{role, secret})
 	}
 	found, err := s.admitted(&at, c.login.roleID, c.login.secret.Reveal())
 	if err != nil {

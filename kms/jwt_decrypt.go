@@ -86,6 +86,7 @@ func (s *Service) decryptJWE(c *Call, a *gate.Admission, i *issuerView, e *jose.
 	}
 	v := from.version
 	c.reads(v)
+	c.requires(func(now *Call) error { return now.view.stillDecrypts(i.Name, decrypting{v.Name, from.alg}) })
 	note(a, "encrypted_key", v.Name)
 	note(a, "encrypted_kid", v.KID)
 	note(a, "encrypted_version", fmt.Sprint(v.Number))
@@ -155,6 +156,20 @@ func (c *Call) decrypts(issuer string) []gate.Right {
 		out[n] = gate.Right{Action: pass.Decrypt, Key: i.Mount + "/" + k.key}
 	}
 	return out
+}
+
+// stillDecrypts checks that a profile of the issuer still names a transit key: nothing else gives
+// the issuer's callers the right to it. Errors: ErrBusy, ErrIssuerNotFound, ErrKeyDeleted.
+func (v *view) stillDecrypts(issuer string, with decrypting) error {
+	i, err := v.issuer(issuer)
+	if err != nil {
+		return err
+	}
+	keys, err := i.decrypting()
+	if err == nil && !slices.Contains(keys, with) {
+		return askAgain("profiles of the issuer", issuer)
+	}
+	return err
 }
 
 // opener is a version that decrypts, and by which alg.

@@ -69,6 +69,7 @@ func (s *Service) IntrospectJWT(c *Call, issuer string, f JWTForm) ([]byte, erro
 			note(a, "reason", string(t.reason))
 			return nil
 		}
+		c.requiresAudience(t.claims)
 		answer = introspection(t.claims)
 		return nil
 	})
@@ -95,6 +96,19 @@ func (c *Call) mayBeShown(claims *jose.Claims) bool {
 		}
 	}
 	return false
+}
+
+// requiresAudience withholds a token's claims if the caller's application loses their audience.
+func (c *Call) requiresAudience(claims *jose.Claims) {
+	if c.Caller.Application == "" && c.login == nil { // a role can be given to an application; a token cannot
+		return
+	}
+	c.requires(func(now *Call) error {
+		if !now.mayBeShown(claims) {
+			return askAgain("application", now.Caller.Application)
+		}
+		return nil
+	})
 }
 
 // introspection is the answer for an active token: its claims, which have the names
@@ -165,9 +179,10 @@ func (s *Service) RevokeByClient(ctx context.Context, c *Call, issuer string, f 
 			return nil, err // invalid for ever, which is a success (RFC 7009, section 2.2)
 		}
 		a.Record.JTI, a.Record.KeyVersion = t.jti(), t.number()
-		if !c.owns(t.claims) && !c.Caller.Allow("jwt/revoke/"+issuer, policy.Update) {
-			return nil, ErrWrongClient
+		if err := c.mayRevoke(issuer, t.claims); err != nil {
+			return nil, err
 		}
+		c.requires(func(now *Call) error { return now.mayRevoke(issuer, t.claims) })
 		exp := t.claims.Expires.Unix() + 1 // a fraction counts
 		id := i.entryOf(t.claims)
 		if revoked, _ := c.view.Issued(id); revoked || c.over(exp) {
@@ -191,6 +206,15 @@ func (s *Service) signedPart(c *Call, a *gate.Admission, i *issuerView, text str
 		return "", saying(ErrUnsupported, "the token is encrypted to a key that does not decrypt here: revoke it by its jti, at jwt/revoke")
 	}
 	return content, err
+}
+
+// mayRevoke refuses a token of another client, unless the caller may revoke any of the issuer.
+// Error: ErrWrongClient.
+func (c *Call) mayRevoke(issuer string, claims *jose.Claims) error {
+	if !c.owns(claims) && !c.Caller.Allow("jwt/revoke/"+issuer, policy.Update) {
+		return ErrWrongClient
+	}
+	return nil
 }
 
 // owns says whether a token was issued to the caller.

@@ -294,27 +294,35 @@ func (s *Service) maker(ctx context.Context) (leave func(), err error) {
 // ReadKey describes a key. It needs read. Errors: ErrNotFound, ErrBadRequest, and
 // ErrVersionTooNew or ErrVersionTooOld for a version that is not there.
 func (s *Service) ReadKey(c *Call, ref KeyRef, r VersionRange) (KeyInfo, error) {
-	return s.readKey(c, "transit/keys/read", ref, r, nil)
+	return s.readKey(c, "transit/keys/read", ref, r, false)
 }
 
 // ExportPublicKey is ReadKey for a key that has public keys, without the versions that verify
 // nothing: who publishes what is found here must not go on trusting those. Error also:
-// ErrKeyTypeUnsupported.
+// ErrKeyTypeUnsupported, and ErrBusy if one of them is withdrawn before the answer is ready.
 func (s *Service) ExportPublicKey(c *Call, ref KeyRef, r VersionRange) (KeyInfo, error) {
-	out, err := s.readKey(c, "transit/export", ref, r, func(k *state.Key) error {
-		if !k.Type.Asymmetric() {
-			return saying(ErrKeyTypeUnsupported, "unknown key type %s for export type public-key: such a key has no public half", k.Type)
+	return s.readKey(c, "transit/export", ref, r, true)
+}
+
+// published leaves the versions of a key that are published, and has Confirm check that they
+// still are.
+func (c *Call) published(key KeyInfo, r VersionRange) KeyInfo {
+	key.Versions = slices.DeleteFunc(key.Versions, func(v *state.KeyVersion) bool { return !v.State.Published() })
+	c.requires(func(now *Call) error {
+		k := now.view.Key(key.Mount, key.Name)
+		for _, shown := range key.Versions {
+			v := now.view.Version(key.Mount, key.Name, shown.Number)
+			if k == nil || k.Deleted != 0 || v == nil || !v.State.Published() || v.Number < r.first(k) {
+				return askAgain("key", key.Name)
+			}
 		}
 		return nil
 	})
-	out.Versions = slices.DeleteFunc(out.Versions, func(v *state.KeyVersion) bool {
-		return !v.State.Published()
-	})
-	return out, err
+	return key
 }
 
-// readKey describes a key that check has nothing against.
-func (s *Service) readKey(c *Call, operation string, ref KeyRef, r VersionRange, check func(k *state.Key) error) (KeyInfo, error) {
+// readKey describes a key; with export, its published public keys alone.
+func (s *Service) readKey(c *Call, operation string, ref KeyRef, r VersionRange, export bool) (KeyInfo, error) {
 	var out KeyInfo
 	err := s.act(c, verb{operation: operation, need: policy.Read}, func(a *gate.Admission) error {
 		a.Record.Key = ref.Name
@@ -322,8 +330,8 @@ func (s *Service) readKey(c *Call, operation string, ref KeyRef, r VersionRange,
 		if err == nil {
 			err = found(k)
 		}
-		if err == nil && check != nil {
-			err = check(k)
+		if err == nil && export && !k.Type.Asymmetric() {
+			err = saying(ErrKeyTypeUnsupported, "unknown key type %s for export type public-key: such a key has no public half", k.Type)
 		}
 		if err != nil {
 			return err
@@ -344,6 +352,9 @@ func (s *Service) readKey(c *Call, operation string, ref KeyRef, r VersionRange,
 		out = info(c.view.State, k, r)
 		if r.Only == 0 && r.After == nil && r.Limit == 0 {
 			c.noteOmitted(out, r.first(k))
+		}
+		if export {
+			out = c.published(out, r)
 		}
 		return nil
 	})

@@ -146,7 +146,7 @@ func (s *Service) askedAbout(c *Call, a *gate.Admission, q PolicyQuestion) ([]st
 	slices.Sort(names)
 	names = slices.Compact(names)
 	a.Record.Fields["policies"] = strings.Join(names, ",")
-	if !c.mayLearn(names) {
+	if !c.learns(names) {
 		return nil, ErrPermissionDenied
 	}
 	return names, nil
@@ -158,12 +158,26 @@ func (s *Service) askedAbout(c *Call, a *gate.Admission, q PolicyQuestion) ([]st
 func (s *Service) tokenAskedAbout(c *Call, ref TokenRef) (*state.Token, error) {
 	t, err := s.resolve(c, ref)
 	switch {
-	case err == nil && (bytes.Equal(t.Hash, c.token.Hash) || c.mayLearn(t.Policies)):
+	case err == nil && (bytes.Equal(t.Hash, c.token.Hash) || c.learns(t.Policies)):
 		return t, nil
-	case err != nil && c.Caller.Allow(c.Path, policy.Sudo):
+	case err != nil && c.learns(nil): // with sudo alone
 		return nil, err
 	}
 	return nil, ErrPermissionDenied
+}
+
+// learns is mayLearn for an answer: the right is needed until the answer leaves.
+func (c *Call) learns(policies []string) bool {
+	if !c.mayLearn(policies) {
+		return false
+	}
+	c.requires(func(now *Call) error {
+		if !now.mayLearn(policies) {
+			return ErrPermissionDenied
+		}
+		return nil
+	})
+	return true
 }
 
 // mayLearn says whether the caller may learn what the policies say: with sudo on

@@ -59,11 +59,11 @@ func (c *Call) stillIssues(v *view) error {
 		return nil
 	}
 	if now := v.Profile(c.rule.Issuer, c.rule.Name); now == nil || !bytes.Equal(now.Definition, c.rule.Definition) {
-		return saying(ErrBusy, "the profile %s changed while the request was under way; nothing was answered, ask again", c.rule.Name)
+		return askAgain("profile", c.rule.Name)
 	}
 	was, now := c.view.Application(c.Caller.Application), v.Application(c.Caller.Application)
 	if was != now && was != nil && now != nil && (was.Owner != now.Owner || !maps.Equal(was.Metadata, now.Metadata)) {
-		return saying(ErrBusy, "the application %s changed while the request was under way; nothing was answered, ask again", now.Name)
+		return askAgain("application", now.Name)
 	}
 	return nil
 }
