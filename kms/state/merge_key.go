@@ -51,6 +51,9 @@ func (m *merging) bringVersion(o *KeyVersion) {
 		if m.knows(2) && m.b.Waits(o) { // since an earlier restore of that kind
 			v.State = o.whenEnabled()
 		}
+		if m.knows(2) {
+			v = *m.retiredIfDue(m.b.Issuer(v.Name), &v)
+		}
 		v.await(r, m.next.Time)
 	}
 	m.putVersion(&v)

@@ -58,7 +58,7 @@ type Resurrected struct {
 	Names     []string `json:"disabled_key_names"`
 	Kept      int      `json:"suspended_before"` // versions that were suspended, and stay so apart from those
 
-	Cancelled  int `json:"pending_erased"`      // versions that were pending: none of them ever signed
+	Cancelled  int `json:"pending_erased"`      // versions whose lead time is not over: none of them ever signed
 	Marked     int `json:"encryptions_spent"`   // versions that may have made any number of encryptions since the backup, and make no more
 	Tokens     int `json:"tokens_revoked"`      // auth tokens
 	SecretIDs  int `json:"secret_ids_revoked"`  // of approles
@@ -172,6 +172,8 @@ func (b *resurrecting) suspendAll() {
 	now := b.tx.next.Time
 	last := ""
 	for _, v := range b.allVersions() {
+		issuer, _ := b.tx.issuers.Get([]byte(v.Name))
+		v = b.tx.retiredIfDue(issuer, v)
 		next := *v
 		switch {
 		case v.State == Pending:
@@ -206,6 +208,24 @@ func (b *resurrecting) suspendAll() {
 			b.schedule(old, &k)
 		}
 	}
+}
+
+// retiredIfDue returns a pending version of a backup as retired if its lead time is over, and any
+// other as it is. The lost cluster may have activated it, and then its ciphertexts and signatures
+// need it. i is the issuer of the key's name, or nil.
+func (tx *txn) retiredIfDue(i *Issuer, v *KeyVersion) *KeyVersion {
+	if v.State != Pending || tx.next.Time < v.ActiveAt {
+		return v
+	}
+	r := *v
+	r.State, r.Activated = Retired, v.ActiveAt
+	if r.Retired == 0 { // else the tombstones have said when
+		r.Retired = tx.next.Time
+	}
+	if i != nil && i.Mount == v.Mount && r.RemoveAt == 0 {
+		r.RemoveAt = tx.next.Time + tx.next.Lifetime(i, v)
+	}
+	return &r
 }
 
 // schedule replaces a key whose end moves.

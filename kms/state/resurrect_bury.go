@@ -125,7 +125,7 @@ func (b *resurrecting) buryVersions(l *LivingKey, ended []*EndedVersion) {
 		}
 	}
 	k.MinAvailable = max(k.MinAvailable, l.MinAvailable)
-	k.MinDecryption = max(k.MinDecryption, l.MinDecryption, k.MinAvailable)
+	k.MinDecryption = max(k.MinDecryption, l.MinDecryption)
 	k.MinEncryption = max(k.MinEncryption, l.MinEncryption)
 	if i, ok := tx.issuers.Get([]byte(k.Issuer)); ok {
 		next := *i
