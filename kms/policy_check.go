@@ -55,14 +55,14 @@ func (s *Service) CheckPolicy(c *Call, q PolicyQuestion) (policy.Explanation, er
 			if err != nil {
 				return err
 			}
-			out = policy.Explain([]*policy.Policy{p}, q.Path, need)
+			out = policy.Explain([]*policy.Policy{p}, PolicyPath(q.Path), need)
 			return nil
 		}
 		names, err := s.askedAbout(c, a, q)
 		if err != nil {
 			return err
 		}
-		out = explain(c.view.State, names, q.Path, need)
+		out = explain(c.view.State, names, PolicyPath(q.Path), need)
 		return nil
 	})
 	scrubExplanation(&out)
@@ -263,7 +263,7 @@ func (s *Service) Capabilities(c *Call, ref TokenRef, paths []string) (map[strin
 			of = policy.Caller{Root: t.Root(), ACL: c.view.acls.get(c.view.State, t)}
 		}
 		for _, p := range paths {
-			out[p] = of.Capabilities(strings.TrimPrefix(p, "/")).Strings()
+			out[p] = of.Capabilities(PolicyPath(strings.TrimPrefix(p, "/"))).Strings()
 		}
 		return nil
 	})

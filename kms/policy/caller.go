@@ -37,10 +37,17 @@ func (c Caller) Capabilities(path string) Capability {
 	if c.Root {
 		return rootAll
 	}
-	caps := c.ACL.Capabilities(path)
-	if path, _ := twin(path, 0); path != "" {
-		if d := c.ACL.Decide(path); d.Pattern != "" {
-			return caps & d.Capabilities
+	return c.ACL.limitByTwin(path, c.ACL.Capabilities(path))
+}
+
+// limitByTwin leaves those of caps that the rules for the twin of a path allow too.
+func (a *ACL) limitByTwin(path string, caps Capability) Capability {
+	if other, _ := twin(path, 0); other == "" {
+		return caps
+	}
+	for rest := caps & grantable; rest != 0; rest &= rest - 1 {
+		if one := rest & -rest; !a.allowTwin(path, one) {
+			caps &^= one
 		}
 	}
 	return caps
@@ -68,7 +75,7 @@ func twin(path string, need Capability) (string, Capability) {
 	case !ok:
 	case rest == "rotate/keyring":
 		return "sys/rotate", need
-	case rest == "policy": // whose reading is a listing, as in Vault
+	case rest == "policy", rest == "policy/": // whose reading is a listing, as in Vault
 		return "sys/policies/acl", List
 	case strings.HasPrefix(rest, "policy/"):
 		return "sys/policies/acl/" + rest[len("policy/"):], need

@@ -36,10 +36,10 @@ type Explanation struct {
 	Path string
 	// Need is what was asked for. Nothing asks what may be done at all.
 	Need Capability
-	// Allowed is what ACL.Allow answers. If nothing was asked for, it says
+	// Allowed is what Caller.Allow answers. If nothing was asked for, it says
 	// whether anything may be done.
 	Allowed bool
-	// Capabilities is what the deciding rule gives; see ACL.Capabilities.
+	// Capabilities is what the deciding rule gives; see Caller.Capabilities.
 	Capabilities Capability
 	// Rule decided. It is the zero value where none matches, and for root only
 	// its Policy and Capabilities are set.
@@ -86,6 +86,13 @@ func Explain(ps []*Policy, path string, need Capability) Explanation {
 	x.Allowed = x.acl.Allow(path, need)
 	if need == 0 {
 		x.Allowed = x.helps(decided.Capabilities)
+	}
+	x.Capabilities = x.acl.limitByTwin(path, x.Capabilities)
+	if other, otherNeed := twin(path, need); other != "" && x.Allowed && !x.helps(x.Capabilities) {
+		e := Explain(ps, other, otherNeed)
+		e.Path, e.Need, e.Allowed, e.Capabilities = path, need, false, x.Capabilities
+		e.Reason = "the rules for " + other + " hold here too: " + e.Reason
+		return e
 	}
 	runnerUp := x.findOthers()
 	x.Reason = x.reason(runnerUp)
