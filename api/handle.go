@@ -222,7 +222,7 @@ func (rq *request) send(status int, out []byte) {
 // sendMost writes a large answer but for its end, which it returns. A reader may take a
 // minute for it, and gets no more of it when it may not have it any more.
 func (rq *request) sendMost(out []byte) (end []byte) {
-	for len(out) > largeAnswer {
+	for {
 		if rq.withholds() {
 			began := time.Now()
 			if err := rq.s.kms.ConfirmRest(rq.call); err != nil {
@@ -233,10 +233,12 @@ func (rq *request) sendMost(out []byte) (end []byte) {
 				_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(writeTimeout))
 			}
 		}
+		if len(out) <= largeAnswer {
+			return out
+		}
 		if _, err := rq.w.Write(out[:largeAnswer]); err != nil {
 			return nil
 		}
 		out = out[largeAnswer:]
 	}
-	return out
 }

@@ -40,6 +40,7 @@ type Call struct {
 	fenced  bool              // the view has all that was acknowledged before the call: see fence and BeginAt
 	missed  bool              // the answer says that something is not there: see doubts
 	counted bool              // the uses of what was shown are limited, and one was spent on this request
+	useErr  error             // why no use could be counted: see Reauthenticate
 	limited bool              // the token's rate limits were asked
 	seen    *state.Token      // a live token that was refused for where it came from
 	refused map[string]string // of credentials that were refused, for the record

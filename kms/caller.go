@@ -55,7 +55,7 @@ func (s *Service) Authenticate(c *Call, token string) error {
 // Other errors are those of Identify.
 func (s *Service) Reauthenticate(c *Call) error {
 	if c.token == nil { // the node itself, or nobody
-		return nil
+		return c.useErr
 	}
 	if c.known == nil || s.view.Load() != c.known || c.expired() {
 		v, err := s.newest(c)
@@ -72,11 +72,11 @@ func (s *Service) Reauthenticate(c *Call) error {
 	case c.counted:
 		return nil
 	case c.login != nil:
-		return s.countLogin(c)
+		c.useErr = s.countLogin(c)
 	case c.token.Uses != 0:
-		return s.count(c)
+		c.useErr = s.count(c)
 	}
-	return nil
+	return c.useErr
 }
 
 // newest is the newest state that this node may answer from. Errors: ErrSealed, also when

@@ -1,0 +1,82 @@
+package api
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/signet-kms/signet/client/wire"
+)
+
+func childToken(t *testing.T, s *Server, request string) string {
+	t.Helper()
+	var answer struct {
+		Auth struct {
+			Token string `json:"client_token"`
+		} `json:"auth"`
+	}
+	w := do(s, "POST", "/v1/auth/token/create", rootToken, request)
+	if err := json.Unmarshal(w.Body.Bytes(), &answer); err != nil || w.Code != http.StatusOK {
+		t.Fatalf("no token: %d, %v", w.Code, err)
+	}
+	return answer.Auth.Token
+}
+
+// stalledWriter runs meanwhile during each write, as if the client were slow to read.
+type stalledWriter struct {
+	*httptest.ResponseRecorder
+	meanwhile func()
+}
+
+func (w stalledWriter) Write(b []byte) (int, error) {
+	w.meanwhile()
+	return w.ResponseRecorder.Write(b)
+}
+
+// stalledBody runs meanwhile during each read, as if the client were slow to send.
+type stalledBody struct {
+	io.Reader
+	meanwhile func()
+}
+
+func (r stalledBody) Read(b []byte) (int, error) {
+	r.meanwhile()
+	return r.Reader.Read(b)
+}
+
+func TestTheLastPartOfALongAnswerIsConfirmed(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	token := childToken(t, s, `{}`)
+	r := httptest.NewRequest("POST", "/v1/transit/random/90000", nil) // two parts
+	r.Header.Set(wire.HeaderToken, token)
+	w := stalledWriter{httptest.NewRecorder(), func() { do(s, "POST", "/v1/auth/token/revoke-self", token, "") }}
+	defer func() {
+		if end := recover(); end != http.ErrAbortHandler || w.Body.Len() != largeAnswer {
+			t.Errorf("%d bytes left, and the answer ended with %v", w.Body.Len(), end)
+		}
+	}()
+	s.ServeHTTP(w, r)
+}
+
+// An OAuth client gets a new token after a 401, and gives up after a 403.
+func TestAFormWhoseTokenIsUsedUpMeanwhile(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	for _, path := range []string{"/v1/jwt/introspect/acme", "/v1/jwt/revocation/acme"} {
+		token := childToken(t, s, `{"num_uses":1}`)
+		useUp := sync.OnceFunc(func() { do(s, "GET", "/v1/sys/mounts", token, "") })
+		r := httptest.NewRequest("POST", path, stalledBody{strings.NewReader("token=x"), useUp})
+		r.Header.Set(wire.HeaderToken, token)
+		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+		w := httptest.NewRecorder()
+		if s.ServeHTTP(w, r); w.Code != http.StatusUnauthorized {
+			t.Errorf("%s: %d %s", path, w.Code, w.Body)
+		}
+	}
+}
