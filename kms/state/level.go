@@ -45,6 +45,9 @@ func (c *SetClusterLevel) apply(tx *txn) error {
 	}
 	m.Version, m.Level = c.Version, c.Level
 	tx.barKeys(tx.versions.Root())
+	if tx.knows(2) {
+		tx.endRenewals(tx.roleDeleted)
+	}
 	return nil
 }
 

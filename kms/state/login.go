@@ -57,6 +57,18 @@ func (r *AppRole) gives(a *Application, s *SecretID, t *Token) bool {
 		limited(t.ExplicitMax, r.ExplicitMax) && limited(t.TTL, r.ExplicitMax) && limited(t.Uses, r.Uses)
 }
 
+// roleDeleted reports whether the token role or the AppRole that gave t is gone.
+func (tx *txn) roleDeleted(t *Token) bool {
+	exists := true
+	switch {
+	case t.Path == LoginPath:
+		_, exists = tx.approles.Get([]byte(t.Meta[LoginRole]))
+	case t.Role != "":
+		_, exists = tx.roles.Get([]byte(t.Role))
+	}
+	return !exists
+}
+
 // endRenewals keeps the tokens of a deleted role from being renewed: a role that is made
 // again under its name, or restored from a backup, is not the one that gave them.
 func (tx *txn) endRenewals(ofRole func(*Token) bool) {
