@@ -170,8 +170,8 @@ type SecretIDRef struct {
 }
 
 // find returns what ref names, or nil. Errors: ErrNotFound, in words, without the
-// role, or without what an accessor stands for.
-func (c *Call) find(role string, ref SecretIDRef) (*state.SecretID, error) {
+// role, or without what an accessor stands for. With now 0 it finds expired ones too.
+func (c *Call) find(role string, ref SecretIDRef, now int64) (*state.SecretID, error) {
 	if c.view.AppRole(role) == nil {
 		return nil, noRole(role)
 	}
@@ -181,7 +181,7 @@ func (c *Call) find(role string, ref SecretIDRef) (*state.SecretID, error) {
 	} else {
 		id = c.view.SecretID(role, ref.Text.hash(c.view.Cluster.TokenKey, role))
 	}
-	if id != nil && id.Expired(c.now()) {
+	if id != nil && id.Expired(now) {
 		id = nil
 	}
 	if id == nil && ref.Accessor != "" {
@@ -196,7 +196,7 @@ func (s *Service) LookupSecretID(c *Call, role string, ref SecretIDRef) (*Secret
 	var info *SecretIDInfo
 	err := s.act(c, verb{operation: "auth/approle/secret-id/lookup", need: policy.Update}, func(a *gate.Admission) error {
 		a.Record.Fields = map[string]string{"role": role}
-		id, err := c.find(role, ref)
+		id, err := c.find(role, ref, c.now())
 		if err != nil || id == nil {
 			return err
 		}
@@ -219,11 +219,12 @@ func (s *Service) DestroySecretID(ctx context.Context, c *Call, role string, ref
 	}
 	_, err := s.write(ctx, c, verb{operation: "auth/approle/secret-id/destroy", need: need}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": role}
-		id, err := c.find(role, ref)
+		id, err := c.find(role, ref, 0) // this clock may be ahead of the others
 		if err != nil {
 			return nil, s.gone(ctx, c, err)
 		}
 		if id == nil {
+			c.Asides = append(c.Asides, "nothing was destroyed: the role does not have this secret id, or not any more")
 			return nil, nil
 		}
 		a.Record.Fields["secret_id_accessor"] = id.Accessor
