@@ -24,8 +24,8 @@ type KeyImport struct {
 	KID        string // of an issuer's key: the kid that tokens name; "" for the thumbprint
 
 	// TokenTTL is how long the tokens live at most that an issuer's key signed elsewhere.
-	// What is revoked of them is remembered, and the key published, for as long. 0 where
-	// that is not known: jose.MaxTTL.
+	// The key is accepted for as long after its retirement. 0 where that is not known:
+	// jose.MaxTTL.
 	TokenTTL time.Duration
 }
 
@@ -110,6 +110,7 @@ func (s *Service) importVersion(ctx context.Context, c *Call, a *gate.Admission,
 	defer leave()
 	g, size, err := s.keys.Import(a.Pass(), at.mount, at.name, at.number, typ, &keyring.Imported{
 		Wrapping: wrapping, Ciphertext: i.Ciphertext.Bytes, Hash: i.Hash, MinSize: shortest, KID: i.KID,
+		Fingerprint: shortest != 0, // the shared secret of an issuer
 	})
 	if err != nil {
 		return nil, 0, err
@@ -124,7 +125,7 @@ func (s *Service) importVersion(ctx context.Context, c *Call, a *gate.Admission,
 	}
 	return &state.KeyVersion{
 		Mount: at.mount, Name: at.name, Number: at.number, Type: typ, State: state.Active,
-		KID: g.KID, Public: g.Public, Sealed: g.Sealed, Imported: true,
+		KID: g.KID, Public: g.Public, Sealed: g.Sealed, Imported: true, Fingerprint: g.Fingerprint,
 	}, size, nil
 }
 

@@ -47,6 +47,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *Call, name string, r
 		err := s.act(c, verb{operation: operation, need: policy.Update | policy.Sudo}, func(a *gate.Admission) (err error) {
 			note(a, "dry_run", "true")
 			out, err = c.compromise(a, name, req.KID)
+			c.warnOfCopies(out.Version)
 			return err
 		})
 		return out, err
@@ -59,7 +60,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *Call, name string, r
 	_, err = s.write(ctx, c, verb{operation: operation, need: policy.Update | policy.Sudo, action: pass.Generate, key: mount + "/" + name}, func(a *gate.Admission) (state.Command, error) {
 		found, err := c.compromise(a, name, req.KID)
 		if err != nil {
-			return nil, err
+			return nil, s.awaitRefusedMove(ctx, c, err)
 		}
 		cmd := &state.CompromiseVersion{Issuer: name, Number: found.Version.Number}
 		if found.Unknown && found.Signer == 0 {
@@ -84,6 +85,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *Call, name string, r
 	if v == nil {
 		return Compromise{}, saying(ErrNotFound, "the version was given up before and is destroyed since")
 	}
+	c.warnOfCopies(v)
 	return c.affected(iv, v), nil
 }
 

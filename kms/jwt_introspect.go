@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
@@ -175,7 +176,11 @@ func (s *Service) RevokeByClient(ctx context.Context, c *Call, issuer string, f 
 			return nil, err
 		}
 		t, err := i.signedBy(u, signed)
-		if err != nil || t == nil || t.version.State == state.Compromised {
+		if t != nil {
+			err = c.notOfAnotherIssuer(i, t.claims)
+		}
+		// Without a kid it may be accepted under another import of the same secret.
+		if err != nil || t == nil || t.version.State == state.Compromised && t.token.Header.KID != "" {
 			return nil, err // invalid for ever, which is a success (RFC 7009, section 2.2)
 		}
 		a.Record.JTI, a.Record.KeyVersion = t.jti(), t.number()
@@ -185,7 +190,9 @@ func (s *Service) RevokeByClient(ctx context.Context, c *Call, issuer string, f 
 		c.requires(func(now *Call) error { return now.mayRevoke(issuer, t.claims) })
 		exp := t.claims.Expires.Unix() + 1 // a fraction counts
 		id := i.entryOf(t.claims)
-		if revoked, _ := c.view.Issued(id); revoked || c.over(exp) {
+		// A revocation by jti may have been recorded for less than the token's life.
+		revoked, _ := c.view.Issued(id)
+		if revoked && c.view.KeptUntil(id)/int64(time.Second) >= exp+jose.MaxLeeway || c.over(exp) {
 			return nil, nil
 		}
 		return &state.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []state.Revocation{{ID: id[:], Exp: min(exp, state.MaxCutOff)}}}, nil

@@ -111,11 +111,11 @@ func newIssuerView(st *state.State, i *state.Issuer) *issuerView {
 }
 
 // longestLife is for how many seconds from now a token can live that was issued until
-// now. What a former signer issued has any life that a token can have.
+// now. The tokens of a former signer may have any exp.
 func (i *issuerView) longestLife() int64 {
 	for _, v := range i.versions {
 		if v.Imported && v.State != state.Compromised && v.State != state.Destroyed {
-			return jose.MaxTTL + jose.MaxNBF
+			return state.MaxCutOff
 		}
 	}
 	return i.Marks.TTL + i.Marks.NotBefore

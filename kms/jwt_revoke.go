@@ -3,6 +3,7 @@ package kms
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -116,10 +117,22 @@ func (r *revoker) command(a *gate.Admission, issuer string) (state.Command, erro
 	}
 	r.record(a)
 	r.c.warnOfClients(r.named)
+	r.warnOfSpace()
 	if len(cmd.Entries) == 0 {
 		return nil, nil
 	}
 	return cmd, nil
+}
+
+// warnOfSpace warns of names as a file with CRLF leaves them. They are not trimmed,
+// because a claim may have white space.
+func (r *revoker) warnOfSpace() {
+	for _, it := range r.items {
+		if name := it.JTI + it.Subject + it.ClientID; strings.TrimSpace(name) != name || strings.HasPrefix(name, "\ufeff") {
+			r.c.Warnings = append(r.c.Warnings, "a jti, sub or client_id has white space or a byte order mark around it: tokens that have it without are not revoked")
+			return
+		}
+	}
 }
 
 // find looks each item up. Without u no signature is checked.
@@ -221,6 +234,9 @@ func (f *revocation) findToken(r *revoker, u *keyring.Use, text string) error {
 		}
 		return saying(ErrBadRequest, "this is no token of the issuer %s: %s", r.issuer.Name, why)
 	}
+	if err := r.c.notOfAnotherIssuer(r.issuer, t.claims); err != nil {
+		return err
+	}
 	f.id = r.issuer.entryOf(t.claims)
 	f.out.JTI, f.seen.JTI, f.seen.KeyVersion = t.claims.JTI, t.claims.JTI, t.number()
 	exp := t.claims.Expires.Unix() + 1 // a fraction counts
@@ -230,6 +246,16 @@ func (f *revocation) findToken(r *revoker, u *keyring.Use, text string) error {
 	}
 	f.entry = state.Revocation{ID: f.id[:], Exp: min(exp, state.MaxCutOff)}
 	return nil
+}
+
+// notOfAnotherIssuer refuses to revoke at i a token that names another issuer of this
+// cluster. Both may have imported one key, and the token would stay active there. Error:
+// ErrBadRequest.
+func (c *Call) notOfAnotherIssuer(i *issuerView, claims *jose.Claims) error {
+	if claims.Issuer == i.URL || !c.view.IssuerURLTaken(claims.Issuer) {
+		return nil
+	}
+	return saying(ErrBadRequest, "the iss of this token is not that of the issuer %s: revoke it at the issuer that it names", i.Name)
 }
 
 // signedBy is a token that some version of the issuer's key signed, whatever became

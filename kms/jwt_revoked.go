@@ -29,7 +29,7 @@ func (s *Service) revoked(c *Call, i *issuerView, claims *jose.Claims) jose.Reas
 			return jose.ReasonRevoked // for as long as it is blocked
 		}
 	}
-	found := c.view.Remembered(&i.issued, &state.IssuedClaims{
+	found := i.remembered(c.view, &state.IssuedClaims{
 		JTI: claims.JTI, Payload: claims.Raw, Subject: claims.Subject, Application: claims.ClientID,
 	})
 	switch {
@@ -43,10 +43,19 @@ func (s *Service) revoked(c *Call, i *issuerView, claims *jose.Claims) jose.Reas
 	return jose.ReasonNone
 }
 
+// remembered looks up the revocations that concern a token of the issuer.
+func (i *issuerView) remembered(v *view, claims *state.IssuedClaims) state.Remembered {
+	found := v.Remembered(&i.issued, claims)
+	if len(i.imported) != 0 { // its tokens may be older than the issuer
+		found.CutOff = max(found.CutOff, v.ApplicationDeleted(claims.Application))
+	}
+	return found
+}
+
 // cutOff is when tokens for a subject and an application have to be issued at the
 // earliest, in seconds since 1970; 0 for no matter when.
 func (i *issuerView) cutOff(v *view, subject, clientID string) int64 {
-	return v.Remembered(&i.issued, &state.IssuedClaims{Subject: subject, Application: clientID}).CutOff
+	return i.remembered(v, &state.IssuedClaims{Subject: subject, Application: clientID}).CutOff
 }
 
 // dateNow is the date of a token that is issued now, in nanoseconds since 1970: never

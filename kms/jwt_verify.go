@@ -142,6 +142,9 @@ func (w *verifier) signed(text string) (checkedToken, jose.Reason, error) {
 	if reason == jose.ReasonUnknownKey && w.issuer.byKID[t.token.Header.KID] == nil {
 		w.c.misses()
 	}
+	if err == nil && reason == jose.ReasonNone && t.token.Header.KID == "" {
+		reason, err = w.checkOtherImports(&t)
+	}
 	return t, reason, err
 }
 

@@ -2,6 +2,7 @@ package kms
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -77,13 +78,26 @@ func (s *Service) SetKeyState(ctx context.Context, c *Call, ref KeyRef, req Stat
 		if err != nil {
 			return nil, err
 		}
-		return req.command(a, k, v)
+		cmd, err := req.command(a, k, v)
+		return cmd, s.awaitRefusedMove(ctx, c, err)
 	})
 	if err != nil {
 		return KeyInfo{}, err
 	}
 	s.forgetGone()
+	if k, ok := result.(*state.Key); ok && req.State == string(state.Compromised) {
+		c.warnOfCopies(c.view.Version(k.Mount, k.Name, uint32(req.Version)))
+	}
 	return s.written(c, ref, result)
+}
+
+// awaitRefusedMove returns err. A refusal that names the state of a version waits for the
+// revocation barrier first: scripts take "it is suspended already" for "done".
+func (s *Service) awaitRefusedMove(ctx context.Context, c *Call, err error) error {
+	if err = translate(err); errors.Is(err, ErrBadTransition) {
+		return s.gone(ctx, c, err)
+	}
+	return err
 }
 
 // command makes the command, if v may go that way. Error: ErrBadTransition.
@@ -115,7 +129,8 @@ func (s *Service) SetIssuerState(ctx context.Context, c *Call, name string, req 
 		if err != nil {
 			return nil, err
 		}
-		return req.command(a, iv.key, v)
+		cmd, err := req.command(a, iv.key, v)
+		return cmd, s.awaitRefusedMove(ctx, c, err)
 	})
 	if err != nil {
 		return IssuerInfo{}, err

@@ -85,7 +85,30 @@ func (tx *txn) cutOffApplication(name string, before int64) {
 	tx.issuers.Root().Walk(func(_ []byte, i *Issuer) bool {
 		key := tx.next.IssuedKey(i)
 		id := key.Application(name)
-		tx.issued.put(&id, tx.keptForAll(i), markCutOff|issuedMark(before))
+		tx.issued.put(&id, tx.keptForRevoked(i), markCutOff|issuedMark(before))
 		return false
 	})
+	// A destroyed issuer may be made again with its key. Its URL is not known any more.
+	tx.tombstones.Root().Walk(func(_ []byte, t *Tombstone) bool {
+		if len(t.KIDs) == 0 {
+			return false
+		}
+		id := tx.next.deletedApplication(name)
+		tx.issued.put(&id, tx.keptLongest(), markCutOff|issuedMark(before))
+		return true
+	})
+}
+
+func (s *State) deletedApplication(name string) IssuedID {
+	all := s.issuedKeyOf("")
+	return all.Application(name)
+}
+
+// ApplicationDeleted is the revoked-before time of a deleted application at issuers that
+// were made later with an imported key, in seconds since 1970; 0 for none.
+func (s *State) ApplicationDeleted(name string) int64 {
+	if name == "" || s.issued.counts[aboutApplication] == 0 {
+		return 0
+	}
+	return s.CutOff(s.deletedApplication(name))
 }

@@ -125,9 +125,10 @@ func (tx *txn) barKID(i *Issuer, v *KeyVersion) {
 }
 
 // barKey keeps a compromised key from being imported again: whoever has it could sign with
-// it, whatever its kid and whoever's it is then. A symmetric one cannot be told.
+// it, whatever its kid and whoever's it is then. A symmetric one is known by its fingerprint,
+// if it has one.
 func (tx *txn) barKey(v *KeyVersion) {
-	if tx.knows(2) && len(v.Public) != 0 {
+	if tx.knows(2) && len(v.identity()) != 0 {
 		id := tx.next.compromisedKey(v)
 		tx.issued.put(&id, endOfTime, markRevoked)
 	}
@@ -145,7 +146,7 @@ func (tx *txn) barKeys(versions *iradix.Node[*KeyVersion]) {
 }
 
 func (s *State) compromisedKey(v *KeyVersion) IssuedID {
-	all, sum := s.issuedKeyOf(""), sha256.Sum256(v.Public)
+	all, sum := s.issuedKeyOf(""), sha256.Sum256(v.identity())
 	return all.barred(string(sum[:]))
 }
 
@@ -181,7 +182,19 @@ func (tx *txn) barKIDs(i *Issuer) {
 		if v.Compromised != 0 || !i.ByURL {
 			tx.barKID(i, v)
 		}
+		if v.Imported && !i.ByURL && tx.knows(2) {
+			key := tx.next.issuedKeyOf(i.URL)
+			id := key.needsKID(v)
+			tx.issued.put(&id, tx.keptForAll(i), markRevoked)
+		}
 	}
+}
+
+// NeedsKID reports whether tokens of v are refused unless they have a kid: an earlier
+// issuer with the URL had its key, and what was revoked there was lost with that issuer.
+func (s *State) NeedsKID(k *IssuedKey, v *KeyVersion) bool {
+	barred, _ := s.Issued(k.needsKID(v))
+	return barred
 }
 
 // spentKIDs are those that a tombstone of k remembers: of its own versions, if it serves

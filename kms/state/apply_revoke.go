@@ -54,6 +54,21 @@ func (tx *txn) keptForAll(i *Issuer) uint32 {
 	return minutesUp(later(tx.lastAccepted(i), (issuedLeeway+issuedMargin)*1e9))
 }
 
+// keptForRevoked is keptForAll for a new revocation. An imported version accepts tokens that
+// outlive its FormerTTL too, and only its retirement puts an end to that.
+func (tx *txn) keptForRevoked(i *Issuer) uint32 {
+	until := tx.keptForAll(i)
+	for _, v := range tx.versionsOf(i.Mount, i.Name) {
+		if v.Imported && tx.knows(2) && (v.State == Pending || v.State == Active || v.State == Suspended) {
+			return max(until, tx.keptLongest())
+		}
+	}
+	return until
+}
+
+// keptLongest is the until of an entry about tokens of which nobody knows how long they live.
+func (tx *txn) keptLongest() uint32 { return minutesUp(later(tx.next.Time, nanos(MaxFormerTTL))) }
+
 // keepCutOffs is for when an issuer gets a key under which others issued tokens: those
 // from before a cut-off may live for longer than all that was known when it was made.
 // Nobody can tell from an entry whose issuer's it is, so those of all are kept.
@@ -72,7 +87,7 @@ func (c *RevokeIssued) apply(tx *txn) error {
 			return ErrCutOffAhead
 		}
 	}
-	longest := tx.keptForAll(i)
+	longest := tx.keptForRevoked(i)
 	for n := range c.Entries {
 		e := &c.Entries[n]
 		id, until := IssuedID(e.ID), longest

@@ -98,7 +98,7 @@ func (c *RotateIssuer) at(level uint64) Command {
 
 // needs is the feature level of the newest field that is set.
 func (v *KeyVersion) needs() uint64 {
-	if v.FormerTTL != 0 {
+	if v.FormerTTL != 0 || len(v.Fingerprint) != 0 {
 		return 2
 	}
 	return 0
@@ -107,6 +107,6 @@ func (v *KeyVersion) needs() uint64 {
 // leaveOut drops the fields that are newer than level.
 func (v *KeyVersion) leaveOut(level uint64) {
 	if level < 2 {
-		v.FormerTTL = 0
+		v.FormerTTL, v.Fingerprint = 0, nil
 	}
 }

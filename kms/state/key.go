@@ -80,6 +80,22 @@ type KeyVersion struct {
 	// FormerTTL is how many seconds the tokens live at most that the former signer of an
 	// issuer's imported version issued; 0 where nobody said.
 	FormerTTL int64 `codec:"l,omitempty"` // since feature level 2
+	// Fingerprint is a hash of the shared secret of an issuer's imported version, by which
+	// another import of it is recognised. No answer and no log has it.
+	Fingerprint []byte `codec:"f,omitempty"` // since feature level 2
+}
+
+// identity is the same in all imports of a key; empty where they cannot be compared.
+func (v *KeyVersion) identity() []byte {
+	if len(v.Public) != 0 {
+		return v.Public
+	}
+	return v.Fingerprint
+}
+
+// SameKey reports whether two versions are known to hold one key.
+func (v *KeyVersion) SameKey(o *KeyVersion) bool {
+	return len(v.identity()) != 0 && string(v.identity()) == string(o.identity())
 }
 
 // Limits on encryptions under one version with random 96-bit nonces (NIST SP

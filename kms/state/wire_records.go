@@ -115,6 +115,7 @@ func (v *KeyVersion) appendTo(b []byte) []byte {
 	r.signedIf('a', v.ActiveAt)
 	r.signedIf('b', v.Activated)
 	r.signed('c', v.Created)
+	r.bytesIf('f', v.Fingerprint)
 	r.signedIf('h', v.Suspended)
 	r.text('i', v.KID)
 	r.trueIf('j', v.Imported)
@@ -144,6 +145,8 @@ func (v *KeyVersion) read(r *reader) {
 			v.Activated = r.signedIf()
 		case 'c':
 			v.Created = r.signed()
+		case 'f':
+			v.Fingerprint = r.bytesIf()
 		case 'h':
 			v.Suspended = r.signedIf()
 		case 'i':

@@ -19,6 +19,8 @@ type Generated struct {
 	Public []byte // SPKI, DER; nil for symmetric keys
 	Sealed []byte // the private half, as the barrier sealed it
 	KID    string // RFC 7638 thumbprint; 16 random bytes in base64url for symmetric keys
+
+	Fingerprint []byte // where Imported asks for one
 }
 
 // Generate spends p on a new key of typ, sealed as version number of name on

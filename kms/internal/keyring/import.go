@@ -4,6 +4,7 @@ import (
 	"crypto"
 	"crypto/rand"
 	"crypto/rsa"
+	"crypto/sha256"
 	"errors"
 
 	"github.com/tink-crypto/tink-go/v2/kwp/subtle"
@@ -23,6 +24,8 @@ type Imported struct {
 	Hash       string // of OAEP: SHA1, SHA224, SHA256 or "", SHA384, SHA512
 	MinSize    int    // bytes of an hmac key at least; 0 for MinKeySize
 	KID        string // "" for what Generate gives
+
+	Fingerprint bool // of an hmac key: return a hash that is the same at every import of it
 }
 
 // MaxImported is how long a ciphertext can be that unwraps: that of the longest
@@ -103,6 +106,13 @@ func (s *session) adoptImported(v *state.KeyVersion, i *Imported) (*Generated, i
 	g, err := settle(s.b, v, h)
 	if err != nil || v.Type != state.HMAC {
 		return g, 0, err
+	}
+	if i.Fingerprint {
+		// Behind a label: HMAC uses the bare hash of a long key in its place.
+		sum := sha256.New()
+		sum.Write([]byte("signet key fingerprint v1\x00"))
+		sum.Write(plain)
+		g.Fingerprint = sum.Sum(nil)
 	}
 	return g, len(plain), nil
 }

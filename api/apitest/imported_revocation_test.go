@@ -1,0 +1,114 @@
+package apitest_test
+
+import (
+	"crypto"
+	"crypto/elliptic"
+	"crypto/rand"
+	"fmt"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/api/apitest"
+)
+
+// The cases share a node, because its wrapping key is slow to make.
+func TestRevocationsUnderImportedKeys(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t, apitest.Durability("os"))
+	o := outsider{t, n}
+	issuer := func(iss, alg, kid string, key crypto.PrivateKey) object {
+		return object{
+			"issuer": iss, "alg": alg, "deletion_allowed": true,
+			"import": object{"ciphertext": o.wrapped(key), "kid": kid, "token_ttl": "1h"},
+		}
+	}
+	const year2100 = 4_102_444_800
+
+	t.Run("a compromised secret", func(t *testing.T) {
+		secret := []byte(rand.Text() + rand.Text())
+		n.Must("jwt/issuers/leaked", issuer("leaked", "HS256", "a", secret))
+		again := func(kid string) object { return object{"import": object{"ciphertext": o.wrapped(secret), "kid": kid}} }
+		n.Must("jwt/rotate/leaked", again("b"))
+		token := signedWithType(t, "", "HS256", "", secret, object{"iss": "leaked", "exp": year2100})
+		wantWarning(t, n.Must("jwt/compromise/leaked", object{"kid": "a"}), "version 2 of the issuer leaked")
+		wantReasonAt(t, n, "leaked", token, "key_compromised")
+		n.Must("jwt/issuers/leaked/state", object{"kid": "a", "state": "destroyed"})
+		wantReasonAt(t, n, "leaked", token, "key_compromised")
+		wantError(t, n.Post("jwt/rotate/leaked", n.Root(), again("c")), 400, "bad_request")
+		wantError(t, n.Post("jwt/issuers/next", n.Root(), issuer("next", "HS256", "c", secret)), 400, "bad_request")
+
+		fresh := []byte(rand.Text() + rand.Text())
+		wantStatus(t, n.Post("jwt/rotate/leaked", n.Root(), object{"import": object{"ciphertext": o.wrapped(fresh)}}), 200)
+		n.Must("jwt/compromise/leaked", object{"kid": "b"})
+		wantReasonAt(t, n, "leaked", signedWithType(t, "", "HS256", "", fresh, object{"iss": "leaked", "exp": year2100}), "")
+	})
+
+	t.Run("one key at two issuers", func(t *testing.T) {
+		key := newEC(t, elliptic.P256())
+		n.Must("jwt/issuers/blue", issuer("blue", "ES256", "a", key))
+		n.Must("jwt/issuers/green", issuer("green", "ES256", "a", key))
+		n.Must("transit/keys/raw/import", object{"type": "ecdsa-p256", "ciphertext": o.wrapped(key)})
+		token := signedWithType(t, "", "ES256", "", key, object{"iss": "green", "exp": year2100})
+		wantError(t, n.Post("jwt/revoke/blue", n.Root(), object{"token": token}), 400, "bad_request")
+		wantStatus(t, posted(n, "jwt/revocation/blue", n.Root(), url.Values{"token": {token}}), 400)
+
+		n.Policy("blue", `path "jwt/compromise/blue" { capabilities = ["update", "sudo"] }`)
+		limited := newToken(t, n, n.Root(), object{"policies": "blue"}).Text("auth", "client_token")
+		r := n.Post("jwt/compromise/blue", limited, object{"kid": "a", "dry_run": true})
+		if wantWarning(t, r, "may not read"); strings.Contains(r.String(), "green") {
+			t.Errorf("names an issuer that the caller may not read: %s", r)
+		}
+		wantWarning(t, n.Must("jwt/compromise/blue", object{"kid": "a"}), "version 1 of the key raw")
+		wantWarning(t, n.Must("transit/keys/raw/state", object{"version": 1, "state": "compromised"}), "version 1 of the issuer green")
+	})
+
+	t.Run("a token that outlives token_ttl", func(t *testing.T) {
+		key := newEC(t, elliptic.P256())
+		n.Must("jwt/issuers/long", issuer("long", "ES256", "a", key))
+		keptUntil := func(what object, want int64) {
+			t.Helper()
+			r := n.Must("jwt/revoke/long", what)
+			if kept, err := time.Parse(time.RFC3339, r.Text("data", "kept_until")); err != nil || kept.Unix() < want {
+				t.Errorf("%v is forgotten early: %s", what, r)
+			}
+		}
+		nextYear := time.Now().AddDate(1, 0, 0).Unix()
+		keptUntil(object{"sub": "user:1"}, nextYear)
+		keptUntil(object{"jti": "a", "exp": year2100}, year2100)
+		keptUntil(object{"jti": "b"}, nextYear)
+		token := signedWithType(t, "", "ES256", "", key, object{"iss": "long", "jti": "b", "exp": year2100})
+		wantStatus(t, posted(n, "jwt/revocation/long", n.Root(), url.Values{"token": {token}}), 200)
+		keptUntil(object{"jti": "b"}, year2100)
+	})
+
+	t.Run("an application that is deleted between two issuers", func(t *testing.T) {
+		key := newEC(t, elliptic.P256())
+		n.Must("identity/applications/shop", object{})
+		n.Must("jwt/issuers/before", issuer("moved", "ES256", "a", key))
+		wantStatus(t, n.Do("DELETE", "jwt/issuers/before?grace=0", n.Root(), nil), 204)
+		eventually(t, "the issuer is destroyed", func() bool { return n.Do("LIST", "jwt/issuers?deleted=true", n.Root(), nil).Status == 404 })
+		wantStatus(t, n.Do("DELETE", "identity/applications/shop", n.Root(), nil), 204)
+		n.Must("jwt/issuers/after", issuer("moved", "ES256", "a", key))
+		for client, want := range map[string]string{"shop": "revoked", "web": ""} {
+			claims := object{"iss": "moved", "client_id": client, "iat": time.Now().Unix() - 600, "exp": year2100}
+			wantReasonAt(t, n, "after", signedWithType(t, "", "ES256", "a", key, claims), want)
+		}
+	})
+}
+
+func wantReasonAt(t *testing.T, n *apitest.Node, issuer, token, want string) {
+	t.Helper()
+	if got := n.Must("jwt/verify/"+issuer, object{"token": token}).Text("data", "reason"); got != want {
+		t.Errorf("reason %q, want %q", got, want)
+	}
+}
+
+// wantWarning looks for a text in the warnings of the body and of the header.
+func wantWarning(t *testing.T, r apitest.Reply, text string) {
+	t.Helper()
+	if !strings.Contains(fmt.Sprint(r.At("warnings"), r.Header.Values("X-Signet-Warning")), text) {
+		t.Errorf("no warning with %q: %s", text, r)
+	}
+}

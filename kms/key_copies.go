@@ -1,0 +1,44 @@
+package kms
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+)
+
+// warnOfCopies names the other imports of a compromised key. They stay in use, because
+// the caller may have no right to end them. Only those that the caller may read are named.
+func (c *Call) warnOfCopies(compromised *state.KeyVersion) {
+	if compromised == nil || !compromised.Imported {
+		return
+	}
+	var copies []string
+	unnamed := 0
+	c.view.Keys(func(k *state.Key) {
+		c.view.EachVersion(k, func(v *state.KeyVersion) {
+			if v == compromised || !v.SameKey(compromised) || !v.State.MayBecome(state.Compromised) {
+				return
+			}
+			kind, path := "key", issuerMount+"/keys/"
+			if k.Issuer != "" {
+				kind, path = "issuer", "jwt/issuers/"
+			}
+			if c.Caller.Allow(path+k.Name, policy.Read) {
+				copies = append(copies, fmt.Sprintf("version %d of the %s %s", v.Number, kind, k.Name))
+			} else {
+				unnamed++
+			}
+		})
+	})
+	if more := len(copies) - mostNamed; more > 0 {
+		copies = append(copies[:mostNamed], fmt.Sprintf("%d more", more))
+	}
+	if unnamed > 0 {
+		copies = append(copies, fmt.Sprintf("%d that you may not read", unnamed))
+	}
+	if len(copies) > 0 {
+		c.Warnings = append(c.Warnings, "other imports of the same key stay usable until they are marked compromised too: "+strings.Join(copies, ", "))
+	}
+}
