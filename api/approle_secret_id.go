@@ -75,6 +75,7 @@ func (rq *request) destroySecretID(in *wire.SecretIDRef, by func(*wire.SecretIDR
 	if err != nil {
 		return nothing{}, err
 	}
+	ref.Text = kms.SecretIDFrom(credentialToRevoke(ref.Text.Reveal()))
 	ctx, cancel := rq.context()
 	defer cancel()
 	return nothing{}, rq.s.kms.DestroySecretID(ctx, rq.call, rq.vars.get("role"), ref)

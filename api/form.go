@@ -132,6 +132,7 @@ func introspectJWT(rq *request) error {
 // revocationJWT answers RFC 7009.
 func revocationJWT(rq *request) error {
 	form := rq.jwtForm()
+	form.Token = jwtToRevoke(form.Token)
 	ctx, cancel := rq.context()
 	defer cancel()
 	if err := rq.s.kms.RevokeByClient(ctx, rq.call, rq.vars.get("issuer"), form); err != nil {

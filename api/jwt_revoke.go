@@ -9,7 +9,7 @@ import (
 
 func revocationOf(in *wire.JWTRevocation) kms.JWTRevocation {
 	return kms.JWTRevocation{
-		Token: in.Token.Reveal(), JTI: in.JTI, Expires: in.Expires.Value, Subject: in.Subject, ClientID: in.ClientID, IssuedBefore: in.IssuedBefore.Value,
+		Token: jwtToRevoke(in.Token.Reveal()), JTI: in.JTI, Expires: in.Expires.Value, Subject: in.Subject, ClientID: in.ClientID, IssuedBefore: in.IssuedBefore.Value,
 	}
 }
 

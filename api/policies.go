@@ -25,6 +25,9 @@ func writePolicy(rq *request, in *wire.PolicyRequest) (nothing, error) {
 	err := rq.s.kms.WritePolicy(ctx, rq.call, rq.vars.get("policy"), text)
 	if err == nil {
 		rq.call.WarnOfRules(&rq.call.Asides, text, rq.s.router.serves)
+		if escapedRule.MatchString(text) {
+			rq.call.Asides = append(rq.call.Asides, `a rule behind \n is part of a comment and does nothing: send a line break in its place`)
+		}
 	}
 	return nothing{}, err
 }

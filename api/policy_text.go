@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"encoding/base64"
+	"regexp"
 	"strings"
 
 	"github.com/go-json-experiment/json"
@@ -10,6 +11,9 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/kms"
 )
+
+// escapedRule is a rule behind an escaped line break. In a text that parses it is in a comment.
+var escapedRule = regexp.MustCompile(`\\n(?:\\t|[ \t])*path[ \t]*\\?"`)
 
 // policyText is the text of a policy in what a client sent for it. Like Vault it takes base64.
 // It also takes what programs print of a policy: a string of JSON, an object with the text as

@@ -149,6 +149,7 @@ func revokeOrphan(rq *request, in *wire.TokenRequest) (nothing, error) {
 }
 
 func (rq *request) revoke(ref kms.TokenRef, orphan bool) (nothing, error) {
+	ref.Token = kms.TokenFrom(credentialToRevoke(ref.Token.Reveal()))
 	ctx, cancel := rq.context()
 	defer cancel()
 	return nothing{}, rq.s.kms.RevokeToken(ctx, rq.call, ref, orphan)
