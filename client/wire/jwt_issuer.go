@@ -28,8 +28,8 @@ type IssuerImport struct {
 	HashFunction String `json:"hash_function,omitzero"` // default SHA256
 	KID          String `json:"kid,omitzero"`           // default: the RFC 7638 thumbprint; that of the former signer keeps its tokens verifying
 
-	// TokenTTL is how long the tokens of the former signer live at most. Their revocations
-	// are remembered for as long, and their key stays published for as long after the next
+	// TokenTTL is how long the tokens of the former signer live at most. Their key stays
+	// published, and accepts them, for as long after the next
 	// rotation. Default: 10 years, the most that there is.
 	TokenTTL Duration `json:"token_ttl,omitzero"`
 }

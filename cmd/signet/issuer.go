@@ -68,7 +68,7 @@ paths that "signet issuer read" shows, or say --jwks-uri.
 
 With --import the key is one that signed elsewhere until now. With the --kid that its
 tokens name, they go on verifying here and everywhere. Say with --token-ttl how long
-they live: for that long their revocations are remembered, and the key stays published
+they live: for that long the key stays published, and accepts them,
 after the next rotation. Without it that is ten years. The file is wrapped on this
 machine; destroy it when a token of the former signer verifies.
 
