@@ -90,3 +90,22 @@ func TestALargeRequestTakesATurn(t *testing.T) {
 		rq.doneWorking()
 	}
 }
+
+// Revocations and shares are read even when large bodies hold all of their memory.
+func TestSmallBodiesHaveTheirOwnRoom(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	for _, b := range []*budget{s.bodies, s.strangers} {
+		if !b.large.take(b.large.most, holders{}) {
+			t.Fatal("the pool is in use")
+		}
+	}
+	for path, body := range map[string]string{"/v1/auth/token/revoke": `{"token":"none"}`, "/v1/sys/unseal": `{"reset":true}`} {
+		if w := do(s, "POST", path, rootToken, body); w.Code/100 != 2 {
+			t.Errorf("a small body to %s: %d %s", path, w.Code, w.Body)
+		}
+		if w := do(s, "POST", path, rootToken, body+strings.Repeat(" ", block)); w.Code != http.StatusServiceUnavailable {
+			t.Errorf("a large body to %s: %d %s", path, w.Code, w.Body)
+		}
+	}
+}

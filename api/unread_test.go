@@ -2,6 +2,7 @@ package api
 
 import (
 	"bufio"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net"
@@ -125,4 +126,40 @@ func TestTheAnswerToASlowBody(t *testing.T) {
 	time.Sleep(300 * time.Millisecond)
 	send(t, conn, body[smallBody:])
 	wantAnswer(t, conn, http.StatusOK)
+}
+
+// A caller without any capability at the path is refused, and not asked for its body.
+func TestNoBodyIsReadWithoutACapability(t *testing.T) {
+	t.Parallel()
+	s, dial := listen(t, nil)
+	var made struct {
+		Auth struct {
+			Token string `json:"client_token"`
+		}
+	}
+	w := do(s, "POST", "/v1/auth/token/create", rootToken, `{"policies":["default"]}`)
+	if err := json.Unmarshal(w.Body.Bytes(), &made); err != nil || made.Auth.Token == "" {
+		t.Fatalf("no token: %d, %v", w.Code, err)
+	}
+	head := headOf("POST", "/v1/transit/sign/web", "Content-Length: 2000000", "Expect: 100-continue")
+	for token, status := range map[string]int{rootToken: http.StatusContinue, made.Auth.Token: http.StatusForbidden} {
+		conn := dial()
+		send(t, conn, strings.Replace(head, rootToken, token, 1))
+		wantAnswer(t, conn, status)
+	}
+}
+
+// A small body that stalls is refused after the server's read timeout, which is shorter than
+// the time for a large one.
+func TestASmallBodyThatStalls(t *testing.T) {
+	t.Parallel()
+	_, dial := listen(t, func(web *http.Server) {
+		if web.ReadTimeout == 0 || web.ReadTimeout > headerTime+smallBodyTime {
+			t.Errorf("the read timeout is %v", web.ReadTimeout)
+		}
+		web.ReadTimeout = 200 * time.Millisecond
+	})
+	conn := dial()
+	send(t, conn, headOf("POST", "/v1/transit/sign/web", fmt.Sprint("Content-Length: ", smallBody))+"{")
+	wantAnswer(t, conn, http.StatusBadRequest)
 }

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
 )
 
 // Each request looks at all parents of its token, so a chain of them has an end; an orphan
@@ -71,5 +73,19 @@ func TestTheAPIAddressOfAMemberIsOne(t *testing.T) {
 		if (err == nil) != good {
 			t.Errorf("%.40q: %v", address, err)
 		}
+	}
+}
+
+// The API address of a node that joins is checked too.
+func TestTheAPIAddressOfAJoiningNodeIsOne(t *testing.T) {
+	n := newNode(t)
+	token := state.JoinToken{ID: "j", Hash: randomBytes(32), NodeID: "n2", Suffrage: "voter", Expire: time.Now().Add(time.Hour).UnixNano()}
+	if _, err := n.propose(t.Context(), randomBytes(16), &state.CreateJoinToken{Token: token}); err != nil {
+		t.Fatal(err)
+	}
+	req := &AdmitRequest{TokenID: "j", NodeID: "n2", Incarnation: "first", Address: "127.0.0.1:8201", APIAddress: "call me"}
+	req.Proof = req.proof(token.Hash)
+	if _, _, err := n.checkAdmit(n.stranger("127.0.0.1"), req); !errors.Is(err, ErrBadRequest) || !strings.Contains(err.Error(), "api_addr") {
+		t.Errorf("an api_addr that is no URL: %v", err)
 	}
 }

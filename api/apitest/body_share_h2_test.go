@@ -13,10 +13,12 @@ import (
 )
 
 // The streams of one HTTP/2 connection are held to the same: half-sent bodies stop nobody
-// else, and a refusal comes while the body is still being sent.
+// else, and a refusal comes while the body is still being sent. They go to a follower,
+// which has to forward the revocation.
 func TestHalfSentBodiesOverHTTP2(t *testing.T) {
-	cert, key := certificate(t)
-	n := nodeWithKeys(t, apitest.TLS(cert, key), apitest.Durability("os"))
+	t.Parallel()
+	n := apitest.NewCluster(t, 3, apitest.TLS(certificate(t)), apitest.Durability("os")).Followers()[0]
+	n.Must("transit/keys/web", object{"type": "ecdsa-p256"})
 	transport := n.Transport()
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2)}}
 	transport.DialContext, transport.ForceAttemptHTTP2 = dialer.DialContext, true
@@ -58,5 +60,5 @@ func TestHalfSentBodiesOverHTTP2(t *testing.T) {
 	time.Sleep(200 * time.Millisecond) // until they are read
 	wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200)
 	wantStatus(t, n.Post("auth/token/revoke", n.Root(), object{"token": token}), 204)
-	wantStatus(t, n.Get("sys/health", ""), 200)
+	wantStatus(t, n.Get("sys/health?standbyok=true", ""), 200)
 }

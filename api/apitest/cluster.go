@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -122,7 +123,15 @@ func (c *Cluster) Join(n *Node, replica bool) {
 	if !n.Running() {
 		n.Start()
 	}
-	r := n.Do(http.MethodPost, "sys/storage/raft/join", "", map[string]any{"leader_api_addr": n.apiFrom(leader), "join_token": token})
+	body := map[string]any{"leader_api_addr": n.apiFrom(leader), "join_token": token}
+	if leader.o.cert != "" {
+		pem, err := os.ReadFile(leader.o.cert)
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		body["leader_ca_cert"] = string(pem)
+	}
+	r := n.Do(http.MethodPost, "sys/storage/raft/join", "", body)
 	if r.Status != http.StatusOK || r.At("joined") != true {
 		c.t.Fatalf("join of %s: %s", n.id, r)
 	}

@@ -34,16 +34,19 @@ func (q racer) acknowledged(t *testing.T, c *apitest.Cluster) apitest.Reply {
 }
 
 // Of two changes that are made at the same time, on one node or on two, none undoes the
-// other: both were acknowledged, so both hold.
+// other: both were acknowledged, so both hold. The third node is asked over HTTP/2.
 func TestNoAcknowledgedChangeIsUndone(t *testing.T) {
 	t.Parallel()
 	const tries = 12
-	c := apitest.NewCluster(t, 3, apitest.Durability("os"))
+	c := apitest.NewCluster(t, 3, apitest.Durability("os"), apitest.TLS(certificate(t)))
+	c.Nodes[2].UseHTTP2()
 	root := c.Nodes[0].Root()
 	must := func(path string, body object) {
 		wantStatus(t, racer{0, root, "POST", path, body}.acknowledged(t, c), 204)
 	}
-	must("sys/policies/acl/maker", object{"policy": `path "auth/*" { capabilities = ["create"] }`})
+	must("sys/policies/acl/maker", object{"policy": `path "auth/*" { capabilities = ["create"] }
+path "jwt/*" { capabilities = ["create"] }`})
+	c.Nodes[0].Must("jwt/issuers/acme", object{"issuer": "https://acme.example"})
 	maker := wantStatus(t, c.Nodes[0].Post("auth/token/create", root, object{"policies": "maker"}), 200).Text("auth", "client_token")
 
 	post := func(node int, path string, body object) racer { return racer{node, root, "POST", path, body} }
@@ -52,7 +55,7 @@ func TestNoAcknowledgedChangeIsUndone(t *testing.T) {
 		name string
 		path string // with the number of the try, where each has a record of its own
 		at   func(i int) (before object, one, two racer)
-		want map[string]string // members of data afterwards
+		want map[string]string // members of data afterwards, nested ones with dots
 		gone bool              // the record may be gone as well
 	}
 	var races []race
@@ -82,6 +85,10 @@ func TestNoAcknowledgedChangeIsUndone(t *testing.T) {
 		}, map[string]string{kind.policies: "[a]"}, false})
 	}
 	races = append(races,
+		race{"profile, by who may only create", "jwt/issuers/acme/profiles/c%d", func(i int) (object, racer, racer) {
+			path := fmt.Sprintf("jwt/issuers/acme/profiles/c%d", i)
+			return nil, post(1, path, object{"typ": "JWT"}), racer{2, maker, "POST", path, object{"typ": "at+jwt"}}
+		}, map[string]string{"profile.typ": "JWT"}, false},
 		race{"rotation of the barrier", "sys/rotate/config", func(int) (object, racer, racer) {
 			const path = "sys/rotate/config"
 			return object{"interval": "24h", "max_operations": 1000}, post(1, path, object{"interval": "48h"}), post(2, path, object{"max_operations": 2000})
@@ -117,7 +124,7 @@ func TestNoAcknowledgedChangeIsUndone(t *testing.T) {
 						continue
 					}
 					for member, want := range r.want {
-						if got := fmt.Sprint(after.At("data", member)); got != want {
+						if got := fmt.Sprint(after.At(strings.Split("data."+member, ".")...)); got != want {
 							lost++
 							t.Logf("try %d: %s is %s, want %s", i, member, got, want)
 							break

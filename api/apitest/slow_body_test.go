@@ -44,7 +44,8 @@ func TestABodyThatComesAfterTheRevocation(t *testing.T) {
 		cert, key := certificate(t)
 		n := apitest.New(t, apitest.TLS(cert, key))
 		transport := n.Transport()
-		transport.ForceAttemptHTTP2 = true
+		transport.Protocols = new(http.Protocols)
+		transport.Protocols.SetHTTP2(true) // and no fallback
 		takeAwayWhileSending(t, n, n, transport)
 	})
 }
