@@ -48,7 +48,7 @@ func (s *Service) DeleteIssuer(ctx context.Context, c *Call, name string, grace 
 			return nil, saying(ErrDeletionNotAllowed, "deletion is not allowed for the issuer %s; set deletion_allowed first", name)
 		}
 		mount = i.Mount
-		return &state.DeleteIssuer{Name: name, Grace: int64(wait)}, nil
+		return &state.DeleteIssuer{Name: name, Grace: int64(wait), Basis: state.BasedOn(c.view.Mount(issuerMount + "/"))}, nil
 	})
 	if err == nil && mount != "" {
 		s.forget(mount, name)

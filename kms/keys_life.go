@@ -83,7 +83,7 @@ func (s *Service) DeleteKey(ctx context.Context, c *Call, ref KeyRef, grace *tim
 		case !k.DeletionAllowed:
 			return nil, saying(ErrDeletionNotAllowed, "error deleting policy %s: deletion is not allowed for this key; set deletion_allowed with the key's config first", gate.Scrub(ref.Name))
 		}
-		return &state.DeleteKey{Mount: k.Mount, Name: k.Name, Grace: int64(wait)}, nil
+		return &state.DeleteKey{Mount: k.Mount, Name: k.Name, Grace: int64(wait), Basis: state.BasedOn(c.view.Mount(ref.Mount + "/"))}, nil
 	})
 	if err == nil && mount != "" {
 		s.forget(mount, ref.Name)

@@ -167,6 +167,9 @@ func (c *DeleteIssuer) apply(tx *txn) error {
 	if err != nil {
 		return err
 	}
+	if err := current(c.Basis, tx.mount(old.Mount)); err != nil {
+		return err
+	}
 	if !old.DeletionAllowed {
 		return ErrDeletionNotAllowed
 	}

@@ -48,14 +48,7 @@ func (c *ReserveEncryptions) recall(tx *txn) any {
 	return nil
 }
 
-func (tx *txn) mounted(uuid string) bool {
-	found := false
-	tx.mounts.Root().Walk(func(_ []byte, m *Mount) bool {
-		found = m.UUID == uuid
-		return found
-	})
-	return found
-}
+func (tx *txn) mounted(uuid string) bool { return tx.mount(uuid) != nil }
 
 // FirstVersion is the number that the first version of a new key takes: 1, or
 // the one after all that a destroyed key of the same name ever used.
@@ -167,6 +160,9 @@ func (c *ConfigKey) apply(tx *txn) error {
 }
 
 func (c *DeleteKey) apply(tx *txn) error {
+	if err := current(c.Basis, tx.mount(c.Mount)); err != nil {
+		return err
+	}
 	old, err := tx.usable(c.Mount, c.Name)
 	if err != nil {
 		return err

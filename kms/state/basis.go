@@ -59,6 +59,8 @@ func (c *SetAutopilot) at(uint64) Command   { d := *c; d.Basis = Basis{}; return
 func (c *ConfigIssuer) at(uint64) Command   { d := *c; d.Basis = Basis{}; return &d }
 func (c *CreateToken) at(uint64) Command    { d := *c; d.Basis = Basis{}; return &d }
 func (c *CreateSecretID) at(uint64) Command { d := *c; d.Basis = Basis{}; return &d }
+func (c *DeleteKey) at(uint64) Command      { d := *c; d.Basis = Basis{}; return &d }
+func (c *DeleteIssuer) at(uint64) Command   { d := *c; d.Basis = Basis{}; return &d }
 func (c *RenewToken) at(uint64) Command     { d := *c; d.Basis, d.Role = Basis{}, ""; return &d }
 
 // Roles got their token type, and policies in capitals, at the same level.

@@ -22,7 +22,11 @@ func basedCommands() []based {
 	profile := func(ttl int64) Profile {
 		return Profile{Issuer: "acme", Name: "p", Definition: []byte("{}"), MaxTTL: ttl}
 	}
+	readMount := func(s *State) Basis { return BasedOn(s.Mount("transit/")) }
+	changeMount := []Command{&ConfigMount{UUID: testMount, Grace: 1}, &ConfigMount{UUID: testMount, Grace: 2}}
 	return []based{
+		{"deletion of a key", func(b Basis) Command { return &DeleteKey{Mount: testMount, Name: "web", Basis: b} }, readMount, changeMount},
+		{"deletion of an issuer", func(b Basis) Command { return &DeleteIssuer{Name: "acme", Basis: b} }, readMount, changeMount},
 		{"token role", func(b Basis) Command { return &PutTokenRole{Role: role(9), Basis: b} },
 			func(s *State) Basis { return BasedOn(s.TokenRole("r")) },
 			[]Command{&PutTokenRole{Role: role(1)}, &PutTokenRole{Role: role(2)}, &DeleteTokenRole{Name: "r"}}},

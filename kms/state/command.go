@@ -142,6 +142,7 @@ type DeleteKey struct {
 	Mount string `codec:"m"`
 	Name  string `codec:"n"`
 	Grace int64  `codec:"g,omitempty"` // nanoseconds
+	Basis        // the mount, whose grace period allowed Grace
 }
 
 // DestroyKey erases a deleted key whose grace period is over, with all its

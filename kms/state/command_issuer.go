@@ -26,6 +26,7 @@ type ConfigIssuer struct {
 type DeleteIssuer struct {
 	Name  string `codec:"n"`
 	Grace int64  `codec:"g,omitempty"` // nanoseconds
+	Basis        // the mount of its key, whose grace period allowed Grace
 }
 
 // UndeleteIssuer puts a deleted issuer back to use. Result: *Issuer.

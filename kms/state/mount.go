@@ -13,13 +13,20 @@ type ConfigMount struct {
 // Kind is KindConfigMount.
 func (*ConfigMount) Kind() Kind { return KindConfigMount }
 
-func (c *ConfigMount) apply(tx *txn) error {
-	var old *Mount
+// mount finds a mount by its UUID; nil if there is none.
+func (tx *txn) mount(uuid string) (found *Mount) {
 	tx.mounts.Root().Walk(func(_ []byte, m *Mount) bool {
-		old = m
-		return m.UUID == c.UUID
+		if m.UUID == uuid {
+			found = m
+		}
+		return found != nil
 	})
-	if old == nil || old.UUID != c.UUID {
+	return found
+}
+
+func (c *ConfigMount) apply(tx *txn) error {
+	old := tx.mount(c.UUID)
+	if old == nil {
 		return ErrMountMissing
 	}
 	if err := current(c.Basis, old); err != nil {
