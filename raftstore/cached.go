@@ -9,6 +9,15 @@ type cached struct {
 	store *Store
 }
 
+// GetLog implements raft.LogStore. Entries before a gap count as compacted. raft keeps them when
+// it installs a snapshot, committed or not, and as a leader would send them as committed.
+func (c cached) GetLog(index uint64, l *raft.Log) error {
+	if index < c.store.records.runStart.Load() {
+		return raft.ErrLogNotFound
+	}
+	return c.LogCache.GetLog(index, l)
+}
+
 // StoreLog implements raft.LogStore.
 func (c cached) StoreLog(l *raft.Log) error { return c.StoreLogs([]*raft.Log{l}) }
 

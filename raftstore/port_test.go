@@ -95,7 +95,7 @@ func (c *meshed) open(i int) {
 	c.t.Helper()
 	c.books[i] = newBook()
 	o := c.options
-	o.Dir, o.NodeID, o.Listen, o.TrailingLogs = c.dirs[i], fmt.Sprint("node", i), "127.0.0.1:0", 1
+	o.Dir, o.NodeID, o.Listen, o.TrailingLogs = c.dirs[i], fmt.Sprint("node", i), "127.0.0.1:0", max(1, o.TrailingLogs)
 	s, err := Open(o, c.books[i])
 	must(c.t, err)
 	c.t.Cleanup(func() { s.Close() })

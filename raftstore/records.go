@@ -24,6 +24,9 @@ type records struct {
 	broken atomic.Bool // a write has failed
 	pace   pace        // of StoreLogs
 
+	runStart atomic.Uint64 // first index after the last gap: see cached.GetLog
+	last     uint64        // of the entry stored last; StoreLogs alone uses it
+
 	applied  func() uint64     // the last entry that the machine was given
 	appended func(bytes int64) // is told how long the entries are that were put in; nil: nobody is. Set before raft has them
 }
@@ -69,7 +72,9 @@ func openRecords(d *dataDir, fail func(error)) (*records, logShape, error) {
 	case err != nil: // the file was sound a moment ago: the disk is full, or worse
 		return nil, logShape{}, fmt.Errorf("%w: %s: %w", ErrStorageFailed, path, err)
 	}
-	return &records{store: bolt, path: path, fail: fail, applied: func() uint64 { return 0 }}, shape, nil
+	r := &records{store: bolt, path: path, fail: fail, last: shape.last, applied: func() uint64 { return 0 }}
+	r.runStart.Store(shape.runStart)
+	return r, shape, nil
 }
 
 // openBolt opens a bolt file. Every transaction is synced. The free list is not
@@ -182,6 +187,10 @@ func (r *records) StoreLogs(logs []*raft.Log) error {
 		copies[i] = *l
 		copies[i].Extensions = entrySum(l)
 		sealed[i] = &copies[i]
+		if l.Index > r.last+1 || l.Index < r.runStart.Load() {
+			r.runStart.Store(l.Index)
+		}
+		r.last = l.Index
 	}
 	r.pace.begin(time.Now())
 	defer func() { r.pace.end(time.Now()) }()

@@ -87,7 +87,8 @@ func (r *Recovery) open() (err error) {
 }
 
 // scan finds raft's configuration: that of the newest snapshot, or of an entry after
-// it.
+// it. Earlier entries are not read: if the snapshot came from a leader, they are outdated and
+// a gap follows them.
 func (r *Recovery) scan() error {
 	metas, err := r.store.snapshots.List()
 	if err != nil {
@@ -96,15 +97,11 @@ func (r *Recovery) scan() error {
 	if len(metas) > 0 {
 		r.config, r.found.LastIndex, r.found.LastTerm = metas[0].Configuration, metas[0].Index, metas[0].Term
 	}
-	first, err := r.store.records.FirstIndex()
-	if err != nil {
-		return err
-	}
 	last, err := r.store.records.LastIndex()
 	if err != nil {
 		return err
 	}
-	for i := max(first, 1); i <= last; i++ {
+	for i := r.found.LastIndex + 1; i <= last; i++ {
 		var entry raft.Log
 		if err := r.store.records.GetLog(i, &entry); err != nil {
 			return err
@@ -112,9 +109,7 @@ func (r *Recovery) scan() error {
 		if entry.Type == raft.LogConfiguration {
 			r.config = raft.DecodeConfiguration(entry.Data)
 		}
-		if i >= r.found.LastIndex {
-			r.found.LastIndex, r.found.LastTerm = entry.Index, entry.Term
-		}
+		r.found.LastIndex, r.found.LastTerm = entry.Index, entry.Term
 	}
 	for _, server := range r.config.Servers {
 		r.found.Servers = append(r.found.Servers, Server{NodeID: string(server.ID), Voter: server.Suffrage == raft.Voter})

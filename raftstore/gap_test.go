@@ -1,0 +1,110 @@
+package raftstore
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/hashicorp/raft"
+)
+
+// When a node installs a snapshot, raft keeps the end of its old log. Those entries are older
+// than the snapshot, need not be committed, and a gap follows them.
+
+// catchUpBySnapshot starts a closed node after the leader, node0, has compacted its log.
+func (c *meshed) catchUpBySnapshot(i int) {
+	c.t.Helper()
+	must(c.t, c.stores[0].Snapshot(testContext(c.t)))
+	c.options.TrailingLogs = 512
+	c.open(i)
+	c.admit(i)
+	must(c.t, c.stores[i].SetRoster(c.roster))
+	must(c.t, c.stores[0].SetRoster(c.roster))
+	until(c.t, "it has the snapshot", func() bool { return slices.Equal(c.books[i].read(), c.books[0].read()) })
+}
+
+func TestASurvivorThatCaughtUpBySnapshot(t *testing.T) {
+	t.Parallel()
+	for name, later := range map[string][]string{"its log ends before the snapshot": nil, "its log goes on after it": {"four"}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := newMesh(t, 3)
+			propose(t, c.stores[0], "one")
+			c.all("one")
+			must(t, c.stores[2].Close())
+			must(t, c.stores[0].raft.Load().DemoteVoter("node2", 0, 0).Error())
+			propose(t, c.stores[0], "two")
+			propose(t, c.stores[0], "three")
+			c.catchUpBySnapshot(2)
+			for _, entry := range later {
+				propose(t, c.stores[0], entry)
+			}
+			want := append([]string{"one", "two", "three"}, later...)
+			c.all(want...)
+			for _, s := range c.stores {
+				must(t, s.Close())
+			}
+			b := newBook()
+			r, err := OpenRecovery(c.stores[2].opts, b)
+			must(t, err)
+			defer r.Close()
+			if servers := r.Survivor().Servers; !slices.Contains(servers, Server{NodeID: "node2"}) {
+				t.Errorf("the configuration is from before the demotion: %v", servers)
+			}
+			_, err = r.Give([]string{"node0", "node1"})
+			must(t, err)
+			if got := b.read(); !slices.Equal(got, want) {
+				t.Errorf("recovered %q", got)
+			}
+		})
+	}
+}
+
+func TestALeaderSendsNothingFromBeforeAGap(t *testing.T) {
+	t.Parallel()
+	c := newMesh(t, 3)
+	propose(t, c.stores[0], "one")
+	c.all("one")
+	must(t, c.stores[2].Close())
+	// The log of a leader that was cut off: more uncommitted entries than one append carries.
+	r, err := OpenRecovery(c.stores[2].opts, newBook())
+	must(t, err)
+	var leftovers []*raft.Log
+	for i := range uint64(70) {
+		leftovers = append(leftovers, &raft.Log{Index: r.found.LastIndex + 1 + i, Term: r.found.LastTerm, Data: []byte("uncommitted")})
+	}
+	must(t, r.store.records.StoreLogs(leftovers))
+	must(t, r.Close())
+	for range 80 {
+		c.stores[0].Enqueue([]byte("more"))
+	}
+	propose(t, c.stores[0], "last")
+	c.catchUpBySnapshot(2)
+	c.spread()
+	propose(t, c.stores[0], "after")
+	c.all(c.books[0].read()...)
+	must(t, c.stores[0].Transfer(testContext(t), "node2"))
+	until(t, "node2 leads", c.stores[2].Leading)
+
+	b := &onlyCommitted{newBook(), t}
+	s, err := Open(Options{Dir: t.TempDir(), NodeID: "node3", Listen: "127.0.0.1:0"}, b)
+	must(t, err)
+	defer s.Close()
+	c.stores = append(c.stores, s)
+	c.admit(3)
+	c.spread()
+	must(t, c.stores[2].AddReplica(testContext(t), "node3"))
+	must(t, s.Join(c.roster, c.ca.sign(t, "node3", s.identity.Public)))
+	until(t, "the new node has everything", func() bool { return slices.Equal(b.read(), c.books[0].read()) })
+}
+
+type onlyCommitted struct {
+	*book
+	t *testing.T
+}
+
+func (b *onlyCommitted) Apply(index uint64, entry []byte) any {
+	if string(entry) == "uncommitted" && !b.t.Failed() {
+		b.t.Errorf("entry %d was applied and never committed", index)
+	}
+	return b.book.Apply(index, entry)
+}
