@@ -130,6 +130,7 @@ func (m *merging) mergeVersions(k, o *Key) {
 			m.sharedVersion(k, own, v)
 		}
 	})
+	m.eraseCompromised(k)
 	if o.Latest > k.Latest && !forked {
 		m.b.Versions(o.Mount, o.Name, k.Latest+1, o.Latest, m.bringVersion)
 		k.Latest, k.Signer, k.Imported = o.Latest, o.Signer, o.Imported
@@ -138,6 +139,26 @@ func (m *merging) mergeVersions(k, o *Key) {
 	}
 	if m.knows(2) && signer != nil {
 		m.mergeSigner(k, signer, o)
+	}
+}
+
+// eraseCompromised destroys the versions of an issuer's key that the backup knows as
+// compromised by their barred kid alone: it has dropped their records.
+func (m *merging) eraseCompromised(k *Key) {
+	i := m.b.Issuer(k.Issuer)
+	if i == nil || !m.knows(2) {
+		return
+	}
+	key := m.b.issuedKeyOf(i.URL)
+	for _, v := range m.versionsOf(k.Mount, k.Name) {
+		dropped := m.b.Version(k.Mount, k.Name, v.Number) == nil
+		if dropped && v.State.MayBecome(Compromised) && m.b.KeptUntil(key.barred(v.KID)) == nanosOf(endOfTime) {
+			bad := *v
+			bad.Compromised = m.next.Time
+			m.erase(&bad)
+			m.touch(k)
+			m.of(OfVersions).Revoked.add(m.versionName(v))
+		}
 	}
 }
 

@@ -83,7 +83,10 @@ func (s *State) Tombstones() *Tombstones {
 		t.keys = append(t.keys, l)
 		return false
 	})
+	var previous *KeyVersion
 	s.versions.Root().Walk(func(_ []byte, v *KeyVersion) bool {
+		t.addDropped(previous, v)
+		previous = v
 		is, suspended := v.State, v.Suspended
 		if s.Waits(v) { // the next restore suspends it anew, and it is enabled with the others
 			is, suspended = v.whenEnabled(), 0
@@ -105,6 +108,18 @@ func (s *State) Tombstones() *Tombstones {
 		return false
 	})
 	return t
+}
+
+// addDropped adds the versions between two consecutive records of a key. They were destroyed,
+// and their records dropped: see keepDestroyed. A backup may still have them alive.
+func (t *Tombstones) addDropped(previous, next *KeyVersion) {
+	if previous == nil || previous.Mount != next.Mount || previous.Name != next.Name {
+		return
+	}
+	for n := previous.Number + 1; n < next.Number; n++ {
+		// The time was dropped too; that of the next record stands in for it.
+		t.versions = append(t.versions, &EndedVersion{Mount: next.Mount, Name: next.Name, Number: n, State: Destroyed, Destroyed: next.Created})
+	}
 }
 
 // TombstoneCounts is how much tombstones tell of.
