@@ -1,6 +1,9 @@
 package state
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // How long an entry is kept beyond the end of what it refuses, in seconds: the
 // longest leeway that any issuer can be set to, and time for clocks that differ.
@@ -74,6 +77,17 @@ func (tx *txn) keptLongest() uint32 { return minutesUp(later(tx.next.Time, nanos
 // Nobody can tell from an entry whose issuer's it is, so those of all are kept.
 func (tx *txn) keepCutOffs(i *Issuer) {
 	tx.issued.keepCutOffs(tx.keptForAll(i))
+}
+
+// keepCutOffsForImports is keepCutOffs for the keys that were imported below feature level 2,
+// where entries did not outlive the tokens of the profiles.
+func (tx *txn) keepCutOffsForImports() {
+	tx.issuers.Root().Walk(func(_ []byte, i *Issuer) bool {
+		if slices.ContainsFunc(tx.versionsOf(i.Mount, i.Name), func(v *KeyVersion) bool { return v.Imported }) {
+			tx.keepCutOffs(i)
+		}
+		return false
+	})
 }
 
 func (c *RevokeIssued) apply(tx *txn) error {

@@ -47,6 +47,7 @@ func (c *SetClusterLevel) apply(tx *txn) error {
 	tx.barKeys(tx.versions.Root())
 	if tx.knows(2) {
 		tx.endRenewals(tx.roleDeleted)
+		tx.keepCutOffsForImports()
 	}
 	return nil
 }

@@ -52,3 +52,17 @@ func TestAFingerprintIsLeftOutDuringAnUpgrade(t *testing.T) {
 		}
 	}
 }
+
+// Below feature level 2 an entry is kept for as long as the tokens of the profiles live.
+func TestTheUpgradeKeepsRevocationsForAFormerSignersTokens(t *testing.T) {
+	m := newMachine(t)
+	i := m.takeOver("legacy", "https://a.example", "old", 0)
+	id := m.key(i).Subject("user:1")
+	m.ok(revoking(i, Revocation{ID: bytesOf(id), CutOff: true}))
+	m.raise()
+	m.after(365 * 24 * 3600)
+	m.ok(&Tick{})
+	if m.s.CutOff(id) == 0 {
+		t.Error("the subject's tokens are active again")
+	}
+}
