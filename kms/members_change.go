@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/signet-kms/signet/internal/wall"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore"
 )
@@ -68,14 +69,9 @@ func roomToVote(roster *raftstore.Roster, nodeID string) error {
 // The caller must still be one when the change begins. A change of raft's configuration
 // that was made is not left half done because the caller went meanwhile.
 func (s *Service) changeHere(ctx context.Context, m *memberChange) (replayed bool, err error) {
-	for try := range rosterTries {
+	for range rosterTries {
 		if !s.leading() {
 			return false, ErrNoLeader
-		}
-		if try == 0 {
-			if err := s.stillAuthorised(m); err != nil {
-				return false, err
-			}
 		}
 		var done applied
 		if done, err = s.changeOnce(ctx, m); !errors.Is(err, errMembersChanged) || ctx.Err() != nil {
@@ -90,9 +86,16 @@ func (s *Service) changeHere(ctx context.Context, m *memberChange) (replayed boo
 // the policies that allowed the change.
 // Errors: ErrSealed, those of State.Authorises.
 func (s *Service) stillAuthorised(m *memberChange) error {
+	if m.begun {
+		return nil
+	}
 	v := s.view.Load()
 	if v == nil {
 		return ErrSealed
+	}
+	// The state's time is that of its last command, and no command is made when a token expires.
+	if len(m.Caller) != 0 && !alive(v, v.Token(m.Caller), max(wall.Now().UnixNano(), v.Time)) {
+		return state.ErrCallerGone
 	}
 	return v.Authorises(m.Caller, m.Rights)
 }
@@ -105,6 +108,9 @@ var errMembersChanged = saying(ErrBusy, "%s", state.ErrRosterChanged.Error())
 func (s *Service) changeOnce(ctx context.Context, m *memberChange) (applied, error) {
 	s.changing.Lock() // what is found out here about the voters must be so when the vote is taken
 	defer s.changing.Unlock()
+	if err := s.stillAuthorised(m); err != nil {
+		return applied{}, err
+	}
 	what, nodeID := m.What, m.NodeID
 	roster, err := s.machine.rosterNow()
 	if err != nil {
@@ -122,7 +128,8 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (applied, err
 		return applied{}, fmt.Errorf("%w: without node %s there would be %d voters, and min_quorum is %d", ErrBadRequest, nodeID, len(others), m.minVoters)
 	}
 	if votes && what != memberPromote {
-		if err := s.majorityOf(ctx, others, nodeID); err != nil {
+		noMajority := s.majorityOf(ctx, others, nodeID) // waits for voters that do not answer
+		if err := firstError(s.stillAuthorised(m), noMajority); err != nil {
 			return applied{}, err
 		}
 		if nodeID == s.store.Identity().NodeID { // whoever leads next does the rest
@@ -149,6 +156,7 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (applied, err
 	if err != nil {
 		return applied{}, translate(err)
 	}
+	m.begun = true
 	cmd, err := s.setRoster(roster.With(next), state.SetRoster{})
 	if err != nil {
 		return applied{}, err

@@ -109,7 +109,8 @@ type memberChange struct {
 	Caller   []byte      `json:"caller"`           // see Call.authority
 	Rights   uint64      `json:"rights,omitempty"` // see Call.rights; 0 from a node of feature level 1
 
-	minVoters int // of those that are left when a vote is taken; 0 for any majority
+	minVoters int  // of those that are left when a vote is taken; 0 for any majority
+	begun     bool // raft's configuration has the change, so it is completed whatever becomes of the caller
 }
 
 func (c *Call) memberChange(what, nodeID string) *memberChange {
