@@ -60,7 +60,7 @@ func (s *Service) WriteProfile(ctx context.Context, c *Call, issuer, name string
 		if i.profiles[name] == nil && len(i.profiles) >= maxProfiles {
 			return nil, saying(ErrBadRequest, "the issuer %s has %d profiles already, which is the limit", issuer, maxProfiles)
 		}
-		p, err := c.newProfile(mount, definition)
+		p, err := newProfile(definition, func(e *jose.Encrypt) error { return c.checkEncrypt(mount, e) })
 		if err != nil {
 			return nil, err
 		}
@@ -75,6 +75,20 @@ func (s *Service) WriteProfile(ctx context.Context, c *Call, issuer, name string
 	if p == nil { // told again, and gone since
 		return ProfileInfo{}, ErrProfileNotFound
 	}
+	if first := c.earlier(); c.replayed && first != nil {
+		return repeatedProfile(p, definition, first.Time)
+	}
+	return ProfileInfo{p}, nil
+}
+
+// repeatedProfile answers a repeated write with the definition that it stored at the time written.
+// The present one may be somebody else's, which the caller has no right to read.
+func repeatedProfile(present *state.Profile, definition []byte, written int64) (ProfileInfo, error) {
+	p, err := newProfile(definition, func(*jose.Encrypt) error { return nil }) // checked the first time
+	if err != nil {
+		return ProfileInfo{}, err
+	}
+	p.Issuer, p.Name, p.Created, p.Updated = present.Issuer, present.Name, min(present.Created, written), written
 	return ProfileInfo{p}, nil
 }
 
@@ -83,9 +97,9 @@ func noteProfile(a *gate.Admission, issuer, name string) {
 	note(a, "profile", name)
 }
 
-// newProfile checks a definition and makes the record of it. mount is where keys
-// to encrypt with are.
-func (c *Call) newProfile(mount string, definition []byte) (*state.Profile, error) {
+// newProfile checks a definition and makes the record of it. checkEncrypt checks the
+// key that it encrypts with.
+func newProfile(definition []byte, checkEncrypt func(*jose.Encrypt) error) (*state.Profile, error) {
 	p, err := jose.ParseProfile(definition)
 	if err != nil {
 		return nil, badProfile(err)
@@ -94,7 +108,7 @@ func (c *Call) newProfile(mount string, definition []byte) (*state.Profile, erro
 	if err != nil {
 		return nil, badProfile(err)
 	}
-	if err := c.checkEncrypt(mount, p.Encrypt); err != nil {
+	if err := checkEncrypt(p.Encrypt); err != nil {
 		return nil, err
 	}
 	// What a default is may change with a release, and a profile must not.
