@@ -166,6 +166,10 @@ func TestJWT(t *testing.T) {
 			t.Errorf("%q: %q", text, got)
 		}
 	}
+	// A later line may begin as a token does.
+	if got := JWT(token[:21] + "\n" + token[21:42] + "\n" + token[42:]); got != token {
+		t.Errorf("broken before the payload: %q", got)
+	}
 	// What is no token does not become one.
 	for _, text := range []string{"", token + "=", token + ".", token + "\x00", token + "é", token + ".a.b.c", "x" + token, token + " " + token, "sgt.abc"} {
 		if got := JWT(text); got != text {

@@ -41,7 +41,9 @@ func JWT(text string) string {
 			found = append(found, part)
 		}
 	}
-	if joined := strings.Join(strings.Fields(text), ""); heads == 1 && broken(text) && jwt.MatchString(joined) {
+	// By chance a later line may begin as a token does; two dots are still one token.
+	one := heads == 1 || strings.Count(text, ".") == 2
+	if joined := strings.Join(strings.Fields(text), ""); one && broken(text) && jwt.MatchString(joined) {
 		return joined
 	}
 	if len(found) == 1 {
