@@ -232,7 +232,18 @@ func (s *Service) DeleteApplication(ctx context.Context, c *Call, name string) e
 	defer unlock()
 	_, err = s.write(ctx, c, verb{operation: operation, need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"application": name}
+		c.warnOfUnrevokedJWTs(name)
 		return &state.DeleteApplication{Name: name}, nil
 	})
 	return err
+}
+
+// revokesJWTsLevel is the feature level from which on deleting an application revokes its JWTs.
+const revokesJWTsLevel = 2
+
+// warnOfUnrevokedJWTs warns that the deletion of an application leaves its JWTs active.
+func (c *Call) warnOfUnrevokedJWTs(name string) {
+	if c.view.Membership.Level < revokesJWTsLevel && c.view.Application(name) != nil {
+		c.Asides = append(c.Asides, "the JWTs of the application are not revoked, since not every node is upgraded: revoke them by client_id at each issuer")
+	}
 }

@@ -1,0 +1,18 @@
+package kms
+
+import "testing"
+
+func TestDeletingAnApplicationDuringAnUpgradeWarnsOfItsJWTs(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	for level, want := range map[uint64]int{1: 1, 2: 0} {
+		n.application("web", ApplicationChange{})
+		c := n.rootCall("identity/applications/web")
+		at := *c.view.State
+		at.Membership.Level = level
+		c.view = &view{State: &at, acls: c.view.acls, issuers: c.view.issuers}
+		if c.warnOfUnrevokedJWTs("web"); len(c.Asides) != want {
+			t.Errorf("at level %d: %q", level, c.Asides)
+		}
+	}
+}
