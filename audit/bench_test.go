@@ -5,6 +5,7 @@ import (
 	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/sha256"
+	"encoding/hex"
 	"slices"
 	"sync"
 	"syscall"
@@ -44,7 +45,7 @@ func BenchmarkEncode(b *testing.B) {
 	now := time.Now()
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
-		buf = appendBody(s.append(buf[:0], uint64(i), now), &r, "node-1")
+		buf = appendBody(s.append(appendSeq(buf[:0], uint64(i)), now), &r, "node-1")
 	}
 	b.SetBytes(int64(len(buf)))
 }
@@ -53,7 +54,7 @@ func BenchmarkParse(b *testing.B) {
 	l := openBench(b, DurabilityOS)
 	r := signRecord(l)
 	var s stamper
-	line := appendBody(s.append(nil, 7, time.Now()), &r, "node-1")
+	line := appendBody(s.append(appendSeq(nil, 7), time.Now()), &r, "node-1")
 	b.SetBytes(int64(len(line)))
 	b.ReportAllocs()
 	for b.Loop() {
@@ -137,4 +138,23 @@ func cpuTime() time.Duration {
 	var ru syscall.Rusage
 	syscall.Getrusage(syscall.RUSAGE_SELF, &ru)
 	return time.Duration(ru.Utime.Nano() + ru.Stime.Nano())
+}
+
+// BenchmarkCompress checks and compresses records of signatures. Its baseline is
+// BenchmarkAppendOS, which writes them.
+func BenchmarkCompress(b *testing.B) {
+	l := mustOpen(b, Options{RotateSize: 1 << 40})
+	l.archive.stop()
+	r := signRecord(openBench(b, DurabilityOS))
+	random := make([]byte, 80)
+	for range b.N {
+		rand.Read(random)
+		r.RequestID, r.Input, r.Output = hex.EncodeToString(random[:16]), HashPrefix+hex.EncodeToString(random[16:48]), HashPrefix+hex.EncodeToString(random[48:])
+		mustAppend(b, l, &r)
+	}
+	mustRotate(b, l)
+	b.ResetTimer()
+	s, err := l.archive.dir.compress(b.Context(), 1)
+	must(b, err)
+	b.ReportMetric(float64(s.size)/float64(b.N), "disk-B/op")
 }

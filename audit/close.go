@@ -9,6 +9,7 @@ import (
 // under way are completed, later ones fail with ErrClosed. The error says what
 // could not be written. A second Close does nothing.
 func (l *Log) Close() error {
+	l.archive.stop()
 	if !l.keeper.stop() {
 		return nil
 	}
@@ -30,7 +31,7 @@ func (j *journal) close() error {
 		errs = append(errs, fmt.Errorf("%w; not recorded: %d late records, and the count of %d refused requests", failed, int64(late)+lost, refused))
 	}
 	if !isFatal(failed) {
-		errs = append(errs, j.file.sync())
+		errs = append(errs, j.file.finish())
 	}
 	return errors.Join(append(errs, j.file.close())...)
 }

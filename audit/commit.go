@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"errors"
 	"runtime"
 	"sync"
 	"time"
@@ -21,18 +20,20 @@ type journal struct {
 	wake  chan struct{} // cap 1: the keeper has something to look at
 	fatal chan error    // cap 1: the one fatal error
 
+	flushing sync.Mutex // one flush at a time
+
 	// mu is held for copying into memory, never across a system call.
 	mu      sync.Mutex
 	idle    sync.Cond // of mu: writing became false
 	writing bool      // somebody owns file and spare
-	buf     []byte    // lines of the group being filled
+	buf     []byte    // lines of the group being filled, without their seqs
 	n       int       // records in buf
-	turn    *turn     // of the group being filled; nil when buf is empty
+	turn    *turn     // of the group being filled; nil when nobody has joined it
 	freed   *turn     // one to use again
 	spare   []byte    // the other buffer; owned by whoever is writing
 	stamp   stamper
-	next    uint64 // seq of the next record
-	durable uint64 // seq of the last record committed
+	end     mark      // of the file, as of the last release
+	began   time.Time // likewise
 
 	err      error // why appends are refused (wraps ErrUnavailable); nil when healthy
 	trying   error // what err was, while recovery is writing its first group
@@ -54,7 +55,16 @@ type turn struct {
 	lead     chan struct{} // cap 1: wakes a sleeping leader, who then owns the file
 	done     chan struct{} // closed once err is final; nil without followers
 	err      error
-	requests int64 // Append calls in the group
+	first    uint64    // seq of the first record, once err is final and nil
+	requests int64     // Append calls in the group
+	rotation *rotation // asked for after the group; nil if none is
+}
+
+// rotation is a request to close the active segment, and its result.
+type rotation struct {
+	reason Reason
+	active uint64 // first seq of the active segment afterwards
+	err    error
 }
 
 // keepBuffer is the capacity above which a group's buffer is not used again.
@@ -71,14 +81,44 @@ func (j *journal) append(p *pack, recs []*Record, requests int64) error {
 		j.mu.Unlock()
 		return err
 	}
-	now := j.now()
+	now, before := j.now(), j.n
 	for i := range p.ends {
-		seq := j.put(p.body(i), now)
-		if i < len(recs) {
-			recs[i].Seq, recs[i].Time, recs[i].Node = seq, now.UTC().Round(0), j.node
-		}
+		j.put(p.body(i), now)
 	}
-	t := j.join(requests)
+	first, err := j.await(j.join(requests))
+	if err != nil {
+		return err
+	}
+	for i, r := range recs {
+		r.Seq, r.Time, r.Node = first+uint64(before+i), now.UTC().Round(0), j.node
+	}
+	return nil
+}
+
+// rotate closes the active segment after the group being filled.
+func (j *journal) rotate(reason Reason) (active uint64, err error) {
+	j.mu.Lock()
+	if err := j.refusal(); err != nil {
+		j.mu.Unlock()
+		return 0, err
+	}
+	t := j.join(0)
+	if t.rotation == nil {
+		t.rotation = &rotation{reason: reason}
+	}
+	r := t.rotation
+	if _, err := j.await(t); err != nil {
+		return 0, err
+	}
+	if r.err != nil {
+		return 0, &unavailable{reason: r.err}
+	}
+	return r.active, nil
+}
+
+// await returns when the group of t is committed, by the caller or by another, with
+// the seq of its first record. mu is held, and released.
+func (j *journal) await(t *turn) (first uint64, err error) {
 	switch {
 	case t.led: // follow
 		if t.done == nil {
@@ -87,7 +127,7 @@ func (j *journal) append(p *pack, recs []*Record, requests int64) error {
 		done := t.done
 		j.mu.Unlock()
 		<-done
-		return t.err
+		return t.first, t.err
 	case j.writing: // lead, once the group before is through
 		t.led = true
 		t.lead = make(chan struct{}, 1)
@@ -109,13 +149,10 @@ func (j *journal) refusal() error {
 	return j.err
 }
 
-// put adds one line to the group being filled and returns its seq. mu is held.
-func (j *journal) put(body []byte, at time.Time) uint64 {
-	seq := j.next
-	j.next++
+// put adds one line to the group being filled. mu is held.
+func (j *journal) put(body []byte, at time.Time) {
 	j.n++
-	j.buf = append(j.stamp.append(j.buf, seq, at), body...)
-	return seq
+	j.buf = append(j.stamp.append(j.buf, at), body...)
 }
 
 // join returns the turn of the group being filled. mu is held.
@@ -137,77 +174,84 @@ const gatherYields = 2
 
 // commit writes the group of t, of which the caller is the leader and owns the
 // file.
-func (j *journal) commit(t *turn) error {
+func (j *journal) commit(t *turn) (first uint64, err error) {
 	if j.sync {
 		for range gatherYields {
 			runtime.Gosched()
 		}
 	}
 	j.mu.Lock()
-	b, n, last := j.take()
-	err := j.err // of the group before: this one's seqs are void, and nothing is written
-	if err == nil {
-		err = j.write(b, n, last)
+	b, n := j.take()
+	if err = j.err; err == nil { // else the group before failed, and recovery comes first
+		first, err = j.write(b, n, t.rotation)
 	}
 	if err != nil {
 		j.refused += t.requests
 		j.stats.Refused += uint64(t.requests)
 	}
 	j.release(b)
-	t.err = err
+	t.first, t.err = first, err
 	if t.done == nil { // nobody else knows t
 		*t = turn{}
 		j.freed = t
 		j.mu.Unlock()
-		return err
+		return first, err
 	}
 	j.mu.Unlock()
 	close(t.done)
-	return err
+	return first, err
 }
 
-// take empties the group being filled and returns its lines, how many, and the
-// seq of the last. mu is held; the caller owns spare.
-func (j *journal) take() (b []byte, n int, last uint64) {
+// take empties the group being filled and returns its lines and how many. mu is
+// held; the caller owns spare.
+func (j *journal) take() (b []byte, n int) {
 	b, n = j.buf, j.n
 	j.buf, j.spare, j.n, j.turn = j.spare[:0], nil, 0, nil
-	return b, n, j.next - 1
+	return b, n
 }
 
-// write commits n lines, records how that ended and returns the error their
-// appenders get. mu is held, except while the file is written; the caller owns
-// the file.
-func (j *journal) write(b []byte, n int, last uint64) error {
+// write commits n lines, if there are any, and rotates if that is due or asked for.
+// It returns the seq of the first line, or the error that their appenders get. mu is
+// held, except while the file is written; the caller owns the file.
+func (j *journal) write(b []byte, n int, asked *rotation) (first uint64, err error) {
+	if asked == nil {
+		asked = new(rotation)
+	}
 	j.mu.Unlock()
-	var took time.Duration
 	begin := time.Now()
-	err := j.file.commit(b, j.sync)
-	if j.sync {
-		took = time.Since(begin)
+	if n > 0 {
+		first, err = j.file.commit(b, j.sync)
+	} else {
+		err = j.file.inspect()
+	}
+	took := time.Since(begin)
+	if err == nil {
+		asked.err = j.file.rotateIfDue(asked.reason)
+		if asked.active = j.file.end.segment; isFatal(asked.err) {
+			err = asked.err
+		}
 	}
 	j.mu.Lock()
 	if err != nil {
-		return j.fail(err)
+		return 0, j.fail(err)
 	}
-	if j.dead {
-		return j.err // the disk failed in the background meanwhile
+	if j.dead || n == 0 { // dead: the disk failed in the background meanwhile
+		return 0, j.err
 	}
-	j.durable = last
 	j.stats.Records += uint64(n)
 	j.stats.Groups++
-	j.stats.Bytes += uint64(len(b))
 	if j.sync {
 		j.stats.Syncs++
 		j.stats.LastSync = took
 	} else {
 		j.stats.Unsynced += uint64(n)
 	}
-	return nil
+	return first, nil
 }
 
 // fail makes the log refuse everything for a reason and returns the refusal.
-// Records already gathered behind the failed group are refused too, since their
-// seqs follow on lost ones: their leader finds err set. mu is held.
+// Records already gathered behind the failed group are refused too: their leader
+// finds err set. mu is held.
 func (j *journal) fail(reason error) error {
 	if j.dead {
 		return j.err
@@ -217,17 +261,11 @@ func (j *journal) fail(reason error) error {
 		j.nudge()
 	}
 	j.err = &unavailable{reason: reason}
-	j.next = j.durable + 1
 	if isFatal(reason) {
 		j.dead = true
 		j.fatal <- reason
 	}
 	return j.err
-}
-
-func isFatal(err error) bool {
-	var f *fatalError
-	return errors.As(err, &f)
 }
 
 // nudge lets the keeper look at once, without waiting for it.
@@ -252,6 +290,7 @@ func (j *journal) own() bool {
 // release gives the file to the leader of the next group, or to nobody. b is the
 // buffer written, if any. mu is held.
 func (j *journal) release(b []byte) {
+	j.end, j.began = j.file.end, j.file.began
 	if b != nil && cap(b) <= keepBuffer {
 		j.spare = b[:0]
 	}

@@ -124,19 +124,18 @@ func TestGroupsForm(t *testing.T) {
 	}
 }
 
-// TestFailureRefusesTheNextGroup: what gathered behind a failed group is numbered
-// after records that do not exist, so it is refused although it could be written.
+// TestFailureRefusesTheNextGroup: what gathered behind a failed group is refused
+// although it could be written: recovery comes first.
 func TestFailureRefusesTheNextGroup(t *testing.T) {
 	l := mustOpen(t, Options{})
 	hang(l.journal)
 	errs := gather(t, l, 10)
 	l.journal.mu.Lock()
-	l.journal.next += 5 // the records of the hanging group, say
-	l.journal.fail(errMoved)
+	l.journal.fail(errDirectory)
 	l.journal.mu.Unlock()
 	unhang(l.journal)
 	for range 10 {
-		if err := <-errs; !errors.Is(err, errMoved) {
+		if err := <-errs; !errors.Is(err, errDirectory) {
 			t.Errorf("Append: %v", err)
 		}
 	}

@@ -8,3 +8,6 @@ func datasync(fd int) error {
 	_, err := unix.FcntlInt(uintptr(fd), unix.F_FULLFSYNC, 0)
 	return err
 }
+
+// dropCache does nothing: macOS has no posix_fadvise.
+func dropCache(int, int64) error { return nil }

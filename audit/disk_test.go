@@ -26,7 +26,7 @@ func TestDiskFull(t *testing.T) {
 			for range 3 {
 				mustRefuse(t, l, unix.ENOSPC)
 			}
-			if size, want := fileSize(t, l), l.journal.file.size; size != want {
+			if size, want := fileSize(t, l), l.journal.file.end.size; size != want {
 				t.Errorf("the file has %d bytes, %d of them acknowledged", size, want)
 			}
 			// Still full: no probe may bring it back, nor write anything.
@@ -151,7 +151,7 @@ func TestOpenOnFullDisk(t *testing.T) {
 	mustRefuse(t, l, errFull)
 	free()
 	eventually(t, "service resumes", func() bool { return l.Err() == nil })
-	opens := find(readLog(t, logPath(l)), "audit/open")
+	opens := find(withGaps(t, dir), "audit/open")
 	if len(opens) != 2 || opens[1].Fields["torn_bytes"] == "" {
 		t.Errorf("starts recorded: %+v", opens)
 	}
@@ -164,21 +164,17 @@ func TestLate(t *testing.T) {
 	l := mustOpen(t, Options{Now: c.Now, Node: "n1"})
 	begin := c.Now()
 	l.AppendLate(&Record{Operation: "sys/seal", RequestID: "in time"})
-	if err := os.Rename(logPath(l), logPath(l)+".1"); err != nil {
-		t.Fatal(err)
-	}
+	takeAway(t, l)
 	for i := range 3 {
 		c.add(time.Second)
 		l.AppendLate(&Record{Operation: "sys/unseal", RequestID: fmt.Sprint(i), Items: 5})
 	}
-	mustRefuse(t, l, errMoved)
+	mustRefuse(t, l, errDirectory)
 	if s := l.Stats(); s.LatePending != 3 || s.Refused != 1 {
 		t.Errorf("stats %+v", s)
 	}
 	c.add(time.Hour)
-	if err := os.Rename(logPath(l)+".1", logPath(l)); err != nil {
-		t.Fatal(err)
-	}
+	putBack(t, l)
 	resumed(t, l, 1)
 	recs := readLog(t, logPath(l))
 	if r := recs[1]; r.RequestID != "in time" || r.Late {
@@ -200,18 +196,14 @@ func TestLate(t *testing.T) {
 // TestLateBound: beyond the bound records are counted, and the count is recorded.
 func TestLateBound(t *testing.T) {
 	l := mustOpen(t, Options{})
-	if err := os.Rename(logPath(l), logPath(l)+".1"); err != nil {
-		t.Fatal(err)
-	}
+	takeAway(t, l)
 	for range maxLate + 7 {
 		l.AppendLate(&Record{Operation: "sys/seal"})
 	}
 	if s := l.Stats(); s.LatePending != maxLate || s.LateLost != 7 {
 		t.Errorf("%d kept, %d lost", s.LatePending, s.LateLost)
 	}
-	if err := os.Rename(logPath(l)+".1", logPath(l)); err != nil {
-		t.Fatal(err)
-	}
+	putBack(t, l)
 	resumed(t, l, 0)
 	recs := readLog(t, logPath(l))
 	if n := len(find(recs, "sys/seal")); n != maxLate {
@@ -221,9 +213,7 @@ func TestLateBound(t *testing.T) {
 		t.Errorf("notice says %v", f)
 	}
 	// By size, too.
-	if err := os.Rename(logPath(l), logPath(l)+".1"); err != nil {
-		t.Fatal(err)
-	}
+	takeAway(t, l)
 	for range maxLateBytes/MaxRecord + 50 {
 		l.AppendLate(&Record{Path: strings.Repeat("x", MaxRecord-200)})
 	}
@@ -278,13 +268,9 @@ func TestLateUnderRace(t *testing.T) {
 		})
 	}
 	for range 20 {
-		if err := os.Rename(logPath(l), logPath(l)+".1"); err != nil {
-			t.Fatal(err)
-		}
+		takeAway(t, l)
 		time.Sleep(time.Millisecond)
-		if err := os.Rename(logPath(l)+".1", logPath(l)); err != nil {
-			t.Fatal(err)
-		}
+		putBack(t, l)
 		for l.journal.recover(); l.Err() != nil; l.journal.recover() {
 			time.Sleep(time.Millisecond)
 		}
@@ -294,7 +280,7 @@ func TestLateUnderRace(t *testing.T) {
 		t.Fatal(err)
 	}
 	seen := make(map[string]int)
-	for _, r := range find(readLog(t, logPath(l)), "late") {
+	for _, r := range find(readDir(t, logDir(l)), "late") {
 		seen[r.RequestID]++
 	}
 	for w := range workers {

@@ -9,7 +9,8 @@ import (
 
 // A line is a stamp, {"seq":…,"time":"…", and a body: the rest with its closing
 // brace and newline. The body is encoded by the appending goroutine before it
-// takes any lock; the stamp is put before it under the lock that orders records.
+// takes any lock; the time is put before it under the lock that orders records, and
+// the seq by whoever writes it, so that a header can come between any two groups.
 
 // maxStamp is the longest stamp: a seq of 20 digits and a time of 30 characters.
 const maxStamp = len(`{"seq":,"time":""`) + 20 + 30
@@ -24,15 +25,18 @@ type stamper struct {
 	text   []byte // of second; empty before the first stamp
 }
 
-// append appends the stamp of one record: RFC 3339, UTC, always nine digits of
+// appendSeq begins a line.
+func appendSeq(b []byte, seq uint64) []byte {
+	return strconv.AppendUint(append(b, `{"seq":`...), seq, 10)
+}
+
+// append appends the time of one record: RFC 3339, UTC, always nine digits of
 // nanoseconds.
-func (s *stamper) append(b []byte, seq uint64, at time.Time) []byte {
+func (s *stamper) append(b []byte, at time.Time) []byte {
 	if sec := at.Unix(); sec != s.second || len(s.text) == 0 {
 		s.second = sec
 		s.text = at.UTC().AppendFormat(s.text[:0], stampSeconds)
 	}
-	b = append(b, `{"seq":`...)
-	b = strconv.AppendUint(b, seq, 10)
 	b = append(b, `,"time":"`...)
 	b = append(b, s.text...)
 	b = append(b, '.')

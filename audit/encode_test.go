@@ -27,7 +27,7 @@ func full() Record {
 
 func line(seq uint64, at time.Time, r *Record) []byte {
 	var s stamper
-	return appendBody(s.append(nil, seq, at), r, "node-1")
+	return appendBody(s.append(appendSeq(nil, seq), at), r, "node-1")
 }
 
 // TestFormat pins the bytes: logs are kept for years and read by others.
@@ -147,7 +147,7 @@ func checkLine(t testing.TB, b []byte) Parsed {
 
 func encodeParsed(p Parsed) []byte {
 	var s stamper
-	return appendFields(s.append(nil, p.Seq, p.Time), &p.Record, p.Node, p.Truncated)
+	return appendFields(s.append(appendSeq(nil, p.Seq), p.Time), &p.Record, p.Node, p.Truncated)
 }
 
 // TestOversized: a record that is too long is cut and says so; its short fields

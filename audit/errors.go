@@ -31,20 +31,30 @@ var (
 // Reasons a log can be unavailable for. Their texts appear in sys/health, which
 // anybody may read, so they name no path.
 var (
-	errFull  = errors.New("no space left for the audit log; free space to resume")
-	errMoved = errors.New("the audit log file was removed, renamed or replaced; put it back or restart the node")
-	errSize  = errors.New("the audit log file was cut or extended by someone else; restart the node to check it")
+	errFull      = errors.New("no space left for the audit log; free space to resume")
+	errDirectory = errors.New("the audit directory was removed, renamed or replaced; put it back or restart the node")
+	errSize      = errors.New("the audit log file was cut or extended by someone else; restart the node to check it")
 )
+
+// errTaken is an active segment that others have moved, removed or emptied, as
+// logrotate does. It asks for a rotation, and refuses nothing.
+var errTaken = errors.New("the audit log file was taken away")
+
+// errEmpty is a closed segment without a record.
+var errEmpty = errors.New("the file is empty")
 
 // CorruptError names the first bad record of a log. It matches ErrCorrupt.
 type CorruptError struct {
 	Line   int64  // line number in the file, from 1
-	Seq    uint64 // the seq that this line should have had
+	Seq    uint64 // the seq that this line should have had; 0 if that is not known
 	Offset int64  // byte offset at which the line begins
 	Reason string // what is wrong with it; holds nothing from the line
 }
 
 func (e *CorruptError) Error() string {
+	if e.Seq == 0 {
+		return fmt.Sprintf("%v: line %d (byte %d): %s", ErrCorrupt, e.Line, e.Offset, e.Reason)
+	}
 	return fmt.Sprintf("%v: line %d (byte %d), expected seq %d: %s", ErrCorrupt, e.Line, e.Offset, e.Seq, e.Reason)
 }
 
@@ -68,3 +78,16 @@ func (e *fatalError) Error() string {
 	return "the disk under the audit log failed; the node must restart: " + e.cause.Error()
 }
 func (e *fatalError) Unwrap() error { return e.cause }
+
+func isFatal(err error) bool {
+	_, is := errors.AsType[*fatalError](err)
+	return is
+}
+
+// asFatal makes any error a fatal one.
+func asFatal(err error) error {
+	if err == nil || isFatal(err) {
+		return err
+	}
+	return &fatalError{cause: err}
+}

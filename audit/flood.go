@@ -13,39 +13,53 @@ const (
 	perNode    = 100     // a second, and at once, all sources together
 	maxSources = 4096    // limiters kept
 	maxQueue   = 1 << 20 // bytes of records waiting for the keeper
+
+	// Bytes an hour, and a quarter of them at once.
+	bytesPerSource = 1 << 20
+	bytesPerNode   = 16 << 20
 )
+
+// allowance is a limit of records and one of their bytes.
+type allowance struct{ records, bytes *rate.Limiter }
+
+func newAllowance(perSecond, bytesPerHour int) allowance {
+	return allowance{
+		records: rate.NewLimiter(rate.Limit(perSecond), perSecond),
+		bytes:   rate.NewLimiter(rate.Limit(bytesPerHour)/3600, bytesPerHour/4),
+	}
+}
+
+// unused reports whether both limits are as those of a new allowance.
+func (a allowance) unused(now time.Time) bool {
+	return a.records.TokensAt(now) >= float64(a.records.Burst()) && a.bytes.TokensAt(now) >= float64(a.bytes.Burst())
+}
 
 // flood keeps strangers from filling the disk: some of what they do is recorded
 // singly, the rest is counted.
 type flood struct {
 	mu         sync.Mutex
-	all        *rate.Limiter
-	sources    map[string]*source // by address; see sweep
-	queue      pack               // records for the keeper
-	queued     []string           // their error codes, should they end up counted
-	low        bool               // little space left: only count
-	count      int64              // not recorded singly since the last summary
-	since      time.Time          // of the first counted
-	codes      tally              // error codes of those counted
-	summary    time.Time          // of the last summary
-	suppressed uint64             // all that were ever counted
-}
-
-// source is the limit of one address.
-type source struct {
-	limit *rate.Limiter
-	seen  time.Time
+	all        allowance
+	sources    map[string]allowance // by address; see sweep
+	queue      pack                 // records for the keeper
+	queued     []string             // their error codes, should they end up counted
+	low        bool                 // little space left: only count
+	count      int64                // not recorded singly since the last summary
+	since      time.Time            // of the first counted
+	codes      tally                // error codes of those counted
+	summary    time.Time            // of the last summary
+	suppressed uint64               // all that were ever counted
 }
 
 func (f *flood) init() {
-	f.all = rate.NewLimiter(perNode, perNode)
-	f.sources = make(map[string]*source)
+	f.all = newAllowance(perNode, bytesPerNode)
+	f.sources = make(map[string]allowance)
 }
 
 // Refuse records a request that was refused before anybody was authenticated,
 // from an address. It does not wait for the disk, since nothing of value leaves:
-// the record is written within moments, singly up to 10 a second for a source and
-// 100 in all, and beyond that as a part of one count a second. With less than
+// the record is written within moments, singly up to 10 a second and 1 MiB an hour
+// for a source, and 100 and 16 MiB in all, and beyond that
+// as a part of one count a second. With less than
 // 64 MiB free it is only counted, and the count written when there is space again.
 func (l *Log) Refuse(rec *Record, from string) {
 	now := l.now()
@@ -56,7 +70,14 @@ func (l *Log) Refuse(rec *Record, from string) {
 		f.add(rec.Code, now)
 		return
 	}
-	f.queue.buf = appendBody(f.queue.buf, rec, l.journal.node)
+	queue := appendBody(f.queue.buf, rec, l.journal.node)
+	size, source := len(queue)-len(f.queue.buf)+maxStamp, f.sources[from]
+	if source.bytes.TokensAt(now) < float64(size) || !f.all.bytes.AllowN(now, size) {
+		f.add(rec.Code, now)
+		return
+	}
+	source.bytes.AllowN(now, size)
+	f.queue.buf = queue
 	f.queue.ends = append(f.queue.ends, len(f.queue.buf))
 	f.queued = append(f.queued, rec.Code)
 	l.journal.nudge()
@@ -66,23 +87,21 @@ func (l *Log) Refuse(rec *Record, from string) {
 // that one that floods uses up its own share only. A source for which there is no
 // room is not allowed. mu is held.
 func (f *flood) allow(from string, now time.Time) bool {
-	s := f.sources[from]
-	if s == nil {
+	s, known := f.sources[from]
+	if !known {
 		if len(f.sources) >= maxSources {
 			return false
 		}
-		s = &source{limit: rate.NewLimiter(perSource, perSource)}
+		s = newAllowance(perSource, bytesPerSource)
 		f.sources[from] = s
 	}
-	s.seen = now
-	return s.limit.AllowN(now, 1) && f.all.AllowN(now, 1)
+	return s.records.AllowN(now, 1) && f.all.records.AllowN(now, 1)
 }
 
-// sweep forgets sources not seen for a second: their limit has filled up by then,
-// so to forget them changes nothing. mu is held.
+// sweep forgets sources whose limits have filled up, which changes nothing. mu is held.
 func (f *flood) sweep(now time.Time) {
 	for from, s := range f.sources {
-		if now.Sub(s.seen) >= time.Second {
+		if s.unused(now) {
 			delete(f.sources, from)
 		}
 	}

@@ -2,9 +2,9 @@ package audit
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -94,13 +94,13 @@ func TestRefuseManySources(t *testing.T) {
 	if single, _, _ := told(t, l); single != 100 {
 		t.Errorf("%d recorded singly in a second", single)
 	}
-	c.add(time.Second)
+	c.add(10 * time.Second)
 	l.tick(c.Now())
 	l.flood.mu.Lock()
 	sources = len(l.flood.sources)
 	l.flood.mu.Unlock()
 	if sources != 0 {
-		t.Errorf("%d sources kept after a second", sources)
+		t.Errorf("%d sources kept after their limits have filled up", sources)
 	}
 	l.Refuse(refusal(0), "192.0.2.9")
 	l.Close()
@@ -113,18 +113,14 @@ func TestRefuseManySources(t *testing.T) {
 // TestRefuseWhileFailing: nothing is lost from the count.
 func TestRefuseWhileFailing(t *testing.T) {
 	l, c := flooded(t)
-	if err := os.Rename(logPath(l), logPath(l)+".1"); err != nil {
-		t.Fatal(err)
-	}
+	takeAway(t, l)
 	for i := range 8 {
 		l.Refuse(refusal(i), "192.0.2.1")
 	}
-	mustRefuse(t, l, errMoved)
+	mustRefuse(t, l, errDirectory)
 	l.drain()
 	l.tick(c.Now())
-	if err := os.Rename(logPath(l)+".1", logPath(l)); err != nil {
-		t.Fatal(err)
-	}
+	putBack(t, l)
 	resumed(t, l, 1) // the request; strangers have a count of their own
 	c.add(time.Second)
 	l.tick(c.Now())
@@ -234,19 +230,43 @@ func TestCount(t *testing.T) {
 		t.Errorf("%d summaries though nothing was read", n)
 	}
 	l.Count("sys/health")
-	if err := os.Rename(logPath(l), logPath(l)+".1"); err != nil {
-		t.Fatal(err)
-	}
-	mustRefuse(t, l, errMoved)
+	takeAway(t, l)
+	mustRefuse(t, l, errDirectory)
 	c.add(time.Minute)
 	l.tick(c.Now())
-	if err := os.Rename(logPath(l)+".1", logPath(l)); err != nil {
-		t.Fatal(err)
-	}
+	putBack(t, l)
 	resumed(t, l, 1)
 	l.Count("sys/health")
 	l.Close()
 	if got := counted(); len(got) != 2 || got[1].Count != 2 {
 		t.Errorf("after a failure and Close: %+v", got)
+	}
+}
+
+// Long records use up an allowance of bytes, of their source before that of the node.
+func TestRefusalsHaveABudgetOfBytes(t *testing.T) {
+	t.Parallel()
+	for sources, perHour := range map[int]int64{1: bytesPerSource, 40: bytesPerNode} {
+		l, c := flooded(t)
+		long := refusal(0)
+		long.Path = strings.Repeat("x", 8000)
+		const seconds = 10
+		for range seconds {
+			for i := range min(sources*perSource, perNode) {
+				l.Refuse(long, fmt.Sprint(i%sources))
+			}
+			l.drain()
+			c.add(time.Second)
+			l.tick(c.Now())
+		}
+		before := l.Stats().Suppressed
+		l.Refuse(refusal(1), "another")
+		if sources == 1 && l.Stats().Suppressed != before {
+			t.Error("one source has used up the bytes of another")
+		}
+		must(t, l.Close())
+		if size, most := fileSize(t, l), perHour/4+perHour*seconds/3600+8000; size > most || size < most/2 {
+			t.Errorf("%d sources wrote %d bytes, want about %d", sources, size, most)
+		}
 	}
 }

@@ -17,6 +17,10 @@ func TestMain(m *testing.M) {
 		child()
 		os.Exit(0)
 	}
+	if scenario := os.Getenv(crashEnv); scenario != "" {
+		crashChild(scenario)
+		os.Exit(0)
+	}
 	goleak.VerifyTestMain(m) // Close leaves nothing running
 }
 
@@ -142,4 +146,62 @@ func fileSize(t *testing.T, l *Log) int64 {
 		t.Fatal(err)
 	}
 	return st.Size()
+}
+
+func must(t testing.TB, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func logDir(l *Log) string { return l.journal.file.dir.path }
+
+// takeAway makes the log fail until putBack.
+func takeAway(t *testing.T, l *Log) { t.Helper(); must(t, os.Rename(logDir(l), logDir(l)+".away")) }
+func putBack(t *testing.T, l *Log)  { t.Helper(); must(t, os.Rename(logDir(l)+".away", logDir(l))) }
+
+func verified(t testing.TB, dir string, copies ...string) (recs []Parsed, r *Report) {
+	t.Helper()
+	r, err := Verify(dir, copies, func(_ []byte, rec Parsed) error {
+		recs = append(recs, rec)
+		return nil
+	})
+	must(t, err)
+	return recs, r
+}
+
+// readDir reads a log that has neither damage nor gaps.
+func readDir(t testing.TB, dir string, copies ...string) []Parsed {
+	t.Helper()
+	recs, r := verified(t, dir, copies...)
+	must(t, r.Err())
+	return recs
+}
+
+// withGaps reads a log whose gaps the node has recorded.
+func withGaps(t testing.TB, dir string, copies ...string) []Parsed {
+	t.Helper()
+	recs, r := verified(t, dir, copies...)
+	must(t, r.Damage...)
+	for _, gap := range r.Missing {
+		if !gap.Recorded {
+			t.Fatalf("no record names the gap %v", gap.Span)
+		}
+	}
+	return recs
+}
+
+func mustRotate(t testing.TB, l *Log) uint64 {
+	t.Helper()
+	first, err := l.Rotate(ReasonCommand)
+	must(t, err)
+	return first
+}
+
+// archiveNow has the archiver do a round.
+func archiveNow(t testing.TB, l *Log) {
+	l.archive.working.Lock()
+	defer l.archive.working.Unlock()
+	l.archive.round(t.Context(), false, true)
 }

@@ -12,7 +12,7 @@ const (
 	flushPeriod = 5 * time.Second        // sync in durability os
 )
 
-// keeper is the log's one goroutine: whatever no request waits for.
+// keeper is the goroutine for whatever the active segment needs and no request waits for.
 type keeper struct {
 	quit, done chan struct{}
 	once       sync.Once
@@ -88,7 +88,10 @@ func (l *Log) tick(now time.Time) {
 
 // measure looks how much space is left. What it cannot measure is not low.
 func (l *Log) measure() {
-	free, err := l.journal.file.free()
+	free, err := l.journal.file.dir.free()
+	if err == nil {
+		l.free.Store(free)
+	}
 	l.flood.mu.Lock()
 	l.flood.low = err == nil && free < lowSpace
 	l.flood.mu.Unlock()

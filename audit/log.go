@@ -1,8 +1,6 @@
 package audit
 
 import (
-	"errors"
-	"fmt"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -10,28 +8,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 )
-
-// Durability is what an acknowledged record has reached.
-type Durability string
-
-const (
-	// DurabilitySync: the disk. Every group of records is followed by one
-	// fdatasync. The default, also as the empty string.
-	DurabilitySync Durability = "sync"
-
-	// DurabilityOS: the page cache, which survives the process but not the
-	// machine; the log is synced every five seconds and at Close.
-	DurabilityOS Durability = "os"
-)
-
-// Options of Open. Only Dir is needed.
-type Options struct {
-	Dir        string // directory of the log, made and kept at 0700
-	Durability Durability
-	Node       string           // written into every record
-	Logger     hclog.Logger     // nil: silent
-	Now        func() time.Time // nil: time.Now
-}
 
 // Log is an open audit log. Its methods may be called concurrently.
 type Log struct {
@@ -43,64 +19,56 @@ type Log struct {
 	counts  counts
 	packs   sync.Pool // of *pack
 	keeper  keeper
+	archive *archiver
+	free    atomic.Int64 // bytes, as last measured
 }
 
-// Open opens or creates the log in a directory, reads all of it and starts
+// Open opens or creates the log in a directory, checks its end and starts
 // appending after its last record. A torn last line, which was never
-// acknowledged, is cut off and reported. The first record is "audit/open".
+// acknowledged, is cut off and reported. Every Open is recorded as "audit/open".
 //
 // Errors: ErrLocked; ErrCorrupt with the first bad record (*CorruptError), the
 // file left as found; those of the file system. A full disk is none: the log opens
 // unavailable, see Err.
 func Open(o Options) (*Log, error) {
-	switch o.Durability {
-	case "":
-		o.Durability = DurabilitySync
-	case DurabilitySync, DurabilityOS:
-	default:
-		return nil, fmt.Errorf("audit durability %q is unknown; use %q or %q", o.Durability, DurabilitySync, DurabilityOS)
+	if err := o.complete(); err != nil {
+		return nil, err
 	}
-	if o.Dir == "" {
-		return nil, errors.New("the audit log needs a directory")
-	}
-	if o.Logger == nil {
-		o.Logger = hclog.NewNullLogger()
-	}
-	if o.Now == nil {
-		o.Now = time.Now
-	}
-	f, found, err := openFile(o.Dir)
+	f, torn, err := openFile(o)
 	if err != nil {
 		return nil, err
 	}
 	j := &journal{
 		file: f, sync: o.Durability == DurabilitySync, now: o.Now, node: o.Node,
 		wake: make(chan struct{}, 1), fatal: make(chan error, 1),
-		next: found.seq + 1, durable: found.seq,
+		end: f.end, began: f.began,
 	}
 	j.idle.L = &j.mu
 	l := &Log{journal: j, now: o.Now, logger: o.Logger}
+	l.archive = newArchiver(l, f)
+	f.archive = l.archive
 	l.flood.init()
 	l.keeper.init(l.now())
 	l.packs.New = func() any { return new(pack) }
-	if found.torn > 0 {
-		l.logger.Warn("cut a torn last line off the audit log; it was never acknowledged", "path", f.path, "bytes", found.torn)
+	if torn > 0 {
+		l.logger.Warn("cut a torn last line off the audit log; it was never acknowledged", "path", f.path, "bytes", torn)
 	}
 	l.measure()
 	go l.keep()
-	l.AppendLate(openRecord(o.Durability, found))
+	l.AppendLate(openRecord(o.Durability, torn))
+	l.archive.start()
 	return l, nil
 }
 
 // openRecord is the first record after every Open.
-func openRecord(d Durability, found opened) *Record {
+func openRecord(d Durability, torn int64) *Record {
 	r := &Record{
 		Type: TypeNode, Operation: "audit/open", Outcome: OutcomeOK,
 		Fields: map[string]string{"durability": string(d)},
 	}
-	if found.torn > 0 {
+	if torn > 0 {
 		r.Detail = "a torn last line was cut off; it was never acknowledged"
-		r.Fields["torn_bytes"] = strconv.FormatInt(found.torn, 10)
+		r.Fields["torn_bytes"] = strconv.FormatInt(torn, 10)
 	}
 	return r
 }
@@ -143,6 +111,11 @@ func (l *Log) AppendLate(rec *Record) (kept bool) {
 	}
 	return kept
 }
+
+// Rotate closes the active segment, unless it has only its header, and returns the
+// first seq of the one that is active then. No Append is refused for it. An error
+// wraps ErrUnavailable; whether the log still works Err says.
+func (l *Log) Rotate(reason Reason) (first uint64, err error) { return l.journal.rotate(reason) }
 
 // Err is nil while the log works, and otherwise says why it does not: a text fit
 // for sys/health, without paths. It wraps ErrUnavailable.

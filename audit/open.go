@@ -1,157 +1,235 @@
 package audit
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
-
-	"golang.org/x/sys/unix"
+	"strconv"
+	"time"
 )
 
-// fileName is the log's name in its directory.
-const fileName = "audit.log"
+// scanAtLeast is how much of the end of the active segment a start checks, beside
+// everything that was not synced. The archiver checks the rest.
+const scanAtLeast = 8 << 20
 
-// opened is what openFile found.
-type opened struct {
-	seq  uint64 // of the last record, 0 in a new log
-	torn int64  // bytes of a torn last line that were cut off
-}
-
-// openFile makes the directory private, locks it, and opens the log after reading
-// all of it. What it leaves is on the disk, name included, whatever a crashed
-// process had left in the page cache.
-func openFile(dir string) (f *file, found opened, err error) {
-	f = &file{dir: dir, path: filepath.Join(dir, fileName), lock: -1, fd: -1}
+// openFile locks the directory, finishes a rotation that a crash interrupted, and
+// opens the active segment. torn is the bytes of a torn last line that were cut off.
+// What it leaves is on the disk, name included, whatever a crashed process had left
+// in the page cache.
+func openFile(o Options) (_ *file, torn int64, err error) {
+	dir, err := openDirectory(o)
+	if err != nil {
+		return nil, 0, err
+	}
+	f := &file{o: o, dir: dir, path: filepath.Join(o.Dir, fileName)}
 	defer func() {
 		if err != nil {
-			f.abandon()
+			_ = f.close()
 		}
 	}()
-	if err := f.openDir(); err != nil {
-		return f, found, err
+	if err := f.finishRotation(); err != nil {
+		return nil, 0, fmt.Errorf("finishing a rotation in audit directory %s: %w", o.Dir, err)
 	}
-	if err := f.openLog(); err != nil {
-		return f, found, err
-	}
-	if found, err = f.scan(); err != nil {
-		return f, found, err
-	}
-	if err := f.sync(); err != nil {
-		return f, found, err
-	}
-	return f, found, f.syncNames()
-}
-
-// openDir makes the directory, tightens it to 0700 and takes its lock. The lock
-// is on the directory itself, so there is no lock file that could be deleted.
-func (f *file) openDir() error {
-	if err := os.MkdirAll(f.dir, 0o700); err != nil {
-		return fmt.Errorf("audit directory: %w", err)
-	}
-	fd, err := unix.Open(f.dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	segments, err := listSegments(dir.FS())
 	if err != nil {
-		return fmt.Errorf("audit directory %s: %w", f.dir, err)
+		return nil, 0, fmt.Errorf("audit directory %s: %w", o.Dir, err)
 	}
-	f.lock = fd
-	if err := unix.Fchmod(fd, 0o700); err != nil {
-		return fmt.Errorf("audit directory %s cannot be made private: %w", f.dir, err)
+	if err := f.openActive(); err != nil {
+		return nil, 0, fmt.Errorf("audit log: %w", err)
 	}
-	return flock(fd, f.dir)
+	if err := f.position.open(dir); err != nil {
+		o.Logger.Warn("the position of the audit log cannot be kept", "error", err)
+	}
+	if torn, err = f.resume(f.position.load(), segments); err != nil {
+		return nil, 0, fmt.Errorf("audit log %s: %w", f.path, err)
+	}
+	if err := dir.applyAccess(f.log, segments, o.Logger); err != nil {
+		return nil, 0, err
+	}
+	f.synced = f.end
+	return f, torn, errors.Join(f.sync(), dir.sync(), dir.syncOwnName())
 }
 
-func flock(fd int, path string) error {
-	err := unix.Flock(fd, unix.LOCK_EX|unix.LOCK_NB)
-	if err == unix.EWOULDBLOCK {
-		return fmt.Errorf("%w: %s", ErrLocked, path)
+// openActive opens or creates the active segment. It is locked too, since it may be
+// moved into another directory with its writer still running.
+func (f *file) openActive() error {
+	if there, err := f.dir.Lstat(fileName); err == nil && isEmptyFile(there) {
+		_ = f.dir.Remove(fileName) // logrotate may have made it for another user
 	}
+	log, err := f.dir.openRegular(fileName, os.O_RDWR|os.O_CREATE|os.O_APPEND)
 	if err != nil {
-		return fmt.Errorf("locking %s: %w", path, err)
+		return err
 	}
-	return nil
+	if err := errors.Join(f.use(log), flock(log, f.path)); err != nil {
+		return err
+	}
+	return f.sync()
 }
 
-// openLog opens or creates the log. It is locked too, since it may be moved into
-// another directory with its writer still running.
-func (f *file) openLog() error {
-	flags := unix.O_RDWR | unix.O_CREAT | unix.O_APPEND | unix.O_NOFOLLOW | unix.O_CLOEXEC | unix.O_NONBLOCK
-	fd, err := unix.Open(f.path, flags, 0o600)
+// finishRotation completes a rotation whose closed segment has its name, and
+// discards any other: see rotate.
+func (f *file) finishRotation() error {
+	_, _ = f.dir.Remove(closingName), f.dir.Remove(scratchName)
+	if !f.dir.has(nextName) {
+		return nil
+	}
+	next := f.firstRecord(nextName)
+	previous, _ := strconv.ParseUint(next.Fields["previous"], 10, 64)
+	if !next.is(opSegment) || !f.dir.has(segmentName(previous, plainSuffix)) {
+		return f.dir.Remove(nextName)
+	}
+	if there, err := f.dir.Lstat(fileName); err == nil && !isEmptyFile(there) {
+		if seq := f.firstRecord(fileName).Seq; seq < previous || seq >= next.Seq {
+			if _, err := f.setAside(); err != nil {
+				return err
+			}
+		}
+	}
+	f.o.Logger.Info("finishing an interrupted rotation of the audit log", "first_seq", next.Seq)
+	if missing := next.Fields["missing"]; missing != "" {
+		f.events.missing.Add(parseSpans(missing).count())
+		f.o.Logger.Warn(missingDetail, "path", f.path, "missing", missing)
+	}
+	if err := f.dir.sync(); err != nil {
+		return err
+	}
+	return f.dir.Rename(nextName, fileName)
+}
+
+// firstRecord returns the first record of a file, or a zero one.
+func (f *file) firstRecord(name string) Parsed {
+	r, err := f.dir.openRegular(name, os.O_RDONLY)
 	if err != nil {
-		return fmt.Errorf("audit log %s: %w", f.path, err)
+		return Parsed{}
 	}
-	f.fd = fd
-	var st unix.Stat_t
-	if err := unix.Fstat(fd, &st); err != nil {
-		return fmt.Errorf("audit log %s: %w", f.path, err)
-	}
-	if st.Mode&unix.S_IFMT != unix.S_IFREG {
-		return fmt.Errorf("audit log %s is not a regular file", f.path)
-	}
-	if err := unix.Fchmod(fd, 0o600); err != nil {
-		return fmt.Errorf("audit log %s cannot be made private: %w", f.path, err)
-	}
-	f.dev, f.ino, f.size = uint64(st.Dev), st.Ino, st.Size
-	return flock(fd, f.path)
+	defer r.Close()
+	s := newScanner(io.LimitReader(r, MaxRecord), 0)
+	s.scan()
+	return s.rec
 }
 
-// scan reads the log and cuts off a torn last line.
-func (f *file) scan() (opened, error) {
-	var found opened
-	end := int64(0)
-	err := Read(io.NewSectionReader(fdReader(f.fd), 0, f.size), func(line []byte, rec Parsed) error {
-		found.seq = rec.Seq
-		end += int64(len(line)) + 1
+// resume finds the end of the log. If the active segment is not as it was left,
+// a rotation is owed whose header says so.
+func (f *file) resume(left position, segments []segment) (torn int64, err error) {
+	var newest uint64
+	if len(segments) > 0 {
+		newest = segments[len(segments)-1].first
+	}
+	first := f.firstRecord(fileName)
+	if first.is(opSegment) && first.Fields["format"] != segmentFormat {
+		return 0, errors.New("a later release wrote it; start that one, or move the directory away")
+	}
+	if first.Seq != 0 && (first.Seq <= newest || first.Seq < left.synced.segment) { // its numbers are taken
+		if f.owed.foreign, err = f.setAside(); err == nil {
+			err = f.openActive()
+		}
+		if first = (Parsed{}); err != nil {
+			return 0, err
+		}
+	}
+	expected := first.Seq
+	if !first.is(opSegment) {
+		if expected, err = f.expectedStart(left, newest); err != nil {
+			return 0, err
+		}
+	}
+	// A kill right after copytruncate leaves a file that begins with the last group.
+	begins := expected
+	if first.Seq > expected && (newest != 0 || left != position{}) {
+		begins = first.Seq
+	}
+	unsynced := int64(math.MaxInt64)
+	if left.synced.segment == begins {
+		unsynced = left.synced.size
+	}
+	if torn, err = f.scan(begins, unsynced); err != nil {
+		return 0, err
+	}
+	if f.began = first.Time; f.end.size == 0 {
+		f.began = f.o.Now().Round(0)
+	}
+	if f.end.size == 0 || f.end.seq < left.synced.seq {
+		f.skipTo = left.numbered
+	}
+	f.owed.missing = spans{}.with(expected, begins-1).with(f.end.seq+1, f.skipTo)
+	if len(f.owed.missing) > 0 || f.end.size == 0 && begins > 1 {
+		f.owed.reason = reasonStart
+	}
+	return torn, nil
+}
+
+// expectedStart returns the seq with which the active segment began.
+func (f *file) expectedStart(left position, newest uint64) (seq uint64, err error) {
+	if left.synced.segment > newest || newest == 0 {
+		return cmp.Or(left.synced.segment, 1), nil
+	}
+	progress := f.progress()
+	err = readSegment(f.dir.FS(), newest, func(_ []byte, rec *Parsed) error {
+		seq = rec.Seq + 1
+		progress(rec.Seq)
 		return nil
 	})
-	switch {
-	case errors.Is(err, ErrTorn):
-		found.torn = f.size - end
-		if err := unix.Ftruncate(f.fd, end); err != nil {
-			return found, fmt.Errorf("cutting the torn last line off audit log %s: %w", f.path, err)
-		}
-		f.size = end
-	case err != nil:
-		return found, fmt.Errorf("audit log %s: %w", f.path, err)
-	}
-	return found, nil
+	return seq, err
 }
 
-// syncNames makes the names of the log and of its directory durable.
-func (f *file) syncNames() error {
-	if err := unix.Fsync(f.lock); err != nil {
-		return fmt.Errorf("audit directory %s: %w", f.dir, err)
-	}
-	parent, err := os.Open(filepath.Dir(filepath.Clean(f.dir)))
-	if err != nil {
-		return nil // not ours to read; the directory was there before us then
-	}
-	defer parent.Close()
-	if err := parent.Sync(); err != nil {
-		return fmt.Errorf("directory above %s: %w", f.dir, err)
-	}
-	return nil
-}
-
-// abandon closes what openFile had opened before it failed.
-func (f *file) abandon() {
-	for _, fd := range []int{f.fd, f.lock} {
-		if fd >= 0 {
-			unix.Close(fd)
-		}
-	}
-}
-
-// fdReader reads a descriptor at offsets.
-type fdReader int
-
-func (fd fdReader) ReadAt(p []byte, off int64) (int, error) {
-	n, err := unix.Pread(int(fd), p, off)
+// scan checks the end of the active segment, from the offset unsynced on at least,
+// cuts off a torn last line, and sets f.end.
+func (f *file) scan(first uint64, unsynced int64) (torn int64, err error) {
+	info, err := f.log.Stat()
 	if err != nil {
 		return 0, err
 	}
-	if n < len(p) {
-		return n, io.EOF
+	from := max(0, min(unsynced-1, info.Size()-scanAtLeast))
+	// After a failed fdatasync the page cache shows bytes that the disk does not have.
+	if err := dropCache(f.fd, max(0, from-scanAtLeast)); err != nil {
+		f.o.Logger.Warn("the page cache of the audit log could not be dropped", "error", err)
 	}
-	return n, nil
+	s := f.scanFrom(from, info.Size(), first)
+	if from > 0 && (s.lines == 0 || errors.Is(s.err, ErrCorrupt)) {
+		s = f.scanFrom(0, info.Size(), first) // to name the line
+	}
+	if s.err != nil && !errors.Is(s.err, ErrTorn) {
+		return 0, s.err
+	}
+	f.end = mark{segment: first, seq: s.next - 1, size: s.offset}
+	if s.err == nil {
+		return 0, nil
+	}
+	// Truncate would fill a file with zeros that others have emptied meanwhile.
+	if now, err := f.log.Stat(); err != nil || now.Size() != info.Size() {
+		return 0, cmp.Or(err, errSize)
+	}
+	if err := f.log.Truncate(s.offset); err != nil {
+		return 0, fmt.Errorf("cutting off the torn last line: %w", withoutPath(err))
+	}
+	return info.Size() - s.offset, nil
+}
+
+// scanFrom reads the active segment to its end: all of it, or from the line after
+// the one that the offset is in.
+func (f *file) scanFrom(offset, size int64, first uint64) *scanner {
+	s := newScanner(io.NewSectionReader(f.log, offset, size-offset), first)
+	if offset > 0 {
+		_, skipped, _ := s.readLine() // scan meets an error again
+		s.next, s.offset = 0, offset+skipped
+	}
+	for progress := f.progress(); s.scan(); {
+		progress(s.rec.Seq)
+	}
+	return s
+}
+
+// progress returns a function that logs, once a second, how far a start has read.
+func (f *file) progress() func(seq uint64) {
+	said := time.Now()
+	return func(seq uint64) {
+		if seq%256 == 0 && time.Since(said) >= time.Second {
+			said = time.Now()
+			f.o.Logger.Info("reading the audit log", "directory", f.dir.path, "seq", seq)
+		}
+	}
 }

@@ -16,10 +16,10 @@ import (
 func TestOpenPermissions(t *testing.T) {
 	old := unix.Umask(0)
 	defer unix.Umask(old)
-	for _, umask := range []int{0, 0o022, 0o777} {
+	for _, umask := range []int{0, 0o022, 0o077} {
 		unix.Umask(0)
 		dir := filepath.Join(t.TempDir(), "a", "b")
-		if err := os.MkdirAll(dir, 0o777); err != nil {
+		if err := os.MkdirAll(filepath.Dir(dir), 0o777); err != nil {
 			t.Fatal(err)
 		}
 		unix.Umask(umask)
@@ -149,7 +149,7 @@ func TestReopen(t *testing.T) {
 func TestTornTail(t *testing.T) {
 	var whole []byte
 	for seq := range uint64(3) {
-		whole = append(whole, line(seq+1, time.Unix(1, 0), &Record{Key: "k"})...)
+		whole = append(whole, line(seq+1, time.Now(), &Record{Key: "k"})...)
 	}
 	keep := bytes.LastIndexByte(whole[:len(whole)-1], '\n') + 1
 	tails := [][]byte{make([]byte, 10), make([]byte, 3*MaxRecord), bytes.Repeat([]byte("x"), MaxRecord+1)}

@@ -7,58 +7,81 @@ import (
 	"io"
 )
 
-// Read walks a log from its first record and calls fn for each with its line,
-// without the newline; the line is valid during the call only. It accepts nothing
-// but what this package writes, with seq counting from 1 without gaps.
+// Read walks one uncompressed file that begins with seq 1 and calls fn for each
+// record with its line, without the newline; the line is valid during the call
+// only. It accepts nothing but what this package writes, numbered without gaps.
+// Verify walks a log of several segments.
 //
 // Errors: a *CorruptError (ErrCorrupt) for the first bad line; ErrTorn, after fn
 // was called for every whole record, when bytes without a newline follow the last
 // one; the first error of fn or r.
 func Read(r io.Reader, fn func(line []byte, rec Parsed) error) error {
-	br := bufio.NewReaderSize(r, 2*MaxRecord)
-	var offset int64
-	for seq := uint64(1); ; seq++ {
-		line, err := br.ReadSlice('\n')
-		switch {
-		case err == io.EOF && len(line) == 0:
-			return nil
-		case err == io.EOF:
-			return fmt.Errorf("%w: %d bytes after seq %d", ErrTorn, len(line), seq-1)
-		case err != nil && !errors.Is(err, bufio.ErrBufferFull):
-			return err
-		case err != nil:
-			err = skipLine(br)
-		}
-		if err == io.EOF {
-			return fmt.Errorf("%w: more than %d bytes after seq %d", ErrTorn, MaxRecord, seq-1)
-		} else if err != nil {
+	s := newScanner(r, 1)
+	for s.scan() {
+		if err := fn(s.line[:len(s.line)-1], s.rec); err != nil {
 			return err
 		}
-		corrupt := &CorruptError{Line: int64(seq), Seq: seq, Offset: offset}
-		if len(line) > MaxRecord {
-			corrupt.Reason = "the line is longer than a record can be"
-			return corrupt
-		}
-		rec, why := parse(line[:len(line)-1])
-		if why == "" && rec.Seq != seq {
-			why = fmt.Sprintf("its seq is %d", rec.Seq)
-		}
-		if why != "" {
-			corrupt.Reason = why
-			return corrupt
-		}
-		if err := fn(line[:len(line)-1], rec); err != nil {
-			return err
-		}
-		offset += int64(len(line))
 	}
+	return s.err
 }
 
-// skipLine reads on to the next newline and returns io.EOF when there is none.
-func skipLine(br *bufio.Reader) error {
+// scanner is the strict reader of one file.
+type scanner struct {
+	in     *bufio.Reader
+	next   uint64 // seq of the next record; 0 accepts any
+	lines  int64  // records read
+	offset int64  // bytes of the records read
+
+	line []byte // of the last record, with its newline; valid until the next scan
+	rec  Parsed
+	err  error // why scan returned false, as Read has it; nil at the end of the file
+}
+
+func newScanner(r io.Reader, first uint64) *scanner {
+	return &scanner{in: bufio.NewReaderSize(r, 2*MaxRecord), next: first}
+}
+
+// scan reads the next record and reports whether there is one.
+func (s *scanner) scan() bool {
+	line, size, err := s.readLine()
+	switch {
+	case err == io.EOF && size == 0:
+		return false
+	case err == io.EOF:
+		s.err = fmt.Errorf("%w: %d bytes after line %d", ErrTorn, size, s.lines)
+		return false
+	case err != nil:
+		s.err = err
+		return false
+	case size > MaxRecord:
+		return s.refuse("the line is longer than a record can be")
+	}
+	rec, why := parse(line[:len(line)-1])
+	if why != "" {
+		return s.refuse(why)
+	}
+	if rec.Seq == 0 || s.next != 0 && rec.Seq != s.next {
+		return s.refuse(fmt.Sprintf("its seq is %d", rec.Seq))
+	}
+	s.line, s.rec, s.next = line, rec, rec.Seq+1
+	s.lines++
+	s.offset += size
+	return true
+}
+
+func (s *scanner) refuse(why string) bool {
+	s.err = &CorruptError{Line: s.lines + 1, Seq: s.next, Offset: s.offset, Reason: why}
+	return false
+}
+
+// readLine reads up to the next newline. Of a line that is too long for the buffer
+// only the size is of use.
+func (s *scanner) readLine() (line []byte, size int64, err error) {
 	for {
-		if _, err := br.ReadSlice('\n'); err == nil || !errors.Is(err, bufio.ErrBufferFull) {
-			return err
+		line, err = s.in.ReadSlice('\n')
+		size += int64(len(line))
+		if !errors.Is(err, bufio.ErrBufferFull) {
+			return line, size, err
 		}
 	}
 }

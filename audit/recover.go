@@ -70,8 +70,8 @@ func (j *journal) recover() {
 	// became false.
 	j.trying, j.err = j.err, nil
 	debt := j.settleDebt()
-	b, n, last := j.take()
-	if j.write(b, n, last) != nil {
+	b, n := j.take()
+	if _, err := j.write(b, n, nil); err != nil {
 		j.restore(debt)
 	}
 	j.trying = nil
@@ -122,38 +122,32 @@ func (j *journal) restore(d debt) {
 }
 
 // inspect finds out, for an idle log, what the next append would: that the file
-// was moved away or changed.
+// was moved away or changed, or is old enough to be closed.
 func (j *journal) inspect() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.err != nil || !j.own() {
 		return
 	}
-	j.mu.Unlock()
-	err := j.file.check(j.file.size)
-	j.mu.Lock()
-	if err != nil {
-		j.fail(err)
-	}
+	_, _ = j.write(nil, 0, nil) // a failure stays in j.err
 	j.release(nil)
 }
 
 // flush makes records durable that were written without fdatasync. A failure is
 // fatal whatever its kind: those records were acknowledged.
 func (j *journal) flush() {
+	j.flushing.Lock()
+	defer j.flushing.Unlock()
 	j.mu.Lock()
-	due := j.stats.Unsynced
+	due, written := j.stats.Unsynced, j.end
 	dead := j.dead
 	j.mu.Unlock()
 	if due == 0 || dead {
 		return
 	}
 	begin := time.Now()
-	err := j.file.sync()
+	err := j.file.flush(written)
 	took := time.Since(begin)
-	if err != nil && !isFatal(err) {
-		err = &fatalError{cause: err}
-	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if err != nil {

@@ -3,7 +3,6 @@ package audit
 import (
 	"errors"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -42,100 +41,35 @@ func resumed(t *testing.T, l *Log, refused int64) {
 	}
 }
 
-// TestMoved: whatever makes another file, or none, stand at the path stops the
-// log; the original back at its path resumes it.
-func TestMoved(t *testing.T) {
-	for name, c := range map[string]struct {
-		away, back func(path string) error
-	}{
-		"renamed": {
-			func(p string) error { return os.Rename(p, p+".1") },
-			func(p string) error { return os.Rename(p+".1", p) },
-		},
-		"replaced by a copy": {
-			func(p string) error {
-				b, err := os.ReadFile(p)
-				return errors.Join(err, os.Rename(p, p+".1"), os.WriteFile(p, b, 0o600))
-			},
-			func(p string) error { return os.Rename(p+".1", p) },
-		},
-		"linked elsewhere and deleted": {
-			func(p string) error { return errors.Join(os.Link(p, p+".2"), os.Remove(p)) },
-			func(p string) error { return os.Rename(p+".2", p) },
-		},
-		"replaced by a link to it": {
-			func(p string) error { return errors.Join(os.Rename(p, p+".1"), os.Symlink(p+".1", p)) },
-			func(p string) error { return os.Rename(p+".1", p) },
-		},
-		"directory renamed": {
-			func(p string) error { return os.Rename(filepath.Dir(p), filepath.Dir(p)+"-old") },
-			func(p string) error { return os.Rename(filepath.Dir(p)+"-old", filepath.Dir(p)) },
-		},
-		"directory replaced": {
-			func(p string) error {
-				d := filepath.Dir(p)
-				return errors.Join(os.Rename(d, d+"-old"), os.Mkdir(d, 0o700))
-			},
-			func(p string) error {
-				d := filepath.Dir(p)
-				return os.Rename(filepath.Join(d+"-old", fileName), p)
-			},
-		},
-	} {
-		for _, d := range []Durability{DurabilityOS, DurabilitySync} {
-			t.Run(name+"/"+string(d), func(t *testing.T) {
-				l := mustOpen(t, Options{Dir: filepath.Join(t.TempDir(), "audit"), Durability: d})
-				mustAppend(t, l, &Record{RequestID: "before"})
-				if err := c.away(logPath(l)); err != nil {
-					t.Fatal(err)
-				}
-				mustRefuse(t, l, errMoved)
-				mustRefuse(t, l, errMoved)
-				if err := c.back(logPath(l)); err != nil {
-					t.Fatal(err)
-				}
-				resumed(t, l, 2)
-			})
+// A directory that is taken away stops the log, also an idle one, until it is back.
+// Nothing is written into one that has taken its place.
+func TestTheDirectoryIsTakenAway(t *testing.T) {
+	t.Parallel()
+	for _, d := range []Durability{DurabilityOS, DurabilitySync} {
+		l := mustOpen(t, Options{Durability: d})
+		takeAway(t, l)
+		if d == DurabilitySync {
+			eventually(t, "Err says that it is gone", func() bool { return errors.Is(l.Err(), errDirectory) })
 		}
+		mustRefuse(t, l, errDirectory)
+		must(t, os.Mkdir(logDir(l), 0o700))
+		l.journal.recover()
+		mustRefuse(t, l, errDirectory)
+		must(t, os.Remove(logDir(l)))
+		putBack(t, l)
+		resumed(t, l, 2)
 	}
 }
 
-// TestDeleted: a deleted log never comes back by itself; a restart opens a new one.
-func TestDeleted(t *testing.T) {
-	for name, remove := range map[string]func(string) error{
-		"file":         os.Remove,
-		"directory":    func(p string) error { return os.RemoveAll(filepath.Dir(p)) },
-		"and replaced": func(p string) error { return errors.Join(os.Remove(p), os.WriteFile(p, nil, 0o600)) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			dir := filepath.Join(t.TempDir(), "audit")
-			l := mustOpen(t, Options{Dir: dir})
-			mustAppend(t, l, &Record{})
-			if err := remove(logPath(l)); err != nil {
-				t.Fatal(err)
-			}
-			mustRefuse(t, l, errMoved)
-			l.journal.recover()
-			mustRefuse(t, l, errMoved)
-			if err := l.Close(); !errors.Is(err, errMoved) {
-				t.Errorf("Close: %v", err)
-			}
-			if b, _ := os.ReadFile(logPath(l)); len(b) != 0 {
-				t.Errorf("wrote into a file that is not the log: %s", b)
-			}
-			l = mustOpen(t, Options{Dir: dir})
-			mustAppend(t, l, &Record{})
-		})
-	}
-}
-
-// TestIdleLogIsWatched: the failure shows in Err before anybody needs the log.
-func TestIdleLogIsWatched(t *testing.T) {
+// A deleted directory never comes back by itself; a restart opens a new log.
+func TestTheDirectoryIsDeleted(t *testing.T) {
 	l := mustOpen(t, Options{})
-	if err := os.Remove(logPath(l)); err != nil {
-		t.Fatal(err)
+	must(t, os.RemoveAll(logDir(l)))
+	mustRefuse(t, l, errDirectory)
+	if err := l.Close(); !errors.Is(err, errDirectory) {
+		t.Errorf("Close: %v", err)
 	}
-	eventually(t, "Err says that the file is gone", func() bool { return errors.Is(l.Err(), errMoved) })
+	mustAppend(t, mustOpen(t, Options{Dir: logDir(l)}), &Record{})
 }
 
 // TestResized: a log cut or extended by others stays refused until the restart,
@@ -153,7 +87,6 @@ func TestResized(t *testing.T) {
 		edit    func(p string, size int64) error
 		restart error
 	}{
-		"emptied":         {func(p string, size int64) error { return os.Truncate(p, 0) }, ErrCorrupt},
 		"cut in a record": {func(p string, size int64) error { return os.Truncate(p, size-3) }, ErrCorrupt},
 		"byte appended":   {func(p string, size int64) error { return extend(p, "\n") }, ErrCorrupt},
 		"line appended":   {func(p string, size int64) error { return extend(p, "x\n") }, ErrCorrupt},

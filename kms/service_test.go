@@ -221,7 +221,7 @@ func TestNothingIsDoneWithoutAnAuditLog(t *testing.T) {
 	n := newNode(t)
 	ref := n.key("web", "ed25519")
 	c := n.rootCall("transit/sign/web")
-	log := filepath.Join(n.dir, "audit", "audit.log")
+	log := filepath.Join(n.dir, "audit")
 	if err := os.Rename(log, log+".gone"); err != nil {
 		t.Fatal(err)
 	}

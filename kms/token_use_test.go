@@ -189,7 +189,7 @@ func TestNoUseWithoutItsRecord(t *testing.T) {
 	n := newNode(t)
 	text, info := n.token(TokenRequest{Policies: []string{"default"}, Uses: 2})
 	c := n.begin("GET", "auth/token/lookup-self", "127.0.0.1")
-	log := filepath.Join(n.dir, "audit", "audit.log")
+	log := filepath.Join(n.dir, "audit")
 	if err := os.Rename(log, log+".gone"); err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,6 @@
 package apitest
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -135,30 +134,26 @@ func settled(recs []audit.Parsed) []audit.Parsed {
 	return out
 }
 
-// Audit reads the audit log strictly: nothing in it but records, numbered from 1
-// without a gap. A running node may be writing the last line; it is read again
-// then.
+// Audit reads the audit log strictly, with the copies that logrotate made beside it:
+// nothing in it but records, numbered without a gap. Only a node that runs or was
+// killed may be in the middle of the last line.
 func (n *Node) Audit() ([]audit.Parsed, error) {
-	for try := 0; ; try++ {
-		content, err := os.ReadFile(n.AuditLog())
-		if err != nil {
-			return nil, err
+	copies, _ := filepath.Glob(n.AuditLog() + ".[0-9]*")
+	var recs []audit.Parsed
+	report, err := audit.Verify(n.AuditDir(), copies, func(line []byte, rec audit.Parsed) error {
+		if !json.Valid(line) {
+			return fmt.Errorf("audit record %d is no JSON", rec.Seq)
 		}
-		var recs []audit.Parsed
-		err = audit.Read(bytes.NewReader(content), func(line []byte, rec audit.Parsed) error {
-			if !json.Valid(line) {
-				return fmt.Errorf("audit record %d is no JSON", rec.Seq)
-			}
-			recs = append(recs, rec)
-			return nil
-		})
-		if torn := errors.Is(err, audit.ErrTorn); !torn || !n.Running() && !n.killed() || try > 100 {
-			return recs, err
-		} else if torn && !n.Running() {
-			return recs, nil // killed in the middle of a record, which nobody was told of
-		}
-		time.Sleep(5 * time.Millisecond)
+		recs = append(recs, rec)
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
+	if report.Torn && !n.Running() && !n.killed() {
+		return recs, audit.ErrTorn
+	}
+	return recs, report.Err()
 }
 
 func (n *Node) killed() bool { return len(n.lives) > 0 && n.lives[len(n.lives)-1] }

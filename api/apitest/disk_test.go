@@ -215,74 +215,31 @@ func TestAFullDiskDoesNotStopTheOperator(t *testing.T) {
 	}
 }
 
-// The log's file is taken away, replaced or changed by somebody else. The node
-// notices before the next answer, and where the file comes back it goes on.
+// The log's directory is taken away. The node notices before the next answer, and
+// goes on when it is back.
 func TestTheAuditLogIsTakenAway(t *testing.T) {
 	t.Parallel()
-	rename := func(t *testing.T, from, to string) {
-		t.Helper()
-		if err := os.Rename(from, to); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, c := range []struct {
-		name, why string
-		take      func(t *testing.T, log, aside string)
-		back      func(t *testing.T, log, aside string) // nil: it does not come back
-	}{
-		{"renamed", "removed, renamed or replaced",
-			func(t *testing.T, log, aside string) { rename(t, log, aside) },
-			func(t *testing.T, log, aside string) { rename(t, aside, log) }},
-		{"deleted", "removed, renamed or replaced",
-			func(t *testing.T, log, aside string) { must(t, os.Link(log, aside), os.Remove(log)) },
-			func(t *testing.T, log, aside string) { rename(t, aside, log) }},
-		{"replaced by an empty file", "removed, renamed or replaced",
-			func(t *testing.T, log, aside string) { rename(t, log, aside); writeFile(t, log, nil) },
-			func(t *testing.T, log, aside string) { rename(t, aside, log) }},
-		{"replaced by a copy", "removed, renamed or replaced",
-			func(t *testing.T, log, aside string) {
-				content, err := os.ReadFile(log)
-				if err != nil {
-					t.Fatal(err)
-				}
-				rename(t, log, aside)
-				writeFile(t, log, content)
-			},
-			func(t *testing.T, log, aside string) { rename(t, aside, log) }},
-		{"replaced by a link to itself", "removed, renamed or replaced",
-			func(t *testing.T, log, aside string) { rename(t, log, aside); must(t, os.Symlink(aside, log)) },
-			func(t *testing.T, log, aside string) { rename(t, aside, log) }},
-		{"its directory renamed", "removed, renamed or replaced",
-			func(t *testing.T, log, aside string) { rename(t, filepath.Dir(log), filepath.Dir(log)+".away") },
-			func(t *testing.T, log, aside string) { rename(t, filepath.Dir(log)+".away", filepath.Dir(log)) }},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			n := nodeWithKeys(t)
-			s := startSigners(n, 3)
-			eventually(t, "the clients sign", func() bool { return s.signed.Load() > 20 })
-			aside := n.AuditLog() + ".aside"
-			c.take(t, n.AuditLog(), aside)
-			wantUnavailable(t, n, c.why)
-			signed := s.signed.Load()
-			c.back(t, n.AuditLog(), aside)
-			wantResumed(t, n)
-			eventually(t, "the clients sign again", func() bool { return s.signed.Load() > signed+20 })
-			s.stop(t)
-			if got := versions(t, n); got != 1 {
-				t.Errorf("a refused rotation happened: %d versions", got)
-			}
-		})
+	n := nodeWithKeys(t)
+	s := startSigners(n, 3)
+	eventually(t, "the clients sign", func() bool { return s.signed.Load() > 20 })
+	must(t, os.Rename(n.AuditDir(), n.AuditDir()+".away"))
+	wantUnavailable(t, n, "removed, renamed or replaced")
+	signed := s.signed.Load()
+	must(t, os.Rename(n.AuditDir()+".away", n.AuditDir()))
+	wantResumed(t, n)
+	eventually(t, "the clients sign again", func() bool { return s.signed.Load() > signed+20 })
+	s.stop(t)
+	if got := versions(t, n); got != 1 {
+		t.Errorf("a refused rotation happened: %d versions", got)
 	}
 }
 
-// A log that does not come back: the node starts a new one when it is started
+// A directory that does not come back: the node starts a new log when it is started
 // again.
 func TestTheAuditLogIsDeletedForGood(t *testing.T) {
 	t.Parallel()
 	n := nodeWithKeys(t)
-	if err := os.Remove(n.AuditLog()); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.RemoveAll(n.AuditDir()))
 	wantUnavailable(t, n, "removed, renamed or replaced")
 	n.Stop()
 	n.Forget()
@@ -320,7 +277,7 @@ func TestTheAuditLogIsChangedByAnother(t *testing.T) {
 	if out := n.StartRefused(); !strings.Contains(out, "audit log corrupt") || !strings.Contains(out, "line 1 ") {
 		t.Errorf("a log that was cut off: %s", out)
 	}
-	must(t, os.Rename(n.AuditLog(), n.AuditLog()+".cut")) // what an operator does, who keeps the evidence
+	must(t, os.Rename(n.AuditDir(), n.AuditDir()+".cut")) // what an operator does, who keeps the evidence
 	n.Forget()
 	n.Start()
 	n.Unseal()

@@ -2,12 +2,14 @@ package apitest
 
 import (
 	"bytes"
+	"compress/gzip"
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -124,6 +126,10 @@ func (s *Scanner) Files(dirs ...string) (found []string, files int, err error) {
 			content, err := os.ReadFile(path)
 			if errors.Is(err, fs.ErrNotExist) {
 				return nil
+			}
+			if zipped, err := gzip.NewReader(bytes.NewReader(content)); err == nil {
+				inside, _ := io.ReadAll(zipped) // as much as is written
+				content = append(content, inside...)
 			}
 			files++
 			for _, what := range s.Find(content) {

@@ -1,0 +1,86 @@
+package audit
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// directoryMode lets those list and enter a directory who may read files of a mode.
+func directoryMode(files fs.FileMode) fs.FileMode { return files | files&0o444>>2 }
+
+// setAccess gives a file the configured mode and group.
+func (d *directory) setAccess(f *os.File) error { return setAccess(f, d.mode, d.gid) }
+
+// setAccess changes only what differs, since only the owner may change anything.
+func setAccess(f *os.File, mode fs.FileMode, gid int) error {
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	if gid >= 0 && int(info.Sys().(*syscall.Stat_t).Gid) != gid {
+		if err := f.Chown(-1, gid); err != nil {
+			return fmt.Errorf("%w; the server's user must own it and be a member of the group", err)
+		}
+	}
+	if info.Mode().Perm() == mode.Perm() {
+		return nil
+	}
+	return f.Chmod(mode)
+}
+
+// applyAccess gives the files that a start finds the configured mode and group, and
+// lets their readers into the directory. It takes no permission bits from the
+// directory, which may be a volume or be shared with other programs.
+func (d *directory) applyAccess(active *os.File, segments []segment, logger hclog.Logger) error {
+	if info, err := active.Stat(); err == nil && info.Mode().Perm()&^d.mode != 0 {
+		logger.Warn(`the mode of the audit log is set back to the configured one; to let a log shipper read it, set mode = "0640" in the audit block`,
+			"path", active.Name(), "was", fmt.Sprintf("%04o", info.Mode().Perm()), "mode", fmt.Sprintf("%04o", d.mode))
+	}
+	if err := d.setAccess(active); err != nil {
+		return fmt.Errorf("audit log: %w", err)
+	}
+	info, err := d.self.Stat()
+	if err != nil {
+		return fmt.Errorf("audit directory: %w", err)
+	}
+	if info.Mode()&0o002 != 0 && info.Mode()&fs.ModeSticky == 0 {
+		logger.Warn("every user may remove files from the audit directory: chmod o-w", "path", d.path)
+	}
+	failed := setAccess(d.self, info.Mode()|directoryMode(d.mode), d.gid)
+	for _, s := range segments {
+		for _, name := range s.files {
+			f, err := d.openRegular(name, os.O_RDONLY)
+			if err == nil {
+				err = errors.Join(d.setAccess(f), f.Close())
+			}
+			if err != nil {
+				failed = err
+			}
+		}
+	}
+	if failed != nil {
+		logger.Warn("not everything in the audit directory has the configured mode and group", "error", failed)
+	}
+	if closed := privateParent(d.path); closed != "" && d.mode&0o044 != 0 {
+		logger.Warn("other users cannot reach the audit log, despite its mode: a directory above it is private; set path in the audit block", "directory", closed)
+	}
+	return nil
+}
+
+// privateParent returns a directory above path that only its owner may enter, or "".
+func privateParent(path string) string {
+	path, err := filepath.Abs(path)
+	for err == nil && path != filepath.Dir(path) {
+		path = filepath.Dir(path)
+		if info, err := os.Stat(path); err == nil && info.Mode()&0o011 == 0 {
+			return path
+		}
+	}
+	return ""
+}

@@ -1,0 +1,96 @@
+package audit
+
+import (
+	"bufio"
+	"compress/gzip"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+)
+
+// memberLines is how many lines a gzip member has.
+const memberLines = 1000
+
+// errChanged is a segment that others changed while it was read.
+var errChanged = errors.New("the segment changed while it was compressed")
+
+// compress checks a closed segment, writes it compressed and with an index, and
+// only then removes the plain file. It also serves a compressed one whose index is
+// missing. Errors: ErrCorrupt, errChanged, those of ctx and of the file system.
+func (d *directory) compress(ctx context.Context, first uint64) (segment, error) {
+	plain, zipped, indexed := segmentName(first, plainSuffix), segmentName(first, gzipSuffix), segmentName(first, indexSuffix)
+	before := d.size(plain)
+	var x *index
+	err := d.replace(zipped, func(w *os.File) (err error) {
+		x, err = writeMembers(ctx, w, d.FS(), first)
+		if d.size(plain) != before {
+			return errChanged
+		}
+		return err
+	})
+	if err == nil {
+		err = d.replace(indexed, func(w *os.File) error { return json.NewEncoder(w).Encode(x) })
+	}
+	if err != nil {
+		return segment{}, err
+	}
+	if err := d.Remove(plain); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return segment{}, err
+	}
+	return segment{first: first, files: []string{indexed, zipped}, size: x.Size + d.size(indexed)}, nil
+}
+
+// replace writes a file durably, whole or not at all. Only the archiver calls it.
+func (d *directory) replace(name string, fill func(*os.File) error) error {
+	if err := d.write(scratchName, fill); err != nil {
+		return err
+	}
+	if err := d.Rename(scratchName, name); err != nil {
+		return errors.Join(err, d.Remove(scratchName))
+	}
+	return d.sync()
+}
+
+// size returns the size of a file, or -1.
+func (d *directory) size(name string) int64 {
+	info, err := d.Lstat(name)
+	if err != nil {
+		return -1
+	}
+	return info.Size()
+}
+
+// writeMembers writes the lines of a segment to w as gzip members.
+func writeMembers(ctx context.Context, w *os.File, dir fs.FS, first uint64) (*index, error) {
+	x := &index{Format: indexFormat}
+	buffered := bufio.NewWriterSize(w, 256<<10)
+	zip, _ := gzip.NewWriterLevel(buffered, gzip.BestSpeed) // the level is valid
+	endMember := func() (err error) {
+		if err := errors.Join(ctx.Err(), zip.Close(), buffered.Flush()); err != nil {
+			return err
+		}
+		zip.Reset(buffered)
+		x.Size, err = w.Seek(0, io.SeekEnd)
+		return err
+	}
+	err := readSegment(dir, first, func(line []byte, rec *Parsed) error {
+		if (rec.Seq-first)%memberLines == 0 {
+			if rec.Seq != first {
+				if err := endMember(); err != nil {
+					return err
+				}
+			}
+			x.Members = append(x.Members, member{Offset: x.Size, First: rec.Seq})
+		}
+		x.add(rec)
+		_, err := zip.Write(line)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return x, endMember()
+}

@@ -1,0 +1,108 @@
+package audit
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// Operations of the records that the log writes about its segments.
+const (
+	opSegment = "audit/segment" // the header: first line of each segment but that of seq 1
+	opCut     = "audit/cut"     // a segment was emptied just after it was closed
+	opPrune   = "audit/prune"
+	opDamaged = "audit/damaged"
+)
+
+// segmentFormat is the field "format" of a header.
+const segmentFormat = "1"
+
+// Reason is why a segment was closed, in the header of the next one.
+type Reason string
+
+// Reasons that callers of Log.Rotate give.
+const (
+	ReasonCommand Reason = "command"
+	ReasonSignal  Reason = "signal"
+)
+
+// Reasons that the log finds itself.
+const (
+	reasonSize  Reason = "size"
+	reasonAge   Reason = "age"
+	reasonMoved Reason = "moved" // renamed, removed or replaced by others
+	reasonCut   Reason = "cut"   // emptied by others
+	reasonStart Reason = "start" // a start did not find the file as it was left
+)
+
+// Span is a range of seqs, both ends included.
+type Span struct{ From, To uint64 }
+
+func (s Span) String() string { return fmt.Sprintf("%d-%d", s.From, s.To) }
+
+// spans is a list of ranges; in a record it is written as "3-7,12-12".
+type spans []Span
+
+// with returns a copy with one more range, unless that is empty.
+func (s spans) with(from, to uint64) spans {
+	if from > to {
+		return s
+	}
+	return append(s[:len(s):len(s)], Span{from, to})
+}
+
+func (s spans) count() (n uint64) {
+	for _, span := range s {
+		n += span.To - span.From + 1
+	}
+	return n
+}
+
+func (s spans) String() string {
+	texts := make([]string, len(s))
+	for i, span := range s {
+		texts[i] = span.String()
+	}
+	return strings.Join(texts, ",")
+}
+
+// parseSpans leaves out anything that is no range.
+func parseSpans(text string) (s spans) {
+	for part := range strings.SplitSeq(text, ",") {
+		var from, to uint64
+		if _, err := fmt.Sscanf(part, "%d-%d", &from, &to); err == nil {
+			s = s.with(from, to)
+		}
+	}
+	return s
+}
+
+// header is the content of the first line of a segment.
+type header struct {
+	reason   Reason
+	previous uint64 // first seq of the segment closed with it; 0 if there was none to close
+	missing  spans  // seqs that no segment has
+	foreign  string // new name of a file of others that stood in the place of the log
+}
+
+const missingDetail = "the missing records are in no segment: another program moved or cut the file, and only its copy can have them"
+
+func (h header) record() *Record {
+	r := &Record{
+		Type: TypeNode, Operation: opSegment, Outcome: OutcomeOK,
+		Fields: map[string]string{"format": segmentFormat, "reason": string(h.reason)},
+	}
+	if h.previous != 0 {
+		r.Fields["previous"] = strconv.FormatUint(h.previous, 10)
+	}
+	if len(h.missing) > 0 {
+		r.Detail, r.Fields["missing"] = missingDetail, h.missing.String()
+	}
+	if h.foreign != "" {
+		r.Fields["foreign"] = h.foreign
+	}
+	return r
+}
+
+// is reports whether the log itself wrote the record, for that operation.
+func (p *Parsed) is(operation string) bool { return p.Type == TypeNode && p.Operation == operation }

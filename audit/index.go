@@ -1,0 +1,67 @@
+package audit
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"time"
+)
+
+// indexFormat is the format of the index. One of another format is made again.
+const indexFormat = 1
+
+// index describes a compressed segment. It can be made again from the segment, and
+// is never evidence.
+type index struct {
+	Format  int      `json:"format"`
+	Size    int64    `json:"size"` // of the compressed file, in bytes
+	Last    uint64   `json:"last_seq"`
+	Members []member `json:"members"`
+}
+
+// member is one gzip member (RFC 1952, section 2.2), which can be read by itself.
+type member struct {
+	Offset int64     `json:"offset"` // in the compressed file
+	First  uint64    `json:"first_seq"`
+	Oldest time.Time `json:"oldest"` // late records and clocks that were set leave times out of order
+	Newest time.Time `json:"newest"`
+}
+
+// add notes a record of the last member.
+func (x *index) add(rec *Parsed) {
+	m := &x.Members[len(x.Members)-1]
+	if m.First == rec.Seq || rec.Time.Before(m.Oldest) {
+		m.Oldest = rec.Time
+	}
+	if rec.Time.After(m.Newest) {
+		m.Newest = rec.Time
+	}
+	x.Last = rec.Seq
+}
+
+// newest returns the latest time of any record.
+func (x *index) newest() (t time.Time) {
+	for _, m := range x.Members {
+		if m.Newest.After(t) {
+			t = m.Newest
+		}
+	}
+	return t
+}
+
+// readIndex reads the index of a segment, and refuses one that is not of its file.
+func readIndex(dir fs.FS, first uint64) (*index, error) {
+	text, err := fs.ReadFile(dir, segmentName(first, indexSuffix))
+	if err != nil {
+		return nil, err
+	}
+	info, err := fs.Stat(dir, segmentName(first, gzipSuffix))
+	if err != nil {
+		return nil, err
+	}
+	x := new(index)
+	if json.Unmarshal(text, x) != nil || x.Format != indexFormat || x.Size != info.Size() || len(x.Members) == 0 || x.Members[0].First != first {
+		return nil, errors.New("the index is not that of the segment")
+	}
+	return x, nil
+}

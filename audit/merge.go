@@ -1,0 +1,182 @@
+package audit
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+)
+
+// merger reads files whose seqs may overlap as one log. A file is opened when its
+// first seq is reached, so only the active segment and those that overlap are open.
+type merger struct {
+	report  *Report
+	waiting []*part
+	reading []*part // each stands at a record
+}
+
+// part is one file of a merger.
+type part struct {
+	kind  partKind
+	path  string // of a closed segment that is not open: its directory
+	first uint64 // 0 until it is known
+	file  io.ReadCloser
+	*scanner
+}
+
+type partKind int
+
+const (
+	closedPart partKind = iota
+	activePart          // may be empty or end within a record
+	copiedPart          // likewise
+)
+
+func (m *merger) addActive(path string) error {
+	p := &part{kind: activePart, path: path}
+	ok, err := m.open(p)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if m.report.Files++; ok {
+		m.reading = append(m.reading, p)
+	}
+	return err
+}
+
+func (m *merger) addSegments(dir string) error {
+	segments, err := listSegments(os.DirFS(dir))
+	if err != nil {
+		return &fs.PathError{Op: "read", Path: dir, Err: withoutPath(err)}
+	}
+	for _, s := range segments {
+		m.report.Files++
+		m.waiting = append(m.waiting, &part{kind: closedPart, path: dir, first: s.first})
+	}
+	return nil
+}
+
+func (m *merger) addCopy(path string) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if info.IsDir() {
+		return fmt.Errorf("%s is a directory; name the files in it", path)
+	}
+	p := &part{kind: copiedPart, path: path}
+	ok, err := m.open(p)
+	if m.report.Files++; !ok {
+		return err
+	}
+	if !info.Mode().IsRegular() { // a pipe cannot be opened twice
+		m.reading = append(m.reading, p)
+		return nil
+	}
+	m.waiting = append(m.waiting, &part{kind: copiedPart, path: path, first: p.rec.Seq})
+	return p.file.Close()
+}
+
+// open opens a part and reports whether it stands at a record. If not, it is closed.
+func (m *merger) open(p *part) (ok bool, err error) {
+	if p.kind == closedPart {
+		var name string
+		p.file, name, err = openSegment(os.DirFS(p.path), p.first)
+		if p.path = filepath.Join(p.path, name); errors.Is(err, fs.ErrNotExist) {
+			return false, nil // pruned meanwhile, or a gap
+		}
+	} else {
+		p.file, err = os.Open(p.path)
+	}
+	if err != nil {
+		return false, err
+	}
+	r, err := uncompressed(p.file)
+	if err != nil {
+		return m.drop(p, err), nil
+	}
+	p.scanner = newScanner(r, p.first)
+	return m.advance(p), nil
+}
+
+// advance moves a part to its next record, or closes it and returns false.
+func (m *merger) advance(p *part) bool {
+	switch {
+	case p.scan():
+		return true
+	case p.kind == closedPart && p.lines == 0:
+		return m.drop(p, cmp.Or(p.err, errEmpty))
+	case p.kind == activePart && errors.Is(p.err, ErrTorn):
+		m.report.Torn = true
+		return m.drop(p, nil)
+	case p.kind == copiedPart && errors.Is(p.err, ErrTorn) && p.lines > 0:
+		return m.drop(p, nil)
+	}
+	return m.drop(p, p.err)
+}
+
+// drop closes a part, reports its damage if there is any, and returns false.
+func (m *merger) drop(p *part, damage error) bool {
+	_ = p.file.Close()
+	if damage != nil {
+		m.report.Damage = append(m.report.Damage, damaged(p.path, damage))
+	}
+	return false
+}
+
+// each calls fn once for each seq, in order, with its line and newline.
+func (m *merger) each(fn func(line []byte, rec *Parsed) error) error {
+	slices.SortStableFunc(m.waiting, func(a, b *part) int { return cmp.Compare(a.first, b.first) })
+	var line []byte
+	for {
+		lowest, err := m.lowest()
+		if lowest == nil {
+			return err
+		}
+		if err := fn(lowest.line, &lowest.rec); err != nil {
+			return err
+		}
+		seq := lowest.rec.Seq
+		line = append(line[:0], lowest.line...)
+		m.reading = slices.DeleteFunc(m.reading, func(p *part) bool {
+			if p.rec.Seq != seq {
+				return false
+			}
+			if !bytes.Equal(p.line, line) {
+				return !m.drop(p, fmt.Errorf("seq %d differs from the one in %s", seq, lowest.path))
+			}
+			return !m.advance(p)
+		})
+	}
+}
+
+// lowest returns the part that stands at the lowest seq, the node's own before a
+// copy, or nil at the end.
+func (m *merger) lowest() (*part, error) {
+	for {
+		var p *part
+		if len(m.reading) > 0 {
+			p = slices.MinFunc(m.reading, func(a, b *part) int { return cmp.Or(cmp.Compare(a.rec.Seq, b.rec.Seq), cmp.Compare(a.kind, b.kind)) })
+		}
+		if len(m.waiting) == 0 || p != nil && p.rec.Seq < m.waiting[0].first {
+			return p, nil
+		}
+		p, m.waiting = m.waiting[0], m.waiting[1:]
+		if ok, err := m.open(p); err != nil {
+			return nil, err
+		} else if ok {
+			m.reading = append(m.reading, p)
+		}
+	}
+}
+
+func (m *merger) close() {
+	for _, p := range m.reading {
+		_ = p.file.Close()
+	}
+}

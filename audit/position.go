@@ -1,0 +1,88 @@
+package audit
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"strconv"
+)
+
+// mark is a place between two records of the active segment.
+type mark struct {
+	segment uint64 // first seq of the segment
+	seq     uint64 // of the record before the place
+	size    int64  // bytes before the place
+}
+
+// position tells a start where the log stood, also when others have moved or
+// emptied the active segment. It is a hint and never evidence: a start does
+// without it, and after a power cut it may be old.
+type position struct {
+	synced   mark   // everything before it is on the disk
+	numbered uint64 // no record with a higher seq was written
+}
+
+// positionSize is the size of the file: one line, padded, so that one write replaces it.
+const positionSize = 160
+
+func (p position) encode(b []byte) []byte {
+	b = strconv.AppendUint(append(b[:0], "segment="...), p.synced.segment, 10)
+	b = strconv.AppendInt(append(b, " offset="...), p.synced.size, 10)
+	b = strconv.AppendUint(append(b, " seq="...), p.synced.seq, 10)
+	b = strconv.AppendUint(append(b, " numbered="...), p.numbered, 10)
+	sum := crc32.ChecksumIEEE(b)
+	b = strconv.AppendUint(append(b, " crc="...), uint64(sum), 10)
+	for len(b) < positionSize-1 {
+		b = append(b, ' ')
+	}
+	return append(b, '\n')
+}
+
+// decodePosition returns the zero position for anything that encode did not write.
+func decodePosition(b []byte) (p position) {
+	_, err := fmt.Sscanf(string(b), "segment=%d offset=%d seq=%d numbered=%d", &p.synced.segment, &p.synced.size, &p.synced.seq, &p.numbered)
+	if err != nil || !bytes.Equal(b, p.encode(nil)) {
+		return position{}
+	}
+	return p
+}
+
+// positionFile is the file of the position. Its failures refuse no request.
+type positionFile struct {
+	file *os.File // nil if it could not be opened
+	buf  []byte
+}
+
+// open opens or creates the file, again if it is open.
+func (f *positionFile) open(d *directory) error {
+	file, err := d.openRegular(positionName, os.O_RDWR|os.O_CREATE)
+	if err != nil {
+		return err
+	}
+	if f.file != nil {
+		_ = f.file.Close()
+	}
+	f.file = file
+	return d.setAccess(file)
+}
+
+func (f *positionFile) load() position {
+	b := make([]byte, positionSize)
+	n, _ := f.file.ReadAt(b, 0)
+	return decodePosition(b[:n])
+}
+
+// save writes to the page cache, which survives the process.
+func (f *positionFile) save(p position) {
+	f.buf = p.encode(f.buf)
+	_, _ = f.file.WriteAt(f.buf, 0)
+}
+
+func (f *positionFile) close() error {
+	if f.file == nil {
+		return nil
+	}
+	return errors.Join(f.file.Sync(), f.file.Close())
+}

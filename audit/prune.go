@@ -1,0 +1,116 @@
+package audit
+
+import (
+	"errors"
+	"io/fs"
+	"strconv"
+	"time"
+)
+
+// prune removes the oldest segments as long as KeepSize or KeepFor ask for it, and
+// returns those that stay.
+func (a *archiver) prune(segments []segment) []segment {
+	size := sizeOf(segments)
+	for ; len(segments) > 0 && (a.o.KeepSize > 0 || a.o.KeepFor > 0); segments = segments[1:] {
+		s, now := segments[0], a.o.Now()
+		a.clock.observe(now)
+		rule := "keep_size"
+		if a.o.KeepSize == 0 || size <= a.o.KeepSize {
+			if rule = "keep_for"; a.o.KeepFor == 0 || !a.clock.steady || !a.olderThan(s, now.Add(-a.o.KeepFor)) {
+				break
+			}
+		}
+		if err := a.remove(s, rule); err != nil {
+			a.failed("a segment of the audit log could not be pruned", err)
+			break
+		}
+		size -= s.size
+	}
+	return segments
+}
+
+// olderThan reports whether all records of a segment are from before a time. Without
+// an index that is judged by when its files were last written.
+func (a *archiver) olderThan(s segment, limit time.Time) bool {
+	if x, err := readIndex(a.dir.FS(), s.first); err == nil {
+		return x.newest().Before(limit)
+	}
+	for _, name := range s.files {
+		if info, err := a.dir.Lstat(name); err != nil || !info.ModTime().Before(limit) {
+			return false
+		}
+	}
+	return true
+}
+
+// remove records that a segment goes, and removes it. On a full disk the record
+// waits for the space that this frees.
+func (a *archiver) remove(s segment, rule string) error {
+	last, err := a.lastSeq(s)
+	if err != nil {
+		return err
+	}
+	pruned := Span{s.first, last}.String()
+	record := &Record{
+		Type: TypeNode, Operation: opPrune, Outcome: OutcomeOK,
+		Fields: map[string]string{"pruned": pruned, "rule": rule, "bytes": strconv.FormatInt(s.size, 10)},
+	}
+	if err := a.log.appendOwn(record); err != nil && (!errors.Is(err, errFull) || !a.log.AppendLate(record)) {
+		return err
+	}
+	a.log.journal.flush()
+	for _, name := range s.files {
+		if err := a.dir.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	delete(a.checked, s.first)
+	delete(a.damaged, s.first)
+	a.events.pruned.Add(1)
+	a.o.Logger.Info("pruned a segment of the audit log", "seqs", pruned, "rule", rule)
+	return nil
+}
+
+// lastSeq returns the last seq of a segment: without an index, the one before the
+// next segment.
+func (a *archiver) lastSeq(s segment) (uint64, error) {
+	if x, err := readIndex(a.dir.FS(), s.first); err == nil {
+		return x.Last, nil
+	}
+	a.mu.Lock()
+	active := a.active
+	a.mu.Unlock()
+	all, err := a.list()
+	for _, other := range all {
+		if other.first > s.first {
+			return other.first - 1, nil
+		}
+	}
+	return active - 1, err
+}
+
+// Nothing is pruned by age for settleTime after a start, or after the clock was set
+// by more than maxStep: a wrong clock that is corrected by then removes nothing.
+const (
+	settleTime = 10 * time.Minute
+	maxStep    = time.Minute
+)
+
+// steadyClock compares the clock with the monotonic one. Its zero value is ready.
+type steadyClock struct {
+	wall   time.Time // of the last observation, without a monotonic reading
+	seen   time.Time // the same moment, with one
+	since  time.Time // of the last step
+	steady bool
+}
+
+// observe takes the time, and reports whether the clock has just become steady.
+func (c *steadyClock) observe(now time.Time) bool {
+	now = now.Round(0)
+	if c.seen.IsZero() || (now.Sub(c.wall)-time.Since(c.seen)).Abs() > maxStep {
+		c.since = time.Now()
+	}
+	was := c.steady
+	c.wall, c.seen, c.steady = now, time.Now(), time.Since(c.since) >= settleTime
+	return c.steady && !was
+}

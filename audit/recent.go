@@ -1,0 +1,62 @@
+package audit
+
+import (
+	"io"
+	"slices"
+)
+
+const (
+	recentSize = 16 << 20 // bytes of lines kept
+	blockSize  = 64 << 10
+)
+
+// recent holds the last lines of a segment. logrotate's copytruncate copies the
+// file, syncs the copy and empties the file: lines written in between are only here.
+type recent struct {
+	blocks []block // oldest first
+	size   int     // bytes of lines in all blocks
+}
+
+// block is consecutive whole lines.
+type block struct {
+	first uint64
+	lines []byte
+}
+
+// add copies lines that begin with seq first.
+func (r *recent) add(first uint64, lines []byte) {
+	r.size += len(lines)
+	if n := len(r.blocks); n > 0 {
+		if last := &r.blocks[n-1]; len(last.lines)+len(lines) <= cap(last.lines) {
+			last.lines = append(last.lines, lines...)
+			return
+		}
+	}
+	var room []byte
+	for len(r.blocks) > 0 && r.size-len(r.blocks[0].lines) >= recentSize {
+		room = r.blocks[0].lines
+		r.size -= len(room)
+		r.blocks = slices.Delete(r.blocks, 0, 1)
+	}
+	if size := max(blockSize, len(lines)); cap(room) != size {
+		room = make([]byte, size)
+	}
+	r.blocks = append(r.blocks, block{first, append(room[:0], lines...)})
+}
+
+// first returns the seq of the oldest line, or 0 if there is none.
+func (r *recent) first() uint64 {
+	if len(r.blocks) == 0 {
+		return 0
+	}
+	return r.blocks[0].first
+}
+
+func (r *recent) writeTo(w io.Writer) error {
+	for _, b := range r.blocks {
+		if _, err := w.Write(b.lines); err != nil {
+			return err
+		}
+	}
+	return nil
+}

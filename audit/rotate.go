@@ -1,0 +1,233 @@
+package audit
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"syscall"
+	"time"
+)
+
+// retryRotation is how long a rotation by size or age waits after one that failed.
+const retryRotation = 10 * time.Second
+
+// due returns why the active segment should be closed now, or "".
+func (f *file) due() Reason {
+	var reason Reason
+	switch {
+	case f.end.seq <= f.end.segment: // nothing but its first line
+		return ""
+	case f.end.size >= f.o.RotateSize:
+		reason = reasonSize
+	case f.o.Now().Sub(f.began).Abs() >= f.o.RotateEvery: // also after the clock was set back
+		reason = reasonAge
+	default:
+		return ""
+	}
+	if time.Since(f.rotationFailed) < retryRotation {
+		return ""
+	}
+	return reason
+}
+
+// rotateIfDue closes the active segment for the reason given or, without one, if
+// its size or age ask for it. After an error that is not fatal the segment goes on.
+func (f *file) rotateIfDue(reason Reason) error {
+	if reason = cmp.Or(reason, f.due()); reason == "" || f.end.seq == f.end.segment && f.end.seq > 1 {
+		return nil // a segment of only a header stays
+	}
+	err := f.rotate(reason, f.end, nil)
+	if err != nil {
+		f.rotationFailed = time.Now()
+		f.events.failures.Add(1)
+		f.o.Logger.Error("the audit log could not be rotated", "path", f.path, "error", err)
+	}
+	return err
+}
+
+// follow rotates after others have moved or emptied the active segment.
+func (f *file) follow(end mark, group []byte) error {
+	if !f.dir.inPlace() {
+		return errDirectory
+	}
+	// logrotate creates a file right after its rename, and fails if ours is there first.
+	for wait := 0; wait < 10 && !f.dir.has(fileName); wait++ {
+		time.Sleep(5 * time.Millisecond)
+	}
+	return f.rotate(reasonMoved, end, group)
+}
+
+// rotate closes the active segment, which ends at end, and begins the next with a
+// header. group is the lines between f.end and end: written, and not acknowledged.
+//
+// Both files are complete and synced before either gets its name, and the closed
+// segment gets its name first: a start that finds it finishes the rotation, and one
+// that does not discards the rest. After an error that is not fatal the log is as it was.
+func (f *file) rotate(reason Reason, end mark, group []byte) error {
+	if !f.dir.inPlace() {
+		return errDirectory
+	}
+	if f.synced != end {
+		if err := f.sync(); err != nil {
+			return asFatal(err) // records may have been acknowledged before it
+		}
+	}
+	h := f.owed
+	h.reason = reason
+	defer func() { _ = f.dir.Remove(closingName) }()
+	if err := f.preserve(&h, end, group); err != nil {
+		return rotationError(err)
+	}
+	if there, err := f.dir.Lstat(fileName); err == nil && !isFile(there, f.log) && !isEmptyFile(there) {
+		if h.foreign, err = f.setAside(); err != nil {
+			return rotationError(err)
+		}
+	}
+	seq, now := max(end.seq, f.skipTo)+1, f.o.Now()
+	line := appendBody(new(stamper).append(appendSeq(nil, seq), now), h.record(), f.o.Node)
+	next, err := f.dir.create(nextName, func(w *os.File) error {
+		_, err := w.Write(line)
+		return errors.Join(err, flock(w, nextName))
+	})
+	if err != nil {
+		return rotationError(err)
+	}
+	if err := f.publish(h.previous, seq); err != nil {
+		_ = next.Close()
+		return rotationError(err)
+	}
+	if err := f.use(next); err != nil {
+		return asFatal(err)
+	}
+	if len(group) > 0 {
+		f.recent.add(f.end.seq+1, group)
+	}
+	f.archive.take(seq, h.previous, f.recent)
+	f.begin(h, seq, now, line)
+	return nil
+}
+
+// begin sets the state for a segment that has only its header.
+func (f *file) begin(h header, seq uint64, at time.Time, line []byte) {
+	f.end = mark{segment: seq, seq: seq, size: int64(len(line))}
+	f.synced, f.began, f.recent, f.owed, f.tail = f.end, at.Round(0), recent{}, header{}, 0
+	f.recent.add(seq, line)
+	_ = f.position.open(f.dir) // it may have been removed; if this fails, the one that is open stays
+	f.savePosition(seq)
+	f.events.rotations.Add(1)
+	f.o.Logger.Info("rotated the audit log", "reason", h.reason, "first_seq", seq)
+	if len(h.missing) > 0 {
+		f.events.missing.Add(h.missing.count())
+		f.o.Logger.Warn(missingDetail, "path", f.path, "missing", h.missing.String())
+	}
+}
+
+// preserve puts the records of the active segment under closingName, and says in h
+// which these are.
+func (f *file) preserve(h *header, end mark, group []byte) error {
+	if end.size == 0 {
+		return nil
+	}
+	h.previous = end.segment
+	if f.check(end.size) == nil && f.dir.Link(fileName, closingName) == nil {
+		if linked, err := f.dir.Lstat(closingName); err == nil && isFile(linked, f.log) && linked.Size() == end.size {
+			return nil
+		}
+	}
+	if info, err := f.log.Stat(); err == nil {
+		if free, err := f.dir.free(); err == nil && free < max(info.Size(), int64(f.recent.size)) {
+			return syscall.ENOSPC // without filling the disk at every try
+		}
+	}
+	// A file that others have renamed is theirs, so it is copied: logrotate does not
+	// compress a file with two names, and may shred it.
+	err := f.dir.write(closingName, func(w *os.File) error {
+		n, err := io.Copy(w, io.NewSectionReader(f.log, 0, end.size+1))
+		if err == nil && n != end.size {
+			return errSize
+		}
+		return err
+	})
+	if !errors.Is(err, errSize) {
+		return err
+	}
+	if info, err := f.log.Stat(); err != nil || !emptied(info.Size(), int64(len(group))) {
+		return cmp.Or(err, errSize)
+	}
+	h.reason, h.previous = reasonCut, cmp.Or(f.recent.first(), f.end.seq+1)
+	h.missing = h.missing.with(end.segment, h.previous-1)
+	if h.previous > end.seq {
+		h.previous = 0
+		return nil
+	}
+	return f.dir.write(closingName, func(w *os.File) error {
+		if err := f.recent.writeTo(w); err != nil {
+			return err
+		}
+		_, err := w.Write(group)
+		return err
+	})
+}
+
+// publish gives the closed segment, unless previous is 0, and the next one their names.
+func (f *file) publish(previous, next uint64) (err error) {
+	defer func() {
+		if err != nil && !isFatal(err) {
+			_ = f.dir.Remove(nextName)
+		}
+	}()
+	closed := segmentName(previous, plainSuffix)
+	if previous != 0 {
+		if f.dir.has(closed) || f.dir.has(segmentName(previous, gzipSuffix)) {
+			return fmt.Errorf("%s is there already; move it away", closed)
+		}
+		if err := f.dir.Rename(closingName, closed); err != nil {
+			return err
+		}
+		if err := f.dir.sync(); err != nil {
+			return asFatal(withoutPath(err))
+		}
+	}
+	f.savePosition(next)
+	if err := f.dir.Rename(nextName, fileName); err != nil {
+		if previous != 0 && (f.dir.Remove(closed) != nil || f.dir.sync() != nil) {
+			return asFatal(withoutPath(err)) // half done: only a start can finish it
+		}
+		return err
+	}
+	return asFatal(withoutPath(f.dir.sync()))
+}
+
+// setAside renames a file of others that stands in the place of the log.
+func (f *file) setAside() (name string, err error) {
+	name = "foreign-" + time.Now().UTC().Format("20060102T150405.000000000Z")
+	if err := f.dir.Rename(fileName, name); err != nil {
+		return "", err
+	}
+	f.events.foreign.Add(1)
+	f.o.Logger.Error("a file that does not continue the audit log stood in its place, and was renamed; find out who put it there", "path", f.path, "renamed", name)
+	return name, nil
+}
+
+func isEmptyFile(info fs.FileInfo) bool { return info.Mode().IsRegular() && info.Size() == 0 }
+
+// rotationError is err as the reason of a refusal, which names no path.
+func rotationError(err error) error {
+	switch {
+	case isFatal(err) || errors.Is(err, errSize):
+		return err
+	case isFull(err):
+		return fmt.Errorf("%w (%w)", errFull, withoutPath(err))
+	}
+	return fmt.Errorf("no new file of the audit log can be made: %w", withoutPath(err))
+}
+
+func withoutPath(err error) error {
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		return errno
+	}
+	return err
+}
