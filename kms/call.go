@@ -102,7 +102,7 @@ func (s *Service) BeginUnaudited(o Origin) (*Call, error) {
 // recorded within limits, so that a flood of them cannot fill the disk.
 func (s *Service) Reject(o Origin, c *Call, err error) {
 	rec := &audit.Record{
-		Type: audit.TypeRequest, RequestID: o.RequestID, Method: o.Method, Path: gate.Scrub(o.Path), Remote: o.Remote,
+		Type: audit.TypeRequest, RequestID: o.RequestID, Method: gate.ScrubMethod(o.Method), Path: gate.ScrubPath(o.Path), Remote: o.Remote,
 		Outcome: outcome(err), Code: Code(err),
 	}
 	if rec.Code == "internal" { // a refusal of a transport without a code of ours
@@ -115,7 +115,7 @@ func (s *Service) Reject(o Origin, c *Call, err error) {
 		if c != nil && c.seen != nil { // a token in the wrong hands, perhaps: say whose
 			rec.Accessor, rec.DisplayName, rec.Application = c.seen.Accessor, c.seen.DisplayName, c.seen.Application
 		}
-		s.audit.Refuse(rec, o.Remote)
+		s.audit.Refuse(rec, sourceOf(o.Remote))
 		return
 	}
 	rec.Accessor, rec.DisplayName, rec.Policies, rec.Application = c.Caller.Accessor, c.Caller.DisplayName, c.Caller.Policies, c.Caller.Application
@@ -135,7 +135,7 @@ func (s *Service) Reject(o Origin, c *Call, err error) {
 // did not leave.
 func (s *Service) Withhold(c *Call, err error) {
 	s.audit.AppendLate(&audit.Record{
-		Type: audit.TypeOutcome, RequestID: c.RequestID, Method: c.Method, Path: gate.Scrub(c.Path), Remote: c.Remote,
+		Type: audit.TypeOutcome, RequestID: c.RequestID, Method: c.Method, Path: gate.ScrubPath(c.Path), Remote: c.Remote,
 		Accessor: c.Caller.Accessor, Application: c.Caller.Application, Outcome: audit.OutcomeWithheld, Code: Code(err),
 	})
 }

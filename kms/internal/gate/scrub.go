@@ -47,6 +47,27 @@ func Scrub(s string) string {
 	return s
 }
 
+// The longest path and method in a record, in bytes: more than any route needs, and
+// too little for a caller to fill the disk with.
+const (
+	maxPath   = 512
+	maxMethod = 16
+)
+
+// ScrubPath is Scrub for the path of a request. One that is too long ends in "...".
+func ScrubPath(path string) string { return shorten(Scrub(path), maxPath) }
+
+// ScrubMethod is ScrubPath for the method.
+func ScrubMethod(method string) string { return shorten(Scrub(method), maxMethod) }
+
+// shorten comes after Scrub, which would not know a secret without its end.
+func shorten(s string, most int) string {
+	if len(s) <= most {
+		return s
+	}
+	return s[:most] + "..."
+}
+
 // shareAt is where a base64 share may begin in s, or -1. A name of 64 characters
 // in one case, such as a hash in hex, is none.
 func shareAt(s string) int {
@@ -81,6 +102,7 @@ func scrub(r *audit.Record) {
 	path := r.Path
 	r.Path = Scrub(path)
 	hidden := strings.Contains(r.Path, redacted)
+	r.Path, r.Method = shorten(r.Path, maxPath), ScrubMethod(r.Method)
 	for _, name := range []*string{&r.Key, &r.Issuer, &r.Profile, &r.JTI} {
 		*name = Scrub(*name)
 		if hidden && *name != "" {
