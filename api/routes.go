@@ -148,6 +148,7 @@ func (s *Server) routes() []*route {
 		{"DELETE", "sys/auth/" + keyVar, 0, quick, token, false, "sys/mounts/delete", "Refused, unless nothing is mounted there.", handle(disableMount), nil},
 		{"GET", "sys/auth/" + keyVar + "/tune", 0, quick, token, false, "sys/mounts", "The settings of an authentication method.", handle(readMountTune), nil},
 		{"POST PUT", "sys/auth/" + keyVar + "/tune", controlBody, quick, token, false, "sys/mounts/write", "Takes what is so already, and refuses anything else.", handle(tuneMount), nil},
+		{"POST PUT", "sys/audit-rotate", 0, commit, token, true, "sys/audit-rotate", "Close the active segment of this node's audit log. Needs sudo.", handle(rotateAuditLog), nil},
 		{"GET", "sys/audit", 0, quick, token, false, "sys/mounts", "The audit devices. Needs sudo.", handle(listMounts), nil},
 		{"POST PUT", "sys/audit/" + keyVar, controlBody, quick, token, false, "sys/mounts/write", "Refused: the audit log is always on, and the configuration places it.", handle(enableMount), nil},
 		{"DELETE", "sys/audit/" + keyVar, 0, quick, token, false, "sys/mounts/delete", "Refused, unless there is no such device.", handle(disableMount), nil},

@@ -1,6 +1,8 @@
 package kms
 
 import (
+	"slices"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -55,12 +57,8 @@ func (s *Service) Collectors() (public, private []prometheus.Collector) {
 			return float64(v.CountIssued().All())
 		}),
 		gauge("signet_audit_healthy", "1 while the audit log can be written.", func() float64 { return one(s.audit.Err() == nil) }),
-		counter("signet_audit_records_total", "Audit records written.", func() float64 { return float64(s.audit.Stats().Records) }),
-		counter("signet_audit_groups_total", "Writes to the audit log, each with one or more records.", func() float64 { return float64(s.audit.Stats().Groups) }),
-		counter("signet_audit_syncs_total", "Times the audit log was synced to disk.", func() float64 { return float64(s.audit.Stats().Syncs) }),
 		s.store.Collector(),
 		newQuotaCollector(s),
 	}
-	private = append(append(private, s.clusterCollectors()...), s.scheduled.collectors()...)
-	return public, private
+	return public, slices.Concat(private, s.auditCollectors(), s.clusterCollectors(), s.scheduled.collectors())
 }

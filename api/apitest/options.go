@@ -19,6 +19,7 @@ type options struct {
 	hooked            bool
 	clocked           bool
 	seal              string // seal blocks; "": shares alone unseal the node
+	audit             string // further lines of the audit block
 	dev               bool
 	listen            string // of the API; "": the kernel chooses a port at every start
 	network           *Network
@@ -53,6 +54,11 @@ func Durability(d string) Option { return func(o *options) { o.durability = d } 
 
 // AuditDir puts the audit log into dir.
 func AuditDir(dir string) Option { return func(o *options) { o.auditDir = dir } }
+
+// AuditBlock adds lines to the audit block of the configuration.
+func AuditBlock(lines ...string) Option {
+	return func(o *options) { o.audit = strings.Join(lines, "\n") + "\n" }
+}
 
 // DataDir puts the data into dir.
 func DataDir(dir string) Option { return func(o *options) { o.dataDir = dir } }
@@ -100,7 +106,7 @@ func (o *options) hcl() string {
 	if o.durability != "" {
 		fmt.Fprintf(&b, "  durability = %q\n", o.durability)
 	}
-	b.WriteString("}\n" + o.seal)
+	b.WriteString(o.audit + "}\n" + o.seal)
 	return b.String()
 }
 

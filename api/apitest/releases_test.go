@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/audit"
 )
 
 // left is the manifest of a data directory that a release left; scripts/releasedata
@@ -313,13 +313,13 @@ func (m *left) auditContinues(t *testing.T, n *apitest.Node, log []byte) {
 	if got := bytes.Count(whole, []byte("\n")); got != m.Records {
 		t.Fatalf("the release wrote %d records, the manifest says %d", got, m.Records)
 	}
-	f, err := os.Open(n.AuditLog())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	now, err := io.ReadAll(io.LimitReader(f, int64(len(whole))))
-	if err != nil || !bytes.Equal(now, whole) {
+	n.Must("sys/audit-rotate", nil)
+	var now []byte
+	_, err := audit.Verify(n.AuditDir(), nil, func(line []byte, _ audit.Parsed) error {
+		now = append(append(now, line...), '\n')
+		return nil
+	})
+	if err != nil || !bytes.HasPrefix(now, whole) {
 		t.Errorf("the records of the release have changed (%v)", err)
 	}
 	recs, err := n.Audit()

@@ -183,7 +183,7 @@ const (
 	// NoLease (503): this node may not answer at the moment; what it had
 	// computed was withheld.
 	NoLease Code = "no_lease"
-	// AuditUnavailable (503): the audit log cannot be written (disk full, file
+	// AuditUnavailable (503): the audit log cannot be written (disk full, directory
 	// gone), and nothing is done without its record.
 	AuditUnavailable Code = "audit_unavailable"
 	// StorageFull (503): the disk of the data directory is almost full. Signing

@@ -211,7 +211,7 @@ func hintsForAnswer(err *client.Error) []string {
 	case wire.DeletionNotAllowed:
 		return []string{"allow it first with: signet key config " + keyOf(err.Path).args("--deletion-allowed")}
 	case wire.AuditUnavailable:
-		return []string{"nothing is done without its audit record: signet status says what is wrong with the log (no space, or its file is not there)"}
+		return []string{"nothing is done without its audit record: signet status says what is wrong with the log (no space, or its directory is not there)"}
 	case wire.StorageFull:
 		return []string{"free space on the disk of the server's data directory; signing goes on meanwhile"}
 	case wire.EncryptionsSpent:

@@ -57,7 +57,7 @@ func capability(err *client.Error) string {
 		return quotaCapability(err) + " and sudo"
 	}
 	switch err.Path {
-	case "sys/seal", "sys/rotate", "sys/rotate/config", "sys/migrate-seal":
+	case "sys/seal", "sys/audit-rotate", "sys/rotate", "sys/rotate/config", "sys/migrate-seal":
 		if err.Method != http.MethodGet {
 			return "update and sudo"
 		}

@@ -126,7 +126,7 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 	defer stopJoining()
 	go cfg.keepJoining(joining, service, logger)
 	defer cfg.unsealUnattended(ctx, logger, service)()
-	stopReload := cfg.reloadOnHangup(logger)
+	stopReload := cfg.reloadOnHangup(logger, service)
 	defer stopReload()
 	return waitAndStop(ctx, logger, service, server, web, served)
 }
@@ -161,7 +161,7 @@ func waitAndStop(ctx context.Context, logger hclog.Logger, service *kms.Service,
 
 // reloadOnHangup reads the certificate and the log level again at each SIGHUP. A
 // mistake in either leaves what is in use as it is, and says so.
-func (c *serverConfig) reloadOnHangup(logger hclog.Logger) (stop func()) {
+func (c *serverConfig) reloadOnHangup(logger hclog.Logger, service *kms.Service) (stop func()) {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	done := make(chan struct{})
@@ -172,6 +172,7 @@ func (c *serverConfig) reloadOnHangup(logger hclog.Logger) (stop func()) {
 			case <-done:
 				return
 			}
+			service.RotateAuditLogOnSignal()
 			if err := c.reload(logger); err != nil {
 				logger.Error("could not reload; what was in use stays", "error", err)
 			} else {

@@ -22,7 +22,6 @@ import (
 	"github.com/hashicorp/hcl/v2/gohcl"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
-	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/internal/wall"
 	"github.com/signet-kms/signet/kms"
@@ -71,11 +70,6 @@ type listenerConfig struct {
 
 	MaxConnections int `hcl:"max_connections,optional"`
 	MaxPerSource   int `hcl:"max_connections_per_source,optional"` // an IPv4 address, or the /64 of an IPv6 address
-}
-
-type auditConfig struct {
-	Path       string `hcl:"path,optional"`
-	Durability string `hcl:"durability,optional"`
 }
 
 const defaultListen = "127.0.0.1:8200"
@@ -143,10 +137,6 @@ func (c *serverConfig) complete() error {
 	def(&c.DataDir, "/var/lib/signet")
 	def(&c.LogLevel, "info")
 	def(&c.LogFormat, "standard")
-	if c.Audit == nil {
-		c.Audit = &auditConfig{}
-	}
-	def(&c.Audit.Path, filepath.Join(c.DataDir, "audit"))
 	c.listener = listenerConfig{Kind: "tcp"}
 	if len(c.Listeners) > 0 {
 		c.listener = c.Listeners[0]
@@ -157,7 +147,7 @@ func (c *serverConfig) complete() error {
 		l.TLSDisable = true
 	}
 	c.listener.limitConnections()
-	return errors.Join(c.checkWords(), checkURL("api_addr", c.APIAddr), checkURL("cluster_addr", c.ClusterAddr), c.checkCluster(), c.checkListener(), c.checkSnapshots(), c.completeSeals())
+	return errors.Join(c.checkWords(), c.completeAudit(), checkURL("api_addr", c.APIAddr), checkURL("cluster_addr", c.ClusterAddr), c.checkCluster(), c.checkListener(), c.checkSnapshots(), c.completeSeals())
 }
 
 // checkWords refuses a word that a field does not know.
@@ -168,9 +158,6 @@ func (c *serverConfig) checkWords() error {
 	}
 	if c.LogFormat != "standard" && c.LogFormat != "json" {
 		found = append(found, wrong("log_format", "%q is unknown; use standard or json", c.LogFormat))
-	}
-	if d := c.Audit.Durability; d != "" && d != "sync" && d != "os" {
-		found = append(found, wrong("durability", "%q is unknown; use sync or os", d))
 	}
 	return errors.Join(found...)
 }
@@ -296,7 +283,7 @@ func loopback(address string) bool {
 func (c *serverConfig) serviceConfig(logger hclog.Logger) kms.Config {
 	return kms.Config{
 		Store:       raftstore.Options{Dir: filepath.Join(c.DataDir, "raft"), NodeID: c.NodeID, Address: c.clusterPort(), Listen: c.clusterPort(), Dev: c.dev, Logger: logger.Named("raftstore"), Now: wall.Now},
-		Audit:       audit.Options{Dir: c.Audit.Path, Durability: audit.Durability(c.Audit.Durability), Logger: logger.Named("audit"), Now: wall.Now},
+		Audit:       c.Audit.options(logger),
 		Logger:      logger,
 		Version:     version,
 		APIAddr:     c.APIAddr,

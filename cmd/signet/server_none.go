@@ -22,3 +22,5 @@ func newServerCommand() *cobra.Command {
 func addRecovery(*cli, *cobra.Command) {}
 
 func (f *emptyRestore) run(context.Context, *cobra.Command, *cli, string) error { return errNoNode }
+
+func verifyAuditLog(context.Context, *cli, string, []string) error { return errNoNode }

@@ -1,0 +1,124 @@
+package apitest_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/audit"
+)
+
+// rotations counts the headers of a node's audit log by their reason.
+func rotations(t *testing.T, n *apitest.Node) map[string]int {
+	t.Helper()
+	reasons := map[string]int{}
+	for _, r := range records(t, n, func(r audit.Parsed) bool { return r.Operation == "audit/segment" }) {
+		reasons[r.Fields["reason"]]++
+	}
+	return reasons
+}
+
+// The real logrotate runs while clients sign and the node rotates by size. No request is
+// refused; CheckAll finds each signature's record, equal in the segments and the copies.
+func TestLogrotateUnderLoad(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("logrotate"); err != nil {
+		t.Skip("needs logrotate")
+	}
+	times := 4
+	if long() {
+		times = 50
+	}
+	for reason, directives := range map[string]string{"moved": "create\npostrotate\nkill -HUP PID\nendscript", "cut": "copytruncate"} {
+		t.Run(reason, func(t *testing.T) {
+			n := nodeWithKeys(t, apitest.AuditBlock(`rotate_size = "256KiB"`))
+			config := filepath.Join(t.TempDir(), "logrotate.conf")
+			writeFile(t, config, fmt.Appendf(nil, "%q {\nrotate 100\ncompress\n%s\n}\n", n.AuditLog(), strings.ReplaceAll(directives, "PID", fmt.Sprint(n.Pid()))))
+			s := startSigners(n, 8)
+			for i := range times {
+				next := s.signed.Load() + int64(20+i*97%450)
+				eventually(t, "the clients sign", func() bool { return s.signed.Load() > next })
+				// It complains when both rotate in the same moment, which must lose nothing either.
+				if out, err := exec.Command("logrotate", "--force", "--state", config+".state", config).CombinedOutput(); err != nil || len(out) > 0 {
+					t.Logf("logrotate: %v: %s", err, out)
+				}
+			}
+			s.stop(t)
+			n.Stop()
+			copies, _ := filepath.Glob(n.AuditLog() + ".*.gz")
+			reasons := rotations(t, n)
+			t.Logf("%d runs, %d copies, %d signed, %d refused, rotations %v", times, len(copies), s.signed.Load(), s.refused.Load(), reasons)
+			if s.refused.Load() != 0 || reasons[reason] == 0 || len(copies) == 0 {
+				t.Fail()
+			}
+		})
+	}
+}
+
+// The node is killed while it signs and rotates without a pause. CheckAll finds the
+// record of each signature that left.
+func TestKillsAroundRotations(t *testing.T) {
+	t.Parallel()
+	kills, interrupted := 3, 0
+	if long() {
+		kills = 200
+	}
+	random := rand.New(rand.NewPCG(1, 2))
+	n := nodeWithKeys(t)
+	for range kills {
+		n.Must("sys/audit-rotate", nil)
+		var clients sync.WaitGroup
+		for _, path := range []string{"sys/audit-rotate", "transit/sign/web", "transit/sign/web", "transit/sign/web"} {
+			clients.Go(func() {
+				for {
+					r, err := n.Send("POST", path, n.Root(), object{"input": "aGk="})
+					if err != nil {
+						return
+					}
+					if r.Status != 200 {
+						t.Errorf("%s: %s", path, r)
+						return
+					}
+				}
+			})
+		}
+		time.Sleep(time.Duration(20_000+random.IntN(40_000)) * time.Microsecond)
+		n.Kill()
+		clients.Wait()
+		if _, err := os.Stat(n.AuditLog() + ".next"); err == nil {
+			interrupted++
+		}
+		n.Start()
+		n.Unseal()
+	}
+	n.Stop()
+	signed := records(t, n, func(r audit.Parsed) bool { return r.Operation == "transit/sign" })
+	t.Logf("%d kills, %d within a rotation; %d signatures, rotations %v", kills, interrupted, len(signed), rotations(t, n))
+}
+
+func TestTheAuditLogRotatesOnRequest(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t)
+	wantError(t, n.Post("sys/audit-rotate", n.Allow("weak", "sys/audit-rotate", "update"), nil), 403, "permission_denied")
+	r, err := n.Client(n.Allow("strong", "sys/audit-rotate", "update", "sudo")).Sys().RotateAuditLog(t.Context())
+	if err != nil || r.Node == "" || !strings.HasPrefix(string(readFile(t, n.AuditLog())), fmt.Sprintf(`{"seq":%d,`, r.FirstSeq)) {
+		t.Errorf("%+v, %v", r, err)
+	}
+	metrics := string(wantStatus(t, n.Get("sys/metrics?format=prometheus", n.Root()), 200).Body)
+	for _, name := range []string{"size_bytes", "free_bytes", "oldest_segment_timestamp_seconds", "rotations_total"} {
+		if line := "\nsignet_audit_" + name + " "; !strings.Contains(metrics, line) || strings.Contains(metrics, line+"0\n") {
+			t.Errorf("no value of %s", name)
+		}
+	}
+	n.Must("sys/seal", nil)
+	n.Signal(syscall.SIGHUP)
+	eventually(t, "a sealed node rotates on SIGHUP", func() bool { return rotations(t, n)["signal"] == 1 })
+}

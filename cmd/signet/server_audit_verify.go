@@ -1,0 +1,71 @@
+//go:build linux || darwin
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/savedtext"
+)
+
+// auditVerdict is the result of signet audit verify.
+type auditVerdict struct {
+	Valid    bool       `json:"valid"`
+	Files    int        `json:"files"`
+	Records  uint64     `json:"records"`
+	FirstSeq uint64     `json:"first_seq"`
+	LastSeq  uint64     `json:"last_seq"`
+	PrunedTo uint64     `json:"pruned_to_seq"`
+	Missing  []auditGap `json:"missing"`
+	Damage   []string   `json:"damage"`
+}
+
+type auditGap struct {
+	From     uint64 `json:"from_seq"`
+	To       uint64 `json:"to_seq"`
+	Recorded bool   `json:"recorded"`
+}
+
+func verifyAuditLog(ctx context.Context, c *cli, dir string, copies []string) error {
+	dir = savedtext.Home(dir)
+	for i := range copies {
+		copies[i] = savedtext.Home(copies[i])
+	}
+	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
+		return usageError(dir+" is no directory", "name the directory first: signet audit verify "+filepath.Dir(dir))
+	}
+	r, err := audit.Verify(dir, copies, func([]byte, audit.Parsed) error { return ctx.Err() })
+	if errors.Is(err, fs.ErrNotExist) {
+		return &advice{err, []string{"the audit directory is <data_dir>/audit, unless the configuration has a path in its audit block"}}
+	}
+	if err != nil {
+		return err
+	}
+	v := auditVerdict{
+		Valid: r.Err() == nil, Files: r.Files, Records: r.Records, FirstSeq: r.First, LastSeq: r.Last, PrunedTo: r.Pruned,
+		Missing: []auditGap{}, Damage: []string{},
+	}
+	rows := []row{{"valid", v.Valid}, {"files", v.Files}, {"records", fmt.Sprintf("%d, seq %d to %d", r.Records, r.First, r.Last)}}
+	if r.Pruned > 0 {
+		rows = append(rows, row{"pruned", fmt.Sprintf("up to seq %d", r.Pruned)})
+	}
+	for _, damage := range r.Damage {
+		v.Damage = append(v.Damage, damage.Error())
+		rows = append(rows, row{"damaged", damage.Error()})
+	}
+	for _, gap := range r.Missing {
+		v.Missing = append(v.Missing, auditGap{gap.From, gap.To, gap.Recorded})
+		why := "no record explains it"
+		if gap.Recorded {
+			why = "another program moved or cut the file; name its copies after the directory"
+		}
+		rows = append(rows, row{"missing", fmt.Sprintf("seq %d to %d: %s", gap.From, gap.To, why)})
+	}
+	return c.emitVerdict(v, v.Valid, columns(rows...))
+}

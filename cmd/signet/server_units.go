@@ -1,0 +1,52 @@
+//go:build linux || darwin
+
+package main
+
+import (
+	"errors"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// splitUnit splits "1.5 GiB" into its number and its unit, in lower case. "1.000" is
+// refused: it is a thousand to many who write it.
+func splitUnit(text string) (number float64, unit string, ok bool) {
+	unit = strings.TrimLeft(text, "0123456789.")
+	digits := text[:len(text)-len(unit)]
+	_, fraction, _ := strings.Cut(digits, ".")
+	number, err := strconv.ParseFloat(digits, 64)
+	return number, strings.ToLower(strings.TrimSpace(unit)), err == nil && len(fraction) < 3
+}
+
+// parseSize reads a positive number of bytes. K, M, G and T are powers of 1024, as
+// in logrotate and systemd, and so are Ki and KiB; kB, MB, GB and TB are powers of 1000.
+func parseSize(text string) (int64, error) {
+	units := map[string]float64{"": 1, "b": 1}
+	for i, prefix := range []string{"k", "m", "g", "t"} {
+		binary := math.Pow(1024, float64(i+1))
+		units[prefix], units[prefix+"i"], units[prefix+"ib"], units[prefix+"b"] = binary, binary, binary, math.Pow(1000, float64(i+1))
+	}
+	number, unit, ok := splitUnit(text)
+	size := number * units[unit]
+	if !ok || size < 1 || size >= 1<<62 {
+		return 0, errors.New(`is no size such as "64MiB" or "20GB"; for the default leave the field out`)
+	}
+	return int64(size), nil
+}
+
+// parseAge reads a duration of at least a second, as Go writes it or in days, weeks
+// or years. A year has 366 days, so that nothing is kept too short.
+func parseAge(text string) (time.Duration, error) {
+	days := map[string]float64{"d": 1, "day": 1, "days": 1, "w": 7, "week": 7, "weeks": 7, "y": 366, "year": 366, "years": 366}
+	number, unit, ok := splitUnit(text)
+	d, err := time.ParseDuration(text)
+	if n := number * days[unit]; n > 0 && n <= 200*366 {
+		d, err = time.Duration(n*float64(24*time.Hour)), nil
+	}
+	if !ok || err != nil || d < time.Second {
+		return 0, errors.New(`is no duration such as "12h" or "90d"; for the default leave the field out`)
+	}
+	return d, nil
+}
