@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -127,9 +128,9 @@ func (a *archiver) round(ctx context.Context, busy, recheck bool) (putOff bool) 
 		}
 	}
 	if ctx.Err() != nil {
-		return false // sizes before compression would prune too much
+		return false
 	}
-	segments = a.prune(segments)
+	segments = a.prune(slices.DeleteFunc(segments, func(s segment) bool { return s.first == 0 }))
 	if recheck && !busy {
 		a.recheck(ctx, segments)
 	}
@@ -168,21 +169,22 @@ func (a *archiver) urgent(segments []segment) bool {
 	return short || backlog > maxBacklog || a.o.KeepSize > 0 && sizeOf(segments) > a.o.KeepSize
 }
 
-// compress returns the segment as it is afterwards.
+// compress returns the segment as it is afterwards: zero if others have emptied it.
 func (a *archiver) compress(ctx context.Context, s segment) segment {
 	need := s.size
 	if s.has(plainSuffix) {
-		need /= 2 // records of batches, which are mostly hashes, shrink least
+		need = s.size/4 + min(s.size/4, shortSpace) // records of batches, mostly hashes, shrink least
 	}
 	if free, err := a.dir.free(); err == nil && free < need+resumeSpace {
-		return s // the last space is for new records
+		a.failed("a segment of the audit log stays uncompressed: the space that is left is for new records", syscall.ENOSPC)
+		return s
 	}
 	done, err := a.dir.compress(ctx, s.first)
 	if err == nil {
 		a.forgetFresh(s.first)
 		s = done
-	} else if slices.Contains(a.restoreCut(), s.first) {
-		return s
+	} else if slices.Contains(a.restoreCut(), s.first) || a.dropEmptied(s) {
+		return segment{}
 	}
 	a.judge(ctx, s, err)
 	return s

@@ -56,9 +56,14 @@ func (a *archiver) restoreCut() (cut []uint64) {
 	for _, s := range fresh {
 		if a.dir.size(segmentName(s.first, plainSuffix)) == 0 {
 			cut = append(cut, s.first)
+			if free, err := a.dir.free(); err == nil && free < int64(s.lines.size)+resumeSpace {
+				continue // the lines wait for space
+			}
 			if err := a.rewrite(s); err != nil {
 				a.failed("a segment of the audit log was emptied and could not be written again", err)
-				continue
+				if time.Since(s.closed) < freshTime {
+					continue
+				}
 			}
 		} else if time.Since(s.closed) < freshTime {
 			continue
@@ -73,15 +78,42 @@ func (a *archiver) rewrite(s freshSegment) error {
 	if err := a.dir.replace(segmentName(first, plainSuffix), func(w *os.File) error { return s.lines.writeTo(w) }); err != nil {
 		return err
 	}
-	a.mu.Lock()
-	a.rotated = true
-	a.mu.Unlock()
-	missing := spans{}.with(s.first, first-1)
-	if len(missing) == 0 {
+	a.listAgain()
+	if first == s.first {
 		return nil
 	}
-	a.events.missing.Add(missing.count())
+	a.recordCut(Span{s.first, first - 1})
+	return a.dir.Remove(segmentName(s.first, plainSuffix))
+}
+
+// dropEmptied removes a plain segment that others have emptied and whose lines are not
+// in memory, as after a restart. It reports whether it did.
+func (a *archiver) dropEmptied(s segment) bool {
+	plain := segmentName(s.first, plainSuffix)
+	if s.has(gzipSuffix) && a.dir.size(plain) == 0 {
+		a.listAgain()
+		return a.dir.Remove(plain) == nil
+	}
+	if s.size != 0 || !s.has(plainSuffix) {
+		return false
+	}
+	last, err := a.lastSeq(s)
+	if err != nil {
+		return false
+	}
+	a.recordCut(Span{s.first, last})
+	return a.dir.Remove(plain) == nil
+}
+
+func (a *archiver) recordCut(missing Span) {
+	a.events.missing.Add(spans{missing}.count())
 	a.o.Logger.Warn(missingDetail, "directory", a.dir.path, "missing", missing.String())
 	a.log.AppendLate(&Record{Type: TypeNode, Operation: opCut, Outcome: OutcomeOK, Detail: missingDetail, Fields: map[string]string{"missing": missing.String()}})
-	return a.dir.Remove(segmentName(s.first, plainSuffix))
+}
+
+// listAgain asks for another round.
+func (a *archiver) listAgain() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.rotated = true
 }

@@ -189,3 +189,54 @@ func TestVerify(t *testing.T) {
 		t.Errorf("an empty directory: %v", err)
 	}
 }
+
+func TestASegmentThatStaysPlainPushesNothingOut(t *testing.T) {
+	t.Parallel()
+	l := mustOpen(t, Options{KeepSize: 20_000})
+	l.archive.stop()
+	second := mustRotate(t, l)
+	appendBytes(t, l, 60_000)
+	mustRotate(t, l)
+	must(t, os.Truncate(segmentPath(l, second, plainSuffix), 50_000))
+	archiveNow(t, l)
+	if s := l.Stats(); s.Pruned != 0 || s.Damaged != 1 {
+		t.Errorf("%+v", s)
+	}
+}
+
+func TestARecordFromTheFutureStopsNoPruning(t *testing.T) {
+	t.Parallel()
+	const day = 24 * time.Hour
+	c := newClock()
+	l := mustOpen(t, Options{Now: c.Now, KeepFor: 30 * day})
+	l.archive.stop()
+	for _, step := range []time.Duration{1000 * day, -999 * day, day, 40 * day} {
+		c.add(step)
+		mustAppend(t, l, &Record{})
+	}
+	archiveNow(t, l)
+	l.archive.clock.since = time.Now().Add(-settleTime)
+	archiveNow(t, l)
+	if s := l.Stats(); s.Pruned != 3 || s.Segments != 1 {
+		t.Errorf("%+v", s)
+	}
+}
+
+// copytruncate cuts a segment that the node closed just before it ended.
+func TestAClosedSegmentIsCutWhileDown(t *testing.T) {
+	t.Parallel()
+	for compressed, missing := range map[bool]uint64{false: 1, true: 0} {
+		l := mustOpen(t, Options{})
+		l.archive.stop()
+		if mustRotate(t, l); compressed {
+			archiveNow(t, l)
+		}
+		must(t, l.Close(), os.WriteFile(segmentPath(l, 1, plainSuffix), nil, 0o600))
+		l = mustOpen(t, Options{Dir: logDir(l)})
+		archiveNow(t, l)
+		withGaps(t, logDir(l))
+		if s := l.Stats(); s.Missing != missing || s.Damaged != 0 {
+			t.Errorf("compressed %v: %+v", compressed, s)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"errors"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -35,6 +36,9 @@ func Open(o Options) (*Log, error) {
 		return nil, err
 	}
 	f, torn, err := openFile(o)
+	if errors.Is(err, errSize) { // copytruncate cut the file while it was read
+		f, torn, err = openFile(o)
+	}
 	if err != nil {
 		return nil, err
 	}

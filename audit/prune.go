@@ -10,13 +10,25 @@ import (
 // prune removes the oldest segments as long as KeepSize or KeepFor ask for it, and
 // returns those that stay.
 func (a *archiver) prune(segments []segment) []segment {
-	size := sizeOf(segments)
+	// A segment that could not be compressed counts as if it were, or it would push
+	// out many times its records. Only a disk that is about to fill up changes that.
+	free, err := a.dir.free()
+	weigh := func(s segment) int64 {
+		if s.has(plainSuffix) && (err != nil || free >= lowSpace) {
+			return s.size / 8
+		}
+		return s.size
+	}
+	var size int64
+	for _, s := range segments {
+		size += weigh(s)
+	}
 	for ; len(segments) > 0 && (a.o.KeepSize > 0 || a.o.KeepFor > 0); segments = segments[1:] {
 		s, now := segments[0], a.o.Now()
 		a.clock.observe(now)
 		rule := "keep_size"
 		if a.o.KeepSize == 0 || size <= a.o.KeepSize {
-			if rule = "keep_for"; a.o.KeepFor == 0 || !a.clock.steady || !a.olderThan(s, now.Add(-a.o.KeepFor)) {
+			if rule = "keep_for"; a.o.KeepFor == 0 || !a.clock.steady || !a.expired(segments, now) {
 				break
 			}
 		}
@@ -24,23 +36,32 @@ func (a *archiver) prune(segments []segment) []segment {
 			a.failed("a segment of the audit log could not be pruned", err)
 			break
 		}
-		size -= s.size
+		size -= weigh(s)
 	}
 	return segments
 }
 
-// olderThan reports whether all records of a segment are from before a time. Without
-// an index that is judged by when its files were last written.
-func (a *archiver) olderThan(s segment, limit time.Time) bool {
-	if x, err := readIndex(a.dir.FS(), s.first); err == nil {
-		return x.newest().Before(limit)
-	}
-	for _, name := range s.files {
-		if info, err := a.dir.Lstat(name); err != nil || !info.ModTime().Before(limit) {
-			return false
+// expired reports whether the first of the segments is older than KeepFor. One that
+// a wrong clock has dated in the future is as old as the one after it.
+func (a *archiver) expired(segments []segment, now time.Time) bool {
+	for _, s := range segments {
+		if newest := a.newest(s); !newest.After(now) {
+			return !newest.IsZero() && now.Sub(newest) > a.o.KeepFor
 		}
 	}
-	return true
+	return false
+}
+
+// newest returns the time of the newest record of a segment or, without an index,
+// when it was last written; zero if neither is known.
+func (a *archiver) newest(s segment) time.Time {
+	if x, err := readIndex(a.dir.FS(), s.first); err == nil {
+		return x.newest()
+	}
+	if info, err := a.dir.Lstat(s.files[len(s.files)-1]); err == nil {
+		return info.ModTime()
+	}
+	return time.Time{}
 }
 
 // remove records that a segment goes, and removes it. On a full disk the record

@@ -19,6 +19,7 @@ type Report struct {
 	Missing     []Gap   // in no file, and not pruned
 	Damage      []error // each wraps ErrCorrupt, names a file and ends the reading of it
 	Torn        bool    // the active segment ends within a record, which was not acknowledged
+	Rotated     bool    // while it was read: a gap may be gone at a second reading
 }
 
 // Gap is a range of seqs that no file has.
@@ -47,7 +48,7 @@ func Verify(dir string, copies []string, fn func(line []byte, rec Parsed) error)
 	m := &merger{report: new(Report)}
 	defer m.close()
 	// In this order a rotation in between hides nothing.
-	text, _ := os.ReadFile(filepath.Join(dir, positionName))
+	synced := syncedIn(dir)
 	if err := m.addActive(filepath.Join(dir, fileName)); err != nil {
 		return nil, err
 	}
@@ -82,10 +83,17 @@ func Verify(dir string, copies []string, fn func(line []byte, rec Parsed) error)
 		}
 		return fn(line[:len(line)-1], *rec)
 	})
-	for _, gap := range gaps.with(r.Last+1, decodePosition(text).synced.seq) {
+	for _, gap := range gaps.with(r.Last+1, synced.seq) {
 		if gap.From = max(gap.From, r.Pruned+1); gap.From <= gap.To {
 			r.Missing = append(r.Missing, Gap{gap, slices.ContainsFunc(recorded, func(s Span) bool { return s.From <= gap.From && gap.To <= s.To })})
 		}
 	}
+	r.Rotated = syncedIn(dir).segment != synced.segment
 	return r, err
+}
+
+// syncedIn returns how far the log in a directory is synced, or a zero mark.
+func syncedIn(dir string) mark {
+	text, _ := os.ReadFile(filepath.Join(dir, positionName))
+	return decodePosition(text).synced
 }

@@ -40,7 +40,11 @@ func verifyAuditLog(ctx context.Context, c *cli, dir string, copies []string) er
 	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
 		return usageError(dir+" is no directory", "name the directory first: signet audit verify "+filepath.Dir(dir))
 	}
-	r, err := audit.Verify(dir, copies, func([]byte, audit.Parsed) error { return ctx.Err() })
+	interrupted := func([]byte, audit.Parsed) error { return ctx.Err() }
+	r, err := audit.Verify(dir, copies, interrupted)
+	if err == nil && r.Rotated && len(r.Missing) > 0 {
+		r, err = audit.Verify(dir, copies, interrupted)
+	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return &advice{err, []string{"the audit directory is <data_dir>/audit, unless the configuration has a path in its audit block"}}
 	}
@@ -59,11 +63,13 @@ func verifyAuditLog(ctx context.Context, c *cli, dir string, copies []string) er
 		v.Damage = append(v.Damage, damage.Error())
 		rows = append(rows, row{"damaged", damage.Error()})
 	}
-	for _, gap := range r.Missing {
+	for i, gap := range r.Missing {
 		v.Missing = append(v.Missing, auditGap{gap.From, gap.To, gap.Recorded})
 		why := "no record explains it"
 		if gap.Recorded {
 			why = "another program moved or cut the file; name its copies after the directory"
+		} else if i < len(r.Missing)-1 {
+			why += ", unless one of those missing later does"
 		}
 		rows = append(rows, row{"missing", fmt.Sprintf("seq %d to %d: %s", gap.From, gap.To, why)})
 	}
