@@ -46,6 +46,7 @@ func checkLogFile(path string) (shape logShape, err error) {
 	if err != nil {
 		return shape, err
 	}
+	reloadFromDisk(f)
 	var r recordCheck
 	if err := checkBolt(f, info.Size(), r.record); err != nil {
 		return shape, &Corruption{File: path, Kind: ErrCorruptStore, Err: err}
