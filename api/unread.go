@@ -33,16 +33,22 @@ const (
 	// mostDrained is the longest rest that net/http may read so that the connection can be
 	// used again.
 	mostDrained = 16 << 10
+	// streamDrainTime is drainTime for HTTP/2. It is short because Go's client stops sending
+	// at a refusal and waits for the end of the stream.
+	streamDrainTime = 100 * time.Millisecond
 )
 
 // leaveBody prepares for a refusal whose body was not read whole: over HTTP/1 a
 // connection on which more than a little is to come ends with the answer. HTTP/2 has
-// other requests on it, and ends the stream alone.
+// other requests on it, and resets the stream alone, a moment later: curl 7.88 drops the
+// text of an answer that arrives together with the reset.
 func (rq *request) leaveBody() {
-	if rq.r.ProtoMajor != 1 || rq.wasRead || rq.r.Body == nil || rq.r.Body == http.NoBody {
+	if rq.wasRead || rq.r.Body == nil || rq.r.Body == http.NoBody {
 		return
 	}
-	if n := rq.r.ContentLength; n < 0 || n > mostDrained {
+	if n := rq.r.ContentLength; rq.r.ProtoMajor != 1 {
+		rq.drains = n < 0 || n > smallBody
+	} else if n < 0 || n > mostDrained {
 		rq.w.Header().Set("Connection", "close") // without it net/http reads of the rest before it answers
 		rq.drains = true
 	}
@@ -53,8 +59,12 @@ func (rq *request) drain() {
 	if !rq.drains {
 		return
 	}
+	limit := drainTime
+	if rq.r.ProtoMajor != 1 {
+		limit = streamDrainTime
+	}
 	control := http.NewResponseController(rq.w)
-	if control.SetReadDeadline(time.Now().Add(drainTime)) != nil || control.Flush() != nil {
+	if control.SetReadDeadline(time.Now().Add(limit)) != nil || control.Flush() != nil {
 		return
 	}
 	_, _ = io.CopyN(io.Discard, rq.r.Body, mostSkipped)

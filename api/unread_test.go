@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -98,6 +99,24 @@ func TestARefusalInTheMiddleOfABody(t *testing.T) {
 	}
 	send(t, conn, "0\r\n\r\n")
 	wantAnswer(t, r, http.StatusRequestEntityTooLarge)
+}
+
+// deadlineRecorder takes a read deadline, as a connection does.
+type deadlineRecorder struct{ *httptest.ResponseRecorder }
+
+func (deadlineRecorder) SetReadDeadline(time.Time) error { return nil }
+
+// Over HTTP/2 a refusal leaves before the stream is reset, and the connection stays.
+func TestARefusalOverHTTP2LeavesBeforeTheReset(t *testing.T) {
+	t.Parallel()
+	w, readAfter := deadlineRecorder{httptest.NewRecorder()}, false
+	r := httptest.NewRequest("POST", "/v1/transit/sign/web", stalledBody{strings.NewReader("{"), func() { readAfter = w.Flushed }})
+	r.ProtoMajor, r.ContentLength = 2, callersBody+1
+	r.Header.Set(wire.HeaderToken, rootToken)
+	newServer(t).ServeHTTP(w, r)
+	if w.Code != http.StatusRequestEntityTooLarge || !readAfter || w.Header().Get("Connection") != "" {
+		t.Errorf("status %d, read after the answer: %t, %v", w.Code, readAfter, w.Header())
+	}
 }
 
 // Clients make connections before they have requests for them. The first one has as long
