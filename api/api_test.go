@@ -30,7 +30,11 @@ const rootToken = "root"
 // newServer is the API over a real unsealed service on a real disk.
 func newServer(t testing.TB) *Server {
 	t.Helper()
-	dir := t.TempDir()
+	return newServerIn(t, t.TempDir())
+}
+
+func newServerIn(t testing.TB, dir string) *Server {
+	t.Helper()
 	service, err := kms.Open(kms.Config{
 		Store:  raftstore.Options{Dir: filepath.Join(dir, "raft"), Dev: true},
 		Audit:  audit.Options{Dir: filepath.Join(dir, "audit"), Durability: audit.DurabilityOS},

@@ -21,7 +21,13 @@ var (
 // run has a request decided, and decided again where the node that it came to was
 // behind what another one had acknowledged: see kms.Doubted.
 func (s *Server) run(rq *request) {
-	start := time.Now()
+	start, returned := time.Now(), false
+	defer func() {
+		if !returned && rq.outcome == "" { // a panic
+			rq.outcome = wire.Internal
+		}
+		rq.route.observe(time.Since(start), rq.outcome)
+	}()
 	defer rq.release()
 	err := rq.readDemand()
 	if err != nil {
@@ -29,14 +35,14 @@ func (s *Server) run(rq *request) {
 	} else {
 		err = s.decide(rq)
 		for again := 0; kms.Doubted(err) && again < mostDecisions; again++ {
-			rq.demand.Latest, rq.status = true, 0
+			rq.demand.Latest, rq.status, rq.outcome = true, 0, ""
 			err = s.decide(rq)
 		}
 	}
 	if err != nil {
 		rq.fail(err)
 	}
-	rq.route.observe(time.Since(start), err)
+	returned = true
 }
 
 // mostDecisions is how often a request is decided again. More than once happens to

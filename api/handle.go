@@ -187,6 +187,7 @@ func (rq *request) write(status int, v any) {
 	out, err := json.Marshal(v)
 	if err != nil {
 		rq.s.log.Error("an answer does not encode", "request_id", rq.origin.RequestID, "error", err)
+		rq.outcome = wire.Internal
 		rq.head(http.StatusInternalServerError)
 		return
 	}
@@ -227,7 +228,7 @@ func (rq *request) sendMost(out []byte) (end []byte) {
 			began := time.Now()
 			if err := rq.s.kms.ConfirmRest(rq.call); err != nil {
 				rq.s.kms.Withhold(rq.call, err)
-				panic(http.ErrAbortHandler) // half an answer must not look like a whole one
+				rq.abort()
 			}
 			if time.Since(began) > time.Second { // for a lease, which is not the reader's fault
 				_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(writeTimeout))
@@ -237,6 +238,7 @@ func (rq *request) sendMost(out []byte) (end []byte) {
 			return out
 		}
 		if _, err := rq.w.Write(out[:largeAnswer]); err != nil {
+			rq.outcome = outcomeAborted
 			return nil
 		}
 		out = out[largeAnswer:]

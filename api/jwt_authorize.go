@@ -178,12 +178,14 @@ func authorizeJWT(rq *request) error {
 		return nil
 	case kms.JWTScopeLacked:
 		h["Www-Authenticate"] = []string{challenge + `, error="insufficient_scope", scope="` + q.Demand.Scope + `"`}
+		rq.outcome = outcomeInsufficientScope
 		rq.head(http.StatusForbidden)
 		return nil
 	case kms.JWTDenied:
 		challenge += `, error="invalid_token"`
 	}
 	h["Www-Authenticate"] = []string{challenge}
+	rq.outcome = outcomeUnauthorized
 	rq.head(http.StatusUnauthorized)
 	return nil
 }

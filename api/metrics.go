@@ -8,7 +8,19 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
+)
+
+// unrouted is the operation of requests that are refused before they reach a route.
+const unrouted = "unrouted"
+
+// Outcomes of requests whose answers carry no error code. An end user's token has its
+// own, so that it is told from a fault of the gateway's token.
+const (
+	outcomeAborted           wire.Code = "aborted"
+	outcomeUnauthorized      wire.Code = "unauthorized"
+	outcomeInsufficientScope wire.Code = "insufficient_scope"
 )
 
 // metrics are this server's own registries: one for an unsealed node, and one
@@ -20,7 +32,7 @@ type metrics struct {
 	sealed    http.Handler
 }
 
-func newMetrics(service *kms.Service, refused func() uint64) *metrics {
+func newMetrics(cfg Config) *metrics {
 	m := &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "signet_requests_total", Help: "Requests by operation and outcome code; code is empty for a success.",
@@ -30,13 +42,18 @@ func newMetrics(service *kms.Service, refused func() uint64) *metrics {
 			Buckets: []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .5, 2.5, 10},
 		}, []string{"operation"}),
 	}
-	public, private := service.Collectors()
+	public, private := cfg.Service.Collectors()
+	if expiry := cfg.CertificateExpiry; expiry != nil { // public, as every handshake shows it
+		public = append(public, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "signet_tls_certificate_expiry_timestamp_seconds", Help: "Earliest expiry in the certificate chain that the API serves.",
+		}, func() float64 { return float64(expiry().Unix()) }))
+	}
 	sealed, open := prometheus.NewRegistry(), prometheus.NewRegistry()
 	sealed.MustRegister(public...)
 	open.MustRegister(public...)
 	open.MustRegister(private...)
 	open.MustRegister(m.requests, m.durations, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	if refused != nil {
+	if refused := cfg.RefusedConnections; refused != nil {
 		open.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "signet_connections_refused_total", Help: "Connections closed at once because their source had too many open.",
 		}, func() float64 { return float64(refused()) }))
@@ -46,17 +63,19 @@ func newMetrics(service *kms.Service, refused func() uint64) *metrics {
 	return m
 }
 
+// observeFunc counts one request; code is "" for a success.
+type observeFunc func(d time.Duration, code wire.Code)
+
 // observer counts the requests of one operation. The successes are resolved
 // beforehand: looking a label up costs as much as the rest.
-func (m *metrics) observer(operation string) func(time.Duration, error) {
+func (m *metrics) observer(operation string) observeFunc {
 	ok, duration := m.requests.WithLabelValues(operation, ""), m.durations.WithLabelValues(operation)
-	return func(d time.Duration, err error) {
+	return func(d time.Duration, code wire.Code) {
 		duration.Observe(d.Seconds())
-		if err == nil {
+		if code == "" {
 			ok.Inc()
 			return
 		}
-		_, code, _ := answerTo(err)
 		m.requests.WithLabelValues(operation, string(code)).Inc()
 	}
 }

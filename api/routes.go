@@ -33,7 +33,7 @@ type route struct {
 	doc     string
 	serve   func(rq *request) error
 
-	observe func(d time.Duration, err error)
+	observe observeFunc
 }
 
 const (

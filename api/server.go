@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"hash/maphash"
+	"log"
 	"net"
 	"net/http"
 	"net/netip"
@@ -32,6 +33,9 @@ type Config struct {
 	// RefusedConnections counts those that the listener closed at once, for the
 	// metrics; nil: none are.
 	RefusedConnections func() uint64
+	// CertificateExpiry is when the listener's certificate expires, for the metrics;
+	// nil without TLS.
+	CertificateExpiry func() time.Time
 }
 
 // Server answers the API. It is an http.Handler, safe for concurrent use.
@@ -52,7 +56,7 @@ type Server struct {
 
 // New returns the API over a service.
 func New(cfg Config) *Server {
-	s := &Server{cfg: cfg, kms: cfg.Service, log: cfg.Logger.Named("api"), metrics: newMetrics(cfg.Service, cfg.RefusedConnections)}
+	s := &Server{cfg: cfg, kms: cfg.Service, log: cfg.Logger.Named("api"), metrics: newMetrics(cfg)}
 	s.seed, s.turns = maphash.MakeSeed(), newTurns()
 	s.beside.most = besideTurns
 	s.bodies, s.strangers = newBudget(callersBudget, callersSmall), newBudget(strangersBudget, strangersSmall)
@@ -74,7 +78,7 @@ func (s *Server) HTTPServer() *http.Server {
 		IdleTimeout:       120 * time.Second,
 		MaxHeaderBytes:    64 << 10,
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: 128},
-		ErrorLog:          s.log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Warn}),
+		ErrorLog:          log.New(&connectionLog{log: s.log}, "", 0),
 	}
 }
 
@@ -89,6 +93,7 @@ type request struct {
 	call    *kms.Call // nil on public routes
 	token   string    // of the headers; for lookup-self, which repeats it
 	status  int       // of a success, 0 for 200
+	outcome wire.Code // for the metrics; "" for a success
 	behind  bool      // a gateway put the end user's path behind its own, which was cut off
 	demand  kms.Demand
 	held    *body     // kept while the request may have to be decided again
@@ -248,11 +253,13 @@ func (rq *request) refuse(err error) {
 	}
 	rq.s.kms.Reject(rq.origin, nil, err)
 	rq.fail(err)
+	rq.s.metrics.requests.WithLabelValues(unrouted, string(rq.outcome)).Inc()
 }
 
 // fail writes an error answer.
 func (rq *request) fail(err error) {
 	status, code, texts := answerTo(err)
+	rq.outcome = code
 	if code == wire.Internal {
 		rq.s.log.Error("a request failed", "request_id", rq.origin.RequestID, "error", err)
 	}
@@ -265,6 +272,13 @@ func (rq *request) fail(err error) {
 		return
 	}
 	rq.write(status, wire.ErrorBody{Errors: texts, Code: code, RequestID: rq.origin.RequestID, Accessor: kms.Accessor(err)})
+}
+
+// abort breaks off an answer that has begun, so that half of it does not look like the
+// whole. It does not return.
+func (rq *request) abort() {
+	rq.outcome = outcomeAborted
+	panic(http.ErrAbortHandler)
 }
 
 // context bounds what a verb may wait for, by the route's time.

@@ -32,7 +32,7 @@ func saveSnapshot(rq *request) error {
 	h.Set("Content-Disposition", "attachment; filename="+strconv.Quote(b.Name()))
 	if err := b.Write(&patientWriter{w: rq.w, control: http.NewResponseController(rq.w)}); err != nil {
 		rq.s.log.Warn("a snapshot was not sent to its end", "request_id", rq.origin.RequestID, "error", err)
-		panic(http.ErrAbortHandler) // half a snapshot must not look like a whole one
+		rq.abort()
 	}
 	return nil
 }
@@ -51,7 +51,7 @@ func saveTombstones(rq *request) error {
 	h.Set("Content-Disposition", "attachment; filename="+strconv.Quote(t.Name()))
 	if err := t.Write(&patientWriter{w: rq.w, control: http.NewResponseController(rq.w)}); err != nil {
 		rq.s.log.Warn("tombstones were not sent to their end", "request_id", rq.origin.RequestID, "error", err)
-		panic(http.ErrAbortHandler)
+		rq.abort()
 	}
 	return nil
 }

@@ -121,6 +121,9 @@ func health(rq *request, _ *nothing) (bare[*wire.Health], error) {
 	default:
 		rq.status = status("activecode", http.StatusOK)
 	}
+	if !h.Serving || h.Reason == string(reasonStopping) { // a standby is healthy, whatever its status
+		rq.outcome = wire.Code(h.Reason)
+	}
 	out := &wire.Health{
 		Initialized: h.Initialized, Sealed: h.Sealed, Standby: h.Standby, ServerTimeUTC: h.Now.Unix(), Version: h.Version, ClusterName: h.ClusterName, ClusterID: h.ClusterID,
 		Reason: wire.Code(h.Reason), Why: h.Why, FeatureLevel: h.Level,

@@ -138,7 +138,9 @@ func (rq *request) partial(results []kms.Result, asked wire.Int, otherwise int) 
 	failed := 0
 	for _, r := range results {
 		if r.Err != nil {
-			failed++
+			if failed++; failed == 1 {
+				_, rq.outcome, _ = answerTo(r.Err)
+			}
 		}
 	}
 	if failed == 0 {
@@ -151,5 +153,8 @@ func (rq *request) partial(results []kms.Result, asked wire.Int, otherwise int) 
 		rq.warned = append(rq.warned, "Endpoint ignored partial_failure_response_code: it is a status from 200 to 599 that an answer with a body can have")
 	default:
 		rq.status = int(status)
+	}
+	if rq.status < http.StatusBadRequest {
+		rq.outcome = "" // answered as a success
 	}
 }
