@@ -23,7 +23,8 @@ type Quota struct {
 	// PerApplication counts each application, all its tokens together; a caller
 	// without one is not limited. Not with PerToken.
 	PerApplication bool
-	// Rate is how many requests an interval has. As many may come at once.
+	// Rate is how many requests an interval has. As many may come at once, and room
+	// comes back evenly: after a pause, one interval can hold almost twice as many.
 	Rate float64
 	// Interval is 1 ms to 24 h; 0 means 1 s.
 	Interval time.Duration

@@ -26,7 +26,8 @@ func newQuotaWriteCommand(c *cli) *cobra.Command {
 		Use: "write NAME --rate N", Short: "create or replace a rate limit", Args: exactly("NAME"),
 		Long: `Creates or replaces a rate limit: how many requests each source address, each
 token, or each application with all its tokens together, may make in an interval.
-As many may come at once.
+That is the sustained rate. As many may come at once, and room comes back evenly
+over the interval: after a pause, one interval can hold almost twice as many.
 
 A request must have room at every limit that covers its path, so two limits on
 one path make two windows. A path covers itself and everything below it; with
