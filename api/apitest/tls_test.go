@@ -180,7 +180,7 @@ func TestStartErrorsSayWhatToDo(t *testing.T) {
 	wantStatus(t, n.Get("sys/health", ""), 200)
 }
 
-// An existing data directory is tightened, whatever its mode was.
+// A data directory that everybody can write is tightened.
 func TestAnOpenDataDirectoryIsTightened(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/api"
+	"github.com/signet-kms/signet/internal/wall"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/raftstore"
 )
@@ -45,6 +46,8 @@ the file has a seal "transit" or "exec".
 With --dev it is one node for trying things out: plaintext on loopback,
 initialized and unsealed at once. Without --data-dir nothing of it stays.
 
+SIGHUP rotates the audit log, and reloads the TLS certificate and the log level.
+
 When it answers it prints one line on stdout: signet ready addr=… sealed=…`,
 		Example: "  signet server --config /etc/signet/signet.hcl --check\n  signet server --config /etc/signet/signet.hcl\n  signet server --dev --dev-root-token root",
 		Args:    exactly(),
@@ -67,6 +70,7 @@ When it answers it prints one line on stdout: signet ready addr=… sealed=…`,
 // runServer is a node's life in order: read the configuration and the certificate,
 // harden the process, open the domain, listen, serve, and stop cleanly.
 func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) error {
+	hangups := catchSignals()
 	cfg, err := loadServerConfig(f)
 	if err != nil {
 		return err
@@ -75,7 +79,7 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 	if err := cfg.readyTLS(); err != nil {
 		return err
 	}
-	if err := cfg.ownDataDir(); err != nil {
+	if err := cfg.makeDataDir(); err != nil {
 		return cfg.place(err)
 	}
 	logger := hclog.New(&hclog.LoggerOptions{Name: "signet", Level: hclog.LevelFromString(cfg.LogLevel), Output: stderr, JSONFormat: cfg.LogFormat == "json"})
@@ -83,6 +87,8 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 	for _, warning := range harden() {
 		logger.Warn("the process could not be hardened fully", "what", warning)
 	}
+	cfg.warnOfDataDir(logger)
+	defer cfg.cert.watch(logger, wall.Now, certificateCheckInterval)()
 
 	service, err := kms.Open(cfg.serviceConfig(logger))
 	if errors.Is(err, raftstore.ErrNodeID) {
@@ -99,14 +105,14 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 			logger.Error("could not close cleanly; what was acknowledged is on disk", "error", err)
 		}
 	}()
-	root, err := cfg.openDev(ctx, service)
+	root, err := cfg.openDev(ctx, service, logger)
 	if err != nil {
 		return err
 	}
 
 	server := api.New(api.Config{
 		Service: service, Logger: logger, LoopbackOnly: cfg.dev, PublicMetrics: cfg.PublicMetrics, BuildDate: buildDate(),
-		RefusedConnections: cfg.refused.Load, Admit: cfg.admitter(),
+		RefusedConnections: cfg.refused.Load, Admit: cfg.admitter(), CertificateExpiry: cfg.certificateExpiry(),
 	})
 	listener, err := cfg.listen()
 	if err != nil {
@@ -117,7 +123,8 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 	served := make(chan error, 1)
 	go func() { served <- web.Serve(listener) }()
 
-	if _, err := fmt.Fprintf(stdout, "signet ready addr=%s sealed=%t\n", cfg.url(listener.Addr()), service.SealStatus().Sealed); err != nil {
+	_, err = fmt.Fprintf(stdout, "signet ready addr=%s sealed=%t\n", cfg.url(listener.Addr()), service.SealStatus().Sealed)
+	if err != nil && !errors.Is(err, syscall.EPIPE) { // EPIPE: nobody waits for the line
 		return fmt.Errorf("could not print that the node is ready: %w", err)
 	}
 	tellManager(logger, "READY=1")
@@ -126,7 +133,7 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 	defer stopJoining()
 	go cfg.keepJoining(joining, service, logger)
 	defer cfg.unsealUnattended(ctx, logger, service)()
-	stopReload := cfg.reloadOnHangup(logger, service)
+	stopReload := cfg.reloadOnHangup(hangups, logger, service)
 	defer stopReload()
 	return waitAndStop(ctx, logger, service, server, web, served)
 }
@@ -157,50 +164,6 @@ func waitAndStop(ctx context.Context, logger hclog.Logger, service *kms.Service,
 		_ = web.Close()
 		return fmt.Errorf("the node stopped itself: %w", err)
 	}
-}
-
-// reloadOnHangup reads the certificate and the log level again at each SIGHUP. A
-// mistake in either leaves what is in use as it is, and says so.
-func (c *serverConfig) reloadOnHangup(logger hclog.Logger, service *kms.Service) (stop func()) {
-	hangups := make(chan os.Signal, 1)
-	signal.Notify(hangups, syscall.SIGHUP)
-	done := make(chan struct{})
-	go func() {
-		for {
-			select {
-			case <-hangups:
-			case <-done:
-				return
-			}
-			service.RotateAuditLogOnSignal()
-			if err := c.reload(logger); err != nil {
-				logger.Error("could not reload; what was in use stays", "error", err)
-			} else {
-				logger.Info("reloaded the certificate and the log level")
-			}
-		}
-	}()
-	return func() {
-		signal.Stop(hangups)
-		close(done)
-	}
-}
-
-func (c *serverConfig) reload(logger hclog.Logger) error {
-	if c.file == "" {
-		return errors.New("a development node has no configuration file")
-	}
-	fresh, err := loadServerConfig(serverFlags{config: c.file})
-	if err != nil {
-		return err
-	}
-	if !c.listener.TLSDisable {
-		if err := c.loadCertificate(); err != nil {
-			return err
-		}
-	}
-	logger.SetLevel(hclog.LevelFromString(fresh.LogLevel))
-	return nil
 }
 
 // url is how clients reach a listener.

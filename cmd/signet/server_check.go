@@ -9,9 +9,9 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/internal/wall"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -38,8 +38,8 @@ func (c *serverConfig) checkFiles() error {
 	found := []error{c.refuseDevData(), c.checkNodeID(), c.checkDirectory("data_dir", c.DataDir), c.checkDirectory("path", c.Audit.Path)}
 	if l := c.listener; !l.TLSDisable && l.TLSCertFile != "" && l.TLSKeyFile != "" {
 		err := c.readyTLS()
-		if cert := c.cert.Load(); err == nil && cert.Leaf != nil {
-			err = expired(cert.Leaf)
+		if err == nil { // a node does start with an expired one, which can be replaced while it runs
+			err = checkDates(wall.Now(), c.cert.current.Load().chain[0])
 		}
 		found = append(found, err)
 	}
@@ -83,15 +83,6 @@ func (c *serverConfig) checkNodeID() error {
 func (c *serverConfig) checkDirectory(field, path string) error {
 	if info, err := os.Stat(path); err == nil && !info.IsDir() {
 		return wrong(field, "%s is no directory", path)
-	}
-	return nil
-}
-
-// expired refuses a certificate that clients would refuse. A node starts with one, since
-// it can be replaced while it runs.
-func expired(leaf *x509.Certificate) error {
-	if now := time.Now(); now.After(leaf.NotAfter) || now.Before(leaf.NotBefore) {
-		return wrong("tls_cert_file", "the certificate is valid from %s to %s, and not now", leaf.NotBefore.Format(time.DateOnly), leaf.NotAfter.Format(time.DateOnly))
 	}
 	return nil
 }

@@ -5,7 +5,6 @@ package main
 import (
 	"bytes"
 	"cmp"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -54,7 +53,7 @@ type serverConfig struct {
 	rootToken string         // of a development node, from its flag
 	temporary bool           // DataDir goes when the node stops
 	listener  listenerConfig // the one in use
-	cert      atomic.Pointer[tls.Certificate]
+	cert      servedCertificate
 	refused   atomic.Uint64 // connections that found no room: see limitedListener
 
 	wrappers []seal.Wrapper  // of the seal blocks, in their order
@@ -117,17 +116,6 @@ func (c *serverConfig) read() error {
 		syntax, c.partly = misread(found), true
 	}
 	return c.placeAll(syntax, c.complete())
-}
-
-// ownDataDir makes the data directory, and closes one that others may look into.
-func (c *serverConfig) ownDataDir() error {
-	if err := os.MkdirAll(c.DataDir, 0o700); err != nil {
-		return wrong("data_dir", "%w", err)
-	}
-	if err := os.Chmod(c.DataDir, 0o700); err != nil {
-		return wrong("data_dir", "%w", err)
-	}
-	return nil
 }
 
 // complete fills in the defaults and checks what the syntax does not. Its errors are all

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/kms"
 )
@@ -54,7 +56,7 @@ func (c *serverConfig) markDev() error {
 	if _, err := os.Stat(filepath.Join(c.DataDir, "raft")); err == nil && errors.Is(markerErr, os.ErrNotExist) {
 		return fmt.Errorf("--data-dir %s holds the data of a configured node; a development node does not open it", c.DataDir)
 	}
-	if err := c.ownDataDir(); err != nil {
+	if err := c.makeDataDir(); err != nil {
 		return err
 	}
 	return os.WriteFile(marker, []byte("This directory belongs to 'signet server --dev'. Its share lies beside this file.\n"), 0o600)
@@ -70,7 +72,7 @@ func (c *serverConfig) refuseDevData() error {
 
 // openDev initializes and unseals a development node, and returns its root token
 // if it is new. It does nothing on a configured node.
-func (c *serverConfig) openDev(ctx context.Context, service *kms.Service) (kms.Token, error) {
+func (c *serverConfig) openDev(ctx context.Context, service *kms.Service, logger hclog.Logger) (kms.Token, error) {
 	if !c.dev {
 		return kms.Token{}, nil
 	}
@@ -82,6 +84,9 @@ func (c *serverConfig) openDev(ctx context.Context, service *kms.Service) (kms.T
 			return kms.Token{}, fmt.Errorf("the share of this development node is gone, and its data with it: %w", err)
 		}
 		_, err = service.Unseal(ctx, o, strings.TrimSpace(string(share)))
+		if err == nil && c.rootToken != "" && !acceptsToken(service, o, c.rootToken) {
+			logger.Warn("--dev-root-token is ignored: the data directory keeps the root token of its first start; use that token, or an empty directory", "data_dir", c.DataDir)
+		}
 		return kms.Token{}, err
 	}
 	made, err := service.Init(ctx, o, kms.InitRequest{Shares: 1, Threshold: 1, RootToken: c.rootToken})
@@ -98,6 +103,12 @@ func (c *serverConfig) openDev(ctx context.Context, service *kms.Service) (kms.T
 		return kms.Token{}, err
 	}
 	return made.RootToken, nil
+}
+
+// acceptsToken reports whether token is valid on this node.
+func acceptsToken(service *kms.Service, o kms.Origin, token string) bool {
+	call, err := service.Begin(o)
+	return err == nil && service.Identify(call, token) == nil
 }
 
 // printDev tells whoever tries things out how to go on.

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"time"
 
@@ -30,21 +31,40 @@ func drain(logger hclog.Logger, service *kms.Service, server *api.Server, web *h
 	server.Drain()
 	ctx, cancel := context.WithTimeout(context.Background(), drainTime)
 	defer cancel()
+	finished := make(chan struct{})
+	go func() {
+		defer close(finished)
+		finishRequests(ctx, logger, service, web)
+	}()
+	select {
+	case err := <-fatal:
+		_ = web.Close()
+		cancel()
+		<-finished
+		return err
+	case <-finished:
+	}
+	select {
+	case err := <-fatal: // of the last request
+		return err
+	default:
+		return nil
+	}
+}
+
+// finishRequests transfers leadership and waits for the requests under way, until ctx ends.
+func finishRequests(ctx context.Context, logger hclog.Logger, service *kms.Service, web *http.Server) {
 	if service.HasPeers() {
-		left := time.NewTimer(parting)
-		defer left.Stop()
+		left := time.After(parting)
 		service.StepDown(ctx)
 		select {
-		case <-left.C:
-		case err := <-fatal:
-			_ = web.Close()
-			return err
+		case <-left:
+		case <-ctx.Done():
 		}
 	}
 	service.Hurry()
-	if err := web.Shutdown(ctx); err != nil {
+	if err := web.Shutdown(ctx); err != nil && !errors.Is(err, context.Canceled) {
 		logger.Warn("some requests did not finish in time and are cut off", "error", err)
 		_ = web.Close()
 	}
-	return nil
 }

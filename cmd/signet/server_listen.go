@@ -6,24 +6,22 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
-	"os"
 	"syscall"
-
-	"github.com/signet-kms/signet/client/savedtext"
+	"time"
 )
 
 // readyTLS reads the certificate, if there is to be TLS, before anything is made: a
-// start with a mistake in it leaves no data directory behind. A key file that others
-// can read is refused.
+// start with a mistake in it leaves no data directory behind.
 func (c *serverConfig) readyTLS() error {
-	l := c.listener
-	if l.TLSDisable {
+	if c.listener.TLSDisable {
 		return nil
 	}
-	if info, err := os.Stat(l.TLSKeyFile); err == nil && info.Mode().Perm()&0o007 != 0 {
-		return c.place(wrong("tls_key_file", "%s can be read by everybody (mode %04o); run chmod 600 on it", l.TLSKeyFile, info.Mode().Perm()))
+	pair, err := readKeyPair(c.listener.TLSCertFile, c.listener.TLSKeyFile)
+	if err != nil {
+		return c.place(err)
 	}
-	return c.loadCertificate()
+	c.cert.current.Store(pair)
+	return nil
 }
 
 // listen opens the API's port, with TLS unless the configuration was allowed to
@@ -32,7 +30,7 @@ func (c *serverConfig) listen() (net.Listener, error) {
 	var config *tls.Config
 	if !c.listener.TLSDisable {
 		// TLS 1.2 is the floor for old clients; Go picks 1.3 where both can.
-		config = &tls.Config{GetCertificate: c.certificate, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
+		config = &tls.Config{GetCertificate: c.cert.get, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
 	}
 	tcp, err := net.Listen("tcp", c.listener.Address)
 	if err != nil {
@@ -57,18 +55,10 @@ func whyNotListening(address string, err error) string {
 	return err.Error()
 }
 
-// loadCertificate reads the certificate and its key, for the connections that
-// begin from now on. If it fails the one in use stays.
-func (c *serverConfig) loadCertificate() error {
-	l := c.listener
-	var loaded tls.Config
-	if err := savedtext.AddKeyPair(&loaded, l.TLSCertFile, l.TLSKeyFile); err != nil {
-		return c.place(wrong("tls_cert_file", "%s with tls_key_file %s: %v", l.TLSCertFile, l.TLSKeyFile, err))
+// certificateExpiry is the source of the metric; nil without TLS.
+func (c *serverConfig) certificateExpiry() func() time.Time {
+	if c.listener.TLSDisable {
+		return nil
 	}
-	c.cert.Store(&loaded.Certificates[0])
-	return nil
-}
-
-func (c *serverConfig) certificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-	return c.cert.Load(), nil
+	return func() time.Time { return c.cert.current.Load().expiry() }
 }

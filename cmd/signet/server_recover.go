@@ -11,7 +11,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"syscall"
 	"unicode"
 
 	"github.com/hashicorp/go-hclog"
@@ -54,7 +53,10 @@ is started. Try everything else first.`,
 		if err != nil {
 			return err
 		}
-		if err := cfg.asOwner(); err != nil {
+		if _, err := os.Stat(cfg.DataDir); err != nil {
+			return err
+		}
+		if err := cfg.asOwner(cmd.CommandPath()); err != nil {
 			return err
 		}
 		r, err := kms.OpenRecovery(cfg.serviceConfig(hclog.NewNullLogger()))
@@ -66,20 +68,6 @@ is started. Try everything else first.`,
 		}
 		return errors.Join(c.recover(r, *preview), r.Close())
 	})
-}
-
-// asOwner refuses to write, as root, files into a data directory that the service's
-// user could not read any more.
-func (c *serverConfig) asOwner() error {
-	info, err := os.Stat(c.DataDir)
-	if err != nil {
-		return err
-	}
-	owner := info.Sys().(*syscall.Stat_t).Uid
-	if me := os.Geteuid(); me == 0 && owner != 0 {
-		return &advice{fmt.Errorf("%s belongs to user %d, who could not read what root writes into it", c.DataDir, owner), []string{fmt.Sprintf("run it as that user, for instance: setpriv --reuid %d --regid %d --clear-groups signet operator recover …", owner, info.Sys().(*syscall.Stat_t).Gid)}}
-	}
-	return nil
 }
 
 // recovered is what the command prints.

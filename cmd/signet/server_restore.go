@@ -35,10 +35,12 @@ func (f *emptyRestore) run(ctx context.Context, cmd *cobra.Command, c *cli, path
 	if err != nil {
 		return err
 	}
-	if err := cfg.emptyDataDir(); err != nil && !f.dryRun {
-		return err
-	} else if err != nil {
-		c.note("warning: " + err.Error())
+	for _, err := range []error{cfg.emptyDataDir(), cfg.asOwner(cmd.CommandPath())} {
+		if err != nil && !f.dryRun {
+			return err
+		} else if err != nil {
+			c.note("warning: " + err.Error())
+		}
 	}
 	file, err := os.Open(savedtext.Home(path))
 	if err != nil {
@@ -54,7 +56,11 @@ func (f *emptyRestore) run(ctx context.Context, cmd *cobra.Command, c *cli, path
 	if err := f.readTombstones(r, &out); err != nil {
 		return err
 	}
-	return c.resurrect(ctx, r, f, &out)
+	err = c.resurrect(ctx, r, f, &out)
+	if out.Restored && os.Geteuid() == 0 { // a directory that is new, or root's, does not tell who runs the node
+		c.note("the files belong to root: if the node runs as another user, first run chown -R USER " + printable(cfg.DataDir))
+	}
+	return err
 }
 
 // emptyDataDir refuses a data directory that holds anything but what a file system
