@@ -21,9 +21,16 @@ func (c cached) GetLog(index uint64, l *raft.Log) error {
 // StoreLog implements raft.LogStore.
 func (c cached) StoreLog(l *raft.Log) error { return c.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs implements raft.LogStore.
+// StoreLogs implements raft.LogStore. The cache gets copies: a leader's entry is a field of
+// raft's future, so a pointer to it would keep the machine's result alive, and with that a
+// whole state in clear, on a sealed node too.
 func (c cached) StoreLogs(logs []*raft.Log) error {
-	err := c.LogCache.StoreLogs(logs)
+	copies := make([]*raft.Log, len(logs))
+	for i, l := range logs {
+		entry := *l
+		copies[i] = &entry
+	}
+	err := c.LogCache.StoreLogs(copies)
 	if err == nil {
 		return nil
 	}
