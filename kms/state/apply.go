@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	iradix "github.com/hashicorp/go-immutable-radix/v2"
+	"github.com/signet-kms/signet/kms/state/btree"
 )
 
 // Apply carries s over one command, at log index index, and returns the state
@@ -130,34 +130,34 @@ type txn struct {
 	result   any
 	replayed bool // the command took effect before
 
-	mounts     *iradix.Txn[*Mount]
-	keys       *iradix.Txn[*Key]
-	versions   *iradix.Txn[*KeyVersion]
-	tombstones *iradix.Txn[*Tombstone]
-	policies   *iradix.Txn[*Policy]
-	tokens     *iradix.Txn[*Token]
-	accessors  *iradix.Txn[[]byte]
-	children   *iradix.Txn[struct{}]
-	expiries   *iradix.Txn[struct{}]
-	roles      *iradix.Txn[*TokenRole]
-	quotas     *iradix.Txn[*Quota]
-	deleted    *iradix.Txn[struct{}]
+	mounts     *btree.Txn[*Mount]
+	keys       *btree.Txn[*Key]
+	versions   *btree.Txn[*KeyVersion]
+	tombstones *btree.Txn[*Tombstone]
+	policies   *btree.Txn[*Policy]
+	tokens     *btree.Txn[*Token]
+	accessors  *btree.Txn[[]byte]
+	children   *btree.Txn[struct{}]
+	expiries   *btree.Txn[struct{}]
+	roles      *btree.Txn[*TokenRole]
+	quotas     *btree.Txn[*Quota]
+	deleted    *btree.Txn[struct{}]
 
-	wrapping       *iradix.Txn[*KeyVersion]
-	issuers        *iradix.Txn[*Issuer]
-	profiles       *iradix.Txn[*Profile]
+	wrapping       *btree.Txn[*KeyVersion]
+	issuers        *btree.Txn[*Issuer]
+	profiles       *btree.Txn[*Profile]
 	issued         *issuedTxn
-	applications   *iradix.Txn[*Application]
-	approles       *iradix.Txn[*AppRole]
-	roleIDs        *iradix.Txn[string]
-	secretIDs      *iradix.Txn[*SecretID]
-	secretExpiries *iradix.Txn[struct{}]
+	applications   *btree.Txn[*Application]
+	approles       *btree.Txn[*AppRole]
+	roleIDs        *btree.Txn[string]
+	secretIDs      *btree.Txn[*SecretID]
+	secretExpiries *btree.Txn[struct{}]
 
-	proposals *iradix.Txn[*proposalChunk]
-	once      *iradix.Txn[*OnceRecord]
-	onceTimes *iradix.Txn[struct{}]
-	onceOrder *iradix.Txn[struct{}]
-	onceCount *iradix.Txn[int]
+	proposals *btree.Txn[*proposalChunk]
+	once      *btree.Txn[*OnceRecord]
+	onceTimes *btree.Txn[struct{}]
+	onceOrder *btree.Txn[struct{}]
+	onceCount *btree.Txn[int]
 
 	page *proposalChunk // the last of proposals if it was made here, and nobody else has it yet; else nil
 }
@@ -192,10 +192,8 @@ func (tx *txn) commit() *State {
 	return &n
 }
 
-// deleteAll removes what lies under a prefix. The tree's own DeletePrefix does not count
-// what was inserted since the last commit: its length would be too high from then on,
-// and a snapshot would claim records that it does not have.
-func deleteAll[T any](tx *iradix.Txn[T], prefix []byte) {
+// deleteAll removes the entries under a prefix, after the walk: a tree must not change during one.
+func deleteAll[T any](tx *btree.Txn[T], prefix []byte) {
 	var paths [][]byte
 	tx.Root().WalkPrefix(prefix, func(path []byte, _ T) bool {
 		paths = append(paths, path)

@@ -4,7 +4,7 @@ import (
 	"crypto/sha256"
 	"slices"
 
-	iradix "github.com/hashicorp/go-immutable-radix/v2"
+	"github.com/signet-kms/signet/kms/state/btree"
 )
 
 // WrappingName is the name of a mount's wrapping key. No key that anybody makes
@@ -136,7 +136,7 @@ func (tx *txn) barKey(v *KeyVersion) {
 
 // barKeys is barKey for all versions that were compromised, below feature level 2 perhaps,
 // where nothing barred them.
-func (tx *txn) barKeys(versions *iradix.Node[*KeyVersion]) {
+func (tx *txn) barKeys(versions *btree.Node[*KeyVersion]) {
 	versions.Walk(func(_ []byte, v *KeyVersion) bool {
 		if v.Compromised != 0 {
 			tx.barKey(v)

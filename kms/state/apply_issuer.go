@@ -3,7 +3,7 @@ package state
 import (
 	"strings"
 
-	iradix "github.com/hashicorp/go-immutable-radix/v2"
+	"github.com/signet-kms/signet/kms/state/btree"
 )
 
 // keepDestroyed is how many destroyed versions of an issuer's key stay on record.
@@ -112,7 +112,7 @@ func (c *CreateIssuer) apply(tx *txn) error {
 // urlTaken says whether an issuer, deleted ones included, has this URL or the one
 // that differs in a slash at its end: their tokens would be told apart by kid
 // alone, and their documents would have one address.
-func urlTaken(issuers *iradix.Node[*Issuer], url string) bool {
+func urlTaken(issuers *btree.Node[*Issuer], url string) bool {
 	url = strings.TrimSuffix(url, "/")
 	taken := false
 	issuers.Walk(func(_ []byte, i *Issuer) bool {

@@ -1,6 +1,6 @@
 package state
 
-import iradix "github.com/hashicorp/go-immutable-radix/v2"
+import "github.com/signet-kms/signet/kms/state/btree"
 
 // mergeDefinitions puts back what only says who may do what, and is worth nothing
 // without a credential. What was made since stays.
@@ -43,7 +43,7 @@ func (m *merging) shared(what, name string, changed, held bool) {
 	}
 }
 
-func putBack[T any](m *merging, what string, from *iradix.Tree[*T], to *iradix.Txn[*T], name func(*T) string) {
+func putBack[T any](m *merging, what string, from *btree.Tree[*T], to *btree.Txn[*T], name func(*T) string) {
 	from.Root().Walk(func(path []byte, o *T) bool {
 		if own, there := to.Get(path); m.differs(what, name(o), there, there && same(own, o)) {
 			to.Insert(path, o)

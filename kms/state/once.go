@@ -3,7 +3,7 @@ package state
 import (
 	"encoding/binary"
 
-	iradix "github.com/hashicorp/go-immutable-radix/v2"
+	"github.com/signet-kms/signet/kms/state/btree"
 )
 
 // How long what was done is remembered, by replicated time.
@@ -72,7 +72,7 @@ func (tx *txn) recall(n *Numbered) any {
 // Error: ErrTokenMissing when the token that it renewed is gone since.
 func (r *OnceRecord) Result(s *State) (any, error) { return r.result(s.tokens.Root()) }
 
-func (r *OnceRecord) result(tokens *iradix.Node[*Token]) (any, error) {
+func (r *OnceRecord) result(tokens *btree.Node[*Token]) (any, error) {
 	switch {
 	case r.Key != nil:
 		return r.Key, nil

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	iradix "github.com/hashicorp/go-immutable-radix/v2"
+	"github.com/signet-kms/signet/kms/state/btree"
 )
 
 // The proposals of the last minutes, in the order in which they were applied. They
@@ -115,7 +115,7 @@ func (tx *txn) forgetProposals() {
 }
 
 // countProposals is how many proposals t holds.
-func countProposals(t *iradix.Tree[*proposalChunk]) (n int) {
+func countProposals(t *btree.Tree[*proposalChunk]) (n int) {
 	t.Root().Walk(func(_ []byte, p *proposalChunk) bool { n += p.Count; return false })
 	return n
 }

@@ -5,8 +5,8 @@ import (
 	"crypto/sha256"
 	"io"
 
-	iradix "github.com/hashicorp/go-immutable-radix/v2"
 	"github.com/hashicorp/go-msgpack/v2/codec"
+	"github.com/signet-kms/signet/kms/state/btree"
 )
 
 // The kinds of command that restore a backup. The state of the backup comes in
@@ -235,7 +235,7 @@ func (s *State) Restorable(w io.Writer) error {
 	for _, t := range s.Membership.JoinTokens {
 		part.Membership.JoinTokens = append(part.Membership.JoinTokens, JoinToken{ID: t.ID})
 	}
-	part.proposals, part.once = iradix.New[*proposalChunk](), iradix.New[*OnceRecord]()
+	part.proposals, part.once = btree.New[*proposalChunk](), btree.New[*OnceRecord]()
 	return part.Write(w)
 }
 

@@ -6,8 +6,9 @@ import (
 	"fmt"
 	"io"
 
-	iradix "github.com/hashicorp/go-immutable-radix/v2"
 	"github.com/hashicorp/go-msgpack/v2/codec"
+
+	"github.com/signet-kms/signet/kms/state/btree"
 )
 
 // snapshotFormat is raised when a build writes what older ones cannot read; it
@@ -109,7 +110,7 @@ func (s *State) Write(w io.Writer) error {
 	return buf.Flush()
 }
 
-func writeTree[T any](enc *codec.Encoder, t *iradix.Tree[*T]) (err error) {
+func writeTree[T any](enc *codec.Encoder, t *btree.Tree[*T]) (err error) {
 	t.Root().Walk(func(_ []byte, v *T) bool {
 		err = enc.Encode(v)
 		return err != nil
@@ -120,7 +121,7 @@ func writeTree[T any](enc *codec.Encoder, t *iradix.Tree[*T]) (err error) {
 // writeVersions is writeTree, by hand: of nothing else does a state hold as many, and a
 // busy one is written every few seconds. An encoder leaves nothing behind that would have to go
 // before it.
-func writeVersions(w io.Writer, t *iradix.Tree[*KeyVersion]) (err error) {
+func writeVersions(w io.Writer, t *btree.Tree[*KeyVersion]) (err error) {
 	var b []byte
 	t.Root().Walk(func(_ []byte, v *KeyVersion) bool {
 		b = v.appendTo(b[:0])
@@ -249,7 +250,7 @@ func (tx *txn) index() error {
 	return err
 }
 
-func readTree[T any](dec *codec.Decoder, count int, tx *iradix.Txn[*T], path func(*T) []byte) error {
+func readTree[T any](dec *codec.Decoder, count int, tx *btree.Txn[*T], path func(*T) []byte) error {
 	for range count {
 		v := new(T)
 		if err := decodeNext(dec, v); err != nil {

@@ -2,22 +2,24 @@ package state
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/binary"
 	"errors"
 	"slices"
 
-	iradix "github.com/hashicorp/go-immutable-radix/v2"
 	"github.com/hashicorp/go-msgpack/v2/codec"
+
+	"github.com/signet-kms/signet/kms/state/btree"
 )
 
 // There may be hundreds of thousands of tokens, and somebody waits for the unseal
 // that reads them. So they lie in a snapshot in pages, which are decoded side by
-// side, and the trees over them are filled in the order of their keys, which
-// copies each node once.
+// side, and the trees over them are built from their sorted keys.
 
 // tokenPage is how many tokens a page holds; the last one may hold fewer.
 const tokenPage = 256
 
-func writeTokens(enc *codec.Encoder, t *iradix.Tree[*Token]) (err error) {
+func writeTokens(enc *codec.Encoder, t *btree.Tree[*Token]) (err error) {
 	var page pageWriter
 	left, inPage := t.Len(), 0
 	t.Root().Walk(func(_ []byte, v *Token) bool {
@@ -25,7 +27,8 @@ func writeTokens(enc *codec.Encoder, t *iradix.Tree[*Token]) (err error) {
 		left--
 		if inPage++; inPage == tokenPage || left == 0 {
 			err = enc.Encode(page.buf)
-			page, inPage = pageWriter{buf: page.buf[:0]}, 0
+			page.buf, inPage = page.buf[:0], 0
+			clear(page.texts)
 		}
 		return err != nil
 	})
@@ -54,51 +57,59 @@ func (tx *txn) readTokens(dec *codec.Decoder, h *header, run Runner) error {
 	if err != nil {
 		return err
 	}
-	repeated := false
+	slices.SortFunc(all, func(a, b *Token) int { return bytes.Compare(a.Hash, b.Hash) }) // one pass: Write sorts them
+	for i := 1; i < len(all); i++ {
+		if bytes.Equal(all[i-1].Hash, all[i].Hash) {
+			return corrupt("a token is there twice")
+		}
+	}
 	run(func() {
+		tx.tokens = btree.FromSorted(len(all), func(i int) ([]byte, *Token) { return all[i].Hash, all[i] }).Txn()
 		for _, t := range all {
-			_, twice := tx.tokens.Insert(t.Hash, t)
-			repeated = repeated || twice
+			if !selfNamed(t.Accessor, t.Hash) {
+				tx.accessors.Insert([]byte(t.Accessor), t.Hash)
+			}
 		}
 	}, func() {
-		fill(tx.expiries, all, func(t *Token) []byte {
+		tx.expiries = tokenIndex(all, func(t *Token) []byte {
 			if t.Expire == 0 {
 				return nil
 			}
 			return expiryPath(t.Expire, t.Hash)
 		})
 	}, func() {
-		fill(tx.children, all, func(t *Token) []byte {
+		tx.children = tokenIndex(all, func(t *Token) []byte {
 			if len(t.Parent) == 0 {
 				return nil
 			}
 			return childPath(t.Parent, t.Hash)
 		})
 	})
-	if repeated {
-		return corrupt("a token is there twice")
-	}
-	for _, t := range all {
-		if !selfNamed(t.Accessor, t.Hash) {
-			tx.accessors.Insert([]byte(t.Accessor), t.Hash)
-		}
-	}
 	return nil
 }
 
-// fill makes an index in the order of its keys; path is nil for a token that is
-// not in it.
-func fill(tree *iradix.Txn[struct{}], all []*Token, path func(*Token) []byte) {
-	paths := make([][]byte, 0, len(all))
+// tokenIndex builds an index. path is nil for a token that is not in it, and differs
+// between any two others.
+func tokenIndex(all []*Token, path func(*Token) []byte) *btree.Txn[struct{}] {
+	type sortKey struct {
+		head uint64 // the first bytes of path: they decide most comparisons without a cache miss
+		path []byte
+	}
+	keys := make([]sortKey, 0, len(all))
 	for _, t := range all {
 		if p := path(t); p != nil {
-			paths = append(paths, p)
+			var head [8]byte
+			copy(head[:], p)
+			keys = append(keys, sortKey{binary.BigEndian.Uint64(head[:]), p})
 		}
 	}
-	slices.SortFunc(paths, bytes.Compare)
-	for _, p := range paths {
-		tree.Insert(p, struct{}{})
-	}
+	slices.SortFunc(keys, func(a, b sortKey) int {
+		if a.head != b.head {
+			return cmp.Compare(a.head, b.head)
+		}
+		return bytes.Compare(a.path, b.path)
+	})
+	return btree.FromSorted(len(keys), func(i int) ([]byte, struct{}) { return keys[i].path, struct{}{} }).Txn()
 }
 
 func readTokenPages(dec *codec.Decoder, format, count int, run Runner) ([]*Token, error) {

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	iradix "github.com/hashicorp/go-immutable-radix/v2"
+	"github.com/signet-kms/signet/kms/state/btree"
 )
 
 // State is everything the cluster agreed on, at one index. It is a value: no
@@ -30,79 +30,79 @@ type State struct {
 	Revival    *Revival // how it came back in an empty directory, the last time; nil never
 	staging    *Staging // of a restore that is being prepared; nil when there is none
 
-	mounts     *iradix.Tree[*Mount]      // path → mount
-	keys       *iradix.Tree[*Key]        // mount uuid / name → key
-	versions   *iradix.Tree[*KeyVersion] // mount uuid / name 0x00 be32 number → version
-	tombstones *iradix.Tree[*Tombstone]  // mount uuid / name → tombstone
-	policies   *iradix.Tree[*Policy]     // name → policy
-	tokens     *iradix.Tree[*Token]      // hash → token
-	accessors  *iradix.Tree[[]byte]      // accessor → token hash, where the accessor does not lead there by itself
-	children   *iradix.Tree[struct{}]    // parent hash, child hash → nothing
-	expiries   *iradix.Tree[struct{}]    // be64 expiry, token hash → nothing
-	roles      *iradix.Tree[*TokenRole]  // name → token role
-	quotas     *iradix.Tree[*Quota]      // name → rate limit
-	deleted    *iradix.Tree[struct{}]    // be64 DestroyAt, mount uuid / name → nothing
+	mounts     *btree.Tree[*Mount]      // path → mount
+	keys       *btree.Tree[*Key]        // mount uuid / name → key
+	versions   *btree.Tree[*KeyVersion] // mount uuid / name 0x00 be32 number → version
+	tombstones *btree.Tree[*Tombstone]  // mount uuid / name → tombstone
+	policies   *btree.Tree[*Policy]     // name → policy
+	tokens     *btree.Tree[*Token]      // hash → token
+	accessors  *btree.Tree[[]byte]      // accessor → token hash, where the accessor does not lead there by itself
+	children   *btree.Tree[struct{}]    // parent hash, child hash → nothing
+	expiries   *btree.Tree[struct{}]    // be64 expiry, token hash → nothing
+	roles      *btree.Tree[*TokenRole]  // name → token role
+	quotas     *btree.Tree[*Quota]      // name → rate limit
+	deleted    *btree.Tree[struct{}]    // be64 DestroyAt, mount uuid / name → nothing
 
-	wrapping       *iradix.Tree[*KeyVersion]  // mount uuid → the key that others wrap theirs for
-	issuers        *iradix.Tree[*Issuer]      // name → issuer
-	profiles       *iradix.Tree[*Profile]     // issuer / name → profile
-	issued         *issuedTable               // what is remembered about tokens of issuers
-	applications   *iradix.Tree[*Application] // name → application
-	approles       *iradix.Tree[*AppRole]     // name → role
-	roleIDs        *iradix.Tree[string]       // role id → name of the role
-	secretIDs      *iradix.Tree[*SecretID]    // role 0x00 hash → secret id
-	secretExpiries *iradix.Tree[struct{}]     // be64 expiry, role 0x00 hash → nothing
+	wrapping       *btree.Tree[*KeyVersion]  // mount uuid → the key that others wrap theirs for
+	issuers        *btree.Tree[*Issuer]      // name → issuer
+	profiles       *btree.Tree[*Profile]     // issuer / name → profile
+	issued         *issuedTable              // what is remembered about tokens of issuers
+	applications   *btree.Tree[*Application] // name → application
+	approles       *btree.Tree[*AppRole]     // name → role
+	roleIDs        *btree.Tree[string]       // role id → name of the role
+	secretIDs      *btree.Tree[*SecretID]    // role 0x00 hash → secret id
+	secretExpiries *btree.Tree[struct{}]     // be64 expiry, role 0x00 hash → nothing
 
-	proposals *iradix.Tree[*proposalChunk] // be64 page number → page
-	once      *iradix.Tree[*OnceRecord]    // caller 0x00 key hash → what was done
-	onceTimes *iradix.Tree[struct{}]       // be64 time, caller 0x00 key hash → nothing
-	onceOrder *iradix.Tree[struct{}]       // caller 0x00 be64 time, key hash → nothing
-	onceCount *iradix.Tree[int]            // caller → how many of its records are kept
+	proposals *btree.Tree[*proposalChunk] // be64 page number → page
+	once      *btree.Tree[*OnceRecord]    // caller 0x00 key hash → what was done
+	onceTimes *btree.Tree[struct{}]       // be64 time, caller 0x00 key hash → nothing
+	onceOrder *btree.Tree[struct{}]       // caller 0x00 be64 time, key hash → nothing
+	onceCount *btree.Tree[int]            // caller → how many of its records are kept
 }
 
 // New returns the state of a cluster before genesis.
 func New() *State {
 	return &State{
 		Term:       1,
-		mounts:     iradix.New[*Mount](),
-		keys:       iradix.New[*Key](),
-		versions:   iradix.New[*KeyVersion](),
-		tombstones: iradix.New[*Tombstone](),
-		policies:   iradix.New[*Policy](),
-		tokens:     iradix.New[*Token](),
-		accessors:  iradix.New[[]byte](),
-		children:   iradix.New[struct{}](),
-		expiries:   iradix.New[struct{}](),
-		roles:      iradix.New[*TokenRole](),
-		quotas:     iradix.New[*Quota](),
-		deleted:    iradix.New[struct{}](),
+		mounts:     btree.New[*Mount](),
+		keys:       btree.New[*Key](),
+		versions:   btree.New[*KeyVersion](),
+		tombstones: btree.New[*Tombstone](),
+		policies:   btree.New[*Policy](),
+		tokens:     btree.New[*Token](),
+		accessors:  btree.New[[]byte](),
+		children:   btree.New[struct{}](),
+		expiries:   btree.New[struct{}](),
+		roles:      btree.New[*TokenRole](),
+		quotas:     btree.New[*Quota](),
+		deleted:    btree.New[struct{}](),
 
-		wrapping:       iradix.New[*KeyVersion](),
-		issuers:        iradix.New[*Issuer](),
-		profiles:       iradix.New[*Profile](),
+		wrapping:       btree.New[*KeyVersion](),
+		issuers:        btree.New[*Issuer](),
+		profiles:       btree.New[*Profile](),
 		issued:         newIssuedTable(),
-		applications:   iradix.New[*Application](),
-		approles:       iradix.New[*AppRole](),
-		roleIDs:        iradix.New[string](),
-		secretIDs:      iradix.New[*SecretID](),
-		secretExpiries: iradix.New[struct{}](),
+		applications:   btree.New[*Application](),
+		approles:       btree.New[*AppRole](),
+		roleIDs:        btree.New[string](),
+		secretIDs:      btree.New[*SecretID](),
+		secretExpiries: btree.New[struct{}](),
 
-		proposals: iradix.New[*proposalChunk](),
-		once:      iradix.New[*OnceRecord](),
-		onceTimes: iradix.New[struct{}](),
-		onceOrder: iradix.New[struct{}](),
-		onceCount: iradix.New[int](),
+		proposals: btree.New[*proposalChunk](),
+		once:      btree.New[*OnceRecord](),
+		onceTimes: btree.New[struct{}](),
+		onceOrder: btree.New[struct{}](),
+		onceCount: btree.New[int](),
 	}
 }
 
-// keyPath is the radix key of a key; 37 bytes of UUID and slash, then the name.
+// keyPath is the tree key of a key; 37 bytes of UUID and slash, then the name.
 func appendKeyPath(dst []byte, mount, name string) []byte {
 	dst = append(dst, mount...)
 	dst = append(dst, '/')
 	return append(dst, name...)
 }
 
-// appendVersionPath is the radix key of a key version. The zero byte, which no
+// appendVersionPath is the tree key of a key version. The zero byte, which no
 // name holds, keeps the versions of "a" apart from those of "ab".
 func appendVersionPath(dst []byte, mount, name string, number uint32) []byte {
 	dst = append(appendKeyPath(dst, mount, name), 0)
@@ -177,33 +177,20 @@ func (s *State) Version(mount, name string, number uint32) *KeyVersion {
 }
 
 // Versions calls fn for each version of a key from first to last, in order. It
-// takes as long as there are versions in that range, or 256 at most beside it,
-// however many the key has.
+// takes as long as there are versions in that range, however many the key has.
 func (s *State) Versions(mount, name string, first, last uint32, fn func(*KeyVersion)) {
 	if first > last {
 		return
 	}
 	var from, to [192]byte
 	end := appendVersionPath(to[:0], mount, name, last)
-	if first>>8 == last>>8 {
-		// All stand below one node of the tree: to walk that costs a fraction of what
-		// an iterator does, which allocates and has to remember where it is.
-		s.versions.Root().WalkPrefix(end[:len(end)-1], func(_ []byte, v *KeyVersion) bool {
-			if v.Number > last {
-				return true
-			}
-			if v.Number >= first {
-				fn(v)
-			}
-			return false
-		})
-		return
-	}
-	it := s.versions.Root().Iterator()
-	it.SeekLowerBound(appendVersionPath(from[:0], mount, name, first))
-	for path, v, ok := it.Next(); ok && bytes.Compare(path, end) <= 0; path, v, ok = it.Next() {
+	s.versions.Root().WalkFrom(appendVersionPath(from[:0], mount, name, first), func(path []byte, v *KeyVersion) bool {
+		if bytes.Compare(path, end) > 0 {
+			return true
+		}
 		fn(v)
-	}
+		return false
+	})
 }
 
 // Tombstone returns what stays of a destroyed key of that name, or nil.
@@ -238,7 +225,7 @@ func (s *State) Token(hash []byte) *Token {
 // NextExpiry returns when the next token or secret id expires, or an entry about a
 // token of an issuer leaves, unix nanoseconds; 0 when none does.
 func (s *State) NextExpiry() (next int64) {
-	for _, index := range []*iradix.Tree[struct{}]{s.expiries, s.secretExpiries} {
+	for _, index := range []*btree.Tree[struct{}]{s.expiries, s.secretExpiries} {
 		if first, _, ok := index.Root().Minimum(); ok {
 			if at := int64(binary.BigEndian.Uint64(first)); next == 0 || at < next {
 				next = at
@@ -260,7 +247,7 @@ func (s *State) Counts() (keys, versions, tokens, policies int) {
 }
 
 func expiryPath(at int64, hash []byte) []byte {
-	return append(binary.BigEndian.AppendUint64(nil, uint64(at)), hash...)
+	return append(binary.BigEndian.AppendUint64(make([]byte, 0, 8+len(hash)), uint64(at)), hash...)
 }
 
 func childPath(parent, child []byte) []byte {

@@ -1,6 +1,6 @@
 package state
 
-import iradix "github.com/hashicorp/go-immutable-radix/v2"
+import "github.com/signet-kms/signet/kms/state/btree"
 
 // Application returns an application by its name, or nil.
 func (s *State) Application(name string) *Application {
@@ -42,7 +42,7 @@ func (s *State) AppRolesOf(application string) []string {
 	return rolesOf(s.approles.Root(), application)
 }
 
-func rolesOf(roles *iradix.Node[*AppRole], application string) (names []string) {
+func rolesOf(roles *btree.Node[*AppRole], application string) (names []string) {
 	roles.Walk(func(_ []byte, r *AppRole) bool {
 		if r.Application == application {
 			names = append(names, r.Name)
@@ -78,7 +78,7 @@ func (s *State) SecretIDs(role string, fn func(*SecretID)) {
 	s.secretIDs.Root().WalkPrefix(secretPath(role, nil), func(_ []byte, id *SecretID) bool { fn(id); return false })
 }
 
-// secretPath is the radix key of a secret id. The zero byte, which no name holds,
+// secretPath is the tree key of a secret id. The zero byte, which no name holds,
 // keeps those of the role "a" apart from those of "ab".
 func secretPath(role string, hash []byte) []byte {
 	path := make([]byte, 0, len(role)+1+len(hash))

@@ -32,7 +32,7 @@ func (s *State) Profiles(issuer string, fn func(*Profile)) {
 	s.profiles.Root().WalkPrefix(profilePath(issuer, ""), func(_ []byte, p *Profile) bool { fn(p); return false })
 }
 
-// profilePath is the radix key of a profile; no name holds a slash.
+// profilePath is the tree key of a profile; no name holds a slash.
 func profilePath(issuer, name string) []byte { return []byte(issuer + "/" + name) }
 
 // PendingVersion returns the version of an issuer's key that is published and not

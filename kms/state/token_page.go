@@ -18,8 +18,9 @@ const (
 )
 
 type pageWriter struct {
-	buf   []byte
-	texts map[string]uint64 // text → its place, from 1
+	buf    []byte
+	texts  map[string]uint64 // text → its place, from 1
+	parent string            // of the last token: siblings need no copy each
 }
 
 func (w *pageWriter) number(n int64)  { w.buf = binary.AppendVarint(w.buf, n) }
@@ -50,7 +51,10 @@ func (w *pageWriter) text(s string) {
 func (w *pageWriter) token(t *Token) {
 	w.bytes(t.Hash)
 	w.alone(t.Accessor)
-	w.text(string(t.Parent))
+	if w.parent != string(t.Parent) {
+		w.parent = string(t.Parent)
+	}
+	w.text(w.parent)
 	w.list(t.Policies)
 	w.length(len(t.Meta))
 	names := make([]string, 0, len(t.Meta))
@@ -87,6 +91,7 @@ type pageReader struct {
 
 	policies []string // of the last token, for those that have the same
 	set      string   // joined
+	parent   []byte   // likewise
 }
 
 func (r *pageReader) number() int64 {
@@ -150,7 +155,10 @@ func (r *pageReader) list() []string {
 func (r *pageReader) token() *Token {
 	t := &Token{Hash: r.bytes(), Accessor: string(r.bytes())}
 	if parent := r.text(); parent != "" {
-		t.Parent = []byte(parent)
+		if parent != string(r.parent) {
+			r.parent = slices.Clip([]byte(parent))
+		}
+		t.Parent = r.parent
 	}
 	t.Policies = r.list()
 	for n := r.length(len(r.buf)); n > 0 && !r.bad; n-- {

@@ -3,7 +3,7 @@ package state
 import (
 	"slices"
 
-	iradix "github.com/hashicorp/go-immutable-radix/v2"
+	"github.com/signet-kms/signet/kms/state/btree"
 )
 
 // Tombstones is what a restore must not bring back to life, as one cluster knew it
@@ -177,4 +177,4 @@ func (tx *txn) mergeIssued(o *issuedTable) {
 }
 
 // emptied is a tree without anything in it, open for change.
-func emptied[T any]() *iradix.Txn[T] { return iradix.New[T]().Txn() }
+func emptied[T any]() *btree.Txn[T] { return btree.New[T]().Txn() }

@@ -5,14 +5,14 @@ import (
 	"slices"
 	"testing"
 
-	iradix "github.com/hashicorp/go-immutable-radix/v2"
+	"github.com/signet-kms/signet/kms/state/btree"
 )
 
 // versioned is a state with versions of keys whose names begin alike; those of the
 // second one, every third, were trimmed.
 func versioned(versions uint32, names ...string) *State {
 	s := New()
-	tx := iradix.New[*KeyVersion]().Txn()
+	tx := btree.New[*KeyVersion]().Txn()
 	for i, name := range names {
 		for n := uint32(1); n <= versions; n++ {
 			if i != 1 || n%3 != 0 {

@@ -1,0 +1,132 @@
+package btree
+
+import "slices"
+
+// minEntries is the least that a node other than the root holds. It is well under half
+// of maxEntries, so that alternating inserts and deletes do not split and merge each time.
+const minEntries = maxEntries / 4
+
+// owner marks the nodes that a Txn made since its last commit. It has a size, because
+// pointers to values without one may be equal.
+type owner struct{ _ byte }
+
+// Txn makes a new Tree from an old one. It is used by one goroutine, and may be used on
+// after Commit.
+type Txn[T any] struct {
+	tree  *Tree[T] // private to the Txn while owner is set
+	owner *owner   // nil: nothing changed since the beginning or the last commit
+}
+
+// Root returns the root with all changes so far. It is valid until the next change: do
+// not insert or delete during a walk over it.
+func (t *Txn[T]) Root() *Node[T] { return t.tree.root }
+
+// Get returns the value of key, and whether there is one.
+func (t *Txn[T]) Get(key []byte) (T, bool) { return t.tree.Get(key) }
+
+// Commit returns the tree with all changes so far. Later ones do not affect it.
+func (t *Txn[T]) Commit() *Tree[T] {
+	t.owner = nil
+	return t.tree
+}
+
+// Insert sets the value of key, and returns the one it replaced, if any. It keeps key.
+func (t *Txn[T]) Insert(key []byte, value T) (old T, replaced bool) {
+	root := t.writableRoot()
+	if old, replaced = t.insert(root, key, value); !replaced {
+		t.tree.size++
+	}
+	if len(root.entries) > maxEntries {
+		t.tree.root = &Node[T]{owner: t.owner, entries: []entry[T]{root.link()}}
+		t.split(t.tree.root, 0)
+	}
+	return old, replaced
+}
+
+// insert may leave n, which is writable, with one entry too many.
+func (t *Txn[T]) insert(n *Node[T], key []byte, value T) (old T, replaced bool) {
+	i, equal := n.search(key)
+	if n.isLeaf() {
+		if equal {
+			old, n.entries[i] = n.entries[i].value, entry[T]{key: key, value: value}
+		} else {
+			n.entries = slices.Insert(n.entries, i+1, entry[T]{key: key, value: value})
+		}
+		return old, equal
+	}
+	i = max(i, 0)
+	child := t.writable(n.entries[i].child)
+	old, replaced = t.insert(child, key, value)
+	n.entries[i] = child.link()
+	if len(child.entries) > maxEntries {
+		t.split(n, i)
+	}
+	return old, replaced
+}
+
+// Delete removes key, and returns its value, if it had one.
+func (t *Txn[T]) Delete(key []byte) (old T, existed bool) {
+	if old, existed = t.Get(key); !existed {
+		return old, false
+	}
+	root := t.writableRoot()
+	t.delete(root, key)
+	t.tree.size--
+	if len(root.entries) == 1 && !root.isLeaf() {
+		t.tree.root = root.entries[0].child
+	}
+	return old, true
+}
+
+// delete may leave n, which is writable and holds key, with one entry too few.
+func (t *Txn[T]) delete(n *Node[T], key []byte) {
+	i, _ := n.search(key)
+	if n.isLeaf() {
+		n.entries = slices.Delete(n.entries, i, i+1)
+		return
+	}
+	child := t.writable(n.entries[i].child)
+	t.delete(child, key)
+	n.entries[i] = child.link()
+	if len(child.entries) < minEntries {
+		t.merge(n, max(i-1, 0))
+	}
+}
+
+// split replaces child i of the writable parent by its two halves.
+func (t *Txn[T]) split(parent *Node[T], i int) {
+	entries := parent.entries[i].child.entries
+	half := len(entries) / 2
+	parent.entries = slices.Replace(parent.entries, i, i+1, t.newNode(entries[:half]).link(), t.newNode(entries[half:]).link())
+}
+
+// merge replaces children i and i+1 of the writable parent by one, or by two of equal
+// size if that is too large.
+func (t *Txn[T]) merge(parent *Node[T], i int) {
+	both := &Node[T]{owner: t.owner, entries: slices.Concat(parent.entries[i].child.entries, parent.entries[i+1].child.entries)}
+	parent.entries = slices.Replace(parent.entries, i, i+2, both.link())
+	if len(both.entries) > maxEntries {
+		t.split(parent, i)
+	}
+}
+
+func (t *Txn[T]) writableRoot() *Node[T] {
+	if t.owner == nil {
+		t.owner, t.tree = new(owner), &Tree[T]{root: t.tree.root, size: t.tree.size}
+	}
+	t.tree.root = t.writable(t.tree.root)
+	return t.tree.root
+}
+
+// writable returns n if no Tree shares it, and else a copy.
+func (t *Txn[T]) writable(n *Node[T]) *Node[T] {
+	if n.owner == t.owner {
+		return n
+	}
+	return t.newNode(n.entries)
+}
+
+// newNode copies entries, with room for the one that most transactions add.
+func (t *Txn[T]) newNode(entries []entry[T]) *Node[T] {
+	return &Node[T]{owner: t.owner, entries: append(make([]entry[T], 0, len(entries)+1), entries...)}
+}
