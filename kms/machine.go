@@ -1,7 +1,6 @@
 package kms
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
@@ -41,6 +40,9 @@ type machine struct {
 	// unsettled is the index of the last of rosters; 0 for none.
 	unsettled atomic.Uint64
 
+	// closed is set, under mu, once the state is discarded: see close.
+	closed atomic.Bool
+
 	mu      sync.Mutex        // held for one batch of entries, Restore, unseal or seal
 	record  clearRecord       // the seal record in force at base, or now
 	roster  clearRecord       // the roster in force at base, or now
@@ -62,7 +64,7 @@ type tailEntry struct {
 // to, which stands beside it in clear.
 type sealedState struct {
 	epoch, seq, index uint64
-	stream            []byte // nil: the state before genesis
+	stream            *blockBuffer // nil: the state before genesis
 }
 
 func (b *sealedState) name() barrier.Name {
@@ -131,6 +133,9 @@ func (m *machine) takeClear(p state.Part) error {
 func (m *machine) unseal(opened *seal.Opened) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.closed.Load() {
+		return raftstore.ErrClosed
+	}
 	at := position{record: m.record, roster: m.roster, parsed: m.sealRecord()}
 	// The shares may have opened the record of an earlier snapshot.
 	if err := opened.Reach(at.parsed); err != nil {
@@ -183,7 +188,7 @@ func (m *machine) openBase(bar *barrier.Barrier) (*state.State, error) {
 	if m.base.stream == nil {
 		return state.New(), nil
 	}
-	r, err := bar.OpenStream(bytes.NewReader(m.base.stream), m.base.name())
+	r, err := bar.OpenStream(m.base.stream.reader(), m.base.name())
 	if err != nil {
 		return nil, fmt.Errorf("snapshot: %w", err)
 	}
@@ -210,17 +215,30 @@ func (m *machine) seal() (*seal.Opened, error) {
 	base, err := sealState(bar, bar.Term(), m.state)
 	// Also when that failed: the keys go, and a node without them must not look
 	// unsealed. The caller stops it, and the log on disk has everything.
+	m.closed.Store(err != nil)
 	m.base, m.tail, m.opened, m.state = base, nil, nil, nil
 	m.publish(nil)
 	return opened, err
 }
 
+// close is seal for a node that stops: it discards the state, in constant time, since
+// the log on disk has everything. From then on the machine refuses to unseal and to take
+// a snapshot, which would replace that log by an empty state.
+func (m *machine) close() *seal.Opened {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	opened := m.opened
+	m.closed.Store(true)
+	m.base, m.tail, m.opened, m.state = sealedState{}, nil, nil, nil
+	m.publish(nil)
+	return opened
+}
+
 // sealState seals s under the term that was active when s was the state: the seal
 // record beside it holds no later one.
 func sealState(bar *barrier.Barrier, term uint64, s *state.State) (sealedState, error) {
-	base := sealedState{epoch: s.Epoch, seq: s.Seq, index: s.Index}
-	var buf bytes.Buffer
-	w, err := bar.SealStreamUnder(term, &buf, base.name())
+	base := sealedState{epoch: s.Epoch, seq: s.Seq, index: s.Index, stream: &blockBuffer{}}
+	w, err := bar.SealStreamUnder(term, base.stream, base.name())
 	if err != nil {
 		return sealedState{}, err
 	}
@@ -230,7 +248,6 @@ func sealState(bar *barrier.Barrier, term uint64, s *state.State) (sealedState, 
 	if err := w.Close(); err != nil {
 		return sealedState{}, err
 	}
-	base.stream = buf.Bytes()
 	return base, nil
 }
 

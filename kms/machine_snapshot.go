@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore"
@@ -40,7 +41,8 @@ type machineSnapshot struct {
 	tail           []tailEntry // when sealed
 	state          *state.State
 	bar            *barrier.Barrier
-	term           uint64 // of the barrier, that record holds as the active one
+	term           uint64       // of the barrier, that record holds as the active one
+	closed         *atomic.Bool // the machine's; nil if the snapshot is of none
 }
 
 // Snapshot implements raftstore.Machine. It copies pointers only; the state is
@@ -48,9 +50,12 @@ type machineSnapshot struct {
 func (m *machine) Snapshot() (raftstore.Snapshot, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.closed.Load() {
+		return nil, raftstore.ErrClosed
+	}
 	s := &machineSnapshot{
 		record: m.record, roster: m.roster, base: m.base, tail: append([]tailEntry(nil), m.tail...),
-		state: m.state,
+		state: m.state, closed: &m.closed,
 	}
 	if m.opened != nil {
 		// The barrier moves on while the snapshot is written; its record does not.
@@ -64,7 +69,8 @@ func (m *machine) Snapshot() (raftstore.Snapshot, error) {
 func (s *machineSnapshot) Release() {}
 
 // WriteTo implements raftstore.Snapshot. If the node seals meanwhile, the barrier
-// is wiped and WriteTo fails: raft keeps its log and tries again later.
+// is wiped and WriteTo fails: raft keeps its log and tries again later. It also
+// fails once the machine is closed, so that a stop does not wait for it.
 func (s *machineSnapshot) WriteTo(w io.Writer) (int64, error) {
 	base := s.base
 	if s.state != nil {
@@ -83,7 +89,13 @@ func (s *machineSnapshot) WriteTo(w io.Writer) (int64, error) {
 		number := binary.AppendUvarint(nil, base.epoch)
 		number = binary.AppendUvarint(number, base.seq)
 		fw.field(fieldNumber, binary.AppendUvarint(number, base.index))
-		fw.field(fieldState, base.stream)
+		fw.head(fieldState, base.stream.size)
+		for _, block := range base.stream.blocks {
+			if s.closed != nil && s.closed.Load() {
+				return fw.n, raftstore.ErrClosed
+			}
+			fw.raw(block)
+		}
 	}
 	for _, e := range s.tail {
 		fw.field(fieldEntry, append(binary.AppendUvarint(nil, e.index), e.data...))
@@ -106,8 +118,12 @@ func (f *fieldWriter) raw(b []byte) {
 	f.n, f.err = f.n+int64(n), err
 }
 
+func (f *fieldWriter) head(kind byte, size int) {
+	f.raw(binary.AppendUvarint([]byte{kind}, uint64(size)))
+}
+
 func (f *fieldWriter) field(kind byte, data []byte) {
-	f.raw(binary.AppendUvarint([]byte{kind}, uint64(len(data))))
+	f.head(kind, len(data))
 	f.raw(data)
 }
 
@@ -157,10 +173,15 @@ func (m *machine) readSnapshot(r *bufio.Reader) error {
 		return errors.New("not a snapshot of a known format")
 	}
 	for {
-		kind, data, err := readField(r)
+		kind, field, err := readField(r)
 		if err != nil {
 			return err
 		}
+		if kind == fieldState {
+			m.base.stream = field
+			continue
+		}
+		data := bytes.Join(field.blocks, nil)
 		switch kind {
 		case fieldSeal:
 			if m.record.body != nil {
@@ -171,8 +192,6 @@ func (m *machine) readSnapshot(r *bufio.Reader) error {
 			err = m.takeClear(state.Part{Kind: state.PartRoster, Data: data})
 		case fieldNumber:
 			err = m.base.parseNumber(data)
-		case fieldState:
-			m.base.stream = data
 		case fieldEntry:
 			index, width := binary.Uvarint(data)
 			if width <= 0 {
@@ -211,7 +230,7 @@ func (m *machine) look(index uint64, entry []byte) error {
 	return m.noteRosters(index, parts)
 }
 
-func readField(r *bufio.Reader) (byte, []byte, error) {
+func readField(r *bufio.Reader) (byte, *blockBuffer, error) {
 	kind, err := r.ReadByte()
 	if err != nil {
 		return 0, nil, errors.New("cut short")
@@ -220,11 +239,11 @@ func readField(r *bufio.Reader) (byte, []byte, error) {
 	if err != nil || n > maxSnapshotField {
 		return 0, nil, errors.New("field length is damaged")
 	}
-	var buf bytes.Buffer // grows with what is there, not with what the length claims
+	var buf blockBuffer // grows with what is there, not with what the length claims
 	if _, err := io.CopyN(&buf, r, int64(n)); err != nil {
 		return 0, nil, errors.New("cut short")
 	}
-	return kind, buf.Bytes(), nil
+	return kind, &buf, nil
 }
 
 func (b *sealedState) parseNumber(data []byte) error {

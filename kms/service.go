@@ -435,13 +435,17 @@ func (s *Service) Fatal() <-chan error {
 // many, opened and applied one by one, are what the next unseal waits for.
 const worthASnapshot = 512
 
+// stopSnapshotTimeout bounds a stop at any size of the state. A snapshot that takes
+// longer costs more than the replay that it would save.
+const stopSnapshotTimeout = 3 * time.Second
+
 // snapshotAtStop spares the next start the log. If it fails, nothing is lost.
 func (s *Service) snapshotAtStop() {
 	at := s.store.Indexes()
 	if s.view.Load() == nil || at.Applied-at.LastSnapshot < worthASnapshot {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), stopSnapshotTimeout)
 	defer cancel()
 	if err := s.store.Snapshot(ctx); err != nil {
 		s.log.Warn("no snapshot at the stop; the next start goes through the log instead", "error", err)
@@ -460,7 +464,7 @@ func (s *Service) Close() error {
 	s.ceremony.Lock()
 	defer s.ceremony.Unlock()
 	s.snapshotAtStop()
-	err := s.sealNow()
+	s.sealAtStop()
 	s.audit.AppendLate(&audit.Record{Type: audit.TypeNode, Operation: "node/stop", Outcome: audit.OutcomeOK})
-	return errors.Join(err, s.store.Close(), s.audit.Close())
+	return errors.Join(s.store.Close(), s.audit.Close())
 }

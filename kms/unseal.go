@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
@@ -179,6 +180,34 @@ func (s *Service) Seal(c *Call) error {
 func (s *Service) sealNow() error {
 	s.sealing.Store(true) // whoever waits for a number gives up
 	defer s.sealing.Store(false)
+	if !s.stopServing() {
+		return nil
+	}
+	opened, err := s.machine.seal()
+	opened.Wipe()
+	s.audit.SetHashKey(nil)
+	if err != nil {
+		s.fail(err)
+	}
+	keyring.Collect()
+	return err
+}
+
+// sealAtStop is sealNow without the steps whose time grows with the state: nobody will
+// unseal this machine, and the memory goes with the process.
+func (s *Service) sealAtStop() {
+	s.sealing.Store(true)
+	defer s.sealing.Store(false)
+	s.stopServing()
+	if opened := s.machine.close(); opened != nil {
+		opened.Wipe()
+	}
+	s.audit.SetHashKey(nil)
+}
+
+// stopServing ends answers and proposals and drops the clear keys. It reports whether
+// the node was unsealed.
+func (s *Service) stopServing() bool {
 	s.numbering.Lock()
 	bar := s.numbering.bar
 	s.numbering.bar, s.numbering.epoch = nil, 0
@@ -186,7 +215,7 @@ func (s *Service) sealNow() error {
 	s.numbering.Unlock()
 	s.store.Leases().Rest()
 	if bar == nil {
-		return nil
+		return false
 	}
 	s.keys.Seal()
 	// Writes that are in raft's hands already are applied first, so that their
@@ -198,13 +227,7 @@ func (s *Service) sealNow() error {
 	// What is left of the reservations is given up: after a restart they would
 	// be gone as well.
 	s.budgets.Clear()
-	opened, err := s.machine.seal()
-	opened.Wipe()
-	s.audit.SetHashKey(nil)
-	if err != nil {
-		s.fail(err)
-	}
-	return err
+	return true
 }
 
 // sealPatience is how long a seal waits for writes that are under way.

@@ -30,15 +30,13 @@ func (k *Keyring) Unseal(b *barrier.Barrier) {
 }
 
 // Seal drops the barrier and every clear key. Operations that begin later fail
-// with ErrSealed; those under way finish. It takes some milliseconds: crypto/ecdsa
-// and crypto/ed25519 keep copies that go only when ours have been collected, so
-// it collects, and gives whole free pages back to the system. DESIGN.md says
-// what may still be left in memory.
-func (k *Keyring) Seal() {
-	if k.session.Swap(nil) != nil {
-		debug.FreeOSMemory()
-	}
-}
+// with ErrSealed; those under way finish. A process that lives on calls Collect next.
+func (k *Keyring) Seal() { k.session.Store(nil) }
+
+// Collect collects garbage and gives whole free pages back to the system: crypto/ecdsa
+// and crypto/ed25519 keep copies of keys that go only when ours have been collected. Its
+// time grows with the heap. DESIGN.md says what may still be left in memory.
+func Collect() { debug.FreeOSMemory() }
 
 // Keep drops the clear versions for which alive says no. What Forget missed goes
 // so: a version that a request cached from a record of before, or whose
