@@ -20,6 +20,9 @@ import (
 // collection costs what is live and not what it frees. So a busy node may have gcBusyRoom
 // of garbage, as much as a quiet one of 50 MiB live may, until that is less than what a
 // quiet one with as much live may have. When it is quiet again, that goes back.
+//
+// Beyond 200 MiB live, garbage stays at gcHugeRoom until that is only gcHugeHeap percent:
+// a machine that is sized for a large state must not need a multiple of it under load.
 const (
 	smallHeap    = 48 << 20 // bytes live
 	gcSmallHeap  = 300
@@ -31,6 +34,9 @@ const (
 	gcBusyRoom = 160 << 20 // bytes
 	gcBusyHeap = 1000      // percent, at most
 	gcStep     = 50        // percent; a change of less is none
+
+	gcHugeRoom = 300 << 20 // bytes
+	gcHugeHeap = 30        // percent, at least
 )
 
 // tuneGC sets it as the heap grows and shrinks, unless GOGC says otherwise. It returns
@@ -101,6 +107,9 @@ func watchCollections(collected chan<- struct{}) (watched *atomic.Bool) {
 // gcPercent is what to set with so many bytes live and so many collections since it was
 // last asked; it stays as it is around a limit.
 func gcPercent(now int, live, cycles uint64) int {
+	if huge := 100 * gcHugeRoom / max(live, 1); huge < gcLargeHeap {
+		return max(int(huge), gcHugeHeap)
+	}
 	quiet := gcSmallHeap
 	if live > smallHeap+gcHysteresis || live >= smallHeap-gcHysteresis && now <= gcLargeHeap {
 		quiet = gcLargeHeap

@@ -25,6 +25,7 @@ func TestGCPercentFollowsTheHeap(t *testing.T) {
 		{gcSmallHeap, 53 << 20, 2, 301}, {gcSmallHeap, 54 << 20, 9, gcSmallHeap}, {gcLargeHeap, 20 << 20, 9, 800},
 		{800, 20 << 20, 1, 800}, {800, 21 << 20, 1, 800}, {800, 25 << 20, 1, 640}, {800, 20 << 20, 0, gcSmallHeap},
 		{500, 32 << 20, 1, gcSmallHeap}, {800, 61 << 20, 9, 262}, {262, 61 << 20, 2, 262}, {262, 61 << 20, 1, gcLargeHeap},
+		{gcLargeHeap, 300 << 20, 0, 100}, {gcBusyHeap, 600 << 20, 9, 50}, {50, 4 << 30, 9, gcHugeHeap}, {gcHugeHeap, 150 << 20, 0, gcLargeHeap},
 	} {
 		if got := gcPercent(c.now, c.live, c.cycles); got != c.want {
 			t.Errorf("%d MiB live and %d collections after %d %%: %d %%, want %d %%", c.live>>20, c.cycles, c.now, got, c.want)
