@@ -23,7 +23,7 @@ type api struct {
 // newAPI returns a client that keeps up to conns connections.
 func newAPI(addr, token string, conns int) *api {
 	return &api{addr: addr, token: token, http: &http.Client{
-		Timeout:   time.Minute,
+		Timeout:   5 * time.Minute,
 		Transport: &http.Transport{MaxConnsPerHost: conns, MaxIdleConnsPerHost: conns, DisableCompression: true, IdleConnTimeout: 30 * time.Second},
 	}}
 }

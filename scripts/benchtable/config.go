@@ -15,6 +15,7 @@ import (
 type config struct {
 	signet, floor, ratio string // programs
 	source               string // the checkout
+	keep                 string // directory for the filled node of the part size; "": a temporary one
 	about                string
 	ops                  []operation
 	only                 []string // parts
@@ -31,7 +32,7 @@ type config struct {
 }
 
 func parts() []string {
-	return append([]string{"operations", "idle", "match", "versions", "loaded"}, clusterRowNames()...)
+	return append([]string{"operations", "idle", "match", "versions", "loaded", "size"}, clusterRowNames()...)
 }
 
 func (c *config) has(part string) bool { return slices.Contains(c.only, part) }
@@ -46,6 +47,7 @@ func parseFlags(args []string, output io.Writer) (config, error) {
 	f.StringVar(&c.floor, "floor", "", "the benchfloor `file`")
 	f.StringVar(&c.ratio, "ratio", "", "another measure of ES256: a `program` to run beside, if any")
 	f.StringVar(&c.source, "source", ".", "the `directory` of the checkout, for go test -bench")
+	f.StringVar(&c.keep, "keep", "", "keep the filled node of the part size in this `directory`, or take it from there")
 	f.StringVar(&c.about, "about", "", "a `line` about machine and commit")
 	f.StringVar(&ops, "op", "", "the `operations` to measure, with commas between them; all if empty")
 	f.StringVar(&only, "part", "", "the `parts` to run: "+strings.Join(parts(), ",")+"; cluster: the last five")

@@ -17,5 +17,5 @@
 //
 // Start reading at main.go; then operation.go (what is asked), load.go (how it is
 // measured), aim.go (what is wanted), and the parts: operations.go, versions.go,
-// loaded.go, idle.go.
+// loaded.go, size.go, idle.go.
 package main

@@ -83,6 +83,7 @@ func (b *bench) parts(ctx context.Context) error {
 		{"operations", b.operationsPart},
 		{"idle", b.idlePart},
 		{"match", b.matchPart},
+		{"size", b.sizePart},
 	} {
 		if !b.has(p.name) {
 			continue

@@ -52,9 +52,20 @@ func resident(pid int) (float64, error) {
 	return parseStatus(string(text))
 }
 
-func parseStatus(text string) (float64, error) {
+// peakResident returns the most resident memory that a process has had, in MiB.
+func peakResident(pid int) (float64, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	if err != nil {
+		return 0, err
+	}
+	return parseMemory(string(text), "VmHWM:")
+}
+
+func parseStatus(text string) (float64, error) { return parseMemory(text, "VmRSS:") }
+
+func parseMemory(text, field string) (float64, error) {
 	for line := range strings.Lines(text) {
-		if value, ok := strings.CutPrefix(line, "VmRSS:"); ok {
+		if value, ok := strings.CutPrefix(line, field); ok {
 			kib, ok := strings.CutSuffix(strings.TrimSpace(value), " kB")
 			n, err := strconv.ParseUint(strings.TrimSpace(kib), 10, 53)
 			if !ok || err != nil {

@@ -16,7 +16,7 @@ import (
 
 const (
 	startLimit = 60 * time.Second // until the ready line
-	stopLimit  = 60 * time.Second // from SIGTERM until it is killed
+	stopLimit  = 5 * time.Minute  // from SIGTERM until it is killed
 )
 
 // process is a server that this program has started, and ends.

@@ -36,7 +36,7 @@ func TestARunOverRealNodes(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "out.json")
 	c, err := parseFlags([]string{
 		"-signet", signet, "-floor", floor, "-about", "here", "-pairs", "1", "-seconds", "0.1", "-conns", "2",
-		"-op", "es256-sign,aes256-decrypt-batch", "-part", "operations,versions,loaded", "-versions", "104", "-rotations", "2", "-restarts", "1", "-keys", "3", "-tokens", "5", "-json", out,
+		"-op", "es256-sign,aes256-decrypt-batch", "-part", "operations,versions,loaded,size", "-versions", "104", "-rotations", "2", "-restarts", "1", "-keys", "3", "-tokens", "5", "-json", out,
 	}, io.Discard)
 	if err != nil {
 		t.Fatal(err)
@@ -49,6 +49,7 @@ func TestARunOverRealNodes(t *testing.T) {
 	for _, want := range []string{
 		"here\n", "\nes256-sign            os ", "\nes256-sign            sync ", "\naes256-decrypt-batch  os ", "\nA key with 2 versions (A) and with 104 (B)\n",
 		"\nread ", "\nread version 1 ", "\nverify by version 1 ", "\nrotate ", "\nAn empty node (A) and one with 3 keys and 5 tokens (B)\n", "unseal to first signature after a kill",
+		"size: peak resident while writing", "size: stop, CPU",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not in\n%s", want, text)

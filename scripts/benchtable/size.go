@@ -1,0 +1,141 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+const (
+	sizeMemoryLimit = 1.5 // times the memory after a restart, while writing
+	sizeTimeLimit   = 5   // seconds of a seal or a stop
+	sizeWriteShare  = 14  // one token is written for so many in the node: at a million, enough for a snapshot
+	sizeLastWrites  = 600 // before the stop, which then takes a snapshot
+)
+
+// sizeAccess opens the filled node. It is saved last, and so marks a complete directory.
+type sizeAccess struct {
+	Share, Root, Token string
+	Keys, Tokens       int
+}
+
+// sizePart measures memory, unseal, seal and stop of a large node, once each, on a copy
+// of the filled directory.
+func (b *bench) sizePart(ctx context.Context) error {
+	filled := cmp.Or(b.keep, b.dir+"/filled")
+	access, err := b.sizeFilled(ctx, filled)
+	if err != nil {
+		return err
+	}
+	n := &node{binary: b.signet, dir: b.dir + "/size", share: access.Share, token: access.Token, root: newAPI("", access.Root, 1)}
+	if err := n.configure(fmt.Sprintf(nodeConfig, "os")); err != nil {
+		return err
+	}
+	if err := os.CopyFS(n.dir+"/data", os.DirFS(filled+"/data")); err != nil {
+		return err
+	}
+	if err := n.start(ctx); err != nil {
+		return err
+	}
+	defer func() { _ = n.kill() }()
+	b.seconds("size: start to ready, %d keys and %d tokens", n.ready, b.keys, b.tokens)
+	unseal := func() error { _, err := n.firstSignature(ctx, signaturesBy); return err }
+	seal := func() error { return n.root.call(ctx, http.MethodPut, "sys/seal", nil, nil) }
+	for _, step := range []func() error{
+		func() error { return b.sizeTimed(n, "unseal to first signature", 0, unseal) },
+		func() error { return b.sizeWriting(ctx, n) },
+		func() error { return b.sizeTimed(n, "seal", sizeTimeLimit, seal) },
+		func() error { return b.sizeTimed(n, "unseal after the seal", 0, unseal) },
+		func() error { return fill(ctx, n, 0, sizeLastWrites) },
+		func() error { return b.sizeTimed(n, "stop", sizeTimeLimit, n.stop) },
+	} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sizeFilled fills a node in dir and stops it, unless an earlier run has.
+func (b *bench) sizeFilled(ctx context.Context, dir string) (access sizeAccess, err error) {
+	file := filepath.Join(dir, "access.json")
+	text, err := os.ReadFile(file)
+	if err == nil {
+		if err = json.Unmarshal(text, &access); err == nil && (access.Keys != b.keys || access.Tokens != b.tokens) {
+			err = fmt.Errorf("%s holds %d keys and %d tokens: ask for those, or name another directory", dir, access.Keys, access.Tokens)
+		}
+	}
+	if !errors.Is(err, fs.ErrNotExist) {
+		return access, err
+	}
+	if others, _ := os.ReadDir(dir); len(others) > 0 {
+		return access, fmt.Errorf("%s holds no completely filled node: name an empty directory", dir)
+	}
+	b.progress("filling a node with %d keys and %d tokens", b.keys, b.tokens)
+	n, err := startNode(ctx, b.signet, dir, "os", benchPolicy(operations()[:1], false))
+	if err != nil {
+		return access, err
+	}
+	if err := endNode(n, errors.Join(n.makeKey(ctx, signaturesBy, signaturesBy), fill(ctx, n, b.keys, b.tokens))); err != nil {
+		return access, err
+	}
+	access = sizeAccess{Share: n.share, Root: n.root.token, Token: n.token, Keys: b.keys, Tokens: b.tokens}
+	if text, err = json.Marshal(access); err != nil {
+		return access, err
+	}
+	return access, os.WriteFile(file, text, 0o600)
+}
+
+// sizeWriting compares the most memory that a node has had by the end of many writes with
+// its memory before them.
+func (b *bench) sizeWriting(ctx context.Context, n *node) error {
+	before, err := resident(n.pid())
+	if err != nil {
+		return err
+	}
+	writes := max(1, b.tokens/sizeWriteShare)
+	if err := b.sizeTimed(n, fmt.Sprintf("creating %d tokens", writes), 0, func() error { return fill(ctx, n, 0, writes) }); err != nil {
+		return err
+	}
+	// A snapshot that is due by now begins within ten seconds, and its memory counts.
+	if err := sleep(ctx, min(12*time.Second, time.Duration(writes)*time.Millisecond)); err != nil {
+		return err
+	}
+	peak, err := peakResident(n.pid())
+	if err != nil {
+		return err
+	}
+	b.figure("size: resident after a restart", "MiB", spreadOf([]float64{before}), 0)
+	b.figure("size: peak resident while writing", "MiB", spreadOf([]float64{peak}), 0)
+	b.figure("size: peak ÷ after a restart", "", spreadOf([]float64{peak / before}), sizeMemoryLimit)
+	return nil
+}
+
+// sizeTimed reports the wall time of do, and the node's CPU time meanwhile.
+func (b *bench) sizeTimed(n *node, name string, aim float64, do func() error) error {
+	b.progress("%s", name)
+	before, err := cpuTime(n.pid())
+	if err != nil {
+		return err
+	}
+	begin := time.Now()
+	if err := do(); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	b.figure("size: "+name, "s", spreadOf([]float64{time.Since(begin).Seconds()}), aim)
+	var after time.Duration
+	if ended := n.cmd.ProcessState; ended != nil {
+		after = ended.UserTime() + ended.SystemTime()
+	} else if after, err = cpuTime(n.pid()); err != nil {
+		return err
+	}
+	b.seconds("size: %s, CPU", after-before, name)
+	return nil
+}
