@@ -155,7 +155,7 @@ func TestAUsedJoinTokenBringsNobodyBack(t *testing.T) {
 	}
 	back := func() {
 		t.Helper()
-		must(t, os.CopyFS(n.DataDir(), os.DirFS(identity)))
+		must(t, os.MkdirAll(n.DataDir(), 0o700), os.CopyFS(n.DataDir(), os.DirFS(identity)))
 		n.Start()
 		wantError(t, joins(n, first, token), 400, "invalid_credentials")
 		n.Stop()
