@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -88,7 +89,9 @@ func TestDataOfEarlierReleases(t *testing.T) {
 			unpack(t, archive, dir)
 			m := readManifest(t, dir)
 			checkSnapshot(t, m, dir)
-			log := readFile(t, filepath.Join(dir, "audit", "audit.log"))
+			segments, _ := filepath.Glob(filepath.Join(dir, "audit", "audit*.log*"))
+			log, err := exec.Command("gzip", append([]string{"-cdf"}, segments...)...).Output()
+			must(t, err)
 			n := m.adopt(t, dir)
 			wantStatus(t, n.Get("transit/keys/ecdsa-p256", n.Root()), 503)
 			n.Unseal()

@@ -2,7 +2,7 @@
 // the tests of later ones: what one version of Signet has written, every later
 // version opens.
 //
-//	go run ./scripts/releasedata [--out DIR] BINARY
+//	go run ./scripts/releasedata [--out DIR] [--suffix TEXT] BINARY
 //
 // BINARY is the signet binary of the release. The directory below DIR, by default
 // api/apitest/testdata/releases, is named after the version that the binary tells.

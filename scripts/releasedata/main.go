@@ -12,13 +12,14 @@ import (
 
 func main() {
 	out := flag.String("out", "api/apitest/testdata/releases", "the directory of all releases")
-	flag.Usage = func() { fmt.Fprintln(os.Stderr, "usage: releasedata [--out DIR] BINARY") }
+	suffix := flag.String("suffix", "", "of the directory's name, for a new format between two releases")
+	flag.Usage = func() { fmt.Fprintln(os.Stderr, "usage: releasedata [--out DIR] [--suffix TEXT] BINARY") }
 	flag.Parse()
 	if flag.NArg() != 1 {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if err := run(flag.Arg(0), *out); err != nil {
+	if err := run(flag.Arg(0), *out, *suffix); err != nil {
 		fmt.Fprintln(os.Stderr, "releasedata:", err)
 		os.Exit(1)
 	}
@@ -36,7 +37,7 @@ func variants() []variant {
 	return []variant{{"log", false, true}, {"snapshot", true, false}}
 }
 
-func run(binary, out string) error {
+func run(binary, out, suffix string) error {
 	binary, err := filepath.Abs(binary)
 	if err != nil {
 		return err
@@ -45,7 +46,7 @@ func run(binary, out string) error {
 	if err != nil {
 		return err
 	}
-	dir := filepath.Join(out, "v"+v)
+	dir := filepath.Join(out, "v"+v+suffix)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}

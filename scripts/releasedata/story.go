@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -27,7 +28,7 @@ func (d *daemon) story(v variant) error {
 	if v.snapshot {
 		steps = append(steps, d.fill, d.moveAudit)
 	}
-	steps = append(steps, d.policiesAndTokens, d.keys, d.issuance, d.again(killed), d.rotations, d.destroy)
+	steps = append(steps, d.policiesAndTokens, d.keys, d.issuance, d.rotateAudit, d.again(killed), d.rotations, d.destroy)
 	if v.snapshot {
 		steps = append(steps, d.awaitSnapshot, d.again(killed), d.tail)
 	}
@@ -274,9 +275,24 @@ func (d *daemon) tail() error {
 	return err
 }
 
+// rotateAudit leaves a compressed segment of the audit log.
+func (d *daemon) rotateAudit() error {
+	if _, err := d.must(http.MethodPost, "sys/audit-rotate", nil); err != nil {
+		return err
+	}
+	for range 300 {
+		if plain, _ := filepath.Glob(filepath.Join(d.dir, "audit", "audit-*.log")); len(plain) == 0 {
+			return nil
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+	return errors.New("the closed segment of the audit log was not compressed")
+}
+
 // countRecords counts the lines of the audit log that are whole.
 func (d *daemon) countRecords() error {
-	log, err := os.ReadFile(filepath.Join(d.dir, "audit", "audit.log"))
+	files, _ := filepath.Glob(filepath.Join(d.dir, "audit", "audit*.log*"))
+	log, err := exec.Command("gzip", append([]string{"-cdf"}, files...)...).Output()
 	d.m.Records = bytes.Count(log, []byte("\n"))
 	return err
 }
