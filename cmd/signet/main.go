@@ -25,7 +25,7 @@ func run(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	context.AfterFunc(ctx, stop)
 
 	root := newRootCommand(&cli{stdin: stdin, stdout: stdout, stderr: stderr})
-	root.SetArgs(args)
+	root.SetArgs(withDashValues(root, args))
 	root.SetIn(stdin)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
@@ -84,7 +84,7 @@ decrypts with them on request, and records every use of a key.`,
 		}
 		// What was glued to an unknown shorthand is not repeated: -tTOKEN.
 		text, _, _ := strings.Cut(err.Error(), " in -")
-		return usage(cmd, text)
+		return flagError(cmd, text)
 	})
 	root.SetUsageTemplate(root.UsageTemplate() + environmentHelp)
 	return root

@@ -1,0 +1,69 @@
+package main
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+)
+
+const dashKid = "-rBHUFvYNiTjbwwtzHif9bAYyyQCCYS7Yv_OB90iSG0"
+
+func TestEveryArgumentMayBeginWithADash(t *testing.T) {
+	root := newRootCommand(&cli{})
+	var walk func(*cobra.Command)
+	walk = func(cmd *cobra.Command) {
+		for _, sub := range cmd.Commands() {
+			walk(sub)
+		}
+		for _, value := range []string{dashKid, "--" + dashKid[2:], "-o" + dashKid[2:], "-h" + dashKid[2:], dashKid + "=", "-2024", "-a.pem"} {
+			for n := 1; n <= 3; n++ {
+				args := slices.Repeat([]string{value}, n)
+				if cmd.DisableFlagParsing || cmd.ValidateArgs(args) != nil {
+					continue
+				}
+				found, rest, err := root.Find(withDashValues(root, append(strings.Fields(cmd.CommandPath())[1:], args...)))
+				if err != nil || found != cmd || cmd.ParseFlags(rest) != nil || !slices.Equal(cmd.Flags().Args(), args) {
+					t.Errorf("%s does not take %q", cmd.CommandPath(), args)
+				}
+			}
+		}
+	}
+	walk(root)
+}
+
+func TestDashValuesAmongFlags(t *testing.T) {
+	t.Setenv("SIGNET_ADDR", "ftp://") // a line that parses fails at this, and sends nothing
+	t.Setenv("SIGNET_FORMAT", "")
+	const parsed = "SIGNET_ADDR is"
+	for line, want := range map[string]string{
+		"issuer compromise acme KID --dry-run":         parsed,
+		"issuer compromise -o json acme --dry-run KID": parsed,
+		"issuer compromise acme KID -ojson --yes":      parsed,
+		"issuer compromise --yes acme -- -abc":         parsed,
+		"approle secret-id lookup web KID":             parsed,
+		"token lookup --accessor KID":                  parsed,
+		"jwt revoke acme --jti KID":                    parsed,
+		"jwt verify acme KID":                          parsed,
+		"issuer compromise acme KID --dryrun":          "unknown flag: --dryrun",
+		"issuer compromise acme --dryrun KID":          "unknown flag: --dryrun",
+		"issuer compromise acme KID -dry-run":          "unknown shorthand flag: 'd'",
+		"issuer compromise acme KID -o":                "flag needs an argument",
+		"issuer compromise acme KID -oyaml":            "yaml",
+		"issuer compromise acme kid KID":               "unknown shorthand flag",
+		"issuer compromise acme -ojson":                "KID is missing",
+		"issuer compromise acme -abc":                  "then --, then the arguments",
+		"operator snapshot save --sha256":              "unknown flag",
+		"operator snapshot save -Force":                "unknown shorthand flag",
+		"key create -type=ed25519":                     "unknown shorthand flag",
+		"key read -tsgt.canary":                        "unknown shorthand flag",
+		"profile write acme -fprofile.json":            "NAME is missing",
+	} {
+		var out strings.Builder
+		code := run(strings.Fields(strings.ReplaceAll(line, "KID", dashKid)), nil, &out, &out)
+		if code != exitUsage || !strings.Contains(out.String(), want) || strings.Contains(out.String(), "canary") {
+			t.Errorf("%s: exit %d, want %q: %s", line, code, want, &out)
+		}
+	}
+}
