@@ -40,7 +40,7 @@ type InitResult struct {
 // written, and the shares are recovery shares.
 //
 // Errors: ErrInitialized, ErrBadRequest, ErrAuditUnavailable, ErrOutcomeUnknown;
-// ErrSealUnavailable, and nothing was made.
+// ErrSealUnavailable, or ErrBusy if ctx ended first, and nothing was made.
 func (s *Service) Init(ctx context.Context, o Origin, req InitRequest) (*InitResult, error) {
 	s.ceremony.Lock()
 	defer s.ceremony.Unlock()
@@ -94,8 +94,9 @@ func (s *Service) rightShares(req InitRequest) error {
 }
 
 func (s *Service) makeCluster(ctx context.Context, o Origin, req InitRequest) (*InitResult, error) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
-	defer cancel()
+	if s.cfg.Dev {
+		ctx = context.WithoutCancel(ctx) // the caller is this process, which stores the share even if it is stopping
+	}
 	now := wall.Now().UnixNano()
 	cluster := state.Cluster{
 		ID: newUUID(), Name: s.cfg.ClusterName, Created: now,
@@ -111,7 +112,7 @@ func (s *Service) makeCluster(ctx context.Context, o Origin, req InitRequest) (*
 	defer opened.Wipe()
 	if len(s.cfg.Seals) > 0 {
 		if record, err = s.firstSeal(ctx, o, record, opened); err != nil {
-			return nil, err
+			return nil, firstError(initAbandoned(ctx), err)
 		}
 	}
 	root := newToken(cluster.TokenKey)
@@ -133,25 +134,53 @@ func (s *Service) makeCluster(ctx context.Context, o Origin, req InitRequest) (*
 	if err != nil {
 		return nil, err
 	}
+	if err := s.commitGenesis(ctx, entry); err != nil {
+		return nil, err
+	}
+	return &InitResult{Shares: shares, Recovery: record.Unattended(), RootToken: root}, nil
+}
+
+// commitGenesis writes the first entry, unless the request has ended: its answer is the only
+// copy of the shares. Each step of raft runs to its end, so that the outcome is known.
+func (s *Service) commitGenesis(request context.Context, entry []byte) error {
+	if err := initAbandoned(request); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(request), 30*time.Second)
+	defer cancel()
 	// A node that crashed between the two steps is bootstrapped and holds no
 	// seal record: init goes on from there.
 	if err := s.store.Bootstrap(ctx); err != nil && !errors.Is(err, raftstore.ErrBootstrapped) {
-		return nil, err
+		return err
 	}
 	if err := s.store.WaitLeader(ctx); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrNoLeader, err)
+		return fmt.Errorf("%w: %w", ErrNoLeader, err)
 	}
 	// An earlier init whose outcome was not known may still be on its way.
 	if err := s.store.Barrier(ctx); err != nil {
-		return nil, translate(err)
+		return translate(err)
 	}
 	if s.machine.sealRecord() != nil {
-		return nil, ErrInitialized
+		return ErrInitialized
+	}
+	if err := initAbandoned(request); err != nil {
+		return err
 	}
 	if _, err := s.store.Propose(ctx, entry); err != nil {
-		return nil, translate(err)
+		return translate(err)
 	}
-	return &InitResult{Shares: shares, Recovery: record.Unattended(), RootToken: root}, nil
+	if request.Err() != nil {
+		s.log.Warn("the cluster was initialized as its client hung up; if nobody received the shares, stop this node, empty its data directory and initialize it again")
+	}
+	return nil
+}
+
+// initAbandoned returns ErrBusy if the request has ended.
+func initAbandoned(request context.Context) error {
+	if request.Err() == nil {
+		return nil
+	}
+	return saying(ErrBusy, "the request ended before the cluster was made; nothing was initialized, try again")
 }
 
 // firstSeal puts a new seal under the configured ones.

@@ -35,9 +35,17 @@ func wrappedBy(r *seal.Record) []WrappedBy {
 	return out
 }
 
-// wrapPatience is how long the other sides may take together to wrap the root key
-// and to unwrap it again, while somebody waits for init or a migration.
-const wrapPatience = 20 * time.Second
+// MaxWrapTime is the longest that Init and MigrateSeal wait for the configured seals, by
+// their timeouts. The deadline of the request should allow for it.
+func (s *Service) MaxWrapTime() time.Duration {
+	var total time.Duration
+	for _, w := range s.cfg.Seals {
+		if timed, ok := w.(interface{ MaxWrapTime() time.Duration }); ok {
+			total += timed.MaxWrapTime()
+		}
+	}
+	return total
+}
 
 // located is a wrapper that knows which cluster of Signet or Vault it asks.
 type located interface {
@@ -49,8 +57,6 @@ type located interface {
 // which says so, is durable. Errors: ErrAuditUnavailable, ErrSealUnavailable,
 // ErrBadRequest when a wrapper leads back to this cluster.
 func (s *Service) wrap(ctx context.Context, rec *audit.Record, opened *seal.Opened, wrappers []seal.Wrapper, clusterID string) ([]seal.Wrapping, error) {
-	ctx, cancel := context.WithTimeout(ctx, wrapPatience)
-	defer cancel()
 	for _, w := range wrappers {
 		l, ok := w.(located)
 		if !ok {
@@ -72,6 +78,11 @@ func (s *Service) wrap(ctx context.Context, rec *audit.Record, opened *seal.Open
 	out, err := opened.Wrap(ctx, wrappers)
 	if err != nil {
 		return nil, sealUnavailable(nil, err)
+	}
+	for _, w := range out {
+		if w.Type == "transit" && !w.Bound {
+			s.log.Info("the external KMS does not authenticate associated data (Vault 1.12 or older, or an RSA key); the root key is wrapped without it", "name", w.Name)
+		}
 	}
 	return out, nil
 }

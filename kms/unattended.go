@@ -30,7 +30,6 @@ func (w *waiting) say(why string) { w.why.Store(&why) }
 const (
 	firstUnwrapWait = 250 * time.Millisecond
 	maxUnwrapWait   = 30 * time.Second
-	unwrapPatience  = 2 * time.Minute // each wrapper has a shorter time of its own
 	sealPoll        = 100 * time.Millisecond
 )
 
@@ -119,8 +118,6 @@ func (s *Service) unsealByItself(ctx context.Context) error {
 // record of its log is in force; both that and the one it will begin with hold the
 // root key of the same seal.
 func (s *Service) unwrap(ctx context.Context, w seal.Wrapper, base, newest *seal.Record) (*seal.Opened, error) {
-	ctx, cancel := context.WithTimeout(ctx, unwrapPatience)
-	defer cancel()
 	opened, err := base.Unwrap(ctx, w, newest)
 	if err == nil {
 		return opened, nil

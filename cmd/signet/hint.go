@@ -173,7 +173,11 @@ func hintsForAnswer(err *client.Error) []string {
 			"see which rule decides with: signet policy check " + printable(err.Path) + " --capability " + strings.NewReplacer("create or ", "", " and ", ",").Replace(capability(err)),
 		}
 	case wire.AlreadyInitialized:
-		return []string{"if it is sealed, unseal it with: signet operator unseal", "the shares and the root token were shown once, when it was made"}
+		return []string{
+			"if it is sealed, unseal it with: signet operator unseal",
+			"the shares and the root token were shown once, when it was made",
+			"only if nobody received them and it was never used: stop it, empty its data directory, start it, and initialize it again",
+		}
 	case wire.TokenNotFound:
 		return []string{"it has expired, was revoked, or was mistyped"}
 	case wire.UnsupportedPath:

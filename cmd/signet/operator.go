@@ -36,7 +36,7 @@ unseals by itself; its shares are for the day when that seal is gone.`,
 		if *shares < 1 || *threshold < 1 || *threshold > *shares {
 			return usage(cmd, fmt.Sprintf("--threshold is between 1 and --shares, not %d of %d", *threshold, *shares))
 		}
-		cl, err := c.connect()
+		cl, err := c.connectForWrapping()
 		if err != nil {
 			return err
 		}
@@ -51,7 +51,9 @@ unseals by itself; its shares are for the day when that seal is gone.`,
 
 // initialize asks for the sort of shares that the server's seal has.
 func initialize(ctx context.Context, cl *client.Client, shares, threshold int) (*wire.InitResponse, error) {
-	s, err := cl.Sys().SealStatus(ctx)
+	quick, cancel := context.WithTimeout(ctx, 30*time.Second) // this call waits for no seal
+	defer cancel()
+	s, err := cl.Sys().SealStatus(quick)
 	if err != nil {
 		return nil, err
 	}

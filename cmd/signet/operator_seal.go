@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -48,7 +49,7 @@ needs the same seals.`,
 		if *to != "" && *to != "transit" && *to != "exec" && *to != "shamir" {
 			return usage(cmd, "--to is transit, exec or shamir")
 		}
-		cl, err := c.connect()
+		cl, err := c.connectForWrapping()
 		if err != nil {
 			return err
 		}
@@ -99,4 +100,12 @@ it offline like a share, and create narrower tokens for daily work. It cannot be
 again.
 `, printable(out.RootToken.Reveal()), threshold, len(out.RecoveryKeys), threshold)
 	return err
+}
+
+// connectForWrapping returns a client that outwaits the slowest seals a server can have:
+// three, with five calls of a minute each. The server ends the request by its own timeouts.
+func (c *cli) connectForWrapping() (*client.Client, error) {
+	cfg := client.FromEnvironment()
+	cfg.Timeout = 16 * time.Minute
+	return c.connectWith(cfg)
 }
