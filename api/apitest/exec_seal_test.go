@@ -76,7 +76,7 @@ func TestBadCommands(t *testing.T) {
 		{"tells in hex", fmt.Sprintf("base64 -d %[1]s/1 | od -An -tx1 >&2; exit 4", dir), "ended with status 4"},
 		{"traces", fmt.Sprintf("set -x; x=$(cat %[1]s/1); echo $x; exit 5", dir), "ended with status 5"},
 		{"floods stderr", "yes >&2 & sleep 2", "did not end within 1s"},
-		{"leaves somebody behind", fmt.Sprintf("sleep 600 & echo $! > %s; echo x", child), "did not end within 1s"},
+		{"leaves somebody behind", fmt.Sprintf("sleep 600 & echo $! > %s; echo x", child), "left a process behind"},
 	} {
 		n.SealBy(block(script(t, "unwrap", c.text)))
 		n.Restart()
@@ -127,6 +127,7 @@ func badWraps(t *testing.T, n *apitest.Node, wrap string) {
 func TestSealConfigurationsThatAreRefused(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
+	must(t, os.Chmod(dir, 0o700)) // whatever the umask
 	loose := filepath.Join(dir, "loose")
 	must(t, os.WriteFile(loose, []byte("#!/bin/sh\n"), 0o700))
 	must(t, os.Chmod(loose, 0o722))

@@ -163,6 +163,7 @@ func (s *transitSide) hclOf(key, token string, fields ...string) string {
 func script(t *testing.T, name, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
+	must(t, os.Chmod(filepath.Dir(path), 0o700)) // whatever the umask
 	if err := os.WriteFile(path, []byte("#!/bin/sh\n"+text+"\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}

@@ -35,8 +35,8 @@ func TestTransitSealUnsealsByItself(t *testing.T) {
 	if r := n.Get("sys/init", ""); r.At("initialized") != true {
 		t.Errorf("%s", r)
 	}
-	// The other side sees that each call is bound to this cluster.
-	if side.called("transit/encrypt/unseal") != 1 || side.called("transit/decrypt/unseal") != 5 {
+	// Two checks of the new wrapping, without and with associated data, and four unseals.
+	if side.called("transit/encrypt/unseal") != 1 || side.called("transit/decrypt/unseal") != 6 {
 		t.Errorf("%d times wrapped, %d times unwrapped", side.called("transit/encrypt/unseal"), side.called("transit/decrypt/unseal"))
 	}
 }

@@ -53,6 +53,11 @@ type SealStatus struct {
 	StorageType  string `json:"storage_type"` // "raft"
 	// Waiting says why a server that unseals by itself has not done so yet.
 	Waiting string `json:"waiting,omitzero"`
+	// SealTokenTTL is the seconds until the first token of this node's transit seals expires
+	// unless it is renewed; 0 if it has. Absent if no expiry is known.
+	SealTokenTTL *int64 `json:"seal_token_ttl,omitzero"`
+	// SealWarning says why such a token will end or could not be renewed.
+	SealWarning string `json:"seal_warning,omitzero"`
 }
 
 // UnsealRequest is PUT sys/unseal: one share as hex or base64, or reset to drop
@@ -99,6 +104,10 @@ type Health struct {
 	Why string `json:"why,omitzero"`
 	// FeatureLevel is that of the cluster; absent while sealed.
 	FeatureLevel uint64 `json:"feature_level,omitzero"`
+	// SealTokenTTL is as in sys/seal-status.
+	SealTokenTTL *int64 `json:"seal_token_ttl,omitzero"`
+	// SealWarning is as in sys/seal-status. It does not change the status code.
+	SealWarning string `json:"seal_warning,omitzero"`
 }
 
 // Leader answers GET sys/leader. Bare, no token.

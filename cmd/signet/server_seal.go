@@ -106,7 +106,7 @@ func (c *serverConfig) newSeal(b *sealConfig) (seal.Wrapper, error) {
 	case seal.TypeShamir:
 		return nil, nil
 	case "exec":
-		w, err := wrap.NewExec(wrap.ExecConfig{Name: b.Name, Wrap: b.Wrap, Unwrap: b.Unwrap, Timeout: timeout})
+		w, err := wrap.NewExec(wrap.ExecConfig{Name: b.Name, Wrap: b.Wrap, Unwrap: b.Unwrap, Timeout: timeout, DataDir: c.DataDir})
 		return w, errors.Join(unread, err)
 	case "transit":
 		w, err := c.newTransit(b, timeout)
@@ -200,7 +200,7 @@ func (c *serverConfig) unsealUnattended(ctx context.Context, logger hclog.Logger
 	var running sync.WaitGroup
 	running.Go(func() { service.UnsealUnattended(ctx) })
 	for _, t := range c.renewed {
-		running.Go(func() { keepToken(ctx, logger, t) })
+		running.Go(func() { t.KeepToken(ctx, tokenLogger(logger.With("name", t.Name()))) })
 	}
 	return func() {
 		cancel()
@@ -208,37 +208,22 @@ func (c *serverConfig) unsealUnattended(ctx context.Context, logger hclog.Logger
 	}
 }
 
-// How often a token is looked at: one that does not end may be exchanged in its
-// file for one that does.
-const (
-	renewAtLeast = 5 * time.Second
-	renewAtMost  = time.Hour
-	renewAgain   = 30 * time.Second // after a failure
-)
-
-// keepToken renews the token of a transit seal until ctx ends.
-func keepToken(ctx context.Context, logger hclog.Logger, t *wrap.Transit) {
-	said := ""
-	for ctx.Err() == nil {
-		next, err := t.Renew(ctx)
+// tokenLogger logs the warning about a seal's token when it changes, and hourly while it lasts.
+func tokenLogger(logger hclog.Logger) func(seal.TokenStatus) {
+	var last string
+	var loggedAt time.Time
+	return func(s seal.TokenStatus) {
 		switch {
-		case err == nil:
-			said = ""
-		case ctx.Err() == nil && err.Error() != said:
-			said = err.Error()
-			logger.Warn("could not renew the token of a seal", "name", t.Name(), "error", err)
+		case s.Warning == "" && last != "":
+			logger.Info("the token of a seal is in order again")
+		case s.Warning != "" && (s.Warning != last || time.Since(loggedAt) >= time.Hour):
+			args := []any{"why", s.Warning}
+			if ttl, ok := s.TTL(); ok {
+				args = append(args, "expires_in", ttl.Round(time.Second).String())
+			}
+			logger.Warn("a seal may not unseal this node at a later start", args...)
+			loggedAt = time.Now()
 		}
-		switch {
-		case err == nil && next == 0:
-			next = renewAtMost
-		case next == 0:
-			next = renewAgain
-		}
-		timer := time.NewTimer(min(max(next, renewAtLeast), renewAtMost))
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
-		}
+		last = s.Warning
 	}
 }

@@ -56,6 +56,9 @@ func (c *cli) showStatus(ctx context.Context) error {
 		row{"storage", s.Seal.StorageType},
 		row{"version", s.Seal.Version},
 	))
+	if s.Seal.SealWarning != "" {
+		c.note("warning: " + printable(s.Seal.SealWarning))
+	}
 	if err == nil && s.Seal.Sealed {
 		return errSealedShown
 	}
@@ -130,6 +133,9 @@ func unattended(s wire.SealStatus) string {
 	text := "no"
 	if s.RecoverySeal {
 		text = "yes"
+	}
+	if ttl := s.SealTokenTTL; ttl != nil {
+		text += " (time left on the seal's token: " + seconds(*ttl, "none") + ")"
 	}
 	if s.Waiting != "" {
 		text += ", but waits: " + printable(s.Waiting)

@@ -43,6 +43,11 @@ func (c *cli) showStatuses(ctx context.Context, cfg client.Config) error {
 	if err := c.emit(map[string]any{"nodes": nodes}, columns(rows...)); err != nil {
 		return err
 	}
+	for _, n := range nodes {
+		if n.err == nil && n.Status.Seal.SealWarning != "" {
+			c.note("warning: " + printable(n.Address+": "+n.Status.Seal.SealWarning))
+		}
+	}
 	if sealed {
 		return errSealedShown
 	}

@@ -11,5 +11,5 @@
 // exception, and leaves through Failure.Detail alone, with everything taken out
 // that could be a piece of a key.
 //
-// Start reading at Transit.Wrap, then Exec.run and readable.
+// Start reading at Transit.Wrap, then Transit.KeepToken, Exec.run and readable.
 package wrap

@@ -1,6 +1,10 @@
 package wrap
 
-import "fmt"
+import (
+	"context"
+	"fmt"
+	"time"
+)
 
 // FieldError is a mistake in one field of a configuration.
 type FieldError struct {
@@ -27,3 +31,8 @@ func (f *Failure) Error() string { return f.text }
 func (f *Failure) Detail() string { return f.detail }
 
 func (f *Failure) Unwrap() error { return f.cause }
+
+// interrupted is the failure of a call that ended with ctx, before the seal's own timeout.
+func interrupted(ctx context.Context, call string, began time.Time) *Failure {
+	return &Failure{text: fmt.Sprintf("%s was stopped after %s because the request ended", call, time.Since(began).Round(time.Millisecond)), cause: ctx.Err()}
+}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -27,6 +26,9 @@ type ExecConfig struct {
 	Wrap    []string
 	Unwrap  []string
 	Timeout time.Duration // of one run; 0 is 10 s
+	// DataDir lets root read the configuration of a server that runs as another user:
+	// NewExec then accepts commands of the directory's owner. They are never run as root.
+	DataDir string
 }
 
 // Exec wraps with a command, which gets on stdin what it is to wrap, or to unwrap,
@@ -60,40 +62,21 @@ func NewExec(c ExecConfig) (*Exec, error) {
 	if seal.CheckName(e.name) != nil {
 		return nil, wrong("name", "want 1 to 128 letters, digits, dots, hyphens, underscores and slashes")
 	}
-	for field, command := range map[string][]string{"wrap": c.Wrap, "unwrap": c.Unwrap} {
-		if err := checkCommand(field, command); err != nil {
-			return nil, err
-		}
+	trusted := trustedUsers()
+	if os.Geteuid() == 0 {
+		trusted = withOwnerOf(c.DataDir, trusted)
+	}
+	if err := checkCommand(c.Wrap, trusted); err != nil {
+		return nil, wrong("wrap", "%v", err)
+	}
+	if err := checkCommand(c.Unwrap, trusted); err != nil {
+		return nil, wrong("unwrap", "%v", err)
 	}
 	return e, nil
 }
 
-// checkCommand refuses a command that somebody else may exchange.
-func checkCommand(field string, command []string) error {
-	if len(command) == 0 || !filepath.IsAbs(command[0]) {
-		return wrong(field, "want a list: the absolute path of a command, from /, then its arguments")
-	}
-	info, err := os.Stat(command[0])
-	switch {
-	case err != nil:
-		return wrong(field, "%v", err)
-	case !info.Mode().IsRegular() || info.Mode().Perm()&0o111 == 0:
-		return wrong(field, "%s is no file that can be executed (mode %04o)", command[0], info.Mode().Perm())
-	case info.Mode().Perm()&0o022 != 0:
-		return wrong(field, "%s can be written by others (mode %04o), who would get the root key; run chmod go-w on it", command[0], info.Mode().Perm())
-	}
-	for dir := filepath.Dir(command[0]); ; dir = filepath.Dir(dir) {
-		info, err := os.Stat(dir)
-		switch {
-		case err != nil:
-			return wrong(field, "%v", err)
-		case info.Mode().Perm()&0o002 != 0 && info.Mode()&os.ModeSticky == 0:
-			return wrong(field, "anybody can put another command into %s (mode %04o), which would get the root key; run chmod o-w on it", dir, info.Mode().Perm())
-		case dir == filepath.Dir(dir):
-			return nil
-		}
-	}
-}
+// MaxWrapTime is the longest that one Wrap and one Unwrap take together.
+func (e *Exec) MaxWrapTime() time.Duration { return 2 * (e.timeout + afterKill) }
 
 // Type is "exec".
 func (e *Exec) Type() string { return "exec" }
@@ -112,8 +95,13 @@ func (e *Exec) Unwrap(ctx context.Context, w seal.Wrapping, _ []byte) ([]byte, e
 	return e.run(ctx, "unwrap", e.unwrap, w.Blob)
 }
 
-func (e *Exec) run(ctx context.Context, what string, command []string, stdin []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, e.timeout)
+func (e *Exec) run(caller context.Context, what string, command []string, stdin []byte) ([]byte, error) {
+	// Again, since a migration may come months after the start.
+	if err := checkCommand(command, trustedUsers()); err != nil {
+		return nil, &Failure{text: fmt.Sprintf("its %s command was not run: %v", what, err)}
+	}
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(caller, e.timeout)
 	defer cancel()
 	stdout := &bounded{most: maxOutput, overflow: cancel}
 	stderr := &bounded{most: maxStderr, overflow: func() {}}
@@ -122,23 +110,27 @@ func (e *Exec) run(ctx context.Context, what string, command []string, stdin []b
 	cmd.Dir, cmd.Env, cmd.WaitDelay = "/", environment(), afterKill
 	inOneGroup(cmd)
 	err := cmd.Run()
-	if errors.Is(err, exec.ErrWaitDelay) {
-		killGroup(cmd) // it ended and left somebody behind who holds its pipes
-	}
 	out := stdout.take()
 	if err == nil && len(out) > 0 && !stdout.over {
 		return out, nil
 	}
 	defer clear(out)
+	if cmd.Process != nil {
+		killGroup(cmd)
+	}
 	f := &Failure{detail: readable(stderr.take(), stdin, out)}
 	ended := (*exec.ExitError)(nil)
 	switch {
 	case stdout.over:
 		f.text = fmt.Sprintf("its %s command gave more than %d bytes and was stopped", what, maxOutput)
-	case ctx.Err() != nil:
-		f.text, f.cause = fmt.Sprintf("its %s command did not end within %s and was stopped", what, e.timeout), ctx.Err()
+	case errors.Is(err, exec.ErrWaitDelay):
+		f.text = fmt.Sprintf("its %s command left a process behind that holds its output; redirect that process's stdout and stderr", what)
 	case errors.As(err, &ended) && ended.Exited():
 		f.text = fmt.Sprintf("its %s command ended with status %d", what, ended.ExitCode())
+	case caller.Err() != nil:
+		return nil, interrupted(caller, "its "+what+" command", began)
+	case ctx.Err() != nil:
+		f.text, f.cause = fmt.Sprintf("its %s command did not end within %s and was stopped", what, e.timeout), ctx.Err()
 	case errors.As(err, &ended):
 		f.text = fmt.Sprintf("its %s command was killed by a signal", what)
 	case err != nil:

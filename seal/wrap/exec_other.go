@@ -2,8 +2,13 @@
 
 package wrap
 
-import "os/exec"
+import (
+	"os"
+	"os/exec"
+)
 
 func inOneGroup(*exec.Cmd) {}
 
 func killGroup(*exec.Cmd) {}
+
+func owner(os.FileInfo) int { return 0 }

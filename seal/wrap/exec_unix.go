@@ -3,6 +3,7 @@
 package wrap
 
 import (
+	"os"
 	"os/exec"
 	"syscall"
 )
@@ -16,3 +17,6 @@ func inOneGroup(cmd *exec.Cmd) {
 
 // killGroup ends what a command that ended has left.
 func killGroup(cmd *exec.Cmd) { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+
+// owner returns the user id of a file's owner.
+func owner(info os.FileInfo) int { return int(info.Sys().(*syscall.Stat_t).Uid) }

@@ -4,47 +4,176 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"os"
 	"time"
+
+	"github.com/signet-kms/signet/seal"
 )
 
-// ErrNotRenewable: the token of the other side ends and cannot be renewed: the
-// node will not unseal by itself after that. Put a new one into token_file.
-var ErrNotRenewable = errors.New("wrap: the token of the transit seal is not renewable: replace it before it expires")
+const (
+	minRenewWait  = 250 * time.Millisecond
+	maxRenewWait  = time.Hour // so that a revoked token is noticed
+	maxRenewRetry = 30 * time.Second
+	tokenFilePoll = time.Second
+)
 
-// Renew renews the token for as long as it may live, and returns how long the next
-// renewal can wait: half of what is left. 0 is never: the token does not end.
-// Errors: ErrNotRenewable together with the time left, *Failure.
-func (t *Transit) Renew(ctx context.Context) (time.Duration, error) {
-	var self struct {
-		Data struct {
-			TTL       int64 `json:"ttl"` // seconds
-			Renewable bool  `json:"renewable"`
-		} `json:"data"`
+const replaceToken = "; replace it with a periodic orphan token"
+
+// TokenStatus returns the last result of KeepToken. ok is false before the first one.
+func (t *Transit) TokenStatus() (status seal.TokenStatus, ok bool) {
+	if s := t.status.Load(); s != nil {
+		return *s, true
 	}
-	if err := t.call(ctx, http.MethodGet, "auth/token/lookup-self", nil, &self); err != nil {
-		return 0, t.renewFailure(err)
+	return seal.TokenStatus{}, false
+}
+
+// KeepToken renews the token until ctx ends: at half its remaining lifetime, at least
+// hourly, and when the token file changes. It calls report after each attempt. Run it once.
+func (t *Transit) KeepToken(ctx context.Context, report func(seal.TokenStatus)) {
+	r := renewer{transit: t}
+	for ctx.Err() == nil {
+		file, _ := os.Stat(t.token.file) // nil without a file
+		r.attempt(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		report(r.status)
+		t.status.Store(new(r.status))
+		for due := time.Now().Add(r.wait()); time.Now().Before(due) && ctx.Err() == nil && !changed(t.token.file, file); {
+			sleep(ctx, min(tokenFilePoll, time.Until(due)))
+		}
 	}
-	left := time.Duration(self.Data.TTL) * time.Second
-	if left <= 0 {
-		return 0, nil
+}
+
+// changed reports whether the file at path was created, replaced or written since before.
+func changed(path string, before os.FileInfo) bool {
+	now, err := os.Stat(path)
+	return err == nil && (before == nil || !os.SameFile(before, now) || !now.ModTime().Equal(before.ModTime()))
+}
+
+// renewer is the state of KeepToken between attempts.
+type renewer struct {
+	transit *Transit
+	status  seal.TokenStatus
+	retry   time.Duration // back-off; 0 after a success
+
+	accessor string // of the token that the next two fields describe
+	granted  int64  // seconds, by its last renewal or its creation
+	capped   bool   // that was less than the time before
+}
+
+// tokenInfo is the data of auth/token/lookup-self. Lifetimes are in seconds.
+type tokenInfo struct {
+	Accessor    string `json:"accessor"`
+	TTL         int64  `json:"ttl"`         // 0 without an expiry, and in the last second
+	ExpireTime  string `json:"expire_time"` // on the clock of the KMS, so only its presence is used
+	CreationTTL int64  `json:"creation_ttl"`
+	ExplicitMax int64  `json:"explicit_max_ttl"`
+	Period      int64  `json:"period"`
+	Role        string `json:"role"`
+	Renewable   bool   `json:"renewable"`
+	Orphan      bool   `json:"orphan"`
+}
+
+func (i tokenInfo) expires() bool { return i.TTL > 0 || i.ExpireTime != "" }
+
+// attempt renews the token once and updates status.
+func (r *renewer) attempt(ctx context.Context) {
+	info, err := r.lookUp(ctx)
+	if err == nil && info.expires() && info.Renewable {
+		err = r.renew(ctx)
 	}
-	if !self.Data.Renewable {
-		return left / 2, ErrNotRenewable
+	if err == nil {
+		r.retry, r.status.Warning = 0, r.warning(info)
+		return
 	}
-	var renewed struct {
-		Auth struct {
+	if statusOf(err) == http.StatusForbidden {
+		err = r.transit.fail("answers 403: the token has expired or was revoked, or its policies do not allow auth/token/lookup-self and renew-self")
+	} else {
+		err = r.transit.failure(err, "")
+	}
+	r.retry = min(max(2*r.retry, time.Second), maxRenewRetry)
+	r.status.Failures++
+	r.status.Warning = "its token could not be renewed: " + err.Error()
+}
+
+func (r *renewer) lookUp(ctx context.Context) (tokenInfo, error) {
+	var out struct {
+		Data *tokenInfo `json:"data"`
+	}
+	err := r.transit.call(ctx, http.MethodGet, "auth/token/lookup-self", nil, &out)
+	if statusOf(err) == http.StatusForbidden && r.status.Known {
+		r.expiresIn(0) // it was accepted before
+	}
+	if err != nil {
+		return tokenInfo{}, err
+	}
+	info := out.Data
+	if info == nil {
+		return tokenInfo{}, errAnswer
+	}
+	if !r.status.Known || info.Accessor != r.accessor {
+		r.accessor, r.granted, r.capped = info.Accessor, info.CreationTTL, false
+	}
+	r.status.Known, r.status.Expires = true, time.Time{}
+	if info.expires() {
+		r.expiresIn(info.TTL)
+	}
+	return *info, nil
+}
+
+func (r *renewer) renew(ctx context.Context) error {
+	var out struct {
+		Auth *struct {
 			LeaseDuration int64 `json:"lease_duration"` // seconds
 		} `json:"auth"`
 	}
-	if err := t.call(ctx, http.MethodPost, "auth/token/renew-self", struct{}{}, &renewed); err != nil {
-		return 0, t.renewFailure(err)
+	err := r.transit.call(ctx, http.MethodPost, "auth/token/renew-self", struct{}{}, &out)
+	switch {
+	case statusOf(err) == http.StatusBadRequest:
+		return errors.New("answers 400: the token has reached its maximum lifetime, or its role was deleted")
+	case err != nil:
+		return err
+	case out.Auth == nil:
+		return errAnswer
 	}
-	return time.Duration(renewed.Auth.LeaseDuration) * time.Second / 2, nil
+	// One second less may be rounding, unless the lifetime was shrinking already.
+	granted := out.Auth.LeaseDuration
+	r.capped = granted < r.granted-1 || r.capped && (granted < r.granted || granted <= 1)
+	r.granted = granted
+	r.expiresIn(granted)
+	return nil
 }
 
-func (t *Transit) renewFailure(err error) error {
-	if refused := (*statusError)(nil); errors.As(err, &refused) && refused.status == http.StatusForbidden {
-		return t.fail("answers 403: the token has expired, or its policies do not allow auth/token/lookup-self and renew-self")
+func (r *renewer) expiresIn(seconds int64) {
+	r.status.Expires = time.Now().Add(time.Duration(seconds) * time.Second)
+}
+
+// warning returns the most urgent reason why the token will end although it is renewed.
+func (r *renewer) warning(i tokenInfo) string {
+	switch {
+	case i.expires() && !i.Renewable:
+		return "its token is not renewable" + replaceToken
+	case r.capped:
+		return "the last renewal gave its token less time than before, so it is nearing its maximum lifetime" + replaceToken
+	case i.ExplicitMax > 0:
+		return "its token has an explicit_max_ttl, which no renewal extends" + replaceToken
+	case i.expires() && i.Period == 0 && i.Role == "": // a role may have a period that the lookup omits
+		return "its token is not periodic and will expire at its maximum lifetime" + replaceToken
+	case !i.Orphan:
+		return "its token is not an orphan and will end with the token that created it" + replaceToken
 	}
-	return t.failure(err, "")
+	return ""
+}
+
+// wait returns the time until the next attempt.
+func (r *renewer) wait() time.Duration {
+	wait := maxRenewWait
+	if r.retry > 0 {
+		wait = r.retry
+	}
+	if ttl, ok := r.status.TTL(); ok && (ttl > 0 || r.retry == 0) {
+		wait = min(wait, ttl/2)
+	}
+	return max(wait, minRenewWait)
 }

@@ -3,11 +3,13 @@ package wrap
 import (
 	"bytes"
 	"context"
+	"crypto/subtle"
 	"errors"
 	"net/http"
 	"regexp"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/signet-kms/signet/seal"
@@ -27,7 +29,7 @@ type TransitConfig struct {
 	ClientCert string // PEM files, both or none
 	ClientKey  string
 	ServerName string        // in the certificate; "" is the host of Address
-	Timeout    time.Duration // of one call; 0 is 10 s
+	Timeout    time.Duration // of one call with its retries; 0 is 10 s
 }
 
 // Transit wraps with the transit engine of another Signet, Vault or OpenBao. It is
@@ -38,7 +40,9 @@ type Transit struct {
 	namespace        string
 	token            token
 	timeout          time.Duration
-	http             *http.Client
+	retryWait        time.Duration // before the second attempt of a call
+	tls              tlsFiles
+	status           *atomic.Pointer[seal.TokenStatus] // written by KeepToken
 }
 
 var _ seal.Wrapper = (*Transit)(nil)
@@ -49,6 +53,7 @@ const defaultTimeout = 10 * time.Second
 // all that there are, joined.
 func NewTransit(c TransitConfig) (*Transit, error) {
 	t := &Transit{mount: strings.Trim(c.MountPath, "/"), key: c.KeyName, namespace: strings.Trim(c.Namespace, "/"), timeout: c.Timeout}
+	t.retryWait, t.status = firstRetryWait, new(atomic.Pointer[seal.TokenStatus])
 	if t.mount == "" {
 		t.mount = "transit"
 	}
@@ -82,7 +87,8 @@ func NewTransit(c TransitConfig) (*Transit, error) {
 	}
 	var addressErr, tlsErr error
 	t.base, addressErr = baseURL(c.Address)
-	t.http, tlsErr = httpClient(c)
+	t.tls = tlsFiles{c.CACert, c.ClientCert, c.ClientKey, c.ServerName}
+	_, tlsErr = t.tls.httpClient()
 	if err := errors.Join(append(found, addressErr, tlsErr)...); err != nil {
 		return nil, err
 	}
@@ -94,6 +100,10 @@ func (t *Transit) Type() string { return "transit" }
 
 // Name is what the configuration calls it, or mount path and key.
 func (t *Transit) Name() string { return t.name }
+
+// MaxWrapTime is the longest that Cluster, Wrap and Unwrap take together: whichever form the
+// key takes, they make at most five calls.
+func (t *Transit) MaxWrapTime() time.Duration { return 5 * t.timeout }
 
 // form is what a transit key takes beside the plaintext. Which one it took stands
 // before the ciphertext in the blob.
@@ -143,7 +153,7 @@ func (t *Transit) Wrap(ctx context.Context, secret, binding []byte) (seal.Wrappi
 		in.Plaintext = secret
 		var out cryptAnswer
 		err := t.call(ctx, http.MethodPost, t.mount+"/encrypt/"+t.key, in, &out)
-		if refused := (*statusError)(nil); errors.As(err, &refused) && refused.status == http.StatusBadRequest {
+		if statusOf(err) == http.StatusBadRequest {
 			if first == nil {
 				first = err
 			}
@@ -155,9 +165,26 @@ func (t *Transit) Wrap(ctx context.Context, secret, binding []byte) (seal.Wrappi
 		if out.Data.Ciphertext == "" {
 			return seal.Wrapping{}, t.fail("answers encrypt without a ciphertext: it is no transit engine")
 		}
+		if f == formBound && t.ignoredAD(ctx, out.Data.Ciphertext, secret) {
+			f = formPlain
+		}
 		return seal.Wrapping{Version: versionOf(out.Data.Ciphertext), Bound: f != formPlain, Blob: []byte(string(f) + "|" + out.Data.Ciphertext)}, nil
 	}
 	return seal.Wrapping{}, t.failure(first, "encrypt")
+}
+
+// ignoredAD reports whether a ciphertext decrypts without its associated data. Vault 1.12 and
+// older ignore the field, and after an upgrade refuse the ciphertext if it is sent.
+func (t *Transit) ignoredAD(ctx context.Context, ciphertext string, secret []byte) bool {
+	plaintext, err := t.decrypt(ctx, cryptRequest{Ciphertext: ciphertext})
+	defer clear(plaintext)
+	return err == nil && subtle.ConstantTimeCompare(plaintext, secret) == 1
+}
+
+func (t *Transit) decrypt(ctx context.Context, in cryptRequest) ([]byte, error) {
+	var out cryptAnswer
+	err := t.call(ctx, http.MethodPost, t.mount+"/decrypt/"+t.key, in, &out)
+	return out.Data.Plaintext, err
 }
 
 // Unwrap decrypts what Wrap made. Errors: *Failure.
@@ -168,11 +195,19 @@ func (t *Transit) Unwrap(ctx context.Context, w seal.Wrapping, binding []byte) (
 	}
 	in := form(f).request(binding)
 	in.Ciphertext = string(ciphertext)
-	var out cryptAnswer
-	if err := t.call(ctx, http.MethodPost, t.mount+"/decrypt/"+t.key, in, &out); err != nil {
+	plaintext, err := t.decrypt(ctx, in)
+	if statusOf(err) == http.StatusBadRequest && in.AD != nil {
+		// The KMS may have ignored the associated data before an upgrade. Asking without it
+		// weakens nothing: a ciphertext that was made with it does not decrypt that way.
+		in.AD = nil
+		if plaintext, err := t.decrypt(ctx, in); err == nil {
+			return plaintext, nil
+		}
+	}
+	if err != nil {
 		return nil, t.failure(err, "decrypt")
 	}
-	return out.Data.Plaintext, nil
+	return plaintext, nil
 }
 
 // Cluster returns the cluster id of the other side, "" if it does not say. Errors:
@@ -182,7 +217,7 @@ func (t *Transit) Cluster(ctx context.Context) (string, error) {
 		ClusterID string `json:"cluster_id"`
 	}
 	if err := t.call(ctx, http.MethodGet, "sys/seal-status", nil, &out); err != nil {
-		if refused := (*statusError)(nil); errors.As(err, &refused) {
+		if statusOf(err) != 0 {
 			return "", nil // something stands before it that lets transit pass alone
 		}
 		return "", t.failure(err, "")

@@ -14,6 +14,7 @@ import (
 	"net/netip"
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/signet-kms/signet/client/savedtext"
 )
@@ -38,9 +39,13 @@ func loopback(host string) bool {
 	return host == "localhost" || err == nil && addr.Unmap().IsLoopback()
 }
 
-// httpClient follows no redirect, which would carry the token elsewhere, and keeps
-// no connection: it speaks at a start and at a migration.
-func httpClient(c TransitConfig) (*http.Client, error) {
+// tlsFiles are the TLS fields of a TransitConfig.
+type tlsFiles struct{ CACert, ClientCert, ClientKey, ServerName string }
+
+// httpClient reads the files and returns a client for one request, so that renewed
+// certificates need no restart. It follows no redirect, which would carry the token
+// elsewhere, and keeps no connection. Errors: *FieldError.
+func (c tlsFiles) httpClient() (*http.Client, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: c.ServerName}
 	if c.CACert != "" {
 		pem, err := savedtext.ReadPEM(c.CACert)
@@ -68,21 +73,33 @@ func httpClient(c TransitConfig) (*http.Client, error) {
 
 // statusError is an answer that is no success. What its body says is not kept: it
 // might quote the request.
-type statusError struct{ status int }
+type statusError struct {
+	status     int
+	retryAfter time.Duration
+}
 
 func (e *statusError) Error() string { return fmt.Sprintf("answers %d", e.status) }
+
+// statusOf returns the HTTP status of a *statusError, 0 for any other error.
+func statusOf(err error) int {
+	if refused, ok := errors.AsType[*statusError](err); ok {
+		return refused.status
+	}
+	return 0
+}
 
 // errAnswer is an answer that is none of ours.
 var errAnswer = errors.New("answers with something else than the JSON of a transit engine")
 
-// call makes one request; in may be nil. Errors: *statusError, errAnswer, those of
-// the token file, of ctx and of the network.
-func (t *Transit) call(ctx context.Context, method, path string, in, out any) error {
-	ctx, cancel := context.WithTimeout(ctx, t.timeout)
-	defer cancel()
+// request is one attempt of call. Errors: *statusError, errAnswer, *Failure for the TLS
+// files, those of the token file, of ctx and of the network.
+func (t *Transit) request(ctx context.Context, method, path string, in, out any) error {
+	client, err := t.tls.httpClient()
+	if err != nil {
+		return &Failure{text: err.Error()}
+	}
 	var body []byte
 	if in != nil {
-		var err error
 		if body, err = json.Marshal(in); err != nil {
 			return err
 		}
@@ -106,13 +123,13 @@ func (t *Transit) call(ctx context.Context, method, path string, in, out any) er
 	if in != nil {
 		rq.Header.Set("Content-Type", "application/json")
 	}
-	answer, err := t.http.Do(rq)
+	answer, err := client.Do(rq)
 	if err != nil {
 		return err
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
-		return &statusError{answer.StatusCode}
+		return &statusError{answer.StatusCode, retryAfter(answer.Header)}
 	}
 	b, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer+1))
 	defer clear(b)
@@ -140,6 +157,7 @@ func (t *Transit) fail(format string, args ...any) error {
 func (t *Transit) failure(err error, verb string) error {
 	path := t.mount + "/" + verb + "/" + t.key
 	var (
+		failed *Failure
 		status *statusError
 		file   *tokenError
 		remote *url.Error
@@ -147,14 +165,14 @@ func (t *Transit) failure(err error, verb string) error {
 		timed  net.Error
 	)
 	switch {
+	case errors.As(err, &failed):
+		return failed
 	case errors.As(err, &status):
 		return t.fail("answers %d: %s", status.status, reason(status.status, verb, path))
 	case errors.As(err, &file):
 		return &Failure{text: file.Error()}
 	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &timed) && timed.Timeout():
 		return &Failure{text: fmt.Sprintf("%s does not answer within %s", t.base, t.timeout), cause: err}
-	case errors.Is(err, context.Canceled):
-		return &Failure{text: "the request was given up", cause: err}
 	case errors.As(err, &cert):
 		return t.fail("shows a certificate that is not trusted here: %v; see tls_ca_cert and tls_server_name", cert.Err)
 	case errors.As(err, &remote):
@@ -165,6 +183,10 @@ func (t *Transit) failure(err error, verb string) error {
 
 func reason(status int, verb, path string) string {
 	switch {
+	case status == http.StatusTooManyRequests:
+		return "it limits the rate of requests"
+	case verb == "" && status >= 400 && status < 500:
+		return "it refuses the request"
 	case status == http.StatusForbidden || status == http.StatusUnauthorized:
 		return "the token has expired, or its policies do not allow update on " + path
 	case status == http.StatusNotFound:

@@ -25,8 +25,6 @@ type engine struct {
 	refuses func(in map[string]any) bool // with 400
 	seen    []*http.Request
 	token   string
-	ttl     int
-	fixed   bool // the token is not renewable
 }
 
 func (e *engine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -50,10 +48,6 @@ func (e *engine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, `{"data":{"plaintext":%q}}`, strings.TrimPrefix(fmt.Sprint(in["ciphertext"]), "vault:v12:"))
 	case "/v1/sys/seal-status":
 		fmt.Fprint(w, `{"type":"shamir","cluster_id":"theirs"}`)
-	case "/v1/auth/token/lookup-self":
-		fmt.Fprintf(w, `{"data":{"ttl":%d,"renewable":%t}}`, e.ttl, !e.fixed)
-	case "/v1/auth/token/renew-self":
-		fmt.Fprint(w, `{"auth":{"lease_duration":600,"renewable":true}}`)
 	default:
 		w.WriteHeader(http.StatusNotFound)
 	}
@@ -73,6 +67,7 @@ func transit(t *testing.T, c TransitConfig) *Transit {
 	if err != nil {
 		t.Fatal(err)
 	}
+	tr.retryWait = time.Millisecond
 	return tr
 }
 
@@ -85,7 +80,7 @@ func TestTransit(t *testing.T) {
 		bound   bool
 		calls   int
 	}{
-		{nil, "ad", true, 1},
+		{func(in map[string]any) bool { return in["associated_data"] == nil }, "ad", true, 2},
 		{func(in map[string]any) bool { return in["context"] == nil }, "ad+context", true, 2},
 		{func(in map[string]any) bool { return in["associated_data"] != nil }, "plain", false, 3},
 	} {
@@ -123,7 +118,7 @@ func TestTransit(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.Blob = append([]byte("new|"), w.Blob...)
-	if _, err := tr.Unwrap(t.Context(), w, binding); err == nil || !strings.Contains(err.Error(), "newer release") || len(e.seen) != 1 {
+	if _, err := tr.Unwrap(t.Context(), w, binding); err == nil || !strings.Contains(err.Error(), "newer release") || len(e.seen) != 2 {
 		t.Errorf("an unknown form: %v", err)
 	}
 }
@@ -209,27 +204,6 @@ func TestTransitTLS(t *testing.T) {
 	}
 	if _, err := NewTransit(config); err == nil || !strings.Contains(err.Error(), "tls_ca_cert") {
 		t.Error(err)
-	}
-}
-
-func TestRenew(t *testing.T) {
-	for _, c := range []struct {
-		ttl   int
-		fixed bool
-		next  time.Duration
-		want  error
-	}{{0, false, 0, nil}, {100, true, 50 * time.Second, ErrNotRenewable}, {100, false, 300 * time.Second, nil}} {
-		e, config := newEngine(t)
-		e.ttl, e.fixed = c.ttl, c.fixed
-		next, err := transit(t, config).Renew(t.Context())
-		if next != c.next || !errors.Is(err, c.want) {
-			t.Errorf("%+v: %s, %v", c, next, err)
-		}
-	}
-	e, config := newEngine(t)
-	e.token = "another"
-	if next, err := transit(t, config).Renew(t.Context()); next != 0 || err == nil || !strings.Contains(err.Error(), "auth/token/lookup-self") {
-		t.Errorf("%s, %v", next, err)
 	}
 }
 

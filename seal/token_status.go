@@ -1,0 +1,18 @@
+package seal
+
+import "time"
+
+// TokenStatus describes the token with which a Wrapper authenticates to its external KMS,
+// as of the last attempt to renew it. It holds no secret.
+type TokenStatus struct {
+	Known    bool      // the KMS has reported the token's lifetime
+	Expires  time.Time // zero if the token does not expire, or if that is not known
+	Warning  string    // why auto-unseal may stop working; "" if nothing is wrong
+	Failures uint64    // failed renewals since the start
+}
+
+// TTL returns the remaining lifetime, 0 once the token has expired. ok is false if no
+// expiry is known.
+func (s TokenStatus) TTL() (ttl time.Duration, ok bool) {
+	return max(0, time.Until(s.Expires)), !s.Expires.IsZero()
+}

@@ -1,0 +1,89 @@
+package wrap
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// maxLinks bounds the symbolic links in one path, as Linux does.
+const maxLinks = 40
+
+// trustedUsers returns the users who can read the root key anyway: root, this process's
+// user, and the owner of /, which is how root appears inside a user namespace.
+func trustedUsers() []int { return withOwnerOf("/", []int{0, os.Geteuid()}) }
+
+func withOwnerOf(path string, users []int) []int {
+	if info, err := os.Stat(path); err == nil {
+		return append(users, owner(info))
+	}
+	return users
+}
+
+// checkCommand refuses a command that anyone but the trusted users can replace.
+func checkCommand(command []string, trusted []int) error {
+	if len(command) == 0 || !filepath.IsAbs(command[0]) {
+		return errors.New("want a list: the absolute path of a command, from /, then its arguments")
+	}
+	info, err := os.Stat(command[0])
+	switch {
+	case err != nil:
+		return err
+	case !info.Mode().IsRegular() || info.Mode().Perm()&0o111 == 0:
+		return fmt.Errorf("%s is no file that can be executed (mode %04o)", command[0], info.Mode().Perm())
+	}
+	return checkPath(command[0], trusted)
+}
+
+// checkPath resolves an absolute path as the kernel does and checks every entry on the way.
+// Checking the result of filepath.EvalSymlinks would miss the middle of a chain of links.
+func checkPath(path string, trusted []int) error {
+	dir, rest := "/", strings.Split(path, "/") // the first, empty, element stands for /
+	for links := 0; len(rest) > 0; {
+		entry := filepath.Join(dir, rest[0]) // dir has no links, so ".." is its real parent
+		rest = rest[1:]
+		info, err := os.Lstat(entry)
+		if err != nil {
+			return err
+		}
+		if err := checkEntry(entry, info, trusted); err != nil {
+			return err
+		}
+		if info.Mode()&os.ModeSymlink == 0 {
+			dir = entry
+			continue
+		}
+		if links++; links > maxLinks {
+			return fmt.Errorf("%s has too many symbolic links", path)
+		}
+		target, err := os.Readlink(entry)
+		if err != nil {
+			return err
+		}
+		if filepath.IsAbs(target) {
+			dir = "/"
+		}
+		rest = append(strings.Split(target, "/"), rest...)
+	}
+	return nil
+}
+
+func checkEntry(path string, info os.FileInfo, trusted []int) error {
+	perm := info.Mode().Perm()
+	// In a sticky directory only the owner of an entry can replace it, and that is checked next.
+	plainDir := info.IsDir() && info.Mode()&os.ModeSticky == 0
+	switch {
+	case !slices.Contains(trusted, owner(info)):
+		return fmt.Errorf("%s belongs to user %d, who could replace the command and get the root key; it must belong to root or to the server's user", path, owner(info))
+	case info.Mode().IsRegular() && perm&0o022 != 0:
+		return fmt.Errorf("%s can be written by others (mode %04o), who would get the root key; run chmod go-w on it", path, perm)
+	case plainDir && perm&0o002 != 0:
+		return fmt.Errorf("anybody can put another command into %s (mode %04o), which would get the root key; run chmod go-w on it", path, perm)
+	case plainDir && perm&0o020 != 0:
+		return fmt.Errorf("the group of %s can put another command into it (mode %04o), which would get the root key; run chmod g-w on it, or move the command", path, perm)
+	}
+	return nil
+}

@@ -1,0 +1,60 @@
+package wrap
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strconv"
+	"time"
+)
+
+// The waits between attempts triple. Together they outlast a rate limit of one second.
+const (
+	maxAttempts    = 4
+	firstRetryWait = 100 * time.Millisecond
+)
+
+// call makes a request, and repeats it after 429 and 5xx while the timeout allows: every
+// request of a seal is safe to repeat. in may be nil. Errors: those of the last attempt,
+// *Failure if ctx ends.
+func (t *Transit) call(ctx context.Context, method, path string, in, out any) error {
+	began := time.Now()
+	timed, cancel := context.WithTimeout(ctx, t.timeout)
+	defer cancel()
+	deadline, _ := timed.Deadline()
+	for attempt, backoff := 1, t.retryWait; ; attempt, backoff = attempt+1, 3*backoff {
+		err := t.request(timed, method, path, in, out)
+		if err != nil && ctx.Err() != nil {
+			return interrupted(ctx, "the call to "+t.base, began)
+		}
+		refused, ok := errors.AsType[*statusError](err)
+		if !ok || attempt == maxAttempts || refused.status != http.StatusTooManyRequests && refused.status < 500 {
+			return err
+		}
+		wait := max(backoff, refused.retryAfter)
+		if wait >= time.Until(deadline) {
+			return err
+		}
+		sleep(timed, wait)
+	}
+}
+
+// retryAfter reads the header in either form of RFC 9110, 10.2.3; 0 without one.
+func retryAfter(h http.Header) time.Duration {
+	text := h.Get("Retry-After")
+	if seconds, err := strconv.ParseUint(text, 10, 32); err == nil {
+		return time.Duration(seconds) * time.Second
+	}
+	if at, err := http.ParseTime(text); err == nil {
+		return time.Until(at)
+	}
+	return 0
+}
+
+// sleep waits for d, or until ctx ends.
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}
