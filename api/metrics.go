@@ -52,6 +52,7 @@ func newMetrics(cfg Config) *metrics {
 	sealed.MustRegister(public...)
 	open.MustRegister(public...)
 	open.MustRegister(private...)
+	open.MustRegister(cfg.Service.SealTokenCollector())
 	open.MustRegister(m.requests, m.durations, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if refused := cfg.RefusedConnections; refused != nil {
 		open.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{

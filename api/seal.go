@@ -1,11 +1,15 @@
 package api
 
 import (
+	"context"
+	"net/http"
+	"time"
+
 	"github.com/signet-kms/signet/client/wire"
 )
 
 func migrateSeal(rq *request, in *wire.MigrateSealRequest) (*wire.SealMigration, error) {
-	ctx, cancel := rq.context()
+	ctx, cancel := rq.wrappingContext()
 	defer cancel()
 	done, err := rq.s.kms.MigrateSeal(ctx, rq.call, in.To)
 	if err != nil {
@@ -16,4 +20,12 @@ func migrateSeal(rq *request, in *wire.MigrateSealRequest) (*wire.SealMigration,
 		out.Wrappings = append(out.Wrappings, wire.SealWrapping{Type: w.Type, Name: w.Name, Version: w.Version})
 	}
 	return out, nil
+}
+
+// wrappingContext is the context of a request that wraps the root key: it has the route's
+// time plus the time that the configured seals may take.
+func (rq *request) wrappingContext() (context.Context, context.CancelFunc) {
+	limit := rq.route.timeout + rq.s.kms.MaxWrapTime()
+	_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(limit + writeTimeout)) // without it, the server's own holds
+	return context.WithTimeout(rq.r.Context(), limit)
 }

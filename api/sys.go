@@ -22,7 +22,7 @@ func initCluster(rq *request, in *wire.InitRequest) (bare[*wire.InitResponse], e
 		rq.s.kms.Reject(rq.origin, nil, err)
 		return none, err
 	}
-	ctx, cancel := rq.context()
+	ctx, cancel := rq.wrappingContext()
 	defer cancel()
 	asked := kms.InitRequest{Shares: int(in.SecretShares.Value), Threshold: int(in.SecretThreshold.Value)}
 	if recovery := (kms.InitRequest{Shares: int(in.RecoveryShares.Value), Threshold: int(in.RecoveryThreshold.Value), Recovery: true}); recovery.Shares != 0 || recovery.Threshold != 0 {
@@ -56,10 +56,11 @@ func sealStatus(rq *request, _ *nothing) (bare[*wire.SealStatus], error) {
 }
 
 func (rq *request) sealStatus(st kms.SealStatus) bare[*wire.SealStatus] {
+	ttl, warning := rq.s.kms.SealTokens()
 	return bare[*wire.SealStatus]{&wire.SealStatus{
 		Type: st.Type, Initialized: st.Initialized, Sealed: st.Sealed, T: st.Threshold, N: st.Shares, Progress: st.Progress,
 		Nonce: st.Nonce, Version: st.Version, BuildDate: rq.s.cfg.BuildDate, ClusterName: st.ClusterName, ClusterID: st.ClusterID,
-		StorageType: "raft", RecoverySeal: st.Recovery, Migration: st.Migration, Waiting: st.Waiting,
+		StorageType: "raft", RecoverySeal: st.Recovery, Migration: st.Migration, Waiting: st.Waiting, SealTokenTTL: ttl, SealWarning: warning,
 	}}
 }
 
@@ -128,6 +129,7 @@ func health(rq *request, _ *nothing) (bare[*wire.Health], error) {
 		Initialized: h.Initialized, Sealed: h.Sealed, Standby: h.Standby, ServerTimeUTC: h.Now.Unix(), Version: h.Version, ClusterName: h.ClusterName, ClusterID: h.ClusterID,
 		Reason: wire.Code(h.Reason), Why: h.Why, FeatureLevel: h.Level,
 	}
+	out.SealTokenTTL, out.SealWarning = rq.s.kms.SealTokens()
 	return bare[*wire.Health]{out}, nil
 }
 
