@@ -22,7 +22,9 @@ func initCluster(rq *request, in *wire.InitRequest) (bare[*wire.InitResponse], e
 		rq.s.kms.Reject(rq.origin, nil, err)
 		return none, err
 	}
-	ctx, cancel := rq.wrappingContext()
+	client, release := ignoringHalfClose(rq.r, halfCloseWindow)
+	defer release()
+	ctx, cancel := rq.wrappingContext(client)
 	defer cancel()
 	asked := kms.InitRequest{Shares: int(in.SecretShares.Value), Threshold: int(in.SecretThreshold.Value)}
 	if recovery := (kms.InitRequest{Shares: int(in.RecoveryShares.Value), Threshold: int(in.RecoveryThreshold.Value), Recovery: true}); recovery.Shares != 0 || recovery.Threshold != 0 {
@@ -36,6 +38,9 @@ func initCluster(rq *request, in *wire.InitRequest) (bare[*wire.InitResponse], e
 	made, err := rq.s.kms.Init(ctx, rq.origin, asked)
 	if err != nil {
 		return none, err
+	}
+	if rq.r.Context().Err() != nil {
+		rq.s.log.Warn("the cluster was initialized, and the client may have hung up; only if nobody received the shares, stop this node, empty its data directory and initialize it again")
 	}
 	out := &wire.InitResponse{RootToken: wire.SecretOf(made.RootToken.Reveal())}
 	hex, base64 := make([]wire.Secret, 0, len(made.Shares)), make([]wire.Secret, 0, len(made.Shares))

@@ -64,3 +64,20 @@ func TestSealsAreBoundByTheirOwnTimeouts(t *testing.T) {
 		t.Error(n.MaxWrapTime(), err)
 	}
 }
+
+// The request of a client that has half-closed does not end with its connection.
+func TestAStopAbandonsInit(t *testing.T) {
+	t.Parallel()
+	var n *node
+	closed := make(chan error, 1)
+	n = openWith(t, t.TempDir(), watchedSeal{mirror{"a"}, func(ctx context.Context) {
+		go func() { closed <- n.Close() }()
+		pause(ctx, 30*time.Second)
+	}})
+	if _, err := n.Init(t.Context(), Origin{}, InitRequest{}); !errors.Is(err, ErrBusy) {
+		t.Errorf("init during the stop: %v", err)
+	}
+	if err := <-closed; err != nil {
+		t.Error(err)
+	}
+}

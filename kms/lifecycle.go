@@ -40,7 +40,8 @@ type InitResult struct {
 // written, and the shares are recovery shares.
 //
 // Errors: ErrInitialized, ErrBadRequest, ErrAuditUnavailable, ErrOutcomeUnknown;
-// ErrSealUnavailable, or ErrBusy if ctx ended first, and nothing was made.
+// ErrSealUnavailable, or ErrBusy if ctx ended first or Close interrupted the seals, and
+// nothing was made.
 func (s *Service) Init(ctx context.Context, o Origin, req InitRequest) (*InitResult, error) {
 	s.ceremony.Lock()
 	defer s.ceremony.Unlock()
@@ -112,7 +113,7 @@ func (s *Service) makeCluster(ctx context.Context, o Origin, req InitRequest) (*
 	defer opened.Wipe()
 	if len(s.cfg.Seals) > 0 {
 		if record, err = s.firstSeal(ctx, o, record, opened); err != nil {
-			return nil, firstError(initAbandoned(ctx), err)
+			return nil, err
 		}
 	}
 	root := newToken(cluster.TokenKey)
@@ -169,9 +170,6 @@ func (s *Service) commitGenesis(request context.Context, entry []byte) error {
 	if _, err := s.store.Propose(ctx, entry); err != nil {
 		return translate(err)
 	}
-	if request.Err() != nil {
-		s.log.Warn("the cluster was initialized as its client hung up; if nobody received the shares, stop this node, empty its data directory and initialize it again")
-	}
 	return nil
 }
 
@@ -185,8 +183,11 @@ func initAbandoned(request context.Context) error {
 
 // firstSeal puts a new seal under the configured ones.
 func (s *Service) firstSeal(ctx context.Context, o Origin, made *seal.Record, opened *seal.Opened) (*seal.Record, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(s.running, cancel)() // Close would wait for the seals, and no answer leaves after it
 	wrappings, err := s.wrap(ctx, s.nodeRecord(o, "seal/wrap"), opened, s.cfg.Seals, made.ClusterID)
-	if err != nil {
+	if err = firstError(initAbandoned(ctx), err); err != nil {
 		return nil, err
 	}
 	return opened.FirstSeal(wrappings)

@@ -107,8 +107,9 @@ type Service struct {
 	wake  chan struct{} // tells lead that the node was unsealed; capacity 1
 	due   chan struct{} // tells tick that something may be due sooner than it thinks; capacity 1
 
-	stop context.CancelFunc // ends the background work
-	done sync.WaitGroup
+	running context.Context    // until stop
+	stop    context.CancelFunc // ends the background work
+	done    sync.WaitGroup
 }
 
 // view is one state and what is derived from it, immutable but for its caches.
@@ -140,7 +141,7 @@ func Open(cfg Config) (*Service, error) {
 	s.store, s.clockOffset = store, store.Leases().ClockOffset
 	early.pass(s.obeyRoster)
 	ctx, cancel := context.WithCancel(context.Background())
-	s.stop = cancel
+	s.running, s.stop = ctx, cancel
 	s.catchUp(ctx)
 	if err := store.Err(); errors.Is(err, raftstore.ErrLevel) { // before anything looks ready
 		cancel()
