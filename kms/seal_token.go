@@ -31,7 +31,8 @@ func (s *Service) sealTokens() iter.Seq2[seal.Wrapper, seal.TokenStatus] {
 }
 
 // SealTokens returns the seconds until the first token of this node's seals expires, nil if
-// none is known to, and the warnings about all of them. It needs no token and asks no KMS.
+// none is known to, and the warnings about all of them. It asks no KMS. It needs no token, so
+// it leaves out the names of the seals, which are the paths of their keys by default.
 func (s *Service) SealTokens() (ttl *int64, warning string) {
 	var warnings []string
 	for w, status := range s.sealTokens() {
@@ -40,7 +41,7 @@ func (s *Service) SealTokens() (ttl *int64, warning string) {
 			ttl = &seconds
 		}
 		if status.Warning != "" {
-			warnings = append(warnings, fmt.Sprintf("the %s seal %s: %s", w.Type(), w.Name(), status.Warning))
+			warnings = append(warnings, fmt.Sprintf("a %s seal: %s", w.Type(), status.Warning))
 		}
 	}
 	return ttl, strings.Join(warnings, "; ")

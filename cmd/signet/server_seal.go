@@ -216,14 +216,17 @@ func tokenLogger(logger hclog.Logger) func(seal.TokenStatus) {
 		switch {
 		case s.Warning == "" && last != "":
 			logger.Info("the token of a seal is in order again")
-		case s.Warning != "" && (s.Warning != last || time.Since(loggedAt) >= time.Hour):
+		case s.Warning != "" && (s.Warning+s.Detail != last || time.Since(loggedAt) >= time.Hour):
 			args := []any{"why", s.Warning}
+			if s.Detail != "" {
+				args = append(args, "error", s.Detail)
+			}
 			if ttl, ok := s.TTL(); ok {
 				args = append(args, "expires_in", ttl.Round(time.Second).String())
 			}
 			logger.Warn("a seal may not unseal this node at a later start", args...)
 			loggedAt = time.Now()
 		}
-		last = s.Warning
+		last = s.Warning + s.Detail
 	}
 }

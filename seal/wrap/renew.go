@@ -84,17 +84,16 @@ func (r *renewer) attempt(ctx context.Context) {
 		err = r.renew(ctx)
 	}
 	if err == nil {
-		r.retry, r.status.Warning = 0, r.warning(info)
+		r.retry, r.status.Warning, r.status.Detail = 0, r.warning(info), ""
 		return
 	}
+	why := "the node's log says why"
 	if statusOf(err) == http.StatusForbidden {
-		err = r.transit.fail("answers 403: the token has expired or was revoked, or its policies do not allow auth/token/lookup-self and renew-self")
-	} else {
-		err = r.transit.failure(err, "")
+		why = "it has expired or was revoked, or its policies do not allow auth/token/lookup-self and renew-self"
 	}
 	r.retry = min(max(2*r.retry, time.Second), maxRenewRetry)
 	r.status.Failures++
-	r.status.Warning = "its token could not be renewed: " + err.Error()
+	r.status.Warning, r.status.Detail = "its token could not be renewed: "+why, r.transit.failure(err, "").Error()
 }
 
 func (r *renewer) lookUp(ctx context.Context) (tokenInfo, error) {
@@ -128,6 +127,7 @@ func (r *renewer) renew(ctx context.Context) error {
 			LeaseDuration int64 `json:"lease_duration"` // seconds
 		} `json:"auth"`
 	}
+	began := time.Now()
 	err := r.transit.call(ctx, http.MethodPost, "auth/token/renew-self", struct{}{}, &out)
 	switch {
 	case statusOf(err) == http.StatusBadRequest:
@@ -137,9 +137,10 @@ func (r *renewer) renew(ctx context.Context) error {
 	case out.Auth == nil:
 		return errAnswer
 	}
-	// One second less may be rounding, unless the lifetime was shrinking already.
-	granted := out.Auth.LeaseDuration
-	r.capped = granted < r.granted-1 || r.capped && (granted < r.granted || granted <= 1)
+	// Rounding and the time of the call may take seconds off, which count only if the
+	// lifetime was shrinking already.
+	granted, slack := out.Auth.LeaseDuration, 1+int64(time.Since(began)/time.Second)
+	r.capped = granted < r.granted-slack || r.capped && (granted < r.granted || granted <= 1)
 	r.granted = granted
 	r.expiresIn(granted)
 	return nil

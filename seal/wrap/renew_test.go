@@ -57,11 +57,38 @@ func TestRenewalWarnings(t *testing.T) {
 			})
 			r.attempt(t.Context())
 		}
-		if got := r.status.Warning; !strings.Contains(got, c.warns) || (got == "") != (c.warns == "") || r.wait() > c.wait {
+		if got := r.status.Warning + r.status.Detail; !strings.Contains(got, c.warns) || (got == "") != (c.warns == "") || r.wait() > c.wait {
 			t.Errorf("%s: warning %q, next attempt in %s", name, got, r.wait())
 		}
 		if _, expires := r.status.TTL(); expires == (name == "no expiry") {
 			t.Errorf("%s: %+v", name, r.status)
 		}
+	}
+}
+
+func TestThePublicWarningNamesNoAddressAndNoFile(t *testing.T) {
+	t.Parallel()
+	for _, status := range []int{400, 403, 503} {
+		r := renewer{transit: served(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })}
+		check := func(private string) {
+			if r.attempt(t.Context()); strings.Contains(r.status.Warning, private) || !strings.Contains(r.status.Detail, private) {
+				t.Errorf("%d: %+v", status, r.status)
+			}
+		}
+		check("127.0.0.1")
+		r.transit.token = token{file: t.TempDir()}
+		check(r.transit.token.file)
+	}
+}
+
+// Signet reports the lifetime that is left when it answers.
+func TestASlowRenewalIsNotACappedOne(t *testing.T) {
+	t.Parallel()
+	r := renewer{granted: 600, transit: served(t, func(w http.ResponseWriter, _ *http.Request) {
+		time.Sleep(time.Second)
+		fmt.Fprint(w, `{"auth":{"lease_duration":598}}`)
+	})}
+	if err := r.renew(t.Context()); err != nil || r.capped {
+		t.Errorf("capped %t, %v", r.capped, err)
 	}
 }
