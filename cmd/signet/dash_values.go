@@ -70,11 +70,12 @@ func lookUpFlag(cmd *cobra.Command, word string) (known, takesNext bool) {
 // flagForm matches words that were probably meant as flags. A random identifier is long and
 // mixes cases or digits: fewer than one kid in 10^15 matches.
 var flagForm = regexp.MustCompile(`^(?:` +
-	`-[a-z_-]+$` + // -dry-run, --dry_run
+	`-[a-z_-]+=?$` + // -dry-run, --dry_run, -ttl=$UNSET
+	`|-\S*\s` + // "-o json" in one word
 	`|-[A-Za-z_-]{1,15}$` + // -V, -dryRun
 	`|--.{1,18}$` + // --sha256
 	`|--?[A-Za-z][\w-]*=[^=]` + // -ttl=1h, but not the padding of base64
-	`|-.+(?:sg[ts]|sgj1|hvs)\.` + // -tTOKEN, which must be neither sent as a name nor repeated
+	`|-.*(?:sg[ts]|sgj1|hvs)\.` + // -tTOKEN, which must be neither sent as a name nor repeated
 	`)`)
 
 func looksLikeFlag(word string) bool { return flagForm.MatchString(word) }

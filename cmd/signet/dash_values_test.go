@@ -33,6 +33,16 @@ func TestEveryArgumentMayBeginWithADash(t *testing.T) {
 	walk(root)
 }
 
+// zsh does not split $flags, and no shell splits "$flags".
+func TestFlagsInOneWordAreNoArgument(t *testing.T) {
+	for _, word := range []string{"-o json", "--dry-run --output json", "--dry-run\r", "-force\r"} {
+		line := []string{"operator", "snapshot", "save", word}
+		if got := withDashValues(newRootCommand(&cli{}), line); !slices.Equal(got, line) {
+			t.Errorf("%q became the name of the file", word)
+		}
+	}
+}
+
 func TestDashValuesAmongFlags(t *testing.T) {
 	t.Setenv("SIGNET_ADDR", "ftp://") // a line that parses fails at this, and sends nothing
 	t.Setenv("SIGNET_FORMAT", "")
@@ -57,6 +67,8 @@ func TestDashValuesAmongFlags(t *testing.T) {
 		"operator snapshot save --sha256":              "unknown flag",
 		"operator snapshot save -Force":                "unknown shorthand flag",
 		"key create -type=ed25519":                     "unknown shorthand flag",
+		"operator snapshot save -address=":             "unknown shorthand flag",
+		"key read -sgt.canary":                         "unknown shorthand flag",
 		"key read -tsgt.canary":                        "unknown shorthand flag",
 		"profile write acme -fprofile.json":            "NAME is missing",
 	} {
