@@ -105,6 +105,21 @@ func TestAHangupDuringTheStart(t *testing.T) {
 	p.stop()
 }
 
+func TestHangupsDuringTheStop(t *testing.T) {
+	t.Parallel()
+	p := newDevProcess(t, t.TempDir(), "root")
+	noErrors(t, p.Start())
+	p.ready()
+	go func() {
+		for p.Process.Signal(syscall.SIGHUP) == nil {
+			time.Sleep(200 * time.Microsecond)
+		}
+	}()
+	if log := p.stop(); strings.Contains(log, "ERROR") {
+		t.Error(log)
+	}
+}
+
 func TestAStartWithAnExpiredCertificate(t *testing.T) {
 	t.Parallel()
 	pair := writeKeyPair(t, -2*oneDay, -oneDay)
