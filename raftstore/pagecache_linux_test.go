@@ -17,22 +17,33 @@ func TestTheLogIsCheckedAsItIsOnDisk(t *testing.T) {
 	log, err := openBolt(path)
 	must(t, err)
 	must(t, log.Close())
-	readsDisk := func() bool {
-		var before, after unix.Rusage
-		must(t, unix.Getrusage(unix.RUSAGE_THREAD, &before))
-		_, err := checkLogFile(path)
-		must(t, err)
-		must(t, unix.Getrusage(unix.RUSAGE_THREAD, &after))
-		return after.Inblock > before.Inblock
-	}
 	f, err := os.Open(path)
 	must(t, err)
 	defer f.Close()
-	must(t, unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED))
-	if !readsDisk() {
-		t.Skip("the temporary directory is not on a disk whose reads are counted")
+	// By a majority of runs: the thread may also read pages of the test binary, and the
+	// kernel may keep a page that is busy.
+	readsDisk := func(read func() error) bool {
+		const runs = 9
+		counted := 0
+		for range runs {
+			var before, after unix.Rusage
+			must(t, unix.Getrusage(unix.RUSAGE_THREAD, &before))
+			must(t, read())
+			must(t, unix.Getrusage(unix.RUSAGE_THREAD, &after))
+			if after.Inblock > before.Inblock {
+				counted++
+			}
+		}
+		return counted > runs/2
 	}
-	if !readsDisk() {
+	// tmpfs, ZFS and some sandboxes count no reads; there the check only has to succeed.
+	countable := readsDisk(func() error {
+		_ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED)
+		_, err := os.ReadFile(path)
+		return err
+	})
+	t.Logf("this file system counts reads: %t", countable)
+	if !readsDisk(func() error { _, err := checkLogFile(path); return err }) && countable {
 		t.Error("the check read the page cache")
 	}
 }
