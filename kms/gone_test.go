@@ -25,8 +25,12 @@ func TestNotFoundIsToldWhenItIsSoEverywhere(t *testing.T) {
 	}
 	late := map[string]*Call{}
 	for what, take := range verbs {
+		before := barriersPassed(t, n.Service)
 		if err := take(n.rootCall("x")); !absent(err) {
 			t.Errorf("%s: %v", what, err)
+		}
+		if barriersPassed(t, n.Service) == before {
+			t.Errorf("%s: answered without the revocation barrier", what)
 		}
 		late[what] = n.rootCall("x")
 	}

@@ -8,6 +8,18 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
+// barriersPassed counts the revocation barriers that a node has waited for.
+func barriersPassed(t *testing.T, s *Service) uint64 {
+	t.Helper()
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(s.observed.barrier)
+	families, err := registry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return families[0].Metric[0].GetHistogram().GetSampleCount()
+}
+
 // Scripts take "it is so already" for "done", so that answer waits for all nodes too.
 func TestAlreadyOutOfUseIsToldWhenItIsSoEverywhere(t *testing.T) {
 	n := newNode(t)
@@ -25,22 +37,13 @@ func TestAlreadyOutOfUseIsToldWhenItIsSoEverywhere(t *testing.T) {
 			return n.CompromiseVersion(t.Context(), c, "leaked", CompromiseRequest{KID: leaked.signer.KID})
 		},
 	}
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(n.observed.barrier)
-	barriers := func() uint64 {
-		families, err := registry.Gather()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return families[0].Metric[0].GetHistogram().GetSampleCount()
-	}
 	for name, verb := range verbs {
 		for _, want := range []error{nil, ErrBadTransition} {
-			before := barriers()
+			before := barriersPassed(t, n.Service)
 			if _, err := verb(n.rootCall("x")); !errors.Is(err, want) {
 				t.Fatalf("%s: %v, want %v", name, err, want)
 			}
-			if barriers() == before {
+			if barriersPassed(t, n.Service) == before {
 				t.Errorf("%s: answered %v without the revocation barrier", name, want)
 			}
 		}
