@@ -32,3 +32,19 @@ func TestACompromisedVersionStaysDeadWithoutItsRecord(t *testing.T) {
 		t.Errorf("version %d signs after the merge", signer)
 	}
 }
+
+// Dropped versions have no kid. They must not push known kids out of a lost issuer's tombstone.
+func TestALostIssuerKeepsItsKIDsAfterManyRotations(t *testing.T) {
+	m := raised(t)
+	before := m.s
+	m.takeOver("acme", "https://a.example", "old", 0)
+	m.rotated("acme")
+	m.ok(&CompromiseVersion{Issuer: "acme", Number: 1})
+	for range keepKIDs {
+		m.rotated("acme")
+		m.ok(&CancelRotation{Issuer: "acme"})
+	}
+	if restored, _ := resurrect(t, before, m.s); !restored.KIDTaken(testMount, "acme", "old") {
+		t.Error("the kid of the first version is free again")
+	}
+}

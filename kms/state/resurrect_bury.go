@@ -100,7 +100,9 @@ func (b *resurrecting) buryVersions(l *LivingKey, ended []*EndedVersion) {
 		d := Tombstone{Mount: l.Mount, Name: l.Name, Last: l.Latest, Destroyed: now}
 		if l.Issuer != "" {
 			for _, v := range ended {
-				d.KIDs = append(d.KIDs, v.KID)
+				if v.KID != "" { // a dropped record left none
+					d.KIDs = append(d.KIDs, v.KID)
+				}
 			}
 			d.KIDs = d.KIDs[max(0, len(d.KIDs)-keepKIDs):]
 		}
