@@ -21,7 +21,7 @@ func (w *verifier) checkOtherImports(t *checkedToken) (jose.Reason, error) {
 			continue
 		}
 		same := v.SameKey(t.version)
-		if !same && v.State != state.Destroyed { // imports below feature level 2 have no fingerprint
+		if !same && v.State != state.Destroyed { // imports below feature level 3 have no fingerprint
 			var err error
 			if same, err = w.use.VerifyJOSE(v, alg, t.token.SigningInput, t.token.Signature); err != nil {
 				return jose.ReasonNone, err

@@ -10,8 +10,8 @@ import (
 // nextRelease is a build one feature level above this one: rate limits are written by
 // another command, which this build does not know.
 var nextRelease = apitest.Changed(
-	apitest.Edit{File: "kms/state/level.go", Old: "const Level uint64 = 2\n", New: "const Level uint64 = 3\n"},
-	apitest.Edit{File: "kms/state/level.go", Old: "\tcase k > KindCommitRestore:", New: "\tcase k == 250:\n\t\treturn 3\n\tcase k > KindCommitRestore:"},
+	apitest.Edit{File: "kms/state/level.go", Old: "const Level uint64 = 3\n", New: "const Level uint64 = 4\n"},
+	apitest.Edit{File: "kms/state/level.go", Old: "\tcase k > KindCommitRestore:", New: "\tcase k == 250:\n\t\treturn 4\n\tcase k > KindCommitRestore:"},
 	apitest.Edit{File: "kms/state/command.go", Old: "func (*PutQuota) Kind()", New: nextCommand + "func (*PutQuota) Kind()"},
 	apitest.Edit{File: "kms/state/command.go", Old: "\tcase KindPutQuota:\n", New: "\tcase 250:\n\t\treturn &PutNextQuota{}, true\n\tcase KindPutQuota:\n"},
 	apitest.Edit{File: "kms/quota.go", Old: "&state.PutQuota{", New: "&state.PutNextQuota{"},
@@ -39,7 +39,7 @@ func TestRollingUpgrade(t *testing.T) {
 	limit := func(n *apitest.Node) apitest.Reply {
 		return n.Post("sys/quotas/rate-limit/all", root, object{"rate": 1e9})
 	}
-	if got := levels(t, c.Nodes[0]); got["cluster"] != 2 || got["n1"] != 2 || got["n3"] != 2 {
+	if got := levels(t, c.Nodes[0]); got["cluster"] != 3 || got["n1"] != 3 || got["n3"] != 3 {
 		t.Errorf("levels at first: %v", got)
 	}
 	wantStatus(t, limit(c.Nodes[2]), 204)
@@ -56,7 +56,7 @@ func TestRollingUpgrade(t *testing.T) {
 		old := c.Nodes[i+1]
 		for _, upgraded := range c.Nodes[:i+1] {
 			r := wantError(t, limit(upgraded), 400, "cluster_level")
-			wantText(t, r, "feature level 3 of the cluster, which is at 2")
+			wantText(t, r, "feature level 4 of the cluster, which is at 3")
 			wantText(t, r, "node "+old.ID()+" (version ")
 		}
 		wantStatus(t, limit(old), 204) // as it always did
@@ -70,11 +70,11 @@ func TestRollingUpgrade(t *testing.T) {
 		load.goesOnFor(30)
 		wantError(t, limit(c.Nodes[1]), 400, "cluster_level")
 	}
-	if got := levels(t, c.Nodes[2]); got["cluster"] != 2 || got["n1"] != 3 || got["n3"] != 2 {
+	if got := levels(t, c.Nodes[2]); got["cluster"] != 3 || got["n1"] != 4 || got["n3"] != 3 {
 		t.Errorf("levels of a mixed cluster: %v", got)
 	}
 	upgrade(c.Nodes[2], next)
-	c.Eventually("the level rises", func() bool { return levels(t, c.Nodes[1])["cluster"] == 3 })
+	c.Eventually("the level rises", func() bool { return levels(t, c.Nodes[1])["cluster"] == 4 })
 	for _, n := range c.Nodes {
 		wantStatus(t, limit(n), 204)
 	}
@@ -86,7 +86,7 @@ func TestRollingUpgrade(t *testing.T) {
 	back := c.Nodes[2]
 	back.Stop()
 	back.RunWith("")
-	if said := back.StartRefused(); !strings.Contains(said, tooOld) || !strings.Contains(said, "feature level 3") {
+	if said := back.StartRefused(); !strings.Contains(said, tooOld) || !strings.Contains(said, "feature level 4") {
 		t.Errorf("the older release, on data of the next: %s", said)
 	}
 	back.RunWith(next)
@@ -97,7 +97,7 @@ func TestRollingUpgrade(t *testing.T) {
 	stranger.Start()
 	token := c.JoinToken("n4", true)
 	leader := c.Leader()
-	wantText(t, wantError(t, joins(stranger, leader, token), 400, "cluster_level"), "node n4 knows levels up to 2")
+	wantText(t, wantError(t, joins(stranger, leader, token), 400, "cluster_level"), "node n4 knows levels up to 3")
 	stranger.Stop()
 	stranger.RunWith(next)
 	stranger.Start()
@@ -118,7 +118,7 @@ func TestUpgradeOfANodeAlone(t *testing.T) {
 	n.Start()
 	n.Unseal()
 	wantStatus(t, n.Post("sys/quotas/rate-limit/all", n.Root(), object{"rate": 1e8}), 204) // at once: it waits for the level
-	if h := n.Get("sys/health", ""); number(t, h, "feature_level") != 3 {
+	if h := n.Get("sys/health", ""); number(t, h, "feature_level") != 4 {
 		t.Errorf("health: %s", h)
 	}
 	n.Stop()

@@ -100,7 +100,7 @@ func TestDataOfEarlierReleases(t *testing.T) {
 			m.issuance(t, n)
 			// It is alone, and so at the level of this build; what only that knows works.
 			wantStatus(t, n.Post(autopilotConfig, n.Root(), object{"max_trailing_logs": 2000}), 204)
-			if level := number(t, n.Get("sys/health", ""), "feature_level"); level != 2 {
+			if level := number(t, n.Get("sys/health", ""), "feature_level"); level != 3 {
 				t.Errorf("feature level %d", level)
 			}
 			m.goesOn(t, n, log)

@@ -102,7 +102,7 @@ func TestAUsedJoinTokenChangesNothing(t *testing.T) {
 	address, _ := member(t, first, "n2")["address"].(string)
 	ask := func(csr, proof []byte) apitest.Reply {
 		return first.Post("sys/storage/raft/admit", "", object{
-			"token_id": strings.Split(token, ".")[1], "proof": proof, "node_id": "n2", "incarnation": incarnation, "csr": csr, "feature_level": 2,
+			"token_id": strings.Split(token, ".")[1], "proof": proof, "node_id": "n2", "incarnation": incarnation, "csr": csr, "feature_level": 3,
 			"cluster_addr": address, "api_addr": n.URL(),
 		})
 	}

@@ -31,7 +31,7 @@ func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
 			w.under(n)
 		}
 	}
-	c.Eventually("the level rises", func() bool { return levels(t, c.Nodes[1])["cluster"] == 2 })
+	c.Eventually("the level rises", func() bool { return levels(t, c.Nodes[1])["cluster"] == 3 })
 	w.under(c.Nodes[2])
 	load.goesOnFor(30)
 	load.finish()

@@ -88,6 +88,9 @@ func (tx *txn) cutOffApplication(name string, before int64) {
 		tx.issued.put(&id, tx.keptForRevoked(i), markCutOff|issuedMark(before))
 		return false
 	})
+	if !tx.knows(3) {
+		return
+	}
 	// A destroyed issuer may be made again with its key. Its URL is not known any more.
 	tx.tombstones.Root().Walk(func(_ []byte, t *Tombstone) bool {
 		if len(t.KIDs) == 0 {

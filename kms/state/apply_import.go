@@ -182,7 +182,7 @@ func (tx *txn) barKIDs(i *Issuer) {
 		if v.Compromised != 0 || !i.ByURL {
 			tx.barKID(i, v)
 		}
-		if v.Imported && !i.ByURL && tx.knows(2) {
+		if v.Imported && !i.ByURL && tx.knows(3) {
 			key := tx.next.issuedKeyOf(i.URL)
 			id := key.needsKID(v)
 			tx.issued.put(&id, tx.keptForAll(i), markRevoked)

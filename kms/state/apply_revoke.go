@@ -62,7 +62,7 @@ func (tx *txn) keptForAll(i *Issuer) uint32 {
 func (tx *txn) keptForRevoked(i *Issuer) uint32 {
 	until := tx.keptForAll(i)
 	for _, v := range tx.versionsOf(i.Mount, i.Name) {
-		if v.Imported && tx.knows(2) && (v.State == Pending || v.State == Active || v.State == Suspended) {
+		if v.Imported && tx.knows(3) && (v.State == Pending || v.State == Active || v.State == Suspended) {
 			return max(until, tx.keptLongest())
 		}
 	}

@@ -59,11 +59,20 @@ func (c *SetAutopilot) at(uint64) Command   { d := *c; d.Basis = Basis{}; return
 func (c *ConfigIssuer) at(uint64) Command   { d := *c; d.Basis = Basis{}; return &d }
 func (c *CreateToken) at(uint64) Command    { d := *c; d.Basis = Basis{}; return &d }
 func (c *CreateSecretID) at(uint64) Command { d := *c; d.Basis = Basis{}; return &d }
-func (c *DeleteKey) at(uint64) Command      { d := *c; d.Basis = Basis{}; return &d }
-func (c *DeleteIssuer) at(uint64) Command   { d := *c; d.Basis = Basis{}; return &d }
 func (c *RenewToken) at(uint64) Command     { d := *c; d.Basis, d.Role = Basis{}, ""; return &d }
 
-// Roles got their token type, and policies in capitals, at the same level.
+// mountBasisLevel is the feature level from which on commands have a mount as their basis.
+const mountBasisLevel uint64 = 3
+
+func (c *ConfigMount) needs() uint64  { return needsIf(c.Sum != nil, mountBasisLevel) }
+func (c *DeleteKey) needs() uint64    { return needsIf(c.Sum != nil, mountBasisLevel) }
+func (c *DeleteIssuer) needs() uint64 { return needsIf(c.Sum != nil, mountBasisLevel) }
+
+func (c *ConfigMount) at(uint64) Command  { d := *c; d.Basis = Basis{}; return &d }
+func (c *DeleteKey) at(uint64) Command    { d := *c; d.Basis = Basis{}; return &d }
+func (c *DeleteIssuer) at(uint64) Command { d := *c; d.Basis = Basis{}; return &d }
+
+// Roles got their token type, and policies in capitals, at basisLevel.
 
 func (c *PutTokenRole) needs() uint64 {
 	return max(c.Basis.needs(), needsIf(c.Role.TokenType != "", basisLevel))

@@ -25,6 +25,7 @@ func basedCommands() []based {
 	readMount := func(s *State) Basis { return BasedOn(s.Mount("transit/")) }
 	changeMount := []Command{&ConfigMount{UUID: testMount, Grace: 1}, &ConfigMount{UUID: testMount, Grace: 2}}
 	return []based{
+		{"mount", func(b Basis) Command { return &ConfigMount{UUID: testMount, Grace: 9, Basis: b} }, readMount, changeMount},
 		{"deletion of a key", func(b Basis) Command { return &DeleteKey{Mount: testMount, Name: "web", Basis: b} }, readMount, changeMount},
 		{"deletion of an issuer", func(b Basis) Command { return &DeleteIssuer{Name: "acme", Basis: b} }, readMount, changeMount},
 		{"token role", func(b Basis) Command { return &PutTokenRole{Role: role(9), Basis: b} },
@@ -83,21 +84,26 @@ func TestWhatWasMadeFromAnOldRecordIsRefused(t *testing.T) {
 
 // Every command with a basis does without it where a member does not know the field.
 func TestABasisIsLeftOutBelowItsLevel(t *testing.T) {
-	withBasis := map[reflect.Type]bool{reflect.TypeFor[*ConfigMount](): true} // which no lower level has
+	withBasis := map[reflect.Type]bool{}
 	for _, c := range basedCommands() {
 		cmd := c.make(BasedOn(&Quota{}))
 		withBasis[reflect.TypeOf(cmd)] = true
-		if got := LevelOf(cmd); got != basisLevel {
+		level := basisLevel
+		switch cmd.(type) {
+		case *ConfigMount, *DeleteKey, *DeleteIssuer:
+			level = mountBasisLevel
+		}
+		if got := LevelOf(cmd); got != level {
 			t.Errorf("%T with a basis needs level %d", cmd, got)
 		}
-		older := At(cmd, basisLevel-1)
-		if got := LevelOf(older); got >= basisLevel {
+		older := At(cmd, level-1)
+		if got := LevelOf(older); got >= level {
 			t.Errorf("%T without its basis needs level %d", cmd, got)
 		}
-		if want := c.make(Basis{}); reflect.TypeOf(older) != reflect.TypeOf(want) || LevelOf(cmd) != basisLevel {
+		if want := c.make(Basis{}); reflect.TypeOf(older) != reflect.TypeOf(want) || LevelOf(cmd) != level {
 			t.Errorf("%T became %T, or was changed itself", cmd, older)
 		}
-		if At(cmd, basisLevel) != cmd {
+		if At(cmd, level) != cmd {
 			t.Errorf("%T lost its basis at a level that knows it", cmd)
 		}
 	}

@@ -99,15 +99,15 @@ func (c *RotateIssuer) at(level uint64) Command {
 
 // needs is the feature level of the newest field that is set.
 func (v *KeyVersion) needs() uint64 {
-	if v.FormerTTL != 0 || len(v.Fingerprint) != 0 {
-		return 2
-	}
-	return 0
+	return max(needsIf(v.FormerTTL != 0, 2), needsIf(len(v.Fingerprint) != 0, 3))
 }
 
 // leaveOut drops the fields that are newer than level.
 func (v *KeyVersion) leaveOut(level uint64) {
 	if level < 2 {
-		v.FormerTTL, v.Fingerprint = 0, nil
+		v.FormerTTL = 0
+	}
+	if level < 3 {
+		v.Fingerprint = nil
 	}
 }

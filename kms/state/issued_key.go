@@ -57,7 +57,7 @@ func (k *IssuedKey) Payload(payload []byte) IssuedID {
 func (k *IssuedKey) barred(kid string) IssuedID { return k.id(aboutToken, 'k', kid) }
 
 // needsKID is the id of the entry that State.NeedsKID asks for. All shared secrets have the
-// same one, since those from before feature level 2 cannot be compared.
+// same one, since those from before feature level 3 cannot be compared.
 func (k *IssuedKey) needsKID(v *KeyVersion) IssuedID { return k.id(aboutToken, 'n', string(v.Public)) }
 
 // Subject is the id of a subject's cut-off.

@@ -82,7 +82,7 @@ type KeyVersion struct {
 	FormerTTL int64 `codec:"l,omitempty"` // since feature level 2
 	// Fingerprint is a hash of the shared secret of an issuer's imported version, by which
 	// another import of it is recognised. No answer and no log has it.
-	Fingerprint []byte `codec:"f,omitempty"` // since feature level 2
+	Fingerprint []byte `codec:"f,omitempty"` // since feature level 3
 }
 
 // identity is the same in all imports of a key; empty where they cannot be compared.

@@ -8,8 +8,10 @@ package state
 //	0  a node alone, up to 0.3.0
 //	1  0.4.0: members, join tokens, autopilot, seals that unseal by themselves,
 //	   restore
-//	2  0.5.0: commands that say what they were made from
-const Level uint64 = 2
+//	2  builds between 0.4.0 and 0.5.0: commands that say what they were made from
+//	3  0.5.0: the mount as a basis, fingerprints of shared secrets, longer revocations
+//	   under imported keys, pending and dropped versions in a merge
+const Level uint64 = 3
 
 // CallerLevel is the level from which on commands carry their caller: see
 // Numbered.Caller.
@@ -45,7 +47,7 @@ func (c *SetClusterLevel) apply(tx *txn) error {
 	}
 	m.Version, m.Level = c.Version, c.Level
 	tx.barKeys(tx.versions.Root())
-	if tx.knows(2) {
+	if tx.knows(3) {
 		tx.endRenewals(tx.roleDeleted)
 		tx.keepCutOffsForImports()
 	}

@@ -3,6 +3,7 @@ package state
 import (
 	"bytes"
 	"errors"
+	"reflect"
 	"testing"
 )
 
@@ -90,5 +91,26 @@ func TestFormatsGoByTheLevel(t *testing.T) {
 	}
 	if err := MayRestore(newer, older, true); err != nil {
 		t.Errorf("an older backup: %v", err)
+	}
+}
+
+// A member of level 2 stops at a field that it does not know, in a command or in a backup.
+func TestFieldsOfLevel3ReachNoMemberOfLevel2(t *testing.T) {
+	basis := BasedOn(&Mount{})
+	with, without := KeyVersion{FormerTTL: 60, Fingerprint: hash("secret")}, KeyVersion{FormerTTL: 60}
+	for c, want := range map[Command]Command{
+		&DeleteKey{Grace: 1, Basis: basis}:    &DeleteKey{Grace: 1},
+		&DeleteIssuer{Grace: 1, Basis: basis}: &DeleteIssuer{Grace: 1},
+		&ConfigMount{Grace: 1, Basis: basis}:  &ConfigMount{Grace: 1},
+		&CreateIssuer{Version: with}:          &CreateIssuer{Version: without},
+		&RotateIssuer{Version: with}:          &RotateIssuer{Version: without},
+	} {
+		if got := At(c, 2); !reflect.DeepEqual(got, want) || LevelOf(c) != 3 || At(c, 3) != c {
+			t.Errorf("%T needs level %d, and is %+v at level 2", c, LevelOf(c), got)
+		}
+	}
+	cluster, backup := &State{Membership: Membership{Level: 2}}, &State{Membership: Membership{Level: 3}}
+	if err := MayRestore(cluster, backup, true); err != ErrNewerBackup {
+		t.Errorf("a backup of level 3: %v", err)
 	}
 }

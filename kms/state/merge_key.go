@@ -51,7 +51,7 @@ func (m *merging) bringVersion(o *KeyVersion) {
 		if m.knows(2) && m.b.Waits(o) { // since an earlier restore of that kind
 			v.State = o.whenEnabled()
 		}
-		if m.knows(2) {
+		if m.knows(3) {
 			v = *m.retiredIfDue(m.b.Issuer(v.Name), &v)
 		}
 		v.await(r, m.next.Time)
@@ -146,7 +146,7 @@ func (m *merging) mergeVersions(k, o *Key) {
 // compromised by their barred kid alone: it has dropped their records.
 func (m *merging) eraseCompromised(k *Key) {
 	i := m.b.Issuer(k.Issuer)
-	if i == nil || !m.knows(2) {
+	if i == nil || !m.knows(3) {
 		return
 	}
 	key := m.b.issuedKeyOf(i.URL)

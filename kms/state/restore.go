@@ -200,7 +200,7 @@ func (c *CommitRestore) apply(tx *txn) error {
 	if err != nil {
 		return err
 	}
-	if err := MayRestore(&tx.next, b, c.Force); err != nil {
+	if err := mayMerge(&tx.next, b, c.Force); err != nil {
 		return err
 	}
 	changes := tx.merge(b, c.Caller)
@@ -216,6 +216,15 @@ const ErrNewerBackup Refusal = "the backup was made by a newer version than some
 // MayRestore says whether a backup can be restored into a state. Errors:
 // ErrForeignBackup; ErrNewerBackup; ErrOldGeneration unless it is forced.
 func MayRestore(s, backup *State, force bool) error {
+	err := mayMerge(s, backup, force)
+	if err == nil && backup.Membership.Level > max(1, s.Membership.Level) {
+		return ErrNewerBackup // its records may have newer fields in the same format
+	}
+	return err
+}
+
+// mayMerge is the part of MayRestore that Apply repeats, and so must be the same in every build.
+func mayMerge(s, backup *State, force bool) error {
 	switch c, o := &s.Cluster, &backup.Cluster; {
 	case c.ID != o.ID || !bytes.Equal(c.TokenKey, o.TokenKey) || !bytes.Equal(c.AuditKey, o.AuditKey):
 		return ErrForeignBackup

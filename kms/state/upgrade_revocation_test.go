@@ -47,7 +47,7 @@ func TestAFingerprintIsLeftOutDuringAnUpgrade(t *testing.T) {
 	v := version("acme", 1)
 	v.Fingerprint = hash("secret")
 	for _, c := range []Command{&CreateIssuer{Version: v}, &RotateIssuer{Version: v}} {
-		if LevelOf(c) != 2 || LevelOf(At(c, 1)) != 0 {
+		if LevelOf(c) != 3 || LevelOf(At(c, 1)) != 0 {
 			t.Errorf("%T needs level %d, and %d without the field", c, LevelOf(c), LevelOf(At(c, 1)))
 		}
 	}
