@@ -169,7 +169,7 @@ func writeRoutes(t *testing.T) []tableRoute {
 		case strings.HasPrefix(r.pattern, "sys/storage/raft/"):
 			return !strings.Contains(r.pattern, "autopilot")
 		}
-		return r.pattern == "sys/step-down"
+		return r.pattern == "sys/step-down" || r.pattern == "sys/audit-rotate" // neither changes the state
 	})
 }
 
