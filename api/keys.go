@@ -135,6 +135,9 @@ func deleteKey(rq *request, _ *nothing) (nothing, error) {
 
 // grace reads ?grace=, seconds or a duration such as 24h; nil if it is not given.
 func (rq *request) grace() (*time.Duration, error) {
+	if err := rq.refuseInBody("grace", "undelete"); err != nil {
+		return nil, err
+	}
 	q, err := url.ParseQuery(rq.r.URL.RawQuery)
 	if err == nil && !q.Has("grace") {
 		return nil, nil

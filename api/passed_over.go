@@ -1,11 +1,15 @@
 package api
 
 import (
+	"bytes"
 	"maps"
 	"net/http"
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/wire"
 )
@@ -88,4 +92,27 @@ func (rq *request) warnOfQuery(in any) {
 	if slices.Sort(names); len(names) > 0 {
 		rq.warned = append(rq.warned, "Endpoint ignored these parameters of the query, which belong in the body: ["+strings.Join(names, " ")+"]")
 	}
+}
+
+// refuseInBody refuses query parameters that were sent in the body instead. It is for requests
+// that cannot be undone, where a warning would come too late. Other content is ignored: some
+// clients send a body with every request.
+func (rq *request) refuseInBody(names ...string) error {
+	if rq.r.Body == nil || rq.r.Body == http.NoBody {
+		return nil
+	}
+	b, err := rq.body(rq.s.bodies)
+	if err != nil {
+		return err
+	}
+	defer rq.letGo(b)
+	var fields map[string]jsontext.Value
+	notJSON := json.Unmarshal(b.buf, &fields, lenient) != nil // a form, or quotes that a shell removed
+	for _, name := range names {
+		inBody := fields[name] != nil || notJSON && bytes.Contains(b.buf, []byte(name))
+		if inBody && !rq.r.URL.Query().Has(name) {
+			return refuse(http.StatusBadRequest, wire.BadRequest, name+" belongs in the query, not in the body: write ?"+name+"=")
+		}
+	}
+	return nil
 }
