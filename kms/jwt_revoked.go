@@ -37,10 +37,15 @@ func (s *Service) revoked(c *Call, i *issuerView, claims *jose.Claims) jose.Reas
 		return jose.ReasonRevoked
 	case found.Spent: // good for one use, which was made, whoever asks now
 		return jose.ReasonReplayed
-	case found.CutOff != 0 && (!claims.IssuedAt.Set() || claims.IssuedAt.Unix() < found.CutOff):
+	case issuedBefore(claims, found.CutOff):
 		return jose.ReasonRevoked
 	}
 	return jose.ReasonNone
+}
+
+// issuedBefore reports whether a revoked-before time, or 0 for none, refuses a token.
+func issuedBefore(claims *jose.Claims, cutOff int64) bool {
+	return cutOff != 0 && (!claims.IssuedAt.Set() || claims.IssuedAt.Unix() < cutOff)
 }
 
 // remembered looks up the revocations that concern a token of the issuer.

@@ -38,8 +38,8 @@ type JWTVerdict struct {
 //
 // Errors: ErrIssuerNotFound, ErrProfileNotFound, ErrKeyDeleted, ErrUnsupported,
 // ErrBadRequest; ErrVersionState where the version of an active token was taken out of use
-// meanwhile; with SingleUse those of a write too, and then nobody knows whether
-// the token was used.
+// meanwhile, ErrBusy where the token stopped being active; with SingleUse those of a write
+// too, and then nobody knows whether the token was used.
 func (s *Service) VerifyJWT(c *Call, issuer string, d JWTDemand, tokens []string, batch bool) ([]JWTVerdict, error) {
 	out := make([]JWTVerdict, len(tokens))
 	err := s.useIssuer(c, verb{operation: "jwt/verify", need: policy.Update, action: pass.Verify}, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
@@ -83,6 +83,9 @@ type verifier struct {
 	demand jose.Demand
 	once   bool        // an active token is used with that
 	rules  *jose.Rules // of the profile that is demanded; nil of none
+
+	profile string        // the name of that profile
+	active  []activeToken // see requiresActive
 }
 
 // newVerifier checks what is asked for. u is open for pass.Verify. Errors:
@@ -90,7 +93,7 @@ type verifier struct {
 func (s *Service) newVerifier(c *Call, i *issuerView, u *keyring.Use, d *JWTDemand) (*verifier, error) {
 	w := &verifier{s: s, c: c, issuer: i, use: u, demand: jose.Demand{
 		Issuer: i.URL, Audience: d.Audience, Scope: d.Scope, MaxAge: int64(d.MaxAge / time.Second), Leeway: i.Leeway, Now: c.seconds(),
-	}, once: d.SingleUse}
+	}, once: d.SingleUse, profile: d.Profile}
 	switch {
 	case d.MaxAge%time.Second != 0 || d.MaxAge < 0:
 		return nil, saying(ErrBadRequest, "max_age is whole seconds and not negative, not %s", d.MaxAge)
@@ -129,6 +132,7 @@ func (w *verifier) verifyAnd(text string, more func(t *checkedToken) jose.Reason
 	}
 	if err == nil && reason == jose.ReasonNone {
 		w.c.reads(t.version) // no other verdict does harm when its version is over
+		w.requiresActive(&t)
 	}
 	t.reason = reason
 	return t, err
