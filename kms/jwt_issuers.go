@@ -107,16 +107,29 @@ func (s *Service) WriteIssuer(ctx context.Context, c *Call, name string, req Iss
 	if err != nil {
 		return IssuerInfo{}, err
 	}
-	return c.writtenIssuer(name, result)
+	info, err := c.writtenIssuer(name, result)
+	if first := c.earlier(); err == nil && c.replayed && first != nil && !c.maySeeIssuer() {
+		if info, err = req.asCreated(info, first.Time); err != nil {
+			s.Withhold(c, err)
+		}
+	}
+	return info, err
 }
 
-func (s *Service) newIssuer(ctx context.Context, c *Call, a *gate.Admission, mount, name string, r *IssuerRequest) (state.Command, error) {
+// initialSettings are those of an issuer that r creates. Error: ErrBadRequest.
+func (r *IssuerRequest) initialSettings() (settings, error) {
 	set := settings{maxAge: int64(DefaultMaxAge / time.Second), lead: 2 * int64(DefaultMaxAge/time.Second), leeway: int64(DefaultLeeway / time.Second)}
 	if r.MaxAge != nil {
 		set.lead = 2 * int64(*r.MaxAge/time.Second)
 		set.maxAge = set.lead / 2
 	}
-	if err := set.apply(r); err != nil {
+	err := set.apply(r)
+	return set, err
+}
+
+func (s *Service) newIssuer(ctx context.Context, c *Call, a *gate.Admission, mount, name string, r *IssuerRequest) (state.Command, error) {
+	set, err := r.initialSettings()
+	if err != nil {
 		return nil, err
 	}
 	alg := defaultAlg
