@@ -82,6 +82,9 @@ func (s *Service) CreateSecretID(ctx context.Context, c *Call, role string, req 
 		a.Record.Fields["secret_id_accessor"] = record.Accessor
 		return &state.CreateSecretID{SecretID: record, Basis: state.BasedOn(r)}, nil
 	})
+	if err == nil && req.Custom == nil { // the caller knows a custom one already
+		err = s.confirmSecret(c, "secret id")
+	}
 	if err != nil {
 		return SecretIDText{}, SecretIDInfo{}, err
 	}

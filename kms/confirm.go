@@ -58,6 +58,18 @@ func (s *Service) confirmCredentials(c *Call) error {
 	return s.Confirm(c)
 }
 
+// confirmSecret is the last check before a secret leaves that a committed write created. It waits
+// through an election, since the secret cannot be asked for again. Error: ErrOutcomeUnknown,
+// because the codes of Confirm tell a client that nothing was written.
+func (s *Service) confirmSecret(c *Call, kind string) error {
+	err := s.ConfirmRest(c)
+	if err == nil {
+		return nil
+	}
+	s.Withhold(c, ErrOutcomeUnknown)
+	return saying(ErrOutcomeUnknown, "the %s was created but is withheld (%s), so nobody has it; the audit log names it under this request's id", kind, Code(err))
+}
+
 // askAgain is the error for a result that a change has overtaken.
 func askAgain(kind, name string) error {
 	return saying(ErrBusy, "the %s %s changed while the request was under way; nothing was answered, ask again", kind, name)

@@ -95,6 +95,9 @@ func (s *Service) CreateJoinToken(ctx context.Context, c *Call, req JoinTokenReq
 	if out == nil || c.replayed {
 		return nil, saying(ErrIdempotencySpent, "this request was carried out before, and the join token that it made is shown once: ask for another one under another key")
 	}
+	if err := s.confirmSecret(c, "join token"); err != nil {
+		return nil, err
+	}
 	return out, nil
 }
 

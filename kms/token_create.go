@@ -73,6 +73,9 @@ func (s *Service) CreateToken(ctx context.Context, c *Call, req TokenRequest) (T
 		}
 		return cmd, nil
 	})
+	if err == nil {
+		err = s.confirmSecret(c, "token")
+	}
 	if err != nil {
 		return Token{}, TokenInfo{}, err
 	}

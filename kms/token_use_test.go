@@ -212,7 +212,7 @@ func TestNoUseWithoutItsRecord(t *testing.T) {
 func TestTokensAreBoundToAddresses(t *testing.T) {
 	n := newNode(t)
 	err := n.WriteTokenRole(t.Context(), n.rootCall("auth/token/roles/near"), "near", TokenRoleChange{
-		Allowed: []string{"default"}, BoundCIDRs: []string{"10.1.2.3/8", "192.0.2.7", "2001:db8::/32"},
+		Allowed: []string{"default", "p"}, BoundCIDRs: []string{"10.1.2.3/8", "192.0.2.7", "2001:db8::/32"},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -233,7 +233,7 @@ func TestTokensAreBoundToAddresses(t *testing.T) {
 	if err := n.Authenticate(c, tok.Reveal()); err != nil {
 		t.Fatal(err)
 	}
-	c.Caller.Root = true
+	n.grant(`path "auth/token/create-orphan" { capabilities = ["update"] }`)
 	// Otherwise whoever holds it for a moment inside makes one for outside.
 	if _, child, err := n.CreateToken(t.Context(), c, TokenRequest{Policies: []string{"default"}, Orphan: true, OrphanPath: true}); err != nil || len(child.BoundCIDRs) != 3 {
 		t.Errorf("a child without its parent's bounds: %+v, %v", child, err)
