@@ -22,6 +22,19 @@ func (c *meshed) catchUpBySnapshot(i int) {
 	until(c.t, "it has the snapshot", func() bool { return slices.Equal(c.books[i].read(), c.books[0].read()) })
 }
 
+// leaveUncommitted appends entries to the log of a closed node.
+func (c *meshed) leaveUncommitted(node int, entries uint64) {
+	c.t.Helper()
+	r, err := OpenRecovery(c.stores[node].opts, newBook())
+	must(c.t, err)
+	var leftovers []*raft.Log
+	for i := range entries {
+		leftovers = append(leftovers, &raft.Log{Index: r.found.LastIndex + 1 + i, Term: r.found.LastTerm, Data: []byte("uncommitted")})
+	}
+	must(c.t, r.store.records.StoreLogs(leftovers))
+	must(c.t, r.Close())
+}
+
 func TestASurvivorThatCaughtUpBySnapshot(t *testing.T) {
 	t.Parallel()
 	for name, later := range map[string][]string{"its log ends before the snapshot": nil, "its log goes on after it": {"four"}} {
@@ -66,14 +79,7 @@ func TestALeaderSendsNothingFromBeforeAGap(t *testing.T) {
 	c.all("one")
 	must(t, c.stores[2].Close())
 	// The log of a leader that was cut off: more uncommitted entries than one append carries.
-	r, err := OpenRecovery(c.stores[2].opts, newBook())
-	must(t, err)
-	var leftovers []*raft.Log
-	for i := range uint64(70) {
-		leftovers = append(leftovers, &raft.Log{Index: r.found.LastIndex + 1 + i, Term: r.found.LastTerm, Data: []byte("uncommitted")})
-	}
-	must(t, r.store.records.StoreLogs(leftovers))
-	must(t, r.Close())
+	c.leaveUncommitted(2, 70)
 	for range 80 {
 		c.stores[0].Enqueue([]byte("more"))
 	}
@@ -95,6 +101,29 @@ func TestALeaderSendsNothingFromBeforeAGap(t *testing.T) {
 	must(t, c.stores[2].AddReplica(testContext(t), "node3"))
 	must(t, s.Join(c.roster, c.ca.sign(t, "node3", s.identity.Public)))
 	until(t, "the new node has everything", func() bool { return slices.Equal(b.read(), c.books[0].read()) })
+}
+
+// A follower whose uncommitted entries reach past the snapshot that it installed accepts no appends.
+func TestALaterSnapshotFreesAFollowerWithLongLeftovers(t *testing.T) {
+	t.Parallel()
+	c := newMesh(t, 3)
+	propose(t, c.stores[0], "one")
+	c.all("one")
+	must(t, c.stores[2].Close())
+	c.leaveUncommitted(2, 40)
+	must(t, c.stores[0].Transfer(testContext(t), "node1")) // for a later term
+	until(t, "node1 leads", c.stores[1].Leading)
+	must(t, c.stores[1].Transfer(testContext(t), "node0"))
+	until(t, "node0 leads", c.stores[0].Leading)
+	propose(t, c.stores[0], "two")
+	c.catchUpBySnapshot(2)
+	for range 40 {
+		c.stores[0].Enqueue([]byte("more"))
+	}
+	propose(t, c.stores[0], "past the leftovers")
+	must(t, c.stores[0].Snapshot(testContext(t)))
+	propose(t, c.stores[0], "after")
+	c.all(c.books[0].read()...)
 }
 
 type onlyCommitted struct {
