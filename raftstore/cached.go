@@ -18,6 +18,17 @@ func (c cached) GetLog(index uint64, l *raft.Log) error {
 	return c.LogCache.GetLog(index, l)
 }
 
+// followsSnapshot reports whether the previous entry of an append is the last one of the snapshot,
+// by index and term, and the log begins right after it. Raft 1.7.3 misses that entry in the log and
+// refuses the append, however often the leader sends the snapshot again.
+func (s *Store) followsSnapshot(a *raft.AppendEntriesRequest) bool {
+	if a.PrevLogEntry == 0 || a.PrevLogEntry+1 != s.records.runStart.Load() {
+		return false
+	}
+	metas, err := s.snapshots.List()
+	return err == nil && len(metas) > 0 && metas[0].Index == a.PrevLogEntry && metas[0].Term == a.PrevLogTerm
+}
+
 // StoreLog implements raft.LogStore.
 func (c cached) StoreLog(l *raft.Log) error { return c.StoreLogs([]*raft.Log{l}) }
 

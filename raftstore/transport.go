@@ -19,6 +19,7 @@ type transport struct {
 	streams                streams
 	config                 raft.NetworkTransportConfig
 	mayInstall             func(*raft.InstallSnapshotRequest) error
+	followsSnapshot        func(*raft.AppendEntriesRequest) bool
 	heard                  chan raft.RPC
 	heartbeat              atomic.Pointer[func(raft.RPC)]
 	commits                commits
@@ -29,9 +30,9 @@ type transport struct {
 }
 
 // newTransport hears the members of a port. mayInstall is asked before raft sees a
-// snapshot of the leader.
-func newTransport(s streams, mayInstall func(*raft.InstallSnapshotRequest) error, config raft.NetworkTransportConfig) *transport {
-	t := &transport{streams: s, mayInstall: mayInstall, config: config, heard: make(chan raft.RPC), closing: make(chan struct{})}
+// snapshot of the leader, followsSnapshot before it sees an append.
+func newTransport(s streams, mayInstall func(*raft.InstallSnapshotRequest) error, followsSnapshot func(*raft.AppendEntriesRequest) bool, config raft.NetworkTransportConfig) *transport {
+	t := &transport{streams: s, mayInstall: mayInstall, followsSnapshot: followsSnapshot, config: config, heard: make(chan raft.RPC), closing: make(chan struct{})}
 	t.NetworkTransport = t.over(make(chan net.Conn))
 	t.commits = commits{send: t.NetworkTransport.AppendEntries, work: &t.done}
 	t.done.Go(t.accept)
@@ -130,6 +131,9 @@ func (t *transport) hear(member string, conns chan net.Conn) {
 			switch req := rpc.Command.(type) {
 			case *raft.AppendEntriesRequest: // earlier releases send what raft says
 				req.LeaderCommitIndex = vouchedCommit(req)
+				if t.followsSnapshot(req) {
+					req.PrevLogEntry, req.PrevLogTerm = 0, 0 // checked; raft would look in the log alone
+				}
 			case *raft.InstallSnapshotRequest:
 				if err := t.mayInstall(req); err != nil {
 					rpc.Respond(nil, err)

@@ -1,0 +1,41 @@
+package raftstore
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/hashicorp/raft"
+)
+
+// The first append after a snapshot comes again if its answer was lost, and with other entries
+// from the next leader. Both name an entry that is in the snapshot alone.
+func TestTheFirstAppendAfterASnapshotComesAgain(t *testing.T) {
+	t.Parallel()
+	c, leader := newScripted(t)
+	must(t, c.stores[1].Join(c.roster, c.ca.sign(t, "node1", c.stores[1].identity.Public)))
+	propose(t, c.stores[0], "one")
+	must(t, c.stores[0].Snapshot(testContext(t)))
+	metas, err := c.stores[0].snapshots.List()
+	must(t, err)
+	meta, data, err := c.stores[0].snapshots.Open(metas[0].ID)
+	must(t, err)
+	defer data.Close()
+	first := appendOf(5, meta.Index, meta.Term, meta.Index, "leftover")
+	must(t, leader.InstallSnapshot("node1", "node1", &raft.InstallSnapshotRequest{
+		RPCHeader: first.RPCHeader, SnapshotVersion: meta.Version, Term: 5, LastLogIndex: meta.Index, LastLogTerm: meta.Term,
+		Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex, Size: meta.Size,
+	}, new(raft.InstallSnapshotResponse), data))
+	for i, a := range []*raft.AppendEntriesRequest{
+		first, first,
+		appendOf(6, meta.Index, meta.Term+1, meta.Index+1, "of another history"),
+		appendOf(6, meta.Index, meta.Term, meta.Index+1), // must not commit the leftover
+		appendOf(6, meta.Index, meta.Term, meta.Index+1, "two"),
+	} {
+		var answer raft.AppendEntriesResponse
+		must(t, leader.AppendEntries("node1", "node1", a, &answer))
+		if answer.Success != (a.PrevLogTerm == meta.Term) {
+			t.Fatalf("append %d: success is %v", i, answer.Success)
+		}
+	}
+	until(t, "it has what is committed", func() bool { return slices.Equal(c.books[1].read(), []string{"one", "two"}) })
+}
