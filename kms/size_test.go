@@ -60,7 +60,9 @@ func TestASealedNodeKeepsNoStateAlive(t *testing.T) {
 	n := newNode(t)
 	n.key("web", "ed25519")
 	mount := weak.Make(n.view.Load().Mount("transit/")) // every state so far holds it
-	if err := n.Seal(n.rootCall("sys/seal")); err != nil {
+	c := n.rootCall("sys/seal")
+	defer runtime.KeepAlive(c) // as the request does, until it has answered
+	if err := n.Seal(c); err != nil {
 		t.Fatal(err)
 	}
 	for range 500 {

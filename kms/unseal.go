@@ -9,6 +9,7 @@ import (
 	"github.com/signet-kms/signet/internal/wall"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 )
@@ -172,8 +173,18 @@ func (s *Service) Seal(c *Call) error {
 		s.waiting.held.Store(true) // also against an unattended unseal that is under way
 		s.waiting.say("an operator sealed this node: unseal it with shares, or start it again")
 	}
+	c.releaseState()
 	err = s.sealNow()
 	return firstError(err, s.close(a, err))
+}
+
+// releaseState leaves the call that seals an empty state with the index for its answer.
+// The real one would survive the seal's collection, in clear, and marking it would take
+// as long as encrypting it.
+func (c *Call) releaseState() {
+	empty := &view{State: state.New(), acls: &aclCache{}, issuers: &issuerCache{}}
+	empty.Index = c.view.Index
+	c.view, c.known = empty, empty
 }
 
 // sealNow seals an unsealed node. The caller holds the ceremony's lock.
