@@ -85,6 +85,7 @@ func TestSealAndForgetLetGoOfClearKeys(t *testing.T) {
 		t.Errorf("%d entries after Forget, want 3", n)
 	}
 	k.Seal()
+	Collect()
 	for name, p := range map[string]weak.Pointer[secret]{"forgotten": forgotten, "ec": ec, "ed": ed, "aes": aes} {
 		if p.Value() != nil {
 			t.Errorf("%s is still reachable", name)
