@@ -66,3 +66,18 @@ func TestAVerdictIsWithheldWhenItsTokenStopsBeingActive(t *testing.T) {
 		})
 	}
 }
+
+func TestARevocationTellsNothingToAnotherAudience(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	n.issuer("acme", "", `{}`)
+	out, err := n.SignJWT(n.rootCall("jwt/sign/acme/access"), "acme", "access", []JWTRequest{{Subject: ptr("u"), Audience: []string{"a"}}}, nil, false)
+	n.succeeds(err)
+	c := n.basicCall("jwt/introspect/acme", AppRoleChange{})
+	n.application("shop", ApplicationChange{Metadata: map[string]string{AudienceMetadata: "b"}})
+	if answer := n.introspect(c, string(out[0].Token), ""); answer != `{"active":false}` {
+		t.Fatal(answer)
+	}
+	n.mustRevoke("acme", JWTRevocation{Subject: "u"})
+	n.wantConfirm(c, "a revocation", nil)
+}

@@ -63,6 +63,7 @@ func (s *Service) IntrospectJWT(c *Call, issuer string, f JWTForm) ([]byte, erro
 		}
 		if t.reason == jose.ReasonNone && !c.mayBeShown(t.claims) {
 			t.reason = jose.ReasonWrongAudience
+			w.active, c.read = nil, nil // a withheld answer would tell that the token was active
 		}
 		a.Record.Alg, a.Record.Input = i.Alg, s.hashOf(hashToken, i.UUID, []byte(f.Token))
 		a.Record.KID, a.Record.KeyVersion, a.Record.JTI = t.kid(), t.number(), t.jti()

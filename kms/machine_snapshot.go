@@ -98,6 +98,9 @@ func (s *machineSnapshot) WriteTo(w io.Writer) (int64, error) {
 		}
 	}
 	for _, e := range s.tail {
+		if s.closed != nil && s.closed.Load() {
+			return fw.n, raftstore.ErrClosed
+		}
 		fw.field(fieldEntry, append(binary.AppendUvarint(nil, e.index), e.data...))
 	}
 	fw.field(fieldEnd, nil)
