@@ -107,7 +107,7 @@ func TestAUsedJoinTokenChangesNothing(t *testing.T) {
 		})
 	}
 	proof := func(csr []byte) []byte {
-		return joinProof(t, token, "n2", incarnation, string(csr), address, n.URL(), "\x00\x00\x00\x00\x00\x00\x00\x02")
+		return joinProof(t, token, "n2", incarnation, string(csr), address, n.URL(), "\x00\x00\x00\x00\x00\x00\x00\x03")
 	}
 	stranger, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
