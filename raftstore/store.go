@@ -165,7 +165,7 @@ func (s *Store) openTransport() (err error) {
 		return err
 	}
 	s.peers = newPeers(s.port, s.leases)
-	t := newTransport(streams{s.port}, s.mayInstall, s.followsSnapshot, raft.NetworkTransportConfig{
+	t := newTransport(s, raft.NetworkTransportConfig{
 		Logger: newQuiet(s.log), MaxPool: 3, Timeout: rpcTimeout,
 		MaxRPCsInFlight: 1, // no pipelines, which may lock up for good: see DESIGN.md
 	})

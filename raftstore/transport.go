@@ -18,8 +18,7 @@ type transport struct {
 	*raft.NetworkTransport // to the others; nobody calls in on it
 	streams                streams
 	config                 raft.NetworkTransportConfig
-	mayInstall             func(*raft.InstallSnapshotRequest) error
-	followsSnapshot        func(*raft.AppendEntriesRequest) bool
+	store                  *Store // is asked about requests before raft sees them
 	heard                  chan raft.RPC
 	heartbeat              atomic.Pointer[func(raft.RPC)]
 	commits                commits
@@ -29,10 +28,9 @@ type transport struct {
 	done    sync.WaitGroup
 }
 
-// newTransport hears the members of a port. mayInstall is asked before raft sees a
-// snapshot of the leader, followsSnapshot before it sees an append.
-func newTransport(s streams, mayInstall func(*raft.InstallSnapshotRequest) error, followsSnapshot func(*raft.AppendEntriesRequest) bool, config raft.NetworkTransportConfig) *transport {
-	t := &transport{streams: s, mayInstall: mayInstall, followsSnapshot: followsSnapshot, config: config, heard: make(chan raft.RPC), closing: make(chan struct{})}
+// newTransport hears the members of the port of a store.
+func newTransport(s *Store, config raft.NetworkTransportConfig) *transport {
+	t := &transport{streams: streams{s.port}, store: s, config: config, heard: make(chan raft.RPC), closing: make(chan struct{})}
 	t.NetworkTransport = t.over(make(chan net.Conn))
 	t.commits = commits{send: t.NetworkTransport.AppendEntries, work: &t.done}
 	t.done.Go(t.accept)
@@ -116,7 +114,7 @@ func (t *transport) hear(member string, conns chan net.Conn) {
 	from.SetHeartbeatHandler(func(rpc raft.RPC) { // past requests that wait for the disk
 		if fn := t.heartbeat.Load(); !honest(rpc) {
 			return
-		} else if fn != nil && *fn != nil {
+		} else if fn != nil && *fn != nil && t.store.followsIn(rpc.Command.(*raft.AppendEntriesRequest).Term) {
 			(*fn)(rpc)
 			return
 		}
@@ -131,11 +129,11 @@ func (t *transport) hear(member string, conns chan net.Conn) {
 			switch req := rpc.Command.(type) {
 			case *raft.AppendEntriesRequest: // earlier releases send what raft says
 				req.LeaderCommitIndex = vouchedCommit(req)
-				if t.followsSnapshot(req) {
+				if t.store.followsSnapshot(req) {
 					req.PrevLogEntry, req.PrevLogTerm = 0, 0 // checked; raft would look in the log alone
 				}
 			case *raft.InstallSnapshotRequest:
-				if err := t.mayInstall(req); err != nil {
+				if err := t.store.mayInstall(req); err != nil {
 					rpc.Respond(nil, err)
 					continue
 				}
@@ -145,6 +143,14 @@ func (t *transport) hear(member string, conns chan net.Conn) {
 			return
 		}
 	}
+}
+
+// followsIn reports whether this node is a follower in that term. Only then may a heartbeat
+// bypass raft's main loop. Any other changes role or term, and raft 1.7.3 does that while the
+// loop of a deposed leader still appends entries, which then carry the new leader's term.
+func (s *Store) followsIn(term uint64) bool {
+	r := s.raft.Load()
+	return r != nil && r.CurrentTerm() == term && r.State() == raft.Follower
 }
 
 // speaksFor refuses what is not said in a member's own name. Both of its names are asked,

@@ -57,3 +57,22 @@ func TestNobodySpeaksForAnotherMember(t *testing.T) {
 	propose(t, c.stores[0], "after")
 	c.all("before", "after")
 }
+
+// A leader that hears a heartbeat of the next one writes no entry under that one's term:
+// the two logs would seem to match, and differ.
+func TestADeposedLeaderWritesNothingInTheNewTerm(t *testing.T) {
+	c := newMesh(t, 3)
+	propose(t, c.stores[0], "before")
+	c.all("before")
+	old := c.stores[0]
+	heartbeat := &raft.AppendEntriesRequest{
+		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("node2"), Addr: []byte("node2")}, Term: old.Term() + 9,
+	}
+	must(t, c.stores[2].transport.(*transport).NetworkTransport.AppendEntries("node0", "node0", heartbeat, new(raft.AppendEntriesResponse)))
+	_ = old.raft.Load().Apply([]byte("late"), 0).Error()
+	var last raft.Log
+	must(t, old.records.GetLog(old.LastIndex(), &last))
+	if last.Term == heartbeat.Term {
+		t.Errorf("entry %d, %q, has the term of another leader", last.Index, last.Data)
+	}
+}
