@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,6 +53,16 @@ const maxFailures = 20
 // run loads t with the exchanges, over and over. It returns an error if nothing
 // could be measured; requests that failed are counted in the result.
 func (l load) run(ctx context.Context, t target, exchanges []exchange) (result, error) {
+	for ; ; l.length *= 4 { // a busy machine may answer nothing in a short time
+		if r, err := l.runOnce(ctx, t, exchanges); !errors.Is(err, errTooShort) || l.length == 0 || l.length >= 5*time.Second {
+			return r, err
+		}
+	}
+}
+
+var errTooShort = errors.New("no request was answered: the time was too short")
+
+func (l load) runOnce(ctx context.Context, t target, exchanges []exchange) (result, error) {
 	return l.runAll(ctx, []target{t}, [][]exchange{exchanges})
 }
 
@@ -155,8 +164,11 @@ func sum(workers []*worker, ops int64, cpu time.Duration, begin time.Time, took 
 			}
 		}
 	}
+	if ops == 0 && r.First == "" {
+		return r, errTooShort
+	}
 	if ops == 0 {
-		return r, fmt.Errorf("no request was answered: %s", cmp.Or(r.First, "the time was too short"))
+		return r, fmt.Errorf("no request was answered: %s", r.First)
 	}
 	slices.Sort(latencies)
 	r.CPU = micros(cpu) / float64(ops)

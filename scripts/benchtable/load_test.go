@@ -75,12 +75,7 @@ func TestEveryOperationIsMeasured(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", o.name, err)
 		}
-		quick := quickLoad()
-		r, err := quick.run(t.Context(), floor, exchanges)
-		for err != nil && quick.length < 5*time.Second { // a busy machine answers nothing in so short a time
-			quick.length *= 4
-			r, err = quick.run(t.Context(), floor, exchanges)
-		}
+		r, err := quickLoad().run(t.Context(), floor, exchanges)
 		if err != nil || r.Errors != 0 || r.First != "" || r.Ops < 1 || r.P50 <= 0 || r.P99 < r.P50 || r.CPU < 0 || r.Rate <= 0 {
 			t.Errorf("%s: %+v, %v", o.name, r, err)
 		}
