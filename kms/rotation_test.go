@@ -52,6 +52,23 @@ func TestNothingIsEarlyByAClockThatIsSetAhead(t *testing.T) {
 	}
 }
 
+// After a suspension the wall clock has passed the step and the monotonic clock has not.
+func TestOnlyARotationFollowsTheWallClockAlone(t *testing.T) {
+	now := time.Now()
+	for _, step := range []state.Step{state.StepRotate, state.StepActivate, state.StepUnpublish} {
+		for _, steady := range []bool{false, true} {
+			d := &state.Due{Step: step, At: now.UnixNano(), Key: &state.Key{}}
+			w := waits{{step, d.Key.ID(), 0, d.At}: {now, time.Hour}}
+			if got := w.ready(d, now, 0, steady); got != (steady && step == state.StepRotate) {
+				t.Errorf("%s, steady %v: ready %v", step, steady, got)
+			}
+			if w.ready(d, now.Add(-time.Second), 0, steady) {
+				t.Errorf("%s, steady %v: ready before its time", step, steady)
+			}
+		}
+	}
+}
+
 // A step waits for what a node did that had not heard of its announcement: from when this
 // process saw it, or, where it saw it late, from the command's time and a minute.
 func TestAStepWaitsForThoseWhoHadNotHeard(t *testing.T) {

@@ -37,6 +37,16 @@ func (w waits) over(d *state.Due, now time.Time, known int64) bool {
 	return w.left(d, now, known) <= 0
 }
 
+// ready reports whether d is carried out now. Activation and removal need both clocks, and a
+// steady one. A rotation only publishes a version, so a steady wall clock is enough: the
+// monotonic clock stands still while a machine is suspended.
+func (w waits) ready(d *state.Due, now time.Time, known int64, steady bool) bool {
+	if d.Step == state.StepRotate {
+		return w.over(d, now, known) || steady && now.UnixNano() >= d.At
+	}
+	return w.over(d, now, known) && steady
+}
+
 // left is how long it is until d, by the wall clock now and by what has passed here. A
 // command's time is from before it was committed, on a slow disk long before, and a node
 // that is cut off hears of it when its lease has run out: so what d waits for is counted
@@ -71,7 +81,11 @@ func heard(d *state.Due) time.Duration { return raftstore.LongestLease + time.Du
 func (w waits) watch(v *view) (next int64) {
 	now := wall.Now()
 	v.Dues(func(d state.Due) {
-		if at := now.Add(w.left(&d, now, v.Time)).UnixNano(); next == 0 || at < next {
+		at := now.Add(w.left(&d, now, v.Time)).UnixNano()
+		if d.Step == state.StepRotate {
+			at = d.At
+		}
+		if next == 0 || at < next {
 			next = at
 		}
 	})
@@ -122,7 +136,7 @@ func (s *Service) stepsDue(ctx context.Context, w waits) (next int64) {
 }
 
 func (s *Service) stepDue(ctx context.Context, v *view, w waits, d *state.Due) {
-	if !w.over(d, wall.Now(), v.Time) || d.Step != state.StepRotate && !s.clock.steady() {
+	if !w.ready(d, wall.Now(), v.Time, s.clock.steady()) {
 		return
 	}
 	var err error

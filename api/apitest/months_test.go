@@ -47,7 +47,7 @@ func TestThreeMonths(t *testing.T) {
 		check("token of 32 days", n.Get("auth/token/lookup-self", ordinary).Status == 200, today < 32)
 		check("renewal of the periodic token", n.Post("auth/token/renew-self", periodic, nil).Status, 200)
 		check("key version", versions(t, n), 1+today/30)
-		check("issuer version", n.Get("jwt/issuers/acme", n.Root()).At("data", "active_version"), 1) // its period is a timer, which no leap shortens
+		check("issuer version", n.Get("jwt/issuers/acme", n.Root()).At("data", "active_version"), 1+today/30)
 		check("barrier key version", n.Get("sys/key-status", n.Root()).At("data", "term"), 1+today/90)
 		check("certificate warning", strings.Contains(n.Log(), "certificate expires soon"), today >= 60)
 		check("certificate error", strings.Contains(n.Log(), "certificate has expired"), today > 70)
