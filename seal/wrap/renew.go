@@ -70,6 +70,7 @@ type tokenInfo struct {
 	CreationTTL int64  `json:"creation_ttl"`
 	ExplicitMax int64  `json:"explicit_max_ttl"`
 	Period      int64  `json:"period"`
+	NumUses     int64  `json:"num_uses"` // remaining; 0 without a limit, negative after the last
 	Role        string `json:"role"`
 	Renewable   bool   `json:"renewable"`
 	Orphan      bool   `json:"orphan"`
@@ -155,6 +156,8 @@ func (r *renewer) warning(i tokenInfo) string {
 	switch {
 	case i.expires() && !i.Renewable:
 		return "its token is not renewable" + replaceToken
+	case i.NumUses != 0:
+		return "its token has a limit of uses, which renewals use up" + replaceToken
 	case r.capped:
 		return "the last renewal gave its token less time than before, so it is nearing its maximum lifetime" + replaceToken
 	case i.ExplicitMax > 0:

@@ -35,6 +35,7 @@ func TestRenewalWarnings(t *testing.T) {
 		"not renewable":      {`"ttl":100`, []int{-500}, "not renewable", 50 * time.Second},
 		"not periodic":       {plain, []int{600}, "not periodic", 300 * time.Second},
 		"explicit maximum":   {plain + `,"period":600,"explicit_max_ttl":9000`, []int{600}, "explicit_max_ttl", 300 * time.Second},
+		"limit of uses":      {plain + `,"period":600,"num_uses":19`, []int{600}, "limit of uses", 300 * time.Second},
 		"child":              {`"ttl":100,"period":600,"renewable":true`, []int{600}, "not an orphan", 300 * time.Second},
 		"capped at once":     {plain + `,"role":"r"`, []int{100}, "less time than before", 50 * time.Second},
 		"capped later":       {plain + `,"role":"r"`, []int{600, 400, 399}, "less time than before", 200 * time.Second},
