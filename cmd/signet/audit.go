@@ -43,7 +43,7 @@ gaps, and a seq that two files have must be the same line in both.
 
 It ends with 4 if something is damaged or missing. It cannot tell a record from one
 that somebody has rewritten in good form.`,
-		Example: "  signet audit verify /var/lib/signet/audit\n  signet audit verify /var/log/signet /var/log/signet/audit.log.*",
+		Example: "  signet audit verify /var/lib/signet/audit\n  signet audit verify /var/log/signet /var/log/signet/audit.log?*",
 		Args: func(cmd *cobra.Command, args []string) error {
 			return exactly("DIRECTORY")(cmd, args[:min(1, len(args))])
 		},

@@ -40,6 +40,11 @@ func verifyAuditLog(ctx context.Context, c *cli, dir string, copies []string) er
 	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
 		return usageError(dir+" is no directory", "name the directory first: signet audit verify "+filepath.Dir(dir))
 	}
+	for _, path := range copies {
+		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+			return &advice{err, []string{"the arguments after the directory are copies such as logrotate makes; without copies, name the directory alone"}}
+		}
+	}
 	interrupted := func([]byte, audit.Parsed) error { return ctx.Err() }
 	r, err := audit.Verify(dir, copies, interrupted)
 	if err == nil && r.Rotated && len(r.Missing) > 0 {
