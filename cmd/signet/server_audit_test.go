@@ -39,6 +39,8 @@ func TestTheAuditBlock(t *testing.T) {
 		`rotate_every = "1w"`:    {RotateEvery: 7 * day},
 		`keep_for = "90 days"`:   {KeepFor: 90 * day},
 		`keep_for = "2160h"`:     {KeepFor: 90 * day},
+		`keep_for = "48 hours"`:  {KeepFor: 2 * day},
+		`rotate_every = "24H"`:   {RotateEvery: day},
 		`keep_for = "7y"`:        {KeepFor: 7 * 366 * day},
 	} {
 		if got, err := read(line); err != nil || !reflect.DeepEqual(got, want) {

@@ -9,10 +9,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/internal/wall"
 	"github.com/signet-kms/signet/raftstore"
+	"github.com/signet-kms/signet/seal/wrap"
 )
 
 // checkConfig is `signet server --check`: it reads the configuration and the files that it
@@ -35,7 +37,11 @@ func checkConfig(f serverFlags, stdout io.Writer) error {
 
 // checkFiles looks at the files that the configuration names.
 func (c *serverConfig) checkFiles() error {
-	found := []error{c.refuseDevData(), c.checkNodeID(), c.checkDirectory("data_dir", c.DataDir), c.checkDirectory("path", c.Audit.Path)}
+	dataDir := c.checkDirectory("data_dir", c.DataDir)
+	found := []error{c.refuseDevData(), c.checkNodeID(), dataDir}
+	if dataDir == nil || filepath.Dir(c.Audit.Path) != filepath.Clean(c.DataDir) { // else it is the same mistake
+		found = append(found, c.checkDirectory("path", c.Audit.Path))
+	}
 	if l := c.listener; !l.TLSDisable && l.TLSCertFile != "" && l.TLSKeyFile != "" {
 		err := c.readyTLS()
 		if err == nil { // a node does start with an expired one, which can be replaced while it runs
@@ -63,7 +69,7 @@ func (c *serverConfig) checkFiles() error {
 		if s.TokenFile == "" {
 			continue
 		}
-		if _, err := readPrivate(s.TokenFile); err != nil {
+		if err := wrap.CheckTokenFile(s.TokenFile); err != nil {
 			found = append(found, wrongIn("seal", s.Kind, "token_file", "%w", err))
 		}
 	}
@@ -79,9 +85,12 @@ func (c *serverConfig) checkNodeID() error {
 	return wrong("node_id", "the data directory belongs to the node %q, whose id stays: write that, or leave node_id out", id)
 }
 
-// checkDirectory refuses what is there and is no directory.
+// checkDirectory refuses a path that is a file or lies below one.
 func (c *serverConfig) checkDirectory(field, path string) error {
-	if info, err := os.Stat(path); err == nil && !info.IsDir() {
+	switch info, err := os.Stat(path); {
+	case errors.Is(err, syscall.ENOTDIR):
+		return wrong(field, "%w", err)
+	case err == nil && !info.IsDir():
 		return wrong(field, "%s is no directory", path)
 	}
 	return nil

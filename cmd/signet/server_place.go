@@ -42,7 +42,10 @@ func misread(err error) []error {
 	var out []error
 	for _, d := range all {
 		text := strings.TrimSuffix(strings.ReplaceAll(d.Detail, "\n", " "), ".")
-		if d.Summary == "Variables not allowed" {
+		switch d.Summary {
+		case "Missing newline after argument":
+			text = `each field needs a line of its own, and a value such as "64MiB" or "24h" needs quotes`
+		case "Variables not allowed":
 			text = "a text stands in quotes, such as \"n1\""
 		}
 		out = append(out, &placed{d.Subject.Filename, d.Subject.Start.Line, fmt.Errorf("%s; %s", strings.ToLower(d.Summary), text)})

@@ -36,14 +36,18 @@ func parseSize(text string) (int64, error) {
 	return int64(size), nil
 }
 
-// parseAge reads a duration of at least a second, as Go writes it or in days, weeks
+// parseAge reads a duration of at least a second, as Go writes it or in hours, days, weeks
 // or years. A year has 366 days, so that nothing is kept too short.
 func parseAge(text string) (time.Duration, error) {
-	days := map[string]float64{"d": 1, "day": 1, "days": 1, "w": 7, "week": 7, "weeks": 7, "y": 366, "year": 366, "years": 366}
+	const day, week, year = 24, 7 * 24, 366 * 24
+	hours := map[string]float64{
+		"h": 1, "hour": 1, "hours": 1, "d": day, "day": day, "days": day,
+		"w": week, "week": week, "weeks": week, "y": year, "year": year, "years": year,
+	}
 	number, unit, ok := splitUnit(text)
 	d, err := time.ParseDuration(text)
-	if n := number * days[unit]; n > 0 && n <= 200*366 {
-		d, err = time.Duration(n*float64(24*time.Hour)), nil
+	if n := number * hours[unit]; n > 0 && n <= 200*year {
+		d, err = time.Duration(n*float64(time.Hour)), nil
 	}
 	if !ok || err != nil || d < time.Second {
 		return 0, errors.New(`is no duration such as "12h" or "90d"; for the default leave the field out`)

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"strings"
+	"syscall"
 
 	"github.com/signet-kms/signet/client/savedtext"
 )
@@ -31,7 +32,7 @@ func (t token) read() (string, error) {
 	if t.hidden != nil {
 		return t.hidden(), nil
 	}
-	f, err := os.Open(t.file)
+	f, err := os.OpenFile(t.file, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe must not block
 	if err != nil {
 		return "", err
 	}
@@ -62,6 +63,12 @@ func (t token) read() (string, error) {
 		return "", fmt.Errorf("%s holds no token: one line of printable characters", t.file)
 	}
 	return text, nil
+}
+
+// CheckTokenFile returns the error that a transit seal would get from reading its token at path.
+func CheckTokenFile(path string) error {
+	_, err := token{file: path}.read()
+	return err
 }
 
 func goodToken(s string) bool {
