@@ -78,6 +78,11 @@ const behindFor = 250 * time.Millisecond
 // it has it in a moment. Errors: ErrSealed, ErrNoLease, ErrNoLeader.
 func (s *Service) asNewAsItsLease(v *view) (*view, error) {
 	err := s.mayServe(v)
+	if errors.Is(err, raftstore.ErrNoLease) && s.store.Leading() {
+		s.awaitOwnLease()
+		v = s.view.Load()
+		err = s.mayServe(v)
+	}
 	if errors.Is(err, raftstore.ErrBehind) && s.catchUpWithLease() {
 		v = s.view.Load()
 		err = s.mayServe(v)
@@ -86,6 +91,14 @@ func (s *Service) asNewAsItsLease(v *view) (*view, error) {
 		return nil, s.whyNotServing()
 	}
 	return v, nil
+}
+
+// awaitOwnLease waits for one renewal. A new leader drops the lease of its predecessor, and has
+// its own one round trip later.
+func (s *Service) awaitOwnLease() {
+	ctx, cancel := context.WithTimeout(context.Background(), behindFor)
+	defer cancel()
+	_, _ = s.store.Leases().Fence(ctx) // the caller checks the lease
 }
 
 // catchUpWithLease waits until this node's state is as new as its lease demands.

@@ -136,7 +136,9 @@ func (s *Service) stepsDue(ctx context.Context, w waits) (next int64) {
 }
 
 func (s *Service) stepDue(ctx context.Context, v *view, w waits, d *state.Due) {
-	if !w.ready(d, wall.Now(), v.Time, s.clock.steady()) {
+	now := wall.Now()
+	s.lookAtClock() // after now: a jump in it is noticed
+	if !w.ready(d, now, v.Time, s.clock.steady()) {
 		return
 	}
 	var err error

@@ -214,6 +214,20 @@ func (c *Cluster) Leader() *Node {
 	return leader
 }
 
+// TransferTo makes n the leader, and waits until it has committed a write and all nodes serve.
+func (c *Cluster) TransferTo(n *Node) {
+	c.t.Helper()
+	c.Eventually(n.id+" leads", func() bool {
+		leader := c.Leader()
+		if leader != n {
+			leader.Post("sys/step-down", n.root, map[string]any{"server_id": n.id})
+		}
+		return leader == n
+	})
+	n.Must("auth/approle/tidy/secret-id", nil)
+	c.Settle()
+}
+
 // Followers are the running nodes that do not lead.
 func (c *Cluster) Followers() []*Node {
 	c.t.Helper()

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 )
 
 // errDown is what Send returns between two processes.
@@ -118,10 +119,22 @@ func (n *Node) Post(path, token string, body any) Reply {
 	return n.Do(http.MethodPost, path, token, body)
 }
 
-// Must is Post as root that expects success.
+// DoRetrying is Do that repeats the request for up to 30 s while the node answers no_lease or
+// no_leader, as clients do. Both say that nothing happened, and a busy machine causes them.
+func (n *Node) DoRetrying(method, path, token string, body any) Reply {
+	n.t.Helper()
+	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+		r := n.Do(method, path, token, body)
+		if r.Status != http.StatusServiceUnavailable || r.Code() != "no_lease" && r.Code() != "no_leader" || time.Now().After(deadline) {
+			return r
+		}
+	}
+}
+
+// Must posts as root with DoRetrying, and expects success.
 func (n *Node) Must(path string, body any) Reply {
 	n.t.Helper()
-	r := n.Post(path, n.root, body)
+	r := n.DoRetrying(http.MethodPost, path, n.root, body)
 	if r.Status >= 300 {
 		n.t.Fatalf("POST %s: %s", path, r)
 	}

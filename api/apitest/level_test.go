@@ -64,9 +64,7 @@ func TestRollingUpgrade(t *testing.T) {
 	// The lead goes to a node of each kind, and nothing is known of what the others
 	// know but what they say.
 	for _, n := range []*apitest.Node{c.Nodes[2], c.Nodes[0]} {
-		if c.Leader() != n {
-			wantStatus(t, c.Leader().Post("sys/step-down", root, asked(n.ID())), 204)
-		}
+		c.TransferTo(n)
 		load.goesOnFor(30)
 		wantError(t, limit(c.Nodes[1]), 400, "cluster_level")
 	}

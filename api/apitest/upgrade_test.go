@@ -56,10 +56,7 @@ type everyWrite struct {
 func (w *everyWrite) under(leader *apitest.Node) {
 	t, c := w.t, w.c
 	t.Helper()
-	if c.Leader() != leader {
-		wantStatus(t, c.Leader().Post("sys/step-down", leader.Root(), asked(leader.ID())), 204)
-		c.Settle()
-	}
+	c.TransferTo(leader)
 	w.round++
 	for i, route := range w.routes {
 		if route.pattern == "sys/migrate-seal" {
@@ -73,7 +70,7 @@ func (w *everyWrite) under(leader *apitest.Node) {
 			w.number++
 			what := method + " " + route.pattern + " at " + n.ID() + " while " + leader.ID() + " leads"
 			request := prepare(t, n, route, method, w.number)
-			answer := n.Do(method, request.path, request.token, request.body)
+			answer := n.DoRetrying(method, request.path, request.token, request.body)
 			if code := answer.Code(); answer.Status > 299 && code != "unsupported_path" && code != "cluster_level" { // new in this release
 				t.Errorf("%s: %s", what, answer)
 			}
