@@ -16,8 +16,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Bounds of a run: above them the client measures itself, or a mistyped zero
-// keeps a server busy for a day.
+// Limits on the flags. Beyond them the benchmark would measure the client instead of the server, or
+// an extra zero would keep a server busy for a day.
 const (
 	maxBenchDuration    = time.Hour
 	maxBenchConcurrency = 1024
@@ -39,29 +39,29 @@ type benchOptions struct {
 func newBenchCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "bench OPERATION", Short: "measure how fast the server answers", Args: exactly("OPERATION"),
-		Long: `Repeats an operation for a while and prints how many were done and how long each
-took. The operations are:
+		Long: `Repeats an operation for a fixed time and prints throughput and latency.
+The operations are:
 ` + benchOpHelp() + `
 
-The first operation of each worker opens its connection, is checked (a signature
-verifies, a plaintext comes back) and is not counted. With --rate, an operation
-that had to begin late counts from when it was due. Errors are counted by code and
-stop nothing, unless nothing succeeds. Ctrl-C ends it early. It exits with 1 if more
+Each worker's first operation opens its connection, is verified, and is not
+counted. With --rate, the latency of a delayed operation is measured from its
+scheduled start. Errors are counted by code and do not stop the run, unless every
+first operation fails. Ctrl-C ends the run early. The exit code is 1 if more
 operations fail than succeed.
 
-Every operation is a real one: it writes an audit record on the server, and
-uses up encryptions of the key.`,
+The operations are real: each writes an audit record on the server, and
+encryptions count against the key's limit.`,
 		Example: "  signet bench sign --key web --duration 10s --concurrency 16\n  signet bench encrypt --key box --batch 100 --size 1024 -o json",
 	}
 	var o benchOptions
 	f := cmd.Flags()
 	mount := mountFlag(cmd)
 	f.StringVar(&o.key, "key", "", "`name` of the key")
-	f.DurationVar(&o.duration, "duration", 10*time.Second, "how long, up to 1h")
-	f.IntVar(&o.concurrency, "concurrency", 1, "`N` operations at the same time, up to 1024")
-	f.IntVar(&o.batch, "batch", 0, "send `N` inputs an operation as a batch, up to 1000 (0: one, without a batch)")
-	f.IntVar(&o.size, "size", 32, "`bytes` of each input")
-	f.Float64Var(&o.rate, "rate", 0, "at most `N` operations a second (0: as fast as the server answers)")
+	f.DurationVar(&o.duration, "duration", 10*time.Second, "length of the run, up to 1h")
+	f.IntVar(&o.concurrency, "concurrency", 1, "`N` concurrent operations, up to 1024")
+	f.IntVar(&o.batch, "batch", 0, "send batches of `N` inputs, up to 1000 (0: no batching)")
+	f.IntVar(&o.size, "size", 32, "`bytes` per input")
+	f.Float64Var(&o.rate, "rate", 0, "at most `N` operations per second (0: unlimited)")
 	hashFlags(cmd, &o.sign)
 	o.token.flags(cmd)
 	return c.printing(cmd, func(ctx context.Context, args []string) error {
@@ -74,7 +74,7 @@ uses up encryptions of the key.`,
 	})
 }
 
-// check returns the operation, if the options go with it.
+// check looks up the named operation and validates the options against it.
 func (o *benchOptions) check(cmd *cobra.Command, name string) (benchOp, error) {
 	op, ok := benchOpNamed(name)
 	wrong := ""
@@ -91,8 +91,8 @@ func (o *benchOptions) check(cmd *cobra.Command, name string) (benchOp, error) {
 		wrong = "--issuer or --profile is missing"
 	case o.mount == "":
 		wrong = "--mount is empty"
-	case op.refuses(cmd) != "":
-		wrong = name + " takes no --" + op.refuses(cmd)
+	case op.unsupportedFlag(cmd) != "":
+		wrong = name + " takes no --" + op.unsupportedFlag(cmd)
 	case o.duration <= 0 || o.duration > maxBenchDuration:
 		wrong = fmt.Sprintf("--duration is up to %v, not %v", maxBenchDuration, o.duration)
 	case o.concurrency < 1 || o.concurrency > maxBenchConcurrency:
@@ -101,7 +101,7 @@ func (o *benchOptions) check(cmd *cobra.Command, name string) (benchOp, error) {
 		wrong = fmt.Sprintf("--batch is up to %d, not %d", wire.MaxBatch, o.batch)
 	case o.size < 0 || o.size > maxInput/2/max(o.batch, 1):
 		wrong = fmt.Sprintf("--size is up to %d with this --batch, not %d", maxInput/2/max(o.batch, 1), o.size)
-	case o.rate != 0 && !(o.rate >= minBenchRate && o.rate <= maxBenchRate): // NaN is neither
+	case o.rate != 0 && !(o.rate >= minBenchRate && o.rate <= maxBenchRate): // also rejects NaN
 		wrong = fmt.Sprintf("--rate is %v to %d, or 0 for none, not %v", minBenchRate, maxBenchRate, o.rate)
 	}
 	if wrong != "" {
@@ -110,9 +110,9 @@ func (o *benchOptions) check(cmd *cobra.Command, name string) (benchOp, error) {
 	return op, nil
 }
 
-// refuses returns a flag that was given and does not go with the operation.
-func (op benchOp) refuses(cmd *cobra.Command) string {
-	needs := map[string]takes{
+// unsupportedFlag returns a flag that was set but does not apply to op, or "".
+func (op benchOp) unsupportedFlag(cmd *cobra.Command) string {
+	needs := map[string]benchFlagSet{
 		"mount": takesMount, "key": takesKey, "size": takesSize, "batch": takesBatch,
 		"hash": takesHash, "padding": takesHash, "marshaling": takesHash,
 		"issuer": takesToken, "profile": takesToken, "sub": takesToken, "aud": takesToken,
@@ -151,27 +151,25 @@ func (c *cli) bench(ctx context.Context, op benchOp, o benchOptions) error {
 	if err != nil {
 		return err
 	}
-	run := benchRun{work: work, duration: o.duration, concurrency: o.concurrency, warn: func(text string) { c.note("warning: " + text) }}
-	if o.rate > 0 {
-		run.interval = time.Duration(float64(time.Second) / o.rate)
-	}
-	progress, wipe := progressTo(c.stderr, &run)
-	err = run.run(ctx, progress)
+	run := newBenchRun(work, o, func(text string) { c.note("warning: " + text) })
+	progress, wipe := progressTo(c.stderr, run)
+	run.OnProgress = progress
+	err = run.Execute(ctx)
 	wipe()
 	if err != nil {
 		return err
 	}
 	report.Interrupted = ctx.Err() != nil
-	report.measured(&run)
+	report.addResults(run)
 	if err := c.emit(&report, report.table()); err != nil {
 		return err
 	}
-	return report.verdict(cmp.Or(run.first, ctx.Err(), errNothingMeasured), c.note)
+	return report.failure(cmp.Or(run.FirstError, ctx.Err(), errNothingMeasured), c.note)
 }
 
-// verdict is first if nothing succeeded, or less than failed: what was measured then
-// is not the operation.
-func (b *benchReport) verdict(first error, note func(string)) error {
+// failure returns the error first if no operation succeeded or most failed, because the figures
+// then describe errors and not the operation. Otherwise it returns nil.
+func (b *benchReport) failure(first error, note func(string)) error {
 	if b.Operations > 0 && b.Operations >= b.ErrorCount {
 		return nil
 	}
@@ -183,8 +181,8 @@ func (b *benchReport) verdict(first error, note func(string)) error {
 
 var errNothingMeasured = errors.New("no operation ended in time: give a longer --duration")
 
-// benchClient returns a client that repeats nothing, so that each failure is
-// seen, keeps a connection for each worker, and reads the token once.
+// benchClient returns a client that never retries, so that every failure is counted. It keeps one
+// connection per worker and reads the token only once.
 func benchClient(ctx context.Context, concurrency int) (*client.Client, error) {
 	cfg := client.FromEnvironment()
 	token, err := cfg.Token(ctx)
@@ -197,7 +195,7 @@ func benchClient(ctx context.Context, concurrency int) (*client.Client, error) {
 	return client.New(cfg)
 }
 
-// plan says before it starts what a run will do.
+// plan describes the run that is about to start.
 func (b *benchReport) plan(duration time.Duration) string {
 	text := b.Operation
 	if b.Key != "" {

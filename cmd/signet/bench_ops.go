@@ -12,24 +12,24 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// benchOp is an operation that can be measured. Another one is a line in
-// benchOps and its function.
+// benchOp is an operation that signet bench can measure. To add one, write its start function and
+// list it in benchOps.
 type benchOp struct {
 	name  string
 	about string
-	takes takes
+	takes benchFlagSet
 	start func(ctx context.Context, t *benchTarget) (benchWork, error)
 }
 
-// takes says which flags go with an operation.
-type takes uint8
+// benchFlagSet is the set of flags that an operation accepts.
+type benchFlagSet uint8
 
 const (
-	takesMount takes = 1 << iota
+	takesMount benchFlagSet = 1 << iota
 	takesKey
 	takesSize
 	takesBatch
-	takesHash  // and --padding and --marshaling
+	takesHash  // --hash, --padding and --marshaling
 	takesToken // --issuer, --profile, --sub and --aud
 
 	takesInputs = takesMount | takesKey | takesSize | takesBatch
@@ -38,43 +38,43 @@ const (
 func benchOps() []benchOp {
 	return []benchOp{
 		{"sign", "sign inputs", takesInputs | takesHash, benchSign},
-		{"verify", "verify a signature made before", takesInputs | takesHash, benchVerify},
+		{"verify", "verify an existing signature", takesInputs | takesHash, benchVerify},
 		{"encrypt", "encrypt inputs", takesInputs, benchEncrypt},
-		{"decrypt", "decrypt a ciphertext made before", takesInputs, benchDecrypt},
-		{"rewrap", "encrypt a ciphertext anew", takesInputs, benchRewrap},
-		{"hmac", "make the hmac of inputs", takesInputs, benchHMAC},
+		{"decrypt", "decrypt an existing ciphertext", takesInputs, benchDecrypt},
+		{"rewrap", "re-encrypt a ciphertext", takesInputs, benchRewrap},
+		{"hmac", "compute the HMAC of inputs", takesInputs, benchHMAC},
 		{"hash", "hash an input with SHA-256", takesMount | takesSize, benchHash},
 		{"random", "get random bytes", takesMount | takesSize, benchRandom},
 		{"key-read", "read a key's description", takesMount | takesKey, benchKeyRead},
 		{"jwt-sign", "issue tokens", takesToken | takesBatch, benchJWTSign},
-		{"jwt-verify", "verify tokens made before", takesToken | takesBatch, benchJWTVerify},
+		{"jwt-verify", "verify existing tokens", takesToken | takesBatch, benchJWTVerify},
 		{"token-lookup", "look up the token in use", 0, benchTokenLookup},
 	}
 }
 
-// benchTarget is what every worker uses, at the same time.
+// benchTarget holds the client and inputs that all workers share.
 type benchTarget struct {
 	client *client.Client
 	keys   client.Transit
 	key    string
 	sign   wire.SignOptions
 	inputs [][]byte // random, one for each item
-	batch  bool     // they go as batch_input
+	batch  bool     // send the inputs as batch_input
 	token  benchToken
-	items  int // tokens of a batch_input; 0: no batch
+	items  int // tokens per batch; 0 means no batching
 }
 
-// benchWork is the operation, repeated by every worker, and how to find out that
-// its answer is true, done once by each. check may be nil: do checks every answer.
+// benchWork is a prepared operation. Workers call do repeatedly, and each calls check once to
+// verify its first result. check is nil if do verifies every result itself.
 type benchWork struct {
 	do    func(ctx context.Context) (answer []string, err error)
 	check func(ctx context.Context, answer []string) error
 }
 
-// errWrongAnswer ends a run: what was measured was not the operation.
+// errWrongAnswer aborts a run, since timings of incorrect responses are meaningless.
 var errWrongAnswer = errors.New("the server's answer is wrong")
 
-// itemFailed is an error in an item of a batch that was answered.
+// itemFailed is the error of one item in an otherwise successful batch response.
 type itemFailed struct{ wire.ItemError }
 
 func (e *itemFailed) Error() string { return e.ItemError.Error }
@@ -153,7 +153,7 @@ func (t *benchTarget) verifyAll(ctx context.Context, signatures []string) error 
 	if !t.batch {
 		req.Input, req.Signature = wire.BytesOf(t.inputs[0]), signatures[0]
 		valid, err := t.keys.Verify(ctx, t.key, req)
-		return verdict(valid, err)
+		return requireValid(valid, err)
 	}
 	for i, signature := range signatures {
 		req.BatchInput = append(req.BatchInput, wire.VerifyItem{Input: wire.BytesOf(t.inputs[i]), Signature: signature})
@@ -161,13 +161,13 @@ func (t *benchTarget) verifyAll(ctx context.Context, signatures []string) error 
 	results, err := t.keys.VerifyBatch(ctx, t.key, req)
 	for _, r := range results {
 		if err == nil {
-			err = verdict(r.Valid, itemError(r.ItemError))
+			err = requireValid(r.Valid, itemError(r.ItemError))
 		}
 	}
 	return err
 }
 
-func verdict(valid bool, err error) error {
+func requireValid(valid bool, err error) error {
 	if err == nil && !valid {
 		return fmt.Errorf("%w: the signature is not valid", errWrongAnswer)
 	}
@@ -187,7 +187,7 @@ func (t *benchTarget) encryptAll(ctx context.Context) ([]string, error) {
 	return collect(results, err, func(r wire.EncryptResult) (string, wire.ItemError) { return r.Ciphertext, r.ItemError })
 }
 
-// decryptAll returns errWrongAnswer if a plaintext is not the input again.
+// decryptAll returns errWrongAnswer if a plaintext differs from its input.
 func (t *benchTarget) decryptAll(ctx context.Context, ciphertexts []string) error {
 	if !t.batch {
 		plaintext, err := t.keys.Decrypt(ctx, t.key, wire.DecryptRequest{Ciphertext: ciphertexts[0]})
@@ -212,12 +212,12 @@ func (t *benchTarget) decryptAll(ctx context.Context, ciphertexts []string) erro
 
 func (t *benchTarget) compare(i int, plaintext []byte, err error) error {
 	if err == nil && !bytes.Equal(plaintext, t.inputs[i]) {
-		return fmt.Errorf("%w: the plaintext is not what was encrypted", errWrongAnswer)
+		return fmt.Errorf("%w: the plaintext differs from the input", errWrongAnswer)
 	}
 	return err
 }
 
-// collect returns the answers of a batch, or the first error of an item.
+// collect returns the results of a batch and the first item error, if any.
 func collect[T any](results []T, err error, of func(T) (string, wire.ItemError)) ([]string, error) {
 	out := make([]string, 0, len(results))
 	for _, r := range results {
@@ -230,7 +230,7 @@ func collect[T any](results []T, err error, of func(T) (string, wire.ItemError))
 	return out, err
 }
 
-// benchOpNamed returns the operation, or ok false.
+// benchOpNamed looks up an operation by name.
 func benchOpNamed(name string) (op benchOp, ok bool) {
 	for _, op := range benchOps() {
 		if op.name == name {

@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// benchToken is which tokens are issued and verified.
+// benchToken describes the tokens to issue and verify.
 type benchToken struct{ issuer, profile, sub, aud string }
 
 func (b *benchToken) flags(cmd *cobra.Command) {
@@ -20,7 +20,7 @@ func (b *benchToken) flags(cmd *cobra.Command) {
 	f.StringVar(&b.issuer, "issuer", "", "`name` of the issuer of tokens")
 	f.StringVar(&b.profile, "profile", "", "`name` of the profile of tokens")
 	f.StringVar(&b.sub, "sub", "user:1", "`subject` of the tokens")
-	f.StringVar(&b.aud, "aud", "", "`audience` of the tokens (default: that of the profile)")
+	f.StringVar(&b.aud, "aud", "", "`audience` of the tokens (default: from the profile)")
 }
 
 func (b *benchToken) input() wire.JWTSignInput {
@@ -41,7 +41,7 @@ func benchJWTSign(_ context.Context, t *benchTarget) (benchWork, error) {
 // benchJWTVerify verifies the same tokens until they expire, and then new ones.
 func benchJWTVerify(ctx context.Context, t *benchTarget) (benchWork, error) {
 	tokens, err := t.issueAll(ctx)
-	var mu sync.Mutex // held by who issues new ones
+	var mu sync.Mutex // held while issuing replacement tokens
 	var current atomic.Pointer[[]string]
 	current.Store(&tokens)
 	return benchWork{do: func(ctx context.Context) ([]string, error) {
@@ -95,7 +95,7 @@ func (t *benchTarget) checkTokens(ctx context.Context, tokens []string) error {
 	return err
 }
 
-// errExpired is an errWrongAnswer about a token that was active for its time.
+// errExpired is the errWrongAnswer for an expired token.
 var errExpired = fmt.Errorf("%w: a token is not active: expired", errWrongAnswer)
 
 func activeToken(v wire.JWTVerifyData, err error) error {

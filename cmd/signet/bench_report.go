@@ -14,6 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/cmd/signet/loadgen"
 )
 
 // benchReport is the result of signet bench.
@@ -25,12 +26,12 @@ type benchReport struct {
 	Issuer      string            `json:"issuer,omitzero"`
 	Profile     string            `json:"profile,omitzero"`
 	Concurrency int               `json:"concurrency"`
-	Batch       int               `json:"batch,omitzero"` // items an operation; 0: no batch
-	Size        int               `json:"size,omitzero"`  // bytes an input
-	Rate        float64           `json:"rate,omitzero"`  // operations a second at most
+	Batch       int               `json:"batch,omitzero"` // items per operation; 0 means no batching
+	Size        int               `json:"size,omitzero"`  // bytes per input
+	Rate        float64           `json:"rate,omitzero"`  // maximum operations per second
 	Seconds     float64           `json:"seconds"`
 	Interrupted bool              `json:"interrupted"`
-	Operations  uint64            `json:"operations"` // that succeeded
+	Operations  uint64            `json:"operations"` // successful operations only
 	PerSecond   float64           `json:"operations_per_second"`
 	Items       uint64            `json:"items"`
 	ItemsPerSec float64           `json:"items_per_second"`
@@ -39,7 +40,7 @@ type benchReport struct {
 	Errors      map[string]uint64 `json:"errors"` // code → count
 }
 
-// benchLatency is in microseconds, of what succeeded.
+// benchLatency holds the latency of successful operations, in microseconds.
 type benchLatency struct {
 	Mean float64 `json:"mean"`
 	P50  float64 `json:"p50"`
@@ -49,21 +50,21 @@ type benchLatency struct {
 	Max  float64 `json:"max"`
 }
 
-// measured adds what a run that has ended counted.
-func (b *benchReport) measured(r *benchRun) {
-	b.Seconds = r.elapsed.Seconds()
-	b.Operations = r.latency.count()
+// addResults copies the results of a finished run into the report.
+func (b *benchReport) addResults(r *loadgen.Run) {
+	b.Seconds = r.Elapsed.Seconds()
+	b.Operations = r.Latency.Count()
 	b.Items = b.Operations * uint64(max(b.Batch, 1))
 	if b.Seconds > 0 {
 		b.PerSecond = float64(b.Operations) / b.Seconds
 		b.ItemsPerSec = float64(b.Items) / b.Seconds
 	}
 	us := func(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
-	h := &r.latency
+	h := &r.Latency
 	b.LatencyUS = benchLatency{
-		us(h.mean()), us(h.percentile(0.5)), us(h.percentile(0.9)), us(h.percentile(0.99)), us(h.percentile(0.999)), us(h.max()),
+		us(h.Mean()), us(h.Percentile(0.5)), us(h.Percentile(0.9)), us(h.Percentile(0.99)), us(h.Percentile(0.999)), us(h.Max()),
 	}
-	b.ErrorCount, b.Errors = r.failed.Load(), r.errors
+	b.ErrorCount, b.Errors = r.Failed.Load(), r.Errors
 }
 
 func (b *benchReport) table() func(io.Writer) error {
@@ -90,7 +91,7 @@ func (b *benchReport) table() func(io.Writer) error {
 	return columns(rows...)
 }
 
-// errorCode returns the code of the server, or a word for what else went wrong.
+// errorCode returns the server's error code, or a label for a client-side failure.
 func errorCode(err error) string {
 	answered := (*client.Error)(nil)
 	failed := (*itemFailed)(nil)
@@ -113,19 +114,19 @@ func errorCode(err error) string {
 	return "network"
 }
 
-// progressTo returns a function that writes how far r is: in place on a
-// terminal, otherwise a line. wipe takes the last one off a terminal.
-func progressTo(w io.Writer, r *benchRun) (progress, wipe func()) {
+// progressTo returns a function that prints the progress of r. On a terminal it overwrites the
+// previous line, and wipe erases the last one.
+func progressTo(w io.Writer, r *loadgen.Run) (progress, wipe func()) {
 	f, _ := w.(*os.File)
 	inPlace := f != nil && term.IsTerminal(int(f.Fd()))
 	before, last := uint64(0), time.Time{}
 	progress = func() {
-		now, n := time.Now(), r.latency.count()
+		now, n := time.Now(), r.Latency.Count()
 		if last.IsZero() {
-			last = r.begun
+			last = r.Began
 		}
 		text := fmt.Sprintf("%4.0fs  %d operations  %.0f/s  %d errors",
-			now.Sub(r.begun).Seconds(), n, float64(n-before)/now.Sub(last).Seconds(), r.failed.Load())
+			now.Sub(r.Began).Seconds(), n, float64(n-before)/now.Sub(last).Seconds(), r.Failed.Load())
 		before, last = n, now
 		if inPlace {
 			_, _ = io.WriteString(w, "\r\x1b[K"+text)

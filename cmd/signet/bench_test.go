@@ -25,14 +25,16 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/loadgen"
 )
 
 // newRun returns a run that lasts until its work cancels ctx.
-func newRun(workers int, work benchWork) *benchRun {
-	return &benchRun{work: work, duration: time.Hour, concurrency: workers, warn: func(string) {}}
+func newRun(workers int, work benchWork) *loadgen.Run {
+	return newBenchRun(work, benchOptions{duration: time.Hour, concurrency: workers}, func(string) {})
 }
 
 func TestBenchCountsErrorsByCodeAndGoesOn(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	refused := &client.Error{Status: 429, Code: wire.RateLimited}
@@ -53,21 +55,22 @@ func TestBenchCountsErrorsByCodeAndGoesOn(t *testing.T) {
 		}
 		return nil, nil
 	}})
-	if err := r.run(ctx, func() {}); err != nil {
+	if err := r.Execute(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if r.latency.count() != 2 || r.failed.Load() != 4 || !errors.Is(r.first, refused) {
-		t.Errorf("%d operations, %d errors, the first %v", r.latency.count(), r.failed.Load(), r.first)
+	if r.Latency.Count() != 2 || r.Failed.Load() != 4 || !errors.Is(r.FirstError, refused) {
+		t.Errorf("%d operations, %d errors, the first %v", r.Latency.Count(), r.Failed.Load(), r.FirstError)
 	}
 	for code, want := range map[string]uint64{"rate_limited": 2, "status_502": 1, "bad_ciphertext": 1} {
-		if r.errors[code] != want {
-			t.Errorf("%d of %s, want %d", r.errors[code], code, want)
+		if r.Errors[code] != want {
+			t.Errorf("%d of %s, want %d", r.Errors[code], code, want)
 		}
 	}
 }
 
 // A worker whose warm-up fails is checked at its first success, which is not counted.
 func TestBenchChecksTheFirstAnswerOfEachWorker(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var done, checks atomic.Int64
@@ -90,15 +93,16 @@ func TestBenchChecksTheFirstAnswerOfEachWorker(t *testing.T) {
 			return nil
 		},
 	})
-	if err := r.run(ctx, func() {}); err != nil {
+	if err := r.Execute(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if checks.Load() < 2 || checks.Load() > 3 || r.latency.count()+uint64(checks.Load()) != 99 {
-		t.Errorf("%d checks and %d counted of 99 answers", checks.Load(), r.latency.count())
+	if checks.Load() < 2 || checks.Load() > 3 || r.Latency.Count()+uint64(checks.Load()) != 99 {
+		t.Errorf("%d checks and %d counted of 99 answers", checks.Load(), r.Latency.Count())
 	}
 }
 
 func TestBenchEndsOnAWrongAnswer(t *testing.T) {
+	t.Parallel()
 	for name, work := range map[string]benchWork{
 		"of an operation": {do: func(context.Context) ([]string, error) { return nil, errWrongAnswer }},
 		"found by the check": {
@@ -106,7 +110,7 @@ func TestBenchEndsOnAWrongAnswer(t *testing.T) {
 			check: func(context.Context, []string) error { return errWrongAnswer },
 		},
 	} {
-		if err := newRun(4, work).run(t.Context(), func() {}); !errors.Is(err, errWrongAnswer) {
+		if err := newRun(4, work).Execute(t.Context()); !errors.Is(err, errWrongAnswer) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -117,24 +121,26 @@ func TestBenchEndsOnAWrongAnswer(t *testing.T) {
 		}
 		return nil, nil
 	}})
-	if err := r.run(t.Context(), func() {}); !errors.Is(err, errWrongAnswer) {
+	if err := r.Execute(t.Context()); !errors.Is(err, errWrongAnswer) {
 		t.Errorf("later: %v", err)
 	}
 }
 
 func TestBenchEndsIfNothingSucceedsAtFirst(t *testing.T) {
+	t.Parallel()
 	sealed := &client.Error{Status: 503, Code: wire.Sealed}
 	r := newRun(4, benchWork{do: func(context.Context) ([]string, error) { return nil, sealed }})
-	if err := r.run(t.Context(), func() {}); !errors.Is(err, client.ErrSealed) {
+	if err := r.Execute(t.Context()); !errors.Is(err, client.ErrSealed) {
 		t.Error(err)
 	}
 }
 
 func TestBenchSaysOnceThatItMayNotCheck(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var n, warnings atomic.Int64
-	r := newRun(4, benchWork{
+	r := newBenchRun(benchWork{
 		do: func(context.Context) ([]string, error) {
 			if n.Add(1) > 20 {
 				cancel()
@@ -142,15 +148,15 @@ func TestBenchSaysOnceThatItMayNotCheck(t *testing.T) {
 			return nil, nil
 		},
 		check: func(context.Context, []string) error { return &client.Error{Status: 403} },
-	})
-	r.warn = func(string) { warnings.Add(1) }
-	if err := r.run(ctx, func() {}); err != nil || warnings.Load() != 1 || r.failed.Load() != 0 {
-		t.Errorf("%v, %d warnings, %d errors", err, warnings.Load(), r.failed.Load())
+	}, benchOptions{duration: time.Hour, concurrency: 4}, func(string) { warnings.Add(1) })
+	if err := r.Execute(ctx); err != nil || warnings.Load() != 1 || r.Failed.Load() != 0 {
+		t.Errorf("%v, %d warnings, %d errors", err, warnings.Load(), r.Failed.Load())
 	}
 }
 
-// An operation that had to wait for a stalled one counts from when it was due.
+// The latency of an operation delayed by a stall is measured from its scheduled start.
 func TestBenchAtARateCountsTheWait(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var n atomic.Int64
@@ -163,18 +169,19 @@ func TestBenchAtARateCountsTheWait(t *testing.T) {
 		}
 		return nil, nil
 	}})
-	r.interval = 50 * time.Millisecond
-	if err := r.run(ctx, func() {}); err != nil {
+	r.Interval = 50 * time.Millisecond
+	if err := r.Execute(ctx); err != nil {
 		t.Fatal(err)
 	}
-	// Those due at 50 and 100 ms began after 300.
-	if r.latency.count() != 3 || r.latency.percentile(0) < 200*time.Millisecond {
-		t.Errorf("%d operations, the shortest %v", r.latency.count(), r.latency.percentile(0))
+	// The operations scheduled for 50 and 100 ms started after 300 ms.
+	if r.Latency.Count() != 3 || r.Latency.Percentile(0) < 200*time.Millisecond {
+		t.Errorf("%d operations, the shortest %v", r.Latency.Count(), r.Latency.Percentile(0))
 	}
 }
 
-// Ctrl-C ends a run early; what was measured is printed.
+// Ctrl-C ends a run early and prints the results so far.
 func TestBenchIsInterrupted(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts a daemon")
 	}
@@ -202,7 +209,7 @@ func TestBenchIsInterrupted(t *testing.T) {
 	}
 	lines := bufio.NewScanner(stderr)
 	for lines.Scan() {
-		if strings.HasSuffix(lines.Text(), " errors") { // it is measuring
+		if strings.HasSuffix(lines.Text(), " errors") { // a progress line: measurement has begun
 			if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
 				t.Fatal(err)
 			}
@@ -220,8 +227,9 @@ func TestBenchIsInterrupted(t *testing.T) {
 	}
 }
 
-// Tokens that expire while they are verified are replaced, and the run goes on.
+// Tokens that expire during a verify benchmark are replaced, and the run continues.
 func TestBenchOfTokensThatExpire(t *testing.T) {
+	t.Parallel()
 	var issued, verified atomic.Int64
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)

@@ -1,4 +1,4 @@
-package main
+package loadgen
 
 import (
 	"math"
@@ -7,10 +7,9 @@ import (
 	"time"
 )
 
-// A histogram counts durations in buckets whose width grows with them: each
-// power of two nanoseconds is cut into 64, so a percentile is at most 1/64 too
-// long, at any scale, in 20 KiB. It is safe for concurrent use.
-type histogram struct {
+// A Histogram counts durations in log-linear buckets. Each power of two is split into 64 buckets,
+// so a percentile is overestimated by at most 1/64. It takes 20 KiB and is safe for concurrent use.
+type Histogram struct {
 	buckets [histogramBuckets]atomic.Uint64
 	sum     atomic.Uint64 // nanoseconds
 	longest atomic.Int64
@@ -19,18 +18,18 @@ type histogram struct {
 const (
 	subBits          = 6
 	subBuckets       = 1 << subBits
-	longestBits      = 42 // 2^42 ns are 73 minutes, over the longest run
+	longestBits      = 42 // 2^42 ns is 73 minutes, longer than any run
 	histogramBuckets = (longestBits - subBits + 1) * subBuckets
 )
 
-// bucketOf returns the bucket of a duration. Below 2^6 ns each has its own.
+// bucketOf returns the bucket index for d. Below 64 ns, buckets are 1 ns wide.
 func bucketOf(d time.Duration) int {
 	n := uint64(max(d, 0))
 	if n < subBuckets {
 		return int(n)
 	}
 	octave := bits.Len64(n) - subBits // 1 for 64 to 127
-	// The top bit says the octave; the 6 bits below it say the part.
+	// The top bit selects the octave, and the next 6 bits the bucket within it.
 	return min(octave*subBuckets+int(n>>(octave-1))&(subBuckets-1), histogramBuckets-1)
 }
 
@@ -43,7 +42,7 @@ func bucketEnd(i int) time.Duration {
 	return time.Duration(uint64(subBuckets+i%subBuckets+1)<<(octave-1) - 1)
 }
 
-func (h *histogram) add(d time.Duration) {
+func (h *Histogram) add(d time.Duration) {
 	h.buckets[bucketOf(d)].Add(1)
 	h.sum.Add(uint64(max(d, 0)))
 	for {
@@ -54,32 +53,34 @@ func (h *histogram) add(d time.Duration) {
 	}
 }
 
-func (h *histogram) count() (n uint64) {
+// Count returns the number of recorded durations.
+func (h *Histogram) Count() (n uint64) {
 	for i := range h.buckets {
 		n += h.buckets[i].Load()
 	}
 	return n
 }
 
-func (h *histogram) mean() time.Duration {
-	n := h.count()
+// Mean returns the mean duration, or 0 if h is empty.
+func (h *Histogram) Mean() time.Duration {
+	n := h.Count()
 	if n == 0 {
 		return 0
 	}
 	return time.Duration(h.sum.Load() / n)
 }
 
-func (h *histogram) max() time.Duration { return time.Duration(h.longest.Load()) }
+// Max returns the longest duration.
+func (h *Histogram) Max() time.Duration { return time.Duration(h.longest.Load()) }
 
-// percentile returns a duration that the part p, of 0 to 1, does not exceed; 0
-// if there is none. It is never over max.
-func (h *histogram) percentile(p float64) time.Duration {
-	n := h.count()
+// Percentile returns the quantile p, from 0 to 1, or 0 if h is empty. It never exceeds Max.
+func (h *Histogram) Percentile(p float64) time.Duration {
+	n := h.Count()
 	rank := max(uint64(math.Ceil(p*float64(n))), 1)
 	seen := uint64(0)
 	for i := range h.buckets {
 		if seen += h.buckets[i].Load(); seen >= rank {
-			return min(bucketEnd(i), h.max())
+			return min(bucketEnd(i), h.Max())
 		}
 	}
 	return 0
