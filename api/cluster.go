@@ -5,8 +5,8 @@ import (
 	"net/http"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/internal/wall"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/clock"
 )
 
 // Admitter asks a node of a cluster, at a URL, to admit the node that asks. caCert
@@ -128,7 +128,7 @@ func haStatus(rq *request, _ *nothing) (bare[*wire.HAStatus], error) {
 		}
 		if m.Status != nil {
 			n.Version, n.FeatureLevel = m.Status.Version, m.Status.Level
-			if now := wall.Now().UTC(); !m.Leader {
+			if now := clock.Now().UTC(); !m.Leader {
 				n.LastEcho = &now
 			}
 		}

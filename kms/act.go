@@ -2,6 +2,7 @@ package kms
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"time"
 
@@ -20,7 +21,7 @@ func (s *Service) act(c *Call, v verb, do func(a *gate.Admission) error) error {
 		return err
 	}
 	if err = translate(do(a)); s.doubts(c, err) {
-		return &doubt{err}
+		return stale(err)
 	}
 	return s.finish(c, a, err)
 }
@@ -107,10 +108,10 @@ func (s *Service) write(ctx context.Context, c *Call, v verb, build func(a *gate
 		c.misses()
 	}
 	if err = translate(err); s.doubts(c, err) {
-		return nil, &doubt{err}
+		return nil, stale(err)
 	}
 	if c.once != nil {
-		note(a, "idempotent", "first")
+		a.Note("idempotent", "first")
 	}
 	if err != nil {
 		return nil, s.finish(c, a, err)
@@ -125,7 +126,7 @@ func (s *Service) write(ctx context.Context, c *Call, v verb, build func(a *gate
 		cmd = &state.Tick{}
 	}
 	id := newProposal()
-	if err := translate(a.Intent(proposalText(id))); err != nil {
+	if err := translate(a.Intent(hex.EncodeToString(id))); err != nil {
 		return nil, err
 	}
 	if err := firstError(abandoned(ctx, began), s.confirmCredentials(c)); err != nil {
@@ -135,22 +136,26 @@ func (s *Service) write(ctx context.Context, c *Call, v verb, build func(a *gate
 	defer cancel()
 	done, err := s.proposeFor(ctx, &state.Numbered{Proposal: id, Once: c.once, Caller: c.authority(), Rights: c.rights(), Command: cmd})
 	if c.replayed = done.replayed; c.replayed || errors.Is(err, ErrIdempotencyMismatch) || errors.Is(err, ErrIdempotencySpent) {
-		note(a, "idempotent", "repeated") // by a request that was under way at the same time
+		a.Note("idempotent", "repeated") // by a request that was under way at the same time
 	}
 	if unchanged && err == nil {
 		err = s.awaitEarlier(ctx, c)
 	}
 	if err == nil {
-		c.barrier = done.barrier
-		c.view = &view{State: done.state, acls: c.view.acls, issuers: c.view.issuers} // what the answer is made from
+		c.Committed(done)
 	}
 	if closeErr := s.close(a, err); closeErr != nil && err == nil {
 		err = c.unrecorded("the change", closeErr)
 	}
 	if inConflict(err) {
-		err = &doubt{err}
+		err = stale(err)
 	}
 	return done.result, err
+}
+
+// Committed moves the call to the state after its write, from which the response is built.
+func (c *Call) Committed(done applied) {
+	c.barrier, c.replayed, c.view = done.barrier, done.replayed, c.view.WithState(done.state)
 }
 
 // unrecorded makes a warning of what kept the outcome of something that is done out of
@@ -193,11 +198,11 @@ func outcome(err error) string {
 		return audit.OutcomeOK
 	}
 	switch Code(err) {
-	case ErrClientLeft.code:
+	case ErrClientLeft.Code():
 		return audit.OutcomeWithheld
-	case ErrOutcomeUnknown.code:
+	case ErrOutcomeUnknown.Code():
 		return audit.OutcomeUnknown
-	case "internal", ErrSealed.code, ErrNoLeader.code, ErrNoLease.code, ErrAuditUnavailable.code, ErrStorageFull.code, ErrBusy.code, ErrSealUnavailable.code:
+	case "internal", ErrSealed.Code(), ErrNoLeader.Code(), ErrNoLease.Code(), ErrAuditUnavailable.Code(), ErrStorageFull.Code(), ErrBusy.Code(), ErrSealUnavailable.Code():
 		return audit.OutcomeFailed
 	}
 	return audit.OutcomeRefused

@@ -58,7 +58,7 @@ func (s *Service) WriteApplication(ctx context.Context, c *Call, name string, ch
 		if err := change.apply(&next); err != nil {
 			return nil, err
 		}
-		a.Record.Fields["application_policies"] = joined(next.Policies)
+		a.Record.Fields["application_policies"] = strings.Join(next.Policies, ", ")
 		if change.Policies != nil {
 			c.warnOfPolicies(&c.Warnings, next.Policies)
 		}

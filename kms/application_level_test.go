@@ -10,7 +10,7 @@ func TestDeletingAnApplicationDuringAnUpgradeWarnsOfItsJWTs(t *testing.T) {
 		c := n.rootCall("identity/applications/web")
 		at := *c.view.State
 		at.Membership.Level = level
-		c.view = &view{State: &at, acls: c.view.acls, issuers: c.view.issuers}
+		c.view = c.view.WithState(&at)
 		if c.warnOfUnrevokedJWTs("web"); len(c.Asides) != want {
 			t.Errorf("at level %d: %q", level, c.Asides)
 		}

@@ -2,6 +2,7 @@ package kms
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,9 +13,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/state"
 )
-
-// loginPath is where the tokens of logins come from, as they say themselves.
-const loginPath = state.LoginPath
 
 // credentials are a role id and a secret id that were found to be good.
 type credentials struct {
@@ -134,7 +132,7 @@ func (s *Service) LoginAppRole(ctx context.Context, c *Call, roleID, secretID st
 	}
 	found, err := s.admitted(c, roleID, secretID)
 	if s.doubts(c, err) {
-		return Token{}, TokenInfo{}, &doubt{err}
+		return Token{}, TokenInfo{}, stale(err)
 	}
 	if err == nil && !c.limited {
 		err = s.limitLogin(c, found.role.Application)
@@ -148,10 +146,10 @@ func (s *Service) LoginAppRole(ctx context.Context, c *Call, roleID, secretID st
 	record := c.loginToken(found, token)
 	c.warnOfPolicies(&c.Warnings, record.Policies)
 	rec := s.credentialRecord(c, found, "auth/approle/login")
-	rec.Fields["new_accessor"], rec.Fields["new_policies"] = record.Accessor, joined(record.Policies)
+	rec.Fields["new_accessor"], rec.Fields["new_policies"] = record.Accessor, strings.Join(record.Policies, ", ")
 	cmd := &state.LoginAppRole{Role: found.role.Name, RoleID: found.role.RoleID, Hash: found.hash(), Token: record}
 	if err := s.spendCredentials(ctx, c, rec, found, cmd); inConflict(err) {
-		return Token{}, TokenInfo{}, &doubt{err}
+		return Token{}, TokenInfo{}, stale(err)
 	} else if err != nil {
 		return Token{}, TokenInfo{}, err
 	}
@@ -175,7 +173,7 @@ func (s *Service) credentialRecord(c *Call, found *credentials, operation string
 // and what admitted returns, should it have become so since.
 func (s *Service) spendCredentials(ctx context.Context, c *Call, rec *audit.Record, found *credentials, cmd state.Command) error {
 	id := newProposal()
-	rec.Proposal = proposalText(id)
+	rec.Proposal = hex.EncodeToString(id)
 	intent := *rec
 	intent.Type = audit.TypeIntent
 	if err := s.audit.Append(&intent); err != nil {
@@ -206,7 +204,7 @@ func (s *Service) spendCredentials(ctx context.Context, c *Call, rec *audit.Reco
 		}
 	}
 	if err == nil {
-		c.view, c.fenced = &view{State: done.state, acls: c.view.acls, issuers: c.view.issuers}, true
+		c.view, c.fenced = c.view.WithState(done.state), true
 	}
 	return err
 }
@@ -215,7 +213,7 @@ func (s *Service) spendCredentials(ctx context.Context, c *Call, rec *audit.Reco
 // changed while the intent was written. The state machine checks the rest of a login, but knows
 // no address. Errors: ErrInvalidCredentials, ErrSealed.
 func (s *Service) confirmAddress(c *Call, role string) error {
-	v := s.view.Load()
+	v := s.currentView()
 	if v == nil {
 		return ErrSealed
 	}
@@ -242,7 +240,7 @@ func (c *Call) loginToken(found *credentials, token Token) state.Token {
 	c.Warnings = append(c.Warnings, warnings...)
 	t := state.Token{
 		Hash: token.hash(), Accessor: state.AccessorFor(token.hash(), randomText(8)), Policies: r.LoginPolicies(c.view.Application(r.Application)), Meta: map[string]string{},
-		DisplayName: "approle", Path: loginPath, Created: now, TTL: int64(ttl / time.Second), Expire: now + int64(ttl), Renewable: true,
+		DisplayName: "approle", Path: state.LoginPath, Created: now, TTL: int64(ttl / time.Second), Expire: now + int64(ttl), Renewable: true,
 		Period: r.Period, ExplicitMax: r.ExplicitMax, Uses: r.Uses, BoundCIDRs: r.TokenCIDRs, Application: r.Application,
 	}
 	if found.secret != nil {
@@ -276,7 +274,7 @@ func (s *Service) IdentifyApplication(c *Call, roleID, secretID string) error {
 	}
 	found, err := s.admitted(c, roleID, secretID)
 	if s.doubts(c, err) {
-		return &doubt{err}
+		return stale(err)
 	}
 	if err != nil {
 		return err
@@ -288,8 +286,7 @@ func (s *Service) IdentifyApplication(c *Call, roleID, secretID string) error {
 	if err := s.limitToken(c, caller); err != nil {
 		return err
 	}
-	c.login = &login{roleID: roleID, secret: SecretIDFrom(secretID)}
-	c.token, c.known, c.Caller, c.limited, c.refused = t, c.view, caller, true, nil
+	c.SetLogin(&login{service: s, roleID: roleID, secret: SecretIDFrom(secretID)}, t, caller)
 	return nil
 }
 

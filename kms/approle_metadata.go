@@ -13,7 +13,7 @@ import (
 // of the application has no login to go by, and gets none.
 func (c *Call) secretIDMetadata(r *state.AppRole, asked map[string]string) map[string]string {
 	login := c.token
-	for login != nil && login.Path != loginPath {
+	for login != nil && login.Path != state.LoginPath {
 		login = c.view.Token(login.Parent)
 	}
 	own := r.Application != "" && r.Application == c.token.Application || login != nil && login.Meta["role_name"] == r.Name

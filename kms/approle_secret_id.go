@@ -188,7 +188,7 @@ func (c *Call) find(role string, ref SecretIDRef, now int64) (*state.SecretID, e
 		id = nil
 	}
 	if id == nil && ref.Accessor != "" {
-		return nil, saying(ErrNotFound, "failed to find accessor entry for secret_id_accessor: %s", Quote(ref.Accessor))
+		return nil, saying(ErrNotFound, "failed to find accessor entry for secret_id_accessor: %s", state.Quote(ref.Accessor))
 	}
 	return id, nil
 }

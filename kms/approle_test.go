@@ -36,7 +36,7 @@ func (n *node) role(name string, change AppRoleChange) string {
 	if err := n.writeRole(name, change); err != nil {
 		n.t.Fatal(err)
 	}
-	return n.view.Load().AppRole(name).RoleID
+	return n.currentView().AppRole(name).RoleID
 }
 
 func (n *node) secretID(role string, req SecretIDRequest) (string, SecretIDInfo) {
@@ -51,7 +51,7 @@ func (n *node) secretID(role string, req SecretIDRequest) (string, SecretIDInfo)
 // stranger is a request without a token.
 func (n *node) stranger(remote string) *Call {
 	n.t.Helper()
-	c, err := n.Begin(Origin{RequestID: newUUID(), Method: "POST", Path: loginPath, Remote: remote})
+	c, err := n.Begin(Origin{RequestID: newUUID(), Method: "POST", Path: state.LoginPath, Remote: remote})
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestLoginGivesWhatRoleAndApplicationSay(t *testing.T) {
 		TokenCIDRs: []string{"127.0.0.0/8"}, ExplicitMax: ptr(3 * time.Hour),
 	})
 	secret, _ := n.secretID("role", SecretIDRequest{Metadata: map[string]string{"k": "v", "role_name": "another"}, TokenCIDRs: []string{"127.0.0.1"}})
-	if n.view.Load().Application("web").State() != state.ApplicationRegistered {
+	if n.currentView().Application("web").State() != state.ApplicationRegistered {
 		t.Fatal("active before a login")
 	}
 	token, info, err := n.login(" "+id+"\n", secret+"\n") // as Vault, which trims what files end with
@@ -97,7 +97,7 @@ func TestLoginGivesWhatRoleAndApplicationSay(t *testing.T) {
 		fmt.Sprint(info.BoundCIDRs) != "[127.0.0.1]" || info.ExplicitMax != 3*time.Hour {
 		t.Errorf("%+v", info)
 	}
-	if n.view.Load().Application("web").State() != state.ApplicationActive {
+	if n.currentView().Application("web").State() != state.ApplicationActive {
 		t.Error("not active after a login")
 	}
 	if c := n.call(token, "GET", "x"); c.Caller.Application != "web" || c.Caller.Accessor != info.Accessor {
@@ -108,7 +108,7 @@ func TestLoginGivesWhatRoleAndApplicationSay(t *testing.T) {
 		t.Error("the application is lost at a restart")
 	}
 	_ = n.role("bare", AppRoleChange{NoDefault: ptr(true), BindSecretID: ptr(false), SecretCIDRs: []string{"127.0.0.1"}})
-	_, info, err = n.login(n.view.Load().AppRole("bare").RoleID, "")
+	_, info, err = n.login(n.currentView().AppRole("bare").RoleID, "")
 	if err != nil || len(info.Policies) != 0 || info.Application != "" || info.Left != DefaultTTL {
 		t.Errorf("%+v, %v", info, err)
 	}
@@ -142,7 +142,7 @@ func TestRefusedLoginsLookTheSame(t *testing.T) {
 	flipped[len(flipped)-3] ^= 1
 	for what, c := range map[string]struct{ id, secret, cause string }{
 		"nothing": {"", "", "role_id"}, "no secret id": {id, "", "secret_id"}, "no role id": {"", secret, "role_id"},
-		"role id that nobody has": {newUUID(), secret, "role_id"}, "secret id that nobody has": {id, newSecretID(n.view.Load().Cluster.TokenKey).Reveal(), "secret_id"},
+		"role id that nobody has": {newUUID(), secret, "role_id"}, "secret id that nobody has": {id, newSecretID(n.currentView().Cluster.TokenKey).Reveal(), "secret_id"},
 		"role id in upper case": {strings.ToUpper(id), secret, "role_id"}, "role id cut short": {id[:len(id)-1], secret, "role_id"}, "role's name": {"role", secret, "role_id"},
 		"secret id cut short": {id, secret[:len(secret)-1], "secret_id"}, "secret id with more": {id, secret + "A", "secret_id"}, "secret id in upper case": {id, strings.ToUpper(secret), "secret_id"},
 		"space inside": {id, secret[:9] + " " + secret[9:], "secret_id"}, "zero byte": {id, secret + "\x00", "secret_id"}, "forged": {id, string(flipped), "secret_id"},
@@ -152,7 +152,7 @@ func TestRefusedLoginsLookTheSame(t *testing.T) {
 		"a token": {id, n.root, "secret_id"}, "swapped": {secret, id, "role_id"}, "endless": {id, strings.Repeat("x", 1<<20), "form"}, "endless role id": {strings.Repeat("x", 1<<20), secret, "form"},
 		"wider than its role is now": {narrowed, wide, "token_bound_cidrs"},
 	} {
-		before := n.view.Load().Index
+		before := n.currentView().Index
 		c1, c2 := n.stranger("127.0.0.1"), n.stranger("127.0.0.1")
 		token, _, err := n.LoginAppRole(t.Context(), c1, c.id, c.secret)
 		if !errors.Is(err, ErrInvalidCredentials) || err.Error() != "invalid role or secret ID" || token.Reveal() != "" {
@@ -164,7 +164,7 @@ func TestRefusedLoginsLookTheSame(t *testing.T) {
 		if err := n.AuthenticateApplication(c2, c.id, c.secret); !errors.Is(err, ErrInvalidCredentials) || err.Error() != "invalid role or secret ID" || c2.Caller.Policies != nil {
 			t.Errorf("%s, Basic: %v", what, err)
 		}
-		if n.view.Load().Index != before {
+		if n.currentView().Index != before {
 			t.Errorf("%s: something was written", what)
 		}
 	}
@@ -193,7 +193,7 @@ func TestRefusedLoginsLookTheSame(t *testing.T) {
 func TestAnUnknownRoleIDIsAsMuchWork(t *testing.T) {
 	n := newNode(t)
 	id := n.role("role", AppRoleChange{})
-	secret := newSecretID(n.view.Load().Cluster.TokenKey).Reveal()
+	secret := newSecretID(n.currentView().Cluster.TokenKey).Reveal()
 	steps := func(id string) float64 {
 		c := n.stranger("127.0.0.1")
 		return testing.AllocsPerRun(20, func() { c.refused = nil; c.credentials(id, secret) })
@@ -245,7 +245,7 @@ func TestNUsesAreNLogins(t *testing.T) {
 		n.call(token.(string), "GET", "x")
 		return true
 	})
-	if n.view.Load().SecretIDByAccessor("role", info.Accessor) != nil {
+	if n.currentView().SecretIDByAccessor("role", info.Accessor) != nil {
 		t.Error("a spent secret id is still there")
 	}
 }
@@ -267,12 +267,12 @@ func TestALoginWhileItsRoleIsNarrowed(t *testing.T) {
 	} {
 		early := n.stranger("127.0.0.1")
 		narrow()
-		_, _, tokens, _ := n.view.Load().Counts()
+		_, _, tokens, _ := n.currentView().Counts()
 		_, _, err := n.LoginAppRole(t.Context(), early, id, secret)
 		if !Doubted(err) { // so the request is decided again
 			t.Fatalf("%s: %v", name, err)
 		}
-		if _, _, now, _ := n.view.Load().Counts(); now != tokens || n.view.Load().SecretIDByAccessor("role", info.Accessor).Uses != 2 {
+		if _, _, now, _ := n.currentView().Counts(); now != tokens || n.currentView().SecretIDByAccessor("role", info.Accessor).Uses != 2 {
 			t.Errorf("%s: a login that was refused did something", name)
 		}
 	}
@@ -297,7 +297,7 @@ func TestALoginThatWasNotRecordedDoesNothing(t *testing.T) {
 	if err := n.AuthenticateApplication(c, id, secret); !errors.Is(err, ErrAuditUnavailable) || c.Caller.Accessor != "" {
 		t.Fatalf("a use without its intent: %v", err)
 	}
-	n.view.Load().SecretIDs("role", func(s *state.SecretID) {
+	n.currentView().SecretIDs("role", func(s *state.SecretID) {
 		if s.Uses != 2 {
 			t.Errorf("%d uses are left", s.Uses)
 		}
@@ -342,7 +342,7 @@ func TestBlockedApplication(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	before := n.view.Load().Index
+	before := n.currentView().Index
 	if _, _, err := n.login(id, secret); !errors.Is(err, ErrApplicationBlocked) {
 		t.Errorf("login: %v", err)
 	}
@@ -352,7 +352,7 @@ func TestBlockedApplication(t *testing.T) {
 	if _, _, err := n.login(id, "x"); !errors.Is(err, ErrInvalidCredentials) {
 		t.Errorf("a stranger hears of the block: %v", err)
 	}
-	if n.view.Load().Index != before {
+	if n.currentView().Index != before {
 		t.Error("a refused request spent a use")
 	}
 	if _, _, err := n.CreateToken(t.Context(), under, TokenRequest{}); !errors.Is(err, ErrApplicationBlocked) {
@@ -388,14 +388,14 @@ func TestApplicationVerbs(t *testing.T) {
 		t.Fatalf("%+v, %v", a, err)
 	}
 	n.application("web", ApplicationChange{Metadata: map[string]string{}, Policies: []string{}})
-	if a := n.view.Load().Application("web"); len(a.Metadata)+len(a.Policies) != 0 || a.Owner != "team" {
+	if a := n.currentView().Application("web"); len(a.Metadata)+len(a.Policies) != 0 || a.Owner != "team" {
 		t.Errorf("%+v", a)
 	}
 	many := map[string]string{}
 	for i := range maxMeta + 1 {
 		many[fmt.Sprint(i)] = ""
 	}
-	secret := newSecretID(n.view.Load().Cluster.TokenKey).Reveal()
+	secret := newSecretID(n.currentView().Cluster.TokenKey).Reveal()
 	for what, change := range map[string]ApplicationChange{
 		"root": {Policies: []string{"root"}}, "root in disguise": {Policies: []string{" ROOT\t"}}, "no policy's name": {Policies: []string{"a b"}},
 		"long owner": {Owner: ptr(strings.Repeat("x", maxOwner+1))}, "long description": {Description: ptr(strings.Repeat("x", maxDescription+1))},
@@ -428,7 +428,7 @@ func TestApplicationVerbs(t *testing.T) {
 		t.Errorf("deleted while roles name it: %v", err)
 	}
 	text, _ := n.secretID("r1", SecretIDRequest{})
-	token, _, err := n.login(n.view.Load().AppRole("r1").RoleID, text)
+	token, _, err := n.login(n.currentView().AppRole("r1").RoleID, text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -470,7 +470,7 @@ func TestRolesAreChecked(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	if got := n.view.Load().AppRole("role"); got.RoleID != id || got.Policies != nil {
+	if got := n.currentView().AppRole("role"); got.RoleID != id || got.Policies != nil {
 		t.Errorf("a refusal changed the role: %+v", got)
 	}
 	set := func(role string, change AppRoleChange) error {
@@ -482,13 +482,13 @@ func TestRolesAreChecked(t *testing.T) {
 	if err := set("none", AppRoleChange{}); !errors.Is(err, ErrNotFound) {
 		t.Error(err)
 	}
-	if err := clear("none", AppRoleChange{}); err != nil || n.view.Load().AppRole("none") != nil {
+	if err := clear("none", AppRoleChange{}); err != nil || n.currentView().AppRole("none") != nil {
 		t.Error(err)
 	}
-	if err := set("role", AppRoleChange{TTL: ptr(time.Hour), SecretCIDRs: []string{"127.0.0.1"}}); err != nil || n.view.Load().AppRole("role").TTL != 3600 {
+	if err := set("role", AppRoleChange{TTL: ptr(time.Hour), SecretCIDRs: []string{"127.0.0.1"}}); err != nil || n.currentView().AppRole("role").TTL != 3600 {
 		t.Error(err)
 	}
-	if err := clear("role", AppRoleChange{TTL: ptr(time.Duration(0))}); err != nil || n.view.Load().AppRole("role").TTL != 0 {
+	if err := clear("role", AppRoleChange{TTL: ptr(time.Duration(0))}); err != nil || n.currentView().AppRole("role").TTL != 0 {
 		t.Error(err)
 	}
 	if err := set("role", AppRoleChange{BindSecretID: ptr(false)}); err != nil {
@@ -575,7 +575,7 @@ func TestSecretIDsOfAnotherRoleAreOutOfReach(t *testing.T) {
 	}
 	// The token accessor of a login is no accessor of a secret id, nor the other way
 	// round.
-	if n.view.Load().TokenByAccessor(info.Accessor) != nil {
+	if n.currentView().TokenByAccessor(info.Accessor) != nil {
 		t.Error("the accessor of a secret id leads to a token")
 	}
 }
@@ -642,7 +642,7 @@ func TestAuthenticateApplication(t *testing.T) {
 	id := n.role("role", AppRoleChange{Application: ptr("web"), Policies: []string{"more"}})
 	unlimited, info := n.secretID("role", SecretIDRequest{})
 	limited, limitedInfo := n.secretID("role", SecretIDRequest{Uses: ptr(int64(2))})
-	before := n.view.Load().Index
+	before := n.currentView().Index
 	c := n.stranger("127.0.0.1")
 	if err := n.AuthenticateApplication(c, id, unlimited); err != nil {
 		t.Fatal(err)
@@ -653,8 +653,8 @@ func TestAuthenticateApplication(t *testing.T) {
 	if !c.Caller.Allow("jwt/introspect/acme", policy.Update) || c.Caller.Allow("transit/keys/x", policy.Update) {
 		t.Error("the policies are not what they say")
 	}
-	tokens := func() (count int) { _, _, count, _ = n.view.Load().Counts(); return count }
-	if n.view.Load().Index != before || n.view.Load().Application("web").State() != state.ApplicationRegistered {
+	tokens := func() (count int) { _, _, count, _ = n.currentView().Counts(); return count }
+	if n.currentView().Index != before || n.currentView().Application("web").State() != state.ApplicationRegistered {
 		t.Error("something was written")
 	}
 	made := tokens()
@@ -662,7 +662,7 @@ func TestAuthenticateApplication(t *testing.T) {
 		if err := n.AuthenticateApplication(n.stranger("127.0.0.1"), id, limited); err != nil {
 			t.Fatal(err)
 		}
-		got := n.view.Load().SecretIDByAccessor("role", limitedInfo.Accessor)
+		got := n.currentView().SecretIDByAccessor("role", limitedInfo.Accessor)
 		if left == 1 && (got == nil || got.Uses != 1) || left == 0 && got != nil {
 			t.Errorf("left: %+v", got)
 		}
@@ -676,7 +676,7 @@ func TestAuthenticateApplication(t *testing.T) {
 	// Such a caller has no token: it can make none, and renew and look up none of
 	// its own.
 	c.Path = "auth/token/create"
-	c.Caller.Root, c.known = true, n.view.Load() // even if policy let it
+	n.grantRoot(c) // even if policy let it
 	if _, _, err := n.CreateToken(t.Context(), c, TokenRequest{}); !errors.Is(err, ErrBadRequest) {
 		t.Errorf("it made a token: %v", err)
 	}
@@ -761,7 +761,7 @@ func TestQuotasByApplication(t *testing.T) {
 	// So does Basic authentication, and only once a request.
 	basic := func() error {
 		c := n.stranger("127.0.0.1")
-		c.Path = loginPath
+		c.Path = state.LoginPath
 		err := n.AuthenticateApplication(c, ids["b"], secrets["b"])
 		if err == nil {
 			err = n.LimitToken(c)
@@ -893,7 +893,7 @@ func FuzzCredentials(f *testing.F) {
 	s = apply(s, 2, &state.CreateSecretID{SecretID: state.SecretID{Role: "role", Hash: hash, Accessor: state.SecretIDAccessor(hash, hash[:8])}})
 	f.Add("id", text.Reveal())
 	f.Fuzz(func(t *testing.T, id, secret string) {
-		c := &Call{view: &view{State: s, acls: &aclCache{}}}
+		c := &Call{view: &view{State: s}}
 		found, wrong := c.credentials(id, secret)
 		good := strings.TrimSpace(id) == "id" && strings.TrimSpace(secret) == text.Reveal()
 		if (found != nil) != good || (wrong == "") != good {

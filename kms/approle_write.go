@@ -94,7 +94,7 @@ func (s *Service) putAppRole(ctx context.Context, c *Call, v verb, name string, 
 		if err := change.apply(c, &role); err != nil {
 			return nil, err
 		}
-		a.Record.Fields["role_policies"], a.Record.Fields["application"] = joined(role.Policies), role.Application
+		a.Record.Fields["role_policies"], a.Record.Fields["application"] = strings.Join(role.Policies, ", "), role.Application
 		if inSeconds(role.MaxTTL) > MaxTTL {
 			c.Warnings = append(c.Warnings, fmt.Sprintf("token_max_ttl exceeds the longest lifetime of %s; tokens get no more", MaxTTL))
 		}
@@ -104,7 +104,9 @@ func (s *Service) putAppRole(ctx context.Context, c *Call, v verb, name string, 
 	return err
 }
 
-func noRole(name string) error { return saying(ErrNotFound, "role %s does not exist", Quote(name)) }
+func noRole(name string) error {
+	return saying(ErrNotFound, "role %s does not exist", state.Quote(name))
+}
 
 func (r *AppRoleChange) apply(c *Call, role *state.AppRole) error {
 	if err := r.applyIdentity(c, role); err != nil {
@@ -144,7 +146,7 @@ func (r *AppRoleChange) applyIdentity(c *Call, role *state.AppRole) error {
 	}
 	if r.Application != nil {
 		if *r.Application != "" && c.view.Application(*r.Application) == nil {
-			return saying(ErrBadRequest, "application: there is none of the name %s; write it first", Quote(*r.Application))
+			return saying(ErrBadRequest, "application: there is none of the name %s; write it first", state.Quote(*r.Application))
 		}
 		role.Application = *r.Application
 	}

@@ -2,6 +2,7 @@ package kms
 
 import (
 	"context"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -109,10 +110,10 @@ func (s *Service) removeDead(ctx context.Context, m *memberHealth) error {
 		return err
 	}
 	silent := m.LastContact.Round(time.Second)
-	note(a, "node_id", m.NodeID)
-	note(a, "reason", fmt.Sprintf("it did not answer for %v", silent))
+	a.Note("node_id", m.NodeID)
+	a.Note("reason", fmt.Sprintf("it did not answer for %v", silent))
 	id := newProposal()
-	if err := translate(a.Intent(proposalText(id))); err != nil {
+	if err := translate(a.Intent(hex.EncodeToString(id))); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
@@ -157,8 +158,8 @@ func (s *Service) autopilotState(ctx context.Context, v *view) (*AutopilotState,
 }
 
 // answerAutopilot is autopilotState for another member.
-func (s *Service) answerAutopilot(ctx context.Context) ([]byte, error) {
-	v := s.view.Load()
+func (s *Service) answerAutopilot(ctx context.Context, _ string, _ []byte) ([]byte, error) {
+	v := s.currentView()
 	if v == nil || !s.leading() {
 		return nil, errNotTheLeader
 	}

@@ -75,10 +75,10 @@ func (s *Service) ConfigAutopilot(ctx context.Context, c *Call, req AutopilotReq
 		if err := checkAutopilot(set); err != nil {
 			return nil, err
 		}
-		note(a, "cleanup_dead_servers", fmt.Sprint(set.Cleanup))
-		note(a, "min_quorum", fmt.Sprint(set.MinQuorum))
-		note(a, "dead_server_last_contact_threshold", time.Duration(set.DeadAfter).String())
-		note(a, "server_stabilization_time", time.Duration(set.Stabilization).String())
+		a.Note("cleanup_dead_servers", fmt.Sprint(set.Cleanup))
+		a.Note("min_quorum", fmt.Sprint(set.MinQuorum))
+		a.Note("dead_server_last_contact_threshold", time.Duration(set.DeadAfter).String())
+		a.Note("server_stabilization_time", time.Duration(set.Stabilization).String())
 		return &state.SetAutopilot{Config: set, Basis: state.BasedOn(c.view.Membership.Autopilot)}, nil
 	})
 	return err

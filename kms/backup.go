@@ -7,8 +7,8 @@ import (
 	"io"
 	"time"
 
-	"github.com/signet-kms/signet/internal/wall"
 	"github.com/signet-kms/signet/kms/backup"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
@@ -47,7 +47,7 @@ func (s *Service) Backup(ctx context.Context, c *Call) (*Backup, error) {
 	err := s.act(c, verb{operation: "sys/storage/raft/snapshot", need: policy.Read}, func(a *gate.Admission) (err error) {
 		if b, err = s.newBackup(); err == nil {
 			b.c = c
-			note(a, "index", fmt.Sprint(b.meta.Index))
+			a.Note("index", fmt.Sprint(b.meta.Index))
 		}
 		return err
 	})
@@ -75,7 +75,7 @@ func (s *Service) newBackup() (*Backup, error) {
 	return &Backup{s: s, at: at, meta: backup.Meta{
 		ClusterID: st.Cluster.ID, ClusterEpoch: roster.Epoch, RosterVersion: roster.Version, Generation: st.Generation,
 		Index: st.Index, CommandEpoch: st.Epoch, CommandSeq: st.Seq, Term: at.term, Time: time.Unix(0, st.Time).UTC(),
-		Made: wall.Now().UTC().Truncate(time.Second), Node: s.store.Identity().NodeID, Software: s.cfg.Version,
+		Made: clock.Now().UTC().Truncate(time.Second), Node: s.store.Identity().NodeID, Software: s.cfg.Version,
 	}}, nil
 }
 

@@ -59,7 +59,7 @@ func (s *Service) VerifyBackup(c *Call, r io.Reader) (*BackupReport, error) {
 		if w := tooLong(b.state, b.meta.StateSize, c.view.Membership.Level); w != "" {
 			c.Warnings = append(c.Warnings, w)
 		}
-		note(a, "index", fmt.Sprint(b.meta.Index))
+		a.Note("index", fmt.Sprint(b.meta.Index))
 		return nil
 	})
 	if err != nil {
@@ -90,9 +90,7 @@ type openedBackup struct {
 // openBackup reads a backup of this cluster and checks all of it. Errors:
 // ErrBadSnapshot, which says what is wrong; ErrSealed; those of r.
 func (s *Service) openBackup(r io.Reader, clusterID string) (*openedBackup, error) {
-	s.numbering.Lock()
-	bar := s.numbering.bar
-	s.numbering.Unlock()
+	bar := s.currentBarrier()
 	if bar == nil {
 		return nil, ErrSealed
 	}
@@ -107,7 +105,7 @@ func quoteID(id string) string {
 	if uuidForm.MatchString(id) {
 		return id
 	}
-	return Quote(id)
+	return state.Quote(id)
 }
 
 var uuidForm = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)

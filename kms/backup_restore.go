@@ -109,14 +109,14 @@ func (j *restoring) read(ctx context.Context, r io.Reader) error {
 	}
 	sum := file.Sum(nil)
 	j.out = &RestoreReport{Backup: j.b.report(j.s.machine.sealRecord()), SHA256: hex.EncodeToString(sum)}
-	note(j.a, "index", fmt.Sprint(j.b.meta.Index))
-	note(j.a, "generation", fmt.Sprint(j.b.meta.Generation))
-	note(j.a, "sha256", j.out.SHA256)
+	j.a.Note("index", fmt.Sprint(j.b.meta.Index))
+	j.a.Note("generation", fmt.Sprint(j.b.meta.Generation))
+	j.a.Note("sha256", j.out.SHA256)
 	if j.o.Force {
-		note(j.a, "force", "true")
+		j.a.Note("force", "true")
 	}
 	if j.o.DryRun {
-		note(j.a, "dry_run", "true")
+		j.a.Note("dry_run", "true")
 	}
 	if err := j.refresh(ctx); err != nil {
 		return err
@@ -201,7 +201,7 @@ func (j *restoring) caller() []byte {
 func (j *restoring) run(ctx context.Context) (*RestoreReport, error) {
 	s, c, a := j.s, j.c, j.a
 	proposal := newProposal()
-	if err := translate(a.Intent(proposalText(proposal))); err != nil {
+	if err := translate(a.Intent(hex.EncodeToString(proposal))); err != nil {
 		return nil, err
 	}
 	id := make([]byte, 16)
@@ -224,8 +224,7 @@ func (j *restoring) run(ctx context.Context) (*RestoreReport, error) {
 		j.abort(ctx, id)
 	}
 	if err == nil {
-		c.barrier, c.replayed = done.barrier, done.replayed
-		c.view = &view{State: done.state, acls: c.view.acls, issuers: c.view.issuers}
+		c.Committed(done)
 		j.out.Generation = done.state.Generation
 		if did, ok := done.result.(*state.Restored); ok {
 			j.out.Generation, j.out.Changes = did.Generation, did.Changes

@@ -51,7 +51,7 @@ func (s *Service) keepBackups(ctx context.Context) {
 	}
 	last := newestBackup(plan.Dir)
 	for ctx.Err() == nil {
-		pause(ctx, min(leadershipPoll*5, plan.Every/4))
+		pause(ctx, min(500*time.Millisecond, plan.Every/4))
 		if !s.leading() || time.Since(last) < plan.Every {
 			continue
 		}
@@ -307,3 +307,6 @@ func (s *scheduled) collectors() []prometheus.Collector {
 		}),
 	}
 }
+
+// scheduleMetrics returns the metrics of scheduled snapshots.
+func (s *Service) scheduleMetrics() []prometheus.Collector { return s.scheduled.collectors() }

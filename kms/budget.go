@@ -2,6 +2,7 @@ package kms
 
 import (
 	"context"
+	"encoding/hex"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -79,7 +80,7 @@ func (s *Service) bookBlock(c *Call, v *state.KeyVersion, count uint64) error {
 	id := newProposal()
 	rec := audit.Record{
 		Type: audit.TypeIntent, RequestID: c.RequestID, Operation: "transit/reserve-encryptions", Key: gate.Scrub(v.Name),
-		KeyVersion: v.Number, KID: v.KID, Proposal: proposalText(id), Fields: map[string]string{"count": fmt.Sprint(count)},
+		KeyVersion: v.Number, KID: v.KID, Proposal: hex.EncodeToString(id), Fields: map[string]string{"count": fmt.Sprint(count)},
 	}
 	if err := s.audit.Append(&rec); err != nil {
 		return err
@@ -97,7 +98,7 @@ func (s *Service) noticeBooking(n *state.Numbered, result any) {
 		return
 	}
 	if booked, ok := result.(*state.KeyVersion); ok && booked.Encryptions >= state.RotateEncryptions {
-		s.done.Go(func() {
+		s.Go(func() {
 			if s.leading() {
 				s.rotateFull(booked)
 			}
@@ -120,7 +121,7 @@ func (s *Service) forget(mount, name string) {
 // rotateFull gives a key whose latest version is half used up the next one, in
 // the background: the request that noticed it goes on.
 func (s *Service) rotateFull(full *state.KeyVersion) {
-	v := s.view.Load()
+	v := s.currentView()
 	if v == nil {
 		return
 	}
@@ -129,6 +130,6 @@ func (s *Service) rotateFull(full *state.KeyVersion) {
 		return
 	}
 	if latest := v.Version(k.Mount, k.Name, k.Latest); latest == nil || latest.State != state.Pending {
-		s.done.Go(func() { s.rotateByItself(context.Background(), v, k) })
+		s.Go(func() { s.rotateByItself(context.Background(), v, k) })
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/audit"
@@ -35,7 +34,7 @@ type Call struct {
 	known   *view  // in which the caller was looked up last; nil: in none for this decision
 	serving uint64 // the serving period in which the view was taken
 	token   *state.Token
-	login   *login            // what was shown instead of a token; nil for a token
+	login   Login             // what was shown instead of a token; nil for a token
 	needs   policy.Capability // that policy gave at Path: see Confirm
 	fenced  bool              // the view has all that was acknowledged before the call: see fence and BeginAt
 	missed  bool              // the answer says that something is not there: see doubts
@@ -80,7 +79,7 @@ func (s *Service) Begin(o Origin) (*Call, error) {
 // BeginUnaudited is Begin for what must work even while the audit log cannot be
 // written, and is recorded when it can be: sealing the node.
 func (s *Service) BeginUnaudited(o Origin) (*Call, error) {
-	serving, v := s.serving.Load(), s.view.Load()
+	serving, v := s.serving.Load(), s.currentView()
 	if v == nil {
 		if err := s.exists(); err != nil {
 			return nil, err
@@ -196,5 +195,3 @@ func tokenHash(token string) [32]byte {
 func secondsOf(nanos int64) int64 {
 	return (nanos + int64(time.Second) - 1) / int64(time.Second)
 }
-
-func joined(list []string) string { return strings.Join(list, ", ") }

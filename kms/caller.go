@@ -1,9 +1,7 @@
 package kms
 
 import (
-	"context"
-
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 )
@@ -21,11 +19,11 @@ func (s *Service) Identify(c *Call, token string) error {
 	if c.token != nil { // when the request was decided before
 		return nil
 	}
-	t := s.lookupToken(c.view, token, c.now())
+	t := lookupToken(c.view, token, c.now())
 	if t == nil {
 		// A token without this cluster's MAC is on no node.
 		if validToken(c.view.Cluster.TokenKey, token) && s.doubts(c, ErrInvalidToken) {
-			return &doubt{ErrInvalidToken}
+			return stale(ErrInvalidToken)
 		}
 		return ErrInvalidToken
 	}
@@ -57,7 +55,7 @@ func (s *Service) Reauthenticate(c *Call) error {
 	if c.token == nil { // the node itself, or nobody
 		return c.useErr
 	}
-	if c.known == nil || s.view.Load() != c.known || c.expired() {
+	if c.known == nil || s.currentView() != c.known || c.expired() {
 		v, err := s.newest(c)
 		if err != nil {
 			return err
@@ -72,7 +70,7 @@ func (s *Service) Reauthenticate(c *Call) error {
 	case c.counted:
 		return nil
 	case c.login != nil:
-		c.useErr = s.countLogin(c)
+		c.useErr = c.spendLogin()
 	case c.token.Uses != 0:
 		c.useErr = s.count(c)
 	}
@@ -82,7 +80,7 @@ func (s *Service) Reauthenticate(c *Call) error {
 // newest is the newest state that this node may answer from. Errors: ErrSealed, also when
 // the node was sealed and unsealed since the request began; ErrNoLease, ErrNoLeader.
 func (s *Service) newest(c *Call) (*view, error) {
-	v := s.view.Load()
+	v := s.currentView()
 	if v == nil || s.sealing.Load() || s.serving.Load() != c.serving {
 		return nil, ErrSealed
 	}
@@ -92,14 +90,14 @@ func (s *Service) newest(c *Call) (*view, error) {
 // expired reports whether the time of the caller is over. Nothing is written when it is, so
 // the newest state may still be the one in which the caller was found.
 func (c *Call) expired() bool {
-	return !alive(c.known, c.token, max(wall.Now().UnixNano(), c.known.Time))
+	return !alive(c.known, c.token, max(clock.Now().UnixNano(), c.known.Time))
 }
 
 // callerIn is the token of a call, and its caller, in another state. Errors:
 // ErrInvalidToken, ErrApplicationBlocked.
 func (s *Service) callerIn(v *view, c *Call) (*state.Token, policy.Caller, error) {
 	if c.login != nil {
-		return s.loginIn(v, c)
+		return c.login.CallerIn(v, c)
 	}
 	at := *c
 	at.view = v
@@ -125,14 +123,14 @@ const exhaustedLevel = 2
 func callerWith(v *view, t *state.Token, remote string) policy.Caller {
 	return policy.Caller{
 		Root: t.Root(), TokenID: t.ID(), Accessor: t.Accessor, DisplayName: t.DisplayName,
-		Application: t.Application, Policies: t.Policies, Remote: remote, ACL: v.acls.get(v.State, t),
+		Application: t.Application, Policies: t.Policies, Remote: remote, ACL: tokenACL(v, t),
 	}
 }
 
 // lookupToken finds a live token. Only what carries this cluster's MAC is looked
 // up, so a forged token costs one MAC and no search; a development cluster also
 // knows tokens that were chosen by hand. With now 0 it finds expired ones too.
-func (s *Service) lookupToken(v *view, token string, now int64) *state.Token {
+func lookupToken(v *view, token string, now int64) *state.Token {
 	if !validToken(v.Cluster.TokenKey, token) && !v.Cluster.Dev {
 		return nil
 	}
@@ -183,84 +181,25 @@ func (c *Call) rights() uint64 {
 	return c.known.Rights(c.token)
 }
 
-// login is what a request showed instead of a token: see AuthenticateApplication.
-type login struct {
-	_       [0]func()
-	roleID  string
-	secret  SecretIDText
-	removed *state.SecretID // that went with its last use, which this request made; nil otherwise
+// Login stands for credentials that a request sent in place of a token.
+type Login interface {
+	// CallerIn checks the credentials in another view. The token is in no state.
+	CallerIn(v *view, c *Call) (*state.Token, policy.Caller, error)
+	// SpendUse commits one use of the credentials, if their uses are limited.
+	SpendUse(c *Call) error
 }
 
-// countLogin spends a use of the secret id that a request showed, if they are limited.
-func (s *Service) countLogin(c *Call) (err error) {
-	defer func() {
-		if err != nil { // nobody, as far as this request goes
-			c.token, c.login, c.Caller = nil, nil, policy.Caller{}
-		}
-	}()
-	found, err := s.admitted(c, c.login.roleID, c.login.secret.Reveal())
-	if err != nil {
+// SetLogin makes the holder of verified credentials the caller. Its rate limits were checked.
+func (c *Call) SetLogin(l Login, t *state.Token, caller policy.Caller) {
+	c.login, c.token, c.known, c.Caller, c.limited, c.refused = l, t, c.view, caller, true, nil
+}
+
+// spendLogin spends a use of the call's login. After an error the call is unauthenticated.
+func (c *Call) spendLogin() error {
+	if err := c.login.SpendUse(c); err != nil {
+		c.token, c.login, c.Caller = nil, nil, policy.Caller{}
 		return err
-	}
-	if found.secret != nil && found.secret.Uses != 0 {
-		rec := s.credentialRecord(c, found, "auth/approle/use")
-		cmd := &state.UseSecretID{Role: found.role.Name, RoleID: found.role.RoleID, Hash: found.hash()}
-		ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
-		defer cancel()
-		if err := s.spendCredentials(ctx, c, rec, found, cmd); err != nil {
-			return err
-		}
-		if c.view.SecretID(found.role.Name, found.hash()) == nil {
-			c.login.removed = found.secret
-		}
 	}
 	c.counted = true
 	return nil
-}
-
-// loginIn is callerIn for a request without a token. Errors: ErrInvalidCredentials,
-// ErrApplicationBlocked.
-func (s *Service) loginIn(v *view, c *Call) (*state.Token, policy.Caller, error) {
-	at := *c
-	at.view = v
-	if secret := c.login.removed; secret != nil {
-		role := v.AppRoleByID(c.login.roleID)
-		if role == nil || role.Name != secret.Role || role.Application != c.Caller.Application || at.outsideLimits(role, secret) != "" {
-			return nil, policy.Caller{}, ErrInvalidCredentials
-		}
-		if role.Application != "" {
-			if err := v.notBlocked(role.Application); err != nil {
-				return nil, policy.Caller{}, err
-			}
-		}
-		return at.loginCaller(&credentials{role, secret})
-	}
-	found, err := s.admitted(&at, c.login.roleID, c.login.secret.Reveal())
-	if err != nil {
-		return nil, policy.Caller{}, err
-	}
-	return at.loginCaller(found)
-}
-
-// loginCaller is who shows credentials that were found to be good. The token is nobody's,
-// and nothing can be made with it: see Call.spent. Error: ErrInvalidCredentials.
-func (c *Call) loginCaller(found *credentials) (*state.Token, policy.Caller, error) {
-	role := found.role
-	// What a token of the login would be bound to holds for the request.
-	bound, accessor, expire := role.TokenCIDRs, "approle:"+role.Name, int64(0)
-	if found.secret != nil {
-		accessor, expire = found.secret.Accessor, found.secret.Expire
-		if len(found.secret.TokenCIDRs) != 0 {
-			bound = found.secret.TokenCIDRs
-		}
-	}
-	if len(bound) != 0 && !within(bound, c.Remote) {
-		return nil, policy.Caller{}, ErrInvalidCredentials
-	}
-	policies := role.LoginPolicies(c.view.Application(role.Application))
-	caller := policy.Caller{
-		Accessor: accessor, DisplayName: "approle", Application: role.Application, Policies: policies, Remote: c.Remote,
-		ACL: c.view.acls.of(c.view.State, policies),
-	}
-	return &state.Token{Accessor: accessor, DisplayName: "approle", Policies: policies, Application: role.Application, Expire: expire}, caller, nil
 }

@@ -35,11 +35,11 @@ func TestAWriteOfARevokedToken(t *testing.T) {
 	}
 	orphan, rotate, demote, stepDown, revoke := begin(0)
 	revoke()
-	before := len(n.view.Load().Accessors())
+	before := len(n.currentView().Accessors())
 	if _, _, err := n.CreateToken(t.Context(), orphan, TokenRequest{Orphan: true}); !errors.Is(err, ErrInvalidToken) {
 		t.Errorf("an orphan token: %v", err)
 	}
-	if got := len(n.view.Load().Accessors()); got != before {
+	if got := len(n.currentView().Accessors()); got != before {
 		t.Errorf("%d tokens, %d before", got, before)
 	}
 	if _, err := n.RotateKey(t.Context(), rotate, ref); !errors.Is(err, ErrInvalidToken) {
@@ -130,7 +130,7 @@ func TestWhatIsTakenAwayMeanwhile(t *testing.T) {
 				return c
 			}
 			sign, rotate, create := begin("transit/sign/web"), begin("transit/keys/web/rotate"), begin("auth/token/create-orphan")
-			tokens, latest := len(n.view.Load().Accessors()), versions()
+			tokens, latest := len(n.currentView().Accessors()), versions()
 			way.take(token.Reveal(), info.Accessor)
 			if _, err := n.Sign(sign, ref, SignOptions{}, []Item{{Input: field("x")}}, false); !errors.Is(err, way.want) {
 				t.Errorf("%s, %d uses: signed after it was taken away: %v", way.name, uses, err)
@@ -141,7 +141,7 @@ func TestWhatIsTakenAwayMeanwhile(t *testing.T) {
 			if _, _, err := n.CreateToken(ctx, create, TokenRequest{Orphan: true}); !errors.Is(err, way.want) && !errors.Is(err, ErrInvalidToken) {
 				t.Errorf("%s, %d uses: a token was made after it was taken away: %v", way.name, uses, err)
 			}
-			if len(n.view.Load().Accessors()) > tokens || versions() != latest {
+			if len(n.currentView().Accessors()) > tokens || versions() != latest {
 				t.Errorf("%s, %d uses: something was written", way.name, uses)
 			}
 		}
@@ -201,7 +201,7 @@ func TestAWriteThatAPolicyOvertook(t *testing.T) {
 	_, err := n.write(t.Context(), c, verb{operation: "test", need: policy.Update}, func(*gate.Admission) (state.Command, error) {
 		return &state.PutPolicy{Policy: state.Policy{Name: "q", Text: "# q"}}, put(`# nothing`)
 	})
-	if !Doubted(err) || !errors.Is(err, ErrBusy) || n.view.Load().Policy("q") != nil {
+	if !Doubted(err) || !errors.Is(err, ErrBusy) || n.currentView().Policy("q") != nil {
 		t.Errorf("a write that was allowed by what is gone: %v", err)
 	}
 }
@@ -244,7 +244,7 @@ func TestASlowWriteOfARevokedToken(t *testing.T) {
 			n.refresh(c)
 			return &state.PutPolicy{Policy: state.Policy{Name: "q", Text: "# q"}}, err
 		})
-		if !errors.Is(err, ErrInvalidToken) || n.view.Load().Policy("q") != nil {
+		if !errors.Is(err, ErrInvalidToken) || n.currentView().Policy("q") != nil {
 			t.Errorf("with %d uses: %v", uses, err)
 		}
 	}
@@ -305,8 +305,7 @@ func TestACallerThatExpiresMeanwhile(t *testing.T) {
 	}
 }
 
-// What takes its time after policy was asked asks again before it changes anything: a
-// restore when all of it is staged, and the leader when it changes a member.
+// A restore checks policy again when all of it is staged.
 func TestAPolicyOvertakesWhatTakesLong(t *testing.T) {
 	n := newNode(t)
 	put := func(text string) {
@@ -326,19 +325,29 @@ func TestAPolicyOvertakesWhatTakesLong(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := n.call(token, "POST", "sys/storage/raft/snapshot")
-	a, err := n.admit(c, verb{operation: restoreOperation, need: policy.Update | policy.Sudo})
+	run, err := n.ReadRestore(t.Context(), c, &file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	job := &restoring{s: n.Service, c: c, a: a}
-	if err := job.read(t.Context(), &file); err != nil {
-		t.Fatal(err)
-	}
-	member := n.call(token, "POST", "sys/storage/raft/demote").memberChange(memberDemote, n.store.Identity().NodeID)
 	put(`# nothing`)
-	if _, err := job.run(t.Context()); !errors.Is(err, ErrPermissionDenied) || n.view.Load().Generation != 0 {
+	if _, err := run(t.Context()); !errors.Is(err, ErrPermissionDenied) || n.currentView().Generation != 0 {
 		t.Errorf("a restore: %v", err)
 	}
+}
+
+// The leader checks policy again before it changes a member.
+func TestAPolicyOvertakesAMembershipChange(t *testing.T) {
+	n := newNode(t)
+	put := func(text string) {
+		t.Helper()
+		if err := n.WritePolicy(t.Context(), n.rootCall("sys/policies/acl/p"), "p", text); err != nil {
+			t.Fatal(err)
+		}
+	}
+	put(`path "sys/*" { capabilities = ["read", "update", "sudo"] }`)
+	token, _ := n.token(TokenRequest{Policies: []string{"p"}})
+	member := n.call(token, "POST", "sys/storage/raft/demote").memberChange(memberDemote, n.store.Identity().NodeID)
+	put(`# nothing`)
 	if _, err := n.changeHere(t.Context(), member); !errors.Is(err, state.ErrStale) {
 		t.Errorf("a change of a member: %v", err)
 	}

@@ -13,6 +13,6 @@ func (c *Call) clientLeft(a *gate.Admission, done int) error {
 	if c.Client == nil || c.Client.Err() == nil {
 		return nil
 	}
-	note(a, "items_done", strconv.Itoa(done))
+	a.Note("items_done", strconv.Itoa(done))
 	return ErrClientLeft
 }

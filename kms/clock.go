@@ -14,8 +14,8 @@ const (
 	clockPatience = 10 * time.Minute
 )
 
-// clock watches this node's clock for those who destroy by its time.
-type clock struct {
+// clockMonitor watches this node's clock for those who destroy by its time.
+type clockMonitor struct {
 	mu    sync.Mutex
 	last  time.Time // of the last look, with its monotonic reading
 	until time.Time // nothing irreversible before it; zero for no limit
@@ -23,7 +23,7 @@ type clock struct {
 
 // look compares the clock with the last look. It reports a jump, in either
 // direction, and by how much.
-func (k *clock) look(now time.Time) (jumped time.Duration) {
+func (k *clockMonitor) look(now time.Time) (jumped time.Duration) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if !k.last.IsZero() {
@@ -34,7 +34,7 @@ func (k *clock) look(now time.Time) (jumped time.Duration) {
 }
 
 // advance is look with what both clocks say has passed. mu is held.
-func (k *clock) advance(wall, monotonic time.Duration, now time.Time) time.Duration {
+func (k *clockMonitor) advance(wall, monotonic time.Duration, now time.Time) time.Duration {
 	jump := wall - monotonic
 	if jump.Abs() <= clockJump {
 		return 0
@@ -48,7 +48,7 @@ func (k *clock) advance(wall, monotonic time.Duration, now time.Time) time.Durat
 // be wrong, and which of the two cannot be told. leapt is when replicated time
 // itself last went far ahead: whoever starts a node again with a wrong clock, after
 // it has written something by it, is not believed sooner for that.
-func (k *clock) begin(now, known, leapt time.Time) {
+func (k *clockMonitor) begin(now, known, leapt time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.last.IsZero() || now.After(k.until) {
@@ -65,7 +65,7 @@ func (k *clock) begin(now, known, leapt time.Time) {
 }
 
 // steady says whether something irreversible may be done by this clock.
-func (k *clock) steady() bool {
+func (k *clockMonitor) steady() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.until.IsZero() || time.Now().After(k.until) // both have monotonic readings

@@ -82,10 +82,10 @@ func (s *Service) everywhereSince(ctx context.Context, index uint64) error {
 }
 
 // answerBarrier is everywhereSince at the leader.
-func (s *Service) answerBarrier(ctx context.Context, body []byte) ([]byte, error) {
+func (s *Service) answerBarrier(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	var index uint64
 	if json.Unmarshal(body, &index) != nil {
-		return nil, &raftstore.PeerError{Code: ErrBadRequest.code, Text: ErrBadRequest.text}
+		return nil, &raftstore.PeerError{Code: ErrBadRequest.Code(), Text: ErrBadRequest.Error()}
 	}
 	if !s.leading() {
 		return nil, errNotTheLeader

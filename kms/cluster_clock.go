@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -30,8 +30,8 @@ func (s *Service) clockWrong() error {
 // lookAtClock returns the time, unix nanoseconds, and notices a clock that jumped. What
 // a leader knows of the clocks of others goes by its own, and is worth nothing then.
 func (s *Service) lookAtClock() int64 {
-	now := wall.Now()
-	if jump := s.clock.look(now); jump != 0 {
+	now := clock.Now()
+	if jump := s.clockMonitor.look(now); jump != 0 {
 		s.clockSet.Store(true)
 		s.store.Leases().ForgetClocks()
 		s.log.Warn("the clock of this node jumped; nothing is destroyed for a while, and tokens may expire early or late: put it right", "by", jump)
@@ -46,7 +46,7 @@ func (s *Service) clockUnsure() error {
 	if !s.clockSet.Load() {
 		return nil
 	}
-	if s.hasPeers() && !s.store.Leases().KnowsClocks() {
+	if s.HasPeers() && !s.store.Leases().KnowsClocks() {
 		return saying(ErrNoLeader, "the clock of this node, which leads, was set a moment ago, and is not compared with those of the others yet; try again in a second")
 	}
 	s.clockSet.Store(false)
@@ -80,7 +80,7 @@ func (s *Service) takeLead(ctx context.Context, term, epoch, index uint64) error
 	if s.numbering.bar == nil || !s.leadsIn(term) {
 		return ErrNoLeader
 	}
-	alone, period := !s.hasPeers(), s.numbering.periods
+	alone, period := !s.HasPeers(), s.numbering.periods
 	if err := s.store.Leases().Grant(term, index, alone); err != nil {
 		return err
 	}

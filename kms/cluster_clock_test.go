@@ -14,19 +14,19 @@ func TestALeaderWithAWrongClockWritesNothing(t *testing.T) {
 	ref := n.key("web", "ed25519")
 	for _, off := range []time.Duration{time.Hour, -time.Hour, maxClockOffset + 1, -maxClockOffset - 1} {
 		before := n.stateIndex()
-		n.clockOffset = func() time.Duration { return off }
+		n.SetClockOffset(off)
 		_, err := n.RotateKey(t.Context(), n.rootCall("transit/keys/web/rotate"), ref)
 		if !errors.Is(err, ErrNoLeader) || n.stateIndex() != before {
 			t.Errorf("off by %v: %v, state %d after %d", off, err, n.stateIndex(), before)
 		}
-		if h := n.Health(); !h.Serving || !h.Standby || h.Reason != ErrNoLeader.code || h.Why == "" {
+		if h := n.Health(); !h.Serving || !h.Standby || h.Reason != ErrNoLeader.Code() || h.Why == "" {
 			t.Errorf("off by %v: %+v", off, h)
 		}
-		if n.unfit() != nil {
-			t.Errorf("off by %v: unfit by more than its clock: %v", off, n.unfit())
+		if st := n.memberStatus(false); st.Sealed || !st.Healthy {
+			t.Errorf("off by %v: unfit by more than its clock: %+v", off, st)
 		}
 	}
-	n.clockOffset = func() time.Duration { return maxClockOffset }
+	n.SetClockOffset(maxClockOffset)
 	if _, err := n.RotateKey(t.Context(), n.rootCall("transit/keys/web/rotate"), ref); err != nil || n.clockWrong() != nil || n.Health().Standby {
 		t.Errorf("within the bound: %v", err)
 	}

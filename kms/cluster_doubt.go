@@ -21,6 +21,9 @@ type doubt struct{ error }
 
 func (d *doubt) Unwrap() error { return d.error }
 
+// stale marks err as a refusal that must be decided again on the latest state.
+func stale(err error) error { return &doubt{err} }
+
 // Doubted reports whether a verb's refusal was decided on a state that was not, or is not
 // any more, the cluster's: of a node that may be behind it, or of a write that another one
 // overtook. Nothing was done, and the request is to be begun again with Demand.Latest.
@@ -41,6 +44,9 @@ func absent(err error) bool {
 // misses notes that the answer says, of an item or in a verdict, that something is
 // not there.
 func (c *Call) misses() { c.missed = true }
+
+// NoteItemError calls NoteMissing if the error of a batch item is for a missing record.
+func (c *Call) NoteItemError(err error) { c.missed = c.missed || absent(err) }
 
 // doubts says whether a call that ends with err, or with an answer that says that
 // something is not there, has to be decided again.
@@ -68,7 +74,7 @@ type Demand struct {
 // as long; those of Begin.
 func (s *Service) BeginAt(ctx context.Context, o Origin, d Demand) (*Call, error) {
 	latest := d.Latest && s.MayDoubt()
-	if s.view.Load() != nil && (latest || d.Index > s.stateIndex()) {
+	if s.currentView() != nil && (latest || d.Index > s.stateIndex()) {
 		if err := s.newEnough(ctx, d.Index, latest); err != nil {
 			return nil, err
 		}
@@ -156,7 +162,7 @@ func (s *Service) leadersLog(ctx context.Context) (last uint64, said bool) {
 func (s *Service) fenceIndex(ctx context.Context) (uint64, error) {
 	for {
 		index, err := s.store.Leases().Fence(ctx)
-		if err == nil || ctx.Err() != nil || s.view.Load() == nil {
+		if err == nil || ctx.Err() != nil || s.currentView() == nil {
 			return index, err
 		}
 		pause(ctx, 20*time.Millisecond) // there may be another leader soon
@@ -164,7 +170,7 @@ func (s *Service) fenceIndex(ctx context.Context) (uint64, error) {
 }
 
 func (s *Service) cannotFence(err error) error {
-	if s.view.Load() == nil {
+	if s.currentView() == nil {
 		return ErrSealed
 	}
 	return fmt.Errorf("%w: the leader does not say how far the cluster is: %w", ErrNoLease, err)
@@ -178,7 +184,7 @@ func (c *Call) StateIndex() uint64 { return c.view.Index }
 // moveTo has a call go on from a state that one of its own commands left, which is
 // newer than all that was acknowledged before the call.
 func (s *Service) moveTo(c *Call, done applied) {
-	if v := s.view.Load(); v != nil && done.state != nil && v.Index >= done.state.Index {
+	if v := s.currentView(); v != nil && done.state != nil && v.Index >= done.state.Index {
 		c.view, c.fenced = v, true
 	}
 }

@@ -81,7 +81,7 @@ func TestAReplacedLeaderSaysNothingOfWhatItLacks(t *testing.T) {
 // An index that no node has got to is of a lost history, and said to be.
 func TestAnIndexThatTheClusterDoesNotKnow(t *testing.T) {
 	n := newNode(t)
-	at := n.view.Load().Index
+	at := n.currentView().Index
 	if _, err := n.BeginAt(t.Context(), Origin{}, Demand{Index: at}); err != nil {
 		t.Error(err)
 	}
@@ -100,7 +100,7 @@ func TestAnIndexThatTheClusterDoesNotKnow(t *testing.T) {
 // is to be waited for, and no index of a lost history.
 func TestAnIndexThatIsNotAppliedYetIsKnown(t *testing.T) {
 	n := newNode(t)
-	n.machine.mu.Lock()
+	n.machine.Mutex().Lock()
 	at := n.store.LastIndex()
 	made := make(chan error, 1)
 	go func() {
@@ -117,7 +117,7 @@ func TestAnIndexThatIsNotAppliedYetIsKnown(t *testing.T) {
 	if _, err := n.BeginAt(t.Context(), Origin{}, Demand{Index: n.store.LastIndex() + 1}); !errors.Is(err, ErrIndexUnknown) {
 		t.Errorf("not in the log: %v", err)
 	}
-	n.machine.mu.Unlock()
+	n.machine.Mutex().Unlock()
 	if err := <-made; err != nil {
 		t.Error(err)
 	}

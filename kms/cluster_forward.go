@@ -15,13 +15,9 @@ import (
 
 // Requests between members that the domain answers.
 const (
-	opPropose   = "propose"   // a follower has a command committed
-	opBarrier   = "barrier"   // a follower asks when a command is in force everywhere
-	opAdmit     = "admit"     // a node that wants to join asked a follower
-	opAnnounce  = "announce"  // a member says where it is to be reached
-	opStatus    = "status"    // how a member is
-	opAutopilot = "autopilot" // a member's caller asks how the leader finds the members
-	opMember    = "member"    // a member's caller changes a member, or who leads
+	opPropose = "propose" // a follower has a command committed
+	opBarrier = "barrier" // a follower asks when a command is in force everywhere
+	opStatus  = "status"  // how a member is
 )
 
 // Codes of refusals between members, beside those of the domain.
@@ -74,7 +70,7 @@ func (s *Service) forward(ctx context.Context, leader string, n *state.Numbered)
 			return here.told(answer.Barrier)
 		default:
 		}
-		v := s.view.Load()
+		v := s.currentView()
 		if v == nil {
 			return applied{}, saying(ErrOutcomeUnknown, "this node was sealed while the write was under way; it is done, or refused, on the others")
 		}
@@ -138,7 +134,7 @@ func (s *Service) askLeader(ctx context.Context, leader string, message []byte, 
 		return fmt.Errorf("%w: %s", ErrNoLeader, refusal.Text)
 	}
 	for _, known := range []*Error{ErrSealed, ErrNoLeader, ErrBusy, ErrStorageFull, ErrClusterLevel} {
-		if refusal.Code == known.code {
+		if refusal.Code == known.Code() {
 			return saying(known, "the leader: %s", refusal.Text)
 		}
 	}
@@ -174,9 +170,7 @@ func (s *Service) sealBetween(name barrier.Name, clear []byte) ([]byte, error) {
 
 // openBetween is the inverse.
 func (s *Service) openBetween(name barrier.Name, sealed []byte) ([]byte, error) {
-	s.numbering.Lock()
-	bar := s.numbering.bar
-	s.numbering.Unlock()
+	bar := s.currentBarrier()
 	if bar == nil {
 		return nil, ErrSealed
 	}
@@ -227,7 +221,7 @@ func besideAgain(n *state.Numbered, beside []state.Part) error {
 // answerPropose commits what a follower decided on. The follower authenticated the
 // caller, asked the policy and wrote the intent; it holds the barrier, as this node
 // does, so it could do no less by itself.
-func (s *Service) answerPropose(ctx context.Context, message []byte) ([]byte, error) {
+func (s *Service) answerPropose(ctx context.Context, _ string, message []byte) ([]byte, error) {
 	if !s.leading() {
 		return nil, errNotTheLeader
 	}
@@ -264,7 +258,7 @@ func (s *Service) infrastructure(err error) bool {
 // peerError is an error on its way to another member.
 func peerError(err error) error {
 	code := Code(err)
-	if code == ErrNoLeader.code {
+	if code == ErrNoLeader.Code() {
 		code = codeNotProposed
 	}
 	return &raftstore.PeerError{Code: code, Text: err.Error()}
@@ -272,23 +266,11 @@ func peerError(err error) error {
 
 // answerPeer answers another member.
 func (s *Service) answerPeer(ctx context.Context, from, op string, body []byte) ([]byte, error) {
-	switch op {
-	case opPropose:
-		return s.answerPropose(ctx, body)
-	case opAdmit:
-		return s.answerAdmit(ctx, body)
-	case opAnnounce:
-		return s.answerAnnounce(ctx, from, body)
-	case opBarrier:
-		return s.answerBarrier(ctx, body)
-	case opMember:
-		return s.answerMember(ctx, from, body)
-	case opAutopilot:
-		return s.answerAutopilot(ctx)
-	case opRoster:
-		return s.answerRoster(ctx, body)
-	case opStatus:
+	if op == opStatus {
 		return json.Marshal(s.memberStatus(string(body) == askDigest))
 	}
-	return nil, &raftstore.PeerError{Code: "unsupported", Text: "this node does not know " + Quote(op) + "; it may be of another version"}
+	if handler := s.handlers[op]; handler != nil {
+		return handler(ctx, from, body)
+	}
+	return nil, &raftstore.PeerError{Code: "unsupported", Text: "this node does not know " + state.Quote(op) + "; it may be of another version"}
 }

@@ -36,7 +36,7 @@ func (m *moved) next() <-chan struct{} {
 
 // stateIndex is the index of the state that new requests see; 0 while sealed.
 func (s *Service) stateIndex() uint64 {
-	if v := s.view.Load(); v != nil {
+	if v := s.currentView(); v != nil {
 		return v.Index
 	}
 	return 0
@@ -47,7 +47,7 @@ func (s *Service) stateIndex() uint64 {
 func (s *Service) reach(ctx context.Context, index uint64) error {
 	for {
 		next := s.moved.next()
-		v := s.view.Load()
+		v := s.currentView()
 		if v == nil {
 			return ErrSealed
 		}
@@ -80,11 +80,11 @@ func (s *Service) asNewAsItsLease(v *view) (*view, error) {
 	err := s.mayServe(v)
 	if errors.Is(err, raftstore.ErrNoLease) && s.store.Leading() {
 		s.awaitOwnLease()
-		v = s.view.Load()
+		v = s.currentView()
 		err = s.mayServe(v)
 	}
 	if errors.Is(err, raftstore.ErrBehind) && s.catchUpWithLease() {
-		v = s.view.Load()
+		v = s.currentView()
 		err = s.mayServe(v)
 	}
 	if err != nil {
@@ -109,7 +109,7 @@ func (s *Service) catchUpWithLease() bool {
 }
 
 func (s *Service) whyNotServing() error {
-	if s.view.Load() == nil || s.sealing.Load() {
+	if s.currentView() == nil || s.sealing.Load() {
 		return ErrSealed
 	}
 	if leader, _ := s.store.Leader(); leader == "" {
@@ -147,8 +147,8 @@ func (s *Service) noLeader() error {
 		since.Round(time.Second), voters/2+1, voters)
 }
 
-// hasPeers says whether the cluster has, or had, other members than this node.
-func (s *Service) hasPeers() bool {
+// HasPeers says whether the cluster has, or had, other members than this node.
+func (s *Service) HasPeers() bool {
 	roster := s.store.Roster()
 	if roster != nil && len(roster.Members) > 1 {
 		return true
@@ -184,7 +184,7 @@ func (s *Service) fence(ctx context.Context, c *Call) error {
 	if err == nil {
 		err = s.reach(ctx, index)
 	}
-	v := s.view.Load()
+	v := s.currentView()
 	if err != nil || v == nil {
 		return s.cannotFence(err)
 	}
@@ -201,8 +201,9 @@ func (s *Service) noticed(index uint64, n *state.Numbered, done applied, refusal
 		s.store.Leases().Raise(index)
 	}
 	if refusal == nil {
-		s.noticeBooking(n, done.result)
-		s.noticeStep(n.Command.Kind())
+		for _, hook := range s.onCommand {
+			hook(n, done.result)
+		}
 	}
 	if refusal == state.ErrOvertaken {
 		return // no outcome yet: the same proposal is sent to the next leader

@@ -6,15 +6,15 @@ import "testing"
 // under the lease of before, and tells the leader anew how far it is.
 func TestAStateThatWentBackEndsTheLease(t *testing.T) {
 	n := newNode(t)
-	old := n.view.Load().State
+	old := n.currentView().State
 	n.key("web", "ed25519")
-	newest := n.view.Load().State
+	newest := n.currentView().State
 	n.publish(newest)
-	if err := n.mayServe(n.view.Load()); err != nil {
+	if err := n.mayServe(n.currentView()); err != nil {
 		t.Fatal(err)
 	}
 	n.publish(old)
-	if n.mayServe(n.view.Load()) == nil {
+	if n.mayServe(n.currentView()) == nil {
 		t.Error("it serves an older state under the lease of before")
 	}
 	n.publish(newest)

@@ -171,7 +171,7 @@ func TestAWriteWithoutATokenNeedsItsCredentials(t *testing.T) {
 			way.take()
 			return &state.PutPolicy{Policy: state.Policy{Name: "q", Text: "# q"}}, nil
 		})
-		if !errors.Is(err, way.want) || n.view.Load().Policy("q") != nil {
+		if !errors.Is(err, way.want) || n.currentView().Policy("q") != nil {
 			t.Errorf("%v, want %v and no write", err, way.want)
 		}
 	}

@@ -140,15 +140,24 @@ func Code(err error) string {
 type rephrased struct {
 	base *Error
 	text string
-	from error // what it was below, or nil
 }
 
 func (r *rephrased) Error() string { return r.text }
 func (r *rephrased) Unwrap() error { return r.base }
 
+// translated is an error of a lower package under the sentinel that callers see.
+type translated struct {
+	base *Error
+	text string
+	from error // hidden from errors.Is
+}
+
+func (t *translated) Error() string { return t.text }
+func (t *translated) Unwrap() error { return t.base }
+
 // refusalOf returns the refusal of the state machine that err stands for, or "".
 func refusalOf(err error) state.Refusal {
-	refusal, r := state.Refusal(""), (*rephrased)(nil)
+	refusal, r := state.Refusal(""), (*translated)(nil)
 	if errors.As(err, &r) {
 		err = r.from
 	}
@@ -174,10 +183,6 @@ func Rephrase(base *Error, text string) error { return &rephrased{base: base, te
 func saying(base *Error, format string, args ...any) error {
 	return &rephrased{base: base, text: fmt.Sprintf(format, args...)}
 }
-
-// Quote shows a caller's word in an error, if it cannot be a secret in the wrong
-// place.
-func Quote(word string) string { return state.Quote(word) }
 
 // translations maps the errors of the rooms below to sentinels of this one. The
 // text of the error below is kept: it says what is wrong in this case.
@@ -291,7 +296,7 @@ func translate(err error) error {
 	}
 	for _, t := range translations {
 		if errors.Is(err, t.from) {
-			return &rephrased{t.to, strings.TrimPrefix(err.Error(), "seal: "), t.from}
+			return &translated{t.to, strings.TrimPrefix(err.Error(), "seal: "), t.from}
 		}
 	}
 	return err

@@ -39,15 +39,15 @@ func formatResult(version uint32, raw []byte, jws bool) string {
 func parseResult(text string, jws bool, kind *Error) (version uint32, raw []byte, err error) {
 	rest, ok := strings.CutPrefix(strings.Trim(text, " \t\r\n"), resultPrefix)
 	if !ok {
-		return 0, nil, saying(kind, "%s: no prefix", kind.text)
+		return 0, nil, saying(kind, "%s: no prefix", kind.Error())
 	}
 	number, encoded, ok := strings.Cut(rest, ":")
 	if !ok || strings.Contains(encoded, ":") {
-		return 0, nil, saying(kind, "%s: wrong number of fields", kind.text)
+		return 0, nil, saying(kind, "%s: wrong number of fields", kind.Error())
 	}
 	n, err := strconv.ParseUint(number, 10, 32)
 	if err != nil || n == 0 || number[0] == '0' || number[0] == '+' {
-		return 0, nil, saying(kind, "%s: version number could not be decoded", kind.text)
+		return 0, nil, saying(kind, "%s: version number could not be decoded", kind.Error())
 	}
 	enc := base64.StdEncoding.Strict()
 	if jws {
@@ -55,7 +55,7 @@ func parseResult(text string, jws bool, kind *Error) (version uint32, raw []byte
 	}
 	// Decode skips line breaks; a signature has one spelling.
 	if raw, err = enc.DecodeString(encoded); err != nil || strings.ContainsAny(encoded, "\r\n") {
-		return 0, nil, saying(kind, "%s: unable to decode as base64", kind.text)
+		return 0, nil, saying(kind, "%s: unable to decode as base64", kind.Error())
 	}
 	return uint32(n), raw, nil
 }

@@ -49,7 +49,7 @@ func (c *Call) repeated(a *gate.Admission) (result any, again bool, err error) {
 	if first == nil {
 		return nil, false, nil
 	}
-	note(a, "idempotent", "repeated")
+	a.Note("idempotent", "repeated")
 	if err = first.Repeats(c.once.Request); err == nil {
 		result, err = first.Result(c.view.State)
 	}
@@ -63,14 +63,6 @@ func (c *Call) earlier() *state.OnceRecord {
 		return nil
 	}
 	return c.view.Once(c.once.Caller, c.once.Key)
-}
-
-// note adds a field to the record of a verb.
-func note(a *gate.Admission, name, value string) {
-	if a.Record.Fields == nil {
-		a.Record.Fields = map[string]string{}
-	}
-	a.Record.Fields[name] = value
 }
 
 // spentError is ErrIdempotencySpent with the accessor of what is shown once.

@@ -93,7 +93,7 @@ func TestATokenIsShownOnce(t *testing.T) {
 	if !errors.Is(err, ErrIdempotencySpent) || Accessor(err) != first.Accessor || !strings.Contains(err.Error(), first.Accessor) || token.Reveal() != "" {
 		t.Fatalf("got %v with accessor %q, want %q", err, Accessor(err), first.Accessor)
 	}
-	if _, _, tokens, _ := n.view.Load().Counts(); tokens != 2 {
+	if _, _, tokens, _ := n.currentView().Counts(); tokens != 2 {
 		t.Errorf("%d tokens, want root and one", tokens)
 	}
 }
@@ -122,8 +122,8 @@ func TestAProposalSentAgainHasOneEffect(t *testing.T) {
 	n.key("web", "ed25519")
 	id, from := newProposal(), uint32(1)
 	for i := range 2 {
-		k := n.view.Load().Key(n.mountUUID(), "web")
-		v := *n.view.Load().Version(k.Mount, k.Name, from)
+		k := n.currentView().Key(n.mountUUID(), "web")
+		v := *n.currentView().Version(k.Mount, k.Name, from)
 		v.Number = from + 1
 		done, err := n.submit(t.Context(), &state.Numbered{Proposal: id, Again: i > 0, Command: &state.RotateKey{Version: v}})
 		if got, ok := done.result.(*state.Key); err != nil || !ok || got.Latest != 2 || done.replayed {

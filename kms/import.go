@@ -94,8 +94,8 @@ func checkKID(kid string) error {
 // hmac key has at least, 0 for any. size is how many it has.
 // Errors: ErrBadRequest, ErrUnwrapFailed, ErrKeyRejected.
 func (s *Service) importVersion(ctx context.Context, c *Call, a *gate.Admission, at versionID, typ state.KeyType, shortest int, i *KeyImport) (v *state.KeyVersion, size int, err error) {
-	a.Record.Input = s.hashOf(hashWrappedKey, at.mount+"/"+at.name, i.Ciphertext.Bytes)
-	note(a, "imported", "true")
+	a.Record.Input = s.hashOf(gate.HashWrappedKey, at.mount+"/"+at.name, i.Ciphertext.Bytes)
+	a.Note("imported", "true")
 	if err := i.check(); err != nil {
 		return nil, 0, err
 	}
@@ -118,7 +118,7 @@ func (s *Service) importVersion(ctx context.Context, c *Call, a *gate.Admission,
 	a.Record.KeyVersion, a.Record.KID = at.number, g.KID
 	if len(g.Public) != 0 {
 		sum := sha256.Sum256(g.Public)
-		note(a, "public_sha256", hex.EncodeToString(sum[:]))
+		a.Note("public_sha256", hex.EncodeToString(sum[:]))
 	}
 	if err := c.notKnown(at, g.Public); err != nil {
 		return nil, 0, err
@@ -163,7 +163,7 @@ func (s *Service) issuerVersion(ctx context.Context, c *Call, a *gate.Admission,
 	}
 	if err == nil {
 		v.FormerTTL = int64(i.TokenTTL / time.Second)
-		note(a, "token_ttl", fmt.Sprint(v.FormerTTL))
+		a.Note("token_ttl", fmt.Sprint(v.FormerTTL))
 	}
 	return v, size, err
 }
@@ -191,7 +191,7 @@ func (s *Service) ImportKey(ctx context.Context, c *Call, ref KeyRef, req Import
 		if typ == "" {
 			typ = state.AES256GCM
 		}
-		note(a, "key_type", string(typ))
+		a.Note("key_type", string(typ))
 		v, size, err := s.importVersion(ctx, c, a, versionID{mount, ref.Name, c.view.FirstVersion(mount, ref.Name)}, typ, 0, &req.KeyImport)
 		if err != nil {
 			return nil, err

@@ -112,7 +112,7 @@ func noteContext(a *gate.Admission, context map[string]string) error {
 		}
 	}
 	for name, value := range context {
-		note(a, "context."+name, value)
+		a.Note("context."+name, value)
 	}
 	return nil
 }

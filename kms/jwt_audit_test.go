@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/jose"
 )
 
@@ -34,7 +35,7 @@ func (n *node) recordsOf(c *Call) []audit.Record {
 
 // tokenHash is what a record has of a token of issuer.
 func (n *node) tokenHash(issuer string, token []byte) string {
-	return n.hashOf(hashToken, n.view.Load().Issuer(issuer).UUID, token)
+	return n.hashOf(gate.HashToken, n.currentView().Issuer(issuer).UUID, token)
 }
 
 func TestTheRecordOfAToken(t *testing.T) {
@@ -56,7 +57,7 @@ func TestTheRecordOfAToken(t *testing.T) {
 		r.Outcome != audit.OutcomeOK || r.Output != n.tokenHash("acme", got[0].Token) || r.Fields["context.ip"] != "203.0.113.7" || r.Key != "" {
 		t.Errorf("record %+v", r)
 	}
-	issuer := n.view.Load().Issuer("acme").UUID
+	issuer := n.currentView().Issuer("acme").UUID
 	want := []audit.Claim{
 		{Name: "sub", Value: "user:1"}, {Name: "role", Value: `["clerk", "x"]`}, {Name: "aud", Value: n.hashOfClaim(issuer, "aud", []byte(`"api://orders"`))},
 		{Name: "tenant", Value: n.hashOfClaim(issuer, "tenant", []byte(`"t-1"`))}, {Name: "note", Value: n.hashOfClaim(issuer, "note", []byte(`"private-note"`))},

@@ -59,16 +59,16 @@ func (s *Service) AuthorizeJWT(c *Call, issuer string, q *JWTQuestion) (JWTPassa
 		a.Record.Alg = i.Alg
 		if !q.Presented {
 			out.Access = JWTNothing
-			note(a, "reason", "no_token")
+			a.Note("reason", "no_token")
 			return nil
 		}
 		t, err := w.verify(q.Token) // "" is malformed, as a token is
 		if err != nil {
 			return err
 		}
-		a.Record.Input, a.Record.KID, a.Record.KeyVersion, a.Record.JTI = s.hashOf(hashToken, i.UUID, []byte(q.Token)), t.kid(), t.number(), t.jti()
+		a.Record.Input, a.Record.KID, a.Record.KeyVersion, a.Record.JTI = s.hashOf(gate.HashToken, i.UUID, []byte(q.Token)), t.kid(), t.number(), t.jti()
 		if t.reason != jose.ReasonNone {
-			note(a, "reason", string(t.reason))
+			a.Note("reason", string(t.reason))
 		}
 		out = passage(&t)
 		return nil

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/state"
 )
 
 // facts are what the server knows of whoever asks for a token of an issuer. The time,
@@ -14,7 +15,7 @@ func (c *Call) facts(i *issuerView) *jose.Facts {
 	f := &jose.Facts{
 		Issuer: i.URL, Backdate: i.Leeway, ClientID: c.Caller.Application, Application: c.Caller.Application,
 	}
-	if c.token.Path == loginPath {
+	if c.token.Path == state.LoginPath {
 		// The role's, or the secret id's: whoever makes a token for himself chooses its
 		// metadata, and a forced claim would be his.
 		f.TokenMetadata = c.token.Meta

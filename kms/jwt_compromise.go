@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
@@ -45,7 +45,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *Call, name string, r
 	var out Compromise
 	if req.DryRun {
 		err := s.act(c, verb{operation: operation, need: policy.Update | policy.Sudo}, func(a *gate.Admission) (err error) {
-			note(a, "dry_run", "true")
+			a.Note("dry_run", "true")
 			out, err = c.compromise(a, name, req.KID)
 			c.warnOfCopies(out.Version)
 			return err
@@ -68,7 +68,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *Call, name string, r
 			if cmd.Next, err = s.generate(ctx, a, mount, name, k.Latest+1, k.Type, int(k.KeySize)); err != nil {
 				return nil, err
 			}
-			note(a, "next_kid", cmd.Next.KID)
+			a.Note("next_kid", cmd.Next.KID)
 			a.Record.KeyVersion, a.Record.KID = found.Version.Number, found.Version.KID
 		}
 		return cmd, nil
@@ -104,7 +104,7 @@ func (c *Call) compromise(a *gate.Admission, name, kid string) (Compromise, erro
 		return Compromise{}, saying(ErrBadRequest, "the issuer %s has no version with the kid %s", name, gate.Scrub(kid))
 	}
 	a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
-	note(a, "state", string(v.State))
+	a.Note("state", string(v.State))
 	if !v.State.MayBecome(state.Compromised) {
 		return Compromise{}, saying(ErrBadTransition, "version %d of the issuer %s is %s already", v.Number, name, v.State)
 	}
@@ -116,7 +116,7 @@ func (c *Call) compromise(a *gate.Admission, name, kid string) (Compromise, erro
 func (c *Call) affected(iv *issuerView, v *state.KeyVersion) Compromise {
 	at := v.Compromised
 	if at == 0 {
-		at = max(wall.Now().UnixNano(), c.view.Time)
+		at = max(clock.Now().UnixNano(), c.view.Time)
 	}
 	out := Compromise{Version: v, SignedSince: v.Activated, CachedUntil: max(at+iv.MaxAge*int64(time.Second), iv.MaxAgeUntil), Schedule: c.view.schedule(iv)}
 	c.view.Profiles(iv.Name, func(p *state.Profile) { out.Profiles = append(out.Profiles, p.Name) })

@@ -36,14 +36,14 @@ func (s *Service) DecryptJWT(c *Call, issuer string, d JWTDemand, token string) 
 		if err != nil {
 			return err
 		}
-		a.Record.Alg, a.Record.Input = i.Alg, s.hashOf(hashToken, i.UUID, []byte(token))
+		a.Record.Alg, a.Record.Input = i.Alg, s.hashOf(gate.HashToken, i.UUID, []byte(token))
 		t, err := w.decrypt(a, token)
 		if err != nil {
 			return err
 		}
 		a.Record.KID, a.Record.KeyVersion, a.Record.JTI = t.kid(), t.number(), t.jti()
 		if t.reason != jose.ReasonNone {
-			note(a, "reason", string(t.reason))
+			a.Note("reason", string(t.reason))
 			out = JWTVerdict{Reason: string(t.reason)}
 			c.hintSigned(token, t.reason)
 			return nil
@@ -87,9 +87,9 @@ func (s *Service) decryptJWE(c *Call, a *gate.Admission, i *issuerView, e *jose.
 	v := from.version
 	c.reads(v)
 	c.requires(func(now *Call) error { return now.view.stillDecrypts(i.Name, decrypting{v.Name, from.alg}) })
-	note(a, "encrypted_key", v.Name)
-	note(a, "encrypted_kid", v.KID)
-	note(a, "encrypted_version", fmt.Sprint(v.Number))
+	a.Note("encrypted_key", v.Name)
+	a.Note("encrypted_kid", v.KID)
+	a.Note("encrypted_version", fmt.Sprint(v.Number))
 	use, err := s.keys.Open(a.FurtherPass(gate.Right{Action: pass.Decrypt, Key: v.ID()}), pass.Decrypt, v.ID())
 	if err != nil {
 		return "", jose.ReasonNone, err

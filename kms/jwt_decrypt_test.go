@@ -22,7 +22,7 @@ func (n *node) nestedIssuer(name string) {
 	n.t.Helper()
 	n.issuer(name, "", `{"scopes":["orders:read"]}`)
 	for key, typ := range map[string]string{"rsa": "rsa-2048", "aes": "aes256-gcm96"} {
-		if n.view.Load().Key(n.mountUUID(), key) == nil {
+		if n.currentView().Key(n.mountUUID(), key) == nil {
 			n.key(key, typ)
 		}
 	}
@@ -61,7 +61,7 @@ func (n *node) decrypted(issuer, token string, d JWTDemand) JWTVerdict {
 
 // latest is the latest version of a transit key.
 func (n *node) latest(key string) *state.KeyVersion {
-	st := n.view.Load()
+	st := n.currentView()
 	k := st.Key(n.mountUUID(), key)
 	return st.Version(k.Mount, k.Name, k.Latest)
 }
@@ -270,7 +270,7 @@ func (n *node) signerOf(issuer string) string {
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	return i.signer.KID
+	return i.Signer().KID
 }
 
 // The inner token is asked all that verify asks, in the same words.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/jose"
 )
@@ -40,7 +40,7 @@ func (s *Service) IssuerDocument(c *Call, name string, kind DocumentKind) (Docum
 	i := c.view.Issuer(name)
 	if i == nil || i.Deleted != 0 {
 		if s.doubts(c, ErrNotFound) {
-			return Document{}, &doubt{ErrNotFound}
+			return Document{}, stale(ErrNotFound)
 		}
 		s.Count("jwt/documents")
 		return Document{}, saying(ErrNotFound, "there is no issuer %s", gate.Scrub(name))
@@ -48,7 +48,7 @@ func (s *Service) IssuerDocument(c *Call, name string, kind DocumentKind) (Docum
 	s.Count("jwt/documents")
 	found := c.view.viewOf(i)
 	d := found.documents()[kind]
-	d.MaxAge = found.maxAge(max(wall.Now().UnixNano(), c.view.Time))
+	d.MaxAge = found.maxAge(max(clock.Now().UnixNano(), c.view.Time))
 	return d, s.Confirm(c)
 }
 

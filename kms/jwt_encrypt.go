@@ -70,12 +70,12 @@ type sealer struct {
 // ErrKeyTypeUnsupported, ErrVersionState.
 func (s *Service) newSealer(c *Call, a *gate.Admission, i *issuerView, to *recipient) (*sealer, error) {
 	e := &sealer{s: s, c: c, to: to, jwk: to.jwk}
-	note(a, "encrypted", "true")
+	a.Note("encrypted", "true")
 	if e.jwk != nil {
-		note(a, "encrypted_kid", e.jwk.KID)
+		a.Note("encrypted_kid", e.jwk.KID)
 		return e, nil
 	}
-	note(a, "encrypted_key", to.transitKey)
+	a.Note("encrypted_key", to.transitKey)
 	k := c.view.Key(i.Mount, to.transitKey)
 	if k == nil {
 		return nil, saying(ErrKeyNotFound, "the transit key %s, which tokens of this profile are encrypted with, is not there", to.transitKey)
@@ -90,8 +90,8 @@ func (s *Service) newSealer(c *Call, a *gate.Admission, i *issuerView, to *recip
 	if e.version, err = c.forward(k, 0, "encryption"); err != nil {
 		return nil, err
 	}
-	note(a, "encrypted_kid", e.version.KID)
-	note(a, "encrypted_version", fmt.Sprint(e.version.Number))
+	a.Note("encrypted_kid", e.version.KID)
+	a.Note("encrypted_version", fmt.Sprint(e.version.Number))
 	if to.alg == jose.Dir {
 		e.use, err = s.keys.Open(a.FurtherPass(gate.Right{Action: pass.Encrypt, Key: k.ID()}), pass.Encrypt, k.ID())
 		return e, err

@@ -65,10 +65,10 @@ func (s *Service) IntrospectJWT(c *Call, issuer string, f JWTForm) ([]byte, erro
 			t.reason = jose.ReasonWrongAudience
 			w.active, c.read = nil, nil // a withheld answer would tell that the token was active
 		}
-		a.Record.Alg, a.Record.Input = i.Alg, s.hashOf(hashToken, i.UUID, []byte(f.Token))
+		a.Record.Alg, a.Record.Input = i.Alg, s.hashOf(gate.HashToken, i.UUID, []byte(f.Token))
 		a.Record.KID, a.Record.KeyVersion, a.Record.JTI = t.kid(), t.number(), t.jti()
 		if t.reason != jose.ReasonNone {
-			note(a, "reason", string(t.reason))
+			a.Note("reason", string(t.reason))
 			return nil
 		}
 		c.requiresAudience(t.claims)
@@ -171,7 +171,7 @@ func (s *Service) RevokeByClient(ctx context.Context, c *Call, issuer string, f 
 			return nil, err
 		}
 		defer u.Close()
-		a.Record.Input = s.hashOf(hashToken, i.UUID, []byte(f.Token))
+		a.Record.Input = s.hashOf(gate.HashToken, i.UUID, []byte(f.Token))
 		signed, err := s.signedPart(c, a, i, f.Token)
 		if err != nil {
 			return nil, err

@@ -42,6 +42,18 @@ type issuerCache struct {
 	byName sync.Map // name → *issuerView
 }
 
+// carryIssuers gives a new view the cached issuers that are unchanged.
+func carryIssuers(prev, next *view) {
+	switch {
+	case prev == nil:
+		next.IssuerCache = &issuerCache{}
+	case prev.SameIssuers(next.State):
+		next.IssuerCache = prev.IssuerCache
+	default:
+		next.IssuerCache = prev.IssuerCache.(*issuerCache).carried(next.State)
+	}
+}
+
 // carried is the cache for the state that follows one with other issuers. What
 // did not change is kept, and what is gone is forgotten.
 func (c *issuerCache) carried(st *state.State) *issuerCache {
@@ -72,14 +84,15 @@ func (v *view) issuer(name string) (*issuerView, error) {
 
 // viewOf is the view of i, which is a record of v and may be deleted.
 func (v *view) viewOf(i *state.Issuer) *issuerView {
-	if v.issuers == nil {
+	cache, ok := v.IssuerCache.(*issuerCache)
+	if !ok {
 		return newIssuerView(v.State, i)
 	}
-	if found, ok := v.issuers.byName.Load(i.Name); ok && found.(*issuerView).Issuer == i {
+	if found, ok := cache.byName.Load(i.Name); ok && found.(*issuerView).Issuer == i {
 		return found.(*issuerView)
 	}
 	made := newIssuerView(v.State, i)
-	v.issuers.byName.Store(i.Name, made)
+	cache.byName.Store(i.Name, made)
 	return made
 }
 

@@ -36,10 +36,10 @@ func issuerState(t *testing.T, age int64) (*view, func(state.Command)) {
 		Key:     state.Key{Mount: "m", Name: "acme", Type: state.HMAC, Issuer: "acme"},
 		Version: hmacVersion(1),
 	})
-	out := &view{State: st, issuers: &issuerCache{}}
+	out := &view{State: st, IssuerCache: &issuerCache{}}
 	return out, func(c state.Command) {
 		do(c)
-		*out = view{State: st, issuers: out.issuers.carried(st)}
+		*out = view{State: st, IssuerCache: out.IssuerCache.(*issuerCache).carried(st)}
 	}
 }
 
@@ -71,7 +71,7 @@ func TestViewsOfIssuersFollowTheirRecords(t *testing.T) {
 		t.Error("a request with an earlier state sees a later one")
 	}
 	// A write looks at its own state with the cache of the one before.
-	if i, _ := (&view{State: v.State, issuers: before.issuers}).issuer("acme"); i.Revision != next.Revision || i.pending == nil {
+	if i, _ := (&view{State: v.State, IssuerCache: before.IssuerCache}).issuer("acme"); i.Revision != next.Revision || i.pending == nil {
 		t.Error("a later state sees an earlier record")
 	}
 	do(&state.PutProfile{Profile: state.Profile{Issuer: "acme", Name: "p", Definition: []byte(`{"ttl":60}`)}})
@@ -88,7 +88,7 @@ func TestViewsOfIssuersFollowTheirRecords(t *testing.T) {
 	}
 	v.viewOf(v.Issuer("acme"))
 	do(&state.DestroyKey{Mount: "m", Name: "acme"})
-	if _, kept := v.issuers.byName.Load("acme"); kept {
+	if _, kept := v.IssuerCache.(*issuerCache).byName.Load("acme"); kept {
 		t.Error("the cache remembers an issuer that is gone")
 	}
 }

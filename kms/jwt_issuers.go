@@ -188,12 +188,12 @@ func text(s *string) string {
 
 // note puts the settings into the record.
 func (s *settings) note(a *gate.Admission) {
-	note(a, "jwks_max_age", fmt.Sprint(s.maxAge))
-	note(a, "leeway", fmt.Sprint(s.leeway))
-	note(a, "lead_time", fmt.Sprint(s.lead))
-	note(a, "period", fmt.Sprint(s.period))
+	a.Note("jwks_max_age", fmt.Sprint(s.maxAge))
+	a.Note("leeway", fmt.Sprint(s.leeway))
+	a.Note("lead_time", fmt.Sprint(s.lead))
+	a.Note("period", fmt.Sprint(s.period))
 	if s.jwksURI != "" {
-		note(a, "jwks_uri", s.jwksURI)
+		a.Note("jwks_uri", s.jwksURI)
 	}
 }
 
@@ -229,7 +229,7 @@ func (r *IssuerRequest) change(c *Call, old *state.Issuer, a *gate.Admission) (s
 	}
 	if r.DeletionAllowed != nil {
 		cmd.DeletionAllowed = differs(old.DeletionAllowed, *r.DeletionAllowed)
-		note(a, "deletion_allowed", fmt.Sprint(*r.DeletionAllowed))
+		a.Note("deletion_allowed", fmt.Sprint(*r.DeletionAllowed))
 	}
 	set.note(a)
 	if set == was && cmd.DeletionAllowed == nil {

@@ -65,7 +65,7 @@ func (s *Service) WriteProfile(ctx context.Context, c *Call, issuer, name string
 			return nil, err
 		}
 		p.Issuer, p.Name = issuer, name
-		note(a, "definition", s.hashOf(hashProfile, i.UUID+"/"+name, p.Definition))
+		a.Note("definition", s.hashOf(gate.HashProfile, i.UUID+"/"+name, p.Definition))
 		return &state.PutProfile{Profile: *p, Basis: state.BasedOn(old)}, nil
 	})
 	if err != nil {
@@ -94,7 +94,7 @@ func repeatedProfile(present *state.Profile, definition []byte, written int64) (
 
 func noteProfile(a *gate.Admission, issuer, name string) {
 	a.Record.Key = issuer
-	note(a, "profile", name)
+	a.Note("profile", name)
 }
 
 // newProfile checks a definition and makes the record of it. checkEncrypt checks the

@@ -6,11 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/kms/internal/gate"
-	"github.com/signet-kms/signet/kms/internal/keyring"
-	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 )
 
@@ -25,7 +21,7 @@ func TestAClientRevokesUnderASuspendedKey(t *testing.T) {
 	n.issuer("acme", "", `{}`)
 	token := n.mustIssue("acme", "user:1")
 	v, _ := n.rootCall("x").view.issuer("acme")
-	kid := v.signer.KID
+	kid := v.Signer().KID
 	set := func(s state.VersionState) {
 		t.Helper()
 		if _, err := n.SetIssuerState(t.Context(), n.rootCall("jwt/issuers/acme/state"), "acme", StateRequest{KID: kid, State: string(s)}); err != nil {
@@ -90,21 +86,7 @@ func (n *node) signedClaims(claims map[string]any) string {
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	token := ""
-	err = n.useIssuer(n.rootCall("jwt/sign/acme/access"), verb{operation: "jwt/sign", need: policy.Update, action: pass.Sign}, "acme", func(_ *gate.Admission, i *issuerView, u *keyring.Use) error {
-		p, err := i.profile("access")
-		if err != nil {
-			return err
-		}
-		m, err := p.ready()
-		if err != nil {
-			return err
-		}
-		input := m.header.AppendSigningInput(nil, payload)
-		sig, err := u.SignJOSE(i.signer, jose.Alg(i.Alg), input)
-		token = string(jose.AppendSignature(input, sig))
-		return err
-	})
+	token, err := n.SignPayload(n.rootCall("jwt/sign/acme/access"), payload)
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -120,12 +102,12 @@ func TestAClientRevokesWhatIsOverHereAlone(t *testing.T) {
 	c := n.rootCall("jwt/revocation/acme")
 	behind := *c.view.State // by the cluster's time the clock of this node is ahead
 	behind.Time -= 10 * int64(time.Second)
-	c.view = &view{State: &behind, acls: c.view.acls, issuers: c.view.issuers}
+	c.view = c.view.WithState(&behind)
 	if err := n.RevokeByClient(t.Context(), c, "acme", JWTForm{Token: token}); err != nil {
 		t.Fatal(err)
 	}
 	v, _ := n.rootCall("x").view.issuer("acme")
-	if revoked, _ := n.view.Load().Issued(v.issued.Token("old")); !revoked {
+	if revoked, _ := n.currentView().Issued(v.EntryOfJTI("old")); !revoked {
 		t.Fatal("the revocation of a token that other nodes may accept was answered and not recorded")
 	}
 }

@@ -222,7 +222,7 @@ func (c *Call) over(exp int64) bool {
 // findToken takes a token whose signature is right, also of a version that is
 // suspended, since that may come back. Error: ErrBadRequest.
 func (f *revocation) findToken(r *revoker, u *keyring.Use, text string) error {
-	f.seen.Input = r.s.hashOf(hashToken, r.issuer.UUID, []byte(text))
+	f.seen.Input = r.s.hashOf(gate.HashToken, r.issuer.UUID, []byte(text))
 	t, err := r.issuer.signedBy(u, text)
 	switch {
 	case err != nil:

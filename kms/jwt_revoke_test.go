@@ -150,14 +150,14 @@ func TestRevocationsThatAreRefused(t *testing.T) {
 	if _, err := n.revoke("none", JWTRevocation{JTI: "a"}); !errors.Is(err, ErrIssuerNotFound) {
 		t.Error(err)
 	}
-	if all := n.view.Load().CountIssued().All(); all != 0 {
+	if all := n.currentView().CountIssued().All(); all != 0 {
 		t.Errorf("%d entries were made by requests that were refused", all)
 	}
 	// One that has ended is a success without an entry.
 	if out := n.mustRevoke("acme", JWTRevocation{JTI: "a", Expires: now - 1000}); !out.Expired || !out.KeptUntil.IsZero() {
 		t.Errorf("%+v", out)
 	}
-	if all := n.view.Load().CountIssued().All(); all != 0 {
+	if all := n.currentView().CountIssued().All(); all != 0 {
 		t.Errorf("an expired token takes memory")
 	}
 	// In a batch each has its own, and the good ones are done.
@@ -280,9 +280,7 @@ func TestAnUnknownUseIsNoVerdict(t *testing.T) {
 	n.issuer("acme", "", `{}`)
 	token := n.mustIssue("acme", "user:1")
 	c := n.rootCall("jwt/verify/acme")
-	n.numbering.Lock()
-	n.numbering.epoch = 0 // leadership is lost: certainly not done
-	n.numbering.Unlock()
+	n.endEpoch() // leadership is lost: certainly not done
 	out, err := n.VerifyJWT(c, "acme", JWTDemand{SingleUse: true}, []string{token}, false)
 	if err == nil || out != nil {
 		t.Fatalf("%+v %v", out, err)
@@ -295,16 +293,16 @@ func TestEntriesLeaveByThemselves(t *testing.T) {
 	n := newNode(t)
 	n.issuer("acme", "", `{}`)
 	view, _ := n.rootCall("x").view.issuer("acme")
-	id := view.issued.Token("old")
+	id := view.EntryOfJTI("old")
 	cmd := &state.RevokeIssued{Issuer: "acme", UUID: view.UUID, Entries: []state.Revocation{{ID: id[:], Exp: time.Now().Unix() - 3600}}}
 	if _, err := n.propose(t.Context(), newProposal(), cmd); err != nil {
 		t.Fatal(err)
 	}
-	if all := n.view.Load().CountIssued().All(); all != 1 {
+	if all := n.currentView().CountIssued().All(); all != 1 {
 		t.Fatalf("%d entries", all)
 	}
 	n.forgetExpired(t.Context(), time.Now().UnixNano())
-	if all := n.view.Load().CountIssued().All(); all != 0 {
+	if all := n.currentView().CountIssued().All(); all != 0 {
 		t.Fatalf("%d entries are left", all)
 	}
 }
@@ -315,10 +313,10 @@ func TestTokensOfASuspendedVersionAreRevoked(t *testing.T) {
 	n.issuer("acme", "", `{}`)
 	token := n.mustIssue("acme", "user:1")
 	v, _ := n.rootCall("x").view.issuer("acme")
-	suspended := *v.signer
+	suspended := *v.Signer()
 	suspended.State = state.Suspended
 	view := *v
-	view.byKID = map[string]*state.KeyVersion{suspended.KID: &suspended}
+	view.SetOnlyVersion(&suspended)
 	if got, err := view.signedBy(nil, token); err != nil || got == nil {
 		t.Fatal("a token of a suspended version is none of the issuer's", err)
 	}
@@ -428,8 +426,8 @@ func TestRevocationByAClient(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.refresh(c)
-		c.Caller = policy.Caller{Application: application, Policies: []string{"client"}, ACL: c.view.acls.of(c.view.State, []string{"client"})}
-		c.token, c.known = &state.Token{}, c.view
+		c.Caller = policy.Caller{Application: application, Policies: []string{"client"}, ACL: policiesACL(c.view, []string{"client"})}
+		c.SetLogin(c.login, &state.Token{}, c.Caller)
 		return c
 	}
 	const may, mayAll = `path "jwt/revocation/acme" { capabilities = ["update"] }`, `path "jwt/rev*" { capabilities = ["update"] }`

@@ -2,11 +2,12 @@ package kms
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"time"
 
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/state"
 )
@@ -70,7 +71,7 @@ func (s *Service) dateNow(c *Call) (int64, error) {
 	if err != nil {
 		return 0, s.whyNotServing()
 	}
-	return max(min(wall.Now().UnixNano(), leader), c.view.Time), nil
+	return max(min(clock.Now().UnixNano(), leader), c.view.Time), nil
 }
 
 // issueAt is the iat of a token that is issued at now. iat is in whole seconds, so
@@ -125,7 +126,7 @@ func (s *Service) spend(c *Call, i *issuerView, t *checkedToken) (jose.Reason, e
 	proposal := newProposal()
 	rec := audit.Record{
 		Type: audit.TypeIntent, RequestID: c.RequestID, Operation: "jwt/spend", Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName,
-		Policies: c.Caller.Policies, Remote: c.Remote, Issuer: i.Name, KID: t.kid(), JTI: t.jti(), Proposal: proposalText(proposal),
+		Policies: c.Caller.Policies, Remote: c.Remote, Issuer: i.Name, KID: t.kid(), JTI: t.jti(), Proposal: hex.EncodeToString(proposal),
 	}
 	intent := rec
 	if err := s.audit.Append(&intent); err != nil {

@@ -32,7 +32,6 @@ const (
 	minMaxAge = time.Second
 	maxMaxAge = 24 * time.Hour
 	maxLeeway = time.Minute
-	maxLead   = 90 * 24 * time.Hour
 	maxPeriod = 10 * 365 * 24 * time.Hour
 
 	maxIssuerURL = 1024 // bytes
@@ -109,7 +108,7 @@ func (s *settings) check() error {
 		return saying(ErrBadRequest, "'leeway' is 0 to 60 s, not %s", inSeconds(s.leeway))
 	case s.lead < 2*s.maxAge:
 		return saying(ErrBadRequest, "'rotation.lead_time' is at least twice jwks_max_age, %d s, not %s: verifiers must have seen a key before it signs", 2*s.maxAge, inSeconds(s.lead))
-	case !between(s.lead, 0, maxLead):
+	case !between(s.lead, 0, maxLeadTime):
 		return saying(ErrBadRequest, "'rotation.lead_time' is at most 90 days, not %s", inSeconds(s.lead))
 	case s.period != 0 && s.period < s.lead+s.maxAge:
 		return saying(ErrBadRequest, "'rotation.period' is 0 for never, or at least lead_time and jwks_max_age together, %d s, not %s: one rotation ends before the next begins", s.lead+s.maxAge, inSeconds(s.period))

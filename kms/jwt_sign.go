@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
 )
 
 // JWTRequest is one token that is asked for.
@@ -151,7 +152,7 @@ func (w *minter) mint(req *JWTRequest, out *IssuedJWT) (audit.ItemHash, error) {
 		}
 	}
 	*out = IssuedJWT{Token: token, JTI: w.facts.JTI, KID: w.issuer.signer.KID, Expires: time.Unix(issued.Expires, 0).UTC()}
-	return audit.ItemHash{Output: w.s.hashOf(hashToken, w.issuer.UUID, token), JTI: out.JTI, Claims: w.s.auditClaims(w.issuer.UUID, issued.Audit), KeyVersion: w.issuer.signer.Number}, nil
+	return audit.ItemHash{Output: w.s.hashOf(gate.HashToken, w.issuer.UUID, token), JTI: out.JTI, Claims: w.s.auditClaims(w.issuer.UUID, issued.Audit), KeyVersion: w.issuer.signer.Number}, nil
 }
 
 // notAllowed gives what a profile refuses its sentinel. The text names the claim, and
@@ -178,7 +179,7 @@ func notAllowed(err error, req *JWTRequest) error {
 // one with a user or a query may carry a secret.
 func quoteTarget(value string) string {
 	if len(value) > 128 || !strings.Contains(value, "://") || strings.ContainsAny(value, "@?#") || gate.LooksSecret(value) {
-		return Quote(value)
+		return state.Quote(value)
 	}
 	return strconv.QuoteToASCII(value)
 }
@@ -193,7 +194,7 @@ func (r *refusedClaim) Unwrap() error { return ErrClaimNotAllowed }
 func noteClaim(a *gate.Admission, err error) {
 	var refused *refusedClaim
 	if errors.As(err, &refused) {
-		note(a, "claim", refused.claim)
+		a.Note("claim", refused.claim)
 	}
 }
 
@@ -214,7 +215,7 @@ func (w *minter) batch(c *Call, a *gate.Admission, reqs []JWTRequest, out []Issu
 				return err // the node's fault, which is no item's
 			}
 			out[n], seen[n] = IssuedJWT{Err: err}, audit.ItemHash{Code: Code(err)}
-			c.missed = c.missed || absent(err)
+			c.NoteItemError(err)
 		}
 		seen[n].Index = n
 	}

@@ -102,7 +102,7 @@ func TestTokensOfEveryAlgorithm(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if sig := strings.Split(token, ".")[2]; len(sig) != base64.RawURLEncoding.EncodedLen(signatureSize(alg, view.signer.Type)) {
+		if sig := strings.Split(token, ".")[2]; len(sig) != base64.RawURLEncoding.EncodedLen(signatureSize(alg, view.Signer().Type)) {
 			t.Errorf("%s: a signature of %d characters", alg, len(sig))
 		}
 		altered := []byte(token)
@@ -203,24 +203,7 @@ func (n *node) callWith(issuer, path string, s state.VersionState) *Call {
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	v := *i.versions[0]
-	v.State = s
-	if s == state.Destroyed {
-		v.Sealed = nil
-	}
-	mine := *i
-	mine.versions, mine.byKID, mine.signer = []*state.KeyVersion{&v}, map[string]*state.KeyVersion{v.KID: &v}, nil
-	if s.Produces() {
-		mine.signer = &v
-	}
-	mine.profiles = map[string]*profileView{}
-	for name, p := range i.profiles {
-		mine.profiles[name] = &profileView{Profile: p.Profile, rules: p.rules, ready: func() (*minting, error) { return newMinting(&mine, p) }}
-	}
-	next := *c.view
-	next.issuers = &issuerCache{}
-	next.issuers.byName.Store(issuer, &mine)
-	c.view = &next
+	OverrideFirstVersion(c, i, s)
 	return c
 }
 
@@ -453,4 +436,10 @@ func TestTransitDoesNothingWithAnIssuersKey(t *testing.T) {
 	if _, err := n.RotateKey(t.Context(), n.rootCall("transit/keys/acme/rotate"), ref); !errors.Is(err, ErrKeyBound) {
 		t.Errorf("rotated: %v", err)
 	}
+}
+
+// signingVersion returns the version that signs for an issuer.
+func (n *node) signingVersion(issuer string) *state.KeyVersion {
+	v, mount := n.currentView(), n.mountUUID()
+	return v.Version(mount, issuer, v.Key(mount, issuer).SignerNumber())
 }

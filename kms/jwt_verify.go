@@ -61,9 +61,9 @@ func (s *Service) VerifyJWT(c *Call, issuer string, d JWTDemand, tokens []string
 		if err != nil {
 			return err
 		}
-		a.Record.Input, a.Record.KID, a.Record.KeyVersion, a.Record.JTI = s.hashOf(hashToken, i.UUID, []byte(tokens[0])), t.kid(), t.number(), t.jti()
+		a.Record.Input, a.Record.KID, a.Record.KeyVersion, a.Record.JTI = s.hashOf(gate.HashToken, i.UUID, []byte(tokens[0])), t.kid(), t.number(), t.jti()
 		if t.reason != jose.ReasonNone {
-			note(a, "reason", string(t.reason))
+			a.Note("reason", string(t.reason))
 		}
 		return nil
 	})
@@ -226,14 +226,14 @@ func (w *verifier) batch(a *gate.Admission, tokens []string, out []JWTVerdict) e
 			}
 			out[n] = JWTVerdict{Err: err}
 		}
-		seen[n] = audit.ItemHash{Index: n, Input: w.s.hashOf(hashToken, w.issuer.UUID, []byte(text)), JTI: t.jti(), KeyVersion: t.number(), Code: Code(err)}
+		seen[n] = audit.ItemHash{Index: n, Input: w.s.hashOf(gate.HashToken, w.issuer.UUID, []byte(text)), JTI: t.jti(), KeyVersion: t.number(), Code: Code(err)}
 		if t.reason != jose.ReasonNone {
 			seen[n].Code = string(t.reason)
 			bad++
 		}
 	}
 	if bad > 0 {
-		note(a, "not_active", fmt.Sprint(bad))
+		a.Note("not_active", fmt.Sprint(bad))
 	}
 	recordItems(w.c, a, seen)
 	return stopped

@@ -21,7 +21,7 @@ func (c *Call) warnOfCopies(compromised *state.KeyVersion) {
 			if v == compromised || !v.SameKey(compromised) || !v.State.MayBecome(state.Compromised) {
 				return
 			}
-			kind, path := "key", issuerMount+"/keys/"
+			kind, path := "key", "transit/keys/"
 			if k.Issuer != "" {
 				kind, path = "issuer", "jwt/issuers/"
 			}

@@ -32,10 +32,10 @@ func (r *StateRequest) need() policy.Capability {
 // check refuses what is wrong whatever the version, and notes what is asked for.
 func (r *StateRequest) check(a *gate.Admission) error {
 	if state.VersionState(r.State).Known() {
-		note(a, "state", r.State)
+		a.Note("state", r.State)
 	}
 	if r.Reason != "" && len(r.Reason) <= MaxReason {
-		note(a, "reason", r.Reason)
+		a.Note("reason", r.Reason)
 	}
 	switch {
 	case r.State == "":
@@ -103,7 +103,7 @@ func (s *Service) awaitRefusedMove(ctx context.Context, c *Call, err error) erro
 // command makes the command, if v may go that way. Error: ErrBadTransition.
 func (r *StateRequest) command(a *gate.Admission, k *state.Key, v *state.KeyVersion) (state.Command, error) {
 	a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
-	note(a, "from", string(v.State))
+	a.Note("from", string(v.State))
 	if err := k.CheckMove(v, state.VersionState(r.State)); err != nil {
 		return nil, err
 	}

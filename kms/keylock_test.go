@@ -116,7 +116,7 @@ func TestWhoeverChangesARecordWaitsForTheOthers(t *testing.T) {
 			return n.ConfigAutopilot(ctx, c, AutopilotRequest{MinQuorum: ptr(int64(3))})
 		}},
 	} {
-		unlock, err := n.keyLocks.lock(t.Context(), verb.lock)
+		unlock, err := n.LockRecord(t.Context(), verb.lock)
 		if err != nil {
 			t.Fatal(err)
 		}

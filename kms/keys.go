@@ -255,7 +255,7 @@ func (s *Service) claim(ctx context.Context, c *Call, ref KeyRef, operation stri
 // refresh moves a call that writes to the newest view: the state it changes is
 // the one it looks at, under the key's lock.
 func (s *Service) refresh(c *Call) {
-	if v := s.view.Load(); v != nil {
+	if v := s.currentView(); v != nil {
 		c.view = v
 	}
 }

@@ -92,8 +92,8 @@ func (r *ConfigKeyRequest) command(k *state.Key, a *gate.Admission) (state.Comma
 		cmd.AutoRotate, changed["auto_rotate_period"] = &seconds, fmt.Sprint(seconds)
 	}
 	if r.Lead != nil {
-		if *r.Lead < 0 || *r.Lead > maxLead || *r.Lead%time.Second != 0 {
-			return nil, saying(ErrBadRequest, "rotation_lead_time is 0, or whole seconds up to %s, not %s", maxLead, *r.Lead)
+		if *r.Lead < 0 || *r.Lead > maxLeadTime || *r.Lead%time.Second != 0 {
+			return nil, saying(ErrBadRequest, "rotation_lead_time is 0, or whole seconds up to %s, not %s", maxLeadTime, *r.Lead)
 		}
 		seconds := int64(*r.Lead / time.Second)
 		cmd.Lead, changed["rotation_lead_time"] = &seconds, fmt.Sprint(seconds)
@@ -128,7 +128,7 @@ func (c *Call) deletionGrace(a *gate.Admission, ref KeyRef, asked *time.Duration
 	if asked != nil {
 		wait = *asked
 	}
-	note(a, "grace", wait.String())
+	a.Note("grace", wait.String())
 	if wait < 0 || wait > MaxGrace {
 		return 0, saying(ErrBadRequest, "the grace period is 0 to %s", MaxGrace)
 	}
@@ -178,7 +178,7 @@ func (s *Service) ConfigKeys(ctx context.Context, c *Call, mount string, req Key
 		case *req.Grace < 0 || *req.Grace > MaxGrace || *req.Grace%time.Second != 0:
 			return nil, saying(ErrBadRequest, "deletion_grace_period is 0, or whole seconds up to %s", MaxGrace)
 		}
-		note(a, "deletion_grace_period", req.Grace.String())
+		a.Note("deletion_grace_period", req.Grace.String())
 		cmd := &state.ConfigMount{UUID: m.UUID, Grace: int64(*req.Grace), Basis: state.BasedOn(m)}
 		if *req.Grace == 0 {
 			cmd.Grace = state.NoGrace
@@ -190,3 +190,6 @@ func (s *Service) ConfigKeys(ctx context.Context, c *Call, mount string, req Key
 	}
 	return *req.Grace, nil
 }
+
+// maxLeadTime is the longest that a new key version stays pending.
+const maxLeadTime = 90 * 24 * time.Hour

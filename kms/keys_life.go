@@ -96,7 +96,7 @@ func (s *Service) DeleteKey(ctx context.Context, c *Call, ref KeyRef, grace *tim
 // any more, that was erased or given up, or whose key is deleted, whoever knew of
 // it.
 func (s *Service) forgetGone() {
-	v := s.view.Load()
+	v := s.currentView()
 	if v == nil {
 		return
 	}
@@ -160,7 +160,7 @@ func (s *Service) TrimKey(ctx context.Context, c *Call, ref KeyRef, minAvailable
 	var mount string
 	result, err := s.write(ctx, c, verb{operation: "transit/keys/trim", need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
-		note(a, "min_available_version", fmt.Sprint(minAvailable))
+		a.Note("min_available_version", fmt.Sprint(minAvailable))
 		k, err := c.key(ref, saying(ErrKeyNotFound, "no existing key named %s could be found", gate.Scrub(ref.Name)))
 		if err == nil {
 			err = inUse(k)

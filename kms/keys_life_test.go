@@ -80,11 +80,11 @@ func TestAKeyIsDestroyedWhenItsGracePeriodIsOver(t *testing.T) {
 	if err := n.delete(ref, &short); err != nil {
 		t.Fatal(err)
 	}
-	destroyed := func() bool { return n.view.Load().Tombstone(n.mountUUID(), "web") != nil }
+	destroyed := func() bool { return n.currentView().Tombstone(n.mountUUID(), "web") != nil }
 	for deadline := time.Now().Add(20 * time.Second); !destroyed() && time.Now().Before(deadline); {
 		time.Sleep(5 * time.Millisecond)
 	}
-	if !destroyed() || n.view.Load().Key(n.mountUUID(), "web") != nil {
+	if !destroyed() || n.currentView().Key(n.mountUUID(), "web") != nil {
 		t.Fatal("the key is still there")
 	}
 	info, err := n.CreateKey(t.Context(), n.rootCall("transit/keys/web"), ref, CreateKeyRequest{Type: "ed25519"})
@@ -104,17 +104,17 @@ func TestNothingIsDestroyedByAClockThatJumped(t *testing.T) {
 	n := newNode(t)
 	ref := n.deletable("web")
 	short := 10 * time.Millisecond
-	n.clock.mu.Lock()
-	if n.clock.advance(8*24*time.Hour, time.Second, time.Now()) == 0 {
+	n.clockMonitor.mu.Lock()
+	if n.clockMonitor.advance(8*24*time.Hour, time.Second, time.Now()) == 0 {
 		t.Fatal("eight days in a second are no jump")
 	}
-	n.clock.mu.Unlock()
+	n.clockMonitor.mu.Unlock()
 	if err := n.delete(ref, &short); err != nil {
 		t.Fatal(err)
 	}
 	time.Sleep(2 * short)
 	n.destroyDue(t.Context(), time.Now().UnixNano())
-	if n.view.Load().Key(n.mountUUID(), "web") == nil {
+	if n.currentView().Key(n.mountUUID(), "web") == nil {
 		t.Fatal("destroyed by a clock that had jumped")
 	}
 	if _, err := n.UndeleteKey(t.Context(), n.rootCall("transit/keys/web/undelete"), ref); err != nil {
@@ -135,7 +135,7 @@ func TestClockPatience(t *testing.T) {
 		{"back", -time.Hour, 30 * time.Second, false},
 		{"suspended", 30 * time.Second, time.Hour, false},
 	} {
-		k := &clock{}
+		k := &clockMonitor{}
 		if k.advance(c.wall, c.monotonic, now); k.steady() != c.steady {
 			t.Errorf("%s: steady is %t", c.name, !c.steady)
 		}
@@ -157,7 +157,7 @@ func TestClockPatienceAtUnseal(t *testing.T) {
 		{"long after that", now, now.Add(-time.Second), now.Add(-time.Hour), true},
 		{"a clock that was ahead and is right again", now, now.Add(day), now.Add(day), false},
 	} {
-		k := &clock{}
+		k := &clockMonitor{}
 		if k.begin(c.now, c.known, c.leapt); k.steady() != c.steady {
 			t.Errorf("%s: steady is %t", c.name, !c.steady)
 		}
@@ -165,7 +165,7 @@ func TestClockPatienceAtUnseal(t *testing.T) {
 			t.Errorf("%s: patience for %s", c.name, left)
 		}
 	}
-	k := &clock{last: now}
+	k := &clockMonitor{last: now}
 	k.advance(time.Hour, time.Second, now)
 	if k.begin(now, now, never); k.steady() {
 		t.Error("a seal and an unseal make a jump forgotten")
@@ -202,7 +202,7 @@ func TestAShortGracePeriodNeedsSudo(t *testing.T) {
 	if err := n.delete(ref, ptrTo(time.Duration(0))); err != nil {
 		t.Fatal(err)
 	}
-	if n.view.Load().Tombstone(n.mountUUID(), "web") == nil {
+	if n.currentView().Tombstone(n.mountUUID(), "web") == nil {
 		t.Error("not destroyed")
 	}
 	if _, err := n.UndeleteKey(t.Context(), n.rootCall("transit/keys/web/undelete"), ref); !errors.Is(err, ErrKeyNotFound) {

@@ -56,12 +56,12 @@ func (s *Service) asNode(name, method, path string) (*Call, error) {
 // is destroyed does not come back when the clock is put right.
 func (s *Service) destroyDue(ctx context.Context, now int64) {
 	for ctx.Err() == nil {
-		v := s.view.Load()
+		v := s.currentView()
 		if v == nil || !s.leading() {
 			return
 		}
 		k := v.NextDestroy()
-		if k == nil || now < k.DestroyAt || !s.clock.steady() {
+		if k == nil || now < k.DestroyAt || !s.ClockSteady() {
 			return
 		}
 		mount := mountOf(v, k)

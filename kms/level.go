@@ -72,7 +72,7 @@ func (s *Service) levelOfAll(ctx context.Context, roster *raftstore.Roster) (uin
 // levelAllows refuses a command that the cluster's feature level does not have. Error:
 // ErrClusterLevel. A state that is behind refuses more, never less.
 func (s *Service) levelAllows(cmd state.Command) error {
-	v := s.view.Load()
+	v := s.currentView()
 	if need := state.LevelOf(cmd); v != nil && v.Membership.Level < need {
 		return saying(ErrClusterLevel, "this needs feature level %d of the cluster, which is at %d", need, v.Membership.Level)
 	}

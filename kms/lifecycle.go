@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore"
@@ -43,8 +43,8 @@ type InitResult struct {
 // ErrSealUnavailable, or ErrBusy if ctx ended first or Close interrupted the seals, and
 // nothing was made.
 func (s *Service) Init(ctx context.Context, o Origin, req InitRequest) (*InitResult, error) {
-	s.ceremony.Lock()
-	defer s.ceremony.Unlock()
+	s.lifecycle.Lock()
+	defer s.lifecycle.Unlock()
 	if err := s.exists(); !errors.Is(err, ErrNotInitialized) {
 		if err == nil {
 			err = ErrInitialized
@@ -98,7 +98,7 @@ func (s *Service) makeCluster(ctx context.Context, o Origin, req InitRequest) (*
 	if s.cfg.Dev {
 		ctx = context.WithoutCancel(ctx) // the caller is this process, which stores the share even if it is stopping
 	}
-	now := wall.Now().UnixNano()
+	now := clock.Now().UnixNano()
 	cluster := state.Cluster{
 		ID: newUUID(), Name: s.cfg.ClusterName, Created: now,
 		TokenKey: randomBytes(32), AuditKey: randomBytes(32), Dev: s.cfg.Dev,

@@ -54,6 +54,14 @@ type machine struct {
 	state   *state.State      // nil while sealed
 }
 
+// newMachine returns a sealed, empty machine. The fields of Machine describe the callbacks.
+func newMachine(publish func(*state.State), members func(*raftstore.Roster), noticed func(uint64, *state.Numbered, applied, error)) *machine {
+	return &machine{publish: publish, members: members, noticed: noticed}
+}
+
+// detachedMachine returns a machine that nobody observes, for offline work.
+func detachedMachine() *machine { return newMachine(func(*state.State) {}, nil, nil) }
+
 // tailEntry is a log entry that waits for unseal.
 type tailEntry struct {
 	index uint64

@@ -141,7 +141,7 @@ func checkOutcome(t *testing.T, index uint64, got, want any) {
 	if replay, is := one.result.(state.Replay); is {
 		k, ok = replay.Result.(*state.Key)
 	}
-	if ok && !reflect.DeepEqual(info(many.state, k, VersionRange{}).Versions, info(one.state, k, VersionRange{}).Versions) {
+	if ok && !reflect.DeepEqual(versionsOf(many.state, k), versionsOf(one.state, k)) {
 		t.Fatalf("entry %d is answered with other versions", index)
 	}
 	if many.state.Index < one.state.Index {
@@ -151,7 +151,7 @@ func checkOutcome(t *testing.T, index uint64, got, want any) {
 
 // newBenchBeside is a second unsealed machine with the log of the first so far.
 func newBenchBeside(b *bench) *machine {
-	m := &machine{publish: func(*state.State) {}}
+	m := detachedMachine()
 	s, err := b.live.Snapshot()
 	if err != nil {
 		b.t.Fatal(err)
@@ -187,4 +187,9 @@ func TestABatchEndsAtWhatIsFatal(t *testing.T) {
 	if b.live.state.Key(mount, "a") == nil || b.live.state.Key(mount, "c") != nil {
 		t.Error("not the entries before it, or one behind it, were applied")
 	}
+}
+
+func versionsOf(st *state.State, k *state.Key) (out []*state.KeyVersion) {
+	st.Versions(k.Mount, k.Name, k.MinAvailable, k.Latest, func(v *state.KeyVersion) { out = append(out, v) })
+	return out
 }

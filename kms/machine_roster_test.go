@@ -94,7 +94,7 @@ func TestASealedMachineObeysNoRefusedRoster(t *testing.T) {
 	}
 
 	// After a restart.
-	again := &machine{publish: func(*state.State) {}}
+	again := detachedMachine()
 	list = obeyed(again)
 	if err := again.Restore(bytes.NewReader(b.bytes(taken))); err != nil {
 		t.Fatal(err)

@@ -133,7 +133,7 @@ func (f *fieldWriter) field(kind byte, data []byte) {
 // Restore implements raftstore.Machine: it replaces everything. An unsealed
 // machine opens what it is given at once and stays as it was if that fails.
 func (m *machine) Restore(r io.Reader) error {
-	fresh := &machine{publish: func(*state.State) {}}
+	fresh := detachedMachine()
 	if err := fresh.readSnapshot(bufio.NewReader(r)); err != nil {
 		return fmt.Errorf("snapshot: %w", err)
 	}

@@ -25,7 +25,7 @@ type bench struct {
 
 func newBench(t *testing.T) *bench {
 	t.Helper()
-	b := &bench{t: t, live: &machine{publish: func(*state.State) {}}, late: &machine{publish: func(*state.State) {}}}
+	b := &bench{t: t, live: detachedMachine(), late: detachedMachine()}
 	record, shares, opened, err := seal.Create(seal.Params{ClusterID: "cluster", Shares: 1, Threshold: 1, Now: 1})
 	if err != nil {
 		t.Fatal(err)
@@ -314,7 +314,7 @@ func TestSnapshotOpensWithItsOwnRecord(t *testing.T) {
 
 func (b *bench) restored(s raftstore.Snapshot) *machine {
 	b.t.Helper()
-	m := &machine{publish: func(*state.State) {}}
+	m := detachedMachine()
 	if err := m.Restore(bytes.NewReader(b.bytes(s))); err != nil {
 		b.t.Fatal(err)
 	}

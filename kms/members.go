@@ -42,9 +42,7 @@ func (s *Service) beside(next *raftstore.Roster, cmd state.Command) (*withRoster
 	if err != nil {
 		return nil, err
 	}
-	s.numbering.Lock()
-	bar := s.numbering.bar
-	s.numbering.Unlock()
+	bar := s.currentBarrier()
 	if bar == nil {
 		return nil, ErrSealed
 	}
@@ -71,7 +69,7 @@ func (s *Service) selfMember(suffrage string) raftstore.Member {
 func (s *Service) tendMembers(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, tendTime)
 	defer cancel()
-	v := s.view.Load()
+	v := s.currentView()
 	if v == nil {
 		return
 	}
@@ -100,7 +98,7 @@ func (s *Service) ensureCA(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	v := s.view.Load() // after the roster: one that has a CA is of a state that has its key
+	v := s.currentView() // after the roster: one that has a CA is of a state that has its key
 	if v == nil {
 		return ErrSealed
 	}
@@ -143,11 +141,19 @@ func (s *Service) putRoster(ctx context.Context, operation string, next *raftsto
 		return err
 	}
 	_, err = s.write(ctx, c, verb{operation: operation, need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
-		note(a, "roster_version", fmt.Sprint(next.Version))
+		a.Note("roster_version", fmt.Sprint(next.Version))
 		if next.Level != c.view.Membership.Level {
-			note(a, "feature_level", fmt.Sprint(next.Level))
+			a.Note("feature_level", fmt.Sprint(next.Level))
 		}
 		return build()
 	})
 	return err
 }
+
+// Requests between members that this package answers.
+const (
+	opAdmit     = "admit"     // a follower relays a request to join
+	opAnnounce  = "announce"  // a member reports its addresses
+	opAutopilot = "autopilot" // a follower asks for the leader's view of the members
+	opMember    = "member"    // a follower relays a membership change or a leadership transfer
+)

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore"
 )
@@ -89,12 +89,12 @@ func (s *Service) stillAuthorised(m *memberChange) error {
 	if m.begun {
 		return nil
 	}
-	v := s.view.Load()
+	v := s.currentView()
 	if v == nil {
 		return ErrSealed
 	}
 	// The state's time is that of its last command, and no command is made when a token expires.
-	if len(m.Caller) != 0 && !alive(v, v.Token(m.Caller), max(wall.Now().UnixNano(), v.Time)) {
+	if len(m.Caller) != 0 && !alive(v, v.Token(m.Caller), max(clock.Now().UnixNano(), v.Time)) {
 		return state.ErrCallerGone
 	}
 	return v.Authorises(m.Caller, m.Rights)
@@ -122,7 +122,7 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (applied, err
 	}
 	known := roster.Member(nodeID)
 	if known != nil && known.Removed && !member || known == nil {
-		return applied{}, fmt.Errorf("%w: no node %s in the cluster", ErrNotFound, Quote(nodeID))
+		return applied{}, fmt.Errorf("%w: no node %s in the cluster", ErrNotFound, state.Quote(nodeID))
 	}
 	if votes && len(others) < m.minVoters {
 		return applied{}, fmt.Errorf("%w: without node %s there would be %d voters, and min_quorum is %d", ErrBadRequest, nodeID, len(others), m.minVoters)
@@ -270,20 +270,16 @@ func (s *Service) successor(ctx context.Context, voters []string, wanted string)
 			return "", fmt.Errorf("%w: node %s has no vote: it gets one when it has caught up, unless it is a replica, which must be promoted first", ErrBadRequest, wanted)
 		}
 	}
-	return "", fmt.Errorf("%w: no node %s in the cluster", ErrNotFound, Quote(wanted))
+	return "", fmt.Errorf("%w: no node %s in the cluster", ErrNotFound, state.Quote(wanted))
 }
 
 // StepDown hands the lead over before this node stops, if it leads and can: those who
 // write wait less than for an election.
 func (s *Service) StepDown(ctx context.Context) {
-	if !s.store.Leading() || !s.hasPeers() {
+	if !s.store.Leading() || !s.HasPeers() {
 		return
 	}
 	if err := s.leadTo(ctx, ""); err != nil && !errors.Is(err, ErrNoLeader) {
 		s.log.Warn("could not hand the lead over; the others elect a leader by themselves", "error", err)
 	}
 }
-
-// HasPeers says whether other nodes can serve in this one's place: whether the
-// cluster has other members.
-func (s *Service) HasPeers() bool { return s.hasPeers() }

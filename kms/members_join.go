@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
@@ -42,7 +42,7 @@ type AdmitResponse struct {
 // leader decides. Errors: ErrInvalidCredentials for every join token that is not
 // good, ErrBadRequest, ErrClusterLevel for a build that is too old, ErrSealed, ErrNoLeader, ErrNoLease.
 func (s *Service) Admit(ctx context.Context, o Origin, req *AdmitRequest) (*AdmitResponse, error) {
-	if s.view.Load() == nil {
+	if s.currentView() == nil {
 		err := s.exists()
 		if err == nil {
 			err = ErrSealed
@@ -68,7 +68,7 @@ func (s *Service) relayAdmit(ctx context.Context, o Origin, leader string, req *
 	refusal := (*raftstore.PeerError)(nil)
 	if errors.As(err, &refusal) {
 		for _, known := range []*Error{ErrInvalidCredentials, ErrBadRequest, ErrClusterLevel, ErrSealed, ErrNoLeader, ErrNoLease, ErrAuditUnavailable, ErrOutcomeUnknown} {
-			if refusal.Code == known.code {
+			if refusal.Code == known.Code() {
 				return nil, saying(known, "%s", refusal.Text)
 			}
 		}
@@ -85,13 +85,13 @@ func (s *Service) relayAdmit(ctx context.Context, o Origin, leader string, req *
 	return out, nil
 }
 
-func (s *Service) answerAdmit(ctx context.Context, body []byte) ([]byte, error) {
+func (s *Service) answerAdmit(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	var in struct {
 		Origin Origin
 		AdmitRequest
 	}
 	if json.Unmarshal(body, &in) != nil {
-		return nil, &raftstore.PeerError{Code: ErrBadRequest.code, Text: ErrBadRequest.text}
+		return nil, &raftstore.PeerError{Code: ErrBadRequest.Code(), Text: ErrBadRequest.Error()}
 	}
 	out, err := s.admitHere(ctx, in.Origin, &in.AdmitRequest)
 	if err != nil {
@@ -117,8 +117,8 @@ func (s *Service) admitHere(ctx context.Context, o Origin, req *AdmitRequest) (*
 	c.Caller = policy.Caller{Root: true, DisplayName: "join-token-" + t.ID}
 	var next *raftstore.Roster
 	_, err = s.write(ctx, c, verb{operation: "sys/storage/raft/admit", need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
-		note(a, "node_id", req.NodeID)
-		note(a, "cluster_addr", req.Address)
+		a.Note("node_id", req.NodeID)
+		a.Note("cluster_addr", req.Address)
 		roster, err := s.machine.rosterNow()
 		if err != nil {
 			return nil, err
@@ -146,7 +146,7 @@ func (s *Service) admitHere(ctx context.Context, o Origin, req *AdmitRequest) (*
 		return nil, err
 	}
 	s.store.Leases().MembersChanged()
-	v := s.view.Load()
+	v := s.currentView()
 	if v == nil {
 		return nil, ErrSealed
 	}
@@ -175,7 +175,7 @@ func (s *Service) addReplica(ctx context.Context, req *AdmitRequest) error {
 func (s *Service) checkAdmit(c *Call, req *AdmitRequest) (*state.JoinToken, []byte, error) {
 	refused := saying(ErrInvalidCredentials, "the join token is not good for this: unknown, expired, used, or for another node id")
 	t := c.view.JoinToken(req.TokenID)
-	if t == nil || !hmac.Equal(req.Proof, req.proof(t.Hash)) || t.NodeID != req.NodeID || t.Expire <= max(wall.Now().UnixNano(), c.view.Time) ||
+	if t == nil || !hmac.Equal(req.Proof, req.proof(t.Hash)) || t.NodeID != req.NodeID || t.Expire <= max(clock.Now().UnixNano(), c.view.Time) ||
 		t.Used != "" && t.Used != req.Incarnation {
 		return nil, nil, refused
 	}
@@ -235,7 +235,7 @@ func (s *Service) joining() error {
 // Anybody may ask for it, and name a node that never answers: nothing else waits for
 // that, see joinRoom, and who made a cluster here meanwhile was first.
 func (s *Service) Join(ctx context.Context, o Origin, token string, send func(context.Context, *AdmitRequest) (*AdmitResponse, error)) error {
-	err := s.join(ctx, sourceOf(o.Remote), token, send)
+	err := s.join(ctx, o.Source(), token, send)
 	if err != nil { // anybody may ask, as often as they like
 		s.Reject(o, nil, err)
 		return err
@@ -296,8 +296,8 @@ func (s *Service) join(ctx context.Context, source, token string, send func(cont
 	if got, err := spkiHash(roster.CA); err != nil || subtle.ConstantTimeCompare(got[:], pin[:]) != 1 {
 		return stranger
 	}
-	s.ceremony.Lock()
-	defer s.ceremony.Unlock()
+	s.lifecycle.Lock()
+	defer s.lifecycle.Unlock()
 	if s.store.Bootstrapped() {
 		return errHasState
 	}

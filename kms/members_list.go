@@ -50,7 +50,7 @@ type MemberStatus struct {
 }
 
 func (s *Service) memberStatus(digest bool) MemberStatus {
-	v := s.view.Load()
+	v := s.currentView()
 	m := MemberStatus{
 		Version: s.cfg.Version, Level: state.Level, Sealed: v == nil, Serving: s.mayServe(v) == nil && s.audit.Err() == nil,
 		LastIndex: s.store.LastIndex(), Term: s.store.Term(), LastContact: s.sinceContact(), Applied: s.store.Indexes().Applied, Healthy: s.mayLead(), Slow: s.store.Slow(),

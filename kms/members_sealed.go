@@ -73,10 +73,10 @@ func (s *Service) askRoster(ctx context.Context, member string, last uint64) err
 
 // answerRoster tells a sealed member which roster is in force here, once this node is
 // where the question is.
-func (s *Service) answerRoster(ctx context.Context, body []byte) ([]byte, error) {
+func (s *Service) answerRoster(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	var in rosterQuestion
 	if json.Unmarshal(body, &in) != nil {
-		return nil, &raftstore.PeerError{Code: ErrBadRequest.code, Text: ErrBadRequest.text}
+		return nil, &raftstore.PeerError{Code: ErrBadRequest.Code(), Text: ErrBadRequest.Error()}
 	}
 	ctx, cancel := context.WithTimeout(ctx, statusTime)
 	defer cancel()

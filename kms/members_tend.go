@@ -85,7 +85,7 @@ type announcement struct {
 func (s *Service) answerAnnounce(ctx context.Context, from string, body []byte) ([]byte, error) {
 	var in announcement
 	if json.Unmarshal(body, &in) != nil || raftstore.CheckAddress(in.Address) != nil {
-		return nil, &raftstore.PeerError{Code: ErrBadRequest.code, Text: "no address of a cluster port"}
+		return nil, &raftstore.PeerError{Code: ErrBadRequest.Code(), Text: "no address of a cluster port"}
 	}
 	if err := CheckAPIAddress(in.APIAddress); err != nil {
 		return nil, peerError(err)
@@ -96,7 +96,7 @@ func (s *Service) answerAnnounce(ctx context.Context, from string, body []byte) 
 	}
 	m := roster.Member(from)
 	if m == nil || m.Removed {
-		return nil, &raftstore.PeerError{Code: ErrBadRequest.code, Text: "not a member"}
+		return nil, &raftstore.PeerError{Code: ErrBadRequest.Code(), Text: "not a member"}
 	}
 	moved := *m
 	moved.Address, moved.APIAddress = in.Address, in.APIAddress
@@ -124,28 +124,28 @@ func (s *Service) whyHandOver() handing {
 	if err := s.unfit(); err != nil {
 		return handing{why: err, right: right}
 	}
-	clock := s.clockWrong()
-	if clock == nil || len(right) > 0 {
+	clockErr := s.clockWrong()
+	if clockErr == nil || len(right) > 0 {
 		p.doubting = time.Time{}
 	}
 	switch {
-	case clock != nil && len(right) > 0:
-		return handing{why: clock, right: right, only: true}
-	case clock == nil && s.store.Slow() && time.Since(p.slowed) >= slowAgain:
+	case clockErr != nil && len(right) > 0:
+		return handing{why: clockErr, right: right, only: true}
+	case clockErr == nil && s.store.Slow() && time.Since(p.slowed) >= slowAgain:
 		return handing{why: errSlowLog, slow: true, right: right, only: right != nil}
-	case clock == nil:
+	case clockErr == nil:
 		return handing{}
 	case p.doubting.IsZero():
 		p.doubting = time.Now()
 	}
 	if time.Since(p.doubting) >= raftstore.LongestLease && time.Since(p.doubted) >= doubtAgain {
 		p.doubted = time.Now()
-		s.log.Warn("this node leads and writes nothing, and knows of no voter whose clock is right", "why", clock)
+		s.log.Warn("this node leads and writes nothing, and knows of no voter whose clock is right", "why", clockErr)
 	}
 	if all || time.Since(p.doubting) < blindAfter {
 		return handing{}
 	}
-	return handing{why: clock, blind: true}
+	return handing{why: clockErr, blind: true}
 }
 
 // handOver gives leadership to an unsealed voter whose audit log can be written, when
@@ -160,7 +160,7 @@ func (s *Service) handOver(ctx context.Context) {
 		return
 	}
 	h := s.whyHandOver()
-	if h.why == nil || !s.hasPeers() {
+	if h.why == nil || !s.HasPeers() {
 		return
 	}
 	s.promotion.handed = time.Now()

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
@@ -79,14 +79,14 @@ func (s *Service) CreateJoinToken(ctx context.Context, c *Call, req JoinTokenReq
 		}
 		secret, id := randomBytes(32), randomText(12)
 		defer clear(secret)
-		now := wall.Now()
+		now := clock.Now()
 		t := state.JoinToken{ID: id, Hash: joinHash(id, secret), NodeID: req.NodeID, Suffrage: suffrageOf(req.Replica), Created: now.UnixNano(), Expire: now.Add(ttl).UnixNano(), Maker: c.Caller.DisplayName}
 		out = &JoinToken{
 			Token: strings.Join([]string{joinTokenPrefix, id, base64.RawURLEncoding.EncodeToString(secret), base64.RawURLEncoding.EncodeToString(pin[:])}, "."),
 			ID:    id, NodeID: req.NodeID, Replica: req.Replica, Expires: now.Add(ttl),
 		}
-		note(a, "node_id", req.NodeID)
-		note(a, "join_token", id)
+		a.Note("node_id", req.NodeID)
+		a.Note("join_token", id)
 		return &state.CreateJoinToken{Token: t}, nil
 	})
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
@@ -27,7 +27,7 @@ type JoinTokenInfo struct {
 // list and sudo on sys/storage/raft/join-token. Error: ErrNotFound when there is none.
 func (s *Service) JoinTokens(c *Call) (out []JoinTokenInfo, err error) {
 	err = s.act(c, verb{operation: "sys/storage/raft/join-token/list", need: policy.List | policy.Sudo}, func(*gate.Admission) error {
-		now := max(wall.Now().UnixNano(), c.view.Time)
+		now := max(clock.Now().UnixNano(), c.view.Time)
 		for _, t := range c.view.Membership.JoinTokens {
 			if t.Expire <= now {
 				continue
@@ -49,12 +49,12 @@ func (s *Service) JoinTokens(c *Call) (out []JoinTokenInfo, err error) {
 // It needs delete and sudo on sys/storage/raft/join-token/ID. Error: ErrNotFound.
 func (s *Service) DeleteJoinToken(ctx context.Context, c *Call, id string) error {
 	_, err := s.write(ctx, c, verb{operation: "sys/storage/raft/join-token/delete", need: policy.Delete | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
-		note(a, "join_token", id)
+		a.Note("join_token", id)
 		t := c.view.JoinToken(id)
 		if t == nil {
-			return nil, fmt.Errorf("%w: no join token %s", ErrNotFound, Quote(id))
+			return nil, fmt.Errorf("%w: no join token %s", ErrNotFound, state.Quote(id))
 		}
-		note(a, "node_id", t.NodeID)
+		a.Note("node_id", t.NodeID)
 		return &state.DeleteJoinToken{ID: id}, nil
 	})
 	return err

@@ -2,6 +2,7 @@ package kms
 
 import (
 	"context"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -48,7 +49,7 @@ func (s *Service) changeMember(ctx context.Context, c *Call, operation, what, no
 	if err != nil {
 		return err
 	}
-	note(a, "node_id", nodeID)
+	a.Note("node_id", nodeID)
 	if _, again, err := c.repeated(a); again {
 		if err == nil {
 			err = s.awaitEarlier(ctx, c)
@@ -60,7 +61,7 @@ func (s *Service) changeMember(ctx context.Context, c *Call, operation, what, no
 		return firstError(s.close(a, err), err)
 	}
 	id := newProposal()
-	if err := translate(a.Intent(proposalText(id))); err != nil {
+	if err := translate(a.Intent(hex.EncodeToString(id))); err != nil {
 		return err
 	}
 	ctx, cancel := detached(ctx)
@@ -87,7 +88,7 @@ func (s *Service) Transfer(ctx context.Context, c *Call, nodeID string) error {
 	if err != nil {
 		return err
 	}
-	note(a, "to", nodeID)
+	a.Note("to", nodeID)
 	ctx, cancel := detached(ctx)
 	defer cancel()
 	err = s.atLeader(ctx, c.memberChange(memberLead, nodeID), func(m *memberChange) error {
@@ -168,11 +169,11 @@ func (s *Service) askChange(ctx context.Context, leader string, m *memberChange)
 		return fmt.Errorf("%w: %w", ErrNoLeader, errForwarding)
 	case !errors.As(err, &refusal):
 		return saying(ErrOutcomeUnknown, "the leader, node %s, did not answer; list the nodes before trying again", leader)
-	case refusal.Code == codeNotProposed || refusal.Code == "not_ready" || refusal.Code == ErrNoLease.code:
+	case refusal.Code == codeNotProposed || refusal.Code == "not_ready" || refusal.Code == ErrNoLease.Code():
 		return saying(ErrNoLeader, "the leader, node %s: %s", leader, refusal.Text)
 	}
 	for _, known := range []*Error{ErrBadRequest, ErrNotFound, ErrSealed, ErrBusy, ErrStorageFull, ErrAuditUnavailable, ErrIdempotencyMismatch, ErrClusterLevel, ErrInvalidToken, ErrApplicationBlocked} {
-		if refusal.Code == known.code {
+		if refusal.Code == known.Code() {
 			return saying(known, "%s", refusal.Text)
 		}
 	}
@@ -189,14 +190,14 @@ func (s *Service) answerMember(ctx context.Context, from string, sealed []byte) 
 	}
 	var m memberChange
 	if json.Unmarshal(body, &m) != nil {
-		return nil, &raftstore.PeerError{Code: ErrBadRequest.code, Text: ErrBadRequest.text}
+		return nil, &raftstore.PeerError{Code: ErrBadRequest.Code(), Text: ErrBadRequest.Error()}
 	}
 	operation := map[string]string{
 		memberRemove: "sys/storage/raft/remove-peer", memberPromote: "sys/storage/raft/promote", memberDemote: "sys/storage/raft/demote", memberLead: "sys/step-down",
 	}[m.What]
 	switch {
 	case operation == "":
-		return nil, &raftstore.PeerError{Code: ErrBadRequest.code, Text: "this node does not know the change " + Quote(m.What) + "; it may be of another version"}
+		return nil, &raftstore.PeerError{Code: ErrBadRequest.Code(), Text: "this node does not know the change " + state.Quote(m.What) + "; it may be of another version"}
 	case !s.store.Leading():
 		return nil, &raftstore.PeerError{Code: codeNotProposed, Text: "this node does not lead"}
 	}
@@ -211,8 +212,8 @@ func (s *Service) answerMember(ctx context.Context, from string, sealed []byte) 
 	if err != nil {
 		return nil, peerError(err)
 	}
-	note(a, "node_id", m.NodeID)
-	note(a, "asked_by", from)
+	a.Note("node_id", m.NodeID)
+	a.Note("asked_by", from)
 	if err = s.doForMember(ctx, a, &m); err != nil {
 		return nil, peerError(err)
 	}
@@ -223,7 +224,7 @@ func (s *Service) doForMember(ctx context.Context, a *gate.Admission, m *memberC
 	var err error
 	if m.What == memberLead {
 		err = s.leadFor(ctx, m)
-	} else if err = translate(a.Intent(proposalText(m.Proposal))); err != nil {
+	} else if err = translate(a.Intent(hex.EncodeToString(m.Proposal))); err != nil {
 		return err
 	} else {
 		_, err = s.changeHere(ctx, m)

@@ -33,12 +33,12 @@ func TestAMemberProvesThatItIsUnsealed(t *testing.T) {
 		}
 		return refusal.Code
 	}
-	for what, message := range map[string][]byte{"in clear": body, "sealed as a proposal": sealed(forwardedName), "nothing": nil} {
+	for what, message := range map[string][]byte{"in clear": body, "sealed as a proposal": sealed(barrier.Name{Kind: "forwarded"}), "nothing": nil} {
 		if got := code(message); got != codeNotProposed {
 			t.Errorf("%s: %s", what, got)
 		}
 	}
-	if got := code(sealed(memberName)); got != ErrBadRequest.code { // the only voter
+	if got := code(sealed(memberName)); got != ErrBadRequest.Code() { // the only voter
 		t.Errorf("sealed: %s", got)
 	}
 	before := len(n.auditLog())
@@ -51,11 +51,12 @@ func TestAMemberProvesThatItIsUnsealed(t *testing.T) {
 // Autopilot found a node dead while there were enough voters, and one was removed since.
 func TestAVoteIsNotTakenBelowMinQuorum(t *testing.T) {
 	n := newNode(t)
-	change := &memberChange{What: memberRemove, NodeID: n.store.Identity().NodeID, Proposal: newProposal(), minVoters: 3}
+	change := &memberChange{What: memberRemove, NodeID: n.store.Identity().NodeID, Proposal: newProposal()}
+	change.SetMinVoters(3)
 	if _, err := n.changeHere(t.Context(), change); !errors.Is(err, ErrBadRequest) || !strings.Contains(err.Error(), "min_quorum is 3") {
 		t.Errorf("%v", err)
 	}
-	change.minVoters = 0
+	change.SetMinVoters(0)
 	if _, err := n.changeHere(t.Context(), change); err == nil || strings.Contains(err.Error(), "min_quorum") {
 		t.Errorf("asked by an operator: %v", err)
 	}

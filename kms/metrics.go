@@ -14,14 +14,11 @@ func (s *Service) MayReadMetrics(c *Call) error {
 	return s.act(c, verb{operation: "sys/metrics", need: policy.Read, late: true}, func(*gate.Admission) error { return nil })
 }
 
-// Collectors are this service's metrics: what everybody may see of a sealed
+// nodeCollectors are this service's metrics: what everybody may see of a sealed
 // node, and the rest.
-func (s *Service) Collectors() (public, private []prometheus.Collector) {
+func (s *Service) nodeCollectors() (public, private []prometheus.Collector) {
 	gauge := func(name, help string, value func() float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value)
-	}
-	counter := func(name, help string, value func() float64) prometheus.Collector {
-		return prometheus.NewCounterFunc(prometheus.CounterOpts{Name: name, Help: help}, value)
 	}
 	one := func(b bool) float64 {
 		if b {
@@ -31,13 +28,12 @@ func (s *Service) Collectors() (public, private []prometheus.Collector) {
 	}
 	public = []prometheus.Collector{
 		gauge("signet_initialized", "1 once the cluster was made.", func() float64 { return one(s.Initialized()) }),
-		gauge("signet_sealed", "1 while the node is sealed.", func() float64 { return one(s.view.Load() == nil) }),
-		counter("signet_seal_unwrap_failures_total", "Times a configured seal did not unwrap the root key.", func() float64 { return float64(s.waiting.failures.Load()) }),
+		gauge("signet_sealed", "1 while the node is sealed.", func() float64 { return one(s.currentView() == nil) }),
 		gauge("signet_serving", "1 while the node answers requests that need a key or a token.", func() float64 { return one(s.Health().Serving) }),
 	}
 	count := func(pick func(keys, versions, tokens, policies int) int) func() float64 {
 		return func() float64 {
-			v := s.view.Load()
+			v := s.currentView()
 			if v == nil {
 				return 0
 			}
@@ -50,7 +46,7 @@ func (s *Service) Collectors() (public, private []prometheus.Collector) {
 		gauge("signet_tokens", "Tokens, expired ones not yet removed included.", count(func(_, _, t, _ int) int { return t })),
 		gauge("signet_policies", "Policies.", count(func(_, _, _, p int) int { return p })),
 		gauge("signet_issued_entries", "What is remembered of tokens of issuers: revoked and used ones, and cut-offs of subjects and applications.", func() float64 {
-			v := s.view.Load()
+			v := s.currentView()
 			if v == nil {
 				return 0
 			}
@@ -58,7 +54,6 @@ func (s *Service) Collectors() (public, private []prometheus.Collector) {
 		}),
 		gauge("signet_audit_healthy", "1 while the audit log can be written.", func() float64 { return one(s.audit.Err() == nil) }),
 		s.store.Collector(),
-		newQuotaCollector(s),
 	}
-	return public, slices.Concat(private, s.auditCollectors(), s.clusterCollectors(), s.scheduled.collectors())
+	return public, slices.Concat(private, s.auditCollectors(), s.clusterCollectors())
 }

@@ -2,6 +2,7 @@ package kms
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -92,12 +93,12 @@ func sealNames(wrappers []seal.Wrapper) string {
 	for _, w := range wrappers {
 		names = append(names, w.Type()+" "+w.Name())
 	}
-	return joined(names)
+	return strings.Join(names, ", ")
 }
 
 // sealUnavailable is what an operator reads when a seal does not do its part. w
 // may be nil.
-func sealUnavailable(w seal.Wrapper, err error) error {
+func sealUnavailable(w namedSeal, err error) error {
 	if Code(err) != "internal" {
 		return err
 	}
@@ -132,16 +133,16 @@ func (s *Service) MigrateSeal(ctx context.Context, c *Call, to string) (SealMigr
 		if err != nil {
 			return nil, err
 		}
-		note(a, "to", sealNames(wrappers))
+		a.Note("to", sealNames(wrappers))
 		if len(wrappers) == 0 {
-			note(a, "to", seal.TypeShamir)
+			a.Note("to", seal.TypeShamir)
 		}
 		if release, err = s.settleSeal(ctx); err != nil {
 			return nil, err
 		}
 		s.refresh(c)
 		record := s.machine.sealRecord()
-		note(a, "from", record.Type)
+		a.Note("from", record.Type)
 		if len(wrappers) == 0 && !record.Unattended() {
 			return nil, nil
 		}
@@ -205,4 +206,22 @@ func (m *machine) nextSeal(wrappings []seal.Wrapping) (*withRecord, error) {
 		return nil, err
 	}
 	return m.beside(next, &state.MigrateSeal{Revision: next.Revision, Term: m.state.Term})
+}
+
+// sealFailures joins the failures of all configured seals.
+func sealFailures(why []error) error {
+	if len(why) == 1 {
+		return why[0]
+	}
+	texts := make([]string, 0, len(why))
+	for _, err := range why {
+		texts = append(texts, err.Error())
+	}
+	return &unavailable{rephrased{base: ErrSealUnavailable, text: strings.Join(texts, "; ")}, errors.Join(why...)}
+}
+
+// namedSeal is a seal.Wrapper.
+type namedSeal interface {
+	Type() string
+	Name() string
 }

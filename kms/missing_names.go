@@ -8,6 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
 )
 
 // warnOfPolicies tells who gets a token, or hands policies out, which of them are not there:
@@ -35,7 +36,7 @@ func (c *Call) warnOfClients(ids []string) {
 	var missing []string
 	for _, id := range ids {
 		if !strings.Contains(id, ":") && c.view.Application(id) == nil && c.Caller.Allow("identity/applications/"+id, policy.Read) {
-			missing = append(missing, Quote(id))
+			missing = append(missing, state.Quote(id))
 		}
 	}
 	warnMissing(&c.Warnings, "application", missing, "is revoked all the same, if it was ever the client_id of a token")

@@ -2,6 +2,7 @@ package kms
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -94,7 +95,7 @@ func (s *Service) Enable(c *Call, kind MountKind, path string) error {
 		for _, m := range c.mounts(kind) {
 			there = append(there, m.Path)
 		}
-		return saying(ErrUnsupported, "nothing more can be enabled yet; there is %s", joined(there))
+		return saying(ErrUnsupported, "nothing more can be enabled yet; there is %s", strings.Join(there, ", "))
 	})
 }
 

@@ -18,13 +18,23 @@ type aclCache struct {
 	bySet sync.Map // "a\x00b" → *policy.ACL
 }
 
-func (c *aclCache) get(s *state.State, t *state.Token) *policy.ACL {
-	return c.bySetOf(s, t.PolicySet(), t.Policies)
+// carryACLs keeps the compiled policies while they are unchanged.
+func carryACLs(prev, next *view) {
+	if prev != nil && prev.SamePolicies(next.State) {
+		next.ACLCache = prev.ACLCache
+	} else {
+		next.ACLCache = &aclCache{}
+	}
 }
 
-// of is get for a caller without a token; policies are sorted.
-func (c *aclCache) of(s *state.State, policies []string) *policy.ACL {
-	return c.bySetOf(s, strings.Join(policies, "\x00"), policies)
+// tokenACL returns the compiled policies of a token.
+func tokenACL(v *view, t *state.Token) *policy.ACL {
+	return v.ACLCache.(*aclCache).bySetOf(v.State, t.PolicySet(), t.Policies)
+}
+
+// policiesACL returns the compiled form of a sorted list of policies.
+func policiesACL(v *view, policies []string) *policy.ACL {
+	return v.ACLCache.(*aclCache).bySetOf(v.State, strings.Join(policies, "\x00"), policies)
 }
 
 func (c *aclCache) bySetOf(s *state.State, set string, policies []string) *policy.ACL {
@@ -76,7 +86,7 @@ func (s *Service) WritePolicy(ctx context.Context, c *Call, name, text string) e
 		if gate.LooksSecret(name) {
 			return nil, saying(ErrBadPolicy, "the policy's name looks like a token or a share, and names are shown to everybody who may list them")
 		}
-		a.Record.Fields = map[string]string{"policy": name, "text": s.hashOf(hashPolicy, name, []byte(text))}
+		a.Record.Fields = map[string]string{"policy": name, "text": s.hashOf(gate.HashPolicy, name, []byte(text))}
 		if strings.TrimSpace(text) == "" {
 			return nil, fmt.Errorf("%w: 'policy' is missing or empty", ErrBadRequest)
 		}

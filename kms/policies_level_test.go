@@ -14,7 +14,7 @@ func TestAPolicyThatIsWrittenDuringAnUpgrade(t *testing.T) {
 		c := n.rootCall("sys/policies/acl/p")
 		older := *c.view.State
 		older.Membership.Level = 1
-		c.view = &view{State: &older, acls: c.view.acls, issuers: c.view.issuers}
+		c.view = c.view.WithState(&older)
 		return c, n.WritePolicy(t.Context(), c, "p", text)
 	}
 	if c, err := write(`path "a" { policy = "read" } # why`); err != nil || len(c.Asides) != 1 {
@@ -27,7 +27,7 @@ func TestAPolicyThatIsWrittenDuringAnUpgrade(t *testing.T) {
 	if _, err := write(long.String()); !errors.Is(err, ErrClusterLevel) {
 		t.Errorf("a policy that grows too long: %v", err)
 	}
-	if _, _, err := parsePolicies(n.view.Load().State, []string{"p"}); err != nil {
+	if _, _, err := parsePolicies(n.currentView().State, []string{"p"}); err != nil {
 		t.Errorf("the stored policy: %v", err)
 	}
 }

@@ -212,7 +212,7 @@ func explain(s *state.State, names []string, path string, need policy.Capability
 	case 1:
 		out.Hints = append(out.Hints, "the policy "+missing[0]+" does not exist and grants nothing")
 	default:
-		out.Hints = append(out.Hints, "the policies "+joined(missing)+" do not exist and grant nothing")
+		out.Hints = append(out.Hints, "the policies "+strings.Join(missing, ", ")+" do not exist and grant nothing")
 	}
 	return out
 }
@@ -260,7 +260,7 @@ func (s *Service) Capabilities(c *Call, ref TokenRef, paths []string) (map[strin
 				return err
 			}
 			a.Record.Fields = map[string]string{"accessor": t.Accessor, "paths": strconv.Itoa(len(paths))}
-			of = policy.Caller{Root: t.Root(), ACL: c.view.acls.get(c.view.State, t)}
+			of = policy.Caller{Root: t.Root(), ACL: tokenACL(c.view, t)}
 		}
 		for _, p := range paths {
 			out[p] = of.Capabilities(PolicyPath(strings.TrimPrefix(p, "/"))).Strings()

@@ -3,7 +3,6 @@ package kms
 import (
 	"context"
 	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"time"
 
@@ -19,8 +18,6 @@ func newProposal() []byte {
 	_, _ = rand.Read(id) // does not fail: crypto/rand ends the process instead
 	return id
 }
-
-func proposalText(id []byte) string { return hex.EncodeToString(id) }
 
 // propose commits a command under the proposal id and returns the state machine's
 // result. When leadership is lost under way it is proposed again, under the same
@@ -87,7 +84,7 @@ func (s *Service) awaitElection(ctx context.Context) bool {
 // awaitLead waits until this node leads, or knows who does. It gives up with
 // ctx, and on a node that is being sealed or stopped.
 func (s *Service) awaitLead(ctx context.Context) bool {
-	for ctx.Err() == nil && !s.closing.Load() && !s.sealing.Load() && s.view.Load() != nil {
+	for ctx.Err() == nil && !s.closing.Load() && !s.sealing.Load() && s.currentView() != nil {
 		pause(ctx, 10*time.Millisecond) // at least once: what fails at once is not tried all the time
 		if s.leading() || s.follows() != "" {
 			return ctx.Err() == nil
@@ -100,7 +97,7 @@ func (s *Service) awaitLead(ctx context.Context) bool {
 // when it is in force wherever it has to be. While there is no leader it waits for
 // one.
 func (s *Service) submit(ctx context.Context, n *state.Numbered) (applied, error) {
-	if s.follows() == "" && !s.leading() && s.hasPeers() && !s.awaitElection(ctx) {
+	if s.follows() == "" && !s.leading() && s.HasPeers() && !s.awaitElection(ctx) {
 		return applied{}, s.whyNotServing()
 	}
 	if leader := s.follows(); leader != "" {
@@ -123,7 +120,7 @@ func (s *Service) commit(ctx context.Context, n *state.Numbered) (applied, error
 		return applied{}, err
 	}
 	numbered := *n
-	if v := s.view.Load(); v == nil || v.Membership.Level < state.CallerLevel {
+	if v := s.currentView(); v == nil || v.Membership.Level < state.CallerLevel {
 		numbered.Caller = nil // a build that may still be gone back to would not read it
 	}
 	s.numbering.Lock()

@@ -244,7 +244,7 @@ func TestSourcesAreAddressesAndSlash64(t *testing.T) {
 		"2001:db8:1:3::1": "2001:db8:1:3::/64", "fe80::1%eth0": "fe80::/64", "::1": "::/64", "::ffff:192.0.2.1": "::ffff:192.0.2.1",
 		"@": "@", "": "", "no:address": "no:address",
 	} {
-		if got := sourceOf(remote); got != want {
+		if got := (&Origin{Remote: remote}).Source(); got != want {
 			t.Errorf("%s counts as %s, want %s", remote, got, want)
 		}
 	}
@@ -348,20 +348,22 @@ func stateWith(tb testing.TB, quotas ...state.Quota) *state.State {
 // BenchmarkQuotas is what a request pays before it is authenticated. Of 20 quotas
 // 10 cover its path.
 func BenchmarkQuotas(b *testing.B) {
-	for _, n := range []int{0, 2, 20} {
+	for _, n := range []int{2, 20} {
 		var quotas []state.Quota
 		for i := range n {
 			q := quotaOf(fmt.Sprint("q", i), maxQuotaBurst, ms)
 			q.Path = []string{"transit", "transit/sign/web", "transit/sign/other", "auth"}[i%4]
 			quotas = append(quotas, q)
 		}
-		s := &Service{started: time.Now()}
-		s.publish(stateWith(b, quotas...))
+		set, started := compileQuotas(stateWith(b, quotas...), nil), time.Now()
 		o := Origin{Path: "transit/sign/web", Remote: "192.0.2.1"}
+		limit := func() error {
+			return admit(o.Path, int64(time.Since(started)), counting{set.source, o.Source(), "from this address"})
+		}
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				if err := s.LimitSource(o); err != nil {
+				if err := limit(); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -369,7 +371,7 @@ func BenchmarkQuotas(b *testing.B) {
 		b.Run(fmt.Sprint(n, "/parallel"), func(b *testing.B) {
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() {
-					if err := s.LimitSource(o); err != nil {
+					if err := limit(); err != nil {
 						b.Error(err)
 					}
 				}

@@ -9,7 +9,8 @@ type quotaCollector struct {
 	desc *prometheus.Desc
 }
 
-func newQuotaCollector(s *Service) *quotaCollector {
+// quotaMetrics returns the counter of refusals.
+func (s *Service) quotaMetrics() prometheus.Collector {
 	return &quotaCollector{s, prometheus.NewDesc("signet_rate_limited_total",
 		"Requests refused by a rate limit, by its name, since it was written or the node was unsealed.", []string{"quota"}, nil)}
 }
@@ -19,11 +20,11 @@ func (q *quotaCollector) Describe(ch chan<- *prometheus.Desc) { ch <- q.desc }
 
 // Collect implements prometheus.Collector.
 func (q *quotaCollector) Collect(ch chan<- prometheus.Metric) {
-	v := q.s.view.Load()
-	if v == nil || v.quotas == nil {
+	v := q.s.currentView()
+	if v == nil || quotasOf(v) == nil {
 		return
 	}
-	for _, l := range v.quotas.all() {
+	for _, l := range quotasOf(v).all() {
 		ch <- prometheus.MustNewConstMetric(q.desc, prometheus.CounterValue, float64(l.refused.Load()), l.quota.Name)
 	}
 }

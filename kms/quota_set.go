@@ -22,6 +22,24 @@ type quotaSet struct {
 
 func (q *quotaSet) all() []*limiter { return slices.Concat(q.source, q.token, q.application) }
 
+// quotasOf returns the quotas of a view, or nil if it has none.
+func quotasOf(v *view) *quotaSet {
+	set, _ := v.QuotaCache.(*quotaSet)
+	return set
+}
+
+// carryQuotas gives a new view its quotas, and keeps the counters of unchanged ones.
+func carryQuotas(prev, next *view) {
+	switch {
+	case prev == nil:
+		next.QuotaCache = compileQuotas(next.State, nil)
+	case prev.SameQuotas(next.State):
+		next.QuotaCache = prev.QuotaCache
+	default:
+		next.QuotaCache = compileQuotas(next.State, quotasOf(prev))
+	}
+}
+
 // compileQuotas returns the set of a state, nil if it has none. A quota that is
 // in old as it is goes on counting where it was: to write another quota must not
 // give everybody a fresh start.
@@ -65,20 +83,20 @@ func (e *Limited) Error() string { return e.text }
 func (e *Limited) Unwrap() error { return ErrRateLimited }
 
 // Seconds is After in whole seconds, at least one, never too early.
-func (e *Limited) Seconds() int64 { return max(1, secondsOf(int64(e.After))) }
+func (e *Limited) Seconds() int64 { return max(1, int64((e.After+time.Second-1)/time.Second)) }
 
 // LimitSource counts a request against the quotas of its address, before anything
 // else of it is looked at. An address that headers claim does not come here.
 // Errors: *Limited. While the node is sealed there are no quotas.
 func (s *Service) LimitSource(o Origin) error {
-	v := s.view.Load()
-	if v == nil || v.quotas == nil || len(v.quotas.source) == 0 {
+	v := s.currentView()
+	if v == nil || quotasOf(v) == nil || len(quotasOf(v).source) == 0 {
 		return nil
 	}
 	if neverLimited(o.Path) || repairsQuotas(o.Path) {
 		return nil
 	}
-	return admit(o.Path, s.elapsed(), counting{v.quotas.source, sourceOf(o.Remote), "from this address"})
+	return admit(o.Path, s.elapsed(), counting{quotasOf(v).source, o.Source(), "from this address"})
 }
 
 // LimitToken counts an authenticated request against the quotas of its token and of
@@ -87,7 +105,7 @@ func (s *Service) LimitToken(c *Call) error {
 	if c.limited {
 		return nil
 	}
-	if err := s.limitToken(c, c.Caller); err != nil {
+	if err := s.rateLimit(c, c.Caller); err != nil {
 		return err
 	}
 	c.limited = true
@@ -95,7 +113,7 @@ func (s *Service) LimitToken(c *Call) error {
 }
 
 func (s *Service) limitToken(c *Call, caller policy.Caller) error {
-	quotas := c.view.quotas
+	quotas := quotasOf(c.view)
 	if quotas == nil || len(quotas.token) == 0 && (len(quotas.application) == 0 || caller.Application == "") {
 		return nil
 	}
@@ -108,7 +126,7 @@ func (s *Service) limitToken(c *Call, caller policy.Caller) error {
 // limitLogin counts a login that shows good credentials against the quotas of its
 // application. Errors: *Limited.
 func (s *Service) limitLogin(c *Call, application string) error {
-	quotas := c.view.quotas
+	quotas := quotasOf(c.view)
 	if quotas == nil || len(quotas.application) == 0 || application == "" {
 		return nil
 	}

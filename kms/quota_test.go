@@ -265,7 +265,7 @@ func TestTokensAreCountedApart(t *testing.T) {
 		}
 	}
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(newQuotaCollector(n.Service))
+	registry.MustRegister(n.Service.quotaMetrics())
 	families, err := registry.Gather()
 	if err != nil || len(families) != 1 {
 		t.Fatal(families, err)

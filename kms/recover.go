@@ -23,7 +23,7 @@ type Recovery struct {
 // raftstore.OpenRecovery.
 func OpenRecovery(cfg Config) (*Recovery, error) {
 	cfg.Store.Level = state.Level
-	store, err := raftstore.OpenRecovery(cfg.Store, &machine{publish: func(*state.State) {}})
+	store, err := raftstore.OpenRecovery(cfg.Store, detachedMachine())
 	if err != nil {
 		return nil, err
 	}

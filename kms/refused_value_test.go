@@ -4,8 +4,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/signet-kms/signet/kms/state"
 )
 
 // Whoever is refused a lifetime, a number, an audience or a scope is told which one
@@ -20,16 +18,20 @@ func TestRefusalsNameTheValue(t *testing.T) {
 		return err
 	}
 	span, number := func(d time.Duration) *time.Duration { return &d }, func(n int64) *int64 { return &n }
-	set := func(r IssuerRequest) error {
-		s := settings{maxAge: 300, leeway: 30, lead: 600}
-		return s.apply(&r)
+	ctx, root := t.Context(), func() *Call { return n.rootCall("any") }
+	second := func(_ any, err error) error { return err }
+	third := func(_, _ any, err error) error { return err }
+	set := func(r IssuerRequest) error { return second(n.WriteIssuer(ctx, root(), "acme", r)) }
+	role := func(c AppRoleChange) error { return n.WriteAppRole(ctx, root(), "r", c) }
+	if err := role(AppRoleChange{SecretUses: number(3), SecretTTL: span(time.Minute)}); err != nil {
+		t.Fatal(err)
 	}
-	role := func(c AppRoleChange) error { return c.applyLimits(&state.AppRole{}) }
-	secretID := func(q SecretIDRequest) error { return q.check(&state.AppRole{SecretUses: 3, SecretTTL: 60}) }
-	tokenRole := func(c TokenRoleChange) error { return c.applyLimits(&state.TokenRole{}) }
-	quota := func(q Quota) error {
+	secretID := func(q SecretIDRequest) error { return third(n.CreateSecretID(ctx, root(), "r", q)) }
+	tokenRole := func(c TokenRoleChange) error { return n.WriteTokenRole(ctx, root(), "r", c) }
+	token := func(r TokenRequest) error { return third(n.CreateToken(ctx, root(), r)) }
+	limit := func(q Quota) error {
 		q.Name = "q"
-		return q.check()
+		return n.WriteQuota(ctx, root(), q)
 	}
 	for want, err := range map[string]error{
 		`allows: "api://other"`:                                 sign(func(r *JWTRequest) { r.Audience = []string{"api://orders", "api://other"} }),
@@ -57,13 +59,13 @@ func TestRefusalsNameTheValue(t *testing.T) {
 		"2147483648, not -4":                                    secretID(SecretIDRequest{Uses: number(-4)}),
 		"token_period is between 0 and 876000h, not -5s":        tokenRole(TokenRoleChange{Period: span(-5 * time.Second)}),
 		"not -6":                      tokenRole(TokenRoleChange{Uses: number(-6)}),
-		"not 4294967296":              (&TokenRequest{Uses: 1 << 32}).check(nil),
-		"not 876001h":                 (&TokenRequest{ExplicitMax: 876001 * time.Hour}).check(nil),
-		"not -7s, 0s and 0s":          (&TokenRequest{TTL: -7 * time.Second}).check(nil),
-		"at most 100 years, not 5m0s": checkAutoRotate(5 * time.Minute),
-		"not 2e+15":                   quota(Quota{Rate: 2e15, Interval: time.Second}),
-		"1 ms to 24 h, not 48h":       quota(Quota{Rate: 1, Interval: 48 * time.Hour}),
-		"0 to 24 h, not 25h":          quota(Quota{Rate: 1, Interval: time.Second, Block: 25 * time.Hour}),
+		"not 4294967296":              token(TokenRequest{Uses: 1 << 32}),
+		"not 876001h":                 token(TokenRequest{ExplicitMax: 876001 * time.Hour}),
+		"not -7s, 0s and 0s":          token(TokenRequest{TTL: -7 * time.Second}),
+		"at most 100 years, not 5m0s": second(n.CreateKey(ctx, root(), KeyRef{Mount: "transit", Name: "k"}, CreateKeyRequest{AutoRotate: 5 * time.Minute})),
+		"not 2e+15":                   limit(Quota{Rate: 2e15, Interval: time.Second}),
+		"1 ms to 24 h, not 48h":       limit(Quota{Rate: 1, Interval: 48 * time.Hour}),
+		"0 to 24 h, not 25h":          limit(Quota{Rate: 1, Interval: time.Second, Block: 25 * time.Hour}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want one that says %s", err, want)

@@ -134,7 +134,7 @@ func TestNothingIsKeptOfADeletedKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	id := versionID{n.mountUUID(), "box", 1}
-	if _, booked := n.budgets.Load(id); !booked {
+	if _, booked := n.Budgets().Load(id); !booked {
 		t.Fatal("nothing was booked")
 	}
 	yes := true
@@ -144,7 +144,7 @@ func TestNothingIsKeptOfADeletedKey(t *testing.T) {
 	if err := n.delete(ref, nil); err != nil {
 		t.Fatal(err)
 	}
-	if _, booked := n.budgets.Load(id); booked {
+	if _, booked := n.Budgets().Load(id); booked {
 		t.Error("what was booked for a deleted key is kept")
 	}
 	if _, err := n.UndeleteKey(t.Context(), n.rootCall("transit/keys/box/undelete"), ref); err != nil {

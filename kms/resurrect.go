@@ -322,7 +322,7 @@ func (s *machineSnapshot) readBack(opened *seal.Opened) error {
 	if _, err := s.WriteTo(&buf); err != nil {
 		return err
 	}
-	m := &machine{publish: func(*state.State) {}}
+	m := detachedMachine()
 	if err := m.Restore(&buf); err != nil {
 		return fmt.Errorf("what would be written does not read back: %w", err)
 	}

@@ -57,7 +57,7 @@ func (s *Service) EnableRestored(ctx context.Context, c *Call, ref KeyRef) (int,
 		if waiting == 0 {
 			return nil, saying(ErrBadTransition, "%s", state.ErrNotRestored.Error())
 		}
-		note(a, "versions", fmt.Sprint(waiting))
+		a.Note("versions", fmt.Sprint(waiting))
 		return &state.EnableRestored{Mount: k.Mount, Name: k.Name}, nil
 	})
 	if err != nil {

@@ -18,7 +18,7 @@ func TestWhoMayNotWriteDoesNotWaitForALock(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, id := range []string{n.mountUUID() + "/web", "auth/token/roles/ci", "sys/quotas"} {
-		unlock, err := n.keyLocks.lock(t.Context(), id)
+		unlock, err := n.LockRecord(t.Context(), id)
 		if err != nil {
 			t.Fatal(err)
 		}

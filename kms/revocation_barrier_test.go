@@ -12,12 +12,18 @@ import (
 func barriersPassed(t *testing.T, s *Service) uint64 {
 	t.Helper()
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(s.observed.barrier)
+	registry.MustRegister(s.clusterCollectors()...)
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return families[0].Metric[0].GetHistogram().GetSampleCount()
+	for _, family := range families {
+		if family.GetName() == "signet_barrier_seconds" {
+			return family.Metric[0].GetHistogram().GetSampleCount()
+		}
+	}
+	t.Fatal("no metric of the revocation barrier")
+	return 0
 }
 
 // Scripts take "it is so already" for "done", so that answer waits for all nodes too.
@@ -25,7 +31,7 @@ func TestAlreadyOutOfUseIsToldWhenItIsSoEverywhere(t *testing.T) {
 	n := newNode(t)
 	n.issuer("suspended", "", `{}`)
 	n.issuer("leaked", "", `{}`)
-	leaked, _ := n.rootCall("x").view.issuer("leaked")
+	leaked := n.signingVersion("leaked")
 	ref, suspend := KeyRef{Mount: "transit", Name: "web"}, StateRequest{Version: 1, State: "suspended"}
 	if _, err := n.CreateKey(t.Context(), n.rootCall("x"), ref, CreateKeyRequest{}); err != nil {
 		t.Fatal(err)
@@ -34,7 +40,7 @@ func TestAlreadyOutOfUseIsToldWhenItIsSoEverywhere(t *testing.T) {
 		"key":    func(c *Call) (any, error) { return n.SetKeyState(t.Context(), c, ref, suspend) },
 		"issuer": func(c *Call) (any, error) { return n.SetIssuerState(t.Context(), c, "suspended", suspend) },
 		"compromise": func(c *Call) (any, error) {
-			return n.CompromiseVersion(t.Context(), c, "leaked", CompromiseRequest{KID: leaked.signer.KID})
+			return n.CompromiseVersion(t.Context(), c, "leaked", CompromiseRequest{KID: leaked.KID})
 		},
 	}
 	for name, verb := range verbs {
@@ -63,7 +69,7 @@ func TestASecretIDThatExpiredHereAloneIsDestroyed(t *testing.T) {
 		c := n.rootCall("x")
 		ahead := *c.view.State
 		ahead.Time += int64(2 * ttl)
-		c.view = &view{State: &ahead, acls: c.view.acls, issuers: c.view.issuers}
+		c.view = c.view.WithState(&ahead)
 		if err := n.DestroySecretID(t.Context(), c, "r", ref); err != nil {
 			t.Error(err)
 		}

@@ -25,7 +25,7 @@ func (n *node) rotated(issuer string) *state.KeyVersion {
 }
 
 func (n *node) versionState(issuer string, number uint32) state.VersionState {
-	return n.view.Load().Version(n.mountUUID(), issuer, number).State
+	return n.currentView().Version(n.mountUUID(), issuer, number).State
 }
 
 // A step is over when the wall clock says so and as much time has passed here: a
@@ -132,14 +132,12 @@ func TestWhatIsAheadIsWatched(t *testing.T) {
 	n.issuer("acme", "ES256", `{}`)
 	n.rotated("acme")
 	w := waits{}
-	w.watch(n.view.Load())
+	w.watch(n.currentView())
 	if len(w) != 1 {
 		t.Fatalf("it watches %v", w)
 	}
-	for id, seen := range w {
-		if id.step != state.StepActivate || seen.left <= 0 {
-			t.Errorf("%v, %v", id, seen)
-		}
+	if w.Left()[state.StepActivate] <= 0 {
+		t.Errorf("it watches %v", w)
 	}
 }
 
@@ -147,11 +145,10 @@ func TestNothingIsActivatedByAClockThatJumped(t *testing.T) {
 	n := newNode(t)
 	n.issuer("acme", "ES256", `{}`)
 	v := n.rotated("acme")
-	n.clock.mu.Lock()
-	n.clock.advance(time.Hour, time.Second, time.Now())
-	n.clock.mu.Unlock()
-	due := &state.Due{Step: state.StepActivate, At: time.Now().Add(-time.Second).UnixNano(), Key: n.view.Load().Key(n.mountUUID(), "acme"), Issuer: n.view.Load().Issuer("acme"), Number: v.Number}
-	n.stepDue(t.Context(), n.view.Load(), waits{}, due)
+	n.pushTime(time.Hour) // the state would allow it, and the next unseal distrusts the clock
+	n.restart()
+	due := &state.Due{Step: state.StepActivate, At: time.Now().Add(-time.Second).UnixNano(), Key: n.currentView().Key(n.mountUUID(), "acme"), Issuer: n.currentView().Issuer("acme"), Number: v.Number}
+	n.stepDue(t.Context(), n.currentView(), waits{}, due)
 	if got := n.versionState("acme", v.Number); got != state.Pending {
 		t.Fatalf("version %d is %s", v.Number, got)
 	}
@@ -163,8 +160,8 @@ func TestTheStateMachineRefusesAnEarlyActivation(t *testing.T) {
 	n := newNode(t)
 	n.issuer("acme", "ES256", `{}`)
 	v := n.rotated("acme")
-	due := &state.Due{Step: state.StepActivate, At: 1, Key: n.view.Load().Key(n.mountUUID(), "acme"), Issuer: n.view.Load().Issuer("acme"), Number: v.Number}
-	if err := n.activate(t.Context(), n.view.Load(), due); !errors.Is(err, ErrBadTransition) {
+	due := &state.Due{Step: state.StepActivate, At: 1, Key: n.currentView().Key(n.mountUUID(), "acme"), Issuer: n.currentView().Issuer("acme"), Number: v.Number}
+	if err := n.activate(t.Context(), n.currentView(), due); !errors.Is(err, ErrBadTransition) {
 		t.Fatal(err)
 	}
 	if got := n.versionState("acme", v.Number); got != state.Pending {
@@ -181,7 +178,7 @@ func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 	sub := "u"
 	mint := func(c *Call) error {
 		made, err := n.SignJWT(c, "acme", "access", []JWTRequest{{Subject: &sub, Audience: []string{"a"}}}, nil, false)
-		if signer, _ := n.view.Load().issuer("acme"); err == nil && made[0].KID != signer.signer.KID {
+		if signer := n.signingVersion("acme"); err == nil && made[0].KID != signer.KID {
 			t.Error("a token that left is signed by a version that is over")
 		}
 		return err
@@ -201,7 +198,7 @@ func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 	if err := mint(early); err != nil {
 		t.Errorf("a change of another key withheld a token: %v", err)
 	}
-	if _, err := n.CompromiseVersion(t.Context(), n.rootCall("jwt/compromise/acme"), "acme", CompromiseRequest{KID: n.view.Load().Version(n.mountUUID(), "acme", 1).KID}); err != nil {
+	if _, err := n.CompromiseVersion(t.Context(), n.rootCall("jwt/compromise/acme"), "acme", CompromiseRequest{KID: n.currentView().Version(n.mountUUID(), "acme", 1).KID}); err != nil {
 		t.Fatal(err)
 	}
 	if err := mint(jwt); err != nil { // by the version after it
@@ -211,7 +208,7 @@ func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 	second := n.key("second", "ed25519")
 	late := n.rootCall("transit/sign/second")
 	err := n.act(late, verb{operation: "transit/sign", need: policy.Update}, func(*gate.Admission) error {
-		late.uses(n.view.Load().Version(n.mountUUID(), "second", 1))
+		late.uses(n.currentView().Version(n.mountUUID(), "second", 1))
 		_, err := n.SetKeyState(t.Context(), n.rootCall("transit/keys/second/state"), second, StateRequest{Version: 1, State: "suspended"})
 		return err
 	})
@@ -219,16 +216,13 @@ func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 		t.Errorf("suspended before the answer was ready: %v", err)
 	}
 	// A rotation breaks nobody: what it overtakes leaves, unless it took long.
-	v := n.view.Load()
-	signer, err := v.issuer("acme")
-	if err != nil {
-		t.Fatal(err)
-	}
-	retired := *signer.signer
+	v := n.currentView()
+	signer := n.signingVersion("acme")
+	retired := *signer
 	retired.State, retired.RemoveAt = state.Retired, 1
 	for ago, want := range map[time.Duration]error{time.Second: nil, time.Minute: ErrBusy} {
 		retired.Retired = time.Now().Add(-ago).UnixNano()
-		if err := mayProduce(v, signer.signer, &retired); !errors.Is(err, want) {
+		if err := mayProduce(v, signer, &retired); !errors.Is(err, want) {
 			t.Errorf("%s after the retirement: %v", ago, err)
 		}
 	}
@@ -320,10 +314,7 @@ func TestNoVerdictLeavesUnderAVersionThatIsOver(t *testing.T) {
 			issuer := fmt.Sprintf("%s-%t", name, active)
 			n.issuer(issuer, "", `{}`)
 			token := n.mustIssue(issuer, "user:1")
-			i, err := n.view.Load().issuer(issuer)
-			if err != nil {
-				t.Fatal(err)
-			}
+			i := n.signingVersion(issuer)
 			d, want := JWTDemand{}, way.want
 			if !active {
 				d.Audience, want = "another", nil
@@ -331,7 +322,7 @@ func TestNoVerdictLeavesUnderAVersionThatIsOver(t *testing.T) {
 			c, asked := n.rootCall("jwt/verify/"+issuer), 0
 			c.Client = &hook{Context: ctx, before: func() { // before each token
 				if asked++; asked == 2 {
-					if err := way.take(issuer, i.signer.KID); err != nil {
+					if err := way.take(issuer, i.KID); err != nil {
 						t.Error(err)
 					}
 				}
@@ -340,9 +331,9 @@ func TestNoVerdictLeavesUnderAVersionThatIsOver(t *testing.T) {
 			if !errors.Is(err, want) || err == nil && out[0].Active != active {
 				t.Errorf("%s meanwhile, active %t: %d verdicts, %v", name, active, len(out), err)
 			}
-			retired := *i.signer
+			retired := *i
 			retired.State, retired.RemoveAt = state.Retired, 1
-			if err := mayAccept(n.view.Load(), i.signer, &retired); err != nil {
+			if err := mayAccept(n.currentView(), i, &retired); err != nil {
 				t.Errorf("a version that retired meanwhile: %v", err)
 			}
 		}

@@ -85,3 +85,9 @@ func (c *sealTokenCollector) Collect(out chan<- prometheus.Metric) {
 		out <- prometheus.MustNewConstMetric(c.failures, prometheus.CounterValue, float64(status.Failures), w.Name())
 	}
 }
+
+// UnwrapCollector returns the counter of failed auto-unseal attempts.
+func (s *Service) UnwrapCollector() prometheus.Collector {
+	opts := prometheus.CounterOpts{Name: "signet_seal_unwrap_failures_total", Help: "Times a configured seal did not unwrap the root key."}
+	return prometheus.NewCounterFunc(opts, func() float64 { return float64(s.waiting.failures.Load()) })
+}

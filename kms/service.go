@@ -9,11 +9,13 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
@@ -52,12 +54,19 @@ type Service struct {
 	moved   moved                // tells who waits that the view changed
 	waiters sync.Map             // proposal id → chan outcomeHere: of proposals that another node numbers
 
+	onView    []func(prev, next *view)
+	onState   []func(*state.State)
+	onCommand []func(*state.Numbered, any)
+	onSeal    []func()
+	handlers  map[string]PeerHandler
+	rateLimit func(*Call, policy.Caller) error
+	lifecycle sync.Mutex
+
 	notAdmitted atomic.Pointer[string] // why a node that Joins is in no cluster yet
 
 	progress atomic.Pointer[seal.Progress] // of the unseal under way; nil when there is none
 
 	ceremony struct { // init, unseal and seal, one at a time
-		sync.Mutex
 		unsealing *seal.Unsealing // nil when none is under way
 		given     givenShares     // to unsealing
 		wrong     wrongShares
@@ -86,12 +95,12 @@ type Service struct {
 	observed    observed
 	clockOffset func() time.Duration // how far a leader's clock is behind its voters'; the store's, but in tests
 
-	sealing  atomic.Bool // no more proposals: the node is about to seal
-	closing  atomic.Bool
-	clock    clock
-	clockSet atomic.Bool // a leader has not compared its clock with the others' since it was set
-	keyLocks keyLocks
-	budgets  sync.Map // versionID → *budget: encryptions reserved and not made yet
+	sealing      atomic.Bool // no more proposals: the node is about to seal
+	closing      atomic.Bool
+	clockMonitor clockMonitor
+	clockSet     atomic.Bool // a leader has not compared its clock with the others' since it was set
+	keyLocks     keyLocks
+	budgets      sync.Map // versionID → *budget: encryptions reserved and not made yet
 
 	rotating chan struct{} // holds one element while the barrier's term rotates
 	termDue  chan struct{} // tells watchTerm that the term has sealed enough; capacity 1
@@ -112,16 +121,6 @@ type Service struct {
 	done    sync.WaitGroup
 }
 
-// view is one state and what is derived from it, immutable but for its caches.
-type view struct {
-	*state.State
-	acls *aclCache // of the policies in the state, shared by views that have the same ones
-
-	quotas *quotaSet // of the quotas in the state, shared likewise; nil where there are none
-
-	issuers *issuerCache // of the issuers in the state, shared likewise
-}
-
 // Open starts the domain on a store that may be empty. The node is sealed until
 // Unseal. Errors are those of raftstore.Open and audit.Open.
 func Open(cfg Config) (*Service, error) {
@@ -133,7 +132,7 @@ func Open(cfg Config) (*Service, error) {
 	}
 	cfg.Store.Level = state.Level
 	early := &earlyMembers{}
-	s.machine = &machine{publish: s.publish, members: early.take, noticed: s.noticed}
+	s.machine = newMachine(s.publish, early.take, s.noticed)
 	store, err := raftstore.Open(cfg.Store, s.machine)
 	if err != nil {
 		return nil, err
@@ -153,11 +152,26 @@ func Open(cfg Config) (*Service, error) {
 		return nil, errors.Join(err, store.Close())
 	}
 	s.gate = gate.New(s.audit)
-	store.HandlePeers(s.answerPeer)
-	s.done.Go(func() { s.lead(ctx) })
-	s.done.Go(func() { s.tick(ctx) })
-	s.done.Go(func() { s.watchTerm(ctx) })
-	s.done.Go(func() { s.keepBackups(ctx) })
+	s.rateLimit, s.handlers = s.limitToken, map[string]PeerHandler{}
+	s.OnView(carryACLs)
+	s.OnView(carryIssuers)
+	s.OnView(carryQuotas)
+	s.OnState(s.noticeTerm)
+	s.OnCommand(s.noticeBooking)
+	s.OnCommand(s.noticeStep)
+	s.OnSeal(s.budgets.Clear)
+	s.HandlePeer(opPropose, s.answerPropose)
+	s.HandlePeer(opBarrier, s.answerBarrier)
+	s.HandlePeer(opAdmit, s.answerAdmit)
+	s.HandlePeer(opAnnounce, s.answerAnnounce)
+	s.HandlePeer(opMember, s.answerMember)
+	s.HandlePeer(opAutopilot, s.answerAutopilot)
+	s.HandlePeer(opRoster, s.answerRoster)
+	s.ServePeers()
+	s.Go(func() { s.lead(ctx) })
+	s.Go(func() { s.tick(ctx) })
+	s.Go(func() { s.watchTerm(ctx) })
+	s.Go(func() { s.keepBackups(ctx) })
 	return s, nil
 }
 
@@ -174,7 +188,7 @@ func (s *Service) catchUp(ctx context.Context) {
 		s.caught.Store(true)
 		return
 	}
-	if s.hasPeers() {
+	if s.HasPeers() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, catchUpTime)
@@ -192,29 +206,15 @@ func (s *Service) publish(st *state.State) {
 	defer s.moved.tell()
 	if st == nil {
 		s.view.Store(nil)
+		for _, hook := range s.onSeal {
+			hook()
+		}
 		return
 	}
-	old := s.view.Load()
+	old := s.currentView()
 	next := &view{State: st}
-	if old != nil && old.SamePolicies(st) {
-		next.acls = old.acls
-	} else {
-		next.acls = &aclCache{}
-	}
-	if old != nil && old.SameIssuers(st) {
-		next.issuers = old.issuers
-	} else if old != nil {
-		next.issuers = old.issuers.carried(st)
-	} else {
-		next.issuers = &issuerCache{}
-	}
-	switch {
-	case old == nil:
-		next.quotas = compileQuotas(st, nil)
-	case old.SameQuotas(st):
-		next.quotas = old.quotas
-	default:
-		next.quotas = compileQuotas(st, old.quotas)
+	for _, hook := range s.onView {
+		hook(old, next)
 	}
 	// A snapshot of another survivor, after a recovery, may be older than what this node
 	// had: what it told the leader of how far it is must not count for it any more.
@@ -226,7 +226,9 @@ func (s *Service) publish(st *state.State) {
 	if fell {
 		s.store.Leases().Serve(s.stateIndex, s.reach)
 	}
-	s.noticeTerm(st)
+	for _, hook := range s.onState {
+		hook(st)
+	}
 }
 
 // lead watches leadership for as long as the service lives. Each time this node
@@ -238,6 +240,7 @@ func (s *Service) lead(ctx context.Context) {
 		}
 		if !s.store.Leading() || !s.unsealed() {
 			s.endEpoch()
+			s.forgetMembers()
 			s.handOver(ctx)
 			s.follow(ctx)
 			s.settleRosters(ctx)
@@ -251,8 +254,10 @@ func (s *Service) lead(ctx context.Context) {
 			continue
 		}
 		s.endEpoch() // one of an earlier term, if the lead was away in between
-		if err := s.openEpoch(ctx); err != nil && ctx.Err() == nil {
-			s.epochErr.Store(&err)
+		s.forgetMembers()
+		if err := s.openEpoch(ctx); err == nil {
+			s.nudge() // work may have become due while there was no leader
+		} else if ctx.Err() == nil {
 			s.log.Warn("could not take up leadership, trying again", "error", err)
 			s.handOver(ctx)
 			if !errors.Is(translate(err), ErrNoLeader) { // the lead went meanwhile, and may be back already
@@ -291,13 +296,17 @@ func (s *Service) endEpoch() {
 	s.numbering.Lock()
 	defer s.numbering.Unlock()
 	s.numbering.epoch = 0
-	s.forgetMembers()
 	s.store.Leases().Cease()
 }
 
 // openEpoch waits until everything committed before is applied here, commits an
 // epoch command above all epochs seen, and begins to serve.
-func (s *Service) openEpoch(ctx context.Context) error {
+func (s *Service) openEpoch(ctx context.Context) (err error) {
+	defer func() {
+		if err != nil {
+			s.epochErr.Store(&err)
+		}
+	}()
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	term, leads := s.store.LeadingTerm()
@@ -307,12 +316,12 @@ func (s *Service) openEpoch(ctx context.Context) error {
 	if err := s.store.Barrier(ctx); err != nil {
 		return err
 	}
-	v := s.view.Load()
+	v := s.currentView()
 	if v == nil {
 		return ErrSealed
 	}
-	epoch, at := v.Epoch+1, wall.Now().UnixNano()
-	if s.hasPeers() {
+	epoch, at := v.Epoch+1, clock.Now().UnixNano()
+	if s.HasPeers() {
 		at = v.Time // whether its clock is right this node does not know yet: see hearClocks
 	}
 	sealed, err := s.sealCommand(&state.Numbered{Epoch: epoch, At: at, Proposal: newProposal(), Command: &state.Epoch{}})
@@ -327,11 +336,7 @@ func (s *Service) openEpoch(ctx context.Context) error {
 	if !ok {
 		return ErrSealed
 	}
-	if err := s.takeLead(ctx, term, epoch, done.state.Index); err != nil {
-		return err
-	}
-	s.nudge() // something may have become due while nobody led
-	return nil
+	return s.takeLead(ctx, term, epoch, done.state.Index)
 }
 
 // tick does by itself what is due: it removes what has expired when nobody
@@ -342,7 +347,7 @@ func (s *Service) tick(ctx context.Context) {
 	for ctx.Err() == nil {
 		s.untilDue(ctx, next)
 		s.forgetGone() // on every node: what is destroyed must not stay in memory
-		v := s.view.Load()
+		v := s.currentView()
 		if v == nil || !s.leading() {
 			next = s.stepsDue(ctx, ahead)
 			continue
@@ -364,7 +369,7 @@ const forgetAtOnce = 128
 // that have expired. Commands do so by the way; this is for when nobody writes.
 func (s *Service) forgetExpired(ctx context.Context, now int64) {
 	for range forgetAtOnce {
-		v := s.view.Load()
+		v := s.currentView()
 		if v == nil || ctx.Err() != nil {
 			return
 		}
@@ -386,15 +391,15 @@ const tickInterval = 30 * time.Second
 // to be destroyed sooner, or a version's next step comes, which is next.
 func (s *Service) untilDue(ctx context.Context, next int64) {
 	wait := tickInterval
-	if left := time.Duration(next - wall.Now().UnixNano()); next != 0 {
+	if left := time.Duration(next - clock.Now().UnixNano()); next != 0 {
 		if left <= 0 {
 			left = time.Second // it was tried, or waits for a clock that jumped
 		}
 		wait = min(wait, left)
 	}
-	if v := s.view.Load(); v != nil {
+	if v := s.currentView(); v != nil {
 		if k := v.NextDestroy(); k != nil {
-			left := time.Duration(k.DestroyAt - wall.Now().UnixNano())
+			left := time.Duration(k.DestroyAt - clock.Now().UnixNano())
 			wait = min(wait, max(left, time.Second)) // a second, lest a failing one is tried all the time
 		}
 	}
@@ -443,7 +448,7 @@ const stopSnapshotTimeout = 3 * time.Second
 // snapshotAtStop spares the next start the log. If it fails, nothing is lost.
 func (s *Service) snapshotAtStop() {
 	at := s.store.Indexes()
-	if s.view.Load() == nil || at.Applied-at.LastSnapshot < worthASnapshot {
+	if s.currentView() == nil || at.Applied-at.LastSnapshot < worthASnapshot {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), stopSnapshotTimeout)
@@ -459,13 +464,25 @@ func (s *Service) Hurry() { s.closing.Store(true) }
 
 // Close seals the node and closes the store and the audit log.
 func (s *Service) Close() error {
+	s.Stop()
+	s.closeSeal()
+	s.audit.AppendLate(&audit.Record{Type: audit.TypeNode, Operation: "node/stop", Outcome: audit.OutcomeOK})
+	return errors.Join(s.store.Close(), s.audit.Close())
+}
+
+// Collectors returns the metrics of all parts: those that need no token, and the rest.
+func (s *Service) Collectors() (public, private []prometheus.Collector) {
+	public, private = s.nodeCollectors()
+	private = append(private, s.quotaMetrics())
+	return append(public, s.UnwrapCollector()), append(private, s.scheduleMetrics()...)
+}
+
+// Go runs background work, for which Stop waits.
+func (s *Service) Go(work func()) { s.done.Go(work) }
+
+// Stop ends the background work and waits for it.
+func (s *Service) Stop() {
 	s.closing.Store(true)
 	s.stop()
 	s.done.Wait()
-	s.ceremony.Lock()
-	defer s.ceremony.Unlock()
-	s.snapshotAtStop()
-	s.sealAtStop()
-	s.audit.AppendLate(&audit.Record{Type: audit.TypeNode, Operation: "node/stop", Outcome: audit.OutcomeOK})
-	return errors.Join(s.store.Close(), s.audit.Close())
 }

@@ -131,7 +131,7 @@ func TestEverythingSurvivesARestartAndASnapshot(t *testing.T) {
 	if _, err := n.RotateKey(t.Context(), n.rootCall("transit/keys/web/rotate"), ref); err != nil {
 		t.Fatal(err)
 	}
-	before, _ := n.view.Load().Digest()
+	before, _ := n.currentView().Digest()
 	for _, step := range []string{"log alone", "snapshot and log"} {
 		if step == "snapshot and log" {
 			if err := n.store.Snapshot(t.Context()); err != nil {
@@ -139,7 +139,7 @@ func TestEverythingSurvivesARestartAndASnapshot(t *testing.T) {
 			}
 		}
 		n.restart()
-		st := *n.view.Load().State
+		st := *n.currentView().State
 		r, err := n.Verify(n.rootCall("transit/verify/web"), ref, SignOptions{}, []Item{{Input: field("hello"), Signature: sig}}, false)
 		if err != nil || !r[0].Valid {
 			t.Fatalf("%s: a signature from before does not verify: %v", step, err)
@@ -148,24 +148,24 @@ func TestEverythingSurvivesARestartAndASnapshot(t *testing.T) {
 			t.Fatalf("%s: key after restart: %+v", step, k)
 		}
 	}
-	if after, _ := n.view.Load().Digest(); after == before {
+	if after, _ := n.currentView().Digest(); after == before {
 		t.Fatal("the epochs of two restarts left no trace in the state")
 	}
 }
 
-func (n *node) mountUUID() string { return n.view.Load().Mount("transit/").UUID }
+func (n *node) mountUUID() string { return n.currentView().Mount("transit/").UUID }
 
 func TestSealedNodeKeepsWhatIsCommittedAndAnswersNothing(t *testing.T) {
 	n := newNode(t)
 	ref := n.key("web", "ed25519")
-	digest, _ := n.view.Load().Digest()
+	digest, _ := n.currentView().Digest()
 	if err := n.Seal(n.rootCall("sys/seal")); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := n.Begin(Origin{}); !errors.Is(err, ErrSealed) {
 		t.Fatalf("a sealed node began a request: %v", err)
 	}
-	if n.machine.state != nil || n.machine.opened != nil {
+	if n.machine.HoldsSecrets() {
 		t.Fatal("seal left state or keys behind")
 	}
 	// A snapshot of a sealed node must carry what it never opened.
@@ -180,7 +180,7 @@ func TestSealedNodeKeepsWhatIsCommittedAndAnswersNothing(t *testing.T) {
 	if _, err := n.sign(ref); err != nil {
 		t.Fatal(err)
 	}
-	if again, _ := n.view.Load().Digest(); again == digest {
+	if again, _ := n.currentView().Digest(); again == digest {
 		t.Fatal("no epoch was opened")
 	}
 }
@@ -304,7 +304,7 @@ func TestEncryptionIsBookedBeforeItIsMade(t *testing.T) {
 	if err := encrypt(); err != nil {
 		t.Fatal(err)
 	}
-	booked := func() uint64 { return n.view.Load().Version(n.mountUUID(), "box", 1).Encryptions }
+	booked := func() uint64 { return n.currentView().Version(n.mountUUID(), "box", 1).Encryptions }
 	if booked() != firstBlock {
 		t.Fatalf("booked %d, want %d", booked(), firstBlock)
 	}
@@ -321,13 +321,13 @@ func TestEncryptionIsBookedBeforeItIsMade(t *testing.T) {
 		if _, err := n.propose(t.Context(), newProposal(), &state.ReserveEncryptions{Mount: n.mountUUID(), Name: "box", Number: 1, Count: count}); err != nil {
 			t.Fatal(err)
 		}
-		n.budgets.Clear()
+		n.Budgets().Clear()
 	}
 	fill(state.MaxEncryptions - state.RotateEncryptions)
 	if err := encrypt(); err != nil {
 		t.Fatal(err)
 	}
-	latest := func() uint32 { return n.view.Load().Key(n.mountUUID(), "box").Latest }
+	latest := func() uint32 { return n.currentView().Key(n.mountUUID(), "box").Latest }
 	for deadline := time.Now().Add(10 * time.Second); latest() != 2 && time.Now().Before(deadline); {
 		time.Sleep(5 * time.Millisecond)
 	}
@@ -350,19 +350,19 @@ func TestKeysRotateByThemselvesWhenTheirPeriodIsOver(t *testing.T) {
 	if _, err := n.CreateKey(t.Context(), n.rootCall("transit/keys/web"), ref, CreateKeyRequest{Type: "ed25519", AutoRotate: time.Hour}); err != nil {
 		t.Fatal(err)
 	}
-	n.autoRotate(t.Context(), n.view.Load(), time.Now().UnixNano())
-	if k := n.view.Load().Key(n.mountUUID(), "web"); k.Latest != 1 {
+	n.autoRotate(t.Context(), n.currentView(), time.Now().UnixNano())
+	if k := n.currentView().Key(n.mountUUID(), "web"); k.Latest != 1 {
 		t.Fatal("rotated before its time")
 	}
-	n.autoRotate(t.Context(), n.view.Load(), time.Now().Add(time.Hour+time.Minute).UnixNano())
-	if k := n.view.Load().Key(n.mountUUID(), "web"); k.Latest != 2 {
+	n.autoRotate(t.Context(), n.currentView(), time.Now().Add(time.Hour+time.Minute).UnixNano())
+	if k := n.currentView().Key(n.mountUUID(), "web"); k.Latest != 2 {
 		t.Fatal("did not rotate when its time was over")
 	}
 }
 
 func TestTokensAreForgedInVain(t *testing.T) {
 	n := newNode(t)
-	key := n.view.Load().Cluster.TokenKey
+	key := n.currentView().Cluster.TokenKey
 	good := newToken(key).Reveal() // carries the MAC, and was never issued
 	flipped := "A"
 	if n.root[10:11] == flipped {
@@ -541,7 +541,7 @@ func TestAWriteThatMeetsASealIsUnknown(t *testing.T) {
 	if err := n.machine.unseal(opened); err != nil {
 		t.Fatal(err)
 	}
-	if n.view.Load().Policy("late") == nil {
+	if n.currentView().Policy("late") == nil {
 		t.Fatal("what a sealed node kept was not applied at unseal")
 	}
 }
@@ -551,11 +551,11 @@ func TestUnknownErrorsAreInternal(t *testing.T) {
 		t.Fatal("code of an error that is no sentinel")
 	}
 	for _, e := range Sentinels() {
-		if Code(fmt.Errorf("wrapped: %w", e)) != e.code {
-			t.Errorf("%s does not survive wrapping", e.code)
+		if Code(fmt.Errorf("wrapped: %w", e)) != e.Code() {
+			t.Errorf("%s does not survive wrapping", e.Code())
 		}
 		if got := translate(fmt.Errorf("wrapped: %w", e)); !errors.Is(got, e) {
-			t.Errorf("translate lost %s", e.code)
+			t.Errorf("translate lost %s", e.Code())
 		}
 	}
 	for _, tr := range translations {
@@ -595,11 +595,11 @@ func TestAWriteThatWaitedTooLongIsNotBegun(t *testing.T) {
 	n := newNode(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	before := n.view.Load().Index
+	before := n.currentView().Index
 	if _, err := n.propose(ctx, newProposal(), &state.Tick{}); !errors.Is(err, ErrBusy) {
 		t.Fatalf("got %v", err)
 	}
-	if n.view.Load().Index != before {
+	if n.currentView().Index != before {
 		t.Fatal("it was written all the same")
 	}
 }
@@ -617,7 +617,7 @@ func TestAWriteWhoseClientGaveUpIsNotBegun(t *testing.T) {
 			}
 			return &state.PutPolicy{Policy: state.Policy{Name: "p", Text: "# late"}}, nil
 		})
-		if written := n.view.Load().Policy("p") != nil; errors.Is(err, ErrBusy) != gone || written == gone {
+		if written := n.currentView().Policy("p") != nil; errors.Is(err, ErrBusy) != gone || written == gone {
 			t.Errorf("the client is gone: %v; written: %v, %v", gone, written, err)
 		}
 	}
@@ -629,4 +629,10 @@ func TestUnknownOutcomeIsNeitherSuccessNorFailure(t *testing.T) {
 	if !errors.Is(err, ErrOutcomeUnknown) || outcome(err) != audit.OutcomeUnknown {
 		t.Fatalf("got %v (%s)", err, outcome(err))
 	}
+}
+
+// grantRoot lets a call pass every policy until the state changes.
+func (n *node) grantRoot(c *Call) {
+	c.view, c.Caller.Root = n.currentView(), true
+	c.SetLogin(c.login, c.token, c.Caller)
 }

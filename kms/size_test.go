@@ -16,13 +16,13 @@ func TestAStopDiscardsTheStateAndLosesNothing(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	ref := n.key("web", "ed25519")
-	m, bar := n.machine, n.machine.opened.Barrier()
-	n.sealAtStop()
+	m, bar := n.machine, n.currentBarrier()
+	n.closeSeal()
 	// Raft runs a moment longer, and may find a snapshot due.
 	if err := n.store.Snapshot(t.Context()); err == nil {
 		t.Error("a snapshot was taken of a discarded state")
 	}
-	if _, err := bar.Seal(commandName, nil); err == nil || m.state != nil || n.view.Load() != nil {
+	if _, err := bar.Seal(commandName, nil); err == nil || m.HoldsSecrets() || n.currentView() != nil {
 		t.Error("the stop left state or keys behind")
 	}
 	if _, err := n.Unseal(t.Context(), Origin{}, n.share); !errors.Is(err, raftstore.ErrClosed) {
@@ -31,7 +31,7 @@ func TestAStopDiscardsTheStateAndLosesNothing(t *testing.T) {
 	n.restart()
 	m = n.machine
 	n.restart()
-	if m.base.stream != nil {
+	if m.HasSealedState() {
 		t.Error("the stop encrypted a state that nobody will open")
 	}
 	if _, err := n.sign(ref); err != nil {
@@ -59,7 +59,7 @@ func TestASealedNodeKeepsNoStateAlive(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	n.key("web", "ed25519")
-	mount := weak.Make(n.view.Load().Mount("transit/")) // every state so far holds it
+	mount := weak.Make(n.currentView().Mount("transit/")) // every state so far holds it
 	c := n.rootCall("sys/seal")
 	defer runtime.KeepAlive(c) // as the request does, until it has answered
 	if err := n.Seal(c); err != nil {

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/seal"
 )
 
@@ -38,7 +38,7 @@ func (s *Service) SealStatus() SealStatus {
 	if p := s.progress.Load(); p != nil {
 		st.Progress, st.Nonce = p.Submitted, p.Nonce
 	}
-	if v := s.view.Load(); v != nil {
+	if v := s.currentView(); v != nil {
 		st.Sealed, st.ClusterName = false, v.Cluster.Name
 	} else {
 		st.Waiting = s.waiting.text()
@@ -52,7 +52,7 @@ func (s *Service) SealStatus() SealStatus {
 func (s *Service) Initialized() bool { return !errors.Is(s.exists(), ErrNotInitialized) }
 
 // Sealed says whether the node holds no keys.
-func (s *Service) Sealed() bool { return s.view.Load() == nil }
+func (s *Service) Sealed() bool { return s.currentView() == nil }
 
 // Health is what a load balancer asks. Reason is the code that requests get now
 // and Why its text; both are empty on a node that serves.
@@ -72,19 +72,19 @@ type Health struct {
 
 // Health reports whether this node serves; it needs no token.
 func (s *Service) Health() Health {
-	h := Health{Initialized: s.Initialized(), Sealed: true, Now: wall.Now(), Version: s.cfg.Version}
-	if v := s.view.Load(); v != nil {
+	h := Health{Initialized: s.Initialized(), Sealed: true, Now: clock.Now(), Version: s.cfg.Version}
+	if v := s.currentView(); v != nil {
 		h.Sealed, h.ClusterName, h.ClusterID, h.Level = false, v.Cluster.Name, v.Cluster.ID, v.Membership.Level
 	}
 	_, err := s.Begin(Origin{})
 	h.Serving = err == nil
 	if err != nil {
 		h.Reason, h.Why = Code(err), err.Error()
-		if why := s.waiting.text(); h.Sealed && why != "" {
+		if why := s.SealStatus().Waiting; h.Sealed && why != "" {
 			h.Why += ": " + why
 		}
 	} else if err := s.audit.Err(); err != nil {
-		h.Serving, h.Reason, h.Why = false, ErrAuditUnavailable.code, err.Error()
+		h.Serving, h.Reason, h.Why = false, ErrAuditUnavailable.Code(), err.Error()
 	}
 	h.Standby = h.Serving && !s.store.Leading()
 	if err := s.clockWrong(); h.Serving && err != nil {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 )
@@ -34,23 +34,23 @@ func (s *Service) noticeTerm(st *state.State) {
 }
 
 // watchTerm rotates the barrier's term when it is due, for as long as the service
-// lives: by use at once, by age within tickInterval.
+// lives: by use at once, by age within termCheckInterval.
 func (s *Service) watchTerm(ctx context.Context) {
 	for ctx.Err() == nil {
 		s.awaitTerm(ctx)
-		v := s.view.Load()
-		if v == nil || !s.leading() || !termDue(v.State, wall.Now().UnixNano()) {
+		v := s.currentView()
+		if v == nil || !s.leading() || !termDue(v.State, clock.Now().UnixNano()) {
 			continue
 		}
 		if err := s.rotateTermByItself(ctx); err != nil && ctx.Err() == nil {
 			s.log.Warn("could not rotate the barrier's term, which is due; trying again", "error", err)
-			pause(ctx, tickInterval) // every write wakes it again
+			pause(ctx, termCheckInterval) // every write wakes it again
 		}
 	}
 }
 
 func (s *Service) awaitTerm(ctx context.Context) {
-	t := time.NewTimer(tickInterval)
+	t := time.NewTimer(termCheckInterval)
 	defer t.Stop()
 	select {
 	case <-t.C:
@@ -66,6 +66,9 @@ func (s *Service) rotateTermByItself(ctx context.Context) error {
 		return err
 	}
 	c.Caller = policy.Caller{Root: true, DisplayName: "auto-rotate"}
-	_, err = s.rotateTerm(ctx, c, func(st *state.State) bool { return termDue(st, wall.Now().UnixNano()) })
+	_, err = s.rotateTerm(ctx, c, func(st *state.State) bool { return termDue(st, clock.Now().UnixNano()) })
 	return err
 }
+
+// termCheckInterval is how often the age of the barrier key is checked.
+const termCheckInterval = 30 * time.Second

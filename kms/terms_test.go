@@ -35,7 +35,7 @@ func (n *node) term() TermStatus {
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	if bar := n.numbering.bar.Term(); bar != st.Term {
+	if bar := n.currentBarrier().Term(); bar != st.Term {
 		n.t.Fatalf("the state has term %d, the barrier %d", st.Term, bar)
 	}
 	return st
@@ -322,7 +322,7 @@ func TestTermRotatesByUse(t *testing.T) {
 func TestSealWipesTheRootKey(t *testing.T) {
 	n := newNode(t)
 	n.rotateTerm()
-	opened := n.machine.opened
+	opened, _ := n.machine.inForce()
 	record := n.machine.sealRecord()
 	if err := n.Seal(n.rootCall("sys/seal")); err != nil {
 		t.Fatal(err)

@@ -3,7 +3,7 @@ package kms
 import (
 	"time"
 
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
@@ -52,7 +52,7 @@ func inSeconds(n int64) time.Duration { return time.Duration(n) * time.Second }
 
 // now is the time by which tokens are accepted and given their end: a clock that
 // was set back brings none to life again.
-func (c *Call) now() int64 { return max(wall.Now().UnixNano(), c.view.Time) }
+func (c *Call) now() int64 { return max(clock.Now().UnixNano(), c.view.Time) }
 
 // describe is infoOf, and knows that a caller whose last use this request spent
 // has none left, where 0 would mean that there is no limit.
@@ -85,7 +85,7 @@ func (s *Service) resolveAt(c *Call, ref TokenRef, now int64) (*state.Token, err
 	case ref.Accessor != "":
 		t = c.view.TokenByAccessor(ref.Accessor)
 	default:
-		t = s.lookupToken(c.view, ref.Token.Reveal(), now)
+		t = lookupToken(c.view, ref.Token.Reveal(), now)
 	}
 	if t == nil || now != 0 && t.Expired(now) {
 		if ref.Accessor != "" {

@@ -52,7 +52,7 @@ func (s *Service) CreateToken(ctx context.Context, c *Call, req TokenRequest) (T
 			return nil, saying(ErrBadRequest, "restricted use token cannot generate child tokens")
 		}
 		if req.Role != "" && role == nil {
-			return nil, saying(ErrBadRequest, "unknown role %s", Quote(req.Role))
+			return nil, saying(ErrBadRequest, "unknown role %s", state.Quote(req.Role))
 		}
 		policies, err := grantable(c, &req, role)
 		if err != nil {
@@ -66,7 +66,7 @@ func (s *Service) CreateToken(ctx context.Context, c *Call, req TokenRequest) (T
 			return nil, err
 		}
 		c.warnOfPolicies(&c.Warnings, policies)
-		a.Record.Fields = map[string]string{"new_accessor": record.Accessor, "new_policies": joined(policies)}
+		a.Record.Fields = map[string]string{"new_accessor": record.Accessor, "new_policies": strings.Join(policies, ", ")}
 		cmd := &state.CreateToken{Token: record}
 		if role != nil {
 			a.Record.Fields["role"], cmd.Basis = role.Name, state.BasedOn(role)

@@ -78,11 +78,11 @@ func mayGive(c *Call, role *state.TokenRole, listed bool, name string) error {
 	case name == policy.RootName && !c.Caller.Root:
 		return saying(ErrBadRequest, "root tokens may not be created without parent token being root")
 	case disallows(role, name):
-		return saying(ErrBadRequest, "token policy %s is disallowed by this role", Quote(name))
+		return saying(ErrBadRequest, "token policy %s is disallowed by this role", state.Quote(name))
 	case listed && !allows(role, name):
-		return saying(ErrBadRequest, "token policies must be a subset of those that the role allows, and %s is not", Quote(name))
+		return saying(ErrBadRequest, "token policies must be a subset of those that the role allows, and %s is not", state.Quote(name))
 	case !listed && !maySudo(c) && !slices.Contains(c.Caller.Policies, name):
-		return saying(ErrBadRequest, "child policies must be subset of parent, and %s is not; a role gives others if it lists them in allowed_policies or allowed_policies_glob", Quote(name))
+		return saying(ErrBadRequest, "child policies must be subset of parent, and %s is not; a role gives others if it lists them in allowed_policies or allowed_policies_glob", state.Quote(name))
 	}
 	return nil
 }

@@ -94,10 +94,10 @@ func (s *Service) RenewToken(ctx context.Context, c *Call, ref TokenRef, increme
 
 func (c *Call) renewal(t *state.Token, increment time.Duration) (state.Command, error) {
 	switch {
-	case !t.Renewable && t.Path == loginPath:
+	case !t.Renewable && t.Path == state.LoginPath:
 		return nil, saying(ErrTokenNotRenewable, "the role of the login was deleted; log in by another one")
 	case t.Role != "" && c.view.TokenRole(t.Role) == nil:
-		return nil, saying(ErrTokenNotRenewable, "original token role %s could not be found, not renewing", Quote(t.Role))
+		return nil, saying(ErrTokenNotRenewable, "original token role %s could not be found, not renewing", state.Quote(t.Role))
 	case !t.Renewable || t.Expire == 0 || increment < 0:
 		return nil, saying(ErrTokenNotRenewable, "lease is not renewable")
 	case c.spent() && t.ID() == c.token.ID():
@@ -134,7 +134,7 @@ type renewalTerms struct {
 // means those who are logged in too. It is Vault's rule, as is that their policies stay.
 func (c *Call) renewalTerms(t *state.Token) (renewalTerms, error) {
 	terms := renewalTerms{ttl: t.TTL, period: t.Period}
-	if t.Path != loginPath {
+	if t.Path != state.LoginPath {
 		return terms, nil
 	}
 	r := c.view.AppRole(t.Meta[state.LoginRole])

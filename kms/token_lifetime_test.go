@@ -72,18 +72,17 @@ func TestNoLifetimeOutgrowsItsEnd(t *testing.T) {
 // pushTime moves replicated time ahead of this node's clock.
 func (n *node) pushTime(d time.Duration) {
 	n.t.Helper()
-	n.numbering.Lock()
-	n.numbering.seq++
-	entry, err := n.sealCommandLocked(&state.Numbered{
-		Epoch: n.numbering.epoch, Seq: n.numbering.seq, At: time.Now().Add(d).UnixNano(), Proposal: newProposal(), Command: &state.Tick{},
-	})
+	// An epoch of its own keeps the command clear of the node's numbering.
+	plain, err := state.Encode(&state.Numbered{Epoch: n.currentView().Epoch + 1, At: time.Now().Add(d).UnixNano(), Proposal: newProposal(), Command: &state.Epoch{}})
 	if err != nil {
-		n.numbering.Unlock()
 		n.t.Fatal(err)
 	}
-	proposal := n.store.Enqueue(entry)
-	n.numbering.Unlock()
-	if _, err := proposal.Wait(n.t.Context()); err != nil {
+	sealed, err := n.currentBarrier().Seal(commandName, plain)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	_, err = n.store.Propose(n.t.Context(), state.EncodeEntry(state.Part{Kind: state.PartCommand, Data: sealed}))
+	if err := firstError(err, n.openEpoch(n.t.Context())); err != nil {
 		n.t.Fatal(err)
 	}
 }
@@ -157,7 +156,7 @@ func TestExpiringTokensDoNotBecomeImmortal(t *testing.T) {
 	} {
 		c.req.Policies = []string{"default"}
 		text, _ := n.token(c.req)
-		record := n.view.Load().Token(TokenFrom(text).hash())
+		record := n.currentView().Token(TokenFrom(text).hash())
 		end := record.Created + int64(c.limit)
 		for _, before := range []time.Duration{time.Second + 1, time.Second, time.Second - 1, time.Millisecond, 1} {
 			call := &Call{view: &view{State: &state.State{Time: end - int64(before)}}, token: record}

@@ -26,7 +26,7 @@ func TestARenewalWhileItsRoleIsNarrowed(t *testing.T) {
 		n.role("role", AppRoleChange{MaxTTL: ptr(time.Minute)})
 		return cmd, err
 	})
-	if gained := time.Duration(n.view.Load().Token(before.Hash).Expire - before.Expire); !Doubted(err) || gained != 0 {
+	if gained := time.Duration(n.currentView().Token(before.Hash).Expire - before.Expire); !Doubted(err) || gained != 0 {
 		t.Errorf("the token gained %v: %v", gained, err)
 	}
 }

@@ -59,7 +59,7 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *Call, name string, chan
 		if err := change.apply(&role); err != nil {
 			return nil, err
 		}
-		a.Record.Fields["allowed_policies"] = joined(append(slices.Clone(role.Allowed), role.AllowedGlobs...))
+		a.Record.Fields["allowed_policies"] = strings.Join(append(slices.Clone(role.Allowed), role.AllowedGlobs...), ", ")
 		c.Warnings = append(c.Warnings, roleWarnings(&role)...)
 		if change.Allowed != nil {
 			c.warnOfPolicies(&c.Asides, role.Allowed)
@@ -194,7 +194,7 @@ func canonicalBound(text string) (string, error) {
 	text = strings.TrimSpace(text)
 	p, err := state.ParseBound(text)
 	if err != nil {
-		return "", fmt.Errorf("%s is no IP address or prefix, such as 10.0.0.0/8; IPv4 in its own form", Quote(text))
+		return "", fmt.Errorf("%s is no IP address or prefix, such as 10.0.0.0/8; IPv4 in its own form", state.Quote(text))
 	}
 	if !strings.Contains(text, "/") {
 		return p.Addr().String(), nil

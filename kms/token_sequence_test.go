@@ -146,7 +146,7 @@ func (a *attacker) renew() {
 
 // check holds every token there is to its ends.
 func (a *attacker) check() {
-	v := a.view.Load()
+	v := a.currentView()
 	for accessor := range a.mine {
 		t := v.TokenByAccessor(accessor)
 		if t == nil {

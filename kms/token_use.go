@@ -2,6 +2,7 @@ package kms
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -50,7 +51,7 @@ func (s *Service) spendUse(ctx context.Context, c *Call, t *state.Token) (*state
 	id := newProposal()
 	rec := audit.Record{
 		Type: audit.TypeIntent, RequestID: c.RequestID, Operation: "auth/token/use", Accessor: t.Accessor, DisplayName: t.DisplayName,
-		Application: t.Application, Policies: t.Policies, Remote: c.Remote, Proposal: proposalText(id),
+		Application: t.Application, Policies: t.Policies, Remote: c.Remote, Proposal: hex.EncodeToString(id),
 	}
 	intent := rec
 	if err := s.audit.Append(&intent); err != nil {

@@ -64,7 +64,7 @@ func TestAsManyRequestsAsUses(t *testing.T) {
 		if signed.Load() != uses || refused.Load() != 64-uses {
 			t.Errorf("%d uses: %d signed, %d were refused", uses, signed.Load(), refused.Load())
 		}
-		if left := n.view.Load().TokenByAccessor(info.Accessor); left != nil && !left.Exhausted() {
+		if left := n.currentView().TokenByAccessor(info.Accessor); left != nil && !left.Exhausted() {
 			t.Error("a token without uses is still there")
 		}
 	}
@@ -80,7 +80,7 @@ func TestAUseIsRecordedAndSpentOnWhateverIsAsked(t *testing.T) {
 		t.Fatal(err)
 	}
 	c = n.call(text, "POST", "auth/token/create")
-	c.Caller.Root, c.known = true, n.view.Load() // as far as policy goes it might
+	n.grantRoot(c) // as far as policy goes it might
 	if _, _, err := n.CreateToken(t.Context(), c, TokenRequest{Policies: []string{"default"}}); !errors.Is(err, ErrBadRequest) || !strings.Contains(err.Error(), "restricted use token") {
 		t.Errorf("a token with counted uses made another: %v", err)
 	}
@@ -132,7 +132,7 @@ func TestTheLastUseOnItself(t *testing.T) {
 		t.Errorf("renew: %v", err)
 	}
 	c := once("auth/token/create")
-	c.Caller.Root, c.known = true, n.view.Load()
+	n.grantRoot(c)
 	if _, _, err := n.CreateToken(t.Context(), c, TokenRequest{Policies: []string{"default"}}); !errors.Is(err, ErrBadRequest) {
 		t.Errorf("create: %v", err)
 	}
@@ -147,7 +147,7 @@ func TestTheLastUseRevokesItsToken(t *testing.T) {
 	if err := n.RevokeToken(t.Context(), n.call(text, "POST", "auth/token/revoke-self"), TokenRef{Self: true}, false); err != nil {
 		t.Fatal(err)
 	}
-	if n.view.Load().TokenByAccessor(info.Accessor) != nil {
+	if n.currentView().TokenByAccessor(info.Accessor) != nil {
 		t.Error("the token is there still")
 	}
 	if _, err := n.RotateKey(t.Context(), earlier, ref); !errors.Is(err, ErrInvalidToken) || n.latest("web").Number != 1 {
@@ -173,7 +173,7 @@ func TestAUseWhoseOutcomeIsUnknownServesNothing(t *testing.T) {
 	if err := n.machine.unseal(opened); err != nil {
 		t.Fatal(err)
 	}
-	if left := n.view.Load().TokenByAccessor(info.Accessor).Uses; left != 1 {
+	if left := n.currentView().TokenByAccessor(info.Accessor).Uses; left != 1 {
 		t.Fatalf("%d uses left: the unknown one was not applied", left)
 	}
 	if err := n.store.Snapshot(t.Context()); err != nil {
@@ -202,7 +202,7 @@ func TestNoUseWithoutItsRecord(t *testing.T) {
 	for deadline := time.Now().Add(10 * time.Second); n.audit.Err() != nil && time.Now().Before(deadline); {
 		time.Sleep(20 * time.Millisecond)
 	}
-	if left := n.view.Load().TokenByAccessor(info.Accessor).Uses; left != 2 {
+	if left := n.currentView().TokenByAccessor(info.Accessor).Uses; left != 2 {
 		t.Fatalf("%d uses left of 2", left)
 	}
 }
@@ -274,7 +274,7 @@ func TestARateLimitSpendsNoUse(t *testing.T) {
 			t.Fatalf("request %d: %v", i+1, err)
 		}
 	}
-	if left := n.view.Load().TokenByAccessor(info.Accessor).Uses; left != 3 {
+	if left := n.currentView().TokenByAccessor(info.Accessor).Uses; left != 3 {
 		t.Errorf("%d uses left of 5 after two requests", left)
 	}
 }
@@ -289,13 +289,13 @@ func TestAnExpiredTokenIsRevoked(t *testing.T) {
 		t.Fatal(err)
 	}
 	time.Sleep(second + 100*time.Millisecond)
-	if n.view.Load().TokenByAccessor(info.Accessor) == nil {
+	if n.currentView().TokenByAccessor(info.Accessor) == nil {
 		t.Fatal("it is gone: nothing is shown")
 	}
 	if err := n.RevokeToken(t.Context(), n.rootCall("auth/token/revoke"), TokenRef{Token: token}, false); err != nil {
 		t.Fatal(err)
 	}
-	if n.view.Load().TokenByAccessor(info.Accessor) != nil {
+	if n.currentView().TokenByAccessor(info.Accessor) != nil {
 		t.Error("it is there still")
 	}
 }
@@ -317,7 +317,7 @@ func TestWhatIsRevokedIsAToken(t *testing.T) {
 			if err := n.RevokeToken(t.Context(), c, TokenRef{Token: TokenFrom(send(token.Reveal()))}, false); err != nil {
 				t.Fatal(err)
 			}
-			if there := n.view.Load().TokenByAccessor(info.Accessor) != nil; there != (len(c.Warnings) == 1) {
+			if there := n.currentView().TokenByAccessor(info.Accessor) != nil; there != (len(c.Warnings) == 1) {
 				t.Errorf("%s was sent: the token is there: %t, warnings %q", what, there, c.Warnings)
 			}
 		}

@@ -48,7 +48,7 @@ func (s *Service) Tombstones(ctx context.Context, c *Call) (*Tombstones, error) 
 		}
 		b.c = c
 		t = b.tombstones()
-		note(a, "index", fmt.Sprint(b.meta.Index))
+		a.Note("index", fmt.Sprint(b.meta.Index))
 		return nil
 	})
 	if err != nil {
@@ -127,7 +127,7 @@ func parseTombstones(r io.Reader, clusterID string) (*readTombstones, error) {
 	case file.Meta.ClusterID != record.ClusterID:
 		return nil, saying(ErrBadSnapshot, "the tombstones cannot be used: their seal record is of another cluster")
 	case file.Meta.ClusterID != clusterID:
-		return nil, saying(ErrBadSnapshot, "the tombstones are of the cluster %s, and the backup is of %s", Quote(file.Meta.ClusterID), clusterID)
+		return nil, saying(ErrBadSnapshot, "the tombstones are of the cluster %s, and the backup is of %s", state.Quote(file.Meta.ClusterID), clusterID)
 	}
 	return &readTombstones{file, record, what}, nil
 }

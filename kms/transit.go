@@ -131,7 +131,7 @@ func (s *Service) runBatch(c *Call, a *gate.Admission, items []Item, results []R
 				return err // the node's fault, which is no item's
 			}
 			r = Result{Err: err}
-			c.missed = c.missed || absent(err)
+			c.NoteItemError(err)
 		}
 		results[i] = r
 		seen.Index, seen.Code, seen.KeyVersion = i, Code(err), r.Version

@@ -3,6 +3,7 @@ package kms
 import (
 	"crypto/rand"
 
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
@@ -28,7 +29,7 @@ func (s *Service) DataKey(c *Call, ref KeyRef, req DataKeyRequest) (Result, erro
 	results, err := s.run(c, &transit{
 		verb: verb{operation: "transit/datakey", need: policy.Update, action: pass.Encrypt}, ref: ref, items: []Item{req.Item},
 		missing: "encryption key not found",
-		kinds:   [2]string{"", hashCiphertext},
+		kinds:   [2]string{"", gate.HashCiphertext},
 		check: func(k *state.Key) error {
 			switch bits {
 			case 128, 256, 512:

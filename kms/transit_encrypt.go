@@ -1,6 +1,7 @@
 package kms
 
 import (
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
@@ -13,7 +14,7 @@ func (s *Service) Encrypt(c *Call, ref KeyRef, items []Item, batch bool) ([]Resu
 	return s.run(c, &transit{
 		verb: verb{operation: "transit/encrypt", need: policy.Update, action: pass.Encrypt}, ref: ref, items: items, batch: batch,
 		missing: "encryption key not found",
-		kinds:   [2]string{hashEncrypted, hashCiphertext},
+		kinds:   [2]string{gate.HashEncrypted, gate.HashCiphertext},
 		check:   encrypts("encryption"),
 		each: func(u *keyring.Use, k *state.Key, it *Item) (Result, [2][]byte, error) {
 			return s.encryptItem(c, u, k, it)
@@ -48,7 +49,7 @@ func (s *Service) Decrypt(c *Call, ref KeyRef, items []Item, batch bool) ([]Resu
 	return s.run(c, &transit{
 		verb: verb{operation: "transit/decrypt", need: policy.Update, action: pass.Decrypt}, ref: ref, items: items, batch: batch,
 		missing: "encryption key not found",
-		kinds:   [2]string{hashCiphertext, hashDecrypted},
+		kinds:   [2]string{gate.HashCiphertext, gate.HashDecrypted},
 		check:   encrypts("decryption"),
 		each: func(u *keyring.Use, k *state.Key, it *Item) (r Result, seen [2][]byte, err error) {
 			v, ct, err := c.old(k, it, "missing ciphertext to decrypt")

@@ -1,6 +1,7 @@
 package kms
 
 import (
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
@@ -17,7 +18,7 @@ func (s *Service) HMAC(c *Call, ref KeyRef, hash string, items []Item, batch boo
 	return s.run(c, &transit{
 		verb: verb{operation: "transit/hmac", need: policy.Update, action: pass.HMAC}, ref: ref, items: items, batch: batch,
 		missing: "hmac key not found",
-		kinds:   [2]string{hashMACed, hashMAC},
+		kinds:   [2]string{gate.HashMACed, gate.HashMAC},
 		check: func(*state.Key) (err error) {
 			if h, err = keyring.ParseHash(hash); err != nil {
 				return err
@@ -51,7 +52,7 @@ func (s *Service) verifyHMAC(c *Call, ref KeyRef, hash string, items []Item, bat
 	return s.run(c, &transit{
 		verb: verb{operation: "transit/verify", need: policy.Update, action: pass.VerifyHMAC}, ref: ref, items: items, batch: batch,
 		missing: "hmac verification key not found",
-		kinds:   [2]string{hashVerified, hashMAC},
+		kinds:   [2]string{gate.HashVerified, gate.HashMAC},
 		check: func(*state.Key) (err error) {
 			if mixed {
 				return saying(ErrBadRequest, "elements of batch_input must all provide either 'signature' or 'hmac'")

@@ -1,6 +1,7 @@
 package kms
 
 import (
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
@@ -14,7 +15,7 @@ func (s *Service) Rewrap(c *Call, ref KeyRef, items []Item, batch bool) ([]Resul
 	return s.run(c, &transit{
 		verb: verb{operation: "transit/rewrap", need: policy.Update, action: pass.Rewrap}, ref: ref, items: items, batch: batch,
 		missing: "encryption key not found",
-		kinds:   [2]string{hashCiphertext, hashCiphertext},
+		kinds:   [2]string{gate.HashCiphertext, gate.HashCiphertext},
 		check:   encrypts("rewrapping"),
 		each: func(u *keyring.Use, k *state.Key, it *Item) (r Result, seen [2][]byte, err error) {
 			from, old, err := c.old(k, it, "missing ciphertext to rewrap")

@@ -1,6 +1,7 @@
 package kms
 
 import (
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
@@ -54,7 +55,7 @@ func (s *Service) Sign(c *Call, ref KeyRef, opts SignOptions, items []Item, batc
 	return s.run(c, &transit{
 		verb: verb{operation: "transit/sign", need: policy.Update, action: pass.Sign}, ref: ref, items: items, batch: batch,
 		missing: "signing key not found",
-		kinds:   [2]string{hashSigned, hashSignature},
+		kinds:   [2]string{gate.HashSigned, gate.HashSignature},
 		check: func(k *state.Key) (err error) {
 			if !k.Type.Signs() {
 				return saying(ErrKeyTypeUnsupported, "key type %s does not support signing", k.Type)

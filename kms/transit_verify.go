@@ -1,6 +1,7 @@
 package kms
 
 import (
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
@@ -31,7 +32,7 @@ func (s *Service) verifySignature(c *Call, ref KeyRef, opts SignOptions, items [
 	return s.run(c, &transit{
 		verb: verb{operation: "transit/verify", need: policy.Update, action: pass.Verify}, ref: ref, items: items, batch: batch,
 		missing: "signature verification key not found",
-		kinds:   [2]string{hashVerified, hashSignature},
+		kinds:   [2]string{gate.HashVerified, gate.HashSignature},
 		check: func(k *state.Key) (err error) {
 			if !k.Type.Signs() {
 				return saying(ErrKeyTypeUnsupported, "key type %s does not support verification of a signature", k.Type)

@@ -59,7 +59,7 @@ func (c *Call) forward(k *state.Key, asked int64, doing string) (*state.KeyVersi
 func (c *Call) backward(k *state.Key, number uint32, kind *Error) (*state.KeyVersion, error) {
 	switch {
 	case number > k.Latest:
-		return nil, saying(ErrVersionTooNew, "%s: version is too new", kind.text)
+		return nil, saying(ErrVersionTooNew, "%s: version is too new", kind.Error())
 	case number < k.MinDecryption || number < k.MinAvailable:
 		return nil, ErrVersionTooOld
 	}

@@ -3,7 +3,6 @@ package kms
 import (
 	"context"
 	"errors"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -43,7 +42,7 @@ func (s *Service) UnsealUnattended(ctx context.Context) {
 	}
 	wait, tried := firstUnwrapWait, 0
 	said := ""
-	for ctx.Err() == nil && s.view.Load() == nil && !s.waiting.held.Load() {
+	for ctx.Err() == nil && s.currentView() == nil && !s.waiting.held.Load() {
 		newest := s.machine.newestRecord()
 		if newest == nil {
 			pause(ctx, sealPoll) // not made yet, or the log is not replayed yet
@@ -64,7 +63,7 @@ func (s *Service) UnsealUnattended(ctx context.Context) {
 		wait = min(2*wait, maxUnwrapWait)
 	}
 	// Not what an operator's seal says meanwhile.
-	if why := s.waiting.why.Load(); s.view.Load() != nil && !s.waiting.held.Load() {
+	if why := s.waiting.why.Load(); s.currentView() != nil && !s.waiting.held.Load() {
 		s.waiting.why.CompareAndSwap(why, nil)
 	}
 }
@@ -82,7 +81,7 @@ func (s *Service) logUnsealFailure(err error, wait time.Duration) {
 // or somebody unseals the node.
 func (s *Service) awaitRecord(ctx context.Context, record *seal.Record, wait time.Duration) {
 	for end := time.Now().Add(wait); time.Now().Before(end) && ctx.Err() == nil; {
-		if s.machine.newestRecord() != record || s.view.Load() != nil || s.waiting.held.Load() {
+		if s.machine.newestRecord() != record || s.currentView() != nil || s.waiting.held.Load() {
 			return
 		}
 		pause(ctx, min(sealPoll, time.Until(end)))
@@ -104,14 +103,7 @@ func (s *Service) unsealByItself(ctx context.Context) error {
 		}
 		return s.openUnattended(ctx, w, opened)
 	}
-	if len(why) == 1 {
-		return why[0]
-	}
-	texts := make([]string, 0, len(why))
-	for _, err := range why {
-		texts = append(texts, err.Error())
-	}
-	return &unavailable{rephrased{base: ErrSealUnavailable, text: strings.Join(texts, "; ")}, errors.Join(why...)}
+	return sealFailures(why)
 }
 
 // unwrap asks w for the root key. A sealed node cannot tell whether the newest
@@ -135,14 +127,14 @@ func (s *Service) unwrap(ctx context.Context, w seal.Wrapper, base, newest *seal
 
 // openUnattended unseals the node, unless somebody did it, or sealed it, meanwhile.
 func (s *Service) openUnattended(ctx context.Context, w seal.Wrapper, opened *seal.Opened) error {
-	s.ceremony.Lock()
-	defer s.ceremony.Unlock()
-	if s.view.Load() != nil || s.waiting.held.Load() || s.closing.Load() {
+	s.lifecycle.Lock()
+	defer s.lifecycle.Unlock()
+	if s.currentView() != nil || s.waiting.held.Load() || s.closing.Load() {
 		opened.Wipe()
 		return nil
 	}
 	err := s.open(ctx, opened)
-	if s.view.Load() == nil {
+	if s.currentView() == nil {
 		s.log.Error("the root key was unwrapped, and the node does not unseal with it", "error", err)
 		return err
 	}

@@ -108,7 +108,7 @@ func TestUnwrapThatComesTooLate(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 		n.unseal()
-		bar := n.numbering.bar
+		bar := n.currentBarrier()
 		if seals {
 			if err := n.Seal(n.rootCall("sys/seal")); err != nil {
 				t.Fatal(err)
@@ -119,7 +119,7 @@ func TestUnwrapThatComesTooLate(t *testing.T) {
 		if st := n.SealStatus(); st.Sealed != seals {
 			t.Errorf("sealed: %t", st.Sealed)
 		}
-		if !seals && n.numbering.bar != bar {
+		if !seals && n.currentBarrier() != bar {
 			t.Error("it was unsealed twice")
 		}
 	}

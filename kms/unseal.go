@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/signet-kms/signet/internal/wall"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
@@ -44,14 +43,14 @@ func (w *wrongShares) add(now time.Time) error {
 // Errors: ErrNotInitialized, ErrRateLimited, ErrShare…, ErrNoLeader when it is
 // unsealed and cannot serve yet.
 func (s *Service) Unseal(ctx context.Context, o Origin, share string) (SealStatus, error) {
-	s.ceremony.Lock()
-	defer s.ceremony.Unlock()
+	s.lifecycle.Lock()
+	defer s.lifecycle.Unlock()
 	if err := s.exists(); err != nil {
 		s.Reject(o, nil, err)
 		return SealStatus{}, err
 	}
 	record := s.machine.sealRecord()
-	if s.view.Load() != nil {
+	if s.currentView() != nil {
 		s.Count("sys/unseal")
 		return s.SealStatus(), nil // as Vault: a share for an unsealed node is no error
 	}
@@ -72,7 +71,7 @@ func (s *Service) Unseal(ctx context.Context, o Origin, share string) (SealStatu
 	if opened != nil {
 		s.ceremony.unsealing = nil
 		s.progress.Store(nil)
-		if err = s.open(ctx, opened); s.view.Load() != nil {
+		if err = s.open(ctx, opened); s.currentView() != nil {
 			s.waiting.why.Store(nil)
 		}
 	}
@@ -99,42 +98,19 @@ func (s *Service) open(ctx context.Context, opened *seal.Opened) error {
 		}
 		return err
 	}
-	cluster := s.view.Load().Cluster
+	cluster := s.currentView().Cluster
 	s.audit.SetHashKey(cluster.AuditKey)
-	s.recordRevival(s.view.Load().State)
+	s.recordRevival(s.currentView().State)
 	bar := opened.Barrier()
 	s.keys.Unseal(bar)
-	s.clock.begin(wall.Now(), time.Unix(0, s.view.Load().Time), time.Unix(0, s.view.Load().Leapt))
-	s.epochErr.Store(nil) // of an earlier unseal
-	s.numbering.Lock()
-	s.numbering.bar = bar
-	s.numbering.periods++
-	s.serving.Store(s.numbering.periods)
-	s.numbering.Unlock()
-	s.store.Leases().Serve(s.stateIndex, s.reach)
-	select {
-	case s.wake <- struct{}{}:
-	default: // it is awake already
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), writeTimeout)
-	defer cancel()
-	for s.mayServe(s.view.Load()) != nil {
-		if ctx.Err() != nil {
-			if why := s.epochErr.Load(); why != nil {
-				return saying(ErrNoLeader, "the node is unsealed, but it cannot serve yet: %s", *why)
-			}
-			return saying(ErrNoLeader, "the node is unsealed, but there is no leader yet from whom it has a lease; it serves when there is one")
-		}
-		pause(ctx, time.Millisecond)
-	}
-	return nil
+	return s.startServing(ctx, bar)
 }
 
 // VerifyShare says which share a text is, without unsealing anything. Errors:
 // ErrNotInitialized, ErrRateLimited, ErrShare….
 func (s *Service) VerifyShare(o Origin, share string) (seal.ShareInfo, error) {
-	s.ceremony.Lock()
-	defer s.ceremony.Unlock()
+	s.lifecycle.Lock()
+	defer s.lifecycle.Unlock()
 	if err := s.exists(); err != nil {
 		s.Reject(o, nil, err)
 		return seal.ShareInfo{}, err
@@ -167,8 +143,8 @@ func (s *Service) Seal(c *Call) error {
 	ctx, cancel := context.WithTimeout(context.Background(), sealPatience)
 	s.StepDown(ctx)
 	cancel()
-	s.ceremony.Lock()
-	defer s.ceremony.Unlock()
+	s.lifecycle.Lock()
+	defer s.lifecycle.Unlock()
 	if len(s.cfg.Seals) > 0 {
 		s.waiting.held.Store(true) // also against an unattended unseal that is under way
 		s.waiting.say("an operator sealed this node: unseal it with shares, or start it again")
@@ -182,7 +158,7 @@ func (s *Service) Seal(c *Call) error {
 // The real one would survive the seal's collection, in clear, and marking it would take
 // as long as encrypting it.
 func (c *Call) releaseState() {
-	empty := &view{State: state.New(), acls: &aclCache{}, issuers: &issuerCache{}}
+	empty := &view{State: state.New()}
 	empty.Index = c.view.Index
 	c.view, c.known = empty, empty
 }
@@ -219,13 +195,7 @@ func (s *Service) sealAtStop() {
 // stopServing ends answers and proposals and drops the clear keys. It reports whether
 // the node was unsealed.
 func (s *Service) stopServing() bool {
-	s.numbering.Lock()
-	bar := s.numbering.bar
-	s.numbering.bar, s.numbering.epoch = nil, 0
-	s.serving.Store(0)
-	s.numbering.Unlock()
-	s.store.Leases().Rest()
-	if bar == nil {
+	if !s.endServing() {
 		return false
 	}
 	s.keys.Seal()
@@ -235,9 +205,6 @@ func (s *Service) stopServing() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), sealPatience)
 	defer cancel()
 	_ = s.store.Barrier(ctx)
-	// What is left of the reservations is given up: after a restart they would
-	// be gone as well.
-	s.budgets.Clear()
 	return true
 }
 
@@ -250,4 +217,12 @@ func (s *Service) fail(err error) {
 	case s.fatal <- err:
 	default: // one is enough
 	}
+}
+
+// closeSeal snapshots and seals a node that stops.
+func (s *Service) closeSeal() {
+	s.lifecycle.Lock()
+	defer s.lifecycle.Unlock()
+	s.snapshotAtStop()
+	s.sealAtStop()
 }

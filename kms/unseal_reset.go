@@ -34,8 +34,8 @@ var errResetNeedsProof = saying(ErrPermissionDenied, "shares were given from oth
 // a share, and when none came for ten minutes. nonce may name the unseal that is meant.
 // Errors: ErrNotInitialized, ErrPermissionDenied, ErrRateLimited, ErrShare….
 func (s *Service) ResetUnseal(o Origin, nonce, share string) (SealStatus, error) {
-	s.ceremony.Lock()
-	defer s.ceremony.Unlock()
+	s.lifecycle.Lock()
+	defer s.lifecycle.Unlock()
 	err := s.exists()
 	if err == nil && s.ceremony.unsealing != nil && s.ceremony.unsealing.Progress().Submitted > 0 {
 		err = s.mayReset(o, nonce, share)

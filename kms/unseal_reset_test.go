@@ -34,7 +34,7 @@ func TestAnUnsealThatStandsStillMayBeReset(t *testing.T) {
 		passed time.Duration
 		want   error
 	}{{0, ErrPermissionDenied}, {resetAfter - time.Minute, ErrPermissionDenied}, {resetAfter, nil}} {
-		s.ceremony.given.last = time.Now().Add(-c.passed)
+		s.SetLastShare(time.Now().Add(-c.passed))
 		if _, err := s.ResetUnseal(Origin{Remote: "192.0.2.2"}, "", ""); !errors.Is(err, c.want) {
 			t.Errorf("after %s: %v, want %v", c.passed, err, c.want)
 		}

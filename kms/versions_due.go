@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
@@ -79,7 +79,7 @@ func heard(d *state.Due) time.Duration { return raftstore.LongestLease + time.Du
 // watch notes what is ahead, and returns when the first of it comes, unix nanoseconds; 0
 // never. Every node does, since the next leader may be any.
 func (w waits) watch(v *view) (next int64) {
-	now := wall.Now()
+	now := clock.Now()
 	v.Dues(func(d state.Due) {
 		at := now.Add(w.left(&d, now, v.Time)).UnixNano()
 		if d.Step == state.StepRotate {
@@ -110,7 +110,7 @@ func (w waits) forget(ahead []state.Due) {
 // It returns when the next one comes, unix nanoseconds; 0 never. A node that does not
 // lead only watches.
 func (s *Service) stepsDue(ctx context.Context, w waits) (next int64) {
-	v := s.view.Load()
+	v := s.currentView()
 	if v == nil {
 		return 0
 	}
@@ -129,16 +129,16 @@ func (s *Service) stepsDue(ctx context.Context, w waits) (next int64) {
 			}
 		}
 	}
-	if v = s.view.Load(); v == nil {
+	if v = s.currentView(); v == nil {
 		return 0
 	}
 	return w.watch(v)
 }
 
 func (s *Service) stepDue(ctx context.Context, v *view, w waits, d *state.Due) {
-	now := wall.Now()
+	now := clock.Now()
 	s.lookAtClock() // after now: a jump in it is noticed
-	if !w.ready(d, now, v.Time, s.clock.steady()) {
+	if !w.ready(d, now, v.Time, s.ClockSteady()) {
 		return
 	}
 	var err error
@@ -184,8 +184,8 @@ func (s *Service) byNode(ctx context.Context, name, path, operation string, d *s
 
 // noticeStep has tick look at what a command announced, on every node: whoever leads
 // when it comes has to know since when it was known.
-func (s *Service) noticeStep(k state.Kind) {
-	switch k {
+func (s *Service) noticeStep(cmd *state.Numbered, _ any) {
+	switch cmd.Command.Kind() {
 	case state.KindRotateIssuer, state.KindActivateIssuer, state.KindConfigIssuer, state.KindCompromiseVersion:
 		s.nudge()
 	}

@@ -17,8 +17,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/api"
-	"github.com/signet-kms/signet/internal/wall"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -88,7 +88,7 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 		logger.Warn("the process could not be hardened fully", "what", warning)
 	}
 	cfg.warnOfDataDir(logger)
-	defer cfg.cert.watch(logger, wall.Now, certificateCheckInterval)()
+	defer cfg.cert.watch(logger, clock.Now, certificateCheckInterval)()
 
 	service, err := kms.Open(cfg.serviceConfig(logger))
 	if errors.Is(err, raftstore.ErrNodeID) {

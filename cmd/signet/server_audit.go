@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 )
 
 // auditConfig is the audit block. audit.Options has the defaults.
@@ -45,7 +45,7 @@ func (c *serverConfig) completeAudit() error {
 	}
 	a, o := c.Audit, &c.Audit.parsed
 	def(&a.Path, filepath.Join(c.DataDir, "audit"))
-	*o = audit.Options{Dir: a.Path, Now: wall.Now}
+	*o = audit.Options{Dir: a.Path, Now: clock.Now}
 	found := errors.Join(
 		parseField(&o.Durability, "durability", a.Durability, parseDurability),
 		parseField(&o.Mode, "mode", a.Mode, parseMode),

@@ -12,7 +12,7 @@ import (
 	"syscall"
 
 	"github.com/signet-kms/signet/client/savedtext"
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal/wrap"
 )
@@ -45,7 +45,7 @@ func (c *serverConfig) checkFiles() error {
 	if l := c.listener; !l.TLSDisable && l.TLSCertFile != "" && l.TLSKeyFile != "" {
 		err := c.readyTLS()
 		if err == nil { // a node does start with an expired one, which can be replaced while it runs
-			err = checkDates(wall.Now(), c.cert.current.Load().chain[0])
+			err = checkDates(clock.Now(), c.cert.current.Load().chain[0])
 		}
 		found = append(found, err)
 	}

@@ -22,8 +22,8 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/signet-kms/signet/client/savedtext"
-	"github.com/signet-kms/signet/internal/wall"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/wrap"
@@ -270,7 +270,7 @@ func loopback(address string) bool {
 // serviceConfig hands the domain its part of the configuration.
 func (c *serverConfig) serviceConfig(logger hclog.Logger) kms.Config {
 	return kms.Config{
-		Store:       raftstore.Options{Dir: filepath.Join(c.DataDir, "raft"), NodeID: c.NodeID, Address: c.clusterPort(), Listen: c.clusterPort(), Dev: c.dev, Logger: logger.Named("raftstore"), Now: wall.Now},
+		Store:       raftstore.Options{Dir: filepath.Join(c.DataDir, "raft"), NodeID: c.NodeID, Address: c.clusterPort(), Listen: c.clusterPort(), Dev: c.dev, Logger: logger.Named("raftstore"), Now: clock.Now},
 		Audit:       c.Audit.options(logger),
 		Logger:      logger,
 		Version:     version,

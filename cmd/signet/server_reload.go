@@ -9,8 +9,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/signet-kms/signet/internal/wall"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/clock"
 )
 
 // catchSignals keeps SIGHUP and SIGPIPE from ending the process, for the rest of its life:
@@ -79,5 +79,5 @@ func (c *serverConfig) reloadCertificate(logger hclog.Logger, l listenerConfig) 
 	if err != nil {
 		return err
 	}
-	return c.cert.replace(logger, pair, wall.Now())
+	return c.cert.replace(logger, pair, clock.Now())
 }

@@ -10,12 +10,12 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/mod/module"
 
-	"github.com/signet-kms/signet/internal/wall"
+	"github.com/signet-kms/signet/kms/clock"
 )
 
 // version is the release this source is of (semantic versioning), the same in
 // `signet version` and in the server's seal status.
-const version = "0.5.0" + wall.Build
+const version = "0.5.0" + clock.Build
 
 // buildInfo is what the binary knows of itself.
 type buildInfo struct {

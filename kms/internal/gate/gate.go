@@ -149,3 +149,11 @@ func (a *Admission) append() error {
 
 // Hash is the keyed hash under which a sensitive value appears in the log.
 func (g *Gate) Hash(d audit.Domain, b []byte) string { return g.log.Hash(d, b) }
+
+// Note sets a field of the request's audit record.
+func (a *Admission) Note(name, value string) {
+	if a.Record.Fields == nil {
+		a.Record.Fields = map[string]string{}
+	}
+	a.Record.Fields[name] = value
+}

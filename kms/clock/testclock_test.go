@@ -1,6 +1,6 @@
 //go:build signet_testclock
 
-package wall
+package clock
 
 import (
 	"os"
