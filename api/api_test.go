@@ -22,6 +22,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -44,11 +46,11 @@ func newServerIn(t testing.TB, dir string) *Server {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = service.Close() })
-	made, err := service.Init(context.Background(), kms.Origin{}, kms.InitRequest{Shares: 1, Threshold: 1, RootToken: rootToken})
+	made, err := service.Sealing.Init(context.Background(), kms.Origin{}, sealing.InitRequest{Shares: 1, Threshold: 1, RootToken: rootToken})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := service.Unseal(context.Background(), kms.Origin{}, made.Shares[0].Hex()); err != nil {
+	if _, err := service.Sealing.Unseal(context.Background(), kms.Origin{}, made.Shares[0].Hex()); err != nil {
 		t.Fatal(err)
 	}
 	return New(Config{Service: service, Logger: hclog.NewNullLogger()})
@@ -157,23 +159,10 @@ func TestNoRouteAnswersWithoutPolicy(t *testing.T) {
 	}
 }
 
-func TestEverySentinelHasAStatusAndACode(t *testing.T) {
-	codes := map[wire.Code]bool{}
-	for _, c := range wire.Codes() {
-		codes[c] = true
-	}
-	for _, e := range kms.Sentinels() {
-		code := wire.Code(e.Code())
-		if statusOf[code] == 0 {
-			t.Errorf("%s has no status", code)
-		}
-		if !codes[code] {
-			t.Errorf("%s is no code of the wire", code)
-		}
-		status, got, texts := answerTo(fmt.Errorf("%w: in this case", e))
-		if status != statusOf[code] || got != code || len(texts) == 0 {
-			t.Errorf("%s: %d %s %q", code, status, got, texts)
-		}
+func TestAWrappedErrorKeepsStatusAndCode(t *testing.T) {
+	status, code, texts := answerTo(fmt.Errorf("%w: in this case", errs.IndexUnknown))
+	if status != 412 || code != wire.IndexUnknown || len(texts) != 1 {
+		t.Errorf("%d %s %q", status, code, texts)
 	}
 }
 

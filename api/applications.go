@@ -4,20 +4,20 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/auth"
 )
 
 func writeApplication(rq *request, in *wire.ApplicationRequest) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.WriteApplication(ctx, rq.call, rq.vars.get("name"), kms.ApplicationChange{
+	return nothing{}, rq.s.kms.Auth.WriteApplication(ctx, rq.call, rq.vars.get("name"), auth.ApplicationChange{
 		Owner: given(in.Owner.Set, in.Owner.Value), Description: given(in.Description.Set, in.Description.Value),
 		Policies: in.Policies, Metadata: in.Metadata,
 	})
 }
 
 func readApplication(rq *request, _ *nothing) (*wire.ApplicationData, error) {
-	a, err := rq.s.kms.ReadApplication(rq.call, rq.vars.get("name"))
+	a, err := rq.s.kms.Auth.ReadApplication(rq.call, rq.vars.get("name"))
 	if err != nil {
 		return nil, err
 	}
@@ -45,25 +45,25 @@ func texts(m map[string]string) map[string]string {
 }
 
 func listApplications(rq *request, _ *nothing) (*wire.Keys, error) {
-	names, err := rq.s.kms.ListApplications(rq.call)
+	names, err := rq.s.kms.Auth.ListApplications(rq.call)
 	return &wire.Keys{Keys: names}, err
 }
 
 func deleteApplication(rq *request, _ *nothing) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.DeleteApplication(ctx, rq.call, rq.vars.get("name"))
+	return nothing{}, rq.s.kms.Auth.DeleteApplication(ctx, rq.call, rq.vars.get("name"))
 }
 
 func blockApplication(rq *request, in *wire.BlockRequest) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.BlockApplication(ctx, rq.call, rq.vars.get("name"), in.Reason)
+	return nothing{}, rq.s.kms.Auth.BlockApplication(ctx, rq.call, rq.vars.get("name"), in.Reason)
 }
 
 // unblockApplication takes no members, and refuses them.
 func unblockApplication(rq *request, _ *struct{}) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.UnblockApplication(ctx, rq.call, rq.vars.get("name"))
+	return nothing{}, rq.s.kms.Auth.UnblockApplication(ctx, rq.call, rq.vars.get("name"))
 }

@@ -5,18 +5,18 @@ import (
 	"net/http"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/auth"
 )
 
 func login(rq *request, in *wire.LoginRequest) (issued, error) {
 	call, err := rq.begin(false)
 	if err != nil {
-		rq.s.kms.Reject(rq.origin, nil, err)
+		rq.s.kms.Core.Reject(rq.origin, nil, err)
 		return issued{}, err
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
-	token, info, err := rq.s.kms.LoginAppRole(ctx, call, in.RoleID.Value, in.SecretID.Reveal())
+	token, info, err := rq.s.kms.Auth.LoginAppRole(ctx, call, in.RoleID.Value, in.SecretID.Reveal())
 	rq.call = call // for the warnings
 	if err != nil {
 		return issued{}, err
@@ -26,17 +26,17 @@ func login(rq *request, in *wire.LoginRequest) (issued, error) {
 
 func writeAppRole(rq *request, in *wire.AppRoleRequest) (nothing, error) {
 	if err := appRoleWritable(in); err != nil {
-		rq.s.kms.Reject(rq.origin, rq.call, err)
+		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nothing{}, err
 	}
 	rq.warnOfOlderNames(in)
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.WriteAppRole(ctx, rq.call, rq.vars.get("role"), appRoleChange(in))
+	return nothing{}, rq.s.kms.Auth.WriteAppRole(ctx, rq.call, rq.vars.get("role"), appRoleChange(in))
 }
 
-func appRoleChange(in *wire.AppRoleRequest) kms.AppRoleChange {
-	change := kms.AppRoleChange{
+func appRoleChange(in *wire.AppRoleRequest) auth.AppRoleChange {
+	change := auth.AppRoleChange{
 		RoleID: given(in.RoleID.Set, in.RoleID.Value), Application: given(in.Application.Set, in.Application.Value),
 		BindSecretID: given(in.BindSecretID.Set, in.BindSecretID.Value), SecretCIDRs: in.SecretIDBoundCIDRs,
 		SecretUses: given(in.SecretIDNumUses.Set, in.SecretIDNumUses.Value), SecretTTL: duration(in.SecretIDTTL),
@@ -64,7 +64,7 @@ func appRoleWritable(in *wire.AppRoleRequest) error {
 }
 
 func readAppRole(rq *request, _ *nothing) (*wire.AppRoleData, error) {
-	r, err := rq.s.kms.ReadAppRole(rq.call, rq.vars.get("role"))
+	r, err := rq.s.kms.Auth.ReadAppRole(rq.call, rq.vars.get("role"))
 	if err != nil {
 		return nil, err
 	}
@@ -77,17 +77,17 @@ func readAppRole(rq *request, _ *nothing) (*wire.AppRoleData, error) {
 }
 
 func listAppRoles(rq *request, _ *nothing) (*wire.Keys, error) {
-	names, err := rq.s.kms.ListAppRoles(rq.call)
+	names, err := rq.s.kms.Auth.ListAppRoles(rq.call)
 	return &wire.Keys{Keys: names}, err
 }
 
 func deleteAppRole(rq *request, _ *nothing) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.DeleteAppRole(ctx, rq.call, rq.vars.get("role"))
+	return nothing{}, rq.s.kms.Auth.DeleteAppRole(ctx, rq.call, rq.vars.get("role"))
 }
 
 func readRoleID(rq *request, _ *nothing) (*wire.RoleIDData, error) {
-	r, err := rq.s.kms.ReadAppRole(rq.call, rq.vars.get("role"))
+	r, err := rq.s.kms.Auth.ReadAppRole(rq.call, rq.vars.get("role"))
 	return &wire.RoleIDData{RoleID: r.RoleID}, err
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/auth"
 )
 
 func createSecretID(rq *request, in *wire.SecretIDRequest) (*wire.SecretIDCreated, error) {
@@ -20,7 +21,7 @@ func createCustomSecretID(rq *request, in *wire.SecretIDRequest) (*wire.SecretID
 func (rq *request) createSecretID(in *wire.SecretIDRequest, custom *kms.SecretIDText) (*wire.SecretIDCreated, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	text, info, err := rq.s.kms.CreateSecretID(ctx, rq.call, rq.vars.get("role"), kms.SecretIDRequest{
+	text, info, err := rq.s.kms.Auth.CreateSecretID(ctx, rq.call, rq.vars.get("role"), auth.SecretIDRequest{
 		Custom: custom, Metadata: in.Metadata, CIDRs: in.CIDRList, TokenCIDRs: in.TokenBoundCIDRs,
 		TTL: duration(in.TTL), Uses: given(in.NumUses.Set, in.NumUses.Value),
 	})
@@ -33,7 +34,7 @@ func (rq *request) createSecretID(in *wire.SecretIDRequest, custom *kms.SecretID
 }
 
 func listSecretIDs(rq *request, _ *nothing) (*wire.Keys, error) {
-	accessors, err := rq.s.kms.ListSecretIDs(rq.call, rq.vars.get("role"))
+	accessors, err := rq.s.kms.Auth.ListSecretIDs(rq.call, rq.vars.get("role"))
 	return &wire.Keys{Keys: accessors}, err
 }
 
@@ -47,12 +48,12 @@ func lookupSecretIDAccessor(rq *request, in *wire.SecretIDRef) (any, error) {
 
 // lookupSecretID answers 204 for a secret id that is none of the role's, as Vault
 // does.
-func (rq *request) lookupSecretID(in *wire.SecretIDRef, by func(*wire.SecretIDRef) (kms.SecretIDRef, error)) (any, error) {
+func (rq *request) lookupSecretID(in *wire.SecretIDRef, by func(*wire.SecretIDRef) (auth.SecretIDRef, error)) (any, error) {
 	ref, err := by(in)
 	if err != nil {
 		return nil, err
 	}
-	info, err := rq.s.kms.LookupSecretID(rq.call, rq.vars.get("role"), ref)
+	info, err := rq.s.kms.Auth.LookupSecretID(rq.call, rq.vars.get("role"), ref)
 	if err != nil || info == nil {
 		return nothing{}, err
 	}
@@ -70,7 +71,7 @@ func destroySecretIDAccessor(rq *request, in *wire.SecretIDRef) (nothing, error)
 	return rq.destroySecretID(in, rq.bySecretIDAccessor)
 }
 
-func (rq *request) destroySecretID(in *wire.SecretIDRef, by func(*wire.SecretIDRef) (kms.SecretIDRef, error)) (nothing, error) {
+func (rq *request) destroySecretID(in *wire.SecretIDRef, by func(*wire.SecretIDRef) (auth.SecretIDRef, error)) (nothing, error) {
 	ref, err := by(in)
 	if err != nil {
 		return nothing{}, err
@@ -78,37 +79,37 @@ func (rq *request) destroySecretID(in *wire.SecretIDRef, by func(*wire.SecretIDR
 	ref.Text = kms.SecretIDFrom(credentialToRevoke(ref.Text.Reveal()))
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.DestroySecretID(ctx, rq.call, rq.vars.get("role"), ref)
+	return nothing{}, rq.s.kms.Auth.DestroySecretID(ctx, rq.call, rq.vars.get("role"), ref)
 }
 
 // bySecretID and bySecretIDAccessor each take the one name that their paths have;
 // Vault's clients send that of a DELETE in the query.
-func (rq *request) bySecretID(in *wire.SecretIDRef) (kms.SecretIDRef, error) {
+func (rq *request) bySecretID(in *wire.SecretIDRef) (auth.SecretIDRef, error) {
 	text := in.SecretID.Reveal()
 	if text == "" && rq.r.Method == http.MethodDelete {
 		text = rq.r.URL.Query().Get("secret_id")
 	}
 	if text == "" {
-		return kms.SecretIDRef{}, rq.s.kms.RefuseAppRole(rq.call, refuse(http.StatusBadRequest, wire.BadRequest, "missing secret_id"))
+		return auth.SecretIDRef{}, rq.s.kms.Auth.RefuseAppRole(rq.call, refuse(http.StatusBadRequest, wire.BadRequest, "missing secret_id"))
 	}
-	return kms.SecretIDRef{Text: kms.SecretIDFrom(text)}, nil
+	return auth.SecretIDRef{Text: kms.SecretIDFrom(text)}, nil
 }
 
-func (rq *request) bySecretIDAccessor(in *wire.SecretIDRef) (kms.SecretIDRef, error) {
+func (rq *request) bySecretIDAccessor(in *wire.SecretIDRef) (auth.SecretIDRef, error) {
 	accessor := in.Accessor
 	if accessor == "" && rq.r.Method == http.MethodDelete {
 		accessor = rq.r.URL.Query().Get("secret_id_accessor")
 	}
 	if accessor == "" {
-		return kms.SecretIDRef{}, rq.s.kms.RefuseAppRole(rq.call, refuse(http.StatusBadRequest, wire.BadRequest, "missing secret_id_accessor"))
+		return auth.SecretIDRef{}, rq.s.kms.Auth.RefuseAppRole(rq.call, refuse(http.StatusBadRequest, wire.BadRequest, "missing secret_id_accessor"))
 	}
-	return kms.SecretIDRef{Accessor: accessor}, nil
+	return auth.SecretIDRef{Accessor: accessor}, nil
 }
 
 func tidySecretIDs(rq *request, _ *nothing) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	err := rq.s.kms.TidySecretIDs(ctx, rq.call)
+	err := rq.s.kms.Auth.TidySecretIDs(ctx, rq.call)
 	if err == nil {
 		rq.status = http.StatusAccepted
 		rq.call.Warnings = append(rq.call.Warnings, "expired secret ids are removed all the time, by themselves")

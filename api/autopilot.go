@@ -2,13 +2,13 @@ package api
 
 import (
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/members"
 )
 
 func autopilotState(rq *request, _ *nothing) (*wire.AutopilotState, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	st, err := rq.s.kms.AutopilotState(ctx, rq.call)
+	st, err := rq.s.kms.Members.AutopilotState(ctx, rq.call)
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func autopilotState(rq *request, _ *nothing) (*wire.AutopilotState, error) {
 }
 
 func readAutopilot(rq *request, _ *nothing) (*wire.AutopilotConfig, error) {
-	a, err := rq.s.kms.ReadAutopilot(rq.call)
+	a, err := rq.s.kms.Members.ReadAutopilot(rq.call)
 	if err != nil {
 		return nil, err
 	}
@@ -49,16 +49,16 @@ func readAutopilot(rq *request, _ *nothing) (*wire.AutopilotConfig, error) {
 func configAutopilot(rq *request, in *wire.AutopilotConfigRequest) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	req := kms.AutopilotRequest{
+	req := members.AutopilotRequest{
 		CleanupDeadServers: given(in.CleanupDeadServers.Set, in.CleanupDeadServers.Value), DeadAfter: given(in.DeadServerLastContactThreshold.Set, in.DeadServerLastContactThreshold.Value),
 		LastContactThreshold: given(in.LastContactThreshold.Set, in.LastContactThreshold.Value), ServerStabilizationTime: given(in.ServerStabilizationTime.Set, in.ServerStabilizationTime.Value),
 		MaxTrailingLogs: given(in.MaxTrailingLogs.Set, in.MaxTrailingLogs.Value), MinQuorum: given(in.MinQuorum.Set, in.MinQuorum.Value),
 	}
-	return nothing{}, rq.s.kms.ConfigAutopilot(ctx, rq.call, req)
+	return nothing{}, rq.s.kms.Members.ConfigAutopilot(ctx, rq.call, req)
 }
 
 func listJoinTokens(rq *request, _ *nothing) (*wire.JoinTokenList, error) {
-	list, err := rq.s.kms.JoinTokens(rq.call)
+	list, err := rq.s.kms.Members.JoinTokens(rq.call)
 	if err != nil {
 		return nil, err
 	}
@@ -75,5 +75,5 @@ func listJoinTokens(rq *request, _ *nothing) (*wire.JoinTokenList, error) {
 func deleteJoinToken(rq *request, _ *nothing) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.DeleteJoinToken(ctx, rq.call, rq.vars.get("name"))
+	return nothing{}, rq.s.kms.Members.DeleteJoinToken(ctx, rq.call, rq.vars.get("name"))
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // batchAnswer is the answer to a batch. It writes itself: a result is mostly one
@@ -14,13 +14,13 @@ import (
 // each character for what must be escaped cost as much as encrypting them. What it
 // writes is what the wire types say; a test compares the two.
 type batchAnswer struct {
-	results   []kms.Result
-	member    func(b []byte, r *kms.Result) []byte // what comes before error and reference, with a comma after it
+	results   []transit.Result
+	member    func(b []byte, r *transit.Result) []byte // what comes before error and reference, with a comma after it
 	reference func(i int) string
 }
 
 // answerBatch answers the items of a request; reference is that of one.
-func answerBatch[T any](results []kms.Result, items []T, member func(b []byte, r *kms.Result) []byte, reference func(item *T) string) *batchAnswer {
+func answerBatch[T any](results []transit.Result, items []T, member func(b []byte, r *transit.Result) []byte, reference func(item *T) string) *batchAnswer {
 	return &batchAnswer{results, member, func(i int) string { return reference(&items[i]) }}
 }
 
@@ -92,8 +92,8 @@ func appendQuoted(b []byte, text string) []byte {
 
 // textMember is a result's text, which is base64 or hex behind a prefix and needs
 // no escape, under a name; there is none where there is an error.
-func textMember(name string) func(b []byte, r *kms.Result) []byte {
-	return func(b []byte, r *kms.Result) []byte {
+func textMember(name string) func(b []byte, r *transit.Result) []byte {
+	return func(b []byte, r *transit.Result) []byte {
 		if r.Err != nil {
 			return b
 		}
@@ -103,9 +103,9 @@ func textMember(name string) func(b []byte, r *kms.Result) []byte {
 }
 
 // versionedMember is textMember and the version of the key.
-func versionedMember(name string) func(b []byte, r *kms.Result) []byte {
+func versionedMember(name string) func(b []byte, r *transit.Result) []byte {
 	text := textMember(name)
-	return func(b []byte, r *kms.Result) []byte {
+	return func(b []byte, r *transit.Result) []byte {
 		if r.Err != nil {
 			return b
 		}
@@ -115,13 +115,13 @@ func versionedMember(name string) func(b []byte, r *kms.Result) []byte {
 }
 
 // plaintextMember is never missing.
-func plaintextMember(b []byte, r *kms.Result) []byte {
+func plaintextMember(b []byte, r *transit.Result) []byte {
 	b = append(b, `"plaintext":"`...)
 	return append(base64.StdEncoding.AppendEncode(b, r.Plain), `",`...)
 }
 
 // validMember is never missing.
-func validMember(b []byte, r *kms.Result) []byte {
+func validMember(b []byte, r *transit.Result) []byte {
 	b = append(b, `"valid":`...)
 	return append(strconv.AppendBool(b, r.Valid), ',')
 }

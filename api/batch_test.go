@@ -8,7 +8,8 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // What a batch writes by hand is what the wire types say, byte for byte.
@@ -21,16 +22,16 @@ func FuzzBatchAnswer(f *testing.F) {
 		warning = string(bytes.ToValidUTF8([]byte(warning), []byte("\ufffd")))
 		text := "vault:v1:" + base64.StdEncoding.EncodeToString(raw)
 		items := []wire.SignItem{{Reference: reference}, {}, {Reference: "x"}}
-		results := make([]kms.Result, len(items))
+		results := make([]transit.Result, len(items))
 		var signs []wire.SignResult
 		var verifies []wire.VerifyResult
 		var decrypts []wire.DecryptResult
 		var macs []wire.HMACResult
 		for i := range results {
 			r := &results[i]
-			*r = kms.Result{Text: text, Plain: raw, Valid: valid, Version: version}
+			*r = transit.Result{Text: text, Plain: raw, Valid: valid, Version: version}
 			if failed>>i&1 == 1 {
-				*r = kms.Result{Err: kms.ErrBadCiphertext}
+				*r = transit.Result{Err: errs.BadCiphertext}
 			}
 			wrong := itemError(r.Err)
 			signs = append(signs, wire.SignResult{Signature: r.Text, KeyVersion: int(r.Version), ItemError: wrong, Reference: items[i].Reference})
@@ -42,7 +43,7 @@ func FuzzBatchAnswer(f *testing.F) {
 		if warning != "" {
 			warnings = wire.Warnings{warning, "second"}
 		}
-		compare := func(data any, member func([]byte, *kms.Result) []byte) {
+		compare := func(data any, member func([]byte, *transit.Result) []byte) {
 			t.Helper()
 			want, err := json.Marshal(wire.Envelope[any]{RequestID: "r-1", Data: data, Warnings: warnings})
 			if err != nil {

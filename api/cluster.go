@@ -7,16 +7,17 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/members"
 )
 
 // Admitter asks a node of a cluster, at a URL, to admit the node that asks. caCert
 // is PEM, or empty for the system's roots.
-type Admitter func(ctx context.Context, address, caCert string, req *kms.AdmitRequest) (*kms.AdmitResponse, error)
+type Admitter func(ctx context.Context, address, caCert string, req *members.AdmitRequest) (*members.AdmitResponse, error)
 
 func createJoinToken(rq *request, in *wire.JoinTokenRequest) (*wire.JoinTokenData, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	t, err := rq.s.kms.CreateJoinToken(ctx, rq.call, kms.JoinTokenRequest{NodeID: in.NodeID, Replica: in.NonVoter.Value, TTL: in.TTL.Value})
+	t, err := rq.s.kms.Members.CreateJoinToken(ctx, rq.call, members.JoinTokenRequest{NodeID: in.NodeID, Replica: in.NonVoter.Value, TTL: in.TTL.Value})
 	if err != nil {
 		return nil, err
 	}
@@ -37,12 +38,12 @@ func joinCluster(rq *request, in *wire.JoinRequest) (bare[*wire.JoinResponse], e
 		err = refuse(http.StatusBadRequest, wire.Unsupported, "a development node joins no cluster")
 	}
 	if err != nil {
-		rq.s.kms.Reject(rq.origin, nil, err)
+		rq.s.kms.Core.Reject(rq.origin, nil, err)
 		return none, err
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
-	err = rq.s.kms.Join(ctx, rq.origin, in.JoinToken.Reveal(), func(ctx context.Context, req *kms.AdmitRequest) (*kms.AdmitResponse, error) {
+	err = rq.s.kms.Members.Join(ctx, rq.origin, in.JoinToken.Reveal(), func(ctx context.Context, req *members.AdmitRequest) (*members.AdmitResponse, error) {
 		return rq.s.cfg.Admit(ctx, in.LeaderAPIAddr, in.LeaderCACert, req)
 	})
 	if err != nil {
@@ -54,10 +55,10 @@ func joinCluster(rq *request, in *wire.JoinRequest) (bare[*wire.JoinResponse], e
 // admit takes a request to join. A sealed node says so before it reads what a
 // stranger sent.
 func admit(rq *request) error {
-	if rq.s.kms.Sealed() {
+	if rq.s.kms.Sealing.Sealed() {
 		ctx, cancel := rq.context()
 		defer cancel()
-		_, err := rq.s.kms.Admit(ctx, rq.origin, &kms.AdmitRequest{})
+		_, err := rq.s.kms.Members.Admit(ctx, rq.origin, &members.AdmitRequest{})
 		return err
 	}
 	return handle(admitNode)(rq)
@@ -66,7 +67,7 @@ func admit(rq *request) error {
 func admitNode(rq *request, in *wire.AdmitRequest) (*wire.AdmitData, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	out, err := rq.s.kms.Admit(ctx, rq.origin, &kms.AdmitRequest{
+	out, err := rq.s.kms.Members.Admit(ctx, rq.origin, &members.AdmitRequest{
 		TokenID: in.TokenID, Proof: in.Proof, NodeID: in.NodeID, Incarnation: in.Incarnation, CSR: in.CSR, Address: in.ClusterAddr, APIAddress: in.APIAddr, Level: in.FeatureLevel,
 	})
 	if err != nil {
@@ -78,7 +79,7 @@ func admitNode(rq *request, in *wire.AdmitRequest) (*wire.AdmitData, error) {
 func raftConfiguration(rq *request, _ *nothing) (*wire.RaftConfiguration, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	members, err := rq.s.kms.Members(ctx, rq.call, rq.r.URL.Query().Get("digest") == "true")
+	members, err := rq.s.kms.Members.List(ctx, rq.call, rq.r.URL.Query().Get("digest") == "true")
 	if err != nil {
 		return nil, err
 	}
@@ -99,24 +100,24 @@ func raftConfiguration(rq *request, _ *nothing) (*wire.RaftConfiguration, error)
 }
 
 // changeMember is a change of one member.
-func changeMember(change func(s *kms.Service, ctx context.Context, c *kms.Call, nodeID string) error) func(rq *request, in *wire.MemberRequest) (nothing, error) {
+func changeMember(change func(s *members.Service, ctx context.Context, c *kms.Call, nodeID string) error) func(rq *request, in *wire.MemberRequest) (nothing, error) {
 	return func(rq *request, in *wire.MemberRequest) (nothing, error) {
 		ctx, cancel := rq.context()
 		defer cancel()
-		return nothing{}, change(rq.s.kms, ctx, rq.call, in.ServerID)
+		return nothing{}, change(rq.s.kms.Members, ctx, rq.call, in.ServerID)
 	}
 }
 
 func stepDown(rq *request, in *wire.StepDownRequest) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.Transfer(ctx, rq.call, in.ServerID)
+	return nothing{}, rq.s.kms.Members.Transfer(ctx, rq.call, in.ServerID)
 }
 
 func haStatus(rq *request, _ *nothing) (bare[*wire.HAStatus], error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	members, err := rq.s.kms.HAStatus(ctx, rq.call)
+	members, err := rq.s.kms.Members.HAStatus(ctx, rq.call)
 	if err != nil {
 		return bare[*wire.HAStatus]{}, err
 	}

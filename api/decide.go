@@ -11,6 +11,8 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/jwt"
 )
 
 var (
@@ -31,10 +33,10 @@ func (s *Server) run(rq *request) {
 	defer rq.release()
 	err := rq.readDemand()
 	if err != nil {
-		s.kms.Reject(rq.origin, nil, err)
+		s.kms.Core.Reject(rq.origin, nil, err)
 	} else {
 		err = s.decide(rq)
-		for again := 0; kms.Doubted(err) && again < mostDecisions; again++ {
+		for again := 0; errs.IsStale(err) && again < mostDecisions; again++ {
 			rq.demand.Latest, rq.status, rq.outcome = true, 0, ""
 			err = s.decide(rq)
 		}
@@ -85,11 +87,11 @@ func (s *Server) decide(rq *request) error {
 			return err
 		}
 		return rq.route.serve(rq)
-	case kms.Doubted(err): // no record yet
+	case errs.IsStale(err): // no record yet
 	case rq.route.auth == public || rq.call == nil:
-		s.kms.Reject(rq.origin, nil, err)
+		s.kms.Core.Reject(rq.origin, nil, err)
 	default:
-		s.kms.Reject(rq.origin, rq.call, err)
+		s.kms.Core.Reject(rq.origin, rq.call, err)
 	}
 	return err
 }
@@ -123,16 +125,16 @@ func (rq *request) begin(late bool) (*kms.Call, error) {
 		ctx, cancel = rq.context()
 		defer cancel()
 	}
-	return rq.s.kms.BeginAt(ctx, rq.origin, d)
+	return rq.s.kms.Core.BeginAt(ctx, rq.origin, d)
 }
 
 // document is a public document of the issuer in the path.
-func (rq *request) document(kind kms.DocumentKind) (kms.Document, error) {
+func (rq *request) document(kind jwt.DocumentKind) (jwt.Document, error) {
 	call, err := rq.begin(true)
 	if err != nil {
-		return kms.Document{}, err
+		return jwt.Document{}, err
 	}
-	d, err := rq.s.kms.IssuerDocument(call, rq.vars.get("issuer"), kind)
+	d, err := rq.s.kms.JWT.IssuerDocument(call, rq.vars.get("issuer"), kind)
 	rq.call = call
 	return d, err
 }
@@ -146,11 +148,11 @@ func (rq *request) body(from *budget) (*body, error) {
 	if err != nil {
 		return nil, err
 	}
-	if rq.route.timeout != quick || rq.s.kms.MayDoubt() && !rq.demand.Latest {
+	if rq.route.timeout != quick || rq.s.kms.Core.Replica.MayBeStale() && !rq.demand.Latest {
 		rq.held = b
 	}
 	if rq.call != nil { // a body may take its time: who sent it may not ask any more
-		if err := rq.s.kms.Reauthenticate(rq.call); err != nil {
+		if err := rq.s.kms.Core.Reauthenticate(rq.call); err != nil {
 			rq.letGo(b)
 			return nil, err
 		}

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/errs"
 )
 
 // Error is a refusal of this package, before or around a verb.
@@ -43,79 +43,6 @@ var (
 	errInternalMsg = "internal error"
 )
 
-// statusOf is the one table from error to status: the code of each sentinel of
-// kms to the status of HTTP. What is missing here is a 500 without detail.
-var statusOf = map[wire.Code]int{
-	wire.PermissionDenied: http.StatusForbidden,
-	wire.InvalidToken:     http.StatusForbidden,
-
-	wire.ApplicationBlocked: http.StatusForbidden,
-	wire.InvalidCredentials: http.StatusBadRequest, // as Vault
-	wire.BadTransition:      http.StatusBadRequest,
-	wire.BadSnapshot:        http.StatusBadRequest,
-	wire.ClusterLevel:       http.StatusBadRequest,
-	wire.IndexUnknown:       http.StatusPreconditionFailed,
-
-	wire.BadRequest:         http.StatusBadRequest,
-	wire.Unsupported:        http.StatusBadRequest,
-	wire.KeyNotFound:        http.StatusBadRequest,
-	wire.UnknownKeyType:     http.StatusBadRequest,
-	wire.KeyTypeUnsupported: http.StatusBadRequest,
-	wire.KeyDeleted:         http.StatusBadRequest,
-	wire.DeletionNotAllowed: http.StatusBadRequest,
-	wire.ExportRefused:      http.StatusBadRequest,
-	wire.VersionTooNew:      http.StatusBadRequest,
-	wire.VersionTooOld:      http.StatusBadRequest,
-	wire.EncryptionsSpent:   http.StatusBadRequest,
-	wire.BadCiphertext:      http.StatusBadRequest,
-	wire.BadSignatureFormat: http.StatusBadRequest,
-	wire.BadHMACFormat:      http.StatusBadRequest,
-	wire.NoHMACKey:          http.StatusBadRequest,
-	wire.KeyBound:           http.StatusBadRequest,
-	wire.IssuerNotFound:     http.StatusBadRequest,
-	wire.WrongClient:        http.StatusBadRequest,
-	wire.ProfileNotFound:    http.StatusBadRequest,
-	wire.NoSigningKey:       http.StatusBadRequest,
-	wire.UnwrapFailed:       http.StatusBadRequest,
-	wire.KeyRejected:        http.StatusBadRequest,
-	wire.RotationNotAllowed: http.StatusBadRequest,
-	wire.ClaimNotAllowed:    http.StatusBadRequest,
-	wire.VersionState:       http.StatusBadRequest,
-	wire.BadPolicy:          http.StatusBadRequest,
-	wire.PolicyProtected:    http.StatusBadRequest,
-	wire.TokenNotRenewable:  http.StatusBadRequest,
-	wire.AlreadyInitialized: http.StatusBadRequest,
-	wire.ShareEncoding:      http.StatusBadRequest,
-	wire.ShareLength:        http.StatusBadRequest,
-	wire.ShareDamaged:       http.StatusBadRequest,
-	wire.ShareForeign:       http.StatusBadRequest,
-	wire.ShareGeneration:    http.StatusBadRequest,
-	wire.ShareIndex:         http.StatusBadRequest,
-	wire.ShareWrong:         http.StatusBadRequest,
-	wire.ShareRepeated:      http.StatusBadRequest,
-
-	wire.TokenNotFound: http.StatusBadRequest, // but see answerTo
-	wire.NotFound:      http.StatusNotFound,
-
-	wire.UnsupportedPath: http.StatusNotFound,
-
-	wire.OutcomeUnknown:      http.StatusConflict,
-	wire.IdempotencyMismatch: http.StatusConflict,
-	wire.IdempotencySpent:    http.StatusConflict,
-	wire.RateLimited:         http.StatusTooManyRequests,
-
-	wire.Sealed:           http.StatusServiceUnavailable,
-	wire.NotInitialized:   http.StatusServiceUnavailable,
-	wire.SealUnavailable:  http.StatusBadGateway,
-	wire.NoLeader:         http.StatusServiceUnavailable,
-	wire.NotAdmitted:      http.StatusBadGateway,
-	wire.NoLease:          http.StatusServiceUnavailable,
-	wire.AuditUnavailable: http.StatusServiceUnavailable,
-	wire.StorageFull:      http.StatusServiceUnavailable,
-	wire.Overloaded:       http.StatusServiceUnavailable,
-	wire.ClientLeft:       http.StatusServiceUnavailable,
-}
-
 // answerTo gives the status, code and sentences for an error. An error that is in
 // no table says nothing of itself; the log has it.
 func answerTo(err error) (status int, code wire.Code, texts []string) {
@@ -123,14 +50,15 @@ func answerTo(err error) (status int, code wire.Code, texts []string) {
 	if errors.As(err, &own) {
 		return own.status, own.code, []string{own.text}
 	}
-	code = wire.Code(kms.Code(err))
-	status, known := statusOf[code]
-	switch {
-	case !known:
+	var known *errs.Error
+	if !errors.As(err, &known) {
 		return http.StatusInternalServerError, wire.Internal, []string{errInternalMsg}
-	case code == wire.NotFound && errors.Is(err, kms.ErrNotFound) && err.Error() == kms.ErrNotFound.Error():
+	}
+	status, code = known.Status(), wire.Code(known.Code())
+	switch {
+	case code == wire.NotFound && errors.Is(err, errs.NotFound) && err.Error() == errs.NotFound.Error():
 		return status, code, []string{} // what Vault's clients take for "nothing there"
-	case code == wire.TokenNotFound && err.Error() == kms.ErrTokenNotFound.Error():
+	case code == wire.TokenNotFound && err.Error() == errs.TokenNotFound.Error():
 		return http.StatusForbidden, code, []string{err.Error()} // as Vault answers auth/token/lookup alone
 	case code == wire.InvalidToken:
 		return status, code, []string{"permission denied", "invalid token"}
@@ -140,7 +68,7 @@ func answerTo(err error) (status int, code wire.Code, texts []string) {
 
 // retryAfter is the Retry-After of an answer, in seconds; "" for none.
 func retryAfter(status int, code wire.Code, err error) string {
-	limited := (*kms.Limited)(nil)
+	limited := (*errs.Limited)(nil)
 	switch {
 	case errors.As(err, &limited):
 		return strconv.FormatInt(limited.Seconds(), 10)

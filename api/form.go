@@ -13,7 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/jwt"
 )
 
 // The endpoints that OAuth clients know (RFC 7662, RFC 7009): a form in, a bare
@@ -112,15 +112,15 @@ func (rq *request) readForm() (map[string]string, error) {
 	return parseForm(string(b.buf))
 }
 
-func (rq *request) jwtForm() kms.JWTForm {
+func (rq *request) jwtForm() jwt.Form {
 	form, err := rq.readForm()
-	return kms.JWTForm{Token: form["token"], Audience: form["audience"], Err: err}
+	return jwt.Form{Token: form["token"], Audience: form["audience"], Err: err}
 }
 
 // introspectJWT answers RFC 7662.
 func introspectJWT(rq *request) error {
 	form := rq.jwtForm()
-	answer, err := rq.s.kms.IntrospectJWT(rq.call, rq.vars.get("issuer"), form)
+	answer, err := rq.s.kms.JWT.Introspect(rq.call, rq.vars.get("issuer"), form)
 	if err != nil {
 		return err
 	}
@@ -135,7 +135,7 @@ func revocationJWT(rq *request) error {
 	form.Token = jwtToRevoke(form.Token)
 	ctx, cancel := rq.context()
 	defer cancel()
-	if err := rq.s.kms.RevokeByClient(ctx, rq.call, rq.vars.get("issuer"), form); err != nil {
+	if err := rq.s.kms.JWT.RevokeByClient(ctx, rq.call, rq.vars.get("issuer"), form); err != nil {
 		return err
 	}
 	delete(rq.w.Header(), "Content-Type")
@@ -158,7 +158,7 @@ func (rq *request) authenticateClient() error {
 	if err != nil {
 		return err
 	}
-	return rq.s.kms.IdentifyApplication(rq.call, id, secret)
+	return rq.s.kms.Auth.IdentifyApplication(rq.call, id, secret)
 }
 
 // basicCredentials reads the credentials of HTTP Basic. Both halves are form-encoded.

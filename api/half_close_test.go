@@ -32,8 +32,8 @@ func TestInitOfAClientThatHalfCloses(t *testing.T) {
 	for _, c := range []struct{ version, status int }{{2, http.StatusServiceUnavailable}, {1, http.StatusOK}} {
 		w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, "PUT", "/v1/sys/init", strings.NewReader("{}"))
 		r.ProtoMajor = c.version
-		if s.ServeHTTP(w, r); w.Code != c.status || service.Initialized() != (c.status == http.StatusOK) {
-			t.Errorf("HTTP/%d: status %d, initialized %t", c.version, w.Code, service.Initialized())
+		if s.ServeHTTP(w, r); w.Code != c.status || service.Core.Replica.Initialized() != (c.status == http.StatusOK) {
+			t.Errorf("HTTP/%d: status %d, initialized %t", c.version, w.Code, service.Core.Replica.Initialized())
 		}
 	}
 }

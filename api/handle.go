@@ -9,7 +9,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/errs"
 )
 
 // nothing is the request or the response of a route that has none.
@@ -29,7 +29,7 @@ func handle[Req, Resp any](do func(rq *request, in *Req) (Resp, error)) func(rq 
 		var in Req
 		rq.warned = nil // of an earlier decision of this request
 		if err := rq.decode(&in); err != nil {
-			rq.s.kms.Reject(rq.origin, rq.call, err)
+			rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 			return err
 		}
 		rq.warnOfQuery(&in)
@@ -171,7 +171,7 @@ func (rq *request) page(list *wire.Keys) error {
 		keys = keys[:min(limit, len(keys))]
 	}
 	if list.Keys = keys; len(keys) == 0 {
-		return kms.ErrNotFound
+		return errs.NotFound
 	}
 	return nil
 }
@@ -198,7 +198,7 @@ func (rq *request) write(status int, v any) {
 func (rq *request) send(status int, out []byte) {
 	if len(out) > largeAnswer {
 		if err := rq.bookAnswer(len(out)); err != nil && rq.withholds() {
-			rq.s.kms.Withhold(rq.call, err)
+			rq.s.kms.Core.Withhold(rq.call, err)
 			rq.fail(err)
 			return
 		}
@@ -226,8 +226,8 @@ func (rq *request) sendMost(out []byte) (end []byte) {
 	for {
 		if rq.withholds() {
 			began := time.Now()
-			if err := rq.s.kms.ConfirmRest(rq.call); err != nil {
-				rq.s.kms.Withhold(rq.call, err)
+			if err := rq.s.kms.Core.ConfirmRest(rq.call); err != nil {
+				rq.s.kms.Core.Withhold(rq.call, err)
 				rq.abort()
 			}
 			if time.Since(began) > time.Second { // for a lease, which is not the reader's fault

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/jwt"
 )
 
 // The endpoint for gateways: nginx (auth_request), Traefik (ForwardAuth) and Envoy
@@ -78,7 +78,7 @@ func (rq *request) authenticateGateway() error {
 }
 
 // queryDemands reads what the query of a gateway's own URL demands.
-func queryDemands(query string) (d kms.JWTDemand, err error) {
+func queryDemands(query string) (d jwt.Demand, err error) {
 	form, err := parseForm(query)
 	if err != nil {
 		return d, err
@@ -110,11 +110,11 @@ func queryDemands(query string) (d kms.JWTDemand, err error) {
 }
 
 // headerDemands reads what the headers of a gateway demand.
-func headerDemands(h http.Header) (d kms.JWTDemand, err error) {
+func headerDemands(h http.Header) (d jwt.Demand, err error) {
 	for name, to := range map[string]*string{demandAudience: &d.Audience, demandScope: &d.Scope, demandType: &d.Typ} {
 		switch values := h[name]; {
 		case len(values) > 1 || len(values) == 1 && values[0] == "":
-			return kms.JWTDemand{}, errDemandHeader
+			return jwt.Demand{}, errDemandHeader
 		case len(values) == 1:
 			*to = values[0]
 		}
@@ -152,7 +152,7 @@ func bearerOf(h http.Header) (token string, presented bool) {
 
 // authorizeJWT answers a gateway.
 func authorizeJWT(rq *request) error {
-	var q kms.JWTQuestion
+	var q jwt.Question
 	switch {
 	case rq.behind:
 		q.Demand, q.Err = headerDemands(rq.r.Header)
@@ -162,7 +162,7 @@ func authorizeJWT(rq *request) error {
 		q.Demand, q.Err = queryDemands(rq.r.URL.RawQuery)
 	}
 	q.Token, q.Presented = bearerOf(rq.r.Header)
-	p, err := rq.s.kms.AuthorizeJWT(rq.call, rq.vars.get("issuer"), &q)
+	p, err := rq.s.kms.JWT.Authorize(rq.call, rq.vars.get("issuer"), &q)
 	if err != nil {
 		return err
 	}
@@ -172,16 +172,16 @@ func authorizeJWT(rq *request) error {
 	// 3.1, has it: who is told of scopes has a token that is good.
 	challenge := `Bearer realm="` + rq.vars.get("issuer") + `"` // a name that needs no quoting
 	switch p.Access {
-	case kms.JWTGranted:
+	case jwt.Granted:
 		setClaims(h, &p)
 		rq.head(http.StatusOK)
 		return nil
-	case kms.JWTScopeLacked:
+	case jwt.InsufficientScope:
 		h["Www-Authenticate"] = []string{challenge + `, error="insufficient_scope", scope="` + q.Demand.Scope + `"`}
 		rq.outcome = outcomeInsufficientScope
 		rq.head(http.StatusForbidden)
 		return nil
-	case kms.JWTDenied:
+	case jwt.Denied:
 		challenge += `, error="invalid_token"`
 	}
 	h["Www-Authenticate"] = []string{challenge}
@@ -192,7 +192,7 @@ func authorizeJWT(rq *request) error {
 
 // setClaims tells the gateway of the token. Every header is there, so that a gateway
 // which copies them replaces each one that an end user forged.
-func setClaims(h http.Header, p *kms.JWTPassage) {
+func setClaims(h http.Header, p *jwt.Decision) {
 	h["X-Signet-Subject"] = []string{plainHeader(p.Subject)}
 	h["X-Signet-Client-Id"] = []string{plainHeader(p.ClientID)}
 	h["X-Signet-Scope"] = []string{plainHeader(p.Scope)}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/jwt"
 )
 
 // What a header cannot carry unchanged is left out, and what it can is not touched.
@@ -25,11 +25,11 @@ func TestPlainHeader(t *testing.T) {
 
 func TestDemandsOfAQuery(t *testing.T) {
 	got, err := queryDemands("audience=api%3A%2F%2Forders&scope=a+b&typ=at%2Bjwt&profile=access&max_age=1h")
-	want := kms.JWTDemand{Audience: "api://orders", Scope: "a b", Typ: "at+jwt", Profile: "access", MaxAge: 3600e9}
+	want := jwt.Demand{Audience: "api://orders", Scope: "a b", Typ: "at+jwt", Profile: "access", MaxAge: 3600e9}
 	if err != nil || got != want {
 		t.Errorf("%+v, %v", got, err)
 	}
-	if got, err = queryDemands(""); err != nil || got != (kms.JWTDemand{}) {
+	if got, err = queryDemands(""); err != nil || got != (jwt.Demand{}) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for query, want := range map[string]error{
@@ -46,7 +46,7 @@ func TestDemandsOfAQuery(t *testing.T) {
 
 func TestDemandsOfHeaders(t *testing.T) {
 	got, err := headerDemands(http.Header{"X-Signet-Audience": {"api"}, "X-Signet-Scope": {"a b"}, "X-Signet-Type": {"at+jwt"}})
-	if err != nil || got != (kms.JWTDemand{Audience: "api", Scope: "a b", Typ: "at+jwt"}) {
+	if err != nil || got != (jwt.Demand{Audience: "api", Scope: "a b", Typ: "at+jwt"}) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for name, h := range map[string]http.Header{

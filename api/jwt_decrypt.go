@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/jwt"
 )
 
 func decryptJWT(rq *request, in *wire.JWTDecryptRequest) (any, error) {
-	out, err := rq.s.kms.DecryptJWT(rq.call, rq.vars.get("issuer"), kms.JWTDemand{
+	out, err := rq.s.kms.JWT.Decrypt(rq.call, rq.vars.get("issuer"), jwt.Demand{
 		Audience: in.Audience, Typ: in.Typ, Profile: in.Profile, Scope: in.Scope, MaxAge: in.MaxAge.Value, SingleUse: in.SingleUse,
 	}, in.Token.Reveal())
 	if err != nil {
@@ -18,14 +18,14 @@ func decryptJWT(rq *request, in *wire.JWTDecryptRequest) (any, error) {
 }
 
 // opened writes itself, for the reasons of batchAnswer.
-type opened struct{ *kms.JWTVerdict }
+type opened struct{ *jwt.Verdict }
 
 func (o opened) space() int { return verdict(o).space() + 32 }
 
 func (o opened) appendData(b []byte) []byte {
 	const active = `"active":true,`
 	at := len(b) + 1 + len(active)
-	b = appendVerdict(append(b, '{'), o.JWTVerdict)
+	b = appendVerdict(append(b, '{'), o.Verdict)
 	if o.Active {
 		b = slices.Insert(b, at, []byte(`"signed":true,"encrypted":true,`)...)
 	}

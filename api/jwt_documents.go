@@ -5,32 +5,32 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/jwt"
 )
 
 // documentRoutes are the public documents of issuers. Their patterns are whole
 // paths: they stand where RFC 8414, section 3, and OpenID Connect Discovery 1.0,
 // section 4, put them, for an issuer URL that ends in /issuers/:issuer.
 func documentRoutes() []*route {
-	at := func(pattern, action, doc, mediaType string, kind kms.DocumentKind) *route {
+	at := func(pattern, action, doc, mediaType string, kind jwt.DocumentKind) *route {
 		return &route{methods: "GET HEAD OPTIONS", pattern: pattern, timeout: quick, auth: public, action: action, doc: doc, serve: serveDocument(mediaType, kind)}
 	}
 	return []*route{
-		at("/issuers/"+issuerVar+"/jwks.json", "jwt/jwks", "The public keys of an issuer.", "application/jwk-set+json", kms.DocumentJWKS),
-		at("/issuers/"+issuerVar+"/.well-known/openid-configuration", "jwt/discovery", "What a verifier needs to know of an issuer.", "application/json", kms.DocumentOpenID),
-		at("/.well-known/oauth-authorization-server/issuers/"+issuerVar, "jwt/discovery", "The same, as RFC 8414 has it.", "application/json", kms.DocumentOAuth),
+		at("/issuers/"+issuerVar+"/jwks.json", "jwt/jwks", "The public keys of an issuer.", "application/jwk-set+json", jwt.DocumentJWKS),
+		at("/issuers/"+issuerVar+"/.well-known/openid-configuration", "jwt/discovery", "What a verifier needs to know of an issuer.", "application/json", jwt.DocumentOpenID),
+		at("/.well-known/oauth-authorization-server/issuers/"+issuerVar, "jwt/discovery", "The same, as RFC 8414 has it.", "application/json", jwt.DocumentOAuth),
 	}
 }
 
 // serveDocument answers with bytes that are ready. Pages of any origin may read
 // them: they are public, and no credential changes them.
-func serveDocument(mediaType string, kind kms.DocumentKind) func(rq *request) error {
+func serveDocument(mediaType string, kind jwt.DocumentKind) func(rq *request) error {
 	typ, origins, nosniff := []string{mediaType}, []string{"*"}, []string{"nosniff"}
 	return func(rq *request) error {
 		h := rq.w.Header()
 		h["Access-Control-Allow-Origin"], h["X-Content-Type-Options"] = origins, nosniff
 		if rq.r.Method == http.MethodOptions {
-			rq.s.kms.Count("jwt/documents")
+			rq.s.kms.Core.Count("jwt/documents")
 			delete(h, "Content-Type")
 			h.Set("Access-Control-Allow-Methods", "GET, HEAD")
 			h.Set("Access-Control-Allow-Headers", "If-None-Match")

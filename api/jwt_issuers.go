@@ -4,13 +4,13 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/jwt"
 )
 
 func writeIssuer(rq *request, in *wire.IssuerRequest) (*wire.IssuerData, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return issuerData(rq.s.kms.WriteIssuer(ctx, rq.call, rq.vars.get("issuer"), kms.IssuerRequest{
+	return issuerData(rq.s.kms.JWT.WriteIssuer(ctx, rq.call, rq.vars.get("issuer"), jwt.IssuerRequest{
 		URL: given(in.Issuer.Set, in.Issuer.Value), Alg: given(in.Alg.Set, in.Alg.Value), KeyType: given(in.KeyType.Set, in.KeyType.Value),
 		JWKSURI: given(in.JWKSURI.Set, in.JWKSURI.Value), MaxAge: duration(in.JWKSMaxAge), Leeway: duration(in.Leeway),
 		Lead: duration(in.Rotation.LeadTime), Period: duration(in.Rotation.Period),
@@ -19,17 +19,17 @@ func writeIssuer(rq *request, in *wire.IssuerRequest) (*wire.IssuerData, error) 
 }
 
 func readIssuer(rq *request, _ *nothing) (*wire.IssuerData, error) {
-	return issuerData(rq.s.kms.ReadIssuer(rq.call, rq.vars.get("issuer")))
+	return issuerData(rq.s.kms.JWT.ReadIssuer(rq.call, rq.vars.get("issuer")))
 }
 
 // listIssuers lists the issuers in use; with ?deleted=true those that are deleted
 // and not destroyed yet.
 func listIssuers(rq *request, _ *nothing) (any, error) {
 	if rq.r.URL.RawQuery == "" || rq.r.URL.Query().Get("deleted") != "true" {
-		names, err := rq.s.kms.ListIssuers(rq.call)
+		names, err := rq.s.kms.JWT.ListIssuers(rq.call)
 		return &wire.Keys{Keys: names}, err
 	}
-	deleted, err := rq.s.kms.DeletedIssuers(rq.call)
+	deleted, err := rq.s.kms.JWT.DeletedIssuers(rq.call)
 	if err != nil {
 		return nil, err
 	}
@@ -46,20 +46,20 @@ func deleteIssuer(rq *request, _ *nothing) (nothing, error) {
 	defer cancel()
 	grace, err := rq.grace()
 	if err != nil {
-		rq.s.kms.Reject(rq.origin, rq.call, err)
+		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nothing{}, err
 	}
-	return nothing{}, rq.s.kms.DeleteIssuer(ctx, rq.call, rq.vars.get("issuer"), grace)
+	return nothing{}, rq.s.kms.JWT.DeleteIssuer(ctx, rq.call, rq.vars.get("issuer"), grace)
 }
 
 func undeleteIssuer(rq *request, _ *struct{}) (*wire.IssuerData, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return issuerData(rq.s.kms.UndeleteIssuer(ctx, rq.call, rq.vars.get("issuer")))
+	return issuerData(rq.s.kms.JWT.UndeleteIssuer(ctx, rq.call, rq.vars.get("issuer")))
 }
 
 // issuerData is an issuer in the words of the wire.
-func issuerData(i kms.IssuerInfo, err error) (*wire.IssuerData, error) {
+func issuerData(i jwt.IssuerInfo, err error) (*wire.IssuerData, error) {
 	if err != nil {
 		return nil, err
 	}

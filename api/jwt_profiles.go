@@ -7,18 +7,18 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/jwt"
 )
 
 func writeProfile(rq *request, in *wire.Profile) (*wire.ProfileData, error) {
 	definition, err := definitionOf(in)
 	if err != nil {
-		rq.s.kms.Reject(rq.origin, rq.call, err)
+		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nil, err
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
-	return profileData(rq.s.kms.WriteProfile(ctx, rq.call, rq.vars.get("issuer"), rq.vars.get("profile"), definition))
+	return profileData(rq.s.kms.JWT.WriteProfile(ctx, rq.call, rq.vars.get("issuer"), rq.vars.get("profile"), definition))
 }
 
 // definitionOf is a profile in the JSON of kms: durations are whole seconds there.
@@ -39,22 +39,22 @@ func definitionOf(in *wire.Profile) ([]byte, error) {
 }
 
 func readProfile(rq *request, _ *nothing) (*wire.ProfileData, error) {
-	return profileData(rq.s.kms.ReadProfile(rq.call, rq.vars.get("issuer"), rq.vars.get("profile")))
+	return profileData(rq.s.kms.JWT.ReadProfile(rq.call, rq.vars.get("issuer"), rq.vars.get("profile")))
 }
 
 func listProfiles(rq *request, _ *nothing) (*wire.Keys, error) {
-	names, err := rq.s.kms.ListProfiles(rq.call, rq.vars.get("issuer"))
+	names, err := rq.s.kms.JWT.ListProfiles(rq.call, rq.vars.get("issuer"))
 	return &wire.Keys{Keys: names}, err
 }
 
 func deleteProfile(rq *request, _ *nothing) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.DeleteProfile(ctx, rq.call, rq.vars.get("issuer"), rq.vars.get("profile"))
+	return nothing{}, rq.s.kms.JWT.DeleteProfile(ctx, rq.call, rq.vars.get("issuer"), rq.vars.get("profile"))
 }
 
 // profileData is a profile in the words of the wire.
-func profileData(p kms.ProfileInfo, err error) (*wire.ProfileData, error) {
+func profileData(p jwt.ProfileInfo, err error) (*wire.ProfileData, error) {
 	if err != nil {
 		return nil, err
 	}

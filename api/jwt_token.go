@@ -4,12 +4,12 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/jwt"
 )
 
 // requestOf is one token that is asked for.
-func requestOf(in *wire.JWTSignInput) kms.JWTRequest {
-	out := kms.JWTRequest{Subject: in.Subject, Audience: in.Audience, Scope: in.Scope, NotBefore: in.NotBefore.Value, Claims: claimsOf(in)}
+func requestOf(in *wire.JWTSignInput) jwt.JWTRequest {
+	out := jwt.JWTRequest{Subject: in.Subject, Audience: in.Audience, Scope: in.Scope, NotBefore: in.NotBefore.Value, Claims: claimsOf(in)}
 	if in.TTL.Set {
 		out.TTL = &in.TTL.Value
 	}
@@ -31,25 +31,25 @@ func asksAlone(in *wire.JWTSignInput) bool {
 }
 
 func signJWT(rq *request, in *wire.JWTSignRequest) (any, error) {
-	reqs, batch := make([]kms.JWTRequest, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
+	reqs, batch := make([]jwt.JWTRequest, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
 	switch {
 	case !batch:
 		reqs = append(reqs, requestOf(&in.JWTSignInput))
 	case asksAlone(&in.JWTSignInput):
-		rq.s.kms.Reject(rq.origin, rq.call, errBesideBatch)
+		rq.s.kms.Core.Reject(rq.origin, rq.call, errBesideBatch)
 		return nil, errBesideBatch
 	}
 	for i := range in.BatchInput {
 		reqs = append(reqs, requestOf(&in.BatchInput[i].JWTSignInput))
 	}
-	results, err := rq.s.kms.SignJWT(rq.call, rq.vars.get("issuer"), rq.vars.get("profile"), reqs, in.Context, batch)
+	results, err := rq.s.kms.JWT.Sign(rq.call, rq.vars.get("issuer"), rq.vars.get("profile"), reqs, in.Context, batch)
 	if err != nil {
 		return nil, err
 	}
 	if !batch {
 		return issuedJWT{&results[0]}, nil
 	}
-	return batchOf[kms.IssuedJWT]{results, appendIssued, func(r *kms.IssuedJWT) error { return r.Err }, func(i int) string { return in.BatchInput[i].Reference }}, nil
+	return batchOf[jwt.IssuedJWT]{results, appendIssued, func(r *jwt.IssuedJWT) error { return r.Err }, func(i int) string { return in.BatchInput[i].Reference }}, nil
 }
 
 func verifyJWT(rq *request, in *wire.JWTVerifyRequest) (any, error) {
@@ -58,13 +58,13 @@ func verifyJWT(rq *request, in *wire.JWTVerifyRequest) (any, error) {
 	case !batch:
 		tokens = append(tokens, in.Token.Reveal())
 	case !in.Token.IsZero():
-		rq.s.kms.Reject(rq.origin, rq.call, errBesideBatch)
+		rq.s.kms.Core.Reject(rq.origin, rq.call, errBesideBatch)
 		return nil, errBesideBatch
 	}
 	for i := range in.BatchInput {
 		tokens = append(tokens, in.BatchInput[i].Token.Reveal())
 	}
-	results, err := rq.s.kms.VerifyJWT(rq.call, rq.vars.get("issuer"), kms.JWTDemand{
+	results, err := rq.s.kms.JWT.Verify(rq.call, rq.vars.get("issuer"), jwt.Demand{
 		Audience: in.Audience, Typ: in.Typ, Profile: in.Profile, Scope: in.Scope, MaxAge: in.MaxAge.Value, SingleUse: in.SingleUse,
 	}, tokens, batch)
 	if err != nil {
@@ -73,13 +73,13 @@ func verifyJWT(rq *request, in *wire.JWTVerifyRequest) (any, error) {
 	if !batch {
 		return verdict{&results[0]}, nil
 	}
-	return batchOf[kms.JWTVerdict]{results, appendVerdict, func(r *kms.JWTVerdict) error { return r.Err }, func(i int) string { return in.BatchInput[i].Reference }}, nil
+	return batchOf[jwt.Verdict]{results, appendVerdict, func(r *jwt.Verdict) error { return r.Err }, func(i int) string { return in.BatchInput[i].Reference }}, nil
 }
 
 // issuedJWT and verdict write themselves, for the reasons of batchAnswer.
 type (
-	issuedJWT struct{ *kms.IssuedJWT }
-	verdict   struct{ *kms.JWTVerdict }
+	issuedJWT struct{ *jwt.IssuedJWT }
+	verdict   struct{ *jwt.Verdict }
 )
 
 func (i issuedJWT) space() int { return 192 + len(i.Token) }
@@ -93,14 +93,14 @@ func (i issuedJWT) appendData(b []byte) []byte {
 func (v verdict) space() int { return 64 + len(v.Claims) + len(v.Header) }
 
 func (v verdict) appendData(b []byte) []byte {
-	b = appendVerdict(append(b, '{'), v.JWTVerdict)
+	b = appendVerdict(append(b, '{'), v.Verdict)
 	b[len(b)-1] = '}'
 	return b
 }
 
 // appendIssued appends the members of a token, with a comma behind each. A token, a
 // jti and a kid are base64url.
-func appendIssued(b []byte, i *kms.IssuedJWT) []byte {
+func appendIssued(b []byte, i *jwt.IssuedJWT) []byte {
 	if i.Err != nil {
 		return b
 	}
@@ -113,7 +113,7 @@ func appendIssued(b []byte, i *kms.IssuedJWT) []byte {
 
 // appendVerdict appends the members of a verdict, with a comma behind each. Claims
 // and header were checked to be JSON, and go out as they came in.
-func appendVerdict(b []byte, v *kms.JWTVerdict) []byte {
+func appendVerdict(b []byte, v *jwt.Verdict) []byte {
 	switch {
 	case v.Err != nil:
 		return append(b, `"active":false,`...)

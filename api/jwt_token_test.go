@@ -11,7 +11,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/jwt"
 )
 
 // What the answers about tokens write by hand is what the wire types say, byte for
@@ -54,21 +55,21 @@ func FuzzJWTAnswer(f *testing.F) {
 			}
 		}
 		refs := []string{reference, "", "x"}
-		one := kms.IssuedJWT{Token: []byte(text), JTI: text, KID: "k", Expires: expires}
-		two := kms.JWTVerdict{Active: true, Claims: claims, Header: []byte(`{"alg":"ES256"}`)}
+		one := jwt.IssuedJWT{Token: []byte(text), JTI: text, KID: "k", Expires: expires}
+		two := jwt.Verdict{Active: true, Claims: claims, Header: []byte(`{"alg":"ES256"}`)}
 		compare(issuedJWT{&one}, wire.JWTSignData{Token: wire.SecretOf(text), JTI: text, KID: "k", ExpiresAt: expires})
 		compare(verdict{&two}, wire.JWTVerifyData{Active: true, Claims: claims, Header: two.Header})
-		compare(verdict{&kms.JWTVerdict{Reason: "expired"}}, wire.JWTVerifyData{Reason: wire.ReasonExpired})
+		compare(verdict{&jwt.Verdict{Reason: "expired"}}, wire.JWTVerifyData{Reason: wire.ReasonExpired})
 		compare(opened{&two}, wire.JWTDecryptData{Active: true, Signed: true, Encrypted: true, Claims: claims, Header: two.Header})
-		compare(opened{&kms.JWTVerdict{Reason: "malformed"}}, wire.JWTDecryptData{Reason: wire.ReasonMalformed})
+		compare(opened{&jwt.Verdict{Reason: "malformed"}}, wire.JWTDecryptData{Reason: wire.ReasonMalformed})
 		var signs []wire.JWTSignResult
 		var verifies []wire.JWTVerifyResult
-		issued, verdicts := []kms.IssuedJWT{one, one, one}, []kms.JWTVerdict{two, {Reason: "revoked"}, two}
+		issued, verdicts := []jwt.IssuedJWT{one, one, one}, []jwt.Verdict{two, {Reason: "revoked"}, two}
 		for i := range refs {
 			if failed>>i&1 == 1 {
-				issued[i], verdicts[i] = kms.IssuedJWT{Err: kms.ErrClaimNotAllowed}, kms.JWTVerdict{Err: kms.ErrBadRequest}
-				signs = append(signs, wire.JWTSignResult{ItemError: itemError(kms.ErrClaimNotAllowed), Reference: refs[i]})
-				verifies = append(verifies, wire.JWTVerifyResult{ItemError: itemError(kms.ErrBadRequest), Reference: refs[i]})
+				issued[i], verdicts[i] = jwt.IssuedJWT{Err: errs.ClaimNotAllowed}, jwt.Verdict{Err: errs.BadRequest}
+				signs = append(signs, wire.JWTSignResult{ItemError: itemError(errs.ClaimNotAllowed), Reference: refs[i]})
+				verifies = append(verifies, wire.JWTVerifyResult{ItemError: itemError(errs.BadRequest), Reference: refs[i]})
 				continue
 			}
 			signs = append(signs, wire.JWTSignResult{Token: wire.SecretOf(text), JTI: text, KID: "k", ExpiresAt: expires, Reference: refs[i]})
@@ -76,8 +77,8 @@ func FuzzJWTAnswer(f *testing.F) {
 			verifies = append(verifies, wire.JWTVerifyResult{JWTVerifyData: wire.JWTVerifyData{Active: v.Active, Reason: wire.JWTReason(v.Reason), Claims: v.Claims, Header: v.Header}, Reference: refs[i]})
 		}
 		ref := func(i int) string { return refs[i] }
-		compare(batchOf[kms.IssuedJWT]{issued, appendIssued, func(r *kms.IssuedJWT) error { return r.Err }, ref}, wire.BatchData[wire.JWTSignResult]{BatchResults: signs})
-		compare(batchOf[kms.JWTVerdict]{verdicts, appendVerdict, func(r *kms.JWTVerdict) error { return r.Err }, ref}, wire.BatchData[wire.JWTVerifyResult]{BatchResults: verifies})
+		compare(batchOf[jwt.IssuedJWT]{issued, appendIssued, func(r *jwt.IssuedJWT) error { return r.Err }, ref}, wire.BatchData[wire.JWTSignResult]{BatchResults: signs})
+		compare(batchOf[jwt.Verdict]{verdicts, appendVerdict, func(r *jwt.Verdict) error { return r.Err }, ref}, wire.BatchData[wire.JWTVerifyResult]{BatchResults: verifies})
 	})
 }
 

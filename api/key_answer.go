@@ -6,15 +6,15 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // keyAnswer is a key in the form of wire.KeyData, written by hand: every rotation
 // and every read answers with one, and by reflection over its map of versions
 // that took as long as making the key.
-type keyAnswer struct{ kms.KeyInfo }
+type keyAnswer struct{ transit.KeyInfo }
 
-func describeKey(k kms.KeyInfo, err error) (keyAnswer, error) { return keyAnswer{k}, err }
+func describeKey(k transit.KeyInfo, err error) (keyAnswer, error) { return keyAnswer{k}, err }
 
 func (k keyAnswer) space() int {
 	each := 24 // a number and its creation time

@@ -9,12 +9,12 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // anyKey is a key with few or many of its members set.
-func anyKey(typ state.KeyType, versions int, bits uint, name string) kms.KeyInfo {
+func anyKey(typ state.KeyType, versions int, bits uint, name string) transit.KeyInfo {
 	has := func(i int) bool { return bits>>i&1 == 1 }
 	k := &state.Key{Name: name, Type: typ, Latest: uint32(versions), MinAvailable: 1, Imported: has(0), ImportRotation: has(1), DeletionAllowed: has(2)}
 	if has(3) {
@@ -23,7 +23,7 @@ func anyKey(typ state.KeyType, versions int, bits uint, name string) kms.KeyInfo
 	if has(4) {
 		k.KeySize = 32
 	}
-	out := kms.KeyInfo{Key: k}
+	out := transit.KeyInfo{Key: k}
 	for i := range versions {
 		v := &state.KeyVersion{Number: uint32(i + 1), Type: typ, Created: int64(i) * 1234567890123, KID: name + "\"<é", State: state.Active}
 		if typ.Asymmetric() {

@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 func createKey(rq *request, in *wire.KeyCreateRequest) (keyAnswer, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return describeKey(rq.s.kms.CreateKey(ctx, rq.call, rq.key(), kms.CreateKeyRequest{
+	return describeKey(rq.s.kms.Transit.CreateKey(ctx, rq.call, rq.key(), transit.CreateKeyRequest{
 		Type: in.Type, Derived: in.Derived.Value, Convergent: in.ConvergentEncryption.Value, Exportable: in.Exportable.Value,
 		Backup: in.AllowPlaintextBackup.Value, AutoRotate: in.AutoRotatePeriod.Value, KeySize: int(in.KeySize.Value),
 	}))
@@ -25,18 +25,18 @@ func createKey(rq *request, in *wire.KeyCreateRequest) (keyAnswer, error) {
 func readKey(rq *request, _ *nothing) (keyAnswer, error) {
 	r, err := rq.versions()
 	if err != nil {
-		rq.s.kms.Reject(rq.origin, rq.call, err)
+		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return keyAnswer{}, err
 	}
-	return describeKey(rq.s.kms.ReadKey(rq.call, rq.key(), r))
+	return describeKey(rq.s.kms.Transit.ReadKey(rq.call, rq.key(), r))
 }
 
 // versions reads which versions the query asks for: ?version=3, or ?after=2 and
 // ?limit=50. Other parameters are ignored, as Vault's clients expect. Who asks for none gets
 // those in use.
-func (rq *request) versions() (r kms.VersionRange, err error) {
+func (rq *request) versions() (r transit.VersionRange, err error) {
 	if rq.r.URL.RawQuery == "" {
-		return kms.VersionRange{InUse: true}, nil
+		return transit.VersionRange{InUse: true}, nil
 	}
 	q := rq.r.URL.Query()
 	number := func(name string, least int64) int64 {
@@ -54,7 +54,7 @@ func (rq *request) versions() (r kms.VersionRange, err error) {
 	if after := uint32(number("after", 0)); q.Has("after") {
 		r.After = &after
 	}
-	r.InUse = r == (kms.VersionRange{})
+	r.InUse = r == (transit.VersionRange{})
 	return r, err
 }
 
@@ -62,10 +62,10 @@ func (rq *request) versions() (r kms.VersionRange, err error) {
 // not destroyed yet.
 func listKeys(rq *request, _ *nothing) (any, error) {
 	if rq.r.URL.RawQuery == "" || rq.r.URL.Query().Get("deleted") != "true" {
-		names, err := rq.s.kms.ListKeys(rq.call, rq.vars.get("mount"))
+		names, err := rq.s.kms.Transit.ListKeys(rq.call, rq.vars.get("mount"))
 		return &wire.Keys{Keys: names}, err
 	}
-	keys, err := rq.s.kms.DeletedKeys(rq.call, rq.vars.get("mount"))
+	keys, err := rq.s.kms.Transit.DeletedKeys(rq.call, rq.vars.get("mount"))
 	if err != nil {
 		return nil, err
 	}
@@ -80,19 +80,19 @@ func listKeys(rq *request, _ *nothing) (any, error) {
 func undeleteKey(rq *request, _ *struct{}) (*wire.KeyData, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return keyData(rq.s.kms.UndeleteKey(ctx, rq.call, rq.key()))
+	return keyData(rq.s.kms.Transit.UndeleteKey(ctx, rq.call, rq.key()))
 }
 
 func trimKey(rq *request, in *wire.KeyTrimRequest) (*wire.KeyData, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return keyData(rq.s.kms.TrimKey(ctx, rq.call, rq.key(), in.MinAvailableVersion.Value))
+	return keyData(rq.s.kms.Transit.TrimKey(ctx, rq.call, rq.key(), in.MinAvailableVersion.Value))
 }
 
 func configKey(rq *request, in *wire.KeyConfigRequest) (*wire.KeyData, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	req := kms.ConfigKeyRequest{Exportable: in.Exportable.Value, Backup: in.AllowPlaintextBackup.Value}
+	req := transit.ConfigKeyRequest{Exportable: in.Exportable.Value, Backup: in.AllowPlaintextBackup.Value}
 	if in.MinDecryptionVersion.Set {
 		req.MinDecryption = &in.MinDecryptionVersion.Value
 	}
@@ -108,13 +108,13 @@ func configKey(rq *request, in *wire.KeyConfigRequest) (*wire.KeyData, error) {
 	if in.RotationLeadTime.Set {
 		req.Lead = &in.RotationLeadTime.Value
 	}
-	return keyData(rq.s.kms.ConfigKey(ctx, rq.call, rq.key(), req))
+	return keyData(rq.s.kms.Transit.ConfigKey(ctx, rq.call, rq.key(), req))
 }
 
 func rotateKey(rq *request, _ *struct{}) (keyAnswer, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return describeKey(rq.s.kms.RotateKey(ctx, rq.call, rq.key()))
+	return describeKey(rq.s.kms.Transit.RotateKey(ctx, rq.call, rq.key()))
 }
 
 func deleteKey(rq *request, _ *nothing) (nothing, error) {
@@ -122,15 +122,15 @@ func deleteKey(rq *request, _ *nothing) (nothing, error) {
 	defer cancel()
 	grace, err := rq.grace()
 	if err != nil {
-		rq.s.kms.Reject(rq.origin, rq.call, err)
+		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nothing{}, err
 	}
 	// Clients that promise their users an undelete ask for it, whatever the mount's setting is.
 	least := time.Duration(0)
 	if rq.r.URL.Query().Get("undelete") == "true" {
-		least = kms.DefaultGrace
+		least = transit.DefaultGrace
 	}
-	return nothing{}, rq.s.kms.DeleteKey(ctx, rq.call, rq.key(), grace, least)
+	return nothing{}, rq.s.kms.Transit.DeleteKey(ctx, rq.call, rq.key(), grace, least)
 }
 
 // grace reads ?grace=, seconds or a duration such as 24h; nil if it is not given.
@@ -153,9 +153,9 @@ func (rq *request) grace() (*time.Duration, error) {
 // export gives public keys, of every key that has them. Private ones never leave.
 func export(rq *request, _ *nothing) (*wire.KeyExport, error) {
 	if rq.vars.get("kind") != wire.ExportPublicKey {
-		return nil, rq.s.kms.ExportKey(rq.call, rq.key())
+		return nil, rq.s.kms.Transit.ExportKey(rq.call, rq.key())
 	}
-	r := kms.VersionRange{InUse: true, Limit: kms.MaxBatch}
+	r := transit.VersionRange{InUse: true, Limit: transit.MaxBatch}
 	format := rq.r.URL.Query().Get("format")
 	err := checkExportFormat(format)
 	switch version := rq.vars.get("version"); version {
@@ -170,10 +170,10 @@ func export(rq *request, _ *nothing) (*wire.KeyExport, error) {
 		r.Only = uint32(n)
 	}
 	if err != nil {
-		rq.s.kms.Reject(rq.origin, rq.call, err)
+		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nil, err
 	}
-	k, err := rq.s.kms.ExportPublicKey(rq.call, rq.key(), r)
+	k, err := rq.s.kms.Transit.ExportPublicKey(rq.call, rq.key(), r)
 	if err != nil {
 		return nil, err
 	}
@@ -200,11 +200,11 @@ func checkExportFormat(format string) error {
 }
 
 func backupKey(rq *request, _ *nothing) (nothing, error) {
-	return nothing{}, rq.s.kms.ExportKey(rq.call, rq.key())
+	return nothing{}, rq.s.kms.Transit.ExportKey(rq.call, rq.key())
 }
 
 // keyData is a key in the words of Vault's wire.
-func keyData(k kms.KeyInfo, err error) (*wire.KeyData, error) {
+func keyData(k transit.KeyInfo, err error) (*wire.KeyData, error) {
 	if err != nil {
 		return nil, err
 	}

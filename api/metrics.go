@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/errs"
 )
 
 // unrouted is the operation of requests that are refused before they reach a route.
@@ -52,7 +52,7 @@ func newMetrics(cfg Config) *metrics {
 	sealed.MustRegister(public...)
 	open.MustRegister(public...)
 	open.MustRegister(private...)
-	open.MustRegister(cfg.Service.SealTokenCollector())
+	open.MustRegister(cfg.Service.Sealing.SealTokenCollector())
 	open.MustRegister(m.requests, m.durations, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if refused := cfg.RefusedConnections; refused != nil {
 		open.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
@@ -85,8 +85,8 @@ func (m *metrics) observer(operation string) observeFunc {
 // sealed, where nobody has one and little is shown, or configured not to.
 func serveMetrics(rq *request) error {
 	m := rq.s.metrics
-	if rq.s.kms.Sealed() {
-		rq.s.kms.Count("sys/metrics")
+	if rq.s.kms.Sealing.Sealed() {
+		rq.s.kms.Core.Count("sys/metrics")
 		rq.serveText(m.sealed)
 		return nil
 	}
@@ -95,22 +95,22 @@ func serveMetrics(rq *request) error {
 		call, err := rq.begin(true)
 		if err == nil {
 			rq.call = call
-			err = rq.s.kms.Authenticate(call, tokenOf(rq.r))
+			err = rq.s.kms.Core.Authenticate(call, tokenOf(rq.r))
 		}
 		if err == nil {
-			err = rq.s.kms.LimitToken(call)
+			err = rq.s.kms.Core.LimitToken(call)
 		}
 		if err != nil {
-			if !kms.Doubted(err) {
-				rq.s.kms.Reject(rq.origin, call, err)
+			if !errs.IsStale(err) {
+				rq.s.kms.Core.Reject(rq.origin, call, err)
 			}
 			return err
 		}
-		if err := rq.s.kms.MayReadMetrics(call); err != nil {
+		if err := rq.s.kms.Sys.MayReadMetrics(call); err != nil {
 			return err
 		}
 	} else {
-		rq.s.kms.Count("sys/metrics")
+		rq.s.kms.Core.Count("sys/metrics")
 	}
 	rq.serveText(m.open)
 	return nil

@@ -106,7 +106,7 @@ func TestANodeWithoutItsAuditLogIsNotServing(t *testing.T) {
 	if err := os.Rename(filepath.Join(dir, "audit"), filepath.Join(dir, "away")); err != nil {
 		t.Fatal(err)
 	}
-	for end := time.Now().Add(30 * time.Second); s.kms.Health().Serving && time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+	for end := time.Now().Add(30 * time.Second); s.kms.Sys.Health().Serving && time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		do(s, "POST", "/v1/transit/random/1", rootToken, "")
 	}
 	wantMetric(t, s, "signet_serving 0")

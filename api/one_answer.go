@@ -3,14 +3,14 @@ package api
 import (
 	"encoding/base64"
 
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // oneAnswer is the answer to an encrypt or decrypt of one item, which may be 20 MiB long.
 // It writes itself, as batches do: an encoder would hold it three times.
 type oneAnswer struct {
-	result *kms.Result
-	member func(b []byte, r *kms.Result) []byte // ends with a comma
+	result *transit.Result
+	member func(b []byte, r *transit.Result) []byte // ends with a comma
 }
 
 func (a oneAnswer) appendData(b []byte) []byte {

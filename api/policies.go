@@ -5,16 +5,17 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/auth"
 )
 
 func listPolicies(rq *request, _ *nothing) (*wire.Keys, error) {
-	names, err := rq.s.kms.ListPolicies(rq.call)
+	names, err := rq.s.kms.Auth.ListPolicies(rq.call)
 	return &wire.Keys{Keys: names}, err
 }
 
 func readPolicy(rq *request, _ *nothing) (*wire.PolicyData, error) {
 	name := rq.vars.get("policy")
-	text, err := rq.s.kms.ReadPolicy(rq.call, name)
+	text, err := rq.s.kms.Auth.ReadPolicy(rq.call, name)
 	return &wire.PolicyData{Name: name, Policy: text}, err
 }
 
@@ -22,9 +23,9 @@ func writePolicy(rq *request, in *wire.PolicyRequest) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
 	text := policyText(in.Policy.Value)
-	err := rq.s.kms.WritePolicy(ctx, rq.call, rq.vars.get("policy"), text)
+	err := rq.s.kms.Auth.WritePolicy(ctx, rq.call, rq.vars.get("policy"), text)
 	if err == nil {
-		rq.call.WarnOfRules(&rq.call.Asides, text, rq.s.router.serves)
+		auth.WarnOfRules(rq.call, &rq.call.Asides, text, rq.s.router.serves)
 		if escapedRule.MatchString(text) {
 			rq.call.Asides = append(rq.call.Asides, `a rule behind \n is part of a comment and does nothing: send a line break in its place`)
 		}
@@ -35,7 +36,7 @@ func writePolicy(rq *request, in *wire.PolicyRequest) (nothing, error) {
 // The same in the form that Vault had before sys/policies/acl.
 
 func listPoliciesOlder(rq *request, _ *nothing) (*wire.OlderPolicyNames, error) {
-	names, err := rq.s.kms.ListPolicies(rq.call)
+	names, err := rq.s.kms.Auth.ListPolicies(rq.call)
 	return &wire.OlderPolicyNames{Keys: names, Policies: names}, err
 }
 
@@ -57,20 +58,20 @@ func writePolicyOlder(rq *request, in *wire.OlderPolicyRequest) (nothing, error)
 func deletePolicy(rq *request, _ *nothing) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.DeletePolicy(ctx, rq.call, rq.vars.get("policy"))
+	return nothing{}, rq.s.kms.Auth.DeletePolicy(ctx, rq.call, rq.vars.get("policy"))
 }
 
 // checkPolicy answers with a PolicyCheckData, or with a PolicyTextData to a text
 // alone.
 func checkPolicy(rq *request, in *wire.PolicyCheckRequest) (any, error) {
-	q := kms.PolicyQuestion{Path: in.Path, Policies: in.Policies}
+	q := auth.PolicyQuestion{Path: in.Path, Policies: in.Policies}
 	in.Policy.Value = policyText(in.Policy.Value)
 	q.Capabilities = append(append(q.Capabilities, in.Capability...), in.Capabilities...)
 	alone := in.Path == "" && len(q.Capabilities) == 0 && in.Policies == nil && in.Token.IsZero() && !in.Accessor.Set
 	if in.Policy.Set && alone {
-		rules, err := rq.s.kms.CheckPolicyText(rq.call, in.Policy.Value)
+		rules, err := rq.s.kms.Auth.CheckPolicyText(rq.call, in.Policy.Value)
 		if err == nil {
-			rq.call.WarnOfRules(&rq.call.Warnings, in.Policy.Value, rq.s.router.serves)
+			auth.WarnOfRules(rq.call, &rq.call.Warnings, in.Policy.Value, rq.s.router.serves)
 		}
 		return &wire.PolicyTextData{Valid: true, Rules: rules}, err
 	}
@@ -78,17 +79,17 @@ func checkPolicy(rq *request, in *wire.PolicyCheckRequest) (any, error) {
 		q.Text = &in.Policy.Value
 	}
 	if !in.Token.IsZero() {
-		q.Tokens = append(q.Tokens, kms.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())})
+		q.Tokens = append(q.Tokens, auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())})
 	}
 	if in.Accessor.Set {
 		q.Tokens = append(q.Tokens, byAccessor(in.Accessor.Value))
 	}
-	e, err := rq.s.kms.CheckPolicy(rq.call, q)
+	e, err := rq.s.kms.Auth.CheckPolicy(rq.call, q)
 	if err != nil {
 		return nil, err
 	}
 	if in.Policy.Set {
-		rq.call.WarnOfRules(&rq.call.Warnings, in.Policy.Value, rq.s.router.serves)
+		auth.WarnOfRules(rq.call, &rq.call.Warnings, in.Policy.Value, rq.s.router.serves)
 	}
 	out := &wire.PolicyCheckData{
 		Allowed: e.Allowed, Path: e.Path, Capabilities: e.Capabilities.Strings(), Reason: e.Reason, More: e.More, Hints: e.Hints,
@@ -107,20 +108,20 @@ func checkPolicy(rq *request, in *wire.PolicyCheckRequest) (any, error) {
 }
 
 func capabilitiesSelf(rq *request, in *wire.CapabilitiesRequest) (wire.Capabilities, error) {
-	return rq.capabilities(kms.TokenRef{Self: true}, in.Path, in.Paths)
+	return rq.capabilities(auth.TokenRef{Self: true}, in.Path, in.Paths)
 }
 
 func capabilities(rq *request, in *wire.TokenCapabilitiesRequest) (wire.Capabilities, error) {
-	return rq.capabilities(kms.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, in.Path, in.Paths)
+	return rq.capabilities(auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, in.Path, in.Paths)
 }
 
 func capabilitiesAccessor(rq *request, in *wire.AccessorCapabilitiesRequest) (wire.Capabilities, error) {
 	return rq.capabilities(byAccessor(in.Accessor.Value), in.Path, in.Paths)
 }
 
-func (rq *request) capabilities(ref kms.TokenRef, path, paths []string) (wire.Capabilities, error) {
+func (rq *request) capabilities(ref auth.TokenRef, path, paths []string) (wire.Capabilities, error) {
 	paths = append(append([]string(nil), path...), paths...)
-	caps, err := rq.s.kms.Capabilities(rq.call, ref, paths)
+	caps, err := rq.s.kms.Auth.Capabilities(rq.call, ref, paths)
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client/savedtext"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/auth"
 )
 
 // escapedRule is a rule behind an escaped line break. In a text that parses it is in a comment.
@@ -39,7 +39,7 @@ func policyText(sent string) string {
 		}
 	case strings.Contains(text, "\r") && !strings.Contains(text, "\n"): // as old Macs end lines
 		return strings.ReplaceAll(sent, "\r", "\n")
-	case strings.Contains(text, `\n`) && !strings.Contains(text, "\n") && !kms.HasRules(text):
+	case strings.Contains(text, `\n`) && !strings.Contains(text, "\n") && !auth.HasRules(text):
 		return strings.NewReplacer(`\r\n`, "\n", `\n`, "\n", `\t`, "\t", `\"`, `"`).Replace(text)
 	}
 	return sent

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/quota"
 )
 
 // limit counts a request against the quotas of its address. It comes before the
@@ -19,26 +19,26 @@ func (s *Server) limit(rq *request) error {
 	if o.Path == "sys/metrics" && s.cfg.PublicMetrics {
 		return nil
 	}
-	return s.kms.LimitSource(o)
+	return s.kms.Quota.LimitSource(o)
 }
 
 func readQuotaConfig(rq *request, _ *nothing) (*wire.QuotaConfig, error) {
-	return &wire.QuotaConfig{ExemptPaths: []string{}}, rq.s.kms.ReadQuotaConfig(rq.call)
+	return &wire.QuotaConfig{ExemptPaths: []string{}}, rq.s.kms.Quota.ReadQuotaConfig(rq.call)
 }
 
 func writeQuotaConfig(rq *request, in *wire.QuotaConfigRequest) (nothing, error) {
-	return nothing{}, rq.s.kms.WriteQuotaConfig(rq.call, kms.QuotaConfig{
+	return nothing{}, rq.s.kms.Quota.WriteQuotaConfig(rq.call, quota.QuotaConfig{
 		RecordAll: in.AuditLogging.Value, Headers: in.ResponseHeaders.Value, Exempt: in.ExemptPaths,
 	})
 }
 
 func listQuotas(rq *request, _ *nothing) (*wire.Keys, error) {
-	names, err := rq.s.kms.ListQuotas(rq.call)
+	names, err := rq.s.kms.Quota.List(rq.call)
 	return &wire.Keys{Keys: names}, err
 }
 
 func readQuota(rq *request, _ *nothing) (*wire.QuotaData, error) {
-	q, err := rq.s.kms.ReadQuota(rq.call, rq.vars.get("name"))
+	q, err := rq.s.kms.Quota.Read(rq.call, rq.vars.get("name"))
 	d := &wire.QuotaData{
 		Type: wire.QuotaType, Name: q.Name, Path: q.Path, Per: wire.QuotaPerSource, Rate: q.Rate,
 		Interval: wire.DurationOf(q.Interval), BlockInterval: wire.DurationOf(q.Block), Inheritable: q.Path == "",
@@ -55,10 +55,10 @@ func readQuota(rq *request, _ *nothing) (*wire.QuotaData, error) {
 func writeQuota(rq *request, in *wire.QuotaRequest) (nothing, error) {
 	name := rq.vars.get("name")
 	if err := checkQuota(name, in); err != nil {
-		rq.s.kms.Reject(rq.origin, rq.call, err)
+		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nothing{}, err
 	}
-	q := kms.Quota{
+	q := quota.Quota{
 		Name: name, Path: in.Path.Value, PerToken: in.Per.Value == wire.QuotaPerToken, PerApplication: in.Per.Value == wire.QuotaPerApplication, Rate: in.Rate.Value,
 		Interval: in.Interval.Value, Block: in.BlockInterval.Value,
 	}
@@ -67,7 +67,7 @@ func writeQuota(rq *request, in *wire.QuotaRequest) (nothing, error) {
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.WriteQuota(ctx, rq.call, q)
+	return nothing{}, rq.s.kms.Quota.Write(ctx, rq.call, q)
 }
 
 // checkQuota refuses what Vault's clients may ask for and this server does not
@@ -96,5 +96,5 @@ func checkQuota(name string, in *wire.QuotaRequest) error {
 func deleteQuota(rq *request, _ *nothing) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.DeleteQuota(ctx, rq.call, rq.vars.get("name"))
+	return nothing{}, rq.s.kms.Quota.Delete(ctx, rq.call, rq.vars.get("name"))
 }

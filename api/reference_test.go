@@ -12,8 +12,6 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
-
-	"github.com/signet-kms/signet/client/wire"
 )
 
 var update = flag.Bool("update", false, "write docs/api.md and docs/errors.md")
@@ -233,7 +231,7 @@ func TestReferenceOfErrors(t *testing.T) {
 		head, doc, _ := strings.Cut(c.doc, ": ")
 		_, status, found := strings.Cut(strings.TrimSuffix(head, ")"), "(")
 		if !found {
-			status = fmt.Sprint(statusOf[wire.Code(c.name)])
+			status = "400"
 		}
 		fmt.Fprintf(&out, "| `%s` | %s | %s |\n", c.name, status, strings.ReplaceAll(doc, "|", "\\|"))
 	}

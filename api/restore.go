@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/snapshot"
 )
 
 var errDryRun = refuse(http.StatusBadRequest, wire.BadRequest, "the query knows dry_run=true and dry_run=false, once, and nothing else")
@@ -32,12 +32,12 @@ func (rq *request) restore(force bool) (*wire.SnapshotRestore, error) {
 	o.Wrong = wrong
 	ctx, cancel := rq.context()
 	defer cancel()
-	r, err := rq.s.kms.RestoreBackup(ctx, rq.call, rq.streamedBody(), o)
+	r, err := rq.s.kms.Snapshot.RestoreBackup(ctx, rq.call, rq.streamedBody(), o)
 	if err != nil {
 		return nil, err
 	}
 	out := &wire.SnapshotRestore{DryRun: o.DryRun, Generation: r.Generation, SHA256: r.SHA256, Snapshot: *snapshotReport(r.Backup)}
-	names := func(n kms.RestoredNames) wire.SnapshotNames {
+	names := func(n snapshot.RestoredNames) wire.SnapshotNames {
 		return wire.SnapshotNames{Count: n.Count, Names: n.First}
 	}
 	for _, c := range r.Changes {
@@ -52,8 +52,8 @@ func (rq *request) restore(force bool) (*wire.SnapshotRestore, error) {
 }
 
 // restoreOptions reads how the backup is to be restored.
-func (rq *request) restoreOptions(force bool) (kms.Restore, error) {
-	o := kms.Restore{Force: force}
+func (rq *request) restoreOptions(force bool) (snapshot.Restore, error) {
+	o := snapshot.Restore{Force: force}
 	query := rq.r.URL.Query()
 	if given, ok := query["dry_run"]; ok {
 		delete(query, "dry_run")
@@ -77,7 +77,7 @@ func (rq *request) restoreOptions(force bool) (kms.Restore, error) {
 }
 
 func snapshotStatus(rq *request, _ *nothing) (*wire.SnapshotStatus, error) {
-	s, err := rq.s.kms.RestoreStatus(rq.call)
+	s, err := rq.s.kms.Snapshot.RestoreStatus(rq.call)
 	if err != nil {
 		return nil, err
 	}

@@ -4,11 +4,11 @@ import (
 	"net/http"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 func restoredKeys(rq *request, _ *nothing) (*wire.RestoredKeys, error) {
-	keys, err := rq.s.kms.RestoredKeys(rq.call)
+	keys, err := rq.s.kms.Snapshot.RestoredKeys(rq.call)
 	if err != nil {
 		return nil, err
 	}
@@ -29,7 +29,7 @@ func enableRestored(rq *request, in *wire.RestoredKey) (*wire.RestoredKey, error
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
-	n, err := rq.s.kms.EnableRestored(ctx, rq.call, kms.KeyRef{Mount: mount, Name: in.Name})
+	n, err := rq.s.kms.Snapshot.EnableRestored(ctx, rq.call, transit.KeyRef{Mount: mount, Name: in.Name})
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/gorilla/mux"
 
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/members"
 )
 
 // authKind says who may use a route.
@@ -125,9 +125,9 @@ func (s *Server) routes() []*route {
 		{"GET", "sys/storage/raft/autopilot/state", 0, quick, token, false, "sys/storage/raft/autopilot/state", "How the leader finds the nodes.", handle(autopilotState), nil},
 		{"GET", "sys/storage/raft/autopilot/configuration", 0, quick, token, false, "sys/storage/raft/autopilot/configuration", "By what rules the leader tends the nodes.", handle(readAutopilot), nil},
 		{"POST PUT", "sys/storage/raft/autopilot/configuration", controlBody, commit, token, false, "sys/storage/raft/autopilot/configuration", "Change by what rules the leader tends the nodes. Needs sudo.", handle(configAutopilot), nil},
-		{"POST PUT", "sys/storage/raft/remove-peer", controlBody, commit, token, false, "sys/storage/raft/remove-peer", "Take a node out of the cluster. Needs sudo.", handle(changeMember((*kms.Service).RemoveMember)), nil},
-		{"POST PUT", "sys/storage/raft/promote", controlBody, commit, token, false, "sys/storage/raft/promote", "Give a replica a vote. Needs sudo.", handle(changeMember((*kms.Service).PromoteMember)), nil},
-		{"POST PUT", "sys/storage/raft/demote", controlBody, commit, token, false, "sys/storage/raft/demote", "Take a voter's vote. Needs sudo.", handle(changeMember((*kms.Service).DemoteMember)), nil},
+		{"POST PUT", "sys/storage/raft/remove-peer", controlBody, commit, token, false, "sys/storage/raft/remove-peer", "Take a node out of the cluster. Needs sudo.", handle(changeMember((*members.Service).RemoveMember)), nil},
+		{"POST PUT", "sys/storage/raft/promote", controlBody, commit, token, false, "sys/storage/raft/promote", "Give a replica a vote. Needs sudo.", handle(changeMember((*members.Service).PromoteMember)), nil},
+		{"POST PUT", "sys/storage/raft/demote", controlBody, commit, token, false, "sys/storage/raft/demote", "Take a voter's vote. Needs sudo.", handle(changeMember((*members.Service).DemoteMember)), nil},
 		{"GET", "sys/storage/raft/snapshot", 0, streaming, token, false, "sys/storage/raft/snapshot", "A backup of everything, sealed.", saveSnapshot, nil},
 		{"GET", "sys/storage/raft/restored", 0, quick, token, true, "sys/storage/raft/restored", "The keys that wait to be enabled after a restore into an empty directory. Needs sudo.", handle(restoredKeys), nil},
 		{"POST PUT", "sys/storage/raft/restored/enable", controlBody, commit, token, true, "sys/storage/raft/restored/enable", "Put the versions of a key that such a restore suspended to use again. Needs sudo.", handle(enableRestored), nil},

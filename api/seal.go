@@ -11,7 +11,7 @@ import (
 func migrateSeal(rq *request, in *wire.MigrateSealRequest) (*wire.SealMigration, error) {
 	ctx, cancel := rq.wrappingContext(rq.r.Context())
 	defer cancel()
-	done, err := rq.s.kms.MigrateSeal(ctx, rq.call, in.To)
+	done, err := rq.s.kms.Sealing.MigrateSeal(ctx, rq.call, in.To)
 	if err != nil {
 		return nil, err
 	}
@@ -25,7 +25,7 @@ func migrateSeal(rq *request, in *wire.MigrateSealRequest) (*wire.SealMigration,
 // wrappingContext is the context of a request that wraps the root key: it has the route's
 // time plus the time that the configured seals may take.
 func (rq *request) wrappingContext(client context.Context) (context.Context, context.CancelFunc) {
-	limit := rq.route.timeout + rq.s.kms.MaxWrapTime()
+	limit := rq.route.timeout + rq.s.kms.Sealing.MaxWrapTime()
 	_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(limit + writeTimeout)) // without it, the server's own holds
 	return context.WithTimeout(client, limit)
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/auth"
 )
 
 // keyMount is where the keys are mounted, from init on.
@@ -17,7 +17,7 @@ const keyMount = "transit"
 // theirs counts as served: kv/data/x and auth/ldap/login/x, but not transit/sing/x.
 func (t *router) serves(rule string) bool {
 	rest, glob := strings.CutSuffix(rule, "*")
-	if kms.PolicyPath(rest) != rest {
+	if auth.PolicyPath(rest) != rest {
 		return false // the path of a request has the policy's name in lower case
 	}
 	words := strings.Split(rest, "/")

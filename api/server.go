@@ -18,6 +18,8 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
 )
 
 // Config is what New needs.
@@ -182,7 +184,7 @@ func (s *Server) screen(rq *request) error {
 		return errBadPath // a gateway's path with a second spelling would have its demands in another place
 	}
 	if below, ok := strings.CutPrefix(path, "/v1/"); ok {
-		if spelled := kms.PolicyPath(below); spelled != below {
+		if spelled := auth.PolicyPath(below); spelled != below {
 			path = "/v1/" + spelled
 		}
 	}
@@ -230,10 +232,10 @@ func (rq *request) authenticateToken() error {
 
 // knowToken finds the caller behind the token that was sent.
 func (rq *request) knowToken() error {
-	if err := rq.s.kms.Identify(rq.call, rq.token); err != nil {
+	if err := rq.s.kms.Core.Identify(rq.call, rq.token); err != nil {
 		return err
 	}
-	return rq.s.kms.LimitToken(rq.call)
+	return rq.s.kms.Core.LimitToken(rq.call)
 }
 
 func tokenOf(r *http.Request) string {
@@ -251,7 +253,7 @@ func (rq *request) refuse(err error) {
 	if rq.origin.Path == "" {
 		rq.origin.Path = "(not canonical)"
 	}
-	rq.s.kms.Reject(rq.origin, nil, err)
+	rq.s.kms.Core.Reject(rq.origin, nil, err)
 	rq.fail(err)
 	rq.s.metrics.requests.WithLabelValues(unrouted, string(rq.outcome)).Inc()
 }
@@ -271,7 +273,7 @@ func (rq *request) fail(err error) {
 		rq.failClient(status, code, texts)
 		return
 	}
-	rq.write(status, wire.ErrorBody{Errors: texts, Code: code, RequestID: rq.origin.RequestID, Accessor: kms.Accessor(err)})
+	rq.write(status, wire.ErrorBody{Errors: texts, Code: code, RequestID: rq.origin.RequestID, Accessor: errs.Accessor(err)})
 }
 
 // abort breaks off an answer that has begun, so that half of it does not look like the

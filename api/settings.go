@@ -9,7 +9,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/jwt"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // defaultsOf returns what a request that changes settings sets when it takes one back, with
@@ -25,11 +26,11 @@ func defaultsOf(in any) any {
 	case *wire.KeyConfigRequest:
 		return wire.KeyConfigRequest{}
 	case *wire.KeysConfigRequest:
-		return wire.KeysConfigRequest{DisableUpsert: wire.BoolOf(true), DeletionGracePeriod: wire.DurationOf(kms.DefaultGrace)}
+		return wire.KeysConfigRequest{DisableUpsert: wire.BoolOf(true), DeletionGracePeriod: wire.DurationOf(transit.DefaultGrace)}
 	case *wire.IssuerRequest:
-		return wire.IssuerRequest{JWKSMaxAge: wire.DurationOf(kms.DefaultMaxAge), Leeway: wire.DurationOf(kms.DefaultLeeway)}
+		return wire.IssuerRequest{JWKSMaxAge: wire.DurationOf(jwt.DefaultMaxAge), Leeway: wire.DurationOf(jwt.DefaultLeeway)}
 	case *wire.IssuerRotation:
-		return wire.IssuerRotation{LeadTime: wire.DurationOf(kms.DefaultLead)}
+		return wire.IssuerRotation{LeadTime: wire.DurationOf(jwt.DefaultLead)}
 	case *wire.RotationRequest:
 		return wire.RotationRequest{Enabled: wire.BoolOf(true), MaxOperations: wire.IntOf(1 << 32), Interval: wire.DurationOf(90 * 24 * time.Hour)}
 	case *wire.AutopilotConfigRequest:

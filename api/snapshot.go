@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/snapshot"
 )
 
 // streamPatience is how long the other side of a stream may neither take nor send
@@ -20,7 +20,7 @@ const streamPatience = 30 * time.Second
 func saveSnapshot(rq *request) error {
 	ctx, cancel := rq.context()
 	defer cancel()
-	b, err := rq.s.kms.Backup(ctx, rq.call)
+	b, err := rq.s.kms.Snapshot.Backup(ctx, rq.call)
 	if err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func saveSnapshot(rq *request) error {
 func saveTombstones(rq *request) error {
 	ctx, cancel := rq.context()
 	defer cancel()
-	t, err := rq.s.kms.Tombstones(ctx, rq.call)
+	t, err := rq.s.kms.Snapshot.Tombstones(ctx, rq.call)
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (rq *request) streamedBody() io.Reader {
 }
 
 func verifySnapshot(rq *request) error {
-	r, err := rq.s.kms.VerifyBackup(rq.call, rq.streamedBody())
+	r, err := rq.s.kms.Snapshot.VerifyBackup(rq.call, rq.streamedBody())
 	// The answer may come long after the request began.
 	_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(streamPatience))
 	if err != nil {
@@ -104,7 +104,7 @@ func verifySnapshot(rq *request) error {
 	return nil
 }
 
-func snapshotReport(r *kms.BackupReport) *wire.SnapshotReport {
+func snapshotReport(r *snapshot.BackupReport) *wire.SnapshotReport {
 	return &wire.SnapshotReport{
 		ClusterID: r.ClusterID, ClusterEpoch: r.ClusterEpoch, Generation: r.Generation, Index: r.Index, Term: r.Term, Time: r.Time.UTC(), Made: r.Made.UTC(), Node: r.Node, Software: r.Software,
 		Shares: r.Shares, Threshold: r.Threshold, ShareGeneration: r.ShareGeneration, SameShares: r.SameShares,

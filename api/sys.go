@@ -6,12 +6,12 @@ import (
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/sealing"
 )
 
 func initStatus(rq *request, _ *nothing) (bare[wire.InitStatus], error) {
-	rq.s.kms.Count("sys/init")
-	return bare[wire.InitStatus]{wire.InitStatus{Initialized: rq.s.kms.Initialized()}}, nil
+	rq.s.kms.Core.Count("sys/init")
+	return bare[wire.InitStatus]{wire.InitStatus{Initialized: rq.s.kms.Core.Replica.Initialized()}}, nil
 }
 
 func initCluster(rq *request, in *wire.InitRequest) (bare[*wire.InitResponse], error) {
@@ -19,23 +19,23 @@ func initCluster(rq *request, in *wire.InitRequest) (bare[*wire.InitResponse], e
 	if len(in.PGPKeys) > 0 || len(in.RecoveryPGPKeys) > 0 || in.RootTokenPGPKey != "" ||
 		in.StoredShares.Value != 0 {
 		err := refuse(http.StatusBadRequest, wire.Unsupported, "PGP keys and stored shares are not supported; shares come in clear, once")
-		rq.s.kms.Reject(rq.origin, nil, err)
+		rq.s.kms.Core.Reject(rq.origin, nil, err)
 		return none, err
 	}
 	client, release := ignoringHalfClose(rq.r, halfCloseWindow)
 	defer release()
 	ctx, cancel := rq.wrappingContext(client)
 	defer cancel()
-	asked := kms.InitRequest{Shares: int(in.SecretShares.Value), Threshold: int(in.SecretThreshold.Value)}
-	if recovery := (kms.InitRequest{Shares: int(in.RecoveryShares.Value), Threshold: int(in.RecoveryThreshold.Value), Recovery: true}); recovery.Shares != 0 || recovery.Threshold != 0 {
+	asked := sealing.InitRequest{Shares: int(in.SecretShares.Value), Threshold: int(in.SecretThreshold.Value)}
+	if recovery := (sealing.InitRequest{Shares: int(in.RecoveryShares.Value), Threshold: int(in.RecoveryThreshold.Value), Recovery: true}); recovery.Shares != 0 || recovery.Threshold != 0 {
 		if asked.Shares != 0 || asked.Threshold != 0 {
 			err := refuse(http.StatusBadRequest, wire.BadRequest, "give either secret_shares and secret_threshold, or recovery_shares and recovery_threshold")
-			rq.s.kms.Reject(rq.origin, nil, err)
+			rq.s.kms.Core.Reject(rq.origin, nil, err)
 			return none, err
 		}
 		asked = recovery
 	}
-	made, err := rq.s.kms.Init(ctx, rq.origin, asked)
+	made, err := rq.s.kms.Sealing.Init(ctx, rq.origin, asked)
 	if err != nil {
 		return none, err
 	}
@@ -56,12 +56,12 @@ func initCluster(rq *request, in *wire.InitRequest) (bare[*wire.InitResponse], e
 }
 
 func sealStatus(rq *request, _ *nothing) (bare[*wire.SealStatus], error) {
-	rq.s.kms.Count("sys/seal-status")
-	return rq.sealStatus(rq.s.kms.SealStatus()), nil
+	rq.s.kms.Core.Count("sys/seal-status")
+	return rq.sealStatus(rq.s.kms.Sealing.SealStatus()), nil
 }
 
-func (rq *request) sealStatus(st kms.SealStatus) bare[*wire.SealStatus] {
-	ttl, warning := rq.s.kms.SealTokens()
+func (rq *request) sealStatus(st sealing.SealStatus) bare[*wire.SealStatus] {
+	ttl, warning := rq.s.kms.Sealing.SealTokens()
 	return bare[*wire.SealStatus]{&wire.SealStatus{
 		Type: st.Type, Initialized: st.Initialized, Sealed: st.Sealed, T: st.Threshold, N: st.Shares, Progress: st.Progress,
 		Nonce: st.Nonce, Version: st.Version, BuildDate: rq.s.cfg.BuildDate, ClusterName: st.ClusterName, ClusterID: st.ClusterID,
@@ -73,18 +73,18 @@ func unseal(rq *request, in *wire.UnsealRequest) (bare[*wire.SealStatus], error)
 	var none bare[*wire.SealStatus]
 	if in.Migrate.Value {
 		err := refuse(http.StatusBadRequest, wire.Unsupported, "an unseal does not migrate the seal: give the shares without migrate, then call sys/migrate-seal")
-		rq.s.kms.Reject(rq.origin, nil, err)
+		rq.s.kms.Core.Reject(rq.origin, nil, err)
 		return none, err
 	}
 	if in.Reset.Value {
-		st, err := rq.s.kms.ResetUnseal(rq.origin, in.Nonce, in.Key.Reveal())
+		st, err := rq.s.kms.Sealing.ResetUnseal(rq.origin, in.Nonce, in.Key.Reveal())
 		if err != nil || in.Key.Reveal() == "" {
 			return rq.sealStatus(st), err
 		}
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
-	st, err := rq.s.kms.Unseal(ctx, rq.origin, savedtext.Secret(in.Key.Reveal()))
+	st, err := rq.s.kms.Sealing.Unseal(ctx, rq.origin, savedtext.Secret(in.Key.Reveal()))
 	if err != nil {
 		return none, err
 	}
@@ -92,20 +92,20 @@ func unseal(rq *request, in *wire.UnsealRequest) (bare[*wire.SealStatus], error)
 }
 
 func verifyShare(rq *request, in *wire.VerifyShareRequest) (*wire.VerifyShareData, error) {
-	info, err := rq.s.kms.VerifyShare(rq.origin, savedtext.Secret(in.Key.Reveal()))
+	info, err := rq.s.kms.Sealing.VerifyShare(rq.origin, savedtext.Secret(in.Key.Reveal()))
 	return &wire.VerifyShareData{Index: info.Index, Generation: uint64(info.Generation)}, err
 }
 
 func sealNode(rq *request, _ *nothing) (nothing, error) {
-	return nothing{}, rq.s.kms.Seal(rq.call)
+	return nothing{}, rq.s.kms.Sealing.Seal(rq.call)
 }
 
 // health answers with the status of the node's state, which each load balancer
 // may choose for itself: 200, 429 a node that serves and does not lead, 501 not
 // initialized, 503 sealed, not serving, or stopping.
 func health(rq *request, _ *nothing) (bare[*wire.Health], error) {
-	rq.s.kms.Count("sys/health")
-	h := rq.s.kms.Health()
+	rq.s.kms.Core.Count("sys/health")
+	h := rq.s.kms.Sys.Health()
 	q := rq.r.URL.Query()
 	status := func(name string, fallback int) int {
 		if n, err := strconv.Atoi(q.Get(name)); err == nil && n >= 200 && n <= 599 {
@@ -134,13 +134,13 @@ func health(rq *request, _ *nothing) (bare[*wire.Health], error) {
 		Initialized: h.Initialized, Sealed: h.Sealed, Standby: h.Standby, ServerTimeUTC: h.Now.Unix(), Version: h.Version, ClusterName: h.ClusterName, ClusterID: h.ClusterID,
 		Reason: wire.Code(h.Reason), Why: h.Why, FeatureLevel: h.Level,
 	}
-	out.SealTokenTTL, out.SealWarning = rq.s.kms.SealTokens()
+	out.SealTokenTTL, out.SealWarning = rq.s.kms.Sealing.SealTokens()
 	return bare[*wire.Health]{out}, nil
 }
 
 func leader(rq *request, _ *nothing) (bare[*wire.Leader], error) {
-	rq.s.kms.Count("sys/leader")
-	l := rq.s.kms.Leader()
+	rq.s.kms.Core.Count("sys/leader")
+	l := rq.s.kms.Sys.Leader()
 	return bare[*wire.Leader]{&wire.Leader{
 		HAEnabled: true, IsSelf: l.Self, ActiveTime: l.ActiveSince.UTC(), LeaderAddress: l.APIAddress,
 		LeaderClusterAddress: l.ClusterAddress, RaftCommittedIndex: l.Committed, RaftAppliedIndex: l.Applied,

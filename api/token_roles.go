@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/auth"
 )
 
 func createWithRole(rq *request, in *wire.TokenCreateRequest) (issued, error) {
@@ -15,11 +15,11 @@ func createWithRole(rq *request, in *wire.TokenCreateRequest) (issued, error) {
 
 func writeTokenRole(rq *request, in *wire.TokenRoleRequest) (nothing, error) {
 	if err := writable(in); err != nil {
-		rq.s.kms.Reject(rq.origin, rq.call, err)
+		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nothing{}, err
 	}
 	rq.warnOfOlderNames(in)
-	change := kms.TokenRoleChange{
+	change := auth.TokenRoleChange{
 		Allowed: in.AllowedPolicies, Disallowed: in.DisallowedPolicies,
 		AllowedGlobs: in.AllowedPoliciesGlob, DisallowedGlobs: in.DisallowedPoliciesGlob,
 		Orphan: given(in.Orphan.Set, in.Orphan.Value), Renewable: given(in.Renewable.Set, in.Renewable.Value),
@@ -33,7 +33,7 @@ func writeTokenRole(rq *request, in *wire.TokenRoleRequest) (nothing, error) {
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.WriteTokenRole(ctx, rq.call, rq.vars.get("role"), change)
+	return nothing{}, rq.s.kms.Auth.WriteTokenRole(ctx, rq.call, rq.vars.get("role"), change)
 }
 
 func given[T any](set bool, value T) *T {
@@ -71,7 +71,7 @@ func writable(in *wire.TokenRoleRequest) error {
 }
 
 func readTokenRole(rq *request, _ *nothing) (*wire.TokenRoleData, error) {
-	r, err := rq.s.kms.ReadTokenRole(rq.call, rq.vars.get("role"))
+	r, err := rq.s.kms.Auth.ReadTokenRole(rq.call, rq.vars.get("role"))
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +85,7 @@ func readTokenRole(rq *request, _ *nothing) (*wire.TokenRoleData, error) {
 }
 
 func listTokenRoles(rq *request, _ *nothing) (*wire.Keys, error) {
-	names, err := rq.s.kms.ListTokenRoles(rq.call)
+	names, err := rq.s.kms.Auth.ListTokenRoles(rq.call)
 	if err != nil {
 		return nil, err
 	}
@@ -95,11 +95,11 @@ func listTokenRoles(rq *request, _ *nothing) (*wire.Keys, error) {
 func deleteTokenRole(rq *request, _ *nothing) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.DeleteTokenRole(ctx, rq.call, rq.vars.get("role"))
+	return nothing{}, rq.s.kms.Auth.DeleteTokenRole(ctx, rq.call, rq.vars.get("role"))
 }
 
 func listAccessors(rq *request, _ *nothing) (*wire.Keys, error) {
-	accessors, err := rq.s.kms.ListAccessors(rq.call)
+	accessors, err := rq.s.kms.Auth.ListAccessors(rq.call)
 	if err != nil {
 		return nil, err
 	}

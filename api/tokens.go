@@ -6,6 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/auth"
 )
 
 func createToken(rq *request, in *wire.TokenCreateRequest) (issued, error) {
@@ -18,7 +19,7 @@ func createOrphan(rq *request, in *wire.TokenCreateRequest) (issued, error) {
 
 func (rq *request) create(in *wire.TokenCreateRequest, role string, orphan bool) (issued, error) {
 	if err := creatable(in); err != nil {
-		rq.s.kms.Reject(rq.origin, rq.call, err)
+		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return issued{}, err
 	}
 	ttl := in.TTL.Value
@@ -27,7 +28,7 @@ func (rq *request) create(in *wire.TokenCreateRequest, role string, orphan bool)
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
-	token, info, err := rq.s.kms.CreateToken(ctx, rq.call, kms.TokenRequest{
+	token, info, err := rq.s.kms.Auth.CreateToken(ctx, rq.call, auth.TokenRequest{
 		Policies: in.Policies, Meta: in.Meta, DisplayName: in.DisplayName, TTL: ttl, Period: in.Period.Value,
 		ExplicitMax: in.ExplicitMaxTTL.Value, Uses: in.NumUses.Value, NotRenewable: !in.Renewable.Or(true),
 		NoDefaultPolicy: in.NoDefaultPolicy.Value, Orphan: orphan || in.NoParent.Value, OrphanPath: orphan, Role: role,
@@ -56,7 +57,7 @@ func creatable(in *wire.TokenCreateRequest) error {
 	return nil
 }
 
-func authOf(t kms.TokenInfo, token string) *wire.Auth {
+func authOf(t auth.TokenInfo, token string) *wire.Auth {
 	meta := t.Meta
 	if meta == nil {
 		meta = map[string]string{}
@@ -69,11 +70,11 @@ func authOf(t kms.TokenInfo, token string) *wire.Auth {
 }
 
 func lookupSelf(rq *request, _ *nothing) (*wire.TokenData, error) {
-	return rq.lookup(kms.TokenRef{Self: true}, rq.token)
+	return rq.lookup(auth.TokenRef{Self: true}, rq.token)
 }
 
 func lookup(rq *request, in *wire.TokenRequest) (*wire.TokenData, error) {
-	return rq.lookup(kms.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, in.Token.Reveal())
+	return rq.lookup(auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, in.Token.Reveal())
 }
 
 func lookupAccessor(rq *request, in *wire.AccessorRequest) (*wire.TokenData, error) {
@@ -82,15 +83,15 @@ func lookupAccessor(rq *request, in *wire.AccessorRequest) (*wire.TokenData, err
 
 // byAccessor never falls back to another way of naming a token: an absent
 // accessor names none.
-func byAccessor(accessor string) kms.TokenRef {
+func byAccessor(accessor string) auth.TokenRef {
 	if accessor == "" {
 		accessor = " "
 	}
-	return kms.TokenRef{Accessor: accessor}
+	return auth.TokenRef{Accessor: accessor}
 }
 
-func (rq *request) lookup(ref kms.TokenRef, token string) (*wire.TokenData, error) {
-	t, err := rq.s.kms.LookupToken(rq.call, ref)
+func (rq *request) lookup(ref auth.TokenRef, token string) (*wire.TokenData, error) {
+	t, err := rq.s.kms.Auth.LookupToken(rq.call, ref)
 	if err != nil {
 		return nil, err
 	}
@@ -111,21 +112,21 @@ func (rq *request) lookup(ref kms.TokenRef, token string) (*wire.TokenData, erro
 }
 
 func renewSelf(rq *request, in *wire.RenewRequest) (issued, error) {
-	return rq.renew(kms.TokenRef{Self: true}, in, rq.token)
+	return rq.renew(auth.TokenRef{Self: true}, in, rq.token)
 }
 
 func renew(rq *request, in *wire.RenewRequest) (issued, error) {
-	return rq.renew(kms.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, in, in.Token.Reveal())
+	return rq.renew(auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, in, in.Token.Reveal())
 }
 
 func renewAccessor(rq *request, in *wire.RenewRequest) (issued, error) {
 	return rq.renew(byAccessor(in.Accessor), in, "")
 }
 
-func (rq *request) renew(ref kms.TokenRef, in *wire.RenewRequest, token string) (issued, error) {
+func (rq *request) renew(ref auth.TokenRef, in *wire.RenewRequest, token string) (issued, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	t, err := rq.s.kms.RenewToken(ctx, rq.call, ref, in.Increment.Value)
+	t, err := rq.s.kms.Auth.RenewToken(ctx, rq.call, ref, in.Increment.Value)
 	if err != nil {
 		return issued{}, err
 	}
@@ -133,11 +134,11 @@ func (rq *request) renew(ref kms.TokenRef, in *wire.RenewRequest, token string) 
 }
 
 func revokeSelf(rq *request, _ *nothing) (nothing, error) {
-	return rq.revoke(kms.TokenRef{Self: true}, false)
+	return rq.revoke(auth.TokenRef{Self: true}, false)
 }
 
 func revoke(rq *request, in *wire.TokenRequest) (nothing, error) {
-	return rq.revoke(kms.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, false)
+	return rq.revoke(auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, false)
 }
 
 func revokeAccessor(rq *request, in *wire.AccessorRequest) (nothing, error) {
@@ -145,12 +146,12 @@ func revokeAccessor(rq *request, in *wire.AccessorRequest) (nothing, error) {
 }
 
 func revokeOrphan(rq *request, in *wire.TokenRequest) (nothing, error) {
-	return rq.revoke(kms.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, true)
+	return rq.revoke(auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, true)
 }
 
-func (rq *request) revoke(ref kms.TokenRef, orphan bool) (nothing, error) {
+func (rq *request) revoke(ref auth.TokenRef, orphan bool) (nothing, error) {
 	ref.Token = kms.TokenFrom(credentialToRevoke(ref.Token.Reveal()))
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.RevokeToken(ctx, rq.call, ref, orphan)
+	return nothing{}, rq.s.kms.Auth.RevokeToken(ctx, rq.call, ref, orphan)
 }

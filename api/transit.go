@@ -5,21 +5,21 @@ import (
 	"net/http"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
-func (rq *request) key() kms.KeyRef {
-	return kms.KeyRef{Mount: rq.vars.get("mount"), Name: rq.vars.get("name")}
+func (rq *request) key() transit.KeyRef {
+	return transit.KeyRef{Mount: rq.vars.get("mount"), Name: rq.vars.get("name")}
 }
 
-func fieldOf(b wire.Bytes) kms.Field {
+func fieldOf(b wire.Bytes) transit.Field {
 	raw, err := b.Value()
-	return kms.Field{Bytes: raw, Set: b.IsSet(), Err: err}
+	return transit.Field{Bytes: raw, Set: b.IsSet(), Err: err}
 }
 
 // options are those of the body.
-func (rq *request) options(o *wire.SignOptions) kms.SignOptions {
-	return kms.SignOptions{
+func (rq *request) options(o *wire.SignOptions) transit.SignOptions {
+	return transit.SignOptions{
 		Hash: rq.hash(o.HashAlgorithm, o.Algorithm), Prehashed: o.Prehashed.Value, Padding: o.SignatureAlgorithm,
 		Marshaling: o.MarshalingAlgorithm, Salt: o.SaltLength.Value,
 	}
@@ -35,18 +35,18 @@ func itemError(err error) wire.ItemError {
 }
 
 func sign(rq *request, in *wire.SignRequest) (any, error) {
-	items := make([]kms.Item, 0, max(1, len(in.BatchInput)))
+	items := make([]transit.Item, 0, max(1, len(in.BatchInput)))
 	batch := in.BatchInput != nil
 	for i := range in.BatchInput {
 		it := &in.BatchInput[i]
-		items = append(items, kms.Item{Input: fieldOf(it.Input), Context: fieldOf(it.Context), Version: versionOf(it.KeyVersion, in.KeyVersion)})
+		items = append(items, transit.Item{Input: fieldOf(it.Input), Context: fieldOf(it.Context), Version: versionOf(it.KeyVersion, in.KeyVersion)})
 	}
 	if !batch {
-		items = append(items, kms.Item{Input: fieldOf(in.Input), Context: fieldOf(in.Context), Version: in.KeyVersion.Value})
+		items = append(items, transit.Item{Input: fieldOf(in.Input), Context: fieldOf(in.Context), Version: in.KeyVersion.Value})
 	} else {
 		rq.besideBatch(sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)})
 	}
-	results, err := rq.s.kms.Sign(rq.call, rq.key(), rq.options(&in.SignOptions), items, batch)
+	results, err := rq.s.kms.Transit.Sign(rq.call, rq.key(), rq.options(&in.SignOptions), items, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -57,10 +57,10 @@ func sign(rq *request, in *wire.SignRequest) (any, error) {
 }
 
 func verify(rq *request, in *wire.VerifyRequest) (any, error) {
-	item := func(input, context wire.Bytes, signature, hmac, cmac string) kms.Item {
-		return kms.Item{Input: fieldOf(input), Context: fieldOf(context), Signature: signature, HMAC: hmac, CMAC: cmac != ""}
+	item := func(input, context wire.Bytes, signature, hmac, cmac string) transit.Item {
+		return transit.Item{Input: fieldOf(input), Context: fieldOf(context), Signature: signature, HMAC: hmac, CMAC: cmac != ""}
 	}
-	items, batch := make([]kms.Item, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
+	items, batch := make([]transit.Item, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
 	for i := range in.BatchInput {
 		b := &in.BatchInput[i]
 		items = append(items, item(b.Input, b.Context, b.Signature, b.HMAC, b.CMAC))
@@ -70,7 +70,7 @@ func verify(rq *request, in *wire.VerifyRequest) (any, error) {
 	} else {
 		rq.besideBatch(sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)}, sent{"signature", in.Signature != ""}, sent{"hmac", in.HMAC != ""}, sent{"cmac", in.CMAC != ""})
 	}
-	results, err := rq.s.kms.Verify(rq.call, rq.key(), rq.options(&in.SignOptions), items, batch)
+	results, err := rq.s.kms.Transit.Verify(rq.call, rq.key(), rq.options(&in.SignOptions), items, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -81,10 +81,10 @@ func verify(rq *request, in *wire.VerifyRequest) (any, error) {
 }
 
 func encrypt(rq *request, in *wire.EncryptRequest) (any, error) {
-	item := func(plain, aad, context, nonce wire.Bytes, version int64) kms.Item {
-		return kms.Item{Input: fieldOf(plain), AAD: fieldOf(aad), Context: fieldOf(context), Nonce: fieldOf(nonce), Version: version}
+	item := func(plain, aad, context, nonce wire.Bytes, version int64) transit.Item {
+		return transit.Item{Input: fieldOf(plain), AAD: fieldOf(aad), Context: fieldOf(context), Nonce: fieldOf(nonce), Version: version}
 	}
-	items, batch := make([]kms.Item, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
+	items, batch := make([]transit.Item, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
 	for i := range in.BatchInput {
 		b := &in.BatchInput[i]
 		items = append(items, item(b.Plaintext, b.AssociatedData, b.Context, b.Nonce, versionOf(b.KeyVersion, in.KeyVersion)))
@@ -94,7 +94,7 @@ func encrypt(rq *request, in *wire.EncryptRequest) (any, error) {
 	} else {
 		rq.besideBatch(sent{"plaintext", filled(in.Plaintext)}, sent{"associated_data", filled(in.AssociatedData)}, sent{"context", filled(in.Context)}, sent{"nonce", filled(in.Nonce)})
 	}
-	results, err := rq.s.kms.Encrypt(rq.call, rq.key(), items, batch)
+	results, err := rq.s.kms.Transit.Encrypt(rq.call, rq.key(), items, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -107,10 +107,10 @@ func encrypt(rq *request, in *wire.EncryptRequest) (any, error) {
 }
 
 func decrypt(rq *request, in *wire.DecryptRequest) (any, error) {
-	item := func(ciphertext string, aad, context, nonce wire.Bytes) kms.Item {
-		return kms.Item{Ciphertext: ciphertext, AAD: fieldOf(aad), Context: fieldOf(context), Nonce: fieldOf(nonce)}
+	item := func(ciphertext string, aad, context, nonce wire.Bytes) transit.Item {
+		return transit.Item{Ciphertext: ciphertext, AAD: fieldOf(aad), Context: fieldOf(context), Nonce: fieldOf(nonce)}
 	}
-	items, batch := make([]kms.Item, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
+	items, batch := make([]transit.Item, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
 	for i := range in.BatchInput {
 		b := &in.BatchInput[i]
 		items = append(items, item(b.Ciphertext, b.AssociatedData, b.Context, b.Nonce))
@@ -120,7 +120,7 @@ func decrypt(rq *request, in *wire.DecryptRequest) (any, error) {
 	} else {
 		rq.besideBatch(sent{"ciphertext", in.Ciphertext != ""}, sent{"associated_data", filled(in.AssociatedData)}, sent{"context", filled(in.Context)}, sent{"nonce", filled(in.Nonce)})
 	}
-	results, err := rq.s.kms.Decrypt(rq.call, rq.key(), items, batch)
+	results, err := rq.s.kms.Transit.Decrypt(rq.call, rq.key(), items, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func decrypt(rq *request, in *wire.DecryptRequest) (any, error) {
 
 // partial gives the answer to a batch its status when an item failed: what the caller asked
 // for, or else. When all failed, only rewrap asks.
-func (rq *request) partial(results []kms.Result, asked wire.Int, otherwise int) {
+func (rq *request) partial(results []transit.Result, asked wire.Int, otherwise int) {
 	failed := 0
 	for _, r := range results {
 		if r.Err != nil {

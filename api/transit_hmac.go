@@ -2,21 +2,21 @@ package api
 
 import (
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 func hmac(rq *request, in *wire.HMACRequest) (any, error) {
-	items, batch := make([]kms.Item, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
+	items, batch := make([]transit.Item, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
 	for i := range in.BatchInput {
 		b := &in.BatchInput[i]
-		items = append(items, kms.Item{Input: fieldOf(b.Input), Context: fieldOf(b.Context), Version: versionOf(b.KeyVersion, in.KeyVersion)})
+		items = append(items, transit.Item{Input: fieldOf(b.Input), Context: fieldOf(b.Context), Version: versionOf(b.KeyVersion, in.KeyVersion)})
 	}
 	if !batch {
-		items = append(items, kms.Item{Input: fieldOf(in.Input), Context: fieldOf(in.Context), Version: in.KeyVersion.Value})
+		items = append(items, transit.Item{Input: fieldOf(in.Input), Context: fieldOf(in.Context), Version: in.KeyVersion.Value})
 	} else {
 		rq.besideBatch(sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)})
 	}
-	results, err := rq.s.kms.HMAC(rq.call, rq.key(), rq.hash(in.HashAlgorithm, in.Algorithm), items, batch)
+	results, err := rq.s.kms.Transit.HMAC(rq.call, rq.key(), rq.hash(in.HashAlgorithm, in.Algorithm), items, batch)
 	if err != nil {
 		return nil, err
 	}

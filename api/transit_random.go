@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // defaultRandom is how many bytes random makes when no number is given.
@@ -19,7 +19,7 @@ func random(rq *request, in *wire.RandomRequest) (any, error) {
 	if source == "" {
 		source = in.Source
 	}
-	item := kms.Item{Count: countOf(in.Bytes), Format: in.Format}
+	item := transit.Item{Count: countOf(in.Bytes), Format: in.Format}
 	if count != "" {
 		n, err := strconv.ParseInt(count, 10, 64)
 		if err != nil {
@@ -27,9 +27,9 @@ func random(rq *request, in *wire.RandomRequest) (any, error) {
 		}
 		item.Count = n
 	}
-	items, batch := []kms.Item{item}, in.BatchInput != nil
+	items, batch := []transit.Item{item}, in.BatchInput != nil
 	if batch {
-		items = make([]kms.Item, len(in.BatchInput))
+		items = make([]transit.Item, len(in.BatchInput))
 		for i := range in.BatchInput {
 			b := &in.BatchInput[i]
 			items[i] = item
@@ -43,12 +43,12 @@ func random(rq *request, in *wire.RandomRequest) (any, error) {
 	}
 	// Few bytes ask for many: their memory is booked before they are made.
 	for i := range items {
-		if err := rq.book(4 * min(max(items[i].Count, 0), kms.MaxRandom)); err != nil {
-			rq.s.kms.Reject(rq.origin, rq.call, err)
+		if err := rq.book(4 * min(max(items[i].Count, 0), transit.MaxRandom)); err != nil {
+			rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 			return nil, err
 		}
 	}
-	results, err := rq.s.kms.Random(rq.call, rq.vars.get("mount"), source, items, batch)
+	results, err := rq.s.kms.Transit.Random(rq.call, rq.vars.get("mount"), source, items, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -67,16 +67,16 @@ func countOf(n wire.Int) int64 {
 }
 
 func hash(rq *request, in *wire.HashRequest) (any, error) {
-	items, batch := make([]kms.Item, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
+	items, batch := make([]transit.Item, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
 	for i := range in.BatchInput {
-		items = append(items, kms.Item{Input: fieldOf(in.BatchInput[i].Input)})
+		items = append(items, transit.Item{Input: fieldOf(in.BatchInput[i].Input)})
 	}
 	if !batch {
-		items = append(items, kms.Item{Input: fieldOf(in.Input)})
+		items = append(items, transit.Item{Input: fieldOf(in.Input)})
 	} else {
 		rq.besideBatch(sent{"input", filled(in.Input)})
 	}
-	results, err := rq.s.kms.Hash(rq.call, rq.vars.get("mount"), rq.hash(in.Algorithm, ""), in.Format, items, batch)
+	results, err := rq.s.kms.Transit.Hash(rq.call, rq.vars.get("mount"), rq.hash(in.Algorithm, ""), in.Format, items, batch)
 	if err != nil {
 		return nil, err
 	}

@@ -4,14 +4,14 @@ import (
 	"net/http"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 func rewrap(rq *request, in *wire.RewrapRequest) (any, error) {
-	item := func(ciphertext string, aad, context, nonce wire.Bytes, version int64) kms.Item {
-		return kms.Item{Ciphertext: ciphertext, AAD: fieldOf(aad), Context: fieldOf(context), Nonce: fieldOf(nonce), Version: version}
+	item := func(ciphertext string, aad, context, nonce wire.Bytes, version int64) transit.Item {
+		return transit.Item{Ciphertext: ciphertext, AAD: fieldOf(aad), Context: fieldOf(context), Nonce: fieldOf(nonce), Version: version}
 	}
-	items, batch := make([]kms.Item, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
+	items, batch := make([]transit.Item, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
 	for i := range in.BatchInput {
 		b := &in.BatchInput[i]
 		items = append(items, item(b.Ciphertext, b.AssociatedData, b.Context, b.Nonce, versionOf(b.KeyVersion, in.KeyVersion)))
@@ -21,7 +21,7 @@ func rewrap(rq *request, in *wire.RewrapRequest) (any, error) {
 	} else {
 		rq.besideBatch(sent{"ciphertext", in.Ciphertext != ""}, sent{"associated_data", filled(in.AssociatedData)}, sent{"context", filled(in.Context)}, sent{"nonce", filled(in.Nonce)})
 	}
-	results, err := rq.s.kms.Rewrap(rq.call, rq.key(), items, batch)
+	results, err := rq.s.kms.Transit.Rewrap(rq.call, rq.key(), items, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -42,9 +42,9 @@ func dataKeyWrapped(rq *request, in *wire.DataKeyRequest) (any, error) {
 }
 
 func dataKey(rq *request, in *wire.DataKeyRequest, plaintext bool) (any, error) {
-	r, err := rq.s.kms.DataKey(rq.call, rq.key(), kms.DataKeyRequest{
+	r, err := rq.s.kms.Transit.DataKey(rq.call, rq.key(), transit.DataKeyRequest{
 		Bits: in.Bits.Value, Plaintext: plaintext,
-		Item: kms.Item{AAD: fieldOf(in.AssociatedData), Context: fieldOf(in.Context), Nonce: fieldOf(in.Nonce), Version: in.KeyVersion.Value},
+		Item: transit.Item{AAD: fieldOf(in.AssociatedData), Context: fieldOf(in.Context), Nonce: fieldOf(in.Nonce), Version: in.KeyVersion.Value},
 	})
 	if err != nil {
 		return nil, err

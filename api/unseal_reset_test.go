@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -27,7 +28,7 @@ func TestAResetOfTheUnsealNeedsProof(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = service.Close() })
-	made, err := service.Init(context.Background(), kms.Origin{}, kms.InitRequest{Shares: 4, Threshold: 3})
+	made, err := service.Sealing.Init(context.Background(), kms.Origin{}, sealing.InitRequest{Shares: 4, Threshold: 3})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +51,7 @@ func TestAResetOfTheUnsealNeedsProof(t *testing.T) {
 	want := func(what, remote, body string, status, progress int) (nonce string) {
 		t.Helper()
 		got, seal := send(remote, body)
-		if now := service.SealStatus().Progress; got != status || now != progress {
+		if now := service.Sealing.SealStatus().Progress; got != status || now != progress {
 			t.Errorf("%s: %d with progress %d, want %d with %d", what, got, now, status, progress)
 		}
 		return seal.Nonce
@@ -70,7 +71,7 @@ func TestAResetOfTheUnsealNeedsProof(t *testing.T) {
 			want("somebody's reset", other, `{"reset":true}`, 403, progress)
 		}
 	}
-	if service.Sealed() {
+	if service.Sealing.Sealed() {
 		t.Error("the node is sealed after all shares")
 	}
 }

@@ -1,4 +1,4 @@
-package kms
+package kms_test
 
 import (
 	"testing"
@@ -6,13 +6,18 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/internal/config"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/raftstore"
 )
 
 // BenchmarkAuthenticate is what every request pays for its token: the MAC, the
 // hash, the lookup and the compiled policies.
 func BenchmarkAuthenticate(b *testing.B) {
-	s, err := Open(Config{
+	s, err := kms.Open(config.Config{
 		Store:  raftstore.Options{Dir: b.TempDir(), Dev: true},
 		Audit:  audit.Options{Dir: b.TempDir(), Durability: audit.DurabilityOS},
 		Logger: hclog.NewNullLogger(), Version: "0.0.0-test",
@@ -21,32 +26,32 @@ func BenchmarkAuthenticate(b *testing.B) {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() { _ = s.Close() })
-	made, err := s.Init(b.Context(), Origin{}, InitRequest{Shares: 1, Threshold: 1})
+	made, err := s.Sealing.Init(b.Context(), node.Origin{}, sealing.InitRequest{Shares: 1, Threshold: 1})
 	if err == nil {
-		_, err = s.Unseal(b.Context(), Origin{}, made.Shares[0].Hex())
+		_, err = s.Sealing.Unseal(b.Context(), node.Origin{}, made.Shares[0].Hex())
 	}
 	if err != nil {
 		b.Fatal(err)
 	}
-	begin := func() *Call {
-		c, err := s.Begin(Origin{RequestID: "bench", Method: "POST", Path: "auth/token/create", Remote: "127.0.0.1"})
+	begin := func() *node.Call {
+		c, err := s.Core.Begin(node.Origin{RequestID: "bench", Method: "POST", Path: "auth/token/create", Remote: "127.0.0.1"})
 		if err != nil {
 			b.Fatal(err)
 		}
 		return c
 	}
 	c := begin()
-	if err := s.Authenticate(c, made.RootToken.Reveal()); err != nil {
+	if err := s.Core.Authenticate(c, made.RootToken.Reveal()); err != nil {
 		b.Fatal(err)
 	}
-	token, _, err := s.CreateToken(b.Context(), c, TokenRequest{Policies: []string{"default"}})
+	token, _, err := s.Auth.CreateToken(b.Context(), c, auth.TokenRequest{Policies: []string{"default"}})
 	if err != nil {
 		b.Fatal(err)
 	}
 	text := token.Reveal()
 	b.ReportAllocs()
 	for b.Loop() {
-		if err := s.Authenticate(begin(), text); err != nil {
+		if err := s.Core.Authenticate(begin(), text); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -7,7 +7,7 @@
 // The invariant it keeps: no verb has an effect, and no result leaves, unless
 // policy allowed it and its audit record is durable; and whatever the caller is
 // told to be done is done, committed and durable. What is not known is said to
-// be not known (ErrOutcomeUnknown).
+// be not known (errs.OutcomeUnknown).
 //
 // Each unsealed node of a cluster serves by itself, under a lease, and has the leader
 // commit what it decided to write (cluster_forward.go). What it does not know it may

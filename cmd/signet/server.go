@@ -123,7 +123,7 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 	served := make(chan error, 1)
 	go func() { served <- web.Serve(listener) }()
 
-	_, err = fmt.Fprintf(stdout, "signet ready addr=%s sealed=%t\n", cfg.url(listener.Addr()), service.SealStatus().Sealed)
+	_, err = fmt.Fprintf(stdout, "signet ready addr=%s sealed=%t\n", cfg.url(listener.Addr()), service.Sealing.SealStatus().Sealed)
 	if err != nil && !errors.Is(err, syscall.EPIPE) { // EPIPE: nobody waits for the line
 		return fmt.Errorf("could not print that the node is ready: %w", err)
 	}
@@ -143,7 +143,7 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 func waitAndStop(ctx context.Context, logger hclog.Logger, service *kms.Service, server *api.Server, web *http.Server, served <-chan error) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	fatal := service.Fatal()
+	fatal := service.Core.Fatal()
 	select {
 	case <-ctx.Done():
 		tellManager(logger, "STOPPING=1")

@@ -24,6 +24,7 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/members"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/wrap"
@@ -196,7 +197,7 @@ func (c *serverConfig) checkCluster() error {
 	var found []error
 	if strings.HasPrefix(c.ClusterAddr, "http://") {
 		found = append(found, wrong("cluster_addr", "the cluster port speaks TLS alone: write https://"))
-	} else if err := raftstore.CheckAddress(c.clusterPort()); err != nil && kms.CheckAPIAddress(c.ClusterAddr) == nil {
+	} else if err := raftstore.CheckAddress(c.clusterPort()); err != nil && members.CheckAPIAddress(c.ClusterAddr) == nil {
 		found = append(found, wrong("cluster_addr", "%w", err))
 	}
 	for _, at := range joins {
@@ -219,7 +220,7 @@ func (c *serverConfig) clusterPort() string {
 
 // checkURL refuses an address that others could not use to reach this node.
 func checkURL(field, text string) error {
-	if kms.CheckAPIAddress(text) != nil {
+	if members.CheckAPIAddress(text) != nil {
 		return wrong(field, "want a URL of scheme, host and port, such as https://10.0.0.1:8200") // what it is may hold a password
 	}
 	return nil

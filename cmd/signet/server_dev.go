@@ -16,6 +16,7 @@ import (
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/sealing"
 )
 
 // A development node's data directory holds its one share in clear and a marker,
@@ -78,18 +79,18 @@ func (c *serverConfig) openDev(ctx context.Context, service *kms.Service, logger
 	}
 	o := kms.Origin{Method: "DEV", Path: "sys/init", Remote: "local"}
 	file := filepath.Join(c.DataDir, devShareFile)
-	if service.Initialized() {
+	if service.Core.Replica.Initialized() {
 		share, err := os.ReadFile(file)
 		if err != nil {
 			return kms.Token{}, fmt.Errorf("the share of this development node is gone, and its data with it: %w", err)
 		}
-		_, err = service.Unseal(ctx, o, strings.TrimSpace(string(share)))
+		_, err = service.Sealing.Unseal(ctx, o, strings.TrimSpace(string(share)))
 		if err == nil && c.rootToken != "" && !acceptsToken(service, o, c.rootToken) {
 			logger.Warn("--dev-root-token is ignored: the data directory keeps the root token of its first start; use that token, or an empty directory", "data_dir", c.DataDir)
 		}
 		return kms.Token{}, err
 	}
-	made, err := service.Init(ctx, o, kms.InitRequest{Shares: 1, Threshold: 1, RootToken: c.rootToken})
+	made, err := service.Sealing.Init(ctx, o, sealing.InitRequest{Shares: 1, Threshold: 1, RootToken: c.rootToken})
 	if err != nil {
 		return kms.Token{}, err
 	}
@@ -99,7 +100,7 @@ func (c *serverConfig) openDev(ctx context.Context, service *kms.Service, logger
 			return kms.Token{}, err
 		}
 	}
-	if _, err := service.Unseal(ctx, o, share); err != nil {
+	if _, err := service.Sealing.Unseal(ctx, o, share); err != nil {
 		return kms.Token{}, err
 	}
 	return made.RootToken, nil
@@ -107,8 +108,8 @@ func (c *serverConfig) openDev(ctx context.Context, service *kms.Service, logger
 
 // acceptsToken reports whether token is valid on this node.
 func acceptsToken(service *kms.Service, o kms.Origin, token string) bool {
-	call, err := service.Begin(o)
-	return err == nil && service.Identify(call, token) == nil
+	call, err := service.Core.Begin(o)
+	return err == nil && service.Core.Identify(call, token) == nil
 }
 
 // printDev tells whoever tries things out how to go on.

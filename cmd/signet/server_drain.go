@@ -54,9 +54,9 @@ func drain(logger hclog.Logger, service *kms.Service, server *api.Server, web *h
 
 // finishRequests transfers leadership and waits for the requests under way, until ctx ends.
 func finishRequests(ctx context.Context, logger hclog.Logger, service *kms.Service, web *http.Server) {
-	if service.HasPeers() {
+	if service.Core.Replica.HasPeers() {
 		left := time.After(parting)
-		service.StepDown(ctx)
+		service.Members.StepDown(ctx)
 		select {
 		case <-left:
 		case <-ctx.Done():

@@ -16,6 +16,8 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/members"
 )
 
 // raftConfig is the raft block: whom to join at the start.
@@ -31,10 +33,10 @@ type retryJoinConfig struct {
 }
 
 // admit asks a node of a cluster, over its API, to admit this one.
-func admit(ctx context.Context, address, caCert string, req *kms.AdmitRequest) (*kms.AdmitResponse, error) {
+func admit(ctx context.Context, address, caCert string, req *members.AdmitRequest) (*members.AdmitResponse, error) {
 	c, err := client.New(client.Config{Addresses: []string{address}, CACertPEM: []byte(caCert)})
 	if err != nil {
-		return nil, fmt.Errorf("%w: leader_api_addr: %w", kms.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: leader_api_addr: %w", errs.BadRequest, err)
 	}
 	defer c.Close()
 	out, err := c.Raft().Admit(ctx, wire.AdmitRequest{
@@ -43,19 +45,19 @@ func admit(ctx context.Context, address, caCert string, req *kms.AdmitRequest) (
 	var refused *client.Error
 	switch {
 	case err == nil:
-		return &kms.AdmitResponse{Certificate: out.Certificate, Roster: out.Roster, Proof: out.Proof}, nil
+		return &members.AdmitResponse{Certificate: out.Certificate, Roster: out.Roster, Proof: out.Proof}, nil
 	case errors.As(err, &refused) && refused.Code == wire.InvalidCredentials:
-		return nil, kms.Rephrase(kms.ErrInvalidCredentials, strings.Join(refused.Errors, "; "))
+		return nil, errs.Rephrase(errs.InvalidCredentials, strings.Join(refused.Errors, "; "))
 	case errors.As(err, &refused) && refused.Code == wire.ClusterLevel:
-		return nil, kms.Rephrase(kms.ErrClusterLevel, strings.Join(refused.Errors, "; "))
+		return nil, errs.Rephrase(errs.ClusterLevel, strings.Join(refused.Errors, "; "))
 	case errors.As(err, &refused) && refused.Code == wire.BadRequest:
-		return nil, kms.Rephrase(kms.ErrBadRequest, strings.Join(refused.Errors, "; "))
+		return nil, errs.Rephrase(errs.BadRequest, strings.Join(refused.Errors, "; "))
 	case errors.As(err, &refused) && refused.Code == wire.NotInitialized:
-		return nil, kms.Rephrase(kms.ErrNotAdmitted, address+" is in no cluster itself, or is this node: name a node that is in the cluster")
+		return nil, errs.Rephrase(errs.NotAdmitted, address+" is in no cluster itself, or is this node: name a node that is in the cluster")
 	case errors.As(err, &refused):
-		return nil, kms.Rephrase(kms.ErrNotAdmitted, fmt.Sprintf("%s does not admit this node: %s", address, strings.Join(refused.Errors, "; ")))
+		return nil, errs.Rephrase(errs.NotAdmitted, fmt.Sprintf("%s does not admit this node: %s", address, strings.Join(refused.Errors, "; ")))
 	}
-	return nil, kms.Rephrase(kms.ErrNotAdmitted, fmt.Sprintf("this node cannot ask %s to admit it: %v", address, err))
+	return nil, errs.Rephrase(errs.NotAdmitted, fmt.Sprintf("this node cannot ask %s to admit it: %v", address, err))
 }
 
 // admitter is how this node joins a cluster; a development node joins none.
@@ -68,13 +70,13 @@ func (c *serverConfig) admitter() api.Admitter {
 	}
 	// Anybody may ask a node without data to join. Where the configuration says through
 	// whom, it calls nobody else.
-	return func(ctx context.Context, address, caCert string, req *kms.AdmitRequest) (*kms.AdmitResponse, error) {
+	return func(ctx context.Context, address, caCert string, req *members.AdmitRequest) (*members.AdmitResponse, error) {
 		for _, at := range c.Raft.RetryJoin {
 			if strings.EqualFold(strings.TrimRight(at.LeaderAPIAddr, "/"), strings.TrimRight(address, "/")) {
 				return admit(ctx, address, caCert, req)
 			}
 		}
-		return nil, kms.Rephrase(kms.ErrBadRequest, "the configuration of this node has retry_join, and it joins only through an address that is named there")
+		return nil, errs.Rephrase(errs.BadRequest, "the configuration of this node has retry_join, and it joins only through an address that is named there")
 	}
 }
 
@@ -84,18 +86,18 @@ const joinAgain = 2 * time.Second
 // address after the other until one admits it, the node has data by other means, or
 // ctx ends.
 func (c *serverConfig) keepJoining(ctx context.Context, service *kms.Service, logger hclog.Logger) {
-	if c.Raft == nil || len(c.Raft.RetryJoin) == 0 || service.Initialized() {
+	if c.Raft == nil || len(c.Raft.RetryJoin) == 0 || service.Core.Replica.Initialized() {
 		return
 	}
 	last := ""
-	for ctx.Err() == nil && !service.Initialized() {
+	for ctx.Err() == nil && !service.Core.Replica.Initialized() {
 		for _, at := range c.Raft.RetryJoin {
 			err := joinAt(ctx, service, at)
 			if err == nil {
 				logger.Info("joined the cluster", "through", at.LeaderAPIAddr)
 				return
 			}
-			service.NotAdmitted(err)
+			service.Core.Replica.NotAdmitted(err)
 			if text := err.Error(); text != last && ctx.Err() == nil {
 				last = text
 				logger.Warn("could not join the cluster, trying again", "through", at.LeaderAPIAddr, "error", err)
@@ -121,7 +123,7 @@ func joinAt(ctx context.Context, service *kms.Service, at retryJoinConfig) error
 	}
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	return service.Join(ctx, kms.Origin{Method: "START", Path: "sys/storage/raft/join"}, token, func(ctx context.Context, req *kms.AdmitRequest) (*kms.AdmitResponse, error) {
+	return service.Members.Join(ctx, kms.Origin{Method: "START", Path: "sys/storage/raft/join"}, token, func(ctx context.Context, req *members.AdmitRequest) (*members.AdmitResponse, error) {
 		return admit(ctx, at.LeaderAPIAddr, string(caCert), req)
 	})
 }

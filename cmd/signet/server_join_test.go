@@ -9,7 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/members"
 )
 
 // A node whose configuration says through whom it joins calls nobody else, whoever asks.
@@ -25,10 +26,10 @@ func TestANodeJoinsThroughTheConfiguredAddressesAlone(t *testing.T) {
 	}
 	configured, other := server(), server()
 	c := &serverConfig{Raft: &raftConfig{RetryJoin: []retryJoinConfig{{LeaderAPIAddr: configured + "/"}}}}
-	if _, err := c.admitter()(t.Context(), other, "", &kms.AdmitRequest{}); !errors.Is(err, kms.ErrBadRequest) || called.Load() != 0 {
+	if _, err := c.admitter()(t.Context(), other, "", &members.AdmitRequest{}); !errors.Is(err, errs.BadRequest) || called.Load() != 0 {
 		t.Errorf("another address: %v, called %d times", err, called.Load())
 	}
-	if _, err := c.admitter()(t.Context(), configured, "", &kms.AdmitRequest{}); err == nil || called.Load() == 0 {
+	if _, err := c.admitter()(t.Context(), configured, "", &members.AdmitRequest{}); err == nil || called.Load() == 0 {
 		t.Errorf("the configured address: %v, called %d times", err, called.Load())
 	}
 }

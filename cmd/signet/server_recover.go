@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/members"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -59,7 +59,7 @@ is started. Try everything else first.`,
 		if err := cfg.asOwner(cmd.CommandPath()); err != nil {
 			return err
 		}
-		r, err := kms.OpenRecovery(cfg.serviceConfig(hclog.NewNullLogger()))
+		r, err := members.OpenRecovery(cfg.serviceConfig(hclog.NewNullLogger()))
 		switch {
 		case errors.Is(err, raftstore.ErrLocked):
 			return &advice{err, []string{"the node still runs: stop it first"}}
@@ -88,7 +88,7 @@ type recoveredServer struct {
 	Voter   bool   `json:"voter"`
 }
 
-func (c *cli) recover(r *kms.Recovery, preview bool) error {
+func (c *cli) recover(r *members.Recovery, preview bool) error {
 	found := r.Survivor()
 	out := describeSurvivor(found, found.Servers, found.Roster)
 	if preview {

@@ -35,7 +35,7 @@ func (c *serverConfig) reloadOnHangup(hangups <-chan os.Signal, logger hclog.Log
 			case <-done:
 				return
 			}
-			service.RotateAuditLogOnSignal()
+			service.Sys.RotateAuditLogOnSignal()
 			if !c.dev {
 				c.reload(logger)
 			}

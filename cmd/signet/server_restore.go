@@ -18,7 +18,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/snapshot"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -47,7 +47,7 @@ func (f *emptyRestore) run(ctx context.Context, cmd *cobra.Command, c *cli, path
 		return err
 	}
 	defer func() { _ = file.Close() }() // read only
-	r, err := kms.NewResurrection(cfg.serviceConfig(hclog.NewNullLogger()), file, c.progress())
+	r, err := snapshot.NewDisasterRestore(cfg.serviceConfig(hclog.NewNullLogger()), file, c.progress())
 	if err != nil {
 		return fmt.Errorf("%s: %w", printable(path), err)
 	}
@@ -82,7 +82,7 @@ func (c *serverConfig) emptyDataDir() error {
 	return nil
 }
 
-func (f *emptyRestore) readTombstones(r *kms.Resurrection, out *revivalReport) error {
+func (f *emptyRestore) readTombstones(r *snapshot.DisasterRestore, out *revivalReport) error {
 	if f.tombstones == "" {
 		return nil
 	}
@@ -103,7 +103,7 @@ func (f *emptyRestore) readTombstones(r *kms.Resurrection, out *revivalReport) e
 }
 
 // resurrect opens the backup, says what would change, and changes it.
-func (c *cli) resurrect(ctx context.Context, r *kms.Resurrection, f *emptyRestore, out *revivalReport) error {
+func (c *cli) resurrect(ctx context.Context, r *snapshot.DisasterRestore, f *emptyRestore, out *revivalReport) error {
 	if err := c.openBackup(ctx, r, f.dryRun, out); err != nil {
 		return err
 	}
@@ -145,7 +145,7 @@ func (c *cli) resurrect(ctx context.Context, r *kms.Resurrection, f *emptyRestor
 
 // openBackup opens it with the seals of the configuration, or with shares. A dry run
 // goes on without.
-func (c *cli) openBackup(ctx context.Context, r *kms.Resurrection, dryRun bool, out *revivalReport) error {
+func (c *cli) openBackup(ctx context.Context, r *snapshot.DisasterRestore, dryRun bool, out *revivalReport) error {
 	if r.Unattended() {
 		err := r.Unwrap(ctx)
 		if err == nil {
@@ -196,7 +196,7 @@ func (c *cli) shares(ctx context.Context) func() (client.Secret, error) {
 	}
 }
 
-func describeRestore(r *kms.Resurrection, f *emptyRestore) revivalReport {
+func describeRestore(r *snapshot.DisasterRestore, f *emptyRestore) revivalReport {
 	b := r.Backup()
 	m := b.Meta
 	out := revivalReport{DryRun: f.dryRun, Accepted: f.accept, Given: []int{}, Backup: restoreBackup{

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client"
-	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/snapshot"
 )
 
 // revivalReport is what a restore into an empty directory prints.
@@ -107,7 +107,7 @@ func revivalTable(r *revivalReport) func(io.Writer) error {
 const shownShares = 16
 
 // changeRows says what a restore changes. What it does not touch is left out.
-func changeRows(c *kms.Changes) []row {
+func changeRows(c *snapshot.Changes) []row {
 	rows := []row{{"disabled", fmt.Sprintf("%d versions of %d keys, until each is enabled%s", c.Suspended, c.Keys, names(c.Names, c.Keys))}}
 	for _, of := range []struct {
 		n     int

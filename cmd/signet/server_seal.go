@@ -198,7 +198,7 @@ func ownHost(host string) bool {
 func (c *serverConfig) unsealUnattended(ctx context.Context, logger hclog.Logger, service *kms.Service) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	running.Go(func() { service.UnsealUnattended(ctx) })
+	running.Go(func() { service.Sealing.UnsealUnattended(ctx) })
 	for _, t := range c.renewed {
 		running.Go(func() { t.KeepToken(ctx, tokenLogger(logger.With("name", t.Name()))) })
 	}

@@ -1,0 +1,71 @@
+package auth
+
+import (
+	"context"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+)
+
+// AppRole says what a login gives that shows its role id, and a secret id of it.
+// Its lifetimes are in seconds.
+type AppRole struct{ state.AppRole }
+
+// ReadAppRole describes a role, its role id included. It needs read. errs.NotFound if
+// there is none.
+func (s *Service) ReadAppRole(c *node.Call, name string) (AppRole, error) {
+	var role AppRole
+	err := s.node.Read(c, node.Verb{Operation: "auth/approle/role/read", Need: policy.Read}, func(a *gate.Admission) error {
+		a.Record.Fields = map[string]string{"role": name}
+		r := c.View.AppRole(name)
+		if r == nil {
+			return errs.NotFound
+		}
+		role = AppRole{*r}
+		return nil
+	})
+	return role, err
+}
+
+// ListAppRoles returns the names of the roles, sorted; errs.NotFound if there are
+// none. It needs list.
+func (s *Service) ListAppRoles(c *node.Call) ([]string, error) {
+	var names []string
+	err := s.node.Read(c, node.Verb{Operation: "auth/approle/role/list", Need: policy.List}, func(*gate.Admission) error {
+		if names = c.View.AppRoleNames(); len(names) == 0 {
+			return errs.NotFound
+		}
+		return nil
+	})
+	return names, err
+}
+
+// DeleteAppRole removes a role and its secret ids; one that does not exist is no
+// error. Tokens of its logins stay until they expire, and cannot be renewed. It
+// needs delete.
+func (s *Service) DeleteAppRole(ctx context.Context, c *node.Call, name string) error {
+	const operation = "auth/approle/role/delete"
+	unlock, err := s.node.LockToWrite(ctx, c, operation, "auth/approle/role/"+name, policy.Delete)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	_, err = s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
+		a.Record.Fields = map[string]string{"role": name}
+		return &state.DeleteAppRole{Name: name}, nil
+	})
+	return err
+}
+
+// RefuseAppRole ends a request about a role that a transport finds wrong: whoever
+// may not make it hears errs.PermissionDenied, others err. It is recorded.
+func (s *Service) RefuseAppRole(c *node.Call, err error) error {
+	need := policy.Update
+	if c.Method == "DELETE" {
+		need = policy.Delete
+	}
+	return s.node.Refuse(c, node.Verb{Operation: "auth/approle/role/refuse", Need: need}, err)
+}

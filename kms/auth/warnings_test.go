@@ -1,0 +1,124 @@
+package auth_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jwt"
+)
+
+// Who hands out a policy that is not there is told, and told which; one that is
+// there, or built in, is no reason for a word.
+func TestWarnsOfPoliciesThatAreNotThere(t *testing.T) {
+	n := kmstest.NewNode(t)
+	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/real"), "real", `path "transit/keys" { capabilities = ["list"] }`); err != nil {
+		t.Fatal(err)
+	}
+	for what, do := range map[string]func(c *node.Call, policies []string) error{
+		"login": func(c *node.Call, policies []string) error {
+			id, no := "web", false
+			write := n.RootCall("x")
+			err := n.Auth.WriteAppRole(t.Context(), write, "r", auth.AppRoleChange{RoleID: &id, BindSecretID: &no, SecretCIDRs: []string{"127.0.0.1"}, Policies: policies})
+			if err != nil || len(write.Warnings) != 0 || len(write.Asides) != len(policies)/3 {
+				t.Errorf("a role before its policies: %v, %q, %q", err, write.Warnings, write.Asides)
+			}
+			login := n.RootCall("x")
+			_, _, err = n.Auth.LoginAppRole(t.Context(), login, id, "")
+			c.Warnings = login.Warnings
+			return err
+		},
+		"application": func(c *node.Call, policies []string) error {
+			return n.Auth.WriteApplication(t.Context(), c, "a", auth.ApplicationChange{Policies: policies})
+		},
+		"token of a role": func(c *node.Call, policies []string) error {
+			write := n.RootCall("x")
+			if err := n.Auth.WriteTokenRole(t.Context(), write, "r", auth.TokenRoleChange{Allowed: policies}); err != nil || len(write.Warnings) != 0 || len(write.Asides) != len(policies)/3 {
+				t.Errorf("a role before its policies: %v, %q, %q", err, write.Warnings, write.Asides)
+			}
+			create := n.RootCall("x")
+			_, _, err := n.Auth.CreateToken(t.Context(), create, auth.TokenRequest{Role: "r"})
+			c.Warnings = create.Warnings
+			return err
+		},
+		"token": func(c *node.Call, policies []string) error {
+			_, _, err := n.Auth.CreateToken(t.Context(), c, auth.TokenRequest{Policies: policies})
+			return err
+		},
+	} {
+		for _, quiet := range [][]string{{"real"}, {"real", "default"}} {
+			c := n.RootCall("x")
+			if err := do(c, quiet); err != nil || len(c.Warnings) != 0 {
+				t.Errorf("%s of %v: %v, warnings %q", what, quiet, err, c.Warnings)
+			}
+		}
+		c := n.RootCall("x")
+		if err := do(c, []string{"real", "gone", "lost"}); err != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], `no policy of the name "gone", "lost";`) {
+			t.Errorf("%s: %v, warnings %q", what, err, c.Warnings)
+		}
+	}
+	many := make([]string, 20)
+	for i := range many {
+		many[i] = fmt.Sprintf("p%02d", i)
+	}
+	c := n.RootCall("x")
+	if err := n.Auth.WriteApplication(t.Context(), c, "many", auth.ApplicationChange{Policies: many}); err != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], `"p07" and 12 more;`) {
+		t.Errorf("%v, warnings %q", err, c.Warnings)
+	}
+	// What is changed beside the policies is no reason to speak of them.
+	owner := "team"
+	c = n.RootCall("x")
+	if err := n.Auth.WriteApplication(t.Context(), c, "many", auth.ApplicationChange{Owner: &owner}); err != nil || len(c.Warnings) != 0 {
+		t.Errorf("%v, warnings %q", err, c.Warnings)
+	}
+}
+
+// Who may not hand a policy out is told nothing of it, there or not.
+func TestNoWarningBeforePolicy(t *testing.T) {
+	n := kmstest.NewNode(t)
+	token, _ := n.Token(auth.TokenRequest{Policies: []string{"default"}})
+	c := n.Call(token, "POST", "auth/approle/role/r")
+	if err := n.Auth.WriteAppRole(t.Context(), c, "r", auth.AppRoleChange{Policies: []string{"gone"}}); err == nil || len(c.Warnings) != 0 {
+		t.Errorf("%v, warnings %q", err, c.Warnings)
+	}
+	c = n.Call(token, "POST", "auth/token/create")
+	if _, _, err := n.Auth.CreateToken(t.Context(), c, auth.TokenRequest{Policies: []string{"gone"}}); err == nil || len(c.Warnings) != 0 {
+		t.Errorf("%v, warnings %q", err, c.Warnings)
+	}
+}
+
+// A revocation of nobody's tokens is told to those who may know who is there.
+func TestWarnsOfClientsThatAreNotThere(t *testing.T) {
+	n := kmstest.NewNode(t)
+	n.Issuer("acme", "", `{}`)
+	if err := n.Auth.WriteApplication(t.Context(), n.RootCall("x"), "web", auth.ApplicationChange{}); err != nil {
+		t.Fatal(err)
+	}
+	text := "path \"jwt/revoke/acme\" { capabilities = [\"update\"] }\n" + `path "identity/applications/seen*" { capabilities = ["read"] }`
+	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/revoker"), "revoker", text); err != nil {
+		t.Fatal(err)
+	}
+	few, _ := n.Token(auth.TokenRequest{Policies: []string{"revoker"}})
+	for _, c := range []struct {
+		token, client string
+		warns         bool
+	}{
+		{n.Root, "web", false}, {n.Root, "wbe", true}, {n.Root, "token:0123456789abcdef", false},
+		{few, "web", false}, {few, "wbe", false}, {few, "seen-by-few", true},
+	} {
+		call := n.Call(c.token, "POST", "jwt/revoke/acme")
+		_, err := n.JWT.RevokeJWT(t.Context(), call, "acme", []jwt.JWTRevocation{{ClientID: c.client}}, false)
+		said := slices.ContainsFunc(call.Warnings, func(w string) bool { return strings.Contains(w, `no application of the name "`+c.client+`"`) })
+		if err != nil || said != c.warns || len(call.Warnings) > 1 {
+			t.Errorf("%s: %v, warnings %q", c.client, err, call.Warnings)
+		}
+	}
+	call := n.RootCall("jwt/revoke/acme")
+	if _, err := n.JWT.RevokeJWT(t.Context(), call, "acme", []jwt.JWTRevocation{{ClientID: "a"}, {ClientID: "web"}, {ClientID: "b"}}, true); err != nil || len(call.Warnings) != 1 || !strings.Contains(call.Warnings[0], `"a", "b";`) {
+		t.Errorf("%v, warnings %q", err, call.Warnings)
+	}
+}

@@ -1,0 +1,118 @@
+package errs
+
+import (
+	"errors"
+	"net/http"
+
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// Error is an error that clients see: an HTTP status, a stable code for programs and the audit
+// log, and a text for people. Add detail with Errorf, or with fmt.Errorf and %w.
+type Error struct {
+	status int
+	code   wire.Code
+	text   string
+}
+
+// New returns an Error.
+func New(status int, code wire.Code, text string) *Error { return &Error{status, code, text} }
+
+func (e *Error) Error() string { return e.text }
+
+// Code returns the stable code.
+func (e *Error) Code() string { return string(e.code) }
+
+// Status returns the HTTP status.
+func (e *Error) Status() int { return e.status }
+
+// The sentinels. Each means the same wherever it is returned.
+var (
+	PermissionDenied    = New(http.StatusForbidden, wire.PermissionDenied, "permission denied")
+	InvalidToken        = New(http.StatusForbidden, wire.InvalidToken, "permission denied: invalid token")
+	Sealed              = New(http.StatusServiceUnavailable, wire.Sealed, "Vault is sealed")
+	NotInitialized      = New(http.StatusServiceUnavailable, wire.NotInitialized, "Signet is not initialized: run 'signet operator init' once")
+	Initialized         = New(http.StatusBadRequest, wire.AlreadyInitialized, "Vault is already initialized")
+	NoLeader            = New(http.StatusServiceUnavailable, wire.NoLeader, "this node does not lead the cluster and knows no leader; try again shortly")
+	NotAdmitted         = New(http.StatusBadGateway, wire.NotAdmitted, "the cluster does not admit this node")
+	NoLease             = New(http.StatusServiceUnavailable, wire.NoLease, "this node may be behind the cluster and does not answer until the leader has confirmed it; try again shortly, or ask another node")
+	AuditUnavailable    = New(http.StatusServiceUnavailable, wire.AuditUnavailable, "the audit log cannot be written, and nothing is done without its record")
+	ClientLeft          = New(http.StatusServiceUnavailable, wire.ClientLeft, "the client hung up before its batch was done; the rest was not begun")
+	Busy                = New(http.StatusServiceUnavailable, wire.Overloaded, "the node is busy; nothing was done, try again shortly")
+	StorageFull         = New(http.StatusServiceUnavailable, wire.StorageFull, "the disk of the data directory is almost full; nothing was written")
+	OutcomeUnknown      = New(http.StatusConflict, wire.OutcomeUnknown, "the write was begun and its outcome is not known; read before trying again")
+	IdempotencyMismatch = New(http.StatusConflict, wire.IdempotencyMismatch, "this idempotency key was used for another request; take a new one")
+	IdempotencySpent    = New(http.StatusConflict, wire.IdempotencySpent, "this request was carried out before, and what it made is shown once")
+	BadRequest          = New(http.StatusBadRequest, wire.BadRequest, "bad request")
+	NotFound            = New(http.StatusNotFound, wire.NotFound, "not found")
+	NoMount             = New(http.StatusNotFound, wire.UnsupportedPath, "no engine is mounted here")
+	Unsupported         = New(http.StatusBadRequest, wire.Unsupported, "not supported")
+	RateLimited         = New(http.StatusTooManyRequests, wire.RateLimited, "too many requests")
+
+	KeyNotFound        = New(http.StatusBadRequest, wire.KeyNotFound, "key not found")
+	UnknownKeyType     = New(http.StatusBadRequest, wire.UnknownKeyType, "unknown key type")
+	KeyTypeUnsupported = New(http.StatusBadRequest, wire.KeyTypeUnsupported, "the key's type does not support this")
+	KeyDeleted         = New(http.StatusBadRequest, wire.KeyDeleted, "the key is deleted; undelete it first")
+	DeletionNotAllowed = New(http.StatusBadRequest, wire.DeletionNotAllowed, "deletion is not allowed for this key")
+	ExportRefused      = New(http.StatusBadRequest, wire.ExportRefused, "private key material is not exportable: private keys never leave, and plaintext backup does not exist")
+	VersionTooNew      = New(http.StatusBadRequest, wire.VersionTooNew, "requested version is higher than the latest key version")
+	VersionTooOld      = New(http.StatusBadRequest, wire.VersionTooOld, "ciphertext or signature version is disallowed by policy (too old)")
+	BadCiphertext      = New(http.StatusBadRequest, wire.BadCiphertext, "invalid ciphertext")
+	BadSignature       = New(http.StatusBadRequest, wire.BadSignatureFormat, "invalid signature")
+	BadHMAC            = New(http.StatusBadRequest, wire.BadHMACFormat, "invalid hmac")
+	NoHMACKey          = New(http.StatusBadRequest, wire.NoHMACKey, "this key version was made before keys had an hmac key; rotate the key and use the new version")
+
+	KeyBound        = New(http.StatusBadRequest, wire.KeyBound, "the key serves an issuer, and nothing else uses it")
+	IssuerNotFound  = New(http.StatusBadRequest, wire.IssuerNotFound, "issuer not found")
+	ProfileNotFound = New(http.StatusBadRequest, wire.ProfileNotFound, "profile not found")
+	NoSigningKey    = New(http.StatusBadRequest, wire.NoSigningKey, "no version of the issuer's key is active")
+	ClaimNotAllowed = New(http.StatusBadRequest, wire.ClaimNotAllowed, "the profile does not allow this claim")
+	WrongClient     = New(http.StatusBadRequest, wire.WrongClient, "the token was issued to another client")
+
+	UnwrapFailed       = New(http.StatusBadRequest, wire.UnwrapFailed, "the ciphertext of the imported key does not unwrap")
+	KeyRejected        = New(http.StatusBadRequest, wire.KeyRejected, "the key is not imported")
+	RotationNotAllowed = New(http.StatusBadRequest, wire.RotationNotAllowed, "the key was imported without allow_rotation, and has no versions made here")
+
+	VersionState  = New(http.StatusBadRequest, wire.VersionState, "the state of the key version does not allow this")
+	BadTransition = New(http.StatusBadRequest, wire.BadTransition, "this does not follow from the present state")
+
+	EncryptionsSpent = New(http.StatusBadRequest, wire.EncryptionsSpent, "this key version has made as many encryptions as is safe, or how many is not known since a restore; rotate the key")
+
+	BadPolicy         = New(http.StatusBadRequest, wire.BadPolicy, "invalid policy")
+	PolicyProtected   = New(http.StatusBadRequest, wire.PolicyProtected, "this policy is built in")
+	TokenNotFound     = New(http.StatusBadRequest, wire.TokenNotFound, "bad token")
+	TokenNotRenewable = New(http.StatusBadRequest, wire.TokenNotRenewable, "token is not renewable")
+
+	InvalidCredentials = New(http.StatusBadRequest, wire.InvalidCredentials, "invalid role or secret ID")
+	ApplicationBlocked = New(http.StatusForbidden, wire.ApplicationBlocked, "the application is blocked")
+
+	IndexUnknown    = New(http.StatusPreconditionFailed, wire.IndexUnknown, "the cluster's state is not as far as the index that is asked for: that index is of a history that was lost, or of another cluster")
+	ClusterLevel    = New(http.StatusBadRequest, wire.ClusterLevel, "a node of the cluster is too old for this; upgrade every node first")
+	SealUnavailable = New(http.StatusBadGateway, wire.SealUnavailable, "a seal of the configuration does not do its part")
+	BadSnapshot     = New(http.StatusBadRequest, wire.BadSnapshot, "the snapshot cannot be used")
+
+	ShareEncoding   = New(http.StatusBadRequest, wire.ShareEncoding, "share is neither hex nor base64")
+	ShareLength     = New(http.StatusBadRequest, wire.ShareLength, "share has the wrong length")
+	ShareDamaged    = New(http.StatusBadRequest, wire.ShareDamaged, "share is damaged")
+	ShareForeign    = New(http.StatusBadRequest, wire.ShareForeign, "share belongs to another cluster")
+	ShareGeneration = New(http.StatusBadRequest, wire.ShareGeneration, "share belongs to another generation")
+	ShareIndex      = New(http.StatusBadRequest, wire.ShareIndex, "share number out of range")
+	ShareWrong      = New(http.StatusBadRequest, wire.ShareWrong, "share is wrong")
+	ShareRepeated   = New(http.StatusBadRequest, wire.ShareRepeated, "share was already given")
+)
+
+// Code returns the stable code of err: "" for nil, "internal" for what has none.
+// Sentinels of this package and refusals of a transport have one.
+func Code(err error) string {
+	if err == nil {
+		return ""
+	}
+	var coded interface {
+		error
+		Code() string
+	}
+	if errors.As(err, &coded) {
+		return coded.Code()
+	}
+	return "internal"
+}

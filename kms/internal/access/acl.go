@@ -1,0 +1,67 @@
+package access
+
+import (
+	"strings"
+	"sync"
+
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+)
+
+// aclCache holds what the policies of one state compile to, by the set of policy
+// names. A state with other policies gets a new one, so nothing in it is stale.
+type aclCache struct {
+	bySet sync.Map // "a\x00b" → *policy.ACL
+}
+
+// Carry keeps the compiled policies while they are unchanged.
+func Carry(prev, next *replica.View) {
+	if prev != nil && prev.SamePolicies(next.State) {
+		next.ACLCache = prev.ACLCache
+	} else {
+		next.ACLCache = &aclCache{}
+	}
+}
+
+// TokenACL returns the compiled policies of a token.
+func TokenACL(v *replica.View, t *state.Token) *policy.ACL {
+	return v.ACLCache.(*aclCache).bySetOf(v.State, t.PolicySet(), t.Policies)
+}
+
+// PoliciesACL returns the compiled form of a sorted list of policies.
+func PoliciesACL(v *replica.View, policies []string) *policy.ACL {
+	return v.ACLCache.(*aclCache).bySetOf(v.State, strings.Join(policies, "\x00"), policies)
+}
+
+func (c *aclCache) bySetOf(s *state.State, set string, policies []string) *policy.ACL {
+	if acl, ok := c.bySet.Load(set); ok {
+		return acl.(*policy.ACL)
+	}
+	parsed, _, _ := ParsePolicies(s, policies)
+	acl := policy.Compile(parsed...)
+	c.bySet.Store(set, acl)
+	return acl
+}
+
+// ParsePolicies parses policies by their names. One that is missing was not
+// written, or deleted, and grants nothing, as in Vault.
+//
+// A text that does not parse was written by another build; the error says which.
+// It grants nothing, and what it denied other policies might grant, so then none
+// is returned.
+func ParsePolicies(s *state.State, names []string) (parsed []*policy.Policy, missing []string, err error) {
+	for _, name := range names {
+		p := s.Policy(name)
+		if p == nil {
+			missing = append(missing, name)
+			continue
+		}
+		q, err := policy.Parse(name, p.Text)
+		if err != nil {
+			return nil, missing, err
+		}
+		parsed = append(parsed, q)
+	}
+	return parsed, missing, nil
+}

@@ -1,0 +1,36 @@
+package credential_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/random"
+)
+
+func TestTokensAreForgedInVain(t *testing.T) {
+	n := kmstest.NewNode(t)
+	key := n.Core.Replica.View().Cluster.TokenKey
+	good := credential.NewToken(key).Reveal() // carries the MAC, and was never issued
+	flipped := "A"
+	if n.Root[10:11] == flipped {
+		flipped = "B"
+	}
+	for name, token := range map[string]string{
+		"empty": "", "not issued": good, "other cluster": credential.NewToken(random.Bytes(32)).Reveal(),
+		"cut": n.Root[:len(n.Root)-1], "longer": n.Root + "A", "changed": n.Root[:10] + flipped + n.Root[11:],
+		"case": strings.ToUpper(n.Root), "space": n.Root + " ", "hash": string(credential.TokenOf(n.Root).Hash()), "chosen": "root",
+	} {
+		c, err := n.Core.Begin(node.Origin{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := n.Core.Authenticate(c, token); !errors.Is(err, errs.InvalidToken) {
+			t.Errorf("%s: %v, want ErrInvalidToken", name, err)
+		}
+	}
+}

@@ -1,0 +1,28 @@
+package kmstest
+
+import (
+	"context"
+
+	"github.com/signet-kms/signet/kms/state"
+)
+
+// Rotated begins a rotation of an issuer and returns the pending version.
+func (n *Node) Rotated(issuer string) *state.KeyVersion {
+	n.T.Helper()
+	plan, err := n.JWT.RotateIssuer(n.T.Context(), n.RootCall("jwt/rotate/"+issuer), issuer, nil)
+	if err != nil || plan.Pending == nil {
+		n.T.Fatal(plan, err)
+	}
+	return plan.Pending
+}
+
+// Hook is the context of a client that does something each time it is asked whether it hung up.
+type Hook struct {
+	context.Context
+	Before func()
+}
+
+func (h *Hook) Err() error {
+	h.Before()
+	return h.Context.Err()
+}

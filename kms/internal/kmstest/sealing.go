@@ -1,0 +1,3 @@
+package kmstest
+
+func Ptr[T any](v T) *T { return &v }

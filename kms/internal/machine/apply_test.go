@@ -1,0 +1,42 @@
+package machine_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
+)
+
+// A leader whose machine stands still has in its log what others tell of already: that
+// is to be waited for, and no index of a lost history.
+func TestAnIndexThatIsNotAppliedYetIsKnown(t *testing.T) {
+	n := kmstest.NewNode(t)
+	n.Core.Machine.Mutex().Lock()
+	at := n.Core.Store.LastIndex()
+	made := make(chan error, 1)
+	go func() {
+		_, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{})
+		made <- err
+	}()
+	for n.Core.Store.LastIndex() == at {
+		time.Sleep(time.Millisecond)
+	}
+	_, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.Demand{Index: at + 1})
+	if !errors.Is(err, errs.NoLease) {
+		t.Errorf("in the log and not applied: %v", err)
+	}
+	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.Demand{Index: n.Core.Store.LastIndex() + 1}); !errors.Is(err, errs.IndexUnknown) {
+		t.Errorf("not in the log: %v", err)
+	}
+	n.Core.Machine.Mutex().Unlock()
+	if err := <-made; err != nil {
+		t.Error(err)
+	}
+	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.Demand{Index: at + 1}); err != nil {
+		t.Errorf("when it is applied: %v", err)
+	}
+}

@@ -1,0 +1,40 @@
+package machine
+
+import (
+	"bytes"
+	"io"
+)
+
+// maxBufferBlock is the size, in bytes, up to which the blocks of a blockBuffer grow.
+const maxBufferBlock = 1 << 20
+
+// blockBuffer holds a long byte string in blocks. Unlike a bytes.Buffer it never copies
+// to grow, so a sealed state takes its length in memory, and not up to four times that.
+type blockBuffer struct {
+	blocks [][]byte
+	size   int
+}
+
+// Write implements io.Writer, and does not fail.
+func (b *blockBuffer) Write(p []byte) (int, error) {
+	for rest := p; len(rest) > 0; {
+		last := len(b.blocks) - 1
+		if last < 0 || len(b.blocks[last]) == cap(b.blocks[last]) {
+			b.blocks = append(b.blocks, make([]byte, 0, min(maxBufferBlock, b.size+len(rest))))
+			last++
+		}
+		n := min(len(rest), cap(b.blocks[last])-len(b.blocks[last]))
+		b.blocks[last] = append(b.blocks[last], rest[:n]...)
+		b.size, rest = b.size+n, rest[n:]
+	}
+	return len(p), nil
+}
+
+// reader reads all that was written, and leaves it there.
+func (b *blockBuffer) reader() io.Reader {
+	readers := make([]io.Reader, len(b.blocks))
+	for i, block := range b.blocks {
+		readers[i] = bytes.NewReader(block)
+	}
+	return io.MultiReader(readers...)
+}

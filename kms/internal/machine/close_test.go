@@ -1,0 +1,108 @@
+package machine_test
+
+import (
+	"errors"
+	"io"
+	"runtime"
+	"testing"
+	"time"
+	"weak"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/machine"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/raftstore"
+)
+
+func TestAStopDiscardsTheStateAndLosesNothing(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	ref := n.Key("web", "ed25519")
+	m, bar := n.Core.Machine, n.Core.Proposer.Barrier()
+	n.Sealing.Close()
+	// Raft runs a moment longer, and may find a snapshot due.
+	if err := n.Core.Store.Snapshot(t.Context()); err == nil {
+		t.Error("a snapshot was taken of a discarded state")
+	}
+	if _, err := bar.Seal(machine.CommandName, nil); err == nil || m.HoldsSecrets() || n.Core.Replica.View() != nil {
+		t.Error("the stop left state or keys behind")
+	}
+	if _, err := n.Sealing.Unseal(t.Context(), node.Origin{}, n.Share); !errors.Is(err, raftstore.ErrClosed) {
+		t.Errorf("unsealing a discarded state: %v", err)
+	}
+	n.Restart()
+	m = n.Core.Machine
+	n.Restart()
+	if m.HasSealedState() {
+		t.Error("the stop encrypted a state that nobody will open")
+	}
+	if _, err := n.Sign(ref); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestAStopEndsASnapshotUnderWay(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil { // so that no wiped barrier ends it
+		t.Fatal(err)
+	}
+	snapshot, err := n.Core.Machine.Snapshot()
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.Restart()
+	if _, err := snapshot.WriteTo(io.Discard); !errors.Is(err, raftstore.ErrClosed) {
+		t.Errorf("writing it after the stop: %v", err)
+	}
+}
+
+func TestASealedNodeKeepsNoStateAlive(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.Key("web", "ed25519")
+	mount := weak.Make(n.Core.Replica.View().Mount("transit/")) // every state so far holds it
+	c := n.RootCall("sys/seal")
+	defer runtime.KeepAlive(c) // as the request does, until it has answered
+	if err := n.Sealing.Seal(c); err != nil {
+		t.Fatal(err)
+	}
+	for range 500 {
+		if runtime.GC(); mount.Value() == nil {
+			return
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+	t.Error("a state in clear is still reachable")
+}
+
+func TestSealedNodeKeepsWhatIsCommittedAndAnswersNothing(t *testing.T) {
+	n := kmstest.NewNode(t)
+	ref := n.Key("web", "ed25519")
+	digest, _ := n.Core.Replica.View().Digest()
+	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := n.Core.Begin(node.Origin{}); !errors.Is(err, errs.Sealed) {
+		t.Fatalf("a sealed node began a request: %v", err)
+	}
+	if n.Core.Machine.HoldsSecrets() {
+		t.Fatal("seal left state or keys behind")
+	}
+	// A snapshot of a sealed node must carry what it never opened.
+	if err := n.Core.Store.Snapshot(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	n.Unseal()
+	if _, err := n.Sign(ref); err != nil {
+		t.Fatal(err)
+	}
+	n.Restart()
+	if _, err := n.Sign(ref); err != nil {
+		t.Fatal(err)
+	}
+	if again, _ := n.Core.Replica.View().Digest(); again == digest {
+		t.Fatal("no epoch was opened")
+	}
+}

@@ -1,0 +1,286 @@
+package machine
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"sync/atomic"
+
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/raftstore"
+	"github.com/signet-kms/signet/seal"
+	"github.com/signet-kms/signet/seal/barrier"
+)
+
+// A raft snapshot of the machine: a magic, then fields, each its kind, its length
+// as an unsigned varint and its bytes, then an end field. Clear records, the
+// state as one sealed stream, and the entries that a sealed node had not opened.
+const (
+	snapshotMagic = "SIGNETS1"
+
+	fieldSeal   = 1
+	fieldRoster = 2
+	fieldNumber = 3 // epoch, seq, index as unsigned varints
+	fieldState  = 4
+	fieldEntry  = 5 // index as an unsigned varint, then the entry
+	fieldEnd    = 6
+)
+
+// maxSnapshotField refuses lengths that no field has. It is no bound on memory:
+// what is read grows with the bytes that are there, and a state that could be
+// written must be readable.
+const maxSnapshotField = 1 << 40
+
+// Snapshot is the machine at one index. Its values are shared with the
+// machine and never changed.
+type Snapshot struct {
+	Record, Roster ClearRecord
+	base           sealedState // when sealed
+	tail           []tailEntry // when sealed
+	State          *state.State
+	Bar            *barrier.Barrier
+	Term           uint64       // of the barrier, that record holds as the active one
+	closed         *atomic.Bool // the machine's; nil if the snapshot is of none
+}
+
+// Snapshot implements raftstore.Machine. It copies pointers only; the state is
+// immutable.
+func (m *Machine) Snapshot() (raftstore.Snapshot, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.closed.Load() {
+		return nil, raftstore.ErrClosed
+	}
+	s := &Snapshot{
+		Record: m.record, Roster: m.roster, base: m.base, tail: append([]tailEntry(nil), m.tail...),
+		State: m.state, closed: &m.closed,
+	}
+	if m.opened != nil {
+		// The barrier moves on while the snapshot is written; its record does not.
+		s.Bar = m.opened.Barrier()
+		s.Term = s.Bar.Term()
+	}
+	return s, nil
+}
+
+// Release implements raftstore.Snapshot; there is nothing to release.
+func (s *Snapshot) Release() {}
+
+// WriteTo implements raftstore.Snapshot. If the node seals meanwhile, the barrier
+// is wiped and WriteTo fails: raft keeps its log and tries again later. It also
+// fails once the machine is closed, so that a stop does not wait for it.
+func (s *Snapshot) WriteTo(w io.Writer) (int64, error) {
+	base := s.base
+	if s.State != nil {
+		var err error
+		if base, err = sealState(s.Bar, s.Term, s.State); err != nil {
+			return 0, err
+		}
+	}
+	fw := &fieldWriter{w: w}
+	fw.raw([]byte(snapshotMagic))
+	if s.Record.Body != nil {
+		fw.field(fieldSeal, s.Record.Encode())
+		fw.field(fieldRoster, s.Roster.Encode())
+	}
+	if base.stream != nil {
+		number := binary.AppendUvarint(nil, base.epoch)
+		number = binary.AppendUvarint(number, base.seq)
+		fw.field(fieldNumber, binary.AppendUvarint(number, base.index))
+		fw.head(fieldState, base.stream.size)
+		for _, block := range base.stream.blocks {
+			if s.closed != nil && s.closed.Load() {
+				return fw.n, raftstore.ErrClosed
+			}
+			fw.raw(block)
+		}
+	}
+	for _, e := range s.tail {
+		if s.closed != nil && s.closed.Load() {
+			return fw.n, raftstore.ErrClosed
+		}
+		fw.field(fieldEntry, append(binary.AppendUvarint(nil, e.index), e.data...))
+	}
+	fw.field(fieldEnd, nil)
+	return fw.n, fw.err
+}
+
+type fieldWriter struct {
+	w   io.Writer
+	n   int64
+	err error
+}
+
+func (f *fieldWriter) raw(b []byte) {
+	if f.err != nil {
+		return
+	}
+	n, err := f.w.Write(b)
+	f.n, f.err = f.n+int64(n), err
+}
+
+func (f *fieldWriter) head(kind byte, size int) {
+	f.raw(binary.AppendUvarint([]byte{kind}, uint64(size)))
+}
+
+func (f *fieldWriter) field(kind byte, data []byte) {
+	f.head(kind, len(data))
+	f.raw(data)
+}
+
+// Restore implements raftstore.Machine: it replaces everything. An unsealed
+// machine opens what it is given at once and stays as it was if that fails.
+func (m *Machine) Restore(r io.Reader) error {
+	fresh := NewDetached()
+	if err := fresh.readSnapshot(bufio.NewReader(r)); err != nil {
+		return fmt.Errorf("snapshot: %w", err)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.opened != nil {
+		// Opened beside what is in use: what fails halfway must not have given
+		// this machine a term.
+		beside, err := m.opened.Beside(fresh.SealRecord())
+		if err != nil {
+			return fmt.Errorf("snapshot: %w", err)
+		}
+		defer beside.Wipe()
+		if err := fresh.Unseal(beside); err != nil {
+			return err
+		}
+		if err := m.opened.Reach(fresh.SealRecord()); err != nil {
+			return fmt.Errorf("snapshot: %w", err)
+		}
+		m.state = fresh.state
+		m.publish(m.state)
+	}
+	m.record, m.roster, m.base, m.tail = fresh.record, fresh.roster, fresh.base, fresh.tail
+	m.parsed.Store(fresh.parsed.Load())
+	m.seen.Store(fresh.seen.Load())
+	m.setRosters(fresh.rosters)
+	if m.roster.Body != nil {
+		roster, err := raftstore.ParseRoster(m.roster.Body)
+		if err != nil {
+			return fmt.Errorf("snapshot: %w", err)
+		}
+		m.tellMembers(roster)
+	}
+	return nil
+}
+
+func (m *Machine) readSnapshot(r *bufio.Reader) error {
+	magic := make([]byte, len(snapshotMagic))
+	if _, err := io.ReadFull(r, magic); err != nil || string(magic) != snapshotMagic {
+		return errors.New("not a snapshot of a known format")
+	}
+	for {
+		kind, field, err := readField(r)
+		if err != nil {
+			return err
+		}
+		if kind == fieldState {
+			m.base.stream = field
+			continue
+		}
+		data := bytes.Join(field.blocks, nil)
+		switch kind {
+		case fieldSeal:
+			if m.record.Body != nil {
+				return errors.New("two seal records")
+			}
+			err = m.takeClear(state.Part{Kind: state.PartSeal, Data: data})
+		case fieldRoster:
+			err = m.takeClear(state.Part{Kind: state.PartRoster, Data: data})
+		case fieldNumber:
+			err = m.base.parseNumber(data)
+		case fieldEntry:
+			index, width := binary.Uvarint(data)
+			if width <= 0 {
+				return errors.New("entry without an index")
+			}
+			m.tail = append(m.tail, tailEntry{index, data[width:]})
+			err = m.look(index, data[width:])
+		case fieldEnd:
+			if _, err := r.ReadByte(); err != io.EOF {
+				return errors.New("data after the end")
+			}
+			return nil
+		default:
+			return fmt.Errorf("field %d is unknown to this build", kind)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// look takes note of what stands in clear in an entry that waits for unseal.
+func (m *Machine) look(index uint64, entry []byte) error {
+	parts, err := state.DecodeEntry(entry)
+	if err != nil {
+		return err
+	}
+	for _, p := range parts {
+		if p.Kind != state.PartSeal || m.record.Body == nil {
+			continue // a log that holds its genesis still, which unseal reads
+		}
+		if err := m.takeClear(p); err != nil {
+			return err
+		}
+	}
+	return m.noteRosters(index, parts)
+}
+
+func readField(r *bufio.Reader) (byte, *blockBuffer, error) {
+	kind, err := r.ReadByte()
+	if err != nil {
+		return 0, nil, errors.New("cut short")
+	}
+	n, err := binary.ReadUvarint(r)
+	if err != nil || n > maxSnapshotField {
+		return 0, nil, errors.New("field length is damaged")
+	}
+	var buf blockBuffer // grows with what is there, not with what the length claims
+	if _, err := io.CopyN(&buf, r, int64(n)); err != nil {
+		return 0, nil, errors.New("cut short")
+	}
+	return kind, &buf, nil
+}
+
+func (b *sealedState) parseNumber(data []byte) error {
+	for _, to := range []*uint64{&b.epoch, &b.seq, &b.index} {
+		n, width := binary.Uvarint(data)
+		if width <= 0 {
+			return errors.New("state number is damaged")
+		}
+		*to, data = n, data[width:]
+	}
+	if len(data) != 0 {
+		return errors.New("state number is damaged")
+	}
+	return nil
+}
+
+// ReadBack opens the bytes as the first unseal will, before anything depends on them.
+func (s *Snapshot) ReadBack(opened *seal.Opened) error {
+	var buf bytes.Buffer
+	if _, err := s.WriteTo(&buf); err != nil {
+		return err
+	}
+	m := NewDetached()
+	if err := m.Restore(&buf); err != nil {
+		return fmt.Errorf("what would be written does not read back: %w", err)
+	}
+	beside, err := opened.Beside(m.SealRecord())
+	if err != nil {
+		return fmt.Errorf("what would be written does not open: %w", err)
+	}
+	defer beside.Wipe()
+	if err := m.Unseal(beside); err != nil {
+		return fmt.Errorf("what would be written does not open: %w", err)
+	}
+	return nil
+}

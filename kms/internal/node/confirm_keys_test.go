@@ -1,0 +1,190 @@
+package node_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jwt"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+// A request may have begun long before its body was there, and its answer may take a
+// while. What was suspended or compromised meanwhile does not sign once more (attack 27).
+func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
+	n := kmstest.NewNode(t)
+	n.Issuer("acme", "ES256", `{}`)
+	ref := n.Key("web", "ed25519")
+	sub := "u"
+	mint := func(c *node.Call) error {
+		made, err := n.JWT.Sign(c, "acme", "access", []jwt.JWTRequest{{Subject: &sub, Audience: []string{"a"}}}, nil, false)
+		if signer := signingVersion(n, "acme"); err == nil && made[0].KID != signer.KID {
+			t.Error("a token that left is signed by a version that is over")
+		}
+		return err
+	}
+	sign := func(c *node.Call) error {
+		_, err := n.Transit.Sign(c, ref, transit.SignOptions{}, []transit.Item{{Input: kmstest.Field("x")}}, false)
+		return err
+	}
+	signing, minting := n.RootCall("transit/sign/web"), n.RootCall("jwt/sign/acme/access")
+	early := n.RootCall("jwt/sign/acme/access")
+	if _, err := n.Transit.SetKeyState(t.Context(), n.RootCall("transit/keys/web/state"), ref, transit.StateRequest{Version: 1, State: "suspended"}); err != nil {
+		t.Fatal(err)
+	}
+	if err := sign(signing); !errors.Is(err, errs.VersionState) {
+		t.Errorf("transit: %v", err)
+	}
+	if err := mint(early); err != nil {
+		t.Errorf("a change of another key withheld a token: %v", err)
+	}
+	if _, err := n.JWT.CompromiseVersion(t.Context(), n.RootCall("jwt/compromise/acme"), "acme", jwt.CompromiseRequest{KID: n.Core.Replica.View().Version(n.MountUUID(), "acme", 1).KID}); err != nil {
+		t.Fatal(err)
+	}
+	if err := mint(minting); err != nil { // by the version after it
+		t.Errorf("jwt: %v", err)
+	}
+	// While the answer is being made:
+	second := n.Key("second", "ed25519")
+	late := n.RootCall("transit/sign/second")
+	err := n.Core.Read(late, node.Verb{Operation: "transit/sign", Need: policy.Update}, func(*gate.Admission) error {
+		late.ProducesWith(n.Core.Replica.View().Version(n.MountUUID(), "second", 1))
+		_, err := n.Transit.SetKeyState(t.Context(), n.RootCall("transit/keys/second/state"), second, transit.StateRequest{Version: 1, State: "suspended"})
+		return err
+	})
+	if !errors.Is(err, errs.VersionState) {
+		t.Errorf("suspended before the answer was ready: %v", err)
+	}
+	// A rotation breaks nobody: what it overtakes leaves, unless it took long.
+	v := n.Core.Replica.View()
+	signer := signingVersion(n, "acme")
+	retired := *signer
+	retired.State, retired.RemoveAt = state.Retired, 1
+	for ago, want := range map[time.Duration]error{time.Second: nil, time.Minute: errs.Busy} {
+		retired.Retired = time.Now().Add(-ago).UnixNano()
+		if err := node.MayProduce(v, signer, &retired); !errors.Is(err, want) {
+			t.Errorf("%s after the retirement: %v", ago, err)
+		}
+	}
+}
+
+// What was decrypted, verified or signed while its key, or its version, was taken out of use
+// does not leave.
+func TestNothingLeavesUnderAVersionThatIsOver(t *testing.T) {
+	n := kmstest.NewNode(t)
+	ctx := t.Context()
+	state := func(to string) func(transit.KeyRef) error {
+		return func(ref transit.KeyRef) error {
+			_, err := n.Transit.SetKeyState(ctx, n.RootCall("transit/keys/"+ref.Name+"/state"), ref, transit.StateRequest{Version: 1, State: to})
+			return err
+		}
+	}
+	for name, way := range map[string]struct {
+		take func(ref transit.KeyRef) error
+		want error
+	}{
+		"suspended":   {state("suspended"), errs.VersionState},
+		"compromised": {state("compromised"), errs.VersionState},
+		"deleted":     {func(ref transit.KeyRef) error { return n.Delete(ref, nil) }, errs.KeyDeleted},
+		"below the minimum": {func(ref transit.KeyRef) error {
+			_, err := n.Transit.ConfigKey(ctx, n.RootCall("transit/keys/"+ref.Name+"/config"), ref, transit.ConfigKeyRequest{MinDecryption: kmstest.Ptr(int64(2)), MinEncryption: kmstest.Ptr(int64(2))})
+			return err
+		}, errs.VersionTooOld},
+	} {
+		for _, verb := range []string{"decrypt", "encrypt"} {
+			ref := n.Key(strings.ReplaceAll(name, " ", "-")+"-"+verb, "aes256-gcm96")
+			if _, err := n.Transit.ConfigKey(ctx, n.RootCall("transit/keys/"+ref.Name+"/config"), ref, transit.ConfigKeyRequest{DeletionAllowed: kmstest.Ptr(true)}); err != nil {
+				t.Fatal(err)
+			}
+			sealed, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/"+ref.Name), ref, []transit.Item{{Input: kmstest.Field("x")}}, false)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := n.Transit.RotateKey(ctx, n.RootCall("transit/keys/"+ref.Name+"/rotate"), ref); err != nil {
+				t.Fatal(err)
+			}
+			c := n.RootCall("transit/" + verb + "/" + ref.Name)
+			items := []transit.Item{{Input: kmstest.Field("x"), Version: 1, Ciphertext: sealed[0].Text}, {Input: kmstest.Field("x"), Version: 1, Ciphertext: sealed[0].Text}}
+			asked := 0
+			c.Client = &kmstest.Hook{Context: ctx, Before: func() { // before each item
+				if asked++; asked == 2 {
+					if err := way.take(ref); err != nil {
+						t.Error(err)
+					}
+				}
+			}}
+			do := n.Transit.Decrypt
+			if verb == "encrypt" {
+				do = n.Transit.Encrypt
+			}
+			want := way.want
+			if want == errs.VersionTooOld && verb == "encrypt" { // that harms nobody
+				want = nil
+			}
+			if _, err := do(c, ref, items, true); !errors.Is(err, want) {
+				t.Errorf("%s under a version that became %s meanwhile: %v", verb, name, err)
+			}
+			if records := n.RecordsOf(c); len(records) == 0 || (records[len(records)-1].Outcome == audit.OutcomeWithheld) != (want != nil) {
+				t.Errorf("%s, %s: the last record is wrong: %+v", verb, name, records)
+			}
+		}
+	}
+}
+
+// That a token is active does not leave when the version that signed it was taken out of use
+// meanwhile. A rotation withholds nothing, and no other verdict is withheld.
+func TestNoVerdictLeavesUnderAVersionThatIsOver(t *testing.T) {
+	n := kmstest.NewNode(t)
+	ctx := t.Context()
+	for name, way := range map[string]struct {
+		take func(issuer, kid string) error
+		want error
+	}{
+		"suspended": {func(issuer, kid string) error {
+			_, err := n.JWT.SetIssuerState(ctx, n.RootCall("jwt/issuers/"+issuer+"/state"), issuer, transit.StateRequest{KID: kid, State: "suspended"})
+			return err
+		}, errs.VersionState},
+		"compromised": {func(issuer, kid string) error {
+			_, err := n.JWT.CompromiseVersion(ctx, n.RootCall("jwt/compromise/"+issuer), issuer, jwt.CompromiseRequest{KID: kid})
+			return err
+		}, errs.VersionState},
+		"older": {func(issuer, _ string) error { n.Rotated(issuer); return nil }, nil},
+	} {
+		for _, active := range []bool{true, false} {
+			issuer := fmt.Sprintf("%s-%t", name, active)
+			n.Issuer(issuer, "", `{}`)
+			token := n.MustIssue(issuer, "user:1")
+			i := signingVersion(n, issuer)
+			d, want := jwt.Demand{}, way.want
+			if !active {
+				d.Audience, want = "another", nil
+			}
+			c, asked := n.RootCall("jwt/verify/"+issuer), 0
+			c.Client = &kmstest.Hook{Context: ctx, Before: func() { // before each token
+				if asked++; asked == 2 {
+					if err := way.take(issuer, i.KID); err != nil {
+						t.Error(err)
+					}
+				}
+			}}
+			out, err := n.JWT.Verify(c, issuer, d, []string{token, token}, true)
+			if !errors.Is(err, want) || err == nil && out[0].Active != active {
+				t.Errorf("%s meanwhile, active %t: %d verdicts, %v", name, active, len(out), err)
+			}
+			retired := *i
+			retired.State, retired.RemoveAt = state.Retired, 1
+			if err := node.MayAccept(n.Core.Replica.View(), i, &retired); err != nil {
+				t.Errorf("a version that retired meanwhile: %v", err)
+			}
+		}
+	}
+}

@@ -1,0 +1,62 @@
+package node_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/members"
+)
+
+func TestANewSecretIsWithheldFromARevokedCaller(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	cfg := n.Core.Config
+	cfg.Store.Listen = "127.0.0.1:0" // join tokens need a cluster port
+	n.Succeeds(n.Close())
+	s, err := kms.Open(cfg)
+	n.Succeeds(err)
+	n.Service = s
+	n.Unseal()
+	n.Role("shop", auth.AppRoleChange{})
+	const orphan = "auth/token/create-orphan"
+	for path, create := range map[string]func(*node.Call) error{
+		orphan: func(c *node.Call) error {
+			_, _, err := n.Auth.CreateToken(t.Context(), c, auth.TokenRequest{Orphan: true, OrphanPath: true})
+			return err
+		},
+		"auth/approle/role/shop/secret-id": func(c *node.Call) error {
+			_, _, err := n.Auth.CreateSecretID(t.Context(), c, "shop", auth.SecretIDRequest{})
+			return err
+		},
+		"sys/storage/raft/join-token": func(c *node.Call) error {
+			_, err := n.Members.CreateJoinToken(t.Context(), c, members.JoinTokenRequest{NodeID: "other"})
+			return err
+		},
+	} {
+		token, _ := n.Token(auth.TokenRequest{Policies: []string{"root"}})
+		c := n.Call(token, "POST", path)
+		// After the commit the node is briefly without a lease, and the token revokes itself.
+		c.Require(func(*node.Call) error {
+			n.Succeeds(n.Auth.RevokeToken(t.Context(), n.Call(token, "POST", "auth/token/revoke"), auth.TokenRef{Token: credential.TokenFrom(token)}, false))
+			return errs.NoLease
+		})
+		if err := create(c); !errors.Is(err, errs.OutcomeUnknown) || !strings.Contains(err.Error(), errs.Code(errs.InvalidToken)) {
+			t.Errorf("%s: %v", path, err)
+		}
+		last, _ := n.Token(auth.TokenRequest{Policies: []string{"root"}, Uses: 1})
+		if r := n.RecordsOf(c); len(r) != 3 || r[1].Outcome != audit.OutcomeOK || r[2].Outcome != audit.OutcomeWithheld || r[2].Code != errs.Code(errs.OutcomeUnknown) {
+			t.Errorf("%s: %d records, want intent, ok and withheld", path, len(r))
+		}
+		if path != orphan { // a token with counted uses creates no tokens
+			n.Succeeds(create(n.Call(last, "POST", path)))
+		}
+	}
+}

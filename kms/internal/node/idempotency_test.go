@@ -1,0 +1,213 @@
+package node_test
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+// keyed is a root call under an idempotency key.
+func keyed(n *kmstest.Node, path, key, body string) *node.Call {
+	n.T.Helper()
+	c := n.RootCall(path)
+	if err := c.Idempotent(key, []byte(path), []byte(body)); err != nil {
+		n.T.Fatal(err)
+	}
+	return c
+}
+
+func TestARepeatedRequestHasOneEffect(t *testing.T) { // I2
+	n := kmstest.NewNode(t)
+	ref := n.Key("web", "ed25519")
+	rotate := func() transit.KeyInfo {
+		t.Helper()
+		info, err := n.Transit.RotateKey(t.Context(), keyed(n, "transit/keys/web/rotate", "deploy-7", ""), ref)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return info
+	}
+	first := rotate()
+	if _, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref); err != nil { // somebody else's
+		t.Fatal(err)
+	}
+	n.Restart()
+	again := rotate()
+	if first.Latest != 2 || again.Latest != 2 || len(again.Versions) != 2 || again.Versions[1].KID != first.Versions[1].KID {
+		t.Fatalf("first %+v, again %+v", first.Key, again.Key)
+	}
+	info, err := n.Transit.ReadKey(n.Call(n.Root, "GET", "transit/keys/web"), ref, transit.VersionRange{})
+	if err != nil || info.Latest != 3 {
+		t.Fatalf("after two rotations, one of them sent twice: %+v, %v", info.Key, err)
+	}
+	if _, err := n.Transit.RotateKey(t.Context(), keyed(n, "transit/keys/web/rotate", "deploy-7", "{}"), ref); !errors.Is(err, errs.IdempotencyMismatch) {
+		t.Fatalf("another body under the same key: %v", err)
+	}
+	if log := n.AuditLog(); !bytes.Contains(log, []byte(`"idempotent":"repeated"`)) || bytes.Contains(log, []byte("deploy-7")) {
+		t.Error("the log does not say that a request was repeated, or repeats the key")
+	}
+}
+
+func TestRepeatsAtOnceMakeOneKey(t *testing.T) {
+	n := kmstest.NewNode(t)
+	ref := transit.KeyRef{Mount: "transit", Name: "web"}
+	var mu sync.Mutex
+	kids, warnings := map[string]bool{}, 0
+	var wg sync.WaitGroup
+	for range 16 {
+		c := keyed(n, "transit/keys/web", "k", `{"type":"ed25519"}`)
+		wg.Go(func() {
+			info, err := n.Transit.CreateKey(t.Context(), c, ref, transit.CreateKeyRequest{Type: "ed25519"})
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			kids[info.Versions[0].KID] = true
+			warnings += len(c.Warnings)
+		})
+	}
+	wg.Wait()
+	if len(kids) != 1 || warnings != 0 {
+		t.Errorf("%d answers, %d warnings; a repeated request answers as the first did", len(kids), warnings)
+	}
+}
+
+func TestATokenIsShownOnce(t *testing.T) {
+	n := kmstest.NewNode(t)
+	create := func() (credential.Token, auth.TokenInfo, error) {
+		return n.Auth.CreateToken(t.Context(), keyed(n, "auth/token/create", "k", "body"), auth.TokenRequest{Policies: []string{"default"}})
+	}
+	_, first, err := create()
+	if err != nil {
+		t.Fatal(err)
+	}
+	token, _, err := create()
+	if !errors.Is(err, errs.IdempotencySpent) || errs.Accessor(err) != first.Accessor || !strings.Contains(err.Error(), first.Accessor) || token.Reveal() != "" {
+		t.Fatalf("got %v with accessor %q, want %q", err, errs.Accessor(err), first.Accessor)
+	}
+	if _, _, tokens, _ := n.Core.Replica.View().Counts(); tokens != 2 {
+		t.Errorf("%d tokens, want root and one", tokens)
+	}
+}
+
+func TestIdempotencyKeysThatAreNone(t *testing.T) {
+	n := kmstest.NewNode(t)
+	for _, key := range []string{"", strings.Repeat("k", 256), "line\nbreak", "\x7f", "käse"} {
+		if err := n.RootCall("transit/keys/web").Idempotent(key); !errors.Is(err, errs.BadRequest) {
+			t.Errorf("%q: %v", key, err)
+		}
+	}
+	for _, key := range []string{" ", strings.Repeat("k", 255)} {
+		if err := n.RootCall("transit/keys/web").Idempotent(key); err != nil {
+			t.Errorf("%q: %v", key, err)
+		}
+	}
+	a, b := n.RootCall("x"), n.RootCall("x")
+	_, _ = a.Idempotent("k", []byte("ab"), []byte("c")), b.Idempotent("k", []byte("a"), []byte("bc"))
+	if bytes.Equal(a.Once.Request, b.Once.Request) {
+		t.Error("two requests look the same")
+	}
+}
+
+func TestARepeatedRenewalOfATokenThatIsGone(t *testing.T) {
+	n := kmstest.NewNode(t)
+	_, made, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{TTL: time.Hour, Policies: []string{"default"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ref := auth.TokenRef{Accessor: made.Accessor}
+	renew := func() error {
+		_, err := n.Auth.RenewToken(t.Context(), keyed(n, "auth/token/renew-accessor", "k", "body"), ref, time.Hour)
+		return err
+	}
+	for range 2 {
+		if err := renew(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	revoke := func() error {
+		return n.Auth.RevokeToken(t.Context(), keyed(n, "auth/token/revoke-accessor", "r", "body"), ref, false)
+	}
+	for range 2 { // an accessor that is gone would be refused, the same request again is not
+		if err := revoke(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := renew(); !errors.Is(err, errs.TokenNotFound) {
+		t.Fatalf("a token that is gone was renewed: %v", err)
+	}
+}
+
+// Who may create keys, and nothing else, gets its answer again; and no answer at
+// all once the policy is gone.
+func TestARepeatIsAskedOfPolicyAgain(t *testing.T) {
+	n := kmstest.NewNode(t)
+	allow := func(text string) {
+		t.Helper()
+		if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", text); err != nil {
+			t.Fatal(err)
+		}
+	}
+	allow(`path "transit/keys/*" { capabilities = ["create"] }`)
+	token, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{Policies: []string{"p"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ref := transit.KeyRef{Mount: "transit", Name: "web"}
+	create := func() (transit.KeyInfo, error) {
+		c := n.Call(token.Reveal(), "POST", "transit/keys/web")
+		if err := c.Idempotent("k", []byte("body")); err != nil {
+			t.Fatal(err)
+		}
+		return n.Transit.CreateKey(t.Context(), c, ref, transit.CreateKeyRequest{Type: "ed25519"})
+	}
+	first, err := create()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if again, err := create(); err != nil || again.Versions[0].KID != first.Versions[0].KID {
+		t.Fatalf("%+v, %v", again, err)
+	}
+	if _, err := n.Transit.CreateKey(t.Context(), n.Call(token.Reveal(), "POST", "transit/keys/web"), ref, transit.CreateKeyRequest{}); !errors.Is(err, errs.PermissionDenied) {
+		t.Errorf("another request for a key that exists needs update: %v", err)
+	}
+	allow(`path "transit/keys/*" { capabilities = ["read"] }`)
+	if _, err := create(); !errors.Is(err, errs.PermissionDenied) {
+		t.Errorf("the policy changed since: %v", err)
+	}
+}
+
+func TestARepeatIsWithheldWhenTheNodeSealsMeanwhile(t *testing.T) {
+	n := kmstest.NewNode(t)
+	ref := n.Key("web", "ed25519")
+	rotate := func(c *node.Call) error {
+		_, err := n.Transit.RotateKey(t.Context(), c, ref)
+		return err
+	}
+	if err := rotate(keyed(n, "transit/keys/web/rotate", "k", "")); err != nil {
+		t.Fatal(err)
+	}
+	same, unchanged := keyed(n, "transit/keys/web/rotate", "k", ""), n.RootCall("transit/keys/web/config")
+	n.Core.Store.Leases().Rest() // as without a leader: nothing is known to be current
+	if err := rotate(same); !errors.Is(err, errs.NoLease) {
+		t.Errorf("told again without the right to answer: %v", err)
+	}
+	if _, err := n.Transit.ConfigKey(t.Context(), unchanged, ref, transit.ConfigKeyRequest{}); !errors.Is(err, errs.NoLease) {
+		t.Errorf("nothing to change, answered without the right to: %v", err)
+	}
+	if told := bytes.Count(n.AuditLog(), []byte(`"code":"no_lease"`)); told != 2 {
+		t.Errorf("%d records say that the answer did not leave, want 2", told)
+	}
+}

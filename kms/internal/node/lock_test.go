@@ -1,0 +1,89 @@
+package node_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/members"
+	"github.com/signet-kms/signet/kms/quota"
+	"github.com/signet-kms/signet/kms/sealing"
+)
+
+// Below feature level 2 nothing else keeps a change from undoing another one on the same
+// node, a deletion least of all.
+func TestWhoeverChangesARecordWaitsForTheOthers(t *testing.T) {
+	n := kmstest.NewNode(t)
+	for _, verb := range []struct {
+		what, lock string
+		do         func(ctx context.Context, c *node.Call) error
+	}{
+		{"write AppRole role", "auth/approle/role/r", func(ctx context.Context, c *node.Call) error {
+			return n.Auth.WriteAppRole(ctx, c, "r", auth.AppRoleChange{})
+		}},
+		{"clear AppRole role", "auth/approle/role/r", func(ctx context.Context, c *node.Call) error {
+			return n.Auth.ClearAppRole(ctx, c, "r", auth.AppRoleChange{})
+		}},
+		{"delete AppRole role", "auth/approle/role/r", func(ctx context.Context, c *node.Call) error { return n.Auth.DeleteAppRole(ctx, c, "r") }},
+		{"write token role", "auth/token/roles/r", func(ctx context.Context, c *node.Call) error {
+			return n.Auth.WriteTokenRole(ctx, c, "r", auth.TokenRoleChange{})
+		}},
+		{"delete token role", "auth/token/roles/r", func(ctx context.Context, c *node.Call) error { return n.Auth.DeleteTokenRole(ctx, c, "r") }},
+		{"write application", "identity/applications/a", func(ctx context.Context, c *node.Call) error {
+			return n.Auth.WriteApplication(ctx, c, "a", auth.ApplicationChange{})
+		}},
+		{"delete application", "identity/applications/a", func(ctx context.Context, c *node.Call) error { return n.Auth.DeleteApplication(ctx, c, "a") }},
+		{"rotation", "sys/rotate/config", func(ctx context.Context, c *node.Call) error {
+			return n.Sealing.ConfigRotation(ctx, c, sealing.RotationRequest{Commands: kmstest.Ptr(int64(5000))})
+		}},
+		{"autopilot", "sys/storage/raft/autopilot/configuration", func(ctx context.Context, c *node.Call) error {
+			return n.Members.ConfigAutopilot(ctx, c, members.AutopilotRequest{MinQuorum: kmstest.Ptr(int64(3))})
+		}},
+	} {
+		unlock, err := n.Core.LockRecord(t.Context(), verb.lock)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ended, cancel := context.WithCancel(t.Context())
+		cancel()
+		if err := verb.do(ended, n.RootCall(verb.lock)); !errors.Is(err, errs.Busy) {
+			t.Errorf("%s while another request changes the same: %v", verb.what, err)
+		}
+		unlock()
+		if err := verb.do(t.Context(), n.RootCall(verb.lock)); err != nil {
+			t.Errorf("%s afterwards: %v", verb.what, err)
+		}
+	}
+}
+
+// Whoever may not write must not hold up those who may by queueing for a lock.
+func TestWhoMayNotWriteDoesNotWaitForALock(t *testing.T) {
+	n := kmstest.NewNode(t)
+	ref := n.Key("web", "ed25519")
+	token, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{Policies: []string{"default"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, id := range []string{n.MountUUID() + "/web", "auth/token/roles/ci", "sys/quotas"} {
+		unlock, err := n.Core.LockRecord(t.Context(), id)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer unlock()
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	_, rotate := n.Transit.RotateKey(ctx, n.Call(token.Reveal(), "POST", "transit/keys/web/rotate"), ref)
+	role := n.Auth.WriteTokenRole(ctx, n.Call(token.Reveal(), "POST", "auth/token/roles/ci"), "ci", auth.TokenRoleChange{})
+	quota := n.Quota.Write(ctx, n.Call(token.Reveal(), "POST", "sys/quotas/rate-limit/q"), quota.Quota{})
+	for what, err := range map[string]error{"rotate": rotate, "role": role, "quota": quota} {
+		if !errors.Is(err, errs.PermissionDenied) {
+			t.Errorf("%s: %v", what, err)
+		}
+	}
+}

@@ -1,0 +1,105 @@
+package node_test
+
+import (
+	"errors"
+	"net"
+	"path/filepath"
+	"testing"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/config"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/sealing"
+	"github.com/signet-kms/signet/raftstore"
+)
+
+// A leader that was replaced and does not know has not seen what others made since. That
+// there is nothing to revoke it says only once a majority has confirmed that it leads.
+func TestAReplacedLeaderSaysNothingOfWhatItLacks(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	address := l.Addr().String()
+	if err := l.Close(); err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	s, err := kms.Open(config.Config{
+		Store:  raftstore.Options{Dir: filepath.Join(dir, "raft"), NodeID: "n1", Address: address, Listen: address},
+		Audit:  audit.Options{Dir: filepath.Join(dir, "audit"), Durability: audit.DurabilityOS},
+		Logger: hclog.NewNullLogger(), Version: "0.0.0-test", APIAddr: "http://127.0.0.1:1",
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := &kmstest.Node{T: t, Dir: dir, Service: s}
+	t.Cleanup(func() {
+		if err := n.Close(); err != nil {
+			t.Errorf("close: %v", err)
+		}
+	})
+	made, err := n.Sealing.Init(t.Context(), node.Origin{}, sealing.InitRequest{Shares: 1, Threshold: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.Share, n.Root = made.Shares[0].Hex(), made.RootToken.Reveal()
+	n.Unseal()
+	token, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	revoke := func(c *node.Call) error {
+		return n.Auth.RevokeToken(t.Context(), c, auth.TokenRef{Token: token}, false)
+	}
+	if err := revoke(n.RootCall("auth/token/revoke")); err != nil {
+		t.Fatal(err)
+	}
+	if err := revoke(n.RootCall("auth/token/revoke")); err != nil {
+		t.Fatalf("a node alone knows that there is nothing to revoke: %v", err)
+	}
+	roster := n.Core.Store.Roster()
+	if roster == nil {
+		t.Fatal("no roster")
+	}
+	if err := n.Core.Store.SetRoster(roster.With(raftstore.Member{NodeID: "n2", Incarnation: "i", TLSKey: []byte{1}, Address: "127.0.0.1:1", Suffrage: raftstore.Voter})); err != nil {
+		t.Fatal(err)
+	}
+	if err := revoke(n.RootCall("auth/token/revoke")); !errs.IsStale(err) {
+		t.Errorf("there is nothing to revoke, says one of two nodes by itself: %v", err)
+	}
+	c, err := n.Core.BeginAt(t.Context(), node.Origin{RequestID: "again", Method: "POST", Path: "auth/token/revoke"}, node.Demand{Latest: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := n.Core.Authenticate(c, n.Root); err != nil {
+		t.Fatal(err)
+	}
+	if err := revoke(c); err != nil {
+		t.Errorf("confirmed as the leader it says: %v", err)
+	}
+}
+
+// An index that no node has got to is of a lost history, and said to be.
+func TestAnIndexThatTheClusterDoesNotKnow(t *testing.T) {
+	n := kmstest.NewNode(t)
+	at := n.Core.Replica.View().Index
+	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.Demand{Index: at}); err != nil {
+		t.Error(err)
+	}
+	for _, latest := range []bool{false, true} {
+		if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.Demand{Index: at + 1_000_000, Latest: latest}); !errors.Is(err, errs.IndexUnknown) {
+			t.Errorf("latest %v: %v", latest, err)
+		}
+	}
+	n.Core.Store.Leases().Rest() // as without a leader: nobody says what the cluster has
+	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.Demand{Index: at + 1_000_000}); !errors.Is(err, errs.NoLease) {
+		t.Errorf("without a leader: %v", err)
+	}
+}

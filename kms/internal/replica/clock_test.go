@@ -1,0 +1,53 @@
+package replica_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/replica"
+)
+
+// A leader whose clock is off stamps nothing, says why, and goes on when it is right.
+func TestALeaderWithAWrongClockWritesNothing(t *testing.T) {
+	n := kmstest.NewNode(t)
+	ref := n.Key("web", "ed25519")
+	for _, off := range []time.Duration{time.Hour, -time.Hour, replica.MaxClockOffset + 1, -replica.MaxClockOffset - 1} {
+		before := n.Core.Replica.StateIndex()
+		n.Core.Replica.SetClockOffset(off)
+		_, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref)
+		if !errors.Is(err, errs.NoLeader) || n.Core.Replica.StateIndex() != before {
+			t.Errorf("off by %v: %v, state %d after %d", off, err, n.Core.Replica.StateIndex(), before)
+		}
+		if h := n.Sys.Health(); !h.Serving || !h.Standby || h.Reason != errs.NoLeader.Code() || h.Why == "" {
+			t.Errorf("off by %v: %+v", off, h)
+		}
+		if st := n.Core.Replica.OwnStatus(false); st.Sealed || !st.Healthy {
+			t.Errorf("off by %v: unfit by more than its clock: %+v", off, st)
+		}
+	}
+	n.Core.Replica.SetClockOffset(replica.MaxClockOffset)
+	if _, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref); err != nil || n.Core.Replica.CheckClock() != nil || n.Sys.Health().Standby {
+		t.Errorf("within the bound: %v", err)
+	}
+}
+
+func TestNothingIsDestroyedByAClockThatJumped(t *testing.T) {
+	n := kmstest.NewNode(t)
+	ref := n.Deletable("web")
+	short := 10 * time.Millisecond
+	n.Core.Replica.SimulateClockJump()
+	if err := n.Delete(ref, &short); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(2 * short)
+	n.Transit.DestroyDue(t.Context(), time.Now().UnixNano())
+	if n.Core.Replica.View().Key(n.MountUUID(), "web") == nil {
+		t.Fatal("destroyed by a clock that had jumped")
+	}
+	if _, err := n.Transit.UndeleteKey(t.Context(), n.RootCall("transit/keys/web/undelete"), ref); err != nil {
+		t.Fatal(err)
+	}
+}

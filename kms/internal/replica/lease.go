@@ -1,0 +1,119 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/raftstore"
+)
+
+// mayServe says whether a request may begin on v.
+func (r *Replica) mayServe(v *View) error {
+	if v == nil {
+		return errs.Sealed
+	}
+	return r.store.Leases().Valid(v.Index)
+}
+
+// behindFor is how long a request waits for this node's state to get to where the
+// lease, or the leader, demands it.
+const behindFor = 250 * time.Millisecond
+
+// LeasedView returns v, or a newer state where the lease of this node demands that:
+// it has it in a moment. Errors: errs.Sealed, errs.NoLease, errs.NoLeader.
+func (r *Replica) LeasedView(v *View) (*View, error) {
+	err := r.mayServe(v)
+	if errors.Is(err, raftstore.ErrNoLease) && r.store.Leading() {
+		r.awaitOwnLease()
+		v = r.View()
+		err = r.mayServe(v)
+	}
+	if errors.Is(err, raftstore.ErrBehind) && r.catchUpWithLease() {
+		v = r.View()
+		err = r.mayServe(v)
+	}
+	if err != nil {
+		return nil, r.WhyNotServing()
+	}
+	return v, nil
+}
+
+// awaitOwnLease waits for one renewal. A new leader drops the lease of its predecessor, and has
+// its own one round trip later.
+func (r *Replica) awaitOwnLease() {
+	ctx, cancel := context.WithTimeout(context.Background(), behindFor)
+	defer cancel()
+	_, _ = r.store.Leases().Fence(ctx) // the caller checks the lease
+}
+
+// catchUpWithLease waits until this node's state is as new as its lease demands.
+func (r *Replica) catchUpWithLease() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), behindFor)
+	defer cancel()
+	return r.AwaitIndex(ctx, r.store.Leases().MinIndex()) == nil
+}
+
+func (r *Replica) WhyNotServing() error {
+	if r.View() == nil || r.Sealing.Load() {
+		return errs.Sealed
+	}
+	if leader, _ := r.store.Leader(); leader == "" {
+		return r.noLeader()
+	}
+	if why := r.store.Leases().ClockWrong(); why != "" {
+		return errs.Errorf(errs.NoLease, "%s, so it does not answer: put its clock right", why)
+	}
+	return errs.NoLease
+}
+
+// longElection is when an election is none any more: raft holds several a second.
+const longElection = 15 * time.Second
+
+// noLeader is errs.NoLeader, which tells after a while what an operator has to see to.
+func (r *Replica) noLeader() error {
+	if r.removed() {
+		return errRemoved
+	}
+	if r.refusedByPeers() {
+		return errRefused
+	}
+	voters := 0
+	servers, err := r.store.Servers()
+	for _, server := range servers {
+		if server.Voter {
+			voters++
+		}
+	}
+	since := r.store.Leaderless()
+	if err != nil || voters < 2 || since < longElection {
+		return errs.NoLeader
+	}
+	return errs.Errorf(errs.NoLeader, "the cluster has had no leader for %v, as far as this node knows: %d of its %d voters have to run and to reach one another, sealed or not; if so many are lost for good, go on without them with 'signet operator recover'",
+		since.Round(time.Second), voters/2+1, voters)
+}
+
+// HasPeers says whether the cluster has, or had, other members than this node.
+func (r *Replica) HasPeers() bool {
+	roster := r.store.Roster()
+	if roster != nil && len(roster.Members) > 1 {
+		return true
+	}
+	servers, err := r.store.Servers()
+	return err == nil && (len(servers) > 1 || len(servers) == 1 && servers[0].NodeID != r.store.Identity().NodeID) ||
+		roster != nil && len(servers) == 0
+}
+
+// RemoteLeader names the leader when that is another node; "" on a leader, and while
+// there is none.
+func (r *Replica) RemoteLeader() string {
+	if r.store.Leading() {
+		return ""
+	}
+	leader, _ := r.store.Leader()
+	if leader == r.store.Identity().NodeID {
+		return ""
+	}
+	return leader
+}

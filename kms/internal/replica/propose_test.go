@@ -1,0 +1,77 @@
+package replica_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/internal/translate"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+// impatient is alive when a proposal is handed over and over when it is waited
+// for: the wait ends before the outcome can be known.
+type impatient struct{ context.Context }
+
+func (impatient) Done() <-chan struct{} {
+	over := make(chan struct{})
+	close(over)
+	return over
+}
+
+func TestAProposalSentAgainHasOneEffect(t *testing.T) {
+	n := kmstest.NewNode(t)
+	n.Key("web", "ed25519")
+	id, from := random.ProposalID(), uint32(1)
+	for i := range 2 {
+		k := n.Core.Replica.View().Key(n.MountUUID(), "web")
+		v := *n.Core.Replica.View().Version(k.Mount, k.Name, from)
+		v.Number = from + 1
+		done, err := replica.Submit(n.Core.Proposer, t.Context(), &state.Numbered{Proposal: id, Again: i > 0, Command: &state.RotateKey{Version: v}})
+		if got, ok := done.Result.(*state.Key); err != nil || !ok || got.Latest != 2 || done.Replayed {
+			t.Fatalf("time %d: %+v, %v", i, done.Result, err)
+		}
+	}
+}
+
+// A command that was sent again after a lost leadership is no repeated request,
+// and nothing that its result is about need still be there.
+func TestTheSameProposalIsNoRepeatedRequest(t *testing.T) {
+	n := kmstest.NewNode(t)
+	ref := n.Key("box", "aes256-gcm96")
+	mount := n.MountUUID()
+	id := random.ProposalID()
+	reserve := &state.ReserveEncryptions{Mount: mount, Name: ref.Name, Number: 1, Count: 1}
+	if _, err := n.Core.Proposer.Propose(t.Context(), id, reserve); err != nil {
+		t.Fatal(err)
+	}
+	done, err := replica.Submit(n.Core.Proposer, t.Context(), &state.Numbered{Proposal: id, Again: true, Command: reserve})
+	if v, ok := done.Result.(*state.KeyVersion); err != nil || !ok || v.Encryptions != 1 || done.Replayed {
+		t.Fatalf("%+v, %v", done.Result, err)
+	}
+	yes, none := true, time.Duration(0)
+	if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/box/config"), ref, transit.ConfigKeyRequest{DeletionAllowed: &yes}); err != nil {
+		t.Fatal(err)
+	}
+	if err := n.Delete(ref, &none); err != nil {
+		t.Fatal(err)
+	}
+	if done, err = replica.Submit(n.Core.Proposer, t.Context(), &state.Numbered{Proposal: id, Again: true, Command: reserve}); err != nil || done.Result != nil {
+		t.Fatalf("%+v, %v", done.Result, err)
+	}
+}
+
+func TestUnknownOutcomeIsNeitherSuccessNorFailure(t *testing.T) {
+	n := kmstest.NewNode(t)
+	_, err := replica.Submit(n.Core.Proposer, impatient{t.Context()}, &state.Numbered{Proposal: random.ProposalID(), Command: &state.Tick{}})
+	if !errors.Is(err, errs.OutcomeUnknown) || translate.Outcome(err) != audit.OutcomeUnknown {
+		t.Fatalf("got %v (%s)", err, translate.Outcome(err))
+	}
+}

@@ -1,0 +1,153 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/internal/config"
+	"github.com/signet-kms/signet/kms/internal/machine"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/raftstore"
+)
+
+// Replica is this node's copy of the replicated state, and its right to serve from it. It is
+// safe for concurrent use.
+type Replica struct {
+	Replayed      atomic.Bool   // the log as of the start is applied, so a missing cluster does not exist
+	ServingPeriod atomic.Uint64 // counts unseals; 0 while sealed
+	Sealing       atomic.Bool   // the node is about to seal, and proposes nothing more
+	Closing       atomic.Bool   // the node is about to stop, and waits for no election
+
+	cfg     config.Config
+	log     hclog.Logger
+	audit   *audit.Log
+	store   *raftstore.Store
+	machine *machine.Machine
+
+	view        atomic.Pointer[View] // nil while sealed
+	moved       moved
+	waiters     sync.Map               // proposal id → chan outcomeHere, for forwarded proposals
+	notAdmitted atomic.Pointer[string] // why the last attempt to join failed
+	observed    observed
+
+	clockMonitor clockMonitor
+	clockSet     atomic.Bool          // the clock jumped and was not compared with the voters' since
+	clockOffset  func() time.Duration // how far a leader's clock is behind its voters'
+
+	onView    []func(prev, next *View)
+	onState   []func(*state.State)
+	onCommand []func(*state.Numbered, any)
+	onSeal    []func()
+	handlers  map[string]PeerHandler // operation → handler
+}
+
+// Open opens the store, which may be empty, and replays its log into a sealed machine. The
+// caller closes the store. Errors are those of raftstore.Open.
+func Open(cfg config.Config, log hclog.Logger) (*Replica, error) {
+	r := &Replica{cfg: cfg, log: log, observed: newObserved(), handlers: map[string]PeerHandler{}}
+	cfg.Store.Level = state.Level
+	early := &earlyMembers{}
+	r.machine = machine.New(r.publish, early.take, r.noticed)
+	store, err := raftstore.Open(cfg.Store, r.machine)
+	if err != nil {
+		return nil, err
+	}
+	r.store, r.clockOffset = store, store.Leases().ClockOffset
+	early.pass(r.obeyRoster)
+	r.catchUp(context.Background())
+	if err := store.Err(); errors.Is(err, raftstore.ErrLevel) { // before the node looks ready
+		return nil, errors.Join(err, store.Close())
+	}
+	return r, nil
+}
+
+// Store returns the raft store.
+func (r *Replica) Store() *raftstore.Store { return r.store }
+
+// Machine returns the state machine.
+func (r *Replica) Machine() *machine.Machine { return r.machine }
+
+// noticed is told every command that this node applied.
+func (r *Replica) noticed(index uint64, n *state.Numbered, done machine.Applied, refusal error) {
+	if state.BarrierClass(n.Command.Kind()) {
+		r.store.Leases().Raise(index)
+	}
+	if refusal == nil {
+		for _, hook := range r.onCommand {
+			hook(n, done.Result)
+		}
+	}
+	if refusal == state.ErrOvertaken {
+		return // no outcome yet: the same proposal is sent to the next leader
+	}
+	if w, waits := r.waiters.Load(string(n.Proposal)); waits {
+		select {
+		case w.(chan outcomeHere) <- outcomeHere{done, refusal}:
+		default: // it has one: the command came twice
+		}
+	}
+}
+
+// obeyRoster takes a roster that came into force.
+func (r *Replica) obeyRoster(roster *raftstore.Roster) {
+	if err := r.store.SetRoster(roster); err != nil {
+		r.log.Error("could not keep the roster; this node may not find its peers after a restart", "error", err)
+	}
+	r.store.Leases().MembersChanged()
+}
+
+// earlyMembers keeps the roster that comes while the store is being opened.
+type earlyMembers struct {
+	mu   sync.Mutex
+	last *raftstore.Roster
+	to   func(*raftstore.Roster)
+}
+
+func (e *earlyMembers) take(r *raftstore.Roster) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.to != nil {
+		e.to(r)
+		return
+	}
+	e.last = r
+}
+
+func (e *earlyMembers) pass(to func(*raftstore.Roster)) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.to = to; e.last != nil {
+		to(e.last)
+	}
+}
+
+// catchUpTime is how long Open waits for the log to be replayed. A lone voter
+// needs one election; a node with peers needs a leader, which it may not have
+// before others start, so it does not wait.
+const catchUpTime = 5 * time.Second
+
+// catchUp waits until what was committed before the start is known here again.
+// Until then a cluster that exists must not look like one that was never made:
+// see exists.
+func (r *Replica) catchUp(ctx context.Context) {
+	if !r.store.Bootstrapped() {
+		r.Replayed.Store(true)
+		return
+	}
+	if r.HasPeers() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, catchUpTime)
+	defer cancel()
+	if r.store.WaitLeader(ctx) == nil && r.store.Barrier(ctx) == nil {
+		r.Replayed.Store(true)
+		return
+	}
+	r.log.Warn("the log is not replayed yet; this node answers when it is")
+}

@@ -1,0 +1,66 @@
+package replica
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/machine"
+	"github.com/signet-kms/signet/raftstore"
+)
+
+// everywhere waits, at the leader, until no node serves from before index, where a
+// command stands that takes something away. Error: errs.OutcomeUnknown, and then the
+// same proposal may be made again: it takes no second effect, and waits again.
+func (p *Proposer) everywhere(ctx context.Context, index uint64) (machine.BarrierWait, error) {
+	p.replica.observed.waiting.Inc()
+	took, err := p.store.Leases().Barrier(ctx, index)
+	p.replica.observed.waiting.Dec()
+	if err != nil {
+		return machine.BarrierWait{}, errs.Errorf(errs.OutcomeUnknown, "the change is made, but whether other nodes know it is not certain yet: they do within %v", 3*time.Second)
+	}
+	p.replica.observed.barrier.Observe(took.Seconds())
+	return machine.BarrierWait{Everywhere: true, Took: took}, nil
+}
+
+// AwaitRevocationBarrier waits, on any node, until no node serves from before index. It asks
+// again when the lead changes.
+func (p *Proposer) AwaitRevocationBarrier(ctx context.Context, index uint64) error {
+	_, err := resubmit(ctx, p.awaitLead, func(bool) (machine.Applied, error) {
+		leader := p.replica.RemoteLeader()
+		if leader == "" {
+			_, err := p.everywhere(ctx, index)
+			return machine.Applied{}, err
+		}
+		body, err := json.Marshal(index)
+		if err == nil {
+			_, err = p.AskLeader(ctx, leader, opBarrier, body)
+		}
+		if err != nil {
+			return machine.Applied{}, fmt.Errorf("%w: the write was done before, and the leader does not say whether all nodes know it: %w", errs.OutcomeUnknown, err)
+		}
+		return machine.Applied{}, nil
+	})
+	return err
+}
+
+// answerBarrier is everywhereSince at the leader.
+func (p *Proposer) answerBarrier(ctx context.Context, _ string, body []byte) ([]byte, error) {
+	var index uint64
+	if json.Unmarshal(body, &index) != nil {
+		return nil, &raftstore.PeerError{Code: errs.BadRequest.Code(), Text: errs.BadRequest.Error()}
+	}
+	if !p.Leading() {
+		return nil, ErrNotTheLeader
+	}
+	if err := p.replica.AwaitIndex(ctx, index); err != nil { // where the index is not known, nothing is certain
+		return nil, PeerError(errors.Join(errs.OutcomeUnknown, err))
+	}
+	if _, err := p.everywhere(ctx, index); err != nil {
+		return nil, PeerError(err)
+	}
+	return nil, nil
+}

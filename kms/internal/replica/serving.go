@@ -1,0 +1,63 @@
+package replica
+
+import (
+	"context"
+	"time"
+
+	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/seal/barrier"
+)
+
+// StartServing is the last step of an unseal. It waits until the node has a lease.
+// Error: errs.NoLeader; the node stays unsealed.
+func (p *Proposer) StartServing(ctx context.Context, bar *barrier.Barrier) error {
+	p.replica.clockMonitor.begin(clock.Now(), time.Unix(0, p.replica.View().Time), time.Unix(0, p.replica.View().Leapt))
+	p.epochErr.Store(nil) // of an earlier unseal
+	p.numbering.Lock()
+	p.numbering.bar = bar
+	p.numbering.periods++
+	p.replica.ServingPeriod.Store(p.numbering.periods)
+	p.numbering.Unlock()
+	p.store.Leases().Serve(p.replica.StateIndex, p.replica.AwaitIndex)
+	select {
+	case p.JustUnsealed <- struct{}{}:
+	default: // it is awake already
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), WriteTimeout)
+	defer cancel()
+	for p.replica.mayServe(p.replica.View()) != nil {
+		if ctx.Err() != nil {
+			if why := p.epochErr.Load(); why != nil {
+				return errs.Errorf(errs.NoLeader, "the node is unsealed, but it cannot serve yet: %s", *why)
+			}
+			return errs.Errorf(errs.NoLeader, "the node is unsealed, but there is no leader yet from whom it has a lease; it serves when there is one")
+		}
+		clock.Sleep(ctx, time.Millisecond)
+	}
+	return nil
+}
+
+// EndServing ends responses and proposals. It reports whether the node was unsealed.
+func (p *Proposer) EndServing() bool {
+	p.numbering.Lock()
+	bar := p.numbering.bar
+	p.numbering.bar, p.numbering.epoch = nil, 0
+	p.replica.ServingPeriod.Store(0)
+	p.numbering.Unlock()
+	p.store.Leases().Rest()
+	return bar != nil
+}
+
+// Barrier returns the barrier, or nil while the node is sealed.
+func (p *Proposer) Barrier() *barrier.Barrier {
+	p.numbering.Lock()
+	defer p.numbering.Unlock()
+	return p.numbering.bar
+}
+
+func (p *Proposer) Unsealed() bool {
+	p.numbering.Lock()
+	defer p.numbering.Unlock()
+	return p.numbering.bar != nil
+}

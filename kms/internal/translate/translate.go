@@ -1,0 +1,193 @@
+package translate
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/raftstore"
+	"github.com/signet-kms/signet/seal"
+)
+
+// ErrOutcomeLost is told when the outcome of what was done is not in the log and never will be.
+var ErrOutcomeLost = errs.Errorf(errs.OutcomeUnknown, "the disk under the audit log failed before the outcome was recorded; this node stops: ask another one what is so before trying again")
+
+// Outcome is the word in the audit record: whose fault it was that something did
+// not happen, or that nobody knows whether it did.
+func Outcome(err error) string {
+	if err == nil {
+		return audit.OutcomeOK
+	}
+	switch errs.Code(err) {
+	case errs.ClientLeft.Code():
+		return audit.OutcomeWithheld
+	case errs.OutcomeUnknown.Code():
+		return audit.OutcomeUnknown
+	case "internal", errs.Sealed.Code(), errs.NoLeader.Code(), errs.NoLease.Code(), errs.AuditUnavailable.Code(), errs.StorageFull.Code(), errs.Busy.Code(), errs.SealUnavailable.Code():
+		return audit.OutcomeFailed
+	}
+	return audit.OutcomeRefused
+}
+
+// translated is an error of a lower package under the sentinel that callers see.
+type translated struct {
+	base *errs.Error
+	text string
+	from error // hidden from errors.Is
+}
+
+func (t *translated) Error() string { return t.text }
+
+func (t *translated) Unwrap() error { return t.base }
+
+// Refusal returns the refusal of the state machine that err stands for, or "".
+func Refusal(err error) state.Refusal {
+	refusal, r := state.Refusal(""), (*translated)(nil)
+	if errors.As(err, &r) {
+		err = r.from
+	}
+	errors.As(err, &refusal)
+	return refusal
+}
+
+// conflicts are the refusals of a write whose request was decided on a state that another
+// node has changed since. On one node the second of two such requests waits for the first,
+// and is decided on what that one left; from several nodes it is decided again.
+var conflicts = []state.Refusal{
+	state.ErrStale, state.ErrVersionConflict, state.ErrKeyExists, state.ErrKeyDeleted, state.ErrIssuerExists, state.ErrIssuerDeleted,
+	state.ErrProfileMissing, state.ErrApplicationMissing, state.ErrRoleChanged, state.ErrBadTerm, state.ErrBadSeal,
+}
+
+// IsConflict reports whether a write was refused with one of the conflicts.
+func IsConflict(err error) bool { return slices.Contains(conflicts, Refusal(err)) }
+
+// translations maps the errors of the rooms below to sentinels of this one. The
+// text of the error below is kept: it says what is wrong in this case.
+var translations = []struct {
+	from error
+	to   *errs.Error
+}{
+	{keyring.ErrSealed, errs.Sealed},
+	{keyring.ErrKeyType, errs.UnknownKeyType},
+	{keyring.ErrUnsupported, errs.KeyTypeUnsupported},
+	{keyring.ErrHash, errs.BadRequest},
+	{keyring.ErrSHA1, errs.BadRequest},
+	{keyring.ErrHashNone, errs.BadRequest},
+	{keyring.ErrPrehashedEd25519, errs.BadRequest},
+	{keyring.ErrSalt, errs.BadRequest},
+	{keyring.ErrDigestLength, errs.BadRequest},
+	{keyring.ErrCiphertext, errs.BadCiphertext},
+	{keyring.ErrNoHMACKey, errs.NoHMACKey},
+	{keyring.ErrKeySize, errs.BadRequest},
+	{keyring.ErrUnwrap, errs.UnwrapFailed},
+	{keyring.ErrImport, errs.KeyRejected},
+	{state.ErrImportedKey, errs.RotationNotAllowed},
+	{state.ErrNotImported, errs.BadRequest},
+	{state.ErrKIDTaken, errs.BadRequest},
+	{state.ErrKIDBarred, errs.BadRequest},
+	{state.ErrKeyCompromised, errs.BadRequest},
+	{state.ErrKeyExists, errs.BadRequest},
+	{state.ErrKeyMissing, errs.KeyNotFound},
+	{state.ErrNotRestored, errs.BadTransition},
+	{state.ErrKeyDeleted, errs.KeyDeleted},
+	{state.ErrKeyNotDeleted, errs.BadRequest},
+	{state.ErrGraceNotOver, errs.BadRequest},
+	{state.ErrBadTrim, errs.BadRequest},
+	{state.ErrKeyBound, errs.KeyBound},
+	{state.ErrIssuerMissing, errs.IssuerNotFound},
+	{state.ErrIssuerExists, errs.BadRequest},
+	{state.ErrCutOffAhead, errs.BadRequest},
+	{state.ErrIssuerDeleted, errs.KeyDeleted},
+	{state.ErrIssuerTaken, errs.BadRequest},
+	{state.ErrProfileMissing, errs.ProfileNotFound},
+	{state.ErrBadLead, errs.BadRequest},
+	{state.ErrRotationPending, errs.BadTransition},
+	{state.ErrNotPending, errs.BadTransition},
+	{state.ErrTooEarly, errs.BadTransition},
+	{state.ErrBadMove, errs.BadTransition},
+	{state.ErrNoNextVersion, errs.Busy},
+	{state.ErrOnceMismatch, errs.IdempotencyMismatch},
+	{state.ErrOnceSpent, errs.IdempotencySpent},
+	{state.ErrDeletionNotAllowed, errs.DeletionNotAllowed},
+	{state.ErrEncryptionsSpent, errs.EncryptionsSpent},
+	{state.ErrBadMinimum, errs.BadRequest},
+	{state.ErrVersionConflict, errs.Busy},
+	{state.ErrStale, errs.Busy},
+	{state.ErrTokenMissing, errs.TokenNotFound},
+	{state.ErrCallerGone, errs.InvalidToken},
+	{state.ErrApplicationMissing, errs.BadRequest},
+	{state.ErrApplicationInUse, errs.BadRequest},
+	{state.ErrApplicationBlocked, errs.ApplicationBlocked},
+	{state.ErrNotBlocked, errs.BadTransition},
+	{state.ErrRoleMissing, errs.NotFound},
+	{state.ErrRoleIDTaken, errs.BadRequest},
+	{state.ErrSecretIDExists, errs.BadRequest},
+	{state.ErrLogin, errs.InvalidCredentials},
+	{state.ErrRoleChanged, errs.Busy},
+	{state.ErrMountMissing, errs.NoMount},
+	{state.ErrBadTerm, errs.Busy},
+	{state.ErrBadSeal, errs.Busy},
+	{state.ErrGenesisTwice, errs.Initialized},
+	{state.ErrOvertaken, errs.NoLeader},
+	{state.ErrRestoreUnderWay, errs.Busy},
+	{state.ErrRestoreGone, errs.Busy},
+	{state.ErrOldGeneration, errs.BadSnapshot},
+	{state.ErrNewerBackup, errs.ClusterLevel},
+	{state.ErrForeignBackup, errs.BadSnapshot},
+	// Before ErrNotProposed, which they are as well.
+	{state.ErrRosterChanged, errs.Busy},
+	{state.ErrLevelFalls, errs.Busy}, // another leader raised it
+	{raftstore.ErrLevel, errs.ClusterLevel},
+	{state.ErrJoinToken, errs.InvalidCredentials},
+	{state.ErrTooManyJoinToken, errs.BadRequest},
+	{raftstore.ErrStorageFull, errs.StorageFull},
+	{raftstore.ErrTooLarge, errs.BadRequest},
+	{raftstore.ErrNotLeader, errs.NoLeader},
+	{raftstore.ErrNotProposed, errs.NoLeader},
+	{raftstore.ErrUnknownOutcome, errs.OutcomeUnknown},
+	{policy.ErrInvalid, errs.BadPolicy},
+	{policy.ErrName, errs.BadPolicy},
+	{policy.ErrRoot, errs.PolicyProtected},
+	{policy.ErrDefault, errs.PolicyProtected},
+	{seal.ErrShareEncoding, errs.ShareEncoding},
+	{seal.ErrShareVersion, errs.ShareEncoding},
+	{seal.ErrShareLength, errs.ShareLength},
+	{seal.ErrShareDamaged, errs.ShareDamaged},
+	{seal.ErrShareForeign, errs.ShareForeign},
+	{seal.ErrShareGeneration, errs.ShareGeneration},
+	{seal.ErrShareIndex, errs.ShareIndex},
+	{seal.ErrShareWrong, errs.ShareWrong},
+	{seal.ErrShareRepeated, errs.ShareRepeated},
+	{audit.ErrUnavailable, errs.AuditUnavailable},
+}
+
+// Error gives an error from below the sentinel it means here. An error that
+// means nothing here stays as it is and is "internal" to the caller.
+func Error(err error) error {
+	if err == nil {
+		return nil
+	}
+	var known *errs.Error
+	if errors.As(err, &known) {
+		return err
+	}
+	for _, t := range translations {
+		if errors.Is(err, t.from) {
+			return &translated{t.to, strings.TrimPrefix(err.Error(), "seal: "), t.from}
+		}
+	}
+	return err
+}
+
+// Repeated gives the state machine's answer the words of this package.
+func Repeated(err error) error {
+	if e := (*state.Spent)(nil); errors.As(err, &e) {
+		return &errs.SpentError{Accessor: e.Accessor}
+	}
+	return err
+}

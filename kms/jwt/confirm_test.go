@@ -1,0 +1,110 @@
+package jwt_test
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jwt"
+)
+
+func TestASingleUseNeedsThePoliciesThatAllowedIt(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.Issuer("acme", "", `{}`)
+	n.Grant(`path "jwt/verify/acme" { capabilities = ["update"] }`)
+	issued := n.MustIssue("acme", "u")
+	token, _ := n.Token(auth.TokenRequest{Policies: []string{"p"}})
+	c := n.Call(token, "POST", "jwt/verify/acme")
+	i, err := jwt.FindIssuer(c.View, "acme")
+	n.Succeeds(err)
+	checked, err := jwt.SignedBy(i, nil, issued)
+	n.Succeeds(err)
+	n.Grant("# nothing")
+	if _, err := jwt.Spend(n.JWT, c, i, checked); !errors.Is(err, errs.Busy) || reason(n, "acme", issued) != "" {
+		t.Errorf("the use: %v; the token is %q", err, reason(n, "acme", issued))
+	}
+}
+
+func TestAVerdictIsWithheldWhenItsTokenStopsBeingActive(t *testing.T) {
+	t.Parallel()
+	revoke := func(it jwt.JWTRevocation) func(*kmstest.Node, []string) {
+		return func(n *kmstest.Node, _ []string) { mustRevoke(n, "acme", it) }
+	}
+	redefine := func(definition string) func(*kmstest.Node, []string) {
+		return func(n *kmstest.Node, _ []string) { n.Profile("acme", "access", definition) }
+	}
+	for name, way := range map[string]struct {
+		change        func(n *kmstest.Node, tokens []string)
+		introspection error // which demands no profile
+	}{
+		"token": {func(n *kmstest.Node, tokens []string) {
+			for _, token := range tokens {
+				n.Succeeds(revokedByClient(n, token))
+			}
+		}, errs.Busy},
+		"subject": {revoke(jwt.JWTRevocation{Subject: "u"}), errs.Busy},
+		"client":  {revoke(jwt.JWTRevocation{ClientID: "shop"}), errs.Busy},
+		"block":   {func(n *kmstest.Node, _ []string) { n.Block("shop", true) }, errs.Busy},
+		"claims":  {redefine(`{"claims":{"forced":{"tenant":"other"}}}`), nil},
+		"typ":     {redefine(`{"typ":"other+jwt"}`), nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n := kmstest.NewNode(t)
+			n.Key("aes", "aes256-gcm96")
+			n.Issuer("acme", "", `{}`)
+			n.Profile("acme", "nested", `{"encrypt":{"transit_key":"aes","alg":"dir","enc":"A256GCM"}}`)
+			shop := n.BasicCall("jwt/sign/acme/access", auth.AppRoleChange{})
+			issue := func(profile string) string {
+				out, err := n.JWT.Sign(shop, "acme", profile, []jwt.JWTRequest{{Subject: kmstest.Ptr("u"), Audience: []string{"a"}}}, nil, false)
+				n.Succeeds(err)
+				return string(out[0].Token)
+			}
+			token, single, nested := issue("access"), issue("access"), issue("nested")
+			d, calls := jwt.Demand{Profile: "access"}, map[*node.Call]error{}
+			call := func(verb string, want error) *node.Call {
+				c := n.RootCall("jwt/" + verb + "/acme")
+				calls[c] = want
+				return c
+			}
+			_, err := n.JWT.Verify(call("verify", errs.Busy), "acme", d, []string{issue("access"), token}, true)
+			n.Succeeds(err)
+			_, err = n.JWT.Verify(call("verify", errs.OutcomeUnknown), "acme", jwt.Demand{Profile: "access", SingleUse: true}, []string{single}, false)
+			n.Succeeds(err)
+			_, err = n.JWT.Authorize(call("authorize", errs.Busy), "acme", &jwt.Question{Demand: d, Presented: true, Token: token})
+			n.Succeeds(err)
+			_, err = n.JWT.Decrypt(call("decrypt", errs.Busy), "acme", d, nested)
+			n.Succeeds(err)
+			n.Introspect(call("introspect", way.introspection), token, "")
+
+			mustRevoke(n, "acme", jwt.JWTRevocation{Subject: "another"})
+			n.Profile("acme", "access", `{"audience":["a"]}`)
+			for c := range calls {
+				n.WantConfirm(c, "changes that leave the token active", nil)
+			}
+			way.change(n, []string{token, single, nested})
+			for c, want := range calls {
+				n.WantConfirm(c, name, want)
+			}
+		})
+	}
+}
+
+func TestARevocationTellsNothingToAnotherAudience(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.Issuer("acme", "", `{}`)
+	out, err := n.JWT.Sign(n.RootCall("jwt/sign/acme/access"), "acme", "access", []jwt.JWTRequest{{Subject: kmstest.Ptr("u"), Audience: []string{"a"}}}, nil, false)
+	n.Succeeds(err)
+	c := n.BasicCall("jwt/introspect/acme", auth.AppRoleChange{})
+	n.Application("shop", auth.ApplicationChange{Metadata: map[string]string{jwt.AudienceMetadata: "b"}})
+	if answer := n.Introspect(c, string(out[0].Token), ""); answer != `{"active":false}` {
+		t.Fatal(answer)
+	}
+	mustRevoke(n, "acme", jwt.JWTRevocation{Subject: "u"})
+	n.WantConfirm(c, "a revocation", nil)
+}

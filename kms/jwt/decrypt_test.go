@@ -1,0 +1,417 @@
+package jwt_test
+
+import (
+	"bytes"
+	"crypto/rsa"
+	"crypto/x509"
+	"encoding/base64"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	gojose "github.com/go-jose/go-jose/v4"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/jwt"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+// nestedIssuer makes an issuer whose profiles "rsa" and "aes" encrypt with transit
+// keys of the same names, and "access" signs alone.
+func nestedIssuer(n *kmstest.Node, name string) {
+	n.T.Helper()
+	n.Issuer(name, "", `{"scopes":["orders:read"]}`)
+	for key, typ := range map[string]string{"rsa": "rsa-2048", "aes": "aes256-gcm96"} {
+		if n.Core.Replica.View().Key(n.MountUUID(), key) == nil {
+			n.Key(key, typ)
+		}
+	}
+	n.Profile(name, "rsa", `{"encrypt":{"transit_key":"rsa","alg":"RSA-OAEP-256","enc":"A256GCM"}}`)
+	n.Profile(name, "aes", `{"encrypt":{"transit_key":"aes","alg":"dir","enc":"A256GCM"}}`)
+}
+
+func decrypted(n *kmstest.Node, issuer, token string, d jwt.Demand) jwt.Verdict {
+	n.T.Helper()
+	v, err := n.JWT.Decrypt(n.RootCall("jwt/decrypt/"+issuer), issuer, d, token)
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	if v.Active != (v.Reason == "") || v.Active != (v.Claims != nil) || v.Active != (v.Header != nil) {
+		n.T.Errorf("%+v", v)
+	}
+	return v
+}
+
+// encrypted is what a stranger makes of anything, with the public half of a key.
+func encrypted(n *kmstest.Node, kid, cty, content string, more map[gojose.HeaderKey]any) string {
+	n.T.Helper()
+	public, err := x509.ParsePKIXPublicKey(n.Latest("rsa").Public)
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	return encryptTo(n.T, public.(*rsa.PublicKey), kid, cty, content, more)
+}
+
+func encryptTo(t testing.TB, public *rsa.PublicKey, kid, cty, content string, more map[gojose.HeaderKey]any) string {
+	t.Helper()
+	o := &gojose.EncrypterOptions{}
+	if cty != "" {
+		o = o.WithContentType(gojose.ContentType(cty))
+	}
+	for name, value := range more {
+		o = o.WithHeader(name, value)
+	}
+	e, err := gojose.NewEncrypter(gojose.A256GCM, gojose.Recipient{Algorithm: gojose.RSA_OAEP_256, Key: public, KeyID: kid}, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	object, err := e.Encrypt([]byte(content))
+	if err != nil {
+		t.Fatal(err)
+	}
+	token, err := object.CompactSerialize()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return token
+}
+
+func TestATokenIsSignedAndThenEncrypted(t *testing.T) {
+	n := kmstest.NewNode(t)
+	nestedIssuer(n, "acme")
+	for _, profile := range []string{"rsa", "aes"} {
+		c := n.RootCall("jwt/sign/acme/" + profile)
+		out, err := n.JWT.Sign(c, "acme", profile, []jwt.JWTRequest{kmstest.Subject("user:1")}, nil, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		e, err := jose.ParseEncrypted(string(out[0].Token))
+		if err != nil || e.Header.Cty != "JWT" || e.Header.KID != n.Latest(profile).KID {
+			t.Fatalf("%s: %+v, %v", profile, e, err)
+		}
+		v := decrypted(n, "acme", string(out[0].Token), jwt.Demand{Profile: "access", Audience: "api://orders"})
+		if !v.Active || !strings.Contains(string(v.Header), `"kid":"`+out[0].KID+`"`) || !strings.Contains(string(v.Header), `"typ":"at+jwt"`) || !strings.Contains(string(v.Claims), out[0].JTI) {
+			t.Errorf("%s: %+v", profile, v)
+		}
+		r := n.RecordsOf(c)
+		r = r[len(r)-1:] // an AES key books its encryptions, under the same request
+		if r[0].Fields["encrypted"] != "true" || r[0].Fields["encrypted_kid"] != e.Header.KID || r[0].Fields["encrypted_key"] != profile ||
+			r[0].KID != out[0].KID || r[0].Output != tokenHash(n, "acme", out[0].Token) {
+			t.Errorf("%s is recorded as %+v", profile, r)
+		}
+		c = n.RootCall("jwt/decrypt/acme")
+		if _, err := n.JWT.Decrypt(c, "acme", jwt.Demand{}, string(out[0].Token)); err != nil {
+			t.Fatal(err)
+		}
+		r = n.RecordsOf(c)
+		if len(r) != 1 || r[0].KID != out[0].KID || r[0].JTI != out[0].JTI || r[0].Fields["encrypted_kid"] != e.Header.KID || r[0].Fields["encrypted_version"] != "1" ||
+			r[0].Input != tokenHash(n, "acme", out[0].Token) {
+			t.Errorf("%s: decryption is recorded as %+v", profile, r)
+		}
+	}
+	if out, err := n.Jwt("acme", kmstest.Subject("user:1")); err != nil || bytes.Count(out.Token, []byte(".")) != 2 {
+		t.Errorf("a profile without encryption: %v", err)
+	}
+}
+
+// What somebody makes who knows the public half, or may encrypt with the key: no
+// claim of it is told. Each case is an attack.
+func TestEncryptionAloneProvesNothing(t *testing.T) {
+	n := kmstest.NewNode(t)
+	nestedIssuer(n, "acme")
+	nestedIssuer(n, "other")
+	kid := n.Latest("rsa").KID
+	signed := n.MustIssue("acme", "user:1")
+	foreign := n.MustIssue("other", "user:1")
+	nested := n.MustNest("acme", "rsa")
+	parts := strings.Split(signed, ".")
+	claims := string(mustPart(t, signed, 1))
+	unsigned := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"none","typ":"at+jwt"}`)) + "." + parts[1] + "."
+	forged := parts[0] + "." + parts[1] + "." + base64.RawURLEncoding.EncodeToString(make([]byte, 64))
+	in := func(content string) string { return encrypted(n, kid, "JWT", content, nil) }
+	with := func(name gojose.HeaderKey, value any) string {
+		return encrypted(n, kid, "JWT", signed, map[gojose.HeaderKey]any{name: value})
+	}
+	for attack, c := range map[string]struct{ token, reason string }{
+		"a stranger encrypts a good token":              {in(signed), ""},
+		"unsigned inner token, alg none":                {in(unsigned), "malformed"},
+		"unsigned inner token, no signature":            {in(parts[0] + "." + parts[1] + "."), "malformed"},
+		"unsigned inner token, two segments":            {in(parts[0] + "." + parts[1]), "malformed"},
+		"unsigned inner token, signature of zeros":      {in(forged), "bad_signature"},
+		"null inner token":                              {in("null"), "malformed"},
+		"empty inner token":                             {in(""), "malformed"},
+		"plain claims":                                  {in(claims), "malformed"},
+		"claims as a JSON text":                         {in(`"` + signed + `"`), "malformed"},
+		"inner token of another issuer":                 {in(foreign), "unknown_key"},
+		"a JWE in the JWE":                              {in(nested), "malformed"},
+		"white space around the inner token":            {in(signed + " "), "malformed"},
+		"no cty":                                        {encrypted(n, kid, "", signed, nil), "malformed"},
+		"cty of something else":                         {encrypted(n, kid, "text/xml", signed, nil), "malformed"},
+		"cty as a media type":                           {encrypted(n, kid, "application/jwt", signed, nil), ""},
+		"no kid":                                        {encrypted(n, "", "JWT", signed, nil), "unknown_key"},
+		"kid of nobody":                                 {encrypted(n, "../../etc/passwd", "JWT", signed, nil), "unknown_key"},
+		"kid of the issuer's own key":                   {encrypted(n, signerOf(n, "acme"), "JWT", signed, nil), "unknown_key"},
+		"kid of a key of another type":                  {encrypted(n, n.Latest("aes").KID, "JWT", signed, nil), "bad_signature"},
+		"replicated claim that is the same":             {with("aud", "api://orders"), ""},
+		"replicated claim that differs":                 {with("sub", "admin"), "malformed"},
+		"replicated claim of another type":              {with("aud", []string{"api://orders"}), "malformed"},
+		"replicated claim that the token does not have": {with("scope", "orders:write"), "malformed"},
+		"replicated claim that differs, of a number":    {with("exp", 9999999999), "malformed"},
+		"a header of its own is no claim":               {with("note", "x"), ""},
+		"crit":                                          {with("crit", []string{"exp"}), "malformed"},
+		"a signed token alone":                          {signed, "malformed"},
+		"no token":                                      {"x", "malformed"},
+		"thousands of dots":                             {strings.Repeat(".", 60000), "malformed"},
+		"empty encrypted key":                           {segment(nested, 1, ""), "malformed"},
+		"short encrypted key":                           {segment(nested, 1, "AAAA"), "bad_signature"},
+		"encrypted key of zeros":                        {segment(nested, 1, base64.RawURLEncoding.EncodeToString(make([]byte, 256))), "bad_signature"},
+		"encrypted key above the modulus":               {segment(nested, 1, base64.RawURLEncoding.EncodeToString(bytes.Repeat([]byte{0xff}, 256))), "bad_signature"},
+		"broken tag":                                    {segment(nested, 4, base64.RawURLEncoding.EncodeToString(make([]byte, 16))), "bad_signature"},
+		"short tag":                                     {segment(nested, 4, "AAAA"), "malformed"},
+		"broken iv":                                     {segment(nested, 2, base64.RawURLEncoding.EncodeToString(make([]byte, 12))), "bad_signature"},
+		"broken ciphertext":                             {segment(nested, 3, "AAAA"), "bad_signature"},
+		"header replaced":                               {segment(nested, 0, strings.Split(with("note", "x"), ".")[0]), "bad_signature"},
+		"a content key of another token":                {segment(nested, 1, strings.Split(in(signed), ".")[1]), "bad_signature"},
+	} {
+		for _, d := range []jwt.Demand{{}, {SingleUse: c.reason != ""}} {
+			if v := decrypted(n, "acme", c.token, d); v.Reason != c.reason {
+				t.Errorf("%s: %+v, want %q", attack, v, c.reason)
+			}
+		}
+	}
+	// What failed spent nothing.
+	if v := decrypted(n, "acme", in(signed), jwt.Demand{SingleUse: true}); !v.Active {
+		t.Errorf("the first use: %+v", v)
+	}
+	if v := decrypted(n, "acme", in(signed), jwt.Demand{SingleUse: true}); v.Reason != "replayed" {
+		t.Errorf("the second use: %+v", v)
+	}
+}
+
+// Whoever may encrypt with the AES key can make a JWE of anything too.
+func TestATransitCallerMakesNoToken(t *testing.T) {
+	n := kmstest.NewNode(t)
+	nestedIssuer(n, "acme")
+	header := jose.NewEncProtected(jose.Dir, jose.A256GCM, n.Latest("aes").KID, "JWT")
+	make := func(content string) string {
+		out, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/aes"), transit.KeyRef{Mount: "transit", Name: "aes"}, []transit.Item{{Input: kmstest.Field(content), AAD: kmstest.Field(string(header))}}, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		sealed, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(out[0].Text, "vault:v1:"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return jose.CompactJWE(header, nil, sealed[:12], sealed[12:len(sealed)-16], sealed[len(sealed)-16:])
+	}
+	for content, reason := range map[string]string{
+		n.MustIssue("acme", "user:1"): "", `{"sub":"admin","exp":9999999999}`: "malformed", "null": "malformed", "": "malformed",
+		"eyJhbGciOiJub25lIn0.eyJzdWIiOiJhZG1pbiJ9.": "malformed",
+	} {
+		if v := decrypted(n, "acme", make(content), jwt.Demand{}); v.Reason != reason {
+			t.Errorf("%s: %+v", content, v)
+		}
+	}
+	// AES tokens have no encrypted key, and other algorithms than dir no say.
+	token := n.MustNest("acme", "aes")
+	if v := decrypted(n, "acme", segment(token, 1, "AAAA"), jwt.Demand{}); v.Reason != "malformed" {
+		t.Errorf("%+v", v)
+	}
+	if v := decrypted(n, "acme", segment(token, 4, base64.RawURLEncoding.EncodeToString(bytes.Repeat([]byte{1}, 16))), jwt.Demand{}); v.Reason != "bad_signature" {
+		t.Errorf("%+v", v)
+	}
+}
+
+// mustPart decodes a segment.
+func mustPart(t testing.TB, token string, at int) []byte {
+	t.Helper()
+	raw, err := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[at])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return raw
+}
+
+// segment replaces one segment.
+func segment(token string, at int, by string) string {
+	parts := strings.Split(token, ".")
+	parts[at] = by
+	return strings.Join(parts, ".")
+}
+
+// signerOf is the kid of the version that signs for an issuer.
+func signerOf(n *kmstest.Node, issuer string) string {
+	n.T.Helper()
+	i, err := jwt.FindIssuer(n.RootCall("x").View, issuer)
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	return i.Signer().KID
+}
+
+// The inner token is asked all that verify asks, in the same words.
+func TestTheInnerTokenIsVerified(t *testing.T) {
+	n := kmstest.NewNode(t)
+	nestedIssuer(n, "acme")
+	n.Profile("acme", "id", `{"typ":"JWT"}`)
+	token := n.MustNest("acme", "rsa")
+	for what, c := range map[string]struct {
+		d    jwt.Demand
+		want string
+	}{
+		"good":     {jwt.Demand{Audience: "api://orders", Typ: "at+jwt", Profile: "rsa", MaxAge: time.Hour}, ""},
+		"audience": {jwt.Demand{Audience: "api://other"}, "wrong_audience"},
+		"typ":      {jwt.Demand{Typ: "JWT"}, "wrong_type"},
+		"profile":  {jwt.Demand{Profile: "id"}, "wrong_type"},
+		"scope":    {jwt.Demand{Scope: "orders:read"}, "insufficient_scope"},
+	} {
+		if v := decrypted(n, "acme", token, c.d); v.Reason != c.want {
+			t.Errorf("%s: %+v", what, v)
+		}
+	}
+	mustRevoke(n, "acme", jwt.JWTRevocation{Subject: "user:1"})
+	if v := decrypted(n, "acme", token, jwt.Demand{}); v.Reason != "revoked" {
+		t.Errorf("%+v", v)
+	}
+	decrypt := func(issuer string, d jwt.Demand, token string) error {
+		_, err := n.JWT.Decrypt(n.RootCall("jwt/decrypt/"+issuer), issuer, d, token)
+		return err
+	}
+	if err := decrypt("nobody", jwt.Demand{}, token); !errors.Is(err, errs.IssuerNotFound) {
+		t.Error(err)
+	}
+	if err := decrypt("acme", jwt.Demand{Profile: "nobody"}, token); !errors.Is(err, errs.ProfileNotFound) {
+		t.Error(err)
+	}
+	if err := decrypt("acme", jwt.Demand{}, ""); !errors.Is(err, errs.BadRequest) {
+		t.Error(err)
+	}
+	if err := decrypt("acme", jwt.Demand{MaxAge: time.Millisecond}, token); !errors.Is(err, errs.BadRequest) {
+		t.Error(err)
+	}
+	// verify takes signed tokens alone, and says where the others go.
+	c := n.RootCall("jwt/verify/acme")
+	out, err := n.JWT.Verify(c, "acme", jwt.Demand{}, []string{token, token}, true)
+	if err != nil || out[0].Reason != "malformed" || out[1].Claims != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "jwt/decrypt") {
+		t.Errorf("%+v, %v, warnings %q", out, err, c.Warnings)
+	}
+}
+
+// Another issuer's profile may name the same key: the token is still its issuer's.
+func TestAKeyOfTwoIssuers(t *testing.T) {
+	n := kmstest.NewNode(t)
+	nestedIssuer(n, "acme")
+	nestedIssuer(n, "other")
+	n.Issuer("third", "", `{}`)
+	token := n.MustNest("acme", "rsa")
+	if v := decrypted(n, "other", token, jwt.Demand{}); v.Reason != "unknown_key" {
+		t.Errorf("%+v", v)
+	}
+	if v := decrypted(n, "third", token, jwt.Demand{}); v.Reason != "unknown_key" {
+		t.Errorf("an issuer that names no key: %+v", v)
+	}
+	if v := decrypted(n, "acme", token, jwt.Demand{}); !v.Active {
+		t.Errorf("%+v", v)
+	}
+}
+
+// Which versions of the transit key encrypt and decrypt tokens.
+func TestTheTransitKeysVersions(t *testing.T) {
+	n := kmstest.NewNode(t)
+	nestedIssuer(n, "acme")
+	for _, name := range []string{"rsa", "aes"} {
+		ref := transit.KeyRef{Mount: "transit", Name: name}
+		first := n.MustNest("acme", name)
+		if _, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/"+name+"/rotate"), ref); err != nil {
+			t.Fatal(err)
+		}
+		second := n.MustNest("acme", name)
+		if e, err := jose.ParseEncrypted(second); err != nil || e.Header.KID != n.Latest(name).KID || n.Latest(name).Number != 2 {
+			t.Fatalf("%s: %+v, %v", name, e, err)
+		}
+		want := func(token, reason string) {
+			t.Helper()
+			if v := decrypted(n, "acme", token, jwt.Demand{}); v.Reason != reason {
+				t.Errorf("%s: %+v, want %q", name, v, reason)
+			}
+		}
+		move := func(version int64, to state.VersionState) {
+			t.Helper()
+			if _, err := n.Transit.SetKeyState(t.Context(), n.RootCall("transit/keys/"+name+"/state"), ref, transit.StateRequest{Version: version, State: string(to)}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		want(first, "")
+		want(second, "")
+		move(2, state.Suspended)
+		if _, err := n.Nested("acme", name); !errors.Is(err, errs.VersionState) {
+			t.Errorf("%s: a suspended version encrypts: %v", name, err)
+		}
+		want(second, "unknown_key")
+		want(first, "")
+		move(2, state.Active)
+		want(second, "")
+		minimum := int64(2)
+		if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/"+name+"/config"), ref, transit.ConfigKeyRequest{MinDecryption: &minimum}); err != nil {
+			t.Fatal(err)
+		}
+		want(first, "unknown_key")
+		move(2, state.Compromised)
+		want(second, "unknown_key")
+		deletable := true
+		if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/"+name+"/config"), ref, transit.ConfigKeyRequest{DeletionAllowed: &deletable}); err != nil {
+			t.Fatal(err)
+		}
+		if err := n.Delete(ref, nil); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := n.Nested("acme", name); !errors.Is(err, errs.KeyDeleted) {
+			t.Errorf("%s: a deleted key encrypts: %v", name, err)
+		}
+		want(second, "unknown_key")
+	}
+}
+
+// AES encryptions of tokens count as those of transit do.
+func TestNestedTokensAreCounted(t *testing.T) {
+	n := kmstest.NewNode(t)
+	nestedIssuer(n, "acme")
+	before := n.Latest("aes").Encryptions
+	n.MustNest("acme", "aes")
+	if after := n.Latest("aes").Encryptions; after <= before {
+		t.Errorf("%d encryptions are booked, %d before", after, before)
+	}
+}
+
+// The whole outer token counts, and a batch has its errors one by one.
+func TestLongNestedTokens(t *testing.T) {
+	n := kmstest.NewNode(t)
+	nestedIssuer(n, "acme")
+	n.Profile("acme", "aes", `{"max_token_bytes":900,"encrypt":{"transit_key":"aes","alg":"dir","enc":"A256GCM"}}`)
+	req := func(size int) jwt.JWTRequest {
+		r := kmstest.Subject("user:1")
+		r.Claims = []byte(`{"x":"` + strings.Repeat("x", size) + `"}`)
+		return r
+	}
+	out, err := n.JWT.Sign(n.RootCall("jwt/sign/acme/aes"), "acme", "aes", []jwt.JWTRequest{req(1), req(130), req(2000), kmstest.Subject("user:2")}, nil, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, long := range []bool{false, true, true, false} {
+		if errors.Is(out[i].Err, errs.ClaimNotAllowed) != long || (out[i].Token == nil) != long || !long && len(out[i].Token) > 900 {
+			t.Errorf("%d: %d bytes, %v", i, len(out[i].Token), out[i].Err)
+		}
+		if !long {
+			if v := decrypted(n, "acme", string(out[i].Token), jwt.Demand{}); !v.Active {
+				t.Errorf("%d: %+v", i, v)
+			}
+		}
+	}
+	if err := out[1].Err; err == nil || !strings.Contains(err.Error(), "when it is encrypted") {
+		t.Error(err)
+	}
+}

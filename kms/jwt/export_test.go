@@ -1,0 +1,71 @@
+package jwt
+
+import (
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/pass"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+)
+
+// Internals for the tests that run on a whole node.
+
+const ReadableClaim = readableClaim
+
+var FindIssuer = findIssuer
+var HashOfClaim = (*Service).hashOfClaim
+var Readable = (*Service).readable
+var SignatureSize = signatureSize
+var SignedBy = (*issuerView).signedBy
+var Spend = (*Service).spend
+
+// OverrideFirstVersion gives c a view in which the issuer has its first version alone, in state s.
+func OverrideFirstVersion(c *node.Call, i *issuerView, s state.VersionState) {
+	v := *i.versions[0]
+	v.State = s
+	if s == state.Destroyed {
+		v.Sealed = nil
+	}
+	mine := *i
+	mine.versions, mine.byKID, mine.signer = []*state.KeyVersion{&v}, map[string]*state.KeyVersion{v.KID: &v}, nil
+	if s.Produces() {
+		mine.signer = &v
+	}
+	mine.profiles = map[string]*profileView{}
+	for name, p := range i.profiles {
+		mine.profiles[name] = &profileView{Profile: p.Profile, rules: p.rules, ready: func() (*minting, error) { return newMinting(&mine, p) }}
+	}
+	next := *c.View
+	next.IssuerCache = &issuerCache{}
+	next.IssuerCache.(*issuerCache).byName.Store(i.Name, &mine)
+	c.View = &next
+}
+
+// SignPayload signs any payload with the key of the issuer acme.
+func (s *Service) SignPayload(c *node.Call, payload []byte) (token string, err error) {
+	err = s.useIssuer(c, node.Verb{Operation: "jwt/sign", Need: policy.Update, Action: pass.Sign}, "acme", func(_ *gate.Admission, i *issuerView, u *keyring.Use) error {
+		p, err := i.profile("access")
+		if err != nil {
+			return err
+		}
+		m, err := p.ready()
+		if err != nil {
+			return err
+		}
+		input := m.header.AppendSigningInput(nil, payload)
+		sig, err := u.SignJOSE(i.signer, jose.Alg(i.Alg), input)
+		token = string(jose.AppendSignature(input, sig))
+		return err
+	})
+	return token, err
+}
+
+func (i *issuerView) Signer() *state.KeyVersion { return i.signer }
+
+func (i *issuerView) EntryOfJTI(jti string) state.IssuedID { return i.issued.Token(jti) }
+
+func (i *issuerView) SetOnlyVersion(v *state.KeyVersion) {
+	i.byKID = map[string]*state.KeyVersion{v.KID: v}
+}

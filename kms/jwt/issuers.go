@@ -1,0 +1,289 @@
+package jwt
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+const (
+	issuerMount = "transit" // where the keys of issuers are
+	maxIssuers  = 1000
+)
+
+// IssuerRequest makes an issuer, or changes what is not nil of one. URL, Alg and
+// KeyType are for life.
+type IssuerRequest struct {
+	URL     *string // required for a new issuer
+	Alg     *string // nil or "": ES256
+	KeyType *string // nil or "": what Alg has by default
+
+	JWKSURI         *string        // "" for the issuer URL with /jwks.json
+	MaxAge          *time.Duration // of the JWKS; of a new issuer 5 minutes
+	Leeway          *time.Duration // of a new issuer 30 s
+	Lead            *time.Duration // of a new issuer, and with DefaultLead, twice MaxAge
+	Period          *time.Duration // 0: no rotation by itself
+	DeletionAllowed *bool
+
+	Import *transit.KeyImport // of a new issuer: the key that it is made with; nil: one that is made here
+}
+
+// IssuerInfo describes an issuer. It holds no private half.
+type IssuerInfo struct {
+	*state.Issuer
+	Key      *state.Key
+	Versions []*state.KeyVersion // those on record, in order
+	Signer   uint32              // the version that signs; 0 none
+	JWKS     string              // the URL where verifiers find the keys; "" of a shared secret, which nobody finds, and where nothing says it
+}
+
+func issuerInfo(v *replica.View, i *state.Issuer) IssuerInfo {
+	found := viewOf(v, i)
+	out := IssuerInfo{Issuer: i, Key: found.key, Versions: found.versions}
+	if !jose.Alg(i.Alg).Symmetric() {
+		out.JWKS = found.jwksURI()
+	}
+	if found.signer != nil {
+		out.Signer = found.signer.Number
+	}
+	return out
+}
+
+// writtenIssuer describes an issuer as a write of this request left it.
+func writtenIssuer(c *node.Call, name string, result any) (IssuerInfo, error) {
+	i, ok := result.(*state.Issuer)
+	if !ok {
+		if i = c.View.Issuer(name); i == nil {
+			return IssuerInfo{}, errs.IssuerNotFound
+		}
+	}
+	return issuerInfo(c.View, i), nil
+}
+
+// claimIssuer takes the lock of an issuer and its key, and moves the call to the
+// newest view. It returns the UUID of the mount that the key is on.
+func (s *Service) claimIssuer(ctx context.Context, c *node.Call, name, operation string) (mount string, unlock func(), err error) {
+	return s.transit.LockKey(ctx, c, transit.KeyRef{Mount: issuerMount, Name: name}, operation)
+}
+
+// WriteIssuer makes an issuer with its key, or changes the settings of one. It
+// needs update, or create if the issuer does not exist.
+//
+// Errors: errs.BadRequest, errs.UnknownKeyType, errs.KeyDeleted for a deleted issuer.
+func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, req IssuerRequest) (IssuerInfo, error) {
+	const operation = "jwt/issuers/write"
+	// One at a time, so that all of them together keep the limit on their number.
+	unlockAll, err := s.node.LockToWrite(ctx, c, operation, "jwt/issuers", policy.Update, policy.Create)
+	if err != nil {
+		return IssuerInfo{}, err
+	}
+	defer unlockAll()
+	mount, unlock, err := s.claimIssuer(ctx, c, name, operation)
+	if err != nil {
+		return IssuerInfo{}, err
+	}
+	defer unlock()
+	old := c.View.Issuer(name)
+	v := node.Verb{Operation: operation, Need: policy.Update}
+	if old == nil {
+		v.Action, v.Key = req.Import.Action(), mount+"/"+name
+	}
+	// Whoever made it with create alone may hear of it again.
+	if (old == nil || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
+		v.Need = policy.Create
+	}
+	result, err := s.node.Write(ctx, c, v, func(a *gate.Admission) (state.Command, error) {
+		a.Record.Key = name
+		if old == nil {
+			return s.newIssuer(ctx, c, a, mount, name, &req)
+		}
+		return req.change(c, old, a)
+	})
+	if err != nil {
+		return IssuerInfo{}, err
+	}
+	info, err := writtenIssuer(c, name, result)
+	if first := c.EarlierResult(); err == nil && c.Replayed && first != nil && !maySeeIssuer(c) {
+		if info, err = req.asCreated(info, first.Time); err != nil {
+			s.node.Withhold(c, err)
+		}
+	}
+	return info, err
+}
+
+// initialSettings are those of an issuer that r creates. Error: errs.BadRequest.
+func (r *IssuerRequest) initialSettings() (settings, error) {
+	set := settings{maxAge: int64(DefaultMaxAge / time.Second), lead: 2 * int64(DefaultMaxAge/time.Second), leeway: int64(DefaultLeeway / time.Second)}
+	if r.MaxAge != nil {
+		set.lead = 2 * int64(*r.MaxAge/time.Second)
+		set.maxAge = set.lead / 2
+	}
+	err := set.apply(r)
+	return set, err
+}
+
+func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission, mount, name string, r *IssuerRequest) (state.Command, error) {
+	set, err := r.initialSettings()
+	if err != nil {
+		return nil, err
+	}
+	alg := defaultAlg
+	if r.Alg != nil && *r.Alg != "" {
+		alg = jose.Alg(*r.Alg)
+	}
+	typ, size, err := keyOf(alg, text(r.KeyType))
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case gate.LooksSecret(name):
+		return nil, errs.Errorf(errs.BadRequest, "the issuer's name looks like a token or a share, and names are shown to everybody")
+	case text(r.URL) == "":
+		return nil, errs.Errorf(errs.BadRequest, "'issuer' is missing: the URL that tokens name as their iss, such as https://%s.example", name)
+	case c.View.Key(mount, name) != nil:
+		return nil, errs.Errorf(errs.BadRequest, "a transit key named %s exists, and an issuer makes its own key of its name; choose another name", name)
+	case c.View.IssuerCount() >= maxIssuers:
+		return nil, errs.Errorf(errs.BadRequest, "there are %d issuers already, deleted ones included; that is the limit", maxIssuers)
+	}
+	if r.Import == nil {
+		err = checkWebURL("issuer", *r.URL, false)
+	} else {
+		err = checkFormerIssuer(*r.URL)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if c.View.IssuerURLTaken(*r.URL) {
+		return nil, errs.Errorf(errs.BadRequest, "another issuer has this issuer URL, or one that differs in a slash at its end: verifiers could not tell their tokens apart")
+	}
+	a.Record.Alg = string(alg)
+	a.Record.Fields = map[string]string{"issuer": *r.URL, "key_type": string(typ)}
+	set.note(a)
+	v, size, err := s.issuerVersion(ctx, c, a, transit.VersionID{Mount: mount, Name: name, Number: c.View.FirstVersion(mount, name)}, typ, alg, size, r.Import)
+	if err != nil {
+		return nil, err
+	}
+	return &state.CreateIssuer{
+		Issuer: state.Issuer{
+			Name: name, UUID: random.UUID(), Mount: mount, URL: *r.URL, Alg: string(alg), JWKSURI: set.jwksURI,
+			MaxAge: set.maxAge, Leeway: set.leeway, Lead: set.lead, Period: set.period,
+			DeletionAllowed: r.DeletionAllowed != nil && *r.DeletionAllowed,
+		},
+		Key:     state.Key{Mount: mount, Name: name, Type: typ, Issuer: name, KeySize: uint32(size), Imported: v.Imported, ImportRotation: true},
+		Version: *v,
+	}, nil
+}
+
+func text(s *string) string {
+	if s == nil {
+		return ""
+	}
+	return *s
+}
+
+// note puts the settings into the record.
+func (s *settings) note(a *gate.Admission) {
+	a.Note("jwks_max_age", fmt.Sprint(s.maxAge))
+	a.Note("leeway", fmt.Sprint(s.leeway))
+	a.Note("lead_time", fmt.Sprint(s.lead))
+	a.Note("period", fmt.Sprint(s.period))
+	if s.jwksURI != "" {
+		a.Note("jwks_uri", s.jwksURI)
+	}
+}
+
+// change makes the command that changes what r says of an issuer, or nil when
+// nothing would change.
+func (r *IssuerRequest) change(c *node.Call, old *state.Issuer, a *gate.Admission) (state.Command, error) {
+	if old.Deleted != 0 {
+		return nil, deletedIssuer(c.View, old)
+	}
+	if r.Import != nil {
+		return nil, errs.Errorf(errs.BadRequest, "the issuer %s exists, with its key; bring its next one in with jwt/rotate/%s", old.Name, old.Name)
+	}
+	typ := ""
+	if k := c.View.Key(old.Mount, old.Name); k != nil {
+		typ = string(k.Type)
+	}
+	for _, f := range []struct {
+		name, is string
+		asked    *string
+	}{{"issuer", old.URL, r.URL}, {"alg", old.Alg, r.Alg}, {"key_type", typ, r.KeyType}} {
+		if f.asked != nil && *f.asked != "" && *f.asked != f.is {
+			return nil, errs.Errorf(errs.BadRequest, "'%s' is for life, and of the issuer %s it is %s; make another issuer", f.name, old.Name, f.is)
+		}
+	}
+	was := settings{old.MaxAge, old.Leeway, old.Lead, old.Period, old.JWKSURI}
+	set := was
+	if err := set.apply(r); err != nil {
+		return nil, err
+	}
+	cmd := &state.ConfigIssuer{
+		Name: old.Name, MaxAge: differs(was.maxAge, set.maxAge), Leeway: differs(was.leeway, set.leeway),
+		Lead: differs(was.lead, set.lead), Period: differs(was.period, set.period), JWKSURI: differs(was.jwksURI, set.jwksURI),
+	}
+	if r.DeletionAllowed != nil {
+		cmd.DeletionAllowed = differs(old.DeletionAllowed, *r.DeletionAllowed)
+		a.Note("deletion_allowed", fmt.Sprint(*r.DeletionAllowed))
+	}
+	set.note(a)
+	if set == was && cmd.DeletionAllowed == nil {
+		return nil, nil
+	}
+	cmd.Basis = state.BasedOn(old)
+	return cmd, nil
+}
+
+// differs is the new value, or nil if it is the old one.
+func differs[T comparable](old, now T) *T {
+	if old == now {
+		return nil
+	}
+	return &now
+}
+
+// ReadIssuer describes an issuer. It needs read. Error: errs.NotFound.
+func (s *Service) ReadIssuer(c *node.Call, name string) (IssuerInfo, error) {
+	var out IssuerInfo
+	err := s.node.Read(c, node.Verb{Operation: "jwt/issuers/read", Need: policy.Read}, func(a *gate.Admission) error {
+		a.Record.Key = name
+		i := c.View.Issuer(name)
+		switch {
+		case i == nil:
+			return errs.NotFound
+		case i.Deleted != 0:
+			return errs.Errorf(errs.NotFound, "%s", deletedIssuer(c.View, i).Error())
+		}
+		out = issuerInfo(c.View, i)
+		return nil
+	})
+	return out, err
+}
+
+// ListIssuers returns the names of the issuers in use, sorted. It needs list.
+// Error: errs.NotFound when there are none.
+func (s *Service) ListIssuers(c *node.Call) ([]string, error) {
+	var names []string
+	err := s.node.Read(c, node.Verb{Operation: "jwt/issuers/list", Need: policy.List}, func(*gate.Admission) error {
+		c.View.Issuers(func(i *state.Issuer) {
+			if i.Deleted == 0 {
+				names = append(names, i.Name)
+			}
+		})
+		if names == nil {
+			return errs.NotFound
+		}
+		return nil
+	})
+	return names, err
+}

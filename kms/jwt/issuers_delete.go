@@ -1,0 +1,102 @@
+package jwt
+
+import (
+	"context"
+	"time"
+
+	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+// deletedIssuer refuses an issuer that is deleted. Its key has the time of its end.
+func deletedIssuer(v *replica.View, i *state.Issuer) error {
+	after := "its grace period"
+	if k := v.Key(i.Mount, i.Name); k != nil {
+		after = clock.Format(k.DestroyAt)
+	}
+	return errs.Errorf(errs.KeyDeleted, "the issuer %s is deleted and will be destroyed with its key after %s; until then it can be undeleted", i.Name, after)
+}
+
+// DeleteIssuer takes an issuer out of use with its profiles and its documents, if
+// its settings allow that; with its key it is destroyed when the grace period is
+// over. nil is that of its key's mount, and no less than DefaultGrace; a shorter one needs
+// sudo too. To delete a deleted issuer again changes nothing. It needs delete.
+//
+// Errors: errs.IssuerNotFound, errs.DeletionNotAllowed, errs.BadRequest.
+func (s *Service) DeleteIssuer(ctx context.Context, c *node.Call, name string, grace *time.Duration) error {
+	need := policy.Delete
+	if grace != nil && *grace < transit.DefaultGrace {
+		need |= policy.Sudo
+	}
+	mount := ""
+	_, err := s.node.Write(ctx, c, node.Verb{Operation: "jwt/issuers/delete", Need: need}, func(a *gate.Admission) (state.Command, error) {
+		a.Record.Key = name
+		wait, err := transit.DeletionGrace(c, a, transit.KeyRef{Mount: issuerMount}, grace, transit.DefaultGrace)
+		if err != nil {
+			return nil, err
+		}
+		i := c.View.Issuer(name)
+		switch {
+		case i == nil:
+			return nil, s.node.AfterBarrier(ctx, c, errs.Errorf(errs.IssuerNotFound, "there is no issuer %s", gate.Scrub(name)))
+		case i.Deleted != 0 && grace == nil:
+			return nil, nil
+		case i.Deleted != 0:
+			return nil, errs.Errorf(errs.BadRequest, "the issuer %s is deleted already; undelete it first to choose another grace period", name)
+		case !i.DeletionAllowed:
+			return nil, errs.Errorf(errs.DeletionNotAllowed, "deletion is not allowed for the issuer %s; set deletion_allowed first", name)
+		}
+		mount = i.Mount
+		return &state.DeleteIssuer{Name: name, Grace: int64(wait), Basis: state.BasedOn(c.View.Mount(issuerMount + "/"))}, nil
+	})
+	if err == nil && mount != "" {
+		s.transit.Evict(mount, name)
+	}
+	s.node.WakeScheduler() // a short grace period ends before the next look
+	return err
+}
+
+// UndeleteIssuer puts a deleted issuer back to use, with its key and profiles. It
+// needs update. Errors: errs.IssuerNotFound, errs.BadRequest when it is not deleted.
+func (s *Service) UndeleteIssuer(ctx context.Context, c *node.Call, name string) (IssuerInfo, error) {
+	result, err := s.node.Write(ctx, c, node.Verb{Operation: "jwt/issuers/undelete", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+		a.Record.Key = name
+		i := c.View.Issuer(name)
+		switch {
+		case i == nil:
+			return nil, errs.Errorf(errs.IssuerNotFound, "there is no issuer %s", gate.Scrub(name))
+		case i.Deleted == 0:
+			return nil, errs.Errorf(errs.BadRequest, "the issuer %s is not deleted", name)
+		}
+		return &state.UndeleteIssuer{Name: name}, nil
+	})
+	if err != nil {
+		return IssuerInfo{}, err
+	}
+	return writtenIssuer(c, name, result)
+}
+
+// DeletedIssuers lists the issuers that are deleted and not destroyed yet, in the
+// order of their names, with their keys. It needs list. Error: errs.NotFound when
+// there are none.
+func (s *Service) DeletedIssuers(c *node.Call) ([]IssuerInfo, error) {
+	var out []IssuerInfo
+	err := s.node.Read(c, node.Verb{Operation: "jwt/issuers/list", Need: policy.List}, func(*gate.Admission) error {
+		c.View.Issuers(func(i *state.Issuer) {
+			if i.Deleted != 0 {
+				out = append(out, issuerInfo(c.View, i))
+			}
+		})
+		if out == nil {
+			return errs.NotFound
+		}
+		return nil
+	})
+	return out, err
+}

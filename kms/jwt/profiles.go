@@ -1,0 +1,227 @@
+package jwt
+
+import (
+	"context"
+	"errors"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+// Limits of profiles.
+const (
+	maxProfiles = 256       // of an issuer
+	maxProfile  = 128 << 10 // bytes of a definition
+)
+
+// ProfileInfo describes a profile. Definition is its canonical JSON.
+type ProfileInfo struct {
+	*state.Profile
+}
+
+// compileProfile reads a definition and makes its rules. Errors: *jose.ProfileError.
+func compileProfile(definition []byte) (*jose.Rules, error) {
+	p, err := jose.ParseProfile(definition)
+	if err != nil {
+		return nil, err
+	}
+	return p.Compile()
+}
+
+// WriteProfile makes a profile of an issuer, or replaces it whole. definition is
+// JSON as jose.Profile has it. It needs update, or create if the profile does not
+// exist.
+//
+// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest with the member that is
+// wrong.
+func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name string, definition []byte) (ProfileInfo, error) {
+	const operation = "jwt/profiles/write"
+	mount, unlock, err := s.claimIssuer(ctx, c, issuer, operation)
+	if err != nil {
+		return ProfileInfo{}, err
+	}
+	defer unlock()
+	old, need := c.View.Profile(issuer, name), policy.Update
+	if (old == nil || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
+		need = policy.Create
+	}
+	_, err = s.node.Write(ctx, c, node.Verb{Operation: operation, Need: need}, func(a *gate.Admission) (state.Command, error) {
+		noteProfile(a, issuer, name)
+		i, err := findIssuer(c.View, issuer)
+		if err != nil {
+			return nil, err
+		}
+		if gate.LooksSecret(name) {
+			return nil, errs.Errorf(errs.BadRequest, "the profile's name looks like a token or a share, and names are shown to everybody who may list them")
+		}
+		if i.profiles[name] == nil && len(i.profiles) >= maxProfiles {
+			return nil, errs.Errorf(errs.BadRequest, "the issuer %s has %d profiles already, which is the limit", issuer, maxProfiles)
+		}
+		p, err := newProfile(definition, func(e *jose.Encrypt) error { return checkEncrypt(c, mount, e) })
+		if err != nil {
+			return nil, err
+		}
+		p.Issuer, p.Name = issuer, name
+		a.Note("definition", s.node.Hash(gate.HashProfile, i.UUID+"/"+name, p.Definition))
+		return &state.PutProfile{Profile: *p, Basis: state.BasedOn(old)}, nil
+	})
+	if err != nil {
+		return ProfileInfo{}, err
+	}
+	p := c.View.Profile(issuer, name)
+	if p == nil { // told again, and gone since
+		return ProfileInfo{}, errs.ProfileNotFound
+	}
+	if first := c.EarlierResult(); c.Replayed && first != nil {
+		return repeatedProfile(p, definition, first.Time)
+	}
+	return ProfileInfo{p}, nil
+}
+
+// repeatedProfile answers a repeated write with the definition that it stored at the time written.
+// The present one may be somebody else's, which the caller has no right to read.
+func repeatedProfile(present *state.Profile, definition []byte, written int64) (ProfileInfo, error) {
+	p, err := newProfile(definition, func(*jose.Encrypt) error { return nil }) // checked the first time
+	if err != nil {
+		return ProfileInfo{}, err
+	}
+	p.Issuer, p.Name, p.Created, p.Updated = present.Issuer, present.Name, min(present.Created, written), written
+	return ProfileInfo{p}, nil
+}
+
+func noteProfile(a *gate.Admission, issuer, name string) {
+	a.Record.Key = issuer
+	a.Note("profile", name)
+}
+
+// newProfile checks a definition and makes the record of it. checkEncrypt checks the
+// key that it encrypts with.
+func newProfile(definition []byte, checkEncrypt func(*jose.Encrypt) error) (*state.Profile, error) {
+	p, err := jose.ParseProfile(definition)
+	if err != nil {
+		return nil, badProfile(err)
+	}
+	rules, err := p.Compile()
+	if err != nil {
+		return nil, badProfile(err)
+	}
+	if err := checkEncrypt(p.Encrypt); err != nil {
+		return nil, err
+	}
+	// What a default is may change with a release, and a profile must not.
+	p.Typ, p.MaxTokenBytes = rules.Typ(), rules.MaxTokenBytes()
+	p.TTL, p.MaxTTL = rules.TTL()
+	canonical, err := p.Canonical()
+	if err != nil {
+		return nil, errs.Errorf(errs.BadRequest, "the profile is not JSON in UTF-8")
+	}
+	if len(canonical) > maxProfile {
+		return nil, errs.Errorf(errs.BadRequest, "the profile has %d bytes; at most %d are kept", len(canonical), maxProfile)
+	}
+	return &state.Profile{Definition: canonical, MaxTTL: p.MaxTTL, MaxNBF: p.MaxNBF}, nil
+}
+
+// badProfile gives an error of a profile's rules the sentinel it has here.
+func badProfile(err error) error {
+	if wrong := (*jose.ProfileError)(nil); errors.As(err, &wrong) {
+		return errs.Errorf(errs.BadRequest, "%s", wrong.Error())
+	}
+	return err
+}
+
+// checkEncrypt checks the key that tokens are encrypted with. Of a recipient's JWK
+// only the public members are kept.
+func checkEncrypt(c *node.Call, mount string, e *jose.Encrypt) error {
+	if e == nil {
+		return nil
+	}
+	if e.TransitKey != "" {
+		return checkTransitKey(c, mount, e)
+	}
+	bad := func(err error) error { return errs.Errorf(errs.BadRequest, "profile: encrypt.recipient: %v", err) }
+	k, err := jose.ParseJWK(e.Recipient)
+	if err != nil {
+		return bad(err)
+	}
+	if err := k.CheckEncrypt(jose.KeyAlg(e.Alg)); err != nil {
+		return bad(err)
+	}
+	spki, err := k.SPKI()
+	if err != nil {
+		return bad(jose.ErrUnsupportedKey)
+	}
+	if e.Recipient, err = jose.RecipientJWK(spki, jose.KeyAlg(e.Alg), k.KID); err != nil {
+		return bad(err)
+	}
+	return nil
+}
+
+func checkTransitKey(c *node.Call, mount string, e *jose.Encrypt) error {
+	k := c.View.Key(mount, e.TransitKey)
+	if k == nil {
+		return errs.Errorf(errs.BadRequest, "profile: encrypt.transit_key: there is no transit key %s", gate.Scrub(e.TransitKey))
+	}
+	if err := transit.CheckUsable(k); err != nil {
+		return err
+	}
+	if err := keyring.CheckJWE(k.Type, jose.KeyAlg(e.Alg), jose.Enc(e.Enc)); err != nil {
+		return errs.Errorf(errs.BadRequest, "profile: encrypt: the key %s is of type %s, which is not used with alg %s and enc %s", k.Name, k.Type, e.Alg, e.Enc)
+	}
+	return nil
+}
+
+// ReadProfile describes a profile. It needs read. Error: errs.NotFound, also when
+// the issuer is not there or deleted.
+func (s *Service) ReadProfile(c *node.Call, issuer, name string) (ProfileInfo, error) {
+	var out ProfileInfo
+	err := s.node.Read(c, node.Verb{Operation: "jwt/profiles/read", Need: policy.Read}, func(a *gate.Admission) error {
+		noteProfile(a, issuer, name)
+		i, p := c.View.Issuer(issuer), c.View.Profile(issuer, name)
+		if i == nil || i.Deleted != 0 || p == nil {
+			return errs.NotFound
+		}
+		out.Profile = p
+		return nil
+	})
+	return out, err
+}
+
+// ListProfiles returns the names of an issuer's profiles, sorted. It needs list.
+// Error: errs.NotFound when there are none, or no such issuer.
+func (s *Service) ListProfiles(c *node.Call, issuer string) ([]string, error) {
+	var names []string
+	err := s.node.Read(c, node.Verb{Operation: "jwt/profiles/list", Need: policy.List}, func(a *gate.Admission) error {
+		a.Record.Key = issuer
+		if i := c.View.Issuer(issuer); i == nil || i.Deleted != 0 {
+			return errs.NotFound
+		}
+		c.View.Profiles(issuer, func(p *state.Profile) { names = append(names, p.Name) })
+		if names == nil {
+			return errs.NotFound
+		}
+		return nil
+	})
+	return names, err
+}
+
+// DeleteProfile removes a profile; one that does not exist is no error. Tokens of
+// it stay valid. It needs delete. Errors: errs.IssuerNotFound, errs.KeyDeleted.
+func (s *Service) DeleteProfile(ctx context.Context, c *node.Call, issuer, name string) error {
+	_, err := s.node.Write(ctx, c, node.Verb{Operation: "jwt/profiles/delete", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
+		noteProfile(a, issuer, name)
+		if _, err := findIssuer(c.View, issuer); err != nil {
+			return nil, err
+		}
+		if c.View.Profile(issuer, name) == nil {
+			return nil, nil
+		}
+		return &state.DeleteProfile{Issuer: issuer, Name: name}, nil
+	})
+	return err
+}

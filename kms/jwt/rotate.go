@@ -1,0 +1,92 @@
+package jwt
+
+import (
+	"context"
+
+	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+// RotateIssuer publishes the next version of an issuer's key. It signs when the
+// issuer's lead time is over, and no verifier is without it then. It needs update.
+//
+// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadTransition while another
+// rotation is under way.
+// With from not nil that version was made elsewhere, and then also: errs.BadRequest,
+// errs.UnwrapFailed, errs.KeyRejected.
+func (s *Service) RotateIssuer(ctx context.Context, c *node.Call, name string, from *transit.KeyImport) (Schedule, error) {
+	return s.RotateFrom(ctx, c, name, 0, from)
+}
+
+// RotateFrom rotates an issuer; if from is not 0, only while that version signs.
+func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, from uint32, i *transit.KeyImport) (Schedule, error) {
+	const operation = "jwt/rotate"
+	mount, unlock, err := s.claimIssuer(ctx, c, name, operation)
+	if err != nil {
+		return Schedule{}, err
+	}
+	defer unlock()
+	_, err = s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Update, Action: i.Action(), Key: mount + "/" + name}, func(a *gate.Admission) (state.Command, error) {
+		a.Record.Key = name
+		iv, err := findIssuer(c.View, name)
+		switch {
+		case err != nil:
+			return nil, err
+		case from != 0 && (iv.key.SignerNumber() != from || iv.pending != nil):
+			return nil, nil // somebody rotated it meanwhile
+		case iv.pending != nil:
+			p := iv.pending
+			return nil, errs.Errorf(errs.BadTransition, "a rotation of the issuer %s is under way: version %d becomes active after %s; cancel it to begin anew", name, p.Number, clock.Format(p.ActiveAt))
+		}
+		v, size, err := s.issuerVersion(ctx, c, a, transit.VersionID{Mount: iv.Mount, Name: name, Number: iv.key.Latest + 1}, iv.key.Type, jose.Alg(iv.Alg), int(iv.key.KeySize), i)
+		if err != nil {
+			return nil, err
+		}
+		cmd := &state.RotateIssuer{Issuer: name, Version: *v}
+		if v.Imported {
+			cmd.KeySize = uint32(size)
+		}
+		return cmd, nil
+	})
+	return s.rescheduled(c, name, err)
+}
+
+// CancelRotation takes the pending version of an issuer's key back, out of the
+// JWKS too, and erases it. Nothing was signed with it. It needs update. Errors:
+// errs.IssuerNotFound, errs.KeyDeleted, errs.BadTransition when no version is pending.
+func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string) (Schedule, error) {
+	_, err := s.node.Write(ctx, c, node.Verb{Operation: "jwt/rotation/cancel", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+		a.Record.Key = name
+		iv, err := findIssuer(c.View, name)
+		if err != nil {
+			return nil, err
+		}
+		p := iv.pending
+		if p == nil {
+			return nil, errs.Errorf(errs.BadTransition, "no rotation of the issuer %s is under way", name)
+		}
+		a.Record.KeyVersion, a.Record.KID = p.Number, p.KID
+		return &state.CancelRotation{Issuer: name}, nil
+	})
+	return s.rescheduled(c, name, err)
+}
+
+// rescheduled ends a verb that changed the schedule of an issuer.
+func (s *Service) rescheduled(c *node.Call, name string, err error) (Schedule, error) {
+	if err != nil {
+		return Schedule{}, err
+	}
+	s.transit.EvictGone() // the clear half of a version that is over
+	s.node.WakeScheduler()
+	iv, err := findIssuer(c.View, name)
+	if err != nil {
+		return Schedule{}, err
+	}
+	return scheduleOf(c.View, iv), nil
+}

@@ -1,0 +1,405 @@
+package jwt_test
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/jwt"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+func verdict(n *kmstest.Node, issuer, token string, d jwt.Demand) jwt.Verdict {
+	n.T.Helper()
+	out, err := n.JWT.Verify(n.RootCall("jwt/verify/"+issuer), issuer, d, []string{token}, false)
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	return out[0]
+}
+
+// payload decodes the middle of a compact token.
+func payload(t testing.TB, token []byte) map[string]any {
+	t.Helper()
+	raw, err := base64.RawURLEncoding.DecodeString(strings.Split(string(token), ".")[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out map[string]any
+	d := json.NewDecoder(bytes.NewReader(raw))
+	d.UseNumber()
+	if err := d.Decode(&out); err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
+
+// Every algorithm signs what it verifies, and what it verifies alone.
+func TestTokensOfEveryAlgorithm(t *testing.T) {
+	n := kmstest.NewNode(t)
+	var before string
+	for _, alg := range jose.Algs() {
+		name := "i-" + strings.ToLower(string(alg))
+		if alg == jose.Ed25519 {
+			name = "i-ed"
+		}
+		n.Issuer(name, string(alg), `{}`)
+		got, err := n.Jwt(name, kmstest.Subject("user:1"))
+		if err != nil {
+			t.Fatalf("%s: %v", alg, err)
+		}
+		token := string(got.Token)
+		if v := verdict(n, name, token, jwt.Demand{Profile: "access", Audience: "api://orders"}); !v.Active || v.Reason != "" {
+			t.Errorf("%s: %+v", alg, v)
+		}
+		view, err := jwt.FindIssuer(n.RootCall("x").View, name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if sig := strings.Split(token, ".")[2]; len(sig) != base64.RawURLEncoding.EncodedLen(jwt.SignatureSize(alg, view.Signer().Type)) {
+			t.Errorf("%s: a signature of %d characters", alg, len(sig))
+		}
+		altered := []byte(token)
+		altered[strings.IndexByte(token, '.')+5] ^= 1
+		if v := verdict(n, name, string(altered), jwt.Demand{}); v.Active || v.Reason != "bad_signature" && v.Reason != "malformed" || v.Claims != nil {
+			t.Errorf("%s: an altered token is %+v", alg, v)
+		}
+		if before != "" {
+			if v := verdict(n, name, before, jwt.Demand{}); v.Active || v.Reason != "unknown_key" {
+				t.Errorf("%s: another issuer's token is %+v", alg, v)
+			}
+		}
+		before = token
+	}
+}
+
+func TestWhatTheServerPutsIntoAToken(t *testing.T) {
+	n := kmstest.NewNode(t)
+	n.Issuer("acme", "", `{"scopes":["orders:read"]}`)
+	begin := time.Now().Unix()
+	ttl := 10 * time.Minute
+	req := kmstest.Subject("user:1")
+	req.TTL, req.Scope, req.Claims = &ttl, "orders:read", []byte(`{"n":9007199254740993, "f":1.0,"e":1e400}`)
+	got, err := n.Jwt("acme", req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	claims := payload(t, got.Token)
+	second := func(name string) int64 { n, _ := claims[name].(json.Number).Int64(); return n }
+	iat := second("iat")
+	client, _ := claims["client_id"].(string)
+	if claims["iss"] != "https://acme.example" || claims["jti"] != got.JTI || claims["scope"] != "orders:read" || iat < begin || iat > time.Now().Unix() ||
+		got.Expires.Unix() != iat+600 || second("exp") != iat+600 || !strings.HasPrefix(client, "token:") || len(client) != 22 {
+		t.Errorf("claims %v of %+v", claims, got)
+	}
+	raw, _ := base64.RawURLEncoding.DecodeString(strings.Split(string(got.Token), ".")[1])
+	if !strings.HasSuffix(string(raw), `"n":9007199254740993,"f":1.0,"e":1e400}`) {
+		t.Errorf("payload %s", raw)
+	}
+	if random, err := base64.RawURLEncoding.DecodeString(got.JTI); err != nil || len(random) != 16 {
+		t.Errorf("jti %s", got.JTI)
+	}
+	other, err := n.Jwt("acme", req)
+	if err != nil || other.JTI == got.JTI {
+		t.Errorf("a second jti %s, %v", other.JTI, err)
+	}
+	if payload(t, other.Token)["client_id"] != client {
+		t.Error("one caller has two client ids")
+	}
+	if v := verdict(n, "acme", string(got.Token), jwt.Demand{}); !v.Active || string(v.Claims) != string(raw) || !strings.Contains(string(v.Header), `"kid":"`+got.KID+`"`) {
+		t.Errorf("%+v", v)
+	}
+}
+
+// Which version states sign and which verify: the whole table.
+func TestVersionStatesOfTokens(t *testing.T) {
+	n := kmstest.NewNode(t)
+	n.Issuer("acme", "", `{}`)
+	made, err := n.Jwt("acme", kmstest.Subject("user:1"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	forged := string(made.Token[:len(made.Token)-4]) + "AAAA"
+	want := map[state.VersionState]struct {
+		signs          bool
+		reason, forged string
+	}{
+		state.Pending:     {false, "unknown_key", "unknown_key"},
+		state.Active:      {true, "", "bad_signature"},
+		state.Suspended:   {false, "unknown_key", "unknown_key"},
+		state.Retired:     {false, "", "bad_signature"},
+		state.Compromised: {false, "key_compromised", "bad_signature"},
+		state.Destroyed:   {false, "unknown_key", "unknown_key"},
+	}
+	for _, s := range state.VersionStates() {
+		t.Run(string(s), func(t *testing.T) {
+			as := func(path string) *node.Call { return callWith(n, "acme", path, s) }
+			_, err := n.JWT.Sign(as("jwt/sign/acme/access"), "acme", "access", []jwt.JWTRequest{kmstest.Subject("user:1")}, nil, false)
+			if w := want[s]; w.signs != (err == nil) || !w.signs && !errors.Is(err, errs.NoSigningKey) {
+				t.Errorf("sign: %v", err)
+			}
+			got, err := n.JWT.Verify(as("jwt/verify/acme"), "acme", jwt.Demand{}, []string{string(made.Token), forged}, true)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got[0].Active != (want[s].reason == "") || got[0].Reason != want[s].reason || got[1].Active || got[1].Reason != want[s].forged {
+				t.Errorf("verify: %+v", got)
+			}
+		})
+	}
+}
+
+// callWith is a call whose view has the first version of an issuer in a state.
+func callWith(n *kmstest.Node, issuer, path string, s state.VersionState) *node.Call {
+	n.T.Helper()
+	c := n.RootCall(path)
+	i, err := jwt.FindIssuer(c.View, issuer)
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	jwt.OverrideFirstVersion(c, i, s)
+	return c
+}
+
+func TestRefusalsOfSigning(t *testing.T) {
+	n := kmstest.NewNode(t)
+	n.Issuer("acme", "", `{"audience":["api://orders"],"subject":"^user:","scopes":["orders:read"],"claims":{"allowed":["role"],"forbidden":["admin"]}}`)
+	n.Profile("acme", "nested", `{"encrypt":{"transit_key":"box","alg":"dir","enc":"A256GCM"}}`)
+	day, half := 24*time.Hour, 500*time.Millisecond
+	for what, c := range map[string]struct {
+		edit func(r *jwt.JWTRequest)
+		want *errs.Error
+		says string
+	}{
+		"audience":         {func(r *jwt.JWTRequest) { r.Audience = []string{"api://other"} }, errs.ClaimNotAllowed, "aud"},
+		"subject":          {func(r *jwt.JWTRequest) { s := "root"; r.Subject = &s }, errs.ClaimNotAllowed, "sub"},
+		"empty subject":    {func(r *jwt.JWTRequest) { s := ""; r.Subject = &s }, errs.ClaimNotAllowed, "sub"},
+		"scope":            {func(r *jwt.JWTRequest) { r.Scope = "orders:write" }, errs.ClaimNotAllowed, "scope"},
+		"ttl":              {func(r *jwt.JWTRequest) { r.TTL = &day }, errs.ClaimNotAllowed, "ttl"},
+		"no ttl":           {func(r *jwt.JWTRequest) { r.TTL = new(time.Duration) }, errs.ClaimNotAllowed, "ttl"},
+		"half a second":    {func(r *jwt.JWTRequest) { r.TTL = &half }, errs.BadRequest, "ttl"},
+		"nbf":              {func(r *jwt.JWTRequest) { r.NotBefore = time.Minute }, errs.ClaimNotAllowed, "nbf"},
+		"half a nbf":       {func(r *jwt.JWTRequest) { r.NotBefore = half }, errs.BadRequest, "nbf"},
+		"claim":            {func(r *jwt.JWTRequest) { r.Claims = []byte(`{"team":"x"}`) }, errs.ClaimNotAllowed, "team"},
+		"forbidden":        {func(r *jwt.JWTRequest) { r.Claims = []byte(`{"Admin":true}`) }, errs.ClaimNotAllowed, "Admin"},
+		"reserved":         {func(r *jwt.JWTRequest) { r.Claims = []byte(`{"exp":1}`) }, errs.ClaimNotAllowed, "exp"},
+		"reserved, case":   {func(r *jwt.JWTRequest) { r.Claims = []byte(`{"ISS":"x"}`) }, errs.ClaimNotAllowed, "ISS"},
+		"reserved, escape": {func(r *jwt.JWTRequest) { r.Claims = []byte(`{"\u0069ss":"x"}`) }, errs.ClaimNotAllowed, "iss"},
+		"no object":        {func(r *jwt.JWTRequest) { r.Claims = []byte(`[]`) }, errs.ClaimNotAllowed, "claims"},
+	} {
+		req := kmstest.Subject("user:1")
+		c.edit(&req)
+		_, err := n.Jwt("acme", req)
+		if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.says) {
+			t.Errorf("%s: %v, want %v that says %s", what, err, c.want, c.says)
+		}
+	}
+	sign := func(issuer, profile string, reqs []jwt.JWTRequest, context map[string]string, batch bool) error {
+		_, err := n.JWT.Sign(n.RootCall("jwt/sign/"+issuer+"/"+profile), issuer, profile, reqs, context, batch)
+		return err
+	}
+	one, many := []jwt.JWTRequest{kmstest.Subject("user:1")}, map[string]string{}
+	for i := range 17 {
+		many[fmt.Sprint("k", i)] = ""
+	}
+	for what, c := range map[string]struct {
+		err  error
+		want *errs.Error
+	}{
+		"no issuer":         {sign("other", "access", one, nil, false), errs.IssuerNotFound},
+		"no profile":        {sign("acme", "other", one, nil, false), errs.ProfileNotFound},
+		"no key to encrypt": {sign("acme", "nested", one, nil, false), errs.KeyNotFound},
+		"empty batch":       {sign("acme", "access", nil, nil, true), errs.BadRequest},
+		"long batch":        {sign("acme", "access", make([]jwt.JWTRequest, transit.MaxBatch+1), nil, true), errs.BadRequest},
+		"much context":      {sign("acme", "access", one, many, false), errs.BadRequest},
+		"long context":      {sign("acme", "access", one, map[string]string{"ip": strings.Repeat("x", 257)}, false), errs.BadRequest},
+		"name of context":   {sign("acme", "access", one, map[string]string{"a b": ""}, false), errs.BadRequest},
+		"no name":           {sign("acme", "access", one, map[string]string{"": ""}, false), errs.BadRequest},
+		"long name":         {sign("acme", "access", one, map[string]string{strings.Repeat("x", 65): ""}, false), errs.BadRequest},
+	} {
+		if !errors.Is(c.err, c.want) {
+			t.Errorf("%s: %v, want %v", what, c.err, c.want)
+		}
+	}
+}
+
+func TestRefusalsOfVerifying(t *testing.T) {
+	n := kmstest.NewNode(t)
+	n.Issuer("acme", "", `{"max_nbf":100,"scopes":["orders:read"]}`)
+	n.Profile("acme", "id", `{"typ":"JWT"}`)
+	n.Issuer("other", "", `{}`)
+	got, err := n.Jwt("acme", kmstest.Subject("user:1"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	token := string(got.Token)
+	later := kmstest.Subject("user:1")
+	later.NotBefore = 90 * time.Second
+	ahead, err := n.Jwt("acme", later)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for what, c := range map[string]struct {
+		token  string
+		demand jwt.Demand
+		want   string
+	}{
+		"good":            {token, jwt.Demand{Typ: "AT+JWT", Profile: "access", Audience: "api://orders", MaxAge: time.Hour}, ""},
+		"media type":      {token, jwt.Demand{Typ: "application/at+jwt"}, ""},
+		"typ":             {token, jwt.Demand{Typ: "JWT"}, "wrong_type"},
+		"profile":         {token, jwt.Demand{Profile: "id"}, "wrong_type"},
+		"typ and profile": {token, jwt.Demand{Typ: "at+jwt", Profile: "id"}, "wrong_type"},
+		"audience":        {token, jwt.Demand{Audience: "api://Orders"}, "wrong_audience"},
+		"scope":           {token, jwt.Demand{Scope: "orders:read"}, "insufficient_scope"},
+		"nbf":             {string(ahead.Token), jwt.Demand{}, "not_yet_valid"},
+		"cut":             {token[:len(token)-1], jwt.Demand{}, "malformed"},
+		"two segments":    {token[:strings.LastIndexByte(token, '.')], jwt.Demand{}, "malformed"},
+		"no token":        {"x", jwt.Demand{}, "malformed"},
+		"first reason":    {token, jwt.Demand{Typ: "JWT", Audience: "x", Scope: "y"}, "wrong_type"},
+	} {
+		if v := verdict(n, "acme", c.token, c.demand); v.Reason != c.want || v.Active != (c.want == "") || v.Active != (v.Claims != nil) || v.Active != (v.Header != nil) {
+			t.Errorf("%s: %+v, want %q", what, v, c.want)
+		}
+	}
+	verify := func(issuer string, d jwt.Demand, tokens []string, batch bool) error {
+		_, err := n.JWT.Verify(n.RootCall("jwt/verify/"+issuer), issuer, d, tokens, batch)
+		return err
+	}
+	for what, c := range map[string]struct {
+		err  error
+		want *errs.Error
+	}{
+		"no issuer":     {verify("nobody", jwt.Demand{}, []string{token}, false), errs.IssuerNotFound},
+		"no profile":    {verify("acme", jwt.Demand{Profile: "other"}, []string{token}, false), errs.ProfileNotFound},
+		"no token":      {verify("acme", jwt.Demand{}, []string{""}, false), errs.BadRequest},
+		"half a second": {verify("acme", jwt.Demand{MaxAge: time.Millisecond}, []string{token}, false), errs.BadRequest},
+		"empty batch":   {verify("acme", jwt.Demand{}, nil, true), errs.BadRequest},
+	} {
+		if !errors.Is(c.err, c.want) {
+			t.Errorf("%s: %v, want %v", what, c.err, c.want)
+		}
+	}
+}
+
+// A token says which application asked for it, and templates are filled with what
+// is known of that one; a blocked application is issued nothing.
+func TestTokensOfAnApplication(t *testing.T) {
+	n := kmstest.NewNode(t)
+	n.Issuer("acme", "", `{"claims":{"forced":{"tenant":"{{application.metadata.tenant}}","by":"{{application.name}} of {{application.owner}}"}}}`)
+	owner, meta := "team-orders", map[string]string{"tenant": "t-1"}
+	n.Application("web", auth.ApplicationChange{Owner: &owner, Metadata: meta, Policies: []string{"minter"}})
+	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/minter"), "minter", `path "jwt/*" { capabilities = ["update"] }`); err != nil {
+		t.Fatal(err)
+	}
+	app := "web"
+	id := n.Role("web", auth.AppRoleChange{Application: &app})
+	secret, _ := n.SecretID("web", auth.SecretIDRequest{})
+	token, _, err := n.Login(id, secret)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := n.Call(token, "POST", "jwt/sign/acme/access")
+	got, err := n.JWT.Sign(c, "acme", "access", []jwt.JWTRequest{kmstest.Subject("user:1")}, nil, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if claims := payload(t, got[0].Token); claims["client_id"] != "web" || claims["tenant"] != "t-1" || claims["by"] != "web of team-orders" {
+		t.Errorf("%v", claims)
+	}
+	if r := n.RecordsOf(c)[0]; r.Application != "web" {
+		t.Errorf("record %+v", r)
+	}
+	// Without an application there is nothing to fill in.
+	if _, err := n.Jwt("acme", kmstest.Subject("user:1")); !errors.Is(err, errs.ClaimNotAllowed) {
+		t.Errorf("without an application: %v", err)
+	}
+	n.Block("web", true)
+	c, err = n.Core.Begin(node.Origin{RequestID: random.UUID(), Method: "POST", Path: "jwt/sign/acme/access", Remote: "127.0.0.1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := n.Core.Authenticate(c, token); !errors.Is(err, errs.ApplicationBlocked) {
+		t.Errorf("blocked: %v", err)
+	}
+}
+
+// Tokens are those of the profile and of the application as they are when the answer leaves:
+// a request may wait for its turn before it issues any, and take seconds for a long batch.
+func TestTokensOfAProfileThatChangesMeanwhile(t *testing.T) {
+	n := kmstest.NewNode(t)
+	sub := "u"
+	reqs := []jwt.JWTRequest{{Subject: &sub, Audience: []string{"a"}}, {Subject: &sub, Audience: []string{"a"}}}
+	const before = `{"claims":{"forced":{"tenant":"{{application.metadata.tenant}}"}}}`
+	n.Issuer("acme", "ES256", before)
+	n.Application("shop", auth.ApplicationChange{Policies: []string{"p"}, Metadata: map[string]string{"tenant": "blue"}})
+	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", `path "jwt/*" { capabilities = ["update"] }`); err != nil {
+		t.Fatal(err)
+	}
+	id := n.Role("shop", auth.AppRoleChange{Application: kmstest.Ptr("shop")})
+	secret, _ := n.SecretID("shop", auth.SecretIDRequest{})
+	token, _, err := n.Login(id, secret)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, way := range []struct {
+		name   string
+		change func()
+		slow   error // of a request that was authenticated before the change, and issues after it
+		late   error // of one whose answer is being made
+	}{
+		{"another application", func() { n.Application("other", auth.ApplicationChange{Metadata: map[string]string{"a": "b"}}) }, nil, nil},
+		{"the same profile", func() { n.Profile("acme", "access", before) }, nil, nil},
+		{"the metadata", func() { n.Application("shop", auth.ApplicationChange{Metadata: map[string]string{"tenant": "red"}}) }, nil, errs.Busy},
+		{"the profile", func() { n.Profile("acme", "access", `{"audience":["b"]}`) }, errs.ClaimNotAllowed, errs.Busy},
+		{"no profile", func() {
+			if err := n.JWT.DeleteProfile(t.Context(), n.Call(n.Root, "DELETE", "jwt/issuers/acme/profiles/access"), "acme", "access"); err != nil {
+				t.Fatal(err)
+			}
+		}, errs.ProfileNotFound, errs.Busy},
+	} {
+		n.Profile("acme", "access", before)
+		n.Application("shop", auth.ApplicationChange{Metadata: map[string]string{"tenant": "blue"}})
+		c := n.Call(token, "POST", "jwt/sign/acme/access")
+		way.change()
+		if _, err := n.JWT.Sign(c, "acme", "access", reqs[:1], nil, false); !errors.Is(err, way.slow) {
+			t.Errorf("%s, before anything was issued: %v", way.name, err)
+		}
+		n.Profile("acme", "access", before)
+		n.Application("shop", auth.ApplicationChange{Metadata: map[string]string{"tenant": "blue"}})
+		c = n.Call(token, "POST", "jwt/sign/acme/access")
+		items := 0
+		c.Client = &kmstest.Hook{Context: t.Context(), Before: func() {
+			if items++; items == 2 {
+				way.change()
+			}
+		}}
+		if _, err := n.JWT.Sign(c, "acme", "access", reqs, nil, true); !errors.Is(err, way.late) {
+			t.Errorf("%s, while tokens were issued: %v", way.name, err)
+		}
+	}
+}
+
+// An issuer's key signs its tokens and nothing else, for root neither.
+func TestTransitDoesNothingWithAnIssuersKey(t *testing.T) {
+	n := kmstest.NewNode(t)
+	n.Issuer("acme", "ES256", "{}")
+	ref := transit.KeyRef{Mount: "transit", Name: "acme"}
+	if _, err := n.Sign(ref); !errors.Is(err, errs.KeyBound) {
+		t.Errorf("signed: %v", err)
+	}
+	if _, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/acme/rotate"), ref); !errors.Is(err, errs.KeyBound) {
+		t.Errorf("rotated: %v", err)
+	}
+}

@@ -1,0 +1,298 @@
+package quota_test
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/quota"
+)
+
+// ask is a request from an address; an error is its 429.
+func ask(n *kmstest.Node, path, remote string) error {
+	return n.Quota.LimitSource(node.Origin{Path: path, Remote: remote})
+}
+
+func TestQuotaLifeCycle(t *testing.T) {
+	n := kmstest.NewNode(t)
+	list := func() ([]string, error) { return n.Quota.List(n.Call(n.Root, "LIST", "sys/quotas/rate-limit")) }
+	if names, err := list(); !errors.Is(err, errs.NotFound) {
+		t.Fatalf("an empty list: %v, %v", names, err)
+	}
+	q := quota.Quota{Name: "api", Path: "transit/", PerToken: true, Rate: 2.5, Interval: 90 * time.Second, Block: time.Minute}
+	n.WantQuota(q)
+	n.WantQuota(quota.Quota{Name: "all", Rate: 1e9, Interval: time.Millisecond})
+	n.Restart()
+	if got, err := n.Quota.Read(n.RootCall("sys/quotas/rate-limit/api"), "api"); err != nil || got != q {
+		t.Fatalf("after a restart: %+v, %v", got, err)
+	}
+	if names, err := list(); err != nil || fmt.Sprint(names) != "[all api]" {
+		t.Fatal(names, err)
+	}
+	for range 2 { // one that does not exist is no error
+		if err := n.Quota.Delete(t.Context(), n.RootCall("sys/quotas/rate-limit/api"), "api"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := n.Quota.Read(n.RootCall("sys/quotas/rate-limit/api"), "api"); !errors.Is(err, errs.NotFound) {
+		t.Fatal(err)
+	}
+	log := string(n.AuditLog())
+	for _, want := range []string{`"quota":"api"`, `"quota_path":"transit/"`, `"rate":"2.5"`, `"per":"token"`, `"block_interval":"1m0s"`, `sys/quotas/delete`} {
+		if !strings.Contains(log, want) {
+			t.Errorf("%s is not in the audit log", want)
+		}
+	}
+}
+
+func TestQuotasThatAreRefused(t *testing.T) {
+	n := kmstest.NewNode(t)
+	good := quota.Quota{Name: "q", Rate: 1, Interval: time.Second}
+	secret := strings.Repeat("a", 43)
+	for what, change := range map[string]func(q *quota.Quota){
+		"no name":           func(q *quota.Quota) { q.Name = "" },
+		"a token as name":   func(q *quota.Quota) { q.Name = "sgt." + secret },
+		"a token as path":   func(q *quota.Quota) { q.Path = "transit/sgt." + secret },
+		"no rate":           func(q *quota.Quota) { q.Rate = 0 },
+		"a negative rate":   func(q *quota.Quota) { q.Rate = -1 },
+		"not a number":      func(q *quota.Quota) { q.Rate = math.NaN() },
+		"endless":           func(q *quota.Quota) { q.Rate = math.Inf(1) },
+		"far too many":      func(q *quota.Quota) { q.Rate = 1.1e9 },
+		"almost nothing":    func(q *quota.Quota) { q.Rate = 1e-300 },
+		"one in two days":   func(q *quota.Quota) { q.Rate, q.Interval = 0.5, 24*time.Hour },
+		"a short interval":  func(q *quota.Quota) { q.Interval = time.Millisecond - 1 },
+		"a long interval":   func(q *quota.Quota) { q.Interval = 24*time.Hour + 1 },
+		"no interval":       func(q *quota.Quota) { q.Interval = 0 },
+		"a negative block":  func(q *quota.Quota) { q.Block = -1 },
+		"a long block":      func(q *quota.Quota) { q.Block = 24*time.Hour + 1 },
+		"v1":                func(q *quota.Quota) { q.Path = "v1/transit" },
+		"a leading slash":   func(q *quota.Quota) { q.Path = "/transit" },
+		"a star inside":     func(q *quota.Quota) { q.Path = "transit/*/web" },
+		"a plus":            func(q *quota.Quota) { q.Path = "transit/+/web" },
+		"dots":              func(q *quota.Quota) { q.Path = "transit/../sys" },
+		"a space":           func(q *quota.Quota) { q.Path = "transit /x" },
+		"an empty segment":  func(q *quota.Quota) { q.Path = "transit//" },
+		"a long path":       func(q *quota.Quota) { q.Path = strings.Repeat("b", 513) },
+		"what is unlimited": func(q *quota.Quota) { q.Path = "sys/seal" },
+		"that with slash":   func(q *quota.Quota) { q.Path = "sys/unseal/" },
+	} {
+		q := good
+		change(&q)
+		if err := n.WriteQuota(q); !errors.Is(err, errs.BadRequest) {
+			t.Errorf("%s: %v", what, err)
+		} else if strings.Contains(err.Error(), secret) {
+			t.Errorf("%s: the error repeats it: %v", what, err)
+		}
+	}
+	if _, err := n.Quota.Read(n.RootCall("sys/quotas/rate-limit/q"), "q"); !errors.Is(err, errs.NotFound) {
+		t.Fatalf("something was written: %v", err)
+	}
+	if strings.Contains(string(n.AuditLog()), secret) {
+		t.Error("what looks like a token is in the audit log")
+	}
+	n.WantQuota(good)
+	n.WantQuota(quota.Quota{Name: "least", Rate: 1, Interval: 24 * time.Hour, Block: 24 * time.Hour, Path: "transit/sign/*"})
+}
+
+// There are at most so many, and replacing one is possible when they are.
+func TestTheNumberOfQuotasIsBounded(t *testing.T) {
+	n := kmstest.NewNode(t)
+	for i := range quota.MaxQuotas {
+		n.WantQuota(quota.Quota{Name: fmt.Sprint("q", i), Rate: 1e9, Interval: time.Second})
+	}
+	one := quota.Quota{Name: "more", Rate: 1e9, Interval: time.Second}
+	if err := n.WriteQuota(one); !errors.Is(err, errs.BadRequest) {
+		t.Fatalf("quota %d: %v", quota.MaxQuotas+1, err)
+	}
+	one.Name = "q7"
+	n.WantQuota(one)
+	if err := ask(n, "transit/sign/web", "192.0.2.1"); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestQuotasNeedSudo(t *testing.T) {
+	n := kmstest.NewNode(t)
+	for policies, want := range map[string]error{
+		`path "sys/quotas/*" { capabilities = ["create", "read", "update", "delete", "list"] }`:         errs.PermissionDenied,
+		`path "sys/quotas/*" { capabilities = ["sudo"] }`:                                               errs.PermissionDenied,
+		`path "sys/quotas/*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }`: nil,
+	} {
+		if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", policies); err != nil {
+			t.Fatal(err)
+		}
+		token, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{Policies: []string{"p"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		at := func(method string) *node.Call { return n.Call(token.Reveal(), method, "sys/quotas/rate-limit/q") }
+		err = n.Quota.Write(t.Context(), at("PUT"), quota.Quota{Name: "q", Rate: 1, Interval: time.Second})
+		_, read := n.Quota.Read(at("GET"), "q")
+		_, list := n.Quota.List(n.Call(token.Reveal(), "LIST", "sys/quotas/rate-limit"))
+		remove := n.Quota.Delete(t.Context(), at("DELETE"), "q")
+		for what, got := range map[string]error{"write": err, "read": read, "list": list, "delete": remove} {
+			if !errors.Is(got, want) || (want == nil) != (got == nil) {
+				t.Errorf("%s with %s: %v", what, policies, got)
+			}
+		}
+	}
+}
+
+// To write another quota, or the same one again, gives nobody a fresh start; to
+// change a quota, or to seal the node, does.
+func TestCountsOutliveOtherWrites(t *testing.T) {
+	n := kmstest.NewNode(t)
+	q := quota.Quota{Name: "q", Path: "transit", Rate: 1, Interval: time.Hour}
+	n.WantQuota(q)
+	if err := ask(n, "transit/sign/web", "192.0.2.1"); err != nil {
+		t.Fatal(err)
+	}
+	over := func() error { return ask(n, "transit/sign/web", "192.0.2.1") }
+	limited := (*errs.Limited)(nil)
+	if err := over(); !errors.As(err, &limited) || limited.After > time.Hour || limited.After < 59*time.Minute || !strings.Contains(err.Error(), " q ") {
+		t.Fatalf("the second within an hour: %v", err)
+	}
+	for what, do := range map[string]func(){
+		"another":    func() { n.WantQuota(quota.Quota{Name: "other", Rate: 1e6, Interval: time.Second}) },
+		"the same":   func() { n.WantQuota(q) },
+		"a policy":   func() { _ = n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", `path "a" {}`) },
+		"one remove": func() { _ = n.Quota.Delete(t.Context(), n.RootCall("sys/quotas/rate-limit/x"), "x") },
+	} {
+		do()
+		if over() == nil {
+			t.Errorf("%s: a write of something else gave a fresh start", what)
+		}
+	}
+	if err := ask(n, "transit/sign/web", "192.0.2.2"); err != nil {
+		t.Errorf("another address: %v", err)
+	}
+	if err := ask(n, "auth/token/create", "192.0.2.1"); err != nil {
+		t.Errorf("another path: %v", err)
+	}
+	q.Rate = 2
+	n.WantQuota(q)
+	if err := over(); err != nil {
+		t.Errorf("a quota that was changed begins anew: %v", err)
+	}
+	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil {
+		t.Fatal(err)
+	}
+	for range 100 {
+		if err := over(); err != nil {
+			t.Fatalf("a sealed node knows no quotas: %v", err)
+		}
+	}
+	n.Unseal()
+}
+
+// The node can always be watched, opened and closed, and a quota that locks
+// everybody out can always be removed by whom policy lets.
+func TestWhatIsNeverLimited(t *testing.T) {
+	n := kmstest.NewNode(t)
+	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", `path "sys/quotas/*" { capabilities = ["read"] }`); err != nil {
+		t.Fatal(err)
+	}
+	token, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{Policies: []string{"p"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.WantQuota(quota.Quota{Name: "source", Rate: 1, Interval: 24 * time.Hour})
+	n.WantQuota(quota.Quota{Name: "token", Rate: 1, Interval: 24 * time.Hour, PerToken: true})
+	const repair = "sys/quotas/rate-limit/source"
+	for _, path := range []string{"sys/health", "sys/seal-status", "sys/leader", "sys/init", "sys/unseal", "sys/verify-share", "sys/seal", repair} {
+		for range 3 {
+			if err := ask(n, path, "192.0.2.1"); err != nil {
+				t.Errorf("%s: %v", path, err)
+			}
+			if err := n.Core.LimitToken(n.Call(n.Root, "POST", path)); err != nil {
+				t.Errorf("%s with a token: %v", path, err)
+			}
+		}
+	}
+	for _, path := range []string{"sys/quotas", "sys/quotasx", "sys/metrics", "sys/policies/acl/p", "sys/healthy", "sys/seal/x", "transit/sign/web", "", "/"} {
+		remote := "source of " + path
+		if err := ask(n, path, remote); err != nil {
+			t.Errorf("%q: the first: %v", path, err)
+		}
+		if err := ask(n, path, remote); !errors.Is(err, errs.RateLimited) {
+			t.Errorf("%q is not limited: %v", path, err)
+		}
+	}
+	first, second := n.Core.LimitToken(n.Call(token.Reveal(), "GET", repair)), n.Core.LimitToken(n.Call(token.Reveal(), "GET", repair))
+	if first != nil || !errors.Is(second, errs.RateLimited) {
+		t.Errorf("a token without sudo is limited on sys/quotas: %v, %v", first, second)
+	}
+}
+
+func TestTokensAreCountedApart(t *testing.T) {
+	n := kmstest.NewNode(t)
+	n.WantQuota(quota.Quota{Name: "t", Path: "transit", Rate: 2, Interval: time.Hour, PerToken: true})
+	tokens := []string{n.Root}
+	for range 2 {
+		token, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{Policies: []string{"default"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		tokens = append(tokens, token.Reveal())
+	}
+	for i, token := range tokens {
+		for k := range 4 {
+			if err := n.Core.LimitToken(n.Call(token, "POST", "transit/sign/web")); (err != nil) != (k >= 2) {
+				t.Errorf("token %d, request %d: %v", i, k, err)
+			}
+		}
+	}
+	for range 100 { // a quota by token counts no addresses
+		if err := ask(n, "transit/sign/web", "192.0.2.1"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(n.Service.Quota.Collector())
+	families, err := registry.Gather()
+	if err != nil || len(families) != 1 {
+		t.Fatal(families, err)
+	}
+	var text []string
+	for _, m := range families[0].GetMetric() {
+		text = append(text, fmt.Sprint(m.GetLabel()[0].GetValue(), " ", m.GetCounter().GetValue()))
+	}
+	if fmt.Sprint(text) != "[t 6]" {
+		t.Errorf("metrics: %v", text)
+	}
+}
+
+// A flood of one token's refusals is bounded in the log as one of a stranger is,
+// and names the token.
+func TestRefusalsOfATokenAreBoundedInTheLog(t *testing.T) {
+	n := kmstest.NewNode(t)
+	c := n.RootCall("transit/sign/web")
+	before, began := strings.Count(string(n.AuditLog()), "\n"), time.Now()
+	for range 1000 {
+		n.Core.Reject(c.Origin, c, &errs.Limited{Text: "too many", After: time.Second})
+	}
+	most := 15 + 12*int(time.Since(began).Seconds()+2)
+	time.Sleep(50 * time.Millisecond) // a bound: later there is not less
+	log := string(n.AuditLog())
+	if grown := strings.Count(log, "\n") - before; grown > most {
+		t.Errorf("1000 refusals of one token made %d records, want at most %d", grown, most)
+	}
+	if err := n.Close(); err != nil {
+		t.Fatal(err)
+	}
+	log = string(n.AuditLog())
+	if !strings.Contains(log, `"rate_limited"`) || !strings.Contains(log, c.Caller.Accessor) {
+		t.Error("the refusals are not in the log")
+	}
+	n.Open()
+	n.Unseal()
+}

@@ -1,0 +1,38 @@
+package sealing
+
+import (
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/kms/state"
+)
+
+func TestTermDue(t *testing.T) {
+	day := int64(24 * time.Hour)
+	base := state.New()
+	base.Cluster.ID = "x"
+	for what, c := range map[string]struct {
+		change func(s *state.State)
+		now    int64
+		want   bool
+	}{
+		"fresh":                 {func(*state.State) {}, 0, false},
+		"young":                 {func(*state.State) {}, 90*day - 1, false},
+		"old":                   {func(*state.State) {}, 90 * day, true},
+		"old but off":           {func(s *state.State) { s.Rotation = state.Rotation{Disabled: true, Commands: 1000} }, 900 * day, false},
+		"age does not count":    {func(s *state.State) { s.Rotation.Commands = 1000 }, 900 * day, false},
+		"nearly used":           {func(s *state.State) { s.Rotation.Commands, s.TermUses = 1000, 999 }, 0, false},
+		"used":                  {func(s *state.State) { s.Rotation.Commands, s.TermUses = 1000, 1000 }, 0, true},
+		"used, none in hand":    {func(s *state.State) { s.Rotation.Commands, s.TermUses, s.Term = 1000, 1000, 64 }, day - 1, false},
+		"used, one a day":       {func(s *state.State) { s.Rotation.Commands, s.TermUses, s.Term = 1000, 1000, 64 }, day, true},
+		"used, all made":        {func(s *state.State) { s.Rotation.Commands, s.TermUses, s.Term = 1000, 1000, maxTerms }, maxTerms * day, false},
+		"before genesis":        {func(s *state.State) { s.Cluster.ID = "" }, 90 * day, false},
+		"clock behind creation": {func(s *state.State) { s.Cluster.Created, s.TermUses = day, 1<<40 }, 0, true},
+	} {
+		s := *base
+		c.change(&s)
+		if got := termDue(&s, c.now); got != c.want {
+			t.Errorf("%s: %v", what, got)
+		}
+	}
+}

@@ -1,0 +1,232 @@
+package sealing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/internal/machine"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/internal/translate"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/raftstore"
+	"github.com/signet-kms/signet/seal"
+	"github.com/signet-kms/signet/seal/barrier"
+)
+
+// InitRequest asks for a new cluster. Shares and Threshold 0 are 5 and 3.
+type InitRequest struct {
+	Shares    int
+	Threshold int
+	Recovery  bool   // they are asked for as recovery shares, which they are when a seal is configured
+	RootToken string // only a development node takes one; "" makes one
+}
+
+// InitResult holds what is shown once and kept nowhere.
+type InitResult struct {
+	_         [0]func()
+	Shares    []seal.Share
+	Recovery  bool // somebody else unseals the node, as long as it is there
+	RootToken credential.Token
+}
+
+// Init makes the cluster: seal, shares, the first barrier term, the default
+// policy and the root token. The node stays sealed. The whole cluster is one
+// entry of the log: after a crash it is there or it is not.
+//
+// With configured seals the root key is wrapped by each of them before anything is
+// written, and the shares are recovery shares.
+//
+// Errors: errs.Initialized, errs.BadRequest, errs.AuditUnavailable, errs.OutcomeUnknown;
+// errs.SealUnavailable, or errs.Busy if ctx ended first or Close interrupted the seals, and
+// nothing was made.
+func (s *Service) Init(ctx context.Context, o node.Origin, req InitRequest) (*InitResult, error) {
+	s.node.Lifecycle.Lock()
+	defer s.node.Lifecycle.Unlock()
+	if err := s.replica.CheckInitialized(); !errors.Is(err, errs.NotInitialized) {
+		if err == nil {
+			err = errs.Initialized
+		}
+		s.node.Reject(o, nil, err)
+		return nil, err
+	}
+	if s.cfg.Joins {
+		err := fmt.Errorf("%w: this node is configured to join a cluster (retry_join); to make a cluster of its own, take that out of its configuration and start it again", errs.BadRequest)
+		s.node.Reject(o, nil, err)
+		return nil, err
+	}
+	if err := s.rightShares(req); err != nil {
+		s.node.Reject(o, nil, err)
+		return nil, err
+	}
+	if req.Shares == 0 && req.Threshold == 0 {
+		req.Shares, req.Threshold = 5, 3
+	}
+	if err := seal.CheckShares(req.Shares, req.Threshold); err != nil {
+		err = fmt.Errorf("%w: %w", errs.BadRequest, err)
+		s.node.Reject(o, nil, err)
+		return nil, err
+	}
+	rec := s.node.NewRecord(o, "sys/init")
+	rec.Type, rec.Fields = audit.TypeIntent, map[string]string{"shares": fmt.Sprint(req.Shares), "threshold": fmt.Sprint(req.Threshold)}
+	if err := s.audit.Append(rec); err != nil {
+		return nil, translate.Error(err)
+	}
+	result, err := s.makeCluster(ctx, o, req)
+	out := *rec
+	out.Type, out.Outcome, out.Code = audit.TypeOutcome, translate.Outcome(err), errs.Code(err)
+	s.audit.AppendLate(&out)
+	return result, err
+}
+
+// rightShares refuses shares that are asked for as something that they are not, in
+// Vault's words.
+func (s *Service) rightShares(req InitRequest) error {
+	if unattended := len(s.cfg.Seals) > 0; req.Recovery == unattended || req.Shares == 0 && req.Threshold == 0 {
+		return nil
+	}
+	which := "secret_shares,secret_threshold"
+	if req.Recovery {
+		which = "recovery_shares,recovery_threshold"
+	}
+	return errs.Errorf(errs.BadRequest, "parameters %s not applicable to seal type %s", which, s.sealType())
+}
+
+func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitRequest) (*InitResult, error) {
+	if s.cfg.Dev {
+		ctx = context.WithoutCancel(ctx) // the caller is this process, which stores the share even if it is stopping
+	}
+	now := clock.Now().UnixNano()
+	cluster := state.Cluster{
+		ID: random.UUID(), Name: s.cfg.ClusterName, Created: now,
+		TokenKey: random.Bytes(32), AuditKey: random.Bytes(32), Dev: s.cfg.Dev,
+	}
+	if cluster.Name == "" {
+		cluster.Name = "signet"
+	}
+	record, shares, opened, err := seal.Create(seal.Params{ClusterID: cluster.ID, Shares: req.Shares, Threshold: req.Threshold, Now: now})
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errs.BadRequest, err)
+	}
+	defer opened.Wipe()
+	if len(s.cfg.Seals) > 0 {
+		if record, err = s.firstSeal(ctx, o, record, opened); err != nil {
+			return nil, err
+		}
+	}
+	root := credential.NewToken(cluster.TokenKey)
+	if req.RootToken != "" {
+		if !s.cfg.Dev {
+			return nil, fmt.Errorf("%w: only a development node takes a root token of the caller's choice", errs.BadRequest)
+		}
+		root = credential.TokenOf(req.RootToken)
+	}
+	entry, err := s.genesisEntry(record, opened.Barrier(), &state.Genesis{
+		Cluster: cluster, Level: state.Level,
+		Mount:   state.Mount{UUID: random.UUID(), Path: "transit/", Type: "transit", Description: "keys that sign and encrypt", Accessor: "transit_" + random.Text(8)},
+		Default: state.Policy{Name: "default", Text: policy.DefaultPolicy, Updated: now},
+		Root: state.Token{
+			Hash: root.Hash(), Accessor: random.Text(24), Policies: []string{"root"}, DisplayName: "root",
+			Path: "auth/token/root", Created: now,
+		},
+	}, now)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.commitGenesis(ctx, entry); err != nil {
+		return nil, err
+	}
+	return &InitResult{Shares: shares, Recovery: record.Unattended(), RootToken: root}, nil
+}
+
+// commitGenesis writes the first entry, unless the request has ended: its answer is the only
+// copy of the shares. Each step of raft runs to its end, so that the outcome is known.
+func (s *Service) commitGenesis(request context.Context, entry []byte) error {
+	if err := initAbandoned(request); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(request), 30*time.Second)
+	defer cancel()
+	// A node that crashed between the two steps is bootstrapped and holds no
+	// seal record: init goes on from there.
+	if err := s.store.Bootstrap(ctx); err != nil && !errors.Is(err, raftstore.ErrBootstrapped) {
+		return err
+	}
+	if err := s.store.WaitLeader(ctx); err != nil {
+		return fmt.Errorf("%w: %w", errs.NoLeader, err)
+	}
+	// An earlier init whose outcome was not known may still be on its way.
+	if err := s.store.Barrier(ctx); err != nil {
+		return translate.Error(err)
+	}
+	if s.machine.SealRecord() != nil {
+		return errs.Initialized
+	}
+	if err := initAbandoned(request); err != nil {
+		return err
+	}
+	if _, err := s.store.Propose(ctx, entry); err != nil {
+		return translate.Error(err)
+	}
+	return nil
+}
+
+// initAbandoned returns errs.Busy if the request has ended.
+func initAbandoned(request context.Context) error {
+	if request.Err() == nil {
+		return nil
+	}
+	return errs.Errorf(errs.Busy, "the request ended before the cluster was made; nothing was initialized, try again")
+}
+
+// firstSeal puts a new seal under the configured ones.
+func (s *Service) firstSeal(ctx context.Context, o node.Origin, made *seal.Record, opened *seal.Opened) (*seal.Record, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(s.node.Running, cancel)() // Close would wait for the seals, and no answer leaves after it
+	wrappings, err := s.wrap(ctx, s.node.NewRecord(o, "seal/wrap"), opened, s.cfg.Seals, made.ClusterID)
+	if err = errs.First(initAbandoned(ctx), err); err != nil {
+		return nil, err
+	}
+	return opened.FirstSeal(wrappings)
+}
+
+func (s *Service) genesisEntry(record *seal.Record, bar *barrier.Barrier, genesis *state.Genesis, now int64) ([]byte, error) {
+	first := &raftstore.Roster{ClusterID: genesis.Cluster.ID, Epoch: 1, Level: state.Level, Members: []raftstore.Member{s.replica.SelfMember(raftstore.Voter)}}
+	roster, err := first.Marshal()
+	if err != nil {
+		return nil, err
+	}
+	recordBytes, err := record.Marshal()
+	if err != nil {
+		return nil, err
+	}
+	var parts []state.Part
+	for _, clear := range []struct {
+		kind    state.PartKind
+		purpose string
+		body    []byte
+	}{{state.PartSeal, machine.MACSeal, recordBytes}, {state.PartRoster, machine.MACMembership, roster}} {
+		mac, err := bar.MAC(clear.purpose, clear.body)
+		if err != nil {
+			return nil, err
+		}
+		parts = append(parts, state.Part{Kind: clear.kind, Data: machine.ClearRecord{Body: clear.body, MAC: mac}.Encode()})
+	}
+	command, err := state.Encode(&state.Numbered{Epoch: 1, At: now, Proposal: random.ProposalID(), Command: genesis})
+	if err != nil {
+		return nil, err
+	}
+	sealed, err := bar.Seal(machine.CommandName, command)
+	if err != nil {
+		return nil, err
+	}
+	return state.EncodeEntry(append(parts, state.Part{Kind: state.PartCommand, Data: sealed})...), nil
+}

@@ -1,0 +1,93 @@
+package sealing
+
+import (
+	"fmt"
+	"iter"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/signet-kms/signet/seal"
+)
+
+// tokenHolder is a wrapper that renews a token of its external KMS.
+type tokenHolder interface {
+	TokenStatus() (seal.TokenStatus, bool)
+}
+
+// sealTokens yields the configured seals that have tried to renew a token.
+func (s *Service) sealTokens() iter.Seq2[seal.Wrapper, seal.TokenStatus] {
+	return func(yield func(seal.Wrapper, seal.TokenStatus) bool) {
+		for _, w := range s.cfg.Seals {
+			if holder, ok := w.(tokenHolder); ok {
+				if status, ok := holder.TokenStatus(); ok && !yield(w, status) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// SealTokens returns the seconds until the first token of this node's seals expires, nil if
+// none is known to, and the warnings about all of them. It asks no KMS. It needs no token, so
+// it leaves out the names of the seals, which are the paths of their keys by default.
+func (s *Service) SealTokens() (ttl *int64, warning string) {
+	var warnings []string
+	for w, status := range s.sealTokens() {
+		left, expires := status.TTL()
+		if seconds := int64(left / time.Second); expires && (ttl == nil || seconds < *ttl) {
+			ttl = &seconds
+		}
+		if status.Warning != "" {
+			warnings = append(warnings, fmt.Sprintf("a %s seal: %s", w.Type(), status.Warning))
+		}
+	}
+	return ttl, strings.Join(warnings, "; ")
+}
+
+// SealTokenCollector returns the metrics of the seals' tokens, by the name of the seal.
+func (s *Service) SealTokenCollector() prometheus.Collector {
+	desc := func(name, help string) *prometheus.Desc { return prometheus.NewDesc(name, help, []string{"seal"}, nil) }
+	return &sealTokenCollector{
+		service:  s,
+		ttl:      desc("signet_seal_token_ttl_seconds", "Remaining lifetime of the token of a transit seal; +Inf if it does not expire."),
+		warning:  desc("signet_seal_token_warning", "1 while the token of a transit seal cannot be renewed indefinitely."),
+		failures: desc("signet_seal_token_renewal_failures_total", "Failed renewals of the token of a transit seal."),
+	}
+}
+
+type sealTokenCollector struct {
+	service                *Service
+	ttl, warning, failures *prometheus.Desc
+}
+
+func (c *sealTokenCollector) Describe(out chan<- *prometheus.Desc) {
+	out <- c.ttl
+	out <- c.warning
+	out <- c.failures
+}
+
+func (c *sealTokenCollector) Collect(out chan<- prometheus.Metric) {
+	for w, status := range c.service.sealTokens() {
+		ttl, warning := math.Inf(1), 0.0
+		if left, ok := status.TTL(); ok {
+			ttl = left.Seconds()
+		}
+		if status.Warning != "" {
+			warning = 1
+		}
+		if status.Known {
+			out <- prometheus.MustNewConstMetric(c.ttl, prometheus.GaugeValue, ttl, w.Name())
+		}
+		out <- prometheus.MustNewConstMetric(c.warning, prometheus.GaugeValue, warning, w.Name())
+		out <- prometheus.MustNewConstMetric(c.failures, prometheus.CounterValue, float64(status.Failures), w.Name())
+	}
+}
+
+// UnwrapCollector returns the counter of failed auto-unseal attempts.
+func (s *Service) UnwrapCollector() prometheus.Collector {
+	opts := prometheus.CounterOpts{Name: "signet_seal_unwrap_failures_total", Help: "Times a configured seal did not unwrap the root key."}
+	return prometheus.NewCounterFunc(opts, func() float64 { return float64(s.waiting.failures.Load()) })
+}

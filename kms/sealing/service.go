@@ -1,0 +1,62 @@
+package sealing
+
+import (
+	"sync/atomic"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/internal/config"
+	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/internal/machine"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/members"
+	"github.com/signet-kms/signet/raftstore"
+	"github.com/signet-kms/signet/seal"
+)
+
+// Service initializes, unseals and seals the node, and rotates the barrier key. It is safe for concurrent use.
+type Service struct {
+	node     *node.Node
+	replica  *replica.Replica
+	proposer *replica.Proposer
+	store    *raftstore.Store
+	machine  *machine.Machine
+	keys     *keyring.Keyring
+	audit    *audit.Log
+	log      hclog.Logger
+	cfg      config.Config
+	members  *members.Service
+
+	ceremony struct { // guarded by node.Lifecycle
+		unsealing *seal.Unsealing // nil if no unseal is in progress
+		given     givenShares
+		wrong     wrongShares
+	}
+	progress atomic.Pointer[seal.Progress] // nil if no unseal is in progress
+	waiting  waiting                       // state of auto-unseal
+
+	rotating chan struct{} // semaphore for changes of the seal record
+	termDue  chan struct{} // wakes RunBarrierRotation
+}
+
+// New returns the service of a node that has not been unsealed yet.
+func New(n *node.Node, cluster *members.Service) *Service {
+	s := &Service{
+		node:     n,
+		replica:  n.Replica,
+		proposer: n.Proposer,
+		store:    n.Store,
+		machine:  n.Machine,
+		keys:     n.Keys,
+		audit:    n.Audit,
+		log:      n.Log,
+		cfg:      n.Config,
+		members:  cluster,
+		rotating: make(chan struct{}, 1),
+		termDue:  make(chan struct{}, 1),
+	}
+	n.Replica.OnState(s.noticeTerm)
+	return s
+}

@@ -1,0 +1,23 @@
+package snapshot
+
+import (
+	"context"
+	"io"
+
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
+)
+
+// Internals for the tests that run on a whole node.
+
+var NewBackup = (*Service).newBackup
+
+// ReadRestore runs a restore up to its first proposal, and returns the rest of it.
+func (s *Service) ReadRestore(ctx context.Context, c *node.Call, r io.Reader) (func(context.Context) (*RestoreReport, error), error) {
+	a, err := s.node.Admit(c, node.Verb{Operation: restoreOperation, Need: policy.Update | policy.Sudo})
+	if err != nil {
+		return nil, err
+	}
+	job := &restoring{s: s, c: c, a: a}
+	return job.run, job.read(ctx, r)
+}

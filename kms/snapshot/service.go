@@ -1,0 +1,43 @@
+package snapshot
+
+import (
+	"sync"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/internal/config"
+	"github.com/signet-kms/signet/kms/internal/machine"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/raftstore"
+)
+
+// Service writes, verifies and restores backups. It is safe for concurrent use.
+type Service struct {
+	node     *node.Node
+	replica  *replica.Replica
+	proposer *replica.Proposer
+	store    *raftstore.Store
+	machine  *machine.Machine
+	audit    *audit.Log
+	log      hclog.Logger
+	cfg      config.Config
+
+	scheduled     scheduled
+	readingBackup sync.Mutex // held while an uploaded backup is in memory
+}
+
+// New returns the service of a node that has not been unsealed yet.
+func New(n *node.Node) *Service {
+	return &Service{
+		node:     n,
+		replica:  n.Replica,
+		proposer: n.Proposer,
+		store:    n.Store,
+		machine:  n.Machine,
+		audit:    n.Audit,
+		log:      n.Log,
+		cfg:      n.Config,
+	}
+}

@@ -1,0 +1,50 @@
+package sys
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
+)
+
+// RotateAuditLog closes the active segment of this node's audit log. It returns the
+// node's id and the first seq of the new segment. It needs update and sudo.
+// Error: errs.AuditUnavailable, with the reason.
+func (s *Service) RotateAuditLog(c *node.Call) (nodeID string, first uint64, err error) {
+	err = s.node.Read(c, node.Verb{Operation: "sys/audit-rotate", Need: policy.Update | policy.Sudo}, func(*gate.Admission) (err error) {
+		first, err = s.audit.Rotate(audit.ReasonCommand)
+		return err
+	})
+	return s.store.Identity().NodeID, first, err
+}
+
+// RotateAuditLogOnSignal does the same for SIGHUP, on a sealed node too. The audit
+// log logs the result.
+func (s *Service) RotateAuditLogOnSignal() { _, _ = s.audit.Rotate(audit.ReasonSignal) }
+
+// auditCollectors are the metrics of the audit log's files.
+func (s *Service) auditCollectors() []prometheus.Collector {
+	gauge := func(name, help string, pick func(audit.Stats) int64) prometheus.Collector {
+		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return float64(pick(s.audit.Stats())) })
+	}
+	counter := func(name, help string, pick func(audit.Stats) uint64) prometheus.Collector {
+		return prometheus.NewCounterFunc(prometheus.CounterOpts{Name: name, Help: help}, func() float64 { return float64(pick(s.audit.Stats())) })
+	}
+	return []prometheus.Collector{
+		gauge("signet_audit_size_bytes", "Size of all segments of the audit log, with their indexes.", func(a audit.Stats) int64 { return a.Size }),
+		gauge("signet_audit_free_bytes", "Space left on the file system of the audit log.", func(a audit.Stats) int64 { return a.Free }),
+		gauge("signet_audit_oldest_segment_timestamp_seconds", "Time of the first record of the oldest segment.", func(a audit.Stats) int64 { return a.Oldest.Unix() }),
+		gauge("signet_audit_segments", "Closed segments.", func(a audit.Stats) int64 { return int64(a.Segments) }),
+		gauge("signet_audit_damaged_segments", "Closed segments that did not pass their last check.", func(a audit.Stats) int64 { return int64(a.Damaged) }),
+		counter("signet_audit_records_total", "Audit records written.", func(a audit.Stats) uint64 { return a.Records + a.Rotations }),
+		counter("signet_audit_groups_total", "Writes to the audit log, each with one or more records.", func(a audit.Stats) uint64 { return a.Groups }),
+		counter("signet_audit_syncs_total", "Times the audit log was synced to disk.", func(a audit.Stats) uint64 { return a.Syncs }),
+		counter("signet_audit_rotations_total", "Rotations of the audit log.", func(a audit.Stats) uint64 { return a.Rotations }),
+		counter("signet_audit_pruned_segments_total", "Segments removed by keep_for or keep_size.", func(a audit.Stats) uint64 { return a.Pruned }),
+		counter("signet_audit_missing_records_total", "Records that another program moved or cut out of the segments.", func(a audit.Stats) uint64 { return a.Missing }),
+		counter("signet_audit_foreign_files_total", "Files of others found in the place of the audit log.", func(a audit.Stats) uint64 { return a.Foreign }),
+		counter("signet_audit_maintenance_failures_total", "Failures to rotate, compress or prune.", func(a audit.Stats) uint64 { return a.Failures }),
+	}
+}

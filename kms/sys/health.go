@@ -1,0 +1,73 @@
+package sys
+
+import (
+	"time"
+
+	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/node"
+)
+
+// Health is what a load balancer asks. Reason is the code that requests get now
+// and Why its text; both are empty on a node that serves.
+type Health struct {
+	Initialized bool
+	Sealed      bool
+	Serving     bool
+	Standby     bool // it serves, and another node leads
+	Reason      string
+	Why         string
+	Now         time.Time
+	Version     string
+	ClusterName string
+	ClusterID   string
+	Level       uint64 // the cluster's feature level; 0 while sealed
+}
+
+// Health reports whether this node serves; it needs no token.
+func (s *Service) Health() Health {
+	h := Health{Initialized: s.replica.Initialized(), Sealed: true, Now: clock.Now(), Version: s.cfg.Version}
+	if v := s.replica.View(); v != nil {
+		h.Sealed, h.ClusterName, h.ClusterID, h.Level = false, v.Cluster.Name, v.Cluster.ID, v.Membership.Level
+	}
+	_, err := s.node.Begin(node.Origin{})
+	h.Serving = err == nil
+	if err != nil {
+		h.Reason, h.Why = errs.Code(err), err.Error()
+		if why := s.sealing.SealStatus().Waiting; h.Sealed && why != "" {
+			h.Why += ": " + why
+		}
+	} else if err := s.audit.Err(); err != nil {
+		h.Serving, h.Reason, h.Why = false, errs.AuditUnavailable.Code(), err.Error()
+	}
+	h.Standby = h.Serving && !s.store.Leading()
+	if err := s.replica.CheckClock(); h.Serving && err != nil {
+		h.Standby, h.Reason, h.Why = true, errs.Code(err), err.Error()
+	}
+	return h
+}
+
+// Leader is what is known of the cluster's leader.
+type Leader struct {
+	Self           bool
+	ActiveSince    time.Time // zero unless Self
+	APIAddress     string
+	ClusterAddress string
+	Committed      uint64 // raft's own indexes
+	Applied        uint64
+}
+
+// Leader reports the leader; it needs no token.
+func (s *Service) Leader() Leader {
+	idx := s.store.Indexes()
+	l := Leader{Self: s.store.Leading(), Committed: idx.Commit, Applied: idx.Applied}
+	if l.Self {
+		l.ActiveSince, l.APIAddress, l.ClusterAddress = s.store.LeaderSince(), s.cfg.APIAddr, s.cfg.Store.Address
+		return l
+	}
+	id, _ := s.store.Leader()
+	if m := s.store.Roster().Member(id); m != nil {
+		l.APIAddress, l.ClusterAddress = m.APIAddress, m.Address
+	}
+	return l
+}

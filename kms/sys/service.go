@@ -1,0 +1,34 @@
+package sys
+
+import (
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/internal/config"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/sealing"
+	"github.com/signet-kms/signet/raftstore"
+)
+
+// Service reports health, mounts and metrics, and rotates the audit log. It is safe for concurrent use.
+type Service struct {
+	node     *node.Node
+	replica  *replica.Replica
+	proposer *replica.Proposer
+	store    *raftstore.Store
+	audit    *audit.Log
+	cfg      config.Config
+	sealing  *sealing.Service
+}
+
+// New returns the service of a node that has not been unsealed yet.
+func New(n *node.Node, seals *sealing.Service) *Service {
+	return &Service{
+		node:     n,
+		replica:  n.Replica,
+		proposer: n.Proposer,
+		store:    n.Store,
+		audit:    n.Audit,
+		cfg:      n.Config,
+		sealing:  seals,
+	}
+}

@@ -1,0 +1,101 @@
+package transit_test
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+// A data key that was asked for wrapped is given in clear nowhere, not even to
+// the layer above; and neither is the plaintext of a rewrap.
+func TestWrappedDataKeysAndRewrapsHaveNoPlaintext(t *testing.T) {
+	n := kmstest.NewNode(t)
+	ref := n.Key("box", "xchacha20-poly1305")
+	wrapped, err := n.Transit.DataKey(n.RootCall("transit/datakey/wrapped/box"), ref, transit.DataKeyRequest{})
+	if err != nil || wrapped.Plain != nil || wrapped.Text == "" {
+		t.Errorf("wrapped: %v", err)
+	}
+	shown, err := n.Transit.DataKey(n.RootCall("transit/datakey/plaintext/box"), ref, transit.DataKeyRequest{Plaintext: true, Bits: 512})
+	if err != nil || len(shown.Plain) != 64 || bytes.Equal(shown.Plain, make([]byte, 64)) {
+		t.Errorf("plaintext: %d bytes, %v", len(shown.Plain), err)
+	}
+	opened, err := n.Transit.Decrypt(n.RootCall("transit/decrypt/box"), ref, []transit.Item{{Ciphertext: shown.Text}}, false)
+	if err != nil || !bytes.Equal(opened[0].Plain, shown.Plain) {
+		t.Errorf("the ciphertext is of another key: %v", err)
+	}
+	fresh, err := n.Transit.Rewrap(n.RootCall("transit/rewrap/box"), ref, []transit.Item{{Ciphertext: shown.Text}}, false)
+	if err != nil || fresh[0].Plain != nil || fresh[0].Text == shown.Text {
+		t.Errorf("rewrap: %v", err)
+	}
+	if log := n.AuditLog(); bytes.Contains(log, shown.Plain) || bytes.Contains(log, []byte(shown.Text)) {
+		t.Error("the log holds a data key or its ciphertext")
+	}
+}
+
+// Who may not use a path is refused there whatever he sends, and learns nothing of
+// the mount, the items or the source.
+func TestKeylessVerbsAskPolicyFirst(t *testing.T) {
+	n := kmstest.NewNode(t)
+	c := n.RootCall("transit/random")
+	c.Caller = policy.Caller{Accessor: "a"}
+	many := make([]transit.Item, transit.MaxBatch+1)
+	for what, do := range map[string]func() error{
+		"random": func() error {
+			_, err := n.Transit.Random(c, "transit", "", []transit.Item{{Count: 8}}, false)
+			return err
+		},
+		"another mount":  func() error { _, err := n.Transit.Random(c, "none", "", []transit.Item{{Count: 8}}, false); return err },
+		"another source": func() error { _, err := n.Transit.Random(c, "transit", "seal", nil, true); return err },
+		"too many items": func() error { _, err := n.Transit.Random(c, "transit", "", many, true); return err },
+		"hash": func() error {
+			_, err := n.Transit.Hash(c, "transit", "", "", []transit.Item{{Input: kmstest.Field("x")}}, false)
+			return err
+		},
+		"hash, bad format": func() error { _, err := n.Transit.Hash(c, "transit", "md5", "x", nil, true); return err },
+	} {
+		if err := do(); !errors.Is(err, errs.PermissionDenied) {
+			t.Errorf("%s: %v", what, err)
+		}
+	}
+}
+
+// BenchmarkBatch is a batch of 100 through policy, keyring and audit, without HTTP
+// and JSON.
+func BenchmarkBatch(b *testing.B) {
+	n := kmstest.NewNode(b)
+	input := kmstest.Field(strings.Repeat("0123456789abcdef", 16))
+	items := make([]transit.Item, 100)
+	for i := range items {
+		items[i].Input = input
+	}
+	for name, do := range map[string]func(ref transit.KeyRef, items []transit.Item, batch bool) ([]transit.Result, error){
+		"encrypt/aes256-gcm96": func(ref transit.KeyRef, items []transit.Item, batch bool) ([]transit.Result, error) {
+			return n.Transit.Encrypt(n.RootCall("transit/encrypt/"+ref.Name), ref, items, batch)
+		},
+		"hmac/hmac": func(ref transit.KeyRef, items []transit.Item, batch bool) ([]transit.Result, error) {
+			return n.Transit.HMAC(n.RootCall("transit/hmac/"+ref.Name), ref, "", items, batch)
+		},
+		"sign/ed25519": func(ref transit.KeyRef, items []transit.Item, batch bool) ([]transit.Result, error) {
+			return n.Transit.Sign(n.RootCall("transit/sign/"+ref.Name), ref, transit.SignOptions{}, items, batch)
+		},
+	} {
+		verb, typ, _ := strings.Cut(name, "/")
+		ref := n.Key(typ, typ)
+		for size, batch := range map[string][]transit.Item{"single": items[:1], "batch": items} {
+			b.Run(verb+"/"+size, func(b *testing.B) {
+				b.ReportAllocs()
+				for b.Loop() {
+					if _, err := do(ref, batch, size == "batch"); err != nil {
+						b.Fatal(err)
+					}
+				}
+			})
+		}
+	}
+}

@@ -1,0 +1,235 @@
+package transit
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"time"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/pass"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+)
+
+// KeyImport is a private key that was made elsewhere, wrapped for the wrapping key
+// of the mount. Whoever has the ciphertext and may import has the use of the key.
+type KeyImport struct {
+	Ciphertext Field
+	Hash       string // of OAEP: SHA1, SHA224, SHA256 (or ""), SHA384, SHA512
+	KID        string // of an issuer's key: the kid that tokens name; "" for the thumbprint
+
+	// TokenTTL is how long the tokens live at most that an issuer's key signed elsewhere.
+	// The key is accepted for as long after its retirement. 0 where that is not known:
+	// jose.MaxTTL.
+	TokenTTL time.Duration
+}
+
+// ImportKeyRequest asks for a key of a private key that was made elsewhere.
+type ImportKeyRequest struct {
+	KeyImport
+	Type          string // "": aes256-gcm96
+	AllowRotation bool   // later versions may be made here
+	PublicKey     bool   // a public key alone was given
+	Derived       bool
+	Exportable    bool
+	Backup        bool          // allow_plaintext_backup
+	AutoRotate    time.Duration // 0, or at least an hour, and with AllowRotation
+}
+
+// ImportVersionRequest asks for the next version of an imported key.
+type ImportVersionRequest struct {
+	KeyImport
+	PublicKey bool // a public key alone was given
+	Version   bool // a version was named
+}
+
+// Action is what the Pass of a verb is for that makes a version, or imports i.
+func (i *KeyImport) Action() pass.Action {
+	if i == nil {
+		return pass.Generate
+	}
+	return pass.Import
+}
+
+// check refuses what is wrong before anything is unwrapped. Error: errs.BadRequest.
+func (i *KeyImport) check() error {
+	switch {
+	case !i.Ciphertext.Set:
+		return errs.Errorf(errs.BadRequest, "'ciphertext' is missing: the key, wrapped for what transit/wrapping_key answers")
+	case i.Ciphertext.Err != nil:
+		return errs.Errorf(errs.BadRequest, "unable to decode 'ciphertext' as base64")
+	case keyring.CheckWrapHash(i.Hash) != nil:
+		return errs.Errorf(errs.BadRequest, "'hash_function' is one of %v", keyring.WrapHashes())
+	case i.TokenTTL < 0 || i.TokenTTL%time.Second != 0 || i.TokenTTL > jose.MaxTTL*time.Second:
+		return errs.Errorf(errs.BadRequest, "'token_ttl' is in whole seconds, at most ten years, and 0 where it is not known, not %s", i.TokenTTL)
+	}
+	return nil
+}
+
+// ImportVersion makes version at of an imported key. shortest is the bytes that an
+// hmac key has at least, 0 for any. size is how many it has.
+// Errors: errs.BadRequest, errs.UnwrapFailed, errs.KeyRejected.
+func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admission, at VersionID, typ state.KeyType, shortest int, i *KeyImport) (v *state.KeyVersion, size int, err error) {
+	a.Record.Input = s.node.Hash(gate.HashWrappedKey, at.Mount+"/"+at.Name, i.Ciphertext.Bytes)
+	a.Note("imported", "true")
+	if err := i.check(); err != nil {
+		return nil, 0, err
+	}
+	wrapping := c.View.WrappingKey(at.Mount)
+	if wrapping == nil {
+		return nil, 0, errs.Errorf(errs.BadRequest, "nothing was wrapped for this cluster, which has no wrapping key yet: read wrapping_key first")
+	}
+	leave, err := s.maker(ctx)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer leave()
+	g, size, err := s.keys.Import(a.Pass(), at.Mount, at.Name, at.Number, typ, &keyring.Imported{
+		Wrapping: wrapping, Ciphertext: i.Ciphertext.Bytes, Hash: i.Hash, MinSize: shortest, KID: i.KID,
+		Fingerprint: shortest != 0, // the shared secret of an issuer
+	})
+	if err != nil {
+		return nil, 0, err
+	}
+	a.Record.KeyVersion, a.Record.KID = at.Number, g.KID
+	if len(g.Public) != 0 {
+		sum := sha256.Sum256(g.Public)
+		a.Note("public_sha256", hex.EncodeToString(sum[:]))
+	}
+	if err := notKnown(c, at, g.Public); err != nil {
+		return nil, 0, err
+	}
+	return &state.KeyVersion{
+		Mount: at.Mount, Name: at.Name, Number: at.Number, Type: typ, State: state.Active,
+		KID: g.KID, Public: g.Public, Sealed: g.Sealed, Imported: true, Fingerprint: g.Fingerprint,
+	}, size, nil
+}
+
+// notKnown refuses a key that is another version already: what was given up or
+// destroyed must not come back under another number. Error: errs.BadRequest.
+func notKnown(c *node.Call, at VersionID, public []byte) (err error) {
+	k := c.View.Key(at.Mount, at.Name)
+	if k == nil || len(public) == 0 {
+		return nil
+	}
+	c.View.EachVersion(k, func(v *state.KeyVersion) {
+		if string(v.Public) == string(public) {
+			err = errs.Errorf(errs.BadRequest, "this key is version %d of %s already, which is %s", v.Number, k.Name, v.State)
+		}
+	})
+	return err
+}
+
+// ImportKey makes a key of a private key that was made elsewhere. It needs update.
+//
+// Errors: errs.UnknownKeyType, errs.ExportRefused, errs.Unsupported, errs.BadRequest for a
+// name that is in use too, errs.KeyBound, errs.KeyDeleted, errs.UnwrapFailed, errs.KeyRejected.
+func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req ImportKeyRequest) (KeyInfo, error) {
+	const operation = "transit/keys/import"
+	mount, unlock, err := s.LockKey(ctx, c, ref, operation)
+	if err != nil {
+		return KeyInfo{}, err
+	}
+	defer unlock()
+	result, err := s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Update, Action: pass.Import, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
+		a.Record.Key = ref.Name
+		if err := req.check(ref.Name); err != nil {
+			return nil, err
+		}
+		if old := c.View.Key(mount, ref.Name); old != nil {
+			return nil, errs.First(CheckUsable(old), errs.Errorf(errs.BadRequest, "the import path cannot be used with an existing key; use import_version to add a version to an imported key"))
+		}
+		typ := state.KeyType(req.Type)
+		if typ == "" {
+			typ = state.AES256GCM
+		}
+		a.Note("key_type", string(typ))
+		v, size, err := s.ImportVersion(ctx, c, a, VersionID{mount, ref.Name, c.View.FirstVersion(mount, ref.Name)}, typ, 0, &req.KeyImport)
+		if err != nil {
+			return nil, err
+		}
+		return &state.CreateKey{
+			Key: state.Key{Mount: mount, Name: ref.Name, Type: typ, AutoRotate: int64(req.AutoRotate / time.Second), KeySize: uint32(size),
+				Imported: true, ImportRotation: req.AllowRotation},
+			Version: *v,
+		}, nil
+	})
+	if err != nil {
+		return KeyInfo{}, err
+	}
+	return s.written(c, ref, result)
+}
+
+func (r *ImportKeyRequest) check(name string) error {
+	create := CreateKeyRequest{Type: r.Type, Derived: r.Derived, Exportable: r.Exportable, Backup: r.Backup, AutoRotate: r.AutoRotate}
+	if err := errs.First(publicAlone(r.PublicKey), create.check()); err != nil {
+		return err
+	}
+	switch {
+	case gate.LooksSecret(name):
+		return errs.Errorf(errs.BadRequest, "the key's name looks like a token or a share, and names are shown to everybody who may list them")
+	case r.AutoRotate != 0 && !r.AllowRotation:
+		return errs.Errorf(errs.BadRequest, "allow_rotation must be set to true if auto-rotation is enabled")
+	}
+	return nil
+}
+
+func publicAlone(given bool) error {
+	if !given {
+		return nil
+	}
+	return errs.Errorf(errs.Unsupported, "a public key alone is not imported: verify with it where it is, or import the private key as 'ciphertext'")
+}
+
+// ImportKeyVersion adds a version to an imported key, which signs and encrypts from
+// then on, or when the key's lead time is over. It needs update.
+//
+// Errors: errs.KeyNotFound, errs.KeyDeleted, errs.KeyBound, errs.BadRequest for a key that was
+// not imported too, errs.BadTransition, errs.UnwrapFailed, errs.KeyRejected.
+func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef, req ImportVersionRequest) (KeyInfo, error) {
+	const operation = "transit/keys/import-version"
+	mount, unlock, err := s.LockKey(ctx, c, ref, operation)
+	if err != nil {
+		return KeyInfo{}, err
+	}
+	defer unlock()
+	result, err := s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Update, Action: pass.Import, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
+		a.Record.Key = ref.Name
+		k, err := FindKey(c, ref, errs.Errorf(errs.KeyNotFound, "no key found with name %s; to import a new key, use the import/ endpoint", gate.Scrub(ref.Name)))
+		if err == nil {
+			err = errs.First(CheckUsable(k), publicAlone(req.PublicKey), notPending(c, k))
+		}
+		switch {
+		case err != nil:
+			return nil, err
+		case req.Version:
+			return nil, errs.Errorf(errs.Unsupported, "'version' is for versions that have a public key alone, and there are none; leave it out to add a version")
+		case !k.Imported:
+			return nil, errs.Errorf(errs.BadRequest, "the import_version endpoint can only be used with an imported key, which was not rotated here since")
+		}
+		v, size, err := s.ImportVersion(ctx, c, a, VersionID{k.Mount, k.Name, k.Latest + 1}, k.Type, 0, &req.KeyImport)
+		if err != nil {
+			return nil, err
+		}
+		return &state.RotateKey{Version: *v, KeySize: uint32(size)}, nil
+	})
+	s.node.WakeScheduler() // the new version may be pending
+	if err != nil {
+		return KeyInfo{}, err
+	}
+	return s.written(c, ref, result)
+}
+
+// mayRotate refuses a version made here to a key that was imported without that.
+// Error: errs.RotationNotAllowed.
+func mayRotate(k *state.Key) error {
+	if !k.Imported || k.ImportRotation || k.Issuer != "" {
+		return nil
+	}
+	return errs.Errorf(errs.RotationNotAllowed, "imported key %s does not allow rotation here; import its next version with import_version", k.Name)
+}

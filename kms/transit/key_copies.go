@@ -1,0 +1,46 @@
+package transit
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+)
+
+// WarnOfCopies names the other imports of a compromised key. They stay in use, because
+// the caller may have no right to end them. Only those that the caller may read are named.
+func WarnOfCopies(c *node.Call, compromised *state.KeyVersion) {
+	if compromised == nil || !compromised.Imported {
+		return
+	}
+	var copies []string
+	unnamed := 0
+	c.View.Keys(func(k *state.Key) {
+		c.View.EachVersion(k, func(v *state.KeyVersion) {
+			if v == compromised || !v.SameKey(compromised) || !v.State.MayBecome(state.Compromised) {
+				return
+			}
+			kind, path := "key", "transit/keys/"
+			if k.Issuer != "" {
+				kind, path = "issuer", "jwt/issuers/"
+			}
+			if c.Caller.Allow(path+k.Name, policy.Read) {
+				copies = append(copies, fmt.Sprintf("version %d of the %s %s", v.Number, kind, k.Name))
+			} else {
+				unnamed++
+			}
+		})
+	})
+	if more := len(copies) - errs.MaxNamed; more > 0 {
+		copies = append(copies[:errs.MaxNamed], fmt.Sprintf("%d more", more))
+	}
+	if unnamed > 0 {
+		copies = append(copies, fmt.Sprintf("%d that you may not read", unnamed))
+	}
+	if len(copies) > 0 {
+		c.Warnings = append(c.Warnings, "other imports of the same key stay usable until they are marked compromised too: "+strings.Join(copies, ", "))
+	}
+}

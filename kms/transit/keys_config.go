@@ -1,0 +1,197 @@
+package transit
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+)
+
+// ConfigKeyRequest changes what is not nil.
+type ConfigKeyRequest struct {
+	MinDecryption   *int64
+	MinEncryption   *int64
+	DeletionAllowed *bool
+	AutoRotate      *time.Duration
+	Lead            *time.Duration // a new version is pending for so long; 0 it signs at once
+	Exportable      bool
+	Backup          bool
+}
+
+// ConfigKey changes a key's settings. It needs update. Errors: errs.KeyNotFound,
+// errs.BadRequest, errs.ExportRefused.
+func (s *Service) ConfigKey(ctx context.Context, c *node.Call, ref KeyRef, req ConfigKeyRequest) (KeyInfo, error) {
+	result, err := s.node.Write(ctx, c, node.Verb{Operation: "transit/keys/config", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+		a.Record.Key = ref.Name
+		k, err := FindKey(c, ref, errs.Errorf(errs.KeyNotFound, "no existing key named %s could be found", gate.Scrub(ref.Name)))
+		if err == nil {
+			err = CheckUsable(k)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if err := notTrimmed(c, k, req.MinDecryption); err != nil {
+			return nil, err
+		}
+		return req.command(k, a)
+	})
+	if err != nil {
+		return KeyInfo{}, err
+	}
+	out, err := s.written(c, ref, result)
+	if err == nil && req.MinDecryption != nil && *req.MinDecryption == 0 {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("versions count from 1: min_decryption_version 0 was taken as %d", out.MinDecryption))
+	}
+	return out, err
+}
+
+// notTrimmed refuses a minimum below the versions that are left of a key, which would not be
+// taken. The versions of a key that was made again do not begin with 1; of those none is
+// missing, and clients that always send 1 have to find it again. Error: errs.BadRequest.
+func notTrimmed(c *node.Call, k *state.Key, minimum *int64) error {
+	if minimum == nil || *minimum <= 0 || *minimum >= int64(k.MinAvailable) || k.MinAvailable == c.View.FirstVersion(k.Mount, k.Name) {
+		return nil
+	}
+	return errs.Errorf(errs.BadRequest, "min_decryption_version is at least %d: the versions before it were trimmed", k.MinAvailable)
+}
+
+func (r *ConfigKeyRequest) command(k *state.Key, a *gate.Admission) (state.Command, error) {
+	if r.Exportable || r.Backup {
+		return nil, errs.Errorf(errs.ExportRefused, "exportable and allow_plaintext_backup cannot be set: private keys leave by no path")
+	}
+	cmd := &state.ConfigKey{Mount: k.Mount, Name: k.Name, DeletionAllowed: r.DeletionAllowed}
+	changed := map[string]string{}
+	for _, m := range []struct {
+		name string
+		from *int64
+		to   **uint32
+	}{{"min_decryption_version", r.MinDecryption, &cmd.MinDecryption}, {"min_encryption_version", r.MinEncryption, &cmd.MinEncryption}} {
+		if m.from == nil {
+			continue
+		}
+		if *m.from < 0 || *m.from > int64(k.SignerNumber()) {
+			return nil, errs.Errorf(errs.BadRequest, "%s must be between 0 and %d, the version that signs and encrypts now, not %d", m.name, k.SignerNumber(), *m.from)
+		}
+		n := uint32(*m.from)
+		*m.to, changed[m.name] = &n, fmt.Sprint(n)
+	}
+	if r.DeletionAllowed != nil {
+		changed["deletion_allowed"] = fmt.Sprint(*r.DeletionAllowed)
+	}
+	if r.AutoRotate != nil {
+		if err := checkAutoRotate(*r.AutoRotate); err != nil {
+			return nil, err
+		}
+		if err := mayRotate(k); err != nil && *r.AutoRotate != 0 {
+			return nil, err
+		}
+		seconds := int64(*r.AutoRotate / time.Second)
+		cmd.AutoRotate, changed["auto_rotate_period"] = &seconds, fmt.Sprint(seconds)
+	}
+	if r.Lead != nil {
+		if *r.Lead < 0 || *r.Lead > MaxLeadTime || *r.Lead%time.Second != 0 {
+			return nil, errs.Errorf(errs.BadRequest, "rotation_lead_time is 0, or whole seconds up to %s, not %s", MaxLeadTime, *r.Lead)
+		}
+		seconds := int64(*r.Lead / time.Second)
+		cmd.Lead, changed["rotation_lead_time"] = &seconds, fmt.Sprint(seconds)
+	}
+	a.Record.Fields = changed
+	if len(changed) == 0 {
+		return nil, nil
+	}
+	return cmd, nil
+}
+
+// graceOf is how long a key can be undeleted when the deletion does not say.
+func graceOf(c *node.Call, ref KeyRef) time.Duration {
+	m, err := FindMount(c, ref)
+	switch {
+	case err != nil || m.Grace == 0:
+		return DefaultGrace
+	case m.Grace == state.NoGrace:
+		return 0
+	}
+	return time.Duration(m.Grace)
+}
+
+// DeletionGrace returns and records the grace period of a deletion: the one asked for, or with
+// nil that of the mount and no less than least. Errors: errs.PermissionDenied for a shorter one
+// without sudo, errs.BadRequest.
+func DeletionGrace(c *node.Call, a *gate.Admission, ref KeyRef, asked *time.Duration, least time.Duration) (time.Duration, error) {
+	wait := max(graceOf(c, ref), least)
+	if asked != nil && *asked < wait && !c.Caller.Allow(c.Path, policy.Sudo) {
+		return 0, errs.Errorf(errs.PermissionDenied, "permission denied: a shorter grace period than that of the mount, %s, needs sudo", wait)
+	}
+	if asked != nil {
+		wait = *asked
+	}
+	a.Note("grace", wait.String())
+	if wait < 0 || wait > MaxGrace {
+		return 0, errs.Errorf(errs.BadRequest, "the grace period is 0 to %s", MaxGrace)
+	}
+	return wait, nil
+}
+
+// KeysConfig returns for how long the deleted keys of a mount can be undeleted. It needs read.
+func (s *Service) KeysConfig(c *node.Call, mount string) (grace time.Duration, err error) {
+	err = s.node.Read(c, node.Verb{Operation: "transit/config/read", Need: policy.Read}, func(*gate.Admission) error {
+		_, err := FindMount(c, KeyRef{Mount: mount})
+		grace = graceOf(c, KeyRef{Mount: mount})
+		return err
+	})
+	return grace, err
+}
+
+// KeysConfigRequest changes the settings that all keys of a mount share.
+type KeysConfigRequest struct {
+	Upsert bool           // refused: to encrypt makes no keys
+	Grace  *time.Duration // for how long a key can be undeleted that is deleted from now on; nil stays
+}
+
+// ConfigKeys changes settings, and returns the grace period in force. It needs update, and
+// sudo for a grace period below DefaultGrace or the present one. Errors: errs.BadRequest, errs.Unsupported.
+func (s *Service) ConfigKeys(ctx context.Context, c *node.Call, mount string, req KeysConfigRequest) (time.Duration, error) {
+	need := policy.Update
+	if req.Grace != nil && *req.Grace < DefaultGrace {
+		need |= policy.Sudo
+	}
+	v := node.Verb{Operation: "transit/config/write", Need: need}
+	unlock, err := s.node.LockToWrite(ctx, c, v.Operation, mount+"/config/keys", need)
+	if err != nil {
+		return 0, err
+	}
+	defer unlock()
+	_, err = s.node.Write(ctx, c, v, func(a *gate.Admission) (state.Command, error) {
+		m, err := FindMount(c, KeyRef{Mount: mount})
+		switch {
+		case err != nil:
+			return nil, err
+		case req.Upsert:
+			return nil, errs.Errorf(errs.Unsupported, "disable_upsert is always true: to encrypt makes no keys")
+		case req.Grace == nil:
+			return nil, nil
+		case *req.Grace < graceOf(c, KeyRef{Mount: mount}) && !c.Caller.Allow(c.Path, policy.Sudo):
+			return nil, errs.Errorf(errs.PermissionDenied, "permission denied: to shorten the grace period needs sudo")
+		case *req.Grace < 0 || *req.Grace > MaxGrace || *req.Grace%time.Second != 0:
+			return nil, errs.Errorf(errs.BadRequest, "deletion_grace_period is 0, or whole seconds up to %s", MaxGrace)
+		}
+		a.Note("deletion_grace_period", req.Grace.String())
+		cmd := &state.ConfigMount{UUID: m.UUID, Grace: int64(*req.Grace), Basis: state.BasedOn(m)}
+		if *req.Grace == 0 {
+			cmd.Grace = state.NoGrace
+		}
+		return cmd, nil
+	})
+	if err != nil || req.Grace == nil {
+		return graceOf(c, KeyRef{Mount: mount}), err
+	}
+	return *req.Grace, nil
+}
+
+// MaxLeadTime is the longest that a new key version stays pending.
+const MaxLeadTime = 90 * 24 * time.Hour

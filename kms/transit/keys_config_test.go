@@ -1,0 +1,40 @@
+package transit_test
+
+import (
+	"errors"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+// A request without sudo does not shorten a grace period that is lengthened at the same time.
+func TestALongerGracePeriodIsNotUndone(t *testing.T) {
+	n := kmstest.NewNode(t)
+	const path = "transit/config/keys"
+	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", `path "transit/*" { capabilities = ["update"] }`); err != nil {
+		t.Fatal(err)
+	}
+	token, _ := n.Token(auth.TokenRequest{Policies: []string{"p"}})
+	for round := range time.Duration(50) {
+		present := transit.DefaultGrace + round*time.Hour
+		longer := present + time.Hour
+		var wg sync.WaitGroup
+		for c, grace := range map[*node.Call]time.Duration{n.RootCall(path): longer, n.Call(token, "POST", path): present} {
+			wg.Go(func() {
+				if _, err := n.Transit.ConfigKeys(t.Context(), c, "transit", transit.KeysConfigRequest{Grace: &grace}); err != nil && !errors.Is(err, errs.PermissionDenied) {
+					t.Error(err)
+				}
+			})
+		}
+		wg.Wait()
+		if got, err := n.Transit.KeysConfig(n.RootCall(path), "transit"); err != nil || got != longer {
+			t.Fatalf("the grace period is %s, want %s: %v", got, longer, err)
+		}
+	}
+}

@@ -1,0 +1,42 @@
+package transit
+
+import (
+	"runtime"
+	"sync"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/replica"
+)
+
+// Service manages keys and runs cryptographic operations with them. It is safe for concurrent use.
+type Service struct {
+	node     *node.Node
+	replica  *replica.Replica
+	proposer *replica.Proposer
+	keys     *keyring.Keyring
+	audit    *audit.Log
+	log      hclog.Logger
+
+	budgets sync.Map      // VersionID → *budget: reserved encryptions
+	making  chan struct{} // semaphore for RSA key generation and imports
+}
+
+// New returns the service of a node that has not been unsealed yet.
+func New(n *node.Node) *Service {
+	s := &Service{
+		node:     n,
+		replica:  n.Replica,
+		proposer: n.Proposer,
+		keys:     n.Keys,
+		audit:    n.Audit,
+		log:      n.Log,
+		making:   make(chan struct{}, max(1, runtime.NumCPU()/2)),
+	}
+	n.Replica.OnCommand(s.noticeBooking)
+	n.Replica.OnSeal(s.budgets.Clear) // a restart loses the reservations too
+	return s
+}
