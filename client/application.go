@@ -9,13 +9,13 @@ import (
 
 const applicationPath = "identity/applications"
 
-// Application has the calls of identity/applications/.
+// Application provides the endpoints under identity/applications/.
 type Application struct{ c *Client }
 
-// Application returns the calls of identity/applications/.
+// Application returns the API for identity/applications/.
 func (c *Client) Application() Application { return Application{c} }
 
-// Write registers an application, or changes what is set in req of one.
+// Write registers an application, or updates an existing one with the fields set in req.
 func (a Application) Write(ctx context.Context, name string, req wire.ApplicationRequest) error {
 	return a.change(ctx, http.MethodPost, name, "", req)
 }
@@ -34,13 +34,13 @@ func (a Application) List(ctx context.Context) ([]string, error) {
 	return list(ctx, a.c, applicationPath)
 }
 
-// Delete removes an application that no role names, and revokes its tokens.
+// Delete removes an application and revokes its tokens. No role may still refer to it.
 func (a Application) Delete(ctx context.Context, name string) error {
 	return a.change(ctx, http.MethodDelete, name, "", nil)
 }
 
-// Block refuses everything to an application: no request of it that begins after
-// the return succeeds, until Unblock. The reason is shown to whoever is refused.
+// Block denies all access to an application: once Block returns, every new request from it fails
+// until Unblock is called. Rejected callers are shown the reason.
 func (a Application) Block(ctx context.Context, name, reason string) error {
 	return a.change(ctx, http.MethodPost, name, "/block", wire.BlockRequest{Reason: reason})
 }
@@ -50,10 +50,10 @@ func (a Application) Unblock(ctx context.Context, name string) error {
 	return a.change(ctx, http.MethodPost, name, "/unblock", nil)
 }
 
-func (a Application) change(ctx context.Context, method, name, below string, body any) error {
+func (a Application) change(ctx context.Context, method, name, subpath string, body any) error {
 	path, err := join(applicationPath, name)
 	if err != nil {
 		return err
 	}
-	return a.c.run(ctx, call{method: method, path: path + below, effect: true, body: body})
+	return a.c.run(ctx, call{method: method, path: path + subpath, mutates: true, body: body})
 }

@@ -9,18 +9,18 @@ import (
 
 const approlePath = "auth/approle/role"
 
-// AppRole has the calls of auth/approle/.
+// AppRole provides the endpoints under auth/approle/.
 type AppRole struct{ c *Client }
 
-// AppRole returns the calls of auth/approle/.
+// AppRole returns the API for auth/approle/.
 func (c *Client) AppRole() AppRole { return AppRole{c} }
 
-// Login returns a new token for a role id and a secret id, which may be zero where
-// the role wants none. It needs no token. It is not repeated when it is not certain
-// that the first attempt had no effect: that may have spent a use.
+// Login exchanges a role ID and a secret ID for a new token. secretID may be zero if the role does
+// not require one. Login needs no token. It is retried only if the previous attempt certainly had
+// no effect, because each login may consume a use of the secret ID.
 func (a AppRole) Login(ctx context.Context, roleID string, secretID Secret) (*wire.Auth, error) {
 	cl := call{
-		method: http.MethodPut, path: "auth/approle/login", effect: true, open: true, unkeyed: true,
+		method: http.MethodPut, path: "auth/approle/login", mutates: true, noToken: true, unkeyed: true,
 		body: wire.LoginRequest{RoleID: wire.StringOf(roleID), SecretID: secretID},
 	}
 	var env wire.Envelope[*struct{}]
@@ -29,12 +29,12 @@ func (a AppRole) Login(ctx context.Context, roleID string, secretID Secret) (*wi
 	}
 	a.c.warnAll(env.Warnings)
 	if env.Auth == nil || env.Auth.ClientToken.Reveal() == "" {
-		return nil, cl.badAnswer("no token in it")
+		return nil, cl.badResponse("missing token")
 	}
 	return env.Auth, nil
 }
 
-// WriteRole makes a role, or changes what is set in req of one.
+// WriteRole creates a role, or updates an existing one with the fields set in req.
 func (a AppRole) WriteRole(ctx context.Context, name string, req wire.AppRoleRequest) error {
 	return a.run(ctx, http.MethodPost, name, "", req)
 }
@@ -47,31 +47,31 @@ func (a AppRole) ReadRole(ctx context.Context, name string) (wire.AppRoleData, e
 // ListRoles returns the names of all roles, sorted.
 func (a AppRole) ListRoles(ctx context.Context) ([]string, error) { return list(ctx, a.c, approlePath) }
 
-// DeleteRole removes a role and its secret ids. Tokens of its logins stay until they
-// expire, and cannot be renewed.
+// DeleteRole removes a role and its secret IDs. Tokens issued through the role stay valid until
+// they expire, but cannot be renewed.
 func (a AppRole) DeleteRole(ctx context.Context, name string) error {
 	return a.run(ctx, http.MethodDelete, name, "", nil)
 }
 
-// RoleID returns a role's id, which is no secret.
+// RoleID returns a role's ID, which is not secret.
 func (a AppRole) RoleID(ctx context.Context, name string) (string, error) {
 	data, err := approle[wire.RoleIDData](ctx, a, http.MethodGet, name, "/role-id", nil)
 	return data.RoleID, err
 }
 
-// WriteRoleID gives a role another id; the old one is of no use any more.
+// WriteRoleID replaces a role's ID. The old ID stops working.
 func (a AppRole) WriteRoleID(ctx context.Context, name, id string) error {
 	return a.run(ctx, http.MethodPost, name, "/role-id", wire.AppRoleRequest{RoleID: wire.StringOf(id)})
 }
 
-// CreateSecretID returns a new secret id of a role, which nobody shows again; one of
-// the caller's choice if req has it.
+// CreateSecretID creates a secret ID for a role, using req.SecretID if it is set. The secret ID
+// cannot be retrieved again.
 func (a AppRole) CreateSecretID(ctx context.Context, name string, req wire.SecretIDRequest) (wire.SecretIDCreated, error) {
-	below := "/secret-id"
+	subpath := "/secret-id"
 	if !req.SecretID.IsZero() {
-		below = "/custom-secret-id"
+		subpath = "/custom-secret-id"
 	}
-	return approle[wire.SecretIDCreated](ctx, a, http.MethodPost, name, below, req)
+	return approle[wire.SecretIDCreated](ctx, a, http.MethodPost, name, subpath, req)
 }
 
 // ListSecretIDs returns the accessors of a role's secret ids.
@@ -83,32 +83,32 @@ func (a AppRole) ListSecretIDs(ctx context.Context, name string) ([]string, erro
 	return list(ctx, a.c, path+"/secret-id")
 }
 
-// LookupSecretID describes the secret id that an accessor stands for, or returns an
-// error that matches [ErrNotFound].
+// LookupSecretID describes the secret ID with the given accessor, or returns an error that matches
+// [ErrNotFound].
 func (a AppRole) LookupSecretID(ctx context.Context, name, accessor string) (wire.SecretIDData, error) {
 	return approle[wire.SecretIDData](ctx, a, http.MethodPost, name, "/secret-id-accessor/lookup", wire.SecretIDRef{Accessor: accessor})
 }
 
-// DestroySecretID removes the secret id that an accessor stands for. No login that
-// begins after the return succeeds with it.
+// DestroySecretID removes the secret ID with the given accessor. Once it returns, every new login
+// with that secret ID fails.
 func (a AppRole) DestroySecretID(ctx context.Context, name, accessor string) error {
 	return a.run(ctx, http.MethodPost, name, "/secret-id-accessor/destroy", wire.SecretIDRef{Accessor: accessor})
 }
 
-func (a AppRole) run(ctx context.Context, method, name, below string, body any) error {
+func (a AppRole) run(ctx context.Context, method, name, subpath string, body any) error {
 	path, err := join(approlePath, name)
 	if err != nil {
 		return err
 	}
-	return a.c.run(ctx, call{method: method, path: path + below, effect: true, body: body})
+	return a.c.run(ctx, call{method: method, path: path + subpath, mutates: true, body: body})
 }
 
-func approle[T any](ctx context.Context, a AppRole, method, name, below string, body any) (T, error) {
+func approle[T any](ctx context.Context, a AppRole, method, name, subpath string, body any) (T, error) {
 	path, err := join(approlePath, name)
 	if err != nil {
 		var zero T
 		return zero, err
 	}
-	changes := method != http.MethodGet && below != "/secret-id-accessor/lookup"
-	return fetch[T](ctx, a.c, call{method: method, path: path + below, effect: changes, body: body})
+	changes := method != http.MethodGet && subpath != "/secret-id-accessor/lookup"
+	return fetch[T](ctx, a.c, call{method: method, path: path + subpath, mutates: changes, body: body})
 }

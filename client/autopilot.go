@@ -7,35 +7,35 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// AutopilotState tells how the leader finds the nodes of the cluster.
+// AutopilotState returns the health of the cluster's nodes as seen by the leader.
 func (r Raft) AutopilotState(ctx context.Context) (wire.AutopilotState, error) {
 	return fetch[wire.AutopilotState](ctx, r.c, call{method: http.MethodGet, path: raftPath + "autopilot/state"})
 }
 
-// AutopilotConfig returns the settings by which the leader tends the nodes.
+// AutopilotConfig returns the settings the leader uses to manage cluster membership.
 func (r Raft) AutopilotConfig(ctx context.Context) (wire.AutopilotConfig, error) {
 	return fetch[wire.AutopilotConfig](ctx, r.c, call{method: http.MethodGet, path: raftPath + "autopilot/configuration"})
 }
 
-// SetAutopilotConfig changes settings; what is absent stays as it is.
+// SetAutopilotConfig updates the settings that are set in req.
 func (r Raft) SetAutopilotConfig(ctx context.Context, req wire.AutopilotConfigRequest) error {
-	return r.c.run(ctx, call{method: http.MethodPost, path: raftPath + "autopilot/configuration", effect: true, body: req})
+	return r.c.run(ctx, call{method: http.MethodPost, path: raftPath + "autopilot/configuration", mutates: true, body: req})
 }
 
 // JoinTokens lists the join tokens that have not expired, without their secrets.
 func (r Raft) JoinTokens(ctx context.Context) (wire.JoinTokenList, error) {
-	out, err := fetch[wire.JoinTokenList](ctx, r.c, call{method: http.MethodGet, path: raftPath + "join-token", query: listing()})
+	out, err := fetch[wire.JoinTokenList](ctx, r.c, call{method: http.MethodGet, path: raftPath + "join-token", query: listQuery()})
 	if refused, ok := err.(*Error); ok && refused.Code == wire.NotFound {
 		return wire.JoinTokenList{}, nil
 	}
 	return out, err
 }
 
-// RevokeJoinToken makes a join token worth nothing. A node that joined with it stays.
+// RevokeJoinToken invalidates a join token. A node that already joined with it stays a member.
 func (r Raft) RevokeJoinToken(ctx context.Context, id string) error {
 	path, err := join(raftPath+"join-token", id)
 	if err != nil {
 		return err
 	}
-	return r.c.run(ctx, call{method: http.MethodDelete, path: path, effect: true})
+	return r.c.run(ctx, call{method: http.MethodDelete, path: path, mutates: true})
 }

@@ -19,36 +19,36 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// maxAnswer bounds an answer: the longest request is 32 MiB, and base64 and the
-// envelope add to it.
-const maxAnswer = 64 << 20
+// maxResponseBytes limits a response body. The largest request is 32 MiB, and base64 and the
+// envelope add to that.
+const maxResponseBytes = 64 << 20
 
-// call is one call of the API, before any attempt.
+// call describes one API call, which may take several attempts.
 type call struct {
-	method string
-	path   string // below /v1/, every segment checked by join
-	query  url.Values
-	body   any  // nil: none; url.Values: a form
-	effect bool // changes something that lasts: see retry.go
-	open   bool // needs no token, and none is sent
+	method  string
+	path    string // relative to /v1/; join has validated every segment
+	query   url.Values
+	body    any  // nil for no body; url.Values is sent as a form
+	mutates bool // changes server state; see retry.go
+	noToken bool // unauthenticated endpoint: no token is sent
 
-	unkeyed bool // no idempotency key helps: see idempotency.go
-	here    bool // about one node, that of the first address, and sent to no other
-	// accept names statuses above 299 whose body is an answer and not an error.
+	unkeyed bool // the endpoint does not support idempotency keys
+	pinned  bool // node-specific: sent only to the first configured address
+	// accept reports whether a response with a status above 299 is a result rather than an error.
 	accept func(status int, body []byte) bool
 }
 
-// answer is a whole HTTP answer.
-type answer struct {
+// response is an HTTP response that has been read in full.
+type response struct {
 	status     int
 	retryAfter time.Duration
-	warnings   []string // of the header
+	warnings   []string // from the warning header
 	body       []byte
 }
 
-// send makes the attempts of one call. The error is an [*Error], a
-// [*NetworkError], or comes from the token source or from encoding.
-func (c *Client) send(ctx context.Context, cl call) (*answer, error) {
+// send performs a call with retries and failover. It returns an [*Error], a [*NetworkError], or an
+// error from the token source or from encoding the request.
+func (c *Client) send(ctx context.Context, cl call) (*response, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	token, err := c.tokenFor(ctx, cl)
@@ -63,91 +63,91 @@ func (c *Client) send(ctx context.Context, cl call) (*answer, error) {
 			return nil, fmt.Errorf("encode the request: %w", err)
 		}
 	}
-	trip := c.newTrip(cl)
-	once, maybe := cl.idempotencyKey(ctx), false
-	var said *Error
+	route := c.newFailover(cl)
+	idemKey, uncertain := cl.idempotencyKey(ctx), false
+	var lastErr *Error
 	for {
 		demanded := c.index.Load()
-		got, err := c.try(ctx, cl, trip.at, token, once, body)
+		got, err := c.try(ctx, cl, route.at, token, idemKey, body)
 		if unknownIndex(err) {
 			c.forgetIndex(demanded)
-			got, err = c.try(ctx, cl, trip.at, token, once, body)
+			got, err = c.try(ctx, cl, route.at, token, idemKey, body)
 		}
 		if err == nil {
 			return got, nil
 		}
-		maybe = remain(err, maybe)
-		said = latest(said, err)
-		wait, again := trip.next(err, got)
-		if !again || !fits(ctx, wait) || c.sleep(ctx, wait) != nil {
-			return nil, telling(said, err, maybe)
+		uncertain = carryUncertainty(err, uncertain)
+		lastErr = lastServerError(lastErr, err)
+		wait, again := route.next(err, got)
+		if !again || !fitsDeadline(ctx, wait) || c.sleep(ctx, wait) != nil {
+			return nil, bestError(lastErr, err, uncertain)
 		}
 	}
 }
 
-// try makes one attempt at a node, and learns from it what the node is worth. The
-// answer is there beside an [*Error].
-func (c *Client) try(ctx context.Context, cl call, at int, token Secret, once string, body []byte) (*answer, error) {
+// try makes one attempt on one node and updates that node's health. If the error is an [*Error],
+// the response is returned too.
+func (c *Client) try(ctx context.Context, cl call, at int, token Secret, idemKey string, body []byte) (*response, error) {
 	base := c.nodes.all[at].base
-	limit := c.patience(ctx, cl)
-	short, cancel := context.WithTimeout(ctx, limit)
+	limit := c.attemptTimeout(ctx, cl)
+	attemptCtx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	begin := time.Now()
-	got, reached, err := c.attempt(short, cl, base, token, once, body)
+	got, reached, err := c.attempt(attemptCtx, cl, base, token, idemKey, body)
 	if err == nil {
-		err = cl.judge(got)
+		err = cl.responseError(got)
 	} else {
-		if short.Err() != nil && ctx.Err() == nil {
-			err = fmt.Errorf("%w within %v", errNoAnswer, limit.Round(time.Millisecond))
+		if attemptCtx.Err() != nil && ctx.Err() == nil {
+			err = fmt.Errorf("%w within %v", errNoResponse, limit.Round(time.Millisecond))
 		}
-		err = &NetworkError{Method: cl.method, Path: cl.path, Address: base.String(), Err: err, mayHaveHappened: cl.effect && reached}
+		err = &NetworkError{Method: cl.method, Path: cl.path, Address: base.String(), Err: err, mayHaveHappened: cl.mutates && reached}
 	}
-	c.learn(cl, at, err, time.Since(begin))
+	c.recordAttempt(cl, at, err, time.Since(begin))
 	return got, err
 }
 
-// latest is the answer that a node gave last, nil while none did.
-func latest(said *Error, err error) *Error {
-	if answered := (*Error)(nil); errors.As(err, &answered) {
-		return answered
+// lastServerError returns err if it is an error response from a server, and otherwise lastErr,
+// which may be nil.
+func lastServerError(lastErr *Error, err error) *Error {
+	if serverErr := (*Error)(nil); errors.As(err, &serverErr) {
+		return serverErr
 	}
-	return said
+	return lastErr
 }
 
-// telling returns the error of a call that failed at each node: where the last attempt
-// found nobody and a node said before why it does not serve, that says more.
-func telling(said *Error, err error, maybe bool) error {
+// bestError picks the error to report when every attempt has failed. If the last attempt could not
+// reach its node, an earlier node's explanation of why it is not serving is more useful.
+func bestError(lastErr *Error, err error, uncertain bool) error {
 	network := (*NetworkError)(nil)
-	if said == nil || said.Code == "" || !errors.As(err, &network) || ended(network.Err) || misconfigured(network.Err) {
+	if lastErr == nil || lastErr.Code == "" || !errors.As(err, &network) || isTerminal(network.Err) || misconfigured(network.Err) {
 		return err
 	}
-	said.mayHaveHappened = maybe
-	return said
+	lastErr.mayHaveHappened = uncertain
+	return lastErr
 }
 
-// remain carries on from attempt to attempt that an earlier one may have had its
-// effect: an attempt that certainly had none leaves that open. It returns what is
-// known after err.
-func remain(err error, maybe bool) bool {
+// carryUncertainty marks err as having an unknown outcome if an earlier attempt may have taken
+// effect and err does not settle the question. It reports whether the outcome is still unknown.
+func carryUncertainty(err error, uncertain bool) bool {
 	if network := (*NetworkError)(nil); errors.As(err, &network) {
-		network.mayHaveHappened = network.mayHaveHappened || maybe
+		network.mayHaveHappened = network.mayHaveHappened || uncertain
 		return network.mayHaveHappened
 	}
-	answered := (*Error)(nil)
-	if !errors.As(err, &answered) {
-		return maybe
+	serverErr := (*Error)(nil)
+	if !errors.As(err, &serverErr) {
+		return uncertain
 	}
-	switch code := answered.Code; {
-	case !maybe:
+	switch code := serverErr.Code; {
+	case !uncertain:
 	case code.NothingHappened(), code == "", code == wire.InvalidToken, code == wire.PermissionDenied, code == wire.IndexUnknown:
-		// Refused before anybody looked what an earlier attempt did.
-		answered.mayHaveHappened = true
+		// The server rejected this attempt before looking up the result of earlier ones.
+		serverErr.mayHaveHappened = true
 	}
-	return answered.mayHaveHappened
+	return serverErr.mayHaveHappened
 }
 
 func (c *Client) tokenFor(ctx context.Context, cl call) (Secret, error) {
-	if cl.open {
+	if cl.noToken {
 		return Secret{}, nil
 	}
 	if c.token == nil {
@@ -160,9 +160,9 @@ func (c *Client) tokenFor(ctx context.Context, cl call) (Secret, error) {
 	return checkToken(token.Reveal())
 }
 
-// attempt sends the request once. reached reports that a connection was there
-// to send it on: without one, the server knows nothing of the call.
-func (c *Client) attempt(ctx context.Context, cl call, base *url.URL, token Secret, once string, body []byte) (got *answer, reached bool, err error) {
+// attempt sends the request once. reached reports whether a connection was established; if not, the
+// server cannot have seen the request.
+func (c *Client) attempt(ctx context.Context, cl call, base *url.URL, token Secret, idemKey string, body []byte) (got *response, reached bool, err error) {
 	var connected atomic.Bool // net/http may call the hook from another goroutine
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
@@ -187,27 +187,27 @@ func (c *Client) attempt(ctx context.Context, cl call, base *url.URL, token Secr
 	if !token.IsZero() {
 		req.Header.Set(wire.HeaderToken, token.Reveal())
 	}
-	if once != "" {
-		req.Header.Set(wire.HeaderIdempotencyKey, once)
+	if idemKey != "" {
+		req.Header.Set(wire.HeaderIdempotencyKey, idemKey)
 	}
-	c.demandIndex(cl, req.Header)
+	c.setIndexHeader(cl, req.Header)
 	resp, err := c.http.Do(req)
 	if err != nil {
 		return nil, connected.Load(), withoutURL(err)
 	}
 	defer func() { _ = resp.Body.Close() }()
 	c.noteIndex(resp.Header)
-	content, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
+	content, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes+1))
 	if err != nil {
 		return nil, true, withoutURL(err)
 	}
-	if len(content) > maxAnswer {
-		return nil, true, fmt.Errorf("%w: longer than %d MiB", ErrBadAnswer, maxAnswer>>20)
+	if len(content) > maxResponseBytes {
+		return nil, true, fmt.Errorf("%w: longer than %d MiB", ErrBadAnswer, maxResponseBytes>>20)
 	}
 	if resp.StatusCode >= 300 && resp.StatusCode < 400 {
 		return nil, true, fmt.Errorf("%w: a redirect (status %d), which is never followed", ErrBadAnswer, resp.StatusCode)
 	}
-	return &answer{status: resp.StatusCode, retryAfter: retryAfter(resp.Header, time.Now()), warnings: resp.Header.Values(wire.HeaderWarning), body: content}, true, nil
+	return &response{status: resp.StatusCode, retryAfter: retryAfter(resp.Header, time.Now()), warnings: resp.Header.Values(wire.HeaderWarning), body: content}, true, nil
 }
 
 func (cl call) contentType() string {
@@ -217,8 +217,8 @@ func (cl call) contentType() string {
 	return "application/json"
 }
 
-// judge returns the error that an answer is, or nil.
-func (cl call) judge(got *answer) error {
+// responseError converts an error response to an [*Error]. It returns nil on success.
+func (cl call) responseError(got *response) error {
 	if got.status < 300 || (cl.accept != nil && cl.accept(got.status, got.body)) {
 		return nil
 	}
@@ -227,19 +227,19 @@ func (cl call) judge(got *answer) error {
 	if err := json.Unmarshal(got.body, &body); err == nil && body.Code != "" {
 		out.Code, out.Errors, out.RequestID, out.Accessor = body.Code, body.Errors, body.RequestID, body.Accessor
 	} else if text := oneLine(string(got.body)); text != "" {
-		out.Errors = []string{text} // of a proxy, or of TLS expected elsewhere
+		out.Errors = []string{text} // from a proxy, or from a port that expects TLS
 	}
-	out.mayHaveHappened = cl.effect && (out.Code == wire.OutcomeUnknown || (got.status >= 500 && !isRefusal(out.Code)))
+	out.mayHaveHappened = cl.mutates && (out.Code == wire.OutcomeUnknown || (got.status >= 500 && !isRefusal(out.Code)))
 	return out
 }
 
-// isRefusal reports a code known to mean that the request was turned away. No
-// code, or one of a newer server, proves nothing.
+// isRefusal reports whether code is known to mean that the request was rejected. An empty code, or
+// an unknown one from a newer server, proves nothing.
 func isRefusal(code wire.Code) bool {
 	return code != wire.Internal && code != wire.OutcomeUnknown && slices.Contains(wire.Codes(), code)
 }
 
-// withoutURL strips net/http's repetition of method and URL.
+// withoutURL strips the method and URL that net/http adds to its errors.
 func withoutURL(err error) error {
 	if wrapped := (*url.Error)(nil); errors.As(err, &wrapped) {
 		return wrapped.Err
@@ -247,7 +247,7 @@ func withoutURL(err error) error {
 	return err
 }
 
-// do sends a call and decodes the answer into out, a pointer, or nil to drop it.
+// do sends a call and decodes the response into the pointer out. A nil out discards it.
 func (c *Client) do(ctx context.Context, cl call, out any) error {
 	got, err := c.send(ctx, cl)
 	if err != nil || out == nil {
@@ -256,8 +256,8 @@ func (c *Client) do(ctx context.Context, cl call, out any) error {
 	return cl.decode(got, out)
 }
 
-// fetch sends a call whose answer is an envelope, hands its warnings on and
-// returns its data, which must be there.
+// fetch sends a call, reports the warnings in the response envelope and returns its data. Missing
+// data is an error.
 func fetch[T any](ctx context.Context, c *Client, cl call) (T, error) {
 	var env wire.Envelope[*T]
 	var zero T
@@ -266,12 +266,12 @@ func fetch[T any](ctx context.Context, c *Client, cl call) (T, error) {
 	}
 	c.warnAll(env.Warnings)
 	if env.Data == nil {
-		return zero, cl.badAnswer("no data in it")
+		return zero, cl.badResponse("missing data")
 	}
 	return *env.Data, nil
 }
 
-// run sends a call whose answer carries nothing but, maybe, warnings.
+// run sends a call that returns no data, and reports any warnings.
 func (c *Client) run(ctx context.Context, cl call) error {
 	got, err := c.send(ctx, cl)
 	if err != nil {
@@ -297,22 +297,22 @@ func (c *Client) warnAll(warnings []string) {
 	}
 }
 
-// decode names the place of a mistake in an answer but not the value there,
-// which may be a secret.
-func (cl call) decode(got *answer, out any) error {
+// decode unmarshals a response into out. Its errors give the location of a bad value but not the
+// value itself, which may be a secret.
+func (cl call) decode(got *response, out any) error {
 	err := json.Unmarshal(got.body, out)
 	if err == nil {
 		return nil
 	}
 	if semantic := (*json.SemanticError)(nil); errors.As(err, &semantic) && semantic.JSONPointer != "" {
-		return cl.badAnswer("unexpected value at " + string(semantic.JSONPointer))
+		return cl.badResponse("unexpected value at " + string(semantic.JSONPointer))
 	}
-	return cl.badAnswer("no JSON as expected")
+	return cl.badResponse("invalid JSON")
 }
 
-func (cl call) badAnswer(why string) error {
+func (cl call) badResponse(why string) error {
 	return &NetworkError{
 		Method: cl.method, Path: cl.path, Address: "the server",
-		Err: fmt.Errorf("%w: %s", ErrBadAnswer, why), mayHaveHappened: cl.effect,
+		Err: fmt.Errorf("%w: %s", ErrBadAnswer, why), mayHaveHappened: cl.mutates,
 	}
 }

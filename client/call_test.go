@@ -22,16 +22,17 @@ const (
 	sealBody = `{"type":"shamir","initialized":true,"sealed":true,"t":3,"n":5,"progress":1}`
 )
 
-// Every method: what it sends, and that it reads the recorded answer.
+// Checks the request each method sends and its decoding of a recorded response.
 func TestEveryCall(t *testing.T) {
+	t.Parallel()
 	ctx := context.Background()
 	secret := wire.SecretOf("other")
 	cases := []struct {
-		name   string
-		answer http.HandlerFunc
-		do     func(*Client) (any, error)
-		want   seen
-		result string // of %v
+		name     string
+		response http.HandlerFunc
+		do       func(*Client) (any, error)
+		want     seen
+		result   string // formatted with %v
 	}{
 		{"init status", reply(200, `{"initialized":true}`), func(c *Client) (any, error) { return c.Sys().InitStatus(ctx) }, seen{"GET", "/v1/sys/init", "", ""}, "true"},
 		{"init", reply(200, `{"keys":["aa","bb"],"keys_base64":["qg==","uw=="],"root_token":"hvs.r"}`),
@@ -175,7 +176,7 @@ func TestEveryCall(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			s := serve(t, c.answer)
+			s := serve(t, c.response)
 			client, _ := connect(t, Config{}, s)
 			result, err := c.do(client)
 			if err != nil {
@@ -191,17 +192,18 @@ func TestEveryCall(t *testing.T) {
 	}
 }
 
-// A 200 with the wrong content must not pass as a result: a verdict, a token,
-// shares or a plaintext that is missing reads as something else.
+// A 200 response that lacks its verdict, token, shares or plaintext must be an error. Otherwise the
+// caller would mistake the zero value for a result.
 func TestIncompleteAnswersAreRefused(t *testing.T) {
+	t.Parallel()
 	ctx := context.Background()
 	calls := map[string]func(*Client) error{
 		"init":     func(c *Client) error { _, err := c.Sys().Init(ctx, 1, 1); return err },
 		"seal":     func(c *Client) error { _, err := c.Sys().SealStatus(ctx); return err },
-		"sign":     safely,
+		"sign":     doRead,
 		"verify":   func(c *Client) error { _, err := c.Transit("").Verify(ctx, "k", wire.VerifyRequest{}); return err },
 		"encrypt":  func(c *Client) error { _, err := c.Transit("").Encrypt(ctx, "k", wire.EncryptRequest{}); return err },
-		"rotate":   lastingly,
+		"rotate":   doWrite,
 		"create":   func(c *Client) error { _, err := c.Token().Create(ctx, wire.TokenCreateRequest{}); return err },
 		"hmac":     func(c *Client) error { _, err := c.Transit("").HMAC(ctx, "k", wire.HMACRequest{}); return err },
 		"rewrap":   func(c *Client) error { _, err := c.Transit("").Rewrap(ctx, "k", wire.RewrapRequest{}); return err },
@@ -223,20 +225,21 @@ func TestIncompleteAnswersAreRefused(t *testing.T) {
 		"data is empty": data(`{}`),
 		"one result":    data(`{"batch_results":[{"signature":"s","reference":""}]}`),
 	}
-	// A revocation expects nothing in its answer but an object.
+	// Any JSON object is a valid response to a revocation.
 	empty := map[string]bool{"revoke/empty object": true, "revoke/data is empty": true, "revoke/one result": true}
 	for name, do := range calls {
-		for what, answer := range answers {
-			s := serve(t, answer)
+		for desc, response := range answers {
+			s := serve(t, response)
 			c, _ := connect(t, Config{}, s)
-			if err := do(c); !errors.Is(err, ErrBadAnswer) && !empty[name+"/"+what] {
-				t.Errorf("%s with %s: %v", name, what, err)
+			if err := do(c); !errors.Is(err, ErrBadAnswer) && !empty[name+"/"+desc] {
+				t.Errorf("%s with %s: %v", name, desc, err)
 			}
 		}
 	}
 }
 
 func TestAnAnswerOfAnotherTypeIsNotRepeatedInTheError(t *testing.T) {
+	t.Parallel()
 	s := serve(t, reply(200, `{"auth":{"client_token":["canary-answer"],"accessor":"a"}}`))
 	c, _ := connect(t, Config{}, s)
 	_, err := c.Token().Create(context.Background(), wire.TokenCreateRequest{})
@@ -246,10 +249,11 @@ func TestAnAnswerOfAnotherTypeIsNotRepeatedInTheError(t *testing.T) {
 }
 
 func TestAnswersAreBounded(t *testing.T) {
+	t.Parallel()
 	var whole atomic.Bool
 	s := serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		chunk := []byte(strings.Repeat(" ", 1<<20))
-		for range 2 * maxAnswer >> 20 {
+		for range 2 * maxResponseBytes >> 20 {
 			if _, err := w.Write(chunk); err != nil {
 				return
 			}
@@ -257,7 +261,7 @@ func TestAnswersAreBounded(t *testing.T) {
 		whole.Store(true)
 	})
 	c, _ := connect(t, Config{}, s)
-	if err := safely(c); !errors.Is(err, ErrBadAnswer) {
+	if err := doRead(c); !errors.Is(err, ErrBadAnswer) {
 		t.Errorf("got %v", err)
 	}
 	if whole.Load() || len(s.requests()) != 1 {
@@ -266,59 +270,64 @@ func TestAnswersAreBounded(t *testing.T) {
 }
 
 func TestRedirectsDoNotCarryTheTokenAway(t *testing.T) {
-	elsewhere := serve(t, data(`{}`))
-	s := serve(t, reply(307, "", "Location", elsewhere.URL+"/v1/sys/mounts"))
+	t.Parallel()
+	nodeSpecific := serve(t, data(`{}`))
+	s := serve(t, reply(307, "", "Location", nodeSpecific.URL+"/v1/sys/mounts"))
 	c, _ := connect(t, Config{}, s)
-	if _, err := c.Sys().Mounts(context.Background()); err == nil || len(elsewhere.requests()) != 0 {
-		t.Errorf("followed: %v, %v", err, elsewhere.requests())
+	if _, err := c.Sys().Mounts(context.Background()); err == nil || len(nodeSpecific.requests()) != 0 {
+		t.Errorf("followed: %v, %v", err, nodeSpecific.requests())
 	}
 }
 
 func TestWarningsReachTheCaller(t *testing.T) {
+	t.Parallel()
 	var got []string
 	s := serve(t, reply(200, `{"data":`+keyBody+`,"warnings":["key web already\u001b[31m existed"]}`))
 	c, _ := connect(t, Config{Warn: func(w string) { got = append(got, w) }}, s)
-	if err := lastingly(c); err != nil || len(got) != 1 || got[0] != "key web already[31m existed" {
+	if err := doWrite(c); err != nil || len(got) != 1 || got[0] != "key web already[31m existed" {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
 
-// A backup that is too long to be restored as others are is saved, and verified, with a
-// warning.
+// Saving or verifying a backup that is too large for a normal restore produces a warning.
 func TestWarningsAboutSnapshots(t *testing.T) {
+	t.Parallel()
 	var got []string
 	s := serve(t, reply(200, "no archive", wire.HeaderWarning, "too long"), reply(200, `{"data":{},"warnings":["very long"]}`))
 	c, _ := connect(t, Config{Warn: func(w string) { got = append(got, w) }}, s)
-	_ = c.Raft().Snapshot(context.Background(), io.Discard) // it is no archive
+	_ = c.Raft().Snapshot(context.Background(), io.Discard) // fails because the body is not an archive
 	if _, err := c.Raft().VerifySnapshot(context.Background(), strings.NewReader("x")); err != nil || !slices.Equal(got, []string{"too long", "very long"}) {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
 
 func TestNoTokenIsSaidBeforeAnythingIsSent(t *testing.T) {
+	t.Parallel()
 	s := serve(t, data(`{}`))
 	c, _ := connect(t, Config{Token: StaticToken(Secret{})}, s)
-	if err := safely(c); !errors.Is(err, ErrNoToken) || len(s.requests()) != 0 {
+	if err := doRead(c); !errors.Is(err, ErrNoToken) || len(s.requests()) != 0 {
 		t.Errorf("got %v", err)
 	}
 	bare, err := New(Config{Addresses: []string{s.URL}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := safely(bare); !errors.Is(err, ErrNoToken) {
+	if err := doRead(bare); !errors.Is(err, ErrNoToken) {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestATokenThatIsNoHeaderValueIsNotRepeated(t *testing.T) {
+	t.Parallel()
 	s := serve(t, data(`{}`))
 	c, _ := connect(t, Config{Token: StaticToken(wire.SecretOf(canary + "\r\nX-Evil: 1"))}, s)
-	if err := safely(c); err == nil || strings.Contains(err.Error(), canary) || len(s.requests()) != 0 {
+	if err := doRead(c); err == nil || strings.Contains(err.Error(), canary) || len(s.requests()) != 0 {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestNamesThatChangeThePathAreRefused(t *testing.T) {
+	t.Parallel()
 	ctx := context.Background()
 	s := serve(t, data(keyBody))
 	c, _ := connect(t, Config{}, s)
@@ -344,17 +353,19 @@ func TestNamesThatChangeThePathAreRefused(t *testing.T) {
 }
 
 func TestErrorsShowNoSecretAndNoControlCharacters(t *testing.T) {
+	t.Parallel()
 	s := serve(t, reply(400, `{"errors":["line one\nline \u001b[31mtwo\u202e"],"code":"bad_request","request_id":"req-9"}`))
 	c, _ := connect(t, Config{}, s)
-	err := safely(c)
+	err := doRead(c)
 	want := "POST transit/sign/web: line one line [31mtwo (status 400, bad_request, request req-9)"
 	if err == nil || err.Error() != want {
 		t.Errorf("got  %v\nwant %s", err, want)
 	}
 }
 
-// TLS mistakes are final, and each is recognisable by its own type.
+// TLS errors are not retried, and each keeps its own error type.
 func TestTLSMistakesAreNotRepeated(t *testing.T) {
+	t.Parallel()
 	hits := 0
 	secure := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { hits++ }))
 	secure.Config.ErrorLog = discard()
@@ -366,12 +377,12 @@ func TestTLSMistakesAreNotRepeated(t *testing.T) {
 		"http where https was meant": strings.Replace(plain.URL, "http://", "https://", 1),
 	} {
 		c, waits := connect(t, Config{Addresses: []string{address}})
-		if err := lastingly(c); err == nil || errors.Is(err, ErrOutcomeUnknown) || len(*waits) != 0 {
+		if err := doWrite(c); err == nil || errors.Is(err, ErrOutcomeUnknown) || len(*waits) != 0 {
 			t.Errorf("%s: got %v, waits %v", name, err, *waits)
 		}
 	}
 	c, _ := connect(t, Config{Addresses: []string{strings.Replace(secure.URL, "https://", "http://", 1)}})
-	if err := lastingly(c); !errors.Is(err, ErrInvalidRequest) || !strings.Contains(err.Error(), "HTTPS server") {
+	if err := doWrite(c); !errors.Is(err, ErrInvalidRequest) || !strings.Contains(err.Error(), "HTTPS server") {
 		t.Errorf("https where http was meant: %v", err)
 	}
 	if hits != 0 || len(plain.requests()) != 0 {
@@ -385,9 +396,9 @@ func FuzzAnswer(f *testing.F) {
 	f.Add(200, []byte(`{"data":{"signature":"s","key_version":1}}`))
 	f.Add(400, []byte(`{"data":{"batch_results":[{}]}}`))
 	f.Fuzz(func(t *testing.T, status int, body []byte) {
-		cl := call{method: "POST", path: "transit/sign/web", effect: true, accept: isBatch}
-		got := &answer{status: status, body: body}
-		err := cl.judge(got)
+		cl := call{method: "POST", path: "transit/sign/web", mutates: true, accept: isBatch}
+		got := &response{status: status, body: body}
+		err := cl.responseError(got)
 		if err == nil {
 			err = cl.decode(got, new(wire.Envelope[*wire.SignData]))
 		}
@@ -398,6 +409,7 @@ func FuzzAnswer(f *testing.F) {
 }
 
 func TestHealthOfAProxyIsAnError(t *testing.T) {
+	t.Parallel()
 	s := serve(t, reply(503, `<h1>no backend</h1>`))
 	c, _ := connect(t, Config{}, s)
 	if _, err := c.Sys().Health(context.Background()); !errors.Is(err, ErrUnavailable) {

@@ -18,70 +18,68 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// DefaultAddress is used where no address is given.
+// DefaultAddress is the server address used when none is configured.
 const DefaultAddress = "https://127.0.0.1:8200"
 
-// Errors of [New] and [FromEnvironment].
+// Errors returned by [New].
 var (
-	ErrBadAddress = errors.New("an address is a URL such as https://signet.example:8200")
-	ErrPlaintext  = errors.New("http is for loopback addresses only, since a token would cross the network readable: use https")
+	ErrBadAddress = errors.New("the address must be a URL such as https://signet.example:8200")
+	ErrPlaintext  = errors.New("http is for loopback addresses only, since a token would cross the network unencrypted: use https")
 	ErrBadTLS     = errors.New("the TLS files cannot be used")
 )
 
-// Config says where the server is and how to speak to it. The zero value is
-// usable: the default address, no token, the roots of the system.
+// Config configures a [Client]. The zero value uses the default address, no token and the system's
+// root certificates.
 type Config struct {
-	// Addresses are base URLs of nodes of one cluster, the nearest first; none
-	// means [DefaultAddress]. Calls go to the first one, move on to the others when
-	// it does not serve, and come back when it does again. Calls about one node,
-	// such as Unseal and Health, go to the first alone.
+	// Addresses are the base URLs of one cluster's nodes, nearest first. The default is
+	// [DefaultAddress]. Calls go to the first address, fail over to the others while it is
+	// unavailable, and return to it when it recovers. Node-specific calls, such as Unseal and
+	// Health, go only to the first address.
 	Addresses []string
-	// AnyOrder takes one of the addresses at random for the first of other calls,
-	// so that many programs with the same addresses spread over the nodes.
+	// AnyOrder prefers a random address instead of the first, so that many programs with the same
+	// configuration spread over the nodes. It does not affect node-specific calls.
 	AnyOrder bool
-	// NoIndex sends no index of the state with calls. With it a call may be
-	// answered by a node that does not know yet what an earlier call was told is
-	// done; see [Client.Index].
+	// NoIndex stops the client from sending its state index. A call may then be served by a node
+	// that has not yet applied the client's earlier writes; see [Client.Index].
 	NoIndex bool
-	// Token is asked once a call, for the calls that need one.
+	// Token is called once for each call that needs a token.
 	Token TokenSource
-	// CACert is a PEM file whose certificates replace the roots of the system.
+	// CACert is the path of a PEM file whose certificates replace the system's roots.
 	CACert string
-	// CACertPEM is the same, as PEM itself; empty: see CACert.
+	// CACertPEM is like CACert, but holds the PEM data itself.
 	CACertPEM []byte
-	// ClientCert and ClientKey are PEM files; both or none.
+	// ClientCert and ClientKey are paths of PEM files. Set both or neither.
 	ClientCert, ClientKey string
-	// Timeout bounds a call with all its attempts, unless the context ends
-	// sooner. 0 means 30 s.
+	// Timeout limits a call, including all retries, unless its context ends sooner. The default is
+	// 30 s.
 	Timeout time.Duration
-	// Retry bounds the attempts.
+	// Retry limits retries.
 	Retry Retry
-	// IdleConnections is how many connections to one node are kept for the next
-	// calls: as many as there are calls at the same time, or each call over that
-	// number opens one anew. 0 means 64. It matters for HTTP/1.1, which is what
-	// a plaintext address speaks; over TLS calls share connections.
+	// IdleConnections is the number of idle connections kept per node; the default is 64. Set it to
+	// the number of concurrent calls, since each call beyond it opens a new connection. It matters
+	// only for HTTP/1.1, which plaintext addresses use; over TLS, calls share connections.
 	IdleConnections int
-	// Warn is called for each warning in an answer, such as a create that found
-	// its key already there. nil drops them.
+	// Warn is called for each warning in a response, for example when a key to be created already
+	// exists. If it is nil, warnings are dropped.
 	Warn func(warning string)
 }
 
-// Retry bounds how often and how fast a call is repeated.
+// Retry limits how often and how fast a call is retried.
 type Retry struct {
-	// Attempts counts all attempts of a call; 1 means no retry. 0 means 4 with one
-	// address, and with several as many as the call's time allows. With several,
-	// each is asked before the first wait, and before giving up, unless it is 1.
+	// Attempts is the maximum number of attempts per call; 1 disables retries. The default is 4
+	// with one address, and as many as the timeout allows with several. Unless Attempts is 1, the
+	// client tries every address before it waits or gives up.
 	Attempts int
-	// MinWait is the first wait, doubled for each further one, with jitter;
-	// 0 means 100 ms. To ask another address, nothing is waited for.
+	// MinWait is the initial backoff, which doubles each time and is jittered. The default is 100
+	// ms. There is no wait before trying a different address.
 	MinWait time.Duration
-	// MaxWait bounds each wait, that of a Retry-After header too; 0 means 5 s.
-	// A call refused by a rate limit is never repeated before its Retry-After,
-	// and not at all when that is longer.
+	// MaxWait caps each wait, including one requested by a Retry-After header. The default is 5 s.
+	// A rate-limited call is never retried before its Retry-After, so it fails if that is longer
+	// than MaxWait.
 	MaxWait time.Duration
 }
 
-// Client speaks to one cluster. It is safe for concurrent use.
+// Client is a client for one Signet cluster. It is safe for concurrent use.
 type Client struct {
 	nodes   *nodes
 	token   TokenSource
@@ -91,7 +89,7 @@ type Client struct {
 	warn    func(string)
 	sleep   func(context.Context, time.Duration) error
 	noIndex bool
-	index   atomic.Uint64 // the highest that an answer had; see index.go
+	index   atomic.Uint64 // highest state index seen in a response; see index.go
 }
 
 // New returns a client. It reads the TLS files and opens no connection. It
@@ -120,8 +118,8 @@ func New(cfg Config) (*Client, error) {
 	}
 	dial, handshake := 10*time.Second, 10*time.Second
 	if len(addresses) > 1 {
-		// Another node is there, so one that is dead is not waited for: a lost
-		// packet is sent again after one second.
+		// With another node to fail over to, give up on a dead one quickly. Two seconds still allow
+		// for a lost packet, which is retransmitted after one.
 		dial, handshake = 2*time.Second, 4*time.Second
 	}
 	c.http = &http.Client{
@@ -131,11 +129,11 @@ func New(cfg Config) (*Client, error) {
 			TLSClientConfig:       tlsConfig,
 			TLSHandshakeTimeout:   handshake,
 			ForceAttemptHTTP2:     true,
-			HTTP2:                 &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 5 * time.Second}, // finds a node that is gone without a word
+			HTTP2:                 &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 5 * time.Second}, // detects silently dropped connections
 			MaxIdleConnsPerHost:   orDefault(cfg.IdleConnections, 64),
-			IdleConnTimeout:       30 * time.Second, // below the server's, so that it seldom closes first
+			IdleConnTimeout:       30 * time.Second, // shorter than the server's, so the server rarely closes first
 			ExpectContinueTimeout: time.Second,
-			// A compressed answer could grow past the bound that is set on it.
+			// A compressed response could expand past the size limit.
 			DisableCompression: true,
 		},
 		// A redirect could carry the token to another host.
@@ -147,10 +145,9 @@ func New(cfg Config) (*Client, error) {
 // Close drops idle connections. A closed client still works.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// FromEnvironment returns the configuration that SIGNET_ADDR (one address, or
-// several of one cluster with commas between them, the nearest first), SIGNET_TOKEN, SIGNET_CACERT, SIGNET_CLIENT_CERT and
-// SIGNET_CLIENT_KEY describe; without SIGNET_TOKEN the token comes from the file
-// that `signet login` writes.
+// FromEnvironment builds a Config from SIGNET_ADDR (comma-separated addresses of one cluster,
+// nearest first), SIGNET_TOKEN, SIGNET_CACERT, SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY. If
+// SIGNET_TOKEN is unset, the token is read from the file that `signet login` writes.
 func FromEnvironment() Config {
 	cfg := Config{
 		CACert:     os.Getenv("SIGNET_CACERT"),
@@ -175,7 +172,7 @@ func parseAddresses(list []string) ([]*url.URL, error) {
 		u, err := url.Parse(text)
 		if err != nil || u.Host == "" || u.Hostname() == "" || (u.Scheme != "https" && u.Scheme != "http") ||
 			strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" || u.User != nil {
-			// The text is not repeated: someone may have put a password into it.
+			// Do not echo the address: it may contain a password.
 			return nil, ErrBadAddress
 		}
 		if u.Scheme == "http" && !isLoopback(u.Hostname()) {
@@ -211,14 +208,14 @@ func loadTLS(cfg Config) (*tls.Config, error) {
 			out.RootCAs = x509.NewCertPool()
 		}
 		if !out.RootCAs.AppendCertsFromPEM(cfg.CACertPEM) {
-			return nil, fmt.Errorf("%w: the CA certificate is no PEM certificate", ErrBadTLS)
+			return nil, fmt.Errorf("%w: the CA certificate is not valid PEM", ErrBadTLS)
 		}
 	}
 	if cfg.ClientCert == "" && cfg.ClientKey == "" {
 		return out, nil
 	}
 	if cfg.ClientCert == "" || cfg.ClientKey == "" {
-		return nil, fmt.Errorf("%w: a client certificate needs its key and a key its certificate", ErrBadTLS)
+		return nil, fmt.Errorf("%w: a client certificate and its key must be set together", ErrBadTLS)
 	}
 	if err := savedtext.AddKeyPair(out, cfg.ClientCert, cfg.ClientKey); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadTLS, err)

@@ -21,6 +21,7 @@ import (
 )
 
 func TestAddresses(t *testing.T) {
+	t.Parallel()
 	for _, good := range []string{"https://a.example", "https://a.example:8200/", "http://127.0.0.1:1", "http://[::1]:1", "http://localhost:8200"} {
 		if _, err := New(Config{Addresses: []string{good}}); err != nil {
 			t.Errorf("%s: %v", good, err)
@@ -31,9 +32,9 @@ func TestAddresses(t *testing.T) {
 			t.Errorf("%q: %v", bad, err)
 		}
 	}
-	for _, open := range []string{"http://a.example:8200", "http://10.0.0.1", "http://0.0.0.0:8200", "http://localhost.evil.example"} {
-		if _, err := New(Config{Addresses: []string{open}}); !errors.Is(err, ErrPlaintext) {
-			t.Errorf("%s: %v", open, err)
+	for _, address := range []string{"http://a.example:8200", "http://10.0.0.1", "http://0.0.0.0:8200", "http://localhost.evil.example"} {
+		if _, err := New(Config{Addresses: []string{address}}); !errors.Is(err, ErrPlaintext) {
+			t.Errorf("%s: %v", address, err)
 		}
 	}
 	c, err := New(Config{})
@@ -43,6 +44,7 @@ func TestAddresses(t *testing.T) {
 }
 
 func TestTLSFiles(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	server := httptest.NewUnstartedServer(reply(200, sealBody))
 	server.Config.ErrorLog = discard()
@@ -104,6 +106,7 @@ func TestEnvironment(t *testing.T) {
 }
 
 func TestTokenFile(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	path := filepath.Join(dir, TokenFileName)
 	old := filepath.Join(dir, "old")
@@ -134,6 +137,7 @@ func TestTokenFile(t *testing.T) {
 }
 
 func TestNothingPrintsTheToken(t *testing.T) {
+	t.Parallel()
 	token := wire.SecretOf(canary)
 	cfg := Config{Token: StaticToken(token)}
 	c, err := New(cfg)
@@ -156,14 +160,15 @@ func writeFile(t *testing.T, path string, content []byte) {
 	}
 }
 
-// As many calls as connections are kept: the next ones open none.
+// Concurrent calls up to the idle connection limit reuse their connections.
 func TestIdleConnectionsAreKept(t *testing.T) {
+	t.Parallel()
 	const calls = 100
 	var opened atomic.Int64
 	arrived, release := make(chan struct{}), make(chan struct{})
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		arrived <- struct{}{}
-		<-release // answered together, so each has a connection of its own
+		<-release // hold all responses, so that each call needs its own connection
 		_, _ = io.WriteString(w, `{"type":"shamir"}`)
 	}))
 	s.Config.ConnState = func(_ net.Conn, state http.ConnState) {

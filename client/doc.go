@@ -1,19 +1,17 @@
-// Package client owns the way from a Go program to a Signet server: addresses,
-// TLS, the token, retries, typed errors, every call of package wire as a
-// method, and [Signer], a crypto.Signer whose private key stays in the server.
+// Package client is the Go SDK for Signet. It handles addresses, TLS, tokens, retries and typed
+// errors, has a method for each request in package wire, and provides [Signer], a crypto.Signer
+// whose private key stays on the server.
 //
-// It never logs, never follows a redirect, never sends a token in clear text to
-// another host, never reads an answer of unbounded size, and never shares code
-// with the server beyond package wire.
+// It never logs, follows a redirect, sends a token unencrypted to another host, or buffers a
+// response of unbounded size. It imports no server code.
 //
-// The invariant it keeps: a call that has a lasting effect has it once. It is sent
-// again, to this node or another one, under the idempotency key of the first time;
-// a call that has none only when the previous attempt certainly had no effect. When
-// all that is known leaves it open (a time-out, a broken answer, a 5xx without a
-// code of ours), the error matches [ErrOutcomeUnknown], and the caller reads before
-// it writes again. Calls without a lasting effect (reads, sign, verify, encrypt,
-// decrypt) are repeated with exponential back-off and jitter within the deadline.
+// A write takes effect at most once. Every retry, on any node, carries the idempotency key of the
+// first attempt, and a write without such a key is retried only if the previous attempt certainly
+// had no effect. If the outcome cannot be determined (a timeout, a truncated response, a 5xx
+// without a Signet error code), the error matches [ErrOutcomeUnknown] and the caller should read
+// before writing again. Calls that change nothing (reads, sign, verify, encrypt, decrypt) are
+// retried with exponential backoff and jitter within the deadline.
 //
-// Start reading at config.go ([New], [FromEnvironment]), then call.go (one call
-// from end to end), retry.go (who may be repeated), trip.go and nodes.go (where).
+// Start reading at config.go ([New], [FromEnvironment]), then call.go (one call from end to end),
+// retry.go (which failures are retried), and failover.go and nodes.go (which node is tried next).
 package client

@@ -10,11 +10,11 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// What an error of a call may match with errors.Is. An error can match several.
+// Sentinel errors for use with errors.Is. One error can match several.
 var (
 	// ErrInvalidRequest: status 400 or 413; the same request will fail again.
-	ErrInvalidRequest = errors.New("the server refused the request as wrong")
-	// ErrPermissionDenied: status 403, because of the token or of its policies.
+	ErrInvalidRequest = errors.New("the server rejected the request as invalid")
+	// ErrPermissionDenied: status 403; the token is invalid or its policies deny the request.
 	ErrPermissionDenied = errors.New("permission denied")
 	// ErrInvalidToken: the token is missing, unknown, expired or revoked.
 	ErrInvalidToken = errors.New("the token is not valid")
@@ -24,34 +24,33 @@ var (
 	ErrSealed = errors.New("the server is sealed")
 	// ErrNotInitialized: an operator has to initialize the server.
 	ErrNotInitialized = errors.New("the server is not initialized")
-	// ErrUnavailable: the server could not be reached or does not serve now.
+	// ErrUnavailable: the server is unreachable or temporarily not serving.
 	ErrUnavailable = errors.New("the server is not available")
 	// ErrRateLimited: over a rate limit; see [Error.RetryAfter].
 	ErrRateLimited = errors.New("too many requests")
-	// ErrOutcomeUnknown: the call may or may not have had its effect. Read
-	// before repeating it.
-	ErrOutcomeUnknown = errors.New("whether the call took effect is not known")
-	// ErrBadAnswer: what answered does not speak this protocol, or is too long.
-	ErrBadAnswer = errors.New("the answer is not one of a Signet server")
+	// ErrOutcomeUnknown: the call may or may not have taken effect. Read before retrying.
+	ErrOutcomeUnknown = errors.New("the call may or may not have taken effect")
+	// ErrBadAnswer: the response does not follow the Signet protocol, or is too long.
+	ErrBadAnswer = errors.New("not a valid Signet response")
 )
 
-// Error is an answer of status 400 or above.
+// Error is a response with status 400 or above.
 type Error struct {
-	Method    string    // of the request
-	Path      string    // of the request, without /v1/
+	Method    string    // request method
+	Path      string    // request path, without /v1/
 	Status    int       // HTTP status
-	Code      wire.Code // "" if something else than a Signet server answered
-	Errors    []string  // sentences for people, maybe none
-	RequestID string    // as in the audit record
-	Accessor  string    // of the token made before, with the code [wire.IdempotencySpent]
+	Code      wire.Code // empty if the response did not come from a Signet server
+	Errors    []string  // human-readable messages; may be empty
+	RequestID string    // matches the audit record
+	Accessor  string    // with [wire.IdempotencySpent], the accessor of the token already created
 
-	// RetryAfter is when the server wants to be asked again, 0 if it did not say.
+	// RetryAfter is the delay the server requested before a retry, or 0 if it gave none.
 	RetryAfter time.Duration
 
-	mayHaveHappened bool // a call with lasting effect, and no proof that it had none
+	mayHaveHappened bool // the call is a write and may have taken effect
 }
 
-// Error returns one line. It holds no token and no body of the request.
+// Error returns a one-line message that contains neither the token nor the request body.
 func (e *Error) Error() string {
 	text := strings.Join(e.Errors, "; ")
 	switch {
@@ -104,9 +103,9 @@ func (e *Error) Is(target error) bool {
 	return false
 }
 
-// NetworkError is a call that got no whole answer. It matches [ErrUnavailable],
-// and [ErrOutcomeUnknown] if the call has a lasting effect and may have reached
-// the server.
+// NetworkError is returned when a call did not get a complete response. It matches
+// [ErrUnavailable], and also [ErrOutcomeUnknown] if the call is a write that may have reached the
+// server.
 type NetworkError struct {
 	Method  string
 	Path    string // without /v1/
@@ -116,7 +115,7 @@ type NetworkError struct {
 	mayHaveHappened bool
 }
 
-// Error returns one line.
+// Error returns a one-line message.
 func (e *NetworkError) Error() string {
 	text := fmt.Sprintf("%s %s at %s: %v", e.Method, e.Path, e.Address, e.Err)
 	if e.mayHaveHappened {
@@ -133,8 +132,8 @@ func (e *NetworkError) Is(target error) bool {
 	return target == ErrUnavailable || (target == ErrOutcomeUnknown && e.mayHaveHappened)
 }
 
-// oneLine makes text from the network safe to print: no line breaks, no control
-// characters that a terminal would obey, bounded.
+// oneLine makes text from the network safe to print: it removes line breaks and terminal control
+// characters, and limits the length.
 func oneLine(text string) string {
 	const longest = 1000
 	text = strings.Map(func(r rune) rune {

@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Make an issuer, and say what its access tokens may hold. Verifiers find the
-// public keys at the issuer's jwks_uri.
+// Create an issuer and a profile for its access tokens. Verifiers find the public keys at the
+// issuer's jwks_uri.
 func ExampleJWT_WriteIssuer() {
 	cl, err := client.New(client.FromEnvironment())
 	if err != nil {
@@ -40,8 +40,7 @@ func ExampleJWT_WriteIssuer() {
 	fmt.Println(issuer.JWKSURI)
 }
 
-// Issue an access token for a user, and check one as a service that received it
-// would.
+// Issue an access token for a user, then verify it as a receiving service would.
 func ExampleJWT_Sign() {
 	cl, err := client.New(client.FromEnvironment())
 	if err != nil {

@@ -43,21 +43,21 @@ func Example() {
 	fmt.Println(signed.Signature, valid)
 }
 
-// A client of a cluster: calls go to the first node, and to the others while that one
-// does not serve. No call sees that a node is stopped, or that the leader is lost.
+// With several addresses, calls go to the first node and fail over to the others. Callers do not
+// notice a stopped node or a leader election.
 func ExampleNew_cluster() {
 	cl, err := client.New(client.Config{
 		Addresses: []string{"https://signet-1.example:8200", "https://signet-2.example:8200", "https://signet-3.example:8200"},
 		Token:     client.EnvironmentToken(),
 		CACert:    "/etc/signet/ca.pem",
-		Timeout:   20 * time.Second, // of a call, with all that it tries
+		Timeout:   20 * time.Second, // per call, including retries
 	})
 	if err != nil {
 		log.Fatal(err)
 	}
 	ctx, keys := context.Background(), cl.Transit("")
 
-	// Under a key of its own choosing a program may ask again after a crash, too.
+	// With its own idempotency key, a program can safely retry even after a crash.
 	rotated, err := keys.RotateKey(client.WithIdempotencyKey(ctx, "release 7"), "release")
 	if errors.Is(err, client.ErrOutcomeUnknown) {
 		log.Fatal("no node answered in time: run this again")
@@ -67,7 +67,7 @@ func ExampleNew_cluster() {
 	}
 	fmt.Println(rotated.LatestVersion)
 
-	// Another program that hears of the new version sees it, on whatever node.
+	// Given this index, another program sees the new version on any node.
 	index := cl.Index()
 	other, err := client.New(client.FromEnvironment()) // SIGNET_ADDR=https://…,https://…,https://…
 	if err != nil {
@@ -76,8 +76,8 @@ func ExampleNew_cluster() {
 	other.AtLeast(index)
 }
 
-// A Signer stands where Go code expects a private key. The digest goes to the
-// server, the signature comes back, the key stays there.
+// Use a Signer wherever Go code expects a private key. It sends the digest to the server, and the
+// key never leaves the server.
 func ExampleSigner() {
 	cl, err := client.New(client.FromEnvironment())
 	if err != nil {
@@ -96,7 +96,7 @@ func ExampleSigner() {
 	public := signer.Public().(*ecdsa.PublicKey)
 	fmt.Println(signer.KeyID(), ecdsa.VerifyASN1(public, digest[:], signature))
 
-	// The same value makes a certificate request, or a certificate.
+	// The same Signer can sign a certificate request or a certificate.
 	request, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{
 		Subject: pkix.Name{CommonName: "release signing"},
 	}, signer)

@@ -7,6 +7,7 @@ import (
 	"log"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -21,7 +22,7 @@ type seen struct {
 	method, uri, token, body string
 }
 
-// server answers with steps, one a request, the last one again and again.
+// server is a test server that runs one scripted handler per request, repeating the last.
 type server struct {
 	*httptest.Server
 	mu   sync.Mutex
@@ -31,7 +32,7 @@ type server struct {
 func (s *server) requests() []seen {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return append([]seen(nil), s.seen...)
+	return slices.Clip(s.seen) // append-only, so safe to share
 }
 
 func serve(t *testing.T, steps ...http.HandlerFunc) *server {
@@ -49,7 +50,7 @@ func serve(t *testing.T, steps ...http.HandlerFunc) *server {
 	return s
 }
 
-// reply answers with a status and a recorded body.
+// reply responds with the given status and body.
 func reply(status int, body string, headers ...string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
@@ -61,12 +62,12 @@ func reply(status int, body string, headers ...string) http.HandlerFunc {
 	}
 }
 
-// refuse answers as the server does, with a code.
+// refuse responds with a Signet error code.
 func refuse(status int, code wire.Code, headers ...string) http.HandlerFunc {
 	return reply(status, fmt.Sprintf(`{"errors":["words for people"],"code":%q,"request_id":"req-1"}`, code), headers...)
 }
 
-// data answers 200 with an envelope.
+// data responds with 200 and body wrapped in an envelope.
 func data(body string) http.HandlerFunc {
 	return reply(http.StatusOK, `{"request_id":"req-1","lease_id":"","renewable":false,"lease_duration":0,"data":`+body+`,"wrap_info":null,"warnings":null,"auth":null}`)
 }
@@ -83,7 +84,7 @@ func hangUp(w http.ResponseWriter, _ *http.Request) {
 	}
 }
 
-// cutOff breaks the connection in the middle of the answer.
+// cutOff breaks the connection in the middle of the response.
 func cutOff(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Length", "1000")
 	_, _ = io.WriteString(w, `{"request_id":"r","data":{`)
@@ -91,7 +92,7 @@ func cutOff(w http.ResponseWriter, _ *http.Request) {
 	hangUp(w, nil)
 }
 
-// connect returns a client of the servers whose waits are recorded, not slept.
+// connect returns a client for the servers. It records its backoffs instead of sleeping.
 func connect(t *testing.T, cfg Config, servers ...*server) (*Client, *[]time.Duration) {
 	t.Helper()
 	for _, s := range servers {
@@ -105,7 +106,7 @@ func connect(t *testing.T, cfg Config, servers ...*server) (*Client, *[]time.Dur
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	// No time passes by itself: what is set aside stays so.
+	// The clock is frozen, so cooldowns never expire.
 	now := time.Unix(1_700_000_000, 0)
 	c.nodes.now = func() time.Time { return now }
 	var waits []time.Duration
@@ -116,16 +117,16 @@ func connect(t *testing.T, cfg Config, servers ...*server) (*Client, *[]time.Dur
 	return c, &waits
 }
 
-// safely is a call without lasting effect, lastingly one with.
-func safely(c *Client) error {
+// doRead makes a call that changes no state; doWrite makes one that does.
+func doRead(c *Client) error {
 	_, err := c.Transit("").Sign(context.Background(), "web", wire.SignRequest{Input: wire.BytesOf([]byte("hi"))})
 	return err
 }
 
-func lastingly(c *Client) error {
+func doWrite(c *Client) error {
 	_, err := c.Transit("").RotateKey(context.Background(), "web")
 	return err
 }
 
-// discard silences what net/http says of refused handshakes.
+// discard returns a logger that silences net/http's handshake errors.
 func discard() *log.Logger { return log.New(io.Discard, "", 0) }

@@ -5,28 +5,27 @@ import (
 	"crypto/rand"
 )
 
-// contextKey is the key of a context's idempotency key.
+// contextKey is the context key under which the idempotency key is stored.
 type contextKey struct{}
 
-// WithIdempotencyKey returns a context under which a call with lasting effect
-// takes effect once, whoever sends it again with the same token, key and request:
-// this process after a time-out, or the next one after a crash. Such a call gives
-// the result of the first one; where that was a token, which is shown once, it
-// gives an [*Error] with the code [wire.IdempotencySpent] and the accessor. The
-// server remembers a day, and a caller's last 10,000.
+// WithIdempotencyKey returns a context that attaches key to a write. The write takes effect once,
+// however often it is sent with the same token, key and request, whether by this process after a
+// timeout or by its successor after a crash. A repeat returns the original result. If that result
+// was a token, which is shown only once, the repeat returns an [*Error] with the code
+// [wire.IdempotencySpent] and the token's accessor. The server remembers each caller's last 10,000
+// keys for up to a day.
 //
-// Without it each call has a random key of its own, so that its own attempts have
-// one effect.
+// By default each call gets a random key, which covers only that call's own retries.
 //
-// key is 1 to 255 printable ASCII characters, and belongs to one request: under
-// another one it is refused with [wire.IdempotencyMismatch].
+// key must be 1 to 255 printable ASCII characters. Reusing it for a different request fails with
+// [wire.IdempotencyMismatch].
 func WithIdempotencyKey(ctx context.Context, key string) context.Context {
 	return context.WithValue(ctx, contextKey{}, key)
 }
 
-// keyed reports that the server carries a call out once, however often it is sent
-// under one key. What needs no token, and sealing, know no such key.
-func (cl call) keyed() bool { return cl.effect && !cl.open && !cl.unkeyed }
+// keyed reports whether the call carries an idempotency key, so that the server executes it only
+// once. Unauthenticated endpoints and some others, such as seal, do not support these keys.
+func (cl call) keyed() bool { return cl.mutates && !cl.noToken && !cl.unkeyed }
 
 func (cl call) idempotencyKey(ctx context.Context) string {
 	if !cl.keyed() {

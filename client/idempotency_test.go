@@ -9,13 +9,13 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// keysOf answers with steps and records the idempotency keys that come.
+// keysOf starts a scripted server that records the idempotency keys it receives.
 func keysOf(t *testing.T, steps ...http.HandlerFunc) (*Client, *[]string) {
 	t.Helper()
 	keys := &[]string{}
 	for i, step := range steps {
 		steps[i] = func(w http.ResponseWriter, r *http.Request) {
-			*keys = append(*keys, r.Header.Get(wire.HeaderIdempotencyKey)) // the client waits: one at a time
+			*keys = append(*keys, r.Header.Get(wire.HeaderIdempotencyKey)) // no lock needed: attempts are sequential
 			step(w, r)
 		}
 	}
@@ -24,10 +24,11 @@ func keysOf(t *testing.T, steps ...http.HandlerFunc) (*Client, *[]string) {
 }
 
 func TestAttemptsOfOneCallShareAKeyAndCallsDoNot(t *testing.T) {
+	t.Parallel()
 	good := data(`{"name":"web","keys":{}}`)
 	c, keys := keysOf(t, hangUp, refuse(409, wire.OutcomeUnknown), cutOff, good)
 	for range 2 {
-		if err := lastingly(c); err != nil {
+		if err := doWrite(c); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -38,8 +39,9 @@ func TestAttemptsOfOneCallShareAKeyAndCallsDoNot(t *testing.T) {
 }
 
 func TestOnlyWhatLastsHasAKey(t *testing.T) {
+	t.Parallel()
 	c, keys := keysOf(t, reply(204, ""))
-	_ = safely(c)
+	_ = doRead(c)
 	_, _ = c.Sys().Unseal(context.Background(), wire.SecretOf("share"))
 	_ = c.Sys().Seal(context.Background())
 	for _, k := range *keys {
@@ -50,6 +52,7 @@ func TestOnlyWhatLastsHasAKey(t *testing.T) {
 }
 
 func TestSealIsNotRepeatedBlindly(t *testing.T) {
+	t.Parallel()
 	s := serve(t, hangUp)
 	c, _ := connect(t, Config{}, s)
 	if err := c.Sys().Seal(context.Background()); !errors.Is(err, ErrOutcomeUnknown) || len(s.requests()) != 1 {
@@ -58,6 +61,7 @@ func TestSealIsNotRepeatedBlindly(t *testing.T) {
 }
 
 func TestTheCallersOwnKeyIsSent(t *testing.T) {
+	t.Parallel()
 	c, keys := keysOf(t, data(`{"name":"web","keys":{}}`))
 	_, err := c.Transit("").RotateKey(WithIdempotencyKey(context.Background(), "deploy 7"), "web")
 	if err != nil || len(*keys) != 1 || (*keys)[0] != "deploy 7" {
@@ -65,30 +69,32 @@ func TestTheCallersOwnKeyIsSent(t *testing.T) {
 	}
 }
 
-// An attempt that certainly did nothing says nothing about the one before.
+// A retry that certainly had no effect does not settle the outcome of an earlier attempt.
 func TestAnEarlierAttemptKeepsTheOutcomeUnknown(t *testing.T) {
+	t.Parallel()
 	for name, last := range map[string]http.HandlerFunc{
 		"no leader": refuse(503, wire.NoLeader), "sealed": refuse(503, wire.Sealed), "a proxy's 429": reply(429, ""),
 	} {
 		c, _ := connect(t, Config{}, serve(t, hangUp, last))
-		if err := lastingly(c); !errors.Is(err, ErrOutcomeUnknown) {
+		if err := doWrite(c); !errors.Is(err, ErrOutcomeUnknown) {
 			t.Errorf("%s after a broken connection: %v", name, err)
 		}
 	}
 	for name, last := range map[string]wire.Code{"token": wire.InvalidToken, "policy": wire.PermissionDenied} {
 		c, _ := connect(t, Config{}, serve(t, hangUp, refuse(403, last)))
-		if err := lastingly(c); !errors.Is(err, ErrOutcomeUnknown) {
+		if err := doWrite(c); !errors.Is(err, ErrOutcomeUnknown) {
 			t.Errorf("refused by %s after a broken connection: %v", name, err)
 		}
 	}
-	// A server that answers about the request itself knows what became of it.
+	// An error about the request itself shows that the server knows the outcome.
 	c, _ := connect(t, Config{}, serve(t, hangUp, refuse(400, wire.KeyNotFound)))
-	if err := lastingly(c); errors.Is(err, ErrOutcomeUnknown) {
+	if err := doWrite(c); errors.Is(err, ErrOutcomeUnknown) {
 		t.Errorf("a refusal after a broken connection: %v", err)
 	}
 }
 
 func TestRevokeSelfBelievesThatTheTokenIsGone(t *testing.T) {
+	t.Parallel()
 	gone := refuse(403, wire.InvalidToken)
 	c, _ := connect(t, Config{}, serve(t, hangUp, gone))
 	if err := c.Token().RevokeSelf(context.Background()); err != nil {
@@ -101,6 +107,7 @@ func TestRevokeSelfBelievesThatTheTokenIsGone(t *testing.T) {
 }
 
 func TestSpentNamesTheAccessor(t *testing.T) {
+	t.Parallel()
 	c, _ := connect(t, Config{}, serve(t, reply(409, `{"errors":["shown once"],"code":"idempotency_spent","request_id":"r","accessor":"acc7"}`)))
 	_, err := c.Token().Create(context.Background(), wire.TokenCreateRequest{})
 	var refused *Error

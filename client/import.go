@@ -16,14 +16,13 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// ErrWrappingKey is returned by [WrapKey] for a wrapping key that is none.
-var ErrWrappingKey = errors.New("the wrapping key is no RSA public key of 4096 bits in PEM")
+// ErrWrappingKey is returned by [WrapKey] for an invalid wrapping key.
+var ErrWrappingKey = errors.New("the wrapping key is not a 4096-bit RSA public key in PEM")
 
-// WrapKey wraps a private key for the public key of a server, which
-// [Transit.WrappingKey] returns, so that it can be imported: PKCS #8 in DER, or for
-// symmetric types the bytes of the key. key is not changed; erase it, and what it came
-// from. Who holds the result and may import has the use of the key: keep neither
-// longer than the import takes.
+// WrapKey encrypts a private key for import, using the server's public key from
+// [Transit.WrappingKey]. key is PKCS #8 DER, or the raw bytes of a symmetric key. WrapKey does not
+// modify key; the caller should erase it and its source. Anyone with the result and permission to
+// import can use the key, so discard both once the import is done.
 func WrapKey(wrappingKey string, key []byte) (wire.KeyImport, error) {
 	block, rest := pem.Decode([]byte(wrappingKey))
 	if block == nil || block.Type != "PUBLIC KEY" || len(rest) != 0 {
@@ -55,8 +54,8 @@ func WrapKey(wrappingKey string, key []byte) (wire.KeyImport, error) {
 	return wire.KeyImport{Ciphertext: wire.BytesOf(append(out, wrapped...)), HashFunction: wire.StringOf("SHA256")}, nil
 }
 
-// WrappingKey returns the public key that keys are wrapped for to be imported, in
-// PEM. It is one for the life of the cluster; the first call takes seconds.
+// WrappingKey returns the PEM public key used to wrap keys for import. It stays the same for the
+// life of the cluster. The first call takes a few seconds.
 func (t Transit) WrappingKey(ctx context.Context) (string, error) {
 	path, err := t.path("wrapping_key")
 	if err != nil {
@@ -65,12 +64,12 @@ func (t Transit) WrappingKey(ctx context.Context) (string, error) {
 	cl := call{method: http.MethodGet, path: path}
 	out, err := fetch[wire.WrappingKey](ctx, t.c, cl)
 	if err == nil && out.PublicKey == "" {
-		err = cl.badAnswer("no key in it")
+		err = cl.badResponse("missing key")
 	}
 	return out.PublicKey, err
 }
 
-// Wrap wraps a key for the server, as [WrapKey] does: the key in clear stays here.
+// Wrap fetches the server's wrapping key and calls [WrapKey]. The plaintext key is never sent.
 func (t Transit) Wrap(ctx context.Context, key []byte) (wire.KeyImport, error) {
 	public, err := t.WrappingKey(ctx)
 	if err != nil {
@@ -84,21 +83,20 @@ func (j JWT) Wrap(ctx context.Context, key []byte) (wire.KeyImport, error) {
 	return j.c.Transit("").Wrap(ctx, key)
 }
 
-// ImportKey makes a key of one that was made elsewhere and that [Transit.Wrap]
-// wrapped. A name that is in use is an error.
+// ImportKey creates a key from external key material wrapped by [Transit.Wrap]. It fails if the
+// name is already in use.
 func (t Transit) ImportKey(ctx context.Context, name string, req wire.KeyImportRequest) (wire.KeyData, error) {
 	return t.writeKey(ctx, req, name, "import")
 }
 
-// ImportKeyVersion adds a version that was made elsewhere to an imported key. It signs
-// and encrypts from now on.
+// ImportKeyVersion adds external key material as a new version of an imported key. The new version
+// signs and encrypts from now on.
 func (t Transit) ImportKeyVersion(ctx context.Context, name string, key wire.KeyImport) (wire.KeyData, error) {
 	return t.writeKey(ctx, wire.KeyImportVersionRequest{KeyImport: key}, name, "import_version")
 }
 
-// RotateTo is [JWT.Rotate] to a key that was made elsewhere, wrapped by
-// [JWT.Wrap]. An issuer begins with one by Import of
-// [wire.IssuerRequest].
+// RotateTo is like [JWT.Rotate], but rotates to an external key wrapped by [JWT.Wrap]. To create an
+// issuer with an external key, set Import in [wire.IssuerRequest].
 func (j JWT) RotateTo(ctx context.Context, issuer string, key wire.IssuerImport) (wire.RotationData, error) {
 	return j.rotate(ctx, wire.RotateIssuerRequest{Import: &key}, "jwt/rotate", issuer)
 }

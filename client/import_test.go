@@ -24,6 +24,10 @@ func publicPEM(t *testing.T, key any) string {
 }
 
 func TestWrapKey(t *testing.T) {
+	t.Parallel()
+	if testing.Short() {
+		t.Skip("generating a 4096-bit RSA key takes seconds")
+	}
 	key, err := rsa.GenerateKey(rand.Reader, 4096)
 	if err != nil {
 		t.Fatal(err)
@@ -33,7 +37,7 @@ func TestWrapKey(t *testing.T) {
 	before := bytes.Clone(plain)
 	wrapped, err := WrapKey(to, plain)
 	if err != nil || !bytes.Equal(plain, before) {
-		t.Fatal("the key was changed, or: ", err)
+		t.Fatal("WrapKey failed or modified its input:", err)
 	}
 	ciphertext, _ := wrapped.Ciphertext.Value()
 	kek, err := rsa.DecryptOAEP(sha256.New(), nil, key, ciphertext[:512], nil)
@@ -52,18 +56,18 @@ func TestWrapKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	if other, _ := again.Ciphertext.Value(); bytes.Equal(other[512:], ciphertext[512:]) {
-		t.Error("two keys are wrapped alike")
+		t.Error("wrapping twice gave the same ciphertext")
 	}
 	small, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for what, bad := range map[string]string{
+	for desc, bad := range map[string]string{
 		"nothing": "", "no PEM": "key", "a short key": publicPEM(t, &small.PublicKey), "two": to + to, "another type": strings.ReplaceAll(to, "PUBLIC KEY", "CERTIFICATE"),
 		"no SPKI": string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: []byte("x")})),
 	} {
 		if _, err := WrapKey(bad, plain); !errors.Is(err, ErrWrappingKey) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 	}
 	for _, size := range []int{0, 15, 8193} {

@@ -8,19 +8,17 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Index is the highest index of the cluster's state that an answer to this client
-// was made from; 0 before the first. Hand it to another client, with a message in a
-// queue say, and with [Client.AtLeast] that one sees all that this one was told is
-// done, on whatever node.
+// Index returns the highest state index this client has seen in a response, or 0 if it has seen
+// none. Pass it to another client's [Client.AtLeast], for example in a queue message, and that
+// client will see all of this client's acknowledged writes on any node.
 func (c *Client) Index() uint64 { return c.index.Load() }
 
-// AtLeast lets the calls from now on be answered from the state at index or a later
-// one. A lower index than the client has seen changes nothing, and neither does any
-// with [Config.NoIndex].
+// AtLeast requires later calls to be served from state at or after index. It has no effect if the
+// client has already seen a higher index, or if [Config.NoIndex] is set.
 //
-// A cluster that was recovered without its majority, or restored from a backup, may have
-// lost what the index stands for. It says so, and then the client forgets the index and
-// sends the call again without: the calls from then on see what there is.
+// A cluster that was recovered after losing its quorum, or restored from a backup, may have lost
+// the state at index. When the server reports this, the client drops its index and resends the call
+// without it, so later calls see the cluster's current state.
 func (c *Client) AtLeast(index uint64) {
 	for {
 		seen := c.index.Load()
@@ -30,14 +28,14 @@ func (c *Client) AtLeast(index uint64) {
 	}
 }
 
-// demandIndex puts the index into a request.
-func (c *Client) demandIndex(cl call, h http.Header) {
-	if index := c.index.Load(); index > 0 && !c.noIndex && !cl.here {
+// setIndexHeader adds the client's state index to a request.
+func (c *Client) setIndexHeader(cl call, h http.Header) {
+	if index := c.index.Load(); index > 0 && !c.noIndex && !cl.pinned {
 		h.Set(wire.HeaderIndex, strconv.FormatUint(index, 10))
 	}
 }
 
-// forgetIndex gives up an index that the cluster does not know, and those above it.
+// forgetIndex resets the client's index if it is at or above one the cluster rejected as unknown.
 func (c *Client) forgetIndex(demanded uint64) {
 	for {
 		seen := c.index.Load()
@@ -48,12 +46,11 @@ func (c *Client) forgetIndex(demanded uint64) {
 }
 
 func unknownIndex(err error) bool {
-	answered := (*Error)(nil)
-	return errors.As(err, &answered) && answered.Code == wire.IndexUnknown
+	serverErr := (*Error)(nil)
+	return errors.As(err, &serverErr) && serverErr.Code == wire.IndexUnknown
 }
 
-// noteIndex takes the index of an answer. Servers that send none, or something that
-// is no index, change nothing.
+// noteIndex records the state index in a response. It ignores a missing or malformed header.
 func (c *Client) noteIndex(h http.Header) {
 	if index, err := strconv.ParseUint(h.Get(wire.HeaderIndex), 10, 64); err == nil {
 		c.AtLeast(index)

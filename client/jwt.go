@@ -1,9 +1,8 @@
 package client
 
-// JWT has the calls about tokens that others verify: the issuers, their profiles,
-// and what is done with them. A [Token] is something else, which the server itself
-// asks for.
+// JWT provides the endpoints for JWT issuers, their profiles and the tokens they issue. For the
+// tokens that authenticate to Signet itself, see [Token].
 type JWT struct{ c *Client }
 
-// JWT returns the calls about issuers and their tokens.
+// JWT returns the API for JWT issuers and their tokens.
 func (c *Client) JWT() JWT { return JWT{c} }

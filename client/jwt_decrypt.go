@@ -6,13 +6,12 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Decrypt decrypts an encrypted token that holds a signed one, and verifies that one
-// as [JWT.Verify] does, in one call. The key is a transit key that a profile of the
-// issuer names; those who may decrypt tokens need nothing on the key's own paths.
-// Nothing of a token is told that is not a signed one of the issuer, good now and as
-// req demands: that is no error, and its Reason says why.
+// Decrypt decrypts a nested JWT and verifies the signed token inside, as [JWT.Verify] does. It uses
+// a transit key named by one of the issuer's profiles; the caller needs no capability on that key's
+// own paths. The contents are returned only if the token is signed by the issuer, is currently
+// valid and satisfies req. An inactive token is not an error; Reason gives the cause.
 func (j JWT) Decrypt(ctx context.Context, issuer string, req wire.JWTDecryptRequest) (wire.JWTDecryptData, error) {
-	// A pointer, because a verdict that is missing is none, and false is one.
+	// A pointer distinguishes a missing field from false.
 	type verdict struct {
 		Active *bool `json:"active"`
 		wire.JWTDecryptData
@@ -21,10 +20,10 @@ func (j JWT) Decrypt(ctx context.Context, issuer string, req wire.JWTDecryptRequ
 	if err != nil {
 		return wire.JWTDecryptData{}, err
 	}
-	cl.effect, cl.unkeyed = req.SingleUse, req.SingleUse
+	cl.mutates, cl.unkeyed = req.SingleUse, req.SingleUse
 	out, err := fetch[verdict](ctx, j.c, cl)
 	if err == nil && (out.Active == nil || *out.Active && !(out.Signed && out.Encrypted)) {
-		err = cl.badAnswer("no verdict in it")
+		err = cl.badResponse("missing verdict")
 	}
 	if err != nil {
 		return wire.JWTDecryptData{}, err

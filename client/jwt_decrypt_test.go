@@ -10,6 +10,7 @@ import (
 )
 
 func TestDecryptTokens(t *testing.T) {
+	t.Parallel()
 	ctx := context.Background()
 	s := serve(t,
 		data(`{"active":true,"signed":true,"encrypted":true,"claims":{"n":1.0 },"header":{"alg":"ES256"}}`),
@@ -32,14 +33,14 @@ func TestDecryptTokens(t *testing.T) {
 	if _, err := c.JWT().Decrypt(ctx, "a/b", req); !errors.Is(err, ErrBadName) {
 		t.Error(err)
 	}
-	// A verdict that does not say what was checked is none.
+	// An active verdict is invalid unless it confirms both signature and encryption.
 	for _, body := range []string{`{}`, `{"active":true}`, `{"active":true,"encrypted":true,"claims":{}}`, `{"signed":true,"encrypted":true}`} {
 		c, _ := connect(t, Config{}, serve(t, data(body)))
 		if v, err := c.JWT().Decrypt(ctx, "acme", req); !errors.Is(err, ErrBadAnswer) || v.Active {
 			t.Errorf("%s: %+v, %v", body, v, err)
 		}
 	}
-	// A use is not spent twice.
+	// A single-use call is not retried.
 	s = serve(t, hangUp, data(`{"active":false,"reason":"replayed"}`))
 	c, _ = connect(t, Config{Retry: Retry{Attempts: 3}}, s)
 	req.SingleUse = true

@@ -11,9 +11,10 @@ import (
 
 const issuerPath = "jwt/issuers"
 
-// WriteIssuer makes an issuer with its key, or changes what is set in req of one.
+// WriteIssuer creates an issuer and its key, or updates an existing issuer with the fields set in
+// req.
 func (j JWT) WriteIssuer(ctx context.Context, name string, req wire.IssuerRequest) (wire.IssuerData, error) {
-	return j.issuer(ctx, call{method: http.MethodPut, effect: true, body: req}, name)
+	return j.issuer(ctx, call{method: http.MethodPut, mutates: true, body: req}, name)
 }
 
 // ReadIssuer describes an issuer and the versions of its key, or returns an error
@@ -27,7 +28,7 @@ func (j JWT) ListIssuers(ctx context.Context) ([]string, error) { return list(ct
 
 // DeletedIssuers describes the issuers that are deleted and not destroyed yet.
 func (j JWT) DeletedIssuers(ctx context.Context) (wire.DeletedIssuers, error) {
-	query := listing()
+	query := listQuery()
 	query.Set("deleted", "true")
 	out, err := fetch[wire.DeletedIssuers](ctx, j.c, call{method: http.MethodGet, path: issuerPath, query: query})
 	if refused, ok := err.(*Error); ok && refused.Code == wire.NotFound {
@@ -36,15 +37,15 @@ func (j JWT) DeletedIssuers(ctx context.Context) (wire.DeletedIssuers, error) {
 	return out, err
 }
 
-// DeleteIssuer takes an issuer whose deletion_allowed is set out of use, with its
-// documents. It is destroyed with its key after a grace period of seven days,
-// until which [JWT.UndeleteIssuer] brings it back.
+// DeleteIssuer takes an issuer and its public documents out of service. It requires
+// deletion_allowed. The issuer and its key are destroyed after a seven-day grace period, during
+// which [JWT.UndeleteIssuer] can restore them.
 func (j JWT) DeleteIssuer(ctx context.Context, name string) error {
 	return j.deleteIssuer(ctx, name, nil)
 }
 
-// DeleteIssuerAfter is DeleteIssuer with another grace period. Less than seven
-// days needs the sudo capability.
+// DeleteIssuerAfter is like DeleteIssuer with a custom grace period. A period shorter than seven
+// days requires sudo.
 func (j JWT) DeleteIssuerAfter(ctx context.Context, name string, grace time.Duration) error {
 	return j.deleteIssuer(ctx, name, url.Values{"grace": {grace.String()}})
 }
@@ -54,15 +55,15 @@ func (j JWT) deleteIssuer(ctx context.Context, name string, query url.Values) er
 	if err != nil {
 		return err
 	}
-	return j.c.run(ctx, call{method: http.MethodDelete, path: path, query: query, effect: true})
+	return j.c.run(ctx, call{method: http.MethodDelete, path: path, query: query, mutates: true})
 }
 
-// UndeleteIssuer puts a deleted issuer back to use, with its key and profiles.
+// UndeleteIssuer restores a deleted issuer with its key and profiles.
 func (j JWT) UndeleteIssuer(ctx context.Context, name string) (wire.IssuerData, error) {
-	return j.issuer(ctx, call{method: http.MethodPost, effect: true, body: struct{}{}}, name, "undelete")
+	return j.issuer(ctx, call{method: http.MethodPost, mutates: true, body: struct{}{}}, name, "undelete")
 }
 
-// issuer makes a call below an issuer's path that is answered with the issuer.
+// issuer calls an endpoint under jwt/issuers that returns the issuer.
 func (j JWT) issuer(ctx context.Context, cl call, names ...string) (wire.IssuerData, error) {
 	path, err := join(issuerPath, names...)
 	if err != nil {

@@ -7,9 +7,9 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// WriteProfile makes a profile of an issuer, or replaces it whole.
+// WriteProfile creates or completely replaces one of an issuer's profiles.
 func (j JWT) WriteProfile(ctx context.Context, issuer, name string, profile wire.Profile) (wire.ProfileData, error) {
-	return j.profile(ctx, call{method: http.MethodPut, effect: true, body: profile}, issuer, name)
+	return j.profile(ctx, call{method: http.MethodPut, mutates: true, body: profile}, issuer, name)
 }
 
 // ReadProfile returns a profile with its defaults filled in, or an error that
@@ -27,14 +27,14 @@ func (j JWT) ListProfiles(ctx context.Context, issuer string) ([]string, error) 
 	return list(ctx, j.c, path)
 }
 
-// DeleteProfile removes a profile; one that does not exist is no error. Its tokens
-// stay valid until they expire or are revoked.
+// DeleteProfile removes a profile if it exists. Its tokens stay valid until they expire or are
+// revoked.
 func (j JWT) DeleteProfile(ctx context.Context, issuer, name string) error {
 	path, err := join(issuerPath, issuer, "profiles", name)
 	if err != nil {
 		return err
 	}
-	return j.c.run(ctx, call{method: http.MethodDelete, path: path, effect: true})
+	return j.c.run(ctx, call{method: http.MethodDelete, path: path, mutates: true})
 }
 
 func (j JWT) profile(ctx context.Context, cl call, issuer, name string) (wire.ProfileData, error) {

@@ -11,34 +11,32 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Revoke revokes a token of an issuer, by itself or by its jti, or everything that was
-// issued for a subject or to an application until now, or before a time; BatchInput
-// of req must be nil. When it returns, no node accepts what it revoked, and no crash
-// changes that. To revoke again is no error.
+// Revoke revokes one JWT, given by value or by jti, or all JWTs issued for a subject or to an
+// application before a given time (by default, now). req.BatchInput must be nil. When Revoke
+// returns, the revocation is durable and enforced on every node. Revoking twice is not an error.
 func (j JWT) Revoke(ctx context.Context, issuer string, req wire.JWTRevokeRequest) (wire.JWTRevokeData, error) {
 	cl, err := j.token(req, "revoke", issuer)
 	if err != nil {
 		return wire.JWTRevokeData{}, err
 	}
-	cl.effect = true
+	cl.mutates = true
 	out, err := fetch[wire.JWTRevokeData](ctx, j.c, cl)
 	if err == nil && out.Effective == "" {
-		err = cl.badAnswer("nothing in it says what is revoked")
+		err = cl.badResponse("missing revocation result")
 	}
 	return out, err
 }
 
-// RevokeBatch revokes what the items of BatchInput of req name, all in one step: one
-// result an item, in order, each with its own error.
+// RevokeBatch applies the revocations in req.BatchInput in one step. It returns one result per
+// item, in order, each with its own error.
 func (j JWT) RevokeBatch(ctx context.Context, issuer string, req wire.JWTRevokeRequest) ([]wire.JWTRevokeResult, error) {
 	cl, err := j.token(req, "revoke", issuer)
-	cl.effect = true
+	cl.mutates = true
 	return tokenBatch[wire.JWTRevokeResult](ctx, j, cl, len(req.BatchInput), err)
 }
 
-// Introspect asks about a token as RFC 7662 has it. One that is not active, for
-// whatever reason, is no error, and nothing is said of it. Beside the members of
-// [wire.Introspection] Claims has all that was answered.
+// Introspect queries a token's status (RFC 7662). An inactive token is not an error, and the result
+// has no details about it. The Claims field of [wire.Introspection] holds the full response.
 func (j JWT) Introspect(ctx context.Context, issuer string, token Secret) (wire.Introspection, error) {
 	path, err := join("jwt/introspect", issuer)
 	if err != nil {
@@ -54,7 +52,7 @@ func (j JWT) Introspect(ctx context.Context, issuer string, token Secret) (wire.
 		wire.Introspection
 	}
 	if err := json.Unmarshal(raw, &out); err != nil || out.Active == nil {
-		return wire.Introspection{}, cl.badAnswer("no verdict in it")
+		return wire.Introspection{}, cl.badResponse("missing verdict")
 	}
 	out.Introspection.Active, out.Introspection.Claims = *out.Active, raw
 	return out.Introspection, nil

@@ -7,9 +7,9 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Rotate publishes the next version of an issuer's key. It signs when the issuer's
-// lead time is over, and every verifier knows it then. The answer is the schedule.
-// While a rotation is under way the error has the code [wire.BadTransition].
+// Rotate publishes the next version of an issuer's key and returns the rotation schedule. The
+// version starts signing after the issuer's lead time, by which point every verifier has it. If a
+// rotation is already in progress, the error has the code [wire.BadTransition].
 func (j JWT) Rotate(ctx context.Context, issuer string) (wire.RotationData, error) {
 	return j.rotation(ctx, "jwt/rotate", issuer)
 }
@@ -23,7 +23,7 @@ func (j JWT) Rotation(ctx context.Context, issuer string) (wire.RotationData, er
 	return fetch[wire.RotationData](ctx, j.c, call{method: http.MethodGet, path: path})
 }
 
-// CancelRotation takes the pending version back. Nothing was signed with it.
+// CancelRotation withdraws the pending version, which has not signed anything yet.
 func (j JWT) CancelRotation(ctx context.Context, issuer string) (wire.RotationData, error) {
 	return j.rotation(ctx, "jwt/rotation", issuer, "cancel")
 }
@@ -37,26 +37,24 @@ func (j JWT) rotate(ctx context.Context, body any, prefix string, names ...strin
 	if err != nil {
 		return wire.RotationData{}, err
 	}
-	return fetch[wire.RotationData](ctx, j.c, call{method: http.MethodPost, path: path, body: body, effect: true})
+	return fetch[wire.RotationData](ctx, j.c, call{method: http.MethodPost, path: path, body: body, mutates: true})
 }
 
-// Compromise gives the version of an issuer's key with a kid up, at once and for
-// good: every token under it is refused from then on, and another version signs.
-// It needs the sudo capability. With dryRun nothing changes, and the answer says
-// what would.
+// Compromise immediately and permanently marks the issuer's key version kid as compromised. Every
+// token it signed is rejected from then on, and another version takes over signing. It requires
+// sudo. With dryRun, it only reports the impact.
 func (j JWT) Compromise(ctx context.Context, issuer, kid string, dryRun bool) (wire.CompromiseData, error) {
 	path, err := join("jwt/compromise", issuer)
 	if err != nil {
 		return wire.CompromiseData{}, err
 	}
 	body := wire.CompromiseRequest{KID: wire.StringOf(kid), DryRun: wire.BoolOf(dryRun)}
-	return fetch[wire.CompromiseData](ctx, j.c, call{method: http.MethodPost, path: path, body: body, effect: true})
+	return fetch[wire.CompromiseData](ctx, j.c, call{method: http.MethodPost, path: path, body: body, mutates: true})
 }
 
-// SetIssuerVersionState suspends the version of an issuer's key with a kid, puts it
-// back ([wire.StateActive] or [wire.StateRetired]), or destroys one that is retired
-// or compromised, which needs the sudo capability. reason is for the audit log, and
-// may be "".
+// SetIssuerVersionState suspends the issuer's key version kid, resumes it ([wire.StateActive] or
+// [wire.StateRetired]), or destroys it. Destroying requires sudo and a retired or compromised
+// version. The optional reason goes to the audit log.
 func (j JWT) SetIssuerVersionState(ctx context.Context, issuer, kid, state, reason string) (wire.IssuerData, error) {
 	path, err := join("jwt/issuers", issuer, "state")
 	if err != nil {
@@ -64,12 +62,11 @@ func (j JWT) SetIssuerVersionState(ctx context.Context, issuer, kid, state, reas
 	}
 	body := versionState(state, reason)
 	body.KID = wire.StringOf(kid)
-	return fetch[wire.IssuerData](ctx, j.c, call{method: http.MethodPost, path: path, body: body, effect: true})
+	return fetch[wire.IssuerData](ctx, j.c, call{method: http.MethodPost, path: path, body: body, mutates: true})
 }
 
-// SetKeyVersionState puts a version of a transit key into another state: one of the
-// State constants of package wire. Destroyed is for good and needs the sudo
-// capability. reason is for the audit log, and may be "".
+// SetKeyVersionState moves a transit key version to state, one of the State constants in package
+// wire. Destroying is permanent and requires sudo. The optional reason goes to the audit log.
 func (t Transit) SetKeyVersionState(ctx context.Context, name string, version int, state, reason string) (wire.KeyData, error) {
 	body := versionState(state, reason)
 	body.Version = wire.IntOf(version)

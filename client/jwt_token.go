@@ -7,9 +7,9 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Sign issues a token of a profile; BatchInput of req must be nil. A claim, an
-// audience or a lifetime that the profile does not allow is an [*Error] with
-// [wire.ClaimNotAllowed], which names it.
+// Sign issues a token under a profile. req.BatchInput must be nil. If the profile does not allow a
+// claim, audience or lifetime, Sign returns an [*Error] that names it, with the code
+// [wire.ClaimNotAllowed].
 func (j JWT) Sign(ctx context.Context, issuer, profile string, req wire.JWTSignRequest) (wire.JWTSignData, error) {
 	cl, err := j.token(req, "sign", issuer, profile)
 	if err != nil {
@@ -17,23 +17,22 @@ func (j JWT) Sign(ctx context.Context, issuer, profile string, req wire.JWTSignR
 	}
 	out, err := fetch[wire.JWTSignData](ctx, j.c, cl)
 	if err == nil && (out.Token.Reveal() == "" || out.JTI == "") {
-		err = cl.badAnswer("no token in it")
+		err = cl.badResponse("missing token")
 	}
 	return out, err
 }
 
-// SignBatch issues the tokens of BatchInput of req: one result an item, in order,
-// each with its own error. All else of req but Context must be absent.
+// SignBatch issues a token for each item in req.BatchInput. It returns one result per item, in
+// order, each with its own error. Only BatchInput and Context may be set in req.
 func (j JWT) SignBatch(ctx context.Context, issuer, profile string, req wire.JWTSignRequest) ([]wire.JWTSignResult, error) {
 	cl, err := j.token(req, "sign", issuer, profile)
 	return tokenBatch[wire.JWTSignResult](ctx, j, cl, len(req.BatchInput), err)
 }
 
-// Verify asks whether Token of req is one of the issuer, good now and as req
-// demands; BatchInput must be nil. One that is not active is no error: its Reason
-// says why.
+// Verify checks that req.Token was signed by the issuer, is currently valid and satisfies req.
+// req.BatchInput must be nil. An inactive token is not an error; Reason gives the cause.
 func (j JWT) Verify(ctx context.Context, issuer string, req wire.JWTVerifyRequest) (wire.JWTVerifyData, error) {
-	// A pointer, because a verdict that is missing is none, and false is one.
+	// A pointer distinguishes a missing field from false.
 	type verdict struct {
 		Active *bool `json:"active"`
 		wire.JWTVerifyData
@@ -42,10 +41,10 @@ func (j JWT) Verify(ctx context.Context, issuer string, req wire.JWTVerifyReques
 	if err != nil {
 		return wire.JWTVerifyData{}, err
 	}
-	cl.effect, cl.unkeyed = req.SingleUse, req.SingleUse
+	cl.mutates, cl.unkeyed = req.SingleUse, req.SingleUse
 	out, err := fetch[verdict](ctx, j.c, cl)
 	if err == nil && out.Active == nil {
-		err = cl.badAnswer("no verdict in it")
+		err = cl.badResponse("missing verdict")
 	}
 	if err != nil {
 		return wire.JWTVerifyData{}, err
@@ -54,15 +53,15 @@ func (j JWT) Verify(ctx context.Context, issuer string, req wire.JWTVerifyReques
 	return out.JWTVerifyData, nil
 }
 
-// VerifyBatch checks the tokens of BatchInput of req, each as req demands: one
-// result an item, in order.
+// VerifyBatch checks each token in req.BatchInput against req. It returns one result per item, in
+// order.
 func (j JWT) VerifyBatch(ctx context.Context, issuer string, req wire.JWTVerifyRequest) ([]wire.JWTVerifyResult, error) {
 	cl, err := j.token(req, "verify", issuer)
-	cl.effect, cl.unkeyed = req.SingleUse, req.SingleUse
+	cl.mutates, cl.unkeyed = req.SingleUse, req.SingleUse
 	return tokenBatch[wire.JWTVerifyResult](ctx, j, cl, len(req.BatchInput), err)
 }
 
-// token is a call about tokens, without lasting effect unless a token is used up.
+// token builds a read-only call under jwt/. Callers that revoke or consume a token set mutates.
 func (j JWT) token(req any, names ...string) (call, error) {
 	path, err := join("jwt", names...)
 	return call{method: http.MethodPost, path: path, body: req}, err
@@ -74,7 +73,7 @@ func tokenBatch[T any](ctx context.Context, j JWT, cl call, items int, err error
 	}
 	out, err := fetch[wire.BatchData[T]](ctx, j.c, cl)
 	if err == nil && len(out.BatchResults) != items {
-		return nil, cl.badAnswer("no result for each item in it")
+		return nil, cl.badResponse("missing batch results")
 	}
 	return out.BatchResults, err
 }

@@ -13,6 +13,7 @@ import (
 )
 
 func TestTokensOfIssuers(t *testing.T) {
+	t.Parallel()
 	ctx, user := context.Background(), "user:1"
 	s := serve(t,
 		data(`{"token":"a.b.c","jti":"j","kid":"k","expires_at":"2026-11-22T07:00:00Z"}`),
@@ -59,18 +60,19 @@ func TestTokensOfIssuers(t *testing.T) {
 }
 
 func TestAnswersAboutTokensThatAreNone(t *testing.T) {
+	t.Parallel()
 	ctx := context.Background()
 	for _, body := range []string{`{}`, `{"token":"","jti":"j"}`, `{"batch_results":[]}`} {
 		c, _ := connect(t, Config{}, serve(t, data(body)))
 		j := c.JWT()
 		if _, err := j.Sign(ctx, "acme", "access", wire.JWTSignRequest{}); !errors.Is(err, ErrBadAnswer) {
-			t.Errorf("sign took %s: %v", body, err)
+			t.Errorf("sign accepted %s: %v", body, err)
 		}
 		if v, err := j.Verify(ctx, "acme", wire.JWTVerifyRequest{}); !errors.Is(err, ErrBadAnswer) || v.Active {
-			t.Errorf("verify took %s: %v", body, err)
+			t.Errorf("verify accepted %s: %v", body, err)
 		}
 		if _, err := j.VerifyBatch(ctx, "acme", wire.JWTVerifyRequest{BatchInput: make(wire.Batch[wire.JWTVerifyItem], 1)}); !errors.Is(err, ErrBadAnswer) {
-			t.Errorf("a batch took %s: %v", body, err)
+			t.Errorf("a batch accepted %s: %v", body, err)
 		}
 	}
 	c, _ := connect(t, Config{}, serve(t, data(`{}`)))
@@ -84,8 +86,9 @@ func TestAnswersAboutTokensThatAreNone(t *testing.T) {
 	}
 }
 
-// A token that may be used up is not checked a second time by itself.
+// A single-use verification is not retried, since the first attempt may have consumed the token.
 func TestASingleUseIsNotRepeated(t *testing.T) {
+	t.Parallel()
 	for single, want := range map[bool]int{false: 2, true: 1} {
 		s := serve(t, hangUp, data(`{"active":true,"claims":{},"header":{}}`))
 		c, _ := connect(t, Config{Retry: Retry{Attempts: 3}}, s)

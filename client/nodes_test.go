@@ -16,15 +16,15 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// both is an answer that Sign and RotateKey take.
+// both is a response that is valid for both Sign and RotateKey.
 var both = data(`{"name":"web","keys":{},"signature":"vault:v1:AA==","key_version":1}`)
 
-// clock is a time that only the test moves.
+// clock is a manually advanced clock.
 type clock struct{ t time.Time }
 
 func (c *clock) pass(d time.Duration) { c.t = c.t.Add(d) }
 
-// connectAt is connect with such a time, by which waits take time as well.
+// connectAt is like connect, with a manual clock that backoffs also advance.
 func connectAt(t *testing.T, cfg Config, servers ...*server) (*Client, *clock, *[]time.Duration) {
 	t.Helper()
 	c, waits := connect(t, cfg, servers...)
@@ -42,15 +42,16 @@ func counts(servers ...*server) (out []int) {
 	return out
 }
 
-// What a node answers decides whether the call goes on at the next one, and whether
-// the next call begins at this one again.
+// A node's response decides whether the call fails over, and whether the next call avoids that
+// node.
 func TestWhereACallGoes(t *testing.T) {
+	t.Parallel()
 	type row struct {
-		name           string
-		step           http.HandlerFunc
-		safe, lasting  bool // the call goes on at the second node
-		aside          bool // the next call does not begin at the first one
-		lastingUnknown bool // when it does not go on
+		name         string
+		step         http.HandlerFunc
+		read, write  bool // whether a read and a write fail over to the second node
+		aside        bool // the next call skips the first node
+		writeUnknown bool // a write that does not fail over has an unknown outcome
 	}
 	for _, c := range []row{
 		{"sealed", refuse(503, wire.Sealed), true, true, true, false},
@@ -72,19 +73,19 @@ func TestWhereACallGoes(t *testing.T) {
 		{"spent", refuse(409, wire.IdempotencySpent), false, false, false, false},
 		{"redirect", reply(307, "", "Location", "/"), false, false, false, true},
 	} {
-		for kind, do := range map[string]func(*Client) error{"safe": safely, "lasting": lastingly} {
+		for kind, do := range map[string]func(*Client) error{"read": doRead, "write": doWrite} {
 			t.Run(c.name+"/"+kind, func(t *testing.T) {
 				first, second := serve(t, c.step), serve(t, both)
 				client, _, waits := connectAt(t, Config{}, first, second)
 				err := do(client)
-				goes := c.safe
-				if kind == "lasting" {
-					goes = c.lasting
+				goes := c.read
+				if kind == "write" {
+					goes = c.write
 				}
 				if (err == nil) != goes || len(second.requests()) != map[bool]int{true: 1}[goes] {
-					t.Errorf("went on is %v: %v, requests %v", goes, err, counts(first, second))
+					t.Errorf("want failover %v: %v, requests %v", goes, err, counts(first, second))
 				}
-				if kind == "lasting" && errors.Is(err, ErrOutcomeUnknown) != c.lastingUnknown {
+				if kind == "write" && errors.Is(err, ErrOutcomeUnknown) != c.writeUnknown {
 					t.Errorf("got %v", err)
 				}
 				if slices.ContainsFunc(*waits, func(d time.Duration) bool { return d > 0 }) {
@@ -100,9 +101,10 @@ func TestWhereACallGoes(t *testing.T) {
 	}
 }
 
-// The attempts of a write carry one key, at whatever node, and a write that nobody
-// can tell of is said to be unknown.
+// A write carries the same idempotency key to every node. If no node can confirm the outcome, the
+// error reports it as unknown.
 func TestAWriteGoesOnUnderItsKey(t *testing.T) {
+	t.Parallel()
 	var mu sync.Mutex
 	var keys []string
 	keep := func(step http.HandlerFunc) http.HandlerFunc {
@@ -115,7 +117,7 @@ func TestAWriteGoesOnUnderItsKey(t *testing.T) {
 	}
 	a, b, d := serve(t, keep(hangUp)), serve(t, keep(refuse(409, wire.OutcomeUnknown))), serve(t, keep(both))
 	c, _, _ := connectAt(t, Config{}, a, b, d)
-	if err := lastingly(c); err != nil {
+	if err := doWrite(c); err != nil {
 		t.Fatal(err)
 	}
 	if len(keys) < 3 || keys[0] == "" || len(slices.Compact(slices.Clone(keys))) != 1 {
@@ -123,11 +125,11 @@ func TestAWriteGoesOnUnderItsKey(t *testing.T) {
 	}
 	for name, last := range map[string]http.HandlerFunc{"no leader": refuse(503, wire.NoLeader), "sealed": refuse(503, wire.Sealed), "denied": refuse(403, wire.PermissionDenied)} {
 		c, _, _ := connectAt(t, Config{Retry: Retry{Attempts: 2}}, serve(t, hangUp), serve(t, last))
-		if err := lastingly(c); !errors.Is(err, ErrOutcomeUnknown) {
+		if err := doWrite(c); !errors.Is(err, ErrOutcomeUnknown) {
 			t.Errorf("broken connection, then %s: %v", name, err)
 		}
 	}
-	// Without a key it does not go on.
+	// A write without a key does not fail over.
 	broken, other := serve(t, hangUp), serve(t, reply(204, ""))
 	c, _, _ = connectAt(t, Config{}, broken, other)
 	if err := c.Raft().StepDown(context.Background(), ""); !errors.Is(err, ErrOutcomeUnknown) || len(other.requests()) != 0 {
@@ -135,12 +137,13 @@ func TestAWriteGoesOnUnderItsKey(t *testing.T) {
 	}
 }
 
-// A call waits between rounds, not between nodes, and as long as its time allows.
+// A call backs off between rounds, not between nodes, and retries until its deadline.
 func TestRoundsGoOnUntilANodeServes(t *testing.T) {
+	t.Parallel()
 	no := refuse(503, wire.NoLeader, "Retry-After", "1")
 	sealed, electing := serve(t, refuse(503, wire.Sealed)), serve(t, no, no, no, no, no, no, both)
 	c, _, waits := connectAt(t, Config{}, sealed, electing)
-	if err := lastingly(c); err != nil {
+	if err := doWrite(c); err != nil {
 		t.Fatal(err)
 	}
 	if got := counts(sealed, electing); got[1] != 7 || got[0] > 7 {
@@ -160,9 +163,10 @@ func TestRoundsGoOnUntilANodeServes(t *testing.T) {
 	}
 }
 
-// One node's Retry-After does not hold up what another may do earlier; where every
-// node is over a rate limit, none is asked early.
+// One node's Retry-After does not delay a retry on another. If every node is rate-limited, none is
+// retried early.
 func TestWaitsOfSeveralNodes(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		a, b        http.HandlerFunc
 		least, most time.Duration
@@ -174,7 +178,7 @@ func TestWaitsOfSeveralNodes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			a, b := serve(t, c.a, both), serve(t, c.b, both)
 			client, _, waits := connectAt(t, Config{}, a, b)
-			if err := safely(client); err != nil {
+			if err := doRead(client); err != nil {
 				t.Fatal(err)
 			}
 			longest := slices.Max(*waits)
@@ -188,54 +192,60 @@ func TestWaitsOfSeveralNodes(t *testing.T) {
 	}
 }
 
-// The preferred node gets calls back when it serves again. One call at a time looks,
-// none that changes something, and the looks get rarer.
+// Calls return to the preferred node when it recovers. Only one call probes at a time, writes never
+// do, and probes back off.
 func TestTheWayBack(t *testing.T) {
+	t.Parallel()
 	steps := make([]http.HandlerFunc, 0, 8)
 	for range 7 {
 		steps = append(steps, refuse(503, wire.Sealed))
 	}
-	home, other := serve(t, append(steps, both)...), serve(t, both)
-	c, now, _ := connectAt(t, Config{}, home, other)
-	if err := safely(c); err != nil {
+	preferred, other := serve(t, append(steps, both)...), serve(t, both)
+	c, now, _ := connectAt(t, Config{}, preferred, other)
+	if err := doRead(c); err != nil {
 		t.Fatal(err)
 	}
-	looked := []time.Duration{}
-	for at := time.Duration(0); at < 3*time.Minute; at += 100 * time.Millisecond {
-		now.pass(100 * time.Millisecond)
-		before := len(home.requests())
-		if err := lastingly(c); err != nil || len(home.requests()) != before && len(home.requests()) < 8 {
-			t.Fatalf("a write went to see whether a node serves: %v", err)
+	probed := []time.Duration{}
+	step := 100 * time.Millisecond
+	if testing.Short() {
+		step = time.Second
+	}
+	for at := time.Duration(0); at < 3*time.Minute; at += step {
+		now.pass(step)
+		before := len(preferred.requests())
+		if err := doWrite(c); err != nil || len(preferred.requests()) != before && len(preferred.requests()) < 8 {
+			t.Fatalf("a write was used as a probe: %v", err)
 		}
-		if err := safely(c); err != nil {
+		if err := doRead(c); err != nil {
 			t.Fatal(err)
 		}
-		if len(home.requests()) == before+1 && before < 8 {
-			looked = append(looked, at)
+		if len(preferred.requests()) == before+1 && before < 8 {
+			probed = append(probed, at)
 		}
 	}
-	if len(looked) != 7 || looked[6]-looked[5] < 10*time.Second {
-		t.Fatalf("looked at %v", looked)
+	if len(probed) != 7 || probed[6]-probed[5] < 10*time.Second {
+		t.Fatalf("probed at %v", probed)
 	}
-	before := len(home.requests())
-	if err := lastingly(c); err != nil || len(home.requests()) != before+1 {
+	before := len(preferred.requests())
+	if err := doWrite(c); err != nil || len(preferred.requests()) != before+1 {
 		t.Errorf("the preferred node serves and does not get the calls: %v", err)
 	}
 }
 
-// Many calls that fail together are one failure, and one of many looks.
+// Calls that fail together count as one failure, and only one concurrent call probes.
 func TestManyCallsAreOneFailureAndOneLook(t *testing.T) {
+	t.Parallel()
 	ns := newNodes(mustAddresses(t, "http://127.0.0.1:1", "http://127.0.0.1:2"), false)
 	now := &clock{time.Unix(1_700_000_000, 0)}
 	ns.now = func() time.Time { return now.t }
 	for range 100 {
-		ns.bad(0, false)
+		ns.markFailed(0, false)
 	}
-	if n := ns.all[0]; n.failures != 1 || n.until.Sub(now.t) > asideQuick.MinWait {
+	if n := ns.all[0]; n.failures != 1 || n.until.Sub(now.t) > cooldownQuick.MinWait {
 		t.Errorf("after 100 failures at once: %+v", n)
 	}
-	ns.good(1)
-	now.pass(asideQuick.MinWait)
+	ns.markHealthy(1)
+	now.pass(cooldownQuick.MinWait)
 	looks := 0
 	for range 100 {
 		if ns.pick([]bool{false, false}, false, true) == 0 {
@@ -243,20 +253,20 @@ func TestManyCallsAreOneFailureAndOneLook(t *testing.T) {
 		}
 	}
 	if looks != 1 {
-		t.Errorf("%d calls went to look", looks)
+		t.Errorf("%d calls probed the node", looks)
 	}
-	ns.bad(0, false) // the look was in vain
+	ns.markFailed(0, false) // the probe failed
 	if n := ns.all[0]; n.failures != 2 {
-		t.Errorf("after a look in vain: %+v", n)
+		t.Errorf("after a failed probe: %+v", n)
 	}
-	// A lost look does not stand for ever.
+	// A probe that never reports back does not block later probes.
 	now.pass(time.Minute)
 	if ns.pick([]bool{false, false}, false, true) != 0 {
-		t.Error("nobody looks any more")
+		t.Error("probing stopped")
 	}
 	now.pass(time.Minute)
 	if ns.pick([]bool{false, false}, false, true) != 0 {
-		t.Error("nobody looks any more after a look whose end is not known")
+		t.Error("probing stopped after a lost probe")
 	}
 }
 
@@ -269,8 +279,9 @@ func mustAddresses(t *testing.T, texts ...string) []*url.URL {
 	return out
 }
 
-// A node whose connections time out costs one time-out, whatever is called.
+// A node whose connections time out costs one timeout in total, across all calls.
 func TestADeadNodeCostsOneTimeout(t *testing.T) {
+	// Not parallel: another test's server could take over the closed port.
 	alive := serve(t, append(slices.Repeat([]http.HandlerFunc{refuse(503, wire.NoLeader)}, 4), both)...)
 	c, now, _ := connectAt(t, Config{Addresses: []string{"https://dead.example"}}, alive)
 	dials := 0
@@ -286,22 +297,22 @@ func TestADeadNodeCostsOneTimeout(t *testing.T) {
 	transport.Proxy = nil
 	for range 20 {
 		now.pass(time.Second)
-		if err := lastingly(c); err != nil {
+		if err := doWrite(c); err != nil {
 			t.Fatal(err)
 		}
-		if err := safely(c); err != nil {
+		if err := doRead(c); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if dials != 1 {
 		t.Errorf("dialed the dead node %d times", dials)
 	}
-	// It is asked when no other is left.
+	// The dead node is tried again when no other is left.
 	now.pass(time.Hour)
-	c.nodes.bad(1, false)
+	c.nodes.markFailed(1, false)
 	c.retry.Attempts = 4
 	alive.Close()
-	if err := safely(c); err == nil || dials < 2 {
+	if err := doRead(c); err == nil || dials < 2 {
 		t.Errorf("the last node was not asked: %v, %d dials", err, dials)
 	}
 }
@@ -312,28 +323,33 @@ func (timedOut) Error() string   { return "i/o timeout" }
 func (timedOut) Timeout() bool   { return true }
 func (timedOut) Temporary() bool { return true }
 
-// A node that takes a request and never answers does not use up the call.
+// A node that accepts a request and hangs does not use up the call's deadline.
 func TestANodeThatHangsIsLeft(t *testing.T) {
-	for name, do := range map[string]func(*Client) error{"safe": safely, "lasting": lastingly} {
-		hanging, good := serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }), serve(t, both)
-		c, _, _ := connectAt(t, Config{Timeout: 20 * shortest}, hanging, good)
-		for range 3 {
-			if err := do(c); err != nil {
-				t.Errorf("%s: %v", name, err)
+	t.Parallel()
+	for name, do := range map[string]func(*Client) error{"read": doRead, "write": doWrite} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			hanging, healthy := serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }), serve(t, both)
+			c, _, _ := connectAt(t, Config{Timeout: 20 * minAttemptTimeout}, hanging, healthy)
+			for range 3 {
+				if err := do(c); err != nil {
+					t.Errorf("%s: %v", name, err)
+				}
 			}
-		}
-		if got := counts(hanging, good); got[0] != 1 || got[1] != 3 {
-			t.Errorf("%s: requests %v", name, got)
-		}
+			if got := counts(hanging, healthy); got[0] != 1 || got[1] != 3 {
+				t.Errorf("%s: requests %v", name, got)
+			}
+		})
 	}
 }
 
-// What is about one node is asked of the first address alone, wherever calls go.
+// Node-specific calls go only to the first address, even after other calls have failed over.
 func TestCallsAboutOneNode(t *testing.T) {
+	t.Parallel()
 	ctx := context.Background()
 	first, second := serve(t, refuse(503, wire.Sealed)), serve(t, both)
 	c, _, _ := connectAt(t, Config{AnyOrder: true, Retry: Retry{Attempts: 2}}, first, second)
-	_ = safely(c)
+	_ = doRead(c)
 	a, b := len(first.requests()), len(second.requests())
 	sys := c.Sys()
 	for i, do := range []func() error{
@@ -361,21 +377,23 @@ func TestCallsAboutOneNode(t *testing.T) {
 	}
 }
 
-// An answer about the node itself does not say that it serves.
+// A successful node-specific call does not end the node's cooldown.
 func TestASealedNodeThatAnswersAboutItselfStaysAside(t *testing.T) {
+	t.Parallel()
 	first, second := serve(t, refuse(503, wire.Sealed), reply(200, "# metrics")), serve(t, both)
 	c, _, _ := connectAt(t, Config{}, first, second)
-	_ = safely(c)
+	_ = doRead(c)
 	if _, err := c.Sys().Metrics(context.Background()); err != nil {
 		t.Fatal(err)
 	}
-	_ = safely(c)
+	_ = doRead(c)
 	if got := counts(first, second); got[0] != 2 || got[1] != 2 {
 		t.Errorf("requests %v", got)
 	}
 }
 
 func TestAnyOrderSpreads(t *testing.T) {
+	t.Parallel()
 	used := map[int]bool{}
 	for range 200 {
 		ns := newNodes(mustAddresses(t, "https://a", "https://b", "https://c"), true)
@@ -386,7 +404,7 @@ func TestAnyOrderSpreads(t *testing.T) {
 	}
 }
 
-// Many goroutines, nodes that come and go, and nothing left running.
+// Concurrent calls against flapping nodes leak no goroutines.
 func TestNoGoroutineStays(t *testing.T) {
 	flaky := func(step http.HandlerFunc) []http.HandlerFunc {
 		return append(slices.Repeat([]http.HandlerFunc{both, both, step, step}, 100), both)
@@ -401,7 +419,7 @@ func TestNoGoroutineStays(t *testing.T) {
 	for i := range 16 {
 		all.Go(func() {
 			for range 20 {
-				if err := []func(*Client) error{safely, lastingly}[i%2](c); err != nil && !errors.Is(err, ErrUnavailable) {
+				if err := []func(*Client) error{doRead, doWrite}[i%2](c); err != nil && !errors.Is(err, ErrUnavailable) {
 					t.Error(err)
 				}
 			}
@@ -417,95 +435,5 @@ func TestNoGoroutineStays(t *testing.T) {
 			stacks := make([]byte, 1<<16)
 			t.Fatalf("%d goroutines, %d before:\n%s", runtime.NumGoroutine(), before, stacks[:runtime.Stack(stacks, true)])
 		}
-	}
-}
-
-// The highest index that was seen goes with each call, from client to client too.
-func TestTheIndexGoesAlong(t *testing.T) {
-	var got []string
-	answer := func(index string) http.HandlerFunc {
-		return func(w http.ResponseWriter, r *http.Request) {
-			got = append(got, r.Header.Get(wire.HeaderIndex))
-			if index != "" {
-				w.Header().Set(wire.HeaderIndex, index)
-			}
-			both(w, r)
-		}
-	}
-	refusing := func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set(wire.HeaderIndex, "9")
-		got = append(got, r.Header.Get(wire.HeaderIndex))
-		refuse(400, wire.BadRequest)(w, r)
-	}
-	s := serve(t, answer("7"), answer("5"), answer(""), refusing, answer("-1"), answer("99999999999999999999"), answer("x"), answer(""))
-	c, _, _ := connectAt(t, Config{}, s)
-	for range 8 {
-		_ = safely(c)
-	}
-	if text := strings.Join(got, " "); text != " 7 7 7 9 9 9 9" || c.Index() != 9 {
-		t.Errorf("sent %q, has %d", text, c.Index())
-	}
-	got = nil
-	other, _, _ := connectAt(t, Config{}, serve(t, answer("")))
-	other.AtLeast(c.Index())
-	other.AtLeast(3)
-	_ = lastingly(other)
-	_, _ = other.Sys().Health(context.Background()) // of one node, sealed maybe
-	if strings.Join(got, ",") != "9," {
-		t.Errorf("sent %q", got)
-	}
-	got = nil
-	without, _, _ := connectAt(t, Config{NoIndex: true}, serve(t, answer("7")))
-	_, _ = safely(without), safely(without)
-	if strings.Join(got, "") != "" || without.Index() != 7 {
-		t.Errorf("sent %q, has %d", got, without.Index())
-	}
-}
-
-// An index of a history that is lost is given up: without that each call would be refused
-// until the program starts again.
-func TestAnIndexThatIsUnknownIsForgotten(t *testing.T) {
-	var got []string
-	lost := func(w http.ResponseWriter, r *http.Request) {
-		got = append(got, r.Header.Get(wire.HeaderIndex))
-		if r.Header.Get(wire.HeaderIndex) != "" {
-			refuse(412, wire.IndexUnknown)(w, r)
-			return
-		}
-		w.Header().Set(wire.HeaderIndex, "5")
-		both(w, r)
-	}
-	for _, call := range []func(*Client) error{safely, lastingly} {
-		got = nil
-		c, _, _ := connectAt(t, Config{}, serve(t, lost, lost))
-		c.AtLeast(900)
-		if err := call(c); err != nil || strings.Join(got, ",") != "900," || c.Index() != 5 {
-			t.Errorf("%v; sent %q, has %d", err, got, c.Index())
-		}
-	}
-	// What says so of a request without an index is not believed twice.
-	calls := 0
-	always := func(w http.ResponseWriter, r *http.Request) { calls++; refuse(412, wire.IndexUnknown)(w, r) }
-	c, _, _ := connectAt(t, Config{}, serve(t, always, always, always))
-	c.AtLeast(900)
-	if err := safely(c); !unknownIndex(err) || calls != 2 {
-		t.Errorf("%v after %d calls", err, calls)
-	}
-}
-
-// The highest wins, however calls end.
-func TestTheIndexNeverFalls(t *testing.T) {
-	var c Client
-	var all sync.WaitGroup
-	for i := range uint64(8) {
-		all.Go(func() {
-			for n := range uint64(1000) {
-				c.AtLeast(n*8 + i)
-			}
-		})
-	}
-	all.Wait()
-	if c.Index() != 7999 {
-		t.Errorf("index %d", c.Index())
 	}
 }

@@ -4,8 +4,8 @@ package client
 
 import "syscall"
 
-// openFlags keep the opening of a token file from blocking on a planted FIFO.
+// openFlags prevent open from blocking if the token file has been replaced with a FIFO.
 const openFlags = syscall.O_NONBLOCK | syscall.O_CLOEXEC
 
-// othersModes are the modes of a file that others may read or write.
+// othersModes are the permission bits for group and others.
 const othersModes = 0o077

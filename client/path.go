@@ -7,13 +7,12 @@ import (
 	"strings"
 )
 
-// ErrBadName is returned before anything is sent for a name that could not be
-// one, or that would change the path it becomes part of.
+// ErrBadName is returned, before anything is sent, for a name that is invalid or would alter the
+// request path.
 var ErrBadName = errors.New("a name is 1 to 128 letters, digits, dots, underscores and dashes, and begins with a letter or digit")
 
-// join returns the path of prefix, which is trusted, and names, each of them
-// one segment. It returns [ErrBadName]. Nothing in a checked name needs escaping, so the path
-// that is authorised is the path that was asked for.
+// join appends each name to the trusted prefix as one path segment, or returns [ErrBadName]. Valid
+// names need no escaping, so the server authorises exactly the path the caller intended.
 func join(prefix string, names ...string) (string, error) {
 	var b strings.Builder
 	b.WriteString(prefix)
@@ -43,5 +42,5 @@ func validName(name string) bool {
 	return true
 }
 
-// listing is the query of a LIST, since not every proxy lets the verb through.
-func listing() url.Values { return url.Values{"list": {"true"}} }
+// listQuery returns the query that turns a GET into a LIST. Some proxies reject the LIST method.
+func listQuery() url.Values { return url.Values{"list": {"true"}} }

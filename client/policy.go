@@ -24,42 +24,42 @@ func (s Sys) ReadPolicy(ctx context.Context, name string) (string, error) {
 	return out.Policy, err
 }
 
-// WritePolicy creates or replaces a policy. The new text holds for every
-// request begun after the return.
+// WritePolicy creates or replaces a policy. Once it returns, the policy applies to every new
+// request.
 func (s Sys) WritePolicy(ctx context.Context, name, policy string) error {
 	path, err := join(policyPath, name)
 	if err != nil {
 		return err
 	}
 	return s.c.run(ctx, call{
-		method: http.MethodPut, path: path, effect: true, body: wire.PolicyRequest{Policy: wire.StringOf(policy)},
+		method: http.MethodPut, path: path, mutates: true, body: wire.PolicyRequest{Policy: wire.StringOf(policy)},
 	})
 }
 
-// DeletePolicy removes a policy; tokens that name it lose what it granted.
+// DeletePolicy removes a policy. Tokens that carry it lose its grants.
 func (s Sys) DeletePolicy(ctx context.Context, name string) error {
 	path, err := join(policyPath, name)
 	if err != nil {
 		return err
 	}
-	return s.c.run(ctx, call{method: http.MethodDelete, path: path, effect: true})
+	return s.c.run(ctx, call{method: http.MethodDelete, path: path, mutates: true})
 }
 
-// Capabilities returns path → what the token of this client may do there.
+// Capabilities returns the capabilities of the client's token on each path.
 func (s Sys) Capabilities(ctx context.Context, paths ...string) (wire.Capabilities, error) {
 	return fetch[wire.Capabilities](ctx, s.c, call{
 		method: http.MethodPost, path: "sys/capabilities-self", body: wire.CapabilitiesRequest{Paths: paths},
 	})
 }
 
-// CapabilitiesOf is Capabilities of another token.
+// CapabilitiesOf is like Capabilities for the given token.
 func (s Sys) CapabilitiesOf(ctx context.Context, token Secret, paths ...string) (wire.Capabilities, error) {
 	return fetch[wire.Capabilities](ctx, s.c, call{
 		method: http.MethodPost, path: "sys/capabilities", body: wire.TokenCapabilitiesRequest{Token: token, Paths: paths},
 	})
 }
 
-// CapabilitiesOfAccessor is Capabilities of the token that accessor stands for.
+// CapabilitiesOfAccessor is like Capabilities for the token with the given accessor.
 func (s Sys) CapabilitiesOfAccessor(ctx context.Context, accessor string, paths ...string) (wire.Capabilities, error) {
 	return fetch[wire.Capabilities](ctx, s.c, call{
 		method: http.MethodPost, path: "sys/capabilities-accessor",
@@ -69,15 +69,13 @@ func (s Sys) CapabilitiesOfAccessor(ctx context.Context, accessor string, paths 
 
 const checkPath = "sys/policies/check"
 
-// CheckPolicy explains which rule decides a path, and why. A negative verdict is
-// an answer and not an error.
+// CheckPolicy explains which rule decides a path, and why. A denial is not an error.
 func (s Sys) CheckPolicy(ctx context.Context, req wire.PolicyCheckRequest) (wire.PolicyCheckData, error) {
 	return fetch[wire.PolicyCheckData](ctx, s.c, call{method: http.MethodPost, path: checkPath, body: req})
 }
 
-// CheckPolicyText returns how many rules the text of a policy holds, without
-// writing it. A text that does not parse is an [*Error] with the code
-// [wire.BadPolicy], whose text names the place.
+// CheckPolicyText parses a policy without storing it and returns its number of rules. A parse
+// failure is an [*Error] with the code [wire.BadPolicy] and the position in its message.
 func (s Sys) CheckPolicyText(ctx context.Context, policy string) (rules int, err error) {
 	out, err := fetch[wire.PolicyTextData](ctx, s.c, call{
 		method: http.MethodPost, path: checkPath, body: wire.PolicyCheckRequest{Policy: wire.StringOf(policy)},

@@ -11,24 +11,23 @@ import (
 
 const quotaPath = "sys/quotas/rate-limit"
 
-// Quota is a rate limit. A request must have room at every quota that covers its
-// path.
+// Quota is a rate limit. A request must be within every quota that covers its path.
 type Quota struct {
-	// Path is "" for everything, a mount or another path for it and all below, or
-	// the beginning of paths and "*".
+	// Path selects the requests to limit: "" for all, a mount or path for itself and everything
+	// below it, or a prefix followed by "*".
 	Path string
-	// PerToken counts each token, after authentication; otherwise each source
-	// address is counted, before it.
+	// PerToken counts requests per token, after authentication. By default they are counted per
+	// source address, before authentication.
 	PerToken bool
-	// PerApplication counts each application, all its tokens together; a caller
-	// without one is not limited. Not with PerToken.
+	// PerApplication counts requests per application, across all its tokens. Callers without an
+	// application are not limited. It cannot be combined with PerToken.
 	PerApplication bool
-	// Rate is how many requests an interval has. As many may come at once, and room
-	// comes back evenly: after a pause, one interval can hold almost twice as many.
+	// Rate is the number of requests allowed per interval, and also the burst size. Capacity
+	// refills evenly, so after an idle period one interval can admit almost twice as many.
 	Rate float64
 	// Interval is 1 ms to 24 h; 0 means 1 s.
 	Interval time.Duration
-	// Block is how long whoever goes over the limit is refused everything.
+	// Block is how long all of a caller's requests are rejected after it exceeds the limit.
 	Block time.Duration
 }
 
@@ -46,8 +45,8 @@ func (s Sys) ReadQuota(ctx context.Context, name string) (wire.QuotaData, error)
 	return fetch[wire.QuotaData](ctx, s.c, call{method: http.MethodGet, path: path})
 }
 
-// WriteQuota creates or replaces a rate limit. It holds for every request begun
-// after the return.
+// WriteQuota creates or replaces a rate limit. Once it returns, the limit applies to every new
+// request.
 func (s Sys) WriteQuota(ctx context.Context, name string, q Quota) error {
 	path, err := join(quotaPath, name)
 	if err != nil {
@@ -56,7 +55,7 @@ func (s Sys) WriteQuota(ctx context.Context, name string, q Quota) error {
 	body := wire.QuotaRequest{Path: wire.StringOf(q.Path), Rate: wire.FloatOf(q.Rate)}
 	switch {
 	case q.PerToken && q.PerApplication:
-		return errors.New("a quota is per token or per application")
+		return errors.New("a quota cannot be both per token and per application")
 	case q.PerToken:
 		body.Per = wire.StringOf(wire.QuotaPerToken)
 	case q.PerApplication:
@@ -68,14 +67,14 @@ func (s Sys) WriteQuota(ctx context.Context, name string, q Quota) error {
 	if q.Block != 0 {
 		body.BlockInterval = wire.DurationOf(q.Block)
 	}
-	return s.c.run(ctx, call{method: http.MethodPut, path: path, effect: true, body: body})
+	return s.c.run(ctx, call{method: http.MethodPut, path: path, mutates: true, body: body})
 }
 
-// DeleteQuota removes a rate limit; one that does not exist is no error.
+// DeleteQuota removes a rate limit if it exists.
 func (s Sys) DeleteQuota(ctx context.Context, name string) error {
 	path, err := join(quotaPath, name)
 	if err != nil {
 		return err
 	}
-	return s.c.run(ctx, call{method: http.MethodDelete, path: path, effect: true})
+	return s.c.run(ctx, call{method: http.MethodDelete, path: path, mutates: true})
 }

@@ -14,12 +14,12 @@ func (r Raft) RestoredKeys(ctx context.Context) ([]wire.RestoredKey, error) {
 	return out.Keys, err
 }
 
-// EnableRestored puts the versions of a key that such a restore suspended back to what
-// they were, and says how many those are. An empty mount is "transit". It needs update
-// and sudo on sys/storage/raft/restored/enable.
+// EnableRestored returns key versions that a disaster-recovery restore suspended to their previous
+// states, and reports how many there were. An empty mount means "transit". It requires update and
+// sudo on sys/storage/raft/restored/enable.
 func (r Raft) EnableRestored(ctx context.Context, mount, name string) (int, error) {
 	out, err := fetch[wire.RestoredKey](ctx, r.c, call{
-		method: http.MethodPost, path: raftPath + "restored/enable", effect: true, body: wire.RestoredKey{Mount: mount, Name: name},
+		method: http.MethodPost, path: raftPath + "restored/enable", mutates: true, body: wire.RestoredKey{Mount: mount, Name: name},
 	})
 	return out.Versions, err
 }

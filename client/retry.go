@@ -14,71 +14,67 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// verdict is what a failure says about another attempt.
-type verdict int
+// failureClass determines whether and where a failed attempt is retried.
+type failureClass int
 
 const (
-	final     verdict = iota // it would be the same, or is not safe
-	elsewhere                // only another node can help: this one needs a person
-	passing                  // time helps, here too
+	permanent    failureClass = iota // a retry would fail the same way, or is unsafe
+	nodeSpecific                     // retry only on another node; this one needs an operator
+	transient                        // a later retry may succeed, on this node too
 )
 
-// verdictOn judges a failure.
+// classify returns the class of a failure.
 //
-// The rule: a call is repeated when the failure is one that passes. One with
-// lasting effect carries an idempotency key, under which the cluster carries it
-// out once, whichever nodes it was sent to. Without such a key it is repeated only
-// when the failure proves that nothing happened: no connection, or a code of which
-// [wire.Code.NothingHappened] says so. A time-out proves nothing.
-func verdictOn(cl call, err error) verdict {
+// Transient failures are retried. That is safe for a write with an idempotency key, which the
+// cluster executes once whichever nodes receive it. A write without a key is retried only if the
+// failure proves it had no effect: no connection was made, or [wire.Code.NothingHappened] is true.
+// A timeout proves nothing.
+func classify(cl call, err error) failureClass {
 	if network := (*NetworkError)(nil); errors.As(err, &network) {
 		switch {
-		case network.mayHaveHappened && !cl.keyed(), ended(network.Err):
-			return final
+		case network.mayHaveHappened && !cl.keyed(), isTerminal(network.Err):
+			return permanent
 		case misconfigured(network.Err):
-			return elsewhere
+			return nodeSpecific
 		}
-		return passing
+		return transient
 	}
-	answered := (*Error)(nil)
-	if !errors.As(err, &answered) {
-		return final
+	serverErr := (*Error)(nil)
+	if !errors.As(err, &serverErr) {
+		return permanent
 	}
 	switch {
-	case answered.Code == wire.Sealed, answered.Code == wire.NotInitialized && answered.Status == http.StatusServiceUnavailable:
-		return elsewhere // only a person can help this node, so do not wait for it
-	case answered.Code.NothingHappened():
-		return passing
-	case answered.Code == wire.OutcomeUnknown && cl.keyed():
-		return passing
-	case answered.Code != "", cl.effect && !cl.keyed():
-		return final
-	case ofGateway(answered.Status), answered.Status == http.StatusTooManyRequests:
-		return passing
+	case serverErr.Code == wire.Sealed, serverErr.Code == wire.NotInitialized && serverErr.Status == http.StatusServiceUnavailable:
+		return nodeSpecific // this node needs an operator, so do not wait for it
+	case serverErr.Code.NothingHappened():
+		return transient
+	case serverErr.Code == wire.OutcomeUnknown && cl.keyed():
+		return transient
+	case serverErr.Code != "", cl.mutates && !cl.keyed():
+		return permanent
+	case isGatewayStatus(serverErr.Status), serverErr.Status == http.StatusTooManyRequests:
+		return transient
 	}
-	return final
+	return permanent
 }
 
-// ofGateway reports a status with which something between us and the server says
-// that it does not reach it.
-func ofGateway(status int) bool {
+// isGatewayStatus reports whether status is one a proxy returns when it cannot reach the server.
+func isGatewayStatus(status int) bool {
 	return status == http.StatusBadGateway || status == http.StatusServiceUnavailable || status == http.StatusGatewayTimeout
 }
 
-// limited reports a refusal by a rate limit, which says when it ends.
+// limited reports whether err is a rate-limit rejection, which carries a Retry-After.
 func limited(err error) bool {
-	answered := (*Error)(nil)
-	return errors.As(err, &answered) && answered.Code == wire.RateLimited
+	serverErr := (*Error)(nil)
+	return errors.As(err, &serverErr) && serverErr.Code == wire.RateLimited
 }
 
-// ended reports that the caller's own context ended, or that what answers is no
-// Signet server, which it will not become.
-func ended(err error) bool {
+// isTerminal reports whether the caller's context has ended or the peer is not a Signet server.
+func isTerminal(err error) bool {
 	return errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, ErrBadAnswer)
 }
 
-// misconfigured reports a network error that will be the same next time at this
-// address: of its name or of its TLS.
+// misconfigured reports whether err is a DNS or TLS error that will recur at this address.
 func misconfigured(err error) bool {
 	var (
 		unknownCA  x509.UnknownAuthorityError
@@ -95,8 +91,8 @@ func misconfigured(err error) bool {
 		errors.As(err, &verify) || errors.As(err, &noTLS) || errors.As(err, &alert)
 }
 
-// backOff doubles MinWait n times, up to MaxWait, and takes a random part of at
-// least half of it, so that clients that failed together do not return together.
+// backOff returns MinWait doubled n times, capped at MaxWait and jittered to 50-100%, so that
+// clients that failed together do not retry together.
 func backOff(r Retry, n int) time.Duration {
 	wait := r.MinWait
 	for range max(n, 0) {
@@ -109,10 +105,11 @@ func backOff(r Retry, n int) time.Duration {
 	return wait/2 + rand.N(wait/2+1)
 }
 
-// anyOf returns one of 0 to n-1.
-func anyOf(n int) int { return rand.IntN(n) }
+// randomIndex returns a random number in [0, n).
+func randomIndex(n int) int { return rand.IntN(n) }
 
-// retryAfter reads the header of RFC 9110 section 10.2.3, 0 if absent or odd.
+// retryAfter parses the Retry-After header (RFC 9110 section 10.2.3). It returns 0 if the header is
+// missing or malformed.
 func retryAfter(h http.Header, now time.Time) time.Duration {
 	text := h.Get(wire.HeaderRetryAfter)
 	if n, err := strconv.ParseUint(text, 10, 31); err == nil {
@@ -124,9 +121,9 @@ func retryAfter(h http.Header, now time.Time) time.Duration {
 	return 0
 }
 
-// fits reports that the context still lives after wait: an error now says more
-// than a deadline exceeded later.
-func fits(ctx context.Context, wait time.Duration) bool {
+// fitsDeadline reports whether ctx will still be live after wait. If not, returning the current
+// error is more useful than returning "deadline exceeded" later.
+func fitsDeadline(ctx context.Context, wait time.Duration) bool {
 	deadline, ok := ctx.Deadline()
 	return ctx.Err() == nil && (!ok || time.Until(deadline) > wait)
 }

@@ -11,19 +11,19 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// The whole rule of who may be repeated. times is how many requests arrive when
-// the server always answers like this (4 attempts); unknown is whether the
-// error says so.
+// Covers the whole retry policy. times is the number of requests a server receives if it always
+// responds this way (at most 4); unknown is whether the error matches ErrOutcomeUnknown.
 func TestWhoIsRepeated(t *testing.T) {
+	t.Parallel()
 	type want struct {
 		times   int
 		unknown bool
 	}
 	cases := []struct {
-		name          string
-		step          http.HandlerFunc
-		safe, lasting want
-		is            error
+		name        string
+		step        http.HandlerFunc
+		read, write want
+		is          error
 	}{
 		{"sealed", refuse(503, wire.Sealed), want{1, false}, want{1, false}, ErrSealed},
 		{"no leader", refuse(503, wire.NoLeader), want{4, false}, want{4, false}, ErrUnavailable},
@@ -52,7 +52,7 @@ func TestWhoIsRepeated(t *testing.T) {
 			name string
 			do   func(*Client) error
 			want want
-		}{{"safe", safely, c.safe}, {"lasting", lastingly, c.lasting}} {
+		}{{"read", doRead, c.read}, {"write", doWrite, c.write}} {
 			t.Run(c.name+"/"+kind.name, func(t *testing.T) {
 				s := serve(t, c.step)
 				client, waits := connect(t, Config{}, s)
@@ -75,9 +75,10 @@ func TestWhoIsRepeated(t *testing.T) {
 }
 
 func TestRepeatedUntilItSucceeds(t *testing.T) {
+	t.Parallel()
 	s := serve(t, refuse(503, wire.NoLeader), refuse(503, wire.AuditUnavailable), data(`{"name":"web","keys":{}}`))
 	c, waits := connect(t, Config{}, s)
-	if err := lastingly(c); err != nil {
+	if err := doWrite(c); err != nil {
 		t.Fatal(err)
 	}
 	if len(s.requests()) != 3 || len(*waits) != 2 {
@@ -86,13 +87,14 @@ func TestRepeatedUntilItSucceeds(t *testing.T) {
 }
 
 func TestConnectionRefusedIsRepeatedAndProvesThatNothingHappened(t *testing.T) {
+	// Not parallel: another test's server could take over the closed port.
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	address := "http://" + l.Addr().String()
 	_ = l.Close()
-	for _, do := range []func(*Client) error{safely, lastingly} {
+	for _, do := range []func(*Client) error{doRead, doWrite} {
 		c, waits := connect(t, Config{Addresses: []string{address}})
 		err := do(c)
 		if !errors.Is(err, ErrUnavailable) || errors.Is(err, ErrOutcomeUnknown) || len(*waits) != 3 {
@@ -102,6 +104,7 @@ func TestConnectionRefusedIsRepeatedAndProvesThatNothingHappened(t *testing.T) {
 }
 
 func TestTimeoutOfAWriteIsUnknownAndNotRepeated(t *testing.T) {
+	t.Parallel()
 	release := make(chan struct{})
 	s := serve(t, func(_ http.ResponseWriter, r *http.Request) {
 		select {
@@ -110,12 +113,12 @@ func TestTimeoutOfAWriteIsUnknownAndNotRepeated(t *testing.T) {
 		}
 	})
 	defer close(release)
-	c, _ := connect(t, Config{Timeout: 100 * time.Millisecond}, s)
-	err := lastingly(c)
+	c, _ := connect(t, Config{Timeout: time.Second}, s) // long enough to connect on a busy machine
+	err := doWrite(c)
 	if !errors.Is(err, ErrOutcomeUnknown) || !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("got %v", err)
 	}
-	err = safely(c)
+	err = doRead(c)
 	if errors.Is(err, ErrOutcomeUnknown) || !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, ErrUnavailable) {
 		t.Errorf("got %v", err)
 	}
@@ -125,6 +128,7 @@ func TestTimeoutOfAWriteIsUnknownAndNotRepeated(t *testing.T) {
 }
 
 func TestCancelledContextIsNotRepeated(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithCancel(context.Background())
 	s := serve(t, func(http.ResponseWriter, *http.Request) { cancel() }, hangUp)
 	c, waits := connect(t, Config{}, s)
@@ -135,10 +139,11 @@ func TestCancelledContextIsNotRepeated(t *testing.T) {
 }
 
 func TestRetryAfterIsHonouredAndBounded(t *testing.T) {
+	t.Parallel()
 	for header, want := range map[string]time.Duration{"3": 3 * time.Second, "86400": 5 * time.Second} {
 		s := serve(t, refuse(503, wire.NoLeader, "Retry-After", header), data(`{"signature":"vault:v1:AA==","key_version":1}`))
 		c, waits := connect(t, Config{}, s)
-		if err := safely(c); err != nil {
+		if err := doRead(c); err != nil {
 			t.Fatal(err)
 		}
 		if len(*waits) != 1 || (*waits)[0] != want {
@@ -147,9 +152,9 @@ func TestRetryAfterIsHonouredAndBounded(t *testing.T) {
 	}
 }
 
-// A rate limit says when it has room: earlier is never asked, in particular not
-// because the client waits at most so long.
+// A rate-limited call is never retried before Retry-After, even if MaxWait is shorter.
 func TestARateLimitIsNotAskedTooEarly(t *testing.T) {
+	t.Parallel()
 	for header, want := range map[string]struct {
 		least, most time.Duration
 		requests    int
@@ -160,7 +165,7 @@ func TestARateLimitIsNotAskedTooEarly(t *testing.T) {
 		"86400": {requests: 1},
 		"":      {0, 100 * time.Millisecond, 2},
 	} {
-		for _, do := range []func(*Client) error{safely, lastingly} {
+		for _, do := range []func(*Client) error{doRead, doWrite} {
 			s := serve(t, refuse(429, wire.RateLimited, "Retry-After", header), data(`{"name":"web","keys":{},"signature":"vault:v1:AA=="}`))
 			c, waits := connect(t, Config{}, s)
 			err := do(c)
@@ -169,7 +174,7 @@ func TestARateLimitIsNotAskedTooEarly(t *testing.T) {
 			}
 			refused := (*Error)(nil)
 			if want.requests == 1 && (!errors.As(err, &refused) || !errors.Is(err, ErrRateLimited) || refused.RetryAfter < 6*time.Second) {
-				t.Errorf("Retry-After %q: %v does not say when to come again", header, err)
+				t.Errorf("Retry-After %q: %v lacks the retry delay", header, err)
 			}
 			for _, w := range *waits {
 				if w < want.least || w > want.most {
@@ -178,29 +183,31 @@ func TestARateLimitIsNotAskedTooEarly(t *testing.T) {
 			}
 		}
 	}
-	// Another node is asked at once.
+	// Another node is tried immediately.
 	busy, free := serve(t, refuse(429, wire.RateLimited, "Retry-After", "60")), serve(t, data(`{"signature":"vault:v1:AA==","key_version":1}`))
 	c, _ := connect(t, Config{}, busy, free)
-	if err := safely(c); err != nil {
+	if err := doRead(c); err != nil {
 		t.Error(err)
 	}
 }
 
-// An answer now says more than a deadline exceeded later.
+// Returning the server's error now is more useful than "deadline exceeded" later.
 func TestNoWaitBeyondTheDeadline(t *testing.T) {
-	s := serve(t, refuse(503, wire.NoLeader, "Retry-After", "4"))
-	c, waits := connect(t, Config{Timeout: 3 * time.Second}, s)
-	if err := safely(c); !errors.Is(err, ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) || len(*waits) != 0 {
+	t.Parallel()
+	s := serve(t, refuse(503, wire.NoLeader, "Retry-After", "40"))
+	c, waits := connect(t, Config{Timeout: 30 * time.Second, Retry: Retry{MaxWait: time.Minute}}, s)
+	if err := doRead(c); !errors.Is(err, ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) || len(*waits) != 0 {
 		t.Errorf("got %v, waits %v", err, *waits)
 	}
 }
 
 func TestOtherAddressesAreAskedBeforeWaiting(t *testing.T) {
+	t.Parallel()
 	good := data(`{"signature":"vault:v1:AA==","key_version":1}`)
 	sealed, electing, serving := serve(t, refuse(503, wire.Sealed)), serve(t, refuse(503, wire.NoLeader)), serve(t, good)
 	c, waits := connect(t, Config{Retry: Retry{Attempts: 2}}, sealed, electing, serving)
 	for range 2 {
-		if err := safely(c); err != nil {
+		if err := doRead(c); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -209,22 +216,24 @@ func TestOtherAddressesAreAskedBeforeWaiting(t *testing.T) {
 			t.Errorf("waited %v although another address was not asked yet", w)
 		}
 	}
-	// The second call goes straight to the one that served.
+	// The second call goes straight to the node that served the first.
 	if a, b, d := len(sealed.requests()), len(electing.requests()), len(serving.requests()); a != 1 || b != 1 || d != 2 {
 		t.Errorf("requests %d, %d, %d", a, b, d)
 	}
 }
 
 func TestAllAddressesSealed(t *testing.T) {
+	t.Parallel()
 	one, two := serve(t, refuse(503, wire.Sealed)), serve(t, refuse(503, wire.Sealed))
 	c, _ := connect(t, Config{}, one, two)
-	if err := safely(c); !errors.Is(err, ErrSealed) || len(one.requests()) != 1 || len(two.requests()) != 1 {
+	if err := doRead(c); !errors.Is(err, ErrSealed) || len(one.requests()) != 1 || len(two.requests()) != 1 {
 		t.Errorf("got %v", err)
 	}
 }
 
-// What a node says of itself is told, and not that others are dead.
+// The call reports a live node's error rather than a connection failure on another node.
 func TestAnAnswerSaysMoreThanARefusedConnection(t *testing.T) {
+	// Not parallel: another test's server could take over the closed port.
 	for _, first := range []bool{true, false} {
 		alive, dead := serve(t, refuse(503, wire.NoLeader)), serve(t, nil)
 		dead.Close()
@@ -234,7 +243,7 @@ func TestAnAnswerSaysMoreThanARefusedConnection(t *testing.T) {
 		}
 		for attempts := 2; attempts <= 5; attempts++ {
 			c, _ := connect(t, Config{Retry: Retry{Attempts: attempts}}, servers...)
-			for name, call := range map[string]func(*Client) error{"a safe call": safely, "a lasting one": lastingly} {
+			for name, call := range map[string]func(*Client) error{"a read call": doRead, "a lasting one": doWrite} {
 				said := (*Error)(nil)
 				if err := call(c); !errors.As(err, &said) || said.Code != wire.NoLeader || errors.Is(err, ErrOutcomeUnknown) {
 					t.Errorf("%s in %d attempts: %v", name, attempts, err)
@@ -242,23 +251,25 @@ func TestAnAnswerSaysMoreThanARefusedConnection(t *testing.T) {
 			}
 		}
 	}
-	// An attempt that may have had its effect is not hidden by it.
+	// That preference must not hide an attempt that may have taken effect.
 	alive, breaks := serve(t, refuse(503, wire.NoLeader)), serve(t, hangUp)
 	c, _ := connect(t, Config{Retry: Retry{Attempts: 2}}, alive, breaks)
-	if err := lastingly(c); !errors.Is(err, ErrOutcomeUnknown) {
+	if err := doWrite(c); !errors.Is(err, ErrOutcomeUnknown) {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestOneAttemptMeansOne(t *testing.T) {
+	t.Parallel()
 	one, two := serve(t, refuse(503, wire.NoLeader)), serve(t, refuse(503, wire.NoLeader))
 	c, _ := connect(t, Config{Retry: Retry{Attempts: 1}}, one, two)
-	if err := safely(c); err == nil || len(one.requests()) != 1 || len(two.requests()) != 0 {
+	if err := doRead(c); err == nil || len(one.requests()) != 1 || len(two.requests()) != 0 {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestBackOffGrowsWithinItsBounds(t *testing.T) {
+	t.Parallel()
 	r := Retry{MinWait: 100 * time.Millisecond, MaxWait: time.Second}
 	for n, full := range []time.Duration{100, 200, 400, 800, 1000, 1000} {
 		full *= time.Millisecond

@@ -19,20 +19,20 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Errors of [Signer].
+// Errors returned by [Signer].
 var (
-	// ErrNotASigningKey: the type of the key does not sign, or its version is not there.
-	ErrNotASigningKey = errors.New("the key has no public key of this version to sign with")
-	// ErrSignerOptions: the digest or options are none that the server can sign.
-	ErrSignerOptions = errors.New("the signer cannot sign this")
+	// ErrNotASigningKey: the key type cannot sign, or the version does not exist.
+	ErrNotASigningKey = errors.New("the key version does not exist or cannot sign")
+	// ErrSignerOptions: the server does not support the digest or the options.
+	ErrSignerOptions = errors.New("unsupported digest or signer options")
 )
 
-// Signer is a crypto.Signer over one version of a transit key: it fits where Go
-// code expects a private key (crypto/tls, crypto/x509, JOSE libraries), and the
-// private key stays in the server. It is safe for concurrent use.
+// Signer is a crypto.Signer backed by one version of a transit key. Use it wherever Go code expects
+// a private key (crypto/tls, crypto/x509, JOSE libraries); the private key stays on the server. It
+// is safe for concurrent use.
 //
-// Its version stays the same when the key is rotated, since Public must not
-// change; make a new Signer to sign with the new version.
+// A Signer keeps its version when the key is rotated, because Public must not change. Create a new
+// Signer to use the new version.
 type Signer struct {
 	transit Transit
 	key     string
@@ -42,11 +42,12 @@ type Signer struct {
 	timeout time.Duration
 }
 
-// SignerOptions choose what [Transit.Signer] returns; the zero value is usable.
+// SignerOptions configures [Transit.Signer]. The zero value is usable.
 type SignerOptions struct {
-	// Version of the key; 0 means the one that signs at this moment.
+	// Version is the key version. The default is the current signing version.
 	Version int
-	// Timeout of each Sign, which takes no context; 0 means that of the client.
+	// Timeout limits each call to Sign, which takes no context. The default is the client's
+	// timeout.
 	Timeout time.Duration
 }
 
@@ -63,7 +64,7 @@ func (t Transit) Signer(ctx context.Context, key string, opts SignerOptions) (*S
 		version = signingVersion(&data)
 	}
 	entry, ok := data.Keys[strconv.Itoa(version)]
-	if !ok && version > 0 { // of a key with many versions the newest are shown
+	if !ok && version > 0 { // ReadKey returns only the newest versions
 		if data, err = t.ReadKeyVersion(ctx, key, version); err != nil {
 			return nil, err
 		}
@@ -82,8 +83,8 @@ func (t Transit) Signer(ctx context.Context, key string, opts SignerOptions) (*S
 	}, nil
 }
 
-// signingVersion is the version that signs unless another is asked for. Release 0.4 does
-// not say which: there it is the latest, or the one before while that is pending.
+// signingVersion returns the key's default signing version. Release 0.4 servers do not report it;
+// they use the latest version, or the previous one while the latest is pending.
 func signingVersion(key *wire.KeyData) int {
 	version := key.DefaultVersion
 	if version == 0 {
@@ -98,25 +99,27 @@ func signingVersion(key *wire.KeyData) int {
 // Public returns *ecdsa.PublicKey, *rsa.PublicKey or ed25519.PublicKey.
 func (s *Signer) Public() crypto.PublicKey { return s.public }
 
-// KeyID returns the kid of the version, as it belongs into a JOSE header.
+// KeyID returns the version's kid, for use in a JOSE header.
 func (s *Signer) KeyID() string { return s.kid }
 
 // Version returns the version of the key.
 func (s *Signer) Version() int { return s.version }
 
-// Sign signs as the private keys of the standard library do: digest is the hash
-// named by opts (ECDSA: any digest of 28, 32, 48 or 64 bytes; RSA: PKCS #1 v1.5,
-// or PSS if opts is *rsa.PSSOptions; Ed25519: the message itself, or its SHA-512
-// with opts of that hash, which is Ed25519ph). ECDSA signatures are ASN.1. The
-// random source is the server's. It returns [ErrSignerOptions] for what the
-// server would refuse, such as SHA-1, and the errors of [Transit.Sign].
+// Sign behaves like the standard library's private keys. For ECDSA, digest has 28, 32, 48 or 64
+// bytes and the signature is ASN.1. For RSA, digest is the hash named by opts, and the padding is
+// PSS if opts is *rsa.PSSOptions and PKCS #1 v1.5 otherwise. For Ed25519, digest is the message
+// itself, or its SHA-512 hash if opts names SHA-512 (Ed25519ph). The server supplies the
+// randomness.
+//
+// Sign returns [ErrSignerOptions] for options the server would reject, such as SHA-1, and otherwise
+// the errors of [Transit.Sign].
 func (s *Signer) Sign(_ io.Reader, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), s.timeout)
 	defer cancel()
 	return s.SignContext(ctx, digest, opts)
 }
 
-// SignContext is [Signer.Sign] within ctx.
+// SignContext is like [Signer.Sign] with a context.
 func (s *Signer) SignContext(ctx context.Context, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
 	req, err := s.request(digest, opts)
 	if err != nil {
@@ -148,11 +151,11 @@ func (s *Signer) request(digest []byte, opts crypto.SignerOpts) (req wire.SignRe
 		return edRequest(digest, opts, hash)
 	}
 	if hash != 0 && !fitsHash(digest, hash) {
-		return req, fmt.Errorf("%w: the digest is not as long as %v makes it", ErrSignerOptions, hash)
+		return req, fmt.Errorf("%w: wrong digest length for %v", ErrSignerOptions, hash)
 	}
 	req.Prehashed = wire.BoolOf(true)
 	if _, isEC := s.public.(*ecdsa.PublicKey); isEC {
-		// An ECDSA signature depends on the digest alone, so its length says enough.
+		// An ECDSA signature depends only on the digest, so any hash name of the right size works.
 		name, ok := hashOfLength(len(digest))
 		if !ok {
 			return req, fmt.Errorf("%w: a digest of %d bytes", ErrSignerOptions, len(digest))
@@ -200,8 +203,8 @@ func saltLength(n int) (wire.String, error) {
 	}
 }
 
-// fitsHash asks for the size only of hashes that exist; crypto.Hash.Size panics
-// for others.
+// fitsHash reports whether digest has the size of hash. It checks the range first, because
+// crypto.Hash.Size panics for unknown hashes.
 func fitsHash(digest []byte, hash crypto.Hash) bool {
 	return hash <= crypto.BLAKE2b_512 && len(digest) == hash.Size()
 }

@@ -22,7 +22,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// describe is the answer of a key read with versions 1 and 2 of public.
+// describe responds to a key read with versions 1 and 2 of the given public key.
 func describe(t *testing.T, keyType string, public any) http.HandlerFunc {
 	t.Helper()
 	version := wire.KeyVersion{Name: "x", PublicKey: encodePublic(t, public), KID: "kid-2", State: wire.StateActive}
@@ -48,7 +48,7 @@ func encodePublic(t *testing.T, public any) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}))
 }
 
-// publicKeys has one public key of each kind; the private halves are thrown away.
+// publicKeys generates one public key of each type.
 func publicKeys(t *testing.T) map[string]crypto.PublicKey {
 	t.Helper()
 	ec, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -66,8 +66,9 @@ func publicKeys(t *testing.T) map[string]crypto.PublicKey {
 	return map[string]crypto.PublicKey{wire.KeyECDSAP256: &ec.PublicKey, wire.KeyRSA2048: &rs.PublicKey, wire.KeyEd25519: ed}
 }
 
-// What each way of calling crypto.Signer asks the server for.
+// Checks the request sent for each way of calling crypto.Signer.
 func TestSignerRequests(t *testing.T) {
+	t.Parallel()
 	keys := publicKeys(t)
 	digest := func(n int) []byte { return []byte(strings.Repeat("d", n)) }
 	b64 := func(n int) string { return base64.StdEncoding.EncodeToString(digest(n)) }
@@ -126,6 +127,7 @@ func TestSignerRequests(t *testing.T) {
 }
 
 func TestSignerPublic(t *testing.T) {
+	t.Parallel()
 	for keyType, public := range publicKeys(t) {
 		s := serve(t, describe(t, keyType, public))
 		c, _ := connect(t, Config{}, s)
@@ -139,9 +141,10 @@ func TestSignerPublic(t *testing.T) {
 	}
 }
 
-// A signer takes the version that signs: while a new one is pending, and where one was
-// given up before its time, that is not the latest.
+// A Signer uses the current signing version. That is not the latest version if the latest is
+// pending or was withdrawn before it became active.
 func TestSignerOfAKeyWithALeadTime(t *testing.T) {
+	t.Parallel()
 	versions := map[string]string{}
 	for name, keyState := range map[string]string{"1": wire.StateActive, "2": wire.StatePending, "3": wire.StateDestroyed} {
 		public, _, err := ed25519.GenerateKey(rand.Reader)
@@ -175,16 +178,17 @@ func TestSignerOfAKeyWithALeadTime(t *testing.T) {
 }
 
 func TestSignerRefusesKeysThatDoNotSign(t *testing.T) {
+	t.Parallel()
 	keys := publicKeys(t)
 	x := func(body string) http.HandlerFunc { return data(body) }
-	for name, answer := range map[string]http.HandlerFunc{
+	for name, response := range map[string]http.HandlerFunc{
 		"symmetric":        x(`{"name":"web","type":"aes256-gcm96","keys":{"1":5},"latest_version":1}`),
 		"no such version":  x(`{"name":"web","type":"ed25519","keys":{},"latest_version":1,"supports_signing":true}`),
 		"no PEM":           x(`{"name":"web","type":"rsa-2048","keys":{"1":{"name":"x","public_key":"AA=="}},"latest_version":1,"supports_signing":true}`),
 		"short ed25519":    x(`{"name":"web","type":"ed25519","keys":{"1":{"name":"x","public_key":"AA=="}},"latest_version":1,"supports_signing":true}`),
 		"another key type": describe(t, wire.KeyEd25519, keys[wire.KeyRSA2048]),
 	} {
-		s := serve(t, answer)
+		s := serve(t, response)
 		c, _ := connect(t, Config{}, s)
 		if _, err := c.Transit("").Signer(context.Background(), "web", SignerOptions{}); !errors.Is(err, ErrNotASigningKey) {
 			t.Errorf("%s: %v", name, err)
@@ -193,6 +197,7 @@ func TestSignerRefusesKeysThatDoNotSign(t *testing.T) {
 }
 
 func TestSignerRefusesOtherSignatures(t *testing.T) {
+	t.Parallel()
 	public := publicKeys(t)[wire.KeyEd25519]
 	for _, signature := range []string{"vault:v1:AA==", "vault:v2:!", "AA==", "vault:v2", "vault:v22:AA=="} {
 		s := serve(t, describe(t, wire.KeyEd25519, public), data(`{"signature":"`+signature+`","key_version":2}`))

@@ -20,22 +20,22 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// maxSnapshotList bounds the checksums in a snapshot, in bytes.
+// maxSnapshotList is the maximum size in bytes of a snapshot's checksum file.
 const maxSnapshotList = 64 << 10
 
-// Snapshot writes a backup of the whole cluster to w as it arrives: sealed, so that
-// the shares open it. It needs read and sudo on sys/storage/raft/snapshot. Only ctx
-// bounds how long it takes. An answer that is cut short, or whose checksums are not
-// right, is an error, and what was written to w is then no backup.
+// Snapshot streams an encrypted backup of the cluster to w; the unseal shares decrypt it. It
+// requires read and sudo on sys/storage/raft/snapshot. Only ctx limits its duration. If the
+// response is truncated or fails its checksums, Snapshot returns an error and the data written to w
+// must be discarded.
 func (r Raft) Snapshot(ctx context.Context, w io.Writer) error {
 	cl := call{method: http.MethodGet, path: raftPath + "snapshot"}
-	resp, err := r.c.open(ctx, cl, nil)
+	resp, err := r.c.openStream(ctx, cl, nil)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = resp.Body.Close() }()
 	r.c.warnAll(resp.Header.Values(wire.HeaderWarning))
-	out := &kept{w: w}
+	out := &errWriter{w: w}
 	if err := checkSnapshot(io.TeeReader(resp.Body, out)); err != nil {
 		switch {
 		case out.err != nil:
@@ -43,54 +43,54 @@ func (r Raft) Snapshot(ctx context.Context, w io.Writer) error {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		}
-		return cl.badAnswer("the snapshot is not whole: " + err.Error())
+		return cl.badResponse("the snapshot is incomplete or damaged: " + err.Error())
 	}
 	return nil
 }
 
-// Tombstones writes what a restore must not bring back to w as it arrives, for a
-// restore into an empty directory: keys and versions that ended, and what was revoked.
-// Nothing in it is secret. It needs read and sudo on sys/storage/raft/tombstones. An
-// answer that is cut short is an error, and what was written to w is then of no use.
+// Tombstones streams to w the list of keys, versions and revoked items that a restore into an empty
+// directory must not bring back. The list contains no secrets. It requires read and sudo on
+// sys/storage/raft/tombstones. If the response is truncated, Tombstones returns an error and the
+// data written to w must be discarded.
 func (r Raft) Tombstones(ctx context.Context, w io.Writer) error {
 	cl := call{method: http.MethodGet, path: raftPath + "tombstones"}
-	resp, err := r.c.open(ctx, cl, nil)
+	resp, err := r.c.openStream(ctx, cl, nil)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = resp.Body.Close() }()
-	out, end := &kept{w: w}, &lastBytes{}
+	out, end := &errWriter{w: w}, &tailWriter{}
 	_, err = io.Copy(io.MultiWriter(out, end), resp.Body)
 	switch {
 	case out.err != nil:
 		return out.err
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case err != nil || !end.line(`{"lines":`):
-		return cl.badAnswer("the tombstones are not whole")
+	case err != nil || !end.lastLineHasPrefix(`{"lines":`):
+		return cl.badResponse("the tombstones file is incomplete")
 	}
 	return nil
 }
 
-// lastBytes keeps the end of what is written to it.
-type lastBytes struct{ buf []byte }
+// tailWriter keeps the last 4 KiB written to it.
+type tailWriter struct{ buf []byte }
 
-func (l *lastBytes) Write(p []byte) (int, error) {
+func (l *tailWriter) Write(p []byte) (int, error) {
 	l.buf = append(l.buf, p...)
 	l.buf = append(l.buf[:0], l.buf[max(0, len(l.buf)-4096):]...)
 	return len(p), nil
 }
 
-// line says whether the last line is whole and begins with prefix.
-func (l *lastBytes) line(prefix string) bool {
+// lastLineHasPrefix reports whether the last line is complete and begins with prefix.
+func (l *tailWriter) lastLineHasPrefix(prefix string) bool {
 	text, whole := bytes.CutSuffix(l.buf, []byte("\n"))
 	return whole && bytes.HasPrefix(text[bytes.LastIndexByte(text, '\n')+1:], []byte(prefix))
 }
 
-// VerifySnapshot has the server open a backup and check it, which changes nothing.
-// It needs update and sudo on sys/storage/raft/snapshot-verify. If body is an
-// io.Seeker, other nodes are asked when one does not serve. Error: with the code
-// wire.BadSnapshot for one that is damaged or of another cluster.
+// VerifySnapshot has the server decrypt and check a backup without restoring it. It requires update
+// and sudo on sys/storage/raft/snapshot-verify. The call can fail over to other nodes only if body
+// is an io.Seeker. A backup that is damaged or belongs to another cluster fails with the code
+// [wire.BadSnapshot].
 func (r Raft) VerifySnapshot(ctx context.Context, body io.Reader) (wire.SnapshotReport, error) {
 	var env wire.Envelope[*wire.SnapshotReport]
 	cl := call{method: http.MethodPost, path: raftPath + "snapshot-verify"}
@@ -99,26 +99,27 @@ func (r Raft) VerifySnapshot(ctx context.Context, body io.Reader) (wire.Snapshot
 	}
 	r.c.warnAll(env.Warnings)
 	if env.Data == nil {
-		return wire.SnapshotReport{}, cl.badAnswer("no data in it")
+		return wire.SnapshotReport{}, cl.badResponse("missing data")
 	}
 	return *env.Data, nil
 }
 
-// RestoreOptions says how a backup is restored.
+// RestoreOptions configures [Raft.Restore].
 type RestoreOptions struct {
-	DryRun bool // say what would change, and change nothing
-	Force  bool // also if the backup is older than an earlier restore
+	DryRun bool // report the changes without making them
+	Force  bool // allow a backup that predates an earlier restore
 }
 
-// Restore restores a backup of this cluster into it: what is missing comes back and
-// definitions are as they were, but nothing comes back that was destroyed or revoked
-// since, and credentials made since are revoked, save the caller's. It needs update and
-// sudo on sys/storage/raft/snapshot, or snapshot-force. If body is an io.Seeker, other
-// nodes are asked when one does not serve. As long as the server has not got the body
-// to its end nothing changes, and the error says so. Error: with the code
-// wire.BadSnapshot for a backup that cannot be restored here.
+// Restore restores one of this cluster's own backups. Missing records are recreated and definitions
+// are reverted, but anything destroyed or revoked since the backup stays that way. Credentials
+// created since the backup are revoked, except the caller's. It requires update and sudo on
+// sys/storage/raft/snapshot, or on snapshot-force.
+//
+// The call can fail over to other nodes only if body is an io.Seeker. Nothing changes until the
+// server has received the whole body, so an earlier failure does not match [ErrOutcomeUnknown]. A
+// backup that cannot be restored here fails with the code [wire.BadSnapshot].
 func (r Raft) Restore(ctx context.Context, body io.Reader, o RestoreOptions) (wire.SnapshotRestore, error) {
-	cl := call{method: http.MethodPost, path: raftPath + "snapshot", effect: !o.DryRun}
+	cl := call{method: http.MethodPost, path: raftPath + "snapshot", mutates: !o.DryRun}
 	if o.Force {
 		cl.path += "-force"
 	}
@@ -131,58 +132,57 @@ func (r Raft) Restore(ctx context.Context, body io.Reader, o RestoreOptions) (wi
 	}
 	r.c.warnAll(env.Warnings)
 	if env.Data == nil {
-		return wire.SnapshotRestore{}, cl.badAnswer("no data in it")
+		return wire.SnapshotRestore{}, cl.badResponse("missing data")
 	}
 	return *env.Data, nil
 }
 
-// SnapshotStatus says how many restores the cluster has been through, and how far one is
-// prepared that is under way.
+// SnapshotStatus returns the number of completed restores and the progress of any current one.
 func (r Raft) SnapshotStatus(ctx context.Context) (wire.SnapshotStatus, error) {
 	return fetch[wire.SnapshotStatus](ctx, r.c, call{method: http.MethodGet, path: raftPath + "snapshot-status"})
 }
 
-// upload sends a body of any length and decodes the answer.
+// upload streams a request body and decodes the response.
 func (c *Client) upload(ctx context.Context, cl call, body io.Reader, out any) error {
-	resp, err := c.open(ctx, cl, body)
+	resp, err := c.openStream(ctx, cl, body)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = resp.Body.Close() }()
-	content, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	content, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes))
 	if err != nil {
-		return &NetworkError{Method: cl.method, Path: cl.path, Address: "the server", Err: withoutURL(err), mayHaveHappened: cl.effect}
+		return &NetworkError{Method: cl.method, Path: cl.path, Address: "the server", Err: withoutURL(err), mayHaveHappened: cl.mutates}
 	}
-	return cl.decode(&answer{status: resp.StatusCode, body: content}, out)
+	return cl.decode(&response{status: resp.StatusCode, body: content}, out)
 }
 
-// open makes a call whose body or answer is a stream, and returns the answer as soon
-// as it begins, if it is a success. Each address is asked once, the next one only
-// when the one before refused as a node that does not serve, or was not there.
-func (c *Client) open(ctx context.Context, cl call, body io.Reader) (*http.Response, error) {
+// openStream makes a call with a streamed request or response body, and returns a successful
+// response as soon as its headers arrive. It tries each address at most once, moving on only if a
+// node is unreachable or not serving.
+func (c *Client) openStream(ctx context.Context, cl call, body io.Reader) (*http.Response, error) {
 	token, err := c.tokenFor(ctx, cl)
 	if err != nil {
 		return nil, err
 	}
-	seeker, again := body.(io.Seeker)
-	again = again || body == nil
-	asked := make([]bool, len(c.nodes.all))
-	once := cl.idempotencyKey(ctx)
-	for at := c.nodes.pick(asked, cl.effect, true); ; {
-		asked[at] = true
+	seeker, replayable := body.(io.Seeker)
+	replayable = replayable || body == nil
+	tried := make([]bool, len(c.nodes.all))
+	idemKey := cl.idempotencyKey(ctx)
+	for at := c.nodes.pick(tried, cl.mutates, true); ; {
+		tried[at] = true
 		base := c.nodes.all[at].base
 		sent := &sentBody{r: body}
-		resp, reached, err := c.openAt(ctx, cl, base, token, once, sent)
+		resp, reached, err := c.openStreamAt(ctx, cl, base, token, idemKey, sent)
 		if err == nil {
-			c.nodes.good(at)
+			c.nodes.markHealthy(at)
 			return resp, nil
 		}
-		answered := (*Error)(nil)
-		if !errors.As(err, &answered) {
-			err = &NetworkError{Method: cl.method, Path: cl.path, Address: base.String(), Err: err, mayHaveHappened: cl.effect && reached && sent.all.Load()}
+		serverErr := (*Error)(nil)
+		if !errors.As(err, &serverErr) {
+			err = &NetworkError{Method: cl.method, Path: cl.path, Address: base.String(), Err: err, mayHaveHappened: cl.mutates && reached && sent.all.Load()}
 		}
-		elsewhere := answered != nil && (answered.Code.NothingHappened() || answered.Code == wire.Sealed) || answered == nil && !reached
-		if at = c.nodes.pick(asked, cl.effect, false); at < 0 || !again || !elsewhere || ctx.Err() != nil {
+		tryNext := serverErr != nil && (serverErr.Code.NothingHappened() || serverErr.Code == wire.Sealed) || serverErr == nil && !reached
+		if at = c.nodes.pick(tried, cl.mutates, false); at < 0 || !replayable || !tryNext || ctx.Err() != nil {
 			return nil, err
 		}
 		if seeker != nil {
@@ -193,10 +193,9 @@ func (c *Client) open(ctx context.Context, cl call, body io.Reader) (*http.Respo
 	}
 }
 
-// sentBody is a body that knows whether it was sent to its end: before that no server
-// acts on it.
+// sentBody tracks whether a request body was sent in full. The server never acts on a partial one.
 type sentBody struct {
-	r   io.Reader // nil for none
+	r   io.Reader // nil if there is no body
 	all atomic.Bool
 }
 
@@ -208,14 +207,14 @@ func (b *sentBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (c *Client) openAt(ctx context.Context, cl call, base *url.URL, token Secret, once string, sent *sentBody) (*http.Response, bool, error) {
+func (c *Client) openStreamAt(ctx context.Context, cl call, base *url.URL, token Secret, idemKey string, sent *sentBody) (*http.Response, bool, error) {
 	var connected atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
 	target := *base
 	target.Path, target.RawQuery = "/v1/"+cl.path, cl.query.Encode()
 	var body io.Reader
 	if sent.r != nil {
-		body = io.NopCloser(sent) // it is the caller's to close
+		body = io.NopCloser(sent) // the caller closes its own reader
 	}
 	req, err := http.NewRequestWithContext(ctx, cl.method, target.String(), body)
 	if err != nil {
@@ -224,12 +223,12 @@ func (c *Client) openAt(ctx context.Context, cl call, base *url.URL, token Secre
 	req.Header.Set("User-Agent", "signet-client")
 	req.Header.Set(wire.HeaderRequest, "true")
 	req.Header.Set(wire.HeaderToken, token.Reveal())
-	if once != "" {
-		req.Header.Set(wire.HeaderIdempotencyKey, once)
+	if idemKey != "" {
+		req.Header.Set(wire.HeaderIdempotencyKey, idemKey)
 	}
 	if body != nil {
 		req.Header.Set("Content-Type", "application/gzip")
-		req.Header.Set("Expect", "100-continue") // a refusal comes before the body goes
+		req.Header.Set("Expect", "100-continue") // lets the server reject the request before the upload
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {
@@ -246,16 +245,16 @@ func (c *Client) openAt(ctx context.Context, cl call, base *url.URL, token Secre
 	if resp.StatusCode < 400 {
 		return nil, true, fmt.Errorf("%w: a redirect (status %d), which is never followed", ErrBadAnswer, resp.StatusCode)
 	}
-	return nil, true, cl.judge(&answer{status: resp.StatusCode, retryAfter: retryAfter(resp.Header, time.Now()), body: content})
+	return nil, true, cl.responseError(&response{status: resp.StatusCode, retryAfter: retryAfter(resp.Header, time.Now()), body: content})
 }
 
-// kept remembers that w failed, to tell it from the network.
-type kept struct {
+// errWriter records errors from w, to distinguish them from network errors.
+type errWriter struct {
 	w   io.Writer
 	err error
 }
 
-func (k *kept) Write(p []byte) (int, error) {
+func (k *errWriter) Write(p []byte) (int, error) {
 	n, err := k.w.Write(p)
 	if err != nil {
 		k.err = err
@@ -263,8 +262,8 @@ func (k *kept) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// checkSnapshot reads a snapshot to its end and compares its files with the
-// checksums in it. That they are the cluster's own only the cluster can say.
+// checkSnapshot reads a whole snapshot and verifies its files against its checksums. This detects
+// corruption; only the cluster can verify authenticity.
 func checkSnapshot(r io.Reader) error {
 	z, err := gzip.NewReader(r)
 	if err != nil {
@@ -300,11 +299,11 @@ func checkSnapshot(r io.Reader) error {
 	if _, err := io.Copy(io.Discard, z); err != nil {
 		return err
 	}
-	if _, err := io.Copy(io.Discard, r); err != nil { // the end of the answer says that it is whole
+	if _, err := io.Copy(io.Discard, r); err != nil { // read to EOF to detect a truncated response
 		return err
 	}
 	if !sealed || !bytes.Equal(listed, []byte(sums.String())) {
-		return errors.New("its files are not those of its checksums")
+		return errors.New("its files do not match its checksums")
 	}
 	return nil
 }

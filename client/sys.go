@@ -9,26 +9,26 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Sys has the calls of sys/: the state of the node, init and unseal, mounts. What is
-// about one node (Init, InitStatus, SealStatus, Unseal, ResetUnseal, VerifyShare,
-// Seal, Health, Leader, Metrics) is asked of the first address of the configuration alone.
+// Sys provides the endpoints under sys/, such as node status, init, unseal and mounts.
+// Node-specific calls (Init, InitStatus, SealStatus, Unseal, ResetUnseal, VerifyShare, Seal,
+// Health, Leader, Metrics) go only to the first configured address.
 type Sys struct{ c *Client }
 
-// Sys returns the calls of sys/.
+// Sys returns the API for sys/.
 func (c *Client) Sys() Sys { return Sys{c} }
 
-// InitStatus reports whether the server is initialized. No token.
+// InitStatus reports whether the server is initialized. It needs no token.
 func (s Sys) InitStatus(ctx context.Context) (bool, error) {
 	var out wire.InitStatus
-	err := s.c.do(ctx, call{method: http.MethodGet, path: "sys/init", open: true, here: true}, &out)
+	err := s.c.do(ctx, call{method: http.MethodGet, path: "sys/init", noToken: true, pinned: true}, &out)
 	return out.Initialized, err
 }
 
-// Init initializes the server once and returns shares and root token, which
-// nobody can ask for again. No token. After [ErrOutcomeUnknown] the server may
-// be initialized with secrets that nobody has: wipe it and begin again.
+// Init initializes the server and returns the shares and root token, which cannot be retrieved
+// again. It needs no token. After [ErrOutcomeUnknown], the server may be initialized with secrets
+// that were lost: wipe it and start over.
 func (s Sys) Init(ctx context.Context, shares, threshold int) (*wire.InitResponse, error) {
-	cl := call{method: http.MethodPut, path: "sys/init", open: true, here: true, effect: true, body: wire.InitRequest{
+	cl := call{method: http.MethodPut, path: "sys/init", noToken: true, pinned: true, mutates: true, body: wire.InitRequest{
 		SecretShares: wire.IntOf(shares), SecretThreshold: wire.IntOf(threshold),
 	}}
 	out := new(wire.InitResponse)
@@ -36,28 +36,28 @@ func (s Sys) Init(ctx context.Context, shares, threshold int) (*wire.InitRespons
 		return nil, err
 	}
 	if len(out.Keys) != shares || out.RootToken.Reveal() == "" {
-		return nil, cl.badAnswer("shares or root token are missing")
+		return nil, cl.badResponse("shares or root token are missing")
 	}
 	return out, nil
 }
 
-// SealStatus returns the state of the seal. No token.
+// SealStatus returns the node's seal status. It needs no token.
 func (s Sys) SealStatus(ctx context.Context) (wire.SealStatus, error) {
-	return s.sealStatus(ctx, call{method: http.MethodGet, path: "sys/seal-status", open: true, here: true})
+	return s.sealStatus(ctx, call{method: http.MethodGet, path: "sys/seal-status", noToken: true, pinned: true})
 }
 
-// Unseal gives one share, as hex or base64, and returns the progress. No token.
-// A bad share is an [*Error] with one of the share_ codes and does not count.
+// Unseal submits one share, in hex or base64, and returns the progress. It needs no token. A bad
+// share is not counted and returns an [*Error] with one of the share_ codes.
 func (s Sys) Unseal(ctx context.Context, share Secret) (wire.SealStatus, error) {
 	return s.sealStatus(ctx, call{
-		method: http.MethodPut, path: "sys/unseal", open: true, here: true, effect: true, body: wire.UnsealRequest{Key: share},
+		method: http.MethodPut, path: "sys/unseal", noToken: true, pinned: true, mutates: true, body: wire.UnsealRequest{Key: share},
 	})
 }
 
-// ResetUnseal drops the shares given so far. No token.
+// ResetUnseal discards the shares submitted so far. It needs no token.
 func (s Sys) ResetUnseal(ctx context.Context) (wire.SealStatus, error) {
 	return s.sealStatus(ctx, call{
-		method: http.MethodPut, path: "sys/unseal", open: true, here: true, effect: true, body: wire.UnsealRequest{Reset: wire.BoolOf(true)},
+		method: http.MethodPut, path: "sys/unseal", noToken: true, pinned: true, mutates: true, body: wire.UnsealRequest{Reset: wire.BoolOf(true)},
 	})
 }
 
@@ -65,33 +65,32 @@ func (s Sys) sealStatus(ctx context.Context, cl call) (wire.SealStatus, error) {
 	var out wire.SealStatus
 	err := s.c.do(ctx, cl, &out)
 	if err == nil && out.Type == "" {
-		err = cl.badAnswer("no seal status in it")
+		err = cl.badResponse("missing seal status")
 	}
 	return out, err
 }
 
-// VerifyShare checks a share without using it. No token.
+// VerifyShare checks a share without using it. It needs no token.
 func (s Sys) VerifyShare(ctx context.Context, share Secret) (wire.VerifyShareData, error) {
 	return fetch[wire.VerifyShareData](ctx, s.c, call{
-		method: http.MethodPut, path: "sys/verify-share", open: true, here: true, body: wire.VerifyShareRequest{Key: share},
+		method: http.MethodPut, path: "sys/verify-share", noToken: true, pinned: true, body: wire.VerifyShareRequest{Key: share},
 	})
 }
 
 // Seal drops the keys from the server's memory.
 func (s Sys) Seal(ctx context.Context) error {
-	return s.c.run(ctx, call{method: http.MethodPut, path: "sys/seal", here: true, effect: true, unkeyed: true})
+	return s.c.run(ctx, call{method: http.MethodPut, path: "sys/seal", pinned: true, mutates: true, unkeyed: true})
 }
 
-// Health returns what the node says of itself, sealed and standby nodes too.
-// No token. An unhealthy answer is no error.
+// Health returns the node's health, even if it is sealed or a standby. It needs no token. An
+// unhealthy status is not an error.
 func (s Sys) Health(ctx context.Context) (wire.Health, error) {
 	var out wire.Health
-	err := s.c.do(ctx, call{method: http.MethodGet, path: "sys/health", open: true, here: true, accept: isHealth}, &out)
+	err := s.c.do(ctx, call{method: http.MethodGet, path: "sys/health", noToken: true, pinned: true, accept: isHealth}, &out)
 	return out, err
 }
 
-// isHealth tells a health answer from the error that a proxy gives with the
-// same status.
+// isHealth distinguishes a health response from a proxy error with the same status.
 func isHealth(status int, body []byte) bool {
 	switch status {
 	case http.StatusTooManyRequests, http.StatusNotImplemented, http.StatusServiceUnavailable:
@@ -103,21 +102,21 @@ func isHealth(status int, body []byte) bool {
 	return false
 }
 
-// Leader returns who leads, as the node knows it. No token.
+// Leader returns the current leader as known to the node. It needs no token.
 func (s Sys) Leader(ctx context.Context) (wire.Leader, error) {
 	var out wire.Leader
-	err := s.c.do(ctx, call{method: http.MethodGet, path: "sys/leader", open: true, here: true}, &out)
+	err := s.c.do(ctx, call{method: http.MethodGet, path: "sys/leader", noToken: true, pinned: true}, &out)
 	return out, err
 }
 
-// Mounts returns path → mount; paths end with "/".
+// Mounts returns the mounts by path. Paths end with "/".
 func (s Sys) Mounts(ctx context.Context) (wire.Mounts, error) {
 	return fetch[wire.Mounts](ctx, s.c, call{method: http.MethodGet, path: "sys/mounts"})
 }
 
 // Metrics returns the metrics in the text format of Prometheus.
 func (s Sys) Metrics(ctx context.Context) ([]byte, error) {
-	got, err := s.c.send(ctx, call{method: http.MethodGet, path: "sys/metrics", here: true})
+	got, err := s.c.send(ctx, call{method: http.MethodGet, path: "sys/metrics", pinned: true})
 	if err != nil {
 		return nil, err
 	}

@@ -8,23 +8,23 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Token has the calls of auth/token/.
+// Token provides the endpoints under auth/token/.
 type Token struct{ c *Client }
 
-// Token returns the calls of auth/token/.
+// Token returns the API for auth/token/.
 func (c *Client) Token() Token { return Token{c} }
 
-// Create returns a new token, a child of the one in use.
+// Create creates a child of the client's token.
 func (t Token) Create(ctx context.Context, req wire.TokenCreateRequest) (*wire.Auth, error) {
 	return t.auth(ctx, "auth/token/create", http.MethodPost, req)
 }
 
-// CreateOrphan returns a new token that no revocation of a parent reaches.
+// CreateOrphan creates a token without a parent, so revoking the caller's token does not affect it.
 func (t Token) CreateOrphan(ctx context.Context, req wire.TokenCreateRequest) (*wire.Auth, error) {
 	return t.auth(ctx, "auth/token/create-orphan", http.MethodPost, req)
 }
 
-// CreateWithRole returns a new token as a role has it.
+// CreateWithRole creates a token with the settings of a token role.
 func (t Token) CreateWithRole(ctx context.Context, role string, req wire.TokenCreateRequest) (*wire.Auth, error) {
 	path, err := join("auth/token/create", role)
 	if err != nil {
@@ -33,12 +33,12 @@ func (t Token) CreateWithRole(ctx context.Context, role string, req wire.TokenCr
 	return t.auth(ctx, path, http.MethodPost, req)
 }
 
-// Accessors returns the accessor of every token there is. It needs sudo.
+// Accessors returns the accessors of all tokens. It requires sudo.
 func (t Token) Accessors(ctx context.Context) ([]string, error) {
 	return list(ctx, t.c, "auth/token/accessors")
 }
 
-// LookupSelf describes the token in use.
+// LookupSelf describes the client's token.
 func (t Token) LookupSelf(ctx context.Context) (wire.TokenData, error) {
 	return fetch[wire.TokenData](ctx, t.c, call{method: http.MethodGet, path: "auth/token/lookup-self"})
 }
@@ -50,77 +50,76 @@ func (t Token) Lookup(ctx context.Context, token Secret) (wire.TokenData, error)
 	})
 }
 
-// LookupAccessor describes the token that accessor stands for.
+// LookupAccessor describes the token with the given accessor.
 func (t Token) LookupAccessor(ctx context.Context, accessor string) (wire.TokenData, error) {
 	return fetch[wire.TokenData](ctx, t.c, call{
 		method: http.MethodPost, path: "auth/token/lookup-accessor", body: wire.AccessorRequest{Accessor: accessor},
 	})
 }
 
-// RenewSelf prolongs the token in use; increment 0 asks for its first ttl again.
+// RenewSelf renews the client's token. An increment of 0 requests its original TTL.
 func (t Token) RenewSelf(ctx context.Context, increment time.Duration) (*wire.Auth, error) {
 	return t.auth(ctx, "auth/token/renew-self", http.MethodPut, wire.RenewRequest{Increment: wire.DurationOf(increment)})
 }
 
-// Renew prolongs a token.
+// Renew extends a token's lifetime.
 func (t Token) Renew(ctx context.Context, token Secret, increment time.Duration) (*wire.Auth, error) {
 	return t.auth(ctx, "auth/token/renew", http.MethodPut, wire.RenewRequest{Token: token, Increment: wire.DurationOf(increment)})
 }
 
-// RenewAccessor prolongs the token that accessor stands for.
+// RenewAccessor renews the token with the given accessor.
 func (t Token) RenewAccessor(ctx context.Context, accessor string, increment time.Duration) (*wire.Auth, error) {
 	return t.auth(ctx, "auth/token/renew-accessor", http.MethodPost,
 		wire.RenewRequest{Accessor: accessor, Increment: wire.DurationOf(increment)})
 }
 
-// RevokeSelf revokes the token in use and its children.
+// RevokeSelf revokes the client's token and its children.
 func (t Token) RevokeSelf(ctx context.Context) error {
-	err := t.c.run(ctx, call{method: http.MethodPut, path: "auth/token/revoke-self", effect: true})
+	err := t.c.run(ctx, call{method: http.MethodPut, path: "auth/token/revoke-self", mutates: true})
 	if refused, ok := err.(*Error); ok && refused.Code == wire.InvalidToken && refused.mayHaveHappened {
-		return nil // an attempt whose answer was lost has revoked it
+		return nil // an earlier attempt revoked it, but the response was lost
 	}
 	return err
 }
 
-// Revoke revokes a token and its children. No request begun after the return
-// succeeds with any of them.
+// Revoke revokes a token and its children. Once it returns, every new request with them fails.
 func (t Token) Revoke(ctx context.Context, token Secret) error {
 	return t.c.run(ctx, call{
-		method: http.MethodPut, path: "auth/token/revoke", effect: true, body: wire.TokenRequest{Token: token},
+		method: http.MethodPut, path: "auth/token/revoke", mutates: true, body: wire.TokenRequest{Token: token},
 	})
 }
 
 // RevokeAccessor is Revoke by accessor.
 func (t Token) RevokeAccessor(ctx context.Context, accessor string) error {
 	return t.c.run(ctx, call{
-		method: http.MethodPost, path: "auth/token/revoke-accessor", effect: true, body: wire.AccessorRequest{Accessor: accessor},
+		method: http.MethodPost, path: "auth/token/revoke-accessor", mutates: true, body: wire.AccessorRequest{Accessor: accessor},
 	})
 }
 
 // RevokeOrphan revokes a token and leaves its children, as orphans.
 func (t Token) RevokeOrphan(ctx context.Context, token Secret) error {
 	return t.c.run(ctx, call{
-		method: http.MethodPut, path: "auth/token/revoke-orphan", effect: true, body: wire.TokenRequest{Token: token},
+		method: http.MethodPut, path: "auth/token/revoke-orphan", mutates: true, body: wire.TokenRequest{Token: token},
 	})
 }
 
 func (t Token) auth(ctx context.Context, path, method string, body any) (*wire.Auth, error) {
-	cl := call{method: method, path: path, effect: true, body: body}
+	cl := call{method: method, path: path, mutates: true, body: body}
 	var env wire.Envelope[*struct{}]
 	if err := t.c.do(ctx, cl, &env); err != nil {
 		return nil, err
 	}
 	t.c.warnAll(env.Warnings)
-	// A renewal by accessor shows no token, so only the accessor is sure to be there.
+	// Renewing by accessor does not return the token, so only the accessor is always present.
 	if env.Auth == nil || env.Auth.Accessor == "" {
-		return nil, cl.badAnswer("no token in it")
+		return nil, cl.badResponse("missing token")
 	}
 	return env.Auth, nil
 }
 
-// list returns the names of a LIST; a list of nothing is empty and no error.
+// list returns the names from a LIST request. An empty list is not an error.
 func list(ctx context.Context, c *Client, path string) ([]string, error) {
-	out, err := fetch[wire.Keys](ctx, c, call{method: http.MethodGet, path: path, query: listing()})
+	out, err := fetch[wire.Keys](ctx, c, call{method: http.MethodGet, path: path, query: listQuery()})
 	if refused, ok := err.(*Error); ok && refused.Code == wire.NotFound {
 		return nil, nil
 	}

@@ -13,6 +13,7 @@ import (
 )
 
 func TestTokenFileIsRefused(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	file := func(name, content string, mode os.FileMode) string {
 		path := filepath.Join(dir, name)

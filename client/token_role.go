@@ -9,13 +9,13 @@ import (
 
 const rolePath = "auth/token/roles"
 
-// WriteRole makes a token role, or changes what is set in req of one.
+// WriteRole creates a token role, or updates an existing one with the fields set in req.
 func (t Token) WriteRole(ctx context.Context, name string, req wire.TokenRoleRequest) error {
 	path, err := join(rolePath, name)
 	if err != nil {
 		return err
 	}
-	return t.c.run(ctx, call{method: http.MethodPost, path: path, effect: true, body: req})
+	return t.c.run(ctx, call{method: http.MethodPost, path: path, mutates: true, body: req})
 }
 
 // ReadRole describes a token role, or returns an error that matches [ErrNotFound].
@@ -30,11 +30,11 @@ func (t Token) ReadRole(ctx context.Context, name string) (wire.TokenRoleData, e
 // ListRoles returns the names of all token roles, sorted.
 func (t Token) ListRoles(ctx context.Context) ([]string, error) { return list(ctx, t.c, rolePath) }
 
-// DeleteRole removes a token role. Tokens made through it stay.
+// DeleteRole removes a token role. Tokens created with it stay valid.
 func (t Token) DeleteRole(ctx context.Context, name string) error {
 	path, err := join(rolePath, name)
 	if err != nil {
 		return err
 	}
-	return t.c.run(ctx, call{method: http.MethodDelete, path: path, effect: true})
+	return t.c.run(ctx, call{method: http.MethodDelete, path: path, mutates: true})
 }

@@ -17,7 +17,7 @@ import (
 // TokenFileName is the file in the home directory that `signet login` writes.
 const TokenFileName = ".signet-token"
 
-// Errors of token sources and of [WriteTokenFile].
+// Errors returned by token sources and [WriteTokenFile].
 var (
 	ErrNoToken   = errors.New("no token: set SIGNET_TOKEN or log in")
 	ErrTokenFile = errors.New("the token file cannot be used")
@@ -37,8 +37,8 @@ func StaticToken(token Secret) TokenSource {
 	}
 }
 
-// EnvironmentToken yields SIGNET_TOKEN or else what the file of [TokenFilePath]
-// holds, looked up anew for every call.
+// EnvironmentToken reads the token from SIGNET_TOKEN or, if that is unset, from the file at
+// [TokenFilePath]. It looks the token up again for every call.
 func EnvironmentToken() TokenSource {
 	return func(ctx context.Context) (Secret, error) {
 		if text := savedtext.Secret(os.Getenv("SIGNET_TOKEN")); text != "" {
@@ -52,14 +52,12 @@ func EnvironmentToken() TokenSource {
 	}
 }
 
-// FileToken yields the content of the file at path, which must be a regular
-// file that nobody but its owner may read or write (0600 or less; Windows has no such
-// modes). It returns
-// [ErrNoToken] if there is no such file and [ErrTokenFile] otherwise.
+// FileToken reads the token from path, which must be a regular file accessible only to its owner
+// (mode 0600 or stricter; not checked on Windows). The source returns [ErrNoToken] if the file does
+// not exist and [ErrTokenFile] for other failures.
 func FileToken(path string) TokenSource {
 	return func(context.Context) (Secret, error) {
-		// Open first and look at what was opened: a check of the path could be
-		// about another file than the one read.
+		// Check the open file rather than the path, which could be swapped between check and read.
 		f, err := os.OpenFile(path, os.O_RDONLY|openFlags, 0)
 		if errors.Is(err, fs.ErrNotExist) {
 			return Secret{}, ErrNoToken
@@ -73,7 +71,7 @@ func FileToken(path string) TokenSource {
 			return Secret{}, fmt.Errorf("%w: %w", ErrTokenFile, err)
 		}
 		if !info.Mode().IsRegular() {
-			return Secret{}, fmt.Errorf("%w: %s is no regular file", ErrTokenFile, path)
+			return Secret{}, fmt.Errorf("%w: %s is not a regular file", ErrTokenFile, path)
 		}
 		if perm := info.Mode().Perm(); perm&othersModes != 0 {
 			return Secret{}, fmt.Errorf("%w: %s has mode %04o, others could read it: chmod 600 it, and revoke the token if they could have", ErrTokenFile, path, perm)
@@ -102,21 +100,20 @@ func TokenFilePath() (string, error) {
 	return filepath.Join(home, TokenFileName), nil
 }
 
-// WriteTokenFile writes token to path with mode 0600, in one step: a reader
-// sees the old file or the new one. It returns [ErrTokenFile].
+// WriteTokenFile atomically writes token to path with mode 0600. Its errors match [ErrTokenFile].
 func WriteTokenFile(path string, token Secret) (err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("%w: %w", ErrTokenFile, err)
 		}
 	}()
-	// CreateTemp makes the file 0600 and exclusively, so nothing is ever
-	// readable by others and no planted file or link is written through.
+	// CreateTemp uses mode 0600 and O_EXCL, so other users can never read the token and it is never
+	// written through a planted file or link.
 	f, err := os.CreateTemp(filepath.Dir(path), TokenFileName+"-*")
 	if err != nil {
 		return err
 	}
-	defer func() { _ = os.Remove(f.Name()) }() // fails once renamed, as it should
+	defer func() { _ = os.Remove(f.Name()) }() // fails harmlessly after the rename
 	_, err = io.WriteString(f, token.Reveal()+"\n")
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
@@ -129,8 +126,8 @@ const maxToken = 4096
 
 var errBadToken = errors.New("a token is one line of printable characters")
 
-// checkToken keeps a token that could not be a header value (a pasted line
-// break, a binary file) from reaching net/http, whose error would repeat it.
+// checkToken rejects a token that is not a valid header value (a pasted line break, a binary file).
+// Otherwise net/http would include it in an error message.
 func checkToken(text string) (Secret, error) {
 	if text == "" {
 		return Secret{}, ErrNoToken

@@ -11,13 +11,13 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Transit has the calls of one transit mount.
+// Transit provides the endpoints of one transit mount.
 type Transit struct {
 	c     *Client
 	mount string
 }
 
-// Transit returns the calls of a mount; "" means "transit".
+// Transit returns the API for a transit mount. An empty mount means "transit".
 func (c *Client) Transit(mount string) Transit {
 	if mount = strings.Trim(mount, "/"); mount == "" {
 		mount = "transit"
@@ -25,17 +25,16 @@ func (c *Client) Transit(mount string) Transit {
 	return Transit{c, mount}
 }
 
-// CreateKey makes a key. If it existed already, nothing changed, and what was
-// there is returned with a warning to the Warn function of the configuration.
+// CreateKey creates a key. If the key already exists, it is returned unchanged and [Config.Warn]
+// receives a warning.
 func (t Transit) CreateKey(ctx context.Context, name string, req wire.KeyCreateRequest) (wire.KeyData, error) {
 	return t.writeKey(ctx, req, name)
 }
 
-// ReadKey describes a key with all its versions, or returns an error that matches
-// [ErrNotFound]. Of a key with more than 100 it has the newest 100; see
-// [Transit.ReadKeyVersions].
+// ReadKey describes a key and its newest 100 versions, or returns an error that matches
+// [ErrNotFound]. Use [Transit.ReadKeyVersions] for older versions.
 func (t Transit) ReadKey(ctx context.Context, name string) (wire.KeyData, error) {
-	return t.ReadKeyNewest(ctx, name, 100) // without a number the answer has those in use alone
+	return t.ReadKeyNewest(ctx, name, 100) // without a limit, the server returns only versions in use
 }
 
 // ListKeys returns the names of all keys, sorted.
@@ -57,58 +56,58 @@ func (t Transit) RotateKey(ctx context.Context, name string) (wire.KeyData, erro
 	return t.writeKey(ctx, struct{}{}, name, "rotate")
 }
 
-// Sign signs Input of req; BatchInput must be nil.
+// Sign signs req.Input. req.BatchInput must be nil.
 func (t Transit) Sign(ctx context.Context, key string, req wire.SignRequest) (wire.SignData, error) {
-	out, err := use[wire.SignData](ctx, t, req, "sign", key)
+	out, err := transitOp[wire.SignData](ctx, t, req, "sign", key)
 	if err == nil && out.Signature == "" {
 		err = t.missing("signature", "sign", key)
 	}
 	return out, err
 }
 
-// SignBatch signs BatchInput of req: one result an item, in order, each with
+// SignBatch signs the items in req.BatchInput. It returns one result per item, in order, each with
 // its own error.
 func (t Transit) SignBatch(ctx context.Context, key string, req wire.SignRequest) ([]wire.SignResult, error) {
 	return batch[wire.SignResult](ctx, t, req, len(req.BatchInput), "sign", key)
 }
 
-// Verify reports whether Signature of req fits Input; BatchInput must be nil. A
+// Verify reports whether req.Signature is valid for req.Input. req.BatchInput must be nil. A
 // malformed signature is an error.
 func (t Transit) Verify(ctx context.Context, key string, req wire.VerifyRequest) (bool, error) {
-	// A pointer, because a verdict that is missing is none, and false is one.
+	// A pointer distinguishes a missing field from false.
 	type verdict struct {
 		Valid *bool `json:"valid"`
 	}
-	out, err := use[verdict](ctx, t, req, "verify", key)
+	out, err := transitOp[verdict](ctx, t, req, "verify", key)
 	if err == nil && out.Valid == nil {
 		err = t.missing("verdict", "verify", key)
 	}
 	return err == nil && *out.Valid, err
 }
 
-// VerifyBatch verifies BatchInput of req.
+// VerifyBatch verifies the items in req.BatchInput.
 func (t Transit) VerifyBatch(ctx context.Context, key string, req wire.VerifyRequest) ([]wire.VerifyResult, error) {
 	return batch[wire.VerifyResult](ctx, t, req, len(req.BatchInput), "verify", key)
 }
 
-// Encrypt encrypts Plaintext of req; BatchInput must be nil.
+// Encrypt encrypts req.Plaintext. req.BatchInput must be nil.
 func (t Transit) Encrypt(ctx context.Context, key string, req wire.EncryptRequest) (wire.EncryptData, error) {
-	out, err := use[wire.EncryptData](ctx, t, req, "encrypt", key)
+	out, err := transitOp[wire.EncryptData](ctx, t, req, "encrypt", key)
 	if err == nil && out.Ciphertext == "" {
 		err = t.missing("ciphertext", "encrypt", key)
 	}
 	return out, err
 }
 
-// EncryptBatch encrypts BatchInput of req: one result an item, in order, each
+// EncryptBatch encrypts the items in req.BatchInput. It returns one result per item, in order, each
 // with its own error.
 func (t Transit) EncryptBatch(ctx context.Context, key string, req wire.EncryptRequest) ([]wire.EncryptResult, error) {
 	return batch[wire.EncryptResult](ctx, t, req, len(req.BatchInput), "encrypt", key)
 }
 
-// Decrypt returns the plaintext of Ciphertext; BatchInput must be nil.
+// Decrypt decrypts req.Ciphertext. req.BatchInput must be nil.
 func (t Transit) Decrypt(ctx context.Context, key string, req wire.DecryptRequest) ([]byte, error) {
-	out, err := use[wire.DecryptData](ctx, t, req, "decrypt", key)
+	out, err := transitOp[wire.DecryptData](ctx, t, req, "decrypt", key)
 	if err != nil {
 		return nil, err
 	}
@@ -118,52 +117,52 @@ func (t Transit) Decrypt(ctx context.Context, key string, req wire.DecryptReques
 	return out.Plaintext.Value()
 }
 
-// DecryptBatch decrypts BatchInput of req.
+// DecryptBatch decrypts the items in req.BatchInput.
 func (t Transit) DecryptBatch(ctx context.Context, key string, req wire.DecryptRequest) ([]wire.DecryptResult, error) {
 	return batch[wire.DecryptResult](ctx, t, req, len(req.BatchInput), "decrypt", key)
 }
 
-// path checks the mount, which may have several segments, with the rest.
+// path validates and joins the mount, which may have several segments, and names.
 func (t Transit) path(names ...string) (string, error) {
 	return join("", append(strings.Split(t.mount, "/"), names...)...)
 }
 
-// writeKey makes a call below keys/ with lasting effect.
+// writeKey sends a write to an endpoint under keys/.
 func (t Transit) writeKey(ctx context.Context, req any, names ...string) (wire.KeyData, error) {
 	path, err := t.path(append([]string{"keys"}, names...)...)
 	if err != nil {
 		return wire.KeyData{}, err
 	}
-	return t.keyData(ctx, call{method: http.MethodPost, path: path, body: req, effect: true})
+	return t.keyData(ctx, call{method: http.MethodPost, path: path, body: req, mutates: true})
 }
 
 func (t Transit) keyData(ctx context.Context, cl call) (wire.KeyData, error) {
 	out, err := fetch[wire.KeyData](ctx, t.c, cl)
 	if err == nil && out.Name == "" {
-		err = cl.badAnswer("no key in it")
+		err = cl.badResponse("missing key")
 	}
 	return out, err
 }
 
-// use makes a call without lasting effect.
-func use[T any](ctx context.Context, t Transit, req any, names ...string) (T, error) {
+// transitOp calls a transit operation that does not change server state.
+func transitOp[T any](ctx context.Context, t Transit, req any, names ...string) (T, error) {
 	return post[T](ctx, t, call{body: req}, names)
 }
 
 func batch[T any](ctx context.Context, t Transit, req any, items int, names ...string) ([]T, error) {
 	out, err := post[wire.BatchData[T]](ctx, t, call{body: req, accept: isBatch}, names)
 	if err == nil && len(out.BatchResults) != items {
-		return nil, t.missing("result for each item", names...)
+		return nil, t.missing("batch results", names...)
 	}
 	return out.BatchResults, err
 }
 
-// missing is the error of an answer that lacks what it was asked for.
-func (t Transit) missing(what string, names ...string) error {
-	return call{method: http.MethodPost, path: t.mount + "/" + strings.Join(names, "/")}.badAnswer("no " + what + " in it")
+// missing returns the error for a response that lacks a required field.
+func (t Transit) missing(field string, names ...string) error {
+	return call{method: http.MethodPost, path: t.mount + "/" + strings.Join(names, "/")}.badResponse("missing " + field)
 }
 
-// isBatch tells the results of a batch in which an item failed from an error.
+// isBatch distinguishes batch results that include a failed item from an error response.
 func isBatch(_ int, body []byte) bool {
 	var probe struct {
 		Data struct {

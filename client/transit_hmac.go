@@ -6,25 +6,25 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// HMAC makes the HMAC of Input of req with the HMAC key that a key of any type
-// has; BatchInput must be nil.
+// HMAC computes the HMAC of req.Input. Keys of every type have an HMAC key. req.BatchInput must be
+// nil.
 func (t Transit) HMAC(ctx context.Context, key string, req wire.HMACRequest) (string, error) {
-	out, err := use[wire.HMACData](ctx, t, req, "hmac", key)
+	out, err := transitOp[wire.HMACData](ctx, t, req, "hmac", key)
 	if err == nil && out.HMAC == "" {
 		err = t.missing("hmac", "hmac", key)
 	}
 	return out.HMAC, err
 }
 
-// HMACBatch makes the HMACs of BatchInput of req: one result an item, in order,
-// each with its own error.
+// HMACBatch computes an HMAC for each item in req.BatchInput. It returns one result per item, in
+// order, each with its own error.
 func (t Transit) HMACBatch(ctx context.Context, key string, req wire.HMACRequest) ([]wire.HMACResult, error) {
 	return batch[wire.HMACResult](ctx, t, req, len(req.BatchInput), "hmac", key)
 }
 
-// VerifyHMAC reports whether mac, as [Transit.HMAC] returned it, is the HMAC of
-// Input of req. The hash is that of req, and everything else in it counts for
-// nothing. A malformed mac is an error.
+// VerifyHMAC reports whether mac, in the format [Transit.HMAC] returns, is the HMAC of req.Input
+// under the hash algorithm in req. It ignores KeyVersion and BatchInput. A malformed mac is an
+// error.
 func (t Transit) VerifyHMAC(ctx context.Context, key, mac string, req wire.HMACRequest) (bool, error) {
 	return t.Verify(ctx, key, wire.VerifyRequest{
 		SignOptions: wire.SignOptions{HashAlgorithm: req.HashAlgorithm, Algorithm: req.Algorithm},

@@ -9,16 +9,15 @@ import (
 	"unicode/utf8"
 )
 
-// Errors of Decode.
+// Errors returned by Decode.
 var (
-	ErrBinary = errors.New("it is no text, but binary data")
-	ErrUTF16  = errors.New("it is UTF-16 that was cut short")
+	ErrBinary = errors.New("it is binary data, not text")
+	ErrUTF16  = errors.New("it is truncated UTF-16")
 )
 
-// Decode returns a text as UTF-8 without a byte order mark. It reads UTF-8, and UTF-16 in
-// either byte order, which PowerShell writes, also without its mark. A text in another
-// encoding is refused with the place of its first character that is no UTF-8. It may
-// return a part of raw itself.
+// Decode converts raw to UTF-8 without a byte order mark. It accepts UTF-8, and UTF-16 (as written
+// by PowerShell) in either byte order, with or without a mark. For other encodings, the error gives
+// the position of the first invalid character. The result may alias raw.
 func Decode(raw []byte) ([]byte, error) {
 	if order, rest := utf16Order(raw); order != nil {
 		return decode16(rest, order)
@@ -27,15 +26,15 @@ func Decode(raw []byte) ([]byte, error) {
 	if bytes.IndexByte(text, 0) >= 0 {
 		return nil, ErrBinary
 	}
-	if at := invalid(text); at >= 0 {
+	if at := firstInvalidUTF8(text); at >= 0 {
 		line, column := Place(text, at)
 		return nil, fmt.Errorf("line %d, column %d: a character is not in UTF-8: save the file as UTF-8", line, column)
 	}
 	return text, nil
 }
 
-// utf16Order says in which byte order a text is UTF-16, nil if it is none, and returns the
-// text without its mark.
+// utf16Order returns the byte order of raw, or nil if it is not UTF-16, and the text after any byte
+// order mark.
 func utf16Order(raw []byte) (binary.ByteOrder, []byte) {
 	switch {
 	case len(raw) < 2:
@@ -46,7 +45,7 @@ func utf16Order(raw []byte) (binary.ByteOrder, []byte) {
 		return binary.BigEndian, raw[2:]
 	case len(raw) < 4:
 		return nil, raw
-	// Without a mark: ASCII, of which every other byte is 0.
+	// Without a mark, detect ASCII characters in UTF-16, where every other byte is 0.
 	case raw[0] != 0 && raw[1] == 0 && raw[2] != 0 && raw[3] == 0:
 		return binary.LittleEndian, raw
 	case raw[0] == 0 && raw[1] != 0 && raw[2] == 0 && raw[3] != 0:
@@ -75,8 +74,8 @@ func decode16(raw []byte, order binary.ByteOrder) ([]byte, error) {
 	return text, nil
 }
 
-// invalid returns where a text stops being UTF-8, -1 if it is all UTF-8.
-func invalid(text []byte) int {
+// firstInvalidUTF8 returns the offset of the first invalid UTF-8 sequence, or -1 if there is none.
+func firstInvalidUTF8(text []byte) int {
 	if utf8.Valid(text) {
 		return -1
 	}
@@ -90,8 +89,7 @@ func invalid(text []byte) int {
 	return -1
 }
 
-// Place returns line and column of a byte in a text, both from 1. The column counts
-// characters.
+// Place converts a byte offset to a 1-based line and column. Columns count characters.
 func Place(text []byte, at int) (line, column int) {
 	before := text[:min(max(at, 0), len(text))]
 	begins := bytes.LastIndexByte(before, '\n') + 1

@@ -1,7 +1,6 @@
-// Package savedtext reads text the way that people, editors, shells and web pages save it:
-// with a byte order mark, as UTF-16 from PowerShell, indented, in quotes, with a label in
-// front. What it returns is the text of the clean file, or an error that names the cause.
+// Package savedtext normalises text that was saved or pasted through editors, shells and web pages.
+// It handles byte order marks, UTF-16 from PowerShell, indentation, quotes and leading labels, and
+// returns either the clean text or an error that explains the problem.
 //
-// It guesses nothing: a text that could mean two things is left as it is, for its reader
-// to refuse.
+// It never guesses: ambiguous text is returned unchanged, for the caller's parser to reject.
 package savedtext

@@ -7,9 +7,8 @@ import (
 	"strings"
 )
 
-// Home returns the file that a path means to people: "~/x" is x in the home directory, as in
-// a shell, which leaves it alone in quotes, after "=" and in files. A directory that is
-// called "~" goes first.
+// Home expands a leading "~" in path to the home directory, which a shell does not do in quotes,
+// after "=" or inside files. An existing directory named "~" takes precedence.
 func Home(path string) string {
 	rest, ok := strings.CutPrefix(path, "~")
 	if !ok || rest != "" && !os.IsPathSeparator(rest[0]) {
@@ -25,8 +24,7 @@ func Home(path string) string {
 	return filepath.Join(home, rest)
 }
 
-// ReadPEM returns the content of a PEM file, as PEM would have it. Errors: those of
-// os.ReadFile.
+// ReadPEM reads a file and normalises it with [PEM]. It returns only errors from os.ReadFile.
 func ReadPEM(path string) ([]byte, error) {
 	raw, err := os.ReadFile(Home(path))
 	if err != nil {
@@ -34,13 +32,13 @@ func ReadPEM(path string) ([]byte, error) {
 	}
 	text, err := Decode(raw)
 	if err != nil {
-		return raw, nil // its reader says that it is no PEM
+		return raw, nil // the caller's PEM parser will reject it
 	}
 	return PEM(text), nil
 }
 
-// AddKeyPair adds a certificate and its key to config: tls.LoadX509KeyPair for files that
-// ReadPEM reads.
+// AddKeyPair loads a certificate and its key into config. It is like tls.LoadX509KeyPair, but reads
+// the files with [ReadPEM].
 func AddKeyPair(config *tls.Config, certFile, keyFile string) error {
 	cert, err := ReadPEM(certFile)
 	if err != nil {

@@ -2,10 +2,9 @@ package savedtext
 
 import "bytes"
 
-// PEM returns a PEM text whose lines are as RFC 7468 has them. People have such texts
-// indented, out of YAML; in one line with \n in place of the line breaks, out of JSON and
-// environment variables; and in quotes. Any other text comes back as it is, and so does a clean
-// one. It makes no other copy of the text than the one that it returns, which may be a key.
+// PEM restores the RFC 7468 line format of PEM text that is indented (from YAML), has escaped line
+// breaks (from JSON or an environment variable), or is quoted. Clean PEM and other text are
+// returned unchanged. The text may be a private key, so the result is the only copy made.
 func PEM(text []byte) []byte {
 	if !bytes.Contains(text, []byte("-----BEGIN ")) {
 		return text

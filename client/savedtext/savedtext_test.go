@@ -8,7 +8,7 @@ import (
 	"unicode/utf16"
 )
 
-// utf16Of is a text as Windows saves it.
+// utf16Of encodes text as UTF-16, as Windows tools do.
 func utf16Of(text string, order binary.AppendByteOrder, mark bool) []byte {
 	var out []byte
 	if mark {
@@ -21,6 +21,7 @@ func utf16Of(text string, order binary.AppendByteOrder, mark bool) []byte {
 }
 
 func TestDecode(t *testing.T) {
+	t.Parallel()
 	const text = "path \"a\" {}\r\n# Müller, 日本, 🔑\n"
 	for name, raw := range map[string][]byte{
 		"as it is": []byte(text), "with a mark": []byte("\ufeff" + text),
@@ -35,7 +36,7 @@ func TestDecode(t *testing.T) {
 		"a\x00b":               "binary",
 		"\x1f\x8b\x08\x00\x00": "binary",
 		"one\ntwo M\xfcller":   "line 2, column 6: a character is not in UTF-8",
-		"\xff\xfea\x00b":       "cut short",
+		"\xff\xfea\x00b":       "truncated",
 		"\xff\xfe\x00\xd8":     "binary",
 	} {
 		if got, err := Decode([]byte(raw)); err == nil || !strings.Contains(err.Error(), want) {
@@ -50,6 +51,7 @@ func TestDecode(t *testing.T) {
 }
 
 func TestPEM(t *testing.T) {
+	t.Parallel()
 	const clean = "-----BEGIN PRIVATE KEY-----\nMC4CAQAwBQYDK2VwBCIEI\nAAAA\n-----END PRIVATE KEY-----\n"
 	for name, text := range map[string]string{
 		"clean": clean, "CRLF": strings.ReplaceAll(clean, "\n", "\r\n"), "CR": strings.ReplaceAll(clean, "\n", "\r"),
@@ -62,11 +64,12 @@ func TestPEM(t *testing.T) {
 		}
 	}
 	if got := string(PEM([]byte(`a\nb`))); got != `a\nb` {
-		t.Errorf("a text that is no PEM became %q", got)
+		t.Errorf("non-PEM text became %q", got)
 	}
 }
 
 func TestSecret(t *testing.T) {
+	t.Parallel()
 	const share, b64 = "011c0ffee0ddf00d011c0ffee0ddf00d", "ARwP/uDd8A0BHA/+4N3wDQ=="
 	for line, want := range map[string]string{
 		share: share, "  " + share + "\r\n": share, "share 1: " + share: share, "Share 1:\t" + share: share, "Unseal Key 1: " + b64: b64, b64: b64,
@@ -81,6 +84,7 @@ func TestSecret(t *testing.T) {
 }
 
 func TestLabelled(t *testing.T) {
+	t.Parallel()
 	const printed = "share 1: 0a\nshare 2: 0b\n\nroot token: sgt.x\n\nGive each share to another person, who\nkeeps it offline: all of them\n"
 	if got := Labelled(printed, "share"); !slices.Equal(got, []string{"0a", "0b"}) {
 		t.Errorf("shares %q", got)
@@ -104,6 +108,7 @@ func TestLabelled(t *testing.T) {
 }
 
 func TestPlace(t *testing.T) {
+	t.Parallel()
 	text := []byte("äb\ncd")
 	for at, want := range map[int][2]int{0: {1, 1}, 2: {1, 2}, 4: {2, 1}, 5: {2, 2}, 99: {2, 3}, -1: {1, 1}} {
 		if line, column := Place(text, at); line != want[0] || column != want[1] {
@@ -113,26 +118,27 @@ func TestPlace(t *testing.T) {
 }
 
 func TestJSONMistake(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]string{
 		`{"a": 1}`: "", " [1, {}]\n": "", `{"a":1,"a":2}`: "", `"x"`: "",
 		"{\n  \"role\": \"clerk\",\n}\n": "line 3, column 1: the comma before } is one too many",
 		"[1, 2,]":                        "line 1, column 7: the comma before ] is one too many",
 		"{“a”: 1}":                       "line 1, column 2: a curly quote",
 		"{\"a\": “b”}":                   "line 1, column 7: a curly quote",
-		"{'a': 1}":                       "line 1, column 2: texts stand in double quotes",
+		"{'a': 1}":                       "line 1, column 2: strings need double quotes",
 		"{\n# x\n\"a\": 1}":              "line 2, column 1: JSON has no comments",
 		"{\"a\": 1":                      "it ends too early",
 		"{\"a\": \"b":                    "it ends too early",
 		"":                               "it is empty",
 		"{\"a\": \"b\nc\"}":              "line 1, column 9: a quote is missing, or a line break",
 		"{\"a\": True}":                  "line 1, column 7: write true",
-		"{a: 1}":                         "line 1, column 2: names and texts stand in double quotes",
+		"{a: 1}":                         "line 1, column 2: names and strings need double quotes",
 		"{\"a\": 1 \"b\": 2}":            "line 1, column 9: a comma or a colon is missing",
 		"{\"a\" 1}":                      "line 1, column 6: ",
-		"{} {}":                          "line 1, column 4: there is more",
-		"{\"a\": \"b\tc\"}":              "line 1, column 9: a tab in a text",
+		"{} {}":                          "line 1, column 4: unexpected data",
+		"{\"a\": \"b\tc\"}":              "line 1, column 9: a tab in a string",
 		"{\"a\": \"M\xfcller\"}":         "line 1, column 9: a character is not in UTF-8",
-		"{\"a\": canary}":                "line 1, column 7: names and texts",
+		"{\"a\": canary}":                "line 1, column 7: names and strings",
 	} {
 		got := JSONMistake([]byte(text))
 		if (want == "") != (got == "") || !strings.Contains(got, want) || strings.Contains(got, "canary") {
@@ -142,6 +148,7 @@ func TestJSONMistake(t *testing.T) {
 }
 
 func TestJSONRepetition(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]string{
 		`{"a":1,"b":{"a":2}}`:                       "",
 		`[{"a":1},{"a":1}]`:                         "",
@@ -157,6 +164,7 @@ func TestJSONRepetition(t *testing.T) {
 }
 
 func TestJWT(t *testing.T) {
+	t.Parallel()
 	const token = "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJ1In0.c2ln_-"
 	for _, text := range []string{
 		token, " " + token + "\r\n", `"` + token + `"`, "Authorization: Bearer " + token + "\n", "bearer " + token, "token: " + token, "JWT=" + token,
@@ -166,11 +174,11 @@ func TestJWT(t *testing.T) {
 			t.Errorf("%q: %q", text, got)
 		}
 	}
-	// A later line may begin as a token does.
+	// A continuation line may start like a token.
 	if got := JWT(token[:21] + "\n" + token[21:42] + "\n" + token[42:]); got != token {
 		t.Errorf("broken before the payload: %q", got)
 	}
-	// What is no token does not become one.
+	// Malformed input is never turned into a valid token.
 	for _, text := range []string{"", token + "=", token + ".", token + "\x00", token + "é", token + ".a.b.c", "x" + token, token + " " + token, "sgt.abc"} {
 		if got := JWT(text); got != text {
 			t.Errorf("%q became %q", text, got)

@@ -6,27 +6,27 @@ import (
 	"unicode"
 )
 
-// What commands and people write in front of a secret: "share 1: ", "Unseal Key 1: ",
-// "client_token    ", "export SIGNET_TOKEN=". Neither a share nor a token has spaces in it.
+// Prefixes that commonly precede a secret: "share 1: ", "Unseal Key 1: ", "client_token ", "export
+// SIGNET_TOKEN=". Shares and tokens never contain spaces.
 var (
 	label      = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9 _-]*?(?::[ \t]+|\t+|[ \t]{2,})`)
 	assignment = regexp.MustCompile(`^(?:export[ \t]+|set[ \t]+)?(?:SIGNET|VAULT|BAO)_[A-Z_]+=`)
 )
 
-// Secret returns the share or token in a line: without the space around it, the label in
-// front of it, and the quotes that it stands in. A text of several lines stays one. Secrets that
-// people choose, which may have such characters themselves, are not for it.
+// Secret extracts a share or token from line by removing surrounding whitespace, a leading label
+// and enclosing quotes. Multi-line text is only trimmed. Do not use it for user-chosen secrets,
+// which may contain these characters.
 func Secret(line string) string {
-	_, secret := cut(line)
+	_, secret := splitLabel(line)
 	return secret
 }
 
-// jwt is a token in compact form (RFC 7515, RFC 7516); its header begins with {.
+// jwt matches a token in compact form (RFC 7515, RFC 7516) whose decoded header begins with "{".
 var jwt = regexp.MustCompile(`^e[wy][\w-]+(?:\.[\w-]*){2,4}$`)
 
-// JWT returns the JWT in a text: of a header such as "Authorization: Bearer …", of the answer
-// of a token endpoint, or broken into lines. Where there is not exactly one it is Secret: a
-// token that is malformed stays so.
+// JWT extracts a JWT from an "Authorization: Bearer …" header, a token endpoint response or
+// line-wrapped text. Unless it finds exactly one, it falls back to [Secret], so a malformed token
+// stays malformed.
 func JWT(text string) string {
 	parts := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`"',;:{}`, r) })
 	heads, found := 0, []string(nil)
@@ -41,9 +41,9 @@ func JWT(text string) string {
 			found = append(found, part)
 		}
 	}
-	// By chance a later line may begin as a token does; two dots are still one token.
+	// A continuation line may happen to start like a token. Exactly two dots still mean one token.
 	one := heads == 1 || strings.Count(text, ".") == 2
-	if joined := strings.Join(strings.Fields(text), ""); one && broken(text) && jwt.MatchString(joined) {
+	if joined := strings.Join(strings.Fields(text), ""); one && isLineWrapped(text) && jwt.MatchString(joined) {
 		return joined
 	}
 	if len(found) == 1 {
@@ -52,8 +52,8 @@ func JWT(text string) string {
 	return Secret(text)
 }
 
-// broken reports whether a text was broken into lines of one length, the last one aside.
-func broken(text string) bool {
+// isLineWrapped reports whether all lines have the same length, except for a shorter last one.
+func isLineWrapped(text string) bool {
 	lines := strings.Fields(text)
 	for _, line := range lines[:max(len(lines)-1, 0)] {
 		if len(line) != len(lines[0]) || len(lines[len(lines)-1]) > len(line) {
@@ -63,11 +63,10 @@ func broken(text string) bool {
 	return true
 }
 
-// Labelled returns the secrets of a text that has lines whose label ends with what, such as
-// "token" in "root token: …" and "client_token    …"; nil if there is none. So everything that a
-// command printed can stand for the secrets in it. Lines of one word without a label count too,
-// so that none is left out.
-func Labelled(text, what string) []string {
+// Labelled returns the secrets on lines whose label ends with suffix, or nil if there are none. For
+// example, "token" matches "root token: …" and "client_token …". This lets users paste a command's
+// whole output. Unlabelled single-word lines are included, so that no secret is dropped.
+func Labelled(text, suffix string) []string {
 	letters := func(s string) string {
 		return strings.Map(func(r rune) rune {
 			if unicode.IsLetter(r) {
@@ -79,12 +78,12 @@ func Labelled(text, what string) []string {
 	var out []string
 	labelled := false
 	for line := range strings.Lines(text) {
-		name, secret := cut(line)
+		name, secret := splitLabel(line)
 		switch {
 		case secret == "" || strings.ContainsAny(secret, " \t"):
 		case name == "":
 			out = append(out, secret)
-		case strings.HasSuffix(letters(name), letters(what)):
+		case strings.HasSuffix(letters(name), letters(suffix)):
 			out, labelled = append(out, secret), true
 		}
 	}
@@ -94,14 +93,14 @@ func Labelled(text, what string) []string {
 	return out
 }
 
-// cut takes a line apart into its label, "" if it has none, and the secret.
-func cut(line string) (name, secret string) {
+// splitLabel splits a line into its label, which may be empty, and the secret.
+func splitLabel(line string) (name, secret string) {
 	secret = strings.TrimSpace(line)
 	if strings.ContainsAny(secret, "\r\n") {
 		return "", secret
 	}
 	for _, before := range []*regexp.Regexp{assignment, label} {
-		// What is left of a text in base64 after its first "=" is no secret.
+		// Do not mistake trailing base64 padding for the value of an assignment.
 		if at := before.FindString(secret); strings.Trim(secret[len(at):], "= ") != "" {
 			name, secret = at, secret[len(at):]
 			if at != "" {
@@ -112,7 +111,7 @@ func cut(line string) (name, secret string) {
 	return name, strings.TrimSpace(unquoted(secret))
 }
 
-// unquoted takes one pair of quotes off a text that stands in them.
+// unquoted removes one pair of enclosing quotes, if present.
 func unquoted(s string) string {
 	if n := len(s); n > 1 && s[0] == s[n-1] && (s[0] == '"' || s[0] == '\'') {
 		return s[1 : n-1]

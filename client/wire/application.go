@@ -2,18 +2,18 @@ package wire
 
 import "time"
 
-// ApplicationRequest is POST identity/applications/:name. Absent fields of an
-// application that exists stay as they are.
+// ApplicationRequest is the body of POST identity/applications/:name. Absent fields are left
+// unchanged.
 type ApplicationRequest struct {
 	Owner       String     `json:"owner,omitzero"`
 	Description String     `json:"description,omitzero"`
-	Policies    StringList `json:"policies,omitzero"` // of its tokens, beside those of the role of each login
-	Metadata    Map        `json:"metadata,omitzero"` // replaces all that there was
+	Policies    StringList `json:"policies,omitzero"` // added to the role's policies in each of the application's tokens
+	Metadata    Map        `json:"metadata,omitzero"` // replaces all existing metadata
 }
 
-// BlockRequest is POST identity/applications/:name/block.
+// BlockRequest is the body of POST identity/applications/:name/block.
 type BlockRequest struct {
-	Reason string `json:"reason,omitzero"` // required; shown to who is refused
+	Reason string `json:"reason,omitzero"` // required; shown to rejected callers
 }
 
 // The states of an application.
@@ -23,7 +23,7 @@ const (
 	ApplicationStateBlocked    = "blocked"
 )
 
-// ApplicationData is the data of GET identity/applications/:name. LIST has [Keys].
+// ApplicationData is the response data for GET identity/applications/:name. LIST returns [Keys].
 type ApplicationData struct {
 	Name        string            `json:"name"`
 	State       string            `json:"state"`
@@ -31,10 +31,10 @@ type ApplicationData struct {
 	Description string            `json:"description"`
 	Policies    []string          `json:"policies"`
 	Metadata    map[string]string `json:"metadata"`
-	Roles       []string          `json:"roles"` // of auth/approle that name it
+	Roles       []string          `json:"roles"` // AppRole roles that refer to this application
 	Created     time.Time         `json:"creation_time"`
 	Updated     time.Time         `json:"last_updated_time"`
-	Activated   *time.Time        `json:"activation_time"` // first login; null: none yet
-	Blocked     *time.Time        `json:"block_time"`      // null: it is not blocked
+	Activated   *time.Time        `json:"activation_time"` // time of the first login; null if there was none
+	Blocked     *time.Time        `json:"block_time"`      // null unless blocked
 	Reason      string            `json:"block_reason"`
 }

@@ -2,38 +2,38 @@ package wire
 
 import "time"
 
-// AppRoleRequest is POST auth/approle/role/:role, and of one of its members the
-// paths below it. Absent fields of a role that exists stay as they are. Where a
-// setting has an old and a new name, the one with "token_" or "secret_id_" wins.
+// AppRoleRequest is the body of POST auth/approle/role/:role and of the single-setting paths below
+// it. Absent fields are left unchanged. If both the old and the new name of a setting are given,
+// the one prefixed with "token_" or "secret_id_" wins.
 type AppRoleRequest struct {
-	// Application is our own: the tokens of the role's logins belong to it.
+	// Application is the application that owns the role's tokens. It is a Signet extension.
 	Application String `json:"application,omitzero"`
 
-	RoleID             String     `json:"role_id,omitzero"`        // absent in a new role: a random one
-	BindSecretID       Bool       `json:"bind_secret_id,omitzero"` // absent in a new role: true
+	RoleID             String     `json:"role_id,omitzero"`        // random by default
+	BindSecretID       Bool       `json:"bind_secret_id,omitzero"` // default true
 	SecretIDBoundCIDRs StringList `json:"secret_id_bound_cidrs,omitzero"`
-	BoundCIDRList      StringList `json:"bound_cidr_list,omitzero"` // old name
+	BoundCIDRList      StringList `json:"bound_cidr_list,omitzero"` // old name for secret_id_bound_cidrs
 	SecretIDNumUses    Int        `json:"secret_id_num_uses,omitzero"`
 	SecretIDTTL        Duration   `json:"secret_id_ttl,omitzero"`
 
 	TokenTTL             Duration   `json:"token_ttl,omitzero"`
 	TokenMaxTTL          Duration   `json:"token_max_ttl,omitzero"`
 	TokenPolicies        StringList `json:"token_policies,omitzero"`
-	Policies             StringList `json:"policies,omitzero"` // old name
+	Policies             StringList `json:"policies,omitzero"` // old name for token_policies
 	TokenBoundCIDRs      StringList `json:"token_bound_cidrs,omitzero"`
 	TokenExplicitMaxTTL  Duration   `json:"token_explicit_max_ttl,omitzero"`
 	TokenNoDefaultPolicy Bool       `json:"token_no_default_policy,omitzero"`
 	TokenNumUses         Int        `json:"token_num_uses,omitzero"`
 	TokenPeriod          Duration   `json:"token_period,omitzero"`
-	Period               Duration   `json:"period,omitzero"`     // old name
+	Period               Duration   `json:"period,omitzero"`     // old name for token_period
 	TokenType            String     `json:"token_type,omitzero"` // "default", "service" or "default-service"
 
-	// LocalSecretIDs is known in order to be refused unless it is false.
+	// LocalSecretIDs is not supported; true is rejected.
 	LocalSecretIDs Bool `json:"local_secret_ids,omitzero"`
 }
 
-// AppRoleData is the data of GET auth/approle/role/:role. LIST has [Keys].
-// Lifetimes are in seconds; 0 is none. Old names repeat the new ones.
+// AppRoleData is the response data for GET auth/approle/role/:role. LIST returns [Keys]. Lifetimes
+// are in seconds, with 0 for unset. Renamed settings appear under both names.
 type AppRoleData struct {
 	Application          string   `json:"application"`
 	BindSecretID         bool     `json:"bind_secret_id"`
@@ -51,55 +51,55 @@ type AppRoleData struct {
 	TokenNumUses         int64    `json:"token_num_uses"`
 	TokenPeriod          int64    `json:"token_period"`
 	Period               int64    `json:"period"`
-	TokenType            string   `json:"token_type"` // as it was written; "default" if it was not
+	TokenType            string   `json:"token_type"` // as configured; "default" if unset
 }
 
-// RoleIDData is the data of GET auth/approle/role/:role/role-id.
+// RoleIDData is the response data for GET auth/approle/role/:role/role-id.
 type RoleIDData struct {
 	RoleID string `json:"role_id"`
 }
 
-// SecretIDRequest is POST auth/approle/role/:role/secret-id, and of
-// custom-secret-id beside it, which has SecretID too.
+// SecretIDRequest is the body of POST auth/approle/role/:role/secret-id and custom-secret-id. Only
+// the latter takes SecretID.
 type SecretIDRequest struct {
 	SecretID        Secret     `json:"secret_id,omitzero"`
-	Metadata        KeyValues  `json:"metadata,omitzero"`          // of the tokens
-	CIDRList        StringList `json:"cidr_list,omitzero"`         // where logins may come from
-	TokenBoundCIDRs StringList `json:"token_bound_cidrs,omitzero"` // instead of the role's
-	TTL             Duration   `json:"ttl,omitzero"`               // absent: as the role has it
-	NumUses         Int        `json:"num_uses,omitzero"`          // absent: as the role has it
+	Metadata        KeyValues  `json:"metadata,omitzero"`          // attached to the issued tokens
+	CIDRList        StringList `json:"cidr_list,omitzero"`         // source addresses allowed to log in
+	TokenBoundCIDRs StringList `json:"token_bound_cidrs,omitzero"` // overrides the role's setting
+	TTL             Duration   `json:"ttl,omitzero"`               // defaults to the role's setting
+	NumUses         Int        `json:"num_uses,omitzero"`          // defaults to the role's setting
 }
 
-// SecretIDCreated is the answer to it: the only time that a secret id is shown.
+// SecretIDCreated is the response data for a [SecretIDRequest]. The secret ID is never shown again.
 type SecretIDCreated struct {
 	SecretID Secret `json:"secret_id"`
 	Accessor string `json:"secret_id_accessor"`
-	NumUses  int64  `json:"secret_id_num_uses"` // 0: no limit
-	TTL      int64  `json:"secret_id_ttl"`      // seconds; 0: does not expire
+	NumUses  int64  `json:"secret_id_num_uses"` // 0 means unlimited
+	TTL      int64  `json:"secret_id_ttl"`      // seconds; 0 means no expiry
 }
 
-// SecretIDRef names a secret id: POST secret-id/lookup and secret-id/destroy, and
-// by its accessor secret-id-accessor/lookup and secret-id-accessor/destroy.
+// SecretIDRef identifies a secret ID, by value for POST secret-id/lookup and secret-id/destroy, or
+// by accessor for secret-id-accessor/lookup and secret-id-accessor/destroy.
 type SecretIDRef struct {
 	SecretID Secret `json:"secret_id,omitzero"`
 	Accessor string `json:"secret_id_accessor,omitzero"`
 }
 
-// SecretIDData is the data of both lookups. LIST of secret-id has [Keys], which are
-// accessors.
+// SecretIDData is the response data for both secret ID lookups. LIST secret-id returns the
+// accessors as [Keys].
 type SecretIDData struct {
 	Accessor        string            `json:"secret_id_accessor"`
-	NumUses         int64             `json:"secret_id_num_uses"` // left; 0: no limit
-	TTL             int64             `json:"secret_id_ttl"`      // seconds, as granted
+	NumUses         int64             `json:"secret_id_num_uses"` // remaining uses; 0 means unlimited
+	TTL             int64             `json:"secret_id_ttl"`      // original TTL in seconds
 	CreationTime    time.Time         `json:"creation_time"`
-	ExpirationTime  time.Time         `json:"expiration_time"` // year 1: never
+	ExpirationTime  time.Time         `json:"expiration_time"` // the zero time (year 1) if it never expires
 	LastUpdatedTime time.Time         `json:"last_updated_time"`
 	Metadata        map[string]string `json:"metadata"`
 	CIDRList        []string          `json:"cidr_list"`
 	TokenBoundCIDRs []string          `json:"token_bound_cidrs"`
 }
 
-// LoginRequest is POST auth/approle/login. The answer is an [Envelope] with Auth.
+// LoginRequest is the body of POST auth/approle/login. The response is an [Envelope] with Auth.
 type LoginRequest struct {
 	RoleID   String `json:"role_id,omitzero"`
 	SecretID Secret `json:"secret_id,omitzero"`

@@ -1,7 +1,7 @@
 package wire
 
-// AuditRotation is the answer of sys/audit-rotate.
+// AuditRotation is the response data for POST sys/audit-rotate.
 type AuditRotation struct {
 	Node     string `json:"node_id"`
-	FirstSeq uint64 `json:"first_seq"` // of the active segment; all records before it are in closed ones
+	FirstSeq uint64 `json:"first_seq"` // first sequence number of the active segment; earlier records are in closed segments
 }

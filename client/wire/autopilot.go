@@ -2,19 +2,19 @@ package wire
 
 import "time"
 
-// AutopilotConfigRequest is POST sys/storage/raft/autopilot/configuration, with the
-// members that Vault has. Needs update and sudo. What is absent stays as it is.
+// AutopilotConfigRequest is the body of POST sys/storage/raft/autopilot/configuration, with the
+// same fields as in Vault. It requires update and sudo. Absent fields are left unchanged.
 type AutopilotConfigRequest struct {
 	CleanupDeadServers             Bool     `json:"cleanup_dead_servers,omitzero"`
-	DeadServerLastContactThreshold Duration `json:"dead_server_last_contact_threshold,omitzero"` // a minute at least
+	DeadServerLastContactThreshold Duration `json:"dead_server_last_contact_threshold,omitzero"` // at least one minute
 	LastContactThreshold           Duration `json:"last_contact_threshold,omitzero"`
 	MaxTrailingLogs                Int      `json:"max_trailing_logs,omitzero"`
-	MinQuorum                      Int      `json:"min_quorum,omitzero"` // 3 at least with cleanup_dead_servers
+	MinQuorum                      Int      `json:"min_quorum,omitzero"` // at least 3 if cleanup_dead_servers is set
 	ServerStabilizationTime        Duration `json:"server_stabilization_time,omitzero"`
 }
 
-// AutopilotConfig is the data of GET sys/storage/raft/autopilot/configuration. The
-// times are Go durations, as Vault has them ("24h0m0s").
+// AutopilotConfig is the response data for GET sys/storage/raft/autopilot/configuration. As in
+// Vault, durations are Go duration strings ("24h0m0s").
 type AutopilotConfig struct {
 	CleanupDeadServers             bool   `json:"cleanup_dead_servers"`
 	DeadServerLastContactThreshold string `json:"dead_server_last_contact_threshold"`
@@ -24,29 +24,29 @@ type AutopilotConfig struct {
 	ServerStabilizationTime        string `json:"server_stabilization_time"`
 }
 
-// AutopilotState is the data of GET sys/storage/raft/autopilot/state: the members as
-// the leader finds them. Whether a node is sealed does not count.
+// AutopilotState is the response data for GET sys/storage/raft/autopilot/state: the leader's view
+// of the cluster. Being sealed does not make a node unhealthy here.
 type AutopilotState struct {
-	Healthy          bool                       `json:"healthy"`           // each node is
+	Healthy          bool                       `json:"healthy"`           // true if every node is healthy
 	FailureTolerance int                        `json:"failure_tolerance"` // how many healthy voters can fail before writes stop
-	Leader           string                     `json:"leader"`            // a node id
+	Leader           string                     `json:"leader"`            // the leader's node ID
 	Voters           []string                   `json:"voters"`
 	NonVoters        []string                   `json:"non_voters,omitzero"`
-	Servers          map[string]AutopilotServer `json:"servers"` // node id → how it is
+	Servers          map[string]AutopilotServer `json:"servers"` // status by node ID
 }
 
-// AutopilotServer is one node.
+// AutopilotServer is the status of one node in [AutopilotState].
 type AutopilotServer struct {
 	ID          string    `json:"id"`
-	Name        string    `json:"name"` // the id
+	Name        string    `json:"name"` // same as id
 	Address     string    `json:"address"`
-	NodeStatus  string    `json:"node_status"`  // "alive", or "failed" when it does not answer
+	NodeStatus  string    `json:"node_status"`  // "alive", or "failed" if unreachable
 	NodeType    string    `json:"node_type"`    // "voter" or "non-voter"
 	Status      string    `json:"status"`       // "leader", "voter" or "non-voter"
-	LastContact string    `json:"last_contact"` // a Go duration: without a leader; since it answered, of one that does not
+	LastContact string    `json:"last_contact"` // Go duration since the node heard from a leader or, if it is unreachable, since it last responded
 	LastTerm    uint64    `json:"last_term"`
 	LastIndex   uint64    `json:"last_index"`
 	Healthy     bool      `json:"healthy"`
-	StableSince time.Time `json:"stable_since"` // it is healthy, or not, from then on
+	StableSince time.Time `json:"stable_since"` // when the node's health last changed
 	Version     string    `json:"version"`
 }

@@ -10,19 +10,17 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Bytes is binary data of the caller's (input, plaintext, associated data),
-// standard base64 on the wire. An absent field and null are unset; "" is
-// present and empty: signing or encrypting nothing is legal, forgetting the
-// field is not.
+// Bytes is caller-supplied binary data (input, plaintext, associated data), encoded as standard
+// base64. An absent field and null are unset, while "" is present and empty: it is valid to sign or
+// encrypt empty input, but not to omit the field.
 //
-// Text that is no base64 does not fail the decoding of the message: the error
-// is kept and comes from [Bytes.Value], so that one bad item of a batch spoils
-// no other.
+// Invalid base64 does not fail the whole message. [Bytes.Value] returns the error instead, so that
+// one bad batch item does not affect the others.
 type Bytes struct {
-	_ [0]func() // incomparable: == would compare in variable time
-	// value is nil if absent. It is a function because fmt calls no methods on
-	// unexported fields of an enclosing struct, and would print a slice there,
-	// or a pointer to a struct with a slice; of a function it knows the address.
+	_ [0]func() // forbids ==, which is not constant-time
+	// value is nil if the field is absent. It is a function because fmt prints an unexported field
+	// of an enclosing struct without calling its methods. That would expose a slice, even behind a
+	// pointer, whereas a function prints as an address.
 	value func() ([]byte, error)
 }
 
@@ -31,15 +29,14 @@ func BytesOf(b []byte) Bytes {
 	return Bytes{value: func() ([]byte, error) { return b, nil }}
 }
 
-// IsSet reports that the field was present.
+// IsSet reports whether the field was present.
 func (b Bytes) IsSet() bool { return b.value != nil }
 
-// IsZero reports that the field was absent; it drives omitzero.
+// IsZero reports whether the field was absent, for omitzero.
 func (b Bytes) IsZero() bool { return b.value == nil }
 
-// Value returns the bytes (empty if absent), or a base64.CorruptInputError
-// that tells the position but nothing of the content. The slice is shared with
-// b, not a copy.
+// Value returns the bytes (empty if absent) without copying them. For invalid input it returns a
+// base64.CorruptInputError, which reveals only the position.
 func (b Bytes) Value() ([]byte, error) {
 	if b.value == nil {
 		return nil, nil
@@ -47,9 +44,8 @@ func (b Bytes) Value() ([]byte, error) {
 	return b.value()
 }
 
-// UnmarshalJSON accepts text and null and returns [ErrWantBase64] otherwise.
-// It reads the standard alphabet with padding; line breaks inside are skipped
-// (RFC 4648 section 3.3 as encoding/base64 does it).
+// UnmarshalJSON accepts a string or null, and returns [ErrWantBase64] otherwise. It expects the
+// standard padded alphabet and, like encoding/base64, skips line breaks (RFC 4648 section 3.3).
 func (b *Bytes) UnmarshalJSON(raw []byte) error {
 	switch jsontext.Value(raw).Kind() {
 	case 'n':
@@ -61,7 +57,7 @@ func (b *Bytes) UnmarshalJSON(raw []byte) error {
 	}
 	text := raw
 	if bytes.IndexByte(raw, '\\') < 0 && len(raw) >= 2 {
-		text = raw[1 : len(raw)-1] // nothing escaped: decode in place, inputs reach 32 MiB
+		text = raw[1 : len(raw)-1] // no escapes, so avoid copying up to 32 MiB
 	} else {
 		var err error
 		if text, err = jsontext.AppendUnquote(nil, raw); err != nil {
@@ -78,8 +74,8 @@ func (b *Bytes) UnmarshalJSON(raw []byte) error {
 	return nil
 }
 
-// MarshalJSONTo writes base64 text, "" for an absent value: an answer never
-// lacks its plaintext. It fails on a value that did not decode.
+// MarshalJSONTo writes a base64 string. An absent value is written as "", so a response always has
+// its plaintext field. It fails if the value was invalid base64.
 func (b Bytes) MarshalJSONTo(enc *jsontext.Encoder) error {
 	raw, err := b.Value()
 	if err != nil {
@@ -96,7 +92,7 @@ func (b Bytes) MarshalJSON() ([]byte, error) { return nil, ErrNotForLogs }
 // MarshalText returns [ErrNotForLogs].
 func (b Bytes) MarshalText() ([]byte, error) { return nil, ErrNotForLogs }
 
-// String returns a placeholder that tells only whether the value is present.
+// String returns a placeholder that reveals only whether the value is present.
 func (b Bytes) String() string {
 	if b.value == nil {
 		return "[absent]"
@@ -104,11 +100,11 @@ func (b Bytes) String() string {
 	return Redacted
 }
 
-// GoString returns what String returns.
+// GoString returns the same placeholder as String.
 func (b Bytes) GoString() string { return b.String() }
 
-// Format writes what String returns, for every verb.
+// Format writes the same placeholder as String, for every verb.
 func (b Bytes) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, b.String()) }
 
-// LogValue returns what String returns.
+// LogValue returns the same placeholder as String.
 func (b Bytes) LogValue() slog.Value { return slog.StringValue(b.String()) }

@@ -2,14 +2,14 @@ package wire
 
 import "time"
 
-// JoinTokenRequest is POST sys/storage/raft/join-token. Needs update and sudo.
+// JoinTokenRequest is the body of POST sys/storage/raft/join-token. It requires update and sudo.
 type JoinTokenRequest struct {
 	NodeID   string   `json:"node_id"`
-	NonVoter Bool     `json:"non_voter,omitzero"` // a replica: it serves and has no vote
-	TTL      Duration `json:"ttl,omitzero"`       // a minute to a day; an hour if absent
+	NonVoter Bool     `json:"non_voter,omitzero"` // join as a replica, which serves requests but does not vote
+	TTL      Duration `json:"ttl,omitzero"`       // one minute to one day; default one hour
 }
 
-// JoinTokenData answers it. Data of an [Envelope].
+// JoinTokenData is the response data for a [JoinTokenRequest].
 type JoinTokenData struct {
 	JoinToken Secret    `json:"join_token"` // shown once
 	ID        string    `json:"id"`
@@ -18,100 +18,99 @@ type JoinTokenData struct {
 	ExpiresAt time.Time `json:"expires_at"`
 }
 
-// JoinRequest is POST sys/storage/raft/join, sent to the node that is to join, which
-// has no data yet. No token. Vault's members are known; those about client
-// certificates and discovery are refused.
+// JoinRequest is the body of POST sys/storage/raft/join, sent to the empty node that is joining. It
+// needs no token. It has Vault's fields, but those for client certificates and discovery are
+// rejected.
 type JoinRequest struct {
-	LeaderAPIAddr    string `json:"leader_api_addr,omitzero"` // a URL of any node of the cluster
+	LeaderAPIAddr    string `json:"leader_api_addr,omitzero"` // URL of any node in the cluster
 	LeaderCACert     string `json:"leader_ca_cert,omitzero"`  // PEM; the system's roots if absent
 	JoinToken        Secret `json:"join_token,omitzero"`
 	LeaderClientCert string `json:"leader_client_cert,omitzero"`
 	LeaderClientKey  Secret `json:"leader_client_key,omitzero"`
 	AutoJoin         string `json:"auto_join,omitzero"`
-	Retry            Bool   `json:"retry,omitzero"`     // ignored: the answer says whether it joined
-	NonVoter         Bool   `json:"non_voter,omitzero"` // ignored: the join token says it
+	Retry            Bool   `json:"retry,omitzero"`     // ignored; the response reports whether the node joined
+	NonVoter         Bool   `json:"non_voter,omitzero"` // ignored; the join token determines this
 }
 
-// JoinResponse answers it. Bare.
+// JoinResponse is the response to a [JoinRequest]. It has no envelope.
 type JoinResponse struct {
 	Joined bool `json:"joined"`
 }
 
-// AdmitRequest is POST sys/storage/raft/admit: a node that has a join token asks
-// any node of the cluster to become a member. The join token stands for a token, and is
-// not sent: Proof shows it.
+// AdmitRequest is the body of POST sys/storage/raft/admit, which a joining node sends to any
+// cluster member. The node authenticates by proving that it has a join token, without sending the
+// token.
 type AdmitRequest struct {
-	TokenID     string `json:"token_id"` // of the join token
-	Proof       []byte `json:"proof"`    // HMAC-SHA-256 over all the rest, keyed with the token's hash
+	TokenID     string `json:"token_id"` // ID of the join token
+	Proof       []byte `json:"proof"`    // HMAC-SHA-256 over the other fields, keyed with the token's hash
 	NodeID      string `json:"node_id"`
 	Incarnation string `json:"incarnation"`
 	CSR         []byte `json:"csr"` // DER of a certificate request (RFC 2986) for the node's key
 	ClusterAddr string `json:"cluster_addr"`
 	APIAddr     string `json:"api_addr,omitzero"`
 
-	FeatureLevel uint64 `json:"feature_level,omitzero"` // that the node's build knows
+	FeatureLevel uint64 `json:"feature_level,omitzero"` // highest feature level the node's build supports
 }
 
-// AdmitData answers it. Data of an [Envelope]. Nothing in it is secret.
+// AdmitData is the response data for an [AdmitRequest]. It contains no secrets.
 type AdmitData struct {
 	Certificate []byte `json:"certificate"` // DER, signed by the cluster's CA
 	Roster      []byte `json:"roster"`
-	Proof       []byte `json:"proof"` // HMAC-SHA-256 over this and the request, keyed with the token's hash
+	Proof       []byte `json:"proof"` // HMAC-SHA-256 over this response and the request, keyed with the token's hash
 }
 
-// MemberRequest is POST sys/storage/raft/remove-peer, promote and demote. Needs
-// update and sudo.
-// Any node takes it and has the leader do it.
+// MemberRequest is the body of POST sys/storage/raft/remove-peer, promote and demote. It requires
+// update and sudo. Any node accepts it and forwards it to the leader.
 type MemberRequest struct {
 	ServerID string `json:"server_id"`
 }
 
-// StepDownRequest is PUT sys/step-down. Needs update and sudo. Any node
-// takes it.
+// StepDownRequest is the body of PUT sys/step-down. It requires update and sudo. Any node accepts
+// it.
 type StepDownRequest struct {
-	ServerID string `json:"server_id,omitzero"` // who is to lead; the node that is furthest if absent
+	ServerID string `json:"server_id,omitzero"` // the new leader; defaults to the most up-to-date node
 }
 
-// RaftConfiguration is the data of GET sys/storage/raft/configuration.
+// RaftConfiguration is the response data for GET sys/storage/raft/configuration.
 type RaftConfiguration struct {
 	Config RaftServers `json:"config"`
 }
 
-// RaftServers is the list of nodes, and the version of the roster.
+// RaftServers lists the nodes and the version of the cluster configuration.
 type RaftServers struct {
 	Servers []RaftServer `json:"servers"`
 	Index   uint64       `json:"index"`
 
-	FeatureLevel uint64 `json:"feature_level"` // of the cluster: the lowest that its nodes know, once all do
+	FeatureLevel uint64 `json:"feature_level"` // the cluster's feature level, raised once every node supports a higher one
 }
 
-// RaftServer is one node. The members that Vault has come first.
+// RaftServer describes one node. The Vault-compatible fields come first.
 type RaftServer struct {
 	NodeID          string `json:"node_id"`
-	Address         string `json:"address"` // of the cluster port
+	Address         string `json:"address"` // address of the cluster port
 	Leader          bool   `json:"leader"`
 	ProtocolVersion string `json:"protocol_version"`
 	Voter           bool   `json:"voter"`
 
 	APIAddress string `json:"api_address"`
-	WillVote   bool   `json:"will_vote"` // it gets its vote when it has caught up
-	Reachable  bool   `json:"reachable"` // what follows is known
+	WillVote   bool   `json:"will_vote"` // the node becomes a voter once it has caught up
+	Reachable  bool   `json:"reachable"` // if false, the remaining fields are unknown
 	Sealed     bool   `json:"sealed"`
-	Serving    bool   `json:"serving"` // it has a lease
-	Healthy    bool   `json:"healthy"` // its audit log can be written
+	Serving    bool   `json:"serving"` // the node holds a lease
+	Healthy    bool   `json:"healthy"` // the node can write its audit log
 	Version    string `json:"version"`
 
-	FeatureLevel uint64 `json:"feature_level"` // that its build knows
+	FeatureLevel uint64 `json:"feature_level"` // highest feature level the node's build supports
 
-	LastIndex  uint64 `json:"last_index"`  // of its log
-	StateIndex uint64 `json:"state_index"` // of the state that its requests see
-	// Digest is the SHA-256 of the state at StateIndex, hex: equal on all nodes at the
-	// same index. Only with the query digest=true.
+	LastIndex  uint64 `json:"last_index"`  // index of the node's last log entry
+	StateIndex uint64 `json:"state_index"` // index of the state the node serves requests from
+	// Digest is the hex SHA-256 of the state at StateIndex, which is equal on all nodes at the same
+	// index. It is returned only with ?digest=true.
 	Digest string `json:"digest,omitzero"`
 }
 
-// HAStatus answers GET sys/ha-status. Vault has the list twice, beside the envelope's
-// members and in its data, and so has this.
+// HAStatus is the response to GET sys/ha-status. As in Vault, the node list appears both at the top
+// level and under data.
 type HAStatus struct {
 	RequestID string   `json:"request_id"`
 	Nodes     []HANode `json:"nodes"`
@@ -123,25 +122,25 @@ type HANodes struct {
 	Nodes []HANode `json:"nodes"`
 }
 
-// HANode is one node.
+// HANode describes one node in [HAStatus].
 type HANode struct {
-	Hostname       string     `json:"hostname"` // its node id
+	Hostname       string     `json:"hostname"` // the node ID
 	APIAddress     string     `json:"api_address"`
 	ClusterAddress string     `json:"cluster_address"` // a URL
-	ActiveNode     bool       `json:"active_node"`     // it leads; the others serve too
-	LastEcho       *time.Time `json:"last_echo"`       // when it answered; null of the leader, and of one that does not answer
-	Version        string     `json:"version"`         // "" of one that does not answer
-	FeatureLevel   uint64     `json:"feature_level"`   // that its build knows; 0 of one that does not answer
+	ActiveNode     bool       `json:"active_node"`     // true for the leader; the other nodes serve requests too
+	LastEcho       *time.Time `json:"last_echo"`       // time of the last response; null for the leader and for unreachable nodes
+	Version        string     `json:"version"`         // empty if the node is unreachable
+	FeatureLevel   uint64     `json:"feature_level"`   // highest level the node's build supports; 0 if unreachable
 }
 
-// JoinTokenList is the data of LIST sys/storage/raft/join-token: the join tokens that
-// have not expired. Needs sudo. No secret is in it.
+// JoinTokenList is the response data for LIST sys/storage/raft/join-token, which requires sudo. It
+// describes the unexpired join tokens, without their secrets.
 type JoinTokenList struct {
-	Keys    []string                 `json:"keys"`     // ids
-	KeyInfo map[string]JoinTokenInfo `json:"key_info"` // id → what it is
+	Keys    []string                 `json:"keys"`     // join token IDs
+	KeyInfo map[string]JoinTokenInfo `json:"key_info"` // details by ID
 }
 
-// JoinTokenInfo is one of them.
+// JoinTokenInfo describes one join token.
 type JoinTokenInfo struct {
 	NodeID    string    `json:"node_id"`
 	NonVoter  bool      `json:"non_voter"`

@@ -1,20 +1,17 @@
-// Package wire owns the words that a Signet server and its clients say to each
-// other: the JSON request and response types of /v1, the error codes, the
-// header names, and the weak types that read what Vault clients send (numbers
-// as strings, durations as seconds or "720h", lists as comma-separated text).
+// Package wire defines the protocol between a Signet server and its clients: the JSON request and
+// response types of /v1, error codes, header names, and weakly typed values that accept the forms
+// Vault clients send (numbers as strings, durations as seconds or "720h", lists as comma-separated
+// strings).
 //
-// It never decides anything: no defaults, no range checks, no policy, no I/O.
-// A field that was absent stays recognisable as absent, and whoever receives
-// the message decides what that means. It imports nothing else of the module,
-// so that a client pulls in no server code.
+// It applies no defaults, range checks or policy, and does no I/O. An absent field stays
+// distinguishable from a zero value, for the receiver to interpret. It imports nothing else from
+// this module, so clients pull in no server code.
 //
-// The invariant it keeps: a value that decodes, re-encodes to a value that
-// decodes to the same thing; and a message can be put on the wire, but not into
-// a log: [Secret] and [Bytes] show a placeholder under every verb of fmt and
-// slog, and refuse encoding/json, which is what loggers use. Messages are
-// encoded and decoded with github.com/go-json-experiment/json, whose names are
-// case-sensitive.
+// Every decoded value survives a round trip through encoding. Secrets can be sent but not logged:
+// [Secret] and [Bytes] print a placeholder under fmt and slog, and fail under encoding/json, which
+// loggers use. Encode and decode messages with github.com/go-json-experiment/json, which matches
+// names case-sensitively.
 //
-// Start reading at envelope.go (what every answer is wrapped in), then
-// codes.go (what an error means and whether to retry), then transit.go.
+// Start reading at envelope.go (the response wrapper), then codes.go (errors and whether to retry
+// them), then transit.go.
 package wire

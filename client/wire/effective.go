@@ -3,10 +3,9 @@ package wire
 // Everywhere is the value of Effective.Effective and of HeaderEffective.
 const Everywhere = "everywhere"
 
-// Effective is in the data of an answer to a write that took something away, beside
-// its other members, on a path that Vault does not have. On other paths the headers
-// HeaderEffective and HeaderBarrierMS say the same.
+// Effective is embedded in the response data of Signet-specific writes that revoke or restrict
+// something. Vault-compatible endpoints report the same in HeaderEffective and HeaderBarrierMS.
 type Effective struct {
-	Effective string `json:"effective,omitzero"` // no request that begins after this answer is decided without the write, on any node
-	BarrierMS int64  `json:"barrier_ms"`         // how long it waited for that after it was committed, rounded up
+	Effective string `json:"effective,omitzero"` // every node applies the write to all requests that start after this response
+	BarrierMS int64  `json:"barrier_ms"`         // milliseconds spent in the revocation barrier after the commit, rounded up
 }

@@ -2,9 +2,8 @@ package wire
 
 import "github.com/go-json-experiment/json/jsontext"
 
-// Envelope wraps every answer that is not bare (bare ones are in sys.go). All
-// members are always present. T is a pointer to, or a map of, the data: nil
-// becomes null, which is what an answer with Auth alone has.
+// Envelope wraps every response except a few, mostly in sys.go. All fields are always present. T is
+// a pointer or map type; nil is encoded as null, as in a response that carries only Auth.
 type Envelope[T any] struct {
 	RequestID     string    `json:"request_id"`
 	LeaseID       string    `json:"lease_id"`       // always ""
@@ -16,11 +15,10 @@ type Envelope[T any] struct {
 	Auth          *Auth     `json:"auth"`
 }
 
-// Warnings are sentences for people: the request was done, and this should be
-// known about it. No warnings are null on the wire, not [].
+// Warnings are human-readable notes about a successful request. An empty list is encoded as null.
 type Warnings []string
 
-// MarshalJSONTo writes null for none.
+// MarshalJSONTo writes null for an empty list.
 func (w Warnings) MarshalJSONTo(enc *jsontext.Encoder) error {
 	if len(w) == 0 {
 		return enc.WriteToken(jsontext.Null)
@@ -28,8 +26,8 @@ func (w Warnings) MarshalJSONTo(enc *jsontext.Encoder) error {
 	return writeStrings(enc, w)
 }
 
-// Auth is the token just created or renewed. It is complete whenever it is
-// present: renew-self callers treat a partial one as a failure.
+// Auth describes a newly created or renewed token. All fields are always filled in, because callers
+// of renew-self treat a partial Auth as a failure.
 type Auth struct {
 	ClientToken      Secret            `json:"client_token"`
 	Accessor         string            `json:"accessor"`
@@ -37,31 +35,31 @@ type Auth struct {
 	TokenPolicies    []string          `json:"token_policies"`
 	IdentityPolicies []string          `json:"identity_policies"`
 	Metadata         map[string]string `json:"metadata"`
-	LeaseDuration    int64             `json:"lease_duration"` // seconds; 0: does not expire
+	LeaseDuration    int64             `json:"lease_duration"` // seconds; 0 means no expiry
 	Renewable        bool              `json:"renewable"`
 	Orphan           bool              `json:"orphan"`
 	EntityID         string            `json:"entity_id"`
 	TokenType        string            `json:"token_type"`      // "service"
-	NumUses          int64             `json:"num_uses"`        // left; 0: no limit
+	NumUses          int64             `json:"num_uses"`        // remaining uses; 0 means unlimited
 	MFARequirement   *struct{}         `json:"mfa_requirement"` // always null
 }
 
-// ErrorBody is every answer of status 400 and above. The answer to a batch of
-// which an item failed with status 400 is an [Envelope] of batch results instead.
+// ErrorBody is the body of a response with status 400 or above. The exception is a 400 caused by a
+// failed batch item, which carries an [Envelope] of batch results.
 type ErrorBody struct {
-	// Errors are sentences for people; empty for a GET of something missing.
+	// Errors are human-readable messages. The list is empty for a GET of a missing resource.
 	Errors []string `json:"errors"`
-	// Code is stable and for programs. "" comes only from something between
-	// client and server that is not Signet.
+	// Code is stable and machine-readable. It is empty only in a response from an intermediary,
+	// such as a proxy.
 	Code Code `json:"code"`
-	// RequestID is the one in the audit record.
+	// RequestID matches the audit record.
 	RequestID string `json:"request_id"`
-	// Accessor names the token that the first request made, with the code
-	// [IdempotencySpent] alone.
+	// Accessor identifies the token that the original request created. It is set only with the code
+	// [IdempotencySpent].
 	Accessor string `json:"accessor,omitzero"`
 }
 
-// Keys is the data of every LIST.
+// Keys is the response data for a LIST request.
 type Keys struct {
 	Keys []string `json:"keys"`
 }

@@ -1,35 +1,35 @@
 package wire
 
-// KeyImport is a private key that was made elsewhere, wrapped for the public key of
-// [WrappingKey]: a fresh AES-256 key in RSA-OAEP, and after it the key under that in
-// AES-KWP (RFC 5649). The key is PKCS #8 in DER, or for symmetric types its bytes.
+// KeyImport is an external private key wrapped for [WrappingKey]. The ciphertext is a fresh AES-256
+// key encrypted with RSA-OAEP, followed by the private key wrapped under that AES key with AES-KWP
+// (RFC 5649). The private key is PKCS #8 DER, or raw bytes for symmetric types.
 type KeyImport struct {
 	Ciphertext   Bytes  `json:"ciphertext,omitzero"`    // required
-	HashFunction String `json:"hash_function,omitzero"` // of OAEP: SHA1, SHA224, SHA256 (if absent), SHA384, SHA512
+	HashFunction String `json:"hash_function,omitzero"` // OAEP hash: SHA1, SHA224, SHA256 (default), SHA384 or SHA512
 }
 
-// WrappingKey is the data of GET <mount>/wrapping_key.
+// WrappingKey is the response data for GET <mount>/wrapping_key.
 type WrappingKey struct {
-	PublicKey string `json:"public_key"` // RSA of 4096 bits, SPKI in PEM; the same for the life of the cluster
+	PublicKey string `json:"public_key"` // 4096-bit RSA key as SPKI PEM; fixed for the life of the cluster
 }
 
-// KeyImportRequest is POST <mount>/keys/:name/import, for a name that no key has.
-// The answer has [KeyData].
+// KeyImportRequest is the body of POST <mount>/keys/:name/import. The name must be unused. The
+// response data is [KeyData].
 type KeyImportRequest struct {
 	KeyImport
-	Type                 string   `json:"type,omitzero"`           // "": aes256-gcm96
-	AllowRotation        Bool     `json:"allow_rotation,omitzero"` // versions may be made here later; the key is none that was imported then
-	Derived              Bool     `json:"derived,omitzero"`        // true is a 400
-	Exportable           Bool     `json:"exportable,omitzero"`     // true is a 400
+	Type                 string   `json:"type,omitzero"`           // default aes256-gcm96
+	AllowRotation        Bool     `json:"allow_rotation,omitzero"` // lets Signet generate later versions; once it does, the key no longer counts as imported
+	Derived              Bool     `json:"derived,omitzero"`        // true is rejected with a 400
+	Exportable           Bool     `json:"exportable,omitzero"`     // true is rejected with a 400
 	AllowPlaintextBackup Bool     `json:"allow_plaintext_backup,omitzero"`
-	AutoRotatePeriod     Duration `json:"auto_rotate_period,omitzero"` // needs AllowRotation
-	PublicKey            String   `json:"public_key,omitzero"`         // a public key alone is refused
+	AutoRotatePeriod     Duration `json:"auto_rotate_period,omitzero"` // requires allow_rotation
+	PublicKey            String   `json:"public_key,omitzero"`         // rejected: importing only a public key is not supported
 }
 
-// KeyImportVersionRequest is POST <mount>/keys/:name/import_version. The answer has
-// [KeyData].
+// KeyImportVersionRequest is the body of POST <mount>/keys/:name/import_version. The response data
+// is [KeyData].
 type KeyImportVersionRequest struct {
 	KeyImport
-	Version   Int    `json:"version,omitzero"`    // refused: what is imported is a new version
-	PublicKey String `json:"public_key,omitzero"` // a public key alone is refused
+	Version   Int    `json:"version,omitzero"`    // rejected: an import always creates a new version
+	PublicKey String `json:"public_key,omitzero"` // rejected: importing only a public key is not supported
 }

@@ -2,8 +2,8 @@ package wire
 
 import "github.com/go-json-experiment/json/jsontext"
 
-// JWTDecryptRequest is POST jwt/decrypt/:issuer. Token is a compact JWE with a signed
-// token in it; all else is asked of that one, as [JWTVerifyRequest] does.
+// JWTDecryptRequest is the body of POST jwt/decrypt/:issuer. Token is a compact JWE that contains a
+// signed JWT. The other fields apply to that inner token, as in [JWTVerifyRequest].
 type JWTDecryptRequest struct {
 	Token     Secret   `json:"token,omitzero"`
 	Audience  string   `json:"audience,omitzero"`
@@ -11,18 +11,17 @@ type JWTDecryptRequest struct {
 	Profile   string   `json:"profile,omitzero"`
 	Scope     string   `json:"scope,omitzero"`
 	MaxAge    Duration `json:"max_age,omitzero"`
-	SingleUse bool     `json:"single_use,omitzero"` // active once only
+	SingleUse bool     `json:"single_use,omitzero"` // accept the token only once
 }
 
-// JWTDecryptData is a verdict. Of an active token it says what was checked: Signed
-// says who made it, and Encrypted alone would say nothing about that. Claims and
-// Header are those of the signed token, byte for byte. Of any other token there is a
-// Reason, and nothing of what is in it.
+// JWTDecryptData is the result of decrypting and verifying a token. For an active token, Signed and
+// Encrypted report the checks made (only the signature proves its origin), and Claims and Header
+// are the exact bytes from the inner token. For an inactive token, only Reason is set.
 type JWTDecryptData struct {
 	Active    bool           `json:"active"`
 	Reason    JWTReason      `json:"reason,omitzero"`
-	Signed    bool           `json:"signed,omitzero"`    // by the issuer
-	Encrypted bool           `json:"encrypted,omitzero"` // with a key of Signet that a profile of the issuer names
+	Signed    bool           `json:"signed,omitzero"`    // the issuer signed the token
+	Encrypted bool           `json:"encrypted,omitzero"` // the token was encrypted with a Signet key named by one of the issuer's profiles
 	Claims    jsontext.Value `json:"claims,omitzero"`
 	Header    jsontext.Value `json:"header,omitzero"`
 }

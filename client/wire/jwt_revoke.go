@@ -6,55 +6,55 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// JWTRevokeRequest is POST jwt/revoke/:issuer. The members of JWTRevocation are those
-// of a single one and absent where BatchInput is present.
+// JWTRevokeRequest is the body of POST jwt/revoke/:issuer. Set either the embedded JWTRevocation or
+// BatchInput.
 type JWTRevokeRequest struct {
 	JWTRevocation
 	BatchInput Batch[JWTRevokeItem] `json:"batch_input,omitzero"`
 }
 
-// JWTRevocation names what to revoke: one of Token, JTI, Subject and ClientID.
+// JWTRevocation selects the tokens to revoke. Set one of Token, JTI, Subject and ClientID.
 type JWTRevocation struct {
 	Token        Secret `json:"token,omitzero"`
 	JTI          string `json:"jti,omitzero"`
-	Expires      Int    `json:"exp,omitzero"`           // of JTI, in seconds since 1970, if it is known
-	Subject      string `json:"sub,omitzero"`           // everything that was issued for it
-	ClientID     string `json:"client_id,omitzero"`     // everything that was issued to it
-	IssuedBefore Int    `json:"issued_before,omitzero"` // of Subject and ClientID, in seconds since 1970; absent: until now
+	Expires      Int    `json:"exp,omitzero"`           // with jti: the token's expiry in Unix seconds, if known
+	Subject      string `json:"sub,omitzero"`           // revokes all tokens issued for this subject
+	ClientID     string `json:"client_id,omitzero"`     // revokes all tokens issued to this client
+	IssuedBefore Int    `json:"issued_before,omitzero"` // with sub or client_id: the revoked-before time in Unix seconds; default now
 }
 
-// JWTRevokeItem is one revocation of a batch.
+// JWTRevokeItem is one revocation in a batch.
 type JWTRevokeItem struct {
 	JWTRevocation
-	Reference string `json:"reference,omitzero"` // comes back with the result
+	Reference string `json:"reference,omitzero"` // echoed in the result
 }
 
-// EffectiveEverywhere says that no node accepts the token any more.
+// EffectiveEverywhere means that no node accepts the token any more.
 const EffectiveEverywhere = "everywhere"
 
-// JWTRevokeData says what is revoked.
+// JWTRevokeData describes a completed revocation.
 type JWTRevokeData struct {
-	JTI          string     `json:"jti,omitzero"`           // of the token
-	IssuedBefore int64      `json:"issued_before,omitzero"` // tokens with an iat before it are refused, in seconds since 1970
-	KeptUntil    *time.Time `json:"kept_until,omitzero"`    // from then on nothing that it refuses would be accepted anyway
-	Expired      bool       `json:"expired,omitzero"`       // the token has expired, and nothing was recorded
-	Effective    string     `json:"effective"`              // EffectiveEverywhere
+	JTI          string     `json:"jti,omitzero"`           // ID of the revoked token
+	IssuedBefore int64      `json:"issued_before,omitzero"` // tokens with an earlier iat are rejected; Unix seconds
+	KeptUntil    *time.Time `json:"kept_until,omitzero"`    // when the revocation can be dropped, because all affected tokens have expired
+	Expired      bool       `json:"expired,omitzero"`       // the token had already expired, so nothing was recorded
+	Effective    string     `json:"effective"`              // "everywhere"
 }
 
-// JWTRevokeBatch is the answer to a batch.
+// JWTRevokeBatch is the response data for a batch of revocations.
 type JWTRevokeBatch struct {
 	Results []JWTRevokeResult `json:"batch_results"`
 }
 
-// JWTRevokeResult is one result of a batch.
+// JWTRevokeResult is one result in a batch.
 type JWTRevokeResult struct {
 	JWTRevokeData
 	ItemError
 	Reference string `json:"reference"`
 }
 
-// Introspection is the answer of POST jwt/introspect/:issuer (RFC 7662, section 2.2).
-// For a token that is not active it has nothing but Active.
+// Introspection is the response to POST jwt/introspect/:issuer (RFC 7662, section 2.2). For an
+// inactive token, only Active is present.
 type Introspection struct {
 	Active    bool     `json:"active"`
 	TokenType string   `json:"token_type,omitzero"`
@@ -68,5 +68,5 @@ type Introspection struct {
 	NotBefore int64    `json:"nbf,omitzero"`
 	IssuedAt  int64    `json:"iat,omitzero"`
 
-	Claims jsontext.Value `json:"-"` // of the SDK: the whole answer
+	Claims jsontext.Value `json:"-"` // the full response, filled in by the SDK
 }

@@ -8,31 +8,30 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// JWTSignRequest is POST jwt/sign/:issuer/:profile. The members of JWTSignInput are
-// those of a single token and absent where BatchInput is present (not nil: [] is
-// present).
+// JWTSignRequest is the body of POST jwt/sign/:issuer/:profile. Set either the embedded
+// JWTSignInput or BatchInput. An empty, non-nil BatchInput counts as set.
 type JWTSignRequest struct {
 	JWTSignInput
-	// Context is what the caller knows of the end user's request (ip, user_agent and
-	// so on): it is recorded, at most 16 members of 256 bytes each, and in no token.
+	// Context describes the end user's request (ip, user_agent and so on). It is audited but never
+	// put in the token. It holds at most 16 entries of 256 bytes each.
 	Context    map[string]string  `json:"context,omitzero"`
 	BatchInput Batch[JWTSignItem] `json:"batch_input,omitzero"`
 }
 
-// JWTSignInput is what is asked for in one token.
+// JWTSignInput specifies one token to issue.
 type JWTSignInput struct {
 	Subject   *string        `json:"sub,omitzero"`
 	Audience  Audience       `json:"aud,omitzero"`
-	Scope     string         `json:"scope,omitzero"`  // scopes with one space between them
-	TTL       Duration       `json:"ttl,omitzero"`    // from nbf to exp; absent: the profile's
-	NotBefore Duration       `json:"nbf,omitzero"`    // from now
-	Claims    jsontext.Value `json:"claims,omitzero"` // an object, whose bytes are kept
+	Scope     string         `json:"scope,omitzero"`  // space-separated scopes
+	TTL       Duration       `json:"ttl,omitzero"`    // time from nbf to exp; defaults to the profile's ttl
+	NotBefore Duration       `json:"nbf,omitzero"`    // offset from now
+	Claims    jsontext.Value `json:"claims,omitzero"` // a JSON object, preserved byte for byte
 }
 
-// JWTSignItem is one token of a batch.
+// JWTSignItem is one token in a batch.
 type JWTSignItem struct {
 	JWTSignInput
-	Reference string `json:"reference,omitzero"` // comes back with the result
+	Reference string `json:"reference,omitzero"` // echoed in the result
 }
 
 // JWTSignData is a token that was issued.
@@ -43,7 +42,7 @@ type JWTSignData struct {
 	ExpiresAt time.Time `json:"expires_at"`
 }
 
-// JWTSignResult is one result of a batch of sign.
+// JWTSignResult is the result for one item of a batch sign request.
 type JWTSignResult struct {
 	Token     Secret    `json:"token,omitzero"`
 	JTI       string    `json:"jti,omitzero"`
@@ -53,27 +52,27 @@ type JWTSignResult struct {
 	Reference string `json:"reference"`
 }
 
-// JWTVerifyRequest is POST jwt/verify/:issuer. Token is required unless BatchInput is
-// present; all else is asked of each token.
+// JWTVerifyRequest is the body of POST jwt/verify/:issuer. Token is required unless BatchInput is
+// present. The other fields apply to every token.
 type JWTVerifyRequest struct {
 	Token      Secret               `json:"token,omitzero"`
 	Audience   string               `json:"audience,omitzero"`   // must be in aud
-	Typ        string               `json:"typ,omitzero"`        // absent: that of Profile, or any
-	Profile    string               `json:"profile,omitzero"`    // which it must fit: typ, aud, sub, scope and forced claims
-	Scope      string               `json:"scope,omitzero"`      // scopes that it must all have
-	MaxAge     Duration             `json:"max_age,omitzero"`    // since iat at most
-	SingleUse  bool                 `json:"single_use,omitzero"` // active once only
+	Typ        string               `json:"typ,omitzero"`        // required type; defaults to the profile's, or any type without a profile
+	Profile    string               `json:"profile,omitzero"`    // profile whose typ, aud, sub, scope and forced claims the token must match
+	Scope      string               `json:"scope,omitzero"`      // required scopes
+	MaxAge     Duration             `json:"max_age,omitzero"`    // maximum time since iat
+	SingleUse  bool                 `json:"single_use,omitzero"` // accept the token only once
 	BatchInput Batch[JWTVerifyItem] `json:"batch_input,omitzero"`
 }
 
-// JWTVerifyItem is one token of a batch.
+// JWTVerifyItem is one token in a batch.
 type JWTVerifyItem struct {
 	Token     Secret `json:"token,omitzero"`
-	Reference string `json:"reference,omitzero"` // comes back with the result
+	Reference string `json:"reference,omitzero"` // echoed in the result
 }
 
-// JWTVerifyData is a verdict: Active with the claims and the header as they stand in
-// the token, byte for byte, or a Reason.
+// JWTVerifyData is the result of verifying a token. An active token comes with the exact bytes of
+// its claims and header, an inactive one with a Reason.
 type JWTVerifyData struct {
 	Active bool           `json:"active"`
 	Reason JWTReason      `json:"reason,omitzero"`
@@ -81,40 +80,40 @@ type JWTVerifyData struct {
 	Header jsontext.Value `json:"header,omitzero"`
 }
 
-// JWTVerifyResult is one result of a batch of verify.
+// JWTVerifyResult is the result for one item of a batch verify request.
 type JWTVerifyResult struct {
 	JWTVerifyData
 	ItemError
 	Reference string `json:"reference"`
 }
 
-// JWTReason says why a token is not active. New ones may come.
+// JWTReason explains why a token is not active. Later releases may add reasons.
 type JWTReason string
 
-// The reasons, in the order in which they are looked for.
+// Reasons, in the order they are checked.
 const (
-	ReasonMalformed         JWTReason = "malformed"          // no signed token, or its claims are none
-	ReasonBadSignature      JWTReason = "bad_signature"      // not signed by the key that it names, or with another algorithm
-	ReasonUnknownKey        JWTReason = "unknown_key"        // of no version of the issuer's key that still verifies
-	ReasonWrongType         JWTReason = "wrong_type"         // typ is not the one that is asked for
+	ReasonMalformed         JWTReason = "malformed"          // not a signed token, or its claims are malformed
+	ReasonBadSignature      JWTReason = "bad_signature"      // wrong signature or algorithm for the key it names
+	ReasonUnknownKey        JWTReason = "unknown_key"        // its kid matches no issuer key version that still verifies
+	ReasonWrongType         JWTReason = "wrong_type"         // typ is not the required type
 	ReasonWrongIssuer       JWTReason = "wrong_issuer"       // iss is not the issuer
-	ReasonWrongAudience     JWTReason = "wrong_audience"     // aud is not the one that is asked for
-	ReasonExpired           JWTReason = "expired"            // or older than max_age
+	ReasonWrongAudience     JWTReason = "wrong_audience"     // aud lacks the required audience
+	ReasonExpired           JWTReason = "expired"            // past exp, or older than max_age
 	ReasonNotYetValid       JWTReason = "not_yet_valid"      // before nbf, or issued in the future
-	ReasonRevoked           JWTReason = "revoked"            // by its jti, subject or client
-	ReasonKeyCompromised    JWTReason = "key_compromised"    // anybody may have signed it
-	ReasonInsufficientScope JWTReason = "insufficient_scope" // a scope that is asked for is missing
-	ReasonReplayed          JWTReason = "replayed"           // used before
+	ReasonRevoked           JWTReason = "revoked"            // revoked by jti, subject or client
+	ReasonKeyCompromised    JWTReason = "key_compromised"    // the signing key is compromised, so the token may be forged
+	ReasonInsufficientScope JWTReason = "insufficient_scope" // a required scope is missing
+	ReasonReplayed          JWTReason = "replayed"           // a single-use token was already used
 )
 
-// ErrWantAudience is returned for an aud that is neither text nor a list of texts.
-var ErrWantAudience = errors.New("want text, or a list of texts")
+// ErrWantAudience is returned if aud is neither a string nor a list of strings.
+var ErrWantAudience = errors.New("want a string or a list of strings")
 
-// Audience is aud as a request has it: one text, or a list of texts. Null is the
-// same as an absent member, nil; an empty list is present.
+// Audience is the aud field of a request: a string or a list of strings. Null and an absent field
+// decode to nil; an empty list counts as present.
 type Audience []string
 
-// UnmarshalJSONFrom returns [ErrWantAudience] for anything else.
+// UnmarshalJSONFrom returns [ErrWantAudience] for a value of any other type.
 func (a *Audience) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	switch dec.PeekKind() {
 	case 'n':

@@ -9,6 +9,7 @@ import (
 )
 
 func TestAudience(t *testing.T) {
+	t.Parallel()
 	for in, want := range map[string]Audience{
 		`{"aud":"a,b"}`: {"a,b"}, `{"aud":["a","b"]}`: {"a", "b"}, `{"aud":[]}`: {}, `{"aud":null}`: nil, `{}`: nil, `{"aud":""}`: {""},
 	} {

@@ -9,16 +9,15 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// ErrWantKeyValues is what [KeyValues] returns.
-var ErrWantKeyValues = errors.New("want an object whose values are texts, the JSON text of one, or name=value pairs with commas between")
+// ErrWantKeyValues is returned when a [KeyValues] cannot be decoded.
+var ErrWantKeyValues = errors.New("want an object with string values, its JSON as a string, or comma-separated name=value pairs")
 
-// KeyValues is names and texts, which Vault's clients send as a text: the JSON of an
-// object, that in base64, or pairs such as "a=b,c=d". An object itself is taken too.
-// An absent field, null and "" are nil.
+// KeyValues is a string map. It decodes from a JSON object, or from the strings that Vault clients
+// send: a JSON object, the same in base64, or pairs such as "a=b,c=d". An absent field, null and ""
+// decode to nil.
 type KeyValues map[string]string
 
-// UnmarshalJSON returns [ErrWantKeyValues] for anything else, names that are there
-// twice among it.
+// UnmarshalJSON returns [ErrWantKeyValues] for unsupported forms and duplicate names.
 func (k *KeyValues) UnmarshalJSON(raw []byte) error {
 	switch jsontext.Value(raw).Kind() {
 	case 'n':
@@ -60,7 +59,7 @@ func (k *KeyValues) fromText(text string) error {
 	return nil
 }
 
-// fromObject takes texts, numbers and truth values; what is nested is refused.
+// fromObject accepts strings, numbers and booleans as values, and rejects nested values.
 func (k *KeyValues) fromObject(object []byte) error {
 	var members map[string]String
 	if err := json.Unmarshal(object, &members); err != nil {

@@ -12,6 +12,7 @@ import (
 )
 
 func TestKeyValues(t *testing.T) {
+	t.Parallel()
 	ab := KeyValues{"a": "b", "c": "1"}
 	for raw, want := range map[string]KeyValues{
 		`null`: nil, `""`: nil, `" "`: nil, `{}`: {}, `"{}"`: {},
@@ -30,7 +31,7 @@ func TestKeyValues(t *testing.T) {
 	} {
 		var got KeyValues
 		if err := json.Unmarshal([]byte(raw), &got); !errors.Is(err, ErrWantKeyValues) && err == nil {
-			t.Errorf("%s was taken as %v", raw, got)
+			t.Errorf("%s was accepted as %v", raw, got)
 		}
 	}
 }

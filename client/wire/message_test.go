@@ -15,8 +15,9 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// The exact bytes of answers, since clients read them by name and by type.
+// Pins the exact bytes of responses, because clients depend on field names and types.
 func TestAnswersOnTheWire(t *testing.T) {
+	t.Parallel()
 	at := time.Date(2026, 3, 4, 5, 6, 7, 89, time.UTC)
 	cases := []struct {
 		name string
@@ -63,6 +64,7 @@ func TestAnswersOnTheWire(t *testing.T) {
 }
 
 func TestKeyVersionsComeBack(t *testing.T) {
+	t.Parallel()
 	in := KeyData{Keys: KeyVersions{
 		"1": {Name: "ed25519", PublicKey: "AA==", CreationTime: time.Unix(5, 6).UTC(), KID: "k", State: StateActive},
 		"2": {CreationTime: time.Unix(7, 0).UTC()},
@@ -83,7 +85,8 @@ func TestKeyVersionsComeBack(t *testing.T) {
 }
 
 func TestSignRequestAsVaultClientsSendIt(t *testing.T) {
-	// Numbers and truth values as text, an old name, a misspelt member, null.
+	t.Parallel()
+	// Covers numbers and booleans as strings, a legacy name, a misspelt field and null.
 	const in = `{"input":"aGk=","key_version":"0","prehashed":"true","salt_length":32,"algorithm":"sha2-512","signature_algoritm":"pss","context":null}`
 	var r SignRequest
 	if err := json.Unmarshal([]byte(in), &r); err != nil {
@@ -97,6 +100,7 @@ func TestSignRequestAsVaultClientsSendIt(t *testing.T) {
 }
 
 func TestNamesAreCaseSensitive(t *testing.T) {
+	t.Parallel()
 	var r SignRequest
 	if err := json.Unmarshal([]byte(`{"Input":"aGk=","KEY_VERSION":3}`), &r); err != nil || r.Input.IsSet() || r.KeyVersion.Set {
 		t.Errorf("got %+v, %v", r, err)
@@ -104,6 +108,7 @@ func TestNamesAreCaseSensitive(t *testing.T) {
 }
 
 func TestBatchInputPresence(t *testing.T) {
+	t.Parallel()
 	cases := []struct {
 		in          string
 		ok, present bool
@@ -129,6 +134,7 @@ func TestBatchInputPresence(t *testing.T) {
 
 // One bad item must not spoil the others.
 func TestBadBase64InABatchIsTheItemsOwn(t *testing.T) {
+	t.Parallel()
 	var r EncryptRequest
 	if err := json.Unmarshal([]byte(`{"batch_input":[{"plaintext":"!"},{"plaintext":"aGk="}]}`), &r); err != nil {
 		t.Fatal(err)
@@ -141,9 +147,9 @@ func TestBadBase64InABatchIsTheItemsOwn(t *testing.T) {
 	}
 }
 
-// Codes is what the error table of the server is checked against, so it must
-// not forget one.
+// The server's error table is checked against Codes, so Codes must be complete.
 func TestCodesAreCompleteAndSnakeCase(t *testing.T) {
+	t.Parallel()
 	file, err := parser.ParseFile(token.NewFileSet(), "codes.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -173,8 +179,9 @@ func TestCodesAreCompleteAndSnakeCase(t *testing.T) {
 	}
 }
 
-// A code in this list lets a client repeat a write; one too many doubles writes.
+// Clients retry writes on these codes, so a wrong entry would duplicate writes.
 func TestNothingHappened(t *testing.T) {
+	t.Parallel()
 	var got []Code
 	for _, c := range append(Codes(), "", "unheard_of") {
 		if c.NothingHappened() {
@@ -196,7 +203,7 @@ func FuzzSignRequest(f *testing.F) {
 		}
 		out, err := json.Marshal(a)
 		if err != nil {
-			return // an input that is no base64
+			return // the input is not base64
 		}
 		if err := json.Unmarshal(out, &b); err != nil {
 			t.Fatalf("%q → %s: %v", raw, out, err)

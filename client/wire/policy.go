@@ -1,51 +1,51 @@
 package wire
 
-// PolicyRequest is PUT sys/policies/acl/:name. Policy is required.
+// PolicyRequest is the body of PUT sys/policies/acl/:name. Policy is required.
 type PolicyRequest struct {
-	Policy String `json:"policy,omitzero"` // HCL; the Vault syntax
+	Policy String `json:"policy,omitzero"` // HCL, in Vault's syntax
 }
 
-// PolicyData is the data of GET sys/policies/acl/:name. LIST has [Keys].
+// PolicyData is the response data for GET sys/policies/acl/:name. LIST returns [Keys].
 type PolicyData struct {
 	Name   string `json:"name"`
 	Policy string `json:"policy"`
 }
 
-// OlderPolicyRequest is PUT sys/policy/:name, Vault's older path of a policy. One of the two
-// members is required.
+// OlderPolicyRequest is the body of PUT sys/policy/:name, Vault's legacy policy endpoint. One of
+// the two fields is required.
 type OlderPolicyRequest struct {
-	Policy String `json:"policy,omitzero"` // HCL; the Vault syntax
-	Rules  String `json:"rules,omitzero"`  // the older name of policy
+	Policy String `json:"policy,omitzero"` // HCL, in Vault's syntax
+	Rules  String `json:"rules,omitzero"`  // old name for policy
 }
 
-// OlderPolicyData is the data of GET sys/policy/:name.
+// OlderPolicyData is the response data for GET sys/policy/:name.
 type OlderPolicyData struct {
 	Name   string `json:"name"`
 	Rules  string `json:"rules"`
-	Policy string `json:"policy"` // the same text
+	Policy string `json:"policy"` // same as rules
 }
 
-// OlderPolicyNames is the data of GET sys/policy.
+// OlderPolicyNames is the response data for GET sys/policy.
 type OlderPolicyNames struct {
 	Keys     []string `json:"keys"`
-	Policies []string `json:"policies"` // the same names
+	Policies []string `json:"policies"` // same as keys
 }
 
-// CapabilitiesRequest is POST sys/capabilities-self. The token asked about is
-// the one in the header. One of the two members is required; they add up.
+// CapabilitiesRequest is the body of POST sys/capabilities-self, which checks the caller's own
+// token. At least one field is required; the two lists are combined.
 type CapabilitiesRequest struct {
 	Path  StringList `json:"path,omitzero"`
 	Paths StringList `json:"paths,omitzero"`
 }
 
-// TokenCapabilitiesRequest is POST sys/capabilities. The token is required.
+// TokenCapabilitiesRequest is the body of POST sys/capabilities. The token is required.
 type TokenCapabilitiesRequest struct {
 	Token Secret     `json:"token,omitzero"`
 	Path  StringList `json:"path,omitzero"`
 	Paths StringList `json:"paths,omitzero"`
 }
 
-// AccessorCapabilitiesRequest is POST sys/capabilities-accessor. The accessor is
+// AccessorCapabilitiesRequest is the body of POST sys/capabilities-accessor. The accessor is
 // required.
 type AccessorCapabilitiesRequest struct {
 	Accessor String     `json:"accessor,omitzero"`
@@ -53,10 +53,10 @@ type AccessorCapabilitiesRequest struct {
 	Paths    StringList `json:"paths,omitzero"`
 }
 
-// Capabilities is the data of their answer: path → sorted capabilities, ["deny"]
-// where there are none. If exactly one path was asked for, the member
-// [CapabilitiesMember] repeats its list.
+// Capabilities is the response data of the capabilities endpoints. It maps each path to its sorted
+// capabilities, or to ["deny"] if there are none. For a request with exactly one path, the list is
+// repeated under [CapabilitiesMember].
 type Capabilities map[string][]string
 
-// CapabilitiesMember is the extra name in [Capabilities].
+// CapabilitiesMember is the extra key in a single-path [Capabilities] response.
 const CapabilitiesMember = "capabilities"

@@ -3,24 +3,23 @@ package wire
 // QuotaType is the type of every quota.
 const QuotaType = "rate-limit"
 
-// QuotaPer says what a quota counts.
+// Values of QuotaRequest.Per, which selects how requests are grouped for counting.
 const (
-	QuotaPerSource = "source" // each address, before authentication; IPv6 by its /64
-	QuotaPerToken  = "token"  // each token
+	QuotaPerSource = "source" // per source address (per /64 for IPv6), before authentication
+	QuotaPerToken  = "token"  // per token
 
-	QuotaPerApplication = "application" // each application, all its tokens together
+	QuotaPerApplication = "application" // per application, across all its tokens
 )
 
-// QuotaRequest is PUT sys/quotas/rate-limit/:name. Rate is required. It replaces
-// the quota of this name whole. The members after Per are known so that they can
-// be refused unless they ask for what happens anyway: ignoring them would leave
-// unlimited, or limit, what nobody meant.
+// QuotaRequest is the body of PUT sys/quotas/rate-limit/:name, which replaces the whole quota. Rate
+// is required. The fields after Per are Vault's, and are rejected unless they match Signet's
+// behaviour: ignoring them would enforce a different limit than the caller intended.
 type QuotaRequest struct {
-	Path          String   `json:"path,omitzero"`           // "" everything; a mount, a path and all below, or a beginning and "*"
-	Rate          Float    `json:"rate,omitzero"`           // requests in an interval
+	Path          String   `json:"path,omitzero"`           // "" for all requests, a mount or path for itself and everything below it, or a prefix followed by "*"
+	Rate          Float    `json:"rate,omitzero"`           // requests per interval
 	Interval      Duration `json:"interval,omitzero"`       // default 1 s
 	BlockInterval Duration `json:"block_interval,omitzero"` // default none
-	Per           String   `json:"per,omitzero"`            // QuotaPerSource, the default, QuotaPerToken or QuotaPerApplication
+	Per           String   `json:"per,omitzero"`            // "source" (default), "token" or "application"
 
 	Name          String `json:"name,omitzero"`
 	Type          String `json:"type,omitzero"`
@@ -30,30 +29,30 @@ type QuotaRequest struct {
 	SecondaryRate Float  `json:"secondary_rate,omitzero"`
 }
 
-// QuotaConfig is what GET sys/quotas/config has, and POST takes: none of it can be changed.
+// QuotaConfig is the response data for GET sys/quotas/config. The settings cannot be changed.
 type QuotaConfig struct {
-	AuditLogging    bool     `json:"enable_rate_limit_audit_logging"`    // false: not each refusal is recorded, so that a flood cannot fill the disk
-	ResponseHeaders bool     `json:"enable_rate_limit_response_headers"` // false: there is Retry-After, and no other
-	ExemptPaths     []string `json:"rate_limit_exempt_paths"`            // none
+	AuditLogging    bool     `json:"enable_rate_limit_audit_logging"`    // always false: auditing every rejection would let a flood fill the disk
+	ResponseHeaders bool     `json:"enable_rate_limit_response_headers"` // always false: only Retry-After is sent
+	ExemptPaths     []string `json:"rate_limit_exempt_paths"`            // always empty
 }
 
-// QuotaConfigRequest is POST sys/quotas/config. Another value than that of [QuotaConfig] is a
-// 400.
+// QuotaConfigRequest is the body of POST sys/quotas/config. Values that differ from [QuotaConfig]
+// are rejected with a 400.
 type QuotaConfigRequest struct {
 	AuditLogging    Bool       `json:"enable_rate_limit_audit_logging,omitzero"`
 	ResponseHeaders Bool       `json:"enable_rate_limit_response_headers,omitzero"`
 	ExemptPaths     StringList `json:"rate_limit_exempt_paths,omitzero"`
 }
 
-// QuotaData is the data of GET sys/quotas/rate-limit/:name. LIST has [Keys].
+// QuotaData is the response data for GET sys/quotas/rate-limit/:name. LIST returns [Keys].
 type QuotaData struct {
-	Type          string   `json:"type"` // QuotaType
+	Type          string   `json:"type"` // always "rate-limit"
 	Name          string   `json:"name"`
 	Path          string   `json:"path"`
 	Per           string   `json:"per"`
 	Rate          float64  `json:"rate"`
-	Interval      Duration `json:"interval"`       // whole seconds as a number, others as text
-	BlockInterval Duration `json:"block_interval"` // likewise; 0 for none
+	Interval      Duration `json:"interval"`       // a number for whole seconds, otherwise a duration string
+	BlockInterval Duration `json:"block_interval"` // same format as interval; 0 for none
 	Role          string   `json:"role"`           // always ""
-	Inheritable   bool     `json:"inheritable"`    // true for a quota on everything
+	Inheritable   bool     `json:"inheritable"`    // true for a global quota
 }

@@ -1,16 +1,16 @@
 package wire
 
-// RestoredKeys answers GET sys/storage/raft/restored: the keys that wait to be enabled
-// after a restore into an empty directory. Data of an [Envelope].
+// RestoredKeys is the response data for GET sys/storage/raft/restored: the keys waiting to be
+// enabled after a restore into an empty directory.
 type RestoredKeys struct {
 	Keys []RestoredKey `json:"keys"`
 }
 
-// RestoredKey is one of them. To POST sys/storage/raft/restored/enable it has Mount and
-// Name alone; the answer, Data of an [Envelope], says how many versions were enabled.
+// RestoredKey is an entry in [RestoredKeys]. It is also the request (Mount and Name only) and the
+// response data of POST sys/storage/raft/restored/enable, where Versions is the number enabled.
 type RestoredKey struct {
 	Mount    string `json:"mount,omitzero"` // without a slash; transit if absent
 	Name     string `json:"name"`
-	Issuer   string `json:"issuer,omitzero"` // absent of a transit key
+	Issuer   string `json:"issuer,omitzero"` // absent for a transit key
 	Versions int    `json:"versions,omitzero"`
 }

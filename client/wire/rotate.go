@@ -2,23 +2,23 @@ package wire
 
 import "time"
 
-// BarrierStatus is the data of GET sys/key-status: the term of the barrier that
-// seals everything new.
+// BarrierStatus is the response data for GET sys/key-status. It describes the active barrier key
+// version, which encrypts all new data.
 type BarrierStatus struct {
-	Term        uint64    `json:"term"`         // from 1
+	Term        uint64    `json:"term"`         // barrier key version, starting at 1
 	InstallTime time.Time `json:"install_time"` // RFC 3339 with nanoseconds
-	Encryptions uint64    `json:"encryptions"`  // changes sealed under it
+	Encryptions uint64    `json:"encryptions"`  // number of changes encrypted under this version
 }
 
-// RotationConfig is the data of GET sys/rotate/config: when the barrier rotates
-// by itself.
+// RotationConfig is the response data for GET sys/rotate/config: the settings for automatic barrier
+// key rotation.
 type RotationConfig struct {
 	Enabled       bool   `json:"enabled"`
-	MaxOperations uint64 `json:"max_operations"` // changes sealed under one term
-	Interval      int64  `json:"interval"`       // seconds of a term's age; 0: by use alone
+	MaxOperations uint64 `json:"max_operations"` // rotate after encrypting this many changes
+	Interval      int64  `json:"interval"`       // rotate at this age in seconds; 0 rotates only by usage
 }
 
-// RotationRequest is POST sys/rotate/config. Absent members stay as they are.
+// RotationRequest is the body of POST sys/rotate/config. Absent fields are left unchanged.
 type RotationRequest struct {
 	Enabled       Bool     `json:"enabled,omitzero"`
 	MaxOperations Int      `json:"max_operations,omitzero"` // at least 1000

@@ -1,17 +1,17 @@
 package wire
 
-// MigrateSealRequest is POST sys/migrate-seal: wraps the root key anew under the
-// seals of the node's configuration, and under no others. Needs sudo.
+// MigrateSealRequest is the body of POST sys/migrate-seal, which rewraps the root key under exactly
+// the seals configured on the node. It requires sudo.
 type MigrateSealRequest struct {
-	// To narrows that to one type, "transit" or "exec"; "shamir" takes all wrappings
-	// away.
+	// To limits the migration to one seal type, "transit" or "exec". "shamir" removes all
+	// wrappings.
 	To string `json:"to,omitzero"`
 }
 
-// SealMigration answers it. Data of an [Envelope].
+// SealMigration is the response data for a [MigrateSealRequest].
 type SealMigration struct {
-	Type      string         `json:"type"`      // "shamir", or that of the first wrapping
-	Revision  uint64         `json:"revision"`  // grows by one with each change
+	Type      string         `json:"type"`      // "shamir", or the type of the first wrapping
+	Revision  uint64         `json:"revision"`  // incremented on each change
 	Wrappings []SealWrapping `json:"wrappings"` // empty for "shamir"
 }
 
@@ -19,5 +19,5 @@ type SealMigration struct {
 type SealWrapping struct {
 	Type    string `json:"type"` // "transit", "exec"
 	Name    string `json:"name"`
-	Version uint32 `json:"version,omitzero"` // of the other side's key, as far as it is known
+	Version uint32 `json:"version,omitzero"` // version of the external KMS key, if known
 }

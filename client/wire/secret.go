@@ -9,26 +9,28 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Redacted is what a [Secret] shows instead of itself.
+// Redacted is printed in place of a [Secret].
 const Redacted = "[redacted]"
 
-// ErrNotForLogs is what encoding/json and encoding.TextMarshaler users get from
-// a [Secret] or [Bytes].
+// ErrNotForLogs is returned when a [Secret] or [Bytes] is encoded with encoding/json or as text.
 var ErrNotForLogs = errors.New("this value holds a secret and is encoded only as part of a wire message")
 
-// Secret is a token or a share: text that must reach the wire and nothing else.
-// Null is the same as an absent field; "" is present.
+// Secret holds a token or a share, which may be sent in a message but never printed or logged. Null
+// is the same as an absent field; "" counts as present.
+//
+// Secret and [Bytes] do not embed redact.Secret, which would add an exported field to these
+// stable types.
 type Secret struct {
-	_ [0]func() // incomparable: == would compare in variable time
-	// text is behind a pointer because fmt calls no methods on unexported
-	// fields of an enclosing struct and would print a plain string there.
+	_ [0]func() // forbids ==, which is not constant-time
+	// text is a pointer because fmt prints an unexported field of an enclosing struct without
+	// calling its methods, which would expose a plain string.
 	text *string
 }
 
 // SecretOf wraps text.
 func SecretOf(text string) Secret { return Secret{text: &text} }
 
-// Reveal returns the text, "" if absent. The caller answers for where it goes.
+// Reveal returns the secret, or "" if it is absent. The caller must take care not to leak it.
 func (s Secret) Reveal() string {
 	if s.text == nil {
 		return ""
@@ -36,10 +38,10 @@ func (s Secret) Reveal() string {
 	return *s.text
 }
 
-// IsZero reports that the field was absent; it drives omitzero.
+// IsZero reports whether the field was absent, for omitzero.
 func (s Secret) IsZero() bool { return s.text == nil }
 
-// UnmarshalJSON accepts text and null and returns [ErrWantText] otherwise.
+// UnmarshalJSON accepts a string or null, and returns [ErrWantText] otherwise.
 func (s *Secret) UnmarshalJSON(raw []byte) error {
 	switch jsontext.Value(raw).Kind() {
 	case 'n':
@@ -57,7 +59,7 @@ func (s *Secret) UnmarshalJSON(raw []byte) error {
 	}
 }
 
-// MarshalJSONTo writes the text itself: this is the wire.
+// MarshalJSONTo writes the unredacted secret. It is the method used to encode wire messages.
 func (s Secret) MarshalJSONTo(enc *jsontext.Encoder) error {
 	return enc.WriteToken(jsontext.String(s.Reveal()))
 }

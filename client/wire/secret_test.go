@@ -14,7 +14,7 @@ import (
 
 const canary = "canary-7f3a9c"
 
-// b64 is the canary as base64 and hex, as printing a byte slice would show it.
+// leaks lists the forms in which the canary could appear in output.
 var leaks = []string{canary, "Y2FuYXJ5LTdmM2E5Yw", "63616e6172792d3766336139", "99 97 110 97 114 121"}
 
 type nested struct {
@@ -22,7 +22,8 @@ type nested struct {
 	binary Bytes
 }
 
-// Every message that carries a secret, and a struct that holds one unexported.
+// secretCarriers returns every message that carries a secret, and a struct with one in an
+// unexported field.
 func secretCarriers() map[string]any {
 	s, b := SecretOf(canary), BytesOf([]byte(canary))
 	return map[string]any{
@@ -51,6 +52,7 @@ func secretCarriers() map[string]any {
 }
 
 func TestSecretsAreNotPrinted(t *testing.T) {
+	t.Parallel()
 	for name, v := range secretCarriers() {
 		for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%d"} {
 			check(t, name+" "+verb, fmt.Sprintf(verb, v))
@@ -61,21 +63,22 @@ func TestSecretsAreNotPrinted(t *testing.T) {
 		slog.New(slog.NewTextHandler(&log, nil)).Info("x", "v", v)
 		slog.New(slog.NewJSONHandler(&log, nil)).Info("x", "v", v)
 		check(t, name+" slog", log.String())
-		out, _ := stdjson.Marshal(v) // what hclog does with JSON output
+		out, _ := stdjson.Marshal(v) // as hclog does for JSON output
 		check(t, name+" encoding/json", string(out))
 	}
 }
 
-func check(t *testing.T, what, printed string) {
+func check(t *testing.T, desc, printed string) {
 	t.Helper()
 	for _, leak := range leaks {
 		if strings.Contains(strings.ToLower(printed), strings.ToLower(leak)) {
-			t.Errorf("%s shows the secret: %s", what, printed)
+			t.Errorf("%s shows the secret: %s", desc, printed)
 		}
 	}
 }
 
 func TestSecretsRefuseOtherEncoders(t *testing.T) {
+	t.Parallel()
 	for _, v := range []any{SecretOf(canary), BytesOf([]byte(canary))} {
 		if _, err := stdjson.Marshal(v); !errors.Is(err, ErrNotForLogs) {
 			t.Errorf("%T: encoding/json gave %v", v, err)
@@ -87,6 +90,7 @@ func TestSecretsRefuseOtherEncoders(t *testing.T) {
 }
 
 func TestSecretsReachTheWire(t *testing.T) {
+	t.Parallel()
 	out, err := json.Marshal(UnsealRequest{Key: SecretOf(`a"b`)})
 	if want := `{"key":"a\"b"}`; err != nil || string(out) != want {
 		t.Errorf("got %s, %v, want %s", out, err, want)
@@ -106,6 +110,7 @@ func TestSecretsReachTheWire(t *testing.T) {
 }
 
 func TestBytes(t *testing.T) {
+	t.Parallel()
 	cases := []struct {
 		in   string
 		want string
@@ -143,6 +148,7 @@ func TestBytes(t *testing.T) {
 }
 
 func TestBytesThatDidNotDecodeAreNotEncoded(t *testing.T) {
+	t.Parallel()
 	var r SignRequest
 	if err := json.Unmarshal([]byte(`{"input":"!"}`), &r); err != nil {
 		t.Fatal(err)

@@ -2,22 +2,22 @@ package wire
 
 import "time"
 
-// SnapshotReport answers POST sys/storage/raft/snapshot-verify: what a sound backup
-// of this cluster holds. Data of an [Envelope].
+// SnapshotReport is the response data for POST sys/storage/raft/snapshot-verify. It summarises a
+// valid backup of this cluster.
 type SnapshotReport struct {
 	ClusterID       string    `json:"cluster_id"`
 	ClusterEpoch    uint64    `json:"cluster_epoch"`
-	Generation      uint64    `json:"generation"` // how many restores the cluster had been through
-	Index           uint64    `json:"index"`      // of the last log entry in it
-	Term            uint64    `json:"term"`       // of the barrier
-	Time            time.Time `json:"time"`       // of the last change in it
-	Made            time.Time `json:"made"`       // when it was written, by the clock of that node
-	Node            string    `json:"node"`       // that wrote it
+	Generation      uint64    `json:"generation"` // number of restores before the backup was taken
+	Index           uint64    `json:"index"`      // index of the last log entry included
+	Term            uint64    `json:"term"`       // barrier key version
+	Time            time.Time `json:"time"`       // time of the last change included
+	Made            time.Time `json:"made"`       // when the backup was written, by the writing node's clock
+	Node            string    `json:"node"`       // node that wrote the backup
 	Software        string    `json:"software"`
 	Shares          int       `json:"shares"`
-	Threshold       int       `json:"threshold"` // so many of the shares open it
+	Threshold       int       `json:"threshold"` // number of shares needed to decrypt it
 	ShareGeneration uint32    `json:"share_generation"`
-	SameShares      bool      `json:"same_shares"` // the shares that unseal this cluster now open it
+	SameShares      bool      `json:"same_shares"` // the cluster's current shares can decrypt it
 	Keys            int       `json:"keys"`
 	Versions        int       `json:"key_versions"`
 	Tokens          int       `json:"tokens"`
@@ -25,44 +25,43 @@ type SnapshotReport struct {
 	Issuers         int       `json:"issuers"`
 }
 
-// SnapshotRestore answers POST sys/storage/raft/snapshot and snapshot-force, whose body
-// is a backup, and the same with ?dry_run=true, which changes nothing and says what
-// would change. Data of an [Envelope]. Needs update and sudo.
+// SnapshotRestore is the response data for POST sys/storage/raft/snapshot and snapshot-force, which
+// take a backup as their body and require update and sudo. With ?dry_run=true they report the
+// changes without making them.
 type SnapshotRestore struct {
 	DryRun     bool           `json:"dry_run"`
-	Generation uint64         `json:"generation"` // of the cluster, after it
-	SHA256     string         `json:"sha256"`     // of the file
+	Generation uint64         `json:"generation"` // the cluster's generation after the restore
+	SHA256     string         `json:"sha256"`     // checksum of the backup file
 	Snapshot   SnapshotReport `json:"snapshot"`
-	// Changes has what changes, in the order of importance. It is null where an earlier
-	// request did it under the same idempotency key.
+	// Changes lists the changes, most important first. It is null if an earlier request with the
+	// same idempotency key performed the restore.
 	Changes []SnapshotChange `json:"changes"`
 }
 
-// SnapshotChange is what a restore does to one sort of record.
+// SnapshotChange describes the effect of a restore on one kind of record.
 type SnapshotChange struct {
 	What     string        `json:"what"`     // "keys", "policies", …
-	Restored SnapshotNames `json:"restored"` // they were missing, and come back
-	Changed  SnapshotNames `json:"changed"`  // they are again as the backup has them
-	Revoked  SnapshotNames `json:"revoked"`  // credentials made since the backup: they go
-	Withheld SnapshotNames `json:"withheld"` // of the backup, destroyed, revoked or limited since: that stays
+	Restored SnapshotNames `json:"restored"` // missing records that are recreated
+	Changed  SnapshotNames `json:"changed"`  // records reverted to their backed-up values
+	Revoked  SnapshotNames `json:"revoked"`  // credentials revoked because they were created after the backup
+	Withheld SnapshotNames `json:"withheld"` // records not restored because they were since destroyed, revoked or restricted
 }
 
-// SnapshotNames counts records, and names the first of them.
+// SnapshotNames holds a record count and the first few names.
 type SnapshotNames struct {
 	Count int      `json:"count"`
 	Names []string `json:"names,omitempty"` // at most 50
 }
 
-// SnapshotStatus answers GET sys/storage/raft/snapshot-status. Data of an [Envelope].
+// SnapshotStatus is the response data for GET sys/storage/raft/snapshot-status.
 type SnapshotStatus struct {
-	Generation uint64           `json:"generation"` // how many restores the cluster has been through
-	Restoring  *SnapshotStaging `json:"restoring"`  // null when none is under way
+	Generation uint64           `json:"generation"` // number of completed restores
+	Restoring  *SnapshotStaging `json:"restoring"`  // null unless a restore is in progress
 }
 
-// SnapshotStaging is how far a restore is prepared. Until all pieces are there nothing
-// changes.
+// SnapshotStaging is the progress of staging a restore. Nothing changes until all pieces arrive.
 type SnapshotStaging struct {
 	Pieces  uint32    `json:"pieces"`
 	Of      uint32    `json:"of"`
-	Touched time.Time `json:"touched"` // when the last one came
+	Touched time.Time `json:"touched"` // when the last piece arrived
 }

@@ -2,15 +2,14 @@ package wire
 
 import "time"
 
-// InitStatus answers GET sys/init. Bare, no token.
+// InitStatus is the response to GET sys/init, which needs no token. It has no envelope.
 type InitStatus struct {
 	Initialized bool `json:"initialized"`
 }
 
-// InitRequest is PUT sys/init. No token. The recovery members are for a server
-// whose configuration has a seal that unseals it by itself, the secret members for
-// one without. The PGP members are known so that they can be refused: ignoring them
-// would hand out shares in clear to a caller that asked for something else.
+// InitRequest is the body of PUT sys/init. It needs no token. Use the Recovery fields with
+// auto-unseal and the Secret fields otherwise. The PGP fields are rejected: ignoring them would
+// return plaintext shares to a caller that expects encrypted ones.
 type InitRequest struct {
 	SecretShares      Int        `json:"secret_shares,omitzero"`
 	SecretThreshold   Int        `json:"secret_threshold,omitzero"`
@@ -22,72 +21,73 @@ type InitRequest struct {
 	RootTokenPGPKey   string     `json:"root_token_pgp_key,omitzero"`
 }
 
-// InitResponse answers PUT sys/init. Bare. It is the only time that these
-// secrets are shown. The node stays sealed.
+// InitResponse is the response to PUT sys/init. It has no envelope. These secrets are never shown
+// again. The node stays sealed.
 type InitResponse struct {
 	Keys       []Secret `json:"keys"`        // the shares, hex
 	KeysBase64 []Secret `json:"keys_base64"` // the same shares, standard base64
-	// In place of both where a seal unseals the server by itself: these unseal it
-	// too, whatever has become of that seal.
+	// With auto-unseal, recovery shares replace keys and keys_base64. They can unseal the server
+	// even if the external KMS is lost.
 	RecoveryKeys       []Secret `json:"recovery_keys,omitzero"`
 	RecoveryKeysBase64 []Secret `json:"recovery_keys_base64,omitzero"`
 	RootToken          Secret   `json:"root_token"`
 }
 
-// SealStatus answers GET sys/seal-status and PUT sys/unseal. Bare, no token.
-// T, N and Progress are 0 before init.
+// SealStatus is the response to GET sys/seal-status and PUT sys/unseal, which need no token. It has
+// no envelope. T, N and Progress are 0 before init.
 type SealStatus struct {
 	Type         string `json:"type"` // "shamir", "transit", "exec"
 	Initialized  bool   `json:"initialized"`
 	Sealed       bool   `json:"sealed"`
 	T            int    `json:"t"`        // shares needed
-	N            int    `json:"n"`        // shares made
-	Progress     int    `json:"progress"` // good shares given since the last reset
-	Nonce        string `json:"nonce"`    // of the running unseal, "" if none
+	N            int    `json:"n"`        // total shares
+	Progress     int    `json:"progress"` // valid shares submitted since the last reset
+	Nonce        string `json:"nonce"`    // identifies the unseal in progress; empty if there is none
 	Version      string `json:"version"`  // semantic version
 	BuildDate    string `json:"build_date"`
-	Migration    bool   `json:"migration"`     // the root key is not wrapped as the configuration says: migrate the seal
-	RecoverySeal bool   `json:"recovery_seal"` // the shares are recovery shares: a seal unseals the server by itself
+	Migration    bool   `json:"migration"`     // the root key's wrapping differs from the configuration, so a seal migration is needed
+	RecoverySeal bool   `json:"recovery_seal"` // the server uses auto-unseal, and the shares are recovery shares
 	ClusterName  string `json:"cluster_name"`
 	ClusterID    string `json:"cluster_id"`
 	StorageType  string `json:"storage_type"` // "raft"
-	// Waiting says why a server that unseals by itself has not done so yet.
+	// Waiting explains why auto-unseal has not succeeded yet.
 	Waiting string `json:"waiting,omitzero"`
-	// SealTokenTTL is the seconds until the first token of this node's transit seals expires
-	// unless it is renewed; 0 if it has. Absent if no expiry is known.
+	// SealTokenTTL is the number of seconds until the first of this node's transit seal tokens
+	// expires unless renewed, or 0 if one has expired. It is absent if no expiry is known.
 	SealTokenTTL *int64 `json:"seal_token_ttl,omitzero"`
-	// SealWarning says why such a token will end or could not be renewed.
+	// SealWarning explains why a transit seal token will expire or could not be renewed.
 	SealWarning string `json:"seal_warning,omitzero"`
 }
 
-// UnsealRequest is PUT sys/unseal: one share as hex or base64, or reset to drop
-// the shares given so far. A reset is taken from an address that gave one of them, with
-// a share as Key, which is the first one then, or ten minutes after the last share;
-// otherwise it is a 403. No token. The answer to the last share comes when
-// the node is unsealed. A bad share is a 400 with one of the share_ codes and
-// does not count.
+// UnsealRequest is the body of PUT sys/unseal, which needs no token. It submits one share in hex or
+// base64. The response to the final share is sent once the node is unsealed. A bad share is not
+// counted and gets a 400 with one of the share_ codes.
+//
+// Reset discards the shares submitted so far. It gets a 403 unless it comes from an address that
+// submitted one of them, includes a share in Key (which becomes the first share), or arrives at
+// least ten minutes after the last share.
 type UnsealRequest struct {
 	Key     Secret `json:"key,omitzero"`
 	Reset   Bool   `json:"reset,omitzero"`
-	Nonce   string `json:"nonce,omitzero"`   // with Reset: of the unseal that it is for, as the seal status has it
-	Migrate Bool   `json:"migrate,omitzero"` // true is a 400: see [MigrateSealRequest]
+	Nonce   string `json:"nonce,omitzero"`   // with reset: the nonce of the unseal to reset, from the seal status
+	Migrate Bool   `json:"migrate,omitzero"` // true is rejected with a 400; use sys/migrate-seal
 }
 
-// VerifyShareRequest is PUT sys/verify-share: checks a share without using it.
-// No token.
+// VerifyShareRequest is the body of PUT sys/verify-share, which checks a share without using it. It
+// needs no token.
 type VerifyShareRequest struct {
 	Key Secret `json:"key,omitzero"`
 }
 
-// VerifyShareData answers it. Data of an [Envelope].
+// VerifyShareData is the response data for a [VerifyShareRequest].
 type VerifyShareData struct {
 	Index      int    `json:"index"`      // 1 to n
-	Generation uint64 `json:"generation"` // counts rekeys; 1 after init
+	Generation uint64 `json:"generation"` // 1 after init, incremented by each rekey
 }
 
-// Health answers GET and HEAD sys/health. Bare, no token. The status says the
-// same by default: 200 serving, 429 standby, 501 not initialized, 503 sealed or
-// out of order.
+// Health is the response to GET and HEAD sys/health, which need no token. It has no envelope. The
+// default status codes are 200 (serving), 429 (standby), 501 (not initialized) and 503 (sealed or
+// unhealthy).
 type Health struct {
 	Initialized        bool   `json:"initialized"`
 	Sealed             bool   `json:"sealed"`
@@ -97,12 +97,12 @@ type Health struct {
 	Version            string `json:"version"`
 	ClusterName        string `json:"cluster_name"`
 	ClusterID          string `json:"cluster_id"`
-	// Reason is the code that requests get now, "" if they are served; "stopping" if
-	// they are, by a node that will be gone in a moment.
+	// Reason is the error code that requests currently get, or empty if they are served. It is
+	// "stopping" on a node that still serves but is about to shut down.
 	Reason Code `json:"reason,omitzero"`
-	// Why says it in words.
+	// Why is a human-readable explanation of Reason.
 	Why string `json:"why,omitzero"`
-	// FeatureLevel is that of the cluster; absent while sealed.
+	// FeatureLevel is the cluster's feature level. It is absent while the node is sealed.
 	FeatureLevel uint64 `json:"feature_level,omitzero"`
 	// SealTokenTTL is as in sys/seal-status.
 	SealTokenTTL *int64 `json:"seal_token_ttl,omitzero"`
@@ -110,7 +110,7 @@ type Health struct {
 	SealWarning string `json:"seal_warning,omitzero"`
 }
 
-// Leader answers GET sys/leader. Bare, no token.
+// Leader is the response to GET sys/leader, which needs no token. It has no envelope.
 type Leader struct {
 	HAEnabled            bool      `json:"ha_enabled"`
 	IsSelf               bool      `json:"is_self"`
@@ -121,25 +121,25 @@ type Leader struct {
 	RaftAppliedIndex     uint64    `json:"raft_applied_index"`
 }
 
-// Mounts is the data of GET sys/mounts, sys/auth and sys/audit: path → mount. Paths end with
-// "/".
+// Mounts is the response data for GET sys/mounts, sys/auth and sys/audit, keyed by path. Paths end
+// with "/".
 type Mounts map[string]Mount
 
-// MountRequest is POST sys/mounts/:path, sys/auth/:path and sys/audit/:path, which enable
-// nothing yet: what is there is a 400 in Vault's words.
+// MountRequest is the body of POST sys/mounts/:path, sys/auth/:path and sys/audit/:path. These
+// endpoints cannot enable new mounts yet; an existing path gets a 400 with Vault's message.
 type MountRequest struct {
 	Type        String `json:"type,omitzero"`
 	Description String `json:"description,omitzero"`
 }
 
-// MountTune is the data of GET sys/mounts/:path/tune and sys/auth/:path/tune.
+// MountTune is the response data for GET sys/mounts/:path/tune and sys/auth/:path/tune.
 type MountTune struct {
 	Description string `json:"description"`
 	MountConfig
 }
 
-// MountTuneRequest is POST sys/mounts/:path/tune and sys/auth/:path/tune. Another value than
-// that of [MountTune] is a 400; a lifetime of 0 is the default.
+// MountTuneRequest is the body of POST sys/mounts/:path/tune and sys/auth/:path/tune. Values that
+// differ from [MountTune] are rejected with a 400. A TTL of 0 means the default.
 type MountTuneRequest struct {
 	Description     String   `json:"description,omitzero"`
 	DefaultLeaseTTL Duration `json:"default_lease_ttl,omitzero"`
@@ -158,7 +158,7 @@ type Mount struct {
 	SealWrap    bool              `json:"seal_wrap"`
 }
 
-// MountConfig has its lifetimes in seconds; 0 means the default of the server.
+// MountConfig holds a mount's settings. TTLs are in seconds; 0 means the server default.
 type MountConfig struct {
 	DefaultLeaseTTL int64 `json:"default_lease_ttl"`
 	MaxLeaseTTL     int64 `json:"max_lease_ttl"`

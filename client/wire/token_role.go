@@ -1,38 +1,36 @@
 package wire
 
-// TokenRoleRequest is POST auth/token/roles/:name. Absent fields of a role that
-// exists stay as they are. Where a limit has an old and a new name, the one with
-// "token_" wins.
+// TokenRoleRequest is the body of POST auth/token/roles/:name. Absent fields are left unchanged. If
+// both the old and the new name of a setting are given, the one prefixed with "token_" wins.
 type TokenRoleRequest struct {
-	AllowedPolicies        StringList `json:"allowed_policies,omitzero"` // none, and no glob: those of whoever makes the token
+	AllowedPolicies        StringList `json:"allowed_policies,omitzero"` // if this and allowed_policies_glob are empty, the creator's policies are allowed
 	DisallowedPolicies     StringList `json:"disallowed_policies,omitzero"`
-	AllowedPoliciesGlob    StringList `json:"allowed_policies_glob,omitzero"` // '*' is any text
+	AllowedPoliciesGlob    StringList `json:"allowed_policies_glob,omitzero"` // '*' matches any string
 	DisallowedPoliciesGlob StringList `json:"disallowed_policies_glob,omitzero"`
 	Orphan                 Bool       `json:"orphan,omitzero"`
-	Renewable              Bool       `json:"renewable,omitzero"`   // absent in a new role: true
-	PathSuffix             String     `json:"path_suffix,omitzero"` // of the path that the tokens show
+	Renewable              Bool       `json:"renewable,omitzero"`   // default true
+	PathSuffix             String     `json:"path_suffix,omitzero"` // appended to the creation path of the role's tokens
 	TokenType              String     `json:"token_type,omitzero"`  // "service" or "default-service"
 
-	TokenTTL             Duration   `json:"token_ttl,omitzero"` // of tokens that ask for none
+	TokenTTL             Duration   `json:"token_ttl,omitzero"` // default TTL of the role's tokens
 	TokenExplicitMaxTTL  Duration   `json:"token_explicit_max_ttl,omitzero"`
-	ExplicitMaxTTL       Duration   `json:"explicit_max_ttl,omitzero"` // old name
+	ExplicitMaxTTL       Duration   `json:"explicit_max_ttl,omitzero"` // old name for token_explicit_max_ttl
 	TokenPeriod          Duration   `json:"token_period,omitzero"`
-	Period               Duration   `json:"period,omitzero"` // old name
+	Period               Duration   `json:"period,omitzero"` // old name for token_period
 	TokenNumUses         Int        `json:"token_num_uses,omitzero"`
 	TokenBoundCIDRs      StringList `json:"token_bound_cidrs,omitzero"` // addresses and prefixes
-	BoundCIDRs           StringList `json:"bound_cidrs,omitzero"`       // old name
+	BoundCIDRs           StringList `json:"bound_cidrs,omitzero"`       // old name for token_bound_cidrs
 	TokenNoDefaultPolicy Bool       `json:"token_no_default_policy,omitzero"`
 
-	// What follows is known in order to be refused unless it says nothing:
-	// ignored, the tokens would live longer, or be able to do more, than was
-	// meant.
+	// This and the following fields are rejected unless empty. Ignoring them would give tokens a
+	// longer life or more privileges than intended.
 	TokenMaxTTL          Duration   `json:"token_max_ttl,omitzero"`
 	TokenPolicies        StringList `json:"token_policies,omitzero"`
 	AllowedEntityAliases StringList `json:"allowed_entity_aliases,omitzero"`
 }
 
-// TokenRoleData is the data of GET auth/token/roles/:name. LIST has [Keys].
-// Lifetimes are in seconds; 0 is none. Old names repeat the new ones.
+// TokenRoleData is the response data for GET auth/token/roles/:name. LIST returns [Keys]. Lifetimes
+// are in seconds, with 0 for unset. Renamed settings appear under both names.
 type TokenRoleData struct {
 	Name                   string   `json:"name"`
 	AllowedPolicies        []string `json:"allowed_policies"`
@@ -43,7 +41,7 @@ type TokenRoleData struct {
 	Orphan                 bool     `json:"orphan"`
 	Renewable              bool     `json:"renewable"`
 	PathSuffix             string   `json:"path_suffix"`
-	TokenType              string   `json:"token_type"` // as it was written; "default-service" if it was not
+	TokenType              string   `json:"token_type"` // as configured; "default-service" if unset
 	TokenTTL               int64    `json:"token_ttl"`
 	TokenExplicitMaxTTL    int64    `json:"token_explicit_max_ttl"`
 	ExplicitMaxTTL         int64    `json:"explicit_max_ttl"`

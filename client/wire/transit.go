@@ -7,7 +7,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Names that sign, verify, encrypt and decrypt take.
+// Option values for sign, verify, encrypt and decrypt.
 const (
 	HashSHA1     = "sha1" // verify only
 	HashSHA2_224 = "sha2-224"
@@ -26,26 +26,25 @@ const (
 	MarshalingASN1 = "asn1" // the default: DER for ECDSA, standard base64
 	MarshalingJWS  = "jws"  // R||S for ECDSA, unpadded base64url for every type
 
-	SaltAuto = "auto" // the default: longest on sign, found out on verify
-	SaltHash = "hash" // as long as the hash
+	SaltAuto = "auto" // the default: maximum length when signing, detected when verifying
+	SaltHash = "hash" // same length as the hash
 )
 
-// MaxBatch is how many items a batch_input holds at most.
+// MaxBatch is the maximum number of items in batch_input.
 const MaxBatch = 1000
 
-// ErrBatchTooLong is returned for a batch_input of more than [MaxBatch] items. It
-// is found while decoding: a body of 32 MiB can hold ten million empty items.
+// ErrBatchTooLong is returned if batch_input has more than [MaxBatch] items. The limit is enforced
+// while decoding, because a 32 MiB body can hold ten million empty items.
 var ErrBatchTooLong = errors.New("more than 1000 items; send them in several requests")
 
-// ErrWantBatch is returned for a batch_input that is no list.
+// ErrWantBatch is returned if batch_input is not a list.
 var ErrWantBatch = errors.New("want a list of items")
 
-// Batch is the items of one request, at most [MaxBatch]. Nil is an absent member
-// or null; an empty list is present.
+// Batch holds up to [MaxBatch] items. Null and an absent field decode to nil; an empty list counts
+// as present.
 type Batch[T any] []T
 
-// UnmarshalJSONFrom returns [ErrWantBatch] or [ErrBatchTooLong], or what is wrong
-// with an item.
+// UnmarshalJSONFrom returns [ErrWantBatch], [ErrBatchTooLong] or an item's decoding error.
 func (b *Batch[T]) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	switch dec.PeekKind() {
 	case 'n':
@@ -63,7 +62,7 @@ func (b *Batch[T]) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 		if len(items) == MaxBatch {
 			return ErrBatchTooLong
 		}
-		items = append(items, *new(T)) // decoded in place: one made apart would be allocated each time
+		items = append(items, *new(T)) // decode in place to avoid an allocation per item
 		if err := json.UnmarshalDecode(dec, &items[len(items)-1]); err != nil {
 			return err
 		}
@@ -76,53 +75,52 @@ func (b *Batch[T]) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 // SignOptions are common to sign and verify.
 type SignOptions struct {
 	HashAlgorithm       string `json:"hash_algorithm,omitzero"`
-	Algorithm           string `json:"algorithm,omitzero"` // old name of HashAlgorithm
+	Algorithm           string `json:"algorithm,omitzero"` // old name for hash_algorithm
 	Prehashed           Bool   `json:"prehashed,omitzero"`
 	SignatureAlgorithm  string `json:"signature_algorithm,omitzero"`
 	MarshalingAlgorithm string `json:"marshaling_algorithm,omitzero"`
-	SaltLength          String `json:"salt_length,omitzero"` // auto, hash, or bytes in decimal
+	SaltLength          String `json:"salt_length,omitzero"` // "auto", "hash" or a number of bytes
 }
 
-// SignRequest is POST <mount>/sign/:name[/:hash]. Input is required unless
-// BatchInput is present (not nil: [] is present). A batch_input that is no list
-// does not decode.
+// SignRequest is the body of POST <mount>/sign/:name[/:hash]. Input is required unless BatchInput
+// is non-nil. Decoding fails if batch_input is not a list.
 type SignRequest struct {
 	SignOptions
 	Input      Bytes           `json:"input,omitzero"`
 	Context    Bytes           `json:"context,omitzero"`
-	KeyVersion Int             `json:"key_version,omitzero"` // 0: latest
+	KeyVersion Int             `json:"key_version,omitzero"` // 0 means the latest version
 	BatchInput Batch[SignItem] `json:"batch_input,omitzero"`
 }
 
-// SignItem is one input of a batch.
+// SignItem is one input in a batch.
 type SignItem struct {
 	Input      Bytes  `json:"input,omitzero"`
 	Context    Bytes  `json:"context,omitzero"`
-	KeyVersion Int    `json:"key_version,omitzero"` // absent: that of the request
-	Reference  string `json:"reference,omitzero"`   // comes back with the result
+	KeyVersion Int    `json:"key_version,omitzero"` // defaults to the request's key_version
+	Reference  string `json:"reference,omitzero"`   // echoed in the result
 }
 
-// SignData answers a single sign.
+// SignData is the response data for a single sign request.
 type SignData struct {
 	Signature  string `json:"signature"` // vault:v<N>:<base64>
 	KeyVersion int    `json:"key_version"`
 }
 
-// BatchData answers a batch: one result an item, in order. Encrypt and decrypt answer 400
-// with this as data if an item failed, or PartialFailureResponseCode if that was given and
-// others did not fail. All others answer 200 with errors in the items; rewrap takes
-// PartialFailureResponseCode too.
+// BatchData is the response data for a batch: one result per item, in order. If an item fails,
+// encrypt and decrypt return this data with status 400, or with PartialFailureResponseCode if it is
+// set and some items succeeded. Other operations return 200 with per-item errors; rewrap also
+// accepts PartialFailureResponseCode.
 type BatchData[T any] struct {
 	BatchResults []T `json:"batch_results"`
 }
 
-// ItemError says what was wrong with one item; both are "" if nothing was.
+// ItemError is the error for one batch item. Both fields are empty on success.
 type ItemError struct {
 	Error string `json:"error,omitzero"`
 	Code  Code   `json:"code,omitzero"`
 }
 
-// SignResult is one result of a batch of sign.
+// SignResult is the result for one item of a batch sign request.
 type SignResult struct {
 	Signature  string `json:"signature,omitzero"`
 	KeyVersion int    `json:"key_version,omitzero"`
@@ -130,9 +128,8 @@ type SignResult struct {
 	Reference string `json:"reference"`
 }
 
-// VerifyRequest is POST <mount>/verify/:name[/:hash]: of a signature, or of an
-// HMAC, which keys of every type make. The items of a batch are all of one kind.
-// CMAC is known in order to be refused.
+// VerifyRequest is the body of POST <mount>/verify/:name[/:hash]. It verifies a signature or, with
+// a key of any type, an HMAC. A batch cannot mix the two. CMAC is rejected.
 type VerifyRequest struct {
 	SignOptions
 	Input      Bytes             `json:"input,omitzero"`
@@ -143,7 +140,7 @@ type VerifyRequest struct {
 	BatchInput Batch[VerifyItem] `json:"batch_input,omitzero"`
 }
 
-// VerifyItem is one input of a batch.
+// VerifyItem is one input in a batch.
 type VerifyItem struct {
 	Input     Bytes  `json:"input,omitzero"`
 	Signature string `json:"signature,omitzero"`
@@ -153,32 +150,32 @@ type VerifyItem struct {
 	Reference string `json:"reference,omitzero"`
 }
 
-// VerifyData answers a single verify. A well-formed signature that does not
-// verify is false with status 200; a malformed one is a 400.
+// VerifyData is the response data for a single verify request. A well-formed signature that does
+// not verify gives false with status 200; a malformed one gives a 400.
 type VerifyData struct {
 	Valid bool `json:"valid"`
 }
 
-// VerifyResult is one result of a batch of verify.
+// VerifyResult is the result for one item of a batch verify request.
 type VerifyResult struct {
 	Valid bool `json:"valid"`
 	ItemError
 	Reference string `json:"reference"`
 }
 
-// EncryptRequest is POST <mount>/encrypt/:name. Plaintext is required unless
-// BatchInput is present; "" is a plaintext.
+// EncryptRequest is the body of POST <mount>/encrypt/:name. Plaintext may be empty, but is required
+// unless BatchInput is present.
 type EncryptRequest struct {
 	Plaintext                  Bytes              `json:"plaintext,omitzero"`
 	AssociatedData             Bytes              `json:"associated_data,omitzero"`
 	Context                    Bytes              `json:"context,omitzero"`
-	Nonce                      Bytes              `json:"nonce,omitzero"` // not "" is a 400: nonces are the server's
+	Nonce                      Bytes              `json:"nonce,omitzero"` // rejected with a 400 unless empty: the server generates nonces
 	KeyVersion                 Int                `json:"key_version,omitzero"`
 	PartialFailureResponseCode Int                `json:"partial_failure_response_code,omitzero"`
 	BatchInput                 Batch[EncryptItem] `json:"batch_input,omitzero"`
 }
 
-// EncryptItem is one input of a batch.
+// EncryptItem is one input in a batch.
 type EncryptItem struct {
 	Plaintext      Bytes  `json:"plaintext,omitzero"`
 	AssociatedData Bytes  `json:"associated_data,omitzero"`
@@ -188,13 +185,13 @@ type EncryptItem struct {
 	Reference      string `json:"reference,omitzero"`
 }
 
-// EncryptData answers a single encrypt.
+// EncryptData is the response data for a single encrypt request.
 type EncryptData struct {
 	Ciphertext string `json:"ciphertext"` // vault:v<N>:<base64>
 	KeyVersion int    `json:"key_version"`
 }
 
-// EncryptResult is one result of a batch of encrypt.
+// EncryptResult is the result for one item of a batch encrypt request.
 type EncryptResult struct {
 	Ciphertext string `json:"ciphertext,omitzero"`
 	KeyVersion int    `json:"key_version,omitzero"`
@@ -202,7 +199,7 @@ type EncryptResult struct {
 	Reference string `json:"reference"`
 }
 
-// DecryptRequest is POST <mount>/decrypt/:name.
+// DecryptRequest is the body of POST <mount>/decrypt/:name.
 type DecryptRequest struct {
 	Ciphertext                 string             `json:"ciphertext,omitzero"`
 	AssociatedData             Bytes              `json:"associated_data,omitzero"`
@@ -212,7 +209,7 @@ type DecryptRequest struct {
 	BatchInput                 Batch[DecryptItem] `json:"batch_input,omitzero"`
 }
 
-// DecryptItem is one input of a batch.
+// DecryptItem is one input in a batch.
 type DecryptItem struct {
 	Ciphertext     string `json:"ciphertext,omitzero"`
 	AssociatedData Bytes  `json:"associated_data,omitzero"`
@@ -221,13 +218,12 @@ type DecryptItem struct {
 	Reference      string `json:"reference,omitzero"`
 }
 
-// DecryptData answers a single decrypt; plaintext is never missing.
+// DecryptData is the response data for a single decrypt request. Plaintext is always present.
 type DecryptData struct {
 	Plaintext Bytes `json:"plaintext"`
 }
 
-// DecryptResult is one result of a batch of decrypt; plaintext is "" where
-// there is an error.
+// DecryptResult is the result for one item of a decrypt batch. Plaintext is empty on error.
 type DecryptResult struct {
 	Plaintext Bytes `json:"plaintext"`
 	ItemError

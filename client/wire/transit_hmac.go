@@ -1,30 +1,30 @@
 package wire
 
-// HMACRequest is POST <mount>/hmac/:name[/:algorithm]. Keys of every type make
-// HMACs. Input is required unless BatchInput is present.
+// HMACRequest is the body of POST <mount>/hmac/:name[/:algorithm]. Keys of every type make HMACs.
+// Input is required unless BatchInput is present.
 type HMACRequest struct {
 	HashAlgorithm string          `json:"hash_algorithm,omitzero"` // sha2-256 if absent
-	Algorithm     string          `json:"algorithm,omitzero"`      // another name of HashAlgorithm
+	Algorithm     string          `json:"algorithm,omitzero"`      // alias for hash_algorithm
 	Input         Bytes           `json:"input,omitzero"`
 	Context       Bytes           `json:"context,omitzero"`
-	KeyVersion    Int             `json:"key_version,omitzero"` // 0: latest
+	KeyVersion    Int             `json:"key_version,omitzero"` // 0 means the latest version
 	BatchInput    Batch[HMACItem] `json:"batch_input,omitzero"`
 }
 
-// HMACItem is one input of a batch.
+// HMACItem is one input in a batch.
 type HMACItem struct {
 	Input      Bytes  `json:"input,omitzero"`
 	Context    Bytes  `json:"context,omitzero"`
-	KeyVersion Int    `json:"key_version,omitzero"` // absent: that of the request
+	KeyVersion Int    `json:"key_version,omitzero"` // defaults to the request's key_version
 	Reference  string `json:"reference,omitzero"`
 }
 
-// HMACData answers a single hmac.
+// HMACData is the response data for a single hmac request.
 type HMACData struct {
 	HMAC string `json:"hmac"` // vault:v<N>:<base64>
 }
 
-// HMACResult is one result of a batch of hmac.
+// HMACResult is the result for one item of a batch hmac request.
 type HMACResult struct {
 	HMAC string `json:"hmac,omitzero"`
 	ItemError

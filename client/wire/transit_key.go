@@ -28,76 +28,77 @@ const (
 const (
 	StatePending     = "pending"     // published, does not sign yet
 	StateActive      = "active"      // signs, verifies, encrypts, decrypts
-	StateSuspended   = "suspended"   // neither signs nor accepts, until resumed
+	StateSuspended   = "suspended"   // unusable until resumed
 	StateRetired     = "retired"     // verifies and decrypts only
-	StateCompromised = "compromised" // nothing
-	StateDestroyed   = "destroyed"   // the private half is erased
+	StateCompromised = "compromised" // permanently unusable
+	StateDestroyed   = "destroyed"   // the private key is erased
 )
 
-// KeyCreateRequest is POST <mount>/keys/:name. The answer has [KeyData]; if the
-// key existed already, with a warning and nothing changed.
+// KeyCreateRequest is the body of POST <mount>/keys/:name. The response data is [KeyData]. An
+// existing key is returned unchanged, with a warning.
 type KeyCreateRequest struct {
-	Type                 string   `json:"type,omitzero"` // "": aes256-gcm96
+	Type                 string   `json:"type,omitzero"` // default aes256-gcm96
 	Derived              Bool     `json:"derived,omitzero"`
 	ConvergentEncryption Bool     `json:"convergent_encryption,omitzero"`
-	Exportable           Bool     `json:"exportable,omitzero"`             // true is a 400
-	AllowPlaintextBackup Bool     `json:"allow_plaintext_backup,omitzero"` // true is a 400
+	Exportable           Bool     `json:"exportable,omitzero"`             // true is rejected with a 400
+	AllowPlaintextBackup Bool     `json:"allow_plaintext_backup,omitzero"` // true is rejected with a 400
 	AutoRotatePeriod     Duration `json:"auto_rotate_period,omitzero"`     // 0, or at least an hour
-	KeySize              Int      `json:"key_size,omitzero"`               // bytes of an hmac key: 32 (if absent) to 512
+	KeySize              Int      `json:"key_size,omitzero"`               // size of an hmac key in bytes: 32 (default) to 512
 	Context              Bytes    `json:"context,omitzero"`
 }
 
-// KeyConfigRequest is POST <mount>/keys/:name/config. Absent members stay as
-// they are. The answer has [KeyData].
+// KeyConfigRequest is the body of POST <mount>/keys/:name/config. Absent fields are left unchanged.
+// The response data is [KeyData].
 type KeyConfigRequest struct {
 	MinDecryptionVersion Int      `json:"min_decryption_version,omitzero"`
-	MinEncryptionVersion Int      `json:"min_encryption_version,omitzero"` // 0: latest
+	MinEncryptionVersion Int      `json:"min_encryption_version,omitzero"` // 0 means the latest version
 	DeletionAllowed      Bool     `json:"deletion_allowed,omitzero"`
-	Exportable           Bool     `json:"exportable,omitzero"`             // true is a 400
-	AllowPlaintextBackup Bool     `json:"allow_plaintext_backup,omitzero"` // true is a 400
+	Exportable           Bool     `json:"exportable,omitzero"`             // true is rejected with a 400
+	AllowPlaintextBackup Bool     `json:"allow_plaintext_backup,omitzero"` // true is rejected with a 400
 	AutoRotatePeriod     Duration `json:"auto_rotate_period,omitzero"`
-	RotationLeadTime     Duration `json:"rotation_lead_time,omitzero"` // how long a new version is pending; 0 it signs at once
+	RotationLeadTime     Duration `json:"rotation_lead_time,omitzero"` // how long a new version stays pending; 0 activates it immediately
 }
 
-// KeyTrimRequest is POST <mount>/keys/:name/trim. The answer has [KeyData].
+// KeyTrimRequest is the body of POST <mount>/keys/:name/trim. The response data is [KeyData].
 type KeyTrimRequest struct {
-	MinAvailableVersion Int `json:"min_available_version,omitzero"` // versions before it are erased
+	MinAvailableVersion Int `json:"min_available_version,omitzero"` // earlier versions are erased
 }
 
-// KeysConfigRequest is POST <mount>/config/keys. Absent members stay as they are. The answer
-// has [KeysConfig].
+// KeysConfigRequest is the body of POST <mount>/config/keys. Absent fields are left unchanged. The
+// response data is [KeysConfig].
 type KeysConfigRequest struct {
-	DisableUpsert       Bool     `json:"disable_upsert,omitzero"`        // false is a 400
-	DeletionGracePeriod Duration `json:"deletion_grace_period,omitzero"` // of keys that are deleted from now on; 0 destroys them at once
+	DisableUpsert       Bool     `json:"disable_upsert,omitzero"`        // false is rejected with a 400
+	DeletionGracePeriod Duration `json:"deletion_grace_period,omitzero"` // applies to future deletions; 0 destroys keys immediately
 }
 
-// KeysConfig is the data of GET <mount>/config/keys: settings that all keys of a mount share.
+// KeysConfig is the response data for GET <mount>/config/keys: settings that all keys of a mount
+// share.
 type KeysConfig struct {
-	DisableUpsert       bool  `json:"disable_upsert"`        // always true: to encrypt makes no keys
+	DisableUpsert       bool  `json:"disable_upsert"`        // always true: encrypt never creates a key
 	DeletionGracePeriod int64 `json:"deletion_grace_period"` // seconds
 }
 
-// DeletedKeys is the data of LIST <mount>/keys?deleted=true: the keys that are
-// deleted and not destroyed yet.
+// DeletedKeys is the response data for LIST <mount>/keys?deleted=true: the keys that are deleted
+// and not destroyed yet.
 type DeletedKeys struct {
 	Keys    []string              `json:"keys"`
 	KeyInfo map[string]DeletedKey `json:"key_info"` // by name
 }
 
-// DeletedKey says since when a key is deleted and from when it may be destroyed.
+// DeletedKey holds a key's deletion time and the earliest time it may be destroyed.
 type DeletedKey struct {
 	DeletionTime time.Time `json:"deletion_time"`
 	DestroyTime  time.Time `json:"destroy_time"`
 }
 
-// KeyData is the data of GET <mount>/keys/:name, and of create, config and
-// rotate. All members are always present, and versions are always numbers.
+// KeyData is the response data for GET <mount>/keys/:name and for create, config and rotate.
+// Vault's standard fields are always present, and versions are always numbers.
 type KeyData struct {
 	Name                 string      `json:"name"`
 	Type                 string      `json:"type"`
 	Keys                 KeyVersions `json:"keys"`
 	LatestVersion        int         `json:"latest_version"`
-	DefaultVersion       int         `json:"default_version,omitzero"` // signs and encrypts unless another is asked for; absent from release 0.4
+	DefaultVersion       int         `json:"default_version,omitzero"` // version that signs and encrypts by default; release 0.4 does not send it
 	MinAvailableVersion  int         `json:"min_available_version"`
 	MinDecryptionVersion int         `json:"min_decryption_version"`
 	MinEncryptionVersion int         `json:"min_encryption_version"`
@@ -106,51 +107,50 @@ type KeyData struct {
 	Derived              bool        `json:"derived"`
 	Exportable           bool        `json:"exportable"`                           // always false
 	AllowPlaintextBackup bool        `json:"allow_plaintext_backup"`               // always false
-	ImportedKey          bool        `json:"imported_key"`                         // and not rotated since
-	ImportedKeyRotates   Bool        `json:"imported_key_allow_rotation,omitzero"` // of an imported key alone
+	ImportedKey          bool        `json:"imported_key"`                         // the key was imported and has not been rotated since
+	ImportedKeyRotates   Bool        `json:"imported_key_allow_rotation,omitzero"` // imported keys only
 	SupportsEncryption   bool        `json:"supports_encryption"`
 	SupportsDecryption   bool        `json:"supports_decryption"`
 	SupportsSigning      bool        `json:"supports_signing"`
 	SupportsDerivation   bool        `json:"supports_derivation"`
-	KeySize              int         `json:"key_size,omitzero"`           // bytes; of an hmac key alone
-	RotationLeadTime     int64       `json:"rotation_lead_time,omitzero"` // seconds; absent when a new version signs at once
-	Issuer               string      `json:"issuer,omitzero"`             // the issuer that the key serves alone; absent of a transit key
+	KeySize              int         `json:"key_size,omitzero"`           // size in bytes; hmac keys only
+	RotationLeadTime     int64       `json:"rotation_lead_time,omitzero"` // seconds; absent if new versions are active immediately
+	Issuer               string      `json:"issuer,omitzero"`             // issuer that owns the key; absent for a transit key
 
-	// VersionStates is the state of those versions of a symmetric key that are not
-	// active, since Keys has no room for it: one of the State constants, or
-	// VersionSpent. Absent when all are active.
+	// VersionStates gives the state of each inactive version of a symmetric key, which Keys cannot
+	// express: one of the State constants, or VersionSpent. It is absent if all are active.
 	VersionStates map[string]string `json:"version_states,omitzero"`
 }
 
-// ExportPublicKey is the one kind of <mount>/export/:kind/:name that is not refused.
+// ExportPublicKey is the only kind that <mount>/export/:kind/:name allows.
 const ExportPublicKey = "public-key"
 
-// KeyExport is the data of GET <mount>/export/public-key/:name[/:version].
+// KeyExport is the response data for GET <mount>/export/public-key/:name[/:version].
 type KeyExport struct {
 	Name string            `json:"name"`
 	Type string            `json:"type"`
-	Keys map[string]string `json:"keys"` // by version; the text is that of KeyVersion.PublicKey unless ?format= asks for der or pem
+	Keys map[string]string `json:"keys"` // public keys by version, formatted as in a key read unless ?format= is der or pem
 }
 
-// VersionSpent is an active version that decrypts and encrypts no more: it has made as
-// many encryptions as is safe, or how many it made is not known since a restore.
+// VersionSpent marks an active version that still decrypts but no longer encrypts, because it
+// reached its safe limit of encryptions or a restore made the count unknown.
 const VersionSpent = "spent"
 
-// KeyVersions is version number in decimal → version.
+// KeyVersions maps decimal version numbers to versions.
 type KeyVersions map[string]KeyVersion
 
-// KeyVersion is one version. That of a symmetric key is on the wire nothing but
-// its creation time in unix seconds; a KeyVersion without Name is one.
+// KeyVersion describes one key version. A symmetric version has no Name, and is encoded as just its
+// creation time in Unix seconds.
 type KeyVersion struct {
 	Name             string    // P-256, P-384, P-521, ed25519, rsa-2048, rsa-3072, rsa-4096
 	PublicKey        string    // SPKI PEM; for ed25519 32 bytes in standard base64
-	CertificateChain string    // "" until there is one
+	CertificateChain string    // empty if there is none
 	CreationTime     time.Time // RFC 3339 with nanoseconds
 	KID              string    // as in JOSE headers; by default the RFC 7638 thumbprint
 	State            string    // one of the State constants
 }
 
-// keyVersionObject is the form of an asymmetric version.
+// keyVersionObject is the JSON form of an asymmetric version.
 type keyVersionObject struct {
 	Name             string    `json:"name"`
 	PublicKey        string    `json:"public_key"`
@@ -171,7 +171,7 @@ func (v KeyVersion) MarshalJSONTo(enc *jsontext.Encoder) error {
 	return json.MarshalEncode(enc, keyVersionObject(v))
 }
 
-// UnmarshalJSON reads both forms.
+// UnmarshalJSON accepts an object or a Unix time.
 func (v *KeyVersion) UnmarshalJSON(raw []byte) error {
 	switch jsontext.Value(raw).Kind() {
 	case '0':

@@ -1,65 +1,65 @@
 package wire
 
-// The forms in which random bytes and hashes are answered.
+// Output formats for random bytes and hashes.
 const (
-	FormatBase64 = "base64" // the default of random
-	FormatHex    = "hex"    // the default of hash
+	FormatBase64 = "base64" // default for random
+	FormatHex    = "hex"    // default for hash
 )
 
-// Bounds on random, in bytes.
+// Size limits for the random endpoint, in bytes.
 const (
-	MaxRandom      = 128 << 10 // one request or item
-	MaxRandomBatch = 1 << 20   // all items of a batch
+	MaxRandom      = 128 << 10 // per request or batch item
+	MaxRandomBatch = 1 << 20   // per batch
 )
 
-// RandomRequest is POST <mount>/random[/:source][/:bytes]. What the path says
-// counts before what the body says.
+// RandomRequest is the body of POST <mount>/random[/:source][/:bytes]. Path parameters take
+// precedence over the body.
 type RandomRequest struct {
 	Bytes      Int               `json:"bytes,omitzero"`  // 32 if absent
-	Format     string            `json:"format,omitzero"` // a Format constant
-	Source     string            `json:"source,omitzero"` // platform (the default) or all, which is the same
+	Format     string            `json:"format,omitzero"` // "base64" (default) or "hex"
+	Source     string            `json:"source,omitzero"` // "platform" (default) or "all"; they are equivalent
 	BatchInput Batch[RandomItem] `json:"batch_input,omitzero"`
 }
 
-// RandomItem is one value of a batch.
+// RandomItem is one value in a batch.
 type RandomItem struct {
 	Bytes     Int    `json:"bytes,omitzero"`
-	Format    string `json:"format,omitzero"` // "": that of the request
+	Format    string `json:"format,omitzero"` // defaults to the request's format
 	Reference string `json:"reference,omitzero"`
 }
 
-// RandomData answers a single random.
+// RandomData is the response data for a single random request.
 type RandomData struct {
 	RandomBytes Secret `json:"random_bytes"`
 }
 
-// RandomResult is one result of a batch of random.
+// RandomResult is the result for one item of a batch random request.
 type RandomResult struct {
 	RandomBytes Secret `json:"random_bytes,omitzero"`
 	ItemError
 	Reference string `json:"reference"`
 }
 
-// HashRequest is POST <mount>/hash[/:algorithm].
+// HashRequest is the body of POST <mount>/hash[/:algorithm].
 type HashRequest struct {
 	Input      Bytes           `json:"input,omitzero"`
 	Algorithm  string          `json:"algorithm,omitzero"` // sha2-256 if absent
-	Format     string          `json:"format,omitzero"`    // a Format constant
+	Format     string          `json:"format,omitzero"`    // "hex" (default) or "base64"
 	BatchInput Batch[HashItem] `json:"batch_input,omitzero"`
 }
 
-// HashItem is one input of a batch.
+// HashItem is one input in a batch.
 type HashItem struct {
 	Input     Bytes  `json:"input,omitzero"`
 	Reference string `json:"reference,omitzero"`
 }
 
-// HashData answers a single hash.
+// HashData is the response data for a single hash request.
 type HashData struct {
 	Sum string `json:"sum"`
 }
 
-// HashResult is one result of a batch of hash.
+// HashResult is the result for one item of a batch hash request.
 type HashResult struct {
 	Sum string `json:"sum,omitzero"`
 	ItemError

@@ -1,29 +1,29 @@
 package wire
 
-// RewrapRequest is POST <mount>/rewrap/:name: decrypt Ciphertext and encrypt it
-// with another version of the same key, on the server. It is answered like an
-// encrypt, with [EncryptData] or results of [EncryptResult].
+// RewrapRequest is the body of POST <mount>/rewrap/:name, which re-encrypts Ciphertext on the
+// server with another version of the same key. The response data is [EncryptData], or a batch of
+// [EncryptResult].
 type RewrapRequest struct {
 	Ciphertext                 string            `json:"ciphertext,omitzero"`
-	AssociatedData             Bytes             `json:"associated_data,omitzero"` // of both ciphertexts
+	AssociatedData             Bytes             `json:"associated_data,omitzero"` // used for both the old and the new ciphertext
 	Context                    Bytes             `json:"context,omitzero"`
 	Nonce                      Bytes             `json:"nonce,omitzero"`
-	KeyVersion                 Int               `json:"key_version,omitzero"` // of the new ciphertext; 0: latest
+	KeyVersion                 Int               `json:"key_version,omitzero"` // version to encrypt with; 0 means the latest
 	PartialFailureResponseCode Int               `json:"partial_failure_response_code,omitzero"`
 	BatchInput                 Batch[RewrapItem] `json:"batch_input,omitzero"`
 }
 
-// RewrapItem is one ciphertext of a batch.
+// RewrapItem is one ciphertext in a batch.
 type RewrapItem struct {
 	Ciphertext     string `json:"ciphertext,omitzero"`
 	AssociatedData Bytes  `json:"associated_data,omitzero"`
 	Context        Bytes  `json:"context,omitzero"`
 	Nonce          Bytes  `json:"nonce,omitzero"`
-	KeyVersion     Int    `json:"key_version,omitzero"` // absent: that of the request
+	KeyVersion     Int    `json:"key_version,omitzero"` // defaults to the request's key_version
 	Reference      string `json:"reference,omitzero"`
 }
 
-// DataKeyRequest is POST <mount>/datakey/plaintext/:name or
+// DataKeyRequest is the body of POST <mount>/datakey/plaintext/:name or
 // <mount>/datakey/wrapped/:name.
 type DataKeyRequest struct {
 	Bits           Int   `json:"bits,omitzero"` // 128, 256 (the default) or 512
@@ -33,7 +33,7 @@ type DataKeyRequest struct {
 	KeyVersion     Int   `json:"key_version,omitzero"`
 }
 
-// DataKeyData answers both; the wrapped form has no plaintext.
+// DataKeyData is the response data for a [DataKeyRequest]. The wrapped endpoint omits Plaintext.
 type DataKeyData struct {
 	Plaintext  Bytes  `json:"plaintext,omitzero"`
 	Ciphertext string `json:"ciphertext"` // vault:v<N>:<base64>

@@ -7,36 +7,35 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Errors of the weak types. None repeats the value: it may be a secret in the
-// wrong field. The decoder of the caller adds the name of the field.
+// Errors returned by the weakly typed values. They never include the value, which may be a secret
+// sent in the wrong field. The calling decoder adds the field name.
 var (
 	ErrWantInt      = errors.New("want a whole number, as a number or as text")
 	ErrWantNumber   = errors.New("want a number, as a number or as text")
 	ErrWantBool     = errors.New("want true or false")
 	ErrWantDuration = errors.New(`want a duration: seconds, or text such as "90s", "720h" or "30d"`)
 	ErrWantText     = errors.New("want text")
-	ErrWantList     = errors.New("want a list of texts, or one comma-separated text")
-	ErrWantMap      = errors.New("want an object whose values are texts")
+	ErrWantList     = errors.New("want a list of strings or a comma-separated string")
+	ErrWantMap      = errors.New("want an object with string values")
 	ErrWantBase64   = errors.New("want base64 text")
 )
 
-// Int is a whole number that arrives as a JSON number or as decimal text. Null
-// and "" are the same as an absent field: Set is false and Value is 0. (A server
-// takes a setting back that is written so, and looks at the JSON itself.) Text
-// with a sign "+", leading zeros, a fraction or an exponent is refused, since
-// clients do not agree on what such a text means.
+// Int is an integer that decodes from a JSON number or a decimal string. Null and "" are the same
+// as an absent field: Set is false and Value is 0. (Where these values reset a setting, the server
+// inspects the raw JSON.) A "+" sign, leading zeros, a fraction or an exponent is rejected, because
+// clients disagree on their meaning.
 type Int struct {
 	Value int64
 	Set   bool
 }
 
-// IntOf returns a set Int.
+// IntOf returns its argument as a present Int.
 func IntOf(n int) Int { return Int{Value: int64(n), Set: true} }
 
-// IsZero reports that the field was absent; it drives omitzero.
+// IsZero reports whether the field was absent, for omitzero.
 func (i Int) IsZero() bool { return !i.Set }
 
-// UnmarshalJSON returns [ErrWantInt] for anything that is no whole number of 64 bits.
+// UnmarshalJSON returns [ErrWantInt] unless the value is a 64-bit integer.
 func (i *Int) UnmarshalJSON(raw []byte) error {
 	text, kind, err := scalar(raw)
 	if err != nil || (kind != '0' && kind != '"' && kind != 'n') {
@@ -62,18 +61,17 @@ func (i Int) MarshalJSON() ([]byte, error) {
 	return strconv.AppendInt(nil, i.Value, 10), nil
 }
 
-// Bool is a truth value that arrives as true, false, 1, 0 or one of the texts
-// that strconv.ParseBool knows ("true", "False", "1", …). Null and "" are the
-// same as an absent field.
+// Bool is a boolean that decodes from true, false, 1, 0 or any string that strconv.ParseBool
+// accepts ("true", "False", "1", …). Null and "" are the same as an absent field.
 type Bool struct {
 	Value bool
 	Set   bool
 }
 
-// BoolOf returns a set Bool.
+// BoolOf returns its argument as a present Bool.
 func BoolOf(b bool) Bool { return Bool{Value: b, Set: true} }
 
-// IsZero reports that the field was absent; it drives omitzero.
+// IsZero reports whether the field was absent, for omitzero.
 func (b Bool) IsZero() bool { return !b.Set }
 
 // Or returns the value, or def if the field was absent.
@@ -84,7 +82,7 @@ func (b Bool) Or(def bool) bool {
 	return def
 }
 
-// UnmarshalJSON returns [ErrWantBool] for anything else than the forms above.
+// UnmarshalJSON returns [ErrWantBool] for unsupported forms.
 func (b *Bool) UnmarshalJSON(raw []byte) error {
 	text, kind, err := scalar(raw)
 	if err != nil || (kind == '0' && text != "0" && text != "1") {

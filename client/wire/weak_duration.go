@@ -6,22 +6,21 @@ import (
 	"time"
 )
 
-// Duration is a length of time that arrives as whole seconds (a number or
-// decimal text), as a Go duration ("1h30m", "500ms") or as days ("30d"). Null
-// and "" are the same as an absent field. It is never negative.
+// Duration is a non-negative duration that decodes from whole seconds (a number or decimal string),
+// a Go duration ("1h30m", "500ms") or days ("30d"). Null and "" are the same as an absent field.
 type Duration struct {
 	Value time.Duration
 	Set   bool
 }
 
-// DurationOf returns a set Duration.
+// DurationOf returns its argument as a present Duration.
 func DurationOf(d time.Duration) Duration { return Duration{Value: d, Set: true} }
 
-// IsZero reports that the field was absent; it drives omitzero.
+// IsZero reports whether the field was absent, for omitzero.
 func (d Duration) IsZero() bool { return !d.Set }
 
-// UnmarshalJSON returns [ErrWantDuration] for anything else, for a negative
-// value and for one over 292 years.
+// UnmarshalJSON returns [ErrWantDuration] for unsupported forms, negative values and values over
+// 292 years.
 func (d *Duration) UnmarshalJSON(raw []byte) error {
 	text, kind, err := scalar(raw)
 	if err != nil || (kind != '0' && kind != '"' && kind != 'n') {
@@ -51,7 +50,7 @@ func (d Duration) MarshalJSON() ([]byte, error) {
 	return []byte(`"` + d.Value.String() + `"`), nil
 }
 
-// ParseDuration reads the text forms of [Duration]. It returns [ErrWantDuration].
+// ParseDuration parses the string forms of [Duration], or returns [ErrWantDuration].
 func ParseDuration(text string) (time.Duration, error) {
 	if n, ok := wholeNumber(text); ok {
 		return scaled(n, time.Second)

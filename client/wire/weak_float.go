@@ -7,21 +7,20 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Float is a number that arrives as a JSON number or as the text of one. Null and
-// "" are the same as an absent field. It is always finite.
+// Float is a finite number that decodes from a JSON number or a string containing one. Null and ""
+// are the same as an absent field.
 type Float struct {
 	Value float64
 	Set   bool
 }
 
-// FloatOf returns a set Float.
+// FloatOf returns its argument as a present Float.
 func FloatOf(f float64) Float { return Float{Value: f, Set: true} }
 
-// IsZero reports that the field was absent; it drives omitzero.
+// IsZero reports whether the field was absent, for omitzero.
 func (f Float) IsZero() bool { return !f.Set }
 
-// UnmarshalJSON returns [ErrWantNumber] for anything else, and for a number that
-// no float64 can hold.
+// UnmarshalJSON returns [ErrWantNumber] for unsupported forms and numbers that overflow a float64.
 func (f *Float) UnmarshalJSON(raw []byte) error {
 	text, kind, err := scalar(raw)
 	if err != nil || (kind != '0' && kind != '"' && kind != 'n') {

@@ -9,6 +9,7 @@ import (
 )
 
 func TestFloat(t *testing.T) {
+	t.Parallel()
 	for in, want := range map[string]Float{
 		`{}`: {}, `{"f":null}`: {}, `{"f":""}`: {}, `{"f":0}`: FloatOf(0), `{"f":"500"}`: FloatOf(500),
 		`{"f":897.3}`: FloatOf(897.3), `{"f":"0.5"}`: FloatOf(0.5), `{"f":"-1e3"}`: FloatOf(-1000), `{"f":1e-300}`: FloatOf(1e-300),

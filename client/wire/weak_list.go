@@ -7,14 +7,12 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// StringList is a list of texts that arrives as an array of texts or as one
-// comma-separated text, whose parts are trimmed and whose empty parts are
-// dropped. Parts of an array are kept as they are, commas included. An absent
-// field and null are nil; [] and "" are empty and not nil.
+// StringList decodes from an array of strings or a comma-separated string. The parts of a string
+// are trimmed and empty ones dropped; array elements are kept unchanged, commas included. An absent
+// field and null decode to nil; [] and "" decode to an empty, non-nil list.
 type StringList []string
 
-// UnmarshalJSON returns [ErrWantList] for anything else, an array with a
-// member that is no text among it.
+// UnmarshalJSON returns [ErrWantList] for unsupported forms, including non-string array elements.
 func (l *StringList) UnmarshalJSON(raw []byte) error {
 	switch jsontext.Value(raw).Kind() {
 	case 'n':
@@ -35,7 +33,7 @@ func (l *StringList) UnmarshalJSON(raw []byte) error {
 }
 
 func (l *StringList) fromArray(raw []byte) error {
-	// *string tells a null member, which has no meaning here, from "".
+	// *string distinguishes a null element, which is invalid, from "".
 	var members []*string
 	if err := json.Unmarshal(raw, &members); err != nil {
 		return ErrWantList
@@ -61,13 +59,12 @@ func splitCommas(text string) StringList {
 	return out
 }
 
-// Map is an object of texts; numbers and truth values are taken as their text.
-// An absent field and null are nil; {} and "" are empty and not nil.
+// Map decodes from an object of strings; numbers and booleans are converted to strings. An absent
+// field and null decode to nil; {} and "" decode to an empty, non-nil map.
 type Map map[string]string
 
-// UnmarshalJSON returns [ErrWantMap] for anything else, a null, list or object
-// as a value among it. Whether a name may occur twice was decided by the
-// decoder that calls it; here the last one wins.
+// UnmarshalJSON returns [ErrWantMap] for unsupported forms, including null, list or object values.
+// The calling decoder decides whether duplicate names are allowed; if so, the last one wins.
 func (m *Map) UnmarshalJSON(raw []byte) error {
 	switch jsontext.Value(raw).Kind() {
 	case 'n':

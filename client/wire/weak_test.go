@@ -21,6 +21,7 @@ type all struct {
 }
 
 func TestWeakTypesAccept(t *testing.T) {
+	t.Parallel()
 	cases := []struct {
 		in   string
 		want all
@@ -68,6 +69,7 @@ func TestWeakTypesAccept(t *testing.T) {
 }
 
 func TestWeakTypesRefuse(t *testing.T) {
+	t.Parallel()
 	cases := []struct {
 		in   string
 		want error
@@ -93,9 +95,10 @@ func TestWeakTypesRefuse(t *testing.T) {
 	}
 }
 
-// A refused value may be a secret in the wrong field: the sentinel must not
-// carry it into an answer or a log.
+// A rejected value may be a secret sent in the wrong field, so the error must not leak it into a
+// response or a log.
 func TestWeakErrorsDoNotRepeatTheValue(t *testing.T) {
+	t.Parallel()
 	for _, field := range []string{"i", "b", "d", "l", "m"} {
 		var got all
 		err := json.Unmarshal([]byte(`{"`+field+`":["canary-7f3a",{}]}`), &got)
@@ -106,6 +109,7 @@ func TestWeakErrorsDoNotRepeatTheValue(t *testing.T) {
 }
 
 func TestAbsentWeakValuesStayAbsent(t *testing.T) {
+	t.Parallel()
 	out, err := json.Marshal(all{})
 	if err != nil || string(out) != `{}` {
 		t.Errorf("got %s, %v", out, err)
@@ -123,14 +127,14 @@ func TestAbsentWeakValuesStayAbsent(t *testing.T) {
 }
 
 func TestBoolOr(t *testing.T) {
+	t.Parallel()
 	if !(Bool{}).Or(true) || BoolOf(false).Or(true) || !BoolOf(true).Or(false) {
 		t.Error("Or must return the value if set and the default otherwise")
 	}
 }
 
-// fuzzWeak holds the property of all weak types: what decodes, re-encodes to
-// something that decodes to the same value; and the method, called directly on
-// bytes that are no JSON, returns an error and does not panic.
+// fuzzWeak checks two properties of a weak type: decoded values survive a round trip, and calling
+// UnmarshalJSON directly on invalid JSON returns an error rather than panicking.
 func fuzzWeak[T any](f *testing.F, seeds ...string) {
 	for _, s := range seeds {
 		f.Add([]byte(s))

@@ -2,18 +2,17 @@ package wire
 
 import "github.com/go-json-experiment/json/jsontext"
 
-// String is text that may arrive as a number or a truth value, where Vault
-// clients are known to do so (salt_length). Null is the same as an absent
-// field; "" is present.
+// String is a string that also decodes from a number or a boolean, which Vault clients send for
+// fields such as salt_length. Null is the same as an absent field; "" counts as present.
 type String struct {
 	Value string
 	Set   bool
 }
 
-// StringOf returns a set String.
+// StringOf returns its argument as a present String.
 func StringOf(s string) String { return String{Value: s, Set: true} }
 
-// IsZero reports that the field was absent; it drives omitzero.
+// IsZero reports whether the field was absent, for omitzero.
 func (s String) IsZero() bool { return !s.Set }
 
 // UnmarshalJSON returns [ErrWantText] for a list or an object.

@@ -10,19 +10,19 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// ReadKeyVersion describes a key with one version of it alone.
+// ReadKeyVersion describes a key and one of its versions.
 func (t Transit) ReadKeyVersion(ctx context.Context, name string, version int) (wire.KeyData, error) {
 	return t.readKey(ctx, name, url.Values{"version": {strconv.Itoa(version)}})
 }
 
-// ReadKeyVersions describes a key with the versions after a number, at most limit
-// of them (1 to 1000). Begin with 0, and go on after the highest one you got.
+// ReadKeyVersions describes a key and up to limit (1 to 1000) versions numbered above after. To
+// page through all versions, start with 0 and continue from the highest version returned.
 func (t Transit) ReadKeyVersions(ctx context.Context, name string, after, limit int) (wire.KeyData, error) {
 	return t.readKey(ctx, name, url.Values{"after": {strconv.Itoa(after)}, "limit": {strconv.Itoa(limit)}})
 }
 
-// ReadKeyNewest describes a key with its newest versions, at most limit of them (1
-// to 1000), without a warning when there are more.
+// ReadKeyNewest describes a key and up to limit (1 to 1000) of its newest versions. It does not
+// warn if there are more.
 func (t Transit) ReadKeyNewest(ctx context.Context, name string, limit int) (wire.KeyData, error) {
 	return t.readKey(ctx, name, url.Values{"limit": {strconv.Itoa(limit)}})
 }
@@ -35,16 +35,14 @@ func (t Transit) readKey(ctx context.Context, name string, query url.Values) (wi
 	return t.keyData(ctx, call{method: http.MethodGet, path: path, query: query})
 }
 
-// DeleteKey takes a key whose deletion_allowed is set out of use. It is destroyed
-// after a grace period of at least seven days, until which [Transit.UndeleteKey] brings it
-// back.
+// DeleteKey takes a key out of service. It requires deletion_allowed. The key is destroyed after a
+// grace period of at least seven days, during which [Transit.UndeleteKey] can restore it.
 func (t Transit) DeleteKey(ctx context.Context, name string) error {
-	return t.deleteKey(ctx, name, url.Values{"undelete": {"true"}}) // also where the server destroys the keys of other clients at once
+	return t.deleteKey(ctx, name, url.Values{"undelete": {"true"}}) // keeps a grace period even if the server's default is none
 }
 
-// DeleteKeyAfter is DeleteKey with another grace period. Less than seven days
-// needs the sudo capability; 0 destroys the key at once, for good, also one that
-// is deleted already.
+// DeleteKeyAfter is like DeleteKey with a custom grace period. A period shorter than seven days
+// requires sudo. 0 destroys the key immediately and permanently, even if it is already deleted.
 func (t Transit) DeleteKeyAfter(ctx context.Context, name string, grace time.Duration) error {
 	return t.deleteKey(ctx, name, url.Values{"grace": {grace.String()}})
 }
@@ -54,10 +52,10 @@ func (t Transit) deleteKey(ctx context.Context, name string, query url.Values) e
 	if err != nil {
 		return err
 	}
-	return t.c.run(ctx, call{method: http.MethodDelete, path: path, query: query, effect: true})
+	return t.c.run(ctx, call{method: http.MethodDelete, path: path, query: query, mutates: true})
 }
 
-// UndeleteKey puts a deleted key back to use, with all its versions.
+// UndeleteKey restores a deleted key with all its versions.
 func (t Transit) UndeleteKey(ctx context.Context, name string) (wire.KeyData, error) {
 	return t.writeKey(ctx, struct{}{}, name, "undelete")
 }
@@ -68,7 +66,7 @@ func (t Transit) DeletedKeys(ctx context.Context) (wire.DeletedKeys, error) {
 	if err != nil {
 		return wire.DeletedKeys{}, err
 	}
-	query := listing()
+	query := listQuery()
 	query.Set("deleted", "true")
 	out, err := fetch[wire.DeletedKeys](ctx, t.c, call{method: http.MethodGet, path: path, query: query})
 	if refused, ok := err.(*Error); ok && refused.Code == wire.NotFound {
@@ -77,8 +75,8 @@ func (t Transit) DeletedKeys(ctx context.Context) (wire.DeletedKeys, error) {
 	return out, err
 }
 
-// TrimKey erases the versions of a key before minAvailable for good. It is at
-// most the key's min_decryption_version and min_encryption_version.
+// TrimKey permanently erases the key's versions below minAvailable, which must not exceed
+// min_decryption_version or min_encryption_version.
 func (t Transit) TrimKey(ctx context.Context, name string, minAvailable int) (wire.KeyData, error) {
 	return t.writeKey(ctx, wire.KeyTrimRequest{MinAvailableVersion: wire.IntOf(minAvailable)}, name, "trim")
 }

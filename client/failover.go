@@ -1,0 +1,187 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"math"
+	"net"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// failover tracks one call's attempts across nodes. Attempts are grouped in rounds: a round tries
+// each node at most once without waiting, and the call backs off between rounds.
+type failover struct {
+	c  *Client
+	cl call
+	at int // index of the node being tried
+
+	attempts      int           // attempts made so far
+	rounds        int           // completed rounds
+	tried         []bool        // by node index: skip for the rest of this round
+	limited       []bool        // by node index: the call was rate-limited there
+	rateLimitWait time.Duration // longest Retry-After from a rate limit
+
+	// Reset at the start of each round.
+	sawTransient  bool          // at least one failure was transient
+	minRetryAfter time.Duration // shortest Retry-After among transient failures, or noWait
+}
+
+const noWait = time.Duration(-1)
+
+func (c *Client) newFailover(cl call) *failover {
+	n := len(c.nodes.all)
+	f := &failover{c: c, cl: cl, tried: make([]bool, n), limited: make([]bool, n)}
+	f.begin()
+	return f
+}
+
+// choose returns the next node to try in this round, or -1.
+func (f *failover) choose(first bool) int {
+	switch {
+	case !f.cl.pinned:
+		return f.c.nodes.pick(f.tried, f.cl.mutates, first)
+	case first:
+		return 0
+	}
+	return -1
+}
+
+// begin starts a round. Nodes that rate-limited the call are skipped while any other remains.
+func (f *failover) begin() {
+	f.sawTransient, f.minRetryAfter = false, noWait
+	if f.everyLimited() {
+		clear(f.limited)
+	}
+	copy(f.tried, f.limited)
+	f.at = f.choose(true)
+}
+
+// next returns how long to wait after err and whether to try again. got is the response, or nil if
+// there was none.
+//
+// If a rate limit requires a wait longer than MaxWait, the call fails and the caller finds the
+// delay in [Error.RetryAfter].
+func (f *failover) next(err error, got *response) (time.Duration, bool) {
+	f.attempts++
+	class := classify(f.cl, err)
+	if class == permanent || f.attempts >= f.maxAttempts() {
+		return 0, false
+	}
+	f.tried[f.at] = true
+	f.sawTransient = f.sawTransient || class == transient
+	if limited(err) {
+		f.limited[f.at] = true
+		f.rateLimitWait = max(f.rateLimitWait, got.retryAfter)
+	} else if got != nil && class == transient && (f.minRetryAfter == noWait || got.retryAfter < f.minRetryAfter) {
+		f.minRetryAfter = got.retryAfter
+	}
+	if at := f.choose(false); at >= 0 {
+		f.at = at
+		return 0, true // try the next node immediately
+	}
+	if !f.sawTransient {
+		return 0, false
+	}
+	wait, again := f.pause()
+	f.rounds++
+	f.begin()
+	return wait, again
+}
+
+// pause returns the wait before the next round, and whether to start one.
+func (f *failover) pause() (time.Duration, bool) {
+	r := f.c.retry
+	wait := backOff(r, f.rounds)
+	if f.everyLimited() {
+		// An earlier retry would be rejected and might count against the limit. Add jitter, because
+		// all clients that share a token were given the same Retry-After.
+		return min(f.rateLimitWait+wait, max(f.rateLimitWait, r.MaxWait)), f.rateLimitWait <= r.MaxWait
+	}
+	if f.minRetryAfter > wait {
+		wait = min(f.minRetryAfter, r.MaxWait)
+	}
+	return wait, true
+}
+
+func (f *failover) everyLimited() bool {
+	if f.cl.pinned {
+		return f.limited[0]
+	}
+	return !slices.Contains(f.limited, false)
+}
+
+// maxAttempts returns the call's attempt limit.
+func (f *failover) maxAttempts() int {
+	n := len(f.tried)
+	if f.cl.pinned {
+		n = 1
+	}
+	switch maxAttempts := f.c.retry.Attempts; {
+	case maxAttempts == 0 && n == 1:
+		return 4
+	case maxAttempts == 0:
+		return math.MaxInt // retry until the deadline: some node is likely to recover
+	case maxAttempts == 1:
+		return 1
+	default:
+		return max(maxAttempts, n) // try every node before giving up
+	}
+}
+
+// errNoResponse marks an attempt that timed out while the call still has time for another.
+var errNoResponse = errors.New("no answer")
+
+// attemptTimeout returns the timeout for one attempt. If the call can fail over, this is a third of
+// the remaining time, so that a hung node cannot use up the whole deadline.
+func (c *Client) attemptTimeout(ctx context.Context, cl call) time.Duration {
+	deadline, _ := ctx.Deadline() // send sets one
+	left := time.Until(deadline)
+	if len(c.nodes.all) == 1 || cl.pinned || cl.mutates && !cl.keyed() {
+		return left
+	}
+	return max(left/3, min(left, minAttemptTimeout))
+}
+
+// minAttemptTimeout is the lower bound on an attempt's share of the remaining time.
+const minAttemptTimeout = 250 * time.Millisecond
+
+// recordAttempt updates a node's health from the result of an attempt.
+func (c *Client) recordAttempt(cl call, at int, err error, took time.Duration) {
+	if cl.pinned {
+		return // even a sealed node serves node-specific calls
+	}
+	network, serverErr := (*NetworkError)(nil), (*Error)(nil)
+	switch {
+	case errors.As(err, &network):
+		timeout := net.Error(nil)
+		slow := errors.Is(err, errNoResponse) || errors.As(network.Err, &timeout) && timeout.Timeout()
+		switch {
+		case errors.Is(err, context.Canceled), errors.Is(err, ErrBadAnswer):
+		case errors.Is(err, context.DeadlineExceeded) && took < time.Second:
+			// The caller's deadline was short, which is no evidence against the node.
+		default:
+			c.nodes.markFailed(at, slow)
+		}
+	case errors.As(err, &serverErr) && doesNotServe(serverErr):
+		c.nodes.markFailed(at, false)
+	case !cl.noToken:
+		c.nodes.markHealthy(at) // the node processed the request, even if it rejected it
+	}
+}
+
+// doesNotServe reports whether err means that the node would reject other calls too.
+func doesNotServe(err *Error) bool {
+	switch err.Code {
+	case wire.NoLease, wire.Sealed, wire.NoLeader, wire.AuditUnavailable:
+		return true
+	case wire.NotInitialized:
+		return err.Status == http.StatusServiceUnavailable
+	case "":
+		return isGatewayStatus(err.Status)
+	}
+	return false
+}
