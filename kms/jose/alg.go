@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Alg is a signature algorithm by its JOSE name, exact in case.
+// Alg is the case-sensitive JOSE name of a signature algorithm.
 type Alg string
 
 // The signature algorithms (RFC 7518, section 3.1; RFC 8037, section 3.1; RFC
@@ -46,10 +46,10 @@ func Algs() []Alg {
 	return []Alg{ES256, ES384, ES512, RS256, RS384, RS512, PS256, PS384, PS512, EdDSA, Ed25519, HS256, HS384, HS512}
 }
 
-// Known says whether a is one of Algs.
+// Known reports whether a is one of Algs.
 func (a Alg) Known() bool { return a.Kty() != "" }
 
-// Kty is the type of the keys that a is used with; "" for an unknown one.
+// Kty returns the algorithm's key type, or "" if the algorithm is unknown.
 func (a Alg) Kty() string {
 	switch a {
 	case ES256, ES384, ES512:
@@ -64,7 +64,7 @@ func (a Alg) Kty() string {
 	return ""
 }
 
-// Crv is the curve that a is bound to; "" where there is none.
+// Crv returns the algorithm's curve, or "" if it has none.
 func (a Alg) Crv() string {
 	switch a {
 	case ES256:
@@ -79,15 +79,15 @@ func (a Alg) Crv() string {
 	return ""
 }
 
-// Symmetric says whether the key that verifies could sign too.
+// Symmetric reports whether the algorithm signs and verifies with the same key.
 func (a Alg) Symmetric() bool { return a.Kty() == KtyOct }
 
-// PSS says whether a is RSASSA-PSS, whose salt is as long as the hash (RFC 7518,
+// PSS reports whether a is RSASSA-PSS, whose salt is as long as the hash (RFC 7518,
 // section 3.5).
 func (a Alg) PSS() bool { return a == PS256 || a == PS384 || a == PS512 }
 
-// Hash is what the signing input is hashed with; 0 for Ed25519, which takes it
-// whole, and for an unknown one.
+// Hash returns the hash applied to the signing input. It returns 0 for Ed25519, which signs the
+// input directly, and for unknown algorithms.
 func (a Alg) Hash() crypto.Hash {
 	switch a {
 	case ES256, RS256, PS256, HS256:
@@ -100,8 +100,8 @@ func (a Alg) Hash() crypto.Hash {
 	return 0
 }
 
-// MinKeySize is the least length in bytes of a key of an HMAC algorithm, which is
-// that of the hash (RFC 7518, section 3.2); 0 for others.
+// MinKeySize returns the minimum key length in bytes for an HMAC algorithm, which is the hash size
+// (RFC 7518, section 3.2). It returns 0 for other algorithms.
 func (a Alg) MinKeySize() int {
 	if !a.Symmetric() {
 		return 0
@@ -109,9 +109,8 @@ func (a Alg) MinKeySize() int {
 	return a.Hash().Size()
 }
 
-// Check refuses a token whose header names another algorithm than a, the one that
-// the key found by its kid is bound to (RFC 8725, section 3.1). It comes before
-// the key is touched. Error: ErrAlg.
+// Check returns ErrAlg unless the header names a, the algorithm bound to the key that the token's
+// kid selects (RFC 8725, section 3.1). Call it before using the key.
 func (a Alg) Check(h *Header) error {
 	if !a.Known() || h.Alg != a {
 		return ErrAlg
@@ -119,15 +118,15 @@ func (a Alg) Check(h *Header) error {
 	return nil
 }
 
-// suits refuses a key of another type or curve. Error: ErrKeyUse.
-func (a Alg) suits(kty, crv string) error {
+// checkKeyType returns ErrKeyUse if the key type or curve does not match the algorithm.
+func (a Alg) checkKeyType(kty, crv string) error {
 	if !a.Known() || a.Kty() != kty || a.Crv() != "" && a.Crv() != crv {
 		return fmt.Errorf("%w: alg %s is not for a %s key", ErrKeyUse, string(a), kty)
 	}
 	return nil
 }
 
-// knownAlg finds the algorithm without keeping the bytes it came in.
+// knownAlg looks up an algorithm without retaining name.
 func knownAlg(name []byte) (Alg, bool) {
 	for _, a := range [...]Alg{ES256, ES384, ES512, RS256, RS384, RS512, PS256, PS384, PS512, EdDSA, Ed25519, HS256, HS384, HS512} {
 		if string(name) == string(a) {

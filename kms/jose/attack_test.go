@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// TestAttacksOnClaims are known attacks, by what they did elsewhere.
+// TestAttacksOnClaims covers known attacks on other JWT implementations.
 func TestAttacksOnClaims(t *testing.T) {
+	t.Parallel()
 	t.Run("a token of one type passes as another", attackType)
 	t.Run("aud", attackAudience)
 	t.Run("dates", attackDates)
@@ -17,7 +18,7 @@ func TestAttacksOnClaims(t *testing.T) {
 	t.Run("a caller overrides a claim", attackOverride)
 }
 
-// RFC 8725, section 3.11: kinds of tokens have types that are told apart.
+// RFC 8725, section 3.11: different kinds of token must have distinct types.
 func attackType(t *testing.T) {
 	kinds := []string{"at+jwt", "JWT", "logout+jwt", "dpop+jwt", "secevent+jwt", "token-introspection+jwt", "id_token"}
 	var seen []string
@@ -29,7 +30,7 @@ func attackType(t *testing.T) {
 		seen = append(seen, got)
 	}
 	if rules(t, &Profile{}).Typ() != "at+jwt" {
-		t.Error("a profile that does not say is not typed")
+		t.Error("a profile without typ did not get the default")
 	}
 }
 
@@ -127,7 +128,7 @@ func attackDates(t *testing.T) {
 	}
 }
 
-// CVE-2024-51744: what failed to parse is not there to be believed.
+// CVE-2024-51744: a parse error must not come with claims that a caller might trust.
 func attackErrors(t *testing.T) {
 	for _, payload := range []string{`{"iss":"i","exp":99,"aud":5}`, `{"iss":"i","exp":99`, `{"iss":"i","exp":99,"a":1,"a":1}`, `{"iss":"i","exp":99}x`} {
 		c, err := ParseClaims([]byte(payload))
@@ -147,7 +148,7 @@ func attackTruncated(t *testing.T) {
 	parsed(t, whole)
 }
 
-// spellings returns ways to write a name that some reader takes for the name.
+// spellings returns variants of name that some parser would treat as equal to it.
 func spellings(name string) map[string]string {
 	first, rest := name[:1], name[1:]
 	out := map[string]string{
@@ -190,8 +191,8 @@ func fullWidth(s string) string {
 	}, s)
 }
 
-// CVE-2024-29892: reserved, forced and forbidden claims in every spelling, with
-// every JSON type, alone and beside the plain one.
+// CVE-2024-29892: tries to override reserved, forced and forbidden claims in every spelling and
+// JSON type, both alone and next to the normal spelling.
 func attackOverride(t *testing.T) {
 	profiles := map[string]*Rules{
 		"any claim":   rules(t, parsedProfile(t, `{"claims":{"forced":{"tenant":"t","role_ok":true},"forbidden":["admin"]}}`)),

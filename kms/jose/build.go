@@ -7,54 +7,52 @@ import (
 	"strconv"
 )
 
-// Request is what a caller asks for in a token.
+// Request is the caller-supplied input for a token.
 type Request struct {
 	Subject    string
-	HasSubject bool     // an empty Subject that was sent is refused, one that was not is absent
-	Audience   []string // nil is absent
-	Scope      string   // scopes with one space between them; empty asks for none
-	TTL        int64    // seconds that the token is good for; 0 is the profile's default
-	NotBefore  int64    // seconds from now until it is; 0 is at once
+	HasSubject bool     // distinguishes an empty Subject, which is rejected, from an absent one
+	Audience   []string // nil if absent
+	Scope      string   // space-separated; may be empty
+	TTL        int64    // lifetime in seconds; 0 selects the profile's default
+	NotBefore  int64    // seconds from now until the token becomes valid
 	Claims     []byte   // one JSON object as it was sent, or nil
 }
 
-// Facts are what the server knows: nothing in them comes from the request.
+// Facts is the server-supplied input for a token. None of it comes from the request.
 type Facts struct {
 	Issuer             string // iss
 	Now                int64  // seconds since 1970
-	Backdate           int64  // seconds that nbf lies before now, so that a verifier whose clock is behind takes a fresh token
-	JTI                string // 128 random bits at least, as text
+	Backdate           int64  // seconds to backdate nbf, so that verifiers with slow clocks accept a fresh token
+	JTI                string // at least 128 random bits, as text
 	ClientID           string
-	Application, Owner string            // of the caller; empty if it has none
-	Metadata           map[string]string // of the application
-	TokenMetadata      map[string]string // of the caller's token
-	Overhead           int               // bytes of the compact token beside its encoded payload: Protected.CompactLen(0, size of a signature)
+	Application, Owner string            // the caller's application and its owner; empty if there is none
+	Metadata           map[string]string // the application's metadata
+	TokenMetadata      map[string]string // metadata of the caller's token
+	Overhead           int               // compact token length without the payload: Protected.CompactLen(0, signature size)
 }
 
-// Issued are the claims of a token to be signed.
+// Issued is a claims set that is ready to be signed.
 type Issued struct {
 	Payload []byte // the JSON to sign, byte for byte
 	Expires int64  // exp, seconds since 1970
 	Audit   []AuditClaim
 }
 
-// AuditClaim is one claim for the audit log. Value shares the payload's bytes.
+// AuditClaim is one claim for the audit log. Value aliases the payload.
 type AuditClaim struct {
 	Name     string
 	Value    []byte // JSON
-	Readable bool   // recorded as it is; otherwise a keyed hash of Value is
+	Readable bool   // record Value in plaintext rather than as a keyed hash
 }
 
-// errFacts is a mistake of the server, not of the caller.
+// errFacts indicates a bug in the server rather than a bad request.
 var errFacts = errors.New("issuer, jti and client id of a token must be text in UTF-8, and the time between 1970 and 2^53 seconds later")
 
-// Build makes the claims that q asks for if the profile allows them. The caller's
-// values stand in the payload byte for byte and in the caller's order, behind the
-// server's and the forced ones. q and f are not kept, but for the texts.
-// Errors: *ClaimError for what the profile does not allow; others are the server's
-// own mistakes.
+// Build creates the claims that q requests, if the profile allows them. The caller's claims follow
+// the server's and the forced ones, and keep their order and exact bytes. Only strings from q and f
+// are retained. A profile violation is a *ClaimError; any other error is a server bug.
 func (r *Rules) Build(q *Request, f *Facts) (*Issued, error) {
-	if !tokenText(f.Issuer) || !tokenText(f.JTI) || !tokenText(f.ClientID) || f.Now < 1 || f.Now > MaxDate/2 {
+	if !validTokenText(f.Issuer) || !validTokenText(f.JTI) || !validTokenText(f.ClientID) || f.Now < 1 || f.Now > MaxDate/2 {
 		return nil, errFacts
 	}
 	ttl, err := r.lifetime(q)
@@ -68,7 +66,7 @@ func (r *Rules) Build(q *Request, f *Facts) (*Issued, error) {
 		nbf = max(nbf-f.Backdate, 1)
 	}
 	w.text("iss", f.Issuer)
-	if err := r.targets(w, q); err != nil {
+	if err := r.writeTargets(w, q); err != nil {
 		return nil, err
 	}
 	w.text("client_id", f.ClientID)
@@ -76,18 +74,17 @@ func (r *Rules) Build(q *Request, f *Facts) (*Issued, error) {
 	w.number("nbf", nbf)
 	w.number("exp", exp)
 	w.text("jti", f.JTI)
-	if err := r.ownClaims(w, q.Claims, f); err != nil {
+	if err := r.writeCustomClaims(w, q.Claims, f); err != nil {
 		return nil, err
 	}
 	w.buf = append(w.buf, '}')
-	if err := r.final(w, f); err != nil {
+	if err := r.checkPayload(w, f); err != nil {
 		return nil, err
 	}
 	return &Issued{Payload: w.buf, Expires: exp, Audit: w.audit(r.audited)}, nil
 }
 
-// lifetime returns the seconds between nbf and exp. Nothing is cut short in
-// silence: who asks for too much is told.
+// lifetime returns the seconds between nbf and exp. An excessive TTL is rejected, not capped.
 func (r *Rules) lifetime(q *Request) (int64, error) {
 	ttl := q.TTL
 	if ttl == 0 {
@@ -102,8 +99,8 @@ func (r *Rules) lifetime(q *Request) (int64, error) {
 	return ttl, nil
 }
 
-// ownClaims writes the forced claims, and the caller's behind them.
-func (r *Rules) ownClaims(w *payload, claims []byte, f *Facts) error {
+// writeCustomClaims writes the forced claims, followed by the caller's.
+func (r *Rules) writeCustomClaims(w *payload, claims []byte, f *Facts) error {
 	var err error
 	for i := range r.forced {
 		own := &r.forced[i]
@@ -129,7 +126,7 @@ func (r *Rules) ownClaims(w *payload, claims []byte, f *Facts) error {
 		if !ok {
 			return refuse("claims", errNotObject.Error())
 		}
-		if err := r.mayHave(name, w.marks[first:]); err != nil {
+		if err := r.checkClaimName(name, w.marks[first:]); err != nil {
 			return err
 		}
 		w.name(name)
@@ -138,16 +135,15 @@ func (r *Rules) ownClaims(w *payload, claims []byte, f *Facts) error {
 	}
 }
 
-// mayHave says whether a caller may send a claim of this name beside those it has
-// sent already.
-func (r *Rules) mayHave(name string, before []mark) error {
+// checkClaimName checks that the caller may send this claim, given the ones before it.
+func (r *Rules) checkClaimName(name string, before []mark) error {
 	key := foldName(name)
 	if why, closed := r.closed[key]; closed {
 		return refuse(name, why)
 	}
 	switch {
 	case r.anyClaim && !plainName(name):
-		return refuse(name, "has a name that is not of printable ASCII without spaces: the profile must allow it by name")
+		return refuse(name, "has a name that is not printable ASCII without spaces: the profile must allow it by name")
 	case !r.anyClaim && !slices.Contains(r.allowed, name):
 		return refuse(name, "is not among the claims that the profile allows")
 	case len(before) >= MaxOwnClaims:
@@ -155,14 +151,14 @@ func (r *Rules) mayHave(name string, before []mark) error {
 	}
 	for _, m := range before {
 		if foldName(m.name) == key {
-			return refuse(name, "stands twice, in another case")
+			return refuse(name, "appears twice, ignoring case")
 		}
 	}
 	return nil
 }
 
-// final checks what can be known of the whole alone.
-func (r *Rules) final(w *payload, f *Facts) error {
+// checkPayload runs the checks that need the complete payload.
+func (r *Rules) checkPayload(w *payload, f *Facts) error {
 	for _, name := range r.required {
 		if !slices.ContainsFunc(w.marks, func(m mark) bool { return m.name == name }) {
 			return refuse(name, "is required by the profile")
@@ -184,7 +180,7 @@ type payload struct {
 	marks []mark
 }
 
-// mark says where a claim's value stands.
+// mark is the position of a claim's value in the payload.
 type mark struct {
 	name       string
 	start, end int

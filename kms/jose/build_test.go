@@ -45,6 +45,7 @@ func asking(change func(*Request)) *Request {
 func claiming(text string) *Request { return asking(func(q *Request) { q.Claims = []byte(text) }) }
 
 func TestBuild(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		profile string
 		q       *Request
@@ -99,6 +100,7 @@ func TestBuild(t *testing.T) {
 }
 
 func TestBuildRefuses(t *testing.T) {
+	t.Parallel()
 	const strict = `{"audience":["a","b"],"subject":"^user:[0-9]+$","scopes":["r","w"],"claims":{"forced":{"tenant":"x"},"allowed":["role"],"forbidden":["admin"]}}`
 	ask := func(change func(*Request)) *Request {
 		return asking(func(q *Request) { q.Audience = []string{"a"}; change(q) })
@@ -115,7 +117,7 @@ func TestBuildRefuses(t *testing.T) {
 		"a name of another script":         {`{}`, "rôle", "printable ASCII", claiming(`{"rôle":1}`)},
 		"a name with a space":              {`{}`, "a b", "printable ASCII", claiming(`{"a b":1}`)},
 		"an empty name":                    {`{}`, "", "printable ASCII", claiming(`{"":1}`)},
-		"a name twice, cased":              {`{}`, "ROLE", "twice, in another case", claiming(`{"role":1,"ROLE":2}`)},
+		"a name twice, cased":              {`{}`, "ROLE", "twice, ignoring case", claiming(`{"role":1,"ROLE":2}`)},
 		"a name too long":                  {`{}`, "claims", "256", claiming(`{"` + strings.Repeat("n", 257) + `":1}`)},
 		"too many claims":                  {`{}`, "claims", "128 members", claiming(`{"` + strings.Join(list(129, "n"), `":1,"`) + `":1}`)},
 		"claims as an array":               {`{}`, "claims", "JSON object", claiming(`[]`)},
@@ -166,7 +168,7 @@ func TestBuildRefuses(t *testing.T) {
 		"a template of the token":          {`{"claims":{"forced":{"a":"{{token.metadata.tenant}}"}}}`, "a", "token.metadata.tenant", request()},
 		"a claim against the schema":       {`{"claims":{"schema":{"properties":{"role":{"enum":["clerk"]}}}}}`, "role", `"enum"`, claiming(`{"role":"boss"}`)},
 		"a claim the schema asks for":      {`{"claims":{"schema":{"required":["role"]}}}`, "role", `"required"`, claiming(`{"Role":"boss"}`)},
-		"what the schema sees is final":    {`{"claims":{"schema":{"properties":{"exp":{"maximum":1790000899}}}}}`, "exp", `"maximum"`, request()},
+		"the schema sees the final claims": {`{"claims":{"schema":{"properties":{"exp":{"maximum":1790000899}}}}}`, "exp", `"maximum"`, request()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := rules(t, parsedProfile(t, c.profile)).Build(c.q, facts())
@@ -184,8 +186,9 @@ func TestBuildRefuses(t *testing.T) {
 	}
 }
 
-// A caller without an application has no application's values.
+// Application templates fail for a caller without an application.
 func TestTemplatesOfNobody(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"application.name", "application.owner", "application.metadata.tenant", "token.metadata.env"} {
 		r := rules(t, parsedProfile(t, `{"claims":{"forced":{"a":"{{`+name+`}}"}}}`))
 		f := facts()
@@ -197,8 +200,9 @@ func TestTemplatesOfNobody(t *testing.T) {
 	}
 }
 
-// The server's own mistakes are not the caller's refusals.
+// Invalid Facts are a server error, not a ClaimError.
 func TestBuildNeedsItsFacts(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(*Facts){
 		"issuer": func(f *Facts) { f.Issuer = "" }, "jti": func(f *Facts) { f.JTI = "" }, "client id": func(f *Facts) { f.ClientID = "" },
 		"no time": func(f *Facts) { f.Now = 0 }, "a time before 1970": func(f *Facts) { f.Now = -1 }, "a time beyond": func(f *Facts) { f.Now = MaxDate },
@@ -215,8 +219,9 @@ func TestBuildNeedsItsFacts(t *testing.T) {
 
 func b64Text(b []byte) string { return base64.RawURLEncoding.EncodeToString(b) }
 
-// The bound is on the whole compact token, to the byte.
+// The limit applies exactly to the length of the whole compact token.
 func TestMaxTokenBytesIsExact(t *testing.T) {
+	t.Parallel()
 	f := facts()
 	f.Overhead = 100
 	got, err := rules(t, &Profile{}).Build(request(), f)
@@ -234,6 +239,7 @@ func TestMaxTokenBytesIsExact(t *testing.T) {
 }
 
 func TestAuditClaims(t *testing.T) {
+	t.Parallel()
 	r := rules(t, parsedProfile(t, `{"claims":{"forced":{"tenant":"x"}},"audit_claims":["sub","role","absent"]}`))
 	got, err := r.Build(claiming(`{"role":[1, 2],"pin":"secret"}`), facts())
 	if err != nil {
@@ -254,8 +260,9 @@ func TestAuditClaims(t *testing.T) {
 	}
 }
 
-// TestRefusalsShowNoValue keeps what a caller sends out of logs and records.
+// Errors must not leak caller-supplied values into logs or audit records.
 func TestRefusalsShowNoValue(t *testing.T) {
+	t.Parallel()
 	r := rules(t, parsedProfile(t, `{"subject":"^u","audience":["a","b"],"scopes":["r"],"claims":{"schema":{"properties":{"x":{"const":"hidden-1","pattern":"hidden-2"}},"additionalProperties":true}}}`))
 	for _, change := range []func(*Request){
 		func(q *Request) { q.Subject = "secret-9" },
@@ -273,9 +280,9 @@ func TestRefusalsShowNoValue(t *testing.T) {
 	}
 }
 
-// TestAFreshTokenIsGoodForAClockThatIsBehind: only an nbf that was asked for is in
-// the future of anybody whose clock is within the leeway.
+// Unless the request sets nbf, a fresh token is valid on any clock within the leeway.
 func TestAFreshTokenIsGoodForAClockThatIsBehind(t *testing.T) {
+	t.Parallel()
 	rules, err := (&Profile{Typ: "JWT", MaxNBF: 60}).Compile()
 	if err != nil {
 		t.Fatal(err)

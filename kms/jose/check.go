@@ -2,23 +2,22 @@ package jose
 
 import "slices"
 
-// MaxLeeway is the most that clocks may differ, in seconds.
+// MaxLeeway is the maximum tolerated clock skew, in seconds.
 const MaxLeeway = 60
 
-// Demand is what a verifier asks of claims.
+// Demand holds a verifier's requirements for a token's claims.
 type Demand struct {
-	Issuer   string // iss must be this, byte for byte; empty matches no token
-	Audience string // must be in aud, byte for byte; empty asks nothing
-	Scope    string // scopes with spaces between them, each of which the token must have; empty asks nothing
-	MaxAge   int64  // seconds since iat at most; 0 asks nothing, and less is never met
-	Leeway   int64  // seconds that the issuer's clock may differ; more than MaxLeeway counts as MaxLeeway, less than 0 as 0
+	Issuer   string // must equal iss exactly; empty matches no token
+	Audience string // must appear in aud exactly; empty skips the check
+	Scope    string // required scopes, space-separated; may be empty
+	MaxAge   int64  // maximum seconds since iat; 0 skips the check, and a negative value always fails
+	Leeway   int64  // tolerated clock skew in seconds, clamped to [0, MaxLeeway]
 	Now      int64  // seconds since 1970
 }
 
-// Check returns the first reason, in the order of Reasons, that keeps the claims
-// from what d demands, or ReasonNone. Signature, type of the token and revocation
-// are the caller's: who checks revocation between the two halves, as the order of
-// the reasons has it, calls Standing and HasScope instead.
+// Check returns the first reason, in the order of Reasons, why the claims do not satisfy d, or
+// ReasonNone. It does not check the signature, token type or revocation. To report revocation in
+// the right order, call Standing, check revocation, and then call HasScope.
 func (c *Claims) Check(d *Demand) Reason {
 	if r := c.Standing(d); r != ReasonNone {
 		return r
@@ -29,10 +28,9 @@ func (c *Claims) Check(d *Demand) Reason {
 	return ReasonNone
 }
 
-// Standing checks issuer, audience and times. At the second of exp a token is
-// expired, at the second of nbf it is valid (RFC 7519, sections 4.1.4 and 4.1.5).
-// One that was issued in the future is not yet valid: it comes from a clock that
-// differs by more than the leeway.
+// Standing checks the issuer, audience and times. A token is valid from nbf inclusive to exp
+// exclusive (RFC 7519, sections 4.1.4 and 4.1.5). A token with iat in the future is not yet valid,
+// because its issuer's clock is off by more than the leeway.
 func (c *Claims) Standing(d *Demand) Reason {
 	if d.Issuer == "" || c.Issuer != d.Issuer {
 		return ReasonWrongIssuer
@@ -57,8 +55,8 @@ func (c *Claims) Standing(d *Demand) Reason {
 	return ReasonNone
 }
 
-// HasScope says whether the token has every scope of a list with spaces between
-// them. An empty list asks nothing.
+// HasScope reports whether the token has every scope in the space-separated list, which may be
+// empty.
 func (c *Claims) HasScope(want string) bool {
 	for want != "" {
 		var one string

@@ -15,6 +15,7 @@ func parsed(t testing.TB, payload string) *Claims {
 }
 
 func TestCheck(t *testing.T) {
+	t.Parallel()
 	const now = 1000
 	all := `{"iss":"i","aud":["a","b"],"scope":"r w","iat":900,"nbf":950,"exp":1100}`
 	base := Demand{Issuer: "i", Now: now}
@@ -78,8 +79,9 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestCheckTellsTheFirstReason takes one fault after the other away.
+// Fixes one problem at a time and checks which reason is reported next.
 func TestCheckTellsTheFirstReason(t *testing.T) {
+	t.Parallel()
 	d := &Demand{Issuer: "x", Audience: "x", Scope: "x", Now: 1000}
 	for _, step := range []struct {
 		payload string
@@ -104,8 +106,9 @@ func TestCheckTellsTheFirstReason(t *testing.T) {
 	}
 }
 
-// The halves of Check leave room for what comes between them.
+// Standing and HasScope together equal Check, so callers can check revocation between them.
 func TestStandingAndScopeAreCheck(t *testing.T) {
+	t.Parallel()
 	c := parsed(t, `{"iss":"x","aud":"x","exp":1001,"scope":"r"}`)
 	d := &Demand{Issuer: "x", Scope: "w", Now: 1000}
 	if got := c.Standing(d); got != ReasonNone {
@@ -116,8 +119,9 @@ func TestStandingAndScopeAreCheck(t *testing.T) {
 	}
 }
 
-// Claims that were never parsed are never good.
+// The zero Claims never passes a check.
 func TestZeroClaimsAreRefused(t *testing.T) {
+	t.Parallel()
 	for _, d := range []Demand{{}, {Now: 1}, {Issuer: "i", Now: 1}} {
 		if got := (&Claims{}).Check(&d); got == ReasonNone {
 			t.Errorf("%+v", d)

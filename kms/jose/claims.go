@@ -6,29 +6,29 @@ import (
 	"iter"
 )
 
-// ErrClaims marks every fault in the form of a claims set. The token is malformed
-// then, whoever signed it. The texts name the claim and never show its value.
+// ErrClaims is wrapped by every error about a malformed claims set, which makes a token invalid
+// regardless of its signature. Messages name the claim but never include its value.
 var ErrClaims = errors.New("the claims of the token are malformed")
 
-// Claims are the claims set of a token, read once and strictly (RFC 7519, RFC 9068).
-// A claim that is not there is the empty string, nil, or a Date that is not Set. In the
-// token itself an empty string is refused, but for scope, and an empty aud is none.
+// Claims is a strictly parsed claims set (RFC 7519, RFC 9068). Absent claims have zero values.
+// Parsing rejects an empty string in any of these claims except scope, and treats an empty aud
+// array as absent.
 type Claims struct {
 	Raw      []byte // the payload as it was signed
 	Issuer   string
 	Subject  string
 	JTI      string
 	ClientID string
-	Scope    string // scopes with one space between them, also where the token has a list
+	Scope    string // space-separated, even if the token uses an array
 	Audience []string
 	Expires  Date // always Set
 	NotBefore,
 	IssuedAt Date
 }
 
-// ParseClaims reads the payload of a token whose signature was checked. The names
-// are compared exactly; all others than the fields of Claims stay in Raw. payload
-// must not change afterwards. Errors wrap ErrClaims.
+// ParseClaims parses the payload of a token whose signature has been verified. Names are
+// case-sensitive, and claims without a field in Claims remain available in Raw. The caller must not
+// modify payload afterwards. Errors wrap ErrClaims.
 func ParseClaims(payload []byte) (*Claims, error) {
 	if err := checkObject(payload); err != nil {
 		return nil, fmt.Errorf("%w: the payload %w", ErrClaims, err)
@@ -46,16 +46,16 @@ func ParseClaims(payload []byte) (*Claims, error) {
 	if !c.Expires.Set() {
 		return nil, fmt.Errorf("%w: exp is missing", ErrClaims)
 	}
-	// Other issuers write scopes as scp. In a token that was issued here it is a claim
-	// like any other, which callers choose: they would give themselves scopes.
+	// Some issuers put scopes in scp. Ignore it in Signet's own tokens, where it is an ordinary
+	// custom claim that callers could use to grant themselves scopes.
 	if c.Scope == "" && scp != nil && !issuedHere(c.JTI) {
 		c.Scope, _ = scopesOf(scp)
 	}
 	return c, nil
 }
 
-// Members are the names of the claims, unescaped, and their values as they stand in the
-// token, in its order. A name is good until the next one.
+// Members yields each claim's unescaped name and raw value, in token order. A name is valid only
+// until the next iteration.
 func (c *Claims) Members() iter.Seq2[[]byte, []byte] {
 	return func(yield func(name, value []byte) bool) {
 		for m := membersOf(c.Raw); ; {

@@ -8,8 +8,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// FuzzBuild sends odd claims, subjects and scopes to one profile; what is built is
-// judged by the reference.
+// FuzzBuild builds tokens from arbitrary claims, subjects and scopes under one profile, and checks
+// them against the reference implementation.
 func FuzzBuild(f *testing.F) {
 	for _, claims := range []string{
 		``, `{}`, `{"role":"clerk"}`, `{"sub":"x"}`, `{"\u0073ub":"x"}`, `{"role":1,"Role":2}`, `{"a":{"b":[1e400,-0]}}`, `{"a":1,"a":2}`, `{"a":"\ud800"}`,
@@ -35,7 +35,7 @@ func FuzzBuild(f *testing.F) {
 				}
 				continue
 			}
-			if err := judge(p, q, facts(), got); err != nil {
+			if err := refCheck(p, q, facts(), got); err != nil {
 				t.Fatalf("%v\n%s", err, got.Payload)
 			}
 			if err := acceptsItself(got, facts()); err != nil {
@@ -45,8 +45,7 @@ func FuzzBuild(f *testing.F) {
 	})
 }
 
-// FuzzParseClaims compares what is accepted with the reference: one reading, and
-// the same for both.
+// FuzzParseClaims checks that accepted claims are unambiguous and match the reference parser.
 func FuzzParseClaims(f *testing.F) {
 	for _, payload := range []string{
 		head + tail + `}`, `{"exp":1}`, `{"exp":1.5e9,"aud":["a" , "b"],"scope":"r w"}`, `{"exp":1,"\u0065xp":2}`, `{"exp":"1"}`, `{"exp":1,"aud":[]}`,
@@ -91,8 +90,8 @@ func FuzzParseClaims(f *testing.F) {
 	})
 }
 
-// FuzzCompileProfile compiles odd profiles, builds a token with those that
-// compile, and looks that their JSON is canonical.
+// FuzzCompileProfile compiles arbitrary profiles. For each valid one, it builds a token and checks
+// that the profile's JSON is canonical.
 func FuzzCompileProfile(f *testing.F) {
 	for _, text := range []string{
 		`{}`, wholeProfile, `{"claims":{"allowed":[]}}`, `{"claims":{"forced":{"a":"{{application.name}}"}}}`, `{"subject":"(a|b)*c{3}"}`,

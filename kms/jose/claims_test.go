@@ -8,6 +8,7 @@ import (
 )
 
 func TestParseClaims(t *testing.T) {
+	t.Parallel()
 	const payload = ` { "iss":"https:\/\/acme.example", "sub":"user:1","aud":["a","b"],"client_id":"web","scope":"r w",
 		"iat":1790000000,"nbf":1790000000.25,"exp":1.790000900e9,"jti":"j\u00e9","n":9007199254740993,"o":{"sub":"x"} } `
 	c := parsed(t, payload)
@@ -19,9 +20,9 @@ func TestParseClaims(t *testing.T) {
 		t.Error("the payload did not survive")
 	}
 	if c := parsed(t, `{"exp":1}`); c.Audience != nil || c.IssuedAt.Set() || c.NotBefore.Set() {
-		t.Errorf("what is absent: %+v", c)
+		t.Errorf("absent claims: %+v", c)
 	}
-	// Names are compared exactly, at the outermost level alone.
+	// Only exact, top-level names are recognised.
 	if c := parsed(t, `{"exp":1,"ISS":1,"Sub":[],"aud ":{},"o":{"iss":5,"exp":"x"},"e\u0078q":null}`); c.Issuer != "" {
 		t.Errorf("%+v", c)
 	}
@@ -31,6 +32,7 @@ func TestParseClaims(t *testing.T) {
 }
 
 func TestParseClaimsRefuses(t *testing.T) {
+	t.Parallel()
 	for name, payload := range map[string]string{
 		"nothing":                   ``,
 		"no object":                 `[]`,
@@ -91,13 +93,13 @@ func TestParseClaimsRefuses(t *testing.T) {
 		})
 	}
 	if c := parsed(t, `{"exp":1,"a":`+strings.Repeat("[", 31)+strings.Repeat("]", 31)+`,"`+strings.Repeat("n", 256)+`":1}`); c == nil {
-		t.Error("what is just within the bounds")
+		t.Error("claims just within the limits were not parsed")
 	}
 }
 
-// Scopes are read in each of the forms in which issuers write them, and scp only where no
-// caller of ours can have chosen it.
+// All common scope formats are accepted, but scp only if a Signet caller cannot have set it.
 func TestScopesAsOtherIssuersWriteThem(t *testing.T) {
+	t.Parallel()
 	ours := `,"jti":"` + NewJTI(new([16]byte)) + `"`
 	for members, want := range map[string]string{
 		`"scope":"r w"`:                             "r w",
@@ -120,8 +122,7 @@ func TestScopesAsOtherIssuersWriteThem(t *testing.T) {
 	}
 }
 
-// jsonTypes has a value of every JSON type, and of the spellings that parsers read
-// differently.
+// jsonTypes returns a value of every JSON type, plus spellings on which parsers disagree.
 func jsonTypes() map[string]string {
 	return map[string]string{
 		"string": `"x"`, "number": `1`, "true": `true`, "false": `false`, "null": `null`, "array": `["x"]`, "object": `{"x":1}`,
@@ -129,9 +130,10 @@ func jsonTypes() map[string]string {
 	}
 }
 
-// TestCommonClaimsOfEachType injects each common claim with each JSON type: what
-// is not of the claim's own type is refused and never read as absent.
+// Tries each common claim with each JSON type. A wrong type must be rejected, never treated as
+// absent.
 func TestCommonClaimsOfEachType(t *testing.T) {
+	t.Parallel()
 	fits := map[string][]string{
 		"iss": {"string", "number as string"}, "sub": {"string", "number as string"}, "jti": {"string", "number as string"},
 		"client_id": {"string", "number as string"}, "scope": {"string", "number as string", "array", "empty string", "empty array"},
@@ -153,8 +155,9 @@ func TestCommonClaimsOfEachType(t *testing.T) {
 	}
 }
 
-// TestErrorsOfClaimsShowNoValue keeps what a token says out of logs.
+// Errors must not leak claim values into logs.
 func TestErrorsOfClaimsShowNoValue(t *testing.T) {
+	t.Parallel()
 	for _, payload := range []string{`{"exp":1,"sub":["secret-9"]}`, `{"exp":"secret-9"}`, `{"exp":1,"scope":"secret-9  x"}`, `{"exp":1,"aud":[1,"secret-9"]}`, `{"exp":1,"x":"secret-9"`} {
 		_, err := ParseClaims([]byte(payload))
 		if err == nil || strings.Contains(err.Error(), "secret") {

@@ -5,37 +5,33 @@ import (
 	"strings"
 )
 
-// MaxToken is the longest compact JWS or JWE that is read, in bytes.
+// MaxToken is the maximum length in bytes of a compact JWS or JWE.
 const MaxToken = 64 << 10
 
-// Token is a compact JWS (RFC 7515, section 3.1) that parsed; nothing in it has
-// been verified. Its bytes are its own.
+// Token is a parsed but unverified compact JWS (RFC 7515, section 3.1). It owns its byte slices.
 type Token struct {
 	Header    Header
 	Payload   []byte // may be empty
 	Signature []byte // never empty
-	// SigningInput is what was signed, as received (section 5.2, step 8): encoded
-	// again it could differ.
+	// SigningInput holds the signed bytes as received (section 5.2, step 8), since re-encoding
+	// could change them.
 	SigningInput []byte
 }
 
-// b64 refuses padding and bits behind the last byte (RFC 4648, section 3.5):
-// they would give a token two spellings. It skips line breaks, so split looks for
-// them first. It is never assigned again.
+// b64 rejects padding and non-zero trailing bits (RFC 4648, section 3.5), which would give a token
+// several encodings. It skips line breaks, so split rejects those first. It is never reassigned.
 var b64 = base64.RawURLEncoding.Strict()
 
-// Parse reads a compact JWS: three segments of base64url without padding, a JSON
-// header by the rules of Header, and a signature that is not empty. All else is
-// refused, a JSON serialization too (RFC 8725bis, section 3.14). Error:
-// ErrMalformed.
+// Parse parses a compact JWS. It requires three unpadded base64url segments, a valid [Header] and a
+// non-empty signature. It returns ErrMalformed for anything else, including the JSON serialization
+// (RFC 8725bis, section 3.14).
 func Parse(token string) (*Token, error) {
 	return ParseKnown(token, nil)
 }
 
-// ParseKnown is Parse for a verifier that wrote most headers itself: known answers
-// the Header of a Protected with this first segment, or nil, and then the header is
-// parsed. Equal bytes are equal headers, so nothing else changes. known may be nil.
-// Error: ErrMalformed.
+// ParseKnown is like Parse, but skips parsing headers that the caller itself wrote. known receives
+// the token's first segment and returns the Header of the Protected with exactly that segment, or
+// nil to have the header parsed. The result is the same as from Parse. known may be nil.
 func ParseKnown(token string, known func(segment string) *Header) (*Token, error) {
 	var parts [3][]byte
 	text, err := split(token, parts[:])
@@ -58,18 +54,18 @@ func ParseKnown(token string, known func(segment string) *Header) (*Token, error
 	return t, nil
 }
 
-// split decodes a text of len(parts) segments into parts and returns a copy of
-// the text. The parts share one buffer, each with its own capacity, so that
-// appending to one leaves the next alone. Error: ErrMalformed.
+// split decodes the token's len(parts) segments into parts and returns a copy of the token, or
+// ErrMalformed. The parts share one buffer but have capped capacities, so appending to one cannot
+// overwrite the next.
 func split(token string, parts [][]byte) ([]byte, error) {
 	if len(token) > MaxToken {
 		return nil, malformed("it is longer than 64 KiB")
 	}
 	if strings.Count(token, ".") != len(parts)-1 {
-		return nil, malformed("it has not the number of segments that it should have")
+		return nil, malformed("it has the wrong number of segments")
 	}
 	if strings.IndexByte(token, '\n') >= 0 || strings.IndexByte(token, '\r') >= 0 {
-		return nil, malformed("a line break is in it")
+		return nil, malformed("it contains a line break")
 	}
 	text := []byte(token)
 	rest, out := text, make([]byte, b64.DecodedLen(len(token)))
@@ -81,7 +77,7 @@ func split(token string, parts [][]byte) ([]byte, error) {
 		}
 		n, err := b64.Decode(out, segment)
 		if err != nil {
-			return nil, malformed("a segment is not base64url, or has padding or bits to spare")
+			return nil, malformed("a segment is not base64url, or has padding or non-zero trailing bits")
 		}
 		parts[i], out = out[:n:n], out[n:]
 	}

@@ -8,15 +8,16 @@ import (
 	"testing"
 )
 
-// enc64 is base64url as RFC 7515 has it, written without the code under test.
+// enc64 encodes RFC 7515 base64url independently of the code under test.
 func enc64(s string) string { return base64.RawURLEncoding.EncodeToString([]byte(s)) }
 
-// jws is a compact token of a header in clear.
+// jws builds a compact token from unencoded parts.
 func jws(header, payload, sig string) string {
 	return enc64(header) + "." + enc64(payload) + "." + enc64(sig)
 }
 
 func TestParse(t *testing.T) {
+	t.Parallel()
 	token := jws(`{"alg":"ES256","kid":"k1","typ":"at+jwt","cty":"x","other":[1,{"a":null}]}`, `{"sub":"x"}`, "signature")
 	got, err := Parse(token)
 	if err != nil {
@@ -35,8 +36,9 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// The parts share one buffer: whoever appends to one must not write into another.
+// The parts share one buffer, so appending to one must not overwrite another.
 func TestPartsDoNotRunIntoEachOther(t *testing.T) {
+	t.Parallel()
 	token, err := Parse(jws(`{"alg":"ES256"}`, "payload", "signature"))
 	if err != nil {
 		t.Fatal(err)
@@ -48,8 +50,9 @@ func TestPartsDoNotRunIntoEachOther(t *testing.T) {
 	}
 }
 
-// Any byte but those of base64url, in any place, refuses the token.
+// A non-base64url byte at any position makes the token invalid.
 func TestEveryOtherByteIsRefusedEverywhere(t *testing.T) {
+	t.Parallel()
 	token := jws(`{"alg":"ES256"}`, "payload!", "signature")
 	for i := 0; i <= len(token); i++ {
 		for c := range 256 {
@@ -71,8 +74,9 @@ func TestEveryOtherByteIsRefusedEverywhere(t *testing.T) {
 	}
 }
 
-// Each segment has one spelling: the bits behind its last byte are zero.
+// Trailing bits must be zero, so that each segment has only one encoding.
 func TestTrailingBitsAreZero(t *testing.T) {
+	t.Parallel()
 	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 	for _, payload := range []string{"x", "xx"} {
 		for _, sig := range []string{"s", "ss"} {
@@ -93,6 +97,7 @@ func TestTrailingBitsAreZero(t *testing.T) {
 }
 
 func TestParseRefuses(t *testing.T) {
+	t.Parallel()
 	good := jws(`{"alg":"ES256"}`, "x", "s")
 	if _, err := Parse(good); err != nil {
 		t.Fatal(err)
@@ -116,6 +121,7 @@ func TestParseRefuses(t *testing.T) {
 }
 
 func TestALongTokenIsRead(t *testing.T) {
+	t.Parallel()
 	token := jws(`{"alg":"ES256"}`, strings.Repeat("x", 48000), "s")
 	if len(token) > MaxToken {
 		t.Fatal(len(token))
@@ -125,8 +131,9 @@ func TestALongTokenIsRead(t *testing.T) {
 	}
 }
 
-// A refusal names no byte of the token.
+// Errors must not include any part of the token.
 func TestErrorsDoNotQuoteTheToken(t *testing.T) {
+	t.Parallel()
 	for _, header := range []string{`{"alg":"SECRET"}`, `{"alg":"ES256","kid":7777777}`, `{"alg":"ES256","SECRET":1,"SECRET":2}`, `SECRET`, `{"alg":"ES256","crit":["SECRET"]}`} {
 		_, err := Parse(jws(header, "SECRET", "s"))
 		if err == nil || strings.Contains(err.Error(), "SECRET") || strings.Contains(err.Error(), "777") {
@@ -136,6 +143,7 @@ func TestErrorsDoNotQuoteTheToken(t *testing.T) {
 }
 
 func TestParseKnownTrustsEqualBytesAlone(t *testing.T) {
+	t.Parallel()
 	p := NewProtected(ES256, "k1", "at+jwt", "")
 	known := func(segment string) *Header {
 		if segment == p.Segment() {

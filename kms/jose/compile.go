@@ -7,23 +7,22 @@ import (
 	"unicode/utf8"
 )
 
-// Rules are a profile made ready to build tokens with. They do not change and may
-// be used by many at once.
+// Rules is a compiled profile. It is immutable and safe for concurrent use.
 type Rules struct {
 	typ               string
-	access            bool // an access token of RFC 9068, with what it requires
+	access            bool // enforce the requirements of RFC 9068 access tokens
 	ttl, maxTTL       int64
 	maxNBF            int64
 	maxToken          int64
 	audience, scopes  []string
-	subject           *pattern // nil: any
+	subject           *pattern // nil allows any subject
 	forced            []forced // sorted by name
 	required, audited []string
 	allowed           []string
 	anyClaim          bool              // there is no allow-list
-	closed            map[string]string // folded name → why no caller sends it
-	schema            *schema           // nil: none
-	encrypt           *Encrypt          // nil: signed only
+	closed            map[string]string // folded name → why callers may not send it
+	schema            *schema           // nil if there is none
+	encrypt           *Encrypt          // nil if tokens are only signed
 }
 
 type forced struct {
@@ -31,24 +30,24 @@ type forced struct {
 	pieces []piece
 }
 
-// Typ is the typ of the header, to be compared as RFC 7515, section 4.1.9, has it.
+// Typ returns the header's typ. Compare it as described in RFC 7515, section 4.1.9.
 func (r *Rules) Typ() string { return r.typ }
 
-// TTL returns how long a token lives by default and at most, in seconds.
-func (r *Rules) TTL() (byDefault, most int64) { return r.ttl, r.maxTTL }
+// TTL returns the default and maximum token lifetimes, in seconds.
+func (r *Rules) TTL() (byDefault, limit int64) { return r.ttl, r.maxTTL }
 
 // MaxNBF returns how far in the future nbf may be, in seconds.
 func (r *Rules) MaxNBF() int64 { return r.maxNBF }
 
-// MaxTokenBytes returns how long a compact token may be.
+// MaxTokenBytes returns the maximum length of a compact token.
 func (r *Rules) MaxTokenBytes() int64 { return r.maxToken }
 
-// Encryption returns how tokens are encrypted; nil if they are not. It is not to
-// be changed.
+// Encryption returns the encryption settings, or nil if tokens are not encrypted. The caller must
+// not modify them.
 func (r *Rules) Encryption() *Encrypt { return r.encrypt }
 
-// Compile checks a profile and makes its rules. The rules share nothing that the
-// profile's owner may change. Errors: *ProfileError, with the member and the reason.
+// Compile validates a profile and returns its rules, which share no mutable memory with it. Errors
+// are of type *ProfileError.
 func (p *Profile) Compile() (*Rules, error) {
 	r := &Rules{}
 	for _, step := range []func(*Profile) error{r.compileTyp, r.compileTimes, r.compileTargets, r.compileClaims, r.compileLists} {
@@ -72,19 +71,19 @@ func (r *Rules) compileTyp(p *Profile) error {
 	if typ == "" {
 		typ = DefaultType
 	}
-	// RFC 7515, section 4.1.9: without "application/" when no other "/" stands behind it.
+	// RFC 7515, section 4.1.9: drop "application/" unless another "/" follows.
 	if head, tail, ok := strings.Cut(typ, "/"); ok && strings.EqualFold(head, "application") && !strings.Contains(tail, "/") {
 		typ = tail
 	}
-	if !mediaType(typ) {
-		return fault("typ", "must be JWT, at+jwt or another media type without parameters")
+	if !validMediaType(typ) {
+		return profileError("typ", "must be JWT, at+jwt or another media type without parameters")
 	}
 	r.typ, r.access = typ, strings.EqualFold(typ, DefaultType)
 	return nil
 }
 
-// mediaType checks a media type, or a subtype alone, by RFC 6838, section 4.2.
-func mediaType(typ string) bool {
+// validMediaType reports whether typ is a media type or a bare subtype (RFC 6838, section 4.2).
+func validMediaType(typ string) bool {
 	parts := strings.Split(typ, "/")
 	if len(parts) > 2 {
 		return false
@@ -116,23 +115,23 @@ func (r *Rules) compileTimes(p *Profile) error {
 	}
 	switch {
 	case r.maxTTL < 1 || r.maxTTL > MaxTTL:
-		return fault("max_ttl", "must be 1 second to 10 years; 0 is 1 hour")
+		return profileError("max_ttl", "must be 1 second to 10 years; 0 is 1 hour")
 	case r.ttl < 1:
-		return fault("ttl", "must be at least 1 second; 0 is 15 minutes")
+		return profileError("ttl", "must be at least 1 second; 0 is 15 minutes")
 	case r.ttl > r.maxTTL:
-		return fault("ttl", "is above max_ttl, which is %d seconds", r.maxTTL)
+		return profileError("ttl", "is above max_ttl, which is %d seconds", r.maxTTL)
 	case r.maxNBF < 0 || r.maxNBF > MaxNBF:
-		return fault("max_nbf", "must be 0 seconds to 366 days")
+		return profileError("max_nbf", "must be 0 seconds to 366 days")
 	case r.maxToken < 256 || r.maxToken > LargestMaxToken:
-		return fault("max_token_bytes", "must be 256 to %d; 0 is %d", LargestMaxToken, DefaultMaxToken)
+		return profileError("max_token_bytes", "must be 256 to %d; 0 is %d", LargestMaxToken, DefaultMaxToken)
 	}
 	return nil
 }
 
 func (r *Rules) compileTargets(p *Profile) error {
 	if err := checkList("audience", p.Audience, func(a string) string {
-		if !tokenText(a) {
-			return "must be 1 to 1024 characters in UTF-8 that are no control characters"
+		if !validTokenText(a) {
+			return "must be 1 to 1024 characters in UTF-8 without control characters"
 		}
 		return ""
 	}); err != nil {
@@ -152,35 +151,35 @@ func (r *Rules) compileTargets(p *Profile) error {
 	}
 	var err error
 	if r.subject, err = compilePattern(p.Subject); err != nil {
-		return fault("subject", "%v", err)
+		return profileError("subject", "%v", err)
 	}
 	return nil
 }
 
-// maxTokenText bounds a sub and an aud, in bytes.
+// maxTokenText is the maximum length in bytes of a subject or audience.
 const maxTokenText = 1024
 
-// tokenText says whether s may be a sub or an aud.
-func tokenText(s string) bool {
+// validTokenText reports whether s is a valid subject or audience.
+func validTokenText(s string) bool {
 	if s == "" || len(s) > maxTokenText {
 		return false
 	}
 	return plainText(s) || utf8.ValidString(s) && !strings.ContainsFunc(s, unicode.IsControl)
 }
 
-// checkList checks the members of a profile's list, each of which stands once.
-// why says what is wrong with one.
+// checkList validates a list in a profile and rejects duplicates. why returns the problem with an
+// element, or "" if it is valid.
 func checkList(field string, list []string, why func(string) string) error {
 	if len(list) > maxProfileList {
-		return fault(field, "must not have more than %d members", maxProfileList)
+		return profileError(field, "must not have more than %d members", maxProfileList)
 	}
 	seen := make(map[string]bool, len(list))
 	for _, s := range list {
 		if text := why(s); text != "" {
-			return fault(field, "%s %s", showName(s), text)
+			return profileError(field, "%s %s", showName(s), text)
 		}
 		if seen[s] {
-			return fault(field, "%s stands twice", showName(s))
+			return profileError(field, "%s appears twice", showName(s))
 		}
 		seen[s] = true
 	}

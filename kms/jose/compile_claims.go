@@ -11,8 +11,8 @@ const (
 	whyForbidden = "is forbidden by the profile"
 )
 
-// compileClaims makes the table of closed names and the forced values. Every two
-// rules for one name, in any case, contradict each other and are refused.
+// compileClaims compiles the forced values and the table of names that callers may not send. Two
+// rules for the same name, ignoring case, are rejected as contradictory.
 func (r *Rules) compileClaims(p *Profile) error {
 	c := &p.Claims
 	r.closed = map[string]string{}
@@ -20,7 +20,7 @@ func (r *Rules) compileClaims(p *Profile) error {
 		r.closed[name] = whyReserved
 	}
 	if len(c.Forced) > MaxOwnClaims {
-		return fault("claims.forced", "must not have more than %d members", MaxOwnClaims)
+		return profileError("claims.forced", "must not have more than %d members", MaxOwnClaims)
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Forced)) {
 		field := "claims.forced"
@@ -29,16 +29,16 @@ func (r *Rules) compileClaims(p *Profile) error {
 		}
 		value, err := checkValue(c.Forced[name])
 		if err != nil {
-			return fault(field, "%s %v", showName(name), err)
+			return profileError(field, "%s %v", showName(name), err)
 		}
 		pieces, err := compileTemplate(value)
 		if err != nil {
-			return fault(field, "%s %v", showName(name), err)
+			return profileError(field, "%s %v", showName(name), err)
 		}
 		r.forced = append(r.forced, forced{name, pieces})
 	}
 	if len(c.Forbidden) > maxProfileList {
-		return fault("claims.forbidden", "must not have more than %d members", maxProfileList)
+		return profileError("claims.forbidden", "must not have more than %d members", maxProfileList)
 	}
 	for _, name := range c.Forbidden {
 		if err := r.closeName("claims.forbidden", name, whyForbidden); err != nil {
@@ -50,18 +50,17 @@ func (r *Rules) compileClaims(p *Profile) error {
 
 func (r *Rules) closeName(field, name, why string) error {
 	if err := checkProfileName(name); err != nil {
-		return fault(field, "%s %v", showName(name), err)
+		return profileError(field, "%s %v", showName(name), err)
 	}
 	key := foldName(name)
 	if before, taken := r.closed[key]; taken {
-		return fault(field, "%s, in this or another case, %s", showName(name), before)
+		return profileError(field, "%s, ignoring case, %s", showName(name), before)
 	}
 	r.closed[key] = why
 	return nil
 }
 
-// compileLists compiles what refers to the claims: allowed, required, audited ones
-// and the schema.
+// compileLists compiles the allowed, required and audited claims, and the schema.
 func (r *Rules) compileLists(p *Profile) error {
 	c := &p.Claims
 	folded := map[string]bool{}
@@ -71,10 +70,10 @@ func (r *Rules) compileLists(p *Profile) error {
 		}
 		key := foldName(name)
 		if why, closed := r.closed[key]; closed {
-			return "in this or another case " + why
+			return "(ignoring case) " + why
 		}
 		if folded[key] {
-			return "stands twice, in another case"
+			return "appears twice, ignoring case"
 		}
 		folded[key] = true
 		return ""
@@ -82,7 +81,7 @@ func (r *Rules) compileLists(p *Profile) error {
 		return err
 	}
 	r.allowed, r.anyClaim = slices.Clone(c.Allowed), c.Allowed == nil
-	if err := checkList("claims.required", c.Required, r.cannotBeMet); err != nil {
+	if err := checkList("claims.required", c.Required, r.whyUnsatisfiable); err != nil {
 		return err
 	}
 	if err := checkList("audit_claims", p.AuditClaims, func(name string) string {
@@ -99,13 +98,13 @@ func (r *Rules) compileLists(p *Profile) error {
 	}
 	var err error
 	if r.schema, err = compileSchema(c.Schema); err != nil {
-		return fault("claims.schema", "%v", err)
+		return profileError("claims.schema", "%v", err)
 	}
 	return nil
 }
 
-// cannotBeMet says why no token can have a required claim.
-func (r *Rules) cannotBeMet(name string) string {
+// whyUnsatisfiable explains why no token could have a required claim, or returns "" if one can.
+func (r *Rules) whyUnsatisfiable(name string) string {
 	if err := checkProfileName(name); err != nil {
 		return err.Error()
 	}
@@ -116,7 +115,7 @@ func (r *Rules) cannotBeMet(name string) string {
 		if slices.ContainsFunc(r.forced, func(f forced) bool { return f.name == name }) || slices.Contains(ReservedClaims(), name) {
 			return ""
 		}
-		return "is a name in another case than the one the server sets"
+		return "differs only in case from a claim that the server sets"
 	}
 	if slices.Contains(r.allowed, name) || r.anyClaim && plainName(name) {
 		return ""

@@ -2,31 +2,31 @@ package jose
 
 import "strconv"
 
-// MaxDate is the latest second of a Date, 2^53: up to there every reader of JSON,
-// also one with double precision alone, sees the same second.
+// MaxDate is the largest Date, in seconds. Up to 2^53, even JSON parsers that use float64 agree on
+// the value.
 const MaxDate = 1 << 53
 
-// maxDateText bounds the digits that are looked at.
+// maxDateText is the maximum length of a date's JSON number.
 const maxDateText = 64
 
-// Date is a NumericDate (RFC 7519, section 2): seconds since 1970, UTC, with a
-// fraction or without. The zero Date is absent.
+// Date is a NumericDate (RFC 7519, section 2): Unix seconds with an optional fraction. The zero
+// Date represents an absent claim.
 type Date struct {
 	seconds  int64 // rounded down
-	fraction bool  // something is left behind the full seconds
+	fraction bool  // the fractional part is non-zero
 	set      bool
 }
 
-// DateOf is the Date of a full second.
+// DateOf returns the Date for a Unix time.
 func DateOf(unix int64) Date { return Date{seconds: unix, set: true} }
 
-// Set says whether the token has the claim.
+// Set reports whether the token has the claim.
 func (d Date) Set() bool { return d.set }
 
-// Unix returns the full seconds, the fraction cut off. An absent Date gives 0.
+// Unix returns the date truncated to whole seconds, or 0 if it is absent.
 func (d Date) Unix() int64 { return d.seconds }
 
-// reached says whether a clock of full seconds has come to d.
+// reached reports whether the Unix time now is at or after d.
 func (d Date) reached(now int64) bool {
 	if d.fraction {
 		return now > d.seconds
@@ -34,9 +34,8 @@ func (d Date) reached(now int64) bool {
 	return now >= d.seconds
 }
 
-// parseDate reads a valid JSON value as a NumericDate: a number, 0 to MaxDate, in
-// any of JSON's spellings (1500000000.0 and 1.5e9 are the same second). It
-// computes in decimal, so nothing is rounded.
+// parseDate parses a valid JSON value as a NumericDate between 0 and MaxDate. It accepts any JSON
+// number syntax (1500000000.0 equals 1.5e9) and works in decimal to avoid rounding.
 func parseDate(raw []byte) (Date, bool) {
 	if len(raw) == 0 || len(raw) > maxDateText || raw[0] < '0' || raw[0] > '9' {
 		return Date{}, false
@@ -46,7 +45,7 @@ func parseDate(raw []byte) (Date, bool) {
 	if len(rest) > 0 && rest[0] == '.' {
 		frac, rest = digits(rest[1:])
 	}
-	point := len(whole) // the digits in front of the decimal point
+	point := len(whole) // number of digits before the decimal point
 	if len(rest) > 0 && (rest[0] == 'e' || rest[0] == 'E') {
 		exp, err := strconv.Atoi(string(rest[1:]))
 		if err != nil || exp < -9999 || exp > 9999 {

@@ -9,6 +9,7 @@ import (
 )
 
 func TestParseDate(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		text    string
 		seconds int64
@@ -48,8 +49,9 @@ func TestParseDate(t *testing.T) {
 	}
 }
 
-// TestParseDateIsExact compares with arithmetic in fractions.
+// Compares parseDate with exact rational arithmetic.
 func TestParseDateIsExact(t *testing.T) {
+	t.Parallel()
 	limit := new(big.Rat).SetInt64(MaxDate)
 	rapid.Check(t, func(t *rapid.T) {
 		text := fmt.Sprint(rapid.Uint64Range(0, 1<<54).Draw(t, "whole"))
@@ -75,6 +77,7 @@ func TestParseDateIsExact(t *testing.T) {
 }
 
 func TestDateReached(t *testing.T) {
+	t.Parallel()
 	whole, _ := parseDate([]byte("100"))
 	half, _ := parseDate([]byte("100.5"))
 	for _, c := range []struct {

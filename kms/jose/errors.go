@@ -5,28 +5,27 @@ import (
 	"fmt"
 )
 
-// About tokens. Whoever answers a caller without rights over the issuer says no
-// more than that the token is not valid; the texts are for those who have them.
+// Token errors. Show their details only to callers with rights on the issuer; tell others only that
+// the token is invalid.
 var (
-	// ErrMalformed: the text is no compact JWS or JWE as it is read here. Errors
-	// that wrap it say why, without a byte of the token.
+	// ErrMalformed means the input is not an acceptable compact JWS or JWE. Errors that wrap it
+	// give the reason without quoting the token.
 	ErrMalformed = errors.New("malformed token")
-	// ErrAlg: the token names another algorithm than the one its key is for.
-	ErrAlg = errors.New("the token's alg is not the one that its key is used with")
+	// ErrAlg means the token's algorithm is not the one bound to its key.
+	ErrAlg = errors.New("the token's alg does not match its key")
 )
 
-// About keys.
+// Key errors.
 var (
-	// ErrJWK: the JSON is no JWK or JWK set as it is read here. Errors that wrap
-	// it say why.
+	// ErrJWK means the input is not an acceptable JWK or JWK set. Errors that wrap it give the
+	// reason.
 	ErrJWK = errors.New("invalid jwk")
-	// ErrPrivateMember: a private or symmetric key where a public one belongs.
-	ErrPrivateMember = errors.New("the jwk holds a private or symmetric key: send its public members alone, and replace the key, since it has been sent")
-	// ErrUnsupportedKey: the JWK may be sound, but of a kty, crv or alg that is not
-	// used here. In a set such keys are passed over (RFC 7517, section 5).
+	// ErrPrivateMember means a private or symmetric key was given instead of a public one.
+	ErrPrivateMember = errors.New("the jwk holds a private or symmetric key: send only its public members, and replace the key, since it has been sent")
+	// ErrUnsupportedKey means the JWK has an unsupported kty, crv or alg. Such keys are skipped in
+	// a set (RFC 7517, section 5).
 	ErrUnsupportedKey = errors.New("unsupported jwk")
-	// ErrKeyUse: the key is not for this algorithm, or its use or key_ops say that
-	// it is not for this.
+	// ErrKeyUse means the key's type, alg, use or key_ops does not permit the operation.
 	ErrKeyUse = errors.New("the key is not for this use")
 )
 

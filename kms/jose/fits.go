@@ -5,11 +5,10 @@ import (
 	"slices"
 )
 
-// Fits says whether a token may be one of the profile's, by what it says: its
-// audiences and scopes are among the profile's, its subject matches, the forced
-// claims are there, and those without templates have the profile's values. Two
-// profiles that say the same cannot be told apart. A profile that was narrowed no
-// longer fits the tokens of before.
+// Fits reports whether the claims could have been issued under this profile: the audiences, scopes
+// and subject are allowed, all forced claims are present, and those without templates have the
+// forced values. Profiles with the same rules are indistinguishable, and narrowing a profile can
+// exclude tokens it issued earlier.
 func (r *Rules) Fits(c *Claims) bool {
 	for _, a := range c.Audience {
 		if len(r.audience) > 0 && !slices.Contains(r.audience, a) {
@@ -42,7 +41,7 @@ func (f *forced) fits(payload []byte) bool {
 			continue
 		}
 		if slices.ContainsFunc(f.pieces, func(p piece) bool { return p.source != sourceNone }) {
-			return true // the value is of whoever asked
+			return true // a templated value depends on the original caller
 		}
 		want, _ := appendForced(nil, f.name, f.pieces, nil)
 		return bytes.Equal(value, want)

@@ -6,8 +6,9 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Profiles of one typ are told apart by what they force and allow.
+// Profiles with the same typ are distinguished by their forced and allowed values.
 func TestATokenFitsItsOwnProfile(t *testing.T) {
+	t.Parallel()
 	compile := func(p Profile) *Rules {
 		t.Helper()
 		r, err := p.Compile()

@@ -24,12 +24,12 @@ func FuzzParse(f *testing.F) {
 			}
 			return
 		}
-		// What parses has one spelling: the parts encode to the text again.
+		// Re-encoding the parts must reproduce the input.
 		again := b64.EncodeToString(token.Header.Raw) + "." + b64.EncodeToString(token.Payload) + "." + b64.EncodeToString(token.Signature)
 		if again != text || string(token.SigningInput)+"."+b64.EncodeToString(token.Signature) != text || len(token.Signature) == 0 {
 			t.Fatalf("%q parses, and encodes to %q", text, again)
 		}
-		// And one reading: what the standard library sees under the exact names.
+		// The standard library must see the same values under the same names.
 		var members map[string]json.RawMessage
 		if err := json.Unmarshal(token.Header.Raw, &members); err != nil {
 			t.Fatalf("%q: %v", token.Header.Raw, err)
@@ -87,14 +87,14 @@ func FuzzParseJWK(f *testing.F) {
 				t.Fatalf("%q has %s", raw, name)
 			}
 		}
-		// What is published of a key that was read is the same key.
+		// Publishing a parsed key must yield the same key.
 		spki, err := k.SPKI()
 		if err != nil {
 			t.Fatal(err)
 		}
 		alg := map[string]Alg{"P-256": ES256, "P-384": ES384, "P-521": ES512, "Ed25519": EdDSA, "": RS256}[k.Crv]
 		if k.KTY == KtyRSA {
-			alg = RS256 // whatever crv says there
+			alg = RS256 // crv is ignored for RSA
 		}
 		written, err := PublicJWK(spki, alg, "k")
 		if err != nil {

@@ -7,22 +7,21 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// The bounds of a header.
+// Header limits.
 const (
-	MaxHeader      = 16 << 10 // bytes of its JSON; room for a chain of certificates that is ignored
-	maxHeaderDepth = 8        // objects and arrays in each other
+	MaxHeader      = 16 << 10 // bytes of JSON; enough for a certificate chain, which is ignored
+	maxHeaderDepth = 8        // nesting depth of objects and arrays
 	MaxKID         = 256      // bytes of kid, typ and cty
 )
 
-// Header is the protected header of a JWS: one JSON object in UTF-8, whose member
-// names, unescaped, are exact in case and differ at every level. alg is required
-// and known. kid, typ and cty are strings without control characters. crit, b64
-// and zip are refused, since each asks for something that is not done here. All
-// else is ignored, jku, jwk, x5u and x5c above all: a token does not bring its own
-// key (RFC 8725, section 3.10).
+// Header is the protected header of a JWS. It must be one UTF-8 JSON object with no duplicate names
+// at any level after unescaping; names are case-sensitive. alg is required and must be known. kid,
+// typ and cty must be strings without control characters. crit, b64 and zip request unsupported
+// features and are rejected. Other members are ignored, notably jku, jwk, x5u and x5c, because a
+// token must not supply its own key (RFC 8725, section 3.10).
 type Header struct {
 	Alg Alg
-	KID string // "" where there is none, as with the next two
+	KID string // KID, Typ and Cty are empty if absent
 	Typ string
 	Cty string
 	Raw []byte // the JSON as received
@@ -36,11 +35,11 @@ func (h *Header) parse(raw []byte) error {
 		case "alg":
 			h.Alg, err = algMember(value)
 		case "b64":
-			err = malformed("its header has b64, and a payload that is not encoded is not read")
+			err = malformed("its header has b64, but unencoded payloads are not supported")
 		case "enc":
-			err = malformed("its header has enc, so it is no signed token")
+			err = malformed("its header has enc, so it is not a signed token")
 		default:
-			err = common(name, value, &h.KID, &h.Typ, &h.Cty)
+			err = commonMember(name, value, &h.KID, &h.Typ, &h.Cty)
 		}
 		return err
 	})
@@ -51,19 +50,19 @@ func (h *Header) parse(raw []byte) error {
 }
 
 func algMember(value jsontext.Value) (Alg, error) {
-	name, ok := plain(value)
+	name, ok := stringValue(value)
 	if !ok {
 		return "", malformed("alg is not a string")
 	}
 	alg, ok := knownAlg(name)
 	if !ok {
-		return "", malformed("its alg is none that is used here")
+		return "", malformed("its alg is not supported")
 	}
 	return alg, nil
 }
 
-// common reads the members that JWS and JWE share.
-func common(name []byte, value jsontext.Value, kid, typ, cty *string) error {
+// commonMember parses the header members that JWS and JWE share.
+func commonMember(name []byte, value jsontext.Value, kid, typ, cty *string) error {
 	var err error
 	switch string(name) {
 	case "kid":
@@ -73,27 +72,27 @@ func common(name []byte, value jsontext.Value, kid, typ, cty *string) error {
 	case "cty":
 		*cty, err = nameMember("cty", value)
 	case "crit":
-		// No extension is understood, and an empty or repeating list is invalid
-		// anyway (RFC 7515, section 4.1.11).
-		err = malformed("its header has crit, and no extension is understood")
+		// No extensions are supported, and an empty list or one with duplicates is invalid anyway
+		// (RFC 7515, section 4.1.11).
+		err = malformed("its header has crit, but no extensions are supported")
 	case "zip":
-		err = malformed("it is compressed, and nothing is decompressed")
+		err = malformed("it is compressed, which is not supported")
 	}
 	return err
 }
 
-// nameMember reads a string that ends up in look-ups, answers and records.
-func nameMember(what string, value jsontext.Value) (string, error) {
-	text, ok := plain(value)
+// nameMember parses a string that must be safe to use in lookups, responses and audit records.
+func nameMember(field string, value jsontext.Value) (string, error) {
+	text, ok := stringValue(value)
 	switch {
 	case !ok:
-		return "", malformed(what + " is not a string")
+		return "", malformed(field + " is not a string")
 	case len(text) > MaxKID:
-		return "", malformed(what + " is longer than 256 bytes")
+		return "", malformed(field + " is longer than 256 bytes")
 	case bytes.ContainsFunc(text, func(r rune) bool { return r < 0x20 || r >= 0x7f && r < 0xa0 }):
-		return "", malformed(what + " has a control character")
+		return "", malformed(field + " has a control character")
 	}
-	switch string(text) { // the usual ones cost nothing
+	switch string(text) { // avoid allocating for common values
 	case "at+jwt":
 		return "at+jwt", nil
 	case "JWT":
@@ -102,11 +101,11 @@ func nameMember(what string, value jsontext.Value) (string, error) {
 	return string(text), nil
 }
 
-// TypeEqual compares two media types as typ and cty hold them: without regard to
-// case, and with "application/" where there is no slash (RFC 7515, section
-// 4.1.9). An empty one equals none.
+// TypeEqual reports whether two typ or cty values name the same media type. It ignores case, and a
+// value without a slash implies "application/" (RFC 7515, section 4.1.9). An empty value never
+// matches.
 func TypeEqual(a, b string) bool {
-	return a != "" && b != "" && strings.EqualFold(shortType(a), shortType(b)) && ascii(a) && ascii(b)
+	return a != "" && b != "" && strings.EqualFold(shortType(a), shortType(b)) && isASCII(a) && isASCII(b)
 }
 
 func shortType(t string) string {
@@ -117,9 +116,9 @@ func shortType(t string) string {
 	return t
 }
 
-// ascii keeps Unicode out of a comparison without regard to case: the Kelvin sign
-// folds to k.
-func ascii(s string) bool {
+// isASCII guards case-insensitive comparisons against Unicode folding, under which the Kelvin sign
+// equals k.
+func isASCII(s string) bool {
 	for i := range len(s) {
 		if s[i] >= 0x80 {
 			return false

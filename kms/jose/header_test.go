@@ -10,6 +10,7 @@ import (
 )
 
 func TestHeaderRefuses(t *testing.T) {
+	t.Parallel()
 	for name, header := range map[string]string{
 		"empty":                        "",
 		"not JSON":                     "alg=ES256",
@@ -79,6 +80,7 @@ func TestHeaderRefuses(t *testing.T) {
 }
 
 func TestHeaderTakes(t *testing.T) {
+	t.Parallel()
 	for _, header := range []string{
 		` { "alg" : "ES256" } ` + "\n\t\r",
 		`{"\u0061lg":"ES\u0032\u00356"}`,
@@ -103,6 +105,7 @@ func TestHeaderTakes(t *testing.T) {
 }
 
 func TestTypeEqual(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		a, b string
 		want bool
@@ -120,6 +123,7 @@ func TestTypeEqual(t *testing.T) {
 }
 
 func TestAlgs(t *testing.T) {
+	t.Parallel()
 	for _, a := range Algs() {
 		if found, ok := knownAlg([]byte(a)); !ok || found != a || !a.Known() {
 			t.Errorf("%s is not known", a)
@@ -140,9 +144,9 @@ func TestAlgs(t *testing.T) {
 	}
 }
 
-// The key's one algorithm is compared with the token's, exactly; two names of one
-// signature are two algorithms.
+// The token's alg must equal the key's exactly. Even EdDSA and Ed25519 count as different.
 func TestATokenHasTheAlgOfItsKey(t *testing.T) {
+	t.Parallel()
 	for _, key := range Algs() {
 		for _, token := range Algs() {
 			if err := key.Check(&Header{Alg: token}); errors.Is(err, ErrAlg) != (key != token) {
@@ -153,6 +157,7 @@ func TestATokenHasTheAlgOfItsKey(t *testing.T) {
 }
 
 func TestProtectedIsCanonical(t *testing.T) {
+	t.Parallel()
 	for want, p := range map[string]Protected{
 		`{"alg":"ES256","kid":"k1","typ":"at+jwt"}`:            NewProtected(ES256, "k1", "at+jwt", ""),
 		`{"alg":"PS512","cty":"JWT","kid":"k\"1","typ":"JWT"}`: NewProtected(PS512, `k"1`, "JWT", "JWT"),
@@ -171,8 +176,9 @@ func TestProtectedIsCanonical(t *testing.T) {
 	}
 }
 
-// What is written is read as what was written.
+// An encoded header parses back to the same values.
 func TestProtectedIsWhatParseReads(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		name := rapid.StringMatching(`[\x20-\x7e\x{a0}-\x{2fff}]{0,40}`)
 		p := NewProtected(rapid.SampledFrom(Algs()).Draw(t, "alg"), name.Draw(t, "kid"), name.Draw(t, "typ"), name.Draw(t, "cty"))

@@ -1,9 +1,9 @@
 package jose
 
-// KeyAlg is a key management algorithm of JWE by its name, exact in case.
+// KeyAlg is the case-sensitive name of a JWE key management algorithm.
 type KeyAlg string
 
-// The algorithms that Allowed of the server has (RFC 7518, section 4.1).
+// The algorithms in ServerAllowed (RFC 7518, section 4.1).
 const (
 	ECDHES       KeyAlg = "ECDH-ES"
 	ECDHESA256KW KeyAlg = "ECDH-ES+A256KW"
@@ -11,8 +11,8 @@ const (
 	Dir          KeyAlg = "dir"
 )
 
-// The algorithms that are only read where a caller allows them by name. Neither
-// RSA1_5 nor PBES2 is known.
+// Algorithms that are accepted only if the caller explicitly allows them. RSA1_5 and PBES2 are
+// never supported.
 const (
 	RSAOAEP      KeyAlg = "RSA-OAEP"
 	ECDHESA128KW KeyAlg = "ECDH-ES+A128KW"
@@ -25,11 +25,10 @@ const (
 	A256GCMKW    KeyAlg = "A256GCMKW"
 )
 
-// Enc is a content encryption algorithm by its name, exact in case.
+// Enc is the case-sensitive name of a content encryption algorithm.
 type Enc string
 
-// The content encryptions; the server allows the first three (RFC 7518, section
-// 5.1).
+// Content encryption algorithms (RFC 7518, section 5.1). The server allows the first three.
 const (
 	A128GCM      Enc = "A128GCM"
 	A256GCM      Enc = "A256GCM"
@@ -39,18 +38,18 @@ const (
 	A192CBCHS384 Enc = "A192CBC-HS384"
 )
 
-// Allowed are the algorithms that are read; nothing outside of it is.
+// Allowed is an allow-list of JWE algorithms.
 type Allowed struct {
 	Algs []KeyAlg
 	Encs []Enc
 }
 
-// ServerAllowed is what the server reads and writes.
+// ServerAllowed returns the algorithms that the server accepts and produces.
 func ServerAllowed() Allowed {
 	return Allowed{Algs: []KeyAlg{ECDHES, ECDHESA256KW, RSAOAEP256, Dir}, Encs: []Enc{A128GCM, A256GCM, A256CBCHS512}}
 }
 
-// kty is the type of the keys that a is used with; "" for an unknown one.
+// kty returns the algorithm's key type, or "" if the algorithm is unknown.
 func (a KeyAlg) kty() string {
 	switch a {
 	case ECDHES, ECDHESA128KW, ECDHESA192KW, ECDHESA256KW:
@@ -65,12 +64,12 @@ func (a KeyAlg) kty() string {
 
 func (a KeyAlg) gcmWrap() bool { return a == A128GCMKW || a == A192GCMKW || a == A256GCMKW }
 
-// keyLen is the length of the encrypted key for a content key of cek bytes; -1
-// where the modulus of the key decides.
+// keyLen returns the length of the encrypted key for a content key of cek bytes, or -1 if it
+// depends on the RSA modulus.
 func (a KeyAlg) keyLen(cek int) int {
 	switch {
 	case a == Dir || a == ECDHES:
-		return 0 // no other than an empty one (RFC 7516, section 5.2, step 10)
+		return 0 // the key must be empty (RFC 7516, section 5.2, step 10)
 	case a.gcmWrap():
 		return cek
 	case a == RSAOAEP || a == RSAOAEP256:
@@ -79,10 +78,10 @@ func (a KeyAlg) keyLen(cek int) int {
 	return cek + 8 // RFC 3394, section 2.2.1
 }
 
-// Known says whether e is one of the constants.
+// Known reports whether e is one of the constants.
 func (e Enc) Known() bool { return e.KeySize() != 0 }
 
-// KeySize is the length of the content key in bytes; 0 for an unknown e.
+// KeySize returns the content key length in bytes, or 0 if e is unknown.
 func (e Enc) KeySize() int {
 	switch e {
 	case A128GCM:
@@ -99,7 +98,7 @@ func (e Enc) KeySize() int {
 	return 0
 }
 
-// GCM says whether e is AES-GCM.
+// GCM reports whether e is AES-GCM.
 func (e Enc) GCM() bool { return e == A128GCM || e == A192GCM || e == A256GCM }
 
 // ivSize is 96 bits for GCM (RFC 7518, section 5.3) and a block for CBC.

@@ -7,40 +7,39 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Encrypted is a compact JWE (RFC 7516, section 3.1) whose form is right; nothing
-// in it has been decrypted. Its bytes are its own.
+// Encrypted is a well-formed compact JWE (RFC 7516, section 3.1) that has not been decrypted. It
+// owns its byte slices.
 type Encrypted struct {
 	Header EncHeader
-	// AAD is the protected header as received, which is what was authenticated
-	// (section 5.2, step 14).
+	// AAD is the additional authenticated data: the protected header as received (section 5.2, step
+	// 14).
 	AAD                      []byte
 	Key, IV, Ciphertext, Tag []byte
-	// Compact is the whole as received.
+	// Compact is the whole token as received.
 	Compact string
 }
 
-// EncHeader is the protected header of a JWE, by the rules of Header.
+// EncHeader is the protected header of a JWE. It follows the same rules as Header.
 type EncHeader struct {
 	Alg KeyAlg
 	Enc Enc
-	KID string // "" where there is none, as with the next two
+	KID string // KID, Typ and Cty are empty if absent
 	Typ string
 	Cty string
-	EPK *JWK // the sender's one-time key, on its curve; nil but for ECDH-ES
+	EPK *JWK // the sender's validated ephemeral key; ECDH-ES only
 	Raw []byte
 }
 
-// ParseEncrypted reads a compact JWE of the server's algorithms. Error:
-// ErrMalformed.
+// ParseEncrypted parses a compact JWE that uses the server's algorithms, or returns ErrMalformed.
 func ParseEncrypted(token string) (*Encrypted, error) {
 	return ParseEncryptedAllowing(token, ServerAllowed())
 }
 
-// ParseEncryptedAllowing reads a compact JWE of the algorithms allowed: five
-// segments of base64url without padding; a header by the rules of Header, without
-// zip, crit, p2s or p2c; an encrypted key, IV and tag of exactly the length that
-// alg and enc ask for, which for dir and ECDH-ES is no key at all; an epk that is
-// a sound public EC key with ECDH-ES and none otherwise. Error: ErrMalformed.
+// ParseEncryptedAllowing parses a compact JWE that uses the allowed algorithms, or returns
+// ErrMalformed. The token must have five unpadded base64url segments and a valid header without
+// zip, crit, p2s or p2c. The encrypted key (empty for dir and ECDH-ES), IV and tag must have the
+// exact lengths that alg and enc require. epk must be a valid public EC key with ECDH-ES, and
+// absent otherwise.
 func ParseEncryptedAllowing(token string, allow Allowed) (*Encrypted, error) {
 	var parts [5][]byte
 	text, err := split(token, parts[:])
@@ -51,48 +50,48 @@ func ParseEncryptedAllowing(token string, allow Allowed) (*Encrypted, error) {
 	if err := e.Header.parse(parts[0], allow); err != nil {
 		return nil, err
 	}
-	return e, e.lengths()
+	return e, e.checkLengths()
 }
 
-func (e *Encrypted) lengths() error {
+func (e *Encrypted) checkLengths() error {
 	alg, enc := e.Header.Alg, e.Header.Enc
 	want := alg.keyLen(enc.KeySize())
 	switch {
 	case want >= 0 && len(e.Key) != want, want < 0 && len(e.Key) == 0:
-		return malformed("its encrypted key has not the length that alg and enc ask for")
+		return malformed("its encrypted key has the wrong length for alg and enc")
 	case len(e.IV) != enc.ivSize():
-		return malformed("its iv has not the length that enc asks for")
+		return malformed("its iv has the wrong length for enc")
 	case len(e.Tag) != enc.tagSize():
-		return malformed("its tag has not the length that enc asks for")
+		return malformed("its tag has the wrong length for enc")
 	case !enc.GCM() && (len(e.Ciphertext) == 0 || len(e.Ciphertext)%16 != 0):
-		return malformed("its ciphertext is not whole blocks")
+		return malformed("its ciphertext is not a whole number of blocks")
 	}
 	return nil
 }
 
-// wraps are the members that belong to some algorithms alone.
-type wraps struct{ iv, tag bool }
+// gcmWrapParams records which AES-GCM key wrapping parameters a header has.
+type gcmWrapParams struct{ iv, tag bool }
 
 func (h *EncHeader) parse(raw []byte, allow Allowed) error {
 	h.Raw = raw
-	var w wraps
+	var w gcmWrapParams
 	if err := readHeader(raw, func(name []byte, value jsontext.Value) error { return h.member(&w, name, value) }); err != nil {
 		return err
 	}
 	switch ecdh := h.Alg.kty() == KtyEC; {
 	case !slices.Contains(allow.Algs, h.Alg):
-		return malformed("its alg is none that is decrypted here")
+		return malformed("its alg is not allowed")
 	case !slices.Contains(allow.Encs, h.Enc):
-		return malformed("its enc is none that is decrypted here")
+		return malformed("its enc is not allowed")
 	case ecdh != (h.EPK != nil):
-		return malformed("epk belongs to ECDH-ES, and to nothing else")
+		return malformed("epk is required with ECDH-ES and not allowed otherwise")
 	case h.Alg.gcmWrap() != (w.iv && w.tag), w.iv != w.tag:
-		return malformed("iv and tag belong into the header of AES-GCM key wrapping, and of nothing else")
+		return malformed("iv and tag are required in the header with AES-GCM key wrapping and not allowed otherwise")
 	}
 	return nil
 }
 
-func (h *EncHeader) member(w *wraps, name []byte, value jsontext.Value) error {
+func (h *EncHeader) member(w *gcmWrapParams, name []byte, value jsontext.Value) error {
 	var err error
 	switch string(name) {
 	case "alg":
@@ -101,40 +100,40 @@ func (h *EncHeader) member(w *wraps, name []byte, value jsontext.Value) error {
 		h.Enc, err = nameOf[Enc]("enc", value)
 	case "epk":
 		if h.EPK, err = ParseJWK(value); err != nil || h.EPK.KTY != KtyEC {
-			err = malformed("its epk is not a sound public key of an EC curve")
+			err = malformed("its epk is not a valid EC public key")
 		}
 	case "apu", "apv":
-		if text, ok := plain(value); !ok || !encoded(text, -1) {
+		if text, ok := stringValue(value); !ok || !isBase64URL(text, -1) {
 			err = malformed("apu or apv is not base64url")
 		}
 	case "iv":
-		if text, ok := plain(value); !ok || !encoded(text, 12) {
-			err = malformed("the iv in its header has not 12 bytes")
+		if text, ok := stringValue(value); !ok || !isBase64URL(text, 12) {
+			err = malformed("the iv in its header is not 12 bytes long")
 		}
 		w.iv = true
 	case "tag":
-		if text, ok := plain(value); !ok || !encoded(text, 16) {
-			err = malformed("the tag in its header has not 16 bytes")
+		if text, ok := stringValue(value); !ok || !isBase64URL(text, 16) {
+			err = malformed("the tag in its header is not 16 bytes long")
 		}
 		w.tag = true
 	case "p2s", "p2c":
-		err = malformed("it is made for a password, and those are not used here")
+		err = malformed("password-based encryption is not supported")
 	default:
-		err = common(name, value, &h.KID, &h.Typ, &h.Cty)
+		err = commonMember(name, value, &h.KID, &h.Typ, &h.Cty)
 	}
 	return err
 }
 
-func nameOf[T KeyAlg | Enc](what string, value jsontext.Value) (T, error) {
-	text, ok := plain(value)
+func nameOf[T KeyAlg | Enc](field string, value jsontext.Value) (T, error) {
+	text, ok := stringValue(value)
 	if !ok {
-		return "", malformed(what + " is not a string")
+		return "", malformed(field + " is not a string")
 	}
 	return T(text), nil
 }
 
-// encoded says whether text is base64url of size bytes, or of any for -1.
-func encoded(text []byte, size int) bool {
+// isBase64URL reports whether text is the base64url encoding of size bytes; -1 allows any size.
+func isBase64URL(text []byte, size int) bool {
 	if bytes.ContainsAny(text, "\r\n") {
 		return false
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// jwe is a compact token of a header in clear and parts of so many bytes.
+// jwe builds a compact JWE from an unencoded header and parts of the given sizes.
 func jwe(header string, key, iv, ciphertext, tag int) string {
 	part := func(n int) string { return enc64(strings.Repeat("x", n)) }
 	return strings.Join([]string{enc64(header), part(key), part(iv), part(ciphertext), part(tag)}, ".")
@@ -15,6 +15,7 @@ func jwe(header string, key, iv, ciphertext, tag int) string {
 const epk = `"epk":{"kty":"EC","crv":"P-256","x":"` + ecX + `","y":"` + ecY + `"}`
 
 func TestParseEncrypted(t *testing.T) {
+	t.Parallel()
 	for _, token := range []string{
 		jwe(`{"alg":"dir","enc":"A128GCM"}`, 0, 12, 0, 16),
 		jwe(`{"alg":"dir","enc":"A256GCM","cty":"JWT"}`, 0, 12, 5, 16),
@@ -35,6 +36,7 @@ func TestParseEncrypted(t *testing.T) {
 }
 
 func TestParseEncryptedRefuses(t *testing.T) {
+	t.Parallel()
 	dir := `{"alg":"dir","enc":"A128GCM"}`
 	if _, err := ParseEncrypted(jwe(dir, 0, 12, 5, 16)); err != nil {
 		t.Fatal(err)
@@ -104,8 +106,9 @@ func TestParseEncryptedRefuses(t *testing.T) {
 	}
 }
 
-// What is allowed beyond the server's list is still held to its lengths.
+// Length checks also apply to algorithms outside the server's list.
 func TestParseEncryptedAllowing(t *testing.T) {
+	t.Parallel()
 	allow := Allowed{Algs: []KeyAlg{A128KW, A256GCMKW, RSAOAEP}, Encs: []Enc{A128CBCHS256, A192CBCHS384, A192GCM}}
 	wrapped := `{"alg":"A256GCMKW","enc":"A192GCM","iv":"AAAAAAAAAAAAAAAA","tag":"AAAAAAAAAAAAAAAAAAAAAA"}`
 	for token, want := range map[string]bool{
@@ -133,6 +136,7 @@ func TestParseEncryptedAllowing(t *testing.T) {
 }
 
 func TestEncProtected(t *testing.T) {
+	t.Parallel()
 	want := enc64(`{"alg":"dir","cty":"JWT","enc":"A256GCM","kid":"k1"}`)
 	if got := string(NewEncProtected(Dir, A256GCM, "k1", "JWT")); got != want {
 		t.Errorf("%s", got)

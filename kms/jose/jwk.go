@@ -7,39 +7,38 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// The bounds of keys that others send.
+// Limits on untrusted keys.
 const (
-	MaxJWK      = 16 << 10  // bytes of one
-	MaxJWKS     = 256 << 10 // bytes of a set
-	maxJWKs     = 100       // keys in a set
+	MaxJWK      = 16 << 10  // bytes per key
+	MaxJWKS     = 256 << 10 // bytes per set
+	maxJWKs     = 100       // keys per set
 	maxJWKDepth = 8
 )
 
-// Params are the members of a JWK that say what the key is for (RFC 7517, section
-// 4). An absent one is empty.
+// Params holds the JWK members that describe a key's purpose (RFC 7517, section 4). Absent members
+// are empty.
 type Params struct {
 	KTY, Crv string
-	Alg      string // exact in case; of a signature, of key management, or of content encryption for a dir key
-	Use      string // "sig", "enc" or another
+	Alg      string // case-sensitive signature, key management or (for dir keys) content encryption algorithm
+	Use      string // "sig", "enc" or a custom value
 	KeyOps   []string
 	KID      string
 }
 
-// JWK is a sound public key that others sent. It has no place for a private one.
+// JWK is a validated third-party public key. It cannot hold a private key.
 type JWK struct {
 	Params
 	key any // *ecdsa.PublicKey, *rsa.PublicKey or ed25519.PublicKey
 }
 
-// Key is the public key: *ecdsa.PublicKey, *rsa.PublicKey or ed25519.PublicKey. It
-// is for reading.
+// Key returns the *ecdsa.PublicKey, *rsa.PublicKey or ed25519.PublicKey. The caller must not modify
+// it.
 func (k *JWK) Key() any { return k.key }
 
-// ParseJWK reads the public key of someone else: EC on P-256, P-384 or P-521, RSA
-// from 2048 to 8192 bits, or Ed25519. Coordinates have their full length and are
-// on the curve, n has no leading zero, e is odd and above 2^16, and no modulus bears
-// the mark of the ROCA generator (CVE-2017-15361). use, key_ops and alg do not
-// contradict each other or the key. Errors: ErrJWK, ErrUnsupportedKey,
+// ParseJWK parses an untrusted public key: EC on P-256, P-384 or P-521, RSA of 2048 to 8192 bits,
+// or Ed25519. EC coordinates must be full length and on the curve. For RSA, n must have no leading
+// zero and no ROCA fingerprint (CVE-2017-15361), and e must be odd and above 2^16. use, key_ops and
+// alg must agree with each other and with the key. It returns ErrJWK, ErrUnsupportedKey or
 // ErrPrivateMember.
 func ParseJWK(raw []byte) (*JWK, error) {
 	m, err := readJWK(raw)
@@ -49,25 +48,24 @@ func ParseJWK(raw []byte) (*JWK, error) {
 	return m.public()
 }
 
-// ReadJWK reads what any JWK, a private or symmetric one too, says that it is for,
-// and holds these members to each other. It reads no key. Errors: ErrJWK,
-// ErrUnsupportedKey.
+// ReadJWK parses the parameters of any JWK, including a private or symmetric one, and checks that
+// they are consistent. It does not load the key. It returns ErrJWK or ErrUnsupportedKey.
 func ReadJWK(raw []byte) (*Params, error) {
 	m, err := readJWK(raw)
 	if err != nil {
 		return nil, err
 	}
-	if err := m.consistent(); err != nil {
+	if err := m.checkConsistent(); err != nil {
 		return nil, err
 	}
 	return &m.Params, nil
 }
 
-// members are those of one JWK that are read, in base64url where they are numbers.
+// members holds the recognised members of a JWK, with numbers decoded from base64url.
 type members struct {
 	Params
 	x, y, n, e []byte
-	private    bool // a member of a private or symmetric key is there, whatever its value
+	private    bool // a private or symmetric member is present, with any value
 }
 
 func readJWK(raw []byte) (*members, error) {
@@ -116,30 +114,30 @@ func (m *members) member(name []byte, value jsontext.Value) error {
 	return err
 }
 
-// textMember reads a string that is not empty, as kid and typ of a header are.
-func textMember(what string, value jsontext.Value) (string, error) {
-	text, err := nameMember(what, value)
+// textMember parses a non-empty string under the same rules as a header's kid and typ.
+func textMember(field string, value jsontext.Value) (string, error) {
+	text, err := nameMember(field, value)
 	if err != nil || text == "" {
-		return "", badJWK(what + " is not a string of 1 to 256 bytes without control characters")
+		return "", badJWK(field + " is not a string of 1 to 256 bytes without control characters")
 	}
 	return text, nil
 }
 
-func numberMember(what string, value jsontext.Value) ([]byte, error) {
-	if text, ok := plain(value); ok && bytes.IndexByte(text, '\r') < 0 && bytes.IndexByte(text, '\n') < 0 {
+func numberMember(field string, value jsontext.Value) ([]byte, error) {
+	if text, ok := stringValue(value); ok && bytes.IndexByte(text, '\r') < 0 && bytes.IndexByte(text, '\n') < 0 {
 		if number, err := b64.AppendDecode(nil, text); err == nil && len(number) > 0 {
 			return number, nil
 		}
 	}
-	return nil, badJWK(what + " is not base64url without padding")
+	return nil, badJWK(field + " is not base64url without padding")
 }
 
-// opsMember reads key_ops: strings that differ (section 4.3).
+// opsMember parses key_ops, an array of distinct strings (RFC 7517, section 4.3).
 func opsMember(value jsontext.Value) ([]string, error) {
 	wrong := badJWK("key_ops is not an array of distinct strings")
 	var ops []string
 	known := readArray(value, 16, func(item jsontext.Value) bool {
-		op, ok := plain(item)
+		op, ok := stringValue(item)
 		if !ok || slices.Contains(ops, string(op)) {
 			return false
 		}

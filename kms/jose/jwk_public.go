@@ -9,19 +9,20 @@ import (
 	"math/big"
 )
 
-// The lengths of RSA keys that others may bring, in bits. crypto/rsa does not
-// verify with longer ones, whose price grows with the cube.
+// Accepted sizes of third-party RSA keys, in bits. crypto/rsa does not verify with larger keys,
+// whose cost grows cubically.
 const (
 	minRSA = 2048
 	maxRSA = 8192
 )
 
-// public makes the key. Errors: ErrJWK, ErrUnsupportedKey, ErrPrivateMember.
+// public validates and builds the public key. It returns ErrJWK, ErrUnsupportedKey or
+// ErrPrivateMember.
 func (m *members) public() (*JWK, error) {
 	if m.private || m.KTY == KtyOct {
 		return nil, ErrPrivateMember
 	}
-	if err := m.consistent(); err != nil {
+	if err := m.checkConsistent(); err != nil {
 		return nil, err
 	}
 	key, err := m.key()
@@ -41,16 +42,16 @@ func (m *members) key() (any, error) {
 	return m.okp()
 }
 
-// ec reads a point: both coordinates as long as the field (RFC 7518, section
-// 6.2.1.2), on the curve, and not at infinity.
+// ec parses a point. It must have full-length coordinates (RFC 7518, section 6.2.1.2), lie on the
+// curve, and not be the point at infinity.
 func (m *members) ec() (any, error) {
 	curve := namedCurve(m.Crv)
 	if curve == nil {
-		return nil, unsupportedKey("its crv is none that is used here")
+		return nil, unsupportedKey("its crv is not supported")
 	}
 	size := (curve.Params().BitSize + 7) / 8
 	if len(m.x) != size || len(m.y) != size {
-		return nil, badJWK("x and y have not the full length of the curve")
+		return nil, badJWK("x and y do not have the full length of the curve")
 	}
 	point := append(append([]byte{4}, m.x...), m.y...)
 	key, err := ecdsa.ParseUncompressedPublicKey(curve, point)
@@ -88,10 +89,9 @@ func (m *members) rsa() (any, error) {
 	return &rsa.PublicKey{N: n, E: int(e.Int64())}, nil
 }
 
-// Factorable reports whether the modulus n bears the fingerprint of the generator of CVE-2017-15361:
-// its primes were k*M + (65537^a mod M) with M the product of the first primes, so
-// that modulo each of those n is a power of 65537. Of other moduli about one in
-// 2^27 is.
+// Factorable reports whether the modulus n has the ROCA fingerprint (CVE-2017-15361). The flawed
+// generator chose primes k*M + (65537^a mod M), where M is a product of small primes, so n is a
+// power of 65537 modulo each of them. The false positive rate is about 1 in 2^27.
 func Factorable(n *big.Int) bool {
 	rest := new(big.Int)
 	for _, p := range [...]int64{3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37, 41, 43, 47, 53, 59, 61, 67, 71, 73, 79, 83,
@@ -109,14 +109,14 @@ func Factorable(n *big.Int) bool {
 func (m *members) okp() (any, error) {
 	switch {
 	case m.Crv != CrvEd25519:
-		return nil, unsupportedKey("its crv is none that is used here")
+		return nil, unsupportedKey("its crv is not supported")
 	case len(m.x) != ed25519.PublicKeySize:
-		return nil, badJWK("x has not 32 bytes")
+		return nil, badJWK("x is not 32 bytes long")
 	case SmallOrder(m.x):
-		return nil, badJWK("x is a point under which signatures can be made up")
+		return nil, badJWK("x is a small-order point, which allows forged signatures")
 	}
 	return ed25519.PublicKey(m.x), nil
 }
 
-// SPKI is the key in DER (RFC 5280, section 4.1).
+// SPKI returns the key as a DER SubjectPublicKeyInfo (RFC 5280, section 4.1).
 func (k *JWK) SPKI() ([]byte, error) { return x509.MarshalPKIXPublicKey(k.key) }

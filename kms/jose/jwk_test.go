@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// The key of RFC 7638, section 3.1; P-256 of RFC 7517, appendix A.1; Ed25519 of RFC
+// Test keys: RSA from RFC 7638, section 3.1; P-256 from RFC 7517, appendix A.1; Ed25519 from RFC
 // 8037, appendix A.2.
 const (
 	rsaN = "0vx7agoebGcQSuuPiLJXZptN9nndrQmbXEps2aiAFbWhM78LhWx4cbbfAAtVT86zwu1RK7aPFFxuhDR1L6tSoc_BJECPebWKRXjBZCiFV4n3oknjhMstn64tZ_2W-5JsGY4Hc5n9yBXArwl93lqt7_RN5w6Cf0h4QyQ5v-65YGjQR0_FDW2QvzqY368QQMicAtaSqzs8KJZgnYb9c7d0zgdAZHzu6qMQvRL5hajrn1n91CbOpbISD08qNLyrdkt-bFTWhAI4vMQFh6WeZu0fM4lFd2NcRwr3XPksINHaQ-G_xBniIqbw0Ls1jF44-csFCur-kEgU8awapJzKnqDKgw"
@@ -21,8 +21,7 @@ const (
 	edX  = "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"
 )
 
-// jwkOf is a JWK of the base key for kty, with members replaced, added, or taken
-// away by nil.
+// jwkOf returns the test key for kty as a JWK, with change applied. A nil value removes a member.
 func jwkOf(t testing.TB, kty string, change map[string]any) string {
 	t.Helper()
 	m := map[string]map[string]any{
@@ -46,6 +45,7 @@ func jwkOf(t testing.TB, kty string, change map[string]any) string {
 }
 
 func TestParseJWK(t *testing.T) {
+	t.Parallel()
 	for kty, is := range map[string]func(any) bool{
 		"RSA": func(k any) bool { r, ok := k.(*rsa.PublicKey); return ok && r.N.BitLen() == 2048 && r.E == 65537 },
 		"EC":  func(k any) bool { e, ok := k.(*ecdsa.PublicKey); return ok && e.Params().Name == "P-256" },
@@ -62,9 +62,10 @@ func TestParseJWK(t *testing.T) {
 }
 
 func TestParseJWKRefuses(t *testing.T) {
+	t.Parallel()
 	short := base64.RawURLEncoding.EncodeToString(make([]byte, 31))
 	point := append(num(t, ecX).FillBytes(make([]byte, 32)), num(t, ecY).Bytes()...)
-	long := "AA" + ecX // one byte more, as a number the same
+	long := "AA" + ecX // the same number with a leading zero byte
 	for name, c := range map[string]struct {
 		kty    string
 		change map[string]any
@@ -169,9 +170,9 @@ func num(t testing.TB, s string) *big.Int {
 
 func enc(n *big.Int) string { return base64.RawURLEncoding.EncodeToString(n.Bytes()) }
 
-// A modulus made as the generator of CVE-2017-15361 made its primes, and ones with
-// a factor that breaks the mark.
+// Checks a modulus with the CVE-2017-15361 structure, and variants with a factor that breaks it.
 func TestROCA(t *testing.T) {
+	t.Parallel()
 	m := big.NewInt(1)
 	for _, p := range []int64{2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37, 41, 43, 47, 53, 59, 61, 67, 71, 73, 79, 83, 89, 97, 101, 103, 107, 109, 113, 127, 131, 137, 139, 149, 151, 157, 163, 167} {
 		m.Mul(m, big.NewInt(p))
@@ -182,7 +183,7 @@ func TestROCA(t *testing.T) {
 	}
 	n := new(big.Int).Mul(prime(123456, 987654321), prime(654321, 123456789))
 	if !Factorable(n) {
-		t.Error("the mark is not seen")
+		t.Error("ROCA fingerprint not detected")
 	}
 	if n.BitLen() < 2048 {
 		t.Fatal(n.BitLen())
@@ -191,11 +192,12 @@ func TestROCA(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 	if Factorable(num(t, rsaN)) || Factorable(new(big.Int).Add(n, big.NewInt(2))) {
-		t.Error("the mark is seen where there is none")
+		t.Error("false ROCA detection")
 	}
 }
 
 func TestWhatAKeyIsFor(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		kty             string
 		change          map[string]any
@@ -243,7 +245,7 @@ func TestWhatAKeyIsFor(t *testing.T) {
 			t.Errorf("P-256 for %q: %v", alg, err)
 		}
 	}
-	// A key for dir may be bound to dir, or to what it encrypts with.
+	// A dir key's alg may be dir or its content encryption algorithm.
 	for alg, want := range map[string]bool{"": true, "dir": true, "A128GCM": true, "A256GCM": false, "A128KW": false} {
 		p, err := ReadJWK([]byte(jwkOf(t, "oct", map[string]any{"alg": orNil(alg)})))
 		if err != nil {
@@ -263,6 +265,7 @@ func orNil(s string) any {
 }
 
 func TestParseJWKS(t *testing.T) {
+	t.Parallel()
 	set := func(keys ...string) []byte { return []byte(`{"keys":[` + strings.Join(keys, ",") + `],"note":{}}`) }
 	named := func(kty, kid string, change map[string]any) string {
 		if change == nil {
@@ -308,6 +311,7 @@ func TestParseJWKS(t *testing.T) {
 }
 
 func TestPublicJWKIsCanonical(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		kty  string
 		alg  Alg
@@ -371,9 +375,9 @@ func TestPublicJWKIsCanonical(t *testing.T) {
 	}
 }
 
-// RFC 7638, section 3.1, and RFC 8037, appendix A.3. What else stands in the JWK
-// does not count.
+// Vectors from RFC 7638, section 3.1, and RFC 8037, appendix A.3. Optional members are ignored.
 func TestThumbprint(t *testing.T) {
+	t.Parallel()
 	for kty, want := range map[string]string{"RSA": "NzbLsXh8uDCcd-6MNwXF4W_7noWXFZAfHkxZsRGC9Xs", "OKP": "kPrK_qmxVWaYVA9wwBF6Iuo3vVzz7TxHCTwXBygrS4k", "EC": "cn-I_WNMClehiVp51i_0VpOENW1upEerA8sEam5hn-s"} {
 		k, err := ParseJWK([]byte(jwkOf(t, kty, map[string]any{"kid": "2011-04-29", "use": "sig"})))
 		if err != nil {

@@ -5,30 +5,30 @@ import (
 	"slices"
 )
 
-// consistent holds use, key_ops and alg to each other and to kty and crv. A key
-// without any of them is for whatever its type can do; ParseJWK's callers say
-// what that is. Errors: ErrJWK, ErrUnsupportedKey.
-func (p *Params) consistent() error {
+// checkConsistent checks that use, key_ops and alg agree with each other and with kty and crv. A
+// key without them is unrestricted, and ParseJWK's callers decide its use. It returns ErrJWK or
+// ErrUnsupportedKey.
+func (p *Params) checkConsistent() error {
 	switch p.KTY {
 	case KtyEC, KtyRSA, KtyOKP, KtyOct:
 	default:
-		return unsupportedKey("its kty is none that is used here")
+		return unsupportedKey("its kty is not supported")
 	}
 	signs, encrypts := Alg(p.Alg).Known(), KeyAlg(p.Alg).kty() != "" || Enc(p.Alg).Known()
 	switch {
 	case p.Alg != "" && !signs && !encrypts:
-		return unsupportedKey("its alg is none that is used here")
-	case signs && Alg(p.Alg).suits(p.KTY, p.Crv) != nil, encrypts && !encryptsWith(p.Alg, p.KTY):
+		return unsupportedKey("its alg is not supported")
+	case signs && Alg(p.Alg).checkKeyType(p.KTY, p.Crv) != nil, encrypts && !encryptsWith(p.Alg, p.KTY):
 		return badJWK("its alg is not for its kty and crv")
 	case signs && p.Use != "" && p.Use != "sig", encrypts && p.Use != "" && p.Use != "enc":
 		return badJWK("its use contradicts its alg")
 	}
-	return p.consistentOps(signs, encrypts)
+	return p.checkKeyOps(signs, encrypts)
 }
 
-// consistentOps takes no key_ops that contradict use or alg; other names of
-// operations say nothing here (RFC 7517, section 4.3).
-func (p *Params) consistentOps(signs, encrypts bool) error {
+// checkKeyOps rejects key_ops that contradict use or alg. It ignores unknown operations (RFC 7517,
+// section 4.3).
+func (p *Params) checkKeyOps(signs, encrypts bool) error {
 	for _, op := range p.KeyOps {
 		signing := op == "sign" || op == "verify"
 		encrypting := slices.Contains([]string{"encrypt", "decrypt", "wrapKey", "unwrapKey", "deriveKey", "deriveBits"}, op)
@@ -40,31 +40,28 @@ func (p *Params) consistentOps(signs, encrypts bool) error {
 }
 
 func encryptsWith(alg, kty string) bool {
-	if Enc(alg).Known() { // a key for dir may name what it encrypts with
+	if Enc(alg).Known() { // a dir key may name its content encryption algorithm
 		return kty == KtyOct
 	}
 	return KeyAlg(alg).kty() == kty
 }
 
-// CheckVerify refuses a key that is not for checking signatures of alg: of another
-// alg, type or curve, for another use, or with key_ops without verify. A key
-// without alg takes each that suits it, so the caller must have fixed one for it.
-// Error: ErrKeyUse.
+// CheckVerify returns ErrKeyUse unless the key's alg, type, curve, use and key_ops permit verifying
+// alg signatures. A key without alg passes for any compatible algorithm, so the caller must pin
+// one.
 func (p *Params) CheckVerify(alg Alg) error {
-	if err := alg.suits(p.KTY, p.Crv); err != nil {
+	if err := alg.checkKeyType(p.KTY, p.Crv); err != nil {
 		return err
 	}
 	return p.check("sig", string(alg), "verify")
 }
 
-// CheckEncrypt refuses a key that is not for encryption to it by alg. Error:
-// ErrKeyUse.
+// CheckEncrypt returns ErrKeyUse unless the key permits encryption with alg.
 func (p *Params) CheckEncrypt(alg KeyAlg) error {
 	return p.checkCrypt(alg, "encrypt", "wrapKey", "deriveKey", "deriveBits")
 }
 
-// CheckDecrypt is CheckEncrypt for the private half. enc is what a dir key may be
-// bound to instead of dir.
+// CheckDecrypt is like CheckEncrypt for decryption. A dir key may name enc as its alg.
 func (p *Params) CheckDecrypt(alg KeyAlg, enc Enc) error {
 	if alg == Dir && p.Alg == string(enc) {
 		alg = KeyAlg(p.Alg)

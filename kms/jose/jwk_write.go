@@ -10,28 +10,26 @@ import (
 	"math/big"
 )
 
-// PublicJWK writes the public half of a signing key, given as SPKI in DER (RFC
-// 5280, section 4.1), with alg, kid and use "sig": its members in the order of
-// their names, without a space, so that equal keys are equal bytes on every node.
-// Errors: ErrKeyUse when the key is not for alg, ErrUnsupportedKey.
+// PublicJWK encodes a DER SPKI public key (RFC 5280, section 4.1) as a JWK with alg, kid and use
+// "sig". Members are sorted and there is no whitespace, so every node produces the same bytes. It
+// returns ErrUnsupportedKey, or ErrKeyUse if the key does not match alg.
 func PublicJWK(spki []byte, alg Alg, kid string) ([]byte, error) {
 	if alg.Symmetric() {
 		return nil, fmt.Errorf("%w: the key of alg %s is not published", ErrKeyUse, string(alg))
 	}
-	k, err := describe(spki)
+	k, err := encodeKey(spki)
 	if err != nil {
 		return nil, err
 	}
-	if err := alg.suits(k.KTY, k.Crv); err != nil {
+	if err := alg.checkKeyType(k.KTY, k.Crv); err != nil {
 		return nil, err
 	}
 	return k.write(string(alg), kid, "sig"), nil
 }
 
-// RecipientJWK is PublicJWK for a key that others encrypt to, with use "enc".
-// Errors: those of PublicJWK.
+// RecipientJWK is like PublicJWK for an encryption key, with use "enc".
 func RecipientJWK(spki []byte, alg KeyAlg, kid string) ([]byte, error) {
-	k, err := describe(spki)
+	k, err := encodeKey(spki)
 	if err != nil {
 		return nil, err
 	}
@@ -41,19 +39,19 @@ func RecipientJWK(spki []byte, alg KeyAlg, kid string) ([]byte, error) {
 	return k.write(string(alg), kid, "enc"), nil
 }
 
-// Thumbprint is the thumbprint of a public key in SPKI with SHA-256, in base64url
-// (RFC 7638, section 3; RFC 8037, section 2). Error: ErrUnsupportedKey.
+// Thumbprint returns the base64url SHA-256 thumbprint of an SPKI public key (RFC 7638, section 3;
+// RFC 8037, section 2), or ErrUnsupportedKey.
 func Thumbprint(spki []byte) (string, error) {
-	k, err := describe(spki)
+	k, err := encodeKey(spki)
 	if err != nil {
 		return "", err
 	}
-	// Without alg, kid and use what is left is what section 3.2 asks for.
+	// Omitting alg, kid and use leaves exactly the members that section 3.2 requires.
 	sum := sha256.Sum256(k.write("", "", ""))
 	return b64.EncodeToString(sum[:]), nil
 }
 
-// Thumbprint is that of the key, whatever else stands in its JWK.
+// Thumbprint returns the key's thumbprint, which does not depend on optional JWK members.
 func (k *JWK) Thumbprint() (string, error) {
 	spki, err := k.SPKI()
 	if err != nil {
@@ -62,13 +60,13 @@ func (k *JWK) Thumbprint() (string, error) {
 	return Thumbprint(spki)
 }
 
-// described is a public key in the words of a JWK.
-type described struct {
+// encodedKey holds a public key's JWK members.
+type encodedKey struct {
 	KTY, Crv   string
 	x, y, n, e string // base64url
 }
 
-func describe(spki []byte) (*described, error) {
+func encodeKey(spki []byte) (*encodedKey, error) {
 	parsed, err := x509.ParsePKIXPublicKey(spki)
 	if err != nil {
 		return nil, unsupportedKey("its SPKI cannot be read")
@@ -80,16 +78,16 @@ func describe(spki []byte) (*described, error) {
 			break
 		}
 		size := len(point) / 2
-		return &described{KTY: KtyEC, Crv: k.Params().Name, x: b64.EncodeToString(point[1 : 1+size]), y: b64.EncodeToString(point[1+size:])}, nil
+		return &encodedKey{KTY: KtyEC, Crv: k.Params().Name, x: b64.EncodeToString(point[1 : 1+size]), y: b64.EncodeToString(point[1+size:])}, nil
 	case *rsa.PublicKey:
-		return &described{KTY: KtyRSA, n: b64.EncodeToString(k.N.Bytes()), e: b64.EncodeToString(big.NewInt(int64(k.E)).Bytes())}, nil
+		return &encodedKey{KTY: KtyRSA, n: b64.EncodeToString(k.N.Bytes()), e: b64.EncodeToString(big.NewInt(int64(k.E)).Bytes())}, nil
 	case ed25519.PublicKey:
-		return &described{KTY: KtyOKP, Crv: CrvEd25519, x: b64.EncodeToString(k)}, nil
+		return &encodedKey{KTY: KtyOKP, Crv: CrvEd25519, x: b64.EncodeToString(k)}, nil
 	}
-	return nil, unsupportedKey("its SPKI is of a type that is not used here")
+	return nil, unsupportedKey("its SPKI has an unsupported key type")
 }
 
-func (k *described) write(alg, kid, use string) []byte {
+func (k *encodedKey) write(alg, kid, use string) []byte {
 	out := []byte{'{'}
 	for _, m := range [...][2]string{{"alg", alg}, {"crv", k.Crv}, {"e", k.e}, {"kid", kid}, {"kty", k.KTY}, {"n", k.n}, {"use", use}, {"x", k.x}, {"y", k.y}} {
 		out = appendMember(out, m[0], m[1])

@@ -11,18 +11,16 @@ type JWKS struct {
 	Keys []*JWK
 }
 
-// Entry is one key of a set as its bytes and what it says of itself.
+// Entry is one key in a set: its parameters and its raw JSON.
 type Entry struct {
 	Params
 	Raw []byte
 }
 
-// ReadJWKS reads any set of keys, private and symmetric ones too, without the keys
-// themselves. keys is required. A key of a type or algorithm that is not used here
-// is passed over (RFC 7517, section 5); one that contradicts itself refuses the
-// set, and so does a kid that stands twice, or a symmetric key beside an
-// asymmetric one: with both, a public key could be taken for a secret. Error:
-// ErrJWK.
+// ReadJWKS parses the parameters of every key in a set, including private and symmetric keys,
+// without loading the keys. It skips unsupported types and algorithms (RFC 7517, section 5). It
+// returns ErrJWK if "keys" is missing, a key is inconsistent, a kid is duplicated, or symmetric and
+// asymmetric keys are mixed, which could let a public key be used as an HMAC secret.
 func ReadJWKS(raw []byte) ([]Entry, error) {
 	if len(raw) > MaxJWKS {
 		return nil, badJWK("the set is longer than 256 KiB")
@@ -74,7 +72,7 @@ func checkSet(entries []Entry) error {
 	for _, e := range entries {
 		switch {
 		case e.KID != "" && kids[e.KID]:
-			return badJWK("two keys of the set have one kid")
+			return badJWK("two keys in the set have the same kid")
 		case (e.KTY == KtyOct) != (entries[0].KTY == KtyOct):
 			return badJWK("the set holds symmetric and asymmetric keys")
 		}
@@ -83,8 +81,8 @@ func checkSet(entries []Entry) error {
 	return nil
 }
 
-// ParseJWKS reads a set of public keys by the rules of ReadJWKS and of ParseJWK;
-// one private key refuses the set. Errors: ErrJWK, ErrPrivateMember.
+// ParseJWKS parses a set of public keys under the rules of ReadJWKS and ParseJWK. It returns
+// ErrJWK, or ErrPrivateMember if any key is private.
 func ParseJWKS(raw []byte) (*JWKS, error) {
 	entries, err := ReadJWKS(raw)
 	if err != nil {
@@ -94,7 +92,7 @@ func ParseJWKS(raw []byte) (*JWKS, error) {
 	for _, e := range entries {
 		k, err := ParseJWK(e.Raw)
 		switch {
-		case errors.Is(err, ErrUnsupportedKey): // of a curve that is not used here
+		case errors.Is(err, ErrUnsupportedKey): // skip keys on unsupported curves
 		case err != nil:
 			return nil, err
 		default:
@@ -104,8 +102,8 @@ func ParseJWKS(raw []byte) (*JWKS, error) {
 	return set, nil
 }
 
-// Find returns the key with a kid; nil where there is none. Keys without a kid are
-// never found: trying each in turn is no choice.
+// Find returns the key with the given kid, or nil. It never returns a key without a kid, because
+// verifiers must not try keys in turn.
 func (s *JWKS) Find(kid string) *JWK {
 	for _, k := range s.Keys {
 		if kid != "" && k.KID == kid {
@@ -115,7 +113,7 @@ func (s *JWKS) Find(kid string) *JWK {
 	return nil
 }
 
-// AppendJWKS appends a set of the keys that PublicJWK wrote, in their order.
+// AppendJWKS appends a JWK set that holds the given PublicJWK results, in order.
 func AppendJWKS(dst []byte, keys ...[]byte) []byte {
 	dst = append(dst, `{"keys":[`...)
 	for i, k := range keys {

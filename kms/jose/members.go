@@ -7,23 +7,23 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Bounds of a claims set, of a caller's claims and of a schema.
+// Limits on claims sets, caller-supplied claims and schemas.
 const (
 	MaxClaimsText  = 64 << 10 // bytes of JSON
-	MaxClaimsDepth = 32       // objects and arrays in each other
-	MaxClaimName   = 256      // bytes of a name, at any depth, as it stands in the text
+	MaxClaimsDepth = 32       // nesting depth of objects and arrays
+	MaxClaimName   = 256      // bytes per name at any depth, before unescaping
 	MaxOwnClaims   = 128      // claims a caller may send in one request
 )
 
 var (
-	errNotObject = errors.New("must be one JSON object in UTF-8, in which no name stands twice at any depth")
+	errNotObject = errors.New("must be one JSON object in UTF-8, with no duplicate names at any depth")
 	errTooLong   = errors.New("is longer than 64 KiB")
 	errTooDeep   = errors.New("has objects or arrays more than 32 deep")
 	errLongName  = errors.New("has a name longer than 256 bytes")
 )
 
-// checkObject says what keeps text from being a JSON object within the bounds.
-// After nil the functions below may walk it without looking for errors.
+// checkObject checks that text is a JSON object within the limits. The walkers below assume that it
+// has passed, and do no error checking.
 func checkObject(text []byte) error {
 	if len(text) > MaxClaimsText {
 		return errTooLong
@@ -31,23 +31,23 @@ func checkObject(text []byte) error {
 	if err := checkShape(text, MaxClaimsDepth); err != nil {
 		return err
 	}
-	// IsValid refuses invalid UTF-8, unpaired surrogates, names that are equal
-	// once unescaped, and anything behind the value.
+	// IsValid rejects invalid UTF-8, unpaired surrogates, duplicate names (after unescaping) and
+	// trailing data.
 	if v := jsontext.Value(text); v.Kind() != '{' || !v.IsValid() {
 		return errNotObject
 	}
 	return nil
 }
 
-// checkShape bounds the depth and the names. It needs no stack and reads broken
-// text too, so it goes first.
+// checkShape limits nesting depth and name length. It runs first because it needs no stack and
+// tolerates invalid JSON.
 func checkShape(text []byte, depth int) error {
 	level := 0
 	for i := 0; i < len(text); {
 		switch text[i] {
 		case '"':
 			end := stringEnd(text, i)
-			// Length first: only a long string is looked behind, for the colon.
+			// Only look for the colon that marks a name if the string is too long.
 			if end-i > MaxClaimName+2 {
 				if next := skipSpace(text, end); next < len(text) && text[next] == ':' {
 					return errLongName
@@ -67,8 +67,7 @@ func checkShape(text []byte, depth int) error {
 	return nil
 }
 
-// memberWalk walks the members of an object that checkObject has passed, at its
-// outermost level and in its order.
+// memberWalk iterates in order over the top-level members of an object that passed checkObject.
 type memberWalk struct {
 	text []byte
 	at   int
@@ -76,8 +75,7 @@ type memberWalk struct {
 
 func membersOf(object []byte) memberWalk { return memberWalk{object, bytes.IndexByte(object, '{') + 1} }
 
-// next returns a name, quoted as it stands, and a value's bytes. Both share the
-// object's bytes.
+// next returns the next member's quoted name and raw value. Both alias the object.
 func (m *memberWalk) next() (name, value []byte, ok bool) {
 	i := skipSpace(m.text, m.at)
 	if i < len(m.text) && m.text[i] == ',' {
@@ -88,12 +86,12 @@ func (m *memberWalk) next() (name, value []byte, ok bool) {
 	}
 	end := stringEnd(m.text, i)
 	name = m.text[i:end:end]
-	i = skipSpace(m.text, skipSpace(m.text, end)+1) // behind the colon
+	i = skipSpace(m.text, skipSpace(m.text, end)+1) // skip the colon
 	m.at = valueEnd(m.text, i)
 	return name, m.text[i:m.at:m.at], true
 }
 
-// valueEnd returns where the valid JSON value at i ends.
+// valueEnd returns the end offset of the valid JSON value that starts at i.
 func valueEnd(text []byte, i int) int {
 	level := 0
 	for i < len(text) {
@@ -107,7 +105,7 @@ func valueEnd(text []byte, i int) int {
 			level++
 		case '}', ']':
 			if level == 0 {
-				return i // the end of what holds a number or a word
+				return i // a number or literal ends at its container's closing bracket
 			}
 			if level--; level == 0 {
 				return i + 1
@@ -122,7 +120,7 @@ func valueEnd(text []byte, i int) int {
 	return i
 }
 
-// stringEnd returns the index behind the string that begins at i.
+// stringEnd returns the offset just past the string that starts at i.
 func stringEnd(text []byte, i int) int {
 	for i++; i < len(text); i++ {
 		switch text[i] {
@@ -142,7 +140,7 @@ func skipSpace(text []byte, i int) int {
 	return i
 }
 
-// textOf returns the text of a valid JSON string.
+// textOf decodes a valid JSON string.
 func textOf(quoted []byte) (string, bool) {
 	if len(quoted) < 2 || quoted[0] != '"' {
 		return "", false
@@ -154,8 +152,7 @@ func textOf(quoted []byte) (string, bool) {
 	return string(text), err == nil
 }
 
-// textsOf returns the texts of a valid JSON array of strings, none of which is empty; nil
-// for an empty one.
+// textsOf decodes a valid JSON array of non-empty strings. It returns nil for an empty array.
 func textsOf(array []byte) ([]string, bool) {
 	if len(array) == 0 || array[0] != '[' {
 		return nil, false
@@ -175,8 +172,7 @@ func textsOf(array []byte) ([]string, bool) {
 	return out, true
 }
 
-// memberName is textOf for the name of a member, without a copy where there is none to
-// make.
+// memberName is like textOf for a member name, but copies only if the name has escapes.
 func memberName(quoted []byte) []byte {
 	if bytes.IndexByte(quoted, '\\') < 0 {
 		return quoted[1 : len(quoted)-1]
@@ -185,8 +181,7 @@ func memberName(quoted []byte) []byte {
 	return text
 }
 
-// appendText appends text as a JSON string. The text must be UTF-8, which whoever
-// took it in has checked.
+// appendText appends text as a JSON string. The caller must have checked that it is UTF-8.
 func appendText(dst []byte, text string) []byte {
 	if plainText(text) {
 		return append(append(append(dst, '"'), text...), '"')
@@ -195,7 +190,7 @@ func appendText(dst []byte, text string) []byte {
 	return dst
 }
 
-// plainText says whether text stands in JSON as it is.
+// plainText reports whether text is printable ASCII that needs no JSON escaping.
 func plainText(text string) bool {
 	for i := 0; i < len(text); i++ {
 		if c := text[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {

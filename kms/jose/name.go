@@ -8,39 +8,39 @@ import (
 	"unicode/utf8"
 )
 
-// ReservedClaims returns the names of the claims that only the server writes: by
-// itself, or from the members of a request that are made for them (sub, aud,
-// scope). No profile forces or allows one, and no caller sends one in claims.
+// ReservedClaims returns the claims that only the server writes, either on its own or from
+// dedicated request fields (sub, aud, scope). Profiles cannot force or allow them, and callers
+// cannot send them as custom claims.
 func ReservedClaims() []string {
 	return []string{"aud", "client_id", "exp", "iat", "iss", "jti", "nbf", "scope", "sub"}
 }
 
-// ClaimError is a claim, or another member of a request, that the profile does
-// not let the caller have. Its text shows the name, never the value.
+// ClaimError reports a claim or request field that the profile does not allow. Its message includes
+// the name but never the value.
 type ClaimError struct {
-	Claim string // the name; "ttl", "nbf", "claims" and "token" for what is no single claim
-	Why   string // lower case, what the profile asks instead
-	Value string // of ttl, nbf, aud and scope: what was asked for, as it was sent; may be anything
+	Claim string // the claim name, or one of "ttl", "nbf", "claims" and "token"
+	Why   string // the violated rule, in lower case
+	Value string // the requested ttl, nbf, aud or scope; untrusted
 }
 
-// Error gives "claim: why".
+// Error returns "claim: why".
 func (e *ClaimError) Error() string { return showName(e.Claim) + ": " + e.Why }
 
 func refuse(claim, why string) error { return &ClaimError{Claim: claim, Why: why} }
 
-// refuseValue is refuse with what was asked for. A subject is left out: it names a
-// person, and errors are logged where they arrive.
+// refuseValue is like refuse, but records the requested value. Do not use it for subjects, which
+// identify people and would end up in logs.
 func refuseValue(claim, why, value string) error {
 	return &ClaimError{Claim: claim, Why: why, Value: value}
 }
 
-// showName makes a name from outside fit to be shown: one line, ASCII, short.
-// A plain one stays as it is.
+// showName makes an untrusted name safe to display by escaping and truncating it. Simple names are
+// returned unchanged.
 func showName(name string) string {
-	const most = 64
+	const limit = 64
 	cut := name
-	if len(cut) > most {
-		cut = cut[:most]
+	if len(cut) > limit {
+		cut = cut[:limit]
 	}
 	if shown := fmt.Sprintf("%+q", cut); len(cut) < len(name) {
 		return shown + "…"
@@ -50,8 +50,7 @@ func showName(name string) string {
 	return name
 }
 
-// plainName says whether a name is ASCII that shows, without spaces: what nobody
-// takes for another name.
+// plainName reports whether name is printable ASCII without spaces, and so has no look-alikes.
 func plainName(name string) bool {
 	for i := 0; i < len(name); i++ {
 		if name[i] <= ' ' || name[i] > '~' {
@@ -61,10 +60,10 @@ func plainName(name string) bool {
 	return name != ""
 }
 
-var errProfileName = errors.New("must be 1 to 256 bytes of characters that can be seen, without spaces at its ends")
+var errProfileName = errors.New("must be 1 to 256 bytes of visible characters, without leading or trailing spaces")
 
-// checkProfileName checks a claim name that a profile's author wrote. Names in
-// other scripts are his choice; what does not show is not.
+// checkProfileName validates a claim name in a profile. Non-ASCII names are allowed, but invisible
+// characters are not.
 func checkProfileName(name string) error {
 	if name == "" || !utf8.ValidString(name) || len(appendText(nil, name)) > MaxClaimName+2 || strings.TrimSpace(name) != name {
 		return errProfileName
@@ -77,9 +76,8 @@ func checkProfileName(name string) error {
 	return nil
 }
 
-// foldName maps names that differ in case alone to one, by Unicode's simple
-// folding: "ſub" and "SUB" become "sub". Names in lower-case ASCII come back
-// without a copy.
+// foldName applies Unicode simple case folding, so "ſub" and "SUB" both become "sub". It does not
+// allocate for lower-case ASCII.
 func foldName(name string) string {
 	for i := 0; i < len(name); i++ {
 		if c := name[i]; c >= utf8.RuneSelf || c >= 'A' && c <= 'Z' {
@@ -89,7 +87,7 @@ func foldName(name string) string {
 	return name
 }
 
-// foldRune returns the least rune of r's case orbit, of ASCII letters the small one.
+// foldRune returns the smallest rune that folds to r, or its lower case if that is an ASCII letter.
 func foldRune(r rune) rune {
 	least := r
 	for other := unicode.SimpleFold(r); other != r; other = unicode.SimpleFold(other) {

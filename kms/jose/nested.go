@@ -9,21 +9,19 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// CheckReplicated compares the claims that stand in the header of a JWE as well,
-// which is the part that anybody can read, with those of the token in it (RFC 7519,
-// section 5.3). Each that a claim is named like must be equal to it, value by value;
-// numbers are compared as they are written, and members in their order. A claim that
-// only the server writes is none of the header's alone. What the header names for
-// itself, such as kid and typ, is no claim. Error: ErrMalformed.
+// CheckReplicated checks claims replicated in the plaintext JWE header against the inner token's
+// claims (RFC 7519, section 5.3), and returns ErrMalformed on a mismatch. Values must be equal
+// token by token, including number spelling and member order. A reserved claim may not appear only
+// in the header. Registered header parameters, such as kid and typ, are not claims.
 func (h *EncHeader) CheckReplicated(c *Claims) error {
 	return readHeader(h.Raw, func(name []byte, value jsontext.Value) error {
-		if ownParameter(string(name)) {
+		if isJWEParameter(string(name)) {
 			return nil
 		}
 		inner, found := c.find(name)
 		switch {
 		case found && !sameValue(inner, value):
-			return malformed("a claim in the header of the encrypted token is not that of the signed one")
+			return malformed("a claim in the header of the encrypted token differs from the signed token")
 		case !found && slices.Contains(ReservedClaims(), string(name)):
 			return malformed("a claim in the header of the encrypted token is not in the signed one")
 		}
@@ -31,9 +29,9 @@ func (h *EncHeader) CheckReplicated(c *Claims) error {
 	})
 }
 
-// ownParameter says whether a member of a header is one that RFC 7516, section 4.1,
-// and RFC 7518, section 4, have for a JWE.
-func ownParameter(name string) bool {
+// isJWEParameter reports whether name is a registered JWE header parameter (RFC 7516, section 4.1;
+// RFC 7518, section 4).
+func isJWEParameter(name string) bool {
 	switch name {
 	case "alg", "enc", "zip", "jku", "jwk", "kid", "x5u", "x5c", "x5t", "x5t#S256", "typ", "cty", "crit",
 		"epk", "apu", "apv", "iv", "tag", "p2s", "p2c":
@@ -42,7 +40,7 @@ func ownParameter(name string) bool {
 	return false
 }
 
-// find is the value of a claim.
+// find returns the raw value of a claim.
 func (c *Claims) find(name []byte) ([]byte, bool) {
 	for own, value := range c.Members() {
 		if bytes.Equal(own, name) {
@@ -52,7 +50,7 @@ func (c *Claims) find(name []byte) ([]byte, bool) {
 	return nil, false
 }
 
-// sameValue says whether two JSON texts hold the same tokens.
+// sameValue reports whether two JSON texts hold the same tokens.
 func sameValue(a, b []byte) bool {
 	x, y := jsontext.NewDecoder(bytes.NewReader(a)), jsontext.NewDecoder(bytes.NewReader(b))
 	for {

@@ -18,6 +18,7 @@ func headerWith(t testing.TB, more string) *EncHeader {
 }
 
 func TestReplicatedClaims(t *testing.T) {
+	t.Parallel()
 	claims, err := ParseClaims([]byte(`{"iss":"a","sub":"u\u0073er","aud":["x","y"],"exp":9007199254740991,"n":9007199254740993,"o":{"a":1,"b":[true,null]},"kid":"other","nested":"\"}"}`))
 	if err != nil {
 		t.Fatal(err)
@@ -51,7 +52,7 @@ func FuzzReplicatedClaims(f *testing.F) {
 		if e.Header.CheckReplicated(claims) != nil {
 			return
 		}
-		// What passed agrees about each claim that the server reads.
+		// An accepted header agrees with the token on every claim that the server uses.
 		if again, err := ParseClaims([]byte(`{"exp":1` + strings.TrimSuffix(more, "}") + `}`)); err == nil {
 			if again.Subject != "" && again.Subject != claims.Subject || again.Issuer != "" && again.Issuer != claims.Issuer {
 				t.Errorf("%s beside %s", more, payload)

@@ -8,7 +8,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// readHeader walks a header within its bounds. Error: ErrMalformed, those of member.
+// readHeader enforces the header limits and calls member for each member. It returns ErrMalformed
+// or member's error.
 func readHeader(raw []byte, member func(name []byte, value jsontext.Value) error) error {
 	if len(raw) > MaxHeader {
 		return malformed("its header is longer than 16 KiB")
@@ -20,16 +21,14 @@ func readHeader(raw []byte, member func(name []byte, value jsontext.Value) error
 	return err
 }
 
-// readObject gives member each member of a JSON object, the name unescaped. Both
-// arguments are good for the call alone. A text that is no object, is not UTF-8,
-// has a name twice at any level, is deeper than depth or goes on after its end is
-// not ok. An error of member ends the walk.
+// readObject calls member with each unescaped name and value in a JSON object; both are valid only
+// during the call. It stops at the first error from member. ok is false if raw is not an object, is
+// not UTF-8, has duplicate names at any level, nests deeper than depth or has trailing data.
 func readObject(raw []byte, depth int, member func(name []byte, value jsontext.Value) error) (ok bool, err error) {
-	if !shallow(raw, depth) {
+	if !withinDepth(raw, depth) {
 		return false, nil
 	}
-	// The decoder refuses invalid UTF-8, unpaired surrogates and duplicates unless
-	// it is told to let them pass.
+	// By default the decoder rejects invalid UTF-8, unpaired surrogates and duplicate names.
 	dec := jsontext.NewDecoder(bytes.NewBuffer(raw))
 	if dec.PeekKind() != '{' {
 		return false, nil
@@ -43,9 +42,9 @@ func readObject(raw []byte, depth int, member func(name []byte, value jsontext.V
 		if err != nil {
 			return false, nil
 		}
-		// The next read moves what quoted shows.
+		// Copy the name, because the next read invalidates it.
 		scratch = append(scratch[:0], quoted...)
-		name, ok := plain(scratch)
+		name, ok := stringValue(scratch)
 		if !ok {
 			return false, nil
 		}
@@ -64,14 +63,14 @@ func readObject(raw []byte, depth int, member func(name []byte, value jsontext.V
 	return errors.Is(err, io.EOF), nil
 }
 
-// shallow says whether no more than depth objects and arrays stand in each other.
-// It reads the text once, without a stack, before the decoder does.
-func shallow(raw []byte, depth int) bool {
+// withinDepth reports whether objects and arrays nest at most depth levels. It makes one pass
+// without a stack, before the decoder runs.
+func withinDepth(raw []byte, depth int) bool {
 	level, quoted := 0, false
 	for i := 0; i < len(raw); i++ {
 		switch c := raw[i]; {
 		case quoted && c == '\\':
-			i++ // whatever is escaped does not end the string
+			i++ // an escaped character cannot end the string
 		case c == '"':
 			quoted = !quoted
 		case quoted:
@@ -86,9 +85,8 @@ func shallow(raw []byte, depth int) bool {
 	return true
 }
 
-// plain returns the text of a JSON string, which the decoder has checked. It may
-// share the bytes of value.
-func plain(value jsontext.Value) ([]byte, bool) {
+// stringValue unquotes a JSON string that the decoder has validated. The result may alias value.
+func stringValue(value jsontext.Value) ([]byte, bool) {
 	if len(value) < 2 || value[0] != '"' {
 		return nil, false
 	}
@@ -99,9 +97,9 @@ func plain(value jsontext.Value) ([]byte, bool) {
 	return text, err == nil
 }
 
-// readArray gives item each value of a JSON array of at most most. What is no
-// such array, or an item that is refused, is not ok.
-func readArray(raw []byte, most int, item func(value jsontext.Value) bool) bool {
+// readArray calls item for each element of a JSON array. It returns false if raw is not an array,
+// has more than limit elements, or item returns false.
+func readArray(raw []byte, limit int, item func(value jsontext.Value) bool) bool {
 	dec := jsontext.NewDecoder(bytes.NewBuffer(raw))
 	if dec.PeekKind() != '[' {
 		return false
@@ -111,7 +109,7 @@ func readArray(raw []byte, most int, item func(value jsontext.Value) bool) bool 
 	}
 	for n := 0; dec.PeekKind() != ']'; n++ {
 		value, err := dec.ReadValue()
-		if err != nil || n == most || !item(value) {
+		if err != nil || n == limit || !item(value) {
 			return false
 		}
 	}

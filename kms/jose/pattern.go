@@ -7,14 +7,14 @@ import (
 	"regexp/syntax"
 )
 
-// Bounds of a regular expression. RE2 needs time proportional to the steps of its
-// program times the text, so the steps are bounded too: "(a{1000}){10}" is short.
+// Limits on regular expressions. Matching time is proportional to program size times input length,
+// and a short pattern such as "(a{1000}){10}" can compile to a large program, so both are limited.
 const (
 	maxPattern      = 1024
 	maxPatternSteps = 2048
 )
 
-// pattern is a regular expression of a profile's author.
+// pattern is a compiled regular expression from a profile.
 type pattern struct {
 	*regexp.Regexp
 	steps int
@@ -22,38 +22,37 @@ type pattern struct {
 
 var (
 	errPatternLong  = errors.New("must be a regular expression of at most 1024 bytes")
-	errPatternSteps = errors.New("is too large a regular expression: repeat less")
+	errPatternSteps = errors.New("is too large a regular expression: use fewer repetitions")
 )
 
-// compilePattern compiles a regular expression in Go's syntax, which is RE2's: a
-// match is found anywhere in the text, and in linear time.
+// compilePattern compiles an RE2 expression. Matching is unanchored and takes linear time.
 func compilePattern(expr string) (*pattern, error) {
 	if len(expr) > maxPattern {
 		return nil, errPatternLong
 	}
 	parsed, err := syntax.Parse(expr, syntax.Perl)
 	if err != nil {
-		return nil, notRegexp(err)
+		return nil, regexpError(err)
 	}
 	prog, err := syntax.Compile(parsed.Simplify())
 	if err != nil {
-		return nil, notRegexp(err)
+		return nil, regexpError(err)
 	}
 	if len(prog.Inst) > maxPatternSteps {
 		return nil, errPatternSteps
 	}
 	re, err := regexp.Compile(expr)
 	if err != nil {
-		return nil, notRegexp(err)
+		return nil, regexpError(err)
 	}
 	return &pattern{re, len(prog.Inst)}, nil
 }
 
-// notRegexp says what is wrong without the text around it, which may hold anything.
-func notRegexp(err error) error {
-	var fault *syntax.Error
-	if errors.As(err, &fault) {
-		return fmt.Errorf("is no regular expression of RE2: %s", fault.Code)
+// regexpError reports a syntax error without quoting the untrusted expression.
+func regexpError(err error) error {
+	var syntaxErr *syntax.Error
+	if errors.As(err, &syntaxErr) {
+		return fmt.Errorf("is not a valid RE2 regular expression: %s", syntaxErr.Code)
 	}
-	return errors.New("is no regular expression of RE2")
+	return errors.New("is not a valid RE2 regular expression")
 }

@@ -26,6 +26,7 @@ func parsedProfile(t testing.TB, text string) *Profile {
 }
 
 func TestProfileJSONIsCanonical(t *testing.T) {
+	t.Parallel()
 	p := parsedProfile(t, wholeProfile)
 	if _, err := p.Compile(); err != nil {
 		t.Fatal(err)
@@ -47,8 +48,9 @@ func TestProfileJSONIsCanonical(t *testing.T) {
 	}
 }
 
-// An absent allow-list allows, an empty one does not: the difference survives.
+// An absent allow-list allows every claim and an empty one none, so encoding must keep them apart.
 func TestAbsentAndEmptyAllowedSurvive(t *testing.T) {
+	t.Parallel()
 	for text, absent := range map[string]bool{`{}`: true, `{"claims":{}}`: true, `{"claims":{"allowed":null}}`: true, `{"claims":{"allowed":[]}}`: false, `{"claims":{"allowed":["a"]}}`: false} {
 		p := parsedProfile(t, text)
 		again, _ := p.Canonical()
@@ -59,6 +61,7 @@ func TestAbsentAndEmptyAllowedSurvive(t *testing.T) {
 }
 
 func TestParseProfileRefuses(t *testing.T) {
+	t.Parallel()
 	for _, text := range []string{
 		``, `null`, ` null `, `true`, `null x`, `[]`, `{"typo":1}`, `{"claims":{"force":{}}}`, `{"encrypt":{"key":"x"}}`, `{"typ":"JWT","typ":"JWT"}`, `{"Typ":"JWT"}`,
 		`{"claims":{"forced":{"a":1,"\u0061":2}}}`, `{"claims":{"schema":{"a":1,"a":1}}}`, `{"ttl":"15m"}`, `{"ttl":1.5}`, `{"ttl":9223372036854775808}`, `{"audience":"a"}`,
@@ -73,6 +76,7 @@ func TestParseProfileRefuses(t *testing.T) {
 }
 
 func TestZeroProfileIsAnAccessToken(t *testing.T) {
+	t.Parallel()
 	r := rules(t, &Profile{})
 	ttl, most := r.TTL()
 	if r.Typ() != "at+jwt" || ttl != 900 || most != 3600 || r.MaxNBF() != 0 || r.MaxTokenBytes() != 8192 || r.Encryption() != nil {
@@ -81,6 +85,7 @@ func TestZeroProfileIsAnAccessToken(t *testing.T) {
 }
 
 func TestTypIsNormalised(t *testing.T) {
+	t.Parallel()
 	for in, want := range map[string]string{
 		"JWT": "JWT", "at+jwt": "at+jwt", "application/at+jwt": "at+jwt", "APPLICATION/AT+JWT": "AT+JWT", "application/JWT": "JWT",
 		"logout+jwt": "logout+jwt", "vnd.acme/x": "vnd.acme/x",
@@ -89,13 +94,14 @@ func TestTypIsNormalised(t *testing.T) {
 			t.Errorf("%s: %s", in, got)
 		}
 	}
-	// Whatever its case, it is an access token and needs what RFC 9068 asks for.
+	// typ is case-insensitive, so the RFC 9068 requirements still apply.
 	if _, err := rules(t, &Profile{Typ: "Application/At+Jwt"}).Build(&Request{Subject: "x"}, facts()); err == nil {
 		t.Error("an access token without an audience")
 	}
 }
 
 func TestCompileTimes(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ ttl, max, wantTTL, wantMax int64 }{
 		{0, 0, 900, 3600}, {0, 600, 600, 600}, {3600, 0, 3600, 3600}, {1, 1, 1, 1}, {0, MaxTTL, 900, MaxTTL},
 	} {
@@ -115,6 +121,7 @@ func list(n int, name string) []string {
 }
 
 func TestCompileRefuses(t *testing.T) {
+	t.Parallel()
 	claims := func(c ClaimRules) Profile { return Profile{Claims: c} }
 	force := func(name, value string) Profile {
 		return claims(ClaimRules{Forced: Forced{name: jsontext.Value(value)}})
@@ -140,7 +147,7 @@ func TestCompileRefuses(t *testing.T) {
 		"max_token_bytes too small":         {Profile{MaxTokenBytes: 255}, "max_token_bytes", "256"},
 		"max_token_bytes too large":         {Profile{MaxTokenBytes: 65537}, "max_token_bytes", "65536"},
 		"an empty audience":                 {Profile{Audience: []string{""}}, "audience", "1 to 1024"},
-		"an audience twice":                 {Profile{Audience: []string{"a", "a"}}, "audience", "stands twice"},
+		"an audience twice":                 {Profile{Audience: []string{"a", "a"}}, "audience", "appears twice"},
 		"an audience with a line end":       {Profile{Audience: []string{"a\n"}}, "audience", "control"},
 		"an audience that is no UTF-8":      {Profile{Audience: []string{"\xff"}}, "audience", "UTF-8"},
 		"an audience too long":              {Profile{Audience: []string{strings.Repeat("a", 1025)}}, "audience", "1 to 1024"},
@@ -153,20 +160,20 @@ func TestCompileRefuses(t *testing.T) {
 		"a pattern of PCRE":                 {Profile{Subject: "(?=x)"}, "subject", "RE2"},
 		"a back reference":                  {Profile{Subject: `(a)\1`}, "subject", "RE2"},
 		"a pattern too long":                {Profile{Subject: strings.Repeat("a", 1025)}, "subject", "1024"},
-		"a pattern that multiplies":         {Profile{Subject: "((ab){30}){30}c{999}"}, "subject", "repeat less"},
+		"a pattern that multiplies":         {Profile{Subject: "((ab){30}){30}c{999}"}, "subject", "fewer repetitions"},
 		"a forced reserved claim":           {force("iss", `"x"`), "claims.forced", "reserved"},
 		"a forced reserved claim, cased":    {force("Sub", `"x"`), "claims.forced", "reserved"},
 		"a forced reserved claim, long s":   {force("ſub", `"x"`), "claims.forced", "reserved"},
 		"forced twice, cased":               {claims(ClaimRules{Forced: Forced{"a": jsontext.Value("1"), "A": jsontext.Value("1")}}), "claims.forced", "set by the profile"},
 		"a forced claim with no name":       {force("", `1`), "claims.forced", "1 to 256"},
-		"a forced name with a space":        {force("a ", `1`), "claims.forced", "spaces at its ends"},
-		"a forced name that hides":          {force("a\u200b", `1`), "claims.forced", "can be seen"},
-		"a forced name that turns":          {force("a\u202eb", `1`), "claims.forced", "can be seen"},
+		"a forced name with a space":        {force("a ", `1`), "claims.forced", "trailing spaces"},
+		"a forced name that hides":          {force("a\u200b", `1`), "claims.forced", "visible characters"},
+		"a forced name that turns":          {force("a\u202eb", `1`), "claims.forced", "visible characters"},
 		"a forced name too long":            {force(strings.Repeat("n", 257), `1`), "claims.forced", "256"},
 		"a forced name too long if escaped": {force(strings.Repeat(`"`, 200), `1`), "claims.forced", "256"},
 		"a forced value that is no JSON":    {force("a", `x`), "claims.forced", "JSON value"},
 		"a forced value that is nothing":    {force("a", ``), "claims.forced", "JSON value"},
-		"a forced value with a duplicate":   {force("a", `{"b":1,"b":1}`), "claims.forced", "twice"},
+		"a forced value with a duplicate":   {force("a", `{"b":1,"b":1}`), "claims.forced", "duplicate names"},
 		"a forced value too deep":           {force("a", strings.Repeat("[", 32)+strings.Repeat("]", 32)), "claims.forced", "31 deep"},
 		"a forced value too long":           {force("a", `"`+strings.Repeat("a", MaxClaimsText)+`"`), "claims.forced", "64 KiB"},
 		"a template without end":            {force("a", `"{{application.name"`), "claims.forced", "without }}"},
@@ -186,12 +193,12 @@ func TestCompileRefuses(t *testing.T) {
 		"allowed and forced":                {claims(ClaimRules{Forced: Forced{"a": jsontext.Value("1")}, Allowed: []string{"a"}}), "claims.allowed", "set by the profile"},
 		"allowed and forbidden":             {claims(ClaimRules{Forbidden: []string{"a"}, Allowed: []string{"A"}}), "claims.allowed", "forbidden"},
 		"allowed twice":                     {claims(ClaimRules{Allowed: []string{"a", "a"}}), "claims.allowed", "twice"},
-		"allowed twice, cased":              {claims(ClaimRules{Allowed: []string{"a", "A"}}), "claims.allowed", "another case"},
-		"allowed with the Kelvin sign":      {claims(ClaimRules{Allowed: []string{"k", "\u212a"}}), "claims.allowed", "another case"},
+		"allowed twice, cased":              {claims(ClaimRules{Allowed: []string{"a", "A"}}), "claims.allowed", "ignoring case"},
+		"allowed with the Kelvin sign":      {claims(ClaimRules{Allowed: []string{"k", "\u212a"}}), "claims.allowed", "ignoring case"},
 		"required but not allowed":          {claims(ClaimRules{Allowed: []string{}, Required: []string{"a"}}), "claims.required", "not allowed"},
 		"required but not by name":          {claims(ClaimRules{Required: []string{"é"}}), "claims.required", "not allowed"},
 		"required and forbidden":            {claims(ClaimRules{Forbidden: []string{"a"}, Required: []string{"a"}}), "claims.required", "forbidden as well"},
-		"required in another case":          {claims(ClaimRules{Required: []string{"Sub"}}), "claims.required", "another case"},
+		"required in another case":          {claims(ClaimRules{Required: []string{"Sub"}}), "claims.required", "only in case"},
 		"required twice":                    {claims(ClaimRules{Required: []string{"sub", "sub"}}), "claims.required", "twice"},
 		"audited with no name":              {Profile{AuditClaims: []string{""}}, "audit_claims", "1 to 256"},
 		"audited twice":                     {Profile{AuditClaims: []string{"sub", "sub"}}, "audit_claims", "twice"},
@@ -230,7 +237,7 @@ func manyForced(n int) Forced {
 	return f
 }
 
-// plainOneLine keeps names from outside from forging a line of a log.
+// plainOneLine checks that untrusted names in text cannot forge a log line.
 func plainOneLine(text string) error {
 	for _, r := range text {
 		if r < ' ' || r > '~' && r != '…' {
@@ -241,13 +248,14 @@ func plainOneLine(text string) error {
 }
 
 func TestWhatAProfileMaySay(t *testing.T) {
+	t.Parallel()
 	for name, text := range map[string]string{
 		"everything":                    wholeProfile,
 		"names in another script":       `{"claims":{"allowed":["rôle","роль"],"required":["rôle"],"forced":{"名":"x"}}}`,
 		"a URI as a name":               `{"claims":{"allowed":["https://acme.example/claims/role"]}}`,
 		"required ones of the server":   `{"claims":{"required":["sub","scope","exp","a"],"forced":{"a":1}}}`,
 		"a transit key":                 `{"encrypt":{"transit_key":"tokens-2026","alg":"dir","enc":"A256GCM"}}`,
-		"null for what is not there":    `{"audience":null,"scopes":null,"claims":{"schema":null},"encrypt":null,"audit_claims":null}`,
+		"null for absent members":       `{"audience":null,"scopes":null,"claims":{"schema":null},"encrypt":null,"audit_claims":null}`,
 		"a schema that is true":         `{"claims":{"schema":true}}`,
 		"braces that are no template":   `{"claims":{"forced":{"a":"}} { {x}"}}}`,
 		"templates with spaces, nested": `{"claims":{"forced":{"a":[{"b":"x {{ application.name }} y"}]}}}`,
@@ -256,8 +264,9 @@ func TestWhatAProfileMaySay(t *testing.T) {
 	}
 }
 
-// Rules do not follow what happens to the profile afterwards.
+// Modifying a profile after Compile does not affect its rules.
 func TestRulesShareNothingWithTheProfile(t *testing.T) {
+	t.Parallel()
 	p := parsedProfile(t, wholeProfile)
 	r := rules(t, p)
 	p.Audience[0], p.Scopes[0], p.Claims.Allowed[0], p.Claims.Required[0], p.AuditClaims[0] = "x", "x", "x", "x", "x"

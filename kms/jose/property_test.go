@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Names that matter to the profiles below, and ones that are mistaken for them.
+// oddNames returns the claim names that the test profiles use, and look-alikes.
 func oddNames() []string {
 	list := []string{"role", "Role", "ROLE", "r\u00f4le", "rôle", "tenant", "Tenant", "admin", "ADMIN", "level", "x", "y", "z", "", " ", "a b", "https://acme.example/c", `q\"q`, `b\\b`, "n\\u006f"}
 	for _, claim := range append(ReservedClaims(), "tenant", "admin", "role") {
@@ -98,7 +98,7 @@ func oddProfile(t *rapid.T) *Profile {
 	return p
 }
 
-// oddRequest draws a request of which each part mostly fits the profile.
+// oddRequest draws a request whose fields usually, but not always, satisfy the profile.
 func oddRequest(t *rapid.T, p *Profile, names []string) *Request {
 	fits := func(label string) bool { return rapid.IntRange(0, 5).Draw(t, label+" fits") > 0 }
 	q := &Request{Subject: "user:1", HasSubject: true, Audience: p.Audience}
@@ -137,9 +137,9 @@ func oddRequest(t *rapid.T, p *Profile, names []string) *Request {
 	return q
 }
 
-// TestNoTokenOutsideItsProfile builds tokens for odd requests under all kinds of
-// profiles and lets the reference judge them.
+// Builds tokens from random requests and profiles, and checks them against the reference.
 func TestNoTokenOutsideItsProfile(t *testing.T) {
+	t.Parallel()
 	names := oddNames()
 	asked, built := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -163,7 +163,7 @@ func TestNoTokenOutsideItsProfile(t *testing.T) {
 				t.Fatalf("%T: %v", err, err)
 			}
 			built++
-			if err := judge(p, q, f, got); err != nil {
+			if err := refCheck(p, q, f, got); err != nil {
 				t.Fatalf("%v\n%s\nfor %s", err, got.Payload, q.Claims)
 			}
 			if err := acceptsItself(got, f); err != nil {
@@ -172,7 +172,7 @@ func TestNoTokenOutsideItsProfile(t *testing.T) {
 		}
 	})
 	if built < asked/50 || built > asked*49/50 {
-		t.Errorf("of %d requests %d were granted: the property says little", asked, built)
+		t.Errorf("of %d requests %d were granted: too few to test the property", asked, built)
 	}
 	t.Logf("%d of %d requests were granted", built, asked)
 }
@@ -191,9 +191,10 @@ func acceptsItself(got *Issued, f *Facts) error {
 	return nil
 }
 
-// TestWhatFitsIsBuilt is the other half: a request within its profile is granted,
-// and its claims stand in the token byte for byte, behind the server's.
+// Conversely, a request that satisfies its profile succeeds, and its claims appear byte for byte
+// after the server's.
 func TestWhatFitsIsBuilt(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		var parts []string
 		for _, name := range rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{4,9}_[0-9]`), 0, 6, rapid.ID[string]).Draw(t, "names") {
@@ -209,7 +210,7 @@ func TestWhatFitsIsBuilt(t *testing.T) {
 		if len(parts) > 0 && !strings.HasSuffix(string(got.Payload), ","+text[1:]) {
 			t.Fatalf("%s\n%s", text, got.Payload)
 		}
-		if err := judge(&Profile{}, claiming(text), f, got); err != nil {
+		if err := refCheck(&Profile{}, claiming(text), f, got); err != nil {
 			t.Fatal(err)
 		}
 		if err := acceptsItself(got, f); err != nil {
@@ -218,8 +219,9 @@ func TestWhatFitsIsBuilt(t *testing.T) {
 	})
 }
 
-// TestFoldIsEqualFold compares the key of a name with what strings.EqualFold says.
+// foldName must agree with strings.EqualFold.
 func TestFoldIsEqualFold(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		alphabet := []rune("asSſkK\u212aσςΣiIİıßẞéÉǅǆ1_")
 		word := rapid.StringOfN(rapid.SampledFrom(alphabet), 1, 4, -1)

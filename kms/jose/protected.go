@@ -2,16 +2,15 @@ package jose
 
 import "github.com/go-json-experiment/json/jsontext"
 
-// Protected is a protected header, encoded once for a key version and a typ.
-// The zero value is no header.
+// Protected is a protected header, encoded once per key version and typ. The zero value is not a
+// valid header.
 type Protected struct {
-	encoded []byte // base64url and the dot behind it; never written to
+	encoded []byte // base64url with a trailing dot; read-only
 	header  *Header
 }
 
-// NewProtected encodes a header with its members in the order of their names;
-// kid, typ and cty are left out where they are empty. The strings are valid
-// UTF-8.
+// NewProtected encodes a header with sorted members, omitting kid, typ and cty if they are empty.
+// The strings must be valid UTF-8.
 func NewProtected(alg Alg, kid, typ, cty string) Protected {
 	header := appendMember([]byte{'{'}, "alg", string(alg))
 	header = appendMember(header, "cty", cty)
@@ -20,17 +19,16 @@ func NewProtected(alg Alg, kid, typ, cty string) Protected {
 	return Protected{append(b64.AppendEncode(nil, header), '.'), &Header{Alg: alg, KID: kid, Typ: typ, Cty: cty, Raw: header}}
 }
 
-// Header is what Parse reads in it. It is for reading.
+// Header returns the header as Parse would return it. The caller must not modify it.
 func (p Protected) Header() *Header { return p.header }
 
-// Segment is the first segment of the tokens it makes, for ParseKnown.
+// Segment returns the first segment of tokens with this header, for use with ParseKnown.
 func (p Protected) Segment() string { return string(p.encoded[:max(0, len(p.encoded)-1)]) }
 
-// Len is the length of the encoded header with the dot behind it.
+// Len returns the length of the encoded header, including the trailing dot.
 func (p Protected) Len() int { return len(p.encoded) }
 
-// AppendSigningInput appends header and payload as they are signed (RFC 7515,
-// section 5.1, step 8).
+// AppendSigningInput appends the encoded header and payload (RFC 7515, section 5.1, step 8).
 func (p Protected) AppendSigningInput(dst, payload []byte) []byte {
 	return b64.AppendEncode(append(dst, p.encoded...), payload)
 }
@@ -40,13 +38,12 @@ func AppendSignature(dst, sig []byte) []byte {
 	return b64.AppendEncode(append(dst, '.'), sig)
 }
 
-// CompactLen is the length of a token with a payload and a signature of so many
-// bytes.
+// CompactLen returns the length of a token with the given payload and signature sizes in bytes.
 func (p Protected) CompactLen(payload, sig int) int {
 	return len(p.encoded) + b64.EncodedLen(payload) + 1 + b64.EncodedLen(sig)
 }
 
-// appendMember appends one member with a string that is not empty to an object.
+// appendMember appends a string member to an open JSON object, unless value is empty.
 func appendMember(dst []byte, name, value string) []byte {
 	if value == "" {
 		return dst
@@ -60,9 +57,8 @@ func appendMember(dst []byte, name, value string) []byte {
 	return dst
 }
 
-// NewEncProtected is the encoded protected header of a JWE, which is its
-// associated data (RFC 7516, section 5.1, step 14); kid and cty are left out where
-// they are empty.
+// NewEncProtected encodes a JWE protected header, which is also the associated data (RFC 7516,
+// section 5.1, step 14). It omits kid and cty if they are empty.
 func NewEncProtected(alg KeyAlg, enc Enc, kid, cty string) []byte {
 	header := appendMember([]byte{'{'}, "alg", string(alg))
 	header = appendMember(header, "cty", cty)
@@ -71,8 +67,7 @@ func NewEncProtected(alg KeyAlg, enc Enc, kid, cty string) []byte {
 	return b64.AppendEncode(nil, header)
 }
 
-// CompactJWE puts the parts of a JWE together (RFC 7516, section 7.1); protected
-// is encoded already.
+// CompactJWE assembles a compact JWE (RFC 7516, section 7.1). protected must already be encoded.
 func CompactJWE(protected, key, iv, ciphertext, tag []byte) string {
 	out := append([]byte(nil), protected...)
 	for _, part := range [...][]byte{key, iv, ciphertext, tag} {

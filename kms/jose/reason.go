@@ -1,7 +1,7 @@
 package jose
 
-// Reason says why a token is not accepted. The words are a contract with clients:
-// they are added to, never changed.
+// Reason explains why a token was rejected. Clients depend on these values: add new ones, but never
+// change existing ones.
 type Reason string
 
 const (
@@ -20,8 +20,7 @@ const (
 	ReasonReplayed          Reason = "replayed"
 )
 
-// Reasons returns every reason there is, in the order in which they are looked
-// for: of several that hold, the first is told.
+// Reasons returns all reasons in the order they are checked. The first that applies is reported.
 func Reasons() []Reason {
 	return []Reason{
 		ReasonMalformed, ReasonBadSignature, ReasonUnknownKey, ReasonWrongType, ReasonWrongIssuer, ReasonWrongAudience,

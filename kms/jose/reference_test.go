@@ -13,16 +13,15 @@ import (
 	"strings"
 )
 
-// What a token may hold, once more and on its own: with encoding/json, without
-// anything of this package. The property test asks it about every token.
+// This file is an independent implementation of the profile rules, built on encoding/json. The
+// property tests check every token against it.
 
-// entry is a member of an object, its value as it stood.
+// entry is an object member with its raw value.
 type entry struct{ name, raw string }
 
-// entries reads the outermost level of an object in order, and refuses names that
-// stand twice at any depth.
+// entries returns an object's top-level members in order. It rejects duplicate names at any depth.
 func entries(text []byte) ([]entry, error) {
-	if err := noTwins(json.NewDecoder(bytes.NewReader(text))); err != nil {
+	if err := checkNoDuplicates(json.NewDecoder(bytes.NewReader(text))); err != nil {
 		return nil, err
 	}
 	dec := json.NewDecoder(bytes.NewReader(text))
@@ -50,8 +49,8 @@ func entries(text []byte) ([]entry, error) {
 	return list, nil
 }
 
-// noTwins walks one value of any type.
-func noTwins(dec *json.Decoder) error {
+// checkNoDuplicates walks one JSON value and rejects duplicate names.
+func checkNoDuplicates(dec *json.Decoder) error {
 	dec.UseNumber()
 	tok, err := dec.Token()
 	if err != nil {
@@ -69,11 +68,11 @@ func noTwins(dec *json.Decoder) error {
 				return err
 			}
 			if seen[name.(string)] {
-				return fmt.Errorf("%q stands twice", name)
+				return fmt.Errorf("%q appears twice", name)
 			}
 			seen[name.(string)] = true
 		}
-		if err := noTwins(dec); err != nil {
+		if err := checkNoDuplicates(dec); err != nil {
 			return err
 		}
 	}
@@ -91,9 +90,8 @@ func value(raw string) any {
 	return v
 }
 
-// judge says what is wrong with a token that was built for a request under a
-// profile.
-func judge(p *Profile, q *Request, f *Facts, got *Issued) error {
+// refCheck checks a built token against its request and profile.
+func refCheck(p *Profile, q *Request, f *Facts, got *Issued) error {
 	token, err := entries(got.Payload)
 	if err != nil {
 		return err
@@ -112,22 +110,22 @@ func judge(p *Profile, q *Request, f *Facts, got *Issued) error {
 	if size := int64(f.Overhead + base64.RawURLEncoding.EncodedLen(len(got.Payload))); size > most {
 		return fmt.Errorf("%d bytes", size)
 	}
-	own, err := judgeServer(p, q, f, got, token)
+	own, err := refCheckServer(p, q, f, got, token)
 	if err != nil {
 		return err
 	}
 	if p.Claims.Schema != nil {
-		if err := judgeSchema(token); err != nil {
+		if err := refCheckSchema(token); err != nil {
 			return err
 		}
 	}
-	return judgeOwn(p, q, token, own)
+	return refCheckCaller(p, q, token, own)
 }
 
-// oddSchema is what judgeSchema checks without a schema.
+// oddSchema is the schema that refCheckSchema implements by hand.
 const oddSchema = `{"properties":{"role":{"enum":["clerk",1]},"x":{"maximum":9007199254740992}}}`
 
-func judgeSchema(token []entry) error {
+func refCheckSchema(token []entry) error {
 	for _, e := range token {
 		v := value(e.raw)
 		exact := new(big.Rat)
@@ -145,9 +143,8 @@ func judgeSchema(token []entry) error {
 	return nil
 }
 
-// judgeServer checks what the server writes and returns what is left: the claims of
-// the caller.
-func judgeServer(p *Profile, q *Request, f *Facts, got *Issued, token []entry) ([]entry, error) {
+// refCheckServer checks the server-written claims and returns the rest, which are the caller's.
+func refCheckServer(p *Profile, q *Request, f *Facts, got *Issued, token []entry) ([]entry, error) {
 	ttl, longest := q.TTL, p.MaxTTL
 	if longest == 0 {
 		longest = 3600
@@ -174,7 +171,7 @@ func judgeServer(p *Profile, q *Request, f *Facts, got *Issued, token []entry) (
 		return nil, err
 	}
 	for name, raw := range p.Claims.Forced {
-		v, ok := filled(value(string(raw)), f)
+		v, ok := expandTemplates(value(string(raw)), f)
 		if !ok {
 			return nil, fmt.Errorf("%q has no value", name)
 		}
@@ -230,8 +227,8 @@ func judgeTargets(p *Profile, q *Request, want map[string]any) error {
 	return nil
 }
 
-// judgeOwn compares the caller's claims in the token with those sent.
-func judgeOwn(p *Profile, q *Request, token, own []entry) error {
+// refCheckCaller compares the caller's claims in the token with those in the request.
+func refCheckCaller(p *Profile, q *Request, token, own []entry) error {
 	var sent []entry
 	if len(q.Claims) > 0 {
 		var err error
@@ -267,8 +264,8 @@ func judgeOwn(p *Profile, q *Request, token, own []entry) error {
 
 var templates = regexp.MustCompile(`\{\{ *([^}]*?) *\}\}`)
 
-// filled puts the facts into the strings of a decoded value.
-func filled(v any, f *Facts) (any, bool) {
+// expandTemplates substitutes the facts into the strings of a decoded value.
+func expandTemplates(v any, f *Facts) (any, bool) {
 	ok := true
 	switch v := v.(type) {
 	case string:
@@ -290,13 +287,13 @@ func filled(v any, f *Facts) (any, bool) {
 	case []any:
 		for i := range v {
 			var good bool
-			v[i], good = filled(v[i], f)
+			v[i], good = expandTemplates(v[i], f)
 			ok = ok && good
 		}
 	case map[string]any:
 		for k := range v {
 			var good bool
-			v[k], good = filled(v[k], f)
+			v[k], good = expandTemplates(v[k], f)
 			ok = ok && good
 		}
 	}

@@ -12,16 +12,14 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6/kind"
 )
 
-// schemaURL is a name that resolves nowhere (RFC 2606). Nothing is fetched from it.
+// schemaURL is a placeholder under a reserved domain (RFC 2606). It is never fetched.
 const schemaURL = "https://schema.invalid/profile"
 
-// schema is a JSON Schema of a profile, compiled once. It may be used by many at
-// once.
+// schema is a profile's compiled JSON Schema. It is safe for concurrent use.
 type schema struct{ compiled *jsonschema.Schema }
 
-// compileSchema reads a JSON Schema of draft 2020-12. Before the library sees it,
-// surveySchema has bounded what it can cost; what the library would ignore, or
-// would fetch, is refused there.
+// compileSchema compiles a draft 2020-12 JSON Schema. It first runs surveySchema, which limits the
+// validation cost and rejects anything the library would ignore or fetch.
 func compileSchema(text jsontext.Value) (*schema, error) {
 	if len(text) > MaxClaimsText {
 		return nil, errTooLong
@@ -33,7 +31,7 @@ func compileSchema(text jsontext.Value) (*schema, error) {
 		return nil, err
 	}
 	if !text.IsValid() {
-		return nil, errors.New("must be JSON in UTF-8, in which no name stands twice")
+		return nil, errors.New("must be JSON in UTF-8, with no duplicate names")
 	}
 	if hugeNumber(text) {
 		return nil, errHugeNumber
@@ -47,17 +45,16 @@ func compileSchema(text jsontext.Value) (*schema, error) {
 	}
 	c := schemaCompiler()
 	if err := c.AddResource(schemaURL, doc); err != nil {
-		return nil, placed(err)
+		return nil, locateSchemaError(err)
 	}
 	compiled, err := c.Compile(schemaURL)
 	if err != nil {
-		return nil, placed(err)
+		return nil, locateSchemaError(err)
 	}
 	return &schema{compiled}, nil
 }
 
-// schemaCompiler makes a compiler that fetches nothing. The library's own reads
-// files.
+// schemaCompiler returns a compiler that loads no external documents. The default one reads files.
 func schemaCompiler() *jsonschema.Compiler {
 	c := jsonschema.NewCompiler()
 	c.UseLoader(noLoader{})
@@ -67,30 +64,30 @@ func schemaCompiler() *jsonschema.Compiler {
 	return c
 }
 
-// noLoader refuses every document that a schema points to.
+// noLoader rejects every external reference.
 type noLoader struct{}
 
 func (noLoader) Load(string) (any, error) {
 	return nil, errors.New("a schema may not refer to another document")
 }
 
-// placed says where a schema is wrong.
-func placed(err error) error {
+// locateSchemaError converts a library error to one that gives the location in the schema.
+func locateSchemaError(err error) error {
 	var invalid *jsonschema.ValidationError
 	if errors.As(err, &invalid) {
-		at, what := leaf(invalid)
-		return fmt.Errorf("is not a schema of draft 2020-12 at %s: it does not meet %q of the draft", showPointer(at), what)
+		at, rule := firstCause(invalid)
+		return fmt.Errorf("is not a schema of draft 2020-12 at %s: it does not meet %q of the draft", showPointer(at), rule)
 	}
-	var fault *jsonschema.SchemaValidationError
-	if errors.As(err, &fault) && errors.As(fault.Err, &invalid) {
-		at, what := leaf(invalid)
-		return fmt.Errorf("is not a schema of draft 2020-12 at %s: it does not meet %q of the draft", showPointer(at), what)
+	var schemaErr *jsonschema.SchemaValidationError
+	if errors.As(err, &schemaErr) && errors.As(schemaErr.Err, &invalid) {
+		at, rule := firstCause(invalid)
+		return fmt.Errorf("is not a schema of draft 2020-12 at %s: it does not meet %q of the draft", showPointer(at), rule)
 	}
 	return fmt.Errorf("does not compile: %s", showName(err.Error()))
 }
 
-// check says whether a claims set meets the schema. payload must have been built
-// here. Errors: *ClaimError, without a value.
+// check validates a payload produced by Build against the schema. It returns a *ClaimError with no
+// Value.
 func (s *schema) check(payload []byte) error {
 	for m := membersOf(payload); ; {
 		quoted, value, ok := m.next()
@@ -114,33 +111,32 @@ func (s *schema) check(payload []byte) error {
 	if !errors.As(err, &invalid) {
 		return refuse("claims", "do not meet the profile's schema")
 	}
-	at, what := leaf(invalid)
+	at, rule := firstCause(invalid)
 	claim := "claims"
 	if len(at) > 0 {
 		claim = at[0]
 	}
-	why := fmt.Sprintf("does not meet %q of the profile's schema", what)
+	why := fmt.Sprintf("does not meet %q of the profile's schema", rule)
 	if len(at) > 1 {
 		why += " at " + showPointer(at)
 	}
 	return refuse(claim, why)
 }
 
-// leaf finds the fault to tell: of all causes without causes of their own the one
-// that stands first by place and keyword, so that the answer does not depend on
-// the order of a map. A fault of a whole object that is about one member is told
-// at that member.
-func leaf(e *jsonschema.ValidationError) (at []string, what string) {
+// firstCause picks the validation failure to report: the leaf cause that sorts first by location
+// and keyword, so that the result does not depend on map order. An object-level failure about one
+// member is reported at that member.
+func firstCause(e *jsonschema.ValidationError) (at []string, rule string) {
 	if k, ok := e.ErrorKind.(*kind.PropertyNames); ok {
 		return append(slices.Clone(e.InstanceLocation), k.Property), "propertyNames"
 	}
 	if len(e.Causes) == 0 {
-		at, what = e.InstanceLocation, "schema"
+		at, rule = e.InstanceLocation, "schema"
 		if e.ErrorKind == nil {
-			return at, what
+			return at, rule
 		}
 		if path := e.ErrorKind.KeywordPath(); len(path) > 0 {
-			what = path[0]
+			rule = path[0]
 		}
 		switch k := e.ErrorKind.(type) {
 		case *kind.Required:
@@ -148,22 +144,22 @@ func leaf(e *jsonschema.ValidationError) (at []string, what string) {
 		case *kind.AdditionalProperties:
 			at = append(slices.Clone(at), slices.Min(k.Properties))
 		case *kind.FalseSchema:
-			what = "false"
+			rule = "false"
 		case *kind.Not:
-			what = "not"
+			rule = "not"
 		}
-		return at, what
+		return at, rule
 	}
 	for i, cause := range e.Causes {
-		a, w := leaf(cause)
-		if order := slices.Compare(a, at); i == 0 || order < 0 || order == 0 && w < what {
-			at, what = a, w
+		a, w := firstCause(cause)
+		if order := slices.Compare(a, at); i == 0 || order < 0 || order == 0 && w < rule {
+			at, rule = a, w
 		}
 	}
-	return at, what
+	return at, rule
 }
 
-// showPointer shows a place as a JSON pointer, fit for one line.
+// showPointer formats a location as a JSON pointer that is safe to display.
 func showPointer(at []string) string {
 	if len(at) == 0 {
 		return "its outermost level"
@@ -171,16 +167,16 @@ func showPointer(at []string) string {
 	return showName("/" + strings.Join(at, "/"))
 }
 
-// maxExponent and maxDigits bound numbers where a schema judges them: it computes
-// exactly, and 1e999999999 would be a billion digits.
+// maxExponent and maxDigits limit numbers in schema validation. The library uses exact arithmetic,
+// so 1e999999999 would expand to a billion digits.
 const (
 	maxExponent = 400
 	maxDigits   = 400
 )
 
-var errHugeNumber = fmt.Errorf("has a number with more than %d digits or an exponent beyond %d, which a schema does not judge", maxDigits, maxExponent)
+var errHugeNumber = fmt.Errorf("has a number with more than %d digits or an exponent beyond %d, which a schema cannot validate", maxDigits, maxExponent)
 
-// hugeNumber says whether a valid JSON text has a number beyond the bounds.
+// hugeNumber reports whether valid JSON text contains a number beyond these limits.
 func hugeNumber(text []byte) bool {
 	for i := 0; i < len(text); {
 		switch c := text[i]; {

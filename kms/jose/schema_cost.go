@@ -1,21 +1,18 @@
 package jose
 
-// How long may a schema take? A value is looked at by the schema that stands for
-// it, by those which that one names for the same value ($ref, allOf, if …), and,
-// from the level above, by every schema that reaches down (properties, items …).
-// Small schemas can multiply these looks without end: a reference to itself, or
-// two references to the next definition, which has two to the next one.
+// maxSchemaCost limits validation time. A value is evaluated by its own schema, by subschemas that
+// apply to the same value ($ref, allOf, if …), and by parent-level keywords that descend into it
+// (properties, items …). A small schema can multiply these evaluations without limit, by referring
+// to itself or through a chain of definitions that each refer twice to the next.
 //
-// So the looks are counted before the schema is accepted. The weight of a schema
-// is what one look at a value costs, about a microsecond each. For a value k
-// levels below the outermost one, the sum of the weights of all looks that can
-// fall on it is
+// The cost is therefore computed before a schema is accepted. A schema's weight is the cost of one
+// evaluation, in units of about a microsecond. For a value at depth k, the worst-case total is
 //
-//	cost(schema, 0) = weight + Σ cost(here, 0)
-//	cost(schema, k) =          Σ cost(here, k) + Σ cost(each, k-1) + max cost(either, k-1)
+//	cost(schema, 0) = weight + Σ cost(inPlace, 0)
+//	cost(schema, k) = Σ cost(inPlace, k) + Σ cost(overlapping, k-1) + max cost(exclusive, k-1)
 //
-// and claims are MaxClaimsDepth levels deep at most. If no level is above
-// maxSchemaCost, the time for a claims set is bounded by its length times that.
+// where k is at most MaxClaimsDepth. If no depth exceeds maxSchemaCost, validation time is bounded
+// by the length of the claims set times that limit.
 const maxSchemaCost = 512
 
 type visit int
@@ -26,10 +23,9 @@ const (
 	visitDone
 )
 
-// checkCost refuses a schema that refers to itself for the same value, and one
-// that costs too much.
+// checkCost rejects a schema that is too expensive or recurses without descending into the value.
 func (s *survey) checkCost() error {
-	order := make([]*schemaNode, 0, len(s.order)) // what stands in here comes before it
+	order := make([]*schemaNode, 0, len(s.order)) // topological: each node follows its inPlace subschemas
 	for _, n := range s.order {
 		var err error
 		if order, err = n.visit(order); err != nil {
@@ -49,20 +45,20 @@ func (s *survey) checkCost() error {
 }
 
 func tooCostly(at string) error {
-	return schemaFault(at, "could look at one value too often: use fewer or smaller patterns, lists and references (cost above %d)", maxSchemaCost)
+	return schemaError(at, "could evaluate one value too often: use fewer or smaller patterns, lists and references (cost above %d)", maxSchemaCost)
 }
 
-// visit appends n behind everything it names for the same value. Its depth is the
-// number of schemas at most, which MaxClaimsText bounds.
+// visit appends n after its inPlace subschemas. Recursion depth is at most the number of
+// subschemas, which MaxClaimsText limits.
 func (n *schemaNode) visit(order []*schemaNode) ([]*schemaNode, error) {
 	switch n.state {
 	case visitDone:
 		return order, nil
 	case visitOpen:
-		return nil, schemaFault(n.at, "refers to itself without going into the value")
+		return nil, schemaError(n.at, "refers to itself without going into the value")
 	}
 	n.state = visitOpen
-	for _, other := range n.here {
+	for _, other := range n.inPlace {
 		var err error
 		if order, err = other.visit(order); err != nil {
 			return nil, err
@@ -77,18 +73,18 @@ func (n *schemaNode) costAt(level, now, above int) int {
 	if level == 0 {
 		sum = n.weight
 	}
-	for _, other := range n.here {
+	for _, other := range n.inPlace {
 		sum += other.cost[now]
 	}
 	if level == 0 {
 		return sum
 	}
-	for _, other := range n.each {
+	for _, other := range n.overlapping {
 		sum += other.cost[above]
 	}
-	most := 0
-	for _, other := range n.either {
-		most = max(most, other.cost[above])
+	highest := 0
+	for _, other := range n.exclusive {
+		highest = max(highest, other.cost[above])
 	}
-	return sum + most
+	return sum + highest
 }

@@ -10,28 +10,26 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// maxSchemaDepth bounds the text of a schema.
+// maxSchemaDepth limits the JSON nesting depth of a schema.
 const maxSchemaDepth = 64
 
-// How a keyword of a schema holds schemas of its own.
-type holds int
+// keywordKind classifies a schema keyword by the subschemas it contains.
+type keywordKind int
 
 const (
-	holdsUnknown  holds = iota
-	holdsPlain          // none: text, a number, a list of words
-	holdsSchema         // one
-	holdsList           // an array of them
-	holdsMap            // an object of them
-	holdsNumbers        // none, but it computes with exact numbers
-	holdsPatterns       // an object of them, whose names are regular expressions
+	holdsUnknown  keywordKind = iota
+	holdsPlain                // no subschemas: a string, number or list of strings
+	holdsSchema               // one subschema
+	holdsList                 // an array of subschemas
+	holdsMap                  // an object of subschemas
+	holdsNumbers              // no subschemas, but uses exact arithmetic
+	holdsPatterns             // an object of subschemas keyed by regular expression
 )
 
-// keyword returns what a keyword of draft 2020-12 holds. What is missing here is
-// refused: identifiers and anchors ($id, $anchor, $dynamicRef), since references
-// stay within the document and need none; contentEncoding and its kin, which
-// check nothing; "definitions", which is $defs now; and what is misspelt, which
-// the draft would ignore.
-func keyword(name string) holds {
+// keyword classifies a draft 2020-12 keyword. Unlisted keywords are rejected: $id, $anchor and
+// $dynamicRef, which local references do not need; the content keywords, which validate nothing;
+// "definitions", which $defs replaced; and typos, which the draft would ignore.
+func keyword(name string) keywordKind {
 	switch name {
 	case "$schema", "$comment", "$ref", "title", "description", "default", "examples", "deprecated", "readOnly", "writeOnly",
 		"maxLength", "minLength", "pattern", "maxItems", "minItems", "maxContains", "minContains",
@@ -51,8 +49,8 @@ func keyword(name string) holds {
 	return holdsUnknown
 }
 
-// schemaFormats are the formats that are checked. Others would be ignored, and are
-// refused.
+// schemaFormats returns the supported formats. Others are rejected, because the library would
+// silently ignore them.
 func schemaFormats() []string {
 	return []string{
 		"date", "date-time", "duration", "email", "hostname", "ipv4", "ipv6", "iri", "iri-reference", "json-pointer",
@@ -60,10 +58,10 @@ func schemaFormats() []string {
 	}
 }
 
-// survey is a look at a schema's text before it is compiled.
+// survey analyses a schema before it is compiled.
 type survey struct {
-	nodes map[string]*schemaNode // JSON pointer → the schema that stands there
-	order []*schemaNode          // as found
+	nodes map[string]*schemaNode // JSON pointer → subschema
+	order []*schemaNode          // in document order
 	refs  []schemaRef
 }
 
@@ -72,19 +70,19 @@ type schemaRef struct {
 	target string // JSON pointer
 }
 
-// schemaNode is one schema within a schema.
+// schemaNode is one subschema.
 type schemaNode struct {
-	at     string        // JSON pointer
-	weight int           // what one look at a value costs, see schema_cost.go
-	here   []*schemaNode // schemas for the same value
-	each   []*schemaNode // schemas for a value within, of which several may look at one
-	either []*schemaNode // schemas for a value within, of which one at most looks at each
-	cost   [2]int
-	state  visit
+	at          string        // JSON pointer
+	weight      int           // cost of one evaluation; see schema_cost.go
+	inPlace     []*schemaNode // subschemas applied to the same value
+	overlapping []*schemaNode // subschemas for child values; several may apply to one child
+	exclusive   []*schemaNode // subschemas for child values; at most one applies to each child
+	cost        [2]int
+	state       visit
 }
 
-// surveySchema refuses keywords that are not known, references out of the
-// document, and a schema that could take long. text must be valid JSON.
+// surveySchema rejects unknown keywords, external references and expensive schemas. text must be
+// valid JSON.
 func surveySchema(text jsontext.Value) error {
 	s := &survey{nodes: map[string]*schemaNode{}}
 	if _, err := s.schema("", text); err != nil {
@@ -93,14 +91,14 @@ func surveySchema(text jsontext.Value) error {
 	for _, r := range s.refs {
 		target, ok := s.nodes[r.target]
 		if !ok {
-			return schemaFault(r.from.at, `"$ref" must point to a schema within this one, as "#/$defs/name"`)
+			return schemaError(r.from.at, `"$ref" must point to a schema within this one, as "#/$defs/name"`)
 		}
-		r.from.here = append(r.from.here, target)
+		r.from.inPlace = append(r.from.inPlace, target)
 	}
 	return s.checkCost()
 }
 
-func schemaFault(at, format string, args ...any) error {
+func schemaError(at, format string, args ...any) error {
 	place := "at its outermost level"
 	if at != "" {
 		place = "at " + showName(at)
@@ -118,7 +116,7 @@ func (s *survey) schema(at string, text []byte) (*schemaNode, error) {
 		return n, nil
 	case '{':
 	default:
-		return nil, schemaFault(at, "must be an object, true or false")
+		return nil, schemaError(at, "must be an object, true or false")
 	}
 	for m := membersOf(text); ; {
 		quoted, value, ok := m.next()
@@ -138,44 +136,44 @@ func (s *survey) keyword(n *schemaNode, name string, value []byte) error {
 	case holdsPlain, holdsNumbers:
 		n.weight += len(value) / 64
 		switch {
-		case name == "multipleOf": // a division of fractions
+		case name == "multipleOf": // requires rational division
 			n.weight += 64
 		case held == holdsNumbers:
 			n.weight += 8
 		}
-		return s.plain(n, name, value)
+		return s.checkLeaf(n, name, value)
 	case holdsSchema:
 		child, err := s.schema(at, value)
 		if err != nil {
 			return err
 		}
-		n.hold(name, child)
+		n.addChild(name, child)
 	case holdsList:
 		return s.list(n, name, at, value)
 	case holdsMap, holdsPatterns:
 		return s.object(n, name, at, value, held)
 	default:
-		return schemaFault(n.at, "has %s, which is no keyword of draft 2020-12 that is used here", showName(name))
+		return schemaError(n.at, "has %s, which is not a supported draft 2020-12 keyword", showName(name))
 	}
 	return nil
 }
 
-// hold files a child under the values it looks at.
-func (n *schemaNode) hold(name string, child *schemaNode) {
+// addChild records a subschema according to the values it applies to.
+func (n *schemaNode) addChild(name string, child *schemaNode) {
 	switch name {
-	case "$defs": // looked at through $ref alone
+	case "$defs": // evaluated only through $ref
 	case "allOf", "anyOf", "oneOf", "not", "if", "then", "else", "dependentSchemas":
-		n.here = append(n.here, child)
+		n.inPlace = append(n.inPlace, child)
 	case "properties", "prefixItems":
-		n.either = append(n.either, child)
+		n.exclusive = append(n.exclusive, child)
 	default:
-		n.each = append(n.each, child)
+		n.overlapping = append(n.overlapping, child)
 	}
 }
 
 func (s *survey) list(n *schemaNode, name, at string, value []byte) error {
 	if value[0] != '[' {
-		return schemaFault(n.at, "has %s, which must be an array of schemas", name)
+		return schemaError(n.at, "has %s, which must be an array of schemas", name)
 	}
 	for i, k := skipSpace(value, 1), 0; value[i] != ']'; k++ {
 		end := valueEnd(value, i)
@@ -183,7 +181,7 @@ func (s *survey) list(n *schemaNode, name, at string, value []byte) error {
 		if err != nil {
 			return err
 		}
-		n.hold(name, child)
+		n.addChild(name, child)
 		if i = skipSpace(value, end); value[i] == ',' {
 			i = skipSpace(value, i+1)
 		}
@@ -191,9 +189,9 @@ func (s *survey) list(n *schemaNode, name, at string, value []byte) error {
 	return nil
 }
 
-func (s *survey) object(n *schemaNode, name, at string, value []byte, held holds) error {
+func (s *survey) object(n *schemaNode, name, at string, value []byte, held keywordKind) error {
 	if value[0] != '{' {
-		return schemaFault(n.at, "has %s, which must be an object of schemas", name)
+		return schemaError(n.at, "has %s, which must be an object of schemas", name)
 	}
 	for m := membersOf(value); ; {
 		quoted, text, ok := m.next()
@@ -210,14 +208,14 @@ func (s *survey) object(n *schemaNode, name, at string, value []byte, held holds
 		if err != nil {
 			return err
 		}
-		n.hold(name, child)
+		n.addChild(name, child)
 	}
 }
 
 func (n *schemaNode) pattern(expr string) error {
 	p, err := compilePattern(expr)
 	if err != nil {
-		return schemaFault(n.at, "has a pattern that %v", err)
+		return schemaError(n.at, "has a pattern that %v", err)
 	}
 	if n.weight += p.steps / 2; n.weight > maxSchemaCost {
 		return tooCostly(n.at)
@@ -225,24 +223,24 @@ func (n *schemaNode) pattern(expr string) error {
 	return nil
 }
 
-// plain checks the keywords that hold no schemas, as far as the library would
-// ignore, fetch or misread them.
-func (s *survey) plain(n *schemaNode, name string, value []byte) error {
+// checkLeaf validates a keyword without subschemas, rejecting values that the library would ignore,
+// fetch or misinterpret.
+func (s *survey) checkLeaf(n *schemaNode, name string, value []byte) error {
 	text, isText := textOf(value)
 	switch name {
 	case "$schema":
 		if n.at != "" || strings.TrimSuffix(text, "#") != "https://json-schema.org/draft/2020-12/schema" {
-			return schemaFault(n.at, `"$schema" may stand at the outermost level alone, and be https://json-schema.org/draft/2020-12/schema`)
+			return schemaError(n.at, `"$schema" is allowed only at the top level, and must be https://json-schema.org/draft/2020-12/schema`)
 		}
 	case "$ref":
 		pointer, local := strings.CutPrefix(text, "#")
 		if !isText || !local || strings.ContainsAny(pointer, "%#") || pointer != "" && pointer[0] != '/' {
-			return schemaFault(n.at, `"$ref" must point to a schema within this one, as "#/$defs/name"`)
+			return schemaError(n.at, `"$ref" must point to a schema within this one, as "#/$defs/name"`)
 		}
 		s.refs = append(s.refs, schemaRef{n, pointer})
 	case "format":
 		if !slices.Contains(schemaFormats(), text) {
-			return schemaFault(n.at, `"format" must be one of %s`, strings.Join(schemaFormats(), ", "))
+			return schemaError(n.at, `"format" must be one of %s`, strings.Join(schemaFormats(), ", "))
 		}
 	case "pattern":
 		if isText {
@@ -250,7 +248,7 @@ func (s *survey) plain(n *schemaNode, name string, value []byte) error {
 		}
 	case "minLength", "maxLength", "minItems", "maxItems", "minContains", "maxContains", "minProperties", "maxProperties":
 		if _, err := strconv.ParseUint(string(value), 10, 31); err != nil {
-			return schemaFault(n.at, "has %s, which must be a whole number up to 2147483647", name)
+			return schemaError(n.at, "has %s, which must be a whole number up to 2147483647", name)
 		}
 	}
 	return nil

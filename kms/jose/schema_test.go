@@ -22,6 +22,7 @@ func schemaOf(t testing.TB, text string) *schema {
 }
 
 func TestSchema(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ name, schema, claims, claim, says string }{
 		{"an empty schema", `{}`, `{"a":1}`, "", ""},
 		{"true", `true`, `{"a":1}`, "", ""},
@@ -39,7 +40,7 @@ func TestSchema(t *testing.T) {
 		{"one of", `{"properties":{"a":{"oneOf":[{"type":"integer"},{"minimum":5}]}}}`, `{"a":7}`, "a", `"oneOf"`},
 		{"not", `{"not":{"required":["a"]}}`, `{"a":7}`, "claims", `"not"`},
 
-		// Numbers are exact: none of these is told apart in double precision.
+		// Numbers are compared exactly; float64 could not distinguish these.
 		{"above 2^53 meets", `{"properties":{"n":{"const":9007199254740993}}}`, `{"n":9007199254740993}`, "", ""},
 		{"above 2^53", `{"properties":{"n":{"const":9007199254740993}}}`, `{"n":9007199254740992}`, "n", `"const"`},
 		{"maximum above 2^53", `{"properties":{"n":{"maximum":9007199254740992}}}`, `{"n":9007199254740993}`, "n", `"maximum"`},
@@ -50,12 +51,12 @@ func TestSchema(t *testing.T) {
 		{"not whole, close", `{"properties":{"n":{"type":"integer"}}}`, `{"n":1.00000000000000000000001}`, "n", `"type"`},
 		{"equal in two spellings", `{"properties":{"n":{"enum":[1e2]}}}`, `{"n":100.0}`, "", ""},
 
-		// The library makes big numbers of exponents, and no number of one above a million.
-		{"too large an exponent", `{}`, `{"n":1e401}`, "n", "does not judge"},
-		{"a far too large exponent", `{"properties":{"n":{"minimum":1}}}`, `{"n":[{"x":1e2000000}]}`, "n", "does not judge"},
-		{"a far too small exponent", `{"properties":{"n":{"minimum":1}}}`, `{"n":-1E-999999999999999999999}`, "n", "does not judge"},
+		// The library expands exponents into big numbers, and fails on exponents above a million.
+		{"too large an exponent", `{}`, `{"n":1e401}`, "n", "cannot validate"},
+		{"a far too large exponent", `{"properties":{"n":{"minimum":1}}}`, `{"n":[{"x":1e2000000}]}`, "n", "cannot validate"},
+		{"a far too small exponent", `{"properties":{"n":{"minimum":1}}}`, `{"n":-1E-999999999999999999999}`, "n", "cannot validate"},
 		{"zeros before the exponent", `{}`, `{"n":1e0000000000000000000000000000007}`, "", ""},
-		{"too many digits", `{}`, `{"n":` + strings.Repeat("9", 401) + `}`, "n", "does not judge"},
+		{"too many digits", `{}`, `{"n":` + strings.Repeat("9", 401) + `}`, "n", "cannot validate"},
 		{"digits in a string", `{}`, `{"n":"1e999999999"}`, "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -74,8 +75,9 @@ func TestSchema(t *testing.T) {
 	}
 }
 
-// The same refusal each time, whatever the order of a map.
+// The reported error does not depend on map order.
 func TestSchemaTellsTheFirstFault(t *testing.T) {
+	t.Parallel()
 	s := schemaOf(t, `{"additionalProperties":{"type":"string","minLength":3}}`)
 	for range 50 {
 		err := s.check([]byte(`{"z":1,"y":"a","c":1,"b":"x","x":{}}`))
@@ -86,11 +88,12 @@ func TestSchemaTellsTheFirstFault(t *testing.T) {
 }
 
 func TestCompileSchemaRefuses(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ name, schema, says string }{
 		{"nothing", ``, "JSON"},
 		{"no JSON", `{`, "JSON"},
 		{"two values", `{}{}`, "JSON"},
-		{"a duplicate", `{"type":"string","type":"number"}`, "twice"},
+		{"a duplicate", `{"type":"string","type":"number"}`, "duplicate names"},
 		{"a string", `"x"`, "must be an object, true or false"},
 		{"a number within", `{"properties":{"a":1}}`, "at /properties/a must be an object"},
 		{"a wrong type", `{"properties":{"a":{"type":"strin"}}}`, `at /properties/a/type`},
@@ -99,17 +102,17 @@ func TestCompileSchemaRefuses(t *testing.T) {
 		{"properties as a list", `{"properties":[]}`, "object of schemas"},
 		{"allOf as an object", `{"allOf":{}}`, "array of schemas"},
 		{"an empty allOf", `{"allOf":[]}`, "/allOf"},
-		{"a misspelt keyword", `{"requierd":["a"]}`, "requierd, which is no keyword"},
+		{"a misspelt keyword", `{"requierd":["a"]}`, "requierd, which is not a supported"},
 		{"a misspelt keyword within", `{"properties":{"a":{"maxlength":3}}}`, "at /properties/a has maxlength"},
-		{"definitions of an older draft", `{"definitions":{}}`, "no keyword"},
+		{"definitions of an older draft", `{"definitions":{}}`, "not a supported draft 2020-12 keyword"},
 		{"an older draft", `{"$schema":"http://json-schema.org/draft-07/schema#"}`, "2020-12"},
-		{"another draft within", `{"$defs":{"a":{"$schema":"https://json-schema.org/draft/2020-12/schema"}}}`, "outermost level alone"},
+		{"another draft within", `{"$defs":{"a":{"$schema":"https://json-schema.org/draft/2020-12/schema"}}}`, "only at the top level"},
 		{"its own dialect", `{"$schema":"https://acme.example/dialect"}`, "2020-12"},
-		{"an identifier", `{"$id":"https://acme.example/"}`, "no keyword"},
-		{"an anchor", `{"$anchor":"a"}`, "no keyword"},
-		{"a dynamic reference", `{"$dynamicRef":"#a"}`, "no keyword"},
-		{"a vocabulary", `{"$vocabulary":{}}`, "no keyword"},
-		{"content that is not checked", `{"contentEncoding":"base64"}`, "no keyword"},
+		{"an identifier", `{"$id":"https://acme.example/"}`, "not a supported draft 2020-12 keyword"},
+		{"an anchor", `{"$anchor":"a"}`, "not a supported draft 2020-12 keyword"},
+		{"a dynamic reference", `{"$dynamicRef":"#a"}`, "not a supported draft 2020-12 keyword"},
+		{"a vocabulary", `{"$vocabulary":{}}`, "not a supported draft 2020-12 keyword"},
+		{"content that is not checked", `{"contentEncoding":"base64"}`, "not a supported draft 2020-12 keyword"},
 		{"a format that is not checked", `{"format":"credit-card"}`, "must be one of"},
 		{"a format that is no text", `{"format":1}`, "must be one of"},
 		{"a reference to the web", `{"$ref":"https://acme.example/schema"}`, "within this one"},
@@ -127,14 +130,14 @@ func TestCompileSchemaRefuses(t *testing.T) {
 		{"a pattern that is none", `{"pattern":"("}`, "missing closing"},
 		{"a pattern with a look ahead", `{"pattern":"(?!a)"}`, "RE2"},
 		{"a pattern of properties that is none", `{"patternProperties":{"(":true}}`, "missing closing"},
-		{"a pattern that multiplies", `{"pattern":"((ab){30}){30}c{999}"}`, "repeat less"},
+		{"a pattern that multiplies", `{"pattern":"((ab){30}){30}c{999}"}`, "fewer repetitions"},
 		{"patterns that add up", `{"patternProperties":{"(a{40}){20}":true,"(b{40}){20}":true,"(c{40}){20}":true}}`, "too often"},
 		{"a pattern too long", `{"pattern":"` + strings.Repeat("a", 1025) + `"}`, "1024"},
 		{"a bound too large", `{"maxLength":2147483648}`, "whole number"},
 		{"a bound with an exponent", `{"maxLength":1e400}`, "whole number"},
 		{"a negative bound", `{"minItems":-1}`, "whole number"},
-		{"too large an exponent", `{"maximum":1e2000000}`, "does not judge"},
-		{"too small a divisor", `{"multipleOf":1e-99999999}`, "does not judge"},
+		{"too large an exponent", `{"maximum":1e2000000}`, "cannot validate"},
+		{"too small a divisor", `{"multipleOf":1e-99999999}`, "cannot validate"},
 		{"a divisor of zero", `{"multipleOf":0}`, "/multipleOf"},
 		{"too long", `{"title":"` + strings.Repeat("x", MaxClaimsText) + `"}`, "64 KiB"},
 		{"too deep", strings.Repeat(`{"not":`, 65) + `{}` + strings.Repeat(`}`, 65), "64 deep"},
@@ -155,7 +158,7 @@ func TestCompileSchemaRefuses(t *testing.T) {
 	}
 }
 
-// laughs is n definitions, each of which has two of the next one.
+// laughs builds a "billion laughs" schema: n definitions that each refer twice to the next.
 func laughs(n int) string {
 	var b strings.Builder
 	b.WriteString(`{"$ref":"#/$defs/d0","$defs":{`)
@@ -166,8 +169,9 @@ func laughs(n int) string {
 	return b.String()
 }
 
-// What real profiles say stays within the cost.
+// Realistic schemas stay within the cost limit.
 func TestSchemasThatPeopleWrite(t *testing.T) {
+	t.Parallel()
 	for name, text := range map[string]string{
 		"roles":       `{"properties":{"role":{"enum":["` + strings.Join(list(300, "role-"), `","`) + `"]}}}`,
 		"uuids":       `{"properties":{"id":{"type":"string","pattern":"^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$"}}}`,
@@ -180,9 +184,9 @@ func TestSchemasThatPeopleWrite(t *testing.T) {
 	}
 }
 
-// TestSchemaFetchesNothing asks the library itself, past the survey, as
-// compileSchema sets it up.
+// Even without surveySchema, the library as configured loads no external documents.
 func TestSchemaFetchesNothing(t *testing.T) {
+	// Not parallel: another test's server could take over the closed port.
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -218,9 +222,9 @@ func TestSchemaFetchesNothing(t *testing.T) {
 	}
 }
 
-// TestCostBoundsTheLooks counts with the worst value there is for a schema: the
-// survey's sum is no less than what a plain count of the looks finds.
+// The computed cost is at least a manual count of evaluations for the worst-case value.
 func TestCostBoundsTheLooks(t *testing.T) {
+	t.Parallel()
 	s := &survey{nodes: map[string]*schemaNode{}}
 	root, err := s.schema("", []byte(`{"allOf":[{"items":true},{"items":{}}],"items":{"anyOf":[{},{}]},"prefixItems":[{},{"not":{}}],"contains":{}}`))
 	if err != nil {
@@ -229,8 +233,8 @@ func TestCostBoundsTheLooks(t *testing.T) {
 	if err := s.checkCost(); err != nil {
 		t.Fatal(err)
 	}
-	// At the outermost value: the schema and its two allOf. One level below: two
-	// items of allOf, items with its anyOf, prefixItems with not, contains.
+	// At depth 0: the schema and its two allOf entries. At depth 1: the two items under allOf,
+	// items with its anyOf, prefixItems with its not, and contains.
 	cost := func(level int) int {
 		for l := range level + 1 {
 			for _, n := range reversed(s.order) {

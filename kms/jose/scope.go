@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// maxScopes bounds the scopes of a profile and of a request.
+// maxScopes is the maximum number of scopes in a request.
 const maxScopes = 256
 
 var errScopeList = errors.New("must be scopes with one space between them, each of printable ASCII without \" and \\ (RFC 6749, section 3.3)")
 
-// checkScope says whether s is a scope-token of RFC 6749, section 3.3.
+// checkScope reports whether s is a scope-token of RFC 6749, section 3.3.
 func checkScope(s string) bool {
 	if s == "" || len(s) > MaxClaimName {
 		return false
@@ -24,7 +24,7 @@ func checkScope(s string) bool {
 	return true
 }
 
-// checkScopes checks a list with one space between each two scopes.
+// checkScopes validates a list of scopes separated by single spaces.
 func checkScopes(list string) error {
 	for more := true; more; {
 		var one string
@@ -36,9 +36,8 @@ func checkScopes(list string) error {
 	return nil
 }
 
-// scopesOf reads the scopes of a token as a list with one space between each two. The
-// token has such a list (RFC 9068, section 2.2.3), or an array as many issuers write it;
-// empty is none.
+// scopesOf converts a scope claim to a space-separated list, which may be empty. It accepts a
+// string (RFC 9068, section 2.2.3) or an array, which many issuers use.
 func scopesOf(value []byte) (string, bool) {
 	if text, ok := textOf(value); ok {
 		return text, ValidScopes(text)
@@ -50,8 +49,8 @@ func scopesOf(value []byte) (string, bool) {
 	return strings.Join(list, " "), true
 }
 
-// ValidScopes says whether list is empty, or scopes with one space between each two
-// (RFC 6749, section 3.3). Such a list stands in a quoted string as it is.
+// ValidScopes reports whether list is empty or consists of scopes separated by single spaces (RFC
+// 6749, section 3.3). A valid list needs no escaping in a quoted string.
 func ValidScopes(list string) bool { return list == "" || checkScopes(list) == nil }
 
 // cutScope takes the first scope off a list.
@@ -60,7 +59,7 @@ func cutScope(list string) (one, rest string) {
 	return one, rest
 }
 
-// scopeIn says whether list has the scope, whole and byte for byte.
+// scopeIn reports whether list contains exactly this scope.
 func scopeIn(list, scope string) bool {
 	for list != "" {
 		var one string

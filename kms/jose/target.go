@@ -5,13 +5,12 @@ import (
 	"strings"
 )
 
-// maxAudience bounds the audiences of one token.
+// maxAudience is the maximum number of audiences in a token.
 const maxAudience = 64
 
-// targets writes sub, aud and scope, each from the member of the request that is
-// made for it.
-func (r *Rules) targets(w *payload, q *Request) error {
-	if err := r.subjectOf(q); err != nil {
+// writeTargets writes sub, aud and scope from their dedicated request fields.
+func (r *Rules) writeTargets(w *payload, q *Request) error {
+	if err := r.checkSubject(q); err != nil {
 		return err
 	}
 	if q.HasSubject || q.Subject != "" {
@@ -23,7 +22,7 @@ func (r *Rules) targets(w *payload, q *Request) error {
 	}
 	switch len(list) {
 	case 0:
-	case 1: // RFC 7519, section 4.1.3: one audience may be a string alone
+	case 1: // RFC 7519, section 4.1.3: a single audience may be a plain string
 		w.text("aud", list[0])
 	default:
 		w.texts("aud", list)
@@ -38,18 +37,18 @@ func (r *Rules) targets(w *payload, q *Request) error {
 	return nil
 }
 
-func (r *Rules) subjectOf(q *Request) error {
+func (r *Rules) checkSubject(q *Request) error {
 	if !q.HasSubject && q.Subject == "" {
 		switch {
 		case r.access:
-			return refuse("sub", "is required in an access token (RFC 9068, section 2.2): a machine that asks for itself names itself")
+			return refuse("sub", "is required in an access token (RFC 9068, section 2.2): a service acting on its own behalf must name itself")
 		case r.subject != nil:
 			return refuse("sub", "is required, since the profile has a pattern for it")
 		}
 		return nil
 	}
-	if !tokenText(q.Subject) {
-		return refuse("sub", "must be 1 to 1024 characters in UTF-8 that are no control characters")
+	if !validTokenText(q.Subject) {
+		return refuse("sub", "must be 1 to 1024 characters in UTF-8 without control characters")
 	}
 	if r.subject != nil && !r.subject.MatchString(q.Subject) {
 		return refuse("sub", "does not match the profile's pattern")
@@ -57,8 +56,8 @@ func (r *Rules) subjectOf(q *Request) error {
 	return nil
 }
 
-// audienceOf returns the audiences of the token. A request that names none gets
-// the profile's only one.
+// audienceOf returns the token's audiences. If the request has none and the profile lists exactly
+// one, that one is used.
 func (r *Rules) audienceOf(q *Request) ([]string, error) {
 	switch {
 	case q.Audience == nil && len(r.audience) == 1:
@@ -74,19 +73,18 @@ func (r *Rules) audienceOf(q *Request) ([]string, error) {
 	}
 	for i, a := range q.Audience {
 		switch {
-		case !tokenText(a):
-			return nil, refuse("aud", "must be 1 to 1024 characters in UTF-8 that are no control characters")
+		case !validTokenText(a):
+			return nil, refuse("aud", "must be 1 to 1024 characters in UTF-8 without control characters")
 		case len(r.audience) > 0 && !slices.Contains(r.audience, a):
 			return nil, refuseValue("aud", "is not among the audiences that the profile allows", a)
 		case slices.Contains(q.Audience[:i], a):
-			return nil, refuseValue("aud", "stands twice", a)
+			return nil, refuseValue("aud", "appears twice", a)
 		}
 	}
 	return q.Audience, nil
 }
 
-// mayGrant checks that every scope of a list is one of the profile's, and stands
-// once.
+// mayGrant checks that the profile allows every scope in list and that none is repeated.
 func (r *Rules) mayGrant(list string) error {
 	if err := checkScopes(list); err != nil {
 		return refuse("scope", err.Error())

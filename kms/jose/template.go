@@ -9,45 +9,45 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// A template stands in a string of a forced claim, at any depth, and is one of
+// Strings at any depth of a forced claim may contain these templates:
 //
-//	{{application.name}}  {{application.owner}}
-//	{{application.metadata.KEY}}  {{token.metadata.KEY}}
+//	{{application.name}}
+//	{{application.owner}}
+//	{{application.metadata.KEY}}
+//	{{token.metadata.KEY}}
 //
-// Spaces inside the braces do not matter. The text becomes part of the string,
-// escaped, and is not looked at again: a value that looks like a template or like
-// JSON is text. "{{" cannot stand for itself.
+// Spaces inside the braces are ignored. The value is escaped into the string and never
+// reinterpreted as a template or as JSON. There is no way to write a literal "{{".
 
-// source says where the text of a template comes from.
+// source identifies where a template's value comes from.
 type source int
 
 const (
-	sourceNone source = iota // a piece that is fixed
+	sourceNone source = iota // literal JSON
 	sourceApplication
 	sourceOwner
 	sourceMetadata
 	sourceTokenMetadata
 )
 
-// piece is a part of a forced value: JSON as it is, or a template's text.
+// piece is one part of a forced value: literal JSON or a template.
 type piece struct {
-	json   []byte // of sourceNone
+	json   []byte // set for sourceNone
 	source source
-	key    string // of metadata
-	name   string // the template as its author wrote it, for the refusal
+	key    string // metadata key
+	name   string // the template as written, for error messages
 }
 
 var (
 	errTemplateOpen    = errors.New("has {{ without }}")
 	errTemplateUnknown = errors.New("has a template that is none of {{application.name}}, {{application.owner}}, {{application.metadata.KEY}} and {{token.metadata.KEY}}")
-	errTemplateName    = errors.New("has a template in the name of a member: they stand in values alone")
+	errTemplateName    = errors.New("has a template in the name of a member: templates are allowed only in values")
 )
 
-// compileTemplate cuts a forced value into pieces. value must have passed
-// checkValue and be compact.
+// compileTemplate splits a forced value into pieces. value must be the output of checkValue.
 func compileTemplate(value []byte) ([]piece, error) {
 	var list []piece
-	done := 0 // what is in list
+	done := 0 // bytes of value already in list
 	for i := 0; i < len(value); {
 		if value[i] != '"' {
 			i++
@@ -71,12 +71,12 @@ func compileTemplate(value []byte) ([]piece, error) {
 	return append(list, piece{json: value[done:]}), nil
 }
 
-// cutTemplates appends the pieces of one string's text.
+// cutTemplates splits one string into pieces and appends them to list.
 func cutTemplates(list []piece, text string) ([]piece, error) {
 	for {
 		before, rest, found := strings.Cut(text, "{{")
 		if before != "" {
-			list = append(list, piece{json: appendInside(nil, before)})
+			list = append(list, piece{json: appendEscaped(nil, before)})
 		}
 		if !found {
 			return list, nil
@@ -111,7 +111,7 @@ func template(name string) (piece, bool) {
 
 func metadataKey(key string) bool { return plainName(key) && !strings.ContainsAny(key, "{}") }
 
-// text returns what a template stands for; false if it is missing or empty.
+// text returns a template's value, and false if it is missing or empty.
 func (p *piece) text(f *Facts) (string, bool) {
 	var text string
 	switch p.source {
@@ -139,13 +139,13 @@ func appendForced(dst []byte, claim string, pieces []piece, f *Facts) ([]byte, e
 		if !ok {
 			return nil, refuse(claim, "the profile takes it from "+p.name+", which the caller does not have")
 		}
-		dst = appendInside(dst, text)
+		dst = appendEscaped(dst, text)
 	}
 	return dst, nil
 }
 
-// appendInside appends text, escaped, without quotes around it.
-func appendInside(dst []byte, text string) []byte {
+// appendEscaped appends JSON-escaped text without enclosing quotes.
+func appendEscaped(dst []byte, text string) []byte {
 	if plainText(text) {
 		return append(dst, text...)
 	}
@@ -153,8 +153,8 @@ func appendInside(dst []byte, text string) []byte {
 	return append(dst, quoted[1:len(quoted)-1]...)
 }
 
-// checkValue checks one JSON value of a profile and returns it without the spaces
-// between its tokens; strings and numbers stay as they are.
+// checkValue validates a JSON value from a profile and returns it compacted. Strings and numbers
+// keep their exact bytes.
 func checkValue(value jsontext.Value) (jsontext.Value, error) {
 	if len(value) > MaxClaimsText {
 		return nil, errTooLong
@@ -166,7 +166,7 @@ func checkValue(value jsontext.Value) (jsontext.Value, error) {
 		return nil, err
 	}
 	if !value.IsValid() {
-		return nil, errors.New("must be one JSON value in UTF-8, in which no name stands twice")
+		return nil, errors.New("must be one JSON value in UTF-8, with no duplicate names")
 	}
 	value = slices.Clone(value)
 	if err := value.Compact(); err != nil {
