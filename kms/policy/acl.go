@@ -6,25 +6,23 @@ import (
 	"strings"
 )
 
-// ACL is what a set of policies allows. It is immutable and safe for concurrent
-// use. A nil ACL allows nothing.
+// ACL is a compiled set of policies. It is immutable and safe for concurrent use. A nil ACL allows
+// nothing.
 //
-// A path is decided by one rule:
+// A single rule decides each path. Matching rules are ranked in Vault's priority order:
 //
-//  1. a rule without wildcards that is the path;
-//  2. else, of the rules that match, the one whose first wildcard comes latest;
-//  3. of those, one that does not end in '*' before one that does;
-//  4. of those, the one with the fewest '+' segments;
-//  5. of those, the longest; and then the last in the order of bytes.
+//  1. an exact match, without wildcards;
+//  2. the rule whose first wildcard comes latest;
+//  3. a rule that does not end in '*';
+//  4. the rule with the fewest '+' segments;
+//  5. the longest pattern, and then the lexicographically greatest.
 //
-// This is Vault's order. '*' stands for any rest of the path, the empty one
-// included. '+' stands for exactly one segment, which may be empty only where a
-// path can have an empty one: at its end, after a trailing slash. Only the chosen
-// rule counts: if it denies, nothing else can allow, and if it allows less than
-// a wider rule, the wider one does not help.
+// '*' matches the rest of the path, even if it is empty. '+' matches exactly one segment, which can
+// be empty only after a trailing slash. Only the top-ranked rule applies: no other rule can
+// override its deny or add capabilities.
 //
-// The same pattern in several policies is one rule with the capabilities of all,
-// or nothing if one of them denies.
+// Rules with the same pattern in several policies are merged. The result has the union of their
+// capabilities, or denies everything if any of them denies.
 type ACL struct {
 	root  bool
 	exact map[string]*grant // path → rule without wildcards
@@ -35,32 +33,31 @@ type ACL struct {
 type grant struct {
 	caps    Capability
 	pattern string
-	policy  string // who wrote it; see Decision.Policy
+	policy  string // source policy; see Decision.Policy
 	wild    wildcard
 }
 
-// Decision says what may be done at a path and which rule said so. The zero
-// value is a path that no rule matches: nothing is allowed.
+// Decision holds the capabilities on a path and the rule that granted them. The zero value means
+// that no rule matched and nothing is allowed.
 type Decision struct {
-	// Capabilities is what the rule gives.
+	// Capabilities are those the rule grants.
 	Capabilities Capability
-	// Pattern is the path of the rule as it was written, without a leading
-	// slash. It is empty where no rule matched, and for root.
+	// Pattern is the rule's path as written, without a leading slash. It is empty for root and if
+	// no rule matched.
 	Pattern string
-	// Policy names the policy of the rule. Where several policies share the
-	// pattern they are joined with commas, or only those that deny are named.
+	// Policy names the policy that contains the rule. If several share the pattern, it is a
+	// comma-separated list, limited to the denying policies if there are any.
 	Policy string
 }
 
-// rootGrant is what the root policy gives at every path.
+// rootGrant returns the root policy's decision for any path.
 func rootGrant() Decision { return Decision{Capabilities: rootAll, Policy: RootName} }
 
-// RootACL gives the ACL of the root policy, which allows everything.
+// RootACL returns the ACL of the root policy, which allows everything.
 func RootACL() *ACL { return &ACL{root: true} }
 
-// Compile makes the ACL of a token from its policies. The order of the policies
-// makes no difference to what is allowed. Nil policies are skipped; without any
-// policy nothing is allowed. No set of policies compiles to root.
+// Compile builds an ACL from a token's policies. Their order does not affect access, and nil
+// policies are skipped. An empty set allows nothing, and no set compiles to root.
 func Compile(ps ...*Policy) *ACL {
 	merged := map[string]*grant{} // pattern → rule
 	for _, p := range ps {
@@ -89,7 +86,7 @@ func Compile(ps ...*Policy) *ACL {
 	return a
 }
 
-// mergeFrom adds what another policy says of the same pattern.
+// mergeFrom merges in another policy's rule for the same pattern.
 func (g *grant) mergeFrom(policy string, caps Capability) {
 	denied, denies := g.caps&Deny != 0, caps&Deny != 0
 	switch {
@@ -102,10 +99,9 @@ func (g *grant) mergeFrom(policy string, caps Capability) {
 	g.caps = g.caps.merge(caps)
 }
 
-// Decide finds the rule for path, which comes without the leading "/v1/". For
-// listing use DecideList. A path that is not canonical (a leading slash, an empty
-// segment inside, "." or "..", a byte that no path has) is decided by no rule,
-// since a rule for its other spelling might deny it.
+// Decide finds the rule for path, given without the leading "/v1/". For listing, use DecideList. A
+// non-canonical path (a leading slash, an empty inner segment, "." or "..", an invalid byte)
+// matches no rule, so it cannot bypass a deny on its canonical form.
 func (a *ACL) Decide(path string) Decision {
 	if a != nil && a.root {
 		return rootGrant()
@@ -113,14 +109,13 @@ func (a *ACL) Decide(path string) Decision {
 	return a.find(path).decision()
 }
 
-// DecideList finds the rule for listing path, with or without its trailing
-// slash. A listing is of what lies below, so the rules for the path with the slash decide,
-// and those for the path without it only where there are none; rules without wildcards come
-// first, as everywhere. But a rule that does not allow the listing also stops it if it matches
-// the path without the slash and comes before those in the order above.
+// DecideList finds the rule for listing path, which may have a trailing slash. Exact rules come
+// first, as always. A listing reveals the path's children, so rules that match the path with the
+// slash decide, and rules that match it without are only a fallback. However, a higher-priority
+// rule that matches without the slash and does not allow listing still blocks it.
 //
-// So a rule that denies "a/b/*" denies to list "a/b", whatever "a/*" allows, and one that
-// denies "a/*" does, whatever "a/+" allows.
+// For example, listing "a/b" is denied by a deny on "a/b/*" even if "a/*" allows it, and by a deny
+// on "a/*" even if "a/+" allows it.
 func (a *ACL) DecideList(path string) Decision {
 	if a != nil && a.root {
 		return rootGrant()
@@ -128,9 +123,8 @@ func (a *ACL) DecideList(path string) Decision {
 	return a.findList(path, List).decision()
 }
 
-// Capabilities gives all that may be done at path: everything for root, nothing
-// where no rule matches. A path with a trailing slash is asked about as for
-// listing, which is how Vault answers capabilities-self.
+// Capabilities returns the capabilities on path: all for root, and none if no rule matches. A path
+// with a trailing slash is treated as a listing, as in Vault's capabilities-self.
 func (a *ACL) Capabilities(path string) Capability {
 	if strings.HasSuffix(path, "/") {
 		return a.DecideList(path).Capabilities
@@ -138,9 +132,8 @@ func (a *ACL) Capabilities(path string) Capability {
 	return a.Decide(path).Capabilities
 }
 
-// Allow says whether all of need may be done at path. If need holds List, path is
-// decided as for listing. It allocates nothing, unless path is to be listed and
-// has no trailing slash.
+// Allow reports whether the ACL grants every capability in need on path. If need includes List,
+// path is treated as a listing. Allow allocates only to list a path without a trailing slash.
 func (a *ACL) Allow(path string, need Capability) bool {
 	if a == nil {
 		return false

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// compile makes an ACL of one policy a text, named p0, p1, …
+// compile parses each text as a policy named p0, p1, … and returns their ACL.
 func compile(tb testing.TB, texts ...string) *ACL {
 	tb.Helper()
 	var ps []*Policy
@@ -16,7 +16,7 @@ func compile(tb testing.TB, texts ...string) *ACL {
 	return Compile(ps...)
 }
 
-// allow is the text of a policy that gives each pattern its capability words.
+// allow builds policy text from pairs of pattern and capabilities.
 func allow(pairs ...string) string {
 	var b strings.Builder
 	for i := 0; i < len(pairs); i += 2 {
@@ -26,6 +26,7 @@ func allow(pairs ...string) string {
 }
 
 func TestNobodyIsAllowedNothing(t *testing.T) {
+	t.Parallel()
 	var nobody Caller
 	for _, a := range []*ACL{nil, {}, Compile(), Compile(nil, nil), Compile(mustParse(t, "p", ""), &Policy{})} {
 		nobody.ACL = a
@@ -41,6 +42,7 @@ func TestNobodyIsAllowedNothing(t *testing.T) {
 }
 
 func TestRootIsAllowedEverything(t *testing.T) {
+	t.Parallel()
 	for _, c := range []Caller{{Root: true}, {ACL: RootACL()}, {Root: true, ACL: compile(t, allow("*", "deny"))}} {
 		for _, path := range []string{"a", "a/b/", "", "//", "sys/seal"} {
 			if !c.Allow(path, Update|Sudo) || !c.Allow(path, List) {
@@ -59,8 +61,9 @@ func TestRootIsAllowedEverything(t *testing.T) {
 	}
 }
 
-// The order of the rules, step by step: for each path, the pattern that decides.
+// Checks each step of the priority order by asserting which pattern decides a path.
 func TestPriority(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name     string
 		patterns string
@@ -112,6 +115,7 @@ func TestPriority(t *testing.T) {
 }
 
 func TestOnlyTheChosenRuleCounts(t *testing.T) {
+	t.Parallel()
 	a := compile(t, allow("t/*", "read,update", "t/keys/*", "read", "t/keys/x", "deny", "t/+/y", "deny"))
 	for _, c := range []struct {
 		path string
@@ -126,11 +130,12 @@ func TestOnlyTheChosenRuleCounts(t *testing.T) {
 		}
 	}
 	if a.Allow("t/keys/x", Read) || a.Allow("t/keys/a", Update) || a.Allow("t/sign/a", Read|Sudo) || !a.Allow("t/sign/a", Read|Update) {
-		t.Error("a wider rule helped, or a part was enough")
+		t.Error("allowed by a broader rule or a partial grant")
 	}
 }
 
 func TestPoliciesAreJoined(t *testing.T) {
+	t.Parallel()
 	read, update, deny := allow("a/*", "read"), allow("a/*", "update"), allow("a/*", "deny")
 	for _, c := range []struct {
 		texts []string
@@ -154,9 +159,10 @@ func TestPoliciesAreJoined(t *testing.T) {
 }
 
 func TestList(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name, policy string
-		want         string // the pattern that decides to list t/keys
+		want         string // the pattern that decides a listing of t/keys
 		allowed      bool
 	}{
 		{"without slash", allow("t/keys", "list"), "t/keys", true},
@@ -198,9 +204,9 @@ func TestList(t *testing.T) {
 	}
 }
 
-// A path that the API would not let through must not find a rule: under a second
-// spelling it would slip past the rule that denies the first.
+// A non-canonical path must match no rule, or it could bypass a deny on the canonical form.
 func TestPathsThatAreNotCanonicalAreDecidedByNothing(t *testing.T) {
+	t.Parallel()
 	a := compile(t, allow("*", "read,list", "+/+/+", "read,list", "t/keys/x", "deny"))
 	for _, path := range []string{
 		"", "/", "/t/keys/x", "t//keys/x", "t/./keys/x", "t/../t/keys/x", ".", "..", "t/keys/x/.", "t/keys/x/..", "t/keys//",
@@ -218,6 +224,7 @@ func TestPathsThatAreNotCanonicalAreDecidedByNothing(t *testing.T) {
 }
 
 func TestCapabilityWords(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		c    Capability
 		want string
@@ -256,9 +263,10 @@ func TestAllowDoesNotAllocate(t *testing.T) {
 	}
 }
 
-// The rules for the path that a thing had before hold at its new path too: a policy that was
-// written then may restrict that one and allow sys/*.
+// Rules for an endpoint's original path also apply to its alias, because an older policy may allow
+// sys/* and restrict only the original.
 func TestRulesOfTheFormerPathHold(t *testing.T) {
+	t.Parallel()
 	const all = `path "sys/*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] } `
 	for _, c := range []struct {
 		rule, path string

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// manyRules gives a policy of n prefix rules and n exact rules.
+// manyRules returns an ACL with n prefix rules and n exact rules.
 func manyRules(tb testing.TB, n int) *ACL {
 	tb.Helper()
 	var b strings.Builder
@@ -40,8 +40,8 @@ func BenchmarkAllow(b *testing.B) {
 	}
 }
 
-// BenchmarkAllowWorst measures the shapes an author can make slow: prefixes that
-// nest, and a thousand rules that begin with a wildcard.
+// BenchmarkAllowWorst measures worst-case policies: nested prefixes, and a thousand rules that
+// begin with a wildcard.
 func BenchmarkAllowWorst(b *testing.B) {
 	var nested, plus strings.Builder
 	for i := range 200 {
@@ -62,7 +62,7 @@ func BenchmarkAllowWorst(b *testing.B) {
 	}
 }
 
-// BenchmarkCompile measures what a token's first request pays.
+// BenchmarkCompile measures the extra cost of a token's first request.
 func BenchmarkCompile(b *testing.B) {
 	var t strings.Builder
 	for i := range 500 {

@@ -2,15 +2,14 @@ package policy
 
 import "strings"
 
-// Caller is who asks. It is made once, where the request is authenticated, and
-// handed to every domain method as a value. The zero value is nobody, who is
-// allowed nothing.
+// Caller is the identity behind a request. It is built once during authentication and passed by
+// value to every domain method. The zero value has no permissions.
 type Caller struct {
-	// Root is set for a token of the root policy, which no rule restricts.
+	// Root is true if the token has the root policy, which no rule restricts.
 	Root bool
 	// TokenID is the hash of the token in hex, never the token.
 	TokenID string
-	// Accessor names the token where the token itself must not appear.
+	// Accessor identifies the token without revealing it.
 	Accessor string
 	// DisplayName is the readable name the token was created with.
 	DisplayName string
@@ -20,43 +19,43 @@ type Caller struct {
 	Policies []string
 	// Remote is the address the request came from.
 	Remote string
-	// ACL is what Policies compile to. Nil allows nothing.
+	// ACL is compiled from Policies. Nil allows nothing.
 	ACL *ACL
 }
 
-// Allow says whether the caller may do all of need at path; see ACL.Allow.
+// Allow reports whether the caller has every capability in need on path; see ACL.Allow.
 func (c Caller) Allow(path string, need Capability) bool {
 	if c.Root {
 		return rootAll.Has(need)
 	}
-	return c.ACL.Allow(path, need) && c.ACL.allowTwin(path, need)
+	return c.ACL.Allow(path, need) && c.ACL.allowOriginal(path, need)
 }
 
-// Capabilities gives all that the caller may do at path; see ACL.Capabilities.
+// Capabilities returns the caller's capabilities on path; see ACL.Capabilities.
 func (c Caller) Capabilities(path string) Capability {
 	if c.Root {
 		return rootAll
 	}
-	return c.ACL.limitByTwin(path, c.ACL.Capabilities(path))
+	return c.ACL.limitByOriginal(path, c.ACL.Capabilities(path))
 }
 
-// limitByTwin leaves those of caps that the rules for the twin of a path allow too.
-func (a *ACL) limitByTwin(path string, caps Capability) Capability {
-	if other, _ := twin(path, 0); other == "" {
+// limitByOriginal removes from caps anything that the rules for an alias's original path disallow.
+func (a *ACL) limitByOriginal(path string, caps Capability) Capability {
+	if other, _ := originalPath(path, 0); other == "" {
 		return caps
 	}
 	for rest := caps & grantable; rest != 0; rest &= rest - 1 {
-		if one := rest & -rest; !a.allowTwin(path, one) {
+		if one := rest & -rest; !a.allowOriginal(path, one) {
 			caps &^= one
 		}
 	}
 	return caps
 }
 
-// allowTwin reports whether the rules for the twin of a path, if it has one and there are any,
-// allow the same.
-func (a *ACL) allowTwin(path string, need Capability) bool {
-	path, need = twin(path, need)
+// allowOriginal reports whether the rules for an alias's original path also allow need. It returns
+// true if path is not an alias or no rule matches the original.
+func (a *ACL) allowOriginal(path string, need Capability) bool {
+	path, need = originalPath(path, need)
 	if path == "" {
 		return true
 	}
@@ -67,15 +66,16 @@ func (a *ACL) allowTwin(path string, need Capability) bool {
 	return d.Pattern == "" || d.Capabilities.Has(need)
 }
 
-// twin is the path under which there was the same thing before, "" for almost every path.
-// Policies that were written then may restrict that one and allow sys/*, so its rules hold too.
-func twin(path string, need Capability) (string, Capability) {
+// originalPath maps an alias to the endpoint's original path, and returns "" if path is not an
+// alias. A policy that predates the alias may allow sys/* and restrict only the original, so the
+// original's rules apply to both.
+func originalPath(path string, need Capability) (string, Capability) {
 	rest, ok := strings.CutPrefix(path, "sys/")
 	switch {
 	case !ok:
 	case rest == "rotate/keyring":
 		return "sys/rotate", need
-	case rest == "policy", rest == "policy/": // whose reading is a listing, as in Vault
+	case rest == "policy", rest == "policy/": // as in Vault, reading this path lists the policies
 		return "sys/policies/acl", List
 	case strings.HasPrefix(rest, "policy/"):
 		return "sys/policies/acl/" + rest[len("policy/"):], need

@@ -5,14 +5,12 @@ import (
 	"strings"
 )
 
-// Capability is a set of things that may be done at a path. The zero value is
-// nothing at all.
+// Capability is a set of operations allowed on a path. The zero value is the empty set.
 type Capability uint16
 
-// The capabilities, by Vault's names. Patch is accepted in policies for their
-// portability; no path needs it. Sudo is needed, beside the verb, on the paths
-// that protect the node itself. Deny cancels every other bit it stands with.
-// Root is never written in a policy: it marks what only a root caller has.
+// The capabilities, named as in Vault. Patch is accepted for compatibility, but no endpoint needs
+// it. Privileged endpoints require Sudo in addition to the usual capability. Deny overrides all
+// other bits. Root cannot appear in a policy; only root callers have it.
 const (
 	Create Capability = 1 << iota
 	Read
@@ -30,8 +28,8 @@ const (
 	rootAll   = grantable | Root
 )
 
-// words holds the writable capabilities in alphabetical order, the order in
-// which Vault's capabilities endpoints list them.
+// words lists the capabilities that policies can name, in alphabetical order, as Vault's
+// capabilities endpoints do.
 var words = [...]struct {
 	bit  Capability
 	word string
@@ -40,14 +38,14 @@ var words = [...]struct {
 	{Patch, "patch"}, {Read, "read"}, {Sudo, "sudo"}, {Update, "update"},
 }
 
-// Has says whether c allows all of need. An empty need is a bug in the caller
-// and is refused, and so is one that asks for Deny; a c with Deny allows nothing.
+// Has reports whether c includes all of need. It returns false if either contains Deny, or if need
+// is empty, which would be a bug in the caller.
 func (c Capability) Has(need Capability) bool {
 	return need != 0 && c&Deny == 0 && c&need == need
 }
 
-// Strings lists c in Vault's words, sorted. Root alone gives "root"; no
-// capability, or Deny with whatever else, gives "deny".
+// Strings returns the sorted Vault names of the capabilities. It returns just "deny" if c is empty
+// or contains Deny, and otherwise just "root" if c contains Root.
 func (c Capability) Strings() []string {
 	switch {
 	case c&Deny != 0:
@@ -60,11 +58,10 @@ func (c Capability) Strings() []string {
 	return c.list()
 }
 
-// String gives the words of Strings, separated by commas.
+// String returns the result of Strings, joined with commas.
 func (c Capability) String() string { return strings.Join(c.Strings(), ",") }
 
-// list gives the words of c without the rules of Strings, so that a rule that
-// grants nothing prints as an empty list.
+// list is like Strings without the special cases, so an empty set gives an empty list.
 func (c Capability) list() []string {
 	var out []string
 	for _, w := range words {
@@ -75,8 +72,7 @@ func (c Capability) list() []string {
 	return out
 }
 
-// capabilityOf finds the bit of one word. Words are exact: no case folding, no
-// trimming.
+// capabilityOf looks up a capability by its exact name, without case folding or trimming.
 func capabilityOf(word string) (Capability, bool) {
 	for _, w := range words {
 		if w.word == word {
@@ -86,21 +82,21 @@ func capabilityOf(word string) (Capability, bool) {
 	return 0, false
 }
 
-// Needed gives the set of what a request needs, in Vault's words. No word is the
-// empty set. It refuses "deny", which nothing needs, and unknown words.
+// Needed parses the names of the capabilities that a request needs; the list may be empty. It
+// rejects "deny" and unknown names.
 func Needed(words []string) (Capability, error) {
 	var need Capability
 	for _, word := range words {
 		c, ok := capabilityOf(word)
 		if !ok || c == Deny {
-			return 0, fmt.Errorf("no request needs the capability %s; one is of: %s", quote(word), neededWords)
+			return 0, fmt.Errorf("no request needs the capability %s; valid capabilities: %s", quote(word), neededWords)
 		}
 		need |= c
 	}
 	return need, nil
 }
 
-// shorthandOf finds the capabilities of Vault's old `policy = "…"` words.
+// shorthandOf expands a value of Vault's legacy `policy = "…"` attribute.
 func shorthandOf(word string) (Capability, bool) {
 	const write = Create | Read | Update | Delete | List
 	switch word {
@@ -122,8 +118,7 @@ const (
 	shorthandWords  = "deny, read, sudo, write"
 )
 
-// merge joins two sets for one pattern: their union, or Deny alone if either
-// denies.
+// merge returns the union of two sets, or just Deny if either denies.
 func (c Capability) merge(o Capability) Capability {
 	if (c|o)&Deny != 0 {
 		return Deny

@@ -1,7 +1,7 @@
 package policy
 
-// DefaultPolicy is the text of the built-in policy named default until it is
-// written anew: what every token may do with itself.
+// DefaultPolicy is the initial text of the built-in default policy, which lets a token inspect,
+// renew and revoke itself. Operators can overwrite it.
 const DefaultPolicy = `# What every token may do with itself. It can be changed, not deleted.
 
 # look at itself

@@ -1,16 +1,12 @@
-// Package policy decides what a caller may do. It owns the policy language
-// (Vault's HCL and JSON), the names policies may have, the rules by which a path
-// finds its rule, and the Caller that every domain method is given.
+// Package policy implements authorisation: the policy language (Vault's HCL and JSON), policy
+// names, path matching, and the Caller that is passed to every domain method.
 //
-// It never does I/O, reads a clock, draws randomness or knows what lies behind a
-// path: it answers from its arguments alone, so every node that holds the same
-// policies gives the same answer.
+// It does no I/O, uses no clock or randomness, and treats paths as opaque. Results depend only on
+// the arguments, so nodes with the same policies reach the same decisions.
 //
-// The invariant it keeps: nothing is allowed unless a rule says so, and no text
-// is accepted whose rules would mean less than they say. What this package does
-// not enforce (parameter rules, templates, wrapping limits) is refused where it
-// is written, never skipped.
+// Access is denied unless a rule allows it, and every restriction in an accepted policy is
+// enforced. Unsupported features (parameter constraints, templates, wrapping limits) are parse
+// errors, never ignored.
 //
-// Start reading at Parse, then Compile, then ACL.Decide; Explain says in words what
-// Decide decided.
+// Start reading at Parse, then Compile, then ACL.Decide. Explain describes a decision in words.
 package policy

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Bounds of an Explanation, however many rules there are.
+// Size limits for an Explanation.
 const (
 	maxOthers = 32
 	maxHints  = 8
@@ -19,43 +19,41 @@ type Rule struct {
 	Policy string
 	// Pattern is the path of the rule as it was written, without a leading slash.
 	Pattern string
-	// Capabilities is what the rule gives. Deny stands alone.
+	// Capabilities are those the rule grants. Deny is never combined with others.
 	Capabilities Capability
 }
 
-// Other is a rule that matches a path and does not decide it.
+// Other is a rule that matches a path but is overridden by the deciding rule.
 type Other struct {
 	Rule
-	Why string // why it does not count, in the words of the order at ACL
+	Why string // why it lost, in terms of the priority order documented on ACL
 }
 
-// Explanation says what was decided about a path, which rule did, and why that
-// one. Its texts hold the path and the patterns as they are; whoever shows them
-// elsewhere answers for that.
+// Explanation describes the decision for a path, the deciding rule and why that rule won. Its
+// strings contain the path and patterns verbatim, so callers must escape them for display.
 type Explanation struct {
 	Path string
-	// Need is what was asked for. Nothing asks what may be done at all.
+	// Need holds the requested capabilities. If it is empty, the query is about any access.
 	Need Capability
-	// Allowed is what Caller.Allow answers. If nothing was asked for, it says
-	// whether anything may be done.
+	// Allowed is the result of Caller.Allow or, if Need is empty, whether any access is allowed.
 	Allowed bool
-	// Capabilities is what the deciding rule gives; see Caller.Capabilities.
+	// Capabilities are those the deciding rule grants; see Caller.Capabilities.
 	Capabilities Capability
-	// Rule decided. It is the zero value where none matches, and for root only
-	// its Policy and Capabilities are set.
+	// Rule is the deciding rule, or the zero value if none matches. For root, only Policy and
+	// Capabilities are set.
 	Rule Rule
 	// Reason is the decision as a sentence.
 	Reason string
-	// Others are the further rules that match, best first, at most 32, a rule of
-	// each policy by itself. More counts those that are left out.
+	// Others lists up to 32 other matching rules in priority order, separately for each policy.
+	// More is the number omitted.
 	Others []Other
 	More   int
-	// Hints are near misses: rules that would match if path or rule were written
-	// otherwise. At most 8.
+	// Hints describes up to 8 near misses: rules that would match after a small change to the path
+	// or the rule.
 	Hints []string
 }
 
-// ExplainRoot is the Explanation for a caller of the root policy.
+// ExplainRoot returns the Explanation for a root caller.
 func ExplainRoot(path string, need Capability) Explanation {
 	return Explanation{
 		Path: path, Need: need, Allowed: need == 0 || rootAll.Has(need), Capabilities: rootAll,
@@ -64,12 +62,11 @@ func ExplainRoot(path string, need Capability) Explanation {
 	}
 }
 
-// Explain decides path as the ACL of ps does and says why. If need holds List,
-// path is decided as for listing, and so is a path with a trailing slash if need
-// is empty, like ACL.Capabilities. Nil policies are skipped.
+// Explain decides path under the policies ps, skipping nil ones, and explains the result. path is
+// treated as a listing if need includes List or, as in ACL.Capabilities, if need is empty and path
+// has a trailing slash.
 //
-// The decision is the compiled ACL's own. What is said around it comes from a
-// search through all rules, whose work grows with their number.
+// The decision comes from the compiled ACL. The explanation comes from a scan of all rules.
 func Explain(ps []*Policy, path string, need Capability) Explanation {
 	x := &explainer{
 		Explanation: Explanation{Path: path, Need: need},
@@ -85,13 +82,13 @@ func Explain(ps []*Policy, path string, need Capability) Explanation {
 	x.Capabilities = decided.Capabilities
 	x.Allowed = x.acl.Allow(path, need)
 	if need == 0 {
-		x.Allowed = x.helps(decided.Capabilities)
+		x.Allowed = x.satisfies(decided.Capabilities)
 	}
-	x.Capabilities = x.acl.limitByTwin(path, x.Capabilities)
-	if other, otherNeed := twin(path, need); other != "" && x.Allowed && !x.helps(x.Capabilities) {
+	x.Capabilities = x.acl.limitByOriginal(path, x.Capabilities)
+	if other, otherNeed := originalPath(path, need); other != "" && x.Allowed && !x.satisfies(x.Capabilities) {
 		e := Explain(ps, other, otherNeed)
 		e.Path, e.Need, e.Allowed, e.Capabilities = path, need, false, x.Capabilities
-		e.Reason = "the rules for " + other + " hold here too: " + e.Reason
+		e.Reason = "the rules for " + other + " also apply here: " + e.Reason
 		return e
 	}
 	runnerUp := x.findOthers()
@@ -100,15 +97,15 @@ func Explain(ps []*Policy, path string, need Capability) Explanation {
 	return x.Explanation
 }
 
-// explainer makes one Explanation.
+// explainer builds an Explanation.
 type explainer struct {
 	Explanation
 	acl       *ACL
-	rules     []*grant // of every policy by itself
-	spellings []string // of the path; two for listing, the one with the slash first
+	rules     []*grant // the rules of all policies, unmerged
+	spellings []string // forms of the path; a listing has two, with the trailing slash first
 }
 
-// rulesOf lists the rules of each policy, taken apart and not merged.
+// rulesOf returns the rules of all policies, with parsed wildcards and without merging.
 func rulesOf(ps []*Policy) []*grant {
 	var out []*grant
 	for i, p := range ps {
@@ -122,15 +119,15 @@ func rulesOf(ps []*Policy) []*grant {
 	return out
 }
 
-// helps says whether caps would do for what was asked.
-func (x *explainer) helps(caps Capability) bool {
+// satisfies reports whether caps would allow the request.
+func (x *explainer) satisfies(caps Capability) bool {
 	if x.Need == 0 {
 		return caps&Deny == 0 && caps&grantable != 0
 	}
 	return caps.Has(x.Need)
 }
 
-// matchesAll says whether the rule matches path as a whole, exact or not.
+// matchesAll reports whether the rule, exact or wildcard, matches the whole path.
 func (g *grant) matchesAll(path string) bool {
 	if g.wild.exact() {
 		return g.pattern == path
@@ -139,16 +136,16 @@ func (g *grant) matchesAll(path string) bool {
 	return ok && g.wild.matches(rest)
 }
 
-// findOthers lists the rules that match and did not decide. It returns the best
-// of another pattern, or nil if the deciding one is alone.
+// findOthers records the matching rules that did not decide. It returns the best one whose pattern
+// differs from the deciding rule's, or nil.
 func (x *explainer) findOthers() (runnerUp *grant) {
 	if x.Rule.Pattern == "" {
 		return nil
 	}
 	var losers []*grant
 	for _, g := range x.rules {
-		// A rule of the deciding pattern is part of the decision, unless another
-		// policy's deny cancelled it.
+		// A rule with the deciding pattern is part of the decision, unless another policy's deny
+		// overrode it.
 		cancelled := x.Rule.Capabilities&Deny != 0 && g.caps&Deny == 0
 		if (g.pattern != x.Rule.Pattern || cancelled) && slices.ContainsFunc(x.spellings, g.matchesAll) {
 			losers = append(losers, g)
@@ -173,7 +170,7 @@ func (x *explainer) findOthers() (runnerUp *grant) {
 	return runnerUp
 }
 
-// criterion is what puts one of two rules that match before the other.
+// criterion identifies the step of the priority order that ranks one rule above another.
 type criterion int
 
 const (
@@ -187,20 +184,20 @@ const (
 	lastInBytes
 )
 
-// criteria holds the words of the order at ACL, as the loser and as the winner
-// has them. The winner's go before the loser's pattern.
+// criteria describes each criterion from the losing and the winning rule's side. The winner's text
+// is followed by the loser's pattern.
 var criteria = [...]struct{ lost, won string }{
 	samePattern:   {"the same path, and the deny of another policy cancels it", ""},
-	noWildcard:    {"less specific: it has a wildcard, and a rule without one is this path", "it has no wildcard, unlike"},
+	noWildcard:    {"less specific: it has a wildcard, and an exact rule matches this path", "it has no wildcard, unlike"},
 	withSlash:     {"for listing, a rule that matches the path with a slash at its end comes first", "it matches with a slash at the end, which comes first for listing, unlike"},
 	laterWildcard: {"less specific: its first wildcard comes earlier", "its first wildcard comes later than that of"},
 	noStar:        {"less specific: it ends in '*'", "it does not end in '*', unlike"},
 	fewerPlus:     {"less specific: it has more '+' segments", "it has fewer '+' segments than"},
 	longer:        {"less specific: it is shorter", "it is longer than"},
-	lastInBytes:   {"as specific, but earlier in the order of bytes", "it is as specific, but later in the order of bytes, than"},
+	lastInBytes:   {"as specific, but earlier in byte order", "it is as specific, but later in byte order, than"},
 }
 
-// decidedBy says what put the winner before another rule that matches.
+// decidedBy returns the criterion by which winner outranks another matching rule.
 func decidedBy(winner, other *grant) criterion {
 	order, by := compare(winner, other)
 	if order > 0 { // see ACL.DecideList
@@ -209,14 +206,14 @@ func decidedBy(winner, other *grant) criterion {
 	return by
 }
 
-// compare orders two rules that match one path, or one listing, the better one
-// first, and says by what. It is the order at ACL, rule by rule.
+// compare orders two matching rules by the priority documented on ACL, highest first, and returns
+// the deciding criterion.
 func compare(a, b *grant) (int, criterion) {
 	aExact, bExact := a.wild.exact(), b.wild.exact()
 	switch {
 	case a.pattern == b.pattern:
 		return 0, samePattern
-	case aExact && bExact: // the two spellings of a listing
+	case aExact && bExact: // a listing path with and without its trailing slash
 		return cmp.Compare(len(b.pattern), len(a.pattern)), withSlash
 	case aExact:
 		return -1, noWildcard
@@ -225,7 +222,7 @@ func compare(a, b *grant) (int, criterion) {
 	case len(a.wild.head) != len(b.wild.head):
 		return cmp.Compare(len(b.wild.head), len(a.wild.head)), laterWildcard
 	}
-	order := better(a, b)
+	order := comparePriority(a, b)
 	switch {
 	case a.wild.glob != b.wild.glob:
 		return order, noStar

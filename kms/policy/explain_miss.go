@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// miss is in what a rule differs from a path that it almost matches.
+// miss is the way in which a rule narrowly fails to match a path.
 type miss int
 
 const (
@@ -17,11 +17,10 @@ const (
 	missKinds
 )
 
-// missesOfAKind bounds the hints of one kind, so that a policy with a rule for
-// each key does not crowd out the hint that matters.
-const missesOfAKind = 2
+// maxHintsPerKind keeps a policy with many similar rules from crowding out the useful hint.
+const maxHintsPerKind = 2
 
-// nearMiss says in what g, which would help, differs from the path.
+// nearMiss describes how g, which grants the needed capabilities, narrowly misses the path.
 func (x *explainer) nearMiss(g *grant) (miss, string) {
 	for _, path := range x.spellings {
 		if g.matchesAll(path) {
@@ -32,22 +31,22 @@ func (x *explainer) nearMiss(g *grant) (miss, string) {
 	bare := strings.TrimSuffix(path, "/")
 	switch {
 	case path != bare && g.matchesAll(bare):
-		return missSlash, "matches without the trailing slash, which only the path of a list has"
+		return missSlash, "matches without the trailing slash, which is used only for listing"
 	case path == bare && strings.HasSuffix(g.pattern, "/") && g.matchesAll(path+"/"):
-		return missSlash, "ends in a slash, so it is for listing alone; write it without"
+		return missSlash, "ends in a slash, so it applies only to listing; remove the slash"
 	case g.wild.glob && g.matchesAll(bare+"/"):
-		return missAbove, fmt.Sprintf("is for what lies below; %q itself needs a rule of its own", bare)
+		return missAbove, fmt.Sprintf("covers only subpaths; %q itself needs a rule of its own", bare)
 	case !g.wild.glob && coversParent(g, bare):
-		return missBelow, fmt.Sprintf("is for that path alone; what lies below it needs %q", strings.TrimSuffix(g.pattern, "/")+"/*")
+		return missBelow, fmt.Sprintf("covers only that path; subpaths need %q", strings.TrimSuffix(g.pattern, "/")+"/*")
 	case !g.wild.glob && childOf(g.pattern, bare):
-		return missAbove, "is one segment longer than the path, and a rule does not reach upwards"
+		return missAbove, "is one segment longer than the path, and rules do not apply to parent paths"
 	case matchesFolded(g.pattern, path):
-		return missCase, "differs in upper and lower case, which count"
+		return missCase, "differs in case, and paths are case-sensitive"
 	}
 	return noMiss, ""
 }
 
-// coversParent says whether g matches a path that path lies below.
+// coversParent reports whether g matches an ancestor of path.
 func coversParent(g *grant, path string) bool {
 	segments := strings.Count(strings.TrimSuffix(g.pattern, "/"), "/") + 1
 	for i := range len(path) {
@@ -61,7 +60,7 @@ func coversParent(g *grant, path string) bool {
 	return false
 }
 
-// childOf says whether pattern, without its last segment, matches path.
+// childOf reports whether pattern, without its last segment, matches path.
 func childOf(pattern, path string) bool {
 	i := strings.LastIndexByte(strings.TrimSuffix(pattern, "/"), '/')
 	if i < 0 {
@@ -71,7 +70,7 @@ func childOf(pattern, path string) bool {
 	return (&grant{pattern: parent, wild: newWildcard(parent)}).matchesAll(path)
 }
 
-// matchesFolded is matching in lower case. Both are ASCII: see inPath.
+// matchesFolded matches case-insensitively. Both arguments are ASCII; see inPath.
 func matchesFolded(pattern, path string) bool {
 	pattern = strings.ToLower(pattern)
 	return (&grant{pattern: pattern, wild: newWildcard(pattern)}).matchesAll(strings.ToLower(path))

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// explain asks about path with the policies p0, p1, …
+// explain calls Explain with the texts as policies p0, p1, …
 func explain(tb testing.TB, path string, need Capability, texts ...string) Explanation {
 	tb.Helper()
 	var ps []*Policy
@@ -19,8 +19,9 @@ func explain(tb testing.TB, path string, need Capability, texts ...string) Expla
 	return Explain(ps, path, need)
 }
 
-// The sentence of each decision, and the reason each loser lost for.
+// Checks the reason given for each decision and for each overridden rule.
 func TestExplainSaysWhichRuleDecidedAndWhy(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name    string
 		path    string
@@ -28,9 +29,9 @@ func TestExplainSaysWhichRuleDecidedAndWhy(t *testing.T) {
 		texts   []string
 		allowed bool
 		reason  string
-		others  []string // policy pattern: why
+		others  []string // formatted as "policy pattern: why"
 	}{
-		{"no policy", "a/b", Read, nil, false, "no rule matches this path, and what no rule allows is denied", nil},
+		{"no policy", "a/b", Read, nil, false, "no rule matches this path, so it is denied by default", nil},
 		{"alone", "a/b", Read, []string{allow("a/*", "read")}, true, `the rule "a/*" of the policy p0 allows read, and no other rule matches`, nil},
 		{"two policies, one rule", "a/b", Read | Update, []string{allow("a/*", "read"), allow("a/*", "update")}, true,
 			`the rule "a/*" of the policies p0, p1 allows read, update, and no other rule matches`, nil},
@@ -42,11 +43,11 @@ func TestExplainSaysWhichRuleDecidedAndWhy(t *testing.T) {
 			`the rule "a/*" of the policies p1, p2 denies everything here; it decides because its first wildcard comes later than that of "*", the next best`,
 			[]string{"p0 a/*: the same path, and the deny of another policy cancels it", "p0 *: less specific: its first wildcard comes earlier"}},
 		{"deny cancels, alone", "a", Read, []string{allow("a", "read"), allow("a", "deny")}, false,
-			`the rule "a" of the policy p1 denies everything here, and cancels what other policies grant at the same path`,
+			`the rule "a" of the policy p1 denies everything here, and overrides the grants of other policies on the same path`,
 			[]string{"p0 a: the same path, and the deny of another policy cancels it"}},
 		{"exact", "a/b", Read, []string{allow("a/b", "read", "a/*", "update")}, true,
 			`the rule "a/b" of the policy p0 allows read; it decides because it has no wildcard, unlike "a/*", the next best`,
-			[]string{"p0 a/*: less specific: it has a wildcard, and a rule without one is this path"}},
+			[]string{"p0 a/*: less specific: it has a wildcard, and an exact rule matches this path"}},
 		{"every criterion", "a/b/c/dd", Read, []string{allow("+/b/c/dd", "deny", "a/+/c/d*", "deny", "a/+/+/dd", "deny", "a/+/c/+", "deny", "a/+/c/dd", "read")}, true,
 			`the rule "a/+/c/dd" of the policy p0 allows read; it decides because it has fewer '+' segments than "a/+/+/dd", the next best`,
 			[]string{
@@ -57,11 +58,11 @@ func TestExplainSaysWhichRuleDecidedAndWhy(t *testing.T) {
 			`the rule "a/+/cd*" of the policy p0 allows read; it decides because it is longer than "a/+/c*", the next best`,
 			[]string{"p0 a/+/c*: less specific: it is shorter"}},
 		{"greater", "a/b/c/d", Read, []string{allow("a/+/c/+", "read", "a/+/+/d", "deny")}, true,
-			`the rule "a/+/c/+" of the policy p0 allows read; it decides because it is as specific, but later in the order of bytes, than "a/+/+/d", the next best`,
-			[]string{"p0 a/+/+/d: as specific, but earlier in the order of bytes"}},
+			`the rule "a/+/c/+" of the policy p0 allows read; it decides because it is as specific, but later in byte order, than "a/+/+/d", the next best`,
+			[]string{"p0 a/+/+/d: as specific, but earlier in byte order"}},
 		{"listing", "a/b", List, []string{allow("a/b", "read", "a/b/", "list", "a/*", "deny")}, true,
 			`the rule "a/b/" of the policy p0 allows list; it decides because it matches with a slash at the end, which comes first for listing, unlike "a/b", the next best`,
-			[]string{"p0 a/b: for listing, a rule that matches the path with a slash at its end comes first", "p0 a/*: less specific: it has a wildcard, and a rule without one is this path"}},
+			[]string{"p0 a/b: for listing, a rule that matches the path with a slash at its end comes first", "p0 a/*: less specific: it has a wildcard, and an exact rule matches this path"}},
 		{"listing, denied above", "a/b", List, []string{allow("a/+", "list", "a/*", "deny")}, false,
 			`the rule "a/*" of the policy p0 denies everything here; it decides because it matches with a slash at the end, which comes first for listing, unlike "a/+", the next best`,
 			[]string{"p0 a/+: for listing, a rule that matches the path with a slash at its end comes first"}},
@@ -83,6 +84,7 @@ func TestExplainSaysWhichRuleDecidedAndWhy(t *testing.T) {
 }
 
 func TestExplainRootSaysSo(t *testing.T) {
+	t.Parallel()
 	e := ExplainRoot("sys/seal", Update|Sudo)
 	if !e.Allowed || e.Rule.Policy != RootName || e.Rule.Pattern != "" || !strings.Contains(e.Reason, "root policy allows everything") ||
 		!slices.Equal(e.Capabilities.Strings(), []string{"root"}) {
@@ -93,37 +95,38 @@ func TestExplainRootSaysSo(t *testing.T) {
 	}
 }
 
-// What helps at three in the morning.
+// Common policy mistakes produce a useful hint.
 func TestExplainHints(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name, path string
 		need       Capability
 		text       string
-		want       string // in exactly one hint; "" for no hint
+		want       string // must appear in exactly one hint; "" expects no hints
 	}{
 		{"allowed", "a/b", Read, allow("a/b", "read", "a/b/", "list", "A/B", "read"), ""},
 		{"nothing near", "a/b", Read, allow("x/y", "read"), ""},
 		{"another capability near", "a/b", Read, allow("a/b/c", "update"), ""},
 		{"a deny near", "a/b", Read, allow("a/b/c", "deny"), ""},
 		{"leading slash", "/a/b", Read, allow("a/b", "read"), `without its leading slash: ask about "a/b"`},
-		{"v1", "v1/a/b", Read, allow("a/b", "read"), `what follows "v1/": ask about "a/b"`},
-		{"v1 with a slash", "/v1/a/b", Read, allow("a/b", "read"), `what follows "v1/": ask about "a/b"`},
-		{"v1 that is allowed", "v1/a/b", Read, allow("*", "read"), `what follows "v1/"`},
+		{"v1", "v1/a/b", Read, allow("a/b", "read"), `omit "v1/": ask about "a/b"`},
+		{"v1 with a slash", "/v1/a/b", Read, allow("a/b", "read"), `omit "v1/": ask about "a/b"`},
+		{"v1 that is allowed", "v1/a/b", Read, allow("*", "read"), `omit "v1/"`},
 		{"empty", "", Read, allow("a/b", "read"), "the path is empty"},
 		{"only slashes", "//", Read, allow("a/b", "read"), "an empty segment"},
 		{"empty segment", "a//b", Read, allow("a/b", "read"), "an empty segment"},
 		{"escape", "a/b%20c", Read, allow("*", "read"), "a character that no path of a request has"},
 		{"a pattern as the path", "a/*", Read, allow("a/b", "read"), "plain characters in the path"},
-		{"rule with a slash", "a/b", Read, allow("a/b/", "read"), `the rule "a/b/" of the policy p0 ends in a slash, so it is for listing alone`},
+		{"rule with a slash", "a/b", Read, allow("a/b/", "read"), `the rule "a/b/" of the policy p0 ends in a slash, so it applies only to listing`},
 		{"path with a slash", "a/b/", Read, allow("a/b", "read"), `the rule "a/b" of the policy p0 matches without the trailing slash`},
-		{"hash behind the key", "transit/sign/web/sha2-512", Update, allow("transit/sign/web", "update"), `what lies below it needs "transit/sign/web/*"`},
-		{"hash behind a plus", "transit/sign/web/sha2-512", Update, allow("transit/sign/+", "update"), `what lies below it needs "transit/sign/+/*"`},
+		{"hash behind the key", "transit/sign/web/sha2-512", Update, allow("transit/sign/web", "update"), `subpaths need "transit/sign/web/*"`},
+		{"hash behind a plus", "transit/sign/web/sha2-512", Update, allow("transit/sign/+", "update"), `subpaths need "transit/sign/+/*"`},
 		{"key before the hash", "transit/sign/web", Update, allow("transit/sign/web/sha2-512", "update"), "one segment longer"},
 		{"two segments longer", "transit/sign", Update, allow("transit/sign/web/sha2-512", "update"), ""},
-		{"what lies below", "a/b", Read, allow("a/b/*", "read"), `is for what lies below; "a/b" itself needs a rule of its own`},
-		{"case", "a/Web", Read, allow("a/web", "read"), `the rule "a/web" of the policy p0 differs in upper and lower case`},
-		{"case of a prefix", "A/x/web", Read, allow("a/+/w*", "read"), "differs in upper and lower case"},
-		{"create alone", "a/b", Update, allow("a/b", "create"), "create is only for what does not exist yet"},
+		{"only subpaths", "a/b", Read, allow("a/b/*", "read"), `covers only subpaths; "a/b" itself needs a rule of its own`},
+		{"case", "a/Web", Read, allow("a/web", "read"), `the rule "a/web" of the policy p0 differs in case`},
+		{"case of a prefix", "A/x/web", Read, allow("a/+/w*", "read"), "differs in case"},
+		{"create alone", "a/b", Update, allow("a/b", "create"), "create applies only to new resources"},
 		{"read and list", "a/b", List, allow("a/b", "read"), "read does not include list"},
 		{"a wider rule", "a/b", Update, allow("a/b", "read", "a/*", "update"), `the rule "a/*" of the policy p0 would allow it, but does not count`},
 		{"listing apart", "a/b", 0, allow("a/b", "read", "a/b/", "list"), `to list it, the rule "a/b/" of the policy p0 decides: list`},
@@ -138,9 +141,10 @@ func TestExplainHints(t *testing.T) {
 	}
 }
 
-// A policy of a thousand rules does not make an answer of a thousand lines, and
-// many hints of one kind leave room for the others.
+// An explanation stays short even with a thousand rules, and one kind of hint cannot crowd out the
+// others.
 func TestExplainIsBounded(t *testing.T) {
+	t.Parallel()
 	var stars, below []string
 	for i := range 200 {
 		stars = append(stars, strings.Repeat("a", i+1)+"*", "read")
@@ -151,13 +155,13 @@ func TestExplainIsBounded(t *testing.T) {
 		t.Errorf("%d others and %d more", len(e.Others), e.More)
 	}
 	e = explain(t, "k", Read, allow(append(below, "K", "read")...))
-	if len(e.Hints) != missesOfAKind+1 || !strings.Contains(e.Hints[0]+e.Hints[1]+e.Hints[2], "upper and lower case") {
+	if len(e.Hints) != maxHintsPerKind+1 || !strings.Contains(e.Hints[0]+e.Hints[1]+e.Hints[2], "differs in case") {
 		t.Errorf("hints %q", e.Hints)
 	}
 }
 
-// checkExplanation holds an Explanation to the ACL, to the reference and to
-// itself.
+// checkExplanation checks that an Explanation is self-consistent and agrees with the ACL and the
+// reference.
 func checkExplanation(tb interface{ Fatalf(string, ...any) }, ps []*Policy, path string, need Capability) {
 	e, a := Explain(ps, path, need), Compile(ps...)
 	listing := need&List != 0 || need == 0 && strings.HasSuffix(path, "/")
@@ -185,8 +189,8 @@ func checkExplanation(tb interface{ Fatalf(string, ...any) }, ps []*Policy, path
 	checkOthers(tb, ps, e, spellings)
 }
 
-// checkOthers compares the others with a search by the reference: all that
-// match, none that does not, the better ones first and none before the winner.
+// checkOthers checks against the reference that Others has exactly the other matching rules, in
+// priority order, and that none outranks the winner.
 func checkOthers(tb interface{ Fatalf(string, ...any) }, ps []*Policy, e Explanation, spellings []string) {
 	want := 0
 	for i, p := range ps {
@@ -202,10 +206,10 @@ func checkOthers(tb interface{ Fatalf(string, ...any) }, ps []*Policy, e Explana
 	}
 	before := e.Rule.Pattern
 	for i, o := range e.Others {
-		// The rule that decides a listing may come behind those without the slash.
+		// For a listing, the deciding rule may rank below rules that match only without the slash.
 		slashFirst := i == 0 && len(spellings) == 2 && refMatches(before, spellings[:1]) && !refMatches(o.Pattern, spellings[:1])
 		if !refMatches(o.Pattern, spellings) || refWorse(before, o.Pattern, spellings) && !slashFirst || o.Why == "" {
-			tb.Fatalf("%q: %q stands before %+v", e.Path, before, o)
+			tb.Fatalf("%q: %q is ranked before %+v", e.Path, before, o)
 		}
 		before = o.Pattern
 	}
@@ -218,7 +222,7 @@ func refMatches(pattern string, spellings []string) bool {
 	return slices.ContainsFunc(spellings, func(s string) bool { return refMatch(pattern, s) })
 }
 
-// refWorse says whether pattern a should stand behind b.
+// refWorse reports whether pattern a has lower priority than b.
 func refWorse(a, b string, spellings []string) bool {
 	exactA, exactB := slices.Index(spellings, a), slices.Index(spellings, b)
 	switch {
@@ -233,6 +237,7 @@ func refWorse(a, b string, spellings []string) bool {
 }
 
 func TestExplanationsMatchTheReference(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		ps := []*Policy{genPolicy("p").Draw(t, "p"), genPolicy("q").Draw(t, "q")}
 		path := strings.TrimSuffix(genPath().Draw(t, "path"), "/")

@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// reason says what was decided, by which rule, and what put it before runnerUp.
+// reason describes the decision, the deciding rule and why it outranks runnerUp.
 func (x *explainer) reason(runnerUp *grant) string {
 	switch {
 	case x.Rule.Pattern == "" && !canonicalPath(x.Path):
 		return "no request can have this path, so no rule decides it"
 	case x.Rule.Pattern == "":
-		return "no rule matches this path, and what no rule allows is denied"
+		return "no rule matches this path, so it is denied by default"
 	}
-	text := named(x.Rule.Pattern, x.Rule.Policy)
+	text := describeRule(x.Rule.Pattern, x.Rule.Policy)
 	switch given := x.Rule.Capabilities; {
 	case given&Deny != 0:
 		text += " denies everything here"
@@ -28,7 +28,7 @@ func (x *explainer) reason(runnerUp *grant) string {
 	}
 	switch {
 	case runnerUp == nil && len(x.Others) > 0:
-		return text + ", and cancels what other policies grant at the same path"
+		return text + ", and overrides the grants of other policies on the same path"
 	case runnerUp == nil:
 		return text + ", and no other rule matches"
 	}
@@ -36,8 +36,8 @@ func (x *explainer) reason(runnerUp *grant) string {
 	return fmt.Sprintf("%s; it decides because %s %q, the next best", text, criteria[by].won, runnerUp.pattern)
 }
 
-// named is how a sentence calls a rule.
-func named(pattern, policies string) string {
+// describeRule names a rule for use in a sentence.
+func describeRule(pattern, policies string) string {
 	if strings.Contains(policies, ",") {
 		return fmt.Sprintf("the rule %q of the policies %s", pattern, strings.ReplaceAll(policies, ",", ", "))
 	}
@@ -47,12 +47,12 @@ func named(pattern, policies string) string {
 // inWords lists capabilities for a sentence.
 func inWords(c Capability) string { return strings.Join(c.list(), ", ") }
 
-// findHints looks for what a tired reader may have overlooked.
+// findHints looks for common mistakes in the path or the rules.
 func (x *explainer) findHints() {
 	x.hintShape()
 	if x.Need == 0 && len(x.spellings) == 1 {
 		if d := x.acl.DecideList(x.Path); d.Pattern != x.Rule.Pattern {
-			x.hint("to list it, %s decides: %s", named(d.Pattern, d.Policy), strings.Join(d.Capabilities.Strings(), ", "))
+			x.hint("to list it, %s decides: %s", describeRule(d.Pattern, d.Policy), strings.Join(d.Capabilities.Strings(), ", "))
 		}
 	}
 	if x.Allowed || !canonicalPath(x.Path) {
@@ -62,16 +62,16 @@ func (x *explainer) findHints() {
 	var found [missKinds]int
 	seen := map[string]bool{}
 	for _, g := range x.rules {
-		if seen[g.pattern] || !x.helps(g.caps) {
+		if seen[g.pattern] || !x.satisfies(g.caps) {
 			continue
 		}
 		kind, text := x.nearMiss(g)
-		if kind == noMiss || found[kind] == missesOfAKind {
+		if kind == noMiss || found[kind] == maxHintsPerKind {
 			continue
 		}
 		found[kind]++
 		seen[g.pattern] = true
-		x.hint("%s %s", named(g.pattern, g.policy), text)
+		x.hint("%s %s", describeRule(g.pattern, g.policy), text)
 	}
 }
 
@@ -81,7 +81,7 @@ func (x *explainer) hint(format string, args ...any) {
 	}
 }
 
-// hintShape is about a path that was not written as policies write it.
+// hintShape adds a hint if the path is not in the form that policies use.
 func (x *explainer) hintShape() {
 	bare := strings.TrimLeft(x.Path, "/")
 	under, api := strings.CutPrefix(bare, "v1/")
@@ -89,7 +89,7 @@ func (x *explainer) hintShape() {
 	case x.Path == "":
 		x.hint("the path is empty")
 	case api && under != "":
-		x.hint(`policies name what follows "v1/": ask about %q`, under)
+		x.hint(`policy paths omit "v1/": ask about %q`, under)
 	case bare != x.Path && bare != "":
 		x.hint("policies name a path without its leading slash: ask about %q", bare)
 	case !canonicalPath(x.Path):
@@ -99,18 +99,18 @@ func (x *explainer) hintShape() {
 	}
 }
 
-// hintCapability is about a path whose rule is there and gives something else.
+// hintCapability adds hints for a rule that matches but grants other capabilities.
 func (x *explainer) hintCapability() {
 	given := x.Rule.Capabilities
 	if x.Need&Update != 0 && given&(Create|Update) == Create {
-		x.hint("create is only for what does not exist yet; other writes, and operations with a key, need update")
+		x.hint("create applies only to new resources; other writes, and operations with a key, need update")
 	}
 	if x.Need&List != 0 && given&(Read|List) == Read {
 		x.hint("read does not include list")
 	}
 	for _, o := range x.Others {
-		if x.helps(o.Capabilities) {
-			x.hint("%s would allow it, but does not count: only the deciding rule does", named(o.Pattern, o.Policy))
+		if x.satisfies(o.Capabilities) {
+			x.hint("%s would allow it, but does not count: only the deciding rule does", describeRule(o.Pattern, o.Policy))
 			return
 		}
 	}

@@ -1,8 +1,8 @@
 package policy
 
-// parseHCL reads a policy as Vault does, in HCL 1: line breaks are spaces, a comma may follow
-// a block or an attribute, and names may be quoted. It knows the one shape that a policy has,
-// so nothing nests deeper, and nothing is evaluated.
+// parseHCL parses HCL 1, as Vault does: newlines are whitespace, a comma may follow a block or
+// attribute, and names may be quoted. It accepts only the fixed structure of a policy, so it
+// neither recurses nor evaluates anything.
 func (p *parser) parseHCL() error {
 	h := &hclReader{parser: p}
 	if err := h.advance(); err != nil {
@@ -16,11 +16,11 @@ func (p *parser) parseHCL() error {
 	return nil
 }
 
-// item reads one path block, or the name of the policy, which says nothing.
+// item parses one path block, or the name attribute, which is ignored.
 func (h *hclReader) item() error {
 	at, word := h.tok.at, h.tok.text
 	if !h.tok.isName() {
-		return h.unexpected("here begins a rule: " + blockWords)
+		return h.unexpected("expected a rule: " + blockWords)
 	}
 	if word != "path" && word != "name" {
 		return h.errorAt(at, "unknown name %s; allowed here: %s", quote(word), blockWords)
@@ -29,7 +29,7 @@ func (h *hclReader) item() error {
 		return err
 	}
 	if word == "name" {
-		_, _, err := h.assigned(word)
+		_, _, err := h.stringAssignment(word)
 		return err
 	}
 	pattern := h.tok
@@ -49,9 +49,9 @@ func (h *hclReader) item() error {
 	return h.add(pattern.at, pattern.text, caps)
 }
 
-// block reads the attributes of a path, and returns the capabilities that they give together.
+// block parses a path's attributes and returns their combined capabilities.
 func (h *hclReader) block() (Capability, error) {
-	if err := h.take('{', "a path's block begins with {"); err != nil {
+	if err := h.expect('{', "a path's block begins with {"); err != nil {
 		return 0, err
 	}
 	var caps Capability
@@ -62,7 +62,7 @@ func (h *hclReader) block() (Capability, error) {
 		case !name.isName():
 			return 0, h.unexpected("a path's block holds: " + attributeWords + ", and ends with }")
 		case name.text == "path":
-			return 0, h.errorAt(name.at, "a rule begins here, and the one before has no end: } is missing")
+			return 0, h.errorAt(name.at, "a rule begins here, but the previous one is not closed: } is missing")
 		case !isAttribute(name.text):
 			return 0, h.errorAt(name.at, "%s", refusedName(name.text))
 		case seen[name.text]:
@@ -81,21 +81,21 @@ func (h *hclReader) block() (Capability, error) {
 	return caps, h.endItem()
 }
 
-// attribute reads what follows the name of an attribute.
+// attribute parses the rest of an attribute after its name.
 func (h *hclReader) attribute(name string) (Capability, error) {
 	if name == "capabilities" {
 		return h.capabilities()
 	}
-	at, word, err := h.assigned(name)
+	at, word, err := h.stringAssignment(name)
 	if err != nil || name == "comment" {
 		return 0, err
 	}
 	return h.shorthand(at, word)
 }
 
-// assigned reads = and a string, the value of name.
-func (h *hclReader) assigned(name string) (at int, value string, err error) {
-	if err := h.take('=', quote(name)+" is followed by ="); err != nil {
+// stringAssignment parses "=" and the string value of the named attribute.
+func (h *hclReader) stringAssignment(name string) (at int, value string, err error) {
+	if err := h.expect('=', quote(name)+" is followed by ="); err != nil {
 		return 0, "", err
 	}
 	if h.tok.kind != tokenString {
@@ -110,15 +110,15 @@ func (h *hclReader) assigned(name string) (at int, value string, err error) {
 }
 
 func (h *hclReader) capabilities() (Capability, error) {
-	if err := h.take('=', "capabilities is followed by ="); err != nil {
+	if err := h.expect('=', "capabilities is followed by ="); err != nil {
 		return 0, err
 	}
-	if err := h.take('[', "capabilities must be a list of strings"+orAllowed(capabilityWords)); err != nil {
+	if err := h.expect('[', "capabilities must be a list of strings"+orAllowed(capabilityWords)); err != nil {
 		return 0, err
 	}
 	var caps Capability
 	for h.tok.kind != ']' {
-		if h.tok.kind == ',' { // Vault takes several in a row, as a deleted line leaves them
+		if h.tok.kind == ',' { // Vault accepts repeated commas, such as those left by a deleted line
 			if err := h.advance(); err != nil {
 				return 0, err
 			}
@@ -142,15 +142,15 @@ func (h *hclReader) capabilities() (Capability, error) {
 	return caps, h.endItem()
 }
 
-// take goes past a token of a kind; rule says that it must stand there.
-func (h *hclReader) take(kind tokenKind, rule string) error {
+// expect consumes a token of the given kind, or fails with rule as the message.
+func (h *hclReader) expect(kind tokenKind, rule string) error {
 	if h.tok.kind != kind {
 		return h.unexpected(rule)
 	}
 	return h.advance()
 }
 
-// endItem goes past the last token of an item and the comma that may follow it.
+// endItem consumes an item's last token and an optional comma.
 func (h *hclReader) endItem() error {
 	if err := h.advance(); err != nil || h.tok.kind != ',' {
 		return err
@@ -158,7 +158,7 @@ func (h *hclReader) endItem() error {
 	return h.advance()
 }
 
-// unexpected refuses the token that is looked at; rule says what must stand there.
+// unexpected returns an error at the current token. rule describes the expected syntax.
 func (h *hclReader) unexpected(rule string) error {
 	if h.tok.kind == tokenEnd {
 		return h.errorAt(h.tok.at, "the text ends too early: %s", rule)

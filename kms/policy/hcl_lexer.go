@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// tokenKind is the kind of a token of HCL: the character of a mark, or one of these.
+// tokenKind is the kind of an HCL token: a punctuation character or one of the constants below.
 type tokenKind byte
 
 const (
@@ -19,17 +19,17 @@ const (
 type token struct {
 	kind tokenKind
 	at   int
-	text string // of a word, and what a string holds
+	text string // the word, or the unquoted string
 }
 
-// isName reports whether the token can name something: Vault takes names in quotes too.
+// isName reports whether the token can be a name. Vault also accepts quoted names.
 func (t token) isName() bool { return t.kind == tokenWord || t.kind == tokenString }
 
 // hclReader reads a policy in HCL token by token.
 type hclReader struct {
 	*parser
-	next int   // where the token after tok is looked for
-	tok  token // the one that is looked at
+	next int   // offset at which scanning resumes
+	tok  token // the current token
 }
 
 // advance reads the next token into tok.
@@ -60,13 +60,13 @@ func (h *hclReader) advance() error {
 	return nil
 }
 
-// skipSpace goes past white space and the three kinds of comments.
+// skipSpace skips whitespace and all three comment styles.
 func (h *hclReader) skipSpace() error {
 	for h.next < len(h.text) {
 		rest := h.text[h.next:]
 		r, size := utf8.DecodeRuneInString(rest)
 		switch {
-		case unicode.IsSpace(r): // what web pages put between words too
+		case unicode.IsSpace(r): // includes the non-breaking spaces in text copied from web pages
 			h.next += size
 		case r == '#' || strings.HasPrefix(rest, "//"):
 			end := strings.IndexByte(rest, '\n')
@@ -87,7 +87,7 @@ func (h *hclReader) skipSpace() error {
 	return nil
 }
 
-// quoted reads a string. Its escapes are those of Go.
+// quoted scans a string with Go escape sequences.
 func (h *hclReader) quoted() error {
 	at := h.next
 	for i := at + 1; i < len(h.text); i++ {
@@ -95,12 +95,12 @@ func (h *hclReader) quoted() error {
 		case '\\':
 			i++
 		case '\n':
-			if other := strings.IndexAny(h.text[at:i], otherQuotes); other >= 0 { // it was meant to end the string
+			if other := strings.IndexAny(h.text[at:i], otherQuotes); other >= 0 { // probably meant as the closing quote
 				return h.errorAt(at+other, "%s", refusedText(h.text[at+other:]))
 			}
 			return h.errorAt(at, "the string has no end on its line: a quote is missing")
 		case '$':
-			// HCL 1 reads on to the brace that closes it, past quotes.
+			// HCL 1 would read on to the closing brace, even past quotes.
 			if strings.HasPrefix(h.text[i:], "${") {
 				return h.errorAt(i, "%s", refusedText(h.text[i:]))
 			}
@@ -118,19 +118,19 @@ func (h *hclReader) quoted() error {
 
 func isLetter(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || c == '_' }
 
-// otherQuotes are what editors, chats and other languages have in place of a straight double one.
+// otherQuotes are characters that editors, chat tools and other languages use instead of '"'.
 const otherQuotes = "“”„‟«»‘’‚‛'"
 
-// refusedText explains a text that no policy has at its beginning, in HCL or JSON. It knows
-// what editors, chats and other programs make of a policy.
+// refusedText returns the error message for invalid syntax at the start of text, in HCL or JSON. It
+// recognises common damage from editors, chat tools and templating.
 func refusedText(text string) string {
 	switch r, size := utf8.DecodeRuneInString(text); {
 	case strings.ContainsRune(otherQuotes, r):
-		return string(r) + ` is not the quote of a policy: write the straight double one, "`
+		return string(r) + ` is not a valid quote: use a straight double quote, "`
 	case strings.HasPrefix(text, "<<"):
 		return "a heredoc is not allowed: it ends in a line break, which no path and no capability has; write the string in quotes"
 	case strings.HasPrefix(text, "${"):
-		return `"${" is not allowed: a policy holds literal strings only, and what fills in templates must do so before`
+		return `"${" is not allowed: a policy holds literal strings only, so expand templates before writing it`
 	default:
 		return quote(text[:size]) + " is not allowed: a policy has words, strings in double quotes, and the marks { } [ ] = and comma; no expression, function or number"
 	}

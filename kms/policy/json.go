@@ -6,20 +6,20 @@ import (
 	"unicode/utf8"
 )
 
-// parseJSON reads the JSON form of a policy:
+// parseJSON parses the JSON form of a policy:
 //
 //	{"path": {"<path>": {"capabilities": ["<word>", …]}, …}}
 //
-// It walks the tokens along exactly this shape, so nothing nests deeper, and it
-// refuses a member given twice, which JSON readers otherwise disagree about. As in Vault, a
-// list of objects is as good as one: that is what converters make of blocks.
+// It accepts only this structure, which bounds nesting, and rejects duplicate members, on which
+// JSON parsers disagree. As in Vault, a list of objects may replace an object, because HCL-to-JSON
+// converters emit blocks that way.
 func (p *parser) parseJSON() error {
 	j := &jsonReader{parser: p, dec: json.NewDecoder(strings.NewReader(p.text))}
 	err := j.objects("a policy", func(at int, key string) error {
 		switch key {
 		case "path":
 			return j.objects("path", j.pathRule)
-		case "name": // it says nothing
+		case "name": // ignored
 			_, _, err := j.str(key, "")
 			return err
 		}
@@ -93,18 +93,18 @@ func (j *jsonReader) capabilities() (Capability, error) {
 }
 
 // objects reads an object, or a list of such objects, and calls member after each name.
-func (j *jsonReader) objects(what string, member func(at int, key string) error) error {
+func (j *jsonReader) objects(desc string, member func(at int, key string) error) error {
 	at, tok, err := j.next()
 	if err != nil {
 		return err
 	}
 	if tok != json.Delim('[') {
-		return j.members(at, tok, what, member)
+		return j.members(at, tok, desc, member)
 	}
 	for j.dec.More() {
 		at, tok, err := j.next()
 		if err == nil {
-			err = j.members(at, tok, what, member)
+			err = j.members(at, tok, desc, member)
 		}
 		if err != nil {
 			return err
@@ -114,10 +114,10 @@ func (j *jsonReader) objects(what string, member func(at int, key string) error)
 	return err
 }
 
-// members reads the object that tok begins. It refuses a name that comes twice.
-func (j *jsonReader) members(at int, tok json.Token, what string, member func(at int, key string) error) error {
+// members parses the object that starts with tok, and rejects duplicate names.
+func (j *jsonReader) members(at int, tok json.Token, desc string, member func(at int, key string) error) error {
 	if tok != json.Delim('{') {
-		return j.errorAt(at, "%s must be an object", what)
+		return j.errorAt(at, "%s must be an object", desc)
 	}
 	seen := map[string]bool{}
 	for j.dec.More() {
@@ -137,20 +137,20 @@ func (j *jsonReader) members(at int, tok json.Token, what string, member func(at
 	return err
 }
 
-// str reads one string. allowed completes the error text, unless empty.
-func (j *jsonReader) str(what, allowed string) (int, string, error) {
+// str parses one string. allowed, if set, lists the valid values for the error message.
+func (j *jsonReader) str(desc, allowed string) (int, string, error) {
 	at, tok, err := j.next()
 	if err != nil {
 		return at, "", err
 	}
 	s, ok := tok.(string)
 	if !ok {
-		return at, "", j.errorAt(at, "%s must be a string%s", what, orAllowed(allowed))
+		return at, "", j.errorAt(at, "%s must be a string%s", desc, orAllowed(allowed))
 	}
 	return at, s, nil
 }
 
-// next reads one token and tells where it starts.
+// next returns the next token and its offset.
 func (j *jsonReader) next() (int, json.Token, error) {
 	before := int(j.dec.InputOffset())
 	at := before + len(j.text[before:]) - len(strings.TrimLeft(j.text[before:], " \t\r\n,:"))

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// wildcard is a pattern taken apart at its wildcards. "a/+/b/+/c*" has the head
-// "a/", the literals "/b/" and "/c" that follow its '+' segments, and a glob.
+// wildcard is a pattern split at its wildcards. For "a/+/b/+/c*", head is "a/", literals are "/b/"
+// and "/c", and glob is true.
 type wildcard struct {
-	head     string   // what comes before the first wildcard
-	literals []string // what follows each '+', up to the next one
+	head     string   // text before the first wildcard
+	literals []string // text after each '+', up to the next wildcard
 	glob     bool     // ends in '*'
 }
 
@@ -22,8 +22,7 @@ func newWildcard(pattern string) wildcard {
 
 func (w *wildcard) exact() bool { return !w.glob && len(w.literals) == 0 }
 
-// matches says whether rest, which is what follows the head in a path, matches
-// what follows the head in the pattern.
+// matches reports whether rest, the part of a path after head, matches the rest of the pattern.
 func (w *wildcard) matches(rest string) bool {
 	for i, lit := range w.literals {
 		if slash := strings.IndexByte(rest, '/'); slash >= 0 {
@@ -42,34 +41,32 @@ func (w *wildcard) matches(rest string) bool {
 	return w.glob
 }
 
-// node is a place in the radix tree of heads. It gathers the rules that have the
-// same text before their first wildcard, best first. Of two such places on the
-// way along a path, the deeper one's rules are all better, so matching climbs
-// from the deepest to the shallower ones and takes the first rule that fits.
+// node is a node in a radix tree keyed by wildcard.head. It holds the rules with that head, in
+// priority order. Deeper nodes outrank their ancestors, so matching climbs from the deepest node on
+// the path and takes the first rule that matches.
 type node struct {
-	edge     string   // what the place above lacks of this one's text
-	rules    []*grant // none at a mere fork
-	depth    int      // length of the text down to here
-	up       *node    // the nearest place above that has rules
+	edge     string   // label of the edge from the parent
+	rules    []*grant // empty if the node only branches
+	depth    int      // length of the node's full prefix
+	up       *node    // nearest ancestor that has rules
 	first    string   // the first byte of each child's edge
-	children []*node  // in the order of first
+	children []*node  // children[i] starts with first[i]
 }
 
-// newTree makes the tree of the rules with wildcards. It gives nil for none.
+// newTree builds the tree of wildcard rules. It returns nil if there are none.
 func newTree(rules []*grant) *node {
 	if len(rules) == 0 {
 		return nil
 	}
 	slices.SortFunc(rules, func(a, b *grant) int {
-		return cmp.Or(strings.Compare(a.wild.head, b.wild.head), better(a, b))
+		return cmp.Or(strings.Compare(a.wild.head, b.wild.head), comparePriority(a, b))
 	})
 	root := &node{}
 	root.fill(rules, nil)
 	return root
 }
 
-// fill takes the rules whose heads all begin with n's text, sorted, and hangs
-// them and the children below n.
+// fill builds n's subtree from sorted rules whose heads all start with n's prefix.
 func (n *node) fill(rules []*grant, up *node) {
 	own := 0
 	for own < len(rules) && len(rules[own].wild.head) == n.depth {
@@ -85,7 +82,7 @@ func (n *node) fill(rules []*grant, up *node) {
 		for same < len(rest) && rest[same].wild.head[n.depth] == c {
 			same++
 		}
-		// Sorted, so what the first and the last share all of them share.
+		// The rules are sorted, so all share the common prefix of the first and the last.
 		depth := commonPrefix(rest[0].wild.head, rest[same-1].wild.head)
 		child := &node{edge: rest[0].wild.head[n.depth:depth], depth: depth}
 		child.fill(rest[:same], up)
@@ -95,8 +92,8 @@ func (n *node) fill(rules []*grant, up *node) {
 	}
 }
 
-// better orders the rules of one head, best first: see the order at ACL.
-func better(a, b *grant) int {
+// comparePriority orders rules with the same head, highest priority first; see ACL.
+func comparePriority(a, b *grant) int {
 	if a.wild.glob != b.wild.glob {
 		if b.wild.glob {
 			return -1
@@ -124,7 +121,7 @@ func (a *ACL) findWild(path, bare string) *grant {
 	return nil
 }
 
-// deepest gives the deepest place with rules on the way along path, or nil.
+// deepest returns the deepest node along path that has rules, or nil.
 func (n *node) deepest(path string) *node {
 	var found *node
 	for n != nil {

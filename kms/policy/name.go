@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// The names of the two built-in policies. RootName has no text: it allows
-// everything. DefaultName is attached to every token that does not decline it.
+// Names of the built-in policies. The root policy has no text and allows everything. The default
+// policy is attached to every token unless its creator opts out.
 const (
 	RootName    = "root"
 	DefaultName = "default"
@@ -14,14 +14,13 @@ const (
 
 const maxName = 128
 
-// CanonicalName brings a policy name to the one form that is stored, compared
-// and attached to tokens: ASCII white space trimmed, lower case. Every name that
-// comes from outside goes through it before anything else looks at it, so no
-// spelling of "root" is ever mistaken for another name.
+// CanonicalName trims ASCII whitespace from a policy name and lower-cases it. This is the form that
+// is stored, compared and attached to tokens. Every external name must go through it first, so that
+// no spelling of "root" can pass as another name.
 //
-// Characters outside ASCII are refused rather than folded: folding them is how
-// look-alikes become the name they look like. It returns ErrName for what is no
-// name at all; it does accept "root", since tokens carry it.
+// Non-ASCII characters are rejected rather than folded, because folding could turn a look-alike
+// into a privileged name. It returns ErrName for an invalid name. It accepts "root", which tokens
+// can carry.
 func CanonicalName(name string) (string, error) {
 	s := strings.Trim(name, " \t\r\n\v\f")
 	if len(s) == 0 || len(s) > maxName {
@@ -46,8 +45,8 @@ func nameByte(c byte, first bool) bool {
 	return false
 }
 
-// ValidName says whether a policy of this name can be written. It returns
-// ErrName, ErrRoot or nil. Store under CanonicalName, never under name itself.
+// ValidName returns ErrName or ErrRoot if a policy with this name cannot be written. Always store a
+// policy under its CanonicalName.
 func ValidName(name string) error {
 	s, err := CanonicalName(name)
 	if err != nil {
@@ -59,8 +58,7 @@ func ValidName(name string) error {
 	return nil
 }
 
-// Deletable says whether a policy of this name can be deleted. It returns
-// ErrName, ErrRoot, ErrDefault or nil.
+// Deletable returns ErrName, ErrRoot or ErrDefault if the named policy cannot be deleted.
 func Deletable(name string) error {
 	s, err := CanonicalName(name)
 	switch {

@@ -6,13 +6,13 @@ import (
 	"testing"
 )
 
-// No spelling may reach root: what is not refused as a name is root itself, and
-// refused as such.
+// Every spelling of root is rejected, either as an invalid name or as root itself.
 func TestRootCannotBeWrittenOrDeleted(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"root", "ROOT", "Root", " root", "root ", "\troot\r\n", "\v\fRoOt"} {
-		for what, err := range map[string]error{"write": ValidName(name), "delete": Deletable(name), "parse": parseErr(name)} {
+		for desc, err := range map[string]error{"write": ValidName(name), "delete": Deletable(name), "parse": parseErr(name)} {
 			if !errors.Is(err, ErrRoot) {
-				t.Errorf("%s %q: got %v, want ErrRoot", what, name, err)
+				t.Errorf("%s %q: got %v, want ErrRoot", desc, name, err)
 			}
 		}
 		if s, err := CanonicalName(name); s != RootName || err != nil {
@@ -23,9 +23,9 @@ func TestRootCannotBeWrittenOrDeleted(t *testing.T) {
 		"root\u00a0", "\u200broot", "ro\u00adot", "rооt", "ｒｏｏｔ", "root\x00", "ro ot", "root/", "/root", "./root",
 		"root%20", "\u2003root", "\ufeffroot", "\u0085root", "r\u014dot", "roo\u0074\u0301",
 	} {
-		for what, err := range map[string]error{"write": ValidName(name), "delete": Deletable(name), "parse": parseErr(name)} {
+		for desc, err := range map[string]error{"write": ValidName(name), "delete": Deletable(name), "parse": parseErr(name)} {
 			if !errors.Is(err, ErrName) {
-				t.Errorf("%s %q: got %v, want ErrName", what, name, err)
+				t.Errorf("%s %q: got %v, want ErrName", desc, name, err)
 			}
 		}
 	}
@@ -37,6 +37,7 @@ func parseErr(name string) error {
 }
 
 func TestNames(t *testing.T) {
+	t.Parallel()
 	for in, want := range map[string]string{
 		"a": "a", "Web-Signer": "web-signer", " default\n": "default", "a.b_c-9": "a.b_c-9", "9": "9",
 		"rooted": "rooted", strings.Repeat("a", 128): strings.Repeat("a", 128),
@@ -62,6 +63,7 @@ func TestNames(t *testing.T) {
 }
 
 func TestDefaultCanBeWrittenNotDeleted(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"default", " DEFAULT "} {
 		if err := ValidName(name); err != nil {
 			t.Errorf("write %q: %v", name, err)

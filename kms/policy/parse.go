@@ -8,8 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// Limits of a policy's text. They bound the work of Parse, whoever sends the
-// text, and of Compile afterwards.
+// Policy size limits, which bound the cost of Parse and Compile on untrusted input.
 const (
 	MaxText  = 64 << 10 // bytes of text
 	MaxRules = 1024     // path blocks
@@ -19,32 +18,28 @@ const (
 // shared. The zero value has no rules.
 type Policy struct {
 	name  string
-	rules []rule // sorted by pattern, one rule a pattern
+	rules []rule // sorted, with one rule per pattern
 }
 
-// rule says what may be done at the paths that match a pattern. Deny stands
-// alone in caps.
+// rule grants capabilities on the paths that match a pattern. Deny is never combined with others.
 type rule struct {
 	pattern string
 	caps    Capability
 }
 
-// Parse reads the text of a policy: Vault's HCL, or its JSON form if the first
-// character is a brace.
+// Parse parses a policy in Vault's HCL, or in JSON if the text starts with a brace.
 //
 //	path "transit/sign/web" { capabilities = ["update"] }
 //	path "transit/keys/*"   { policy = "read" }
 //	{"path": {"transit/sign/web": {"capabilities": ["update"]}}}
 //
-// Only literal strings are read: expressions, functions, templates, heredocs and
-// numbers are refused, and so is every attribute that restricts and is not enforced here,
-// because skipping it would grant more than is written. A path given twice in one policy,
-// or with both policy and capabilities, is one rule with the capabilities of both, as in
-// Vault; if either denies, the rule denies. A path without any is a rule that grants nothing.
+// Values must be string literals; expressions, functions, templates, heredocs and numbers are
+// rejected. So are restrictions that Signet does not enforce, because ignoring them would grant
+// more than intended. As in Vault, a repeated path, or one with both policy and capabilities, gets
+// the union of the capabilities, and a deny overrides the rest. A path with neither grants nothing.
 //
-// The name is brought to its canonical form first. Parse returns ErrName or
-// ErrRoot for the name and a *SyntaxError, which matches ErrInvalid, for the
-// text.
+// Parse canonicalises name. It returns ErrName or ErrRoot for a bad name and a *SyntaxError, which
+// matches ErrInvalid, for bad text.
 func Parse(name, text string) (*Policy, error) {
 	if err := ValidName(name); err != nil {
 		return nil, err
@@ -66,16 +61,15 @@ func Parse(name, text string) (*Policy, error) {
 	return &Policy{name: name, rules: mergeRules(p.rules)}, nil
 }
 
-// parser gathers the rules of one text in the order they are written.
+// parser collects a policy's rules in source order.
 type parser struct {
 	name  string
 	text  string // without a byte order mark
 	rules []rule
 }
 
-// checkText refuses text that is too long or that does not look like what it
-// says: invalid UTF-8, control characters, and the invisible or line-breaking
-// characters that make a comment look like a rule to a reviewer.
+// checkText rejects text that is too long or could mislead a reviewer: invalid UTF-8, control
+// characters, and invisible or line-breaking characters that can make a comment look like a rule.
 func (p *parser) checkText() error {
 	if len(p.text) > MaxText {
 		return p.errorAt(0, "the text is longer than %d bytes", MaxText)
@@ -96,7 +90,7 @@ func (p *parser) checkText() error {
 	return nil
 }
 
-// add checks one rule and keeps it. at is the byte offset of its path.
+// add validates and records one rule. at is the byte offset of its path.
 func (p *parser) add(at int, pattern string, caps Capability) error {
 	if len(p.rules) == MaxRules {
 		return p.errorAt(at, "a policy must not have more than %d paths", MaxRules)
@@ -112,7 +106,7 @@ func (p *parser) add(at int, pattern string, caps Capability) error {
 	return nil
 }
 
-// capability reads one word of a list of capabilities, written at the byte offset at.
+// capability parses the capability name found at the given byte offset.
 func (p *parser) capability(at int, word string) (Capability, error) {
 	c, ok := capabilityOf(word)
 	if !ok {
@@ -121,7 +115,7 @@ func (p *parser) capability(at int, word string) (Capability, error) {
 	return c, nil
 }
 
-// shorthand reads the word of a policy attribute.
+// shorthand parses the value of a policy attribute.
 func (p *parser) shorthand(at int, word string) (Capability, error) {
 	c, ok := shorthandOf(word)
 	if !ok {
@@ -130,7 +124,7 @@ func (p *parser) shorthand(at int, word string) (Capability, error) {
 	return c, nil
 }
 
-// mergeRules makes one rule a pattern, sorted by pattern.
+// mergeRules sorts rules by pattern and merges those with the same pattern.
 func mergeRules(rules []rule) []rule {
 	slices.SortStableFunc(rules, func(a, b rule) int { return strings.Compare(a.pattern, b.pattern) })
 	var out []rule
@@ -144,7 +138,7 @@ func mergeRules(rules []rule) []rule {
 	return out
 }
 
-// errorAt makes a SyntaxError for the byte offset at.
+// errorAt returns a SyntaxError at the given byte offset.
 func (p *parser) errorAt(at int, format string, args ...any) error {
 	before := p.text[:min(at, len(p.text))]
 	line := 1 + strings.Count(before, "\n")
@@ -152,18 +146,18 @@ func (p *parser) errorAt(at int, format string, args ...any) error {
 	return &SyntaxError{Policy: p.name, Line: line, Column: column, Text: fmt.Sprintf(format, args...)}
 }
 
-// Texts for names that are not supported, said where they are written.
+// Valid alternatives, listed in errors about unknown names.
 const (
 	attributeWords = "capabilities, policy"
 	blockWords     = `path "…" { … }`
 )
 
-// isAttribute reports whether a path may have the attribute. Of these a comment says nothing.
+// isAttribute reports whether name is allowed in a path block. The comment attribute is ignored.
 func isAttribute(name string) bool {
 	return name == "capabilities" || name == "policy" || name == "comment"
 }
 
-// orAllowed completes an error with the words that are allowed, if there are any.
+// orAllowed returns an error suffix that lists the allowed words, if any.
 func orAllowed(words string) string {
 	if words == "" {
 		return ""
@@ -171,8 +165,7 @@ func orAllowed(words string) string {
 	return "; allowed: " + words
 }
 
-// refusedName explains an attribute or a block inside a path block that is not
-// read.
+// refusedName returns the error message for an unsupported name in a path block.
 func refusedName(word string) string {
 	switch word {
 	case "allowed_parameters", "denied_parameters", "required_parameters",
@@ -184,10 +177,10 @@ func refusedName(word string) string {
 	return fmt.Sprintf("unknown name %s; allowed here: %s", quote(word), attributeWords)
 }
 
-// Name is the policy's canonical name.
+// Name returns the policy's canonical name.
 func (p *Policy) Name() string { return p.name }
 
-// Paths lists the paths of the rules, with their wildcards, sorted.
+// Paths returns the rules' patterns, sorted.
 func (p *Policy) Paths() []string {
 	out := make([]string, len(p.rules))
 	for i, r := range p.rules {
@@ -196,11 +189,11 @@ func (p *Policy) Paths() []string {
 	return out
 }
 
-// Rules is the number of rules: one for each pattern.
+// Rules returns the number of rules, one per pattern.
 func (p *Policy) Rules() int { return len(p.rules) }
 
-// String prints the policy in HCL, one block a path, sorted: a text that parses
-// to the same rules.
+// String formats the policy as HCL, with one block per path in sorted order. The result parses to
+// the same rules.
 func (p *Policy) String() string {
 	var b strings.Builder
 	for _, r := range p.rules {

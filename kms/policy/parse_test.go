@@ -18,6 +18,7 @@ func mustParse(tb testing.TB, name, text string) *Policy {
 }
 
 func TestParseAccepts(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name, text string
 		want       []rule
@@ -77,8 +78,9 @@ func TestParseAccepts(t *testing.T) {
 	}
 }
 
-// Each refused text would mean less than it says if it were let through.
+// If accepted, each of these policies would not be enforced as written.
 func TestParseRefuses(t *testing.T) {
+	t.Parallel()
 	in := func(body string) string { return "path \"a\" {\n" + body + "\n}" }
 	caps := func(value string) string { return in("capabilities = " + value) }
 	for _, c := range []struct{ name, text, want string }{
@@ -137,21 +139,21 @@ func TestParseRefuses(t *testing.T) {
 		{"unknown escape", `path "a\q" { policy = "read" }`, `1:6: the string has a \ that begins no known escape`},
 		// shape
 		{"unclosed block", `path "a" {`, "1:11: the text ends too early"},
-		{"unclosed block before another", "path \"a\" {\n policy = \"read\"\npath \"b\" {}", "3:1: a rule begins here, and the one before has no end: } is missing"},
+		{"unclosed block before another", "path \"a\" {\n policy = \"read\"\npath \"b\" {}", "3:1: a rule begins here, but the previous one is not closed: } is missing"},
 		{"a dash of an editor", `path "a–b" {}`, `1:6: path "a\u2013b": a path must not hold the character "\u2013"`},
 		{"unclosed list", `path "a" { capabilities = ["read"`, "1:34: the text ends too early: a comma or ]"},
 		{"no block", `path "a"`, "1:9: the text ends too early: a path's block begins with {"},
-		{"a brace too many", `path "a" { policy = "read" } }`, `1:30: here begins a rule: path "…" { … }`},
+		{"a brace too many", `path "a" { policy = "read" } }`, `1:30: expected a rule: path "…" { … }`},
 		{"unclosed string", `path "a`, "1:6: the string has no end: a quote is missing"},
 		{"unclosed comment", "path \"a\" { policy = \"read\" }\n/* path", "2:1: the comment has no end"},
 		{"half a comment", `/ path`, `1:1: "/" is not allowed`},
 		{"deep braces", strings.Repeat("{", 30000), "1:2: the text is not JSON"},
 		{"deep brackets", "path \"a\" {\ncapabilities = " + strings.Repeat("[", 30000), "2:17: a capability must be a string in quotes"},
 		{"deep templates", `path "` + strings.Repeat(`${"`, 10000), `"${" is not allowed`},
-		{"single quotes", `path 'a' { policy = "read" }`, "1:6: ' is not the quote of a policy: write the straight double one"},
-		{"curly quotes", "# typed in a chat\npath “a” { policy = “read” }", "2:6: “ is not the quote of a policy"},
-		{"a curly quote at the end", "path \"a” {\n policy = \"read\" }", "1:8: ” is not the quote of a policy"},
-		{"curly quotes on a value", `path "a" { capabilities = [“read”] }`, "1:28: “ is not the quote of a policy"},
+		{"single quotes", `path 'a' { policy = "read" }`, "1:6: ' is not a valid quote: use a straight double quote"},
+		{"curly quotes", "# typed in a chat\npath “a” { policy = “read” }", "2:6: “ is not a valid quote"},
+		{"a curly quote at the end", "path \"a” {\n policy = \"read\" }", "1:8: ” is not a valid quote"},
+		{"curly quotes on a value", `path "a" { capabilities = [“read”] }`, "1:28: “ is not a valid quote"},
 		{"semicolon", `path "a" { policy = "read"; }`, `";" is not allowed`},
 		{"newline in a string", "path \"a\nb\" { policy = \"read\" }", "1:6: the string has no end on its line: a quote is missing"},
 		// characters
@@ -178,7 +180,7 @@ func checkRefused(t *testing.T, text, want string) {
 	}
 	var se *SyntaxError
 	if !errors.Is(err, ErrInvalid) || !errors.As(err, &se) {
-		t.Fatalf("%v is no SyntaxError that matches ErrInvalid", err)
+		t.Fatalf("%v is not a SyntaxError that matches ErrInvalid", err)
 	}
 	if se.Line < 1 || se.Column < 1 || se.Policy != "test" {
 		t.Fatalf("no place in %#v", se)
@@ -192,10 +194,11 @@ func checkRefused(t *testing.T, text, want string) {
 }
 
 func TestParseRefusesPaths(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ path, want string }{
 		{"", "must not be empty"},
 		{"/", "must not be empty"},
-		{"//a", "character"}, // the strip takes one slash; what stays begins with an empty segment
+		{"//a", "character"}, // only one slash is stripped, leaving an empty first segment
 		{"a//b", "empty segment"},
 		{"a/./b", `"." or ".."`},
 		{"a/../b", `"." or ".."`},
@@ -232,6 +235,7 @@ func TestParseRefusesPaths(t *testing.T) {
 }
 
 func TestParseRefusesJSON(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ name, text, want string }{
 		{"unknown name", `{"pth": {}}`, `1:2: unknown name "pth"`},
 		{"name in another case", `{"Path": {}}`, `unknown name "Path"`},
@@ -248,7 +252,7 @@ func TestParseRefusesJSON(t *testing.T) {
 		{"path as a string", `{"path": "a"}`, "1:10: path must be an object"},
 		{"path as a list of strings", `{"path": ["a"]}`, "1:11: path must be an object"},
 		{"deep", `{"path": ` + strings.Repeat("[", 60000), "1:11: path must be an object"},
-		{"curly quotes", `{“path”: {}}`, "1:2: “ is not the quote of a policy"},
+		{"curly quotes", `{“path”: {}}`, "1:2: “ is not a valid quote"},
 		{"more after it", `{"path": {}} {}`, "nothing may follow"},
 		{"cut", `{"path": {"a": {"policy": "re`, "1:27: the text is not JSON"},
 		{"cut between tokens", `{"path": {`, "the text ends too early"},
@@ -258,9 +262,10 @@ func TestParseRefusesJSON(t *testing.T) {
 	}
 }
 
-// Hostile shapes as long as a text may be. They are refused without deep
-// recursion; a parser that is quadratic in one of them makes this test crawl.
+// Maximum-length pathological inputs are rejected without deep recursion. Quadratic parsing would
+// make this test very slow.
 func TestParseSurvivesHostileShapes(t *testing.T) {
+	t.Parallel()
 	fill := func(unit string) string { return strings.Repeat(unit, MaxText/len(unit)) }
 	for _, text := range []string{
 		fill("{"), fill("["), fill("("), fill(`"`), fill("${"), fill(`path "`), fill("<<A\n"), fill("/*"),
@@ -274,6 +279,7 @@ func TestParseSurvivesHostileShapes(t *testing.T) {
 }
 
 func TestErrorsCannotForgeLines(t *testing.T) {
+	t.Parallel()
 	_, err := Parse("test", `{"path": {"a": {"capabilities": ["x\n2026 granted\u001b[0m`+strings.Repeat("y", 9000)+`"]}}}`)
 	if err == nil || strings.ContainsAny(err.Error(), "\n\x1b") || len(err.Error()) > 400 {
 		t.Fatalf("%q", err)
@@ -281,6 +287,7 @@ func TestErrorsCannotForgeLines(t *testing.T) {
 }
 
 func TestDefaultPolicyGrantsItselfOnly(t *testing.T) {
+	t.Parallel()
 	a := Compile(mustParse(t, DefaultName, DefaultPolicy))
 	for path, need := range map[string]Capability{
 		"auth/token/lookup-self": Read, "auth/token/renew-self": Update,

@@ -7,12 +7,11 @@ import (
 	"unicode/utf8"
 )
 
-// MaxPattern is the greatest length of a rule's path, in bytes.
+// MaxPattern is the maximum length of a rule's path, in bytes.
 const MaxPattern = 512
 
-// inPath marks the bytes that a path can hold: those of RFC 3986 section 3.3
-// (pchar) without the percent sign, since paths are matched decoded, and the
-// slash. It is written once and never changed.
+// inPath is a read-only table of the bytes allowed in a path: "/" and RFC 3986 pchar (section 3.3),
+// except "%", because paths are matched after decoding.
 var inPath = func() (t [256]bool) {
 	for c := range t {
 		b := byte(c)
@@ -22,9 +21,8 @@ var inPath = func() (t [256]bool) {
 	return t
 }()
 
-// canonicalPattern checks the path of a rule and strips the one leading slash
-// that Vault strips. What it refuses are patterns that could match no request:
-// in a rule that denies, such a pattern would protect nothing, silently.
+// canonicalPattern validates a rule's path and, like Vault, strips one leading slash. It rejects
+// patterns that can match no request, since a deny on one would silently protect nothing.
 func canonicalPattern(pattern string) (string, error) {
 	p := strings.TrimPrefix(pattern, "/")
 	switch {
@@ -35,7 +33,7 @@ func canonicalPattern(pattern string) (string, error) {
 	case strings.Contains(p, "{{"):
 		return "", errors.New("templates are not supported in a path; write the path out")
 	case strings.HasPrefix(p, "v1/"):
-		return "", errors.New(`a path must not begin with "v1/"; write what follows it`)
+		return "", errors.New(`a path must not begin with "v1/"; remove that prefix`)
 	}
 	for i := range len(p) {
 		if !inPath[p[i]] {
@@ -65,10 +63,9 @@ func checkSegments(p string) error {
 	return nil
 }
 
-// canonicalPath says whether path is one that a request can have after the API
-// has cleaned it: no leading slash, no empty segment but the one after a
-// trailing slash, no "." or "..", no byte outside inPath. Matching rules against
-// anything else would let one thing have two names, of which a rule guards one.
+// canonicalPath reports whether path is in the form the API produces: no leading slash, no empty
+// segment except after a trailing slash, no "." or "..", and only bytes in inPath. Matching other
+// forms would give a resource a second name that its rules do not cover.
 func canonicalPath(path string) bool {
 	if path == "" || path[0] == '/' || strings.Contains(path, "//") {
 		return false
@@ -89,7 +86,7 @@ func canonicalPath(path string) bool {
 	return true
 }
 
-// ValidPattern says what is wrong with the path of a rule, nil if nothing is.
+// ValidPattern returns an error if pattern is not a valid rule path.
 func ValidPattern(pattern string) error {
 	_, err := canonicalPattern(pattern)
 	return err

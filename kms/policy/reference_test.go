@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The reference is the order documented at ACL, written the slow way: every
-// pattern is tried on every path, and all that match are sorted.
+// This file is a naive reference implementation of the priority order documented on ACL. It tries
+// every pattern and sorts the matches.
 
 func refMatch(pattern, path string) bool {
 	glob := strings.HasSuffix(pattern, "*")
@@ -32,7 +32,7 @@ func refMatch(pattern, path string) bool {
 	return true
 }
 
-func refCompare(a, b string) int { // greater is better
+func refCompare(a, b string) int { // positive if a has higher priority
 	place := func(p string) int { return strings.IndexAny(p, "+*") }
 	star := func(p string) int { return strings.Count(p, "*") }
 	plus := func(p string) int { return strings.Count(p, "+") }
@@ -63,8 +63,8 @@ func refDecide(patterns []string, spellings ...string) string {
 	return slices.MaxFunc(matching, refCompare)
 }
 
-// refDecideList is what is documented at ACL.DecideList. It gives what Vault's present order
-// gives, or a rule without list that comes first among the rules for both spellings.
+// refDecideList is the reference for ACL.DecideList. It follows Vault's current order, unless the
+// top rule across both forms of the path does not allow listing.
 func refDecideList(patterns []string, caps map[string]Capability, path string) string {
 	bare := strings.TrimSuffix(path, "/")
 	first := refDecide(patterns, bare+"/", bare)
@@ -90,7 +90,7 @@ func refRules(ps []*Policy) (patterns []string, caps map[string]Capability) {
 	return patterns, caps
 }
 
-// checkAgainstReference compares every answer for one path.
+// checkAgainstReference compares all ACL results for one path with the reference.
 func checkAgainstReference(tb interface{ Fatalf(string, ...any) }, ps []*Policy, path string) {
 	a := Compile(ps...)
 	patterns, caps := refRules(ps)
@@ -150,7 +150,7 @@ func genPolicy(name string) *rapid.Generator[*Policy] {
 	})
 }
 
-// genMatching gives patterns that match path, so that many rules compete for it.
+// genMatching generates patterns that match path, so that many rules compete for it.
 func genMatching(path string) *rapid.Generator[string] {
 	return rapid.Custom(func(t *rapid.T) string {
 		parts := strings.Split(path, "/")
@@ -172,6 +172,7 @@ func genMatching(path string) *rapid.Generator[string] {
 }
 
 func TestMatchesTheReference(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		ps := []*Policy{genPolicy("p").Draw(t, "p"), genPolicy("q").Draw(t, "q")}
 		path := strings.TrimSuffix(genPath().Draw(t, "path"), "/")
@@ -192,7 +193,7 @@ func TestMatchesTheReference(t *testing.T) {
 	})
 }
 
-// layouts are ways to write the same policy. HCL has none that means something else.
+// layouts are equivalent ways to format a policy. Layout never changes the meaning of HCL.
 var layouts = map[string]*strings.Replacer{
 	"as printed":              strings.NewReplacer(),
 	"all on one line":         strings.NewReplacer("\n", " "),
@@ -202,8 +203,9 @@ var layouts = map[string]*strings.Replacer{
 	"commas and quoted names": strings.NewReplacer("]", ",],", "[]", "[],", "}", "},", "capabilities", `"capabilities"`, "path ", `"path"`),
 }
 
-// What a policy says survives printing and parsing, in both syntaxes and every layout.
+// A policy survives printing and parsing, in both syntaxes and every layout.
 func TestPrintedPoliciesParseToThemselves(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		p := genPolicy("p").Draw(t, "p")
 		for name, layout := range layouts {
@@ -231,8 +233,9 @@ func jsonText(p *Policy) string {
 	return `{"path":{` + strings.Join(paths, ",") + `}}`
 }
 
-// Joining policies in another order, or twice, changes no answer.
+// Reordering or repeating policies does not change any decision.
 func TestCompileIsASetOperation(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		p, q := genPolicy("p").Draw(t, "p"), genPolicy("q").Draw(t, "q")
 		path := genPath().Draw(t, "path")
