@@ -35,7 +35,7 @@ func written(t testing.TB, c *Content) []byte {
 	return buf.Bytes()
 }
 
-// all reads everything of a backup into one text.
+// all reads a whole backup and returns its contents as one string.
 func all(r io.Reader) (string, error) {
 	b, err := NewReader(r)
 	if err != nil {
@@ -62,7 +62,7 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 	}
 	for _, want := range []string{`"generation": 2`, `{"seal":1}`, `{"roster":1}`, "\xa5\x01\xfe", "  state.bin\n", "signed:"} {
 		if !strings.Contains(text, want) {
-			t.Errorf("%q is not in what was read: %q", want, text)
+			t.Errorf("%q is missing from the contents: %q", want, text)
 		}
 	}
 	b, err := NewReader(bytes.NewReader(raw))
@@ -70,11 +70,11 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := b.Close(); err != nil {
-		t.Errorf("a state that nobody read is skipped: %v", err)
+		t.Errorf("Close with unread state: %v", err)
 	}
 }
 
-// Every tool reads it, and checks it.
+// Standard system tools can unpack and verify a backup.
 func TestTheToolsOfASystemReadIt(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -85,8 +85,12 @@ func TestTheToolsOfASystemReadIt(t *testing.T) {
 	}
 }
 
-// A flipped bit is noticed, wherever it is, or changes nothing of what is read:
-// gzip has a few bits that mean nothing.
+// skipOffset thins out byte-by-byte tests under -short, keeping the gzip header and trailer.
+func skipOffset(i, size int) bool {
+	return testing.Short() && i > 40 && i < size-40 && i%13 != 0
+}
+
+// Every flipped bit is either detected or harmless. A few gzip bits do not affect the content.
 func TestEveryFlippedBitIsNoticed(t *testing.T) {
 	t.Parallel()
 	raw := written(t, content())
@@ -96,16 +100,19 @@ func TestEveryFlippedBitIsNoticed(t *testing.T) {
 	}
 	silent := 0
 	for i := range raw {
+		if skipOffset(i, len(raw)) {
+			continue
+		}
 		for bit := range 8 {
 			if i > 40 && i < len(raw)-40 && bit != i%8 {
-				continue // one bit a byte is enough inside
+				continue // in the middle of the file, one bit per byte is enough
 			}
 			bad := bytes.Clone(raw)
 			bad[i] ^= 1 << bit
 			got, err := all(bytes.NewReader(bad))
 			switch {
 			case err == nil && got != sound:
-				t.Fatalf("bit %d of byte %d: another content is taken for sound", bit, i)
+				t.Fatalf("bit %d of byte %d: altered content was accepted", bit, i)
 			case err == nil:
 				silent++
 			case !errors.Is(err, ErrFormat):
@@ -114,7 +121,7 @@ func TestEveryFlippedBitIsNoticed(t *testing.T) {
 		}
 	}
 	if silent > 64 {
-		t.Errorf("%d bits mean nothing; there should be few", silent)
+		t.Errorf("%d flipped bits had no effect, want only a few", silent)
 	}
 }
 
@@ -122,6 +129,9 @@ func TestEveryTruncationIsNoticed(t *testing.T) {
 	t.Parallel()
 	raw := written(t, content())
 	for n := range raw {
+		if skipOffset(n, len(raw)) {
+			continue
+		}
 		if _, err := all(bytes.NewReader(raw[:n])); !errors.Is(err, ErrFormat) {
 			t.Fatalf("%d of %d bytes: %v", n, len(raw), err)
 		}
@@ -133,7 +143,7 @@ func TestEveryTruncationIsNoticed(t *testing.T) {
 	}
 }
 
-// file is one file of an archive that a test makes itself.
+// file is one entry in a hand-built archive.
 type file struct {
 	name, content string
 	mode          int64
@@ -181,12 +191,12 @@ func unpack(t *testing.T, raw []byte) []file {
 	}
 }
 
-// What somebody who can repair checksums may try: each of these archives is whole.
+// Tampered archives are rejected even when their checksums have been recomputed.
 func TestAnotherArchiveIsRefused(t *testing.T) {
 	t.Parallel()
 	raw := written(t, content())
 	if _, err := all(bytes.NewReader(pack(t, unpack(t, raw)))); err != nil {
-		t.Fatalf("an archive that was packed again as it was: %v", err)
+		t.Fatalf("an unmodified, repacked archive: %v", err)
 	}
 	edit := func(name, old, new string) func([]file) []file {
 		return func(files []file) []file {
@@ -229,7 +239,7 @@ func TestAnotherArchiveIsRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := all(bytes.NewReader(pack(t, change(unpack(t, raw))))); !errors.Is(err, ErrFormat) {
-				t.Errorf("taken for sound: %v", err)
+				t.Errorf("not rejected as malformed: %v", err)
 			}
 		})
 	}
@@ -253,7 +263,7 @@ func TestWritingFails(t *testing.T) {
 			t.Errorf("%s: no error", name)
 		}
 		if _, err := all(&buf); !errors.Is(err, ErrFormat) {
-			t.Errorf("%s: what was written passes for a backup: %v", name, err)
+			t.Errorf("%s: the partial output was accepted: %v", name, err)
 		}
 	}
 	if _, err := all(iotest.ErrReader(boom)); !errors.Is(err, boom) {
@@ -265,7 +275,7 @@ func TestWritingFails(t *testing.T) {
 	}
 }
 
-// What parses has one form: the archive of what was read has the same files.
+// Rewriting an accepted backup produces the same files.
 func FuzzReader(f *testing.F) {
 	raw := written(f, content())
 	f.Add(raw)

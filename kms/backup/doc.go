@@ -1,15 +1,12 @@
-// Package backup owns the file format of backups: a gzip-compressed tar archive
-// that holds one sealed state, what a node needs to open it, and a list of
-// checksums that the barrier has sealed. It owns the format of tombstones files too:
-// lines of text about what a restore must not bring back, and the barrier's seal on
-// them.
+// Package backup implements two file formats. A backup is a gzipped tar archive that holds the
+// encrypted state, the records a node needs to decrypt it, and a checksum list sealed by the
+// barrier. A tombstones file lists, as text authenticated by the barrier, the items that a restore
+// must not bring back.
 //
-// It holds no key, opens nothing that is sealed, and knows no command and no
-// record of the state: those come and go as bytes.
+// The package holds no keys and decrypts nothing. It treats state and records as opaque bytes.
 //
-// The invariant it keeps: what Reader accepts to the end is, file by file, what
-// Write was given, and there is one order and one set of files. Whether the seal
-// on the checksums is good only a node with the barrier can say.
+// A backup has a fixed set of files in a fixed order. If Reader accepts a whole backup, each file
+// matches the input to Write. Only a node with the barrier can authenticate the checksums.
 //
-// Start reading at Meta, and at TombstonesContent.
+// Start reading at Meta and TombstonesContent.
 package backup

@@ -8,38 +8,36 @@ import (
 	"time"
 )
 
-// Format names the format, and Version is raised when a build writes what older
-// ones cannot read.
+// Format identifies a backup. Version is incremented when older builds cannot read the output.
 const (
 	Format  = "signet-backup"
 	Version = 1
 )
 
-// Meta says in clear what a backup is of. Nothing in it is secret. It is covered by
-// the sealed checksums, like every other file.
+// Meta is a backup's plaintext metadata. It contains no secrets and, like the other files, is
+// covered by the sealed checksums.
 type Meta struct {
 	Format        string    `json:"format"`
 	Version       int       `json:"format_version"`
 	ClusterID     string    `json:"cluster_id"`
-	ClusterEpoch  uint64    `json:"cluster_epoch"` // of the roster
+	ClusterEpoch  uint64    `json:"cluster_epoch"` // from the cluster configuration
 	RosterVersion uint64    `json:"roster_version"`
-	Generation    uint64    `json:"generation"`    // how many restores the cluster had been through
-	Index         uint64    `json:"index"`         // of the last log entry in the state
-	CommandEpoch  uint64    `json:"command_epoch"` // number of the last command in the state
+	Generation    uint64    `json:"generation"`    // number of restores before the backup was taken
+	Index         uint64    `json:"index"`         // index of the last log entry in the state
+	CommandEpoch  uint64    `json:"command_epoch"` // with CommandSeq, identifies the last command in the state
 	CommandSeq    uint64    `json:"command_seq"`
-	Term          uint64    `json:"term"`          // of the barrier, under which the state is sealed
+	Term          uint64    `json:"term"`          // barrier key version that encrypts the state
 	Time          time.Time `json:"time"`          // replicated time of the state, UTC
-	StateSize     int64     `json:"state_size"`    // bytes, sealed
-	Made          time.Time `json:"made,omitzero"` // when it was begun, by that node's clock, UTC, whole seconds; zero in the first ones
-	Node          string    `json:"node"`          // that wrote it
+	StateSize     int64     `json:"state_size"`    // size of the encrypted state in bytes
+	Made          time.Time `json:"made,omitzero"` // start time by the writer's clock, UTC, whole seconds; zero in early backups
+	Node          string    `json:"node"`          // node that wrote the backup
 	Software      string    `json:"software"`      // version of the build that wrote it
 }
 
-// ErrFormat is wrapped by every error about what a file is; the text says what is
-// wrong with it.
-var ErrFormat = errors.New("not a sound backup")
+// ErrFormat is wrapped by every error about a malformed backup.
+var ErrFormat = errors.New("not a valid backup")
 
-func broken(format string, args ...any) error {
+func formatError(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrFormat, fmt.Sprintf(format, args...))
 }
 
@@ -48,31 +46,31 @@ func (m *Meta) marshal() ([]byte, error) {
 	return append(b, '\n'), err
 }
 
-// parseMeta takes exactly what marshal gives: a second spelling would be a second
-// file with the same meaning.
+// parseMeta accepts only the canonical encoding that marshal produces, so that equal metadata
+// always has the same checksum.
 func parseMeta(b []byte) (*Meta, error) {
 	var kind struct {
 		Format  string `json:"format"`
 		Version int    `json:"format_version"`
 	}
 	if err := json.Unmarshal(b, &kind); err != nil || kind.Format != Format {
-		return nil, broken("%s does not say that it is one", fileMeta)
+		return nil, formatError("%s has no valid format identifier", fileMeta)
 	}
 	if kind.Version != Version {
-		return nil, broken("its format is version %d, and this build reads version %d", kind.Version, Version)
+		return nil, formatError("its format is version %d, and this build reads version %d", kind.Version, Version)
 	}
 	m := new(Meta)
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
 	if err := d.Decode(m); err != nil {
-		return nil, broken("%s is damaged", fileMeta)
+		return nil, formatError("%s is damaged", fileMeta)
 	}
 	again, err := m.marshal()
 	if err != nil || !bytes.Equal(again, b) {
-		return nil, broken("%s is not in its one form", fileMeta)
+		return nil, formatError("%s is not in canonical form", fileMeta)
 	}
 	if m.ClusterID == "" || m.StateSize <= 0 || m.Index == 0 || m.Term == 0 {
-		return nil, broken("%s is incomplete", fileMeta)
+		return nil, formatError("%s is incomplete", fileMeta)
 	}
 	return m, nil
 }

@@ -11,63 +11,60 @@ import (
 	"time"
 )
 
-// TombstonesFormat names the format of tombstones files, and TombstonesVersion is
-// raised when a build writes what older ones cannot read.
+// TombstonesFormat identifies a tombstones file. TombstonesVersion is incremented when older builds
+// cannot read the output.
 //
-// Such a file is lines of JSON: what it is of, the seal record, one line for each
-// record, and at last how many of these there are and the barrier's seal on a
-// SHA-256 of everything before. Nothing in it is secret.
+// The file consists of JSON lines: metadata, the seal record, one line per record, and a final line
+// with the record count and a barrier-sealed SHA-256 of all earlier lines. It contains no secrets.
 const (
 	TombstonesFormat  = "signet-tombstones"
 	TombstonesVersion = 1
 )
 
-// maxRecordLine bounds the lines of records, and of the first and the last line, in
-// bytes.
+// maxRecordLine is the maximum length in bytes of every line except the seal record.
 const maxRecordLine = 64 << 10
 
-// TombstonesMeta says what a tombstones file is of.
+// TombstonesMeta is the metadata on the first line of a tombstones file.
 type TombstonesMeta struct {
 	Format       string    `json:"format"`
 	Version      int       `json:"format_version"`
 	ClusterID    string    `json:"cluster_id"`
-	ClusterEpoch uint64    `json:"cluster_epoch"` // of the roster
-	Generation   uint64    `json:"generation"`    // how many restores the cluster had been through
-	Index        uint64    `json:"index"`         // of the last log entry that it knows of
+	ClusterEpoch uint64    `json:"cluster_epoch"` // from the cluster configuration
+	Generation   uint64    `json:"generation"`    // number of restores before the file was written
+	Index        uint64    `json:"index"`         // index of the last log entry covered
 	CommandEpoch uint64    `json:"command_epoch"`
 	CommandSeq   uint64    `json:"command_seq"`
-	Term         uint64    `json:"term"` // of the barrier, under which it is sealed
+	Term         uint64    `json:"term"` // barrier key version that sealed the checksum
 	Time         time.Time `json:"time"` // replicated time, UTC
-	Node         string    `json:"node"` // that wrote it
+	Node         string    `json:"node"` // node that wrote the file
 	Software     string    `json:"software"`
 }
 
-// ErrTombstones is wrapped by every error about what a file is; the text says what is
-// wrong with it.
-var ErrTombstones = errors.New("not a sound tombstones file")
+// ErrTombstones is wrapped by every error about a malformed tombstones file.
+var ErrTombstones = errors.New("not a valid tombstones file")
 
-func unsound(format string, args ...any) error {
+func tombstonesError(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrTombstones, fmt.Sprintf(format, args...))
 }
 
-// TombstonesContent is what goes into such a file.
+// TombstonesContent is the input to WriteTombstones.
 type TombstonesContent struct {
 	Meta TombstonesMeta
 	Seal []byte // the seal record's body, one line
-	// Each calls fn for every record, which is one line without its end.
+	// Each calls fn with every record, as one line without the newline.
 	Each func(fn func(line []byte) error) error
-	// Sign seals the SHA-256 of all that stands before it.
+	// Sign seals the SHA-256 of all preceding lines.
 	Sign func(sum []byte) ([]byte, error)
 }
 
-// lastLine ends a file.
+// lastLine is the trailer of a tombstones file.
 type lastLine struct {
-	Lines int    `json:"lines"` // of records
+	Lines int    `json:"lines"` // number of records
 	Seal  []byte `json:"seal"`
 }
 
-// WriteTombstones writes such a file as it is made. Errors are those of w, of Each
-// and of Sign; what was written then is no such file.
+// WriteTombstones streams a tombstones file to w. If w, Each or Sign fails, it returns that error
+// and the partial output is invalid.
 func WriteTombstones(w io.Writer, c *TombstonesContent) error {
 	c.Meta.Format, c.Meta.Version = TombstonesFormat, TombstonesVersion
 	meta, err := json.Marshal(&c.Meta)
@@ -110,22 +107,22 @@ func WriteTombstones(w io.Writer, c *TombstonesContent) error {
 func parseTombstonesMeta(b []byte) (*TombstonesMeta, error) {
 	m := new(TombstonesMeta)
 	if err := json.Unmarshal(b, m); err != nil || m.Format != TombstonesFormat {
-		return nil, unsound("it does not say that it is one")
+		return nil, tombstonesError("it has no valid format identifier")
 	}
 	if m.Version != TombstonesVersion {
-		return nil, unsound("its format is version %d, and this build reads version %d", m.Version, TombstonesVersion)
+		return nil, tombstonesError("its format is version %d, and this build reads version %d", m.Version, TombstonesVersion)
 	}
 	if again, err := json.Marshal(m); err != nil || !bytes.Equal(again, b) {
-		return nil, unsound("its first line is not in its one form")
+		return nil, tombstonesError("its first line is not in canonical form")
 	}
 	if m.ClusterID == "" || m.Index == 0 || m.Term == 0 {
-		return nil, unsound("its first line is incomplete")
+		return nil, tombstonesError("its first line is incomplete")
 	}
 	return m, nil
 }
 
-// Tombstones is what ReadTombstones found besides the records. Only a barrier can say
-// whether Signed is the seal on Sum.
+// Tombstones holds everything in a tombstones file except the records. The caller must use the
+// barrier to check that Signed authenticates Sum.
 type Tombstones struct {
 	Meta   *TombstonesMeta
 	Seal   []byte // the seal record's body
@@ -134,9 +131,9 @@ type Tombstones struct {
 	Lines  int
 }
 
-// ReadTombstones reads such a file to its end, and calls fn for every record. Until it
-// returns nothing may be acted on, and even then only what the barrier vouches for.
-// Errors: ErrTombstones, those of fn wrapped in it, and those of r.
+// ReadTombstones reads a whole tombstones file and calls fn for every record. Do not act on the
+// records until it has returned and the barrier has authenticated the result. It returns an error
+// from r or ErrTombstones, which includes the text of any error from fn.
 func ReadTombstones(r io.Reader, fn func(line []byte) error) (*Tombstones, error) {
 	from := &source{r: r}
 	in := &lines{r: bufio.NewReaderSize(from, 64<<10), from: from}
@@ -166,32 +163,32 @@ func ReadTombstones(r io.Reader, fn func(line []byte) error) (*Tombstones, error
 		}
 		if bytes.HasPrefix(b, []byte(`{"lines":`)) {
 			t.Sum = sum.Sum(nil)
-			return t, t.end(in, b)
+			return t, t.expectEOF(in, b)
 		}
 		t.Lines++
 		if err := fn(b); err != nil {
-			return nil, unsound("line %d: %v", t.Lines+2, err)
+			return nil, tombstonesError("line %d: %v", t.Lines+2, err)
 		}
 		count(b)
 	}
 }
 
-// end takes the last line, and demands that nothing follows.
-func (t *Tombstones) end(in *lines, b []byte) error {
+// expectEOF validates the last line, b, and rejects trailing data.
+func (t *Tombstones) expectEOF(in *lines, b []byte) error {
 	var last lastLine
 	if err := json.Unmarshal(b, &last); err != nil {
-		return unsound("its last line is damaged")
+		return tombstonesError("its last line is damaged")
 	}
 	if again, err := json.Marshal(&last); err != nil || !bytes.Equal(again, b) {
-		return unsound("its last line is not in its one form")
+		return tombstonesError("its last line is not in canonical form")
 	}
 	if last.Lines != t.Lines {
-		return unsound("it has %d records and says that there are %d", t.Lines, last.Lines)
+		return tombstonesError("it has %d records and says that there are %d", t.Lines, last.Lines)
 	}
 	t.Signed = last.Seal
 	switch _, err := in.r.ReadByte(); {
 	case err == nil:
-		return unsound("there is something behind its end")
+		return tombstonesError("it has trailing data")
 	case in.from.err != nil:
 		return in.from.err
 	}
@@ -205,22 +202,22 @@ type lines struct {
 	buf  []byte
 }
 
-// next returns a line without its end, valid until the next call.
-func (l *lines) next(most int) ([]byte, error) {
+// next returns a line without its newline. The slice is valid until the next call.
+func (l *lines) next(limit int) ([]byte, error) {
 	l.buf = l.buf[:0]
 	for {
 		part, err := l.r.ReadSlice('\n')
 		l.buf = append(l.buf, part...)
 		switch {
-		case len(l.buf) > most+1:
-			return nil, unsound("a line is too long")
+		case len(l.buf) > limit+1:
+			return nil, tombstonesError("a line is too long")
 		case err == nil:
 			return l.buf[:len(l.buf)-1], nil
 		case errors.Is(err, bufio.ErrBufferFull):
 		case l.from.err != nil:
 			return nil, l.from.err
 		default:
-			return nil, unsound("it is cut short")
+			return nil, tombstonesError("it is cut short")
 		}
 	}
 }

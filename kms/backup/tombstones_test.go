@@ -38,6 +38,7 @@ func asTombstones(t testing.TB, c *TombstonesContent) []byte {
 }
 
 func TestTombstonesAreReadAsTheyWereWritten(t *testing.T) {
+	t.Parallel()
 	raw := asTombstones(t, tombstones(`{"a":1}`, `{"b":2}`))
 	var lines []string
 	got, err := ReadTombstones(iotest.OneByteReader(bytes.NewReader(raw)), func(l []byte) error { lines = append(lines, string(l)); return nil })
@@ -46,12 +47,13 @@ func TestTombstonesAreReadAsTheyWereWritten(t *testing.T) {
 	}
 	before := raw[:bytes.LastIndexByte(raw[:len(raw)-1], '\n')+1]
 	if sum := sha256.Sum256(before); !bytes.Equal(got.Sum, sum[:]) || string(got.Signed) != "sealed "+string(sum[:]) {
-		t.Error("the sum is not that of all that stands before the last line")
+		t.Error("the sum does not cover every line before the last")
 	}
 }
 
-// Each change of a byte is refused, or seen in what the barrier is asked about.
+// Changing any byte either fails parsing or changes the data that the barrier authenticates.
 func TestChangedTombstonesAreRefused(t *testing.T) {
+	t.Parallel()
 	raw := asTombstones(t, tombstones(`{"a":1}`, `{"b":2}`))
 	accept := func([]byte) error { return nil }
 	good, err := ReadTombstones(bytes.NewReader(raw), accept)
@@ -69,7 +71,7 @@ func TestChangedTombstonesAreRefused(t *testing.T) {
 				t.Errorf("byte %d: %v", i, err)
 			}
 			if err == nil && bytes.Equal(got.Sum, good.Sum) && bytes.Equal(got.Signed, good.Signed) {
-				t.Errorf("byte %d is %q and nobody sees it", i, to)
+				t.Errorf("byte %d is %q and the change went undetected", i, to)
 			}
 		}
 		if _, err := ReadTombstones(bytes.NewReader(raw[:i]), accept); !errors.Is(err, ErrTombstones) {
@@ -77,7 +79,7 @@ func TestChangedTombstonesAreRefused(t *testing.T) {
 		}
 	}
 	text := string(raw)
-	for what, bad := range map[string]string{
+	for desc, bad := range map[string]string{
 		"something behind the end": text + "{}\n",
 		"a record less":            strings.Replace(text, "{\"a\":1}\n", "", 1),
 		"a long line":              strings.Replace(text, `{"a":1}`, strings.Repeat("a", maxRecordLine+1), 1),
@@ -85,19 +87,20 @@ func TestChangedTombstonesAreRefused(t *testing.T) {
 		"a backup":                 strings.Replace(text, TombstonesFormat, Format, 1),
 	} {
 		if _, err := ReadTombstones(strings.NewReader(bad), accept); !errors.Is(err, ErrTombstones) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 	}
 	broken := errors.New("broken")
 	if _, err := ReadTombstones(io.MultiReader(strings.NewReader(text[:200]), iotest.ErrReader(broken)), accept); !errors.Is(err, broken) || errors.Is(err, ErrTombstones) {
-		t.Errorf("a source that breaks: %v", err)
+		t.Errorf("a failing reader: %v", err)
 	}
 	if _, err := ReadTombstones(bytes.NewReader(raw), func([]byte) error { return broken }); !errors.Is(err, ErrTombstones) || !strings.Contains(err.Error(), "line 3") {
-		t.Errorf("a record that is none: %v", err)
+		t.Errorf("an invalid record: %v", err)
 	}
 }
 
 func TestTombstonesThatCannotBeWritten(t *testing.T) {
+	t.Parallel()
 	broken := errors.New("broken")
 	c := tombstones("{}")
 	c.Sign = func([]byte) ([]byte, error) { return nil, broken }

@@ -12,8 +12,7 @@ import (
 	"strings"
 )
 
-// The files of a backup, in the one order in which they stand in the archive. The
-// last has the name that Vault's clients look for.
+// The files in a backup, in their required order. Vault clients look for the last one by name.
 const (
 	fileMeta   = "meta.json"
 	fileSeal   = "seal.json"
@@ -23,7 +22,7 @@ const (
 	fileSealed = "SHA256SUMS.sealed"
 )
 
-// Bounds of the files that are read whole, in bytes. The state is not.
+// Size limits in bytes for the files that are read into memory. The state is streamed.
 const (
 	maxMeta   = 64 << 10
 	maxSeal   = 5 << 20
@@ -32,20 +31,19 @@ const (
 	maxSealed = 64 << 10
 )
 
-// Content is what goes into a backup.
+// Content is the input to Write.
 type Content struct {
 	Meta   Meta
 	Seal   []byte // the seal record's body
-	Roster []byte // the roster's body
-	// State writes Meta.StateSize bytes, the sealed state.
+	Roster []byte // the encoded cluster configuration
+	// State writes the encrypted state, which must be exactly Meta.StateSize bytes.
 	State func(w io.Writer) error
 	// Sign seals the list of checksums.
 	Sign func(sums []byte) ([]byte, error)
 }
 
-// Write writes a backup as it is made, and keeps none of it. Errors are those of w,
-// of State and of Sign; what was written then is no backup, and no reader takes it
-// for one.
+// Write streams a backup to w without buffering it. If w, State or Sign fails, it returns that
+// error, and readers will reject the partial output.
 func Write(w io.Writer, c *Content) error {
 	c.Meta.Format, c.Meta.Version = Format, Version
 	meta, err := c.Meta.marshal()
@@ -55,7 +53,7 @@ func Write(w io.Writer, c *Content) error {
 	if _, err := parseMeta(meta); err != nil {
 		return err
 	}
-	// The state is ciphertext: to compress it would cost time and gain nothing.
+	// The state is ciphertext, which does not compress.
 	z, err := gzip.NewWriterLevel(w, gzip.NoCompression)
 	if err != nil {
 		return err
@@ -85,7 +83,7 @@ func Write(w io.Writer, c *Content) error {
 type archive struct {
 	tar  *tar.Writer
 	sums strings.Builder
-	err  error // sticky
+	err  error // first error; later writes are skipped
 }
 
 func (a *archive) bytes(name string, b []byte) {
@@ -105,17 +103,17 @@ func (a *archive) file(name string, size int64, write func(io.Writer) error) {
 	}
 	sum := sha256.New()
 	if a.err = write(io.MultiWriter(a.tar, sum)); a.err == nil {
-		a.err = a.tar.Flush() // says whether all of size was written
+		a.err = a.tar.Flush() // fails if fewer than size bytes were written
 	}
 	a.sums.WriteString(sumLine(sum, name))
 }
 
-// header is a file's header in the archive: no owner, no time.
+// header returns a tar header with no owner or timestamp.
 func header(name string, size int64) tar.Header {
 	return tar.Header{Typeflag: tar.TypeReg, Name: name, Size: size, Mode: 0o600, Format: format(size)}
 }
 
-// format is the plain one, unless the size does not fit into it.
+// format returns USTAR, or GNU for a file too large for USTAR.
 func format(size int64) tar.Format {
 	if size >= 8<<30 {
 		return tar.FormatGNU
@@ -123,7 +121,7 @@ func format(size int64) tar.Format {
 	return tar.FormatUSTAR
 }
 
-// sumLine is a line as sha256sum writes it.
+// sumLine formats a checksum like sha256sum.
 func sumLine(sum hash.Hash, name string) string {
 	return fmt.Sprintf("%s  %s\n", hex.EncodeToString(sum.Sum(nil)), name)
 }
