@@ -11,19 +11,21 @@ import (
 // Text is printed in place of a secret.
 const Text = "[redacted]"
 
-// ErrEncode is returned by every attempt to encode a secret as JSON or text.
+// ErrEncode is returned by every attempt to encode a secret as JSON, text or binary.
 var ErrEncode = errors.New("a secret is never encoded")
 
 // Secret is embedded as the first field of every struct that holds a secret. The struct then
 // prints as Text under fmt and slog, refuses to be encoded, and cannot be compared with ==.
 //
 // Keep the secret itself behind a pointer: fmt prints an unexported field of an enclosing
-// struct without calling its methods.
+// struct without calling its methods. A closure is safer still, because with a mismatched verb
+// such as %s, fmt follows one pointer.
 type Secret struct{ _ [0]func() }
 
-func (Secret) String() string               { return Text }
-func (Secret) GoString() string             { return Text }
-func (Secret) Format(f fmt.State, _ rune)   { _, _ = f.Write([]byte(Text)) }
-func (Secret) LogValue() slog.Value         { return slog.StringValue(Text) }
-func (Secret) MarshalJSON() ([]byte, error) { return nil, ErrEncode }
-func (Secret) MarshalText() ([]byte, error) { return nil, ErrEncode }
+func (Secret) String() string                 { return Text }
+func (Secret) GoString() string               { return Text }
+func (Secret) Format(f fmt.State, _ rune)     { _, _ = f.Write([]byte(Text)) }
+func (Secret) LogValue() slog.Value           { return slog.StringValue(Text) }
+func (Secret) MarshalJSON() ([]byte, error)   { return nil, ErrEncode }
+func (Secret) MarshalText() ([]byte, error)   { return nil, ErrEncode }
+func (Secret) MarshalBinary() ([]byte, error) { return nil, ErrEncode }
