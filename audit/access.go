@@ -11,13 +11,15 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// directoryMode lets those list and enter a directory who may read files of a mode.
+// directoryMode returns a directory mode that admits everyone who can read files with the given
+// mode.
 func directoryMode(files fs.FileMode) fs.FileMode { return files | files&0o444>>2 }
 
 // setAccess gives a file the configured mode and group.
 func (d *directory) setAccess(f *os.File) error { return setAccess(f, d.mode, d.gid) }
 
-// setAccess changes only what differs, since only the owner may change anything.
+// setAccess sets f's mode and group. It skips values that are already correct, because only the
+// owner may call chmod or chown.
 func setAccess(f *os.File, mode fs.FileMode, gid int) error {
 	info, err := f.Stat()
 	if err != nil {
@@ -34,12 +36,12 @@ func setAccess(f *os.File, mode fs.FileMode, gid int) error {
 	return f.Chmod(mode)
 }
 
-// applyAccess gives the files that a start finds the configured mode and group, and
-// lets their readers into the directory. It takes no permission bits from the
-// directory, which may be a volume or be shared with other programs.
+// applyAccess sets the configured mode and group on existing files at startup and gives their
+// readers access to the directory. It never removes permission bits from the directory, which may
+// be a volume or shared with other programs.
 func (d *directory) applyAccess(active *os.File, segments []segment, logger hclog.Logger) error {
 	if info, err := active.Stat(); err == nil && info.Mode().Perm()&^d.mode != 0 {
-		logger.Warn(`the mode of the audit log is set back to the configured one; to let a log shipper read it, set mode = "0640" in the audit block`,
+		logger.Warn(`reset the audit log to its configured mode; to let a log shipper read it, set mode = "0640" in the audit block`,
 			"path", active.Name(), "was", fmt.Sprintf("%04o", info.Mode().Perm()), "mode", fmt.Sprintf("%04o", d.mode))
 	}
 	if err := d.setAccess(active); err != nil {

@@ -10,19 +10,19 @@ import (
 )
 
 const (
-	archivePeriod = time.Minute        // between two rounds, if no rotation asks for one
-	recheckPeriod = 7 * 24 * time.Hour // between two checks of one compressed segment
+	archivePeriod = time.Minute        // interval between rounds; a rotation triggers an extra one
+	recheckPeriod = 7 * 24 * time.Hour // interval between checks of the same compressed segment
 
-	// Compression waits while more than busyRate records a second are written, so that
-	// a peak has the processors to itself: until maxBacklog bytes wait, or less than
+	// Compression is deferred while more than busyRate records per second are written, to leave the
+	// CPU to requests. It runs anyway once the backlog exceeds maxBacklog bytes or less than
 	// shortSpace bytes are free.
 	busyRate   = 2000
 	maxBacklog = 1 << 30
 	shortSpace = 1 << 30
 )
 
-// archiver is the goroutine that owns the closed segments: it checks, compresses and
-// prunes them. No request waits for it, and none of its failures refuses one.
+// archiver checks, compresses and prunes closed segments in a background goroutine. Requests never
+// wait for it and are unaffected by its failures.
 type archiver struct {
 	log    *Log
 	o      Options
@@ -32,23 +32,23 @@ type archiver struct {
 	done   chan struct{}
 
 	mu      sync.Mutex
-	active  uint64         // first seq of the active segment: all before it are closed
-	rotated bool           // since the last round
+	active  uint64         // first seq of the active segment; earlier segments are closed
+	rotated bool           // the log has rotated since the last round
 	fresh   []freshSegment // see restoreCut
 	totals  archiveTotals
 
 	working sync.Mutex           // held during a round; guards the rest
-	checked map[uint64]time.Time // first seq → when the segment was last read whole
-	damaged map[uint64]bool      // by first seq
+	checked map[uint64]time.Time // first seq → time of the segment's last full read
+	damaged map[uint64]bool      // first seq → the segment failed its last check
 	clock   steadyClock
-	short   bool // of space, as last logged
+	short   bool // the low-space warning has been logged
 }
 
 // archiveTotals describe the closed segments as of the last round.
 type archiveTotals struct {
 	segments, damaged int
 	size              int64
-	oldest            time.Time // of the first record; zero without segments
+	oldest            time.Time // time of the first record; zero if there are no segments
 }
 
 func newArchiver(l *Log, f *file) *archiver {
@@ -67,7 +67,7 @@ func (a *archiver) start() {
 	go a.run(ctx)
 }
 
-// stop abandons a compression under way; the next start repeats it.
+// stop stops the archiver. A compression in progress is abandoned and redone after the next start.
 func (a *archiver) stop() {
 	a.cancel()
 	<-a.done
@@ -78,16 +78,16 @@ func (a *archiver) run(ctx context.Context) {
 	tick := time.NewTicker(tickPeriod)
 	defer tick.Stop()
 	var written uint64
-	var waits bool // compression, for the end of a peak
-	looked, periodic := time.Now(), time.Now()
+	var deferred bool // compression is waiting for the load to drop
+	sampled, periodic := time.Now(), time.Now()
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
 		case <-tick.C:
 		}
 		records := a.log.Stats().Records
-		busy := float64(records-written) > busyRate*time.Since(looked).Seconds()
-		written, looked = records, time.Now()
+		busy := float64(records-written) > busyRate*time.Since(sampled).Seconds()
+		written, sampled = records, time.Now()
 		a.mu.Lock()
 		rotated := a.rotated
 		a.rotated = false
@@ -100,18 +100,18 @@ func (a *archiver) run(ctx context.Context) {
 		if due {
 			periodic = time.Now()
 		}
-		if ctx.Err() == nil && (due || rotated || settled || waits && !busy) {
-			waits = a.round(ctx, busy, due)
+		if ctx.Err() == nil && (due || rotated || settled || deferred && !busy) {
+			deferred = a.round(ctx, busy, due)
 		}
 		a.working.Unlock()
 	}
 }
 
-// round does all that is due, and checks one compressed segment if recheck is set.
-// It reports whether compression was put off because the log is busy.
-func (a *archiver) round(ctx context.Context, busy, recheck bool) (putOff bool) {
+// round compresses and prunes segments, and rechecks one compressed segment if recheck is set. It
+// reports whether compression was deferred because the log is busy.
+func (a *archiver) round(ctx context.Context, busy, recheck bool) (deferred bool) {
 	if !a.dir.inPlace() {
-		return false // somebody has put it away
+		return false // the directory was moved or removed
 	}
 	segments, err := a.list()
 	if err != nil {
@@ -120,7 +120,7 @@ func (a *archiver) round(ctx context.Context, busy, recheck bool) (putOff bool) 
 	}
 	a.count(segments)
 	urgent := a.urgent(segments)
-	if putOff = busy && !urgent; !putOff {
+	if deferred = busy && !urgent; !deferred {
 		for i, s := range segments {
 			if a.uncompressed(s) && ctx.Err() == nil {
 				segments[i] = a.compress(ctx, s)
@@ -135,10 +135,10 @@ func (a *archiver) round(ctx context.Context, busy, recheck bool) (putOff bool) 
 		a.recheck(ctx, segments)
 	}
 	a.count(segments)
-	return putOff
+	return deferred
 }
 
-// list returns the closed segments, without one whose rotation is under way.
+// list returns the closed segments, excluding one that is still being rotated.
 func (a *archiver) list() ([]segment, error) {
 	a.mu.Lock()
 	active := a.active
@@ -169,14 +169,14 @@ func (a *archiver) urgent(segments []segment) bool {
 	return short || backlog > maxBacklog || a.o.KeepSize > 0 && sizeOf(segments) > a.o.KeepSize
 }
 
-// compress returns the segment as it is afterwards: zero if others have emptied it.
+// compress compresses s and returns its new state, or a zero segment if another program emptied it.
 func (a *archiver) compress(ctx context.Context, s segment) segment {
 	need := s.size
 	if s.has(plainSuffix) {
-		need = s.size/4 + min(s.size/4, shortSpace) // records of batches, mostly hashes, shrink least
+		need = s.size/4 + min(s.size/4, shortSpace) // batch records are mostly hashes and compress worst
 	}
 	if free, err := a.dir.free(); err == nil && free < need+resumeSpace {
-		a.failed("a segment of the audit log stays uncompressed: the space that is left is for new records", syscall.ENOSPC)
+		a.failed("not compressing an audit log segment: the remaining space is reserved for new records", syscall.ENOSPC)
 		return s
 	}
 	done, err := a.dir.compress(ctx, s.first)
@@ -186,12 +186,12 @@ func (a *archiver) compress(ctx context.Context, s segment) segment {
 	} else if slices.Contains(a.restoreCut(), s.first) || a.dropEmptied(s) {
 		return segment{}
 	}
-	a.judge(ctx, s, err)
+	a.recordCheck(ctx, s, err)
 	return s
 }
 
-// recheck reads the segment whose last check is the oldest, if that is long enough
-// ago or found damage, and mends its index.
+// recheck verifies the least recently checked segment among those that are due or damaged, and
+// rebuilds its index if necessary.
 func (a *archiver) recheck(ctx context.Context, segments []segment) {
 	due := slices.DeleteFunc(slices.Clone(segments), func(s segment) bool {
 		return a.uncompressed(s) || !a.damaged[s.first] && time.Since(a.checked[s.first]) < recheckPeriod
@@ -201,14 +201,14 @@ func (a *archiver) recheck(ctx context.Context, segments []segment) {
 	}
 	s := slices.MinFunc(due, func(x, y segment) int { return a.checked[x.first].Compare(a.checked[y.first]) })
 	err := readSegment(a.dir.FS(), s.first, func([]byte, *Parsed) error { return ctx.Err() })
-	a.judge(ctx, s, err)
+	a.recordCheck(ctx, s, err)
 	if _, stale := readIndex(a.dir.FS(), s.first); err == nil && stale != nil {
 		segments[slices.IndexFunc(segments, func(o segment) bool { return o.first == s.first })] = a.compress(ctx, s)
 	}
 }
 
-// judge notes how reading a whole segment ended. A damaged one stays as it is.
-func (a *archiver) judge(ctx context.Context, s segment, err error) {
+// recordCheck records the result of reading a whole segment. A damaged segment is left untouched.
+func (a *archiver) recordCheck(ctx context.Context, s segment, err error) {
 	a.checked[s.first] = time.Now()
 	switch {
 	case err == nil:
@@ -228,7 +228,7 @@ func (a *archiver) failed(message string, err error) {
 	a.o.Logger.Error(message, "directory", a.dir.path, "error", err)
 }
 
-// count publishes the totals.
+// count updates the totals reported by Stats.
 func (a *archiver) count(segments []segment) {
 	t := archiveTotals{segments: len(segments), size: sizeOf(segments)}
 	for _, s := range segments {
@@ -238,7 +238,7 @@ func (a *archiver) count(segments []segment) {
 		if t.oldest.IsZero() {
 			_ = readSegment(a.dir.FS(), s.first, func(_ []byte, rec *Parsed) error {
 				t.oldest = rec.Time
-				return context.Canceled // one is enough
+				return context.Canceled // stop after the first record
 			})
 		}
 	}

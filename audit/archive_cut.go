@@ -6,25 +6,23 @@ import (
 	"time"
 )
 
-// How long the last lines of a closed segment stay in memory, and how many bytes of
-// all such segments.
+// The last lines of a closed segment stay in memory for freshTime, up to freshSize bytes in total.
 const (
 	freshTime = time.Minute
 	freshSize = 3 * recentSize
 )
 
-// freshSegment is a segment that was just closed and is not compressed yet. It is
-// the very file that was audit.log: a copytruncate that began before the rotation
-// has it open, and will empty it.
+// freshSegment is a recently closed segment that is not compressed yet. It has the inode of the
+// former audit.log, so a copytruncate that started before the rotation will still empty it.
 type freshSegment struct {
 	first  uint64
 	lines  recent
 	closed time.Time
 }
 
-// take tells the archiver of a rotation: active is the first seq of the new segment,
-// closed that of the closed one or 0, and lines are the last of the closed one.
-func (a *archiver) take(active, closed uint64, lines recent) {
+// noteRotation notifies the archiver of a rotation. active and closed are the first seqs of the new
+// and the closed segment (0 if none was closed). lines is the tail of the closed segment.
+func (a *archiver) noteRotation(active, closed uint64, lines recent) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.active, a.rotated = active, true
@@ -47,8 +45,8 @@ func (a *archiver) forgetFresh(first uint64) {
 	a.fresh = slices.DeleteFunc(a.fresh, func(s freshSegment) bool { return s.first == first })
 }
 
-// restoreCut writes the last lines again of each fresh segment that others have
-// emptied, and returns the first seqs that these segments had.
+// restoreCut restores from memory the tail of each fresh segment that another program emptied. It
+// returns the original first seqs of those segments.
 func (a *archiver) restoreCut() (cut []uint64) {
 	a.mu.Lock()
 	fresh := slices.Clone(a.fresh)
@@ -57,7 +55,7 @@ func (a *archiver) restoreCut() (cut []uint64) {
 		if a.dir.size(segmentName(s.first, plainSuffix)) == 0 {
 			cut = append(cut, s.first)
 			if free, err := a.dir.free(); err == nil && free < int64(s.lines.size)+resumeSpace {
-				continue // the lines wait for space
+				continue // retry when there is space
 			}
 			if err := a.rewrite(s); err != nil {
 				a.failed("a segment of the audit log was emptied and could not be written again", err)
@@ -86,8 +84,8 @@ func (a *archiver) rewrite(s freshSegment) error {
 	return a.dir.Remove(segmentName(s.first, plainSuffix))
 }
 
-// dropEmptied removes a plain segment that others have emptied and whose lines are not
-// in memory, as after a restart. It reports whether it did.
+// dropEmptied removes an uncompressed segment that another program emptied and that cannot be
+// restored from memory, for example after a restart. It reports whether it removed the file.
 func (a *archiver) dropEmptied(s segment) bool {
 	plain := segmentName(s.first, plainSuffix)
 	if s.has(gzipSuffix) && a.dir.size(plain) == 0 {
@@ -111,7 +109,7 @@ func (a *archiver) recordCut(missing Span) {
 	a.log.AppendLate(&Record{Type: TypeNode, Operation: opCut, Outcome: OutcomeOK, Detail: missingDetail, Fields: map[string]string{"missing": missing.String()}})
 }
 
-// listAgain asks for another round.
+// listAgain schedules another round.
 func (a *archiver) listAgain() {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -20,7 +20,6 @@ func segmentPath(l *Log, first uint64, suffix string) string {
 }
 
 func TestCompression(t *testing.T) {
-	t.Parallel()
 	l := mustOpen(t, Options{})
 	for range 2*memberLines + 5 {
 		mustAppend(t, l, &Record{Key: "k"})
@@ -56,17 +55,18 @@ func TestCompression(t *testing.T) {
 }
 
 func TestCompressionWaitsForThePeakUnlessSpaceIsShort(t *testing.T) {
+	t.Parallel()
 	for size, waits := range map[string]bool{"2g": true, "16m": false} {
 		l := mustOpen(t, Options{Dir: tmpfs(t, size)})
 		l.archive.stop()
 		mustRotate(t, l)
-		if putOff := l.archive.round(t.Context(), true, false); putOff != waits || l.archive.dir.has(segmentName(1, plainSuffix)) != waits {
-			t.Errorf("%s: put off: %v", size, putOff)
+		if deferred := l.archive.round(t.Context(), true, false); deferred != waits || l.archive.dir.has(segmentName(1, plainSuffix)) != waits {
+			t.Errorf("%s: put off: %v", size, deferred)
 		}
 	}
 }
 
-// Damage is reported once, stays as it is, and refuses no request.
+// A damaged segment is reported once and left untouched, and requests keep working.
 func TestADamagedSegment(t *testing.T) {
 	t.Parallel()
 	for _, suffix := range []string{plainSuffix, gzipSuffix} {
@@ -102,7 +102,7 @@ func TestPruningBySize(t *testing.T) {
 		must(t, os.WriteFile(filepath.Join(logDir(l), name), make([]byte, 5000), 0o600))
 	}
 	for range 8 {
-		appendBytes(t, l, 30_000) // more than is kept, until it is compressed
+		appendBytes(t, l, 30_000) // exceeds KeepSize until it is compressed
 		mustRotate(t, l)
 	}
 	archiveNow(t, l)
@@ -122,7 +122,7 @@ func TestPruningByAgeWaitsForASteadyClock(t *testing.T) {
 	c := newClock()
 	l := mustOpen(t, Options{Now: c.Now, KeepFor: 30 * day})
 	l.archive.stop()
-	for range 3 { // segments whose newest records are of day 10, 20 and 30
+	for range 3 { // the segments end on days 10, 20 and 30
 		c.add(10 * day)
 		mustAppend(t, l, &Record{})
 	}
@@ -145,6 +145,7 @@ func TestPruningByAgeWaitsForASteadyClock(t *testing.T) {
 }
 
 func TestPruningFreesAFullDisk(t *testing.T) {
+	t.Parallel()
 	mount := tmpfs(t, "2m")
 	l := mustOpen(t, Options{Dir: filepath.Join(mount, "audit"), KeepSize: 1000})
 	l.archive.stop()
@@ -222,7 +223,7 @@ func TestARecordFromTheFutureStopsNoPruning(t *testing.T) {
 	}
 }
 
-// copytruncate cuts a segment that the node closed just before it ended.
+// copytruncate empties a segment that the node closed just before it stopped.
 func TestAClosedSegmentIsCutWhileDown(t *testing.T) {
 	t.Parallel()
 	for compressed, missing := range map[bool]uint64{false: 1, true: 0} {

@@ -15,7 +15,7 @@ import (
 
 var benchDomain = Domain{Kind: "signed", Key: "9b2e4f0c-8a51-4a2b-9d3f-1c5e7a90b6d4/payments"}
 
-// signRecord is what one signature leaves behind.
+// signRecord returns a typical record for a sign request.
 func signRecord(l *Log) Record {
 	return Record{
 		Type: TypeRequest, RequestID: "01JC9T3YQ5W8ZK4V7M2N6P0R1S", Operation: "transit/sign",
@@ -85,7 +85,7 @@ func BenchmarkAppendOS(b *testing.B) {
 }
 
 // BenchmarkAppendSync appends from 16 goroutines that sign between appends, as
-// the server does, and reports what auditing adds to the CPU time of the process
+// the server does, and reports how much auditing adds to the CPU time of the process
 // for each record.
 func BenchmarkAppendSync(b *testing.B) { benchLoad(b, DurabilitySync) }
 
@@ -115,8 +115,7 @@ func benchLoad(b *testing.B, d Durability) {
 		wg.Wait()
 		return float64(cpuTime()-begin) / float64(n) / 1e3
 	}
-	// Interleaved rounds and their median, against a machine that is not ours
-	// alone.
+	// Interleave the rounds and take the median to reduce noise from other processes.
 	const n = 1600
 	var added []float64
 	for left := b.N; left > 0; left -= n {

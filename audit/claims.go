@@ -5,9 +5,8 @@ import (
 	"unicode/utf8"
 )
 
-// validClaims tells whether claims may be written as they are: programs read the
-// log, and of two equal names one would be lost. Invalid UTF-8 is replaced in
-// writing, which could make two names equal.
+// validClaims reports whether all claim names are distinct and valid UTF-8. JSON parsers drop
+// duplicate names, and replacing invalid UTF-8 during encoding could create duplicates.
 func validClaims(claims []Claim) bool {
 	for i := range claims {
 		if !utf8.ValidString(claims[i].Name) {
@@ -31,8 +30,8 @@ func validNames(r *Record) bool {
 	return validClaims(r.Claims)
 }
 
-// claims cuts a list of claims from its end. Those whose names are equal to one
-// before, by the cutting or by the replacing of invalid UTF-8, are left out.
+// claims shortens a list of claims, keeping the first ones. It drops a claim whose name becomes a
+// duplicate through truncation or the replacement of invalid UTF-8.
 func (c *cutter) claims(claims []Claim) []Claim {
 	var out []Claim
 	for _, one := range claims[:c.entries(len(claims))] {

@@ -5,19 +5,19 @@ import (
 	"fmt"
 )
 
-// Close writes what is pending, syncs the log and gives up the directory. Appends
-// under way are completed, later ones fail with ErrClosed. The error says what
-// could not be written. A second Close does nothing.
+// Close writes pending records, syncs the log and unlocks the directory. Appends in progress
+// complete; later ones fail with ErrClosed. The error describes any records that could not be
+// written. A second Close does nothing.
 func (l *Log) Close() error {
 	l.archive.stop()
-	if !l.keeper.stop() {
+	if !l.housekeeper.stop() {
 		return nil
 	}
 	return l.journal.close()
 }
 
-// close refuses what comes from now on, waits for what is under way and closes
-// the file. The keeper has stopped.
+// close rejects new appends, waits for those in progress and closes the file. The housekeeper must
+// have stopped.
 func (j *journal) close() error {
 	j.mu.Lock()
 	j.closed = &unavailable{reason: ErrClosed}

@@ -6,58 +6,56 @@ import (
 	"time"
 )
 
-// journal turns concurrent appends into few writes. Appenders put their records
-// into a shared buffer under mu; one of them, the leader of the group, writes it
-// while the next group gathers, and then hands the file to that group's leader.
-// There is no committer goroutine: one that meets nobody else writes at once, on
-// its own stack.
+// journal implements group commit. Appenders add their records to a shared buffer under mu. One of
+// them, the group's leader, writes the buffer while the next group fills, then passes the file to
+// the next leader. There is no committer goroutine, so an uncontended append writes immediately.
 type journal struct {
 	file *file
 	sync bool // fdatasync every group
 	now  func() time.Time
 	node string
 
-	wake  chan struct{} // cap 1: the keeper has something to look at
-	fatal chan error    // cap 1: the one fatal error
+	wake  chan struct{} // cap 1: wakes the housekeeper
+	fatal chan error    // cap 1: receives the first fatal error
 
 	flushing sync.Mutex // one flush at a time
 
 	// mu is held for copying into memory, never across a system call.
 	mu      sync.Mutex
-	idle    sync.Cond // of mu: writing became false
-	writing bool      // somebody owns file and spare
-	buf     []byte    // lines of the group being filled, without their seqs
-	n       int       // records in buf
-	turn    *turn     // of the group being filled; nil when nobody has joined it
-	freed   *turn     // one to use again
-	spare   []byte    // the other buffer; owned by whoever is writing
+	idle    sync.Cond    // signalled when writing becomes false
+	writing bool         // a goroutine owns file and spare
+	buf     []byte       // lines of the pending group, without seqs
+	n       int          // records in buf
+	pending *commitGroup // the pending group; nil until an appender joins
+	freed   *commitGroup // a finished group, kept for reuse
+	spare   []byte       // second buffer, owned by the current writer
 	stamp   stamper
-	end     mark      // of the file, as of the last release
-	began   time.Time // likewise
+	end     mark      // copy of file.end as of the last release
+	began   time.Time // copy of file.began as of the last release
 
-	err      error // why appends are refused (wraps ErrUnavailable); nil when healthy
-	trying   error // what err was, while recovery is writing its first group
-	dead     bool  // err is for ever
-	closed   error // refusal after close; nil before
-	refused  int64 // requests refused since the failure began
-	failedAt time.Time
+	err        error // why appends are refused (wraps ErrUnavailable); nil when healthy
+	recovering error // previous value of err while recovery writes its first group
+	dead       bool  // err is permanent
+	closed     error // returned by appends after close; nil until then
+	refused    int64 // requests refused since the failure began
+	failedAt   time.Time
 
-	late      []lateRecord // in the order they happened
+	late      []lateRecord // oldest first
 	lateBytes int
-	lateLost  int64 // beyond what is kept
+	lateLost  int64 // late records that had to be dropped
 
 	stats Stats
 }
 
-// turn is what the appenders of one group wait on.
-type turn struct {
-	led      bool          // the group has a leader, awake or asleep
-	lead     chan struct{} // cap 1: wakes a sleeping leader, who then owns the file
-	done     chan struct{} // closed once err is final; nil without followers
-	err      error
-	first    uint64    // seq of the first record, once err is final and nil
-	requests int64     // Append calls in the group
-	rotation *rotation // asked for after the group; nil if none is
+// commitGroup is the state shared by the appenders whose records are written together.
+type commitGroup struct {
+	hasLeader  bool          // the group has a leader
+	wakeLeader chan struct{} // cap 1: passes the file to the waiting leader
+	done       chan struct{} // closed once err is final; nil without followers
+	err        error
+	first      uint64    // seq of the first record; valid after a successful commit
+	requests   int64     // Append calls in the group
+	rotation   *rotation // rotation requested after this group, or nil
 }
 
 // rotation is a request to close the active segment, and its result.
@@ -67,12 +65,12 @@ type rotation struct {
 	err    error
 }
 
-// keepBuffer is the capacity above which a group's buffer is not used again.
+// keepBuffer is the largest capacity at which a group's buffer is reused.
 const keepBuffer = 1 << 20
 
-// append commits bodies in order and without anything between them. It fills in
-// the stamps of recs, which runs parallel to bodies or is empty. A request counts
-// among those refused; records of the log's own do not.
+// append commits the bodies in p consecutively. It sets Seq, Time and Node in recs, which is either
+// parallel to the bodies or empty. On failure it adds requests to the count of refused requests;
+// the log passes 0 for its own records.
 func (j *journal) append(p *pack, recs []*Record, requests int64) error {
 	j.mu.Lock()
 	if err := j.refusal(); err != nil {
@@ -83,7 +81,7 @@ func (j *journal) append(p *pack, recs []*Record, requests int64) error {
 	}
 	now, before := j.now(), j.n
 	for i := range p.ends {
-		j.put(p.body(i), now)
+		j.addLine(p.body(i), now)
 	}
 	first, err := j.await(j.join(requests))
 	if err != nil {
@@ -95,7 +93,7 @@ func (j *journal) append(p *pack, recs []*Record, requests int64) error {
 	return nil
 }
 
-// rotate closes the active segment after the group being filled.
+// rotate closes the active segment after the pending group is written.
 func (j *journal) rotate(reason Reason) (active uint64, err error) {
 	j.mu.Lock()
 	if err := j.refusal(); err != nil {
@@ -116,11 +114,11 @@ func (j *journal) rotate(reason Reason) (active uint64, err error) {
 	return r.active, nil
 }
 
-// await returns when the group of t is committed, by the caller or by another, with
-// the seq of its first record. mu is held, and released.
-func (j *journal) await(t *turn) (first uint64, err error) {
+// await waits until group t is committed, by this goroutine or another, and returns the seq of its
+// first record. The caller must hold mu, which await releases.
+func (j *journal) await(t *commitGroup) (first uint64, err error) {
 	switch {
-	case t.led: // follow
+	case t.hasLeader: // wait for the leader
 		if t.done == nil {
 			t.done = make(chan struct{})
 		}
@@ -128,20 +126,20 @@ func (j *journal) await(t *turn) (first uint64, err error) {
 		j.mu.Unlock()
 		<-done
 		return t.first, t.err
-	case j.writing: // lead, once the group before is through
-		t.led = true
-		t.lead = make(chan struct{}, 1)
+	case j.writing: // become the leader and wait for the previous group
+		t.hasLeader = true
+		t.wakeLeader = make(chan struct{}, 1)
 		j.mu.Unlock()
-		<-t.lead
+		<-t.wakeLeader
 	default:
-		t.led = true
+		t.hasLeader = true
 		j.writing = true
 		j.mu.Unlock()
 	}
 	return j.commit(t)
 }
 
-// refusal is why nothing may be appended; nil when it may. mu is held.
+// refusal returns the reason appends are refused, or nil. The caller must hold mu.
 func (j *journal) refusal() error {
 	if j.closed != nil {
 		return j.closed
@@ -149,40 +147,39 @@ func (j *journal) refusal() error {
 	return j.err
 }
 
-// put adds one line to the group being filled. mu is held.
-func (j *journal) put(body []byte, at time.Time) {
+// addLine adds a line to the pending group. The caller must hold mu.
+func (j *journal) addLine(body []byte, at time.Time) {
 	j.n++
 	j.buf = append(j.stamp.append(j.buf, at), body...)
 }
 
-// join returns the turn of the group being filled. mu is held.
-func (j *journal) join(requests int64) *turn {
-	if j.turn == nil {
-		j.turn, j.freed = j.freed, nil
-		if j.turn == nil {
-			j.turn = new(turn)
+// join returns the pending group, creating it if necessary. The caller must hold mu.
+func (j *journal) join(requests int64) *commitGroup {
+	if j.pending == nil {
+		j.pending, j.freed = j.freed, nil
+		if j.pending == nil {
+			j.pending = new(commitGroup)
 		}
 	}
-	j.turn.requests += requests
-	return j.turn
+	j.pending.requests += requests
+	return j.pending
 }
 
-// gatherYields is how often a leader lets others run before it pays for a
-// fdatasync (some 60 µs of CPU): those about to append then share it. It costs
-// nothing when nobody is ready to run. See DESIGN.md for the measurements.
+// gatherYields is how many times a leader yields before an fdatasync (about 60 µs of CPU), so that
+// more appenders can share it. Yielding is free if no other goroutine is runnable. See DESIGN.md
+// for measurements.
 const gatherYields = 2
 
-// commit writes the group of t, of which the caller is the leader and owns the
-// file.
-func (j *journal) commit(t *turn) (first uint64, err error) {
+// commit writes group t. The caller must be its leader and own the file.
+func (j *journal) commit(t *commitGroup) (first uint64, err error) {
 	if j.sync {
 		for range gatherYields {
 			runtime.Gosched()
 		}
 	}
 	j.mu.Lock()
-	b, n := j.take()
-	if err = j.err; err == nil { // else the group before failed, and recovery comes first
+	b, n := j.takePending()
+	if err = j.err; err == nil { // otherwise the previous group failed and recovery must run first
 		first, err = j.write(b, n, t.rotation)
 	}
 	if err != nil {
@@ -191,8 +188,8 @@ func (j *journal) commit(t *turn) (first uint64, err error) {
 	}
 	j.release(b)
 	t.first, t.err = first, err
-	if t.done == nil { // nobody else knows t
-		*t = turn{}
+	if t.done == nil { // no followers, so t can be reused
+		*t = commitGroup{}
 		j.freed = t
 		j.mu.Unlock()
 		return first, err
@@ -202,17 +199,17 @@ func (j *journal) commit(t *turn) (first uint64, err error) {
 	return first, err
 }
 
-// take empties the group being filled and returns its lines and how many. mu is
-// held; the caller owns spare.
-func (j *journal) take() (b []byte, n int) {
+// takePending empties the pending group and returns its lines and their count. The caller must hold
+// mu and own spare.
+func (j *journal) takePending() (b []byte, n int) {
 	b, n = j.buf, j.n
-	j.buf, j.spare, j.n, j.turn = j.spare[:0], nil, 0, nil
+	j.buf, j.spare, j.n, j.pending = j.spare[:0], nil, 0, nil
 	return b, n
 }
 
-// write commits n lines, if there are any, and rotates if that is due or asked for.
-// It returns the seq of the first line, or the error that their appenders get. mu is
-// held, except while the file is written; the caller owns the file.
+// write commits n lines (possibly none), then rotates if a rotation is due or requested. It returns
+// the seq of the first line, or the error to give the appenders. The caller must own the file and
+// hold mu, which is released during I/O.
 func (j *journal) write(b []byte, n int, asked *rotation) (first uint64, err error) {
 	if asked == nil {
 		asked = new(rotation)
@@ -235,7 +232,7 @@ func (j *journal) write(b []byte, n int, asked *rotation) (first uint64, err err
 	if err != nil {
 		return 0, j.fail(err)
 	}
-	if j.dead || n == 0 { // dead: the disk failed in the background meanwhile
+	if j.dead || n == 0 { // dead means that a background sync failed during the write
 		return 0, j.err
 	}
 	j.stats.Records += uint64(n)
@@ -249,16 +246,15 @@ func (j *journal) write(b []byte, n int, asked *rotation) (first uint64, err err
 	return first, nil
 }
 
-// fail makes the log refuse everything for a reason and returns the refusal.
-// Records already gathered behind the failed group are refused too: their leader
-// finds err set. mu is held.
+// fail marks the log unavailable and returns the error to give appenders. The pending group fails
+// too, because its leader will find err set. The caller must hold mu.
 func (j *journal) fail(reason error) error {
 	if j.dead {
 		return j.err
 	}
 	if j.err == nil {
 		j.failedAt = j.now()
-		j.nudge()
+		j.wakeHousekeeper()
 	}
 	j.err = &unavailable{reason: reason}
 	if isFatal(reason) {
@@ -268,18 +264,17 @@ func (j *journal) fail(reason error) error {
 	return j.err
 }
 
-// nudge lets the keeper look at once, without waiting for it.
-func (j *journal) nudge() {
+// wakeHousekeeper wakes the housekeeper without blocking.
+func (j *journal) wakeHousekeeper() {
 	select {
 	case j.wake <- struct{}{}:
 	default:
 	}
 }
 
-// own takes the file for the keeper, unless somebody is writing: then there is
-// nothing to do that the writer does not find out as well. release gives it back.
-// mu is held.
-func (j *journal) own() bool {
+// tryAcquire gives the housekeeper ownership of the file until release. It fails if a write is in
+// progress, in which case the writer runs the same checks. The caller must hold mu.
+func (j *journal) tryAcquire() bool {
 	if j.writing || j.dead || j.closed != nil {
 		return false
 	}
@@ -287,15 +282,15 @@ func (j *journal) own() bool {
 	return true
 }
 
-// release gives the file to the leader of the next group, or to nobody. b is the
-// buffer written, if any. mu is held.
+// release passes the file to the next group's leader, or marks the journal idle. b is the buffer
+// just written, if any. The caller must hold mu.
 func (j *journal) release(b []byte) {
 	j.end, j.began = j.file.end, j.file.began
 	if b != nil && cap(b) <= keepBuffer {
 		j.spare = b[:0]
 	}
-	if j.turn != nil {
-		j.turn.lead <- struct{}{}
+	if j.pending != nil {
+		j.pending.wakeLeader <- struct{}{}
 		return
 	}
 	j.writing = false

@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// TestConcurrentAppend: every acknowledged record is in the file exactly once, and
-// the records of one Append stand together in their order.
+// Every acknowledged record is in the file exactly once, and the records of one Append are
+// consecutive.
 func TestConcurrentAppend(t *testing.T) {
+	t.Parallel()
 	for _, d := range []Durability{DurabilityOS, DurabilitySync} {
 		t.Run(string(d), func(t *testing.T) {
 			l := mustOpen(t, Options{Durability: d})
@@ -40,7 +41,7 @@ func TestConcurrentAppend(t *testing.T) {
 				})
 			}
 			wg.Wait()
-			// Acknowledged is readable, without Close.
+			// Acknowledged records are readable before Close.
 			recs := readLog(t, logPath(l))
 			seen := make(map[string]int)
 			for i := 1; i < len(recs); { // after audit/open
@@ -74,7 +75,7 @@ func TestConcurrentAppend(t *testing.T) {
 	}
 }
 
-// hang takes the file as a write that hangs would; release ends it.
+// hang simulates a blocked write until unhang is called.
 func hang(j *journal) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -90,8 +91,8 @@ func unhang(j *journal) {
 	j.release(nil)
 }
 
-// gather starts appends and waits until their records are in the group that is
-// being filled. Their errors arrive in the channel.
+// gather starts n appends and waits until they have joined the pending group. The channel receives
+// their results.
 func gather(t *testing.T, l *Log, n int) <-chan error {
 	t.Helper()
 	errs := make(chan error, n)
@@ -106,9 +107,9 @@ func gather(t *testing.T, l *Log, n int) <-chan error {
 	return errs
 }
 
-// TestGroupsForm: while one group is being written, the next gathers, and it
-// shares one write and one fdatasync.
+// Appends that arrive during a write share the next write and fdatasync.
 func TestGroupsForm(t *testing.T) {
+	t.Parallel()
 	l := mustOpen(t, Options{Durability: DurabilitySync})
 	hang(l.journal)
 	before := l.Stats()
@@ -124,9 +125,10 @@ func TestGroupsForm(t *testing.T) {
 	}
 }
 
-// TestFailureRefusesTheNextGroup: what gathered behind a failed group is refused
-// although it could be written: recovery comes first.
+// A group queued behind a failed one is refused even if it could be written, because recovery must
+// run first.
 func TestFailureRefusesTheNextGroup(t *testing.T) {
+	t.Parallel()
 	l := mustOpen(t, Options{})
 	hang(l.journal)
 	errs := gather(t, l, 10)
@@ -141,12 +143,13 @@ func TestFailureRefusesTheNextGroup(t *testing.T) {
 	}
 	resumed(t, l, 10)
 	if recs := readLog(t, logPath(l)); len(find(recs, "")) != 1 {
-		t.Errorf("the log holds what was refused: %+v", recs)
+		t.Errorf("the log holds a refused record: %+v", recs)
 	}
 }
 
-// TestCloseWaits: what is under way when Close is called is still acknowledged.
+// Appends in progress when Close is called still succeed.
 func TestCloseWaits(t *testing.T) {
+	t.Parallel()
 	l := mustOpen(t, Options{})
 	hang(l.journal)
 	errs := gather(t, l, 3)
@@ -172,9 +175,9 @@ func TestCloseWaits(t *testing.T) {
 	}
 }
 
-// TestCloseUnderLoad: Close acknowledges or refuses, and what it acknowledged is
-// there.
+// An append that races with Close either fails or ends up in the log.
 func TestCloseUnderLoad(t *testing.T) {
+	t.Parallel()
 	for range 5 {
 		l := mustOpen(t, Options{})
 		var wg sync.WaitGroup
@@ -216,8 +219,8 @@ func TestCloseUnderLoad(t *testing.T) {
 	}
 }
 
-// TestAppendAllocates: the hot path allocates nothing but the path for lstat. (The
-// race detector makes pools forget now and then.)
+// The hot path allocates only the path argument of lstat. (Under the race detector, sync.Pool
+// randomly drops items.)
 func TestAppendAllocates(t *testing.T) {
 	l := mustOpen(t, Options{})
 	r := full()

@@ -11,15 +11,15 @@ import (
 	"os"
 )
 
-// memberLines is how many lines a gzip member has.
+// memberLines is the number of lines per gzip member.
 const memberLines = 1000
 
-// errChanged is a segment that others changed while it was read.
+// errChanged means that another program modified a segment during compression.
 var errChanged = errors.New("the segment changed while it was compressed")
 
-// compress checks a closed segment, writes it compressed and with an index, and
-// only then removes the plain file. It also serves a compressed one whose index is
-// missing. Errors: ErrCorrupt, errChanged, those of ctx and of the file system.
+// compress verifies a closed segment, writes a compressed copy and an index, and only then removes
+// the uncompressed file. It also rebuilds the missing index of a compressed segment. It returns
+// ErrCorrupt, errChanged, or a context or file system error.
 func (d *directory) compress(ctx context.Context, first uint64) (segment, error) {
 	plain, zipped, indexed := segmentName(first, plainSuffix), segmentName(first, gzipSuffix), segmentName(first, indexSuffix)
 	before := d.size(plain)
@@ -43,7 +43,7 @@ func (d *directory) compress(ctx context.Context, first uint64) (segment, error)
 	return segment{first: first, files: []string{indexed, zipped}, size: x.Size + d.size(indexed)}, nil
 }
 
-// replace writes a file durably, whole or not at all. Only the archiver calls it.
+// replace writes a file atomically and durably. Only the archiver calls it.
 func (d *directory) replace(name string, fill func(*os.File) error) error {
 	if err := d.write(scratchName, fill); err != nil {
 		return err

@@ -25,7 +25,7 @@ func crashChild(scenario string) {
 		return
 	}
 	l.archive.stop()
-	l.keeper.stop()
+	l.housekeeper.stop()
 	record := func() {
 		if r := (Record{Operation: "acknowledged"}); l.Append(&r) == nil {
 			fmt.Println(r.Seq)
@@ -62,10 +62,12 @@ func traceChild(t *testing.T, dir, scenario string, args ...string) (acknowledge
 	return strings.Fields(string(out)), calls.String()
 }
 
-// A kill or an error at any step of a rotation or a compression loses no record, and
-// the next start goes on.
+// A kill or an error at any step of a rotation or compression loses no records, and the log
+// reopens.
 func TestEveryStepOfARotationIsInterrupted(t *testing.T) {
-	t.Parallel()
+	if testing.Short() {
+		t.Skip("runs a child under strace for every step")
+	}
 	for _, scenario := range []string{"command", "moved", "cut"} {
 		for _, fault := range []string{"fsync:signal=KILL", "fsync:error=EIO", "/^renameat:error=ENOSPC"} {
 			t.Run(scenario+" "+fault, func(t *testing.T) {
@@ -100,10 +102,9 @@ func TestEveryStepOfARotationIsInterrupted(t *testing.T) {
 	}
 }
 
-// The page cache is dropped before the log is checked. Each file is synced before it
-// gets its name, and each name before the next step or an answer.
+// The page cache is dropped before the log is checked. Each file is synced before it is renamed,
+// and each rename before the next step or acknowledgement.
 func TestOrderOfCallsInARotation(t *testing.T) {
-	t.Parallel()
 	dir := t.TempDir()
 	must(t, mustOpen(t, Options{Dir: dir}).Close())
 	_, trace := traceChild(t, dir, "moved", "-y", "-e", "trace=fsync,fdatasync,/^renameat,unlinkat,write,pread64,/^fadvise")

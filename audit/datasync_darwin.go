@@ -2,8 +2,8 @@ package audit
 
 import "golang.org/x/sys/unix"
 
-// datasync waits until what a file holds is on the disk. fsync(2) of macOS hands it to the
-// drive alone, which may keep it in its own memory; F_FULLFSYNC waits for the drive.
+// datasync flushes the file to stable storage. On macOS, fsync(2) can leave the data in the drive's
+// cache, so this uses F_FULLFSYNC.
 func datasync(fd int) error {
 	_, err := unix.FcntlInt(uintptr(fd), unix.F_FULLFSYNC, 0)
 	return err

@@ -10,14 +10,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// directory is the locked directory of the log. Files are made, renamed and removed
-// through its descriptor, so nothing happens in a directory that has taken its path.
+// directory is the log's locked directory. All file operations go through its descriptor, so they
+// never affect another directory that later appears at the same path.
 type directory struct {
 	*os.Root
 	path string
 	self *os.File    // carries the flock
-	mode fs.FileMode // of the files
-	gid  int         // of the files; -1 leaves it to the system
+	mode fs.FileMode // mode of log files
+	gid  int         // group of log files; -1 for the system default
 }
 
 // openDirectory makes the directory if it is missing, and locks it. The lock is on
@@ -54,7 +54,7 @@ func flock(f *os.File, path string) error {
 	return nil
 }
 
-// inPlace reports whether the directory still has its path.
+// inPlace reports whether the directory is still at its original path.
 func (d *directory) inPlace() bool {
 	there, err := os.Stat(d.path)
 	return err == nil && isFile(there, d.self)
@@ -72,7 +72,7 @@ func (d *directory) has(name string) bool {
 	return err == nil
 }
 
-// openRegular opens a regular file. It follows no link and waits for no pipe.
+// openRegular opens a regular file. It does not follow symlinks or block on a named pipe.
 func (d *directory) openRegular(name string, flags int) (*os.File, error) {
 	path := filepath.Join(d.path, name)
 	fd, err := unix.Openat(int(d.self.Fd()), name, flags|unix.O_NOFOLLOW|unix.O_CLOEXEC|unix.O_NONBLOCK, 0o600)
@@ -86,10 +86,10 @@ func (d *directory) openRegular(name string, flags int) (*os.File, error) {
 	return f, nil
 }
 
-// create makes a temporary file of the log, with the configured mode and group,
-// fills it and syncs it. It is open for appending. After an error it is gone.
+// create creates a temporary file with the configured mode and group, fills it, syncs it and
+// returns it open for appending. On error it removes the file.
 func (d *directory) create(name string, fill func(*os.File) error) (*os.File, error) {
-	_ = d.Remove(name) // if that leaves one, O_EXCL says so
+	_ = d.Remove(name) // if this fails, O_EXCL reports it
 	f, err := d.openRegular(name, unix.O_RDWR|unix.O_CREAT|unix.O_EXCL|unix.O_APPEND)
 	if err != nil {
 		return nil, err
@@ -106,7 +106,7 @@ func (d *directory) create(name string, fill func(*os.File) error) (*os.File, er
 	return f, nil
 }
 
-// write is create for a file that is complete when it is filled.
+// write is like create but closes the file.
 func (d *directory) write(name string, fill func(*os.File) error) error {
 	f, err := d.create(name, fill)
 	if err != nil {
@@ -115,20 +115,20 @@ func (d *directory) write(name string, fill func(*os.File) error) error {
 	return f.Close()
 }
 
-// sync makes the names in the directory durable.
+// sync makes the directory's entries durable.
 func (d *directory) sync() error { return d.self.Sync() }
 
-// syncOwnName makes the name of the directory durable.
+// syncOwnName makes the directory's entry in its parent durable.
 func (d *directory) syncOwnName() error {
 	parent, err := os.Open(filepath.Dir(filepath.Clean(d.path)))
 	if err != nil {
-		return nil // not ours to read; the directory was there before us then
+		return nil // an unreadable parent implies that we did not create the directory
 	}
 	defer parent.Close()
 	return parent.Sync()
 }
 
-// free is the space in bytes that this process may still fill.
+// free returns the number of bytes available to this process.
 func (d *directory) free() (int64, error) {
 	var st unix.Statfs_t
 	if err := unix.Fstatfs(int(d.self.Fd()), &st); err != nil {
@@ -136,7 +136,7 @@ func (d *directory) free() (int64, error) {
 	}
 	blocks := st.Bavail
 	if unix.Geteuid() == 0 {
-		blocks = st.Bfree // root may use what is reserved for it
+		blocks = st.Bfree // root can use the reserved blocks
 	}
 	return int64(blocks) * int64(st.Bsize), nil
 }

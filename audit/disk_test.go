@@ -13,9 +13,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestDiskFull: refused while there is no space, back by itself when there is, and
-// the file holds what was acknowledged and nothing else.
+// Appends fail while the disk is full and resume automatically. The file contains exactly the
+// acknowledged records.
 func TestDiskFull(t *testing.T) {
+	t.Parallel()
 	for _, d := range []Durability{DurabilityOS, DurabilitySync} {
 		t.Run(string(d), func(t *testing.T) {
 			mount := tmpfs(t, "1m")
@@ -29,7 +30,7 @@ func TestDiskFull(t *testing.T) {
 			if size, want := fileSize(t, l), l.journal.file.end.size; size != want {
 				t.Errorf("the file has %d bytes, %d of them acknowledged", size, want)
 			}
-			// Still full: no probe may bring it back, nor write anything.
+			// While the disk is full, recovery attempts must fail without writing anything.
 			time.Sleep(3 * probePeriod)
 			mustRefuse(t, l, errFull)
 			if s := l.Stats(); s.Refused < 4 {
@@ -56,10 +57,14 @@ func fillSlack(t *testing.T, l *Log) (acked int) {
 	return 0
 }
 
-// TestDiskFullUnderLoad fills and frees the disk while 16 goroutines append
-// requests of several records: whatever was acknowledged is there once, whatever
-// was refused is not, and the notices count every refusal.
+// TestDiskFullUnderLoad fills and frees the disk while 16 goroutines append multi-record requests.
+// Acknowledged records appear once, refused ones never, and the audit/resumed records count every
+// refusal.
 func TestDiskFullUnderLoad(t *testing.T) {
+	t.Parallel()
+	if testing.Short() {
+		t.Skip("waits for several recoveries")
+	}
 	for _, d := range []Durability{DurabilityOS, DurabilitySync} {
 		t.Run(string(d), func(t *testing.T) {
 			mount := tmpfs(t, "24m")
@@ -133,9 +138,9 @@ func TestDiskFullUnderLoad(t *testing.T) {
 	}
 }
 
-// TestOpenOnFullDisk: the node starts, says that it cannot record, and writes its
-// first record when it can.
+// On a full disk the log opens as unavailable, and writes its first record once there is space.
 func TestOpenOnFullDisk(t *testing.T) {
+	t.Parallel()
 	mount := tmpfs(t, "1m")
 	dir := filepath.Join(mount, "audit")
 	l := mustOpen(t, Options{Dir: dir})
@@ -157,9 +162,10 @@ func TestOpenOnFullDisk(t *testing.T) {
 	}
 }
 
-// TestLate: what must answer is kept in order while the log fails, written on
-// recovery before the notice, and says when it happened.
+// Late records are buffered during a failure. Recovery writes them in order, with their original
+// times, before audit/resumed.
 func TestLate(t *testing.T) {
+	t.Parallel()
 	c := newClock()
 	l := mustOpen(t, Options{Now: c.Now, Node: "n1"})
 	begin := c.Now()
@@ -193,8 +199,9 @@ func TestLate(t *testing.T) {
 	}
 }
 
-// TestLateBound: beyond the bound records are counted, and the count is recorded.
+// Late records that overflow the buffer are counted, and the count is recorded.
 func TestLateBound(t *testing.T) {
+	t.Parallel()
 	l := mustOpen(t, Options{})
 	takeAway(t, l)
 	for range maxLate + 7 {
@@ -212,7 +219,7 @@ func TestLateBound(t *testing.T) {
 	if f := find(recs, "audit/resumed")[0].Fields; f["late_records_lost"] != "7" {
 		t.Errorf("notice says %v", f)
 	}
-	// By size, too.
+	// The byte limit applies too.
 	takeAway(t, l)
 	for range maxLateBytes/MaxRecord + 50 {
 		l.AppendLate(&Record{Path: strings.Repeat("x", MaxRecord-200)})
@@ -221,13 +228,14 @@ func TestLateBound(t *testing.T) {
 		t.Errorf("%d large records kept, %d lost", s.LatePending, s.LateLost)
 	}
 	if err := l.Close(); err == nil || !strings.Contains(err.Error(), "late records") {
-		t.Errorf("Close says nothing of what is lost: %v", err)
+		t.Errorf("Close does not report the lost records: %v", err)
 	}
 }
 
-// TestRecoveryFails: when there is space again, but not enough for what waits,
-// nothing of it is lost and nobody sees hope.
+// If the freed space is too small for the backlog, no late record is lost and Err keeps reporting
+// the failure.
 func TestRecoveryFails(t *testing.T) {
+	t.Parallel()
 	mount := tmpfs(t, "1m")
 	l := mustOpen(t, Options{Dir: filepath.Join(mount, "audit")})
 	free := fill(t, mount)
@@ -243,7 +251,7 @@ func TestRecoveryFails(t *testing.T) {
 			t.Fatal("Err showed hope")
 		}
 	}
-	// While it is tried they are on their way, and not counted.
+	// LatePending excludes the records during a recovery attempt.
 	eventually(t, "all late records wait again", func() bool { return l.Stats().LatePending == n })
 	resize(t, mount, "16m")
 	eventually(t, "service resumes", func() bool { return l.Err() == nil })
@@ -255,8 +263,9 @@ func TestRecoveryFails(t *testing.T) {
 	}
 }
 
-// TestLateUnderRace: late records and recoveries at once lose nothing.
+// Late records that race with a recovery are not lost.
 func TestLateUnderRace(t *testing.T) {
+	t.Parallel()
 	l := mustOpen(t, Options{})
 	var wg sync.WaitGroup
 	const workers, each = 8, 200

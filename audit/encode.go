@@ -7,10 +7,10 @@ import (
 	"unicode/utf8"
 )
 
-// A line is a stamp, {"seq":…,"time":"…", and a body: the rest with its closing
-// brace and newline. The body is encoded by the appending goroutine before it
-// takes any lock; the time is put before it under the lock that orders records, and
-// the seq by whoever writes it, so that a header can come between any two groups.
+// A line consists of a stamp, {"seq":…,"time":"…", and a body that runs through the closing brace
+// and newline. The appender encodes the body before taking any lock. The time is added under the
+// lock that orders records. The seq is added when the group is written, so that a segment header
+// can be inserted between any two groups.
 
 // maxStamp is the longest stamp: a seq of 20 digits and a time of 30 characters.
 const maxStamp = len(`{"seq":,"time":""`) + 20 + 30
@@ -18,11 +18,11 @@ const maxStamp = len(`{"seq":,"time":""`) + 20 + 30
 // stampSeconds is the part of a time stamp that changes once a second.
 const stampSeconds = "2006-01-02T15:04:05"
 
-// stamper appends stamps. It keeps the text of the last second, so a stamp costs
-// no calendar arithmetic. Its zero value is ready.
+// stamper formats timestamps. It caches the current second's text to avoid calendar arithmetic. The
+// zero value is ready to use.
 type stamper struct {
 	second int64
-	text   []byte // of second; empty before the first stamp
+	text   []byte // second, formatted; empty before first use
 }
 
 // appendSeq begins a line.
@@ -46,8 +46,8 @@ func (s *stamper) append(b []byte, at time.Time) []byte {
 	return append(b, 'Z', '"')
 }
 
-// appendBody appends the body of r for a node. A body that would make the line
-// longer than MaxRecord is cut field by field and says "truncated":true.
+// appendBody appends the body of r. If the line would exceed MaxRecord, fields are shortened and
+// the record is marked "truncated":true.
 func appendBody(b []byte, r *Record, node string) []byte {
 	start := len(b)
 	if validKeys(r.Fields) && validNames(r) {
@@ -56,7 +56,7 @@ func appendBody(b []byte, r *Record, node string) []byte {
 			return b
 		}
 	}
-	// A limit of 32 bytes a field fits whatever the fields hold; see shrink.
+	// The loop ends at a limit of 32 bytes per field at the latest; see shrink.
 	for limit := 8192; ; limit /= 4 {
 		cut, lost := shrink(r, limit)
 		b = appendFields(b[:start], cut, node[:min(len(node), limit)], lost)
@@ -66,7 +66,7 @@ func appendBody(b []byte, r *Record, node string) []byte {
 	}
 }
 
-// appendFields is the format. Its order is fixed and parse follows it.
+// appendFields defines the record format. The field order is fixed and must match parse.
 func appendFields(b []byte, r *Record, node string, truncated bool) []byte {
 	b = appendText(b, `,"type":`, r.Type)
 	b = appendText(b, `,"node":`, node)
@@ -160,7 +160,7 @@ func appendHashes(b []byte, items []ItemHash) []byte {
 	return append(b, ']')
 }
 
-// appendClaims writes claims in their order. Their names differ: see validClaims.
+// appendClaims appends claims in order. Their names must be distinct; see validClaims.
 func appendClaims(b []byte, claims []Claim) []byte {
 	if len(claims) == 0 {
 		return b
@@ -196,8 +196,8 @@ func appendMap(b []byte, m map[string]string) []byte {
 	return append(b, '}')
 }
 
-// validKeys tells whether keys may be written as they are. Invalid UTF-8 is
-// replaced in writing, which could make two keys equal, so it is replaced before.
+// validKeys reports whether all keys are valid UTF-8. Invalid bytes must be replaced before
+// encoding, because replacing them can make two keys equal.
 func validKeys(m map[string]string) bool {
 	for k := range m {
 		if !utf8.ValidString(k) {

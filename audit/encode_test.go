@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// full has every field set.
+// full returns a record with every field set.
 func full() Record {
 	return Record{
 		Type: TypeRequest, RequestID: "req-1", Operation: "transit/sign", Method: "POST",
@@ -30,8 +30,9 @@ func line(seq uint64, at time.Time, r *Record) []byte {
 	return appendBody(s.append(appendSeq(nil, seq), at), r, "node-1")
 }
 
-// TestFormat pins the bytes: logs are kept for years and read by others.
+// TestFormat pins the encoding, because logs are kept for years and parsed by other programs.
 func TestFormat(t *testing.T) {
+	t.Parallel()
 	r := full()
 	at := time.Date(2026, 11, 3, 12, 0, 0, 5, time.FixedZone("CET", 3600))
 	want := `{"seq":7,"time":"2026-11-03T11:00:00.000000005Z","type":"request","node":"node-1","request_id":"req-1",` +
@@ -49,9 +50,9 @@ func TestFormat(t *testing.T) {
 	}
 }
 
-// TestEveryFieldIsWritten sets one field of Record at a time: each must show in
-// the line and come back from it.
+// Each field of Record survives encoding and parsing on its own.
 func TestEveryFieldIsWritten(t *testing.T) {
+	t.Parallel()
 	typ := reflect.TypeFor[Record]()
 	from := reflect.ValueOf(full())
 	for i := range typ.NumField() {
@@ -85,6 +86,7 @@ var nasty = []string{
 // TestNoInjection puts hostile text in every field: a record stays one line of
 // printable ASCII, and encoding/json reads the text back.
 func TestNoInjection(t *testing.T) {
+	t.Parallel()
 	for _, s := range nasty {
 		r := hostile(s)
 		b := line(1, time.Unix(0, 0), &r)
@@ -150,9 +152,9 @@ func encodeParsed(p Parsed) []byte {
 	return appendFields(s.append(appendSeq(nil, p.Seq), p.Time), &p.Record, p.Node, p.Truncated)
 }
 
-// TestOversized: a record that is too long is cut and says so; its short fields
-// stay.
+// An oversized record is truncated and marked as such. Its short fields are unchanged.
 func TestOversized(t *testing.T) {
+	t.Parallel()
 	many := make([]ItemHash, 5000)
 	for i := range many {
 		many[i] = ItemHash{Index: i, Input: "hmac-sha256:" + strings.Repeat("a", 64)}
@@ -206,9 +208,9 @@ func TestOversized(t *testing.T) {
 	}
 }
 
-// TestTheFirstClaimsStay: whoever adds claims to a token does not push those out of
-// its record that are to be read.
+// Adding claims to a token cannot push the leading claims out of its record.
 func TestTheFirstClaimsStay(t *testing.T) {
+	t.Parallel()
 	claims := []Claim{{"sub", "user:1"}, {"role", "clerk"}}
 	for i := range 400 {
 		claims = append(claims, Claim{strings.Repeat("n", 200) + fmt.Sprint(i), HashPrefix + strings.Repeat("f", 64)})
@@ -219,8 +221,9 @@ func TestTheFirstClaimsStay(t *testing.T) {
 	}
 }
 
-// TestChunkFits keeps the promise of ChunkItems.
+// A chunk of ChunkItems items fits in one record.
 func TestChunkFits(t *testing.T) {
+	t.Parallel()
 	r := full()
 	r.Hashes = make([]ItemHash, ChunkItems)
 	for i := range r.Hashes {

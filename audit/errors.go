@@ -6,41 +6,41 @@ import (
 )
 
 var (
-	// ErrUnavailable is what every refused Append wraps, together with the
-	// reason: nothing of it was recorded and nothing may be released.
+	// ErrUnavailable is wrapped, along with the cause, by every Append error. Nothing was recorded,
+	// so the caller must not return the operation's result.
 	ErrUnavailable = errors.New("audit log unavailable")
 
-	// ErrLost is a record that will never be in the log: it failed for good before.
+	// ErrLost means that a record will never be written because the log has failed permanently.
 	ErrLost = errors.New("the record is lost")
 
-	// ErrCorrupt is returned by Open and Read for a log that holds a line this
-	// package did not write there; errors.As with *CorruptError names it.
+	// ErrCorrupt is returned by Open and Read if the log contains a line that this package did not
+	// write at that position. Use errors.As with *CorruptError to locate it.
 	ErrCorrupt = errors.New("audit log corrupt")
 
-	// ErrTorn is returned by Read when the log ends in the middle of a record:
-	// one that was never acknowledged, or one being written at this moment.
+	// ErrTorn is returned by Read if the log ends in the middle of a record. That record was never
+	// acknowledged or is still being written.
 	ErrTorn = errors.New("audit log ends in the middle of a record")
 
 	// ErrLocked is returned by Open when another log has the directory open.
 	ErrLocked = errors.New("audit directory is in use by another process")
 
-	// ErrClosed is the reason of every refusal after Close.
+	// ErrClosed is the cause of every Append failure after Close.
 	ErrClosed = errors.New("the audit log is closed")
 )
 
-// Reasons a log can be unavailable for. Their texts appear in sys/health, which
-// anybody may read, so they name no path.
+// Reasons for the log to be unavailable. They appear in sys/health, which is public, so they must
+// not contain paths.
 var (
 	errFull      = errors.New("no space left for the audit log; free space to resume")
 	errDirectory = errors.New("the audit directory was removed, renamed or replaced; put it back or restart the node")
 	errSize      = errors.New("the audit log file was cut or extended by someone else; restart the node to check it")
 )
 
-// errTaken is an active segment that others have moved, removed or emptied, as
-// logrotate does. It asks for a rotation, and refuses nothing.
-var errTaken = errors.New("the audit log file was taken away")
+// errTaken means that another program, such as logrotate, moved, removed or emptied the active
+// segment. It triggers a rotation and does not fail any request.
+var errTaken = errors.New("the audit log file was moved, removed or emptied")
 
-// errEmpty is a closed segment without a record.
+// errEmpty means that a closed segment contains no records.
 var errEmpty = errors.New("the file is empty")
 
 // CorruptError names the first bad record of a log. It matches ErrCorrupt.
@@ -48,7 +48,7 @@ type CorruptError struct {
 	Line   int64  // line number in the file, from 1
 	Seq    uint64 // the seq that this line should have had; 0 if that is not known
 	Offset int64  // byte offset at which the line begins
-	Reason string // what is wrong with it; holds nothing from the line
+	Reason string // description of the problem; never quotes the line
 }
 
 func (e *CorruptError) Error() string {
@@ -61,17 +61,16 @@ func (e *CorruptError) Error() string {
 // Is makes errors.Is(err, ErrCorrupt) true.
 func (e *CorruptError) Is(target error) bool { return target == ErrCorrupt }
 
-// unavailable is a refusal: ErrUnavailable and the reason, in one value made
-// once per failure, so that a refused request costs no allocation.
+// unavailable wraps ErrUnavailable and a cause. It is created once per failure, so refusing a
+// request does not allocate.
 type unavailable struct{ reason error }
 
 func (e *unavailable) Error() string   { return ErrUnavailable.Error() + ": " + e.reason.Error() }
 func (e *unavailable) Unwrap() []error { return []error{ErrUnavailable, e.reason} }
 
-// fatalError marks a failure after which nobody knows what is on the disk. A
-// second fdatasync that succeeds proves nothing: the kernel reports a failed
-// write-back once and then drops the pages. The process must exit, and Open
-// reads the file again.
+// fatalError marks a failure that leaves the on-disk state unknown. Retrying fdatasync proves
+// nothing, because the kernel reports a failed write-back once and then drops the pages. The
+// process must exit so that Open can reread the file.
 type fatalError struct{ cause error }
 
 func (e *fatalError) Error() string {
@@ -84,7 +83,7 @@ func isFatal(err error) bool {
 	return is
 }
 
-// asFatal makes any error a fatal one.
+// asFatal marks a non-nil err as fatal.
 func asFatal(err error) error {
 	if err == nil || isFatal(err) {
 		return err

@@ -4,11 +4,10 @@ import "unicode/utf8"
 
 const hexDigits = "0123456789abcdef"
 
-// plain tells whether a byte stands for itself inside a JSON string of the log:
-// printable ASCII except quote and backslash. Everything else is escaped, so a
-// line is pure printable ASCII: no newline, terminal sequence, bidirectional
-// override or broken UTF-8 in a field can forge a record or fool a reader, and
-// the rule does not hang on a version of the Unicode tables.
+// plain reports whether c is written unescaped in a JSON string, which is true of printable ASCII
+// except quote and backslash. Escaping everything else means that a newline, terminal sequence,
+// bidirectional override or invalid UTF-8 in a field cannot forge a record or mislead a reader. It
+// also keeps the format independent of the Unicode version.
 func plain(c byte) bool { return c >= 0x20 && c < 0x7f && c != '"' && c != '\\' }
 
 // appendQuoted appends s as a JSON string. Each byte that is not part of valid

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// file is the active segment. It numbers the records. Whoever holds the journal's
-// turn to write owns it, except for flush.
+// file is the active segment. It assigns seqs to records. Only the journal's current writer may
+// call its methods, except for flush.
 type file struct {
 	o       Options
 	dir     *directory
@@ -24,42 +24,40 @@ type file struct {
 
 	swap sync.Mutex // held to replace log and fd, and by flush while it uses them
 	log  *os.File   // O_APPEND
-	fd   int        // of log
-	dev  uint64     // identity of fd, which no other file can have while it is open
+	fd   int        // descriptor of log
+	dev  uint64     // dev and ino identify the file uniquely while it is open
 	ino  uint64
 
-	end      mark                 // after the last record that was written successfully
-	synced   mark                 // after the last one known to be on the disk
-	flushed  atomic.Pointer[mark] // the same, as flush knows it
-	began    time.Time            // of the first record, without a monotonic reading
-	tail     int64                // bytes of a failed write beyond end, still to be cut off
-	full     bool                 // the last failure was for want of space
+	end      mark                 // end of the last record written successfully
+	synced   mark                 // end of the last record known to be on disk
+	flushed  atomic.Pointer[mark] // end of the last record synced by flush
+	began    time.Time            // time of the first record, without a monotonic reading
+	tail     int64                // bytes that a failed write left after end, to be truncated
+	full     bool                 // the last failure was a full disk
 	group    []byte               // buffer for numbered lines
 	recent   recent
 	position positionFile
 
-	owed           header    // with a reason: the start wants a rotation before anything is written
-	skipTo         uint64    // seqs up to this one may be in a file that others took
-	rotationFailed time.Time // the last one by size, age or request
+	startupHeader  header    // if its reason is set, Open requires a rotation before the first write
+	skipTo         uint64    // highest seq that may be in a file moved by another program
+	rotationFailed time.Time // when a size, age or manual rotation last failed
 }
 
-// Space below which a log that ran full stays unavailable, so that the last free
-// bytes of a block do not make it come and go; and below which unauthenticated
-// requests are only counted.
+// A log that filled the disk stays unavailable until resumeSpace bytes are free, so that it does
+// not flap on the last bytes of a block. Below lowSpace, unauthenticated requests are only counted.
 const (
 	resumeSpace = 256 << 10
 	lowSpace    = 64 << 20
 )
 
-// commit numbers lines that lack their seq, writes them at the end of the log and,
-// where sync is set, waits for the disk. It returns the first seq only when they
-// stand in a segment. After an error the file is as it was, or f.tail says what heal
-// has to cut off.
+// commit assigns seqs to lines, appends them to the log and, if sync is set, waits for the disk. It
+// succeeds, returning the first seq, only once they are in a segment. After an error, either the
+// file is unchanged or f.tail is the number of bytes that heal must truncate.
 //
-// The check comes last, so that it vouches for the records themselves: since the
-// file is opened with O_APPEND, any change by others shows in its size.
+// The file is checked after the write, so that the check covers these records. Because it is opened
+// with O_APPEND, a change by another program shows up in its size.
 func (f *file) commit(lines []byte, sync bool) (first uint64, err error) {
-	if f.owed.reason != "" {
+	if f.startupHeader.reason != "" {
 		if err := f.inspect(); err != nil {
 			return 0, err
 		}
@@ -108,23 +106,23 @@ func (f *file) number(lines []byte) ([]byte, mark) {
 	return b, end
 }
 
-// savePosition is called before records up to seq numbered are written. While a
-// rotation is owed the position stays, as all that tells of the missing records.
+// savePosition must be called before writing records up to seq numbered. While a startup rotation
+// is pending it keeps the old position, which is the only trace of the missing records.
 func (f *file) savePosition(numbered uint64) {
 	if m := f.flushed.Load(); m != nil && m.seq > f.synced.seq {
 		f.synced = *m
 	}
-	if f.owed.reason == "" {
+	if f.startupHeader.reason == "" {
 		f.position.save(position{f.synced, numbered})
 	}
 }
 
-// use makes log the active segment, and closes the one before.
+// use makes log the active segment and closes the previous one.
 func (f *file) use(log *os.File) error {
 	f.swap.Lock()
 	defer f.swap.Unlock()
 	if f.log != nil {
-		_ = f.log.Close() // it was synced
+		_ = f.log.Close() // already synced
 	}
 	f.log, f.fd = log, int(log.Fd())
 	var st unix.Stat_t
@@ -133,7 +131,8 @@ func (f *file) use(log *os.File) error {
 	return err
 }
 
-// flush syncs the records before a mark while others may be writing. Any failure is fatal.
+// flush syncs all records up to written. It may run concurrently with a write. Any failure is
+// fatal.
 func (f *file) flush(written mark) error {
 	f.swap.Lock()
 	defer f.swap.Unlock()
@@ -144,7 +143,7 @@ func (f *file) flush(written mark) error {
 	return nil
 }
 
-// writeAll writes b and tells how much of it was written, also on error.
+// writeAll writes b and returns the number of bytes written, even on error.
 func writeAll(fd int, b []byte) (int, error) {
 	done := 0
 	for done < len(b) {
@@ -171,9 +170,9 @@ func isFull(err error) bool {
 	return errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT)
 }
 
-// sync waits until the log's bytes are on the disk. For want of space (file
-// systems that allocate late) the caller may cut off what it wrote and go on, as
-// all before it was synced; any other failure is fatal.
+// sync waits until the log is on disk. File systems with delayed allocation can report a full disk
+// here. The caller may then truncate its write and continue, because earlier data is already
+// synced. Any other failure is fatal.
 func (f *file) sync() error {
 	for {
 		err := datasync(f.fd)
@@ -189,8 +188,8 @@ func (f *file) sync() error {
 	}
 }
 
-// check compares the file at the path with the open one and the size that it should
-// have. Errors: errTaken, errSize, a fatal one.
+// check verifies that the log's path still refers to the open file and has the expected size. It
+// returns errTaken, errSize or a fatal error.
 func (f *file) check(size int64) error {
 	var st unix.Stat_t
 	for {
@@ -211,16 +210,16 @@ func (f *file) check(size int64) error {
 	}
 }
 
-// emptied reports whether a file of an unexpected size was cut to nothing, after or
-// before the last write of so many bytes. Any other cut leaves records that may be
-// nowhere else, so that the file must not be replaced.
+// emptied reports whether an unexpected size means that the file was truncated to zero just before
+// or after the last write. Any other truncation leaves records that may exist nowhere else, so the
+// file must not be replaced.
 func emptied(size, written int64) bool { return size == 0 || size == written }
 
-// inspect makes sure that the active segment is at its path, by a rotation if need be.
+// inspect ensures that the active segment is at its path, rotating if necessary.
 func (f *file) inspect() error {
 	var err error
-	if f.owed.reason != "" {
-		err = f.rotate(f.owed.reason, f.end, nil)
+	if f.startupHeader.reason != "" {
+		err = f.rotate(f.startupHeader.reason, f.end, nil)
 	} else if err = f.check(f.end.size); err == errTaken {
 		err = f.follow(f.end, nil)
 	}
@@ -228,9 +227,8 @@ func (f *file) inspect() error {
 	return err
 }
 
-// rollback cuts off the failed write, unless the size shows that others changed
-// the file in another way than by emptying it: then nothing more is cut, and the
-// next Open names the bad line.
+// rollback truncates a failed write. If the size shows that another program changed the file, other
+// than by emptying it, the file is left alone and the next Open reports the bad line.
 func (f *file) rollback() {
 	var st unix.Stat_t
 	if f.tail == 0 || unix.Fstat(f.fd, &st) != nil {
@@ -242,7 +240,7 @@ func (f *file) rollback() {
 	f.tail = 0
 }
 
-// heal makes the log fit to be written again, or says why it is not.
+// heal tries to make the log writable again.
 func (f *file) heal() error {
 	f.rollback()
 	if f.full {
@@ -253,8 +251,8 @@ func (f *file) heal() error {
 	return f.inspect()
 }
 
-// finish syncs the log at its end and saves the position. Lines that others have
-// just taken away are rescued while they are still at hand.
+// finish syncs the log and saves the position before closing. If another program has just moved or
+// emptied the file, it first recovers those records.
 func (f *file) finish() error {
 	if err := f.inspect(); isFatal(err) {
 		return err

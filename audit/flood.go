@@ -7,19 +7,19 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// Limits on records of refused requests that nobody authenticated.
+// Limits on recording refused, unauthenticated requests.
 const (
-	perSource  = 10      // a second, and at once
-	perNode    = 100     // a second, and at once, all sources together
-	maxSources = 4096    // limiters kept
-	maxQueue   = 1 << 20 // bytes of records waiting for the keeper
+	perSource  = 10      // records per second, and burst, for one source
+	perNode    = 100     // records per second, and burst, for all sources together
+	maxSources = 4096    // number of sources tracked
+	maxQueue   = 1 << 20 // bytes queued for the housekeeper
 
-	// Bytes an hour, and a quarter of them at once.
+	// Bytes per hour. The burst is a quarter of that.
 	bytesPerSource = 1 << 20
 	bytesPerNode   = 16 << 20
 )
 
-// allowance is a limit of records and one of their bytes.
+// allowance rate-limits both records and bytes.
 type allowance struct{ records, bytes *rate.Limiter }
 
 func newAllowance(perSecond, bytesPerHour int) allowance {
@@ -29,25 +29,25 @@ func newAllowance(perSecond, bytesPerHour int) allowance {
 	}
 }
 
-// unused reports whether both limits are as those of a new allowance.
+// unused reports whether both token buckets are full.
 func (a allowance) unused(now time.Time) bool {
 	return a.records.TokensAt(now) >= float64(a.records.Burst()) && a.bytes.TokensAt(now) >= float64(a.bytes.Burst())
 }
 
-// flood keeps strangers from filling the disk: some of what they do is recorded
-// singly, the rest is counted.
+// flood stops unauthenticated clients from filling the disk. Their requests are recorded
+// individually up to a limit, and only counted beyond it.
 type flood struct {
 	mu         sync.Mutex
 	all        allowance
-	sources    map[string]allowance // by address; see sweep
-	queue      pack                 // records for the keeper
-	queued     []string             // their error codes, should they end up counted
-	low        bool                 // little space left: only count
-	count      int64                // not recorded singly since the last summary
-	since      time.Time            // of the first counted
-	codes      tally                // error codes of those counted
-	summary    time.Time            // of the last summary
-	suppressed uint64               // all that were ever counted
+	sources    map[string]allowance // address → limits; see sweep
+	queue      pack                 // records for the housekeeper to write
+	queued     []string             // error codes of queued records, counted if the write fails
+	low        bool                 // disk space is low, so requests are only counted
+	count      int64                // requests suppressed since the last summary
+	since      time.Time            // time of the first of those requests
+	codes      tally                // those requests by error code
+	summary    time.Time            // time of the last summary
+	suppressed uint64               // requests suppressed since Open
 }
 
 func (f *flood) init() {
@@ -55,12 +55,12 @@ func (f *flood) init() {
 	f.sources = make(map[string]allowance)
 }
 
-// Refuse records a request that was refused before anybody was authenticated,
-// from an address. It does not wait for the disk, since nothing of value leaves:
-// the record is written within moments, singly up to 10 a second and 1 MiB an hour
-// for a source, and 100 and 16 MiB in all, and beyond that
-// as a part of one count a second. With less than
-// 64 MiB free it is only counted, and the count written when there is space again.
+// Refuse records a request from the given address that was refused before authentication. The
+// record is written asynchronously, because a refusal discloses nothing of value.
+//
+// Records are limited to 10 per second and 1 MiB per hour for each source, and to 100 and 16 MiB
+// overall. Further requests are counted in one summary per second. With less than 64 MiB free, all
+// are only counted, and the count is written once there is space again.
 func (l *Log) Refuse(rec *Record, from string) {
 	now := l.now()
 	f := &l.flood
@@ -80,12 +80,12 @@ func (l *Log) Refuse(rec *Record, from string) {
 	f.queue.buf = queue
 	f.queue.ends = append(f.queue.ends, len(f.queue.buf))
 	f.queued = append(f.queued, rec.Code)
-	l.journal.nudge()
+	l.journal.wakeHousekeeper()
 }
 
-// allow spends one event of a source and of the node. The source comes first, so
-// that one that floods uses up its own share only. A source for which there is no
-// room is not allowed. mu is held.
+// allow reports whether the source's and the node's limits permit another record. The source is
+// charged first, so a flooding source exhausts only its own share. New sources are denied when the
+// table is full. The caller must hold mu.
 func (f *flood) allow(from string, now time.Time) bool {
 	s, known := f.sources[from]
 	if !known {
@@ -98,7 +98,8 @@ func (f *flood) allow(from string, now time.Time) bool {
 	return s.records.AllowN(now, 1) && f.all.records.AllowN(now, 1)
 }
 
-// sweep forgets sources whose limits have filled up, which changes nothing. mu is held.
+// sweep drops sources whose buckets are full, since they are equivalent to new ones. The caller
+// must hold mu.
 func (f *flood) sweep(now time.Time) {
 	for from, s := range f.sources {
 		if s.unused(now) {
@@ -107,7 +108,7 @@ func (f *flood) sweep(now time.Time) {
 	}
 }
 
-// add counts one event that is not recorded singly. mu is held.
+// add counts a suppressed request. The caller must hold mu.
 func (f *flood) add(code string, now time.Time) {
 	if f.count == 0 {
 		f.since = now
@@ -117,8 +118,7 @@ func (f *flood) add(code string, now time.Time) {
 	f.codes.add(code, 1)
 }
 
-// drain writes the records that Refuse handed over. What cannot be written is
-// counted.
+// drain writes the records queued by Refuse, or counts them if the write fails.
 func (l *Log) drain() {
 	f := &l.flood
 	f.mu.Lock()
@@ -137,8 +137,8 @@ func (l *Log) drain() {
 	}
 }
 
-// summarize writes the count of what was not recorded singly, at most once a
-// second and not while space is low; force overrides both.
+// summarize writes the count of suppressed requests. Unless force is set, it writes at most once
+// per second and never while space is low.
 func (l *Log) summarize(now time.Time, force bool) {
 	f := &l.flood
 	f.mu.Lock()
@@ -166,8 +166,8 @@ func (l *Log) summarize(now time.Time, force bool) {
 	}
 }
 
-// LowSpace tells whether less than 64 MiB are free for the log: then requests that
-// nobody authenticated should not be accepted. It is at most a second old.
+// LowSpace reports whether less than 64 MiB is free for the log, in which case unauthenticated
+// requests should be rejected. The result is at most a second old.
 func (l *Log) LowSpace() bool {
 	l.flood.mu.Lock()
 	defer l.flood.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// flooded opens a log with a clock that only the test moves.
+// flooded opens a log with a fake clock.
 func flooded(t *testing.T) (*Log, *clock) {
 	c := newClock()
 	l := mustOpen(t, Options{Now: c.Now})
@@ -20,8 +20,8 @@ func flooded(t *testing.T) (*Log, *clock) {
 	return l, c
 }
 
-// told reads how many refused requests stand in the log singly and in summaries.
-func told(t *testing.T, l *Log) (single int, counted int64, summaries []Parsed) {
+// loggedRefusals returns how many refused requests the log holds, individually and in summaries.
+func loggedRefusals(t *testing.T, l *Log) (single int, counted int64, summaries []Parsed) {
 	t.Helper()
 	l.drain()
 	recs := readLog(t, logPath(l))
@@ -36,9 +36,9 @@ func refusal(i int) *Record {
 	return &Record{Type: TypeRequest, Operation: "auth", Outcome: OutcomeRefused, Code: "permission_denied", RequestID: fmt.Sprint(i)}
 }
 
-// TestRefuseOneSource: ten a second are recorded singly, the rest as a count, and
-// the next second brings ten more.
+// Ten refusals per second are recorded individually and the rest are counted.
 func TestRefuseOneSource(t *testing.T) {
+	t.Parallel()
 	l, c := flooded(t)
 	for second := range 3 {
 		for i := range 1000 {
@@ -46,14 +46,14 @@ func TestRefuseOneSource(t *testing.T) {
 		}
 		l.tick(c.Now())
 		eventually(t, "records and count", func() bool {
-			single, counted, _ := told(t, l)
+			single, counted, _ := loggedRefusals(t, l)
 			l.tick(c.Now())
 			return single == 10*(second+1) && counted >= int64(990*second)
 		})
 		c.add(time.Second)
 		l.tick(c.Now())
 	}
-	single, counted, summaries := told(t, l)
+	single, counted, summaries := loggedRefusals(t, l)
 	if single != 30 || counted != 2970 || l.Stats().Suppressed != 2970 {
 		t.Errorf("%d recorded singly, %d counted", single, counted)
 	}
@@ -69,9 +69,9 @@ func TestRefuseOneSource(t *testing.T) {
 	}
 }
 
-// TestRefuseManySources: a hundred a second in all, and one that floods does not
-// use up the share of another.
+// The overall limit is 100 per second, and a flooding source cannot use up another's share.
 func TestRefuseManySources(t *testing.T) {
+	t.Parallel()
 	l, c := flooded(t)
 	for i := range 5000 {
 		l.Refuse(refusal(i), "192.0.2.1")
@@ -79,7 +79,7 @@ func TestRefuseManySources(t *testing.T) {
 	for i := range 5 {
 		l.Refuse(refusal(i), "192.0.2.2")
 	}
-	if single, _, _ := told(t, l); single != 15 {
+	if single, _, _ := loggedRefusals(t, l); single != 15 {
 		t.Errorf("%d recorded singly of 10 and 5", single)
 	}
 	for i := range 50_000 {
@@ -91,7 +91,7 @@ func TestRefuseManySources(t *testing.T) {
 	if sources > maxSources {
 		t.Errorf("%d sources kept", sources)
 	}
-	if single, _, _ := told(t, l); single != 100 {
+	if single, _, _ := loggedRefusals(t, l); single != 100 {
 		t.Errorf("%d recorded singly in a second", single)
 	}
 	c.add(10 * time.Second)
@@ -104,14 +104,15 @@ func TestRefuseManySources(t *testing.T) {
 	}
 	l.Refuse(refusal(0), "192.0.2.9")
 	l.Close()
-	single, counted, _ := told(t, l)
+	single, counted, _ := loggedRefusals(t, l)
 	if single != 101 || counted != 55_005-100 {
 		t.Errorf("%d recorded singly, %d counted", single, counted)
 	}
 }
 
-// TestRefuseWhileFailing: nothing is lost from the count.
+// Refusals are still counted while the log is failing.
 func TestRefuseWhileFailing(t *testing.T) {
+	t.Parallel()
 	l, c := flooded(t)
 	takeAway(t, l)
 	for i := range 8 {
@@ -121,17 +122,18 @@ func TestRefuseWhileFailing(t *testing.T) {
 	l.drain()
 	l.tick(c.Now())
 	putBack(t, l)
-	resumed(t, l, 1) // the request; strangers have a count of their own
+	resumed(t, l, 1) // unauthenticated requests are counted separately
 	c.add(time.Second)
 	l.tick(c.Now())
-	if single, counted, _ := told(t, l); single != 0 || counted != 8 {
+	if single, counted, _ := loggedRefusals(t, l); single != 0 || counted != 8 {
 		t.Errorf("%d recorded singly, %d counted, of 8", single, counted)
 	}
 }
 
-// TestRefuseLowSpace: with little space left strangers are only counted, requests
-// are still recorded, and the count is written when there is space again.
+// When space is low, unauthenticated requests are only counted while others are still recorded. The
+// count is written once there is space.
 func TestRefuseLowSpace(t *testing.T) {
+	t.Parallel()
 	mount := tmpfs(t, "8m")
 	c := newClock()
 	l := mustOpen(t, Options{Dir: filepath.Join(mount, "audit"), Now: c.Now})
@@ -144,7 +146,7 @@ func TestRefuseLowSpace(t *testing.T) {
 	c.add(time.Minute)
 	l.tick(c.Now())
 	mustAppend(t, l, &Record{Operation: "transit/sign"})
-	if single, counted, _ := told(t, l); single != 0 || counted != 0 {
+	if single, counted, _ := loggedRefusals(t, l); single != 0 || counted != 0 {
 		t.Errorf("wrote %d records and a count of %d", single, counted)
 	}
 	resize(t, mount, "128m")
@@ -153,13 +155,14 @@ func TestRefuseLowSpace(t *testing.T) {
 		t.Error("128 MiB are low")
 	}
 	l.Refuse(refusal(5), "192.0.2.1")
-	if single, counted, _ := told(t, l); single != 1 || counted != 5 {
+	if single, counted, _ := loggedRefusals(t, l); single != 1 || counted != 5 {
 		t.Errorf("%d recorded singly, %d counted", single, counted)
 	}
 }
 
-// TestRefuseDoesNotWait: it returns while the disk hangs, and its memory is bounded.
+// Refuse returns while the disk hangs, and its memory use is bounded.
 func TestRefuseDoesNotWait(t *testing.T) {
+	t.Parallel()
 	l, c := flooded(t)
 	hang(l.journal)
 	const n = 3000
@@ -178,13 +181,14 @@ func TestRefuseDoesNotWait(t *testing.T) {
 	l.flood.mu.Unlock()
 	unhang(l.journal)
 	l.Close()
-	if single, counted, _ := told(t, l); int64(single)+counted != n || single < 30 {
+	if single, counted, _ := loggedRefusals(t, l); int64(single)+counted != n || single < 30 {
 		t.Errorf("%d recorded singly, %d counted, of %d", single, counted, n)
 	}
 }
 
-// TestTallyBound: an attacker who chooses names cannot choose how many.
+// Client-chosen names cannot grow a tally without bound.
 func TestTallyBound(t *testing.T) {
+	t.Parallel()
 	var x tally
 	for i := range 1000 {
 		x.add(fmt.Sprint("name", i), 1)
@@ -196,9 +200,9 @@ func TestTallyBound(t *testing.T) {
 	}
 }
 
-// TestCount: one summary a minute, none without reads, and none lost to a failure
-// or at Close.
+// Count writes one summary per minute if there were reads, and loses no counts on failure or Close.
 func TestCount(t *testing.T) {
+	t.Parallel()
 	l, c := flooded(t)
 	counted := func() []Parsed { return find(readLog(t, logPath(l)), "audit/public-reads") }
 	var wg sync.WaitGroup
@@ -243,7 +247,7 @@ func TestCount(t *testing.T) {
 	}
 }
 
-// Long records use up an allowance of bytes, of their source before that of the node.
+// Long records exhaust their source's byte limit before the node's.
 func TestRefusalsHaveABudgetOfBytes(t *testing.T) {
 	t.Parallel()
 	for sources, perHour := range map[int]int64{1: bytesPerSource, 40: bytesPerNode} {

@@ -5,30 +5,29 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
-	"errors"
-	"fmt"
 	"hash"
-	"log/slog"
 	"sync"
+
+	"github.com/signet-kms/signet/client/redact"
 )
 
-// HashPrefix names the function in the text of a keyed hash.
+// HashPrefix starts every keyed hash and names the algorithm.
 const HashPrefix = "hmac-sha256:"
 
-// Domain says what a hashed value is, and of which key. Only hashes of one domain
-// can be compared. Whoever reads the log and can have values of their own choice
-// hashed can test guesses, but only of values in the same domain.
+// Domain identifies the kind of a hashed value and the key it belongs to. Hashes are comparable
+// only within a domain. An attacker who can read the log and get chosen values hashed can therefore
+// test guesses only within that domain.
 type Domain struct {
 	Kind string // such as "signature"
 	Key  string // the id of the key, issuer or policy that the value belongs to
-	Name string // which of several of that kind, such as the name of a claim; may be ""
+	Name string // optional qualifier, such as a claim name
 }
 
-// hashKey holds the cluster's audit key as ready HMAC states. It is one of the
-// files with a clear secret: the key leaves it only as hashes.
+// hashKey holds the cluster's audit key as a pool of initialized HMAC states. The key never leaves
+// this file.
 type hashKey struct {
-	_      [0]func()
-	states sync.Pool // of *hashState
+	redact.Secret
+	states sync.Pool // holds *hashState
 }
 
 // hashState is one HMAC with the scratch space that keeps Hash to a single
@@ -40,10 +39,12 @@ type hashState struct {
 	text   [len(HashPrefix) + 2*sha256.Size]byte
 }
 
-// newHashKey derives the key of the hashes. It is not the audit key itself: release
-// 0.4 hashes any text under that one, and during a rolling upgrade could be asked for
-// the hashes of this release. The derived key is not wiped at seal, since a Hash under
-// way may still be reading it: it goes with the last state that was made from it.
+// newHashKey derives the hashing key from the audit key. The audit key is not used directly because
+// release 0.4 hashes arbitrary text under it, so an old node could be used to compute current
+// hashes during a rolling upgrade.
+//
+// Sealing does not wipe the derived key, because a concurrent Hash may still be reading it. It is
+// garbage collected with the last HMAC state.
 func newHashKey(key []byte) *hashKey {
 	extract := hmac.New(sha256.New, []byte("signet audit hashes by domain")) // HKDF-Extract (RFC 5869)
 	extract.Write(key)
@@ -72,19 +73,8 @@ func (k *hashKey) hash(d Domain, b []byte) string {
 	return out
 }
 
-const redactedKey = "audit.hashKey(redacted)"
-
-func (k *hashKey) String() string               { return redactedKey }
-func (k *hashKey) GoString() string             { return redactedKey }
-func (k *hashKey) Format(f fmt.State, _ rune)   { fmt.Fprint(f, redactedKey) }
-func (k *hashKey) LogValue() slog.Value         { return slog.StringValue(redactedKey) }
-func (k *hashKey) MarshalJSON() ([]byte, error) { return nil, errNoMarshal }
-func (k *hashKey) MarshalText() ([]byte, error) { return nil, errNoMarshal }
-
-var errNoMarshal = errors.New("the audit key cannot be marshalled")
-
-// SetHashKey sets the key of Hash, the same on every node of a cluster; nil (or
-// empty) takes it away, at seal. The log keeps a copy.
+// SetHashKey sets the key for Hash, which is the same on every node of a cluster. The log keeps its
+// own copy. Pass an empty key to remove it when the node seals.
 func (l *Log) SetHashKey(key []byte) {
 	if len(key) == 0 {
 		l.key.Store(nil)
@@ -93,10 +83,9 @@ func (l *Log) SetHashKey(key []byte) {
 	l.key.Store(newHashKey(key))
 }
 
-// Hash returns "hmac-sha256:" and an HMAC-SHA256 (RFC 2104) of d and b in lower-case
-// hex under a key of the cluster: the same value in the same domain always gives the
-// same text, so that it can be searched for, and tells nothing without the key. It
-// returns "" while no key is set, which leaves the field out of the record.
+// Hash returns "hmac-sha256:" followed by the HMAC-SHA256 (RFC 2104) of d and b in lower-case hex.
+// The result is deterministic, so it can be searched for, but reveals nothing without the cluster's
+// key. If no key is set, Hash returns "", which omits the field from the record.
 func (l *Log) Hash(d Domain, b []byte) string {
 	k := l.key.Load()
 	if k == nil {

@@ -11,16 +11,19 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/signet-kms/signet/client/redact"
 )
 
 func TestHash(t *testing.T) {
+	t.Parallel()
 	l := mustOpen(t, Options{})
 	if got := l.Hash(Domain{}, []byte("x")); got != "" {
 		t.Errorf("a hash without a key: %s", got)
 	}
 	key := []byte("Jefe")
 	l.SetHashKey(key)
-	want := hashByHand("Jefe", "\x00\x00\x00", "what do ya want for nothing?") // as records of this release have it
+	want := hashByHand("Jefe", "\x00\x00\x00", "what do ya want for nothing?") // pins the stored format
 	key[0] = 'X'                                                               // the log has its own copy
 	for range 3 {
 		if got := l.Hash(Domain{}, []byte("what do ya want for nothing?")); got != want {
@@ -37,7 +40,7 @@ func TestHash(t *testing.T) {
 	}
 }
 
-// hashByHand is a hash by the definition, of a value in an encoded domain.
+// hashByHand is a reference implementation of Hash. domain must already be encoded.
 func hashByHand(key, domain, value string) string {
 	mac := func(key []byte, text string) []byte {
 		m := hmac.New(sha256.New, key)
@@ -48,6 +51,7 @@ func hashByHand(key, domain, value string) string {
 }
 
 func TestDomainsOfHashesAreApart(t *testing.T) {
+	t.Parallel()
 	l := mustOpen(t, Options{})
 	l.SetHashKey([]byte("key"))
 	if got := l.Hash(Domain{"kind", "key", "n"}, []byte("x")); got != hashByHand("key", "\x04kind\x03key\x01n", "x") {
@@ -64,8 +68,9 @@ func TestDomainsOfHashesAreApart(t *testing.T) {
 	}
 }
 
-// TestHashConcurrent: pooled states do not mix, also while the key changes.
+// Pooled states do not mix, also while the key changes.
 func TestHashConcurrent(t *testing.T) {
+	t.Parallel()
 	l := mustOpen(t, Options{})
 	keys := [][]byte{[]byte("key a"), []byte("key b")}
 	var wg sync.WaitGroup
@@ -118,7 +123,7 @@ func TestKeyDoesNotShow(t *testing.T) {
 			t.Errorf("the key shows as %s", form)
 		}
 	}
-	if !strings.Contains(out.String(), redactedKey) {
+	if !strings.Contains(out.String(), redact.Text) {
 		t.Error("nothing was printed")
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 // Operations of the records that the log writes about its segments.
 const (
-	opSegment = "audit/segment" // the header: first line of each segment but that of seq 1
+	opSegment = "audit/segment" // header: the first line of every segment except the first
 	opCut     = "audit/cut"     // a segment was emptied just after it was closed
 	opPrune   = "audit/prune"
 	opDamaged = "audit/damaged"
@@ -20,19 +20,19 @@ const segmentFormat = "1"
 // Reason is why a segment was closed, in the header of the next one.
 type Reason string
 
-// Reasons that callers of Log.Rotate give.
+// Reasons passed to Log.Rotate.
 const (
 	ReasonCommand Reason = "command"
 	ReasonSignal  Reason = "signal"
 )
 
-// Reasons that the log finds itself.
+// Reasons for automatic rotations.
 const (
 	reasonSize  Reason = "size"
 	reasonAge   Reason = "age"
-	reasonMoved Reason = "moved" // renamed, removed or replaced by others
-	reasonCut   Reason = "cut"   // emptied by others
-	reasonStart Reason = "start" // a start did not find the file as it was left
+	reasonMoved Reason = "moved" // renamed, removed or replaced by another program
+	reasonCut   Reason = "cut"   // emptied by another program
+	reasonStart Reason = "start" // the file changed while the node was down
 )
 
 // Span is a range of seqs, both ends included.
@@ -66,7 +66,7 @@ func (s spans) String() string {
 	return strings.Join(texts, ",")
 }
 
-// parseSpans leaves out anything that is no range.
+// parseSpans parses the output of spans.String, skipping malformed ranges.
 func parseSpans(text string) (s spans) {
 	for part := range strings.SplitSeq(text, ",") {
 		var from, to uint64
@@ -80,9 +80,9 @@ func parseSpans(text string) (s spans) {
 // header is the content of the first line of a segment.
 type header struct {
 	reason   Reason
-	previous uint64 // first seq of the segment closed with it; 0 if there was none to close
-	missing  spans  // seqs that no segment has
-	foreign  string // new name of a file of others that stood in the place of the log
+	previous uint64 // first seq of the segment just closed; 0 if there was none
+	missing  spans  // seqs that are in no segment
+	foreign  string // new name of a foreign file found at the log's path
 }
 
 const missingDetail = "the missing records are in no segment: another program moved or cut the file, and only its copy can have them"
@@ -104,5 +104,5 @@ func (h header) record() *Record {
 	return r
 }
 
-// is reports whether the log itself wrote the record, for that operation.
+// is reports whether p is a node record with the given operation.
 func (p *Parsed) is(operation string) bool { return p.Type == TypeNode && p.Operation == operation }

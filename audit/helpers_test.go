@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m) // Close leaves nothing running
 }
 
-// mustOpen opens a log in the page-cache mode (quicker) unless told otherwise.
+// mustOpen opens a log. It defaults to DurabilityOS, which is faster.
 func mustOpen(t testing.TB, o Options) *Log {
 	t.Helper()
 	if o.Dir == "" {
@@ -48,8 +48,7 @@ func mustAppend(t testing.TB, l *Log, recs ...*Record) {
 	}
 }
 
-// readLog reads a log strictly. A log that is still open may end in a record being
-// written: it is read again then.
+// readLog reads and validates a log. It retries if the last record is still being written.
 func readLog(t testing.TB, path string) []Parsed {
 	t.Helper()
 	for try := 0; ; try++ {
@@ -85,18 +84,18 @@ func find(recs []Parsed, operation string) []Parsed {
 	return out
 }
 
-// eventually waits for a condition that the keeper brings about.
-func eventually(t testing.TB, what string, cond func() bool) {
+// eventually polls until cond is true.
+func eventually(t testing.TB, desc string, cond func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); !cond(); {
 		if time.Now().After(deadline) {
-			t.Fatalf("never happened: %s", what)
+			t.Fatalf("never happened: %s", desc)
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
 }
 
-// clock is a time that tests move.
+// clock is a fake clock.
 type clock struct {
 	mu  sync.Mutex
 	now time.Time
@@ -116,8 +115,7 @@ func (c *clock) add(d time.Duration) {
 	c.now = c.now.Add(d)
 }
 
-// fill takes all space that is left on a file system, and returns how to give it
-// back.
+// fill uses up all free space on a file system and returns a function that frees it.
 func fill(t *testing.T, mount string) (free func()) {
 	t.Helper()
 	name := filepath.Join(mount, "filler")
@@ -199,7 +197,7 @@ func mustRotate(t testing.TB, l *Log) uint64 {
 	return first
 }
 
-// archiveNow has the archiver do a round.
+// archiveNow runs one archiver round.
 func archiveNow(t testing.TB, l *Log) {
 	l.archive.working.Lock()
 	defer l.archive.working.Unlock()

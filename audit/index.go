@@ -7,27 +7,27 @@ import (
 	"time"
 )
 
-// indexFormat is the format of the index. One of another format is made again.
+// indexFormat is the index format version. An index with another version is rebuilt.
 const indexFormat = 1
 
-// index describes a compressed segment. It can be made again from the segment, and
-// is never evidence.
+// index describes a compressed segment. It can be rebuilt from the segment and is not audit
+// evidence.
 type index struct {
 	Format  int      `json:"format"`
-	Size    int64    `json:"size"` // of the compressed file, in bytes
+	Size    int64    `json:"size"` // compressed size in bytes
 	Last    uint64   `json:"last_seq"`
 	Members []member `json:"members"`
 }
 
 // member is one gzip member (RFC 1952, section 2.2), which can be read by itself.
 type member struct {
-	Offset int64     `json:"offset"` // in the compressed file
+	Offset int64     `json:"offset"` // byte offset in the compressed file
 	First  uint64    `json:"first_seq"`
-	Oldest time.Time `json:"oldest"` // late records and clocks that were set leave times out of order
+	Oldest time.Time `json:"oldest"` // late records and clock steps can put times out of order
 	Newest time.Time `json:"newest"`
 }
 
-// add notes a record of the last member.
+// add adds a record to the last member.
 func (x *index) add(rec *Parsed) {
 	m := &x.Members[len(x.Members)-1]
 	if m.First == rec.Seq || rec.Time.Before(m.Oldest) {
@@ -49,7 +49,7 @@ func (x *index) newest() (t time.Time) {
 	return t
 }
 
-// readIndex reads the index of a segment, and refuses one that is not of its file.
+// readIndex reads a segment's index and checks that it matches the compressed file.
 func readIndex(dir fs.FS, first uint64) (*index, error) {
 	text, err := fs.ReadFile(dir, segmentName(first, indexSuffix))
 	if err != nil {
@@ -61,7 +61,7 @@ func readIndex(dir fs.FS, first uint64) (*index, error) {
 	}
 	x := new(index)
 	if json.Unmarshal(text, x) != nil || x.Format != indexFormat || x.Size != info.Size() || len(x.Members) == 0 || x.Members[0].First != first {
-		return nil, errors.New("the index is not that of the segment")
+		return nil, errors.New("the index does not match the segment")
 	}
 	return x, nil
 }

@@ -12,31 +12,31 @@ import (
 
 // Log is an open audit log. Its methods may be called concurrently.
 type Log struct {
-	journal *journal
-	now     func() time.Time
-	logger  hclog.Logger
-	key     atomic.Pointer[hashKey] // nil while sealed
-	flood   flood
-	counts  counts
-	packs   sync.Pool // of *pack
-	keeper  keeper
-	archive *archiver
-	free    atomic.Int64 // bytes, as last measured
+	journal     *journal
+	now         func() time.Time
+	logger      hclog.Logger
+	key         atomic.Pointer[hashKey] // nil while sealed
+	flood       flood
+	counts      counts
+	packs       sync.Pool // holds *pack
+	housekeeper housekeeper
+	archive     *archiver
+	free        atomic.Int64 // free disk space in bytes, as last measured
 }
 
-// Open opens or creates the log in a directory, checks its end and starts
-// appending after its last record. A torn last line, which was never
-// acknowledged, is cut off and reported. Every Open is recorded as "audit/open".
+// Open opens or creates the log in o.Dir, checks its tail and resumes after the last record. A torn
+// last line, which was never acknowledged, is truncated and reported. Every Open is recorded as
+// "audit/open".
 //
-// Errors: ErrLocked; ErrCorrupt with the first bad record (*CorruptError), the
-// file left as found; those of the file system. A full disk is none: the log opens
-// unavailable, see Err.
+// It returns ErrLocked, a file system error, or a *CorruptError for the first bad record, in which
+// case the file is left untouched. A full disk is not an error: the log opens but is unavailable;
+// see Err.
 func Open(o Options) (*Log, error) {
 	if err := o.complete(); err != nil {
 		return nil, err
 	}
 	f, torn, err := openFile(o)
-	if errors.Is(err, errSize) { // copytruncate cut the file while it was read
+	if errors.Is(err, errSize) { // copytruncate emptied the file during the scan
 		f, torn, err = openFile(o)
 	}
 	if err != nil {
@@ -52,13 +52,13 @@ func Open(o Options) (*Log, error) {
 	l.archive = newArchiver(l, f)
 	f.archive = l.archive
 	l.flood.init()
-	l.keeper.init(l.now())
+	l.housekeeper.init(l.now())
 	l.packs.New = func() any { return new(pack) }
 	if torn > 0 {
 		l.logger.Warn("cut a torn last line off the audit log; it was never acknowledged", "path", f.path, "bytes", torn)
 	}
 	l.measure()
-	go l.keep()
+	go l.runHousekeeper()
 	l.AppendLate(openRecord(o.Durability, torn))
 	l.archive.start()
 	return l, nil
@@ -77,18 +77,17 @@ func openRecord(d Durability, torn int64) *Record {
 	return r
 }
 
-// Append commits records in one group, in order and with nothing between them,
-// and sets their Seq, Time and Node. It returns nil only when they are durable as
-// Durability says. Any error wraps ErrUnavailable: then none of them may be relied
-// on, and whatever they were to vouch for must not leave. The records and what
-// they point to are not kept.
+// Append commits the records consecutively in one group and sets their Seq, Time and Node. It
+// returns nil only once they have the configured Durability. Every error wraps ErrUnavailable; the
+// caller must then treat the records as unwritten and withhold the operation's result. Append
+// retains no reference to the records.
 func (l *Log) Append(recs ...*Record) error {
 	if len(recs) == 0 {
 		return l.Err()
 	}
 	p := l.pack(recs...)
 	err := l.journal.append(p, recs, 1)
-	l.unpack(p)
+	l.releasePack(p)
 	if err != nil {
 		for _, r := range recs {
 			r.Seq = 0
@@ -97,11 +96,12 @@ func (l *Log) Append(recs ...*Record) error {
 	return err
 }
 
-// AppendLate records something that must answer even while the log is failing
-// (seal, unseal, health). It waits for durability like Append, but where that
-// fails the record is kept, up to 10,000 of them or 16 MiB, and written on
-// recovery with "late":true and the time of this call. Beyond that, and when the
-// log fails for good, records are counted and the loss is logged; kept is false then.
+// AppendLate records an operation that must work even while the log is failing (seal, unseal,
+// health). It waits like Append, but on failure it buffers the record and writes it on recovery,
+// with "late":true and the time of this call.
+//
+// If the buffer is full (10,000 records or 16 MiB) or the log has failed permanently, AppendLate
+// counts and logs the loss and returns false.
 func (l *Log) AppendLate(rec *Record) (kept bool) {
 	p := l.pack(rec)
 	kept = l.journal.appendLate(p, func() []byte {
@@ -109,38 +109,38 @@ func (l *Log) AppendLate(rec *Record) (kept bool) {
 		r.Late = true
 		return appendBody(nil, &r, l.journal.node)
 	})
-	l.unpack(p)
+	l.releasePack(p)
 	if !kept {
 		l.logger.Error("an audit record is lost", "operation", rec.Operation, "request_id", rec.RequestID)
 	}
 	return kept
 }
 
-// Rotate closes the active segment, unless it has only its header, and returns the
-// first seq of the one that is active then. No Append is refused for it. An error
-// wraps ErrUnavailable; whether the log still works Err says.
+// Rotate closes the active segment, unless it contains only its header, and returns the first seq
+// of the segment that is then active. It does not cause appends to fail. Errors wrap
+// ErrUnavailable; call Err to learn whether the log still works.
 func (l *Log) Rotate(reason Reason) (first uint64, err error) { return l.journal.rotate(reason) }
 
-// Err is nil while the log works, and otherwise says why it does not: a text fit
-// for sys/health, without paths. It wraps ErrUnavailable.
+// Err returns nil while the log works, and otherwise an error wrapping ErrUnavailable. The message
+// contains no paths, so sys/health can show it.
 func (l *Log) Err() error {
 	j := l.journal
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.err == nil && j.trying != nil {
-		return j.trying
+	if j.err == nil && j.recovering != nil {
+		return j.recovering
 	}
 	return j.refusal()
 }
 
-// Fatal delivers at most one error: the disk failed, nobody knows what is on it,
-// and the process must exit. Every Append after it fails.
+// Fatal returns a channel that receives at most one error, when a disk failure leaves the log's
+// state unknown. Every later Append fails and the process must exit.
 func (l *Log) Fatal() <-chan error { return l.journal.fatal }
 
 // pack holds the encoded bodies of one Append.
 type pack struct {
 	buf  []byte
-	ends []int // of each body in buf
+	ends []int // end offset of each body in buf
 }
 
 func (p *pack) body(i int) []byte {
@@ -151,7 +151,7 @@ func (p *pack) body(i int) []byte {
 	return p.buf[start:p.ends[i]]
 }
 
-// pack encodes records; unpack takes it back for the next one.
+// pack encodes records into a pooled buffer. Return it with releasePack.
 func (l *Log) pack(recs ...*Record) *pack {
 	p := l.packs.Get().(*pack)
 	p.buf, p.ends = p.buf[:0], p.ends[:0]
@@ -162,7 +162,7 @@ func (l *Log) pack(recs ...*Record) *pack {
 	return p
 }
 
-func (l *Log) unpack(p *pack) {
+func (l *Log) releasePack(p *pack) {
 	if cap(p.buf) <= 2*MaxRecord {
 		l.packs.Put(p)
 	}

@@ -17,14 +17,14 @@ import (
 type merger struct {
 	report  *Report
 	waiting []*part
-	reading []*part // each stands at a record
+	reading []*part // open files, each positioned at a record
 }
 
 // part is one file of a merger.
 type part struct {
 	kind  partKind
-	path  string // of a closed segment that is not open: its directory
-	first uint64 // 0 until it is known
+	path  string // file path, or the directory for a closed segment not yet opened
+	first uint64 // first seq; 0 until known
 	file  io.ReadCloser
 	*scanner
 }
@@ -34,7 +34,7 @@ type partKind int
 const (
 	closedPart partKind = iota
 	activePart          // may be empty or end within a record
-	copiedPart          // likewise
+	copiedPart          // may be empty or end within a record
 )
 
 func (m *merger) addActive(path string) error {
@@ -82,13 +82,13 @@ func (m *merger) addCopy(path string) error {
 	return p.file.Close()
 }
 
-// open opens a part and reports whether it stands at a record. If not, it is closed.
+// open opens p and reads its first record. If there is none, it closes p and returns false.
 func (m *merger) open(p *part) (ok bool, err error) {
 	if p.kind == closedPart {
 		var name string
 		p.file, name, err = openSegment(os.DirFS(p.path), p.first)
 		if p.path = filepath.Join(p.path, name); errors.Is(err, fs.ErrNotExist) {
-			return false, nil // pruned meanwhile, or a gap
+			return false, nil // just pruned, or a gap
 		}
 	} else {
 		p.file, err = os.Open(p.path)
@@ -129,8 +129,8 @@ func (m *merger) drop(p *part, damage error) bool {
 	return false
 }
 
-// each calls fn once for each seq, in order, with its line and newline.
-func (m *merger) each(fn func(line []byte, rec *Parsed) error) error {
+// forEachRecord calls fn once per seq, in order. The line includes its newline.
+func (m *merger) forEachRecord(fn func(line []byte, rec *Parsed) error) error {
 	slices.SortStableFunc(m.waiting, func(a, b *part) int { return cmp.Compare(a.first, b.first) })
 	var line []byte
 	for {
@@ -155,8 +155,8 @@ func (m *merger) each(fn func(line []byte, rec *Parsed) error) error {
 	}
 }
 
-// lowest returns the part that stands at the lowest seq, the node's own before a
-// copy, or nil at the end.
+// lowest returns the part positioned at the lowest seq, preferring the node's own files to copies.
+// It returns nil at the end of the log.
 func (m *merger) lowest() (*part, error) {
 	for {
 		var p *part

@@ -12,14 +12,13 @@ import (
 	"time"
 )
 
-// scanAtLeast is how much of the end of the active segment a start checks, beside
-// everything that was not synced. The archiver checks the rest.
+// scanAtLeast is how many bytes at the end of the active segment Open checks. Unsynced data is
+// always checked, and the archiver checks the rest later.
 const scanAtLeast = 8 << 20
 
-// openFile locks the directory, finishes a rotation that a crash interrupted, and
-// opens the active segment. torn is the bytes of a torn last line that were cut off.
-// What it leaves is on the disk, name included, whatever a crashed process had left
-// in the page cache.
+// openFile locks the directory, finishes any rotation interrupted by a crash, and opens the active
+// segment. torn is the length of the partial last line it removed. It syncs the file and the
+// directory, since a crashed process may have left changes in the page cache.
 func openFile(o Options) (_ *file, torn int64, err error) {
 	dir, err := openDirectory(o)
 	if err != nil {
@@ -42,7 +41,7 @@ func openFile(o Options) (_ *file, torn int64, err error) {
 		return nil, 0, fmt.Errorf("audit log: %w", err)
 	}
 	if err := f.position.open(dir); err != nil {
-		o.Logger.Warn("the position of the audit log cannot be kept", "error", err)
+		o.Logger.Warn("cannot open the audit log's position file", "error", err)
 	}
 	if torn, err = f.resume(f.position.load(), segments); err != nil {
 		return nil, 0, fmt.Errorf("audit log %s: %w", f.path, err)
@@ -58,7 +57,7 @@ func openFile(o Options) (_ *file, torn int64, err error) {
 // moved into another directory with its writer still running.
 func (f *file) openActive() error {
 	if there, err := f.dir.Lstat(fileName); err == nil && isEmptyFile(there) {
-		_ = f.dir.Remove(fileName) // logrotate may have made it for another user
+		_ = f.dir.Remove(fileName) // logrotate may have created it with another owner
 	}
 	log, err := f.dir.openRegular(fileName, os.O_RDWR|os.O_CREATE|os.O_APPEND)
 	if err != nil {
@@ -70,8 +69,8 @@ func (f *file) openActive() error {
 	return f.sync()
 }
 
-// finishRotation completes a rotation whose closed segment has its name, and
-// discards any other: see rotate.
+// finishRotation completes an interrupted rotation if the closed segment was already renamed, and
+// discards it otherwise. See rotate.
 func (f *file) finishRotation() error {
 	_, _ = f.dir.Remove(closingName), f.dir.Remove(scratchName)
 	if !f.dir.has(nextName) {
@@ -100,7 +99,7 @@ func (f *file) finishRotation() error {
 	return f.dir.Rename(nextName, fileName)
 }
 
-// firstRecord returns the first record of a file, or a zero one.
+// firstRecord returns the first record of a file, or the zero value.
 func (f *file) firstRecord(name string) Parsed {
 	r, err := f.dir.openRegular(name, os.O_RDONLY)
 	if err != nil {
@@ -112,9 +111,9 @@ func (f *file) firstRecord(name string) Parsed {
 	return s.rec
 }
 
-// resume finds the end of the log. If the active segment is not as it was left,
-// a rotation is owed whose header says so.
-func (f *file) resume(left position, segments []segment) (torn int64, err error) {
+// resume finds the end of the log. If the active segment changed while the node was down, it
+// schedules a rotation whose header records that.
+func (f *file) resume(saved position, segments []segment) (torn int64, err error) {
 	var newest uint64
 	if len(segments) > 0 {
 		newest = segments[len(segments)-1].first
@@ -123,8 +122,8 @@ func (f *file) resume(left position, segments []segment) (torn int64, err error)
 	if first.is(opSegment) && first.Fields["format"] != segmentFormat {
 		return 0, errors.New("a later release wrote it; start that one, or move the directory away")
 	}
-	if first.Seq != 0 && (first.Seq <= newest || first.Seq < left.synced.segment) { // its numbers are taken
-		if f.owed.foreign, err = f.setAside(); err == nil {
+	if first.Seq != 0 && (first.Seq <= newest || first.Seq < saved.synced.segment) { // its seqs are already used
+		if f.startupHeader.foreign, err = f.setAside(); err == nil {
 			err = f.openActive()
 		}
 		if first = (Parsed{}); err != nil {
@@ -133,18 +132,18 @@ func (f *file) resume(left position, segments []segment) (torn int64, err error)
 	}
 	expected := first.Seq
 	if !first.is(opSegment) {
-		if expected, err = f.expectedStart(left, newest); err != nil {
+		if expected, err = f.expectedStart(saved, newest); err != nil {
 			return 0, err
 		}
 	}
 	// A kill right after copytruncate leaves a file that begins with the last group.
 	begins := expected
-	if first.Seq > expected && (newest != 0 || left != position{}) {
+	if first.Seq > expected && (newest != 0 || saved != position{}) {
 		begins = first.Seq
 	}
 	unsynced := int64(math.MaxInt64)
-	if left.synced.segment == begins {
-		unsynced = left.synced.size
+	if saved.synced.segment == begins {
+		unsynced = saved.synced.size
 	}
 	if torn, err = f.scan(begins, unsynced); err != nil {
 		return 0, err
@@ -152,20 +151,20 @@ func (f *file) resume(left position, segments []segment) (torn int64, err error)
 	if f.began = first.Time; f.end.size == 0 {
 		f.began = f.o.Now().Round(0)
 	}
-	if f.end.size == 0 || f.end.seq < left.synced.seq {
-		f.skipTo = left.numbered
+	if f.end.size == 0 || f.end.seq < saved.synced.seq {
+		f.skipTo = saved.numbered
 	}
-	f.owed.missing = spans{}.with(expected, begins-1).with(f.end.seq+1, f.skipTo)
-	if len(f.owed.missing) > 0 || f.end.size == 0 && begins > 1 {
-		f.owed.reason = reasonStart
+	f.startupHeader.missing = spans{}.with(expected, begins-1).with(f.end.seq+1, f.skipTo)
+	if len(f.startupHeader.missing) > 0 || f.end.size == 0 && begins > 1 {
+		f.startupHeader.reason = reasonStart
 	}
 	return torn, nil
 }
 
 // expectedStart returns the seq with which the active segment began.
-func (f *file) expectedStart(left position, newest uint64) (seq uint64, err error) {
-	if left.synced.segment > newest || newest == 0 {
-		return cmp.Or(left.synced.segment, 1), nil
+func (f *file) expectedStart(saved position, newest uint64) (seq uint64, err error) {
+	if saved.synced.segment > newest || newest == 0 {
+		return cmp.Or(saved.synced.segment, 1), nil
 	}
 	progress := f.progress()
 	err = readSegment(f.dir.FS(), newest, func(_ []byte, rec *Parsed) error {
@@ -176,8 +175,8 @@ func (f *file) expectedStart(left position, newest uint64) (seq uint64, err erro
 	return seq, err
 }
 
-// scan checks the end of the active segment, from the offset unsynced on at least,
-// cuts off a torn last line, and sets f.end.
+// scan checks the tail of the active segment, including everything after offset unsynced. It
+// truncates a torn last line and sets f.end.
 func (f *file) scan(first uint64, unsynced int64) (torn int64, err error) {
 	info, err := f.log.Stat()
 	if err != nil {
@@ -190,7 +189,7 @@ func (f *file) scan(first uint64, unsynced int64) (torn int64, err error) {
 	}
 	s := f.scanFrom(from, info.Size(), first)
 	if from > 0 && (s.lines == 0 || errors.Is(s.err, ErrCorrupt)) {
-		s = f.scanFrom(0, info.Size(), first) // to name the line
+		s = f.scanFrom(0, info.Size(), first) // rescan to get the line number
 	}
 	if s.err != nil && !errors.Is(s.err, ErrTorn) {
 		return 0, s.err
@@ -199,7 +198,7 @@ func (f *file) scan(first uint64, unsynced int64) (torn int64, err error) {
 	if s.err == nil {
 		return 0, nil
 	}
-	// Truncate would fill a file with zeros that others have emptied meanwhile.
+	// If another program has emptied the file since the scan, Truncate would fill it with zeros.
 	if now, err := f.log.Stat(); err != nil || now.Size() != info.Size() {
 		return 0, cmp.Or(err, errSize)
 	}
@@ -209,12 +208,12 @@ func (f *file) scan(first uint64, unsynced int64) (torn int64, err error) {
 	return info.Size() - s.offset, nil
 }
 
-// scanFrom reads the active segment to its end: all of it, or from the line after
-// the one that the offset is in.
+// scanFrom reads the active segment to its end. If offset is positive, it starts at the next line
+// boundary.
 func (f *file) scanFrom(offset, size int64, first uint64) *scanner {
 	s := newScanner(io.NewSectionReader(f.log, offset, size-offset), first)
 	if offset > 0 {
-		_, skipped, _ := s.readLine() // scan meets an error again
+		_, skipped, _ := s.readLine() // scan will hit any error again
 		s.next, s.offset = 0, offset+skipped
 	}
 	for progress := f.progress(); s.scan(); {
@@ -223,12 +222,12 @@ func (f *file) scanFrom(offset, size int64, first uint64) *scanner {
 	return s
 }
 
-// progress returns a function that logs, once a second, how far a start has read.
+// progress returns a function that logs the progress of the startup scan once per second.
 func (f *file) progress() func(seq uint64) {
-	said := time.Now()
+	lastLogged := time.Now()
 	return func(seq uint64) {
-		if seq%256 == 0 && time.Since(said) >= time.Second {
-			said = time.Now()
+		if seq%256 == 0 && time.Since(lastLogged) >= time.Second {
+			lastLogged = time.Now()
 			f.o.Logger.Info("reading the audit log", "directory", f.dir.path, "seq", seq)
 		}
 	}

@@ -50,6 +50,7 @@ func checkMode(t *testing.T, path string, want os.FileMode) {
 }
 
 func TestOpenRefuses(t *testing.T) {
+	t.Parallel()
 	if _, err := Open(Options{}); err == nil {
 		t.Error("opened without a directory")
 	}
@@ -80,6 +81,7 @@ func TestOpenRefuses(t *testing.T) {
 }
 
 func TestOpenLocks(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	l := mustOpen(t, Options{Dir: dir})
 	if _, err := Open(Options{Dir: dir}); !errors.Is(err, ErrLocked) {
@@ -100,8 +102,9 @@ func TestOpenLocks(t *testing.T) {
 	mustOpen(t, Options{Dir: other})
 }
 
-// TestReopen: seq goes on, every start is recorded, the caller's fields come back.
+// After a reopen, seqs continue, the open is recorded, and earlier records are intact.
 func TestReopen(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	for run := range 3 {
 		d := []Durability{"", DurabilityOS, DurabilitySync}[run]
@@ -144,9 +147,10 @@ func TestReopen(t *testing.T) {
 	}
 }
 
-// TestTornTail cuts the last record at every byte: what is left of it goes, all
-// before it stays, and the next start says so.
+// TestTornTail truncates the last record at every byte. Open must remove the partial record, keep
+// all earlier ones and record the repair.
 func TestTornTail(t *testing.T) {
+	t.Parallel()
 	var whole []byte
 	for seq := range uint64(3) {
 		whole = append(whole, line(seq+1, time.Now(), &Record{Key: "k"})...)
@@ -178,9 +182,10 @@ func TestTornTail(t *testing.T) {
 	}
 }
 
-// TestCorrupt: any bad line but a torn last one stops Open, which names it and
-// leaves the file alone.
+// Open fails on any bad line except a torn last one. It identifies the line and leaves the file
+// unchanged.
 func TestCorrupt(t *testing.T) {
+	t.Parallel()
 	lines := make([]string, 6)
 	for i := range lines {
 		lines[i] = string(line(uint64(i+1), time.Unix(1, 0), &Record{Key: "k", Path: fmt.Sprint("p", i)}))
@@ -235,6 +240,7 @@ func TestCorrupt(t *testing.T) {
 }
 
 func TestReadStops(t *testing.T) {
+	t.Parallel()
 	two := append(line(1, time.Unix(0, 0), &Record{}), line(2, time.Unix(0, 0), &Record{})...)
 	stop := errors.New("enough")
 	if err := Read(bytes.NewReader(two), func([]byte, Parsed) error { return stop }); err != stop {

@@ -10,37 +10,36 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// Durability is what an acknowledged record has reached.
+// Durability selects where a record must be stored before it is acknowledged.
 type Durability string
 
 const (
-	// DurabilitySync: the disk. Every group of records is followed by one
-	// fdatasync. The default, also as the empty string.
+	// DurabilitySync waits for the disk, with one fdatasync per group. It is the default.
 	DurabilitySync Durability = "sync"
 
-	// DurabilityOS: the page cache, which survives the process but not the
-	// machine; the log is synced every five seconds and at Close.
+	// DurabilityOS waits only for the page cache, which survives a process crash but not a power
+	// failure. The log is synced every five seconds and on Close.
 	DurabilityOS Durability = "os"
 )
 
-// Options of Open. Only Dir is needed.
+// Options configures Open. Only Dir is required.
 type Options struct {
-	Dir        string // directory of the log, made if it is missing
+	Dir        string // log directory, created if missing
 	Durability Durability
 	Node       string           // written into every record
-	Logger     hclog.Logger     // nil: silent
-	Now        func() time.Time // nil: time.Now
+	Logger     hclog.Logger     // default: no logging
+	Now        func() time.Time // default: time.Now
 
-	Mode fs.FileMode // of the files; 0: 0600
-	GID  *int        // group of the files and the directory; nil: left to the system
+	Mode fs.FileMode // file mode; default 0600
+	GID  *int        // group of the files and the directory; nil for the system default
 
-	RotateSize  int64         // bytes at which a segment is closed; 0: 64 MiB
-	RotateEvery time.Duration // age at which a segment is closed; 0: a day
-	KeepSize    int64         // bytes of closed segments that stay; 0: all
-	KeepFor     time.Duration // how long a closed segment stays after its newest record; 0: for ever
+	RotateSize  int64         // size in bytes at which a segment is closed; default 64 MiB
+	RotateEvery time.Duration // age at which a segment is closed; default 24 hours
+	KeepSize    int64         // total bytes of closed segments to retain; 0 for no limit
+	KeepFor     time.Duration // retention after a segment's newest record; 0 for no limit
 }
 
-// complete fills in the defaults.
+// complete validates the options and fills in defaults.
 func (o *Options) complete() error {
 	o.Durability = cmp.Or(o.Durability, DurabilitySync)
 	if o.Durability != DurabilitySync && o.Durability != DurabilityOS {

@@ -8,19 +8,18 @@ import (
 	"unicode/utf8"
 )
 
-// Parsed is a record read back from a log, with what only the log knows of it.
+// Parsed is a record read back from a log.
 type Parsed struct {
 	Record
 	Truncated bool // fields were cut to fit MaxRecord
 }
 
-// timeLayout is the time of a record; see stamper.
+// timeLayout is the format of a record's time; see stamper.
 const timeLayout = stampSeconds + ".000000000Z"
 
-// parse reads one line, without its newline. It accepts exactly what appendBody
-// and stamper write (fields in their order, one way to write each value) so that
-// whatever it accepts encodes to the same bytes again. It returns a text that says
-// what is wrong, empty when nothing is; the text holds nothing from the line.
+// parse parses one line, without its newline. It accepts only the canonical encoding written by
+// appendBody and stamper, so an accepted line re-encodes to the same bytes. The second result
+// describes the problem without quoting the line, and is empty on success.
 func parse(line []byte) (Parsed, string) {
 	var p Parsed
 	c := cursor{s: string(line)}
@@ -69,10 +68,9 @@ func parse(line []byte) (Parsed, string) {
 	return p, c.bad
 }
 
-// cursor reads a line from left to right. After the first mistake, kept in bad,
-// it reads nothing more.
+// cursor reads a line from left to right. It stops at the first error, which it stores in bad.
 type cursor struct {
-	s   string // what is left
+	s   string // unread input
 	bad string
 }
 
@@ -95,7 +93,7 @@ func (c *cursor) must(text string) {
 	}
 }
 
-// digits takes a number as strconv writes it: no sign, no leading zero.
+// digits reads a decimal number without a sign or leading zeros.
 func (c *cursor) digits() string {
 	n := 0
 	for n < len(c.s) && c.s[n] >= '0' && c.s[n] <= '9' {
@@ -118,7 +116,7 @@ func (c *cursor) uint(limit uint64) uint64 {
 	return v
 }
 
-// int reads the named number, which is left out when it is zero.
+// int reads an optional integer field. An explicit zero is an error.
 func (c *cursor) int(name string, low, high int64) int64 {
 	if !c.lit(name) {
 		return 0
@@ -151,7 +149,7 @@ func (c *cursor) time() time.Time {
 	return t
 }
 
-// text reads the named text, which is left out when it is empty.
+// text reads an optional string field. An explicit empty string is an error.
 func (c *cursor) text(name string) string {
 	if !c.lit(name) {
 		return ""
@@ -281,8 +279,7 @@ func (c *cursor) quoted() string {
 	return ""
 }
 
-// escape reads one escape: whatever it stands for, written out again, must give
-// the very bytes that were read.
+// escape reads one escape sequence and checks that it re-encodes to the same bytes.
 func (c *cursor) escape(out []byte) []byte {
 	var r rune
 	n := 2
@@ -314,8 +311,8 @@ func (c *cursor) escape(out []byte) []byte {
 	return utf8.AppendRune(out, r)
 }
 
-// unicodeEscape reads the \u escape at the start of s, or the surrogate pair, and
-// tells its length. A malformed one gives a rune that is written otherwise.
+// unicodeEscape decodes the \u escape or surrogate pair at the start of s and returns the rune and
+// the encoded length. Malformed input yields a rune that fails the caller's re-encoding check.
 func unicodeEscape(s string) (rune, int) {
 	unit := func(at int) rune {
 		if len(s) < at+6 || s[at:at+2] != `\u` {

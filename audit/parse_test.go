@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// TestParseRefuses: what differs by a byte from what the log writes is no record.
+// The parser rejects even one-byte deviations from the canonical encoding.
 func TestParseRefuses(t *testing.T) {
+	t.Parallel()
 	const good = `{"seq":1,"time":"2026-11-03T12:00:00.000000000Z","type":"node","detail":"é\n\"x\"","fields":{"a":"b","c":""}}`
 	ok := strings.Replace(good, "é", `\u00e9`, 1)
 	if _, why := parse([]byte(ok)); why != "" {
@@ -89,7 +90,7 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
-// FuzzParse: whatever is accepted is JSON and encodes to the same bytes.
+// FuzzParse checks that accepted lines are valid JSON and re-encode to the same bytes.
 func FuzzParse(f *testing.F) {
 	r := full()
 	b := line(1, time.Unix(0, 0), &r)
@@ -105,7 +106,7 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		if !json.Valid(in) {
-			t.Fatalf("accepted what is not JSON: %q", in)
+			t.Fatalf("accepted invalid JSON: %q", in)
 		}
 		if again := encodeParsed(p); !bytes.Equal(again, append(bytes.Clone(in), '\n')) {
 			t.Fatalf("accepted %q\nencodes to %q", in, again)
@@ -113,8 +114,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// FuzzRead: a reader of arbitrary files stops with one of its errors and never
-// hands out a gap.
+// FuzzRead checks that Read returns only documented errors and never skips a seq.
 func FuzzRead(f *testing.F) {
 	r := full()
 	two := append(line(1, time.Unix(0, 0), &r), line(2, time.Unix(0, 0), &r)...)

@@ -9,16 +9,16 @@ import (
 	"strconv"
 )
 
-// mark is a place between two records of the active segment.
+// mark is a record boundary in the active segment.
 type mark struct {
 	segment uint64 // first seq of the segment
-	seq     uint64 // of the record before the place
-	size    int64  // bytes before the place
+	seq     uint64 // seq of the preceding record
+	size    int64  // byte offset of the boundary
 }
 
-// position tells a start where the log stood, also when others have moved or
-// emptied the active segment. It is a hint and never evidence: a start does
-// without it, and after a power cut it may be old.
+// position tells Open where the log ended, even if another program has moved or emptied the active
+// segment. It is a hint, not audit evidence: Open works without it, and it may be stale after a
+// power failure.
 type position struct {
 	synced   mark   // everything before it is on the disk
 	numbered uint64 // no record with a higher seq was written
@@ -49,13 +49,13 @@ func decodePosition(b []byte) (p position) {
 	return p
 }
 
-// positionFile is the file of the position. Its failures refuse no request.
+// positionFile stores the position. Its errors never fail a request.
 type positionFile struct {
 	file *os.File // nil if it could not be opened
 	buf  []byte
 }
 
-// open opens or creates the file, again if it is open.
+// open opens, reopens or creates the file.
 func (f *positionFile) open(d *directory) error {
 	file, err := d.openRegular(positionName, os.O_RDWR|os.O_CREATE)
 	if err != nil {

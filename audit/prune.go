@@ -7,11 +7,10 @@ import (
 	"time"
 )
 
-// prune removes the oldest segments as long as KeepSize or KeepFor ask for it, and
-// returns those that stay.
+// prune removes the oldest segments that exceed KeepSize or KeepFor and returns the rest.
 func (a *archiver) prune(segments []segment) []segment {
-	// A segment that could not be compressed counts as if it were, or it would push
-	// out many times its records. Only a disk that is about to fill up changes that.
+	// Count an uncompressed segment at its estimated compressed size, unless the disk is nearly
+	// full. Otherwise it would displace many times more records than it holds.
 	free, err := a.dir.free()
 	weigh := func(s segment) int64 {
 		if s.has(plainSuffix) && (err != nil || free >= lowSpace) {
@@ -41,8 +40,8 @@ func (a *archiver) prune(segments []segment) []segment {
 	return segments
 }
 
-// expired reports whether the first of the segments is older than KeepFor. One that
-// a wrong clock has dated in the future is as old as the one after it.
+// expired reports whether segments[0] is older than KeepFor. A segment dated in the future by a
+// wrong clock takes the age of the next one.
 func (a *archiver) expired(segments []segment, now time.Time) bool {
 	for _, s := range segments {
 		if newest := a.newest(s); !newest.After(now) {
@@ -52,8 +51,8 @@ func (a *archiver) expired(segments []segment, now time.Time) bool {
 	return false
 }
 
-// newest returns the time of the newest record of a segment or, without an index,
-// when it was last written; zero if neither is known.
+// newest returns the time of a segment's newest record, or its modification time if it has no
+// index. It returns zero if neither is known.
 func (a *archiver) newest(s segment) time.Time {
 	if x, err := readIndex(a.dir.FS(), s.first); err == nil {
 		return x.newest()
@@ -64,8 +63,8 @@ func (a *archiver) newest(s segment) time.Time {
 	return time.Time{}
 }
 
-// remove records that a segment goes, and removes it. On a full disk the record
-// waits for the space that this frees.
+// remove records the pruning of a segment, then deletes it. On a full disk the record is written
+// afterwards, into the freed space.
 func (a *archiver) remove(s segment, rule string) error {
 	last, err := a.lastSeq(s)
 	if err != nil {
@@ -92,8 +91,8 @@ func (a *archiver) remove(s segment, rule string) error {
 	return nil
 }
 
-// lastSeq returns the last seq of a segment: without an index, the one before the
-// next segment.
+// lastSeq returns the last seq of a segment, from its index or else from the start of the next
+// segment.
 func (a *archiver) lastSeq(s segment) (uint64, error) {
 	if x, err := readIndex(a.dir.FS(), s.first); err == nil {
 		return x.Last, nil
@@ -110,22 +109,23 @@ func (a *archiver) lastSeq(s segment) (uint64, error) {
 	return active - 1, err
 }
 
-// Nothing is pruned by age for settleTime after a start, or after the clock was set
-// by more than maxStep: a wrong clock that is corrected by then removes nothing.
+// Pruning by age pauses for settleTime after startup and after a clock step larger than maxStep. A
+// wrong clock that is corrected within that time deletes nothing.
 const (
 	settleTime = 10 * time.Minute
 	maxStep    = time.Minute
 )
 
-// steadyClock compares the clock with the monotonic one. Its zero value is ready.
+// steadyClock detects clock steps by comparing wall time with monotonic time. The zero value is
+// ready to use.
 type steadyClock struct {
-	wall   time.Time // of the last observation, without a monotonic reading
-	seen   time.Time // the same moment, with one
-	since  time.Time // of the last step
+	wall   time.Time // last observation, without a monotonic reading
+	seen   time.Time // last observation, with a monotonic reading
+	since  time.Time // time of the last clock step
 	steady bool
 }
 
-// observe takes the time, and reports whether the clock has just become steady.
+// observe records the current time and reports whether the clock has just become steady.
 func (c *steadyClock) observe(now time.Time) bool {
 	now = now.Round(0)
 	if c.seen.IsZero() || (now.Sub(c.wall)-time.Since(c.seen)).Abs() > maxStep {

@@ -7,14 +7,12 @@ import (
 	"io"
 )
 
-// Read walks one uncompressed file that begins with seq 1 and calls fn for each
-// record with its line, without the newline; the line is valid during the call
-// only. It accepts nothing but what this package writes, numbered without gaps.
-// Verify walks a log of several segments.
+// Read calls fn for each record in one uncompressed file that starts at seq 1. The line excludes
+// the newline and is valid only during the call. Records must be canonical and numbered without
+// gaps. Use Verify for a log with several segments.
 //
-// Errors: a *CorruptError (ErrCorrupt) for the first bad line; ErrTorn, after fn
-// was called for every whole record, when bytes without a newline follow the last
-// one; the first error of fn or r.
+// Read returns a *CorruptError for the first bad line, or the first error from fn or r. If the file
+// ends in a partial line, it returns ErrTorn after calling fn for every complete record.
 func Read(r io.Reader, fn func(line []byte, rec Parsed) error) error {
 	s := newScanner(r, 1)
 	for s.scan() {
@@ -25,16 +23,16 @@ func Read(r io.Reader, fn func(line []byte, rec Parsed) error) error {
 	return s.err
 }
 
-// scanner is the strict reader of one file.
+// scanner reads and validates the records of one file.
 type scanner struct {
 	in     *bufio.Reader
 	next   uint64 // seq of the next record; 0 accepts any
 	lines  int64  // records read
 	offset int64  // bytes of the records read
 
-	line []byte // of the last record, with its newline; valid until the next scan
+	line []byte // current line, with its newline; valid until the next scan
 	rec  Parsed
-	err  error // why scan returned false, as Read has it; nil at the end of the file
+	err  error // why scan returned false (see Read); nil at EOF
 }
 
 func newScanner(r io.Reader, first uint64) *scanner {
@@ -74,8 +72,7 @@ func (s *scanner) refuse(why string) bool {
 	return false
 }
 
-// readLine reads up to the next newline. Of a line that is too long for the buffer
-// only the size is of use.
+// readLine reads through the next newline. If the line exceeds the buffer, only size is valid.
 func (s *scanner) readLine() (line []byte, size int64, err error) {
 	for {
 		line, err = s.in.ReadSlice('\n')

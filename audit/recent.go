@@ -10,14 +10,14 @@ const (
 	blockSize  = 64 << 10
 )
 
-// recent holds the last lines of a segment. logrotate's copytruncate copies the
-// file, syncs the copy and empties the file: lines written in between are only here.
+// recent buffers the last lines of a segment. logrotate's copytruncate copies the file, syncs the
+// copy and then empties the file, so lines written in between survive only in this buffer.
 type recent struct {
 	blocks []block // oldest first
 	size   int     // bytes of lines in all blocks
 }
 
-// block is consecutive whole lines.
+// block holds consecutive complete lines.
 type block struct {
 	first uint64
 	lines []byte
@@ -32,16 +32,16 @@ func (r *recent) add(first uint64, lines []byte) {
 			return
 		}
 	}
-	var room []byte
+	var buf []byte
 	for len(r.blocks) > 0 && r.size-len(r.blocks[0].lines) >= recentSize {
-		room = r.blocks[0].lines
-		r.size -= len(room)
+		buf = r.blocks[0].lines
+		r.size -= len(buf)
 		r.blocks = slices.Delete(r.blocks, 0, 1)
 	}
-	if size := max(blockSize, len(lines)); cap(room) != size {
-		room = make([]byte, size)
+	if size := max(blockSize, len(lines)); cap(buf) != size {
+		buf = make([]byte, size)
 	}
-	r.blocks = append(r.blocks, block{first, append(room[:0], lines...)})
+	r.blocks = append(r.blocks, block{first, append(buf[:0], lines...)})
 }
 
 // first returns the seq of the oldest line, or 0 if there is none.

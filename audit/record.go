@@ -2,31 +2,31 @@ package audit
 
 import "time"
 
-// What a record is, in its field "type".
+// Values of the "type" field.
 const (
 	TypeRequest = "request" // an operation and its outcome, in one record
 	TypeIntent  = "intent"  // a write about to be proposed
-	TypeOutcome = "outcome" // what became of an intent, same request_id
+	TypeOutcome = "outcome" // the result of the intent with the same request_id
 	TypeChunk   = "chunk"   // items of a batch, following its request record
-	TypeSummary = "summary" // a count of what was not recorded singly
-	TypeNode    = "node"    // something the node did itself
+	TypeSummary = "summary" // a count of events not recorded individually
+	TypeNode    = "node"    // an action initiated by the node
 )
 
-// What became of an operation, in the field "outcome"; an intent has none.
+// Values of the "outcome" field. Intents have no outcome.
 const (
 	OutcomeOK       = "ok"
 	OutcomeRefused  = "refused"  // the caller's fault: not allowed, malformed
 	OutcomeFailed   = "failed"   // the node's fault; nothing was changed
 	OutcomeUnknown  = "unknown"  // proposed, and it may yet be applied
-	OutcomeWithheld = "withheld" // done, but the answer did not leave
+	OutcomeWithheld = "withheld" // completed, but the result was not returned
 )
 
 const (
 	// MaxRecord is the size of the longest line, newline included, in bytes.
 	MaxRecord = 32 << 10
 
-	// ChunkItems is how many ItemHash are sure to fit in one record, with two
-	// hashes made by Hash and a code of up to 32 bytes each.
+	// ChunkItems is the number of ItemHash values guaranteed to fit in one record, if each has two
+	// hashes and a code of up to 32 bytes.
 	ChunkItems = 100
 )
 
@@ -42,13 +42,13 @@ type Record struct {
 	Time time.Time // UTC
 
 	Type      string // one of the Type constants
-	Node      string // who wrote the record
+	Node      string // node that wrote the record
 	RequestID string // binds intent, outcome and chunks together
 	Operation string // the action, such as "transit/sign"
 	Method    string
 	Path      string
 
-	Accessor    string // of the caller's token, never the token
+	Accessor    string // accessor of the caller's token, never the token itself
 	DisplayName string
 	Application string
 	Policies    []string
@@ -59,42 +59,42 @@ type Record struct {
 	KeyVersion uint32
 	Alg        string
 
-	Issuer  string  // of a token that was issued or checked
-	Profile string  // of the issuer
+	Issuer  string  // issuer of the token that was issued or verified
+	Profile string  // issuer profile
 	JTI     string  // JSON name jti
-	Claims  []Claim // of the token, those that are to be read first; each name once
+	Claims  []Claim // token claims, most important first; names must be unique
 
 	Outcome  string        // one of the Outcome constants
 	Code     string        // the stable error code of a refusal or failure
-	Detail   string        // short text for people; nothing the caller controls
+	Detail   string        // short human-readable text; never client-controlled
 	Duration time.Duration // time the operation took
 
 	Input  string // keyed hash made by Log.Hash
 	Output string // keyed hash made by Log.Hash
 
-	Items  int        // how many a batch has in all
-	Chunk  int        // which part of the batch this is, from 1
-	Hashes []ItemHash // the items of this part
+	Items  int        // total number of items in the batch
+	Chunk  int        // chunk number within the batch, from 1
+	Hashes []ItemHash // items in this chunk
 
 	Proposal string            // identifies a proposed command
-	Count    int64             // how many events a summary stands for
+	Count    int64             // number of events in a summary
 	Late     bool              // written after the fact; Time is when it happened
-	Fields   map[string]string // anything else worth reading
+	Fields   map[string]string // additional operation-specific values
 }
 
-// ItemHash is what a record keeps of one item of a batch.
+// ItemHash is the audit data for one batch item.
 type ItemHash struct {
 	Index      int    // position in the caller's batch, from 0
 	Input      string // keyed hash made by Log.Hash
 	Output     string // keyed hash made by Log.Hash
 	Code       string // error code of an item that failed
 	KeyVersion uint32
-	JTI        string  // of a token
-	Claims     []Claim // of a token, as in Record
+	JTI        string  // token ID
+	Claims     []Claim // token claims, as in Record
 }
 
-// Claim is one claim of a token: readable where the issuer's profile says so, and
-// otherwise a keyed hash made by Log.Hash. In JSON claims are an object.
+// Claim is one claim of a token. Its value is a Log.Hash unless the issuer's profile marks it as
+// readable. A list of claims is encoded as a JSON object.
 type Claim struct {
 	Name, Value string
 }

@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// What is kept in memory for a log that cannot be written: records of operations
-// that must answer all the same.
+// Limits on the late records buffered while the log is unavailable.
 const (
 	maxLate      = 10_000
 	maxLateBytes = 16 << 20
@@ -18,8 +17,8 @@ type lateRecord struct {
 	at   time.Time
 }
 
-// appendLate commits one record or, where the log is failing, keeps late() for its
-// recovery. It tells whether the record was committed or kept.
+// appendLate commits one record or, if the log is failing, buffers late() until recovery. It
+// returns false if the record was dropped.
 func (j *journal) appendLate(p *pack, late func() []byte) bool {
 	at := j.now()
 	for j.append(p, nil, 0) != nil {
@@ -27,16 +26,16 @@ func (j *journal) appendLate(p *pack, late func() []byte) bool {
 		j.mu.Lock()
 		if j.refusal() != nil {
 			defer j.mu.Unlock()
-			return j.keep(lateRecord{body: body, at: at})
+			return j.bufferLate(lateRecord{body: body, at: at})
 		}
-		j.mu.Unlock() // it has recovered in between: try again
+		j.mu.Unlock() // the log has just recovered; retry
 	}
 	return true
 }
 
-// keep keeps one record, or counts it when there is no room or no hope. mu is
-// held.
-func (j *journal) keep(r lateRecord) bool {
+// bufferLate buffers a late record. It counts the record as lost if the buffer is full or the log
+// cannot recover. The caller must hold mu.
+func (j *journal) bufferLate(r lateRecord) bool {
 	if j.dead || j.closed != nil || len(j.late) >= maxLate || j.lateBytes+len(r.body) > maxLateBytes {
 		j.lateLost++
 		return false
@@ -46,15 +45,13 @@ func (j *journal) keep(r lateRecord) bool {
 	return true
 }
 
-// recover tries to put a failed log back into service. Its first group holds the
-// late records and then one record that says how many requests were refused. It
-// is committed like any other: requests that come meanwhile gather behind it, and
-// are refused with it should it fail; trying keeps Err from showing hope until
-// then.
+// recover tries to return a failed log to service. It commits an ordinary group containing the late
+// records and a count of refused requests. Concurrent appends queue behind that group and fail if
+// it fails. Until it succeeds, j.recovering makes Err keep reporting the failure.
 func (j *journal) recover() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.err == nil || !j.own() {
+	if j.err == nil || !j.tryAcquire() {
 		return
 	}
 	j.mu.Unlock()
@@ -65,41 +62,40 @@ func (j *journal) recover() {
 		j.release(nil)
 		return
 	}
-	// The group being filled is empty: nothing joins one while err is set, and
-	// whoever had gathered behind the failed group was refused before writing
-	// became false.
-	j.trying, j.err = j.err, nil
-	debt := j.settleDebt()
-	b, n := j.take()
+	// The pending group is empty. Appenders cannot join while err is set, and those queued behind
+	// the failed group were refused before writing became false.
+	j.recovering, j.err = j.err, nil
+	queued := j.queueBacklog()
+	b, n := j.takePending()
 	if _, err := j.write(b, n, nil); err != nil {
-		j.restore(debt)
+		j.restore(queued)
 	}
-	j.trying = nil
+	j.recovering = nil
 	j.release(b)
-	j.nudge()
+	j.wakeHousekeeper()
 }
 
-// debt is what a recovery writes, kept until it is written.
-type debt struct {
+// backlog holds the records and counts that a recovery must write.
+type backlog struct {
 	late          []lateRecord
 	bytes         int
 	refused, lost int64
 	since         time.Time
 }
 
-// settleDebt puts all that is owed into the group being filled. mu is held.
-func (j *journal) settleDebt() debt {
-	d := debt{late: j.late, bytes: j.lateBytes, refused: j.refused, lost: j.lateLost, since: j.failedAt}
+// queueBacklog moves the backlog into the pending group. The caller must hold mu.
+func (j *journal) queueBacklog() backlog {
+	d := backlog{late: j.late, bytes: j.lateBytes, refused: j.refused, lost: j.lateLost, since: j.failedAt}
 	for _, r := range d.late {
-		j.put(r.body, r.at)
+		j.addLine(r.body, r.at)
 	}
 	notice := &Record{
 		Type: TypeNode, Operation: "audit/resumed", Outcome: OutcomeOK, Count: d.refused,
 		Detail: "requests refused while the audit log was unavailable",
 		Fields: map[string]string{"since": d.since.UTC().Format(time.RFC3339Nano)},
 	}
-	if j.trying != nil {
-		notice.Fields["reason"] = j.trying.Error()
+	if j.recovering != nil {
+		notice.Fields["reason"] = j.recovering.Error()
 	}
 	if len(d.late) > 0 {
 		notice.Fields["late_records"] = strconv.Itoa(len(d.late))
@@ -107,13 +103,13 @@ func (j *journal) settleDebt() debt {
 	if d.lost > 0 {
 		notice.Fields["late_records_lost"] = strconv.FormatInt(d.lost, 10)
 	}
-	j.put(appendBody(nil, notice, j.node), j.now())
+	j.addLine(appendBody(nil, notice, j.node), j.now())
 	j.late, j.lateBytes, j.refused, j.lateLost = nil, 0, 0, 0
 	return d
 }
 
-// restore takes back a debt that could not be written. mu is held.
-func (j *journal) restore(d debt) {
+// restore puts back a backlog that could not be written. The caller must hold mu.
+func (j *journal) restore(d backlog) {
 	j.late = append(d.late, j.late...)
 	j.lateBytes += d.bytes
 	j.refused += d.refused
@@ -121,20 +117,19 @@ func (j *journal) restore(d debt) {
 	j.failedAt = d.since
 }
 
-// inspect finds out, for an idle log, what the next append would: that the file
-// was moved away or changed, or is old enough to be closed.
+// inspect checks whether an idle log's file was moved, was changed or is old enough to rotate.
 func (j *journal) inspect() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.err != nil || !j.own() {
+	if j.err != nil || !j.tryAcquire() {
 		return
 	}
-	_, _ = j.write(nil, 0, nil) // a failure stays in j.err
+	_, _ = j.write(nil, 0, nil) // any error is stored in j.err
 	j.release(nil)
 }
 
-// flush makes records durable that were written without fdatasync. A failure is
-// fatal whatever its kind: those records were acknowledged.
+// flush syncs records that were written without fdatasync. Any failure is fatal, because those
+// records were already acknowledged.
 func (j *journal) flush() {
 	j.flushing.Lock()
 	defer j.flushing.Unlock()

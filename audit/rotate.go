@@ -11,18 +11,18 @@ import (
 	"time"
 )
 
-// retryRotation is how long a rotation by size or age waits after one that failed.
+// retryRotation is the delay before a failed size or age rotation is retried.
 const retryRotation = 10 * time.Second
 
 // due returns why the active segment should be closed now, or "".
 func (f *file) due() Reason {
 	var reason Reason
 	switch {
-	case f.end.seq <= f.end.segment: // nothing but its first line
+	case f.end.seq <= f.end.segment: // the segment has at most one line
 		return ""
 	case f.end.size >= f.o.RotateSize:
 		reason = reasonSize
-	case f.o.Now().Sub(f.began).Abs() >= f.o.RotateEvery: // also after the clock was set back
+	case f.o.Now().Sub(f.began).Abs() >= f.o.RotateEvery: // Abs covers a clock that was set back
 		reason = reasonAge
 	default:
 		return ""
@@ -33,11 +33,11 @@ func (f *file) due() Reason {
 	return reason
 }
 
-// rotateIfDue closes the active segment for the reason given or, without one, if
-// its size or age ask for it. After an error that is not fatal the segment goes on.
+// rotateIfDue rotates for the given reason or, if reason is empty, when the segment has reached its
+// size or age limit. After a non-fatal error the segment stays active.
 func (f *file) rotateIfDue(reason Reason) error {
 	if reason = cmp.Or(reason, f.due()); reason == "" || f.end.seq == f.end.segment && f.end.seq > 1 {
-		return nil // a segment of only a header stays
+		return nil // never close a segment that has only a header
 	}
 	err := f.rotate(reason, f.end, nil)
 	if err != nil {
@@ -48,7 +48,7 @@ func (f *file) rotateIfDue(reason Reason) error {
 	return err
 }
 
-// follow rotates after others have moved or emptied the active segment.
+// follow rotates after another program has moved or emptied the active segment.
 func (f *file) follow(end mark, group []byte) error {
 	if !f.dir.inPlace() {
 		return errDirectory
@@ -60,22 +60,22 @@ func (f *file) follow(end mark, group []byte) error {
 	return f.rotate(reasonMoved, end, group)
 }
 
-// rotate closes the active segment, which ends at end, and begins the next with a
-// header. group is the lines between f.end and end: written, and not acknowledged.
+// rotate closes the active segment at end and starts a new one with a header. group holds the lines
+// between f.end and end, which are written but not yet acknowledged.
 //
-// Both files are complete and synced before either gets its name, and the closed
-// segment gets its name first: a start that finds it finishes the rotation, and one
-// that does not discards the rest. After an error that is not fatal the log is as it was.
+// Both files are complete and synced before either is renamed, and the closed segment is renamed
+// first. After a crash, Open finishes the rotation if it finds the closed segment and discards it
+// otherwise. A non-fatal error leaves the log unchanged.
 func (f *file) rotate(reason Reason, end mark, group []byte) error {
 	if !f.dir.inPlace() {
 		return errDirectory
 	}
 	if f.synced != end {
 		if err := f.sync(); err != nil {
-			return asFatal(err) // records may have been acknowledged before it
+			return asFatal(err) // the unsynced records may already be acknowledged
 		}
 	}
-	h := f.owed
+	h := f.startupHeader
 	h.reason = reason
 	defer func() { _ = f.dir.Remove(closingName) }()
 	if err := f.preserve(&h, end, group); err != nil {
@@ -105,7 +105,7 @@ func (f *file) rotate(reason Reason, end mark, group []byte) error {
 	if len(group) > 0 {
 		f.recent.add(f.end.seq+1, group)
 	}
-	f.archive.take(seq, h.previous, f.recent)
+	f.archive.noteRotation(seq, h.previous, f.recent)
 	f.begin(h, seq, now, line)
 	return nil
 }
@@ -113,9 +113,9 @@ func (f *file) rotate(reason Reason, end mark, group []byte) error {
 // begin sets the state for a segment that has only its header.
 func (f *file) begin(h header, seq uint64, at time.Time, line []byte) {
 	f.end = mark{segment: seq, seq: seq, size: int64(len(line))}
-	f.synced, f.began, f.recent, f.owed, f.tail = f.end, at.Round(0), recent{}, header{}, 0
+	f.synced, f.began, f.recent, f.startupHeader, f.tail = f.end, at.Round(0), recent{}, header{}, 0
 	f.recent.add(seq, line)
-	_ = f.position.open(f.dir) // it may have been removed; if this fails, the one that is open stays
+	_ = f.position.open(f.dir) // recreate it if removed; on failure keep the open file
 	f.savePosition(seq)
 	f.events.rotations.Add(1)
 	f.o.Logger.Info("rotated the audit log", "reason", h.reason, "first_seq", seq)
@@ -125,8 +125,7 @@ func (f *file) begin(h header, seq uint64, at time.Time, line []byte) {
 	}
 }
 
-// preserve puts the records of the active segment under closingName, and says in h
-// which these are.
+// preserve links or copies the active segment to closingName and records in h which seqs it holds.
 func (f *file) preserve(h *header, end mark, group []byte) error {
 	if end.size == 0 {
 		return nil
@@ -139,11 +138,11 @@ func (f *file) preserve(h *header, end mark, group []byte) error {
 	}
 	if info, err := f.log.Stat(); err == nil {
 		if free, err := f.dir.free(); err == nil && free < max(info.Size(), int64(f.recent.size)) {
-			return syscall.ENOSPC // without filling the disk at every try
+			return syscall.ENOSPC // fail early instead of filling the disk on every attempt
 		}
 	}
-	// A file that others have renamed is theirs, so it is copied: logrotate does not
-	// compress a file with two names, and may shred it.
+	// Copy a file that another program has renamed instead of linking it. logrotate refuses to
+	// compress a file with two hard links, and may shred it.
 	err := f.dir.write(closingName, func(w *os.File) error {
 		n, err := io.Copy(w, io.NewSectionReader(f.log, 0, end.size+1))
 		if err == nil && n != end.size {
@@ -172,7 +171,7 @@ func (f *file) preserve(h *header, end mark, group []byte) error {
 	})
 }
 
-// publish gives the closed segment, unless previous is 0, and the next one their names.
+// publish renames the closed segment (unless previous is 0) and the new segment into place.
 func (f *file) publish(previous, next uint64) (err error) {
 	defer func() {
 		if err != nil && !isFatal(err) {
@@ -194,27 +193,27 @@ func (f *file) publish(previous, next uint64) (err error) {
 	f.savePosition(next)
 	if err := f.dir.Rename(nextName, fileName); err != nil {
 		if previous != 0 && (f.dir.Remove(closed) != nil || f.dir.sync() != nil) {
-			return asFatal(withoutPath(err)) // half done: only a start can finish it
+			return asFatal(withoutPath(err)) // half done; only Open can finish it
 		}
 		return err
 	}
 	return asFatal(withoutPath(f.dir.sync()))
 }
 
-// setAside renames a file of others that stands in the place of the log.
+// setAside renames a foreign file found at the log's path.
 func (f *file) setAside() (name string, err error) {
 	name = "foreign-" + time.Now().UTC().Format("20060102T150405.000000000Z")
 	if err := f.dir.Rename(fileName, name); err != nil {
 		return "", err
 	}
 	f.events.foreign.Add(1)
-	f.o.Logger.Error("a file that does not continue the audit log stood in its place, and was renamed; find out who put it there", "path", f.path, "renamed", name)
+	f.o.Logger.Error("renamed a foreign file found at the audit log's path; find out who put it there", "path", f.path, "renamed", name)
 	return name, nil
 }
 
 func isEmptyFile(info fs.FileInfo) bool { return info.Mode().IsRegular() && info.Size() == 0 }
 
-// rotationError is err as the reason of a refusal, which names no path.
+// rotationError converts err to an error without paths, suitable for clients.
 func rotationError(err error) error {
 	switch {
 	case isFatal(err) || errors.Is(err, errSize):

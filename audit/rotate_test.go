@@ -24,7 +24,7 @@ func lastHeader(t *testing.T, recs []Parsed) map[string]string {
 	return headers[len(headers)-1].Fields
 }
 
-// appendBytes appends about so many bytes in long records.
+// appendBytes appends about size bytes of long records.
 func appendBytes(t *testing.T, l *Log, size int) {
 	t.Helper()
 	long := strings.Repeat("x", 30_000)
@@ -107,7 +107,7 @@ func TestRotationByAge(t *testing.T) {
 	wantRotations(1)
 	c.add(100 * time.Hour)
 	mustRotate(t, l)
-	wantRotations(1) // a segment of only a header stays
+	wantRotations(1) // a segment with only a header is not closed
 	c.add(-1000 * time.Hour)
 	mustAppend(t, l, &Record{})
 	wantRotations(2)
@@ -116,8 +116,8 @@ func TestRotationByAge(t *testing.T) {
 	}
 }
 
-// Whatever others do to the name of the file refuses nothing and loses nothing,
-// whoever finds it out.
+// Renaming, removing or replacing the file fails no request and loses no record, no matter which
+// operation detects it.
 func TestTheFileIsTakenAway(t *testing.T) {
 	t.Parallel()
 	rename := func(p string) error { return os.Rename(p, p+".1") }
@@ -163,8 +163,8 @@ func TestTheFileIsTakenAway(t *testing.T) {
 	}
 }
 
-// Lines written between the copy and the cut come back from memory, also when the
-// segment was closed in between. The log names those that only the copy has.
+// Lines written between the copy and the truncation are restored from memory, even if the segment
+// was closed in between. The log lists the seqs that exist only in the copy.
 func TestCopyTruncate(t *testing.T) {
 	t.Parallel()
 	for _, closed := range []bool{false, true} {
@@ -208,7 +208,7 @@ func TestRecentLinesAreBounded(t *testing.T) {
 	}
 }
 
-// A rotation that fails refuses no request, unless the file is gone.
+// A failed rotation does not fail requests, unless the file is gone.
 func TestARotationFails(t *testing.T) {
 	t.Parallel()
 	for _, obstacle := range []string{nextName, closingName, segmentName(1, gzipSuffix)} {
@@ -229,6 +229,7 @@ func TestARotationFails(t *testing.T) {
 }
 
 func TestMovedOnAFullDisk(t *testing.T) {
+	t.Parallel()
 	mount := tmpfs(t, "2m")
 	l := mustOpen(t, Options{Dir: filepath.Join(mount, "audit")})
 	appendBytes(t, l, 200_000)
@@ -241,8 +242,7 @@ func TestMovedOnAFullDisk(t *testing.T) {
 	readDir(t, logDir(l), logPath(l)+".1")
 }
 
-// What others do while the node is down is named by the next start, and no seq is
-// given twice.
+// Open records changes made while the node was down, and never reuses a seq.
 func TestChangedWhileDown(t *testing.T) {
 	t.Parallel()
 	keep := func(from, to int) func(string) error {
@@ -296,6 +296,7 @@ func TestAStartWithoutItsPosition(t *testing.T) {
 }
 
 func TestALaterFormatIsRefused(t *testing.T) {
+	t.Parallel()
 	dir, h := t.TempDir(), header{}.record()
 	h.Fields["format"] = "2"
 	must(t, os.WriteFile(filepath.Join(dir, fileName), line(7, time.Now(), h), 0o600))
@@ -304,8 +305,7 @@ func TestALaterFormatIsRefused(t *testing.T) {
 	}
 }
 
-// A start reads the end of a long file, and all that was not synced. The archiver
-// finds what is wrong before that.
+// Open checks the tail of a long file and all unsynced data. The archiver finds earlier damage.
 func TestAStartReadsTheEnd(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// The names in the directory. All others belong to other people.
+// File names in the log directory. Files with other names are left alone.
 const (
 	fileName     = "audit.log"      // the active segment
 	nextName     = "audit.log.next" // its successor, during a rotation
@@ -25,16 +25,16 @@ const (
 	indexSuffix = ".idx"
 )
 
-// segmentName is the name of a file of the closed segment that begins with first.
+// segmentName returns a file name for the closed segment that starts at seq first.
 func segmentName(first uint64, suffix string) string {
 	return fmt.Sprintf("audit-%020d%s", first, suffix)
 }
 
-// segment is a closed segment as a listing of the directory found it.
+// segment describes the files of a closed segment.
 type segment struct {
 	first uint64
-	files []string // the index before the records
-	size  int64    // of all files
+	files []string // file names, index first
+	size  int64    // total size in bytes
 }
 
 func (s segment) has(suffix string) bool {
@@ -68,8 +68,8 @@ func listSegments(dir fs.FS) ([]segment, error) {
 	return slices.DeleteFunc(all, func(s segment) bool { return !s.has(plainSuffix) && !s.has(gzipSuffix) }), nil
 }
 
-// openSegment opens the records of a closed segment. The plain file comes first:
-// it is removed only when the compressed one is there.
+// openSegment opens a closed segment. It tries the uncompressed file first, because that file is
+// removed only after the compressed one exists.
 func openSegment(dir fs.FS, first uint64) (f fs.File, name string, err error) {
 	for _, suffix := range []string{plainSuffix, gzipSuffix} {
 		name = segmentName(first, suffix)
@@ -80,7 +80,7 @@ func openSegment(dir fs.FS, first uint64) (f fs.File, name string, err error) {
 	return f, name, err
 }
 
-// uncompressed returns the content of r, which may be gzip whatever its name.
+// uncompressed returns a reader for r that decompresses it if it starts with the gzip magic number.
 func uncompressed(r io.Reader) (io.Reader, error) {
 	br := bufio.NewReaderSize(r, 2*MaxRecord)
 	if magic, _ := br.Peek(2); string(magic) != "\x1f\x8b" {
@@ -89,9 +89,8 @@ func uncompressed(r io.Reader) (io.Reader, error) {
 	return gzip.NewReader(br)
 }
 
-// readSegment calls fn for each record of a closed segment, with its line and
-// newline. Errors: ErrCorrupt for whatever is wrong with the content; those of
-// opening the file, and of fn.
+// readSegment calls fn for each record of a closed segment. The line includes its newline. It
+// returns ErrCorrupt for any bad content, or the error from opening the file or from fn.
 func readSegment(dir fs.FS, first uint64, fn func(line []byte, rec *Parsed) error) error {
 	f, name, err := openSegment(dir, first)
 	if err != nil {
@@ -117,7 +116,7 @@ func readSegment(dir fs.FS, first uint64, fn func(line []byte, rec *Parsed) erro
 	return nil
 }
 
-// damaged makes an ErrCorrupt of an error in reading a file.
+// damaged wraps a read error in ErrCorrupt and adds the file name.
 func damaged(name string, err error) error {
 	if errors.Is(err, ErrCorrupt) {
 		return fmt.Errorf("%s: %w", name, err)

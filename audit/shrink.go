@@ -5,11 +5,10 @@ import (
 	"unicode/utf8"
 )
 
-// shrink returns a copy of r in which no text is longer than limit bytes and no
-// list longer than limit/32 entries, and whether anything was cut. The longest
-// fields are cut first, since the caller lowers limit until the record fits. At a
-// limit of 32 some twenty texts of 32 bytes, six times that when every byte needs
-// an escape, stay far below MaxRecord.
+// shrink returns a copy of r with strings limited to limit bytes and lists to limit/32 entries, and
+// reports whether anything was removed. The caller lowers limit until the record fits, so the
+// longest fields shrink first. A limit of 32 always fits: about twenty 32-byte strings stay far
+// below MaxRecord, even if escaping makes them six times longer.
 func shrink(r *Record, limit int) (*Record, bool) {
 	c := cutter{limit: limit, list: limit / 32}
 	out := *r
@@ -36,13 +35,13 @@ func shrink(r *Record, limit int) (*Record, bool) {
 	return &out, c.cut
 }
 
-// cutter cuts texts and lists and remembers whether it had to.
+// cutter truncates strings and lists, and remembers whether it removed anything.
 type cutter struct {
 	limit, list int
 	cut         bool
 }
 
-// text cuts s to the limit, at the start of a character.
+// text truncates s to the limit at a character boundary.
 func (c *cutter) text(s string) string {
 	if len(s) <= c.limit {
 		return s
@@ -55,7 +54,7 @@ func (c *cutter) text(s string) string {
 	return s[:n]
 }
 
-// entries tells how many of n entries are kept.
+// entries returns how many of n entries to keep.
 func (c *cutter) entries(n int) int {
 	if n > c.list {
 		c.cut = true
@@ -64,9 +63,8 @@ func (c *cutter) entries(n int) int {
 	return n
 }
 
-// fields cuts a map. Entries whose keys become equal by the cutting, or by the
-// replacing of invalid UTF-8, collapse into one; which entries are kept of a map
-// that is too long is not defined.
+// fields truncates a map. Keys that become equal through truncation or the replacement of invalid
+// UTF-8 collapse into one. If there are too many entries, an arbitrary subset is kept.
 func (c *cutter) fields(m map[string]string) map[string]string {
 	room := c.entries(len(m))
 	out := make(map[string]string, room)

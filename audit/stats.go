@@ -5,36 +5,36 @@ import (
 	"time"
 )
 
-// Stats are figures since Open, for metrics.
+// Stats holds the log's metrics. Counters start at Open.
 type Stats struct {
-	Records  uint64        // written
+	Records  uint64        // records written
 	Groups   uint64        // writes to the file
-	Syncs    uint64        // waits for the disk
-	LastSync time.Duration // of the last write with its fdatasync
-	Unsynced uint64        // records acknowledged before the disk has them (durability os)
+	Syncs    uint64        // fdatasync calls
+	LastSync time.Duration // duration of the last write and its fdatasync
+	Unsynced uint64        // records acknowledged but not yet synced (DurabilityOS)
 
 	Refused     uint64 // Append calls that failed
-	LatePending int    // records kept for recovery
-	LateLost    int64  // records beyond what is kept, since the failure began
-	Suppressed  uint64 // unauthenticated requests counted and not recorded singly
+	LatePending int    // late records buffered until recovery
+	LateLost    int64  // late records dropped during the current failure
+	Suppressed  uint64 // unauthenticated requests that were only counted
 
 	Size     int64     // bytes of all segments and indexes
-	Free     int64     // bytes that the file system has left
-	Oldest   time.Time // of the first record of the oldest segment
-	Segments int       // closed ones
+	Free     int64     // bytes available on the file system
+	Oldest   time.Time // time of the first record in the oldest segment
+	Segments int       // closed segments
 	Damaged  int       // closed segments that did not pass their last check
 
 	Rotations uint64
-	Pruned    uint64 // segments
-	Missing   uint64 // records that others moved or cut out of the segments
-	Foreign   uint64 // files of others found in the place of the log
-	Failures  uint64 // of rotating, compressing and pruning, which refuse no request
+	Pruned    uint64 // segments pruned
+	Missing   uint64 // records that another program moved or truncated away
+	Foreign   uint64 // foreign files found at the log's path
+	Failures  uint64 // rotation, compression and pruning errors; these fail no request
 }
 
 // events are the counters of Stats that are kept outside the journal's lock.
 type events struct{ rotations, pruned, missing, foreign, failures atomic.Uint64 }
 
-// Stats returns the figures of this moment.
+// Stats returns the current metrics.
 func (l *Log) Stats() Stats {
 	j := l.journal
 	j.mu.Lock()

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// maxNames is how many names a tally tells apart; the rest is "other".
+// maxNames is the number of distinct names in a tally. Further names count as "other".
 const maxNames = 32
 
 // tally counts by name, with a bound on the names. Its zero value is ready.
@@ -21,12 +21,12 @@ func (t *tally) add(name string, n int64) {
 	(*t)[name] += n
 }
 
-// fields writes the counts for a record, with the time of the first event.
+// fields returns the counts and the time of the first event as record fields.
 func (t tally) fields(since time.Time) map[string]string {
 	m := map[string]string{"since": since.UTC().Format(time.RFC3339Nano)}
 	for name, n := range t {
 		if name == "since" {
-			name = "other since" // the name is taken
+			name = "other since" // "since" is reserved
 		}
 		m[name] = strconv.FormatInt(n, 10)
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// mustRefuse checks that the log refuses and says why without a path.
+// mustRefuse checks that appends fail for the given reason and that the error contains no path.
 func mustRefuse(t *testing.T, l *Log, reason error) {
 	t.Helper()
 	r := Record{RequestID: "refused"}
@@ -20,8 +20,7 @@ func mustRefuse(t *testing.T, l *Log, reason error) {
 	}
 }
 
-// resumed waits for the log to work and checks that its notice counts what was
-// refused, and that nothing refused is in it.
+// resumed waits for recovery, then checks that refused requests were counted but not written.
 func resumed(t *testing.T, l *Log, refused int64) {
 	t.Helper()
 	eventually(t, "service resumes", func() bool { return l.Err() == nil })
@@ -41,8 +40,8 @@ func resumed(t *testing.T, l *Log, refused int64) {
 	}
 }
 
-// A directory that is taken away stops the log, also an idle one, until it is back.
-// Nothing is written into one that has taken its place.
+// Moving the directory makes even an idle log unavailable until it is moved back. Nothing is
+// written to a new directory at the same path.
 func TestTheDirectoryIsTakenAway(t *testing.T) {
 	t.Parallel()
 	for _, d := range []Durability{DurabilityOS, DurabilitySync} {
@@ -63,6 +62,7 @@ func TestTheDirectoryIsTakenAway(t *testing.T) {
 
 // A deleted directory never comes back by itself; a restart opens a new log.
 func TestTheDirectoryIsDeleted(t *testing.T) {
+	t.Parallel()
 	l := mustOpen(t, Options{})
 	must(t, os.RemoveAll(logDir(l)))
 	mustRefuse(t, l, errDirectory)
@@ -72,9 +72,9 @@ func TestTheDirectoryIsDeleted(t *testing.T) {
 	mustAppend(t, mustOpen(t, Options{Dir: logDir(l)}), &Record{})
 }
 
-// TestResized: a log cut or extended by others stays refused until the restart,
-// which judges it.
+// A log truncated or extended by another program stays unavailable until a restart checks it.
 func TestResized(t *testing.T) {
+	t.Parallel()
 	extend := func(p, s string) error {
 		f, err := os.OpenFile(p, os.O_APPEND|os.O_WRONLY, 0)
 		if err != nil {

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// tmpfs mounts a file system of a size and returns where.
+// tmpfs mounts a tmpfs of the given size and returns the mount point.
 func tmpfs(t *testing.T, size string) string {
 	t.Helper()
 	if os.Geteuid() != 0 {
@@ -25,7 +25,7 @@ func tmpfs(t *testing.T, size string) string {
 	return dir
 }
 
-// resize gives a file system of tmpfs another size.
+// resize changes the size of a mounted tmpfs.
 func resize(t *testing.T, mount, size string) {
 	t.Helper()
 	if err := unix.Mount("", mount, "", unix.MS_REMOUNT, "size="+size); err != nil {

@@ -13,19 +13,19 @@ import (
 // Report is the result of Verify.
 type Report struct {
 	Files       int
-	Records     uint64  // each seq counts once
-	First, Last uint64  // seqs; 0 without records
+	Records     uint64  // number of distinct seqs
+	First, Last uint64  // lowest and highest seq; 0 if there are no records
 	Pruned      uint64  // the node has pruned the records up to this seq
-	Missing     []Gap   // in no file, and not pruned
-	Damage      []error // each wraps ErrCorrupt, names a file and ends the reading of it
+	Missing     []Gap   // seqs that were neither found nor pruned
+	Damage      []error // first error in each damaged file; wraps ErrCorrupt and names the file
 	Torn        bool    // the active segment ends within a record, which was not acknowledged
-	Rotated     bool    // while it was read: a gap may be gone at a second reading
+	Rotated     bool    // the log rotated during Verify, so a gap may disappear on retry
 }
 
-// Gap is a range of seqs that no file has.
+// Gap is a range of missing seqs.
 type Gap struct {
 	Span
-	Recorded bool // the node has recorded that another program moved or cut them away
+	Recorded bool // the log records that another program moved or truncated them
 }
 
 // Err is nil for a log without damage or gaps, and otherwise wraps ErrCorrupt.
@@ -37,17 +37,16 @@ func (r *Report) Err() error {
 	return errors.Join(errs...)
 }
 
-// Verify reads the log in a directory, which a node may be writing, together with
-// copies of parts of it such as logrotate makes, plain or gzip. Every line must be
-// a record, and lines of one seq must be equal. fn, unless nil, is called once for
-// each seq, in order, as by Read.
+// Verify checks the log in dir, which may be in use, together with any plain or gzip copies such as
+// those made by logrotate. Every line must be a valid record, and lines with the same seq must be
+// identical. If fn is not nil, it is called once per seq, in order, as in Read.
 //
-// Faults of the log are in the report. Errors: those of opening a file, and of fn;
-// fs.ErrNotExist if there is no log.
+// Damage and gaps go into the report. Verify returns an error if a file cannot be opened or fn
+// fails, and fs.ErrNotExist if there is no log.
 func Verify(dir string, copies []string, fn func(line []byte, rec Parsed) error) (*Report, error) {
 	m := &merger{report: new(Report)}
 	defer m.close()
-	// In this order a rotation in between hides nothing.
+	// This order ensures that a concurrent rotation cannot hide a segment.
 	synced := syncedIn(dir)
 	if err := m.addActive(filepath.Join(dir, fileName)); err != nil {
 		return nil, err
@@ -65,7 +64,7 @@ func Verify(dir string, copies []string, fn func(line []byte, rec Parsed) error)
 	}
 	r := m.report
 	var gaps, recorded spans
-	err := m.each(func(line []byte, rec *Parsed) error {
+	err := m.forEachRecord(func(line []byte, rec *Parsed) error {
 		if rec.Seq > r.Last+1 {
 			gaps = append(gaps, Span{r.Last + 1, rec.Seq - 1})
 		}

@@ -15,12 +15,15 @@ import (
 	"time"
 )
 
+// Top-level tests that start a process must not call t.Parallel. Between fork and exec the child
+// shares every open log's flock, so a test that closes and reopens its log would get ErrLocked.
+
 // childEnv makes the test binary run child instead of the tests. Its value is the
 // directory of the log, a space and the durability.
 const childEnv = "SIGNET_AUDIT_TEST_CHILD"
 
-// child appends two records, says so, waits for a line, and then meets whatever
-// strace makes of its system calls. It reports on standard output.
+// child appends two records, prints "ready" and waits for a line of input. It then continues while
+// strace injects faults, and prints the results.
 func child() {
 	dir, durability, _ := strings.Cut(os.Getenv(childEnv), " ")
 	l, err := Open(Options{Dir: dir, Durability: Durability(durability)})
@@ -34,7 +37,7 @@ func child() {
 	select {
 	case err := <-l.Fatal():
 		fmt.Println("fatal", err)
-		time.Sleep(4 * probePeriod) // what could recover has by then
+		time.Sleep(4 * probePeriod) // long enough for any recovery to happen
 		after = l.Append(&Record{RequestID: "after"})
 	default:
 		// strace counts calls by thread, so each thread of the runtime may meet
@@ -50,15 +53,18 @@ func child() {
 	fmt.Println("close", l.Close())
 }
 
-// inject runs child under strace from its "ready" on and returns what it printed
-// after that, and what strace wrote.
-func inject(t *testing.T, dir string, d Durability, args ...string) (said []string, trace string) {
+// inject runs child and attaches strace once it prints "ready". It returns the child's remaining
+// output and the trace.
+func inject(t *testing.T, dir string, d Durability, args ...string) (output []string, trace string) {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("attaches strace and waits for recovery attempts")
+	}
 	if _, err := exec.LookPath("strace"); err != nil {
 		t.Skip("needs strace")
 	}
 	cmd := exec.Command(os.Args[0])
-	// A signal for preemption would tear a call apart in the trace.
+	// A preemption signal would split a system call across lines of the trace.
 	cmd.Env = append(os.Environ(), childEnv+"="+dir+" "+string(d), "GODEBUG=asyncpreemptoff=1")
 	cmd.Stderr = os.Stderr
 	in, err := cmd.StdinPipe()
@@ -77,12 +83,12 @@ func inject(t *testing.T, dir string, d Durability, args ...string) (said []stri
 	lines := bufio.NewScanner(out)
 	for _, want := range []string{"open <nil>", "append <nil>", "ready"} {
 		if !lines.Scan() || lines.Text() != want {
-			t.Fatalf("the child said %q, want %q", lines.Text(), want)
+			t.Fatalf("the child printed %q, want %q", lines.Text(), want)
 		}
 	}
 	path := filepath.Join(dir, fileName)
-	output := filepath.Join(t.TempDir(), "trace")
-	strace := exec.Command("strace", append(args, "-f", "-o", output, "-P", path, "-p", fmt.Sprint(cmd.Process.Pid))...)
+	traceFile := filepath.Join(t.TempDir(), "trace")
+	strace := exec.Command("strace", append(args, "-f", "-o", traceFile, "-P", path, "-p", fmt.Sprint(cmd.Process.Pid))...)
 	attached, err := strace.StderrPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -99,24 +105,23 @@ func inject(t *testing.T, dir string, d Durability, args ...string) (said []stri
 	go io.Copy(io.Discard, attached)
 	io.WriteString(in, "go\n")
 	for lines.Scan() {
-		said = append(said, lines.Text())
+		output = append(output, lines.Text())
 	}
 	strace.Wait()
-	b, err := os.ReadFile(output)
+	b, err := os.ReadFile(traceFile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return said, string(b)
+	return output, string(b)
 }
 
-// TestDiskError: after an input/output error nothing is acknowledged any more,
-// although every system call after the first (of a thread: so strace counts) would
-// succeed.
+// After an I/O error no record is acknowledged, even though strace fails only the first system call
+// on each thread.
 func TestDiskError(t *testing.T) {
 	for name, c := range map[string]struct {
 		durability Durability
 		inject     string
-		first      string // how the append meets it
+		first      string // expected result of the first append
 	}{
 		"fdatasync":       {DurabilitySync, "fdatasync:error=EIO:when=1", "unavailable"},
 		"fdatasync other": {DurabilitySync, "fdatasync:error=EROFS:when=1", "unavailable"},
@@ -128,16 +133,16 @@ func TestDiskError(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
-			said, _ := inject(t, dir, c.durability, "-e", "inject="+c.inject)
-			if len(said) != 5 {
-				t.Fatalf("the child said %q", said)
+			output, _ := inject(t, dir, c.durability, "-e", "inject="+c.inject)
+			if len(output) != 5 {
+				t.Fatalf("the child printed %q", output)
 			}
 			for i, want := range []string{"append .*" + c.first, "fatal the disk", "append audit log unavailable: the disk", "err audit log unavailable: the disk", "close .*the disk"} {
-				if !regexp.MustCompile("^" + want).MatchString(said[i]) {
-					t.Errorf("the child said %q, want %q", said[i], want)
+				if !regexp.MustCompile("^" + want).MatchString(output[i]) {
+					t.Errorf("the child printed %q, want %q", output[i], want)
 				}
 			}
-			// The start path is the recovery path.
+			// Reopening the log recovers it.
 			mustOpen(t, Options{Dir: dir}).Close()
 			recs := readLog(t, filepath.Join(dir, fileName))
 			for _, r := range recs {
@@ -152,14 +157,14 @@ func TestDiskError(t *testing.T) {
 	}
 }
 
-// TestSyncWithoutSpace: file systems that allocate late may say so only in
-// fdatasync. The record is taken back and the log recovers.
+// File systems with delayed allocation may report a full disk only in fdatasync. The record is
+// rolled back and the log recovers.
 func TestSyncWithoutSpace(t *testing.T) {
 	dir := t.TempDir()
-	said, _ := inject(t, dir, DurabilitySync, "-e", "inject=fdatasync:error=ENOSPC:when=1")
-	got := strings.Join(said, "\n")
-	if len(said) != 4 || !strings.Contains(said[0], errFull.Error()) || said[1] != "append <nil>" || said[2] != "err <nil>" || !strings.HasPrefix(said[3], "close ") {
-		t.Fatalf("the child said\n%s", got)
+	output, _ := inject(t, dir, DurabilitySync, "-e", "inject=fdatasync:error=ENOSPC:when=1")
+	got := strings.Join(output, "\n")
+	if len(output) != 4 || !strings.Contains(output[0], errFull.Error()) || output[1] != "append <nil>" || output[2] != "err <nil>" || !strings.HasPrefix(output[3], "close ") {
+		t.Fatalf("the child printed\n%s", got)
 	}
 	recs := readLog(t, filepath.Join(dir, fileName))
 	last := len(recs) - 1
@@ -168,19 +173,19 @@ func TestSyncWithoutSpace(t *testing.T) {
 	}
 	for _, r := range recs[3:last] {
 		if r.Operation != "audit/resumed" {
-			t.Errorf("what was refused is in the log: %+v", r)
+			t.Errorf("a refused record is in the log: %+v", r)
 		}
 	}
 }
 
-// TestShortWrite: part of a record is written, then the disk is full: the part is
-// cut off again.
+// If the disk fills in the middle of a record, the partial record is truncated.
 func TestShortWrite(t *testing.T) {
+	t.Parallel()
 	mount := tmpfs(t, "1m")
 	l := mustOpen(t, Options{Dir: mount})
 	free := fill(t, mount)
 	size := fileSize(t, l)
-	recs := make([]*Record, 40) // more than what is left of the page
+	recs := make([]*Record, 40) // more than fits in the last page
 	for i := range recs {
 		recs[i] = &Record{RequestID: "refused", Path: strings.Repeat("x", 200)}
 	}
@@ -194,17 +199,16 @@ func TestShortWrite(t *testing.T) {
 	resumed(t, l, 1)
 }
 
-// TestOrderOfCalls: in mode sync every write to the log is followed by fdatasync
-// and by the look at the path before Append returns.
+// With DurabilitySync, every write is followed by fdatasync and lstat before Append returns.
 func TestOrderOfCalls(t *testing.T) {
 	for d, want := range map[Durability]string{
 		DurabilitySync: `write\(.*injected.*\n.*fdatasync\(.*\n.*newfstatat\(`,
 		DurabilityOS:   `write\(.*injected.*\n.*newfstatat\(`,
 	} {
 		dir := t.TempDir()
-		said, trace := inject(t, dir, d, "-s", "1000", "-e", "trace=write,fdatasync,lstat,newfstatat,ftruncate")
-		if len(said) != 4 || said[0] != "append <nil>" {
-			t.Fatalf("the child said %q", said)
+		output, trace := inject(t, dir, d, "-s", "1000", "-e", "trace=write,fdatasync,lstat,newfstatat,ftruncate")
+		if len(output) != 4 || output[0] != "append <nil>" {
+			t.Fatalf("the child printed %q", output)
 		}
 		if !regexp.MustCompile(want).MatchString(strings.ReplaceAll(trace, " lstat(", " newfstatat(")) {
 			t.Errorf("%s: calls on the log:\n%s", d, trace)

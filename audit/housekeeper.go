@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// How often the keeper does what.
+// Intervals of the housekeeper's tasks.
 const (
-	tickPeriod  = time.Second            // look at the file and the free space, write summaries
+	tickPeriod  = time.Second            // check the file and free space, write summaries
 	probePeriod = 250 * time.Millisecond // try to recover, only while failing
-	flushPeriod = 5 * time.Second        // sync in durability os
+	flushPeriod = 5 * time.Second        // sync the file with DurabilityOS
 )
 
-// keeper is the goroutine for whatever the active segment needs and no request waits for.
-type keeper struct {
+// housekeeper is the state of the goroutine that does background work on the active segment.
+type housekeeper struct {
 	quit, done chan struct{}
 	once       sync.Once
 
@@ -21,16 +21,16 @@ type keeper struct {
 	counted time.Time  // last summary of public reads
 	flushed time.Time  // last flush
 
-	told error // the failure last logged; owned by the goroutine
+	lastLogged error // the failure last logged; owned by the goroutine
 }
 
-func (k *keeper) init(now time.Time) {
+func (k *housekeeper) init(now time.Time) {
 	k.quit, k.done = make(chan struct{}), make(chan struct{})
 	k.counted, k.flushed = now, now
 }
 
-// stop ends the goroutine after its last round. It tells whether this call did.
-func (k *keeper) stop() (first bool) {
+// stop makes the goroutine finish its work and exit. It reports whether this was the first call.
+func (k *housekeeper) stop() (first bool) {
 	k.once.Do(func() {
 		first = true
 		close(k.quit)
@@ -39,14 +39,14 @@ func (k *keeper) stop() (first bool) {
 	return first
 }
 
-func (l *Log) keep() {
-	defer close(l.keeper.done)
+func (l *Log) runHousekeeper() {
+	defer close(l.housekeeper.done)
 	tick := time.NewTicker(tickPeriod)
 	defer tick.Stop()
 	var probe <-chan time.Time // set while failing
 	for {
 		select {
-		case <-l.keeper.quit:
+		case <-l.housekeeper.quit:
 			l.journal.recover()
 			l.drain()
 			l.summarize(l.now(), true)
@@ -69,24 +69,24 @@ func (l *Log) keep() {
 	}
 }
 
-// tick does what is due at a time.
+// tick runs the periodic tasks that are due.
 func (l *Log) tick(now time.Time) {
-	l.keeper.mu.Lock()
-	defer l.keeper.mu.Unlock()
+	l.housekeeper.mu.Lock()
+	defer l.housekeeper.mu.Unlock()
 	l.measure()
 	l.journal.inspect()
 	l.summarize(now, false)
-	if now.Sub(l.keeper.counted) >= countPeriod {
-		l.keeper.counted = now
+	if now.Sub(l.housekeeper.counted) >= countPeriod {
+		l.housekeeper.counted = now
 		l.recordCounts()
 	}
-	if now.Sub(l.keeper.flushed) >= flushPeriod {
-		l.keeper.flushed = now
+	if now.Sub(l.housekeeper.flushed) >= flushPeriod {
+		l.housekeeper.flushed = now
 		l.journal.flush()
 	}
 }
 
-// measure looks how much space is left. What it cannot measure is not low.
+// measure updates the free space. If it cannot be measured, it is not considered low.
 func (l *Log) measure() {
 	free, err := l.journal.file.dir.free()
 	if err == nil {
@@ -97,19 +97,18 @@ func (l *Log) measure() {
 	l.flood.mu.Unlock()
 }
 
-// report logs a failure when it begins and when it ends, and tells whether the
-// log is failing in a way that it can recover from.
+// report logs the start and end of a failure. It returns true during a recoverable failure.
 func (l *Log) report() bool {
 	j := l.journal
 	j.mu.Lock()
 	err, dead := j.err, j.dead
 	j.mu.Unlock()
-	told := l.keeper.told
-	l.keeper.told = err
+	lastLogged := l.housekeeper.lastLogged
+	l.housekeeper.lastLogged = err
 	switch {
-	case err == nil && told != nil:
+	case err == nil && lastLogged != nil:
 		l.logger.Info("the audit log works again", "path", j.file.path)
-	case err != nil && (told == nil || told.Error() != err.Error()):
+	case err != nil && (lastLogged == nil || lastLogged.Error() != err.Error()):
 		l.logger.Error("the audit log fails; operations are refused", "path", j.file.path, "error", err)
 	}
 	return err != nil && !dead
