@@ -7,16 +7,15 @@ import (
 	"github.com/signet-kms/signet/seal/shamir"
 )
 
-// Params say what Create makes.
+// Params configures Create.
 type Params struct {
-	ClusterID string // letters, digits, dot, hyphen, underscore; up to 128; random, never used again
+	ClusterID string // random and never reused; up to 128 letters, digits, dots, hyphens or underscores
 	Shares    int    // n, 1 to 255
 	Threshold int    // k, 2 to n, or 1 of 1
 	Now       int64  // unix nanoseconds
 }
 
-// CheckShares says whether a seal of n shares, k of which open it, can be made.
-// Errors: ErrParams with the reason.
+// CheckShares checks that n shares with threshold k are valid. Errors wrap ErrParams.
 func CheckShares(n, k int) error {
 	if err := shamir.Check(n, k); err != nil {
 		return fmt.Errorf("%w: %w", ErrParams, err)
@@ -24,12 +23,10 @@ func CheckShares(n, k int) error {
 	return nil
 }
 
-// Create makes a cluster's first seal: a random root, a term store wrapped by
-// it, and the shares. Before it returns it recovers the root from the texts of
-// the shares and opens the record with it; the Opened is the one that came out.
-// The caller hands each share to its holder once and wipes it, and wipes the
-// Opened.
-// Errors: ErrParams, ErrReadBack.
+// Create creates a cluster's first seal: a random root key, a key store wrapped with it, and the
+// shares. As a self-test it unseals the record from the encoded shares, and returns the resulting
+// Opened. The caller must hand out each share once, and wipe the shares and the Opened.
+// Errors means that ErrParams, ErrReadBack.
 func Create(p Params) (*Record, []Share, *Opened, error) {
 	if err := shamir.Check(p.Shares, p.Threshold); err != nil {
 		return nil, nil, nil, fmt.Errorf("%w: %w", ErrParams, err)
@@ -42,7 +39,7 @@ func Create(p Params) (*Record, []Share, *Opened, error) {
 		return nil, nil, nil, err
 	}
 	defer ts.Wipe()
-	r, shares, err := forge(p, ts)
+	r, shares, err := buildRecord(p, ts)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -56,7 +53,7 @@ func Create(p Params) (*Record, []Share, *Opened, error) {
 	return r, shares, opened, nil
 }
 
-func forge(p Params, ts *barrier.TermStore) (*Record, []Share, error) {
+func buildRecord(p Params, ts *barrier.TermStore) (*Record, []Share, error) {
 	secret, values, err := shamir.Split(p.Shares, p.Threshold)
 	if err != nil {
 		return nil, nil, err
@@ -87,9 +84,8 @@ func forge(p Params, ts *barrier.TermStore) (*Record, []Share, error) {
 	return r, shares, nil
 }
 
-// readBack walks the way of a later unseal, from bytes and texts alone: every
-// share in both forms, then the first k and, with them proved, the last k. ts is
-// the store that must come out.
+// readBack rehearses an unseal using only the serialized record and shares. It checks every share
+// in both encodings, then unseals with the first k and with the last k. The result must match ts.
 func readBack(r *Record, shares []Share, ts *barrier.TermStore) (*Opened, error) {
 	stored, err := r.Marshal()
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 )
 
 func TestCreateRefuses(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		cluster string
 		n, k    int
@@ -41,6 +42,7 @@ func TestCreateRefuses(t *testing.T) {
 }
 
 func TestCreateEveryShape(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ n, k int }{{1, 1}, {2, 2}, {5, 3}, {255, 2}} {
 		r, shares, b := create(t, c.n, c.k)
 		if r.Shares != c.n || r.Threshold != c.k || len(shares) != c.n || r.Generation != 1 || r.Type != TypeShamir {
@@ -63,20 +65,21 @@ func TestCreateEveryShape(t *testing.T) {
 }
 
 func TestCreateIsFresh(t *testing.T) {
+	t.Parallel()
 	r1, s1, b1 := create(t, 2, 2)
 	r2, s2, b2 := create(t, 2, 2)
 	if same(t, b1, b2) || s1[0].Hex() == s2[0].Hex() || s1[0].Hex() == s1[1].Hex() || string(r1.Wrapped) == string(r2.Wrapped) {
 		t.Error("two seals have something secret in common")
 	}
-	// An abandoned init of the same cluster id: right in all but the value.
+	// A share from an abandoned init with the same cluster ID differs only in its value.
 	if _, err := r2.Check(s1[0].Hex()); !errors.Is(err, ErrShareWrong) {
 		t.Errorf("share of an abandoned init: %v", err)
 	}
 }
 
-// TestReadBackFindsWhatIsBroken gives readBack each kind of thing that memory
-// or a bug could have broken between making and returning.
+// readBack must detect each kind of corruption that bad memory or a bug could cause during Create.
 func TestReadBackFindsWhatIsBroken(t *testing.T) {
+	t.Parallel()
 	p := Params{ClusterID: testCluster, Shares: 5, Threshold: 2, Now: 1}
 	ts, err := barrier.NewTermStore(1)
 	if err != nil {
@@ -86,18 +89,18 @@ func TestReadBackFindsWhatIsBroken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for what, spoil := range map[string]func(*Record, []Share) *barrier.TermStore{
+	for desc, spoil := range map[string]func(*Record, []Share) *barrier.TermStore{
 		"a share's value":        func(_ *Record, s []Share) *barrier.TermStore { s[1].raw()[offValue] ^= 1; return ts },
 		"a share in the middle":  func(_ *Record, s []Share) *barrier.TermStore { s[2].raw()[offSum] ^= 1; return ts },
 		"two shares swapped":     func(_ *Record, s []Share) *barrier.TermStore { s[0], s[1] = s[1], s[0]; s[0] = s[1]; return ts },
-		"a share off the line":   func(r *Record, s []Share) *barrier.TermStore { bend(t, r, s, ts); return ts },
+		"a share off the line":   func(r *Record, s []Share) *barrier.TermStore { corruptLastShare(t, r, s, ts); return ts },
 		"the wrapped terms":      func(r *Record, _ []Share) *barrier.TermStore { r.Wrapped[30] ^= 1; return ts },
 		"a commitment":           func(r *Record, _ []Share) *barrier.TermStore { r.Commitments[3][0] ^= 1; return ts },
 		"the threshold":          func(r *Record, _ []Share) *barrier.TermStore { r.Threshold = 3; return ts },
 		"another store came out": func(*Record, []Share) *barrier.TermStore { return other },
-		"a record that is none":  func(r *Record, _ []Share) *barrier.TermStore { r.Type = ""; return ts },
+		"an invalid record":      func(r *Record, _ []Share) *barrier.TermStore { r.Type = ""; return ts },
 	} {
-		r, shares, err := forge(p, ts)
+		r, shares, err := buildRecord(p, ts)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -106,14 +109,14 @@ func TestReadBackFindsWhatIsBroken(t *testing.T) {
 		}
 		want := spoil(r, shares)
 		if b, err := readBack(r, shares, want); err == nil || b != nil {
-			t.Errorf("%s went unseen", what)
+			t.Errorf("%s went unseen", desc)
 		}
 	}
 }
 
-// bend gives the last holder a share that is right by its commitment and useless
-// for unsealing, and wraps the terms for the record with that commitment.
-func bend(t *testing.T, r *Record, shares []Share, ts *barrier.TermStore) {
+// corruptLastShare replaces the last share with one that matches its commitment but cannot unseal,
+// and rewraps the key store for the changed record.
+func corruptLastShare(t *testing.T, r *Record, shares []Share, ts *barrier.TermStore) {
 	t.Helper()
 	secret, err := shamir.Recover(r.Threshold, []int{1, 2}, [][]byte{shares[0].raw()[offValue:offSum], shares[1].raw()[offValue:offSum]})
 	if err != nil {
@@ -136,17 +139,18 @@ func bend(t *testing.T, r *Record, shares []Share, ts *barrier.TermStore) {
 	u := NewUnsealing(r)
 	submit(t, u, shares[0])
 	if _, b := submit(t, u, shares[1]); b == nil {
-		t.Fatal("the bent seal does not open with its good shares")
+		t.Fatal("the corrupted seal does not open with its good shares")
 	}
 }
 
 func TestEmptyRootIsRefused(t *testing.T) {
+	t.Parallel()
 	for _, secret := range [][]byte{nil, {}, make([]byte, 31), make([]byte, 32), make([]byte, 33)} {
 		if k, err := rootKey(secret, testCluster); err == nil || k != nil {
 			t.Errorf("a secret of %d bytes gives a root key", len(secret))
 		}
 	}
-	// A record whose shares give the zero secret, commitments and all.
+	// Build a record with valid commitments whose shares recover the zero secret.
 	r, _, _ := create(t, 2, 2)
 	u := NewUnsealing(r)
 	for i := range 2 {

@@ -1,21 +1,17 @@
-// Package seal owns the seal record, the shares and the unseal ceremony: it
-// makes a cluster's root key and term store once, gives the root key away in n
-// shares, and gives an Opened back to whoever brings k of them: the Barrier, and
-// the way to its next terms. A Wrapper may hold the root key beside the shares: what
-// it made of it lies in the record too.
+// Package seal implements the seal record, unseal shares and unsealing. It creates a cluster's root
+// key and barrier key store, and splits the root secret into n shares. Any k of them yield an
+// Opened, which provides the Barrier and rotates its keys. For auto-unseal, a Wrapper also encrypts
+// the root key, and the record stores the result.
 //
-// It never stores, sends or logs anything, and never learns who submits a share:
-// raft, HTTP, policy and audit are the callers'. The root key stays in
-// one place, Opened, until its Wipe, and no method gives it out but Wrap, to the
-// Wrappers that it is given.
+// The package never stores, sends or logs anything, and does not know who submits a share. Raft,
+// HTTP, policy and audit are left to callers. The root key lives only in Opened, until Wipe, and is
+// disclosed only to the Wrappers passed to Wrap.
 //
-// The invariant it keeps: a share counts as progress only when it is proved to
-// be one of this cluster's shares of this generation, not submitted before. Any
-// other text is named for what is wrong with it, at once, and changes nothing.
-// k right shares open the record that they were made with, and the records that
-// continue it by further terms, and no other: every field is bound to the wrapped
-// term store.
+// Invariant: a share counts toward the threshold only if it is verified to belong to this cluster
+// and generation and was not already submitted. Any other input is rejected immediately with a
+// specific error and changes nothing. k valid shares open only their own record and its successors,
+// because every field is bound to the wrapped key store.
 //
-// Start reading at Create, then Unsealing.Submit, Record.verify, Opened.NextTerm;
-// for wrappings at Opened.Wrap and Record.Unwrap.
+// Start reading at Create, then Unsealing.Submit, Record.verify and Opened.NextTerm. For
+// auto-unseal, see Opened.Wrap and Record.Unwrap.
 package seal

@@ -2,58 +2,59 @@ package seal
 
 import "errors"
 
-// What can be wrong with a share. Each text is followed by what was seen and
-// what was wanted, never by a part of the share. None of them is progress, and
-// none of them takes progress away.
+// Errors for a rejected share. The wrapping error adds the actual and expected values, but never
+// secret parts of the share. A rejected share does not affect unseal progress.
 var (
-	// ErrShareEncoding: a character that belongs neither to hex nor to base64.
+	// ErrShareEncoding means that a character is neither hex nor base64.
 	ErrShareEncoding = errors.New("seal: the share is neither hex nor base64: look for a stray or mistyped character")
-	// ErrShareLength: characters are missing or too many.
+	// ErrShareLength means that the share is too short or too long.
 	ErrShareLength = errors.New("seal: the share has the wrong length: it was cut or pasted with something else")
-	// ErrShareDamaged: the checksum inside the share does not match.
+	// ErrShareDamaged means that the checksum inside the share does not match.
 	ErrShareDamaged = errors.New("seal: the share is damaged: a character is mistyped or two are swapped, compare it with the original")
-	// ErrShareVersion: the checksum is right, the layout is unknown.
+	// ErrShareVersion means that the checksum is valid but the layout is unknown.
 	ErrShareVersion = errors.New("seal: the share was made by a newer release: upgrade this node")
-	// ErrShareForeign: a good share of another cluster.
+	// ErrShareForeign means that the share belongs to another cluster.
 	ErrShareForeign = errors.New("seal: the share belongs to another cluster")
-	// ErrShareGeneration: a good share of this cluster from before or after a rekey.
+	// ErrShareGeneration means that the share is from before or after a rekey of this cluster.
 	ErrShareGeneration = errors.New("seal: the share is of another generation: use the shares of the rekey that this node knows")
-	// ErrShareIndex: the share has a number that this record has no place for.
+	// ErrShareIndex means that the share's index is out of range.
 	ErrShareIndex = errors.New("seal: the share has a number that this cluster did not hand out")
-	// ErrShareWrong: well formed, right cluster, right generation, wrong value.
+	// ErrShareWrong means that the share has the right format, cluster and generation but the wrong
+	// value.
 	ErrShareWrong = errors.New("seal: the share is forged or belongs to an abandoned init: it does not match the commitment in the seal record")
-	// ErrShareRepeated: this one was submitted already.
+	// ErrShareRepeated means that the share was already submitted.
 	ErrShareRepeated = errors.New("seal: this share was submitted already: another holder's share is needed")
 )
 
 var (
-	// ErrParams: Create cannot make such a seal; the text says why.
-	ErrParams = errors.New("seal: cannot make such a seal")
-	// ErrReadBack: what was just made did not come back out of its own bytes.
+	// ErrParams means that the seal parameters are invalid. The wrapping error gives the reason.
+	ErrParams = errors.New("seal: invalid seal parameters")
+	// ErrReadBack means that a new record failed its read-back check.
 	ErrReadBack = errors.New("seal: the new seal record does not open again: nothing was stored, suspect this machine's memory and try again")
-	// ErrRecord: not a seal record in canonical form; the text says why.
+	// ErrRecord means that a seal record is invalid or not canonical. The wrapping error gives the
+	// reason.
 	ErrRecord = errors.New("seal: not a usable seal record")
-	// ErrNotSuccessor: a record that would replace the one in force is not the
-	// same seal with later terms; the text says what differs.
-	ErrNotSuccessor = errors.New("seal: the seal record does not continue the one in force")
-	// ErrRecordDamaged: k right shares do not open the record. Their progress is gone.
+	// ErrNotSuccessor means that a record is not a later state of the current seal. The wrapping
+	// error names the difference.
+	ErrNotSuccessor = errors.New("seal: the seal record does not continue the current one")
+	// ErrRecordDamaged means that k valid shares failed to open the record. Unseal progress is
+	// reset.
 	ErrRecordDamaged = errors.New("seal: the shares are right but the seal record does not open: it was altered or damaged, take it from another node or a backup")
 )
 
-// What can be wrong with a root key that another side unwrapped. The shares open
-// the seal whatever it is.
+// Auto-unseal errors. Unsealing with shares still works after any of them.
 var (
-	// ErrNoWrapping: the record holds nothing that this wrapper made.
-	ErrNoWrapping = errors.New("seal: the seal record holds nothing that this seal wrapped: unseal with shares, then run 'signet operator migrate-seal'")
-	// ErrWrapping: a wrapper did not make a wrapping that it can undo; the text says
-	// which one and why.
-	ErrWrapping = errors.New("seal: the root key cannot be wrapped like that, and nothing was changed")
-	// ErrUnwrapDamaged: what came back is not what was given away.
-	ErrUnwrapDamaged = errors.New("seal: what was unwrapped is no root key of Signet: the other side unwraps something else, or changes what it is given")
-	// ErrUnwrapForeign: the root key of another cluster.
+	// ErrNoWrapping means that the record has no wrapping from this wrapper.
+	ErrNoWrapping = errors.New("seal: the seal record has no wrapping from this seal: unseal with shares, then run 'signet operator migrate-seal'")
+	// ErrWrapping means that a wrapper failed to produce a wrapping that it can unwrap. The message
+	// names the wrapper and the reason.
+	ErrWrapping = errors.New("seal: the root key could not be wrapped, and nothing was changed")
+	// ErrUnwrapDamaged means that the unwrapped data is not an encoded root key.
+	ErrUnwrapDamaged = errors.New("seal: the unwrapped data is not a Signet root key: the wrapping provider returned different or modified data")
+	// ErrUnwrapForeign means that the root key belongs to another cluster.
 	ErrUnwrapForeign = errors.New("seal: the unwrapped root key belongs to another cluster")
-	// ErrUnwrapGeneration: the root key of this cluster from before or after a rekey.
+	// ErrUnwrapGeneration means that the root key is from before or after a rekey of this cluster.
 	ErrUnwrapGeneration = errors.New("seal: the unwrapped root key is of another generation: it was wrapped before or after a rekey")
-	// ErrUnwrapWrong: it calls itself this cluster's, and does not open its record.
+	// ErrUnwrapWrong means that the root key has this cluster's tag but does not open its record.
 	ErrUnwrapWrong = errors.New("seal: the unwrapped root key does not open this cluster's seal record")
 )

@@ -35,7 +35,7 @@ func FuzzShare(f *testing.F) {
 			text = strings.ToLower(text)
 		}
 		if own[text] != info.Index {
-			t.Fatalf("accepted as share %d what is none", info.Index)
+			t.Fatalf("accepted invalid input as share %d", info.Index)
 		}
 	})
 }
@@ -52,7 +52,7 @@ func FuzzParseRecord(f *testing.F) {
 	}
 	f.Add([]byte(`{}`))
 	_, _, migrating := createOpened(f, 3, 2)
-	b, err := wrapped(f, migrating, newSide("a"), newSide("b")).Marshal()
+	b, err := wrapped(f, migrating, newFakeKMS("a"), newFakeKMS("b")).Marshal()
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -7,9 +7,10 @@ import (
 	"testing"
 )
 
-// TestGolden: a record and shares that the first release made unseal for ever.
-// The files are never rewritten; a new layout gets new ones beside them.
+// A record and shares from the first release must always unseal. Never rewrite the golden files;
+// add new ones for a new layout.
 func TestGolden(t *testing.T) {
+	t.Parallel()
 	stored, err := os.ReadFile("testdata/record-v1.json")
 	if err != nil {
 		t.Fatal(err)

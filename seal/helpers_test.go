@@ -15,7 +15,7 @@ var shareErrors = []error{
 	ErrShareGeneration, ErrShareIndex, ErrShareWrong, ErrShareRepeated,
 }
 
-// named says whether err is exactly one of the share sentinels.
+// named reports whether err matches exactly one ErrShare error.
 func named(err error) bool {
 	n := 0
 	for _, s := range shareErrors {
@@ -35,7 +35,7 @@ func create(t testing.TB, n, k int) (*Record, []Share, *barrier.Barrier) {
 	return r, shares, opened.Barrier()
 }
 
-// submit expects a right share.
+// submit submits a share that must be valid.
 func submit(t testing.TB, u *Unsealing, s Share) (Progress, *barrier.Barrier) {
 	t.Helper()
 	p, opened, err := u.Submit(s.Hex())
@@ -48,7 +48,7 @@ func submit(t testing.TB, u *Unsealing, s Share) (Progress, *barrier.Barrier) {
 	return p, opened.Barrier()
 }
 
-// rewrite changes a share and mends its checksum, as a forger would.
+// rewrite changes a share and recomputes its checksum, as a forger would.
 func rewrite(s Share, change func(raw *shareBytes)) Share {
 	raw := *s.raw()
 	change(&raw)
@@ -56,7 +56,7 @@ func rewrite(s Share, change func(raw *shareBytes)) Share {
 	return Share{hidden: hide(&raw)}
 }
 
-// same says whether two barriers have the same keys.
+// same reports whether two barriers have the same keys.
 func same(t testing.TB, a, b *barrier.Barrier) bool {
 	t.Helper()
 	x, err := a.Derive("test")

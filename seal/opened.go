@@ -5,26 +5,24 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Opened is an unsealed seal: the root key, the record that is in force, and the
-// Barrier that its terms make. It is the one place where a root key stays in
-// memory, for as long as the node is unsealed: without it every new term would
-// need the shares again. It is safe for concurrent use and redacts itself
-// everywhere.
+// Opened is an unsealed seal: the root key, the current record and its Barrier. It is the only
+// place that keeps the root key in memory. The key stays while the node is unsealed, so that
+// barrier rotations need no shares. Opened is safe for concurrent use and is redacted when printed.
 type Opened struct {
-	_ [0]func()
-	redacted
+	redact.Secret
 	hidden func() *opened
 }
 
 type opened struct {
 	bar *barrier.Barrier // never changes; Wipe wipes it
 
-	mu     sync.Mutex // guards what follows, held while a term store is open
+	mu     sync.Mutex // guards the fields below; held while a key store is unwrapped
 	root   []byte     // nil once wiped
-	record *Record    // in force; replaced, never edited
+	record *Record    // current record; replaced, never modified
 }
 
 func (o *Opened) opened() *opened {
@@ -34,8 +32,8 @@ func (o *Opened) opened() *opened {
 	return o.hidden()
 }
 
-// openRecord opens r under root, which becomes the Opened's own on success.
-// Errors: those of Record.unwrap and barrier.New.
+// openRecord opens r with root. On success the result takes ownership of root. Errors come from
+// Record.unwrap and barrier.New.
 func openRecord(r *Record, root []byte) (*Opened, error) {
 	ts, err := r.unwrap(root)
 	if err != nil {
@@ -49,14 +47,13 @@ func openRecord(r *Record, root []byte) (*Opened, error) {
 	return &Opened{hidden: hide(&opened{bar: b, root: root, record: r.clone()})}, nil
 }
 
-// Barrier returns the barrier, always the same one: a later term extends it.
+// Barrier returns the barrier. The pointer never changes, because rotations extend it in place.
 func (o *Opened) Barrier() *barrier.Barrier { return o.opened().bar }
 
-// NextTerm makes the record that continues the one in force by one random term.
-// All of it but Wrapped is what it was, so the shares stay the same. It was read
-// back before it is returned, and it takes effect with Adopt alone.
-// now is in unix nanoseconds. Errors: barrier.ErrWiped, ErrReadBack, and
-// barrier.ErrTerms when there is no room for another term.
+// NextTerm returns a copy of the current record with one more random key version. Only Wrapped
+// differs, so the shares stay valid. The record is read back as a check, and takes effect only when
+// passed to Adopt. now is in Unix nanoseconds.
+// Errors means that barrier.ErrWiped, ErrReadBack, or barrier.ErrTerms if the key store is full.
 func (o *Opened) NextTerm(now int64) (*Record, error) {
 	s := o.opened()
 	s.mu.Lock()
@@ -93,9 +90,9 @@ func (o *Opened) NextTerm(now int64) (*Record, error) {
 	return next, nil
 }
 
-// Adopt puts in force a record that continues the present one by exactly one
-// term, and extends the Barrier by it. Errors: ErrNotSuccessor with what differs,
-// ErrRecordDamaged, barrier.ErrWiped; the Opened is then what it was.
+// Adopt makes r the current record and extends the Barrier. r must add exactly one key version. On
+// error, o is unchanged.
+// Errors means that ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
 func (o *Opened) Adopt(r *Record) error {
 	s := o.opened()
 	s.mu.Lock()
@@ -112,7 +109,8 @@ func (o *Opened) Adopt(r *Record) error {
 	return nil
 }
 
-// check opens what may be a successor. The caller holds mu and wipes the result.
+// check verifies that r adds exactly one key version and returns its key store. The caller must
+// hold mu and wipe the result.
 func (s *opened) check(r *Record) (*barrier.TermStore, error) {
 	if s.root == nil {
 		return nil, barrier.ErrWiped
@@ -139,9 +137,9 @@ func (s *opened) check(r *Record) (*barrier.TermStore, error) {
 	return next, nil
 }
 
-// Beside opens another record with the same shares under the same root key, with a
-// Barrier of its own. Errors: ErrNotSuccessor, ErrRecordDamaged,
-// barrier.ErrWiped.
+// Beside opens r, which must have the same shares and root key as o, as an independent Opened with
+// its own Barrier.
+// Errors means that ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
 func (o *Opened) Beside(r *Record) (*Opened, error) {
 	s := o.opened()
 	s.mu.Lock()
@@ -160,10 +158,9 @@ func (o *Opened) Beside(r *Record) (*Opened, error) {
 	return out, err
 }
 
-// Reach puts in force the record that stands any number of terms and changes of
-// the wrappings after this one, or is the same: a snapshot may skip what lies
-// between. Errors: ErrNotSuccessor
-// with what differs, ErrRecordDamaged, barrier.ErrWiped; it is then what it was.
+// Reach makes r the current record. Unlike Adopt, it accepts a record that is any number of
+// rotations and migrations ahead, including none, as a snapshot's may be. On error, o is unchanged.
+// Errors means that ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
 func (o *Opened) Reach(r *Record) error {
 	s := o.opened()
 	s.mu.Lock()

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -33,8 +34,9 @@ func nextTerm(t testing.TB, o *Opened) *Record {
 	return r
 }
 
-// The shares stay what they were: each record of the chain opens with them.
+// The original shares open the record after every rotation.
 func TestTermsRotateUnderTheSameShares(t *testing.T) {
+	t.Parallel()
 	first, shares, opened := createOpened(t, 5, 3)
 	b := opened.Barrier()
 	n := barrier.Name{Kind: "command"}
@@ -94,12 +96,13 @@ func TestTermsRotateUnderTheSameShares(t *testing.T) {
 }
 
 func TestAdoptRefuses(t *testing.T) {
+	t.Parallel()
 	first, _, opened := createOpened(t, 3, 2)
 	_, _, foreign, err := Create(Params{ClusterID: "another-cluster", Shares: 3, Threshold: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, _, sameName := createOpened(t, 3, 2) // of this cluster's id, another root
+	_, _, sameName := createOpened(t, 3, 2) // same cluster ID, different root key
 	good := nextTerm(t, opened)
 	change := func(f func(r *Record)) *Record {
 		r := good.clone()
@@ -130,7 +133,7 @@ func TestAdoptRefuses(t *testing.T) {
 	if err := fresh.AddTerm(6); err != nil {
 		t.Fatal(err)
 	}
-	for what, c := range map[string]struct {
+	for desc, c := range map[string]struct {
 		r    *Record
 		want error
 		says string
@@ -148,16 +151,16 @@ func TestAdoptRefuses(t *testing.T) {
 		"another type":        {change(func(r *Record) { r.Type = "pkcs11" }), ErrRecord, "seal type"},
 		"flipped bit":         {change(func(r *Record) { r.Wrapped[40] ^= 1 }), ErrRecordDamaged, ""},
 		"cut":                 {change(func(r *Record) { r.Wrapped = r.Wrapped[:20] }), ErrRecordDamaged, ""},
-		"no new term":         {wrap(func(*barrier.TermStore) {}), ErrNotSuccessor, "missing, exchanged or skipped"},
-		"two new terms":       {wrap(func(ts *barrier.TermStore) { _ = ts.AddTerm(1); _ = ts.AddTerm(2) }), ErrNotSuccessor, "missing, exchanged or skipped"},
-		"terms exchanged":     {wrap(func(ts *barrier.TermStore) { *ts = *fresh }), ErrNotSuccessor, "missing, exchanged or skipped"},
+		"no new term":         {wrap(func(*barrier.TermStore) {}), ErrNotSuccessor, "missing, changed or skipped"},
+		"two new terms":       {wrap(func(ts *barrier.TermStore) { _ = ts.AddTerm(1); _ = ts.AddTerm(2) }), ErrNotSuccessor, "missing, changed or skipped"},
+		"terms exchanged":     {wrap(func(ts *barrier.TermStore) { *ts = *fresh }), ErrNotSuccessor, "missing, changed or skipped"},
 	} {
 		err := opened.Adopt(c.r)
 		if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 		if opened.Barrier().Term() != 1 || opened.opened().record.Wrapped == nil || !bytes.Equal(opened.opened().record.Wrapped, first.Wrapped) {
-			t.Fatalf("%s changed what is open", what)
+			t.Fatalf("%s changed the Opened", desc)
 		}
 	}
 	other := nextTerm(t, opened) // made from the same record, with the same number
@@ -173,6 +176,7 @@ func TestAdoptRefuses(t *testing.T) {
 }
 
 func TestReachAndBeside(t *testing.T) {
+	t.Parallel()
 	first, shares, opened := createOpened(t, 3, 2)
 	u := NewUnsealing(first)
 	submit(t, u, shares[0])
@@ -194,7 +198,7 @@ func TestReachAndBeside(t *testing.T) {
 		t.Error("beside has other keys")
 	}
 	beside.Wipe()
-	for range 2 { // the second time there is nothing new
+	for range 2 { // the second call is a no-op
 		if err := late.Reach(newest); err != nil || late.Barrier().Term() != 4 {
 			t.Fatalf("reach: term %d, %v", late.Barrier().Term(), err)
 		}
@@ -206,17 +210,18 @@ func TestReachAndBeside(t *testing.T) {
 		t.Errorf("back: %v", err)
 	}
 	_, _, foreign := createOpened(t, 3, 2)
-	for what, err := range map[string]error{
+	for desc, err := range map[string]error{
 		"reach":  late.Reach(nextTerm(t, foreign)),
 		"beside": func() error { _, err := late.Beside(nextTerm(t, foreign)); return err }(),
 	} {
 		if !errors.Is(err, ErrNotSuccessor) {
-			t.Errorf("%s a record of another seal: %v", what, err)
+			t.Errorf("%s a record of another seal: %v", desc, err)
 		}
 	}
 }
 
 func TestWipedOpened(t *testing.T) {
+	t.Parallel()
 	first, _, opened := createOpened(t, 3, 2)
 	next := nextTerm(t, opened)
 	root := opened.opened().root
@@ -228,21 +233,22 @@ func TestWipedOpened(t *testing.T) {
 	if !bytes.Equal(root, make([]byte, rootSize)) {
 		t.Error("the root key is still in memory")
 	}
-	for what, o := range map[string]*Opened{"wiped": opened, "zero": {}, "nil": nil} {
+	for desc, o := range map[string]*Opened{"wiped": opened, "zero": {}, "nil": nil} {
 		_, nextErr := o.NextTerm(1)
 		_, besideErr := o.Beside(first)
 		_, sealErr := o.Barrier().Seal(barrier.Name{Kind: "k"}, nil)
 		for i, err := range []error{nextErr, besideErr, sealErr, o.Adopt(next), o.Reach(next)} {
 			if !errors.Is(err, barrier.ErrWiped) {
-				t.Errorf("%s, call %d: %v", what, i, err)
+				t.Errorf("%s, call %d: %v", desc, i, err)
 			}
 		}
 		o.Wipe()
 	}
 }
 
-// What did not open leaves no root key behind either.
+// A failed open leaves no root key in memory.
 func TestFailedOpenLeavesNoRoot(t *testing.T) {
+	t.Parallel()
 	r, _, opened := createOpened(t, 3, 2)
 	r.Wrapped[0] ^= 1
 	root := bytes.Clone(opened.opened().root)
@@ -255,6 +261,7 @@ func TestFailedOpenLeavesNoRoot(t *testing.T) {
 }
 
 func TestRotationsAmongEachOther(t *testing.T) {
+	t.Parallel()
 	_, _, opened := createOpened(t, 3, 2)
 	var wg sync.WaitGroup
 	for range 4 {
@@ -280,6 +287,7 @@ func TestRotationsAmongEachOther(t *testing.T) {
 }
 
 func TestRootKeyIsNotPrinted(t *testing.T) {
+	t.Parallel()
 	_, _, opened := createOpened(t, 3, 2)
 	root := opened.opened().root
 	type nested struct {
@@ -307,7 +315,7 @@ func TestRootKeyIsNotPrinted(t *testing.T) {
 		}
 	}
 	for _, v := range []any{*opened, opened} {
-		if got := fmt.Sprintf("%v|%+v|%#v|%s|%q|%d", v, v, v, v, v, v); strings.Count(got, redactedText) != 6 {
+		if got := fmt.Sprintf("%v|%+v|%#v|%s|%q|%d", v, v, v, v, v, v); strings.Count(got, redact.Text) != 6 {
 			t.Errorf("%T: %s", v, got)
 		}
 		if _, err := json.Marshal(v); err == nil {

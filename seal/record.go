@@ -11,39 +11,36 @@ import (
 )
 
 const (
-	// TypeShamir is the type of a seal that people open: the root key is shared
-	// among them, and wrapped by nobody.
+	// TypeShamir is the type of a seal that has no wrappings and opens only with shares.
 	TypeShamir = "shamir"
 
 	recordFormat    = 1
 	recordFormat2   = 2 // with a revision or with wrappings
 	firstGeneration = 1
 	maxClusterID    = 128
-	maxRecord       = 5 << 20 // bytes; a full term store of 65,536 terms fits
+	maxRecord       = 5 << 20 // bytes; fits a full key store of 65,536 versions
 	purposeRecord   = "seal record"
 	domainRecord    = "signet seal record v1\x00"
 )
 
-// Record is what a sealed node needs to know to be unsealed. It is public: it
-// says how many shares there are and lets anybody tell a right share from a
-// wrong one, and holds the term store only wrapped. The wrapping binds all other
-// fields, so an altered record does not open.
+// Record holds the public data that a node needs to unseal: the share parameters, commitments for
+// verifying shares, and the wrapped key store. All other fields are associated data of the key
+// store, so an altered record does not open.
 type Record struct {
 	Format      int        `json:"format"`              // 1, or 2 with a revision or wrappings
 	Type        string     `json:"type"`                // TypeShamir, or the type of the first wrapping
 	ClusterID   string     `json:"cluster_id"`          // letters, digits, dot, hyphen, underscore; up to 128
-	Generation  uint32     `json:"generation"`          // from 1; a rekey makes the next
-	Revision    uint64     `json:"revision,omitempty"`  // how often the wrappings were changed since init
+	Generation  uint32     `json:"generation"`          // starts at 1; incremented by a rekey
+	Revision    uint64     `json:"revision,omitempty"`  // number of changes to Wrappings since init
 	Shares      int        `json:"shares"`              // n
 	Threshold   int        `json:"threshold"`           // k
 	Created     int64      `json:"created"`             // unix nanoseconds
-	Commitments [][]byte   `json:"commitments"`         // SHA-256, one a share; Commitments[i] is of share i+1
-	Wrappings   []Wrapping `json:"wrappings,omitempty"` // the root key as other sides wrapped it; nil for TypeShamir
-	Wrapped     []byte     `json:"wrapped,omitempty"`   // the term store under the root key
+	Commitments [][]byte   `json:"commitments"`         // Commitments[i] is the SHA-256 commitment to share i+1
+	Wrappings   []Wrapping `json:"wrappings,omitempty"` // root key wrapped by each provider; nil for TypeShamir
+	Wrapped     []byte     `json:"wrapped,omitempty"`   // key store, encrypted with the root key
 }
 
-// Marshal gives the one canonical form, compact JSON with the fields in order.
-// Errors: ErrRecord.
+// Marshal returns the canonical encoding, compact JSON in field order. Errors wrap ErrRecord.
 func (r *Record) Marshal() ([]byte, error) {
 	if err := r.validate(); err != nil {
 		return nil, err
@@ -51,8 +48,8 @@ func (r *Record) Marshal() ([]byte, error) {
 	return json.Marshal(r)
 }
 
-// ParseRecord accepts canonical form alone: unknown or repeated fields, another
-// order, white space and trailing bytes are refused. Errors: ErrRecord.
+// ParseRecord accepts only the canonical encoding. It rejects unknown, repeated or reordered
+// fields, white space and trailing bytes. Errors wrap ErrRecord.
 func ParseRecord(b []byte) (*Record, error) {
 	if len(b) > maxRecord {
 		return nil, fmt.Errorf("%w: %d bytes are too many", ErrRecord, len(b))
@@ -71,8 +68,8 @@ func ParseRecord(b []byte) (*Record, error) {
 	return r, nil
 }
 
-// MAC authenticates the whole clear record under the barrier that it leads to.
-// Errors: ErrRecord, and those of barrier.MAC.
+// MAC authenticates the whole record with b, the barrier obtained by unsealing it. It returns
+// ErrRecord or a barrier error.
 func (r *Record) MAC(b *barrier.Barrier) ([]byte, error) {
 	msg, err := r.Marshal()
 	if err != nil {
@@ -81,8 +78,8 @@ func (r *Record) MAC(b *barrier.Barrier) ([]byte, error) {
 	return b.MAC(purposeRecord, msg)
 }
 
-// VerifyMAC tells, after unsealing, whether the clear record is the one that
-// MAC was made for. Errors: ErrRecord, and those of barrier.VerifyMAC.
+// VerifyMAC checks the record against a result of MAC after unsealing. It returns ErrRecord or a
+// barrier error.
 func (r *Record) VerifyMAC(b *barrier.Barrier, mac []byte) error {
 	msg, err := r.Marshal()
 	if err != nil {
@@ -91,7 +88,7 @@ func (r *Record) VerifyMAC(b *barrier.Barrier, mac []byte) error {
 	return b.VerifyMAC(purposeRecord, msg, mac)
 }
 
-// binding is the associated data of Wrapped: the record without it.
+// binding returns the associated data for Wrapped, which covers every other field.
 func (r *Record) binding() ([]byte, error) {
 	head := *r
 	head.Wrapped = nil
@@ -116,7 +113,7 @@ func (r *Record) validate() error {
 	case len(r.Commitments) != r.Shares:
 		return bad("%d commitments for %d shares", len(r.Commitments), r.Shares)
 	case len(r.Wrapped) == 0:
-		return bad("it has no wrapped term store")
+		return bad("it has no wrapped key store")
 	}
 	if err := shamir.Check(r.Shares, r.Threshold); err != nil {
 		return fmt.Errorf("%w: %w", ErrRecord, err)
@@ -129,10 +126,9 @@ func (r *Record) validate() error {
 	return r.validateWrappings()
 }
 
-// SameSeal says whether all but the wrapped term store is equal: the same shares
-// and the same wrappings. Whether the term store of one continues that of the
-// other shows only under the root key; see Opened.Adopt. Errors: ErrNotSuccessor
-// with what differs, ErrRecord.
+// SameSeal checks that r and o differ at most in the wrapped key store. Comparing key stores
+// requires the root key; see Opened.Adopt.
+// Errors means that ErrNotSuccessor, ErrRecord.
 func (r *Record) SameSeal(o *Record) error {
 	if err := r.SameShares(o); err != nil {
 		return err
@@ -140,7 +136,7 @@ func (r *Record) SameSeal(o *Record) error {
 	same := func(a, b Wrapping) bool {
 		return a.Type == b.Type && a.Name == b.Name && a.Version == b.Version && a.Bound == b.Bound && bytes.Equal(a.Blob, b.Blob)
 	}
-	return differing([]field{
+	return firstDifference([]field{
 		{"format", r.Format == o.Format},
 		{"seal type", r.Type == o.Type},
 		{"revision", r.Revision == o.Revision},
@@ -148,9 +144,9 @@ func (r *Record) SameSeal(o *Record) error {
 	})
 }
 
-// SameShares says whether the shares of one record open the other: all is equal
-// but the wrappings, their revision and the term store. Errors: ErrNotSuccessor
-// with what differs, ErrRecord.
+// SameShares checks that the same shares open r and o. Only the wrappings, revision and key store
+// may differ.
+// Errors means that ErrNotSuccessor, ErrRecord.
 func (r *Record) SameShares(o *Record) error {
 	if r == nil || o == nil {
 		return fmt.Errorf("%w: there is none", ErrRecord)
@@ -158,7 +154,7 @@ func (r *Record) SameShares(o *Record) error {
 	if err := r.validate(); err != nil {
 		return err
 	}
-	return differing([]field{
+	return firstDifference([]field{
 		{"cluster id", r.ClusterID == o.ClusterID},
 		{"generation", r.Generation == o.Generation},
 		{"number of shares", r.Shares == o.Shares},
@@ -168,28 +164,28 @@ func (r *Record) SameShares(o *Record) error {
 	})
 }
 
-// continues says whether r is o or comes after it: the shares are the same, and
-// so are the wrappings unless they were changed since. Errors as SameSeal.
+// continues checks that r is o or a successor: it must have the same shares, and either the same
+// wrappings or a higher revision. Errors are the same as for SameSeal.
 func (r *Record) continues(o *Record) error {
 	if err := r.SameShares(o); err != nil {
 		return err
 	}
 	switch {
 	case r.Revision < o.Revision:
-		return fmt.Errorf("%w: its wrappings are of revision %d, those in force of %d", ErrNotSuccessor, r.Revision, o.Revision)
+		return fmt.Errorf("%w: its revision is %d, the current one is %d", ErrNotSuccessor, r.Revision, o.Revision)
 	case r.Revision == o.Revision:
 		return r.SameSeal(o)
 	}
 	return nil
 }
 
-// field is one field of two records.
+// field is the result of comparing one field of two records.
 type field struct {
 	name string
 	same bool
 }
 
-func differing(fields []field) error {
+func firstDifference(fields []field) error {
 	for _, f := range fields {
 		if !f.same {
 			return fmt.Errorf("%w: its %s differs", ErrNotSuccessor, f.name)
@@ -208,7 +204,7 @@ func validClusterID(s string) bool {
 	return s != "" && len(s) <= maxClusterID
 }
 
-// clone protects an Unsealing from a caller who goes on editing his record.
+// clone returns a deep copy, which later changes by the caller cannot affect.
 func (r *Record) clone() *Record {
 	out := *r
 	out.Wrapped = bytes.Clone(r.Wrapped)

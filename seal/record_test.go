@@ -12,6 +12,7 @@ import (
 )
 
 func TestRecordRoundTrip(t *testing.T) {
+	t.Parallel()
 	r, _, _ := create(t, 5, 3)
 	b, err := r.Marshal()
 	if err != nil {
@@ -24,6 +25,7 @@ func TestRecordRoundTrip(t *testing.T) {
 }
 
 func TestParseRecordIsStrict(t *testing.T) {
+	t.Parallel()
 	r, _, _ := create(t, 3, 2)
 	good, err := r.Marshal()
 	if err != nil {
@@ -45,7 +47,7 @@ func TestParseRecordIsStrict(t *testing.T) {
 		}
 		return string(b)
 	}
-	for what, bad := range map[string]string{
+	for desc, bad := range map[string]string{
 		"nothing":              "",
 		"null":                 "null",
 		"empty object":         "{}",
@@ -85,14 +87,14 @@ func TestParseRecordIsStrict(t *testing.T) {
 		"generation too large": replace(`"generation":1`, `"generation":4294967296`),
 	} {
 		if got, err := ParseRecord([]byte(bad)); !errors.Is(err, ErrRecord) || got != nil {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 	}
 }
 
-// TestAlteredRecordDoesNotOpen changes every field of a valid record into
-// another valid value; nothing of it may lead to a barrier.
+// Changing any field to another valid value must prevent the record from opening.
 func TestAlteredRecordDoesNotOpen(t *testing.T) {
+	t.Parallel()
 	r, shares, b := create(t, 5, 3)
 	mac, err := r.MAC(b)
 	if err != nil {
@@ -105,7 +107,7 @@ func TestAlteredRecordDoesNotOpen(t *testing.T) {
 	for _, c := range []struct {
 		field string
 		alter func(*Record)
-		want  error // of the submission that fails
+		want  error // expected error from Submit
 	}{
 		{"Format", func(r *Record) { r.Format = 2 }, ErrRecord},
 		{"Type", func(r *Record) { r.Type = "other" }, ErrRecord},
@@ -158,9 +160,10 @@ func TestAlteredRecordDoesNotOpen(t *testing.T) {
 	}
 }
 
-// TestWrappedOfAnotherRecord: a whole wrapped store does not fit another seal,
-// even of the same shape and cluster id.
+// A wrapped key store does not open in another record, even one with the same parameters and
+// cluster ID.
 func TestWrappedOfAnotherRecord(t *testing.T) {
+	t.Parallel()
 	r1, shares, _ := create(t, 2, 2)
 	r2, _, _ := create(t, 2, 2)
 	mixed := r1.clone()
@@ -173,6 +176,7 @@ func TestWrappedOfAnotherRecord(t *testing.T) {
 }
 
 func TestUnsealingHasItsOwnRecord(t *testing.T) {
+	t.Parallel()
 	r, shares, _ := create(t, 3, 2)
 	u := NewUnsealing(r)
 	clear(r.Wrapped)
@@ -185,6 +189,7 @@ func TestUnsealingHasItsOwnRecord(t *testing.T) {
 }
 
 func TestUnusableRecordsDoNotPanic(t *testing.T) {
+	t.Parallel()
 	_, shares, _ := create(t, 3, 2)
 	for _, r := range []*Record{{}, {Format: 1, Type: TypeShamir, ClusterID: testCluster, Generation: 1, Wrapped: []byte{1}}} {
 		if _, _, err := NewUnsealing(r).Submit(shares[0].Hex()); !errors.Is(err, ErrRecord) {

@@ -10,9 +10,12 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/client/redact"
 )
 
 func TestSharesAreNotPrinted(t *testing.T) {
+	t.Parallel()
 	r, shares, _ := create(t, 3, 2)
 	u := NewUnsealing(r)
 	submit(t, u, shares[0])
@@ -58,7 +61,7 @@ func TestSharesAreNotPrinted(t *testing.T) {
 		}
 	}
 	for _, v := range []any{shares[0], &shares[0], *u, u} {
-		if got := fmt.Sprintf("%v|%+v|%#v|%s|%q|%d", v, v, v, v, v, v); strings.Count(got, redactedText) != 6 {
+		if got := fmt.Sprintf("%v|%+v|%#v|%s|%q|%d", v, v, v, v, v, v); strings.Count(got, redact.Text) != 6 {
 			t.Errorf("%T: %s", v, got)
 		}
 		if _, err := json.Marshal(v); err == nil {

@@ -10,10 +10,8 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Wrap has each of wrappers wrap the root key, and unwrap it again: what does not
-// come back as it went is no wrapping. It takes as long as the other sides take,
-// and holds nothing up meanwhile. Errors: ErrWrapping, barrier.ErrWiped, and those
-// of the wrappers as they are.
+// Wrap wraps the root key with each wrapper and checks that the result unwraps correctly. It holds
+// no lock while waiting for them. It returns ErrWrapping, barrier.ErrWiped or a wrapper's error.
 func (o *Opened) Wrap(ctx context.Context, wrappers []Wrapper) ([]Wrapping, error) {
 	s := o.opened()
 	s.mu.Lock()
@@ -36,7 +34,7 @@ func (o *Opened) Wrap(ctx context.Context, wrappers []Wrapper) ([]Wrapping, erro
 }
 
 func wrapOne(ctx context.Context, w Wrapper, secret, binding []byte) (Wrapping, error) {
-	given := bytes.Clone(secret) // whatever a wrapper does to it
+	given := bytes.Clone(secret) // the wrapper may modify its argument
 	defer clear(given)
 	out, err := w.Wrap(ctx, given, binding)
 	if err != nil {
@@ -44,24 +42,24 @@ func wrapOne(ctx context.Context, w Wrapper, secret, binding []byte) (Wrapping, 
 	}
 	out.Type, out.Name = w.Type(), w.Name()
 	if len(out.Blob) == 0 || len(out.Blob) > maxBlob {
-		return Wrapping{}, fmt.Errorf("%w: the %s seal %s gave %d bytes, wanted are 1 to %d", ErrWrapping, out.Type, out.Name, len(out.Blob), maxBlob)
+		return Wrapping{}, fmt.Errorf("%w: the %s seal %s gave %d bytes, want 1 to %d", ErrWrapping, out.Type, out.Name, len(out.Blob), maxBlob)
 	}
 	if inClear(out.Blob, secret) {
 		return Wrapping{}, fmt.Errorf("%w: the %s seal %s gave the root key back in clear instead of wrapping it", ErrWrapping, out.Type, out.Name)
 	}
 	back, err := w.Unwrap(ctx, out, binding)
 	if err != nil {
-		return Wrapping{}, fmt.Errorf("%w: what the %s seal %s wrapped it does not unwrap again: %w", ErrWrapping, out.Type, out.Name, err)
+		return Wrapping{}, fmt.Errorf("%w: the %s seal %s cannot unwrap its own output: %w", ErrWrapping, out.Type, out.Name, err)
 	}
 	defer clear(back)
 	if !bytes.Equal(bytes.TrimSpace(back), secret) {
-		return Wrapping{}, fmt.Errorf("%w: the %s seal %s unwraps something else than it was given to wrap", ErrWrapping, out.Type, out.Name)
+		return Wrapping{}, fmt.Errorf("%w: the %s seal %s unwrapped a different value than it wrapped", ErrWrapping, out.Type, out.Name)
 	}
 	return out, nil
 }
 
-// inClear finds the mistake of a command that wraps nothing: the text as it was
-// given, or the bytes that it stands for.
+// inClear reports whether blob contains the secret or the raw root key. This catches a wrap command
+// that does not encrypt.
 func inClear(blob, secret []byte) bool {
 	raw := make([]byte, base64.StdEncoding.DecodedLen(len(secret)))
 	defer clear(raw)
@@ -69,24 +67,24 @@ func inClear(blob, secret []byte) bool {
 	return err != nil || bytes.Contains(blob, secret) || bytes.Contains(blob, raw[offValue:min(n, offSum)])
 }
 
-// FirstSeal puts the seal that Create has just made under wrappings, at least
-// one, before it is stored anywhere. The shares stay what they are. Errors:
-// ErrReadBack, ErrRecord, barrier.ErrWiped.
+// FirstSeal adds one or more wrappings to a seal returned by Create, before it is stored. The
+// shares are unchanged.
+// Errors means that ErrReadBack, ErrRecord, barrier.ErrWiped.
 func (o *Opened) FirstSeal(wrappings []Wrapping) (*Record, error) {
 	s := o.opened()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	next, err := s.under(wrappings, 0)
+	next, err := s.withWrappings(wrappings, 0)
 	if err == nil {
 		s.record = next.clone()
 	}
 	return next, err
 }
 
-// NextSeal makes the record that continues the one in force with other wrappings;
-// none make it the shareholders' alone again. Shares and terms stay what they are.
-// It was read back before it is returned, and takes effect with AdoptSeal alone.
-// Errors: ErrReadBack, ErrRecord, barrier.ErrWiped.
+// NextSeal returns the next revision of the current record, with the given wrappings. An empty list
+// disables auto-unseal. Shares and key versions are unchanged. The record is read back as a check,
+// and takes effect only when passed to AdoptSeal.
+// Errors means that ErrReadBack, ErrRecord, barrier.ErrWiped.
 func (o *Opened) NextSeal(wrappings []Wrapping) (*Record, error) {
 	s := o.opened()
 	s.mu.Lock()
@@ -94,11 +92,12 @@ func (o *Opened) NextSeal(wrappings []Wrapping) (*Record, error) {
 	if s.root == nil {
 		return nil, barrier.ErrWiped
 	}
-	return s.under(wrappings, s.record.Revision+1)
+	return s.withWrappings(wrappings, s.record.Revision+1)
 }
 
-// under makes the record with wrappings at a revision. The caller holds mu.
-func (s *opened) under(wrappings []Wrapping, revision uint64) (*Record, error) {
+// withWrappings returns a copy of the record with the given wrappings and revision. The caller must
+// hold mu.
+func (s *opened) withWrappings(wrappings []Wrapping, revision uint64) (*Record, error) {
 	if s.root == nil {
 		return nil, barrier.ErrWiped
 	}
@@ -141,9 +140,9 @@ func (s *opened) under(wrappings []Wrapping, revision uint64) (*Record, error) {
 	return read, nil
 }
 
-// AdoptSeal puts in force a record that NextSeal made of the present one: the same
-// shares and the same terms, the next revision. Errors: ErrNotSuccessor with what
-// differs, ErrRecordDamaged, barrier.ErrWiped; the Opened is then what it was.
+// AdoptSeal makes a record from NextSeal current. It must have the same shares and key versions and
+// the next revision. On error, o is unchanged.
+// Errors means that ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
 func (o *Opened) AdoptSeal(r *Record) error {
 	s := o.opened()
 	s.mu.Lock()
@@ -155,7 +154,7 @@ func (o *Opened) AdoptSeal(r *Record) error {
 		return err
 	}
 	if r.Revision != s.record.Revision+1 {
-		return fmt.Errorf("%w: its wrappings are of revision %d, wanted is %d", ErrNotSuccessor, r.Revision, s.record.Revision+1)
+		return fmt.Errorf("%w: its revision is %d, want %d", ErrNotSuccessor, r.Revision, s.record.Revision+1)
 	}
 	have, err := s.record.unwrap(s.root)
 	if err != nil {

@@ -14,9 +14,8 @@ const (
 	rootSize = 32 // bytes
 )
 
-// rootKey derives the root key from the shared secret: HKDF-SHA256 (RFC 5869)
-// with the cluster id as salt. A secret that is short or zero is refused here,
-// whatever made it. The caller overwrites the result.
+// rootKey derives the root key from the shared secret with HKDF-SHA256 (RFC 5869), salted with the
+// cluster ID. It rejects a short or all-zero secret. The caller must wipe the result.
 func rootKey(secret []byte, clusterID string) ([]byte, error) {
 	if len(secret) != shamir.Size || [shamir.Size]byte(secret) == [shamir.Size]byte{} {
 		return nil, shamir.ErrZero
@@ -24,9 +23,8 @@ func rootKey(secret []byte, clusterID string) ([]byte, error) {
 	return hkdf.Key(sha256.New, secret, []byte(clusterID), infoRoot, rootSize)
 }
 
-// open turns k verified shares, index → value, into an Opened. Whatever fails
-// here is the record's fault, since each share matched its commitment.
-// Errors: ErrRecordDamaged.
+// open unseals r with k verified shares (index → share). Each share has matched its commitment, so
+// any failure is reported as ErrRecordDamaged.
 func (r *Record) open(values map[int]*shareBytes) (*Opened, error) {
 	indexes := make([]int, 0, len(values))
 	scalars := make([][]byte, 0, len(values))
@@ -50,8 +48,8 @@ func (r *Record) open(values map[int]*shareBytes) (*Opened, error) {
 	return out, err
 }
 
-// unwrap opens the term store under the root key; the caller wipes it. An empty
-// root is one that was wiped. Errors: ErrRecordDamaged, barrier.ErrWiped.
+// unwrap decrypts the key store, which the caller must wipe. It returns ErrRecordDamaged, or
+// barrier.ErrWiped if root is empty.
 func (r *Record) unwrap(root []byte) (*barrier.TermStore, error) {
 	if len(root) == 0 {
 		return nil, barrier.ErrWiped

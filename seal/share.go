@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/seal/shamir"
 )
 
@@ -19,7 +20,7 @@ import (
 //	bytes 7..10   generation, big endian
 //	byte  11      index, from 1
 //	bytes 12..43  value
-//	bytes 44..47  checksum of all before
+//	bytes 44..47  checksum of bytes 0..43
 const (
 	shareVersion   = 1
 	offTag         = 1
@@ -32,7 +33,7 @@ const (
 	base64Length   = shareSize / 3 * 4
 	tagSize        = offGeneration - offTag
 	commitmentSize = sha256.Size
-	maxText        = 4096 // bytes; beyond it nobody asks which character is wrong
+	maxText        = 4096 // bytes; longer input is rejected without looking for a bad character
 )
 
 const (
@@ -43,12 +44,11 @@ const (
 
 type shareBytes = [shareSize]byte
 
-// Share is one share of the root secret. It redacts itself everywhere; Hex and
-// Base64 are the explicit ways out, for the one moment at which it is issued.
+// Share is one share of the root secret. It is redacted when printed. Use Hex or Base64 to export
+// it when it is issued.
 type Share struct {
-	_ [0]func()
-	redacted
-	hidden func() *shareBytes // nil: the zero Share
+	redact.Secret
+	hidden func() *shareBytes // nil in the zero Share
 }
 
 func makeShare(clusterID string, generation uint32, index int, value []byte) Share {
@@ -72,17 +72,17 @@ func (s Share) raw() *shareBytes {
 // Index returns the number of the share, from 1; 0 after Wipe.
 func (s Share) Index() int { return int(s.raw()[offIndex]) }
 
-// Hex gives the share to its holder: 96 lower-case characters.
+// Hex returns the share as 96 lower-case hex characters.
 func (s Share) Hex() string { return hex.EncodeToString(s.raw()[:]) }
 
-// Base64 gives the share to its holder: 64 characters of standard base64.
+// Base64 returns the share as 64 characters of standard base64.
 func (s Share) Base64() string { return base64.StdEncoding.EncodeToString(s.raw()[:]) }
 
-// Wipe overwrites the share. The texts that were taken from it stay.
+// Wipe overwrites the share. It cannot wipe strings returned by Hex or Base64.
 func (s Share) Wipe() { clear(s.raw()[:]) }
 
-// decodeShare reads either text form; it judges characters and length alone.
-// Errors: ErrShareEncoding, ErrShareLength.
+// decodeShare decodes a hex or base64 share, checking only the alphabet and length.
+// Errors means that ErrShareEncoding, ErrShareLength.
 func decodeShare(text string) (*shareBytes, error) {
 	if text = strings.TrimSpace(text); len(text) > maxText {
 		return nil, fmt.Errorf("%w (it has %d bytes; a share has %d characters in hex, %d in base64)", ErrShareLength, len(text), hexLength, base64Length)
@@ -108,7 +108,7 @@ func decodeShare(text string) (*shareBytes, error) {
 		_, err = base64.StdEncoding.Strict().Decode(raw[:], []byte(text))
 	}
 	if err != nil {
-		return nil, ErrShareEncoding // without err, which quotes the text
+		return nil, ErrShareEncoding // omit err, which quotes the input
 	}
 	return raw, nil
 }
@@ -124,8 +124,8 @@ func firstStray(text string, in func(rune) bool) int {
 	return 0
 }
 
-// mostlyHex guesses what a text of the wrong length was meant to be. In base64
-// about a third of the characters are hex digits.
+// mostlyHex guesses whether input of the wrong length was meant to be hex. In base64, only about a
+// third of the characters are hex digits.
 func mostlyHex(text string) bool {
 	digits := 0
 	for _, r := range text {
@@ -144,13 +144,14 @@ func isBase64(r rune) bool {
 	return '0' <= r && r <= '9' || 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || r == '+' || r == '/'
 }
 
-// clusterTag lets a share of another cluster be told from a damaged one.
+// clusterTag returns a short hash of the cluster ID, which distinguishes a foreign share from a
+// damaged one.
 func clusterTag(clusterID string) []byte {
 	sum := sha256.Sum256([]byte(domainTag + clusterID))
 	return sum[:tagSize]
 }
 
-// checksum finds mistakes, not forgeries: it has no key.
+// checksum detects typing mistakes. It is unkeyed, so it does not detect forgeries.
 func checksum(raw *shareBytes) []byte {
 	h := sha256.New()
 	h.Write([]byte(domainChecksum))
@@ -158,9 +159,9 @@ func checksum(raw *shareBytes) []byte {
 	return h.Sum(nil)[:shareSize-offSum]
 }
 
-// commitment pins a share without giving it away: the value has more than 250
-// bits of entropy, so nobody finds it by hashing guesses. The cluster id comes
-// with its length; the other fields have a fixed width.
+// commitment returns a hash that verifies a share without revealing it. The value has over 250 bits
+// of entropy, so it cannot be guessed. The cluster ID is length-prefixed and the other fields have
+// fixed widths.
 func commitment(clusterID string, generation uint32, index int, value []byte) []byte {
 	b := make([]byte, 0, len(domainCommitment)+8+len(clusterID)+4+1+len(value))
 	b = append(b, domainCommitment...)

@@ -7,7 +7,7 @@ import "time"
 type TokenStatus struct {
 	Known    bool      // the KMS has reported the token's lifetime
 	Expires  time.Time // zero if the token does not expire, or if that is not known
-	Warning  string    // why auto-unseal may stop working; "" if nothing is wrong. Public
+	Warning  string    // why auto-unseal may stop working, or ""; safe to show publicly
 	Detail   string    // the error of a failed renewal, with addresses and paths: for the log only
 	Failures uint64    // failed renewals since the start
 }

@@ -5,43 +5,41 @@ import (
 	"encoding/hex"
 	"fmt"
 	"sync"
+
+	"github.com/signet-kms/signet/client/redact"
 )
 
-// Progress says how far a ceremony is.
+// Progress is the state of an unseal attempt.
 type Progress struct {
-	Submitted int    // distinct right shares so far
+	Submitted int    // distinct valid shares so far
 	Threshold int    // k
 	Shares    int    // n
-	Nonce     string // names this ceremony, 32 hex characters; empty before the first right share
+	Nonce     string // attempt ID, 32 hex characters; empty until the first valid share
 }
 
-// Unsealing collects shares for one record until there are enough. It is safe
-// for concurrent use and redacts itself everywhere.
+// Unsealing collects shares for a record until the threshold is reached. It is safe for concurrent
+// use and is redacted when printed.
 type Unsealing struct {
-	_ [0]func()
-	redacted
+	redact.Secret
 	hidden func() *ceremony
 }
 
 type ceremony struct {
 	record *Record // a copy; never changes
 
-	mu     sync.Mutex          // guards what follows, held while the record is opened
+	mu     sync.Mutex          // guards the fields below; held while the record is opened
 	values map[int]*shareBytes // index → share, each verified
 	nonce  string
 }
 
-// NewUnsealing begins a ceremony for r. A record that is not usable shows itself
-// at the first Submit.
+// NewUnsealing starts an unseal attempt for r. If r is invalid, Submit reports it.
 func NewUnsealing(r *Record) *Unsealing {
 	return &Unsealing{hidden: hide(&ceremony{record: r.clone(), values: make(map[int]*shareBytes)})}
 }
 
-// Submit takes one share in either text form. With the last one needed it
-// returns the Opened, and the ceremony starts anew: what it collected is
-// overwritten. After any ErrShare error the progress is what it was.
-// Errors: the ErrShare sentinels, ErrRecord; ErrRecordDamaged, which ends the
-// ceremony without progress.
+// Submit adds a hex or base64 share. At the threshold it wipes the collected shares, resets the
+// attempt and returns the Opened. The ErrShare errors and ErrRecord leave progress unchanged, while
+// ErrRecordDamaged resets it.
 func (u *Unsealing) Submit(text string) (Progress, *Opened, error) {
 	c := u.hidden()
 	raw, err := c.record.verify(text)
@@ -71,7 +69,7 @@ func (u *Unsealing) Submit(text string) (Progress, *Opened, error) {
 	return done, opened, nil
 }
 
-// Progress says how far the ceremony is.
+// Progress returns the state of the current attempt.
 func (u *Unsealing) Progress() Progress {
 	c := u.hidden()
 	c.mu.Lock()
@@ -101,6 +99,6 @@ func (c *ceremony) reset() {
 
 func newNonce() string {
 	var b [16]byte
-	_, _ = rand.Read(b[:]) // does not fail: crypto/rand ends the process instead
+	_, _ = rand.Read(b[:]) // never fails; crypto/rand crashes the process instead
 	return hex.EncodeToString(b[:])
 }

@@ -7,11 +7,13 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/signet-kms/signet/seal/barrier"
 	"pgregory.net/rapid"
+
+	"github.com/signet-kms/signet/seal/barrier"
 )
 
 func TestCeremony(t *testing.T) {
+	t.Parallel()
 	r, shares, b := create(t, 5, 3)
 	sealed, err := b.Seal(barrier.Name{Kind: "k"}, []byte("before"))
 	if err != nil {
@@ -22,7 +24,7 @@ func TestCeremony(t *testing.T) {
 		t.Fatalf("fresh: %+v", p)
 	}
 	var nonces []string
-	for round := range 2 { // the second after the first was sealed again
+	for round := range 2 { // the second round simulates unsealing after a seal
 		p1, none1 := submit(t, u, shares[4])
 		p2, none2 := submit(t, u, shares[0])
 		if p1.Submitted != 1 || p2.Submitted != 2 || none1 != nil || none2 != nil {
@@ -50,9 +52,10 @@ func TestCeremony(t *testing.T) {
 }
 
 func TestTextForms(t *testing.T) {
+	t.Parallel()
 	r, shares, _ := create(t, 5, 3)
 	s := shares[3]
-	for what, text := range map[string]string{
+	for desc, text := range map[string]string{
 		"hex":         s.Hex(),
 		"upper case":  strings.ToUpper(s.Hex()),
 		"mixed case":  s.Hex()[:40] + strings.ToUpper(s.Hex()[40:]),
@@ -62,22 +65,22 @@ func TestTextForms(t *testing.T) {
 	} {
 		info, err := r.Check(text)
 		if err != nil || info != (ShareInfo{Index: 4, Generation: 1}) {
-			t.Errorf("%s: %+v, %v", what, info, err)
+			t.Errorf("%s: %+v, %v", desc, info, err)
 		}
 		u := NewUnsealing(r)
 		if p, _, err := u.Submit(text); err != nil || p.Submitted != 1 {
-			t.Errorf("%s: %+v, %v", what, p, err)
+			t.Errorf("%s: %+v, %v", desc, p, err)
 		}
 		for again, text := range map[string]string{"hex": s.Hex(), "base64": s.Base64()} {
 			if p, _, err := u.Submit(text); !errors.Is(err, ErrShareRepeated) || p.Submitted != 1 {
-				t.Errorf("%s, then %s: %+v, %v", what, again, p, err)
+				t.Errorf("%s, then %s: %+v, %v", desc, again, p, err)
 			}
 		}
 	}
 }
 
-// refusals are texts that must be named and not counted, for a 5 of 3 seal with
-// share 1 submitted already.
+// refusals returns invalid inputs and their errors, for a 3-of-5 seal with share 1 already
+// submitted.
 func refusals(t testing.TB, r *Record, shares []Share) map[string]struct {
 	text string
 	want error
@@ -128,18 +131,18 @@ func refusals(t testing.TB, r *Record, shares []Share) map[string]struct {
 		"broken base64 line":   {b[:32] + "\n" + b[32:], ErrShareEncoding, "(character 33 of 65)"},
 		"not ASCII":            {h[:16] + "é" + h[17:], ErrShareEncoding, "(character 17 of 96)"},
 		"prefix":               {"0x" + h, ErrShareEncoding, "(character 2 of 98)"},
-		"swapped characters":   {string(swapped), ErrShareDamaged, "it calls itself share 2"},
+		"swapped characters":   {string(swapped), ErrShareDamaged, "it is labelled as share 2"},
 		"implausible index":    {h[:22] + "00" + h[24:], ErrShareDamaged, "the original"},
 		"noise":                {strings.Repeat("5a", 48), ErrShareDamaged, ""},
 		"newer layout":         {rewrite(s, func(raw *shareBytes) { raw[0] = 2 }).Hex(), ErrShareVersion, "share version 2"},
 		"another cluster":      {foreign[1].Hex(), ErrShareForeign, "this cluster's is " + hex.EncodeToString(clusterTag(testCluster))},
-		"older generation":     {generation(0), ErrShareGeneration, "share 2 is of generation 0, wanted is 1"},
-		"newer generation":     {generation(2), ErrShareGeneration, "share 2 is of generation 2, wanted is 1"},
+		"older generation":     {generation(0), ErrShareGeneration, "share 2 is of generation 0, want 1"},
+		"newer generation":     {generation(2), ErrShareGeneration, "share 2 is of generation 2, want 1"},
 		"index 0":              {index(0), ErrShareIndex, "share 0, there are 5"},
 		"index n+1":            {index(6), ErrShareIndex, "share 6, there are 5"},
 		"index 255":            {index(255), ErrShareIndex, "share 255, there are 5"},
-		"another's index":      {index(3), ErrShareWrong, "it calls itself share 3"},
-		"forged value":         {rewrite(s, func(raw *shareBytes) { raw[offValue] ^= 1 }).Hex(), ErrShareWrong, "it calls itself share 2"},
+		"another's index":      {index(3), ErrShareWrong, "it is labelled as share 3"},
+		"forged value":         {rewrite(s, func(raw *shareBytes) { raw[offValue] ^= 1 }).Hex(), ErrShareWrong, "it is labelled as share 2"},
 		"forged repeated":      {rewrite(shares[0], func(raw *shareBytes) { raw[offValue] ^= 1 }).Hex(), ErrShareWrong, "share 1"},
 		"value not canonical":  {rewrite(s, func(raw *shareBytes) { raw[offSum-1] |= 0xf0 }).Hex(), ErrShareWrong, "share 2"},
 		"a share of only zero": {strings.Repeat("0", 96), ErrShareDamaged, ""},
@@ -147,32 +150,33 @@ func refusals(t testing.TB, r *Record, shares []Share) map[string]struct {
 }
 
 func TestBadSharesAreNamedAndNotCounted(t *testing.T) {
+	t.Parallel()
 	r, shares, _ := create(t, 5, 3)
 	u := NewUnsealing(r)
 	before, _ := submit(t, u, shares[0])
-	for what, c := range refusals(t, r, shares) {
+	for desc, c := range refusals(t, r, shares) {
 		p, b, err := u.Submit(c.text)
 		if !errors.Is(err, c.want) || !named(err) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 			continue
 		}
 		if !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s does not say %q: %v", what, c.says, err)
+			t.Errorf("%s does not say %q: %v", desc, c.says, err)
 		}
 		if p != before || b != nil {
-			t.Errorf("%s changed the progress: %+v", what, p)
+			t.Errorf("%s changed the progress: %+v", desc, p)
 		}
-		// No run of the text that is long enough to matter comes back.
+		// The error must not quote any 8-character run of the input.
 		for i := 0; i+8 <= len(c.text) && len(c.text) < 200; i++ {
-			if run := c.text[i : i+8]; strings.Contains(strings.ToLower(err.Error()), strings.ToLower(run)) && what != "another cluster" {
-				t.Errorf("%s echoes the share: %v", what, err)
+			if run := c.text[i : i+8]; strings.Contains(strings.ToLower(err.Error()), strings.ToLower(run)) && desc != "another cluster" {
+				t.Errorf("%s echoes the share: %v", desc, err)
 			}
 		}
 		if c.want == ErrShareRepeated {
 			continue
 		}
 		if info, err := r.Check(c.text); !errors.Is(err, c.want) || info != (ShareInfo{}) {
-			t.Errorf("Check, %s: %v", what, err)
+			t.Errorf("Check, %s: %v", desc, err)
 		}
 	}
 	submit(t, u, shares[3])
@@ -183,6 +187,7 @@ func TestBadSharesAreNamedAndNotCounted(t *testing.T) {
 
 // TestEveryCharacterCounts flips each character of both texts.
 func TestEveryCharacterCounts(t *testing.T) {
+	t.Parallel()
 	r, shares, _ := create(t, 5, 3)
 	u := NewUnsealing(r)
 	before, _ := submit(t, u, shares[0])
@@ -214,6 +219,7 @@ func TestEveryCharacterCounts(t *testing.T) {
 }
 
 func TestAnyKSharesUnseal(t *testing.T) {
+	t.Parallel()
 	type made struct {
 		r      *Record
 		shares []Share
@@ -261,9 +267,9 @@ func TestAnyKSharesUnseal(t *testing.T) {
 	})
 }
 
-// TestKMinusOneGiveNothing: not by submission, and not with a record that was
-// altered to ask for fewer.
+// k-1 shares cannot unseal, even if the record's threshold is lowered.
 func TestKMinusOneGiveNothing(t *testing.T) {
+	t.Parallel()
 	r, shares, _ := create(t, 5, 3)
 	u := NewUnsealing(r)
 	for range 4 {
@@ -287,6 +293,7 @@ func TestKMinusOneGiveNothing(t *testing.T) {
 }
 
 func TestSharesAreOverwritten(t *testing.T) {
+	t.Parallel()
 	r, shares, _ := create(t, 3, 2)
 	u := NewUnsealing(r)
 	collect := func() (held []*shareBytes) {
@@ -295,10 +302,10 @@ func TestSharesAreOverwritten(t *testing.T) {
 		}
 		return held
 	}
-	wiped := func(what string, held []*shareBytes) {
+	wiped := func(desc string, held []*shareBytes) {
 		t.Helper()
 		if len(held) != 1 || *held[0] != (shareBytes{}) {
-			t.Errorf("%s left a share in memory", what)
+			t.Errorf("%s left a share in memory", desc)
 		}
 	}
 	submit(t, u, shares[0])
@@ -325,8 +332,9 @@ func TestSharesAreOverwritten(t *testing.T) {
 	}
 }
 
-// TestConcurrentHolders: of all holders at once exactly k count.
+// When all holders submit concurrently, exactly k shares count.
 func TestConcurrentHolders(t *testing.T) {
+	t.Parallel()
 	r, shares, _ := create(t, 6, 6)
 	u := NewUnsealing(r)
 	var wg sync.WaitGroup

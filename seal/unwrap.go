@@ -11,18 +11,16 @@ import (
 	"fmt"
 )
 
-// What a wrapper is given is laid out as a share is, and can be mistaken for
-// none: its first byte is no version of a share, and its checksum has another
-// domain. It holds the root key, not the secret that the shares give: whoever
-// migrates a seal needs no shares then, and nothing stays in memory for it that
-// was not there before.
+// wrappedVersion starts the encoded root key that is passed to a wrapper. The layout mirrors a
+// share's, but a different version byte and checksum domain keep the two apart. It holds the root
+// key, not the shared secret, so a seal migration needs no shares and no extra secret in memory.
 //
 //	byte  0       version: 0x81
 //	bytes 1..6    cluster tag
 //	bytes 7..10   generation, big endian
 //	byte  11      zero
 //	bytes 12..43  root key
-//	bytes 44..47  checksum of all before
+//	bytes 44..47  checksum of bytes 0..43
 const wrappedVersion = 0x81
 
 const (
@@ -30,7 +28,7 @@ const (
 	domainBinding = "signet wrapped root key of "
 )
 
-// wrappable is the text that a wrapper is given, 64 characters of base64.
+// wrappable encodes the root key for a wrapper, as 64 base64 characters.
 func (r *Record) wrappable(root []byte) []byte {
 	raw := new(shareBytes)
 	defer clear(raw[:])
@@ -42,14 +40,14 @@ func (r *Record) wrappable(root []byte) []byte {
 	return base64.StdEncoding.AppendEncode(make([]byte, 0, base64Length), raw[:])
 }
 
-// wrapBinding names what a wrapped root key is of, for those who authenticate
-// associated data. Both fields are fixed until a rekey, whatever else changes in
-// the record.
+// wrapBinding returns the associated data for providers that support it. It contains only the
+// cluster ID and generation, so it stays the same until a rekey.
 func (r *Record) wrapBinding() []byte {
 	return fmt.Appendf(nil, "%s%s generation %d", domainBinding, r.ClusterID, r.Generation)
 }
 
-// wrappedSum finds mistakes and mix-ups; the seal record alone decides.
+// wrappedSum is a checksum against corruption and mix-ups. Only opening the record proves that the
+// key is right.
 func wrappedSum(raw *shareBytes) []byte {
 	h := sha256.New()
 	h.Write([]byte(domainWrapped))
@@ -57,9 +55,9 @@ func wrappedSum(raw *shareBytes) []byte {
 	return h.Sum(nil)[:shareSize-offSum]
 }
 
-// root judges what came back from outside in, as verify does with a share, so
-// that each mix-up gets its name. The caller overwrites the result. Errors:
-// ErrUnwrapDamaged, ErrUnwrapForeign, ErrUnwrapGeneration.
+// root decodes a wrapper's output into the root key, which the caller must wipe. Like verify, it
+// orders its checks to return the most specific error.
+// Errors means that ErrUnwrapDamaged, ErrUnwrapForeign, ErrUnwrapGeneration.
 func (r *Record) root(unwrapped []byte) ([]byte, error) {
 	raw := new(shareBytes)
 	defer clear(raw[:])
@@ -68,7 +66,7 @@ func (r *Record) root(unwrapped []byte) ([]byte, error) {
 		return nil, ErrUnwrapDamaged
 	}
 	if n, err := base64.StdEncoding.Strict().Decode(raw[:], text); err != nil || n != shareSize {
-		return nil, ErrUnwrapDamaged // without err, which quotes the text
+		return nil, ErrUnwrapDamaged // omit err, which quotes the input
 	}
 	if raw[0] != wrappedVersion || raw[offIndex] != 0 || subtle.ConstantTimeCompare(wrappedSum(raw), raw[offSum:]) != 1 {
 		return nil, ErrUnwrapDamaged
@@ -77,16 +75,16 @@ func (r *Record) root(unwrapped []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%w (its cluster tag is %x, this cluster's is %x)", ErrUnwrapForeign, raw[offTag:offGeneration], want)
 	}
 	if g := binary.BigEndian.Uint32(raw[offGeneration:]); g != r.Generation {
-		return nil, fmt.Errorf("%w (it is of generation %d, wanted is %d)", ErrUnwrapGeneration, g, r.Generation)
+		return nil, fmt.Errorf("%w (it is of generation %d, want %d)", ErrUnwrapGeneration, g, r.Generation)
 	}
 	return bytes.Clone(raw[offValue:offSum]), nil
 }
 
-// Unwrap has w unwrap the root key and opens r with it. The wrapping is taken from
-// newest, which is r or a later record with the same shares: a sealed node may
-// have seen one that it cannot put in force yet. What w gives back counts only if
-// it opens r. Errors: ErrNoWrapping, the ErrUnwrap sentinels, ErrNotSuccessor,
-// barrier.ErrWiped, and those of w as they are.
+// Unwrap unwraps the root key with w and opens r. The wrapping comes from newest, which is r or a
+// later record with the same shares that a sealed node has seen but cannot apply yet. The key is
+// trusted only if it opens r.
+// Errors means that ErrNoWrapping, the ErrUnwrap errors, ErrNotSuccessor, barrier.ErrWiped, or an error from
+// w.
 func (r *Record) Unwrap(ctx context.Context, w Wrapper, newest *Record) (*Opened, error) {
 	if err := newest.SameShares(r); err != nil {
 		return nil, err
@@ -108,7 +106,7 @@ func (r *Record) Unwrap(ctx context.Context, w Wrapper, newest *Record) (*Opened
 	if err != nil {
 		clear(root)
 		if errors.Is(err, ErrRecordDamaged) {
-			return nil, ErrUnwrapWrong // without err, which is about shares
+			return nil, ErrUnwrapWrong // omit err, whose message is about shares
 		}
 		return nil, err
 	}

@@ -7,15 +7,15 @@ import (
 	"fmt"
 )
 
-// ShareInfo says which share a text is, and nothing of its value.
+// ShareInfo identifies a share without revealing its value.
 type ShareInfo struct {
 	Index      int    // from 1
 	Generation uint32 // from 1
 }
 
-// Check tells whether text is one of this record's shares, without unsealing
-// and without counting it. White space around it, either case of hex, and base64
-// are accepted. Errors: the ErrShare sentinels but ErrShareRepeated; ErrRecord.
+// Check verifies that text is one of the record's shares, without counting it toward an unseal. It
+// accepts base64 or hex in either case, and ignores surrounding white space. It returns ErrRecord
+// or any ErrShare error except ErrShareRepeated.
 func (r *Record) Check(text string) (ShareInfo, error) {
 	raw, err := r.verify(text)
 	if err != nil {
@@ -25,10 +25,9 @@ func (r *Record) Check(text string) (ShareInfo, error) {
 	return ShareInfo{Index: int(raw[offIndex]), Generation: r.Generation}, nil
 }
 
-// verify judges from the outside in, so that each mistake gets the name of what
-// the holder can do about it: first the text, then the checksum (before anything
-// that it protects is believed), then whose share it is, then the commitment,
-// which alone decides. The caller overwrites what it returns.
+// verify decodes and verifies a share, which the caller must wipe. The checks are ordered to give
+// the most useful error: encoding, checksum (before any field is trusted), cluster and generation,
+// and finally the commitment. Only the commitment proves that the share is genuine.
 func (r *Record) verify(text string) (*shareBytes, error) {
 	if err := r.validate(); err != nil {
 		return nil, err
@@ -37,19 +36,19 @@ func (r *Record) verify(text string) (*shareBytes, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := r.judge(raw); err != nil {
+	if err := r.checkShare(raw); err != nil {
 		clear(raw[:])
 		return nil, err
 	}
 	return raw, nil
 }
 
-func (r *Record) judge(raw *shareBytes) error {
+func (r *Record) checkShare(raw *shareBytes) error {
 	index := int(raw[offIndex])
 	plausible := index >= 1 && index <= r.Shares
 	if subtle.ConstantTimeCompare(checksum(raw), raw[offSum:]) != 1 {
 		if plausible {
-			return fmt.Errorf("%w (it calls itself share %d)", ErrShareDamaged, index)
+			return fmt.Errorf("%w (it is labelled as share %d)", ErrShareDamaged, index)
 		}
 		return ErrShareDamaged
 	}
@@ -60,14 +59,14 @@ func (r *Record) judge(raw *shareBytes) error {
 		return fmt.Errorf("%w (its cluster tag is %x, this cluster's is %x)", ErrShareForeign, raw[offTag:offGeneration], want)
 	}
 	if g := binary.BigEndian.Uint32(raw[offGeneration:]); g != r.Generation {
-		return fmt.Errorf("%w (share %d is of generation %d, wanted is %d)", ErrShareGeneration, index, g, r.Generation)
+		return fmt.Errorf("%w (share %d is of generation %d, want %d)", ErrShareGeneration, index, g, r.Generation)
 	}
 	if !plausible {
 		return fmt.Errorf("%w (share %d, there are %d)", ErrShareIndex, index, r.Shares)
 	}
 	got := commitment(r.ClusterID, r.Generation, index, raw[offValue:offSum])
 	if subtle.ConstantTimeCompare(got, r.Commitments[index-1]) != 1 {
-		return fmt.Errorf("%w (it calls itself share %d)", ErrShareWrong, index)
+		return fmt.Errorf("%w (it is labelled as share %d)", ErrShareWrong, index)
 	}
 	return nil
 }

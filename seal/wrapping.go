@@ -13,39 +13,35 @@ const (
 	maxType      = 32
 )
 
-// Wrapping is the root key as another side wrapped it, so that a node unseals by
-// itself for as long as that side unwraps it. It is public: without the other
-// side it says nothing.
+// Wrapping is the root key encrypted by a wrapping provider, for auto-unseal. It is public, because
+// it is useless without access to the provider.
 type Wrapping struct {
-	Type    string `json:"type"`              // of the wrapper: "transit", "exec"
-	Name    string `json:"name"`              // which key of the other side; see CheckName
-	Version uint32 `json:"version,omitempty"` // of that key, for people; 0 where nobody knows
-	Bound   bool   `json:"bound,omitempty"`   // the other side authenticates the binding as well
-	Blob    []byte `json:"blob"`              // the other side's own format; 1 byte to 16 KiB
+	Type    string `json:"type"`              // provider type: "transit" or "exec"
+	Name    string `json:"name"`              // identifies the provider's key; see CheckName
+	Version uint32 `json:"version,omitempty"` // provider's key version, informational; 0 if unknown
+	Bound   bool   `json:"bound,omitempty"`   // the provider also authenticates the binding
+	Blob    []byte `json:"blob"`              // provider-specific format; 1 byte to 16 KiB
 }
 
-// Wrapper is another side that keeps the root key: a transit engine, a command.
-// Its two implementations stand in seal/wrap. They are safe for concurrent use,
-// keep nothing, and end with ctx.
+// Wrapper is a wrapping provider, which encrypts the root key with a transit engine or a command.
+// The implementations are in seal/wrap. They must be safe for concurrent use and honor ctx.
 //
-// secret is text of 64 characters, which the wrapper neither reads nor keeps.
-// binding says what it is the secret of; it is no secret. A side that takes
-// associated data gets it, so that it refuses by itself what belongs elsewhere.
-// No error tells a part of the secret.
+// secret is an opaque 64-character string, which must not be retained or appear in errors. binding
+// is public and identifies the cluster and generation. Providers that support associated data pass
+// it along, so that they reject another cluster's wrapping themselves.
 type Wrapper interface {
 	// Type is "transit" or "exec".
 	Type() string
-	// Name tells wrappers of one type apart.
+	// Name distinguishes wrappers of the same type.
 	Name() string
-	// Wrap returns what Unwrap will be given: Version, Bound and Blob are its own
-	// to set.
+	// Wrap encrypts secret. It sets Version, Bound and Blob in the result.
 	Wrap(ctx context.Context, secret, binding []byte) (Wrapping, error)
 	// Unwrap returns the secret. The caller overwrites it.
 	Unwrap(ctx context.Context, w Wrapping, binding []byte) ([]byte, error)
 }
 
-// CheckName says whether a wrapper may have this name: 1 to 128 letters, digits,
-// dots, hyphens, underscores and slashes. ErrParams.
+// CheckName returns ErrParams unless s is a valid wrapper name: 1 to 128 letters, digits, dots,
+// hyphens, underscores and slashes.
 func CheckName(s string) error {
 	if s == "" || len(s) > maxName || !plain(s, "._-/") {
 		return fmt.Errorf("%w: the name of a seal is 1 to %d letters, digits, dots, hyphens, underscores and slashes", ErrParams, maxName)
@@ -53,17 +49,17 @@ func CheckName(s string) error {
 	return nil
 }
 
-// plain says whether s is made of ASCII letters and digits, and of also.
+// plain reports whether s contains only ASCII letters, digits and characters from also.
 func plain(s, also string) bool {
 	return !strings.ContainsFunc(s, func(c rune) bool {
 		return (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && (c < '0' || c > '9') && !strings.ContainsRune(also, c)
 	})
 }
 
-// Unattended says whether another side can unwrap the root key.
+// Unattended reports whether the record supports auto-unseal.
 func (r *Record) Unattended() bool { return r != nil && len(r.Wrappings) > 0 }
 
-// WrappedBy returns the wrapping that w made. false: it made none of them.
+// WrappedBy returns the wrapping created by w, if there is one.
 func (r *Record) WrappedBy(w Wrapper) (Wrapping, bool) {
 	if r != nil {
 		for _, have := range r.Wrappings {
@@ -75,8 +71,8 @@ func (r *Record) WrappedBy(w Wrapper) (Wrapping, bool) {
 	return Wrapping{}, false
 }
 
-// validateWrappings holds the fields of format 2 to their rules. A record has
-// format 1 as long as it says nothing that format 1 could not say.
+// validateWrappings validates the fields added in format 2. A record that uses none of them must
+// have format 1.
 func (r *Record) validateWrappings() error {
 	bad := func(format string, args ...any) error {
 		return fmt.Errorf("%w: %s", ErrRecord, fmt.Sprintf(format, args...))
@@ -90,7 +86,7 @@ func (r *Record) validateWrappings() error {
 	}
 	switch {
 	case r.Format != wantFormat:
-		return bad("format %d does not go with what it holds", r.Format)
+		return bad("format %d does not match its fields", r.Format)
 	case r.Type != wantType:
 		return bad("its seal type is not %q", TypeShamir)
 	case r.Wrappings != nil && len(r.Wrappings) == 0, len(r.Wrappings) > maxWrappings:
@@ -103,7 +99,7 @@ func (r *Record) validateWrappings() error {
 		case CheckName(w.Name) != nil:
 			return bad("wrapping %d has no usable name", i+1)
 		case len(w.Blob) == 0 || len(w.Blob) > maxBlob:
-			return bad("wrapping %d has %d bytes, wanted are 1 to %d", i+1, len(w.Blob), maxBlob)
+			return bad("wrapping %d has %d bytes, want 1 to %d", i+1, len(w.Blob), maxBlob)
 		}
 		for _, o := range r.Wrappings[:i] {
 			if o.Type == w.Type && o.Name == w.Name {

@@ -10,9 +10,10 @@ import (
 	"testing"
 )
 
-// TestGoldenWrapped: a record of format 2 opens for ever, by its shares and by what
-// was wrapped. The files are never rewritten.
+// A format 2 record must always open, both with shares and through its wrapping. Never rewrite the
+// golden files.
 func TestGoldenWrapped(t *testing.T) {
+	t.Parallel()
 	stored, err := os.ReadFile("testdata/record-v2.json")
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +32,7 @@ func TestGoldenWrapped(t *testing.T) {
 			lines[name] = value
 		}
 	}
-	by, err := r.Unwrap(t.Context(), newSide("unseal/golden"), r)
+	by, err := r.Unwrap(t.Context(), newFakeKMS("unseal/golden"), r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,14 +51,14 @@ func TestGoldenWrapped(t *testing.T) {
 	}
 }
 
-// TestMakeGoldenWrapped wrote them, once: run it with SIGNET_MAKE_GOLDEN=1 in an
-// empty place for a new layout.
+// TestMakeGoldenWrapped generates the golden files. For a new layout, run it with
+// SIGNET_MAKE_GOLDEN=1 where the files do not exist yet.
 func TestMakeGoldenWrapped(t *testing.T) {
 	if os.Getenv("SIGNET_MAKE_GOLDEN") == "" {
 		t.Skip("the golden files are there; SIGNET_MAKE_GOLDEN=1 makes others")
 	}
 	_, shares, opened := createOpened(t, 3, 2)
-	if err := opened.AdoptSeal(wrapped(t, opened, newSide("unseal/golden"))); err != nil {
+	if err := opened.AdoptSeal(wrapped(t, opened, newFakeKMS("unseal/golden"))); err != nil {
 		t.Fatal(err)
 	}
 	r := nextTerm(t, opened)

@@ -13,26 +13,26 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// otherSide wraps with AES-GCM under a key of its own, as a transit engine does.
-type otherSide struct {
+// fakeKMS is a Wrapper that uses AES-GCM with its own key, like a transit engine.
+type fakeKMS struct {
 	typ, name string
 	key       [32]byte
 	unbound   bool
-	meddle    func([]byte) []byte // with what is unwrapped
+	tamper    func([]byte) []byte // alters the result of Unwrap
 	wrapErr   error
-	seen      [][]byte // what was wrapped
+	seen      [][]byte // secrets passed to Wrap
 }
 
-func (o *otherSide) Type() string { return o.typ }
-func (o *otherSide) Name() string { return o.name }
+func (o *fakeKMS) Type() string { return o.typ }
+func (o *fakeKMS) Name() string { return o.name }
 
-func (o *otherSide) aead() cipher.AEAD {
+func (o *fakeKMS) aead() cipher.AEAD {
 	block, _ := aes.NewCipher(o.key[:])
 	gcm, _ := cipher.NewGCM(block)
 	return gcm
 }
 
-func (o *otherSide) Wrap(_ context.Context, secret, binding []byte) (Wrapping, error) {
+func (o *fakeKMS) Wrap(_ context.Context, secret, binding []byte) (Wrapping, error) {
 	if o.wrapErr != nil {
 		return Wrapping{}, o.wrapErr
 	}
@@ -41,23 +41,23 @@ func (o *otherSide) Wrap(_ context.Context, secret, binding []byte) (Wrapping, e
 		binding = nil
 	}
 	blob := o.aead().Seal(nil, make([]byte, 12), secret, binding)
-	clear(secret) // a wrapper may do so
+	clear(secret) // wrappers are allowed to wipe their input
 	return Wrapping{Type: "lies", Version: 7, Bound: !o.unbound, Blob: blob}, nil
 }
 
-func (o *otherSide) Unwrap(_ context.Context, w Wrapping, binding []byte) ([]byte, error) {
+func (o *fakeKMS) Unwrap(_ context.Context, w Wrapping, binding []byte) ([]byte, error) {
 	if !w.Bound {
 		binding = nil
 	}
 	out, err := o.aead().Open(nil, make([]byte, 12), w.Blob, binding)
-	if err == nil && o.meddle != nil {
-		out = o.meddle(out)
+	if err == nil && o.tamper != nil {
+		out = o.tamper(out)
 	}
 	return out, err
 }
 
-func newSide(name string) *otherSide {
-	o := &otherSide{typ: "transit", name: name}
+func newFakeKMS(name string) *fakeKMS {
+	o := &fakeKMS{typ: "transit", name: name}
 	copy(o.key[:], name)
 	return o
 }
@@ -76,8 +76,9 @@ func wrapped(t testing.TB, o *Opened, sides ...Wrapper) *Record {
 }
 
 func TestMigrations(t *testing.T) {
+	t.Parallel()
 	first, shares, opened := createOpened(t, 5, 3)
-	a, b := newSide("a"), newSide("b")
+	a, b := newFakeKMS("a"), newFakeKMS("b")
 	chain := []*Record{first}
 	adopt := func(r *Record) *Record {
 		t.Helper()
@@ -105,8 +106,8 @@ func TestMigrations(t *testing.T) {
 	if opened.Barrier().Term() != 2 {
 		t.Errorf("term %d", opened.Barrier().Term())
 	}
-	// The shares open every one of them; whoever wrapped the root key opens every
-	// one too, before and after, since it stayed what it was.
+	// The root key never changes, so the shares and every wrapping open all records, earlier and
+	// later.
 	for i, r := range chain {
 		stored, err := r.Marshal()
 		if err != nil {
@@ -145,8 +146,9 @@ func TestMigrations(t *testing.T) {
 }
 
 func TestFirstSeal(t *testing.T) {
+	t.Parallel()
 	_, shares, opened := createOpened(t, 3, 2)
-	side := newSide("a")
+	side := newFakeKMS("a")
 	wrappings, err := opened.Wrap(t.Context(), []Wrapper{side})
 	if err != nil {
 		t.Fatal(err)
@@ -169,30 +171,31 @@ func TestFirstSeal(t *testing.T) {
 	}
 }
 
-// What comes back from the other side is judged before it is used.
+// A provider's output is validated before use.
 func TestUnwrapRefuses(t *testing.T) {
+	t.Parallel()
 	first, _, opened := createOpened(t, 3, 2)
-	side := newSide("a")
+	side := newFakeKMS("a")
 	mine := wrapped(t, opened, side)
-	_, _, sameName := createOpened(t, 3, 2) // of this cluster's id, another root
+	_, _, sameName := createOpened(t, 3, 2) // same cluster ID, different root key
 	_, _, foreign, err := Create(Params{ClusterID: "another-cluster", Shares: 3, Threshold: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
-	unbound := newSide("a")
+	unbound := newFakeKMS("a")
 	unbound.unbound = true
-	with := func(of *Opened) *Record { // this cluster's record with the wrapping of another
+	with := func(of *Opened) *Record { // this cluster's record with another cluster's wrapping
 		r := mine.clone()
 		r.Wrappings = wrapped(t, of, unbound).Wrappings
 		return r
 	}
-	meddling := func(f func([]byte) []byte) *otherSide {
-		s := newSide("a")
-		s.meddle = f
+	tampering := func(f func([]byte) []byte) *fakeKMS {
+		s := newFakeKMS("a")
+		s.tamper = f
 		return s
 	}
-	raw := func(f func(raw []byte)) *otherSide {
-		return meddling(func(text []byte) []byte {
+	raw := func(f func(raw []byte)) *fakeKMS {
+		return tampering(func(text []byte) []byte {
 			b, err := base64.StdEncoding.DecodeString(string(text))
 			if err != nil {
 				t.Fatal(err)
@@ -205,9 +208,9 @@ func TestUnwrapRefuses(t *testing.T) {
 		r := shareBytes(b)
 		copy(b[offSum:], wrappedSum(&r))
 	}
-	wrongKey := newSide("a")
+	wrongKey := newFakeKMS("a")
 	wrongKey.key[0] ^= 1
-	for what, c := range map[string]struct {
+	for desc, c := range map[string]struct {
 		side   Wrapper
 		newest *Record
 		want   error
@@ -218,11 +221,11 @@ func TestUnwrapRefuses(t *testing.T) {
 		"another root key":         {raw(func(b []byte) { b[offValue] ^= 1; resum(b) }), mine, ErrUnwrapWrong},
 		"a flipped bit":            {raw(func(b []byte) { b[offValue] ^= 1 }), mine, ErrUnwrapDamaged},
 		"another layout":           {raw(func(b []byte) { b[0] = 1; resum(b) }), mine, ErrUnwrapDamaged},
-		"nothing":                  {meddling(func([]byte) []byte { return nil }), mine, ErrUnwrapDamaged},
-		"too much":                 {meddling(func(b []byte) []byte { return append(b, b...) }), mine, ErrUnwrapDamaged},
-		"no text":                  {meddling(func(b []byte) []byte { return bytes.Repeat([]byte{0xff}, len(b)) }), mine, ErrUnwrapDamaged},
+		"nothing":                  {tampering(func([]byte) []byte { return nil }), mine, ErrUnwrapDamaged},
+		"too much":                 {tampering(func(b []byte) []byte { return append(b, b...) }), mine, ErrUnwrapDamaged},
+		"no text":                  {tampering(func(b []byte) []byte { return bytes.Repeat([]byte{0xff}, len(b)) }), mine, ErrUnwrapDamaged},
 		"a wrong key there":        {wrongKey, mine, nil},
-		"another name":             {newSide("b"), mine, ErrNoWrapping},
+		"another name":             {newFakeKMS("b"), mine, ErrNoWrapping},
 		"a record without any":     {side, first, ErrNoWrapping},
 		"another cluster's record": {side, wrapped(t, foreign, side), ErrNotSuccessor},
 		"an abandoned record":      {side, wrapped(t, sameName, side), ErrNotSuccessor},
@@ -230,44 +233,45 @@ func TestUnwrapRefuses(t *testing.T) {
 	} {
 		got, err := first.Unwrap(t.Context(), c.side, c.newest)
 		if err == nil || got != nil || (c.want != nil && !errors.Is(err, c.want)) {
-			t.Errorf("%s: %v, %v", what, got, err)
+			t.Errorf("%s: %v, %v", desc, got, err)
 		}
 	}
-	// A blank around the text is no harm: commands end with a line break.
-	if _, err := first.Unwrap(t.Context(), meddling(func(b []byte) []byte { return append(b, " \r\n"...) }), mine); err != nil {
+	// Surrounding white space is ignored, since command output often ends in a newline.
+	if _, err := first.Unwrap(t.Context(), tampering(func(b []byte) []byte { return append(b, " \r\n"...) }), mine); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestWrapRefuses(t *testing.T) {
+	t.Parallel()
 	first, _, opened := createOpened(t, 3, 2)
-	down := errors.New("the other side is down")
-	for what, side := range map[string]Wrapper{
-		"down":          &otherSide{typ: "transit", name: "a", wrapErr: down},
-		"forgetful":     &otherSide{typ: "transit", name: "a", meddle: func([]byte) []byte { return nil }},
-		"of other keys": &otherSide{typ: "transit", name: "a", meddle: func(b []byte) []byte { b[20] ^= 1; return b }},
-		"cat":           plainSide{func(b []byte) []byte { return b }},
-		"base64 -d": plainSide{func(b []byte) []byte {
+	down := errors.New("the KMS is down")
+	for desc, side := range map[string]Wrapper{
+		"down":          &fakeKMS{typ: "transit", name: "a", wrapErr: down},
+		"forgetful":     &fakeKMS{typ: "transit", name: "a", tamper: func([]byte) []byte { return nil }},
+		"of other keys": &fakeKMS{typ: "transit", name: "a", tamper: func(b []byte) []byte { b[20] ^= 1; return b }},
+		"cat":           funcWrapper{func(b []byte) []byte { return b }},
+		"base64 -d": funcWrapper{func(b []byte) []byte {
 			raw, _ := base64.StdEncoding.DecodeString(string(b))
 			return append([]byte("x"), raw...)
 		}},
-		"silent": plainSide{func([]byte) []byte { return nil }},
-		"huge":   plainSide{func([]byte) []byte { return make([]byte, maxBlob+1) }},
+		"silent": funcWrapper{func([]byte) []byte { return nil }},
+		"huge":   funcWrapper{func([]byte) []byte { return make([]byte, maxBlob+1) }},
 	} {
-		got, err := opened.Wrap(t.Context(), []Wrapper{newSide("good"), side})
+		got, err := opened.Wrap(t.Context(), []Wrapper{newFakeKMS("good"), side})
 		want := ErrWrapping
-		if what == "down" {
+		if desc == "down" {
 			want = down
 		}
 		if !errors.Is(err, want) || got != nil {
-			t.Errorf("%s: %v, %v", what, got, err)
+			t.Errorf("%s: %v, %v", desc, got, err)
 		}
 	}
 	if !bytes.Equal(opened.opened().record.Wrapped, first.Wrapped) {
 		t.Error("a wrap that failed changed the record")
 	}
 	opened.Wipe()
-	_, wrapErr := opened.Wrap(t.Context(), []Wrapper{newSide("a")})
+	_, wrapErr := opened.Wrap(t.Context(), []Wrapper{newFakeKMS("a")})
 	_, nextErr := opened.NextSeal(nil)
 	_, firstErr := opened.FirstSeal(nil)
 	for i, err := range []error{wrapErr, nextErr, firstErr, opened.AdoptSeal(first)} {
@@ -277,19 +281,20 @@ func TestWrapRefuses(t *testing.T) {
 	}
 }
 
-// plainSide gives what its func makes of the secret.
-type plainSide struct{ of func([]byte) []byte }
+// funcWrapper is a Wrapper whose blob is a function of the secret.
+type funcWrapper struct{ of func([]byte) []byte }
 
-func (plainSide) Type() string { return "exec" }
-func (plainSide) Name() string { return "x" }
-func (p plainSide) Wrap(_ context.Context, secret, _ []byte) (Wrapping, error) {
+func (funcWrapper) Type() string { return "exec" }
+func (funcWrapper) Name() string { return "x" }
+func (p funcWrapper) Wrap(_ context.Context, secret, _ []byte) (Wrapping, error) {
 	return Wrapping{Blob: p.of(bytes.Clone(secret))}, nil
 }
-func (p plainSide) Unwrap(context.Context, Wrapping, []byte) ([]byte, error) { return nil, nil }
+func (p funcWrapper) Unwrap(context.Context, Wrapping, []byte) ([]byte, error) { return nil, nil }
 
 func TestAdoptSealRefuses(t *testing.T) {
+	t.Parallel()
 	first, _, opened := createOpened(t, 3, 2)
-	good := wrapped(t, opened, newSide("a"))
+	good := wrapped(t, opened, newFakeKMS("a"))
 	_, _, sameName := createOpened(t, 3, 2)
 	_, _, other := createOpened(t, 3, 2)
 	if err := other.Adopt(nextTerm(t, other)); err != nil {
@@ -319,13 +324,13 @@ func TestAdoptSealRefuses(t *testing.T) {
 		})
 	}
 	keep := func(*Record) {}
-	for what, c := range map[string]struct {
+	for desc, c := range map[string]struct {
 		r    *Record
 		want error
 	}{
 		"the same record":         {first, ErrNotSuccessor},
 		"a rotation":              {nextTerm(t, opened), ErrNotSuccessor},
-		"another seal's":          {wrapped(t, sameName, newSide("a")), ErrNotSuccessor},
+		"another seal's":          {wrapped(t, sameName, newFakeKMS("a")), ErrNotSuccessor},
 		"another wrapping":        {change(func(r *Record) { r.Wrappings[0].Blob[3] ^= 1 }), ErrRecordDamaged},
 		"another name":            {change(func(r *Record) { r.Wrappings[0].Name = "b" }), ErrRecordDamaged},
 		"unbound":                 {change(func(r *Record) { r.Wrappings[0].Bound = false }), ErrRecordDamaged},
@@ -337,10 +342,10 @@ func TestAdoptSealRefuses(t *testing.T) {
 		"none":                    {nil, ErrRecord},
 	} {
 		if err := opened.AdoptSeal(c.r); !errors.Is(err, c.want) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 		if !bytes.Equal(opened.opened().record.Wrapped, first.Wrapped) {
-			t.Fatalf("%s changed what is open", what)
+			t.Fatalf("%s changed the Opened", desc)
 		}
 	}
 	if err := opened.Adopt(good); !errors.Is(err, ErrNotSuccessor) {
@@ -358,9 +363,10 @@ func TestAdoptSealRefuses(t *testing.T) {
 }
 
 func TestWrappingsAreHeldToTheirRules(t *testing.T) {
+	t.Parallel()
 	_, _, opened := createOpened(t, 3, 2)
-	good := wrapped(t, opened, newSide("a"), newSide("b"))
-	for what, change := range map[string]func(r *Record){
+	good := wrapped(t, opened, newFakeKMS("a"), newFakeKMS("b"))
+	for desc, change := range map[string]func(r *Record){
 		"format 1":           func(r *Record) { r.Format = 1 },
 		"format 3":           func(r *Record) { r.Format = 3 },
 		"another type":       func(r *Record) { r.Type = "exec" },
@@ -381,28 +387,29 @@ func TestWrappingsAreHeldToTheirRules(t *testing.T) {
 		r := good.clone()
 		change(r)
 		if _, err := r.Marshal(); !errors.Is(err, ErrRecord) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 	}
 	stored, err := good.Marshal()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for what, text := range map[string]string{
+	for desc, text := range map[string]string{
 		"an unknown field": strings.Replace(string(stored), `"name":`, `"extra":1,"name":`, 1),
 		"a second form":    strings.Replace(string(stored), `"name":"a"`, `"name": "a"`, 1),
 		"a zero version":   strings.Replace(string(stored), `"version":7`, `"version":0`, 1),
 	} {
 		if _, err := ParseRecord([]byte(text)); !errors.Is(err, ErrRecord) || text == string(stored) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 	}
 }
 
-// What a wrapper is given cannot be taken for a share, and is its cluster's alone.
+// The encoded root key cannot be mistaken for a share and is specific to its cluster.
 func TestWhatAWrapperIsGiven(t *testing.T) {
+	t.Parallel()
 	r, shares, opened := createOpened(t, 3, 2)
-	side := newSide("a")
+	side := newFakeKMS("a")
 	wrapped(t, opened, side)
 	text := string(side.seen[0])
 	if len(text) != base64Length {
@@ -413,7 +420,7 @@ func TestWhatAWrapperIsGiven(t *testing.T) {
 	}
 	for _, s := range shares {
 		if _, err := r.root([]byte(s.Base64())); !errors.Is(err, ErrUnwrapDamaged) {
-			t.Errorf("a share as what was unwrapped: %v", err)
+			t.Errorf("a share in place of the unwrapped key: %v", err)
 		}
 	}
 	root := opened.opened().root

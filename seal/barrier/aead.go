@@ -10,7 +10,7 @@ import (
 
 const (
 	keySize   = chacha20poly1305.KeySize    // bytes
-	nonceSize = chacha20poly1305.NonceSizeX // bytes, random: 192 bits leave no birthday bound to count
+	nonceSize = chacha20poly1305.NonceSizeX // bytes; random 192-bit nonces need no usage limit
 	tagSize   = chacha20poly1305.Overhead   // bytes
 	overhead  = nonceSize + tagSize
 )
@@ -22,17 +22,17 @@ func appendSealed(dst []byte, k *key, plaintext, ad []byte) []byte {
 	start := len(dst)
 	dst = append(dst, make([]byte, nonceSize)...)
 	nonce := dst[start:]
-	_, _ = rand.Read(nonce) // does not fail: crypto/rand ends the process instead
-	aead, short := message(k, nonce)
+	_, _ = rand.Read(nonce) // never fails; crypto/rand crashes the process instead
+	aead, short := messageCipher(k, nonce)
 	return aead.Seal(dst, short[:], plaintext, ad)
 }
 
-// appendOpened undoes appendSealed and appends the plaintext to dst; ErrOpen.
+// appendOpened reverses appendSealed and appends the plaintext to dst, or returns ErrOpen.
 func appendOpened(dst []byte, k *key, sealed, ad []byte) ([]byte, error) {
 	if len(sealed) < overhead {
 		return nil, ErrOpen
 	}
-	aead, short := message(k, sealed[:nonceSize])
+	aead, short := messageCipher(k, sealed[:nonceSize])
 	out, err := aead.Open(dst, short[:], sealed[nonceSize:], ad)
 	if err != nil {
 		return nil, ErrOpen
@@ -40,12 +40,13 @@ func appendOpened(dst []byte, k *key, sealed, ad []byte) ([]byte, error) {
 	return out, nil
 }
 
-// message is XChaCha20-Poly1305 for one nonce (draft-irtf-cfrg-xchacha-03,
-// section 2.3): the key and the first 16 nonce bytes give a key for this message
-// alone, the last 8 are its nonce. chacha20poly1305.NewX does the same, and a
-// test holds the two equal, but it keeps a copy of the long-lived key that
-// nobody can overwrite. What stays behind here opens one message.
-func message(k *key, nonce []byte) (cipher.AEAD, [chacha20poly1305.NonceSize]byte) {
+// messageCipher returns the ChaCha20-Poly1305 cipher and nonce for one XChaCha20-Poly1305 message
+// (draft-irtf-cfrg-xchacha-03, section 2.3). The first 16 nonce bytes derive a per-message key, and
+// the last 8 form the new nonce.
+//
+// chacha20poly1305.NewX is equivalent, as a test checks, but keeps a copy of the long-lived key
+// that cannot be wiped. The key left in memory here decrypts only one message.
+func messageCipher(k *key, nonce []byte) (cipher.AEAD, [chacha20poly1305.NonceSize]byte) {
 	var short [chacha20poly1305.NonceSize]byte
 	copy(short[4:], nonce[16:nonceSize])
 	sub, err := chacha20.HChaCha20(k[:], nonce[:16])
@@ -55,8 +56,8 @@ func message(k *key, nonce []byte) (cipher.AEAD, [chacha20poly1305.NonceSize]byt
 	defer clear(sub)
 	aead, err := chacha20poly1305.New(sub)
 	if err != nil {
-		// The key length is a constant; what is left is GODEBUG=fips140=only,
-		// which forbids this cipher for the whole process.
+		// The key length is constant, so the only possible cause is GODEBUG=fips140=only, which
+		// disables this cipher.
 		panic("barrier: " + err.Error())
 	}
 	return aead, short

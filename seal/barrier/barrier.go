@@ -5,26 +5,27 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"sync"
+
+	"github.com/signet-kms/signet/client/redact"
 )
 
 // Layout of sealed bytes:
 //
 //	byte  0       layout: 1
-//	bytes 1..8    term, big endian
+//	bytes 1..8    key version, big endian
 //	bytes 9..32   nonce, random
 //	bytes 33..    ciphertext and 16-byte tag
 const (
 	layoutValue = 1
 	headerSize  = 1 + 8
-	// Overhead is how many bytes longer sealed bytes are than their plaintext.
+	// Overhead is the number of bytes that Seal adds to a plaintext.
 	Overhead = headerSize + overhead
 )
 
-// Barrier seals and opens under the terms of one cluster. It is safe for
-// concurrent use. It redacts itself everywhere. The zero Barrier is a wiped one.
+// Barrier encrypts and decrypts with a cluster's versioned keys. It is safe for concurrent use and
+// is redacted when printed. The zero value behaves like a wiped Barrier.
 type Barrier struct {
-	_ [0]func()
-	redacted
+	redact.Secret
 	hidden func() *state
 }
 
@@ -38,42 +39,42 @@ func (b *Barrier) state() *state {
 type state struct {
 	clusterID string // never changes
 
-	// mu guards what follows. It is held for reading for as long as a key is in
-	// use, so when Wipe returns no operation is still working with one.
-	mu     sync.RWMutex
-	active uint64               // only grows, with Extend
-	terms  map[uint64]*termKeys // term → keys; nil once wiped
+	// mu guards the fields below. It is read-locked while a key is in use, so no operation holds a
+	// key once Wipe returns.
+	mu       sync.RWMutex
+	active   uint64                  // active key version; increased by Extend
+	versions map[uint64]*versionKeys // key version → keys; nil once wiped
 }
 
-// termKeys are the two uses of a term, so that no key serves two algorithms.
-type termKeys struct {
+// versionKeys holds the two keys of a key version, so that no key is used with two algorithms.
+type versionKeys struct {
 	base    key // HKDF input for MAC and Derive
 	sealing key // XChaCha20-Poly1305
 }
 
 // New makes a barrier with its own copy of the keys; the caller may wipe ts.
-// Errors: ErrClusterID, ErrWiped.
+// Errors means that ErrClusterID, ErrWiped.
 func New(clusterID string, ts *TermStore) (*Barrier, error) {
 	if clusterID == "" {
 		return nil, ErrClusterID
 	}
-	from := ts.terms()
+	from := ts.versions()
 	if from == nil {
 		return nil, ErrWiped
 	}
-	s := &state{clusterID: clusterID, active: from.active, terms: make(map[uint64]*termKeys, len(from.list))}
+	s := &state{clusterID: clusterID, active: from.active, versions: make(map[uint64]*versionKeys, len(from.list))}
 	for i := range from.list {
 		k, err := s.keysOf(&from.list[i])
 		if err != nil {
 			return nil, err
 		}
-		s.terms[from.list[i].number] = k
+		s.versions[from.list[i].number] = k
 	}
 	return &Barrier{hidden: hide(s)}, nil
 }
 
-func (s *state) keysOf(t *term) (*termKeys, error) {
-	k := &termKeys{base: t.key}
+func (s *state) keysOf(t *keyVersion) (*versionKeys, error) {
+	k := &versionKeys{base: t.key}
 	sealing, err := k.derive(bind(domainSealing).text(s.clusterID).number(t.number))
 	if err != nil {
 		return nil, err
@@ -83,8 +84,9 @@ func (s *state) keysOf(t *term) (*termKeys, error) {
 	return k, nil
 }
 
-// Seal encrypts plaintext as n under the active term; the layout stands at the
-// top of this file. Errors: ErrUnnamed, ErrWiped.
+// Seal encrypts plaintext with the active key version and binds it to n. The layout is described at
+// the top of this file.
+// Errors means that ErrUnnamed, ErrWiped.
 func (b *Barrier) Seal(n Name, plaintext []byte) ([]byte, error) {
 	if n.Kind == "" {
 		return nil, ErrUnnamed
@@ -101,9 +103,9 @@ func (b *Barrier) Seal(n Name, plaintext []byte) ([]byte, error) {
 	return appendSealed(out, &k.sealing, plaintext, s.bindValue(number, n)), nil
 }
 
-// Open decrypts what Seal made under the same name, on any node of the cluster.
-// The result is a fresh slice, never nil on success.
-// Errors: ErrFormat, ErrUnknownTerm, ErrOpen, ErrUnnamed, ErrWiped.
+// Open decrypts a value sealed under the same name by any node of the cluster. On success it
+// returns a new, non-nil slice.
+// Errors means that ErrFormat, ErrUnknownTerm, ErrOpen, ErrUnnamed, ErrWiped.
 func (b *Barrier) Open(n Name, sealed []byte) ([]byte, error) {
 	if n.Kind == "" {
 		return nil, ErrUnnamed
@@ -122,8 +124,8 @@ func (b *Barrier) Open(n Name, sealed []byte) ([]byte, error) {
 	return appendOpened(out, &k.sealing, sealed[headerSize:], s.bindValue(number, n))
 }
 
-// Term returns the number of the active term, 0 for the zero Barrier. Extend may
-// raise it at any moment.
+// Term returns the active key version, or 0 for the zero Barrier. Extend may increase it at any
+// time.
 func (b *Barrier) Term() uint64 {
 	s := b.state()
 	s.mu.RLock()
@@ -131,41 +133,41 @@ func (b *Barrier) Term() uint64 {
 	return s.active
 }
 
-// Wipe overwrites the keys and waits for operations under way; afterwards every
-// call answers ErrWiped. It may be called more than once.
+// Wipe waits for operations in progress and overwrites the keys. Later operations return ErrWiped.
+// It may be called more than once.
 func (b *Barrier) Wipe() {
 	s := b.state()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, k := range s.terms {
-		*k = termKeys{}
+	for _, k := range s.versions {
+		*k = versionKeys{}
 	}
-	s.terms = nil
+	s.versions = nil
 }
 
-// acquireActive is acquire for the active term, and says which it is: asked for
-// apart, the number and the keys could belong to two terms.
-func (s *state) acquireActive() (k *termKeys, number uint64, err error) {
+// acquireActive is like acquire for the active key version. It reads the number and keys under one
+// lock, so that they match.
+func (s *state) acquireActive() (k *versionKeys, number uint64, err error) {
 	s.mu.RLock()
 	number = s.active
 	k, err = s.acquireLocked(number)
 	return k, number, err
 }
 
-// acquire returns the keys of a term and locks them against Wipe until release. With
-// an error there is nothing to release.
-func (s *state) acquire(number uint64) (k *termKeys, err error) {
+// acquire returns a version's keys and blocks Wipe until release is called. Do not call release
+// after an error.
+func (s *state) acquire(number uint64) (k *versionKeys, err error) {
 	s.mu.RLock()
 	return s.acquireLocked(number)
 }
 
-// acquireLocked takes over the caller's read lock.
-func (s *state) acquireLocked(number uint64) (k *termKeys, err error) {
-	if s.terms == nil {
+// acquireLocked is like acquire but takes ownership of the caller's read lock.
+func (s *state) acquireLocked(number uint64) (k *versionKeys, err error) {
+	if s.versions == nil {
 		s.mu.RUnlock()
 		return nil, ErrWiped
 	}
-	k, ok := s.terms[number]
+	k, ok := s.versions[number]
 	if !ok {
 		s.mu.RUnlock()
 		return nil, ErrUnknownTerm
@@ -180,6 +182,6 @@ func (s *state) bindValue(number uint64, n Name) []byte {
 }
 
 // derive is HKDF-SHA256 (RFC 5869) without salt: the input is a uniform key.
-func (k *termKeys) derive(info binding) ([]byte, error) {
+func (k *versionKeys) derive(info binding) ([]byte, error) {
 	return hkdf.Key(sha256.New, k.base[:], nil, string(info), keySize)
 }

@@ -20,6 +20,7 @@ var anyName = rapid.Custom(func(t *rapid.T) Name {
 })
 
 func TestSealedOpensUnderItsNameAlone(t *testing.T) {
+	t.Parallel()
 	b := randomBarrier(t)
 	rapid.Check(t, func(t *rapid.T) {
 		n, m := anyName.Draw(t, "n"), anyName.Draw(t, "m")
@@ -42,12 +43,13 @@ func TestSealedOpensUnderItsNameAlone(t *testing.T) {
 }
 
 func TestMovedBlobDoesNotOpen(t *testing.T) {
+	t.Parallel()
 	ts := fixedStore(2)
 	b := newBarrier(t, "cluster-a", ts)
 	n := Name{"key-version", "payments", 7}
 	sealed := seal(t, b, n, []byte("secret"))
 	for _, m := range []Name{
-		{"key-versio", "npayments", 7}, // the same joined text
+		{"key-versio", "npayments", 7}, // same concatenation
 		{"key-versionp", "ayments", 7},
 		{"key-version", "payments", 8},
 		{"key-version", "Payments", 7},
@@ -64,15 +66,16 @@ func TestMovedBlobDoesNotOpen(t *testing.T) {
 			t.Errorf("opened in cluster %q: %v", cluster, err)
 		}
 	}
-	sealed[8] = 1 // a term that exists, but not the one that sealed
+	sealed[8] = 1 // an existing but wrong key version
 	if _, err := b.Open(n, sealed); !errors.Is(err, ErrOpen) {
 		t.Errorf("opened under another term: %v", err)
 	}
 }
 
-// TestMovedDespiteSameKey keeps associated data honest: with the sealing key
-// held equal, the name, the cluster and the term must still separate.
+// Even with identical sealing keys, the associated data must separate names, clusters and key
+// versions.
 func TestMovedDespiteSameKey(t *testing.T) {
+	t.Parallel()
 	base := (&state{clusterID: "c"}).bindValue(1, Name{"k", "n", 1})
 	others := map[string][]byte{
 		"cluster": (&state{clusterID: "d"}).bindValue(1, Name{"k", "n", 1}),
@@ -84,25 +87,26 @@ func TestMovedDespiteSameKey(t *testing.T) {
 	}
 	var k key
 	sealed := appendSealed(nil, &k, []byte("x"), base)
-	for what, ad := range others {
+	for desc, ad := range others {
 		if _, err := appendOpened(nil, &k, sealed, ad); !errors.Is(err, ErrOpen) {
-			t.Errorf("another %s opens: %v", what, err)
+			t.Errorf("another %s opens: %v", desc, err)
 		}
 	}
 }
 
 func TestAlteredBytesAreRefused(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t, testCluster, fixedStore(1))
 	n := Name{Kind: "command"}
 	sealed := seal(t, b, n, []byte("forty-two"))
-	refused := func(what string, bad []byte) {
+	refused := func(desc string, bad []byte) {
 		t.Helper()
 		out, err := b.Open(n, bad)
 		if !errors.Is(err, ErrOpen) && !errors.Is(err, ErrFormat) && !errors.Is(err, ErrUnknownTerm) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 		if out != nil {
-			t.Errorf("%s: returned bytes", what)
+			t.Errorf("%s: returned bytes", desc)
 		}
 	}
 	for i := range sealed {
@@ -129,6 +133,7 @@ func TestAlteredBytesAreRefused(t *testing.T) {
 }
 
 func TestEverythingIsNamed(t *testing.T) {
+	t.Parallel()
 	b := randomBarrier(t)
 	sealed := seal(t, b, Name{Kind: "k"}, nil)
 	_, sealErr := b.Seal(Name{Name: "only"}, nil)
@@ -148,8 +153,9 @@ func TestEverythingIsNamed(t *testing.T) {
 	}
 }
 
-// TestMessageIsXChaCha20Poly1305 holds our per-message key to the library's own.
+// The per-message key construction must match the library's XChaCha20-Poly1305.
 func TestMessageIsXChaCha20Poly1305(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		var k key
 		copy(k[:], rapid.SliceOfN(rapid.Byte(), keySize, keySize).Draw(t, "key"))
@@ -174,6 +180,7 @@ func TestMessageIsXChaCha20Poly1305(t *testing.T) {
 }
 
 func TestNoncesDoNotRepeat(t *testing.T) {
+	t.Parallel()
 	b := randomBarrier(t)
 	seen := make(map[string]bool)
 	for range 2000 {
@@ -187,6 +194,7 @@ func TestNoncesDoNotRepeat(t *testing.T) {
 }
 
 func TestOldTermStillOpens(t *testing.T) {
+	t.Parallel()
 	ts, err := NewTermStore(1)
 	if err != nil {
 		t.Fatal(err)
@@ -211,6 +219,7 @@ func TestOldTermStillOpens(t *testing.T) {
 }
 
 func TestWipe(t *testing.T) {
+	t.Parallel()
 	ts := fixedStore(2)
 	b := newBarrier(t, testCluster, ts)
 	ts.Wipe()
@@ -220,14 +229,14 @@ func TestWipe(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var held []*termKeys
-	for _, k := range b.state().terms {
+	var held []*versionKeys
+	for _, k := range b.state().versions {
 		held = append(held, k)
 	}
 	b.Wipe()
 	b.Wipe()
 	for _, k := range held {
-		if *k != (termKeys{}) {
+		if *k != (versionKeys{}) {
 			t.Error("keys are still in memory")
 		}
 	}
@@ -249,9 +258,10 @@ func TestWipe(t *testing.T) {
 	}
 }
 
-// TestWipeAmongReaders: an operation gives a right answer or ErrWiped, never
-// bytes sealed under a half-wiped key.
+// An operation that races with Wipe either succeeds or returns ErrWiped. It never uses a half-wiped
+// key.
 func TestWipeAmongReaders(t *testing.T) {
+	t.Parallel()
 	for range 20 {
 		ts := fixedStore(1)
 		b, reference := newBarrier(t, testCluster, ts), newBarrier(t, testCluster, ts)

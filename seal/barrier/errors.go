@@ -3,39 +3,37 @@ package barrier
 import "errors"
 
 var (
-	// ErrOpen: the bytes are not what this barrier sealed under this name. They
-	// were altered, cut, or moved here from another place or cluster. Which of
-	// these it was cannot be told, and telling would help an attacker.
+	// ErrOpen means that a ciphertext was altered, truncated, or sealed under another name or
+	// cluster. The cases are indistinguishable, which also denies attackers any hint.
 	ErrOpen = errors.New("barrier: sealed bytes do not open: they were altered, or they belong to another place or cluster")
 
-	// ErrUnknownTerm: the bytes name a term that the term store does not hold.
-	ErrUnknownTerm = errors.New("barrier: sealed under a term that this cluster does not know: they come from a newer term store or from another cluster")
+	// ErrUnknownTerm means that the data uses a key version this barrier does not have.
+	ErrUnknownTerm = errors.New("barrier: unknown key version: the data was sealed after a later rotation or by another cluster")
 
-	// ErrWiped: the keys are gone, the node is sealed.
+	// ErrWiped means that the keys were wiped because the node is sealed.
 	ErrWiped = errors.New("barrier: the keys are wiped: unseal the node first")
 
-	// ErrFormat: the bytes are no sealed bytes of a layout this release knows.
-	ErrFormat = errors.New("barrier: not sealed bytes of a known layout: they are cut short, foreign, or written by a newer release")
+	// ErrFormat means that this release does not recognize the data's layout.
+	ErrFormat = errors.New("barrier: unknown layout: the data is truncated, not sealed, or written by a newer release")
 
-	// ErrMAC: the authentication code does not belong to this message and purpose.
+	// ErrMAC means that a MAC does not match the message and purpose.
 	ErrMAC = errors.New("barrier: authentication code does not match: the message or its code was altered")
 
-	// ErrUnnamed: the caller did not say what the bytes are, or what a subkey is for.
+	// ErrUnnamed means that Name.Kind or a subkey's purpose is empty.
 	ErrUnnamed = errors.New("barrier: a sealed name needs a kind, and a subkey needs a purpose")
 
-	// ErrClusterID: New was called without a cluster id.
+	// ErrClusterID means that New was called without a cluster id.
 	ErrClusterID = errors.New("barrier: a cluster id is needed: it binds sealed bytes to the cluster")
 
-	// ErrKeyLength: a wrapping key is not 32 bytes, or is all zero.
+	// ErrKeyLength means that a wrapping key is not 32 bytes, or is all zero.
 	ErrKeyLength = errors.New("barrier: a wrapping key must be 32 bytes and not all zero")
 
-	// ErrTerms: a term store is empty, or a wrapped one does not have canonical form.
-	ErrTerms = errors.New("barrier: not a usable term store: it is empty, damaged or written by a newer release")
+	// ErrTerms means that a key store is empty, full or not canonically encoded.
+	ErrTerms = errors.New("barrier: invalid key store: it is empty, damaged or written by a newer release")
 
-	// ErrExtension: a later term store lacks a term of the earlier one, has
-	// another key under its number, or skips a number.
-	ErrExtension = errors.New("barrier: the term store does not continue the one in use: a term is missing, exchanged or skipped")
+	// ErrExtension means that a newer key store drops, changes or skips a key version.
+	ErrExtension = errors.New("barrier: the key store does not continue the current one: a key version is missing, changed or skipped")
 
-	// ErrStreamClosed: a write to a sealed stream after its Close.
+	// ErrStreamClosed is returned by a write to a closed stream.
 	ErrStreamClosed = errors.New("barrier: write to a sealed stream after close")
 )

@@ -1,36 +1,35 @@
 package barrier
 
-// Extend adds the terms that ts has and b has not, and makes the newest the
-// active one. Whoever holds b goes on with it: bytes of older terms open as
-// before, and what is sealed from now on is sealed under the new term. A store
-// without new terms changes nothing. The caller may wipe ts afterwards.
+// Extend adds the new key versions in ts to b, in place, and activates the newest. Data sealed with
+// older versions stays readable. If ts has no new versions, nothing changes. The caller may wipe ts
+// afterwards.
 //
-// A number keeps its key for ever, so ts must hold every term of b with the same
-// key, and continue its numbers without a gap. If it does not, b stays as it was.
-// Errors: ErrExtension, ErrWiped.
+// A version's key never changes, so ts must contain all of b's versions with the same keys and
+// continue their numbering without gaps. Otherwise b is left unchanged.
+// Errors means that ErrExtension, ErrWiped.
 func (b *Barrier) Extend(ts *TermStore) error {
-	from := ts.terms()
+	from := ts.versions()
 	if from == nil {
 		return ErrWiped
 	}
 	s := b.state()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.terms == nil {
+	if s.versions == nil {
 		return ErrWiped
 	}
 	known := 0
 	next := s.active
-	var added []*termKeys // of the terms after s.active, in order
+	var added []*versionKeys // versions after s.active, in order
 	drop := func(err error) error {
 		for _, k := range added {
-			*k = termKeys{}
+			*k = versionKeys{}
 		}
 		return err
 	}
 	for i := range from.list {
 		t := &from.list[i]
-		if have, ok := s.terms[t.number]; ok {
+		if have, ok := s.versions[t.number]; ok {
 			if !sameKey(&have.base, &t.key) {
 				return drop(ErrExtension)
 			}
@@ -46,11 +45,11 @@ func (b *Barrier) Extend(ts *TermStore) error {
 		}
 		next, added = t.number, append(added, k)
 	}
-	if known != len(s.terms) {
+	if known != len(s.versions) {
 		return drop(ErrExtension)
 	}
 	for i, k := range added {
-		s.terms[s.active+uint64(i)+1] = k
+		s.versions[s.active+uint64(i)+1] = k
 	}
 	s.active = next
 	return nil

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// extended is ts with n more terms.
+// extended returns a test key store with n additional versions.
 func extended(t testing.TB, n int) *TermStore {
 	t.Helper()
 	ts := fixedStore(2)
@@ -21,6 +21,7 @@ func extended(t testing.TB, n int) *TermStore {
 }
 
 func TestExtendKeepsTheOldAndSealsUnderTheNew(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t, testCluster, fixedStore(2))
 	n := Name{Kind: "command"}
 	old := seal(t, b, n, []byte("old"))
@@ -56,7 +57,7 @@ func TestExtendKeepsTheOldAndSealsUnderTheNew(t *testing.T) {
 	if err := b.VerifyMAC("p", []byte("m"), oldMAC); err != nil {
 		t.Errorf("old code: %v", err)
 	}
-	// A stream has one term, the one it began with.
+	// A stream keeps the key version it started with.
 	if _, err := w.Write([]byte("and ended")); err != nil {
 		t.Fatal(err)
 	}
@@ -64,9 +65,9 @@ func TestExtendKeepsTheOldAndSealsUnderTheNew(t *testing.T) {
 		t.Fatal(err)
 	}
 	before := newBarrier(t, testCluster, fixedStore(2))
-	for what, by := range map[string]*Barrier{"extended": b, "before": before} {
+	for desc, by := range map[string]*Barrier{"extended": b, "before": before} {
 		if got, err := openStream(by, streamName, oldStream.Bytes()); err != nil || string(got) != "begun and ended" {
-			t.Errorf("a stream under way, opened by %s: %q, %v", what, got, err)
+			t.Errorf("a stream under way, opened by %s: %q, %v", desc, got, err)
 		}
 	}
 	fresh := seal(t, b, n, []byte("new"))
@@ -89,6 +90,7 @@ func TestExtendKeepsTheOldAndSealsUnderTheNew(t *testing.T) {
 }
 
 func TestExtendByNothingAndBySeveral(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t, testCluster, fixedStore(2))
 	if err := b.Extend(fixedStore(2)); err != nil || b.Term() != 2 {
 		t.Errorf("the same store: term %d, %v", b.Term(), err)
@@ -99,34 +101,35 @@ func TestExtendByNothingAndBySeveral(t *testing.T) {
 }
 
 func TestExtendRefuses(t *testing.T) {
-	other := func(change func(s *terms)) *TermStore {
+	t.Parallel()
+	other := func(change func(s *versions)) *TermStore {
 		ts := extended(t, 1)
-		change(ts.terms())
+		change(ts.versions())
 		return ts
 	}
 	wiped := extended(t, 1)
 	wiped.Wipe()
 	b := newBarrier(t, testCluster, fixedStore(2))
-	for what, c := range map[string]struct {
+	for desc, c := range map[string]struct {
 		ts   *TermStore
 		want error
 	}{
-		"term exchanged":       {other(func(s *terms) { s.list[0].key[0] ^= 1 }), ErrExtension},
-		"active exchanged":     {other(func(s *terms) { s.list[1].key[31] ^= 1 }), ErrExtension},
-		"term missing":         {other(func(s *terms) { s.list = s.list[1:] }), ErrExtension},
-		"active missing":       {other(func(s *terms) { s.list = append(s.list[:1:1], s.list[2]) }), ErrExtension},
-		"number skipped":       {other(func(s *terms) { s.list[2].number, s.active = 4, 4 }), ErrExtension},
+		"term exchanged":       {other(func(s *versions) { s.list[0].key[0] ^= 1 }), ErrExtension},
+		"active exchanged":     {other(func(s *versions) { s.list[1].key[31] ^= 1 }), ErrExtension},
+		"term missing":         {other(func(s *versions) { s.list = s.list[1:] }), ErrExtension},
+		"active missing":       {other(func(s *versions) { s.list = append(s.list[:1:1], s.list[2]) }), ErrExtension},
+		"number skipped":       {other(func(s *versions) { s.list[2].number, s.active = 4, 4 }), ErrExtension},
 		"fewer":                {fixedStore(1), ErrExtension},
 		"of another cluster":   {must(NewTermStore(1)), ErrExtension},
 		"wiped":                {wiped, ErrWiped},
 		"zero":                 {&TermStore{}, ErrWiped},
-		"second of two is bad": {other(func(s *terms) { s.list = append(s.list, term{number: 9, key: s.list[2].key}) }), ErrExtension},
+		"second of two is bad": {other(func(s *versions) { s.list = append(s.list, keyVersion{number: 9, key: s.list[2].key}) }), ErrExtension},
 	} {
 		if err := b.Extend(c.ts); !errors.Is(err, c.want) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
-		if b.Term() != 2 || len(b.state().terms) != 2 {
-			t.Fatalf("%s changed the barrier", what)
+		if b.Term() != 2 || len(b.state().versions) != 2 {
+			t.Fatalf("%s changed the barrier", desc)
 		}
 	}
 	b.Wipe()
@@ -139,17 +142,18 @@ func TestExtendRefuses(t *testing.T) {
 }
 
 func TestWipeTakesAddedTerms(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t, testCluster, fixedStore(2))
 	if err := b.Extend(extended(t, 2)); err != nil {
 		t.Fatal(err)
 	}
-	held := make([]*termKeys, 0, 4)
-	for _, k := range b.state().terms {
+	held := make([]*versionKeys, 0, 4)
+	for _, k := range b.state().versions {
 		held = append(held, k)
 	}
 	b.Wipe()
 	for _, k := range held {
-		if *k != (termKeys{}) {
+		if *k != (versionKeys{}) {
 			t.Error("keys are still in memory")
 		}
 	}
@@ -158,9 +162,9 @@ func TestWipeTakesAddedTerms(t *testing.T) {
 	}
 }
 
-// TestExtendAmongUsers: whoever works with the barrier meanwhile gets whole
-// answers, each under one term, and everything opens at the end.
+// Operations that race with Extend each use a single key version, and all their output decrypts.
 func TestExtendAmongUsers(t *testing.T) {
+	t.Parallel()
 	ts := fixedStore(2)
 	b := newBarrier(t, testCluster, ts)
 	n := Name{Kind: "k"}
@@ -220,6 +224,7 @@ func TestExtendAmongUsers(t *testing.T) {
 }
 
 func TestStreamUnderAnOlderTerm(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t, testCluster, fixedStore(2))
 	before := newBarrier(t, testCluster, fixedStore(1))
 	var out bytes.Buffer
@@ -244,27 +249,28 @@ func TestStreamUnderAnOlderTerm(t *testing.T) {
 }
 
 func TestFollows(t *testing.T) {
-	next := func(change func(s *terms)) *TermStore {
+	t.Parallel()
+	next := func(change func(s *versions)) *TermStore {
 		ts := extended(t, 1)
-		change(ts.terms())
+		change(ts.versions())
 		return ts
 	}
 	prev := fixedStore(2)
-	if err := next(func(*terms) {}).Follows(prev); err != nil {
+	if err := next(func(*versions) {}).Follows(prev); err != nil {
 		t.Fatal(err)
 	}
-	for what, ts := range map[string]*TermStore{
+	for desc, ts := range map[string]*TermStore{
 		"the same":        fixedStore(2),
 		"an older one":    fixedStore(1),
 		"two more":        extended(t, 2),
-		"number skipped":  next(func(s *terms) { s.list[2].number, s.active = 4, 4 }),
-		"term removed":    next(func(s *terms) { s.list = s.list[1:] }),
-		"term exchanged":  next(func(s *terms) { s.list[0].key[5] ^= 1 }),
-		"time exchanged":  next(func(s *terms) { s.list[0].created++ }),
+		"number skipped":  next(func(s *versions) { s.list[2].number, s.active = 4, 4 }),
+		"term removed":    next(func(s *versions) { s.list = s.list[1:] }),
+		"term exchanged":  next(func(s *versions) { s.list[0].key[5] ^= 1 }),
+		"time exchanged":  next(func(s *versions) { s.list[0].created++ }),
 		"another cluster": func() *TermStore { ts := must(NewTermStore(1)); _ = ts.AddTerm(2); _ = ts.AddTerm(3); return ts }(),
 	} {
 		if err := ts.Follows(prev); !errors.Is(err, ErrExtension) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 	}
 	gone := extended(t, 1)

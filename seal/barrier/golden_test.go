@@ -8,16 +8,16 @@ import (
 	"testing"
 )
 
-// TestGolden: bytes that the first release sealed open for ever. The file is
-// never rewritten; a new layout gets a new file beside it. The keys are those of
-// fixedStore, and the file says what each line is.
+// Data sealed by the first release must always decrypt. Never rewrite the golden file; add a new
+// one for a new layout. The keys come from fixedStore, and the file documents each line.
 func TestGolden(t *testing.T) {
+	t.Parallel()
 	golden := readGolden(t, "testdata/v1.txt")
 	store, err := UnwrapTermStore([]byte(strings.Repeat("R", keySize)), []byte("seal record"), golden["terms"])
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := hex.EncodeToString(store.terms().marshal()), hex.EncodeToString(fixedStore(2).terms().marshal()); got != want {
+	if got, want := hex.EncodeToString(store.versions().marshal()), hex.EncodeToString(fixedStore(2).versions().marshal()); got != want {
 		t.Errorf("term store: %s", got)
 	}
 	b := newBarrier(t, testCluster, store)

@@ -7,11 +7,11 @@ import (
 
 const testCluster = "7d9e7c1e-5a52-4c1b-9a3e-0c6f3f6f8a11"
 
-// fixedStore has terms 1..n with known keys, so that golden bytes open.
+// fixedStore returns versions 1 to n with the fixed keys used by the golden file.
 func fixedStore(n int) *TermStore {
-	s := &terms{active: uint64(n)}
+	s := &versions{active: uint64(n)}
 	for i := 1; i <= n; i++ {
-		t := term{number: uint64(i), created: int64(i) * 1000}
+		t := keyVersion{number: uint64(i), created: int64(i) * 1000}
 		copy(t.key[:], bytes.Repeat([]byte{byte(0x40 + i)}, keySize))
 		s.list = append(s.list, t)
 	}

@@ -6,22 +6,22 @@ import (
 	"encoding/binary"
 )
 
-// Layout of an authentication code: layout byte 1, term big endian, HMAC-SHA256.
+// A MAC consists of the layout byte 1, the big-endian key version and an HMAC-SHA256.
 const (
 	layoutMAC = 1
-	// MACSize is the length of what MAC returns, in bytes.
+	// MACSize is the length of a MAC in bytes.
 	MACSize = headerSize + sha256.Size
 )
 
-// MAC authenticates a clear message for one purpose: HMAC-SHA256 under a subkey
-// of the active term. The code names its term, so it verifies after a rotation.
-// Errors: ErrUnnamed, ErrWiped.
+// MAC authenticates msg with HMAC-SHA256 under a per-purpose subkey of the active key version. The
+// result includes the version, so it still verifies after a rotation.
+// Errors means that ErrUnnamed, ErrWiped.
 func (b *Barrier) MAC(purpose string, msg []byte) ([]byte, error) {
 	return b.state().mac(b.Term(), purpose, msg)
 }
 
-// VerifyMAC tells, in constant time, whether mac is MAC(purpose, msg) under the
-// term it names. Errors: ErrFormat, ErrMAC, ErrUnknownTerm, ErrUnnamed, ErrWiped.
+// VerifyMAC checks mac in constant time, using the key version recorded in it.
+// Errors means that ErrFormat, ErrMAC, ErrUnknownTerm, ErrUnnamed, ErrWiped.
 func (b *Barrier) VerifyMAC(purpose string, msg, mac []byte) error {
 	if len(mac) != MACSize || mac[0] != layoutMAC {
 		return ErrFormat
@@ -36,10 +36,10 @@ func (b *Barrier) VerifyMAC(purpose string, msg, mac []byte) error {
 	return nil
 }
 
-// Derive returns a 32-byte subkey of the active term for one purpose, the same
-// on every node of the cluster. It changes when another term becomes active.
-// The slice is the caller's, who overwrites it when the node seals: Wipe cannot
-// reach it. Errors: ErrUnnamed, ErrWiped.
+// Derive returns a 32-byte per-purpose subkey of the active key version. It is the same on every
+// node and changes with each rotation. Wipe cannot reach the result, so the caller must wipe it
+// when the node seals.
+// Errors means that ErrUnnamed, ErrWiped.
 func (b *Barrier) Derive(purpose string) ([]byte, error) {
 	return b.state().subkey(domainDerive, b.Term(), purpose)
 }

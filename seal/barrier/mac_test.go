@@ -7,6 +7,7 @@ import (
 )
 
 func TestMACBindsPurposeMessageTermAndCluster(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t, "a", fixedStore(1))
 	msg := []byte("roster")
 	mac, err := b.MAC("roster", msg)
@@ -29,14 +30,14 @@ func TestMACBindsPurposeMessageTermAndCluster(t *testing.T) {
 	}
 	relabelled := bytes.Clone(mac)
 	relabelled[8] = 2
-	for what, err := range map[string]error{
+	for desc, err := range map[string]error{
 		"another message": b.VerifyMAC("roster", []byte("Roster"), mac),
 		"another purpose": b.VerifyMAC("rosters", msg, mac),
 		"another cluster": newBarrier(t, "b", fixedStore(1)).VerifyMAC("roster", msg, mac),
 		"another term":    rotated.VerifyMAC("roster", msg, relabelled),
 	} {
 		if !errors.Is(err, ErrMAC) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 	}
 	if err := b.VerifyMAC("roster", msg, fresh); !errors.Is(err, ErrUnknownTerm) {
@@ -58,6 +59,7 @@ func TestMACBindsPurposeMessageTermAndCluster(t *testing.T) {
 }
 
 func TestDerivedKeysAreSeparate(t *testing.T) {
+	t.Parallel()
 	derive := func(b *Barrier, purpose string) string {
 		k, err := b.Derive(purpose)
 		if err != nil {
@@ -73,11 +75,11 @@ func TestDerivedKeysAreSeparate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	k := b.state().terms[1]
+	k := b.state().versions[1]
 	seen := map[string]string{
 		derive(b, "p"): "p",
 	}
-	for what, other := range map[string]string{
+	for desc, other := range map[string]string{
 		"another purpose": derive(b, "q"),
 		"another cluster": derive(newBarrier(t, "b", fixedStore(1)), "p"),
 		"another term":    derive(newBarrier(t, "a", fixedStore(2)), "p"),
@@ -86,9 +88,9 @@ func TestDerivedKeysAreSeparate(t *testing.T) {
 		"the term key":    string(k.base[:]),
 	} {
 		if was, ok := seen[other]; ok {
-			t.Errorf("%s equals %s", what, was)
+			t.Errorf("%s equals %s", desc, was)
 		}
-		seen[other] = what
+		seen[other] = desc
 	}
 	if derive(b, "p") != derive(newBarrier(t, "a", fixedStore(1)), "p") {
 		t.Error("two nodes derive different keys")

@@ -2,23 +2,22 @@ package barrier
 
 import "encoding/binary"
 
-// Name says what a ciphertext is. It is bound to the ciphertext as associated
-// data together with the cluster id and the term, and is not stored in it: who
-// opens must know what he expects.
+// Name identifies a sealed value. It is authenticated as associated data, along with the cluster ID
+// and key version. It is not stored, so the caller of Open must supply it.
 type Name struct {
-	Kind    string // what sort of thing, such as "command" or "key-version"; never empty
-	Name    string // which one of that sort; may be empty where there is only one
-	Version uint64 // which version of that one; 0 where there are no versions
+	Kind    string // type of object, such as "command" or "key-version"; required
+	Name    string // object name; may be empty for singletons
+	Version uint64 // object version; 0 if unversioned
 }
 
-// Domains keep every use of a term key apart from every other.
+// Domain separation strings, one for each use of a barrier key.
 const (
 	domainSealing = "signet barrier sealing key v1"
 	domainValue   = "signet barrier value v1"
 	domainStream  = "signet barrier stream v1"
 	domainMAC     = "signet barrier mac v1"
 	domainDerive  = "signet barrier derive v1"
-	domainTerms   = "signet barrier term store v1"
+	domainStore   = "signet barrier term store v1"
 )
 
 // binding is an injective encoding: strings carry their length, numbers have a
@@ -26,11 +25,11 @@ const (
 // separator instead would let ("a/b", "c") pass for ("a", "b/c").
 type binding []byte
 
-func bind(domain string) binding { return make(binding, 0, bindingRoom).text(domain) }
+func bind(domain string) binding { return make(binding, 0, bindingCapacity).text(domain) }
 
-// bindingRoom is more than most bindings take, so that they grow once: a domain, the
-// cluster's id, a kind, the name of a key version, and their lengths. In bytes.
-const bindingRoom = 192
+// bindingCapacity is enough bytes to build most bindings in one allocation. It fits a domain, a
+// cluster ID, a kind and a key name with their lengths.
+const bindingCapacity = 192
 
 func (b binding) text(s string) binding {
 	return append(binary.BigEndian.AppendUint64(b, uint64(len(s))), s...)

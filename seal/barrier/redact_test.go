@@ -11,18 +11,21 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/client/redact"
 )
 
 func TestKeysAreNotPrinted(t *testing.T) {
+	t.Parallel()
 	ts := fixedStore(1)
 	b := newBarrier(t, testCluster, ts)
-	raw := ts.terms().list[0].key[:]
-	sealing := b.state().terms[1].sealing[:]
+	raw := ts.versions().list[0].key[:]
+	sealing := b.state().versions[1].sealing[:]
 	w, err := b.SealStream(&bytes.Buffer{}, streamName)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.Write(raw); err != nil { // stands for a plaintext under way
+	if _, err := w.Write(raw); err != nil { // leaves plaintext in the stream's buffer
 		t.Fatal(err)
 	}
 	r, err := b.OpenStream(bytes.NewReader(sealStream(t, b, streamName, append([]byte{0}, raw...))), streamName)
@@ -77,7 +80,7 @@ func TestKeysAreNotPrinted(t *testing.T) {
 		}
 	}
 	for name, v := range map[string]any{"TermStore": *ts, "*TermStore": ts, "Barrier": *b, "*Barrier": b} {
-		if got := fmt.Sprintf("%v|%+v|%#v|%s|%q|%d", v, v, v, v, v, v); strings.Count(got, redactedText) != 6 {
+		if got := fmt.Sprintf("%v|%+v|%#v|%s|%q|%d", v, v, v, v, v, v); strings.Count(got, redact.Text) != 6 {
 			t.Errorf("%s: %s", name, got)
 		}
 		if _, err := json.Marshal(v); err == nil {

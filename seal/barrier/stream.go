@@ -9,14 +9,14 @@ import (
 // Layout of a sealed stream:
 //
 //	byte  0       layout: 2
-//	bytes 1..8    term, big endian
+//	bytes 1..8    key version, big endian
 //	bytes 9..24   stream id, random
 //	then chunks   nonce (24), ciphertext, tag (16)
 //
-// Each chunk but the last holds exactly chunkSize bytes of plaintext. The last
-// holds 1 to chunkSize, or none when the whole stream is empty, so one plaintext
-// has one division into chunks. Bound to each chunk: cluster, term, name, stream
-// id, its number from 0, and whether it is the last.
+// Every chunk but the last holds exactly chunkSize bytes of plaintext. The last holds 1 to
+// chunkSize bytes, or none if the stream is empty, so chunking is canonical. Each chunk's
+// associated data is the cluster ID, key version, name, stream ID, chunk number (from 0) and a
+// last-chunk flag.
 const (
 	layoutStream = 2
 	streamIDSize = 16
@@ -25,13 +25,13 @@ const (
 	sealedChunk  = chunkSize + overhead
 )
 
-// stream is what both directions share.
+// stream is the state common to sealer and opener.
 type stream struct {
-	s    *state
-	term uint64 // fixed at the start: a stream has one term
-	name Name
-	id   string
-	next uint64 // number of the next chunk
+	s          *state
+	keyVersion uint64 // key version, fixed for the whole stream
+	name       Name
+	id         string
+	next       uint64 // number of the next chunk
 }
 
 func (st *stream) binding(last bool) []byte {
@@ -39,49 +39,49 @@ func (st *stream) binding(last bool) []byte {
 	if last {
 		flag = 1
 	}
-	return bind(domainStream).text(st.s.clusterID).number(st.term).name(st.name).
+	return bind(domainStream).text(st.s.clusterID).number(st.keyVersion).name(st.name).
 		text(st.id).number(st.next).number(flag)
 }
 
-// SealStream encrypts what is written to it as n and writes it to w. Close
-// writes the last chunk and does not close w; a stream that was not closed is a
-// truncated one and never opens to its end. One goroutine at a time.
-// Errors: ErrUnnamed, ErrWiped (also midway), ErrStreamClosed, and those of w.
+// SealStream returns a writer that encrypts to w under name n. It is not safe for concurrent use.
+// Close writes the final chunk but does not close w. Without Close, readers reject the stream as
+// truncated.
+// Errors means that ErrUnnamed, ErrWiped (also mid-stream), ErrStreamClosed, or an error from w.
 func (b *Barrier) SealStream(w io.Writer, n Name) (io.WriteCloser, error) {
 	return b.SealStreamUnder(b.Term(), w, n)
 }
 
-// SealStreamUnder is SealStream under a term of the caller's choice. Who writes
-// down what was true at an earlier moment, beside a term store of that moment,
-// needs the term that was active then. Errors: also ErrUnknownTerm.
-func (b *Barrier) SealStreamUnder(term uint64, w io.Writer, n Name) (io.WriteCloser, error) {
-	s, err := b.newSealer(term, w, n)
+// SealStreamUnder is like SealStream with an explicit key version. A snapshot of earlier state
+// needs this, because it must use the version that is active in the key store saved with it. It can
+// also return ErrUnknownTerm.
+func (b *Barrier) SealStreamUnder(keyVersion uint64, w io.Writer, n Name) (io.WriteCloser, error) {
+	s, err := b.newSealer(keyVersion, w, n)
 	if err != nil {
 		return nil, err
 	}
 	return hiddenWriter{write: s.Write, close: s.Close}, nil
 }
 
-func (b *Barrier) newSealer(term uint64, w io.Writer, n Name) (*sealer, error) {
+func (b *Barrier) newSealer(keyVersion uint64, w io.Writer, n Name) (*sealer, error) {
 	if n.Kind == "" {
 		return nil, ErrUnnamed
 	}
 	s := b.state()
-	if _, err := s.acquire(term); err != nil {
+	if _, err := s.acquire(keyVersion); err != nil {
 		return nil, err
 	}
 	s.release()
 	var id [streamIDSize]byte
-	_, _ = rand.Read(id[:]) // does not fail: crypto/rand ends the process instead
+	_, _ = rand.Read(id[:]) // never fails; crypto/rand crashes the process instead
 	head := make([]byte, 0, streamHeader)
 	head = append(head, layoutStream)
-	head = binary.BigEndian.AppendUint64(head, term)
+	head = binary.BigEndian.AppendUint64(head, keyVersion)
 	head = append(head, id[:]...)
 	if _, err := w.Write(head); err != nil {
 		return nil, err
 	}
 	return &sealer{
-		stream: stream{s: s, term: term, name: n, id: string(id[:])},
+		stream: stream{s: s, keyVersion: keyVersion, name: n, id: string(id[:])},
 		w:      w,
 		plain:  make([]byte, 0, chunkSize),
 		sealed: make([]byte, 0, sealedChunk),
@@ -95,7 +95,7 @@ type sealer struct {
 	sealed []byte // scratch
 	err    error  // sticky; ErrStreamClosed after Close
 	closed bool
-	result error // of the first Close
+	result error // result of the first Close
 }
 
 func (s *sealer) Write(p []byte) (int, error) {
@@ -104,7 +104,7 @@ func (s *sealer) Write(p []byte) (int, error) {
 		if s.err != nil {
 			return done, s.err
 		}
-		if len(s.plain) == chunkSize { // more follows, so this one is not the last
+		if len(s.plain) == chunkSize { // more data follows, so this is not the final chunk
 			if s.err = s.flush(false); s.err != nil {
 				return done, s.err
 			}
@@ -133,12 +133,12 @@ func (s *sealer) Close() error {
 }
 
 func (s *sealer) flush(last bool) error {
-	k, err := s.s.acquire(s.term)
+	k, err := s.s.acquire(s.keyVersion)
 	if err != nil {
 		return err
 	}
 	s.sealed = appendSealed(s.sealed[:0], &k.sealing, s.plain, s.binding(last))
-	s.s.release() // before the write: w may be slow, and Wipe must not wait for it
+	s.s.release() // release first, so that Wipe does not wait for a slow writer
 	s.next++
 	s.plain = s.plain[:0]
 	_, err = s.w.Write(s.sealed)

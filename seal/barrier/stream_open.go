@@ -7,12 +7,12 @@ import (
 	"io"
 )
 
-// OpenStream decrypts what SealStream wrote under the same name. It returns only
-// bytes that were authenticated, but whether the stream is whole is known at its
-// end alone: act on nothing before Read answered io.EOF. It reads ahead of what
-// it returns. One goroutine at a time.
-// Errors: ErrFormat, ErrUnknownTerm, ErrUnnamed, ErrWiped; and from Read ErrOpen
-// (altered, cut, reordered, spliced, extended), ErrWiped, and those of r.
+// OpenStream returns a reader that decrypts a stream sealed under the same name. It yields only
+// authenticated bytes, but truncation is detected only at the end, so do not act on the data before
+// Read returns io.EOF. The reader reads ahead and is not safe for concurrent use.
+//
+// Errors means that ErrFormat, ErrUnknownTerm, ErrUnnamed, ErrWiped. Read returns ErrWiped, an error from r,
+// or ErrOpen if the stream was altered, truncated, reordered, spliced or extended.
 func (b *Barrier) OpenStream(r io.Reader, n Name) (io.Reader, error) {
 	o, err := b.newOpener(r, n)
 	if err != nil {
@@ -35,8 +35,8 @@ func (b *Barrier) newOpener(r io.Reader, n Name) (*opener, error) {
 	if head[0] != layoutStream {
 		return nil, ErrFormat
 	}
-	st := stream{s: b.state(), term: binary.BigEndian.Uint64(head[1:]), name: n, id: string(head[headerSize:])}
-	if _, err := st.s.acquire(st.term); err != nil {
+	st := stream{s: b.state(), keyVersion: binary.BigEndian.Uint64(head[1:]), name: n, id: string(head[headerSize:])}
+	if _, err := st.s.acquire(st.keyVersion); err != nil {
 		return nil, err
 	}
 	st.s.release()
@@ -52,7 +52,7 @@ type opener struct {
 	stream
 	r      *bufio.Reader
 	sealed []byte // scratch, sealedChunk long
-	buffer []byte // scratch behind plain
+	buffer []byte // backing array of plain
 	plain  []byte // authenticated, not yet returned
 	err    error  // sticky; io.EOF after the last chunk
 }
@@ -73,7 +73,7 @@ func (o *opener) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// fill opens the next chunk. With the last one it returns io.EOF as well.
+// fill decrypts the next chunk. It returns io.EOF along with the final chunk.
 func (o *opener) fill() ([]byte, error) {
 	n, err := io.ReadFull(o.r, o.sealed)
 	switch {
@@ -86,7 +86,7 @@ func (o *opener) fill() ([]byte, error) {
 		return nil, err
 	}
 	last := err == io.EOF
-	k, err := o.s.acquire(o.term)
+	k, err := o.s.acquire(o.keyVersion)
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +95,7 @@ func (o *opener) fill() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(plain) == 0 && o.next > 0 { // a second way to write the same stream
+	if len(plain) == 0 && o.next > 0 { // non-canonical: only an empty stream has an empty chunk
 		return nil, ErrOpen
 	}
 	o.next++

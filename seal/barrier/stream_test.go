@@ -44,6 +44,7 @@ func pattern(n int) []byte {
 }
 
 func TestStreamRoundTrip(t *testing.T) {
+	t.Parallel()
 	b := randomBarrier(t)
 	for _, size := range []int{0, 1, chunkSize - 1, chunkSize, chunkSize + 1, 2 * chunkSize, 3*chunkSize + 17} {
 		plain := pattern(size)
@@ -60,6 +61,7 @@ func TestStreamRoundTrip(t *testing.T) {
 }
 
 func TestStreamInPieces(t *testing.T) {
+	t.Parallel()
 	b := randomBarrier(t)
 	plain := pattern(2*chunkSize + 5)
 	var out bytes.Buffer
@@ -84,12 +86,13 @@ func TestStreamInPieces(t *testing.T) {
 	}
 }
 
-// cut gives the header and the chunks of a sealed stream.
+// cut splits a sealed stream into its header and chunks.
 func cut(sealed []byte) (head []byte, chunks [][]byte) {
 	return sealed[:streamHeader], slices.Collect(slices.Chunk(sealed[streamHeader:], sealedChunk))
 }
 
 func TestStreamManipulations(t *testing.T) {
+	t.Parallel()
 	b := randomBarrier(t)
 	plain := pattern(3*chunkSize + 100)
 	sealed := sealStream(t, b, streamName, plain)
@@ -97,7 +100,7 @@ func TestStreamManipulations(t *testing.T) {
 	_, twin := cut(sealStream(t, b, streamName, plain))
 	_, even := cut(sealStream(t, b, streamName, pattern(2*chunkSize)))
 	join := func(parts ...[]byte) []byte { return bytes.Join(parts, nil) }
-	for what, bad := range map[string][]byte{
+	for desc, bad := range map[string][]byte{
 		"header alone":          head,
 		"one whole chunk":       join(head, c[0]),
 		"without the last":      join(head, c[0], c[1], c[2]),
@@ -117,15 +120,16 @@ func TestStreamManipulations(t *testing.T) {
 	} {
 		got, err := openStream(b, streamName, bad)
 		if !errors.Is(err, ErrOpen) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 		if !bytes.HasPrefix(plain, got) {
-			t.Errorf("%s: yielded bytes that were never sealed there", what)
+			t.Errorf("%s: yielded bytes that were never sealed there", desc)
 		}
 	}
 }
 
 func TestStreamAlteredOrCutAnywhere(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t, testCluster, fixedStore(1))
 	sealed := sealStream(t, b, streamName, []byte("state"))
 	for i := range sealed {
@@ -139,7 +143,7 @@ func TestStreamAlteredOrCutAnywhere(t *testing.T) {
 			t.Errorf("cut to %d: %q, %v", i, got, err)
 		}
 	}
-	for what, open := range map[string]func() ([]byte, error){
+	for desc, open := range map[string]func() ([]byte, error){
 		"another kind":    func() ([]byte, error) { return openStream(b, Name{Kind: "backup", Version: 4}, sealed) },
 		"another version": func() ([]byte, error) { return openStream(b, Name{Kind: "snapshot", Version: 5}, sealed) },
 		"another cluster": func() ([]byte, error) {
@@ -147,7 +151,7 @@ func TestStreamAlteredOrCutAnywhere(t *testing.T) {
 		},
 	} {
 		if got, err := open(); len(got) > 0 || !errors.Is(err, ErrOpen) {
-			t.Errorf("%s: %q, %v", what, got, err)
+			t.Errorf("%s: %q, %v", desc, got, err)
 		}
 	}
 	if _, err := openStream(b, streamName, seal(t, b, streamName, make([]byte, 64))); !errors.Is(err, ErrFormat) {
@@ -155,8 +159,9 @@ func TestStreamAlteredOrCutAnywhere(t *testing.T) {
 	}
 }
 
-// TestStreamHasOneForm: a full stream may not end in an empty chunk as well.
+// A non-empty stream must not end in an empty chunk.
 func TestStreamHasOneForm(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t, testCluster, fixedStore(1))
 	var out bytes.Buffer
 	s, err := b.newSealer(b.Term(), &out, streamName)
@@ -175,6 +180,7 @@ func TestStreamHasOneForm(t *testing.T) {
 }
 
 func TestStreamNotClosedIsTruncated(t *testing.T) {
+	t.Parallel()
 	b := randomBarrier(t)
 	var out bytes.Buffer
 	w, err := b.SealStream(&out, streamName)
@@ -203,6 +209,7 @@ func TestStreamNotClosedIsTruncated(t *testing.T) {
 }
 
 func TestStreamWipedMidway(t *testing.T) {
+	t.Parallel()
 	ts := fixedStore(1)
 	b := newBarrier(t, testCluster, ts)
 	sealed := sealStream(t, b, streamName, pattern(2*chunkSize))
@@ -245,6 +252,7 @@ func (w *failingWriter) Write(p []byte) (int, error) {
 }
 
 func TestStreamPassesOnErrors(t *testing.T) {
+	t.Parallel()
 	b := randomBarrier(t)
 	if _, err := b.SealStream(&failingWriter{}, streamName); !errors.Is(err, errDisk) {
 		t.Errorf("header: %v", err)

@@ -12,28 +12,27 @@ const (
 	// Size is the length in bytes of a secret and of a value: a scalar of
 	// Ristretto255, little endian and below the group order (RFC 9496, section 4.4).
 	Size = 32
-	// MaxShares is the largest number of shares; indexes run from 1 to it.
+	// MaxShares is the maximum number of shares and the highest index. Indexes start at 1.
 	MaxShares = 255
 )
 
 var (
-	// ErrParams: n and k do not make a sharing; the text says why.
+	// ErrParams means that n or k is invalid. The wrapping error gives the reason.
 	ErrParams = errors.New("shamir: impossible number of shares or threshold")
-	// ErrTooFew: fewer than k values, or not one index for each value.
+	// ErrTooFew means that there are fewer than k values, or not one index per value.
 	ErrTooFew = errors.New("shamir: fewer shares than the threshold")
-	// ErrIndex: an index outside 1..255.
+	// ErrIndex means that an index is outside 1 to 255.
 	ErrIndex = errors.New("shamir: share index is not within 1 to 255")
-	// ErrRepeated: one index twice.
+	// ErrRepeated means that an index appears twice.
 	ErrRepeated = errors.New("shamir: the same share twice")
-	// ErrValue: a value that is not 32 bytes, or not the canonical form of a scalar.
+	// ErrValue means that a value is not a canonical 32-byte scalar.
 	ErrValue = errors.New("shamir: share value is not a canonical 32-byte scalar")
-	// ErrZero: the shares give the zero secret, which Split never makes.
+	// ErrZero means that the recovered secret is zero, which Split never generates.
 	ErrZero = errors.New("shamir: the shares give an empty secret")
 )
 
-// Check says whether n shares with threshold k are possible: 1 ≤ k ≤ n ≤ 255,
-// and k above 1 unless there is one share, because a secret that every holder
-// has alone is not shared. Errors: ErrParams with the reason.
+// Check requires 1 ≤ k ≤ n ≤ 255. It allows k = 1 only if n = 1, since otherwise every holder would
+// have the whole secret. Errors wrap ErrParams.
 func Check(n, k int) error {
 	switch {
 	case n < 1 || n > MaxShares:
@@ -48,21 +47,20 @@ func Check(n, k int) error {
 	return nil
 }
 
-// Split makes a random non-zero secret and n values of which any k give it back;
-// values[i] belongs to index i+1. The caller overwrites all of them after use.
-// Errors: ErrParams.
+// Split generates a random non-zero secret and n values, any k of which recover it. values[i] has
+// index i+1. The caller must wipe the secret and the values. Errors wrap ErrParams.
 func Split(n, k int) (secret []byte, values [][]byte, err error) {
 	if err := Check(n, k); err != nil {
 		return nil, nil, err
 	}
-	// Both readers are nil because this group ignores them and draws from
-	// crypto/rand; a test would see a predictable source.
+	// Both readers are nil because this group ignores them and uses crypto/rand. TestSplitIsFresh
+	// would catch a predictable source.
 	s := group.Ristretto255.RandomNonZeroScalar(nil)
 	defer s.SetUint64(0)
 	if secret, err = s.MarshalBinary(); err != nil {
 		return nil, nil, err
 	}
-	// The library counts the shares that learn nothing: threshold − 1.
+	// The library takes the polynomial's degree, which is the threshold minus 1.
 	for _, share := range secretsharing.New(nil, uint(k-1), s).Share(uint(n)) {
 		v, err := share.Value.MarshalBinary()
 		if err != nil {
@@ -74,9 +72,9 @@ func Split(n, k int) (secret []byte, values [][]byte, err error) {
 	return secret, values, nil
 }
 
-// Recover gives the secret back from at least k values and their indexes, which
-// are parallel slices in any order. It uses the first k; all are checked.
-// Errors: ErrParams, ErrTooFew, ErrIndex, ErrRepeated, ErrValue, ErrZero.
+// Recover reconstructs the secret from at least k values and their indexes, given as parallel
+// slices in any order. It validates all values and uses the first k.
+// Errors means that ErrParams, ErrTooFew, ErrIndex, ErrRepeated, ErrValue, ErrZero.
 func Recover(k int, indexes []int, values [][]byte) ([]byte, error) {
 	if k < 1 || k > MaxShares {
 		return nil, fmt.Errorf("%w: threshold %d", ErrParams, k)
@@ -95,7 +93,7 @@ func Recover(k int, indexes []int, values [][]byte) ([]byte, error) {
 		if index < 1 || index > MaxShares {
 			return nil, ErrIndex
 		}
-		if seen[index] { // the library panics on this one
+		if seen[index] { // the library panics on duplicates
 			return nil, ErrRepeated
 		}
 		seen[index] = true

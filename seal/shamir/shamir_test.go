@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// order is that of Ristretto255: 2^252 + 27742317777372353535851937790883648493.
+// order is the Ristretto255 group order, 2^252 + 27742317777372353535851937790883648493.
 var order, _ = new(big.Int).SetString("7237005577332262213973186563042994240857116359379907606001950938285454250989", 10)
 
 func number(b []byte) *big.Int {
@@ -44,7 +44,7 @@ func interpolate(x int64, xs []int64, ys []*big.Int) *big.Int {
 	return sum
 }
 
-// params draws possible n and k.
+// params draws a valid n and k.
 func params(t *rapid.T) (n, k int) {
 	n = rapid.IntRange(2, 12).Draw(t, "n")
 	return n, rapid.IntRange(2, n).Draw(t, "k")
@@ -67,6 +67,7 @@ func pick(values [][]byte, indexes []int) (out [][]byte) {
 }
 
 func TestAnyKRecover(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		n, k := params(t)
 		secret, values, err := Split(n, k)
@@ -92,9 +93,10 @@ func TestAnyKRecover(t *testing.T) {
 	})
 }
 
-// TestKMinusOneFitEverySecret is secrecy itself: whatever secret one guesses,
-// some k-th share makes k-1 given shares agree with the guess.
+// TestKMinusOneFitEverySecret tests secrecy: for any k-1 shares and any guessed secret, some k-th
+// share yields that secret.
 func TestKMinusOneFitEverySecret(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		n, k := params(t)
 		secret, values, err := Split(n, k)
@@ -116,16 +118,17 @@ func TestKMinusOneFitEverySecret(t *testing.T) {
 		if _, err := Recover(k, indexes[:k-1], pick(values, indexes[:k-1])); !errors.Is(err, ErrTooFew) {
 			t.Fatalf("k-1 shares: %v", err)
 		}
-		// As a sharing with a lower threshold they give something, not the secret.
+		// Recovering with a lower threshold must not yield the secret.
 		if got, err := Recover(k-1, indexes[:k-1], pick(values, indexes[:k-1])); err == nil && bytes.Equal(got, secret) {
 			t.Fatal("k-1 shares give the secret")
 		}
 	})
 }
 
-// TestValuesLookRandom compares the low byte of a share with chance, alone and
-// against the secret. The bound is 8 standard deviations above the mean.
+// TestValuesLookRandom runs a chi-square test on a share's low byte, alone and combined with the
+// secret. The bound is 8 standard deviations above the mean.
 func TestValuesLookRandom(t *testing.T) {
+	t.Parallel()
 	const rounds = 8192
 	var alone, joint [256]float64
 	for range rounds {
@@ -136,19 +139,20 @@ func TestValuesLookRandom(t *testing.T) {
 		alone[values[0][0]]++
 		joint[values[0][0]^secret[0]]++
 	}
-	for what, counts := range map[string][256]float64{"share": alone, "share against secret": joint} {
+	for desc, counts := range map[string][256]float64{"share": alone, "share against secret": joint} {
 		chi := 0.0
 		for _, c := range counts {
 			d := c - rounds/256
 			chi += d * d / (rounds / 256)
 		}
 		if chi > 255+8*22.6 {
-			t.Errorf("%s: chi square %.0f over 255 degrees of freedom", what, chi)
+			t.Errorf("%s: chi square %.0f over 255 degrees of freedom", desc, chi)
 		}
 	}
 }
 
 func TestLargest(t *testing.T) {
+	t.Parallel()
 	secret, values, err := Split(MaxShares, MaxShares)
 	if err != nil {
 		t.Fatal(err)
@@ -164,6 +168,7 @@ func TestLargest(t *testing.T) {
 }
 
 func TestOneOfOne(t *testing.T) {
+	t.Parallel()
 	secret, values, err := Split(1, 1)
 	if err != nil {
 		t.Fatal(err)
@@ -175,6 +180,7 @@ func TestOneOfOne(t *testing.T) {
 }
 
 func TestBadParams(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ n, k int }{
 		{0, 0}, {0, 1}, {1, 0}, {5, 0}, {5, -1}, {-1, -1}, {5, 6}, {1, 2}, {5, 1}, {2, 1}, {255, 1}, {256, 3}, {256, 256}, {1 << 40, 2},
 	} {
@@ -193,13 +199,14 @@ func TestBadParams(t *testing.T) {
 }
 
 func TestRecoverRefuses(t *testing.T) {
+	t.Parallel()
 	_, v, err := Split(5, 3)
 	if err != nil {
 		t.Fatal(err)
 	}
 	highBit := bytes.Clone(v[1])
 	highBit[31] |= 0x80
-	for what, c := range map[string]struct {
+	for desc, c := range map[string]struct {
 		k       int
 		indexes []int
 		values  [][]byte
@@ -226,13 +233,14 @@ func TestRecoverRefuses(t *testing.T) {
 		"zero secret":       {3, []int{1, 2, 3}, [][]byte{make([]byte, Size), make([]byte, Size), make([]byte, Size)}, ErrZero},
 	} {
 		if got, err := Recover(c.k, c.indexes, c.values); !errors.Is(err, c.want) || got != nil {
-			t.Errorf("%s: %v, want %v", what, err, c.want)
+			t.Errorf("%s: %v, want %v", desc, err, c.want)
 		}
 	}
 }
 
-// TestSplitIsFresh would see a random source that is not one.
+// TestSplitIsFresh detects a predictable random source.
 func TestSplitIsFresh(t *testing.T) {
+	t.Parallel()
 	seen := make(map[string]bool)
 	for range 200 {
 		secret, values, err := Split(3, 3)
@@ -251,8 +259,9 @@ func TestSplitIsFresh(t *testing.T) {
 	}
 }
 
-// TestEncodingIsLittleEndian pins the encoding that shares on paper have.
+// TestEncodingIsLittleEndian pins the encoding of shares that are already issued.
 func TestEncodingIsLittleEndian(t *testing.T) {
+	t.Parallel()
 	b, err := group.Ristretto255.NewScalar().SetUint64(0x0102).MarshalBinary()
 	if err != nil || !bytes.Equal(b, append([]byte{2, 1}, make([]byte, 30)...)) {
 		t.Fatalf("%x, %v", b, err)

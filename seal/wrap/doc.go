@@ -1,15 +1,13 @@
-// Package wrap owns the other sides that hold a root key: Transit, the transit
-// engine of another Signet, Vault or OpenBao, and Exec, a command. Both are
-// seal.Wrappers.
+// Package wrap implements seal.Wrapper for auto-unseal. Transit uses the transit engine of an
+// external Signet, Vault or OpenBao. Exec runs a command.
 //
-// It never judges what it unwraps: package seal does, against the seal record. It
-// keeps no root key and writes none anywhere, it never logs, and it gives the
-// token of the other side to nothing but the header of a request to that side.
+// The package does not validate unwrapped keys; package seal checks them against the seal record.
+// It never retains or stores a root key and never logs. The external KMS's token is sent only in
+// request headers to that KMS.
 //
-// The invariant it keeps: no error holds a part of a root key or of a token, or any
-// text of the other side that could. What a command says on stderr is the one
-// exception, and leaves through Failure.Detail alone, with everything taken out
-// that could be a piece of a key.
+// Invariant: errors never contain part of a root key or token, or provider output that might. The
+// one exception is a command's stderr, which is available only through Failure.Detail, after
+// anything resembling key material is removed.
 //
-// Start reading at Transit.Wrap, then Transit.KeepToken, Exec.run and readable.
+// Start reading at Transit.Wrap, then Transit.KeepToken, Exec.run and sanitizeStderr.
 package wrap

@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// FieldError is a mistake in one field of a configuration.
+// FieldError reports an invalid configuration field.
 type FieldError struct {
-	Field string // as the configuration file calls it
-	Why   string // never the value of a token
+	Field string // name in the configuration file
+	Why   string // reason; never contains a token
 }
 
 func (e *FieldError) Error() string { return e.Field + ": " + e.Why }
 
-func wrong(field, format string, args ...any) error {
+func fieldError(field, format string, args ...any) error {
 	return &FieldError{field, fmt.Sprintf(format, args...)}
 }
 
-// Failure says what the other side did not do. Its text may be told to everybody.
+// Failure is a failed call to a wrapping provider. Its message is safe to show publicly.
 type Failure struct {
 	text   string
 	detail string
@@ -27,12 +27,12 @@ type Failure struct {
 
 func (f *Failure) Error() string { return f.text }
 
-// Detail is for the operator's log alone; "" if there is none.
+// Detail returns extra information, if any, that belongs only in the server log.
 func (f *Failure) Detail() string { return f.detail }
 
 func (f *Failure) Unwrap() error { return f.cause }
 
-// interrupted is the failure of a call that ended with ctx, before the seal's own timeout.
+// interrupted returns the Failure for a call cancelled by ctx before the seal's own timeout.
 func interrupted(ctx context.Context, call string, began time.Time) *Failure {
 	return &Failure{text: fmt.Sprintf("%s was stopped after %s because the request ended", call, time.Since(began).Round(time.Millisecond)), cause: ctx.Err()}
 }

@@ -22,23 +22,22 @@ const (
 
 // ExecConfig names two commands, each a path and its arguments.
 type ExecConfig struct {
-	Name    string // tells two of them apart; "" is exec
+	Name    string // distinguishes multiple exec seals; default "exec"
 	Wrap    []string
 	Unwrap  []string
-	Timeout time.Duration // of one run; 0 is 10 s
+	Timeout time.Duration // per run; default 10 s
 	// DataDir lets root read the configuration of a server that runs as another user:
 	// NewExec then accepts commands of the directory's owner. They are never run as root.
 	DataDir string
 }
 
-// Exec wraps with a command, which gets on stdin what it is to wrap, or to unwrap,
-// and gives the result on stdout. It is safe for concurrent use.
+// Exec wraps and unwraps by running commands that read stdin and write stdout. It is safe for
+// concurrent use.
 //
-// No shell is between: the arguments are what they are. What it wraps is text of 64
-// characters without a line break; the wrapped form is any 1 to 16,384 bytes; blanks
-// around the unwrapped text are no harm. A command that ends with another status
-// than 0, says nothing or too much, or does not end in time has failed, and is
-// killed with everything that it started.
+// Commands run directly, without a shell. The plaintext is 64 characters with no newline, and the
+// wrapped form is any 1 to 16,384 bytes. White space around the unwrapped text is ignored. A
+// command fails if it exits with a non-zero status, prints nothing or too much, or times out. Its
+// whole process group is then killed.
 type Exec struct {
 	name         string
 	wrap, unwrap []string
@@ -47,7 +46,7 @@ type Exec struct {
 
 var _ seal.Wrapper = (*Exec)(nil)
 
-// NewExec checks a configuration; it runs nothing. Errors: *FieldError.
+// NewExec validates c without running any command. Errors are of type *FieldError.
 func NewExec(c ExecConfig) (*Exec, error) {
 	e := &Exec{name: c.Name, wrap: c.Wrap, unwrap: c.Unwrap, timeout: c.Timeout}
 	if e.name == "" {
@@ -57,20 +56,20 @@ func NewExec(c ExecConfig) (*Exec, error) {
 		e.timeout = defaultTimeout
 	}
 	if e.timeout < time.Second || e.timeout > time.Minute {
-		return nil, wrong("timeout", "want 1s to 1m")
+		return nil, fieldError("timeout", "want 1s to 1m")
 	}
 	if seal.CheckName(e.name) != nil {
-		return nil, wrong("name", "want 1 to 128 letters, digits, dots, hyphens, underscores and slashes")
+		return nil, fieldError("name", "want 1 to 128 letters, digits, dots, hyphens, underscores and slashes")
 	}
 	trusted := trustedUsers()
 	if os.Geteuid() == 0 {
 		trusted = withOwnerOf(c.DataDir, trusted)
 	}
 	if err := checkCommand(c.Wrap, trusted); err != nil {
-		return nil, wrong("wrap", "%v", err)
+		return nil, fieldError("wrap", "%v", err)
 	}
 	if err := checkCommand(c.Unwrap, trusted); err != nil {
-		return nil, wrong("unwrap", "%v", err)
+		return nil, fieldError("unwrap", "%v", err)
 	}
 	return e, nil
 }
@@ -81,7 +80,7 @@ func (e *Exec) MaxWrapTime() time.Duration { return 2 * (e.timeout + afterKill) 
 // Type is "exec".
 func (e *Exec) Type() string { return "exec" }
 
-// Name is what the configuration calls it, or exec.
+// Name returns the configured name, or "exec".
 func (e *Exec) Name() string { return e.name }
 
 // Wrap runs the wrapping command. Errors: *Failure.
@@ -95,22 +94,22 @@ func (e *Exec) Unwrap(ctx context.Context, w seal.Wrapping, _ []byte) ([]byte, e
 	return e.run(ctx, "unwrap", e.unwrap, w.Blob)
 }
 
-func (e *Exec) run(caller context.Context, what string, command []string, stdin []byte) ([]byte, error) {
-	// Again, since a migration may come months after the start.
+func (e *Exec) run(caller context.Context, verb string, command []string, stdin []byte) ([]byte, error) {
+	// Check again, because a migration may run months after startup.
 	if err := checkCommand(command, trustedUsers()); err != nil {
-		return nil, &Failure{text: fmt.Sprintf("its %s command was not run: %v", what, err)}
+		return nil, &Failure{text: fmt.Sprintf("its %s command was not run: %v", verb, err)}
 	}
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(caller, e.timeout)
 	defer cancel()
-	stdout := &bounded{most: maxOutput, overflow: cancel}
-	stderr := &bounded{most: maxStderr, overflow: func() {}}
+	stdout := &boundedBuffer{limit: maxOutput, overflow: cancel}
+	stderr := &boundedBuffer{limit: maxStderr, overflow: func() {}}
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(stdin), stdout, stderr
 	cmd.Dir, cmd.Env, cmd.WaitDelay = "/", environment(), afterKill
-	inOneGroup(cmd)
+	useProcessGroup(cmd)
 	err := cmd.Run()
-	out := stdout.take()
+	out := stdout.contents()
 	if err == nil && len(out) > 0 && !stdout.over {
 		return out, nil
 	}
@@ -118,31 +117,31 @@ func (e *Exec) run(caller context.Context, what string, command []string, stdin 
 	if cmd.Process != nil {
 		killGroup(cmd)
 	}
-	f := &Failure{detail: readable(stderr.take(), stdin, out)}
+	f := &Failure{detail: sanitizeStderr(stderr.contents(), stdin, out)}
 	ended := (*exec.ExitError)(nil)
 	switch {
 	case stdout.over:
-		f.text = fmt.Sprintf("its %s command gave more than %d bytes and was stopped", what, maxOutput)
+		f.text = fmt.Sprintf("its %s command gave more than %d bytes and was stopped", verb, maxOutput)
 	case errors.Is(err, exec.ErrWaitDelay):
-		f.text = fmt.Sprintf("its %s command left a process behind that holds its output; redirect that process's stdout and stderr", what)
+		f.text = fmt.Sprintf("its %s command left a process behind that holds its output; redirect that process's stdout and stderr", verb)
 	case errors.As(err, &ended) && ended.Exited():
-		f.text = fmt.Sprintf("its %s command ended with status %d", what, ended.ExitCode())
+		f.text = fmt.Sprintf("its %s command ended with status %d", verb, ended.ExitCode())
 	case caller.Err() != nil:
-		return nil, interrupted(caller, "its "+what+" command", began)
+		return nil, interrupted(caller, "its "+verb+" command", began)
 	case ctx.Err() != nil:
-		f.text, f.cause = fmt.Sprintf("its %s command did not end within %s and was stopped", what, e.timeout), ctx.Err()
+		f.text, f.cause = fmt.Sprintf("its %s command did not end within %s and was stopped", verb, e.timeout), ctx.Err()
 	case errors.As(err, &ended):
-		f.text = fmt.Sprintf("its %s command was killed by a signal", what)
+		f.text = fmt.Sprintf("its %s command was killed by a signal", verb)
 	case err != nil:
-		f.text = fmt.Sprintf("its %s command could not be run: %v", what, err)
+		f.text = fmt.Sprintf("its %s command could not be run: %v", verb, err)
 	default:
-		f.text = fmt.Sprintf("its %s command said nothing", what)
+		f.text = fmt.Sprintf("its %s command produced no output", verb)
 	}
 	return nil, f
 }
 
-// environment is this process's own, without what is meant for clients: a command
-// that calls the cloud needs its settings, and no token of ours.
+// environment returns the process environment without Signet, Vault and OpenBao variables. A
+// command may need cloud settings but must not see our tokens.
 func environment() []string {
 	var out []string
 	for _, v := range os.Environ() {
@@ -153,26 +152,26 @@ func environment() []string {
 	return out
 }
 
-// bounded keeps the first bytes, and calls overflow when there are more. It has
-// its whole capacity from the start: growing would leave copies behind.
-type bounded struct {
-	most     int
+// boundedBuffer keeps up to limit bytes and calls overflow if more are written. It allocates once,
+// because growing would leave copies of secrets in memory.
+type boundedBuffer struct {
+	limit    int
 	overflow func()
 	kept     []byte
 	over     bool
 }
 
-func (b *bounded) Write(p []byte) (int, error) {
+func (b *boundedBuffer) Write(p []byte) (int, error) {
 	if b.kept == nil {
-		b.kept = make([]byte, 0, b.most)
+		b.kept = make([]byte, 0, b.limit)
 	}
-	n := min(len(p), b.most-len(b.kept))
+	n := min(len(p), b.limit-len(b.kept))
 	b.kept = append(b.kept, p[:n]...)
 	if n < len(p) && !b.over {
 		b.over = true
 		b.overflow()
 	}
-	return len(p), nil // what is too much is dropped, until the command is stopped
+	return len(p), nil // discard the excess until the command is killed
 }
 
-func (b *bounded) take() []byte { return b.kept }
+func (b *boundedBuffer) contents() []byte { return b.kept }

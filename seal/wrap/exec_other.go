@@ -7,7 +7,7 @@ import (
 	"os/exec"
 )
 
-func inOneGroup(*exec.Cmd) {}
+func useProcessGroup(*exec.Cmd) {}
 
 func killGroup(*exec.Cmd) {}
 

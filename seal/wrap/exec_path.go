@@ -33,7 +33,7 @@ func checkCommand(command []string, trusted []int) error {
 	case err != nil:
 		return err
 	case !info.Mode().IsRegular() || info.Mode().Perm()&0o111 == 0:
-		return fmt.Errorf("%s is no file that can be executed (mode %04o)", command[0], info.Mode().Perm())
+		return fmt.Errorf("%s is not an executable file (mode %04o)", command[0], info.Mode().Perm())
 	}
 	return checkPath(command[0], trusted)
 }

@@ -8,14 +8,14 @@ import (
 	"syscall"
 )
 
-// inOneGroup makes a command and what it starts one group, which is killed as a
-// whole: a shell's children outlive it otherwise, and hold its pipes.
-func inOneGroup(cmd *exec.Cmd) {
+// useProcessGroup runs cmd in its own process group, which is killed on cancellation. Otherwise a
+// shell's children would outlive it and keep its pipes open.
+func useProcessGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 }
 
-// killGroup ends what a command that ended has left.
+// killGroup kills any processes left behind by a finished command.
 func killGroup(cmd *exec.Cmd) { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 
 // owner returns the user id of a file's owner.

@@ -57,20 +57,20 @@ type renewer struct {
 	status  seal.TokenStatus
 	retry   time.Duration // back-off; 0 after a success
 
-	accessor string // of the token that the next two fields describe
-	granted  int64  // seconds, by its last renewal or its creation
-	capped   bool   // that was less than the time before
+	accessor string // identifies the token that granted and capped describe
+	granted  int64  // lifetime in seconds from the last renewal, or from creation
+	capped   bool   // the last renewal granted less time than the previous one
 }
 
 // tokenInfo is the data of auth/token/lookup-self. Lifetimes are in seconds.
 type tokenInfo struct {
 	Accessor    string `json:"accessor"`
-	TTL         int64  `json:"ttl"`         // 0 without an expiry, and in the last second
+	TTL         int64  `json:"ttl"`         // 0 if the token never expires or is in its last second
 	ExpireTime  string `json:"expire_time"` // on the clock of the KMS, so only its presence is used
 	CreationTTL int64  `json:"creation_ttl"`
 	ExplicitMax int64  `json:"explicit_max_ttl"`
 	Period      int64  `json:"period"`
-	NumUses     int64  `json:"num_uses"` // remaining; 0 without a limit, negative after the last
+	NumUses     int64  `json:"num_uses"` // uses left; 0 if unlimited, negative once exhausted
 	Role        string `json:"role"`
 	Renewable   bool   `json:"renewable"`
 	Orphan      bool   `json:"orphan"`
@@ -103,14 +103,14 @@ func (r *renewer) lookUp(ctx context.Context) (tokenInfo, error) {
 	}
 	err := r.transit.call(ctx, http.MethodGet, "auth/token/lookup-self", nil, &out)
 	if statusOf(err) == http.StatusForbidden && r.status.Known {
-		r.expiresIn(0) // it was accepted before
+		r.expiresIn(0) // the token used to work, so treat it as expired
 	}
 	if err != nil {
 		return tokenInfo{}, err
 	}
 	info := out.Data
 	if info == nil {
-		return tokenInfo{}, errAnswer
+		return tokenInfo{}, errBadResponse
 	}
 	if !r.status.Known || info.Accessor != r.accessor {
 		r.accessor, r.granted, r.capped = info.Accessor, info.CreationTTL, false
@@ -136,10 +136,10 @@ func (r *renewer) renew(ctx context.Context) error {
 	case err != nil:
 		return err
 	case out.Auth == nil:
-		return errAnswer
+		return errBadResponse
 	}
-	// Rounding and the time of the call may take seconds off, which count only if the
-	// lifetime was shrinking already.
+	// Rounding and latency can shorten the granted lifetime by seconds. Ignore that unless the
+	// lifetime was already shrinking.
 	granted, slack := out.Auth.LeaseDuration, 1+int64(time.Since(began)/time.Second)
 	r.capped = granted < r.granted-slack || r.capped && (granted < r.granted || granted <= 1)
 	r.granted = granted
@@ -151,7 +151,7 @@ func (r *renewer) expiresIn(seconds int64) {
 	r.status.Expires = time.Now().Add(time.Duration(seconds) * time.Second)
 }
 
-// warning returns the most urgent reason why the token will end although it is renewed.
+// warning returns the most urgent reason why the token will expire despite renewal, or "".
 func (r *renewer) warning(i tokenInfo) string {
 	switch {
 	case i.expires() && !i.Renewable:

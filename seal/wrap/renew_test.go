@@ -22,9 +22,9 @@ func TestRenewalWarnings(t *testing.T) {
 	const plain = `"ttl":100,"creation_ttl":600,"renewable":true,"orphan":true`
 	for name, c := range map[string]struct {
 		lookup string
-		grants []int // by each renewal; negative is an HTTP status
+		grants []int // seconds granted per renewal; a negative value is an HTTP status
 		warns  string
-		wait   time.Duration // at most
+		wait   time.Duration // maximum delay until the next attempt
 	}{
 		"periodic orphan":    {plain + `,"period":600`, []int{600, 599, 600}, "", 300 * time.Second},
 		"period of a role":   {plain + `,"role":"r"`, []int{600, 600}, "", 300 * time.Second},
@@ -82,7 +82,7 @@ func TestThePublicWarningNamesNoAddressAndNoFile(t *testing.T) {
 	}
 }
 
-// Signet reports the lifetime that is left when it answers.
+// Signet reports the lifetime remaining at the time of its response.
 func TestASlowRenewalIsNotACappedOne(t *testing.T) {
 	t.Parallel()
 	r := renewer{granted: 600, transit: served(t, func(w http.ResponseWriter, _ *http.Request) {

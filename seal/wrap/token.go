@@ -3,31 +3,29 @@ package wrap
 import (
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"strings"
 	"syscall"
 
+	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/client/savedtext"
 )
-
-const redactedText = "[redacted token of a seal]"
 
 // maxToken bounds a token file, in bytes.
 const maxToken = 4 << 10
 
-// token is a token of the other side, or the file that holds it. It redacts itself
-// everywhere.
+// token is the external KMS's token, or the path of a file containing it. It is redacted when
+// printed.
 type token struct {
-	_      [0]func()
-	hidden func() string // nil: it lies in file
+	redact.Secret
+	hidden func() string // nil if the token is read from file
 	file   string
 }
 
 func fixedToken(text string) token { return token{hidden: func() string { return text }} }
 
-// read returns the token. A file is read each time: whoever renews tokens from
-// outside puts a new one there. Its errors name the file and never what is in it.
+// read returns the token. The file is reread on every call, so that an external agent can replace
+// it. Errors include the file's path but never its contents.
 func (t token) read() (string, error) {
 	if t.hidden != nil {
 		return t.hidden(), nil
@@ -42,7 +40,7 @@ func (t token) read() (string, error) {
 	case err != nil:
 		return "", err
 	case !info.Mode().IsRegular():
-		return "", fmt.Errorf("%s is no regular file", t.file)
+		return "", fmt.Errorf("%s is not a regular file", t.file)
 	case info.Mode().Perm()&0o077 != 0:
 		return "", fmt.Errorf("%s can be read by others (mode %04o); run chmod 600 on it", t.file, info.Mode().Perm())
 	}
@@ -59,7 +57,7 @@ func (t token) read() (string, error) {
 		return "", fmt.Errorf("%s: %w", t.file, err)
 	}
 	text := savedtext.Secret(string(decoded))
-	if !goodToken(text) {
+	if !validToken(text) {
 		return "", fmt.Errorf("%s holds no token: one line of printable characters", t.file)
 	}
 	return text, nil
@@ -71,23 +69,6 @@ func CheckTokenFile(path string) error {
 	return err
 }
 
-func goodToken(s string) bool {
+func validToken(s string) bool {
 	return s != "" && !strings.ContainsFunc(s, func(r rune) bool { return r <= ' ' || r > '~' })
-}
-
-// String returns a fixed text.
-func (token) String() string { return redactedText }
-
-// GoString returns a fixed text.
-func (token) GoString() string { return redactedText }
-
-// Format writes a fixed text under every verb and flag.
-func (token) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(redactedText)) }
-
-// LogValue returns a fixed text.
-func (token) LogValue() slog.Value { return slog.StringValue(redactedText) }
-
-// MarshalText always fails.
-func (token) MarshalText() ([]byte, error) {
-	return nil, fmt.Errorf("wrap: the token of a seal is never marshalled")
 }

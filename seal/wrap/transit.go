@@ -15,32 +15,32 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-// TransitConfig says where a transit engine is. The names of the fields are those
-// of Vault's configuration, but for token_file and timeout.
+// TransitConfig configures a transit seal. Field names follow Vault's configuration, except for
+// token_file and timeout.
 type TransitConfig struct {
-	Name       string // tells two of them apart; "" is mount path and key
-	Address    string // https://host:port; http for loopback alone
-	MountPath  string // "" is transit
+	Name       string // distinguishes multiple transit seals; default "<mount path>/<key name>"
+	Address    string // https://host:port; http is allowed only for loopback
+	MountPath  string // default "transit"
 	KeyName    string
-	Namespace  string // "" sends none
-	Token      string // this or TokenFile
+	Namespace  string // optional
+	Token      string // set either Token or TokenFile
 	TokenFile  string // mode 0600; read at each call
-	CACert     string // PEM file whose certificates replace the roots of the system
-	ClientCert string // PEM files, both or none
+	CACert     string // PEM file that replaces the system roots
+	ClientCert string // PEM file; requires ClientKey
 	ClientKey  string
-	ServerName string        // in the certificate; "" is the host of Address
-	Timeout    time.Duration // of one call with its retries; 0 is 10 s
+	ServerName string        // name expected in the certificate; default is the host in Address
+	Timeout    time.Duration // per call, including retries; default 10 s
 }
 
 // Transit wraps with the transit engine of another Signet, Vault or OpenBao. It is
 // safe for concurrent use.
 type Transit struct {
 	name, mount, key string
-	base             string // address without a slash at its end
+	base             string // address without a trailing slash
 	namespace        string
 	token            token
 	timeout          time.Duration
-	retryWait        time.Duration // before the second attempt of a call
+	retryWait        time.Duration // delay before the first retry
 	tls              tlsFiles
 	status           *atomic.Pointer[seal.TokenStatus] // written by KeepToken
 }
@@ -49,8 +49,8 @@ var _ seal.Wrapper = (*Transit)(nil)
 
 const defaultTimeout = 10 * time.Second
 
-// NewTransit checks a configuration; it asks nobody. Errors: *FieldError,
-// all that there are, joined.
+// NewTransit validates c without contacting the KMS. It returns every problem as a *FieldError,
+// joined into one error.
 func NewTransit(c TransitConfig) (*Transit, error) {
 	t := &Transit{mount: strings.Trim(c.MountPath, "/"), key: c.KeyName, namespace: strings.Trim(c.Namespace, "/"), timeout: c.Timeout}
 	t.retryWait, t.status = firstRetryWait, new(atomic.Pointer[seal.TokenStatus])
@@ -66,22 +66,22 @@ func NewTransit(c TransitConfig) (*Transit, error) {
 	segment := regexp.MustCompile(`^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$`)
 	path := func(text string) bool { return segment.MatchString(text) && !strings.Contains(text, "..") }
 	var found []error
-	unless := func(good bool, field, why string) {
+	require := func(good bool, field, why string) {
 		if !good {
-			found = append(found, wrong(field, "%s", why))
+			found = append(found, fieldError(field, "%s", why))
 		}
 	}
-	unless(t.timeout >= time.Second && t.timeout <= time.Minute, "timeout", "want 1s to 1m")
+	require(t.timeout >= time.Second && t.timeout <= time.Minute, "timeout", "want 1s to 1m")
 	if c.KeyName == "" {
-		found = append(found, wrong("key_name", "which key of the other side wraps the root key?"))
+		found = append(found, fieldError("key_name", "want the name of the external KMS key that wraps the root key"))
 	} else {
-		unless(path(c.KeyName) && !strings.Contains(c.KeyName, "/"), "key_name", "want letters, digits, dots, hyphens and underscores")
-		unless(seal.CheckName(t.name) == nil, "name", "want 1 to 128 letters, digits, dots, hyphens, underscores and slashes")
+		require(path(c.KeyName) && !strings.Contains(c.KeyName, "/"), "key_name", "want letters, digits, dots, hyphens and underscores")
+		require(seal.CheckName(t.name) == nil, "name", "want 1 to 128 letters, digits, dots, hyphens, underscores and slashes")
 	}
-	unless(path(t.mount), "mount_path", "want the path of a transit engine, such as transit")
-	unless(t.namespace == "" || path(t.namespace), "namespace", "want the path of a namespace")
-	unless((c.Token == "") != (c.TokenFile == ""), "token", "want either token or token_file")
-	unless(c.Token == "" || goodToken(c.Token), "token", "it is no token: printable characters without blanks")
+	require(path(t.mount), "mount_path", "want the path of a transit engine, such as transit")
+	require(t.namespace == "" || path(t.namespace), "namespace", "want the path of a namespace")
+	require((c.Token == "") != (c.TokenFile == ""), "token", "want either token or token_file")
+	require(c.Token == "" || validToken(c.Token), "token", "want printable characters without spaces")
 	if t.token = fixedToken(c.Token); c.TokenFile != "" {
 		t.token = token{file: c.TokenFile}
 	}
@@ -98,20 +98,20 @@ func NewTransit(c TransitConfig) (*Transit, error) {
 // Type is "transit".
 func (t *Transit) Type() string { return "transit" }
 
-// Name is what the configuration calls it, or mount path and key.
+// Name returns the configured name, or "<mount path>/<key name>".
 func (t *Transit) Name() string { return t.name }
 
 // MaxWrapTime is the longest that Cluster, Wrap and Unwrap take together: whichever form the
 // key takes, they make at most five calls.
 func (t *Transit) MaxWrapTime() time.Duration { return 5 * t.timeout }
 
-// form is what a transit key takes beside the plaintext. Which one it took stands
-// before the ciphertext in the blob.
+// form identifies the parameters sent along with the plaintext. It is stored in the blob, before
+// the ciphertext.
 type form string
 
-// A key that authenticates associated data takes it; one that derives keys wants a
-// context too; an RSA key takes neither. What is unwrapped says itself whose it is
-// (see package seal), so a form that binds nothing is no way around anything.
+// AEAD keys take associated data, derived keys also need a context, and RSA keys take neither. The
+// plaintext identifies its own cluster and generation (see package seal), so formPlain bypasses no
+// check.
 const (
 	formBound   form = "ad"
 	formDerived form = "ad+context"
@@ -138,7 +138,7 @@ func (f form) request(binding []byte) cryptRequest {
 	return in
 }
 
-type cryptAnswer struct {
+type cryptResponse struct {
 	Data struct {
 		Ciphertext string `json:"ciphertext"`
 		Plaintext  []byte `json:"plaintext"`
@@ -151,19 +151,19 @@ func (t *Transit) Wrap(ctx context.Context, secret, binding []byte) (seal.Wrappi
 	for _, f := range forms() {
 		in := f.request(binding)
 		in.Plaintext = secret
-		var out cryptAnswer
+		var out cryptResponse
 		err := t.call(ctx, http.MethodPost, t.mount+"/encrypt/"+t.key, in, &out)
 		if statusOf(err) == http.StatusBadRequest {
 			if first == nil {
 				first = err
 			}
-			continue // perhaps it does not take what came beside the plaintext
+			continue // the key may not support this form
 		}
 		if err != nil {
 			return seal.Wrapping{}, t.failure(err, "encrypt")
 		}
 		if out.Data.Ciphertext == "" {
-			return seal.Wrapping{}, t.fail("answers encrypt without a ciphertext: it is no transit engine")
+			return seal.Wrapping{}, t.fail("answers encrypt without a ciphertext: it is not a transit engine")
 		}
 		if f == formBound && t.ignoredAD(ctx, out.Data.Ciphertext, secret) {
 			f = formPlain
@@ -182,12 +182,12 @@ func (t *Transit) ignoredAD(ctx context.Context, ciphertext string, secret []byt
 }
 
 func (t *Transit) decrypt(ctx context.Context, in cryptRequest) ([]byte, error) {
-	var out cryptAnswer
+	var out cryptResponse
 	err := t.call(ctx, http.MethodPost, t.mount+"/decrypt/"+t.key, in, &out)
 	return out.Data.Plaintext, err
 }
 
-// Unwrap decrypts what Wrap made. Errors: *Failure.
+// Unwrap reverses Wrap. Errors are of type *Failure.
 func (t *Transit) Unwrap(ctx context.Context, w seal.Wrapping, binding []byte) ([]byte, error) {
 	f, ciphertext, ok := bytes.Cut(w.Blob, []byte("|"))
 	if !ok || (form(f) != formBound && form(f) != formDerived && form(f) != formPlain) {
@@ -210,15 +210,15 @@ func (t *Transit) Unwrap(ctx context.Context, w seal.Wrapping, binding []byte) (
 	return plaintext, nil
 }
 
-// Cluster returns the cluster id of the other side, "" if it does not say. Errors:
-// *Failure.
+// Cluster returns the external KMS's cluster ID, or "" if it does not report one. Errors are of
+// type *Failure.
 func (t *Transit) Cluster(ctx context.Context) (string, error) {
 	var out struct {
 		ClusterID string `json:"cluster_id"`
 	}
 	if err := t.call(ctx, http.MethodGet, "sys/seal-status", nil, &out); err != nil {
 		if statusOf(err) != 0 {
-			return "", nil // something stands before it that lets transit pass alone
+			return "", nil // a proxy may allow only transit routes
 		}
 		return "", t.failure(err, "")
 	}

@@ -28,7 +28,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// vault answers as Vault does before 1.13, if ignoresAD, or since. Its ciphertext is the request.
+// vault returns a Transit backed by a fake Vault, which behaves like releases before 1.13 if
+// ignoresAD is set. Its ciphertext is just the request.
 func vault(t *testing.T, ignoresAD, derived bool) *Transit {
 	return served(t, func(w http.ResponseWriter, r *http.Request) {
 		var in, made cryptRequest
@@ -41,7 +42,7 @@ func vault(t *testing.T, ignoresAD, derived bool) *Transit {
 			w.WriteHeader(http.StatusBadRequest)
 			return
 		}
-		var out cryptAnswer
+		var out cryptResponse
 		request, _ := json.Marshal(in)
 		out.Data.Ciphertext, out.Data.Plaintext = string(request), made.Plaintext
 		_ = json.NewEncoder(w).Encode(out)

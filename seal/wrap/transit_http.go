@@ -19,17 +19,17 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 )
 
-// maxAnswer bounds an answer of the other side, in bytes.
-const maxAnswer = 64 << 10
+// maxResponse is the maximum size of a KMS response in bytes.
+const maxResponse = 64 << 10
 
-// baseURL checks an address: a token must not cross a network readable.
+// baseURL validates address. It requires https except on loopback, to protect the token.
 func baseURL(address string) (string, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.Hostname() == "" || (u.Scheme != "https" && u.Scheme != "http") || u.User != nil || u.RawQuery != "" || u.Fragment != "" || strings.Trim(u.Path, "/") != "" {
-		return "", wrong("address", "want a URL of scheme, host and port, such as https://vault.example:8200") // what it is may hold a password
+		return "", fieldError("address", "want a URL of scheme, host and port, such as https://vault.example:8200") // not quoted: it may contain a password
 	}
 	if u.Scheme == "http" && !loopback(u.Hostname()) {
-		return "", wrong("address", "http is for loopback addresses alone, since a token would cross the network readable: use https")
+		return "", fieldError("address", "http is for loopback addresses only, because the token would be sent unencrypted: use https")
 	}
 	return u.Scheme + "://" + u.Host, nil
 }
@@ -50,19 +50,19 @@ func (c tlsFiles) httpClient() (*http.Client, error) {
 	if c.CACert != "" {
 		pem, err := savedtext.ReadPEM(c.CACert)
 		if err != nil {
-			return nil, wrong("tls_ca_cert", "%v", err)
+			return nil, fieldError("tls_ca_cert", "%v", err)
 		}
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, wrong("tls_ca_cert", "%s holds no certificate in PEM", c.CACert)
+			return nil, fieldError("tls_ca_cert", "%s holds no certificate in PEM", c.CACert)
 		}
 	}
 	if (c.ClientCert == "") != (c.ClientKey == "") {
-		return nil, wrong("tls_client_cert", "want tls_client_cert and tls_client_key, or neither")
+		return nil, fieldError("tls_client_cert", "want tls_client_cert and tls_client_key, or neither")
 	}
 	if c.ClientCert != "" {
 		if err := savedtext.AddKeyPair(config, c.ClientCert, c.ClientKey); err != nil {
-			return nil, wrong("tls_client_cert", "%s with tls_client_key %s: %v", c.ClientCert, c.ClientKey, err)
+			return nil, fieldError("tls_client_cert", "%s with tls_client_key %s: %v", c.ClientCert, c.ClientKey, err)
 		}
 	}
 	return &http.Client{
@@ -71,8 +71,7 @@ func (c tlsFiles) httpClient() (*http.Client, error) {
 	}, nil
 }
 
-// statusError is an answer that is no success. What its body says is not kept: it
-// might quote the request.
+// statusError is a non-200 response. The body is discarded because it might quote the request.
 type statusError struct {
 	status     int
 	retryAfter time.Duration
@@ -88,11 +87,11 @@ func statusOf(err error) int {
 	return 0
 }
 
-// errAnswer is an answer that is none of ours.
-var errAnswer = errors.New("answers with something else than the JSON of a transit engine")
+// errBadResponse means that the response is not the expected JSON.
+var errBadResponse = errors.New("returned a response that is not the JSON of a transit engine")
 
-// request is one attempt of call. Errors: *statusError, errAnswer, *Failure for the TLS
-// files, those of the token file, of ctx and of the network.
+// request makes one attempt for call. It returns a *statusError, errBadResponse, a *Failure for bad
+// TLS files, or a token file, context or network error.
 func (t *Transit) request(ctx context.Context, method, path string, in, out any) error {
 	client, err := t.tls.httpClient()
 	if err != nil {
@@ -109,40 +108,41 @@ func (t *Transit) request(ctx context.Context, method, path string, in, out any)
 	if err != nil {
 		return err
 	}
-	if path != "sys/seal-status" { // which wants none
+	if path != "sys/seal-status" { // that route needs no token
 		token, err := t.token.read()
 		if err != nil {
 			return &tokenError{err}
 		}
 		rq.Header.Set("X-Vault-Token", token)
 	}
-	rq.Header.Set("X-Vault-Request", "true") // an agent in between may insist on it
+	rq.Header.Set("X-Vault-Request", "true") // Vault Agent may require this header
 	if t.namespace != "" {
 		rq.Header.Set("X-Vault-Namespace", t.namespace)
 	}
 	if in != nil {
 		rq.Header.Set("Content-Type", "application/json")
 	}
-	answer, err := client.Do(rq)
+	response, err := client.Do(rq)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return &statusError{answer.StatusCode, retryAfter(answer.Header)}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return &statusError{response.StatusCode, retryAfter(response.Header)}
 	}
-	b, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer+1))
+	b, err := io.ReadAll(io.LimitReader(response.Body, maxResponse+1))
 	defer clear(b)
 	if err != nil {
 		return err
 	}
-	if len(b) > maxAnswer || json.Unmarshal(b, out) != nil {
-		return errAnswer
+	if len(b) > maxResponse || json.Unmarshal(b, out) != nil {
+		return errBadResponse
 	}
 	return nil
 }
 
-// tokenError is about the token file; it is no secret and stands in no address.
+// tokenError is a failure to read the token file. It contains no secret and is reported without the
+// KMS address.
 type tokenError struct{ err error }
 
 func (e *tokenError) Error() string { return "the token: " + e.err.Error() }
@@ -152,8 +152,8 @@ func (t *Transit) fail(format string, args ...any) error {
 	return &Failure{text: t.base + " " + fmt.Sprintf(format, args...)}
 }
 
-// failure says what an operator can do about an error of call. verb is what was
-// asked for, "" for nothing that a policy names.
+// failure converts an error from call into a message that an operator can act on. verb is
+// "encrypt", "decrypt", or "" for other requests.
 func (t *Transit) failure(err error, verb string) error {
 	path := t.mount + "/" + verb + "/" + t.key
 	var (
@@ -184,7 +184,7 @@ func (t *Transit) failure(err error, verb string) error {
 func reason(status int, verb, path string) string {
 	switch {
 	case status == http.StatusTooManyRequests:
-		return "it limits the rate of requests"
+		return "it is rate limiting requests"
 	case verb == "" && status >= 400 && status < 500:
 		return "it refuses the request"
 	case status == http.StatusForbidden || status == http.StatusUnauthorized:
@@ -200,5 +200,5 @@ func reason(status int, verb, path string) string {
 	case status >= 300 && status < 400:
 		return "it redirects, which is not followed: give the address that it redirects to"
 	}
-	return "it does not do what it was asked for"
+	return "the request failed"
 }

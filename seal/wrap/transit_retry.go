@@ -14,9 +14,8 @@ const (
 	firstRetryWait = 100 * time.Millisecond
 )
 
-// call makes a request, and repeats it after 429 and 5xx while the timeout allows: every
-// request of a seal is safe to repeat. in may be nil. Errors: those of the last attempt,
-// *Failure if ctx ends.
+// call sends a request and retries on 429 and 5xx within the timeout. All seal requests are safe to
+// retry. in may be nil. It returns the last attempt's error, or a *Failure if ctx is done.
 func (t *Transit) call(ctx context.Context, method, path string, in, out any) error {
 	began := time.Now()
 	timed, cancel := context.WithTimeout(ctx, t.timeout)

@@ -18,11 +18,11 @@ import (
 	"time"
 )
 
-// engine answers as a transit engine does: base64 is its whole cipher. The body
-// shapes are those of Vault, which api/apitest/vaultclient holds a daemon to.
+// engine is a fake transit engine that "encrypts" with base64. It uses Vault's JSON formats, which
+// api/apitest/vaultclient checks against the real server.
 type engine struct {
 	t       *testing.T
-	refuses func(in map[string]any) bool // with 400
+	refuses func(in map[string]any) bool // selects requests to reject with 400
 	seen    []*http.Request
 	token   string
 }
@@ -72,6 +72,7 @@ func transit(t *testing.T, c TransitConfig) *Transit {
 }
 
 func TestTransit(t *testing.T) {
+	t.Parallel()
 	secret, binding := []byte(strings.Repeat("s", 64)), []byte("whose it is")
 	ad := base64.StdEncoding.EncodeToString(binding)
 	for _, c := range []struct {
@@ -94,7 +95,7 @@ func TestTransit(t *testing.T) {
 		if err != nil || w.Version != 12 || w.Bound != c.bound || !strings.HasPrefix(string(w.Blob), c.form+"|vault:v12:") || len(e.seen) != c.calls {
 			t.Errorf("%s: %+v, %v, after %d calls", c.form, w, err, len(e.seen))
 		}
-		e.refuses = func(in map[string]any) bool { // and so it is asked back
+		e.refuses = func(in map[string]any) bool { // Unwrap must use the same form
 			return c.bound && in["associated_data"] != ad || c.form == "ad+context" && in["context"] != ad || c.form == "plain" && len(in) != 1
 		}
 		got, err := tr.Unwrap(t.Context(), w, binding)
@@ -123,8 +124,9 @@ func TestTransit(t *testing.T) {
 	}
 }
 
-// No error repeats what the other side says, which may quote the request.
+// Errors must not include the KMS's response body, which may quote the request.
 func TestTransitFailures(t *testing.T) {
+	t.Parallel()
 	for status, says := range map[int]string{
 		400: "answers 400: the key does not exist or does not encrypt: transit/encrypt/k", 401: "answers 401", 403: "answers 403: the token has expired",
 		404: "no such engine or key", 307: "redirects", 429: "answers 429", 500: "answers 500", 503: "it is sealed",
@@ -153,18 +155,18 @@ func TestTransitFailures(t *testing.T) {
 		}
 	}
 	hang := make(chan struct{})
-	for what, serve := range map[string]http.HandlerFunc{
+	for verb, serve := range map[string]http.HandlerFunc{
 		"does not answer within 1s": func(http.ResponseWriter, *http.Request) { <-hang },
-		"something else": func(w http.ResponseWriter, _ *http.Request) {
-			fmt.Fprintf(w, `{"data":{"ciphertext":"%s"}}`, strings.Repeat("x", maxAnswer))
+		"not the JSON": func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprintf(w, `{"data":{"ciphertext":"%s"}}`, strings.Repeat("x", maxResponse))
 		},
 	} {
 		server := httptest.NewServer(serve)
 		tr := transit(t, TransitConfig{Address: server.URL, KeyName: "k", Token: "t", Timeout: time.Second})
-		if _, err := tr.Wrap(t.Context(), nil, nil); err == nil || !strings.Contains(err.Error(), what) {
-			t.Errorf("%s: %v", what, err)
+		if _, err := tr.Wrap(t.Context(), nil, nil); err == nil || !strings.Contains(err.Error(), verb) {
+			t.Errorf("%s: %v", verb, err)
 		}
-		if what != "something else" {
+		if verb != "not the JSON" {
 			close(hang)
 		}
 		server.Close()
@@ -178,8 +180,9 @@ func TestTransitFailures(t *testing.T) {
 	}
 }
 
-// The certificate of the other side is held to tls_ca_cert, and its name too.
+// The KMS's certificate is verified against tls_ca_cert and the server name.
 func TestTransitTLS(t *testing.T) {
+	t.Parallel()
 	e := &engine{t: t, token: "t"}
 	server := httptest.NewUnstartedServer(e)
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
@@ -191,7 +194,7 @@ func TestTransitTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	config := TransitConfig{Address: server.URL, MountPath: "keys/of/mine", KeyName: "unseal", Token: "t", CACert: ca}
-	for name, says := range map[string]string{"": "", "example.com": "", "elsewhere.example": "not trusted here"} { // of Go's test certificate
+	for name, says := range map[string]string{"": "", "example.com": "", "elsewhere.example": "not trusted here"} { // httptest's certificate covers example.com
 		config.ServerName = name
 		_, err := transit(t, config).Wrap(t.Context(), []byte("x"), nil)
 		if (err == nil) != (says == "") || err != nil && !strings.Contains(err.Error(), says) {
@@ -208,6 +211,7 @@ func TestTransitTLS(t *testing.T) {
 }
 
 func TestTokenFile(t *testing.T) {
+	t.Parallel()
 	e, config := newEngine(t)
 	file := filepath.Join(t.TempDir(), "token")
 	config.Token, config.TokenFile = "", file
@@ -229,16 +233,17 @@ func TestTokenFile(t *testing.T) {
 	if _, err := tr.Wrap(t.Context(), nil, nil); err == nil || !strings.Contains(err.Error(), "chmod 600") {
 		t.Error(err)
 	}
-	write(e.token+"\n", 0o600) // and it is read again
+	write(e.token+"\n", 0o600) // the file is reread on each call
 	if _, err := tr.Wrap(t.Context(), []byte("x"), nil); err != nil {
 		t.Error(err)
 	}
-	if _, err := (token{file: t.TempDir()}).read(); err == nil || !strings.Contains(err.Error(), "no regular file") {
+	if _, err := (token{file: t.TempDir()}).read(); err == nil || !strings.Contains(err.Error(), "not a regular file") {
 		t.Error(err)
 	}
 }
 
 func TestTokensAreNotPrinted(t *testing.T) {
+	t.Parallel()
 	const secret = "hvs.very-secret-token"
 	tr := transit(t, TransitConfig{Address: "https://a", KeyName: "k", Token: secret})
 	type nested struct {

@@ -9,6 +9,7 @@ import (
 )
 
 func TestReadable(t *testing.T) {
+	t.Parallel()
 	raw := []byte("\x81tag456generation 32 bytes of a root key are here")[:48]
 	secret := []byte(base64.StdEncoding.EncodeToString(raw))
 	grouped := func(s string, n int, by string) string {
@@ -18,7 +19,7 @@ func TestReadable(t *testing.T) {
 		}
 		return strings.Join(append(out, s), by)
 	}
-	for what, text := range map[string]string{
+	for verb, text := range map[string]string{
 		"as it is":           string(secret),
 		"in the middle":      "error: " + string(secret) + " is bad",
 		"in groups":          grouped(string(secret), 4, " "),
@@ -33,14 +34,14 @@ func TestReadable(t *testing.T) {
 		"a third of it":      string(secret[20:40]),
 		"raw":                string(secret) + "\x00",
 	} {
-		if got := readable([]byte(text), []byte("other"), secret); !strings.Contains(got, "are not shown") {
-			t.Errorf("%s: %q", what, got)
+		if got := sanitizeStderr([]byte(text), []byte("other"), secret); !strings.Contains(got, "are not shown") {
+			t.Errorf("%s: %q", verb, got)
 		}
-		// Not known to be the secret, its pieces go all the same.
-		got := readable([]byte(text))
+		// Fragments are removed even if the secret is not in the known list.
+		got := sanitizeStderr([]byte(text))
 		for _, word := range strings.Fields(got) {
 			if len(word) > 4 && (strings.Contains(string(secret), word) || strings.Contains(hex.EncodeToString(raw), word)) {
-				t.Errorf("%s, unknown: %q", what, got)
+				t.Errorf("%s, unknown: %q", verb, got)
 			}
 		}
 	}
@@ -56,7 +57,7 @@ func TestReadable(t *testing.T) {
 		strings.Repeat("word ", 100):    strings.TrimRight(strings.Repeat("word ", 60), "") + " …",
 		"a-word-of-more-than-20-letter": "…",
 	} {
-		if got := readable([]byte(text), []byte("unrelated secret of some length")); got != want {
+		if got := sanitizeStderr([]byte(text), []byte("unrelated secret of some length")); got != want {
 			t.Errorf("%q: %q, want %q", text, got, want)
 		}
 	}
@@ -66,12 +67,12 @@ func FuzzReadable(f *testing.F) {
 	f.Add([]byte("de ad be ef 01"), []byte("c2VjcmV0IGJ5dGVzIG9mIGEga2V5"))
 	f.Add([]byte("permission denied"), []byte("x"))
 	f.Fuzz(func(t *testing.T, text, secret []byte) {
-		got := readable(text, secret)
+		got := sanitizeStderr(text, secret)
 		if len(got) > maxText+10 || strings.ContainsFunc(got, func(r rune) bool { return unicode.IsDigit(r) || unicode.IsControl(r) }) {
 			t.Fatalf("%q", got)
 		}
-		if len(secret) >= secretPart && strings.Contains(got, string(secret)) && string(squeeze(secret)) == string(secret) {
-			t.Fatalf("it tells the secret: %q", got)
+		if len(secret) >= secretPart && strings.Contains(got, string(secret)) && string(alphanumerics(secret)) == string(secret) {
+			t.Fatalf("it leaks the secret: %q", got)
 		}
 	})
 }

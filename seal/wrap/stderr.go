@@ -11,25 +11,22 @@ const (
 	maxLines   = 3
 	maxText    = 300 // bytes of all lines
 	maxWord    = 20
-	secretPart = 12 // characters of a secret that are no chance
+	secretPart = 12 // a match of this many characters is not a coincidence
 )
 
-// readable is what may be shown of a command's stderr. A command that is traced or
-// badly written tells there what it was given, or what it was about to give. So:
+// sanitizeStderr returns the part of a command's stderr that is safe to log. A traced or careless
+// command may print its input or output there.
 //
-//   - if a piece of known is in it, in hex or base64, however it was broken into
-//     groups and lines, nothing is shown;
-//   - otherwise three lines at most, of which every word goes that has a digit, is
-//     longer than 20 characters, consists of hex digits alone, or goes from a
-//     small letter to a capital: what is left of a dump of a key are no bytes of it.
-//
-// The exit status says the rest.
-func readable(stderr []byte, known ...[]byte) string {
+// If stderr contains a fragment of a known secret in hex or base64, however it is split into groups
+// and lines, all of it is withheld. Otherwise at most three lines are kept, minus any word that
+// could be part of a key dump: one that contains a digit, exceeds 20 characters, is all hex digits,
+// or has a lower-case letter followed by a capital. The exit status is reported separately.
+func sanitizeStderr(stderr []byte, known ...[]byte) string {
 	if len(bytes.TrimSpace(stderr)) == 0 {
 		return ""
 	}
-	if tells(stderr, known) {
-		return "(its messages hold a piece of what it was given or gave, and are not shown)"
+	if containsSecret(stderr, known) {
+		return "(its messages contain part of its input or output, and are not shown)"
 	}
 	var lines []string
 	for line := range strings.Lines(string(stderr)) {
@@ -50,7 +47,7 @@ func readable(stderr []byte, known ...[]byte) string {
 	return text
 }
 
-// suspicious says whether a word could be a piece of a key.
+// suspicious reports whether word could be part of a key.
 func suspicious(word string) bool {
 	hexOnly, small := true, false
 	for _, r := range word {
@@ -68,23 +65,23 @@ func suspicious(word string) bool {
 	return hexOnly || len(word) > maxWord
 }
 
-// tells looks for pieces of secrets in what remains of a text when all but the
-// letters and digits is gone.
-func tells(text []byte, known [][]byte) bool {
-	squeezed := squeeze(text)
+// containsSecret reports whether text contains a fragment of a known secret, ignoring everything
+// but letters and digits.
+func containsSecret(text []byte, known [][]byte) bool {
+	squeezed := alphanumerics(text)
 	lower := bytes.ToLower(squeezed)
 	for _, secret := range known {
-		plain := squeeze(secret)
+		plain := alphanumerics(secret)
 		raw, err := base64.StdEncoding.DecodeString(string(bytes.TrimSpace(secret)))
 		defer clear(raw)
-		if holdsPart(squeezed, plain) || holdsPart(lower, []byte(hex.EncodeToString(secret))) {
+		if containsFragment(squeezed, plain) || containsFragment(lower, []byte(hex.EncodeToString(secret))) {
 			return true
 		}
-		if err == nil && holdsPart(lower, []byte(hex.EncodeToString(raw))) {
+		if err == nil && containsFragment(lower, []byte(hex.EncodeToString(raw))) {
 			return true
 		}
-		for skip := range 3 { // its base64, wherever a group of three bytes begins
-			if len(secret) > skip && holdsPart(squeezed, squeeze([]byte(base64.StdEncoding.EncodeToString(secret[skip:])))) {
+		for skip := range 3 { // try all three base64 alignments
+			if len(secret) > skip && containsFragment(squeezed, alphanumerics([]byte(base64.StdEncoding.EncodeToString(secret[skip:])))) {
 				return true
 			}
 		}
@@ -92,7 +89,7 @@ func tells(text []byte, known [][]byte) bool {
 	return false
 }
 
-func holdsPart(text, secret []byte) bool {
+func containsFragment(text, secret []byte) bool {
 	for i := 0; i+secretPart <= len(secret); i++ {
 		if bytes.Contains(text, secret[i:i+secretPart]) {
 			return true
@@ -101,7 +98,7 @@ func holdsPart(text, secret []byte) bool {
 	return false
 }
 
-func squeeze(b []byte) []byte {
+func alphanumerics(b []byte) []byte {
 	out := make([]byte, 0, len(b))
 	for _, c := range b {
 		if 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' {

@@ -7,6 +7,7 @@ import (
 )
 
 func TestWrapUnwrap(t *testing.T) {
+	t.Parallel()
 	root := bytes.Repeat([]byte{7}, keySize)
 	ts, err := NewTermStore(123)
 	if err != nil {
@@ -23,10 +24,10 @@ func TestWrapUnwrap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(got.terms().marshal(), ts.terms().marshal()) || got.terms().list[0].created != 123 {
+	if !bytes.Equal(got.versions().marshal(), ts.versions().marshal()) || got.versions().list[0].created != 123 {
 		t.Fatal("another store came back")
 	}
-	if got.terms().list[0].key == got.terms().list[1].key {
+	if got.versions().list[0].key == got.versions().list[1].key {
 		t.Fatal("two terms have one key")
 	}
 	for i := range wrapped {
@@ -48,6 +49,7 @@ func TestWrapUnwrap(t *testing.T) {
 }
 
 func TestWrappingKeyIsChecked(t *testing.T) {
+	t.Parallel()
 	ts := fixedStore(1)
 	for _, bad := range [][]byte{nil, {}, make([]byte, 31), make([]byte, 33), make([]byte, 32)} {
 		if _, err := ts.Wrap(bad, nil); !errors.Is(err, ErrKeyLength) {
@@ -60,44 +62,46 @@ func TestWrappingKeyIsChecked(t *testing.T) {
 }
 
 func TestParseTermsIsStrict(t *testing.T) {
-	good := func() []byte { return fixedStore(2).terms().marshal() }
-	if _, err := parseTerms(good()); err != nil {
+	t.Parallel()
+	good := func() []byte { return fixedStore(2).versions().marshal() }
+	if _, err := parseVersions(good()); err != nil {
 		t.Fatal(err)
 	}
 	change := func(f func(b []byte) []byte) []byte { return f(good()) }
-	second := termsHeader + termSize
-	for what, bad := range map[string][]byte{
+	second := storeHeader + versionSize
+	for desc, bad := range map[string][]byte{
 		"nothing":        nil,
-		"header alone":   good()[:termsHeader],
+		"header alone":   good()[:storeHeader],
 		"cut":            good()[:len(good())-1],
 		"trailing byte":  append(good(), 0),
 		"another format": change(func(b []byte) []byte { b[0] = 2; return b }),
-		"no terms":       {termsFormat, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0},
+		"no terms":       {storeFormat, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0},
 		"huge count":     change(func(b []byte) []byte { b[9] = 0xff; return b }),
 		"count too low":  change(func(b []byte) []byte { b[12] = 1; return b }),
 		"active missing": change(func(b []byte) []byte { b[8] = 3; return b }),
 		"active is old":  change(func(b []byte) []byte { b[8] = 1; return b }),
-		"zero number":    change(func(b []byte) []byte { b[termsHeader+7] = 0; return b }),
-		"equal numbers":  change(func(b []byte) []byte { b[termsHeader+7] = 2; return b }),
-		"falling":        change(func(b []byte) []byte { b[termsHeader+7] = 3; return b }),
+		"zero number":    change(func(b []byte) []byte { b[storeHeader+7] = 0; return b }),
+		"equal numbers":  change(func(b []byte) []byte { b[storeHeader+7] = 2; return b }),
+		"falling":        change(func(b []byte) []byte { b[storeHeader+7] = 3; return b }),
 		"zero key":       change(func(b []byte) []byte { clear(b[second+16:]); return b }),
 	} {
-		if _, err := parseTerms(bad); !errors.Is(err, ErrTerms) {
-			t.Errorf("%s: %v", what, err)
+		if _, err := parseVersions(bad); !errors.Is(err, ErrTerms) {
+			t.Errorf("%s: %v", desc, err)
 		}
 	}
 }
 
 func TestAddTermLeavesNoKeyBehind(t *testing.T) {
+	t.Parallel()
 	ts := fixedStore(1)
-	old := ts.terms().list
+	old := ts.versions().list
 	if err := ts.AddTerm(2); err != nil {
 		t.Fatal(err)
 	}
 	if old[0].key != (key{}) {
 		t.Error("the grown list left a key in the old array")
 	}
-	list := ts.terms().list
+	list := ts.versions().list
 	ts.Wipe()
 	ts.Wipe()
 	for i := range list {
@@ -111,11 +115,11 @@ func TestAddTermLeavesNoKeyBehind(t *testing.T) {
 }
 
 func FuzzParseTerms(f *testing.F) {
-	f.Add(fixedStore(1).terms().marshal())
-	f.Add(fixedStore(3).terms().marshal())
+	f.Add(fixedStore(1).versions().marshal())
+	f.Add(fixedStore(3).versions().marshal())
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		s, err := parseTerms(b)
+		s, err := parseVersions(b)
 		if err != nil {
 			if !errors.Is(err, ErrTerms) {
 				t.Fatalf("unnamed error: %v", err)

@@ -1,0 +1,224 @@
+package barrier
+
+import (
+	"crypto/rand"
+	"crypto/subtle"
+	"encoding/binary"
+
+	"github.com/signet-kms/signet/client/redact"
+)
+
+const (
+	storeFormat = 1
+	storeHeader = 1 + 8 + 4                 // format, active version, count
+	versionSize = 8 + 8 + keySize           // number, created, key
+	maxVersions = 1 << 16                   // bounds the parser; far more than a cluster ever needs
+	storeLimit  = maxVersions * versionSize // bytes
+)
+
+// TermStore is the key store: a cluster's barrier key versions, one of which is active. It is
+// redacted when printed, and Wrap is the only way to export it. It is not safe for concurrent use.
+// Typically one goroutine creates it, wraps it, passes it to New and wipes it.
+type TermStore struct {
+	redact.Secret
+	hidden func() *versions // nil once wiped
+}
+
+// versions returns the store's contents, or nil for a wiped or zero store.
+func (ts *TermStore) versions() *versions {
+	if ts == nil || ts.hidden == nil {
+		return nil
+	}
+	return ts.hidden()
+}
+
+type versions struct {
+	active uint64
+	list   []keyVersion // ascending by number, never empty in use
+}
+
+type keyVersion struct {
+	number  uint64 // from 1
+	created int64  // unix nanoseconds
+	key     key
+}
+
+// NewTermStore returns a store with one random key, version 1. now is in Unix nanoseconds.
+func NewTermStore(now int64) (*TermStore, error) {
+	ts := &TermStore{hidden: hide(&versions{})}
+	if err := ts.AddTerm(now); err != nil {
+		return nil, err
+	}
+	return ts, nil
+}
+
+// AddTerm adds a random key as the next version and activates it. Older versions are kept for
+// decryption. Use Extend to update an existing Barrier. now is in Unix nanoseconds. It returns
+// ErrWiped, or ErrTerms if the store is full.
+func (ts *TermStore) AddTerm(now int64) error {
+	s := ts.versions()
+	if s == nil {
+		return ErrWiped
+	}
+	if len(s.list) >= maxVersions {
+		return ErrTerms
+	}
+	t := keyVersion{number: s.active + 1, created: now}
+	_, _ = rand.Read(t.key[:]) // never fails; crypto/rand crashes the process instead
+	grown := make([]keyVersion, 0, len(s.list)+1)
+	grown = append(append(grown, s.list...), t)
+	clear(t.key[:])
+	clear(s.list) // do not leave keys in the old array
+	s.list, s.active = grown, t.number
+	return nil
+}
+
+// Active returns the active key version, or 0 after Wipe.
+func (ts *TermStore) Active() uint64 {
+	if s := ts.versions(); s != nil {
+		return s.active
+	}
+	return 0
+}
+
+// Follows checks that ts equals prev plus exactly one version with the next number. It compares
+// numbers, creation times and keys.
+// Errors means that ErrExtension, ErrWiped.
+func (ts *TermStore) Follows(prev *TermStore) error {
+	a, b := prev.versions(), ts.versions()
+	if a == nil || b == nil {
+		return ErrWiped
+	}
+	if len(b.list) != len(a.list)+1 || b.active != a.active+1 {
+		return ErrExtension
+	}
+	return b.checkPrefix(a)
+}
+
+// Same checks that ts and o have identical version numbers, creation times and keys.
+// Errors means that ErrExtension, ErrWiped.
+func (ts *TermStore) Same(o *TermStore) error {
+	a, b := o.versions(), ts.versions()
+	if a == nil || b == nil {
+		return ErrWiped
+	}
+	if len(b.list) != len(a.list) || b.active != a.active {
+		return ErrExtension
+	}
+	return b.checkPrefix(a)
+}
+
+// checkPrefix checks that a's versions are a prefix of b's. b must have at least as many.
+func (b *versions) checkPrefix(a *versions) error {
+	for i := range a.list {
+		if x, y := &a.list[i], &b.list[i]; x.number != y.number || x.created != y.created || !sameKey(&x.key, &y.key) {
+			return ErrExtension
+		}
+	}
+	return nil
+}
+
+func sameKey(a, b *key) bool { return subtle.ConstantTimeCompare(a[:], b[:]) == 1 }
+
+// Wipe overwrites the keys and makes the store unusable. A Barrier created from it has its own copy
+// and is unaffected.
+func (ts *TermStore) Wipe() {
+	if s := ts.versions(); s != nil {
+		clear(s.list)
+		ts.hidden = nil
+	}
+}
+
+// Wrap seals the store under a 32-byte key with the caller's associated data.
+// Errors means that ErrKeyLength, ErrWiped.
+func (ts *TermStore) Wrap(wrapping, ad []byte) ([]byte, error) {
+	k, err := wrappingKey(wrapping)
+	if err != nil {
+		return nil, err
+	}
+	defer clear(k[:])
+	s := ts.versions()
+	if s == nil {
+		return nil, ErrWiped
+	}
+	plain := s.marshal()
+	defer clear(plain)
+	return appendSealed(nil, k, plain, bind(domainStore).text(string(ad))), nil
+}
+
+// UnwrapTermStore reverses Wrap, given the same key and associated data.
+// Errors means that ErrKeyLength, ErrOpen, ErrTerms.
+func UnwrapTermStore(wrapping, ad, wrapped []byte) (*TermStore, error) {
+	k, err := wrappingKey(wrapping)
+	if err != nil {
+		return nil, err
+	}
+	defer clear(k[:])
+	plain, err := appendOpened(nil, k, wrapped, bind(domainStore).text(string(ad)))
+	if err != nil {
+		return nil, err
+	}
+	defer clear(plain)
+	s, err := parseVersions(plain)
+	if err != nil {
+		return nil, err
+	}
+	return &TermStore{hidden: hide(s)}, nil
+}
+
+func wrappingKey(b []byte) (*key, error) {
+	if len(b) != keySize || key(b) == (key{}) {
+		return nil, ErrKeyLength
+	}
+	k := key(b)
+	return &k, nil
+}
+
+// marshal returns the canonical encoding: format byte, active version and count, then each
+// version's number, creation time and key in ascending order. Integers are big endian.
+func (s *versions) marshal() []byte {
+	// Allocate the exact size, because growing the slice would leave copies of keys in memory.
+	out := make([]byte, 0, storeHeader+len(s.list)*versionSize)
+	out = append(out, storeFormat)
+	out = binary.BigEndian.AppendUint64(out, s.active)
+	out = binary.BigEndian.AppendUint32(out, uint32(len(s.list)))
+	for i := range s.list {
+		t := &s.list[i]
+		out = binary.BigEndian.AppendUint64(out, t.number)
+		out = binary.BigEndian.AppendUint64(out, uint64(t.created))
+		out = append(out, t.key[:]...)
+	}
+	return out
+}
+
+// parseVersions accepts only the canonical encoding, so its result marshals back to b.
+func parseVersions(b []byte) (*versions, error) {
+	if len(b) < storeHeader || len(b) > storeHeader+storeLimit || b[0] != storeFormat {
+		return nil, ErrTerms
+	}
+	s := &versions{active: binary.BigEndian.Uint64(b[1:])}
+	count := int(binary.BigEndian.Uint32(b[9:]))
+	b = b[storeHeader:]
+	if count == 0 || count > maxVersions || len(b) != count*versionSize {
+		return nil, ErrTerms
+	}
+	s.list = make([]keyVersion, count)
+	last := uint64(0)
+	for i := range s.list {
+		t := &s.list[i]
+		t.number = binary.BigEndian.Uint64(b)
+		t.created = int64(binary.BigEndian.Uint64(b[8:]))
+		t.key = key(b[16:versionSize])
+		b = b[versionSize:]
+		if t.number <= last || t.key == (key{}) {
+			clear(s.list)
+			return nil, ErrTerms
+		}
+		last = t.number
+	}
+	if s.active != last { // the newest version must be the active one
+		clear(s.list)
+		return nil, ErrTerms
+	}
+	return s, nil
+}
