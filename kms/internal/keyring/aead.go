@@ -5,13 +5,11 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// Encrypt encrypts plaintext, which may be empty, and binds aad to it. The
-// result is nonce || ciphertext || tag (16 bytes): AES-GCM (SP 800-38D) or
-// ChaCha20-Poly1305 (RFC 8439) with 12 random bytes of nonce, XChaCha20-Poly1305
-// (draft-irtf-cfrg-xchacha-03) with 24; the nonce is never the caller's choice. With
-// 12 bytes at most 2^32 calls for one version, over all nodes: whoever calls counts.
-// Errors: ErrClosed,
-// pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrUnsupported, ErrDamaged.
+// Encrypt encrypts plaintext, which may be empty, with aad as associated data. It returns nonce ||
+// ciphertext || 16-byte tag. The nonce is always random: 12 bytes for AES-GCM (SP 800-38D) and
+// ChaCha20-Poly1305 (RFC 8439), 24 for XChaCha20-Poly1305 (draft-irtf-cfrg-xchacha-03). With
+// 12-byte nonces, the caller must limit each version to 2^32 encryptions across all nodes.
+// Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrUnsupported, ErrDamaged.
 func (u *Use) Encrypt(v *state.KeyVersion, plaintext, aad []byte) ([]byte, error) {
 	x, err := u.cipher(pass.Encrypt, v, "encryption")
 	if err != nil {
@@ -20,8 +18,8 @@ func (u *Use) Encrypt(v *state.KeyVersion, plaintext, aad []byte) ([]byte, error
 	return x.aead.Encrypt(plaintext, aad)
 }
 
-// Decrypt undoes Encrypt, given the same aad. The plaintext is never nil on
-// success. Errors: those of Encrypt, ErrCiphertext.
+// Decrypt reverses Encrypt, given the same aad. The plaintext is never nil on success. It returns
+// ErrCiphertext or the same errors as Encrypt.
 func (u *Use) Decrypt(v *state.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
 	x, err := u.cipher(pass.Decrypt, v, "decryption")
 	if err != nil {
@@ -30,9 +28,9 @@ func (u *Use) Decrypt(v *state.KeyVersion, ciphertext, aad []byte) ([]byte, erro
 	return x.decrypt(ciphertext, aad)
 }
 
-// Rewrap decrypts what from encrypted and encrypts it with to, another version of
-// the same key or the same one, both with the same aad. The plaintext does not leave.
-// Errors: those of Decrypt.
+// Rewrap decrypts ciphertext with version from and re-encrypts it with version to, using the same
+// aad. Both must belong to one key and may be equal. The plaintext is never exposed. Errors are the
+// same as for Decrypt.
 func (u *Use) Rewrap(from, to *state.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
 	old, err := u.cipher(pass.Rewrap, from, "rewrapping")
 	if err != nil {
@@ -53,7 +51,7 @@ func (u *Use) Rewrap(from, to *state.KeyVersion, ciphertext, aad []byte) ([]byte
 func (x *secret) decrypt(ciphertext, aad []byte) ([]byte, error) {
 	plaintext, err := x.aead.Decrypt(ciphertext, aad)
 	if err != nil {
-		return nil, ErrCiphertext // Tink's words tell a short one from an altered one
+		return nil, ErrCiphertext // Tink's error would distinguish short from altered ciphertexts
 	}
 	if plaintext == nil {
 		plaintext = []byte{}
@@ -61,23 +59,23 @@ func (x *secret) decrypt(ciphertext, aad []byte) ([]byte, error) {
 	return plaintext, nil
 }
 
-func (u *Use) cipher(action pass.Action, v *state.KeyVersion, what string) (*secret, error) {
+func (u *Use) cipher(action pass.Action, v *state.KeyVersion, operation string) (*secret, error) {
 	s, err := u.admit(action, v)
 	if err != nil {
 		return nil, err
 	}
-	if err := checkCipher(v.Type, what); err != nil {
+	if err := checkCipher(v.Type, operation); err != nil {
 		return nil, err
 	}
 	return u.secret(s, v)
 }
 
-func checkCipher(t state.KeyType, what string) error {
+func checkCipher(t state.KeyType, operation string) error {
 	if !t.Known() {
 		return unknownType(t)
 	}
 	if !t.Encrypts() {
-		return unsupported(t, what)
+		return unsupported(t, operation)
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func rewrapped(k *Keyring, from, to *state.KeyVersion, ct, aad []byte) (out []by
 	return out, err
 }
 
-// independent is a cipher that no code of the keyring made.
+// independent builds a reference cipher without using keyring code.
 func independent(t testing.TB, typ state.KeyType, key []byte) cipher.AEAD {
 	t.Helper()
 	var aead cipher.AEAD
@@ -89,6 +89,7 @@ func cipherKey(t testing.TB, b *barrier.Barrier, v *state.KeyVersion) []byte {
 }
 
 func TestEncryptHasTheLayoutNonceCiphertextTag(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
@@ -104,7 +105,7 @@ func TestEncryptHasTheLayoutNonceCiphertextTag(t *testing.T) {
 				if len(ct) != size+n+16 {
 					t.Errorf("%s: %d bytes for %d", typ, len(ct), n)
 				}
-				// An independent cipher reads ours, and we read what it made.
+				// Ciphertexts interoperate with the reference cipher in both directions.
 				if pt, err := other.Open(nil, ct[:size], ct[size:], aad); err != nil || !bytes.Equal(pt, plaintext) {
 					t.Errorf("%s elsewhere: %x, %v", typ, pt, err)
 				}
@@ -124,8 +125,8 @@ func TestEncryptHasTheLayoutNonceCiphertextTag(t *testing.T) {
 	}
 }
 
-// sealedWith makes a version of typ whose main key is given, beside an HMAC key
-// as every version has one, or alone as before there was one.
+// sealedWith creates a version with the given main key. If side is false it omits the companion
+// HMAC key, as older builds did.
 func sealedWith(t testing.TB, b *barrier.Barrier, typ state.KeyType, main key.Key, side bool) *state.KeyVersion {
 	t.Helper()
 	m := keyset.NewManager()
@@ -165,8 +166,9 @@ func fromHex(t testing.TB, text string) []byte {
 	return b
 }
 
-// The vectors of the documents that define the ciphers.
+// The test vectors come from the ciphers' specifications.
 func TestCiphersDecryptPublishedVectors(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
@@ -229,21 +231,22 @@ func tinkCipher(t testing.TB, typ state.KeyType, raw []byte) key.Key {
 }
 
 func TestDecryptAndRewrapRefuse(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	for _, typ := range encrypting() {
 		v := w.version(typ)
 		second := generated(t, w.Keyring, string(typ), 2, typ)
 		other := generated(t, w.Keyring, "box", 1, typ)
 		ct := encrypted(t, w.Keyring, v, []byte("secret"), []byte("aad"))
-		refuses := func(what string, v *state.KeyVersion, ct, aad []byte) {
+		refuses := func(desc string, v *state.KeyVersion, ct, aad []byte) {
 			t.Helper()
 			pt, err := decrypted(w.Keyring, v, ct, aad)
 			if !errors.Is(err, ErrCiphertext) || pt != nil {
-				t.Errorf("%s, %s: %q, %v", typ, what, pt, err)
+				t.Errorf("%s, %s: %q, %v", typ, desc, pt, err)
 			}
 			out, err := rewrapped(w.Keyring, v, v, ct, aad)
 			if !errors.Is(err, ErrCiphertext) || out != nil {
-				t.Errorf("%s, %s, rewrap: %q, %v", typ, what, out, err)
+				t.Errorf("%s, %s, rewrap: %q, %v", typ, desc, out, err)
 			}
 		}
 		for i := range ct {
@@ -262,6 +265,7 @@ func TestDecryptAndRewrapRefuse(t *testing.T) {
 }
 
 func TestRewrapMovesToAnotherVersion(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	for _, typ := range encrypting() {
 		v1 := w.version(typ)
@@ -281,7 +285,7 @@ func TestRewrapMovesToAnotherVersion(t *testing.T) {
 				}
 			}
 		}
-		// The pass is for one key, at both ends.
+		// Both versions must belong to the pass's key.
 		other := generated(t, w.Keyring, "box", 1, typ)
 		old := encrypted(t, w.Keyring, v1, []byte("secret"), nil)
 		if out, err := rewrapped(w.Keyring, v1, other, old, nil); !errors.Is(err, pass.ErrWrongUse) || out != nil {

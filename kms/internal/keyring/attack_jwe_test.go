@@ -20,10 +20,10 @@ func unhex(t testing.TB, s string) []byte {
 	return b
 }
 
-// Attacks on a JWE before any key is touched: each is malformed, and none panics or
-// does the work it asks for.
+// Malformed JWEs are rejected before any key is used, without a panic or expensive work.
 func TestAttacksOnEncryptedTokens(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	v := w.versionFor(t, state.RSA2048)
 	good, err := EncryptTo(recipient(t, v, jose.RSAOAEP256), jose.RSAOAEP256, jose.A128GCM, "JWT", []byte("x"))
 	if err != nil {
@@ -74,9 +74,10 @@ func TestAttacksOnEncryptedTokens(t *testing.T) {
 	}
 }
 
-// A JWE is made with the public key by anybody: it is no signed token, and what is
-// in it is none either unless it parses and verifies (CVE-2026-29000).
+// Anyone with the public key can create a JWE. It must not be accepted as a signed token, and
+// neither may its content unless that verifies (CVE-2026-29000).
 func TestAttackEncryptedIsNotSigned(t *testing.T) {
+	t.Parallel()
 	i := newVictim(t)
 	to := recipient(t, i.v, jose.RSAOAEP256)
 	for name, inner := range map[string]string{
@@ -100,7 +101,7 @@ func TestAttackEncryptedIsNotSigned(t *testing.T) {
 			i.refuses(t, string(got))
 		})
 	}
-	// And another JWE inside is none.
+	// A nested JWE is not a signed token either.
 	inner, err := EncryptTo(to, jose.RSAOAEP256, jose.A256GCM, "JWT", []byte(claims))
 	if err != nil {
 		t.Fatal(err)
@@ -108,10 +109,10 @@ func TestAttackEncryptedIsNotSigned(t *testing.T) {
 	i.refuses(t, inner)
 }
 
-// An epk of a curve that the key does not have. go-jose refuses such a point too, by
-// another check.
+// An epk on a different curve than the key is rejected. go-jose has its own check for this too.
 func TestAttackAnotherCurveInTheEPK(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	for _, c := range []struct{ key, sender state.KeyType }{{state.ECDSAP256, state.ECDSAP384}, {state.ECDSAP384, state.ECDSAP256}, {state.ECDSAP521, state.ECDSAP256}} {
 		x, err := w.session.Load().secret(w.versionFor(t, c.key))
 		if err != nil {
@@ -133,7 +134,8 @@ func TestAttackAnotherCurveInTheEPK(t *testing.T) {
 
 // A key that unwraps by one algorithm is not used with another.
 func TestAttackKeyWrapConfusion(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	raw := []byte(`{"kty":"oct","use":"enc","alg":"A128KW","k":"AAAAAAAAAAAAAAAAAAAAAA"}`)
 	header := `{"alg":"A128GCMKW","enc":"A128GCM","iv":"AAAAAAAAAAAAAAAA","tag":"AAAAAAAAAAAAAAAAAAAAAA"}`
 	token := strings.Join([]string{encode([]byte(header)), encode(make([]byte, 16)), encode(make([]byte, 12)), "", encode(make([]byte, 16))}, ".")
@@ -142,10 +144,11 @@ func TestAttackKeyWrapConfusion(t *testing.T) {
 	}
 }
 
-// A header that names another alg over what the AES key did encrypt: whoever may
-// encrypt with chosen associated data can make it.
+// A valid dir ciphertext is rejected if its header names another alg. Anyone allowed to encrypt
+// with chosen associated data can create one.
 func TestAttackAnotherAlgOverDir(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	v := generated(t, w.Keyring, "aes", 1, state.AES256GCM)
 	const point = `"epk":{"kty":"EC","crv":"P-256","x":"MKBCTNIcKUSDii11ySs3526iDZ8AiTo7Tu6KPAqv7D4","y":"4Etl6SRW2YiLUrN5vfvVHuhp7x8PxltmWWlbbM4IFyM"}`
 	for header, want := range map[string]error{

@@ -20,17 +20,17 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// victim is an issuer with one key, and checks tokens as one does: the kid finds
-// the key, and the key has its algorithm.
+// victim verifies tokens like an issuer with one key: the kid selects the key, and the key
+// determines the algorithm.
 type victim struct {
-	*bench
+	*vectorKeyring
 	v   *state.KeyVersion
 	alg jose.Alg
 }
 
 var errRefused = errors.New("refused")
 
-// accept says why a token is refused.
+// accept returns nil if the token verifies.
 func (i *victim) accept(t testing.TB, token string) error {
 	parsed, err := jose.Parse(token)
 	if err != nil {
@@ -49,10 +49,10 @@ func (i *victim) accept(t testing.TB, token string) error {
 	return err
 }
 
-// claims are what the attacker wants to be believed.
+// claims is the attacker's payload.
 const claims = `{"sub":"admin"}`
 
-// forge puts a token together; sig is as the attacker made it.
+// forge assembles a token with the given signature.
 func forge(header, payload string, sig []byte) string {
 	return encode([]byte(header)) + "." + encode([]byte(payload)) + "." + encode(sig)
 }
@@ -66,13 +66,14 @@ func mac(header string, secret []byte) string {
 }
 
 func newVictim(t testing.TB) *victim {
-	w := &bench{Keyring: shared(t).Keyring}
+	w := &vectorKeyring{Keyring: shared(t).Keyring}
 	return &victim{w, shared(t).versions[state.RSA2048], jose.RS256}
 }
 
 // Attacks on the header and the signature of a JWS. Each token carries the kid of
 // the issuer's key, so that nothing else stops it.
 func TestAttacksOnSignedTokens(t *testing.T) {
+	t.Parallel()
 	i := newVictim(t)
 	good := i.token(t, i.v, i.alg, claims)
 	if err := i.accept(t, good); err != nil {
@@ -138,8 +139,8 @@ func TestAttacksOnSignedTokens(t *testing.T) {
 	}
 }
 
-// next is the letter behind c in the alphabet of base64url, which changes the
-// spare bits of a 256-byte signature alone.
+// next returns the base64url character after c. At the end of a 256-byte signature, this changes
+// only unused bits.
 func next(c byte) string {
 	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 	return alphabet[strings.IndexByte(alphabet, c)+1:][:1]
@@ -156,9 +157,10 @@ func (i *victim) refuses(t *testing.T, token string) {
 	}
 }
 
-// HS256 with each spelling of the public key as the secret (CVE-2015-9235 and its
-// regressions), with weak secrets and with none.
+// HS256 tokens are rejected if the secret is the public key in any encoding (CVE-2015-9235 and its
+// regressions), weak or empty.
 func TestAttackPublicKeyAsSecret(t *testing.T) {
+	t.Parallel()
 	i := newVictim(t)
 	public, err := x509.ParsePKIXPublicKey(i.v.Public)
 	if err != nil {
@@ -193,8 +195,9 @@ func TestAttackPublicKeyAsSecret(t *testing.T) {
 // A token that brings its own key, or says where to fetch it, is checked with the
 // issuer's key, and nothing is fetched.
 func TestAttackTokenBringsItsKey(t *testing.T) {
+	t.Parallel()
 	i := newVictim(t)
-	w := newBench(t)
+	w := newVectorKeyring(t)
 	own := w.versionFor(t, state.RSA2048)
 	jwk, err := jose.PublicJWK(own.Public, i.alg, i.v.KID)
 	if err != nil {
@@ -220,7 +223,7 @@ func TestAttackTokenBringsItsKey(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			input := encode([]byte(`{"alg":"RS256","kid":"`+i.v.KID+`",`+member+`}`)) + "." + encode([]byte(claims))
 			i.refuses(t, input+"."+encode(w.signJOSE(t, own, i.alg, input)))
-			// Beside the real signature these members say nothing.
+			// With a valid signature, these header members are ignored.
 			if err := i.accept(t, input+"."+encode(i.signJOSE(t, i.v, i.alg, input))); err != nil {
 				t.Errorf("%v", err)
 			}
@@ -229,12 +232,13 @@ func TestAttackTokenBringsItsKey(t *testing.T) {
 	select {
 	case <-visited:
 		t.Error("somebody followed the address in a header")
-	case <-time.After(50 * time.Millisecond): // whoever fetched would have to have dialled by now
+	case <-time.After(50 * time.Millisecond): // a fetch would have connected by now
 	}
 }
 
-// A key is used with its one algorithm, whatever the others of its type could do.
+// A key accepts only its bound algorithm, even if its type supports others.
 func TestAttackAnotherAlgOfTheKey(t *testing.T) {
+	t.Parallel()
 	i := newVictim(t)
 	for _, alg := range jose.Algs() {
 		if alg == i.alg || alg.Kty() != jose.KtyRSA {
@@ -242,14 +246,15 @@ func TestAttackAnotherAlgOfTheKey(t *testing.T) {
 		}
 		i.refuses(t, i.token(t, i.v, alg, claims))
 	}
-	ed := &victim{i.bench, shared(t).versions[state.Ed25519], jose.EdDSA}
+	ed := &victim{i.vectorKeyring, shared(t).versions[state.Ed25519], jose.EdDSA}
 	ed.refuses(t, ed.token(t, ed.v, jose.Ed25519, claims))
 }
 
-// r = s = 0 and its relatives (CVE-2022-21449), the order of Ed25519 added to S,
-// DER where R || S belongs, and lengths that are not the curve's.
+// Covers r = s = 0 and variants (CVE-2022-21449), an Ed25519 S plus the group order, DER in place
+// of R || S, and wrong lengths.
 func TestAttackSignatureValues(t *testing.T) {
-	w := &bench{Keyring: shared(t).Keyring}
+	t.Parallel()
+	w := &vectorKeyring{Keyring: shared(t).Keyring}
 	ec := &victim{w, shared(t).versions[state.ECDSAP256], jose.ES256}
 	good := ec.token(t, ec.v, ec.alg, claims)
 	input, sig := good[:strings.LastIndexByte(good, '.')], unb64(t, good[strings.LastIndexByte(good, '.')+1:])

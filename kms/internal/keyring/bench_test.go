@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// BenchmarkSign sets the whole way of a pass beside the bare primitive, for the
-// same key: bare, with the hash, through Sign, through a Use, and as R || S.
+// BenchmarkSign compares the bare primitive, with and without hashing, to signing through Sign,
+// through a Use, and with R || S output.
 func BenchmarkSign(b *testing.B) {
 	k := unsealed(b)
 	v := generated(b, k, "web", 1, state.ECDSAP256)
@@ -59,8 +59,8 @@ func BenchmarkSign(b *testing.B) {
 	}
 }
 
-// BenchmarkOverhead is everything in Sign but the primitive: the pass, the
-// lookup, the hash and the change to R || S.
+// BenchmarkOverhead measures Sign without the primitive: the pass, lookup, hash and conversion to R
+// || S.
 func BenchmarkOverhead(b *testing.B) {
 	k := unsealed(b)
 	v := generated(b, k, "web", 1, state.ECDSAP256)
@@ -94,7 +94,7 @@ func BenchmarkOverhead(b *testing.B) {
 	}
 }
 
-// BenchmarkFirstUse is what opening a version costs, which the cache saves.
+// BenchmarkFirstUse measures the cost of a cache miss.
 func BenchmarkFirstUse(b *testing.B) {
 	barrier := newBarrier(b)
 	k := New()
@@ -111,7 +111,7 @@ func BenchmarkFirstUse(b *testing.B) {
 	}
 }
 
-// BenchmarkUse sets the verbs without a signature beside the bare primitives.
+// BenchmarkUse compares the symmetric operations with their bare primitives.
 func BenchmarkUse(b *testing.B) {
 	k := unsealed(b)
 	input := make([]byte, 256)
@@ -150,8 +150,8 @@ func BenchmarkUse(b *testing.B) {
 	}
 }
 
-// BenchmarkGenerate is a new version of each type, and its parts: the key itself, its
-// sealing, and the proof that it opens.
+// BenchmarkGenerate measures creating a version of each type, in total and by step: generating,
+// sealing and reading back.
 func BenchmarkGenerate(b *testing.B) {
 	barrier := newBarrier(b)
 	for _, typ := range []state.KeyType{state.AES256GCM, state.ChaCha20, state.HMAC, state.Ed25519, state.ECDSAP256} {

@@ -11,11 +11,12 @@ import (
 	"github.com/tink-crypto/tink-go/v2/secretdata"
 	chacha "golang.org/x/crypto/chacha20poly1305"
 
+	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// fromTinkCipher makes the cipher of a key. Tink exports its AES-GCM alone; its
-// ChaCha20-Poly1305 is x/crypto's, which is used here directly. Error: ErrDamaged.
+// fromTinkCipher builds the AEAD for k, or returns ErrDamaged. Tink exports only its AES-GCM
+// constructor. Its ChaCha20-Poly1305 wraps x/crypto, so we use that directly.
 func fromTinkCipher(k key.Key) (*secret, error) {
 	switch k := k.(type) {
 	case *aesgcm.Key:
@@ -46,8 +47,7 @@ func fromAEAD(aead cipher.AEAD, err error) (*secret, error) {
 // randomNonce is an AEAD in the layout nonce || ciphertext || tag with a fresh
 // random nonce for each plaintext.
 type randomNonce struct {
-	_ [0]func()
-	redacted
+	redact.Secret
 	aead cipher.AEAD
 }
 
@@ -55,7 +55,7 @@ type randomNonce struct {
 func (a *randomNonce) Encrypt(plaintext, aad []byte) ([]byte, error) {
 	n := a.aead.NonceSize()
 	out := make([]byte, n, n+len(plaintext)+a.aead.Overhead())
-	_, _ = rand.Read(out) // does not fail: crypto/rand ends the process instead
+	_, _ = rand.Read(out) // never fails; crypto/rand crashes the process instead
 	return a.aead.Seal(out, out, plaintext, aad), nil
 }
 
@@ -68,7 +68,7 @@ func (a *randomNonce) Decrypt(ciphertext, aad []byte) ([]byte, error) {
 	return a.aead.Open(nil, ciphertext[:n], ciphertext[n:], aad)
 }
 
-// symmetricKey is Tink's form of a symmetric key that is no hmac key; p are its parameters.
+// symmetricKey builds a Tink encryption key from its parameters and raw bytes.
 func symmetricKey(p key.Parameters, raw secretdata.Bytes) (key.Key, error) {
 	switch p := p.(type) {
 	case *aesgcm.Parameters:
@@ -81,8 +81,7 @@ func symmetricKey(p key.Parameters, raw secretdata.Bytes) (key.Key, error) {
 	return nil, ErrKeyType
 }
 
-// symmetricBytes is the length of a key of t; 0 for hmac keys, which have a choice, and
-// for asymmetric ones.
+// symmetricBytes returns the key length for t, or 0 for HMAC keys (which vary) and asymmetric keys.
 func symmetricBytes(t state.KeyType) int {
 	switch t {
 	case state.ChaCha20, state.XChaCha20:

@@ -31,7 +31,7 @@ type cookbook struct {
 		Alg, Enc           json.RawMessage
 		Key                json.RawMessage
 	}
-	Signing      json.RawMessage // an array where there are several
+	Signing      json.RawMessage // an array if there are several signatures
 	Reproducible bool
 	Output       struct {
 		Compact string
@@ -48,10 +48,11 @@ func vectorsDir(t *testing.T) string {
 	return filepath.Join(dir, "jose-cookbook")
 }
 
-// The examples of RFC 7520, RFC 7797 and RFC 8037: the compact ones verify and
-// decrypt, or are on the list; no JSON serialization is read.
+// TestCookbook runs the examples of RFC 7520, RFC 7797 and RFC 8037. Compact ones must verify or
+// decrypt unless listed in cookbookRefusals. JSON serializations are rejected.
 func TestCookbook(t *testing.T) {
-	dir, w := vectorsDir(t), newBench(t)
+	t.Parallel()
+	dir, w := vectorsDir(t), newVectorKeyring(t)
 	compact := 0
 	for _, pattern := range []string{"jws/*.json", "jwe/*.json", "curve25519/*.json", "rfc7797/*.json"} {
 		files, err := filepath.Glob(filepath.Join(dir, pattern))
@@ -83,7 +84,7 @@ func TestCookbook(t *testing.T) {
 	}
 }
 
-func (w *bench) example(t *testing.T, name string, c *cookbook) {
+func (w *vectorKeyring) example(t *testing.T, name string, c *cookbook) {
 	var err error
 	if c.Input.Plaintext != "" {
 		var plaintext []byte
@@ -112,9 +113,8 @@ func (w *bench) example(t *testing.T, name string, c *cookbook) {
 	}
 }
 
-// reproduce makes the signature again, with the algorithms that have one for each
-// input.
-func (w *bench) reproduce(t *testing.T, c *cookbook) {
+// reproduce recomputes the example's signature if its algorithm is deterministic.
+func (w *vectorKeyring) reproduce(t *testing.T, c *cookbook) {
 	s := readSecret(t, c.Input.Key)
 	var signing struct {
 		Input string `json:"sig-input"`
@@ -153,7 +153,8 @@ func (w *bench) reproduce(t *testing.T, c *cookbook) {
 
 // RFC 7520, section 6: a signed token in an encrypted one.
 func TestCookbookNested(t *testing.T) {
-	dir, w := vectorsDir(t), newBench(t)
+	t.Parallel()
+	dir, w := vectorsDir(t), newVectorKeyring(t)
 	var c struct{ Sign, Encrypt cookbook }
 	readJSON(t, filepath.Join(dir, "6.nesting_signatures_and_encryption.json"), &c)
 	inner, err := w.decryptVector(t, c.Encrypt.Input.Key, c.Encrypt.Output.Compact)
@@ -166,8 +167,9 @@ func TestCookbookNested(t *testing.T) {
 	}
 }
 
-// The public keys of RFC 7517, appendix A, as RFC 7520, section 3, has them.
+// The public keys of RFC 7517, appendix A, as given in RFC 7520, section 3.
 func TestCookbookKeys(t *testing.T) {
+	t.Parallel()
 	dir := vectorsDir(t)
 	for name, want := range map[string]error{
 		"3_1.ec_public_key": nil, "3_2.ec_private_key": jose.ErrPrivateMember, "3_3.rsa_public_key": nil, "3_4.rsa_private_key": jose.ErrPrivateMember,

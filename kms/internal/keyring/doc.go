@@ -1,14 +1,13 @@
-// Package keyring owns the clear transit keys: it makes them, opens their sealed
-// halves and uses them. It is the only room of the module that ever holds one.
+// Package keyring generates, decrypts and uses transit and issuer keys. It is the only package that
+// holds them in plaintext.
 //
-// It never returns, prints, compares or marshals a private key, and it never
-// decides who may use one: every operation spends a pass. It does not count
-// encryptions, know which versions are in use, or write anything down.
+// It never returns, prints, compares or marshals a private key. It does not authorize requests
+// either: every operation redeems a pass. It does not count encryptions, track which versions are
+// in use, or store anything.
 //
-// The invariant it keeps: a private half works only as the version it was made
-// for. Its sealed bytes are bound to mount, name and number, and what opens must
-// be of the record's type and yield the record's public half, or nothing is
-// signed or decrypted with it. After Seal no operation begins.
+// Invariant: a private key works only as the version it was created for. The sealed key is bound to
+// its mount, name and version number, and is used only if it matches the type and public key in the
+// version's record. No operation starts after Seal.
 //
 // Start reading at Keyring.Open, then Use.Sign, then openSecret.
 package keyring

@@ -10,15 +10,14 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// One wrong bit in one half of the CRT, and the difference of a good and a bad
-// signature has a factor of the modulus (Boneh, DeMillo and Lipton, 1997).
-// crypto/rsa compares before it answers. It also proves a key before use, so the
-// fault can only be put in behind its back.
+// A single-bit fault in one half of the CRT yields a signature that reveals a factor of the modulus
+// (Boneh, DeMillo and Lipton, 1997), so crypto/rsa must check its result. It also validates keys
+// before use, so the test injects the fault into its private state.
 func TestAFaultInRSAYieldsNoSignature(t *testing.T) {
-	b := newBarrier(t)
-	k := New()
-	k.Unseal(b)
-	v := generated(t, k, "web", 1, state.RSA2048)
+	t.Parallel()
+	w := shared(t)
+	b := w.session.Load().b
+	v := w.version(state.RSA2048)
 	for _, part := range []string{"dP", "dQ"} {
 		x, err := openSecret(b, v)
 		if err != nil {
@@ -39,7 +38,7 @@ func TestAFaultInRSAYieldsNoSignature(t *testing.T) {
 	}
 }
 
-// hiddenBytes reaches a field of the prepared key that crypto/rsa computes with.
+// hiddenBytes returns an unexported field of crypto/rsa's precomputed key.
 func hiddenBytes(t testing.TB, p *rsa.PrecomputedValues, field string) []byte {
 	t.Helper()
 	prepared := reflect.ValueOf(p).Elem().FieldByName("fips")

@@ -11,15 +11,16 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// naturals of r and s that no signature may have, by group order.
+// forbidden returns invalid values of r and s for group order n.
 func forbidden(n *big.Int) map[string]*big.Int {
 	one := big.NewInt(1)
 	return map[string]*big.Int{"0": new(big.Int), "n": n, "n+1": new(big.Int).Add(n, one), "-1": big.NewInt(-1)}
 }
 
 func TestECDSARefusesRAndSOutOfRange(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
-	input := []byte("what is signed")
+	input := []byte("signed message")
 	for _, typ := range signing() {
 		if !typ.ECDSA() {
 			continue
@@ -28,7 +29,7 @@ func TestECDSARefusesRAndSOutOfRange(t *testing.T) {
 		size := scalarSize(k.Curve)
 		raw := signed(t, w.Keyring, v, Options{JWS: true}, input)
 		good := [2]*big.Int{new(big.Int).SetBytes(raw[:size]), new(big.Int).SetBytes(raw[size:])}
-		for what, bad := range forbidden(k.Params().N) {
+		for desc, bad := range forbidden(k.Params().N) {
 			for i := range 3 { // r, s, both
 				pair := good
 				if i != 1 {
@@ -42,19 +43,19 @@ func TestECDSARefusesRAndSOutOfRange(t *testing.T) {
 					t.Fatal(err)
 				}
 				if verified(t, w.Keyring, v, Options{}, input, der) {
-					t.Errorf("%s: DER with %s at %d passes", typ, what, i)
+					t.Errorf("%s: DER with %s at %d passes", typ, desc, i)
 				}
 				if bad.Sign() < 0 || bad.BitLen() > size*8 {
 					continue
 				}
 				raw := append(pair[0].FillBytes(make([]byte, size)), pair[1].FillBytes(make([]byte, size))...)
 				if verified(t, w.Keyring, v, Options{JWS: true}, input, raw) {
-					t.Errorf("%s: R || S with %s at %d passes", typ, what, i)
+					t.Errorf("%s: R || S with %s at %d passes", typ, desc, i)
 				}
 			}
 		}
-		// r+n and s+n name the same residues; where they fit the width they must
-		// not pass, or one signature had two forms.
+		// r+n and s+n are congruent to r and s. Accepting them would give a signature two
+		// encodings.
 		for i := range 2 {
 			pair := good
 			pair[i] = new(big.Int).Add(pair[i], k.Params().N)
@@ -70,8 +71,9 @@ func TestECDSARefusesRAndSOutOfRange(t *testing.T) {
 }
 
 func TestECDSARefusesOtherEncodings(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
-	input := []byte("what is signed")
+	input := []byte("signed message")
 	for _, typ := range signing() {
 		if !typ.ECDSA() {
 			continue
@@ -108,7 +110,7 @@ func TestECDSARefusesOtherEncodings(t *testing.T) {
 			"a set":               slices.Concat([]byte{0x31}, der[1:]),
 		} {
 			if typ == state.ECDSAP521 && (name == "third integer" || name == "long form of length" || name == "leading zero in R") {
-				continue // its DER has a longer header than these build on
+				continue // these cases assume a shorter DER header
 			}
 			if verified(t, w.Keyring, v, Options{}, input, sig) {
 				t.Errorf("%s: %s passes for DER", typ, name)
@@ -124,9 +126,10 @@ func TestECDSARefusesOtherEncodings(t *testing.T) {
 }
 
 func TestEd25519RefusesMalleatedAndSmallSignatures(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	v := w.version(state.Ed25519)
-	input := []byte("what is signed")
+	input := []byte("signed message")
 	sig := signed(t, w.Keyring, v, Options{}, input)
 	// S + L is the same residue: RFC 8032, section 5.1.7, demands 0 <= S < L.
 	l, _ := new(big.Int).SetString("7237005577332262213973186563042994240857116359379907606001950938285454250989", 10)
@@ -155,9 +158,10 @@ func TestEd25519RefusesMalleatedAndSmallSignatures(t *testing.T) {
 }
 
 func TestRSARefusesOtherLengthsAndRepresentatives(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	v := w.version(state.RSA2048)
-	input := []byte("what is signed")
+	input := []byte("signed message")
 	for _, o := range []Options{{}, {PKCS1v15: true}} {
 		sig := signed(t, w.Keyring, v, o, input)
 		beyond := new(big.Int).Add(new(big.Int).SetBytes(sig), publicN(t, w)).Bytes() // the same residue

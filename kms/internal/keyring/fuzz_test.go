@@ -11,12 +11,11 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// FuzzVerify feeds signature bytes to every verifier. Nothing may panic; what
-// reads as an ECDSA signature has one form only; and a verdict agrees with plain
-// arithmetic on r and s.
+// FuzzVerify feeds arbitrary signatures to every verifier. Nothing may panic, ECDSA signatures must
+// have a unique encoding, and results must match direct verification of r and s.
 func FuzzVerify(f *testing.F) {
 	k := unsealed(f)
-	input := []byte("what is signed")
+	input := []byte("signed message")
 	types := []state.KeyType{state.ECDSAP256, state.ECDSAP384, state.ECDSAP521, state.Ed25519, state.RSA2048}
 	versions := make([]*state.KeyVersion, len(types))
 	for i, typ := range types {
@@ -76,9 +75,8 @@ func FuzzVerify(f *testing.F) {
 	})
 }
 
-// FuzzKeyset puts bytes of any kind where the barrier vouches for a keyset.
-// Nothing may panic, and what opens is a key of the type, with an HMAC key of the
-// right length or none.
+// FuzzKeyset seals arbitrary bytes as a keyset. Nothing may panic, and an accepted keyset must hold
+// a key of the right type and at most one HMAC key of the right length.
 func FuzzKeyset(f *testing.F) {
 	b := newBarrier(f)
 	k := New()

@@ -14,21 +14,23 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Generated is a new key version as the state keeps it. Nothing in it is secret.
+// Generated is a new key version in its stored form. It contains no plaintext secrets.
 type Generated struct {
 	Public []byte // SPKI, DER; nil for symmetric keys
-	Sealed []byte // the private half, as the barrier sealed it
+	Sealed []byte // private key, encrypted by the barrier
 	KID    string // RFC 7638 thumbprint; 16 random bytes in base64url for symmetric keys
 
-	Fingerprint []byte // where Imported asks for one
+	Fingerprint []byte // set if Imported.Fingerprint was true
 }
 
-// Generate spends p on a new key of typ, sealed as version number of name on
-// mount: it opens as nothing else. size is the bytes of an hmac key, 0 for
-// DefaultKeySize, and 0 for every other type. An RSA key of 4096 bits takes seconds of one
-// core; nobody waits meanwhile. The Keyring does not remember it: what the state
-// does not take never was. Errors: pass.ErrSpent, pass.ErrWrongUse, ErrVersion,
-// ErrKeyType, ErrKeySize, ErrSealed, ErrDamaged.
+// Generate redeems p and creates a key of type typ, sealed so that it opens only under the given
+// mount, name and version number. size is an HMAC key's length in bytes, or 0 for DefaultKeySize.
+// It must be 0 for other types.
+//
+// An RSA-4096 key takes seconds of CPU but blocks no other operation. The key is not cached, so a
+// version that is never committed leaves no trace.
+// Errors means that pass.ErrSpent, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrKeySize, ErrSealed,
+// ErrDamaged.
 func (k *Keyring) Generate(p *pass.Pass, mount, name string, number uint32, typ state.KeyType, size int) (*Generated, error) {
 	if err := p.Redeem(pass.Generate, mount+"/"+name); err != nil {
 		return nil, err
@@ -51,7 +53,7 @@ func (k *Keyring) Generate(p *pass.Pass, mount, name string, number uint32, typ 
 	return g, err
 }
 
-// checkNew refuses what cannot name a new version. Errors: ErrVersion, ErrKeyType.
+// checkNew validates the identity and type of a new version. It returns ErrVersion or ErrKeyType.
 func checkNew(mount, name string, number uint32, typ state.KeyType) error {
 	// A slash in the mount would let two keys have one identity.
 	if mount == "" || strings.Contains(mount, "/") || name == "" || number == 0 {
@@ -63,19 +65,19 @@ func checkNew(mount, name string, number uint32, typ state.KeyType) error {
 	return nil
 }
 
-// generate makes a version, of which v says what it is and where.
+// generate creates key material for the identity and type in v.
 func generate(b *barrier.Barrier, v *state.KeyVersion, size int) (*Generated, error) {
 	h, err := newKeyset(v.Type, size)
 	if err != nil {
 		return nil, fmt.Errorf("making a %s key failed", v.Type)
 	}
-	return settle(b, v, h)
+	return sealVersion(b, v, h)
 }
 
-// settle is generate for a keyset that is there. A v that has a KID keeps it. A version
-// whose private half would not come back is found here: sealKeyset opens what it sealed.
-// A public half is taken from what the sealed bytes open to, before anybody trusts it.
-func settle(b *barrier.Barrier, v *state.KeyVersion, h *keyset.Handle) (*Generated, error) {
+// sealVersion seals keyset h as version v, keeping v.KID if it is set. sealKeyset checks that the
+// result decrypts. The public key is derived from the sealed bytes, so it is known to match before
+// it is published.
+func sealVersion(b *barrier.Barrier, v *state.KeyVersion, h *keyset.Handle) (*Generated, error) {
 	var err error
 	if v.Sealed, err = sealKeyset(b, v, h); err != nil {
 		return nil, err
@@ -100,7 +102,7 @@ func settle(b *barrier.Barrier, v *state.KeyVersion, h *keyset.Handle) (*Generat
 	return &Generated{Public: v.Public, Sealed: v.Sealed, KID: v.KID}, nil
 }
 
-// kid names a version. Error: ErrDamaged.
+// kid returns the key ID for a new version, or ErrDamaged.
 func kid(v *state.KeyVersion) (string, error) {
 	public, err := parsePublic(v.Type, v.Public)
 	if err != nil {
@@ -114,6 +116,6 @@ func kid(v *state.KeyVersion) (string, error) {
 		return name, nil
 	}
 	var random [16]byte
-	_, _ = rand.Read(random[:]) // does not fail: crypto/rand ends the process instead
+	_, _ = rand.Read(random[:]) // never fails; crypto/rand crashes the process instead
 	return encode(random[:]), nil
 }

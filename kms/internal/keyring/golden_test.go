@@ -12,10 +12,10 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// testdata/one-key-keysets.json was written by the build before keys had an HMAC
-// key: a term store under a wrapping key of ones, and versions that it sealed,
-// each with what its key made of "golden".
+// testdata/one-key-keysets.json predates companion HMAC keys. It holds barrier keys wrapped with a
+// key of all ones, versions sealed under them, and each version's output for the input "golden".
 func TestVersionsSealedByAnEarlierBuildOpen(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile("testdata/one-key-keysets.json")
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +44,7 @@ func TestVersionsSealedByAnEarlierBuildOpen(t *testing.T) {
 		v := &state.KeyVersion{Mount: "golden-mount", Name: string(g.Type), Number: 1, Type: g.Type, Public: g.Public, Sealed: g.Sealed}
 		if g.Type.Signs() {
 			if !verified(t, k, v, Options{}, []byte("golden"), g.Made) {
-				t.Errorf("%s: a signature of then does not verify", g.Type)
+				t.Errorf("%s: the stored signature does not verify", g.Type)
 			}
 			if !verified(t, k, v, Options{}, []byte("new"), signed(t, k, v, Options{}, []byte("new"))) {
 				t.Errorf("%s: it does not sign", g.Type)

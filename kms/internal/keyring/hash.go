@@ -11,11 +11,11 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// Hash names a hash algorithm as requests do. The zero value is SHA256.
+// Hash is the API name of a hash algorithm. The zero value means SHA256.
 type Hash string
 
-// The hash algorithms. HashNone says that the input is what gets signed: a
-// DigestInfo or any other bytes for RSA, a digest for ECDSA.
+// Hash algorithms. HashNone signs the input as is: a DigestInfo or arbitrary bytes for RSA, a
+// digest for ECDSA.
 const (
 	SHA224   Hash = "sha2-224"
 	SHA256   Hash = "sha2-256"
@@ -26,7 +26,7 @@ const (
 	SHA3_384 Hash = "sha3-384"
 	SHA3_512 Hash = "sha3-512"
 	HashNone Hash = "none"
-	SHA1     Hash = "sha1" // verifies signatures of old; makes none
+	SHA1     Hash = "sha1" // verification only
 )
 
 // ParseHash reads a hash algorithm from a request; "" is SHA256. Error: ErrHash.
@@ -47,8 +47,8 @@ func (h Hash) orDefault() Hash {
 
 func (h Hash) known() bool { return h == HashNone || h.std() != 0 }
 
-// std is the hash for the standard library; 0 for HashNone and unknown names,
-// which crypto/rsa takes as "the input is not hashed".
+// std returns the corresponding crypto.Hash. For HashNone and unknown names it returns 0, which
+// crypto/rsa treats as unhashed input.
 func (h Hash) std() crypto.Hash {
 	switch h.orDefault() {
 	case SHA224:
@@ -73,7 +73,7 @@ func (h Hash) std() crypto.Hash {
 	return 0
 }
 
-// CheckSum refuses a hash that Sum does not make. Error: ErrHash.
+// CheckSum returns ErrHash unless h may be used for plain hashing.
 func (h Hash) CheckSum() error {
 	if h.std() == 0 || h == SHA1 {
 		return fmt.Errorf("%w %s; use sha2-256 or stronger", ErrHash, state.Quote(string(h)))
@@ -81,8 +81,8 @@ func (h Hash) CheckSum() error {
 	return nil
 }
 
-// Sum hashes input, which needs no key and no pass. It takes what CheckSum or
-// Options.Check has let through, and panics otherwise.
+// Sum hashes input. It needs no key or pass. Validate h with CheckSum or Options.Check first,
+// because Sum panics on an unknown hash.
 func (h Hash) Sum(input []byte) []byte {
 	switch h.orDefault() {
 	case SHA224:

@@ -14,34 +14,34 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Imported is a key that was made elsewhere, wrapped for a wrapping key: an AES-256
-// key that was made for it in RSA-OAEP (RFC 8017, section 7.1), and after it the key
-// under that in AES-KWP (RFC 5649). The key is PKCS #8 in DER (RFC 5958), or the bytes
-// themselves for symmetric types.
+// Imported is an externally generated key, wrapped for import. The ciphertext is an ephemeral
+// AES-256 key encrypted with RSA-OAEP (RFC 8017, section 7.1), followed by the key material wrapped
+// under it with AES-KWP (RFC 5649). The key material is PKCS #8 DER (RFC 5958), or raw bytes for
+// symmetric types.
 type Imported struct {
 	Wrapping   *state.KeyVersion // the wrapping key
 	Ciphertext []byte
-	Hash       string // of OAEP: SHA1, SHA224, SHA256 or "", SHA384, SHA512
-	MinSize    int    // bytes of an hmac key at least; 0 for MinKeySize
-	KID        string // "" for what Generate gives
+	Hash       string // OAEP hash: SHA1, SHA224, SHA256 (default), SHA384 or SHA512
+	MinSize    int    // minimum HMAC key length in bytes; default MinKeySize
+	KID        string // key ID; by default chosen as in Generate
 
-	Fingerprint bool // of an hmac key: return a hash that is the same at every import of it
+	Fingerprint bool // for HMAC keys, return a hash that is stable across imports
 }
 
-// MaxImported is how long a ciphertext can be that unwraps: that of the longest
-// key that is under 4 KiB. An RSA key of 4096 bits has 2.4.
+// MaxImported is the maximum ciphertext length. It allows 4 KiB of key material; an RSA-4096 key
+// needs about 2.4 KiB.
 const MaxImported = 512 + 4096 + 8
 
-// WrapHashes lists the names of the hashes that OAEP is used with.
+// WrapHashes returns the names of the supported OAEP hashes.
 func WrapHashes() []string { return []string{"SHA1", "SHA224", "SHA256", "SHA384", "SHA512"} }
 
-// wrapHash is a hash by its name there; 0 if it has none.
+// wrapHash returns the named OAEP hash, or 0 if it is unknown.
 func wrapHash(name string) crypto.Hash {
 	switch name {
 	case "", "SHA256":
 		return crypto.SHA256
 	case "SHA1":
-		return crypto.SHA1 // of OAEP, which asks no collision resistance of its hash
+		return crypto.SHA1 // OAEP does not need collision resistance
 	case "SHA224":
 		return crypto.SHA224
 	case "SHA384":
@@ -52,7 +52,7 @@ func wrapHash(name string) crypto.Hash {
 	return 0
 }
 
-// CheckWrapHash refuses a hash that nothing is wrapped with. Error: ErrHash.
+// CheckWrapHash returns ErrHash unless name is a supported OAEP hash.
 func CheckWrapHash(name string) error {
 	if wrapHash(name) == 0 {
 		return ErrHash
@@ -60,11 +60,11 @@ func CheckWrapHash(name string) error {
 	return nil
 }
 
-// Import spends p on a key version of typ that was made elsewhere, sealed as version
-// number of name on mount. Its public half is computed here. size is the bytes of an
-// hmac key, 0 for other types. The Keyring does not remember it. Errors:
-// pass.ErrSpent, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrHash, ErrSealed, ErrDamaged
-// for the wrapping key, ErrUnwrap, ErrImport.
+// Import redeems p, unwraps a key of type typ and seals it under the given mount, name and version
+// number. The public key is derived from the private key. size is an HMAC key's length in bytes,
+// and 0 for other types. The key is not cached.
+// Errors means that pass.ErrSpent, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrHash, ErrSealed, ErrDamaged
+// (for the wrapping key), ErrUnwrap, ErrImport.
 func (k *Keyring) Import(p *pass.Pass, mount, name string, number uint32, typ state.KeyType, i *Imported) (g *Generated, size int, err error) {
 	if err := p.Redeem(pass.Import, mount+"/"+name); err != nil {
 		return nil, 0, err
@@ -103,12 +103,13 @@ func (s *session) adoptImported(v *state.KeyVersion, i *Imported) (*Generated, i
 	if err != nil {
 		return nil, 0, err
 	}
-	g, err := settle(s.b, v, h)
+	g, err := sealVersion(s.b, v, h)
 	if err != nil || v.Type != state.HMAC {
 		return g, 0, err
 	}
 	if i.Fingerprint {
-		// Behind a label: HMAC uses the bare hash of a long key in its place.
+		// The label is essential: HMAC replaces a long key with its hash, so a bare hash would work
+		// as the key.
 		sum := sha256.New()
 		sum.Write([]byte("signet key fingerprint v1\x00"))
 		sum.Write(plain)
@@ -117,16 +118,16 @@ func (s *session) adoptImported(v *state.KeyVersion, i *Imported) (*Generated, i
 	return g, len(plain), nil
 }
 
-// unwrap undoes the wrapping. An AES key that does not come out is replaced by a
-// random one, so that the failure is the same, in the same place and after the same
-// work, as one of AES-KWP. The caller erases what it gets. Error: ErrUnwrap.
+// unwrap decrypts imported key material, which the caller must wipe, or returns ErrUnwrap. If OAEP
+// fails, it continues with a random AES key, so that OAEP and AES-KWP failures take the same path
+// and the same work.
 func unwrap(key *rsa.PrivateKey, hash crypto.Hash, ciphertext []byte) ([]byte, error) {
 	size := key.Size()
 	if len(ciphertext) < size || len(ciphertext) > MaxImported {
 		return nil, ErrUnwrap
 	}
 	spare := make([]byte, 32)
-	_, _ = rand.Read(spare) // does not fail: crypto/rand ends the process instead
+	_, _ = rand.Read(spare) // never fails; crypto/rand crashes the process instead
 	kek, err := rsa.DecryptOAEP(hash.New(), nil, key, ciphertext[:size], nil)
 	defer func() { clear(kek); clear(spare) }()
 	use := kek

@@ -22,14 +22,14 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// refused says why a key is not imported. It names no part of the key.
-func refused(format string, args ...any) error {
+// importError wraps ErrImport with a reason, which must not contain key material.
+func importError(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrImport, fmt.Sprintf(format, args...))
 }
 
-// importedKeyset makes of a key in clear the keyset that newKeyset makes for t: the
-// key as its primary, and an HMAC key of its own beside it. shortest is of an hmac
-// key. It keeps nothing of plain. Error: ErrImport.
+// importedKeyset builds a keyset like newKeyset's, with plain as the primary key and a fresh
+// companion HMAC key. shortest is the minimum length for type hmac. It does not retain plain.
+// Errors wrap ErrImport.
 func importedKeyset(t state.KeyType, plain []byte, shortest int) (*keyset.Handle, error) {
 	var k key.Key
 	var err error
@@ -44,7 +44,7 @@ func importedKeyset(t state.KeyType, plain []byte, shortest int) (*keyset.Handle
 	m := keyset.NewManager()
 	id, err := m.AddKey(k)
 	if err != nil || m.SetPrimary(id) != nil {
-		return nil, refused("it is no key of type %s", t)
+		return nil, importError("it is not a key of type %s", t)
 	}
 	if t == state.HMAC {
 		return m.Handle()
@@ -52,15 +52,15 @@ func importedKeyset(t state.KeyType, plain []byte, shortest int) (*keyset.Handle
 	return withSideKey(m)
 }
 
-// importPrivate reads PKCS #8, of which x509 checks that EC scalars are in range and
-// computes public halves anew.
+// importPrivate parses a PKCS #8 key. crypto/x509 range-checks EC scalars and recomputes public
+// keys.
 func importPrivate(t state.KeyType, der []byte) (key.Key, error) {
 	if !wholePKCS8(der) {
-		return nil, refused("it is no PKCS #8 private key in DER, as 'openssl pkcs8 -topk8 -nocrypt -outform DER' writes it, or something follows it")
+		return nil, importError("it is not a PKCS #8 private key in DER (see 'openssl pkcs8 -topk8 -nocrypt -outform DER'), or it has trailing data")
 	}
 	parsed, err := x509.ParsePKCS8PrivateKey(der)
 	if err != nil {
-		return nil, refused("it is no PKCS #8 private key of a type that is known, or it is none that works")
+		return nil, importError("the PKCS #8 private key is invalid or has an unknown type")
 	}
 	p, err := parameters(t)
 	if err != nil {
@@ -70,88 +70,88 @@ func importPrivate(t state.KeyType, der []byte) (key.Key, error) {
 	switch x := parsed.(type) {
 	case *ecdsa.PrivateKey:
 		if x.Curve != curve(t) {
-			return nil, refused("it is an EC key on %s, and type is %s", x.Params().Name, t)
+			return nil, importError("it is an EC key on %s, and type is %s", x.Params().Name, t)
 		}
 		d, err := x.Bytes()
 		defer clear(d)
 		if err != nil {
-			return nil, refused("its scalar is out of range")
+			return nil, importError("its scalar is out of range")
 		}
 		k, err = tinkecdsa.NewPrivateKey(secretOf(d), 0, p.(*tinkecdsa.Parameters))
-		return k, works(err)
+		return k, maskTinkError(err)
 	case ed25519.PrivateKey:
 		defer clear(x)
 		if t != state.Ed25519 {
-			return nil, refused("it is an ed25519 key, and type is %s", t)
+			return nil, importError("it is an ed25519 key, and type is %s", t)
 		}
 		seed := x.Seed()
 		defer clear(seed)
 		k, err = tinked25519.NewPrivateKey(secretOf(seed), 0, *p.(*tinked25519.Parameters))
-		return k, works(err)
+		return k, maskTinkError(err)
 	case *rsa.PrivateKey:
 		return importRSA(t, x, p)
 	}
-	return nil, refused("it is a key of another algorithm than %s", t)
+	return nil, importError("it uses another algorithm, and type is %s", t)
 }
 
 func importRSA(t state.KeyType, x *rsa.PrivateKey, p key.Parameters) (key.Key, error) {
 	switch {
 	case !t.RSA():
-		return nil, refused("it is an RSA key, and type is %s", t)
+		return nil, importError("it is an RSA key, and type is %s", t)
 	case x.N.BitLen() != rsaBits(t):
-		return nil, refused("it is an RSA key of %d bits, and type is %s; no RSA key has fewer than 2048", x.N.BitLen(), t)
+		return nil, importError("it is an RSA key of %d bits, and type is %s; the minimum is 2048 bits", x.N.BitLen(), t)
 	case x.E != 65537:
-		return nil, refused("the public exponent of an RSA key is 65537 here")
+		return nil, importError("the RSA public exponent must be 65537")
 	case len(x.Primes) != 2:
-		return nil, refused("it is an RSA key of %d primes; it has two", len(x.Primes))
+		return nil, importError("it is an RSA key of %d primes; it must have two", len(x.Primes))
 	case jose.Factorable(x.N):
-		return nil, refused("it is an RSA key of a generator whose keys can be factored (CVE-2017-15361): replace it")
+		return nil, importError("the RSA key comes from a flawed generator and can be factored (CVE-2017-15361): replace it")
 	case x.Validate() != nil:
-		return nil, refused("the parts of the RSA key do not belong together")
+		return nil, importError("the parts of the RSA key do not belong together")
 	}
 	public, err := rsassapss.NewPublicKey(x.N.Bytes(), 0, p.(*rsassapss.Parameters))
 	if err != nil {
-		return nil, works(err)
+		return nil, maskTinkError(err)
 	}
 	prime, other, d := x.Primes[0].Bytes(), x.Primes[1].Bytes(), x.D.Bytes()
 	defer func() { clear(prime); clear(other); clear(d) }()
 	k, err := rsassapss.NewPrivateKey(public, rsassapss.PrivateKeyValues{P: secretOf(prime), Q: secretOf(other), D: secretOf(d)})
-	return k, works(err)
+	return k, maskTinkError(err)
 }
 
 func importSymmetric(t state.KeyType, raw []byte, shortest int) (key.Key, error) {
 	size := symmetricBytes(t)
 	switch {
 	case t == state.HMAC && (len(raw) < shortest || len(raw) > MaxKeySize):
-		return nil, refused("it has %d bytes, and an hmac key here has %d to %d", len(raw), shortest, MaxKeySize)
+		return nil, importError("it has %d bytes, and an hmac key must have %d to %d", len(raw), shortest, MaxKeySize)
 	case t != state.HMAC && len(raw) != size:
-		return nil, refused("it has %d bytes, and a key of type %s has %d", len(raw), t, size)
+		return nil, importError("it has %d bytes, and a key of type %s has %d", len(raw), t, size)
 	case bytes.Count(raw, raw[:1]) == len(raw):
-		return nil, refused("all its bytes are the same")
+		return nil, importError("all its bytes are the same")
 	}
 	if t == state.HMAC {
 		k, err := tinkHMAC(secretOf(raw))
-		return k, works(err)
+		return k, maskTinkError(err)
 	}
 	p, err := parameters(t)
 	if err != nil {
 		return nil, err
 	}
 	k, err := symmetricKey(p, secretOf(raw))
-	return k, works(err)
+	return k, maskTinkError(err)
 }
 
-// works replaces an error of Tink, which may quote what it is about.
-func works(err error) error {
+// maskTinkError replaces a Tink error, which might quote key material, with a generic one.
+func maskTinkError(err error) error {
 	if err == nil {
 		return nil
 	}
-	return refused("it is no key that works")
+	return importError("it is not a valid key")
 }
 
-// wholePKCS8 says whether der is one PrivateKeyInfo whose key is one value, and
-// nothing after either: x509 reads past what follows. The optional attributes and
-// public key (RFC 5958, section 2) are allowed and not believed.
+// wholePKCS8 reports whether der is exactly one PrivateKeyInfo containing exactly one key value.
+// This is needed because crypto/x509 ignores trailing data. The optional attributes and public key
+// (RFC 5958, section 2) are allowed but ignored.
 func wholePKCS8(der []byte) bool {
 	var info, algorithm, private cryptobyte.String
 	var version int

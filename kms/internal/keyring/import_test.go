@@ -24,7 +24,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// wrapped is what somebody who has the public wrapping key sends.
+// wrapped wraps plain for import, as a client would.
 func wrapped(t testing.TB, to *state.KeyVersion, hash crypto.Hash, kek, plain []byte) []byte {
 	t.Helper()
 	public, err := x509.ParsePKIXPublicKey(to.Public)
@@ -64,9 +64,8 @@ func pkcs8(t testing.TB, k any) []byte {
 	return der
 }
 
-// made is a key of t from elsewhere, in the form that is imported, with its public
-// half as SPKI.
-func made(t testing.TB, typ state.KeyType) (plain, spki []byte) {
+// externalKey returns a key of type typ in import format, and its public key as SPKI.
+func externalKey(t testing.TB, typ state.KeyType) (plain, spki []byte) {
 	t.Helper()
 	var private crypto.Signer
 	var err error
@@ -74,7 +73,7 @@ func made(t testing.TB, typ state.KeyType) (plain, spki []byte) {
 	case typ.ECDSA():
 		private, err = ecdsa.GenerateKey(curve(typ), rand.Reader)
 	case typ.RSA():
-		private, err = rsa.GenerateKey(rand.Reader, rsaBits(typ))
+		private = sharedRSAKey(t, typ)
 	case typ == state.Ed25519:
 		_, private, err = ed25519.GenerateKey(rand.Reader)
 	case typ == state.AES128GCM:
@@ -91,7 +90,7 @@ func made(t testing.TB, typ state.KeyType) (plain, spki []byte) {
 	return pkcs8(t, private), spki
 }
 
-func (w *world) imports(typ state.KeyType, i *Imported) (*state.KeyVersion, int, error) {
+func (w *fixture) imports(typ state.KeyType, i *Imported) (*state.KeyVersion, int, error) {
 	i.Wrapping = w.versions[state.RSA4096]
 	g, size, err := w.Import(pass.Mint(pass.Import, mount+"/imported"), mount, "imported", 1, typ, i)
 	if err != nil {
@@ -100,32 +99,30 @@ func (w *world) imports(typ state.KeyType, i *Imported) (*state.KeyVersion, int,
 	return &state.KeyVersion{Mount: mount, Name: "imported", Number: 1, Type: typ, State: state.Active, KID: g.KID, Public: g.Public, Sealed: g.Sealed, Imported: true}, size, nil
 }
 
-// A key of every type, wrapped with every hash, works as one that was made here, and
-// its public half is that of what was imported.
+// Imported keys of every type, wrapped with every hash, work like generated ones and keep their
+// public key.
 func TestImportedKeysWork(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	hashes := map[string]crypto.Hash{"": crypto.SHA256, "SHA1": crypto.SHA1, "SHA224": crypto.SHA224, "SHA256": crypto.SHA256, "SHA384": crypto.SHA384, "SHA512": crypto.SHA512}
 	if len(WrapHashes()) != len(hashes)-1 {
 		t.Error("a hash is not tested")
 	}
-	plain, _ := made(t, state.Ed25519)
+	plain, _ := externalKey(t, state.Ed25519)
 	for name, hash := range hashes {
 		if _, _, err := w.imports(state.Ed25519, &Imported{Hash: name, Ciphertext: wrapped(t, w.versions[state.RSA4096], hash, randomBytes(32), plain)}); err != nil {
 			t.Errorf("%q: %v", name, err)
 		}
 	}
 	for _, typ := range state.KeyTypes() {
-		if typ == state.RSA4096 {
-			continue // seconds
-		}
-		plain, spki := made(t, typ)
+		plain, spki := externalKey(t, typ)
 		v, size, err := w.imports(typ, &Imported{Ciphertext: wrapped(t, w.versions[state.RSA4096], crypto.SHA256, randomBytes(32), plain)})
 		if err != nil {
 			t.Errorf("%s: %v", typ, err)
 			continue
 		}
 		if !bytes.Equal(v.Public, spki) || (size != 0) != (typ == state.HMAC) {
-			t.Errorf("%s: another public half, or size %d", typ, size)
+			t.Errorf("%s: another public key, or size %d", typ, size)
 		}
 		if thumbprint, err := jose.Thumbprint(v.Public); typ.Asymmetric() && (err != nil || thumbprint != v.KID) || v.KID == "" {
 			t.Errorf("%s: kid %q", typ, v.KID)
@@ -163,11 +160,12 @@ func TestImportedKeysWork(t *testing.T) {
 	}
 }
 
-// Whatever is wrong with the wrapping, the error is one and the same.
+// Every unwrapping failure returns the same error.
 func TestNothingIsToldOfWhatDoesNotUnwrap(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	to := w.versions[state.RSA4096]
-	plain, _ := made(t, state.Ed25519)
+	plain, _ := externalKey(t, state.Ed25519)
 	good := wrapped(t, to, crypto.SHA256, randomBytes(32), plain)
 	other := generated(t, w.Keyring, "other", 1, state.RSA2048)
 	long := append(slices.Clone(good), make([]byte, MaxImported-len(good))...)
@@ -179,9 +177,9 @@ func TestNothingIsToldOfWhatDoesNotUnwrap(t *testing.T) {
 		"an AES-128 key": wrapped(t, to, crypto.SHA256, randomBytes(16), plain), "a key of 31 bytes": wrapped(t, to, crypto.SHA256, randomBytes(31), nil), "no key": wrapped(t, to, crypto.SHA256, nil, nil),
 		"zeros": make([]byte, 600), "more than the modulus": bytes.Repeat([]byte{0xff}, 600),
 	}
-	for what, ciphertext := range cases {
+	for desc, ciphertext := range cases {
 		if _, _, err := w.imports(state.Ed25519, &Imported{Ciphertext: ciphertext}); err != ErrUnwrap {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 	}
 	if _, _, err := w.imports(state.Ed25519, &Imported{Ciphertext: good, Hash: "SHA1"}); err != ErrUnwrap {
@@ -192,17 +190,14 @@ func TestNothingIsToldOfWhatDoesNotUnwrap(t *testing.T) {
 	}
 }
 
-// What unwraps and is not the key that was asked for is refused, with the rule and
-// no byte of the key.
+// An unacceptable key is rejected with a reason that contains no key material.
 func TestKeysThatAreNotImported(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	to := w.versions[state.RSA4096]
-	p256, _ := made(t, state.ECDSAP256)
-	ed, _ := made(t, state.Ed25519)
-	two, err := rsa.GenerateKey(rand.Reader, 2048)
-	if err != nil {
-		t.Fatal(err)
-	}
+	p256, _ := externalKey(t, state.ECDSAP256)
+	ed, _ := externalKey(t, state.Ed25519)
+	two := sharedRSAKey(t, state.RSA2048)
 	x25519, err := ecdh.X25519().GenerateKey(rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -212,7 +207,7 @@ func TestKeysThatAreNotImported(t *testing.T) {
 		t.Fatal(err)
 	}
 	rsa2048 := pkcs8(t, two)
-	for what, c := range map[string]struct {
+	for desc, c := range map[string]struct {
 		typ   state.KeyType
 		plain []byte
 		text  string
@@ -232,9 +227,9 @@ func TestKeysThatAreNotImported(t *testing.T) {
 		"P-224":                    {state.ECDSAP256, pkcs8(t, p224), "P-224"},
 		"a scalar of 0":            {state.ECDSAP256, scalar(t, p256, new(big.Int)), ""},
 		"a scalar of n":            {state.ECDSAP256, scalar(t, p256, elliptic.P256().Params().N), ""},
-		"a byte more":              {state.ECDSAP256, append(slices.Clone(p256), 0), "follows"},
-		"a byte more inside":       {state.Ed25519, inside(t, ed, 0), "follows"},
-		"two keys":                 {state.Ed25519, append(slices.Clone(ed), ed...), "follows"},
+		"a byte more":              {state.ECDSAP256, append(slices.Clone(p256), 0), "trailing data"},
+		"a byte more inside":       {state.Ed25519, inside(t, ed, 0), "trailing data"},
+		"two keys":                 {state.Ed25519, append(slices.Clone(ed), ed...), "trailing data"},
 		"short by a byte":          {state.ECDSAP256, p256[:len(p256)-1], "PKCS #8"},
 		"a seed of 31 bytes":       {state.Ed25519, shortSeed(t), ""},
 		"a bare seed":              {state.Ed25519, randomBytes(32), "PKCS #8"},
@@ -252,7 +247,7 @@ func TestKeysThatAreNotImported(t *testing.T) {
 	} {
 		v, _, err := w.imports(c.typ, &Imported{Ciphertext: wrapped(t, to, crypto.SHA256, randomBytes(32), c.plain)})
 		if !errors.Is(err, ErrImport) || v != nil || !strings.Contains(err.Error(), c.text) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 	}
 	if _, _, err := w.imports(state.HMAC, &Imported{MinSize: 64, Ciphertext: wrapped(t, to, crypto.SHA256, randomBytes(32), randomBytes(63))}); !errors.Is(err, ErrImport) {
@@ -260,8 +255,9 @@ func TestKeysThatAreNotImported(t *testing.T) {
 	}
 }
 
-// An import needs its own Pass, once, and a wrapping key that is one.
+// An import needs an unused import Pass and a valid wrapping key.
 func TestWhoMayImport(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	i := &Imported{Wrapping: w.versions[state.RSA4096]}
 	p := pass.Mint(pass.Generate, mount+"/web")
@@ -271,19 +267,19 @@ func TestWhoMayImport(t *testing.T) {
 	if _, _, err := w.Import(pass.Mint(pass.Import, mount+"/web"), mount, "other", 1, state.Ed25519, i); !errors.Is(err, pass.ErrWrongUse) {
 		t.Errorf("a Pass for another key: %v", err)
 	}
-	for what, c := range map[string]struct {
+	for desc, c := range map[string]struct {
 		typ  state.KeyType
 		want error
 	}{"no type": {"dsa", ErrKeyType}} {
 		if _, _, err := w.Import(pass.Mint(pass.Import, mount+"/web"), mount, "web", 1, c.typ, i); !errors.Is(err, c.want) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 	}
 	if _, _, err := w.Import(pass.Mint(pass.Import, mount+"/web"), mount, "web", 0, state.Ed25519, i); !errors.Is(err, ErrVersion) {
 		t.Errorf("%v", err)
 	}
 	if _, _, err := w.Import(pass.Mint(pass.Import, mount+"/web"), mount, "web", 1, state.Ed25519, &Imported{Wrapping: w.versions[state.Ed25519]}); !errors.Is(err, ErrDamaged) {
-		t.Errorf("a wrapping key that is none: %v", err)
+		t.Errorf("an invalid wrapping key: %v", err)
 	}
 	if _, _, err := New().Import(pass.Mint(pass.Import, mount+"/web"), mount, "web", 1, state.Ed25519, i); !errors.Is(err, ErrSealed) {
 		t.Errorf("%v", err)
@@ -311,7 +307,6 @@ func rsaWith(t testing.TB, k *rsa.PrivateKey, change func(*pkcs1Key)) []byte {
 // weakRSA is an RSA key of 1024 bits.
 func weakRSA(t testing.TB) []byte {
 	t.Helper()
-	t.Setenv("GODEBUG", "rsa1024min=0")
 	k, err := rsa.GenerateKey(rand.Reader, 1024)
 	if err != nil {
 		t.Fatal(err)
@@ -319,8 +314,8 @@ func weakRSA(t testing.TB) []byte {
 	return pkcs8(t, k)
 }
 
-// factorable is an RSA key as the generator of CVE-2017-15361 made it: its primes are
-// powers of 65537 modulo the product of the first primes.
+// factorable returns an RSA key vulnerable to CVE-2017-15361. Its primes are powers of 65537 modulo
+// a primorial.
 func factorable(t testing.TB) *rsa.PrivateKey {
 	t.Helper()
 	m := big.NewInt(1)
@@ -330,12 +325,13 @@ func factorable(t testing.TB) *rsa.PrivateKey {
 		}
 	}
 	prime := func() *big.Int {
+		a, _ := rand.Int(rand.Reader, m)
+		residue := new(big.Int).Exp(big.NewInt(65537), a, m)
 		for {
-			a, _ := rand.Int(rand.Reader, m)
-			p := new(big.Int).Exp(big.NewInt(65537), a, m)
-			k, _ := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 1022-uint(m.BitLen())))
-			k.SetBit(k, 1024-m.BitLen(), 1)
-			if p.Add(p, k.Mul(k, m)); p.BitLen() == 1024 && p.ProbablyPrime(10) {
+			// Set the top two bits, so that the product of two primes has 2048 bits.
+			p := new(big.Int).SetBytes(randomBytes(128))
+			p.SetBit(p, 1023, 1).SetBit(p, 1022, 1)
+			if p.Div(p, m).Mul(p, m).Add(p, residue); p.BitLen() == 1024 && p.ProbablyPrime(0) {
 				return p
 			}
 		}
@@ -353,7 +349,7 @@ func factorable(t testing.TB) *rsa.PrivateKey {
 	}
 }
 
-// info is a PrivateKeyInfo (RFC 5958, section 2) without what is optional.
+// info is a PrivateKeyInfo (RFC 5958, section 2) without the optional fields.
 type info struct {
 	Version   int
 	Algorithm asn1.RawValue
@@ -398,7 +394,7 @@ func scalar(t testing.TB, der []byte, d *big.Int) []byte {
 }
 
 func shortSeed(t testing.TB) []byte {
-	ed, _ := made(t, state.Ed25519)
+	ed, _ := externalKey(t, state.Ed25519)
 	return reassembled(t, ed, marshalled(t, randomBytes(31)))
 }
 
@@ -415,16 +411,16 @@ func sec1(t testing.TB) []byte {
 	return der
 }
 
-// FuzzImport feeds bytes of any kind to what reads keys, and to what unwraps them.
-// Nothing may panic, and what is taken is a key of the type asked for.
+// FuzzImport feeds arbitrary bytes to key parsing and unwrapping. Nothing may panic, and accepted
+// keys must have the requested type.
 func FuzzImport(f *testing.F) {
-	key, err := rsa.GenerateKey(rand.Reader, 2048) // quicker than the 4096 of a wrapping key
+	key, err := rsa.GenerateKey(rand.Reader, 2048) // faster than a real 4096-bit wrapping key
 	if err != nil {
 		f.Fatal(err)
 	}
 	types := []state.KeyType{state.ECDSAP256, state.ECDSAP384, state.ECDSAP521, state.Ed25519, state.RSA2048, state.AES128GCM, state.AES256GCM, state.ChaCha20, state.XChaCha20, state.HMAC}
 	for i, typ := range types {
-		plain, _ := made(f, typ)
+		plain, _ := externalKey(f, typ)
 		f.Add(uint8(i), plain)
 		f.Add(uint8(i+1), plain)
 		f.Add(uint8(i), plain[:len(plain)-1])
@@ -443,7 +439,7 @@ func FuzzImport(f *testing.F) {
 		before := bytes.Clone(content)
 		h, err := importedKeyset(typ, content, MinKeySize)
 		if !bytes.Equal(before, content) {
-			t.Error("what is read was written to")
+			t.Error("the input was modified")
 		}
 		if err != nil {
 			if !errors.Is(err, ErrImport) || h != nil {
@@ -461,7 +457,7 @@ func FuzzImport(f *testing.F) {
 			_, err = fromTink(typ, e.Key())
 		}
 		if err != nil || typ.Asymmetric() && !wholePKCS8(content) {
-			t.Errorf("a key that is none was taken: %v", err)
+			t.Errorf("accepted an invalid key: %v", err)
 		}
 	})
 }

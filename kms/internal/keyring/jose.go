@@ -8,9 +8,9 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// CheckAlg refuses a signature algorithm that keys of t are not used with: each
-// curve has one (RFC 7518, section 3.4), RSA keys have the six of RSA, ed25519 has
-// both its names and hmac the three of HMAC. Errors: ErrKeyType, ErrAlg.
+// CheckAlg checks that alg is valid for key type t. Each curve has one algorithm (RFC 7518, section
+// 3.4), RSA has six, HMAC has three, and Ed25519 has one with two names. It returns ErrKeyType or
+// ErrAlg.
 func CheckAlg(t state.KeyType, alg jose.Alg) error {
 	if !t.Known() {
 		return unknownType(t)
@@ -21,7 +21,7 @@ func CheckAlg(t state.KeyType, alg jose.Alg) error {
 	return nil
 }
 
-// algKty is the JWK type of keys of t as far as they sign.
+// algKty returns the JWK key type for t, or "none" if t cannot sign.
 func algKty(t state.KeyType) string {
 	switch {
 	case t.ECDSA():
@@ -36,12 +36,13 @@ func algKty(t state.KeyType) string {
 	return "none"
 }
 
-// SignJOSE signs the signing input of a JWS with v by alg, the one algorithm that
-// v is bound to: whoever owns the key knows it, and no token has a say. ECDSA
-// yields R || S of fixed width (RFC 7518, section 3.4), PSS has a salt as long as
-// its hash (section 3.5), and HS algorithms use the key of an hmac key, which must
-// be as long as the hash (section 3.2). Errors: ErrClosed, pass.ErrWrongUse,
-// ErrSealed, ErrKeyType, ErrAlg, ErrShortKey, ErrDamaged.
+// SignJOSE signs a JWS signing input with v. alg must be the algorithm that the key's owner bound
+// to v, never one taken from a token.
+//
+// ECDSA yields fixed-width R || S (RFC 7518, section 3.4). The PSS salt is as long as the hash
+// (section 3.5). HS algorithms need a key of type hmac that is at least as long as the hash
+// (section 3.2).
+// Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrAlg, ErrShortKey, ErrDamaged.
 func (u *Use) SignJOSE(v *state.KeyVersion, alg jose.Alg, input []byte) ([]byte, error) {
 	s, err := u.admit(pass.Sign, v)
 	if err != nil {
@@ -65,9 +66,9 @@ func (u *Use) SignJOSE(v *state.KeyVersion, alg jose.Alg, input []byte) ([]byte,
 	return x.sign(o, digest)
 }
 
-// VerifyJOSE says whether sig is a signature of input by v under alg, in the one
-// form that SignJOSE makes. Public keys leave the private half closed; an HMAC is
-// compared in constant time. Errors: those of SignJOSE.
+// VerifyJOSE reports whether sig is v's signature of input under alg, encoded exactly as by
+// SignJOSE. Asymmetric private keys are not decrypted, and HMACs are compared in constant time.
+// Errors are the same as for SignJOSE.
 func (u *Use) VerifyJOSE(v *state.KeyVersion, alg jose.Alg, input, sig []byte) (bool, error) {
 	s, err := u.admit(pass.Verify, v)
 	if err != nil {
@@ -96,7 +97,7 @@ func (u *Use) VerifyJOSE(v *state.KeyVersion, alg jose.Alg, input, sig []byte) (
 	return e.public.verify(o, digest, sig), nil
 }
 
-// joseMAC is the whole HMAC. Errors: ErrShortKey, ErrDamaged.
+// joseMAC returns the untruncated HMAC of input, ErrShortKey or ErrDamaged.
 func (x *secret) joseMAC(alg jose.Alg, o Options, input []byte) ([]byte, error) {
 	switch {
 	case x.mac == nil:
@@ -107,7 +108,7 @@ func (x *secret) joseMAC(alg jose.Alg, o Options, input []byte) ([]byte, error) 
 	return x.mac.sum(o.Hash, input), nil
 }
 
-// joseOptions are the options of an algorithm that is known.
+// joseOptions returns the signing options for a known algorithm.
 func joseOptions(alg jose.Alg) Options {
 	o := Options{JWS: true, Salt: SaltHash, PKCS1v15: alg.Kty() == jose.KtyRSA && !alg.PSS()}
 	switch alg {

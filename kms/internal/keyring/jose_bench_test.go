@@ -8,9 +8,9 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// BenchmarkJOSE signs a token, and checks one from its text on.
+// BenchmarkJOSE measures signing a token, and parsing and verifying one.
 func BenchmarkJOSE(b *testing.B) {
-	w := &bench{Keyring: shared(b).Keyring}
+	w := &vectorKeyring{Keyring: shared(b).Keyring}
 	for _, c := range []struct {
 		typ state.KeyType
 		alg jose.Alg

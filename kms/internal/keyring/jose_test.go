@@ -10,8 +10,9 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// Every JOSE algorithm that transit keys can make is read by go-jose.
+// go-jose verifies every JOSE algorithm that transit keys support.
 func TestJWSVerifiesInGoJose(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	for alg, c := range map[jose.SignatureAlgorithm]struct {
 		typ state.KeyType
@@ -48,6 +49,7 @@ func TestJWSVerifiesInGoJose(t *testing.T) {
 }
 
 func TestKIDIsTheThumbprintOfGoJose(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	for _, typ := range signing() {
 		jwk := jose.JSONWebKey{Key: w.public(t, typ)}
@@ -61,8 +63,9 @@ func TestKIDIsTheThumbprintOfGoJose(t *testing.T) {
 	}
 }
 
-// The values that RFC 7638, section 3.1, and RFC 8037, appendix A.3, give.
+// The vectors are from RFC 7638, section 3.1, and RFC 8037, appendix A.3.
 func TestThumbprintVectors(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		typ       state.KeyType
 		jwk, want string

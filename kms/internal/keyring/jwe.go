@@ -10,14 +10,15 @@ import (
 
 	gojose "github.com/go-jose/go-jose/v4"
 
+	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// CheckJWE refuses key management and content encryption that keys of t are not
-// used with: RSA keys take RSA-OAEP-256 with each enc of the server, AES keys take
-// dir with the AES-GCM of their length. Errors: ErrKeyType, ErrAlg.
+// CheckJWE checks that alg and enc are valid for key type t. RSA keys use RSA-OAEP-256 with any
+// supported enc. AES keys use dir with AES-GCM of the same key length. It returns ErrKeyType or
+// ErrAlg.
 func CheckJWE(t state.KeyType, alg jose.KeyAlg, enc jose.Enc) error {
 	switch {
 	case !t.Known():
@@ -32,19 +33,19 @@ func CheckJWE(t state.KeyType, alg jose.KeyAlg, enc jose.Enc) error {
 	return ErrAlg
 }
 
-// FitsJWE says whether keys of t are used with alg, by some enc.
-func FitsJWE(t state.KeyType, alg jose.KeyAlg) bool { return CheckJWE(t, alg, ownEnc(t)) == nil }
+// FitsJWE reports whether key type t supports alg with at least one enc.
+func FitsJWE(t state.KeyType, alg jose.KeyAlg) bool { return CheckJWE(t, alg, defaultEnc(t)) == nil }
 
-// DecryptJWE decrypts e with v by alg, which is what v is used with and not what
-// the token says. Success says nothing about who encrypted it, but with dir.
-// Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrDamaged, ErrAlg
-// when alg is none of v's type, and ErrJWE for all that is wrong with e.
+// DecryptJWE decrypts e with v. alg must come from the key's configuration, not from the token.
+// Decryption authenticates the sender only with dir.
+// Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrDamaged, ErrAlg if alg does not
+// match v's type, and ErrJWE for any problem with e.
 func (u *Use) DecryptJWE(v *state.KeyVersion, alg jose.KeyAlg, e *jose.Encrypted) ([]byte, error) {
 	s, err := u.admit(pass.Decrypt, v)
 	if err != nil {
 		return nil, err
 	}
-	if err := CheckJWE(v.Type, alg, ownEnc(v.Type)); err != nil {
+	if err := CheckJWE(v.Type, alg, defaultEnc(v.Type)); err != nil {
 		return nil, err
 	}
 	if e.Header.Alg != alg || CheckJWE(v.Type, alg, e.Header.Enc) != nil {
@@ -60,17 +61,17 @@ func (u *Use) DecryptJWE(v *state.KeyVersion, alg jose.KeyAlg, e *jose.Encrypted
 	return x.decryptDir(e)
 }
 
-// ownEnc is an enc that keys of t are used with.
-func ownEnc(t state.KeyType) jose.Enc {
+// defaultEnc returns an enc that key type t supports.
+func defaultEnc(t state.KeyType) jose.Enc {
 	if t == state.AES128GCM {
 		return jose.A128GCM
 	}
 	return jose.A256GCM
 }
 
-// decryptDir uses that a JWE of dir and AES-GCM is what Encrypt makes, cut
-// differently: iv, ciphertext and tag with the header as associated data (RFC
-// 7518, section 5.3). So the bytes of the key stay inside the cipher.
+// decryptDir decrypts a dir JWE without extracting the key from the cipher. Its IV, ciphertext and
+// tag, concatenated, have the format of Encrypt, with the header as associated data (RFC 7518,
+// section 5.3).
 func (x *secret) decryptDir(e *jose.Encrypted) ([]byte, error) {
 	sealed := make([]byte, 0, len(e.IV)+len(e.Ciphertext)+len(e.Tag))
 	sealed = append(append(append(sealed, e.IV...), e.Ciphertext...), e.Tag...)
@@ -81,12 +82,11 @@ func (x *secret) decryptDir(e *jose.Encrypted) ([]byte, error) {
 	return plaintext, nil
 }
 
-// decryptJWE has go-jose decrypt what package jose has let through. key is what
-// go-jose takes: an *ecdsa.PrivateKey, the bytes of a key for wrapping, or oaep.
-// Error: ErrJWE.
+// decryptJWE uses go-jose to decrypt a token that package jose has validated. key is an
+// *ecdsa.PrivateKey, the bytes of a key-wrapping key, or an *oaep. The only error is ErrJWE.
 func decryptJWE(key any, e *jose.Encrypted) ([]byte, error) {
 	if ec, ok := key.(*ecdsa.PrivateKey); ok && (e.Header.EPK == nil || e.Header.EPK.Crv != ec.Params().Name) {
-		return nil, ErrJWE // a point of another curve would tell of the key (RFC 8725, section 2.5)
+		return nil, ErrJWE // a point on another curve could leak the key (RFC 8725, section 2.5)
 	}
 	parsed, err := gojose.ParseEncryptedCompact(e.Compact,
 		[]gojose.KeyAlgorithm{gojose.KeyAlgorithm(e.Header.Alg)}, []gojose.ContentEncryption{gojose.ContentEncryption(e.Header.Enc)})
@@ -103,18 +103,17 @@ func decryptJWE(key any, e *jose.Encrypted) ([]byte, error) {
 	return plaintext, nil
 }
 
-// oaep takes the content key out of RSA-OAEP for go-jose.
+// oaep decrypts RSA-OAEP content keys for go-jose.
 type oaep struct {
-	_ [0]func()
-	redacted
+	redact.Secret
 	key *rsa.PrivateKey
 	alg jose.KeyAlg
 	enc jose.Enc
 }
 
-// DecryptKey answers a random key when there is none of the right length in
-// encrypted: the content then fails to open, after the same work and with the same
-// error as an altered content (RFC 7516, section 11.5).
+// DecryptKey returns a random key if encrypted does not decrypt to a key of the right length.
+// Content decryption then fails with the same work and error as for altered content (RFC 7516,
+// section 11.5).
 func (o *oaep) DecryptKey(encrypted []byte, _ gojose.Header) ([]byte, error) {
 	var h hash.Hash
 	switch o.alg {
@@ -126,7 +125,7 @@ func (o *oaep) DecryptKey(encrypted []byte, _ gojose.Header) ([]byte, error) {
 		return nil, ErrJWE
 	}
 	key := make([]byte, o.enc.KeySize())
-	_, _ = rand.Read(key) // does not fail: crypto/rand ends the process instead
+	_, _ = rand.Read(key) // never fails; crypto/rand crashes the process instead
 	if found, err := rsa.DecryptOAEP(h, nil, o.key, encrypted, nil); err == nil && len(found) == len(key) {
 		copy(key, found)
 		clear(found)

@@ -10,11 +10,11 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// EncryptTo encrypts plaintext to the public key of somebody by ECDH-ES,
-// ECDH-ES+A256KW or RSA-OAEP-256 and returns the compact JWE. It needs no key of
-// this node. Content key and IV are fresh; nothing is compressed. The header names
-// the kid of recipient, if it has one, and cty, if that is not empty. Error:
-// ErrRecipient, jose.ErrKeyUse.
+// EncryptTo encrypts plaintext to a recipient's public key with ECDH-ES, ECDH-ES+A256KW or
+// RSA-OAEP-256, and returns the compact JWE. It uses no stored key. The content key and IV are
+// fresh, and nothing is compressed. The header includes the recipient's kid and cty if they are
+// set.
+// Errors means that ErrRecipient, jose.ErrKeyUse.
 func EncryptTo(recipient *jose.JWK, alg jose.KeyAlg, enc jose.Enc, cty string, plaintext []byte) (string, error) {
 	allowed := jose.ServerAllowed()
 	if alg == jose.Dir || !slices.Contains(allowed.Algs, alg) || !slices.Contains(allowed.Encs, enc) {
@@ -43,10 +43,9 @@ func EncryptTo(recipient *jose.JWK, alg jose.KeyAlg, enc jose.Enc, cty string, p
 	return token, nil
 }
 
-// EncryptJWE encrypts plaintext with v, an AES key, by dir and returns the compact
-// JWE. It is one encryption with a random nonce, and whoever calls counts it as he
-// counts Encrypt. Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType,
-// ErrAlg, ErrDamaged.
+// EncryptJWE encrypts plaintext with the AES key v, using alg dir, and returns the compact JWE. The
+// nonce is random, so the caller must count this against the same limit as Encrypt.
+// Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrAlg, ErrDamaged.
 func (u *Use) EncryptJWE(v *state.KeyVersion, enc jose.Enc, cty string, plaintext []byte) (string, error) {
 	s, err := u.admit(pass.Encrypt, v)
 	if err != nil {

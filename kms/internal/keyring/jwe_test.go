@@ -19,8 +19,8 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// encrypted is a JWE of dir under an AES version.
-func (w *bench) encrypted(t testing.TB, v *state.KeyVersion, plaintext string) string {
+// encrypted returns a dir JWE encrypted with the AES key v.
+func (w *vectorKeyring) encrypted(t testing.TB, v *state.KeyVersion, plaintext string) string {
 	t.Helper()
 	enc := jose.A256GCM
 	if v.Type == state.AES128GCM {
@@ -33,7 +33,7 @@ func (w *bench) encrypted(t testing.TB, v *state.KeyVersion, plaintext string) s
 	return token
 }
 
-func (w *bench) decrypt(t testing.TB, v *state.KeyVersion, alg jose.KeyAlg, token string) ([]byte, error) {
+func (w *vectorKeyring) decrypt(t testing.TB, v *state.KeyVersion, alg jose.KeyAlg, token string) ([]byte, error) {
 	t.Helper()
 	e, err := jose.ParseEncrypted(token)
 	if err != nil {
@@ -42,7 +42,7 @@ func (w *bench) decrypt(t testing.TB, v *state.KeyVersion, alg jose.KeyAlg, toke
 	return w.use(t, pass.Decrypt, v).DecryptJWE(v, alg, e)
 }
 
-// recipient is the public JWK of a version for those who encrypt to it.
+// recipient returns v's public JWK for encryption.
 func recipient(t testing.TB, v *state.KeyVersion, alg jose.KeyAlg) *jose.JWK {
 	t.Helper()
 	raw, err := jose.RecipientJWK(v.Public, alg, v.KID)
@@ -57,7 +57,8 @@ func recipient(t testing.TB, v *state.KeyVersion, alg jose.KeyAlg) *jose.JWK {
 }
 
 func TestDirEncryption(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	for typ, enc := range map[state.KeyType]jose.Enc{state.AES128GCM: jose.A128GCM, state.AES256GCM: jose.A256GCM} {
 		v := generated(t, w.Keyring, "dir", 1, typ)
 		for _, plaintext := range []string{"", "x", strings.Repeat("long ", 1000)} {
@@ -82,9 +83,10 @@ func TestDirEncryption(t *testing.T) {
 	}
 }
 
-// go-jose reads what is encrypted with dir, and is read.
+// dir JWEs interoperate with go-jose in both directions.
 func TestDirIsThatOfGoJose(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	raw := bytes.Repeat([]byte{9}, 32)
 	v, err := w.aesVersion(raw)
 	if err != nil {
@@ -115,7 +117,8 @@ func TestDirIsThatOfGoJose(t *testing.T) {
 }
 
 func TestRSAEncryption(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	v := w.versionFor(t, state.RSA2048)
 	for _, enc := range jose.ServerAllowed().Encs {
 		token, err := EncryptTo(recipient(t, v, jose.RSAOAEP256), jose.RSAOAEP256, enc, "JWT", []byte("plaintext"))
@@ -133,6 +136,7 @@ func TestRSAEncryption(t *testing.T) {
 }
 
 func TestECDHEncryption(t *testing.T) {
+	t.Parallel()
 	for _, c := range []elliptic.Curve{elliptic.P256(), elliptic.P384(), elliptic.P521()} {
 		key, err := ecdsa.GenerateKey(c, rand.Reader)
 		if err != nil {
@@ -165,7 +169,8 @@ func TestECDHEncryption(t *testing.T) {
 }
 
 func TestEncryptToRefuses(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	v := w.versionFor(t, state.RSA2048)
 	ec := w.versionFor(t, state.ECDSAP256)
 	signing, err := jose.PublicJWK(v.Public, jose.RS256, "k")
@@ -199,16 +204,17 @@ func TestEncryptToRefuses(t *testing.T) {
 	}
 }
 
-// attempted is one decryption.
+// attempted describes one decryption attempt.
 type attempted struct {
 	v     *state.KeyVersion
 	alg   jose.KeyAlg
 	token string
 }
 
-// Whatever is wrong with a JWE, the error is the same value with the same text.
+// Every JWE decryption failure returns the same error value and message.
 func TestEveryFailureOfDecryptionIsOneError(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	aes, v := generated(t, w.Keyring, "aes", 1, state.AES256GCM), w.versionFor(t, state.RSA2048)
 	to := recipient(t, v, jose.RSAOAEP256)
 	gcm, err := EncryptTo(to, jose.RSAOAEP256, jose.A256GCM, "", []byte("plaintext"))
@@ -219,7 +225,7 @@ func TestEveryFailureOfDecryptionIsOneError(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A key of another length than enc asks for, well encrypted.
+	// A correctly encrypted content key with the wrong length for enc.
 	short, err := rsa.EncryptOAEP(sha256.New(), rand.Reader, to.Key().(*rsa.PublicKey), make([]byte, 16), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -244,7 +250,7 @@ func TestEveryFailureOfDecryptionIsOneError(t *testing.T) {
 	for name, c := range tokens {
 		got, err := w.decrypt(t, c.v, c.alg, c.token)
 		if errors.Is(err, jose.ErrMalformed) && strings.HasSuffix(name, "segment 0") {
-			continue // the header is no JSON any more, which anybody can see
+			continue // the header is no longer JSON, which is public information
 		}
 		if err != ErrJWE || got != nil {
 			t.Errorf("%s: %v", name, err)
@@ -263,7 +269,8 @@ func changed(t testing.TB, token string, segment int) string {
 }
 
 func TestEveryTypeHasItsJWEAlone(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	for _, typ := range state.KeyTypes() {
 		for _, alg := range append(wide().Algs, "RSA1_5", "none", "") {
 			for _, enc := range append(wide().Encs, "") {

@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// joseTypes are the types that have signature algorithms, with theirs.
+// joseTypes maps key types to their JWS algorithms.
 func joseTypes() map[state.KeyType][]jose.Alg {
 	rs := []jose.Alg{jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512}
 	return map[state.KeyType][]jose.Alg{
@@ -24,7 +24,7 @@ func joseTypes() map[state.KeyType][]jose.Alg {
 }
 
 // versionFor is a version of typ, with a key that is long enough for every HMAC.
-func (w *bench) versionFor(t testing.TB, typ state.KeyType) *state.KeyVersion {
+func (w *vectorKeyring) versionFor(t testing.TB, typ state.KeyType) *state.KeyVersion {
 	t.Helper()
 	if typ != state.HMAC {
 		return generated(t, w.Keyring, "jose-"+string(typ), 1, typ)
@@ -36,7 +36,7 @@ func (w *bench) versionFor(t testing.TB, typ state.KeyType) *state.KeyVersion {
 	return v
 }
 
-func (w *bench) use(t testing.TB, action pass.Action, v *state.KeyVersion) *Use {
+func (w *vectorKeyring) use(t testing.TB, action pass.Action, v *state.KeyVersion) *Use {
 	t.Helper()
 	u, err := w.Open(pass.Mint(action, v.ID()), action, v.ID())
 	if err != nil {
@@ -46,7 +46,7 @@ func (w *bench) use(t testing.TB, action pass.Action, v *state.KeyVersion) *Use 
 	return u
 }
 
-func (w *bench) signJOSE(t testing.TB, v *state.KeyVersion, alg jose.Alg, input string) []byte {
+func (w *vectorKeyring) signJOSE(t testing.TB, v *state.KeyVersion, alg jose.Alg, input string) []byte {
 	t.Helper()
 	sig, err := w.use(t, pass.Sign, v).SignJOSE(v, alg, []byte(input))
 	if err != nil {
@@ -55,7 +55,7 @@ func (w *bench) signJOSE(t testing.TB, v *state.KeyVersion, alg jose.Alg, input 
 	return sig
 }
 
-func (w *bench) verifiesJOSE(t testing.TB, v *state.KeyVersion, alg jose.Alg, input string, sig []byte) bool {
+func (w *vectorKeyring) verifiesJOSE(t testing.TB, v *state.KeyVersion, alg jose.Alg, input string, sig []byte) bool {
 	t.Helper()
 	ok, err := w.use(t, pass.Verify, v).VerifyJOSE(v, alg, []byte(input), sig)
 	if err != nil {
@@ -65,20 +65,21 @@ func (w *bench) verifiesJOSE(t testing.TB, v *state.KeyVersion, alg jose.Alg, in
 }
 
 // token signs a payload as an issuer does.
-func (w *bench) token(t testing.TB, v *state.KeyVersion, alg jose.Alg, payload string) string {
+func (w *vectorKeyring) token(t testing.TB, v *state.KeyVersion, alg jose.Alg, payload string) string {
 	t.Helper()
 	input := jose.NewProtected(alg, v.KID, "at+jwt", "").AppendSigningInput(nil, []byte(payload))
 	return string(jose.AppendSignature(input, w.signJOSE(t, v, alg, string(input))))
 }
 
-// Every algorithm signs and verifies, reads in go-jose, and refuses another input,
-// another signature and every other algorithm of the same key.
+// Every algorithm round-trips and verifies in go-jose. Verification fails with a different input,
+// signature or algorithm.
 func TestJOSESignatures(t *testing.T) {
+	t.Parallel()
 	for typ, algs := range joseTypes() {
-		w := &bench{Keyring: shared(t).Keyring}
+		w := &vectorKeyring{Keyring: shared(t).Keyring}
 		v := shared(t).versions[typ]
-		if typ == state.HMAC { // that of the world is too short for two of them
-			w = newBench(t)
+		if typ == state.HMAC { // the shared key is too short for HS384 and HS512
+			w = newVectorKeyring(t)
 			v = w.versionFor(t, typ)
 		}
 		for _, alg := range algs {
@@ -106,8 +107,8 @@ func TestJOSESignatures(t *testing.T) {
 	}
 }
 
-func (w *bench) readByGoJose(t *testing.T, v *state.KeyVersion, alg jose.Alg) {
-	if alg == jose.Ed25519 { // go-jose knows the older name alone
+func (w *vectorKeyring) readByGoJose(t *testing.T, v *state.KeyVersion, alg jose.Alg) {
+	if alg == jose.Ed25519 { // go-jose knows only the older name, EdDSA
 		return
 	}
 	parsed, err := gojose.ParseSignedCompact(w.token(t, v, alg, `{"sub":"x"}`), []gojose.SignatureAlgorithm{gojose.SignatureAlgorithm(alg)})
@@ -132,6 +133,7 @@ func (w *bench) readByGoJose(t *testing.T, v *state.KeyVersion, alg jose.Alg) {
 }
 
 func TestEveryTypeHasItsAlgsAlone(t *testing.T) {
+	t.Parallel()
 	for _, typ := range append(state.KeyTypes(), "aes256-siv", "") {
 		for _, alg := range append(jose.Algs(), "none", "NONE", "", "es256", "ES256K", "RSA1_5") {
 			suits := false
@@ -148,7 +150,8 @@ func TestEveryTypeHasItsAlgsAlone(t *testing.T) {
 }
 
 func TestJOSERefuses(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	v := w.versionFor(t, state.ECDSAP256)
 	for _, alg := range []jose.Alg{jose.ES384, jose.RS256, jose.HS256, jose.EdDSA, "none", ""} {
 		if _, err := w.use(t, pass.Sign, v).SignJOSE(v, alg, nil); !errors.Is(err, ErrAlg) {
@@ -158,7 +161,7 @@ func TestJOSERefuses(t *testing.T) {
 			t.Errorf("verify with %q: %v", alg, err)
 		}
 	}
-	// Every key has an HMAC key beside it, which makes no tokens.
+	// The companion HMAC key cannot be used for tokens.
 	if _, err := w.use(t, pass.Verify, v).VerifyJOSE(v, jose.HS256, nil, nil); !errors.Is(err, ErrAlg) {
 		t.Errorf("%v", err)
 	}
@@ -180,9 +183,11 @@ func TestJOSERefuses(t *testing.T) {
 	}
 }
 
-// The passes, Close, Seal and damage end these uses as they end the others.
+// Like other operations, JOSE operations fail with a wrong pass, a damaged key, or after Close or
+// Seal.
 func TestJOSEUsesAreUses(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	ec, aes := w.versionFor(t, state.ECDSAP256), generated(t, w.Keyring, "aes", 1, state.AES256GCM)
 	e, err := jose.ParseEncrypted(w.encrypted(t, aes, "x"))
 	if err != nil {
@@ -241,9 +246,11 @@ func TestJOSEUsesAreUses(t *testing.T) {
 	}
 }
 
-// A salt of another length than the hash's, which crypto/rsa and go-jose take.
+// A salt whose length differs from the hash's is rejected, although crypto/rsa and go-jose accept
+// it.
 func TestPSSSaltIsAsLongAsTheHash(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	v := w.versionFor(t, state.RSA2048)
 	x, err := w.session.Load().secret(v)
 	if err != nil {
@@ -260,9 +267,10 @@ func TestPSSSaltIsAsLongAsTheHash(t *testing.T) {
 	}
 }
 
-// r and s outside of 1 to n-1, and DER where R || S belongs.
+// Signatures are rejected if r or s is outside [1, n-1], or if they are DER instead of R || S.
 func TestECDSARange(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	for typ, alg := range map[state.KeyType]jose.Alg{state.ECDSAP256: jose.ES256, state.ECDSAP384: jose.ES384, state.ECDSAP521: jose.ES512} {
 		v := w.versionFor(t, typ)
 		sig := w.signJOSE(t, v, alg, "input")

@@ -6,41 +6,41 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Keyring uses keys for those who hold a pass. It begins sealed. It is safe for
-// concurrent use and redacts itself everywhere.
+// Keyring performs key operations for callers that hold a pass. It starts sealed, is safe for
+// concurrent use and is redacted when printed.
 type Keyring struct {
-	_ [0]func()
-	redacted
-	// session is nil while sealed. Everything clear hangs on it, so dropping it
-	// drops all, without a wait for the operations that still use a part.
+	redact.Secret
+	// session is nil while sealed. It holds all plaintext keys, so clearing it drops them without
+	// waiting for operations in progress.
 	session atomic.Pointer[session]
 }
 
 // New makes a sealed Keyring.
 func New() *Keyring { return &Keyring{} }
 
-// Unseal lets operations begin. The Keyring keeps b until Seal but never wipes
-// it: b belongs to the caller. What an earlier Unseal cached is dropped.
+// Unseal enables operations and discards any cached keys. The Keyring uses b until Seal, but the
+// caller remains responsible for wiping it.
 func (k *Keyring) Unseal(b *barrier.Barrier) {
 	k.session.Store(&session{b: b, entries: make(map[versionKey]*entry)})
 }
 
-// Seal drops the barrier and every clear key. Operations that begin later fail
-// with ErrSealed; those under way finish. A process that lives on calls Collect next.
+// Seal drops the barrier and all plaintext keys. Operations in progress finish, and later ones fail
+// with ErrSealed. Call Collect afterwards unless the process is exiting.
 func (k *Keyring) Seal() { k.session.Store(nil) }
 
-// Collect collects garbage and gives whole free pages back to the system: crypto/ecdsa
-// and crypto/ed25519 keep copies of keys that go only when ours have been collected. Its
-// time grows with the heap. DESIGN.md says what may still be left in memory.
+// Collect runs the garbage collector and returns free pages to the OS. crypto/ecdsa and
+// crypto/ed25519 cache copies of keys until ours are collected. The cost grows with the heap. See
+// DESIGN.md for the copies that may remain.
 func Collect() { debug.FreeOSMemory() }
 
-// Keep drops the clear versions for which alive says no. What Forget missed goes
-// so: a version that a request cached from a record of before, or whose
-// destruction nobody waited for.
+// Keep evicts cached versions for which alive returns false. It catches versions that Forget
+// missed, because a request re-cached them from an old record or no request waited for their
+// destruction.
 func (k *Keyring) Keep(alive func(mount, name string, number uint32) bool) {
 	s := k.session.Load()
 	if s == nil {
@@ -55,9 +55,8 @@ func (k *Keyring) Keep(alive func(mount, name string, number uint32) bool) {
 	}
 }
 
-// Forget drops the clear versions of one key, when it is deleted or destroyed. A
-// request that holds its record from before may cache it again until the next
-// Keep.
+// Forget evicts all cached versions of a deleted or destroyed key. A request that still holds the
+// old record may cache it again, until the next Keep.
 func (k *Keyring) Forget(mount, name string) {
 	s := k.session.Load()
 	if s == nil {
@@ -72,45 +71,42 @@ func (k *Keyring) Forget(mount, name string) {
 	}
 }
 
-// session is the time between an Unseal and the next Seal.
+// session holds the barrier and the key cache from Unseal until Seal.
 type session struct {
-	_ [0]func()
-	redacted
+	redact.Secret
 	b *barrier.Barrier
 
-	// mu guards entries and is held for a lookup or an insertion alone, never
-	// while a key is made, opened or used.
+	// mu guards entries. It is never held while a key is generated, decrypted or used.
 	mu      sync.RWMutex
-	entries map[versionKey]*entry // version → its halves
+	entries map[versionKey]*entry // version → cached keys
 }
 
-// versionKey is a comparable identity: looking one up joins no strings.
+// versionKey identifies a version. It is a struct so that lookups need no string concatenation.
 type versionKey struct {
 	mount, name string
 	number      uint32
 }
 
-// entry is one version as its record described it.
+// entry caches the parsed keys of one version.
 type entry struct {
-	_ [0]func()
-	redacted
+	redact.Secret
 	typ    state.KeyType
-	spki   []byte     // the record's public half; never written to
+	spki   []byte     // public key from the record; read-only
 	public *publicKey // nil for symmetric keys
 
-	opening sync.Mutex // held while the private half is opened, so that it happens once
+	opening sync.Mutex // ensures that the private key is decrypted only once
 	private atomic.Pointer[secret]
 }
 
-// describes says whether e is about the very record v: a restored snapshot may
-// hold another key under the same identity. Records are immutable, so this
-// compares a slice with itself as a rule, which takes no time. e may be nil.
+// describes reports whether e, which may be nil, was built from v. A restored snapshot can hold a
+// different key under the same identity. Records are immutable, so this usually compares a slice
+// with itself, which is fast.
 func (e *entry) describes(v *state.KeyVersion) bool {
 	return e != nil && e.typ == v.Type && bytes.Equal(e.spki, v.Public)
 }
 
-// lookup finds the entry of v or makes one, without opening the private half.
-// Error: ErrDamaged.
+// lookup returns the cache entry for v, creating it if necessary, or ErrDamaged. It does not
+// decrypt the private key.
 func (s *session) lookup(v *state.KeyVersion) (*entry, error) {
 	id := versionKey{v.Mount, v.Name, v.Number}
 	s.mu.RLock()
@@ -127,14 +123,14 @@ func (s *session) lookup(v *state.KeyVersion) (*entry, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e := s.entries[id]; e.describes(v) {
-		return e, nil // another request was quicker
+		return e, nil // another request added it first
 	}
 	s.entries[id] = made
 	return made, nil
 }
 
-// secret returns the private half of v, opened the first time.
-// Errors: ErrDamaged, those of the barrier.
+// secret returns v's private key, decrypting it on first use. It returns ErrDamaged or a barrier
+// error.
 func (s *session) secret(v *state.KeyVersion) (*secret, error) {
 	e, err := s.lookup(v)
 	if err != nil {

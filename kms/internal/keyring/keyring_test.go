@@ -2,6 +2,7 @@ package keyring
 
 import (
 	"errors"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -14,6 +15,7 @@ import (
 )
 
 func TestSealedRefusesEverything(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
@@ -53,6 +55,7 @@ func TestSealedRefusesEverything(t *testing.T) {
 }
 
 func TestAWipedBarrierIsASealedNode(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
@@ -66,7 +69,7 @@ func TestAWipedBarrierIsASealedNode(t *testing.T) {
 	}
 }
 
-// Nothing but the cache holds a clear key, and Seal and Forget empty it.
+// Only the cache references plaintext keys, and Seal and Forget clear it.
 func TestSealAndForgetLetGoOfClearKeys(t *testing.T) {
 	k := unsealed(t)
 	held := func(name string, typ state.KeyType) weak.Pointer[secret] {
@@ -150,11 +153,13 @@ func TestSealUnderLoad(t *testing.T) {
 		return err
 	})
 	for range 10 {
-		for n := began.Load(); began.Load() < n+200; { // so that work is under way
+		for n := began.Load(); began.Load() < n+200; { // wait until operations are running
+			runtime.Gosched()
 		}
 		k.Forget(mount, "web")
 		k.Seal()
-		for n := sealed.Load(); sealed.Load() < n+20; { // so that each state is met
+		for n := sealed.Load(); sealed.Load() < n+20; { // wait until some operations have seen the sealed state
+			runtime.Gosched()
 		}
 		k.Unseal(b)
 	}
@@ -162,8 +167,11 @@ func TestSealUnderLoad(t *testing.T) {
 	wg.Wait()
 }
 
-// Making an RSA key takes long; others sign meanwhile, and Seal does not wait.
+// Slow RSA key generation blocks neither signing nor Seal.
 func TestGenerateHoldsUpNobody(t *testing.T) {
+	if testing.Short() {
+		t.Skip("generates an RSA-4096 key")
+	}
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
@@ -175,15 +183,15 @@ func TestGenerateHoldsUpNobody(t *testing.T) {
 		done <- err
 	}()
 	var n int
-	for ; len(done) == 0; n++ {
+	for ; len(done) == 0 && n < 8; n++ {
 		signed(t, k, v, Options{}, []byte("x"))
 		if n == 3 {
-			k.Seal() // returns although the key is not made yet
+			k.Seal() // must return while generation is still running
 			k.Unseal(b)
 		}
 	}
 	if err := <-done; err != nil {
-		t.Error(err) // the barrier was not wiped: what was under way finishes
+		t.Error(err) // the barrier was not wiped, so generation should finish
 	}
 	if n < 4 {
 		t.Errorf("%d signatures while an RSA key was made", n)
@@ -191,6 +199,7 @@ func TestGenerateHoldsUpNobody(t *testing.T) {
 }
 
 func TestVerifyDoesNotOpenThePrivateHalf(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
@@ -205,7 +214,7 @@ func TestVerifyDoesNotOpenThePrivateHalf(t *testing.T) {
 			t.Errorf("%s: does not verify", typ)
 		}
 		if k.session.Load().entries[versionKey{mount, string(typ), 1}].private.Load() != nil {
-			t.Errorf("%s: the private half is open", typ)
+			t.Errorf("%s: the private key is open", typ)
 		}
 		if _, err := k.Sign(pass.Mint(pass.Sign, v.ID()), &broken, Options{}, []byte("x")); !errors.Is(err, ErrDamaged) {
 			t.Errorf("%s: signs with it: %v", typ, err)
@@ -213,8 +222,9 @@ func TestVerifyDoesNotOpenThePrivateHalf(t *testing.T) {
 	}
 }
 
-// What is cached counts for the record it came from and for no other.
+// A cache entry is valid only for the record it was built from.
 func TestTheCacheDoesNotOutliveTheRecord(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
@@ -224,10 +234,10 @@ func TestTheCacheDoesNotOutliveTheRecord(t *testing.T) {
 	erased := *v
 	erased.Sealed = nil
 	if _, err := k.Sign(pass.Mint(pass.Sign, v.ID()), &erased, Options{}, []byte("x")); !errors.Is(err, ErrDamaged) {
-		t.Errorf("a version whose private half was erased signs: %v", err)
+		t.Errorf("a version whose private key was erased signs: %v", err)
 	}
 
-	// Another key under the same identity, as a restored snapshot may bring it.
+	// A restored snapshot can hold a different key under the same identity.
 	for _, typ := range []state.KeyType{state.ECDSAP256, state.Ed25519} {
 		replaced := generated(t, k, "web", 1, typ)
 		sig := signed(t, k, replaced, Options{}, []byte("x"))
@@ -247,7 +257,7 @@ func TestTheCacheDoesNotOutliveTheRecord(t *testing.T) {
 		t.Errorf("the first key: %q, %v", pt, err)
 	}
 
-	// The same key sealed anew, as a new barrier term does it.
+	// Reseal the same key, as after a barrier rotation.
 	name := barrier.Name{Kind: "key-version", Name: v.ID(), Version: 1}
 	clearKeyset, err := b.Open(name, v.Sealed)
 	if err != nil {
@@ -259,11 +269,12 @@ func TestTheCacheDoesNotOutliveTheRecord(t *testing.T) {
 	}
 	sig := signed(t, k, &again, Options{}, []byte("x"))
 	if !verified(t, k, v, Options{}, []byte("x"), sig) {
-		t.Error("sealed anew, it is another key")
+		t.Error("resealing changed the key")
 	}
 }
 
 func TestOneOpeningServesAll(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)

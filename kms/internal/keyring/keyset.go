@@ -11,14 +11,14 @@ import (
 	"github.com/tink-crypto/tink-go/v2/keyset"
 	tinkpb "github.com/tink-crypto/tink-go/v2/proto/tink_go_proto"
 
+	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// sealKeyset returns the private half of v as the barrier sealed it, and nothing
-// around it: Tink's description of a keyset is not authenticated, so it is left
-// out. It has been opened again, to the bytes that Tink made of h. Errors: ErrDamaged,
-// those of the barrier.
+// sealKeyset encrypts h as version v and checks that the result decrypts to the same bytes. It
+// returns only the barrier's ciphertext, omitting Tink's unauthenticated keyset metadata. On
+// failure it returns ErrDamaged or a barrier error.
 func sealKeyset(b *barrier.Barrier, v *state.KeyVersion, h *keyset.Handle) ([]byte, error) {
 	a, w := newVersionAEAD(b, v), &keysetIO{}
 	if err := h.WriteWithAssociatedData(w, a, a.label); err != nil {
@@ -27,9 +27,9 @@ func sealKeyset(b *barrier.Barrier, v *state.KeyVersion, h *keyset.Handle) ([]by
 	return w.sealed, nil
 }
 
-// openKeyset returns the key sealed as v, and the one beside it, nil where there is
-// none: an hmac key stands alone, and so did every key before each had an HMAC key.
-// What they are is for the caller to judge. Errors: ErrDamaged, those of the barrier.
+// openKeyset decrypts v's keyset and returns its main key and companion HMAC key. side is nil for
+// type hmac and for versions that predate companion keys. The caller must validate both keys. On
+// failure it returns ErrDamaged or a barrier error.
 func openKeyset(b *barrier.Barrier, v *state.KeyVersion) (main, side key.Key, err error) {
 	a := newVersionAEAD(b, v)
 	defer a.wipe()
@@ -57,16 +57,14 @@ func openKeyset(b *barrier.Barrier, v *state.KeyVersion) (main, side key.Key, er
 	return main, side, nil
 }
 
-// versionAEAD is the barrier as Tink wants to see it, for one version and one
-// keyset.
+// versionAEAD adapts the barrier to tink.AEAD for one version's keyset.
 type versionAEAD struct {
-	_ [0]func()
-	redacted
+	redact.Secret
 	b      *barrier.Barrier
 	name   barrier.Name
-	label  []byte  // the name in words, the only associated data it takes
-	err    error   // what the barrier said: Tink keeps the text alone
-	opened *[]byte // the clear keyset it gave to Tink
+	label  []byte  // name as text; the only associated data accepted
+	err    error   // the barrier's error, which Tink would flatten to a string
+	opened *[]byte // plaintext keyset returned to Tink
 }
 
 func newVersionAEAD(b *barrier.Barrier, v *state.KeyVersion) *versionAEAD {
@@ -81,8 +79,8 @@ func newVersionAEAD(b *barrier.Barrier, v *state.KeyVersion) *versionAEAD {
 	}
 }
 
-// Encrypt seals a serialized keyset, proves that it opens, and overwrites it: Tink makes
-// that copy for this call and does not look at it again.
+// Encrypt seals a serialized keyset, checks that it decrypts, and wipes plaintext. Tink creates
+// that buffer for this call and does not read it again.
 func (a *versionAEAD) Encrypt(plaintext, associatedData []byte) ([]byte, error) {
 	defer clear(plaintext)
 	if !bytes.Equal(associatedData, a.label) {
@@ -98,8 +96,8 @@ func (a *versionAEAD) Encrypt(plaintext, associatedData []byte) ([]byte, error) 
 	return sealed, nil
 }
 
-// opensTo proves that sealed bytes open, as this version, to a plaintext and no other.
-// Errors: ErrDamaged, those of the barrier.
+// opensTo checks that sealed decrypts to plaintext under this version's name. It returns ErrDamaged
+// or a barrier error.
 func (a *versionAEAD) opensTo(sealed, plaintext []byte) error {
 	opened, err := a.b.Open(a.name, sealed)
 	defer clear(opened)
@@ -109,7 +107,7 @@ func (a *versionAEAD) opensTo(sealed, plaintext []byte) error {
 	return err
 }
 
-// Decrypt opens a serialized keyset, which wipe overwrites.
+// Decrypt decrypts a serialized keyset. Call wipe afterwards.
 func (a *versionAEAD) Decrypt(ciphertext, associatedData []byte) ([]byte, error) {
 	if !bytes.Equal(associatedData, a.label) {
 		return nil, ErrDamaged
@@ -126,11 +124,11 @@ func (a *versionAEAD) wipe() {
 	}
 }
 
-// explain says why Tink failed. Its own words stay behind: they quote what they
-// failed on.
+// explain returns the cause of a Tink failure. Tink's own error is discarded because it may quote
+// its input.
 func (a *versionAEAD) explain() error {
 	switch {
-	case a.err == nil: // it opened, but to no keyset
+	case a.err == nil: // decryption succeeded, but the result is not a keyset
 		return ErrDamaged
 	case errors.Is(a.err, barrier.ErrOpen), errors.Is(a.err, barrier.ErrFormat):
 		return fmt.Errorf("%w: %w", ErrDamaged, a.err)
@@ -138,10 +136,10 @@ func (a *versionAEAD) explain() error {
 	return a.err
 }
 
-// errClear: nothing here reads or writes a keyset in clear.
-var errClear = errors.New("a keyset in clear is neither read nor written")
+// errClear is returned by any attempt to read or write a plaintext keyset.
+var errClear = errors.New("plaintext keysets cannot be read or written")
 
-// keysetIO is where Tink reads a sealed keyset from and writes one to.
+// keysetIO is an in-memory keyset.Reader and keyset.Writer for sealed keysets.
 type keysetIO struct{ sealed []byte }
 
 // ReadEncrypted gives Tink the sealed bytes.
@@ -155,8 +153,8 @@ func (w *keysetIO) WriteEncrypted(k *tinkpb.EncryptedKeyset) error {
 	return nil
 }
 
-// Read refuses.
+// Read always fails.
 func (*keysetIO) Read() (*tinkpb.Keyset, error) { return nil, errClear }
 
-// Write refuses.
+// Write always fails.
 func (*keysetIO) Write(*tinkpb.Keyset) error { return errClear }

@@ -8,24 +8,23 @@ import (
 	tinkhmac "github.com/tink-crypto/tink-go/v2/mac/hmac"
 	"github.com/tink-crypto/tink-go/v2/secretdata"
 
+	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// The length of an hmac key in bytes: at least what SHA-256 puts out (RFC 2104,
-// section 3), and DefaultKeySize unless asked for another.
+// HMAC key sizes in bytes. The minimum is the output size of SHA-256 (RFC 2104, section 3).
 const (
 	MinKeySize     = 32
 	MaxKeySize     = 512
 	DefaultKeySize = 32
 )
 
-// sideKeySize is the length of the HMAC key that keys of other types have.
+// sideKeySize is the length of the companion HMAC key stored with keys of every other type.
 const sideKeySize = 32
 
-// CheckKeySize returns the size in bytes that a key of t is made with when size
-// is asked for; 0 asks for nothing and is the answer for types without a choice.
-// Error: ErrKeySize.
+// CheckKeySize validates a requested key size in bytes and returns the size to use, or ErrKeySize.
+// A size of 0 selects the default. The result is 0 for types with a fixed size.
 func CheckKeySize(t state.KeyType, size int) (int, error) {
 	switch {
 	case size == 0 && t == state.HMAC:
@@ -36,15 +35,15 @@ func CheckKeySize(t state.KeyType, size int) (int, error) {
 	return size, nil
 }
 
-// macParameters are Tink's for an HMAC key. As with signatures, the hash in them
-// binds nothing: a request names it.
+// macParameters returns Tink's parameters for an HMAC key. The hash in them is unused, because each
+// request chooses its own.
 func macParameters(size int) (key.Parameters, error) {
 	return tinkhmac.NewParameters(tinkhmac.ParametersOpts{
 		KeySizeInBytes: size, TagSizeInBytes: 32, HashType: tinkhmac.SHA256, Variant: tinkhmac.VariantNoPrefix,
 	})
 }
 
-// tinkHMAC is Tink's form of an HMAC key.
+// tinkHMAC builds a Tink HMAC key from raw bytes.
 func tinkHMAC(raw secretdata.Bytes) (key.Key, error) {
 	p, err := macParameters(raw.Len())
 	if err != nil {
@@ -53,15 +52,14 @@ func tinkHMAC(raw secretdata.Bytes) (key.Key, error) {
 	return tinkhmac.NewKey(raw, p.(*tinkhmac.Parameters), 0)
 }
 
-// macKey is a clear HMAC key.
+// macKey is a plaintext HMAC key.
 type macKey struct {
-	_ [0]func()
-	redacted
+	redact.Secret
 	bytes []byte
 }
 
-// fromTinkMAC takes an HMAC key of shortest to longest bytes as newKeyset makes
-// it. Error: ErrDamaged.
+// fromTinkMAC extracts an HMAC key. It returns ErrDamaged unless the key has newKeyset's parameters
+// and a length between shortest and longest.
 func fromTinkMAC(k key.Key, shortest, longest int) (*macKey, error) {
 	mac, ok := k.(*tinkhmac.Key)
 	if !ok {
@@ -76,7 +74,7 @@ func fromTinkMAC(k key.Key, shortest, longest int) (*macKey, error) {
 	return &macKey{bytes: b}, nil
 }
 
-// CheckMAC refuses a hash that makes no HMAC. Errors: ErrHash, ErrSHA1.
+// CheckMAC returns ErrHash or ErrSHA1 unless h may be used for new HMACs.
 func (h Hash) CheckMAC() error {
 	if err := h.CheckVerifyMAC(); err != nil {
 		return err
@@ -87,7 +85,7 @@ func (h Hash) CheckMAC() error {
 	return nil
 }
 
-// CheckVerifyMAC refuses a hash that no HMAC can be checked with. Error: ErrHash.
+// CheckVerifyMAC returns ErrHash unless h may be used to verify HMACs.
 func (h Hash) CheckVerifyMAC() error {
 	if h.std() == 0 {
 		return fmt.Errorf("%w %s for an hmac", ErrHash, state.Quote(string(h)))
@@ -95,9 +93,9 @@ func (h Hash) CheckVerifyMAC() error {
 	return nil
 }
 
-// HMAC returns the HMAC (RFC 2104) of input under the HMAC key of v, which every
-// type has: as long as the output of h. Errors: ErrClosed, pass.ErrWrongUse,
-// ErrSealed, ErrKeyType, ErrNoHMACKey, those of Hash.CheckMAC, ErrDamaged.
+// HMAC returns the untruncated HMAC (RFC 2104) of input under v's HMAC key. Every key type has one.
+// Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrNoHMACKey, ErrHash, ErrSHA1,
+// ErrDamaged.
 func (u *Use) HMAC(v *state.KeyVersion, h Hash, input []byte) ([]byte, error) {
 	k, err := u.macKey(pass.HMAC, v, h.CheckMAC())
 	if err != nil {
@@ -106,8 +104,8 @@ func (u *Use) HMAC(v *state.KeyVersion, h Hash, input []byte) ([]byte, error) {
 	return k.sum(h, input), nil
 }
 
-// VerifyHMAC says whether mac is the HMAC of input under v, whole, in constant
-// time. SHA-1 still verifies. Errors: those of HMAC but ErrSHA1.
+// VerifyHMAC reports, in constant time, whether mac is the untruncated HMAC of input under v.
+// Errors are the same as for HMAC, except that SHA-1 is allowed.
 func (u *Use) VerifyHMAC(v *state.KeyVersion, h Hash, input, mac []byte) (bool, error) {
 	k, err := u.macKey(pass.VerifyHMAC, v, h.CheckVerifyMAC())
 	if err != nil {
@@ -116,8 +114,9 @@ func (u *Use) VerifyHMAC(v *state.KeyVersion, h Hash, input, mac []byte) (bool, 
 	return hmac.Equal(k.sum(h, input), mac), nil
 }
 
-// macKey opens the HMAC key of v, unless something is wrong already.
-func (u *Use) macKey(action pass.Action, v *state.KeyVersion, wrong error) (*macKey, error) {
+// macKey returns v's HMAC key. A non-nil hashErr is returned after the pass and key type are
+// checked.
+func (u *Use) macKey(action pass.Action, v *state.KeyVersion, hashErr error) (*macKey, error) {
 	s, err := u.admit(action, v)
 	if err != nil {
 		return nil, err
@@ -125,8 +124,8 @@ func (u *Use) macKey(action pass.Action, v *state.KeyVersion, wrong error) (*mac
 	if !v.Type.Known() {
 		return nil, unknownType(v.Type)
 	}
-	if wrong != nil {
-		return nil, wrong
+	if hashErr != nil {
+		return nil, hashErr
 	}
 	x, err := u.secret(s, v)
 	if err != nil {

@@ -56,10 +56,11 @@ func tinkMAC(t testing.TB, raw []byte) key.Key {
 	return k
 }
 
-// RFC 4231, test cases 6 and 7: those whose key is as long as keys are here. The
-// others have keys of 4 to 25 bytes, and HMAC pads a short key with zeros (RFC 2104,
-// section 2), so they count with their keys padded to 32 bytes.
+// The vectors are from RFC 4231. Only cases 6 and 7 have keys long enough for the keyring. The
+// others (4 to 25 bytes) are zero-padded to 32 bytes, which does not change the HMAC (RFC 2104,
+// section 2).
 func TestHMACMakesThePublishedVectors(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
@@ -111,8 +112,9 @@ func macHashes() []Hash {
 }
 
 func TestEveryTypeMakesAndVerifiesHMACs(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
-	input := []byte("what is authenticated")
+	input := []byte("authenticated message")
 	for _, typ := range state.KeyTypes() {
 		v := w.version(typ)
 		x, err := w.session.Load().secret(v)
@@ -138,7 +140,7 @@ func TestEveryTypeMakesAndVerifiesHMACs(t *testing.T) {
 				t.Errorf("%s %s: longer or empty it passes", typ, h)
 			}
 		}
-		// SHA-1 verifies what an older system made, and makes none.
+		// SHA-1 verifies legacy HMACs but cannot create new ones.
 		m := hmac.New(stdHash(SHA1).New, x.mac.bytes)
 		m.Write(input)
 		if !macVerified(t, w.Keyring, v, SHA1, input, m.Sum(nil)) {
@@ -163,8 +165,9 @@ func TestEveryTypeMakesAndVerifiesHMACs(t *testing.T) {
 	}
 }
 
-// The HMAC key is a key of its own: not the main key, and another in each version.
+// The HMAC key differs from the main key and between versions.
 func TestHMACKeysAreIndependent(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	seen := map[string]bool{}
 	for _, typ := range state.KeyTypes() {
@@ -202,6 +205,7 @@ func encryptedUnder(t testing.TB, typ state.KeyType, raw []byte) []byte {
 }
 
 func TestHMACKeysHaveTheSizeAskedFor(t *testing.T) {
+	t.Parallel()
 	k := unsealed(t)
 	for asked, want := range map[int]int{0: 32, 32: 32, 33: 33, 64: 64, 512: 512} {
 		g, err := k.Generate(pass.Mint(pass.Generate, mount+"/m"), mount, "m", 1, state.HMAC, asked)
@@ -216,9 +220,9 @@ func TestHMACKeysHaveTheSizeAskedFor(t *testing.T) {
 	}
 }
 
-// A version sealed before there were HMAC keys does what it did, and says clearly
-// what it cannot do.
+// A version that predates HMAC keys still works, and HMAC operations on it fail with a clear error.
 func TestVersionsWithoutAnHMACKeyStillWork(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
@@ -236,7 +240,7 @@ func TestVersionsWithoutAnHMACKeyStillWork(t *testing.T) {
 	}
 }
 
-// withoutSide seals the main key of v alone, as earlier builds did.
+// withoutSide reseals v without its HMAC key, as earlier builds did.
 func withoutSide(t testing.TB, b *barrier.Barrier, v *state.KeyVersion) *state.KeyVersion {
 	t.Helper()
 	main, side, err := openKeyset(b, v)
@@ -248,8 +252,9 @@ func withoutSide(t testing.TB, b *barrier.Barrier, v *state.KeyVersion) *state.K
 	return out
 }
 
-// What stands beside the main key is one HMAC key as newKeyset makes it.
+// The only companion accepted is a single HMAC key with newKeyset's parameters.
 func TestOtherCompanionsAreRefused(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
@@ -263,7 +268,7 @@ func TestOtherCompanionsAreRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	mac := func(n int) key.Key { return tinkMAC(t, make([]byte, n)) }
-	for what, c := range map[string]struct {
+	for desc, c := range map[string]struct {
 		typ     state.KeyType
 		keys    []key.Key // the first is the primary
 		refused bool
@@ -291,12 +296,12 @@ func TestOtherCompanionsAreRefused(t *testing.T) {
 				err = m.SetPrimary(id)
 			}
 			if err != nil {
-				t.Fatal(what, err)
+				t.Fatal(desc, err)
 			}
 		}
 		v := sealedKeyset(t, b, c.typ, m)
 		if err := attempt(k, v); errors.Is(err, ErrDamaged) != c.refused || !c.refused && err != nil {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 	}
 }

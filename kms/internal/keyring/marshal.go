@@ -10,9 +10,9 @@ import (
 // scalarSize is the width of r and of s in bytes: 32, 48 or 66.
 func scalarSize(c elliptic.Curve) int { return (c.Params().N.BitLen() + 7) / 8 }
 
-// rawFromDER turns an Ecdsa-Sig-Value (RFC 3279, section 2.2.3) into R || S, each
-// of size bytes (RFC 7518, section 3.4). It takes strict DER alone. Error: ErrDamaged,
-// which for the output of crypto/ecdsa does not happen.
+// rawFromDER converts an Ecdsa-Sig-Value (RFC 3279, section 2.2.3) to R || S with size bytes each
+// (RFC 7518, section 3.4). It returns ErrDamaged unless the input is strict DER, as crypto/ecdsa's
+// output always is.
 func rawFromDER(der []byte, size int) ([]byte, error) {
 	var inner cryptobyte.String
 	var r, s []byte
@@ -28,9 +28,8 @@ func rawFromDER(der []byte, size int) ([]byte, error) {
 	return raw, nil
 }
 
-// derFromRaw undoes rawFromDER; nil when raw has another length. It does not
-// judge r and s: zero and what is beyond the group order pass through to the
-// verifier, which refuses them.
+// derFromRaw reverses rawFromDER. It returns nil if raw has the wrong length. Range checks on r and
+// s are left to the verifier.
 func derFromRaw(raw []byte, size int) []byte {
 	if len(raw) != 2*size {
 		return nil
@@ -43,14 +42,14 @@ func derFromRaw(raw []byte, size int) []byte {
 	return b.BytesOrPanic() // fails only for lengths beyond 32 bits
 }
 
-// addInteger adds a big-endian natural number in the fewest bytes.
+// addInteger appends the unsigned big-endian integer n in minimal form.
 func addInteger(b *cryptobyte.Builder, n []byte) {
 	for len(n) > 1 && n[0] == 0 {
 		n = n[1:]
 	}
 	b.AddASN1(asn1.INTEGER, func(b *cryptobyte.Builder) {
 		if n[0]&0x80 != 0 {
-			b.AddUint8(0) // or it would read as negative
+			b.AddUint8(0) // keep the value positive
 		}
 		b.AddBytes(n)
 	})

@@ -7,20 +7,19 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// Salt is the length of an RSASSA-PSS salt in bytes (RFC 8017, section 9.1), or
-// one of the constants. It has the values of crypto/rsa, so that 0 and -1 mean
-// in a request what they mean there.
+// Salt is an RSASSA-PSS salt length in bytes (RFC 8017, section 9.1) or one of the constants below.
+// 0 and -1 mean the same as in crypto/rsa.
 type Salt int
 
 const (
-	// SaltAuto is the longest that fits when signing, any when verifying.
+	// SaltAuto signs with the longest possible salt and verifies any length.
 	SaltAuto Salt = 0
-	// SaltHash is as long as the hash, what JOSE demands (RFC 7518, section 3.5).
+	// SaltHash uses the hash's length, as JOSE requires (RFC 7518, section 3.5).
 	SaltHash Salt = -1
 )
 
-// ParseSalt reads a salt length from a request: "auto" or "", "hash", or a
-// number of bytes. Whether it fits key and hash says Check. Error: ErrSalt.
+// ParseSalt parses "auto" (or ""), "hash" or a number of bytes, and returns ErrSalt otherwise.
+// Options.Check validates the length against the key and hash.
 func ParseSalt(s string) (Salt, error) {
 	switch s {
 	case "", "auto":
@@ -35,10 +34,10 @@ func ParseSalt(s string) (Salt, error) {
 	return Salt(n), nil
 }
 
-// Options say how to make or check a signature. The zero value is SHA-256 over
-// the input, PSS with the longest salt for RSA, ASN.1 for ECDSA. What does not
-// concern a key type is ignored there: padding and salt without RSA, JWS without
-// ECDSA, and for ed25519 everything but Prehashed and then Hash.
+// Options configures signing and verification. The zero value means SHA-256, with PSS and the
+// longest salt for RSA and ASN.1 encoding for ECDSA. Irrelevant fields are ignored: padding and
+// salt apply only to RSA and JWS only to ECDSA. Ed25519 uses only Prehashed and, if that is set,
+// Hash.
 type Options struct {
 	Hash      Hash
 	Prehashed bool // the input is the digest
@@ -47,9 +46,8 @@ type Options struct {
 	JWS       bool // R || S of fixed width (RFC 7518, section 3.4) in place of ASN.1
 }
 
-// Check refuses options that no input could be verified with under a key of t.
-// Errors: ErrKeyType, ErrUnsupported, ErrHash, ErrHashNone, ErrPrehashedEd25519,
-// ErrSalt.
+// Check validates the options for verification with key type t.
+// Errors means that ErrKeyType, ErrUnsupported, ErrHash, ErrHashNone, ErrPrehashedEd25519, ErrSalt.
 func (o Options) Check(t state.KeyType) error {
 	switch {
 	case !t.Known():
@@ -71,8 +69,7 @@ func (o Options) Check(t state.KeyType) error {
 	return nil
 }
 
-// CheckSign refuses in addition what verifies but is not signed with any more.
-// Errors: those of Check, ErrSHA1.
+// CheckSign is like Check but also rejects SHA-1, with ErrSHA1.
 func (o Options) CheckSign(t state.KeyType) error {
 	if err := o.Check(t); err != nil {
 		return err
@@ -83,9 +80,8 @@ func (o Options) CheckSign(t state.KeyType) error {
 	return nil
 }
 
-// checkSalt holds the salt to what fits beside the hash (RFC 8017, section
-// 9.1.1, step 3). The moduli have whole bytes, so the encoded message is as long
-// as the modulus.
+// checkSalt checks that the salt and hash fit in the encoded message (RFC 8017, section 9.1.1, step
+// 3). All supported moduli are a whole number of bytes, so the message is as long as the modulus.
 func (o Options) checkSalt(t state.KeyType) error {
 	longest := rsaBits(t)/8 - o.Hash.std().Size() - 2
 	if o.Salt < SaltHash || int(o.Salt) > longest {
@@ -94,8 +90,8 @@ func (o Options) checkSalt(t state.KeyType) error {
 	return nil
 }
 
-// digest turns the input into what the primitive takes. The options have passed
-// Check. Error: ErrDigestLength.
+// digest returns the bytes to pass to the signature primitive, or ErrDigestLength. The options must
+// have passed Check.
 func (o Options) digest(t state.KeyType, input []byte) ([]byte, error) {
 	switch {
 	case t == state.Ed25519 && !o.Prehashed:
@@ -108,15 +104,15 @@ func (o Options) digest(t state.KeyType, input []byte) ([]byte, error) {
 		}
 		return input, nil
 	case t.RSA():
-		// Two bytes of header, eight of padding at least, a zero (RFC 8017,
-		// section 9.2). An empty input would sign nothing at all.
+		// The overhead is two header bytes, at least eight padding bytes and a zero (RFC 8017,
+		// section 9.2). Signing an empty input would be meaningless.
 		if longest := rsaBits(t)/8 - 11; len(input) < 1 || len(input) > longest {
 			return nil, fmt.Errorf("%w: %d bytes, %s signs 1 to %d unhashed", ErrDigestLength, len(input), t, longest)
 		}
 		return input, nil
 	}
-	// ECDSA takes the leftmost bits and drops the rest without a word: a message
-	// given for a digest would share its signature with every longer one.
+	// ECDSA silently truncates its input. A message passed as a digest would share its signature
+	// with every message that has the same prefix.
 	switch len(input) {
 	case 28, 32, 48, 64:
 		return input, nil
@@ -126,8 +122,8 @@ func (o Options) digest(t state.KeyType, input []byte) ([]byte, error) {
 
 func unknownType(t state.KeyType) error { return fmt.Errorf("%w %s", ErrKeyType, t) }
 
-func unsupported(t state.KeyType, what string) error {
-	return fmt.Errorf("key type %s %w %s", t, ErrUnsupported, what)
+func unsupported(t state.KeyType, operation string) error {
+	return fmt.Errorf("key type %s %w %s", t, ErrUnsupported, operation)
 }
 
 // rsaBits is the length of the modulus; 0 for other types.

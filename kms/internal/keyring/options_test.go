@@ -10,6 +10,7 @@ import (
 )
 
 func TestParseHash(t *testing.T) {
+	t.Parallel()
 	for _, s := range []string{"sha2-224", "sha2-256", "sha2-384", "sha2-512", "sha3-224", "sha3-256", "sha3-384", "sha3-512", "none", "sha1"} {
 		if h, err := ParseHash(s); err != nil || string(h) != s {
 			t.Errorf("%s: %q, %v", s, h, err)
@@ -29,6 +30,7 @@ func TestParseHash(t *testing.T) {
 }
 
 func TestParseSalt(t *testing.T) {
+	t.Parallel()
 	for s, want := range map[string]Salt{"": SaltAuto, "auto": SaltAuto, "hash": SaltHash, "0": SaltAuto, "-1": SaltHash, "1": 1, "32": 32} {
 		if got, err := ParseSalt(s); err != nil || got != want {
 			t.Errorf("%q: %d, %v", s, got, err)
@@ -42,6 +44,7 @@ func TestParseSalt(t *testing.T) {
 }
 
 func TestCheckRefuses(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		typ  state.KeyType
 		o    Options
@@ -73,6 +76,7 @@ func TestCheckRefuses(t *testing.T) {
 }
 
 func TestLongestSaltThatIsAdmittedSigns(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	for typ, size := range map[state.KeyType]int{state.RSA2048: 256, state.RSA3072: 384, state.RSA4096: 512} {
 		for h, length := range hashes() {
@@ -87,6 +91,7 @@ func TestLongestSaltThatIsAdmittedSigns(t *testing.T) {
 }
 
 func TestSHA1VerifiesButDoesNotSign(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	for _, typ := range []state.KeyType{state.ECDSAP256, state.RSA2048} {
 		for _, o := range []Options{{Hash: SHA1}, {Hash: SHA1, Prehashed: true}, {Hash: SHA1, PKCS1v15: true}} {
@@ -101,7 +106,7 @@ func TestSHA1VerifiesButDoesNotSign(t *testing.T) {
 			}
 		}
 	}
-	// A signature of old, made with what the room never signs with.
+	// Create a legacy SHA-1 signature directly, since the keyring refuses to.
 	v := w.version(state.RSA2048)
 	x, err := w.session.Load().secret(v)
 	if err != nil {
@@ -113,11 +118,12 @@ func TestSHA1VerifiesButDoesNotSign(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !verified(t, w.Keyring, v, o, []byte("old"), sig) {
-		t.Error("a SHA-1 signature of old does not verify")
+		t.Error("a legacy SHA-1 signature does not verify")
 	}
 }
 
 func TestPrehashedInputHasTheLengthOfItsHash(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	check := func(typ state.KeyType, o Options, n int, wrong bool) {
 		t.Helper()

@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 )
 
-// oracleKey is a key of the vectors with its algorithm, as three libraries want it.
+// oracleKey is a test vector's key and algorithm, in the forms that all three implementations need.
 type oracleKey struct {
 	raw    json.RawMessage
 	alg    jose.Alg
@@ -42,7 +42,7 @@ func newOracleKey(raw json.RawMessage) (*oracleKey, bool) {
 	return k, known
 }
 
-// payloads are what the two libraries take the token to have signed.
+// payloads returns the payloads that go-jose and jwx verify in token.
 func (k *oracleKey) payloads(token string) (out []string) {
 	if parsed, err := gojose.ParseSignedCompact(token, []gojose.SignatureAlgorithm{gojose.SignatureAlgorithm(k.alg)}); err == nil {
 		if payload, err := parsed.Verify(k.gojose); err == nil {
@@ -55,7 +55,7 @@ func (k *oracleKey) payloads(token string) (out []string) {
 	return out
 }
 
-// seeds gives add each token of the vectors with the number of its key.
+// oracleSeeds calls add with each test vector's token and key index.
 func oracleSeeds(t testing.TB, add func(key uint, token string)) []*oracleKey {
 	var keys []*oracleKey
 	for _, name := range vectorFiles()[:3] {
@@ -92,9 +92,9 @@ func oracleSeeds(t testing.TB, add func(key uint, token string)) []*oracleKey {
 	return keys
 }
 
-// agree fails when a token is accepted here that go-jose and jwx both refuse, or
-// with a payload that neither of them reads. That they accept more is known.
-func (w *bench) agree(t testing.TB, k *oracleKey, token string) bool {
+// agree fails if we accept a token that go-jose and jwx both reject, or read a payload that neither
+// does. They are known to accept more tokens than we do.
+func (w *vectorKeyring) agree(t testing.TB, k *oracleKey, token string) bool {
 	parsed, err := w.verifyVector(t, k.raw, token)
 	if err != nil {
 		return false
@@ -108,9 +108,10 @@ func (w *bench) agree(t testing.TB, k *oracleKey, token string) bool {
 	return false
 }
 
-// The oracles work: of the seeds, what is accepted here is accepted there.
+// Sanity check for the fuzzer: the other libraries accept every seed that we accept.
 func TestLibrariesAgreeOnTheSeeds(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	type seed struct {
 		key   uint
 		token string
@@ -130,7 +131,7 @@ func TestLibrariesAgreeOnTheSeeds(t *testing.T) {
 
 func FuzzVerifyAgainstLibraries(f *testing.F) {
 	keys := oracleSeeds(f, func(key uint, token string) { f.Add(key, token) })
-	w := newBench(f)
+	w := newVectorKeyring(f)
 	f.Fuzz(func(t *testing.T, key uint, token string) {
 		w.agree(t, keys[key%uint(len(keys))], token)
 	})

@@ -12,16 +12,16 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// publicKey is a parsed public half. Exactly one field is set.
+// publicKey is a parsed public key. Exactly one field is set.
 type publicKey struct {
 	ec  *ecdsa.PublicKey
 	rsa *rsa.PublicKey
 	ed  ed25519.PublicKey
 }
 
-// parsePublic reads an SPKI (RFC 5280, section 4.1) of a key of t in the one form
-// that x509 gives it; nil for symmetric types, which must have none. Points are
-// on their curve. Error: ErrDamaged.
+// parsePublic parses an SPKI (RFC 5280, section 4.1). It returns ErrDamaged unless the key has type
+// t, is encoded exactly as by crypto/x509, and lies on its curve. For symmetric types, spki must be
+// empty and the result is nil.
 func parsePublic(t state.KeyType, spki []byte) (*publicKey, error) {
 	if !t.Asymmetric() {
 		if len(spki) != 0 {

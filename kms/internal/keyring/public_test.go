@@ -27,13 +27,14 @@ func spkiOf(t testing.TB, public any) []byte {
 }
 
 func TestPublicHalfMustBeOfTheTypeAndInOneForm(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	for typ, v := range w.versions {
 		if _, err := parsePublic(typ, v.Public); err != nil {
 			t.Errorf("%s: %v", typ, err)
 		}
 		for other, o := range w.versions {
-			if other != typ && (other.Asymmetric() || typ.Asymmetric()) { // the others have none
+			if other != typ && (other.Asymmetric() || typ.Asymmetric()) { // symmetric types have no public key
 				if _, err := parsePublic(typ, o.Public); !errors.Is(err, ErrDamaged) {
 					t.Errorf("%s is taken for %s: %v", other, typ, err)
 				}
@@ -47,13 +48,13 @@ func TestPublicHalfMustBeOfTheTypeAndInOneForm(t *testing.T) {
 			}
 		}
 	}
-	// The bits of the point moved by one, which x509 moves back.
+	// Shift the point's BIT STRING by one bit, which crypto/x509 undoes.
 	p256 := w.version(state.ECDSAP256).Public
 	point := p256[len(p256)-65:]
 	copy(point, new(big.Int).Lsh(new(big.Int).SetBytes(point), 1).FillBytes(make([]byte, 65)))
 	p256[len(p256)-66] = 1 // one bit unused
 	if _, err := x509.ParsePKIXPublicKey(p256); err != nil {
-		t.Fatal("this form is no second one any more: find another", err)
+		t.Fatal("x509 no longer accepts this encoding: find another", err)
 	}
 	if _, err := parsePublic(state.ECDSAP256, p256); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a second form of the same key: %v", err)
@@ -102,7 +103,8 @@ func smallPoints(t testing.TB) [][]byte {
 }
 
 func TestSmallOrderEd25519KeysAreRefused(t *testing.T) {
-	// Under the neutral point R = [S]B verifies any message: the forgery is real.
+	t.Parallel()
+	// Show that the forgery is real: with the identity point as key, R = [S]B verifies any message.
 	forged := make([]byte, 64)
 	forged[0] = 1 // R neutral, S zero
 	neutral := ed25519.PublicKey(smallPoints(t)[0])
@@ -125,4 +127,4 @@ func TestSmallOrderEd25519KeysAreRefused(t *testing.T) {
 	}
 }
 
-func publicN(t testing.TB, w *world) *big.Int { return w.public(t, state.RSA2048).(*rsa.PublicKey).N }
+func publicN(t testing.TB, w *fixture) *big.Int { return w.public(t, state.RSA2048).(*rsa.PublicKey).N }

@@ -9,6 +9,5 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// record does nothing; a build for the search for leaked secrets writes down here
-// what to search for.
+// record does nothing in normal builds. See record_testhook.go for the version used by leak tests.
 func record(*barrier.Barrier, *state.KeyVersion, *keyset.Handle) error { return nil }

@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// The name is put together at run time: written out, it would itself stand in
-// the binary that is searched for it.
+// recordVariable builds the name at run time, because a literal would appear in the binary that the
+// test searches.
 func recordVariable() string {
 	return strings.Join([]string{"SIGNET", "TEST", "KEYRING", "RECORD"}, "_")
 }
@@ -41,8 +41,9 @@ func TestRecorderIsNotInOrdinaryBinaries(t *testing.T) {
 	}
 }
 
-// The twin with the tag has its own tests, which no ordinary run would reach.
+// TestRecorderWithItsTag runs the tests behind the signet_testhook tag, which a normal run omits.
 func TestRecorderWithItsTag(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("builds the package a second time")
 	}

@@ -20,16 +20,16 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// recordFile names the file that record appends to; unset or empty is none.
+// recordFile is the environment variable that names record's output file. If it is empty, nothing
+// is recorded.
 const recordFile = "SIGNET_TEST_KEYRING_RECORD"
 
-// record appends every form of a new private key that a leak could have, for a
-// test that then searches the whole daemon for them. It exists only in binaries
-// built with the tag signet_testhook. A line is
+// record appends every encoding of a new private key to a file, so that a leak test can search the
+// daemon's output for them. It exists only with the signet_testhook build tag. Each line is
 //
-//	<mount>/<name>/<number> <what> <hex>
+//	<mount>/<name>/<number> <form> <hex>
 //
-// where what is keyset (Tink's, serialized), pkcs8, sec1, ecdsa-d, ed25519-seed,
+// where form is keyset (Tink's, serialized), pkcs8, sec1, ecdsa-d, ed25519-seed,
 // pkcs1, rsa-d, rsa-p, rsa-q, aes, chacha20 or hmac.
 func record(b *barrier.Barrier, v *state.KeyVersion, h *keyset.Handle) error {
 	path := os.Getenv(recordFile)
@@ -46,9 +46,9 @@ func record(b *barrier.Barrier, v *state.KeyVersion, h *keyset.Handle) error {
 	}
 	var lines bytes.Buffer
 	for _, f := range forms {
-		fmt.Fprintf(&lines, "%s/%d %s %s\n", v.ID(), v.Number, f.what, hex.EncodeToString(f.bytes))
+		fmt.Fprintf(&lines, "%s/%d %s %s\n", v.ID(), v.Number, f.name, hex.EncodeToString(f.bytes))
 	}
-	// One write with O_APPEND, so that keys made at the same time do not mix.
+	// Use a single O_APPEND write so that concurrent calls do not interleave.
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
@@ -61,7 +61,7 @@ func record(b *barrier.Barrier, v *state.KeyVersion, h *keyset.Handle) error {
 }
 
 type clearForm struct {
-	what  string
+	name  string
 	bytes []byte
 }
 

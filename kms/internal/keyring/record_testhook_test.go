@@ -24,7 +24,7 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// recorded reads a record file: version → what → bytes.
+// recorded parses a record file into version → form → bytes.
 func recorded(t *testing.T, path string) map[string]map[string][]byte {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -75,7 +75,7 @@ func TestRecorderWritesEveryForm(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(forms["keyset"], plaintext) {
-			t.Errorf("%s: the keyset is not what was sealed", typ)
+			t.Errorf("%s: the keyset differs from the sealed one", typ)
 		}
 		m := hmac.New(sha256.New, forms["hmac"])
 		m.Write([]byte("x"))
@@ -138,9 +138,9 @@ func checkForms(t *testing.T, private any, v *state.KeyVersion, forms map[string
 	if len(forms) != len(want) {
 		t.Errorf("%s: %d forms, want %d", v.Type, len(forms), len(want))
 	}
-	for what, b := range want {
-		if len(b) == 0 || !bytes.Equal(forms[what], b) {
-			t.Errorf("%s: %s is not the key's", v.Type, what)
+	for desc, b := range want {
+		if len(b) == 0 || !bytes.Equal(forms[desc], b) {
+			t.Errorf("%s: %s is not the key's", v.Type, desc)
 		}
 	}
 }

@@ -12,18 +12,19 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/state"
 )
 
 func TestNothingThatReachesAKeyPrintsOrMarshals(t *testing.T) {
-	b := newBarrier(t)
-	k := New()
-	k.Unseal(b)
+	t.Parallel()
+	w := shared(t)
+	k, b := w.Keyring, w.session.Load().b
 	values := map[string]any{"Keyring": k, "session": k.session.Load()}
 	var traces []string // each private key as fmt and encodings would show it
 	for _, typ := range state.KeyTypes() {
-		v := generated(t, k, string(typ), 1, typ)
+		v := w.version(typ)
 		s := k.session.Load()
 		x, err := s.secret(v)
 		if err != nil {
@@ -58,9 +59,9 @@ func TestNothingThatReachesAKeyPrintsOrMarshals(t *testing.T) {
 			both   []*entry
 		}{x, x, []*entry{e}}
 		traces = append(traces, privateTraces(t, x)...)
-		// Tink's own key prints itself, which is why none of ours holds one.
+		// Tink's key types print their key material, so our types must not hold them.
 		if typ == state.Ed25519 && !strings.Contains(fmt.Sprintf("%+v", opened), fmt.Sprint(x.ed[:32])[1:90]) {
-			t.Error("Tink's key does not print itself any more: see what that changes")
+			t.Error("Tink's key does not print itself any more: revisit this test")
 		}
 	}
 	for name, v := range values {
@@ -87,7 +88,7 @@ func TestNothingThatReachesAKeyPrintsOrMarshals(t *testing.T) {
 			continue
 		}
 		for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%d"} {
-			if got := fmt.Sprintf(verb, v); got != redactedText {
+			if got := fmt.Sprintf(verb, v); got != redact.Text {
 				t.Errorf("%s prints %s under %s", name, got, verb)
 			}
 		}
@@ -106,7 +107,7 @@ func TestNothingThatReachesAKeyPrintsOrMarshals(t *testing.T) {
 	}
 }
 
-// privateTraces are pieces of the private key in the forms a print could take.
+// privateTraces returns fragments of the private key in the formats it could be printed in.
 func privateTraces(t testing.TB, x *secret) []string {
 	t.Helper()
 	raw := x.mac.bytes

@@ -15,7 +15,7 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// attempt opens the private half of v and uses it.
+// attempt runs an operation that needs v's private key.
 func attempt(k *Keyring, v *state.KeyVersion) error {
 	if v.Type.Signs() {
 		_, err := k.Sign(pass.Mint(pass.Sign, v.ID()), v, Options{}, []byte("x"))
@@ -29,6 +29,7 @@ func attempt(k *Keyring, v *state.KeyVersion) error {
 }
 
 func TestASealedHalfOpensOnlyWhereItBelongs(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	other := generated(t, w.Keyring, "other", 1, state.ECDSAP256)
 	for _, typ := range state.KeyTypes() {
@@ -57,22 +58,23 @@ func TestASealedHalfOpensOnlyWhereItBelongs(t *testing.T) {
 		for _, t2 := range state.KeyTypes() {
 			if t2 != typ {
 				changes["type "+string(t2)] = func(v *state.KeyVersion) { v.Type = t2 }
-				// The public half of that type too, so that the sealed half alone decides.
+				// Change the public key to match, so that only the sealed key is inconsistent.
 				changes["type and public "+string(t2)] = func(v *state.KeyVersion) { v.Type, v.Public = t2, w.versions[t2].Public }
 			}
 		}
-		for what, change := range changes {
+		for desc, change := range changes {
 			v := w.version(typ)
 			change(v)
 			if err := attempt(w.Keyring, v); !errors.Is(err, ErrDamaged) {
-				t.Errorf("%s, %s: %v", typ, what, err)
+				t.Errorf("%s, %s: %v", typ, desc, err)
 			}
 		}
 	}
 }
 
-// A keyset that the barrier vouches for is still held to what Generate makes.
+// A correctly sealed keyset is still rejected unless it has the structure that Generate creates.
 func TestOtherKeysetsAreRefused(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
@@ -99,7 +101,7 @@ func TestOtherKeysetsAreRefused(t *testing.T) {
 	if double.Sealed, err = sealKeyset(b, v, h); err != nil {
 		t.Fatal(err)
 	}
-	// The public half of the key that would be taken.
+	// Use the primary key's public key.
 	primary, err := h.Primary()
 	if err != nil {
 		t.Fatal(err)
@@ -154,9 +156,9 @@ func TestOtherKeysetsAreRefused(t *testing.T) {
 	}
 }
 
-// What goes into raft is what the barrier made: no description of the key in
-// clear beside it, and no part of the key in it.
+// The stored bytes are just the barrier's ciphertext, with no plaintext metadata or key material.
 func TestSealedIsTheBarriersCiphertextAlone(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
@@ -176,6 +178,7 @@ func TestSealedIsTheBarriersCiphertextAlone(t *testing.T) {
 }
 
 func TestTheAdapterTakesItsOwnLabelAlone(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	a := newVersionAEAD(b, &state.KeyVersion{Mount: "m", Name: "k", Number: 1})
 	sealed, err := a.Encrypt([]byte("x"), a.label)
@@ -201,6 +204,7 @@ func TestTheAdapterTakesItsOwnLabelAlone(t *testing.T) {
 
 // The buffers between Tink and the barrier hold the serialized private key.
 func TestSerializedKeysetsAreOverwritten(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	v := &state.KeyVersion{Mount: "m", Name: "k", Number: 1}
 	a := newVersionAEAD(b, v)
@@ -222,8 +226,9 @@ func TestSerializedKeysetsAreOverwritten(t *testing.T) {
 	}
 }
 
-// What comes back must be what was sealed, as the very version.
+// The read-back check requires the same plaintext under the same version.
 func TestSealedBytesMustOpenToWhatWasSealed(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	a := newVersionAEAD(b, &state.KeyVersion{Mount: "m", Name: "k", Number: 1})
 	other := newVersionAEAD(b, &state.KeyVersion{Mount: "m", Name: "k", Number: 2})
@@ -248,9 +253,10 @@ func TestSealedBytesMustOpenToWhatWasSealed(t *testing.T) {
 	}
 }
 
-// A symmetric version is not parsed again when it is made, so it is here: as often as
-// ids of other lengths take, for every type and the sizes that an hmac key may have.
+// Generate does not reparse symmetric keysets, so this test does, for every type and HMAC key size.
+// It repeats to cover random key IDs of different encoded lengths.
 func TestEveryNewKeysetParses(t *testing.T) {
+	t.Parallel()
 	b := newBarrier(t)
 	for _, typ := range state.KeyTypes() {
 		sizes := []int{0}
@@ -258,7 +264,7 @@ func TestEveryNewKeysetParses(t *testing.T) {
 		case typ == state.HMAC:
 			sizes = []int{MinKeySize, MinKeySize + 1, 127, 128, 255, 256, MaxKeySize - 1, MaxKeySize}
 		case typ.Asymmetric():
-			continue // those are opened whole
+			continue // Generate already parses these
 		}
 		for _, size := range sizes {
 			for range 200 {
@@ -279,6 +285,7 @@ func TestEveryNewKeysetParses(t *testing.T) {
 }
 
 func TestGenerateRefuses(t *testing.T) {
+	t.Parallel()
 	k := unsealed(t)
 	for _, c := range []struct {
 		mount, name string
@@ -307,13 +314,14 @@ func TestGenerateRefuses(t *testing.T) {
 }
 
 func TestGeneratedKeysDiffer(t *testing.T) {
+	t.Parallel()
 	k := unsealed(t)
 	seen := make(map[string]bool)
 	for _, typ := range []state.KeyType{state.AES256GCM, state.ECDSAP256, state.Ed25519} {
 		for range 3 {
 			v := generated(t, k, "web", 1, typ)
 			if (typ == state.AES256GCM) != (v.Public == nil) {
-				t.Errorf("%s: public half %x", typ, v.Public)
+				t.Errorf("%s: public key %x", typ, v.Public)
 			}
 			for _, s := range []string{v.KID, fmt.Sprintf("%x", v.Sealed)} {
 				if seen[s] {

@@ -10,34 +10,34 @@ import (
 	"github.com/tink-crypto/tink-go/v2/key"
 	"github.com/tink-crypto/tink-go/v2/tink"
 
+	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// secret is one clear private half, ready for use. Of the main keys one is set, or
-// none for an hmac key; each stands behind a pointer, see redacted.
+// secret is a decrypted private key, ready for use. One of ec, rsa, ed and aead is set, or none for
+// type hmac. Each is behind a pointer; see redact.Secret.
 type secret struct {
-	_ [0]func()
-	redacted
-	sealed []byte // what it was opened from; never written to
+	redact.Secret
+	sealed []byte // ciphertext it was decrypted from; read-only
 
 	ec   *ecdsa.PrivateKey
 	rsa  *rsa.PrivateKey
 	ed   *[ed25519.PrivateKeySize]byte
 	aead tink.AEAD // nonce || ciphertext || tag, no prefix
 
-	// mac is the HMAC key; nil for a version made before there was one.
+	// mac is the HMAC key, or nil if the version predates HMAC keys.
 	mac *macKey
 }
 
-// openedFrom says whether x is what the sealed half of v holds. A version whose
-// sealed half was erased or replaced is not what was cached. x may be nil.
+// openedFrom reports whether x, which may be nil, was decrypted from v.Sealed. Erasing or replacing
+// the sealed key therefore invalidates the cache.
 func (x *secret) openedFrom(v *state.KeyVersion) bool {
 	return x != nil && bytes.Equal(x.sealed, v.Sealed)
 }
 
-// openSecret opens the sealed half of v and holds it to the type of v.
-// Errors: ErrDamaged, those of the barrier.
+// openSecret decrypts v's private key and checks it against v.Type. It returns ErrDamaged or a
+// barrier error.
 func openSecret(b *barrier.Barrier, v *state.KeyVersion) (*secret, error) {
 	main, side, err := openKeyset(b, v)
 	if err != nil {
@@ -51,8 +51,8 @@ func openSecret(b *barrier.Barrier, v *state.KeyVersion) (*secret, error) {
 	return x, nil
 }
 
-// fromKeyset holds both keys to what newKeyset makes for t; side may be nil.
-// Error: ErrDamaged.
+// fromKeyset converts a keyset's keys, of which side may be nil. It returns ErrDamaged unless they
+// have the form that newKeyset creates for t.
 func fromKeyset(t state.KeyType, main, side key.Key) (*secret, error) {
 	if t == state.HMAC {
 		if side != nil {
@@ -69,8 +69,8 @@ func fromKeyset(t state.KeyType, main, side key.Key) (*secret, error) {
 	return x, err
 }
 
-// belongsTo holds x to the public half of e: a signature that the published key
-// does not verify must not be made. Error: ErrDamaged.
+// belongsTo returns ErrDamaged unless x matches e's public key. This prevents signatures that the
+// published key cannot verify.
 func (x *secret) belongsTo(e *entry) error {
 	spki, err := x.spki()
 	if err != nil || !bytes.Equal(spki, e.spki) {
@@ -79,7 +79,7 @@ func (x *secret) belongsTo(e *entry) error {
 	return nil
 }
 
-// spki is the public half as DER; nil for symmetric keys.
+// spki returns the public key as DER, or nil for symmetric keys.
 func (x *secret) spki() ([]byte, error) {
 	switch {
 	case x.ec != nil:

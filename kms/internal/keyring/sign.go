@@ -11,10 +11,11 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// Sign signs input with v and returns the bare signature: ASN.1 DER, or R || S
-// for ECDSA with o.JWS; 64 bytes for ed25519 (RFC 8032); as long as the modulus
-// for RSA. Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, those of
-// Options.CheckSign, ErrDigestLength, ErrDamaged.
+// Sign signs input with v and returns the raw signature. ECDSA signatures are ASN.1 DER, or R || S
+// with o.JWS. Ed25519 signatures are 64 bytes (RFC 8032), and RSA signatures are as long as the
+// modulus.
+// Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrDigestLength, ErrDamaged, or an error from
+// Options.CheckSign.
 func (u *Use) Sign(v *state.KeyVersion, o Options, input []byte) ([]byte, error) {
 	s, err := u.admit(pass.Sign, v)
 	if err != nil {
@@ -34,14 +35,13 @@ func (u *Use) Sign(v *state.KeyVersion, o Options, input []byte) ([]byte, error)
 	return x.sign(o, digest)
 }
 
-// sign makes the signature. No error of crypto/ecdsa, crypto/ed25519 or
-// crypto/rsa carries a part of the key.
+// sign signs digest. Errors from crypto/ecdsa, crypto/ed25519 and crypto/rsa never contain key
+// material.
 func (x *secret) sign(o Options, digest []byte) ([]byte, error) {
 	switch {
 	case x.ec != nil:
-		// Hedged: the nonce comes from the key, the digest and fresh randomness
-		// together, so neither a weak generator nor a glitch in one of two
-		// signatures of the same input gives the key away.
+		// The nonce is hedged: it is derived from the key, the digest and fresh randomness. Neither
+		// a weak RNG nor a fault while signing the same input twice reveals the key.
 		der, err := ecdsa.SignASN1(rand.Reader, x.ec, digest)
 		if err != nil || !o.JWS {
 			return der, err
@@ -50,9 +50,8 @@ func (x *secret) sign(o Options, digest []byte) ([]byte, error) {
 	case x.ed != nil:
 		return ed25519.PrivateKey(x.ed[:]).Sign(nil, digest, o.ed25519())
 	case x.rsa != nil && o.PKCS1v15:
-		// Both paddings: crypto/rsa raises the result to the public exponent and
-		// compares before it answers, so a fault in one half of the CRT yields an
-		// error and not the factors of the modulus.
+		// With either padding, crypto/rsa verifies its result before returning it. A fault in one
+		// half of the CRT therefore yields an error instead of leaking the factors.
 		return rsa.SignPKCS1v15(rand.Reader, x.rsa, o.Hash.std(), digest)
 	case x.rsa != nil:
 		return rsa.SignPSS(rand.Reader, x.rsa, o.Hash.std(), digest, o.pss())

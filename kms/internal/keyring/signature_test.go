@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// stdHash is written out here, apart from the code under test.
+// stdHash duplicates Hash.std to stay independent of the code under test.
 func stdHash(h Hash) crypto.Hash {
 	return map[Hash]crypto.Hash{SHA224: crypto.SHA224, SHA256: crypto.SHA256, SHA384: crypto.SHA384, SHA512: crypto.SHA512,
 		SHA3_224: crypto.SHA3_224, SHA3_256: crypto.SHA3_256, SHA3_384: crypto.SHA3_384, SHA3_512: crypto.SHA3_512,
@@ -59,7 +59,7 @@ func derOf(t testing.TB, o Options, sig []byte) []byte {
 	return der
 }
 
-// saltOf is the salt length in bytes that o leads to, by RFC 8017.
+// saltOf returns the salt length in bytes for o, per RFC 8017.
 func saltOf(o Options, k *rsa.PublicKey) int {
 	switch o.Salt {
 	case SaltAuto:
@@ -92,12 +92,17 @@ func standard(t testing.TB, public any, o Options, digest, sig []byte) bool {
 }
 
 func TestEveryCombinationVerifiesElsewhereAndOnlyUntampered(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
-	message := []byte("what is signed")
+	message := []byte("signed message")
 	for _, typ := range signing() {
 		v, public := w.version(typ), w.public(t, typ)
-		for _, o := range combinations(typ) {
+		for i, o := range combinations(typ) {
+			if testing.Short() && i%5 != 0 && typ != state.Ed25519 {
+				continue // check only a sample
+			}
 			t.Run(fmt.Sprintf("%s/%+v", typ, o), func(t *testing.T) {
+				t.Parallel()
 				input, digest := inputFor(typ, o, message)
 				sig := signed(t, w.Keyring, v, o, input)
 				if !standard(t, public, o, digest, sig) {
@@ -124,10 +129,11 @@ func TestEveryCombinationVerifiesElsewhereAndOnlyUntampered(t *testing.T) {
 
 // OpenSSL 3.0 and go-jose have no Ed25519ph, so circl stands in for them.
 func TestEd25519phAgreesWithTwoImplementations(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	v := w.version(state.Ed25519)
 	k := w.public(t, state.Ed25519).(ed25519.PublicKey)
-	message := []byte("what is signed")
+	message := []byte("signed message")
 	digest := hashed(SHA512, message)
 	sig := signed(t, w.Keyring, v, Options{Hash: SHA512, Prehashed: true}, digest)
 	if !circl.VerifyPh(circl.PublicKey(k), message, sig, "") {
@@ -142,8 +148,9 @@ func TestEd25519phAgreesWithTwoImplementations(t *testing.T) {
 }
 
 func TestOtherOptionsDoNotVerify(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
-	message := []byte("what is signed")
+	message := []byte("signed message")
 	for _, c := range []struct {
 		typ        state.KeyType
 		made, read Options
@@ -163,7 +170,7 @@ func TestOtherOptionsDoNotVerify(t *testing.T) {
 			t.Errorf("%s: made with %+v, passes with %+v", c.typ, c.made, c.read)
 		}
 	}
-	// Auto reads every salt length.
+	// SaltAuto verifies any salt length.
 	sig := signed(t, w.Keyring, w.version(state.RSA2048), Options{Salt: 20}, message)
 	if !verified(t, w.Keyring, w.version(state.RSA2048), Options{}, message, sig) {
 		t.Error("salt_length=auto refuses a salt of 20 bytes")
@@ -171,8 +178,9 @@ func TestOtherOptionsDoNotVerify(t *testing.T) {
 }
 
 func TestOptionsWithoutMeaningForATypeAreIgnored(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
-	message := []byte("what is signed")
+	message := []byte("signed message")
 	for _, c := range []struct {
 		typ         state.KeyType
 		said, plain Options
@@ -192,8 +200,9 @@ func TestOptionsWithoutMeaningForATypeAreIgnored(t *testing.T) {
 }
 
 func TestUnhashedRSASignsDigestInfoOfTheCaller(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
-	digest := sha256.Sum256([]byte("what is signed"))
+	digest := sha256.Sum256([]byte("signed message"))
 	info := append([]byte{0x30, 0x31, 0x30, 0x0d, 0x06, 0x09, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x02, 0x01, 0x05, 0x00, 0x04, 0x20}, digest[:]...)
 	sig := signed(t, w.Keyring, w.version(state.RSA2048), Options{Hash: HashNone, Prehashed: true, PKCS1v15: true}, info)
 	if err := rsa.VerifyPKCS1v15(w.public(t, state.RSA2048).(*rsa.PublicKey), crypto.SHA256, digest[:], sig); err != nil {
@@ -201,9 +210,9 @@ func TestUnhashedRSASignsDigestInfoOfTheCaller(t *testing.T) {
 	}
 }
 
-// Two signatures of one input differ where randomness is hedged in, and are the
-// same where the algorithm has none.
+// Signing the same input twice gives different signatures only with randomized algorithms.
 func TestECDSAAndPSSAreRandomizedTheOthersAreNot(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	for _, c := range []struct {
 		typ    state.KeyType

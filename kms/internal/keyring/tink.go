@@ -21,9 +21,8 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// parameters are Tink's for a type. None adds a prefix to outputs. The hash and
-// padding in them bind nothing here: a transit key may be used with each, and
-// the standard library makes the signatures.
+// parameters returns Tink's parameters for t, always without an output prefix. Their hash and
+// padding are unused, because each request chooses its own and the standard library signs.
 func parameters(t state.KeyType) (key.Parameters, error) {
 	switch t {
 	case state.ECDSAP256:
@@ -58,11 +57,10 @@ func parameters(t state.KeyType) (key.Parameters, error) {
 	return nil, ErrKeyType
 }
 
-// newKeyset makes a keyset with one fresh key of t as its primary and an HMAC key
-// of its own beside it; for an hmac key with that alone, of size bytes. A 4096-bit
-// RSA key takes seconds.
+// newKeyset generates a keyset with a primary key of type t and a companion HMAC key. For type hmac
+// it generates a single key of size bytes. An RSA-4096 key takes seconds.
 func newKeyset(t state.KeyType, size int) (*keyset.Handle, error) {
-	m := keyset.NewManager() // not safe for concurrent use, so one a key
+	m := keyset.NewManager() // not safe for concurrent use, so never shared
 	id, err := addFresh(m, t, size)
 	if err != nil {
 		return nil, err
@@ -76,9 +74,8 @@ func newKeyset(t state.KeyType, size int) (*keyset.Handle, error) {
 	return withSideKey(m)
 }
 
-// addFresh adds a fresh key of t. A symmetric one is random bytes, and as much work to
-// make from parameters as to seal: Tink puts those into a protobuf first, which it then
-// parses.
+// addFresh adds a new key of type t. Symmetric keys are built directly from random bytes, because
+// Tink would marshal and reparse the parameters, which costs as much as sealing the key.
 func addFresh(m *keyset.Manager, t state.KeyType, size int) (id uint32, err error) {
 	if t == state.HMAC {
 		return addFreshMAC(m, size)
@@ -114,7 +111,7 @@ func addFreshMAC(m *keyset.Manager, size int) (id uint32, err error) {
 	return m.AddKey(k)
 }
 
-// withSideKey adds the HMAC key that keys of other types have beside them.
+// withSideKey adds a companion HMAC key and returns the keyset.
 func withSideKey(m *keyset.Manager) (*keyset.Handle, error) {
 	if _, err := addFreshMAC(m, sideKeySize); err != nil {
 		return nil, err
@@ -122,8 +119,8 @@ func withSideKey(m *keyset.Manager) (*keyset.Handle, error) {
 	return m.Handle()
 }
 
-// fromTink turns the main key of an opened keyset into what signs or encrypts. It
-// must be one that newKeyset makes for t, which is not hmac. Error: ErrDamaged.
+// fromTink converts a keyset's main key to a usable secret. It returns ErrDamaged unless the key
+// has the parameters of t, which must not be hmac.
 func fromTink(t state.KeyType, k key.Key) (*secret, error) {
 	want, err := parameters(t)
 	if err != nil || !want.Equal(k.Parameters()) {
@@ -160,12 +157,12 @@ func fromTinkRSA(k *rsassapss.PrivateKey) (*secret, error) {
 	}
 	x := &rsa.PrivateKey{
 		PublicKey: rsa.PublicKey{N: new(big.Int).SetBytes(n.Modulus()), E: 65537},
-		D:         natural(k.D()),
-		Primes:    []*big.Int{natural(k.P()), natural(k.Q())},
+		D:         toBigInt(k.D()),
+		Primes:    []*big.Int{toBigInt(k.P()), toBigInt(k.Q())},
 	}
-	x.Precomputed.Dp, x.Precomputed.Dq, x.Precomputed.Qinv = natural(k.DP()), natural(k.DQ()), natural(k.QInv())
-	// Precompute proves that the parts belong together; without it each signature
-	// would do that again.
+	x.Precomputed.Dp, x.Precomputed.Dq, x.Precomputed.Qinv = toBigInt(k.DP()), toBigInt(k.DQ()), toBigInt(k.QInv())
+	// Precompute checks the key's consistency once. Otherwise every signature would repeat the
+	// check.
 	x.Precompute()
 	if x.Validate() != nil {
 		return nil, ErrDamaged
@@ -173,7 +170,7 @@ func fromTinkRSA(k *rsassapss.PrivateKey) (*secret, error) {
 	return &secret{rsa: x}, nil
 }
 
-func natural(b secretdata.Bytes) *big.Int {
+func toBigInt(b secretdata.Bytes) *big.Int {
 	d := clearBytes(b)
 	defer clear(d)
 	return new(big.Int).SetBytes(d)

@@ -17,8 +17,8 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// oldSample is what scripts/tinkold writes and reads: a keyset, and a signature,
-// ciphertext or MAC made with it. Its keys are thrown away.
+// oldSample is the format exchanged with scripts/tinkold: a throwaway keyset and a signature,
+// ciphertext or MAC made with it.
 type oldSample struct {
 	Type           state.KeyType `json:"type"`
 	Keyset         []byte        `json:"keyset"`
@@ -38,8 +38,8 @@ func oldOptions(t state.KeyType) Options {
 	return Options{}
 }
 
-// opens says whether this keyring takes keysets of a type from the old library.
-// Of RSA keys it keeps PSS keysets alone, which the old library does not have.
+// opens reports whether the keyring accepts the old library's keysets of type t. RSA keys must be
+// PSS keysets, which the old library lacks.
 func opens(t state.KeyType) bool {
 	return !t.RSA()
 }
@@ -47,6 +47,7 @@ func opens(t state.KeyType) bool {
 // Keysets of github.com/google/tink/go work as if they had been made here. The
 // fixture is the output of `go run . make` in scripts/tinkold.
 func TestKeysetsOfTheOldTinkWork(t *testing.T) {
+	t.Parallel()
 	fixture, err := os.ReadFile(filepath.Join("testdata", "tinkold.json"))
 	if err != nil {
 		t.Fatal(err)
@@ -57,9 +58,12 @@ func TestKeysetsOfTheOldTinkWork(t *testing.T) {
 	oldKeysets(t, k, b, fixture)
 }
 
-// The same with fresh keys, and the other way round: the old library accepts what
-// this one makes, with its own keysets and with those made here.
+// With fresh keys, the old library accepts our output, using both its keysets and ours.
 func TestTheOldTinkAcceptsWhatIsMadeHere(t *testing.T) {
+	t.Parallel()
+	if testing.Short() {
+		t.Skip("builds scripts/tinkold")
+	}
 	binary := buildTinkOld(t)
 	b := newBarrier(t)
 	k := New()
@@ -68,7 +72,7 @@ func TestTheOldTinkAcceptsWhatIsMadeHere(t *testing.T) {
 	if err != nil {
 		t.Fatalf("tinkold make: %v", err)
 	}
-	anew := oldKeysets(t, k, b, out)
+	fresh := oldKeysets(t, k, b, out)
 	for _, typ := range state.KeyTypes() {
 		if !opens(typ) {
 			continue
@@ -78,13 +82,13 @@ func TestTheOldTinkAcceptsWhatIsMadeHere(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		anew = append(anew, newSample(t, k, v, serialized))
+		fresh = append(fresh, newSample(t, k, v, serialized))
 	}
-	if err := tinkOldCheck(binary, anew); err != nil {
-		t.Errorf("the old library refuses what was made here: %v", err)
+	if err := tinkOldCheck(binary, fresh); err != nil {
+		t.Errorf("the old library rejects our output: %v", err)
 	}
-	// It does look: each altered output is refused.
-	for _, s := range anew {
+	// Sanity check: the old library rejects altered output.
+	for _, s := range fresh {
 		s.Output = flipped(s.Output, len(s.Output)-1)
 		if err := tinkOldCheck(binary, []oldSample{s}); err == nil {
 			t.Errorf("the old library accepts an altered output of %s", s.Type)
@@ -102,7 +106,7 @@ func oldKeysets(t *testing.T, k *Keyring, b *barrier.Barrier, samples []byte) []
 	if err := dec.Decode(&all); err != nil {
 		t.Fatal(err)
 	}
-	var anew []oldSample
+	var fresh []oldSample
 	var seen []state.KeyType
 	for _, s := range all {
 		if !opens(s.Type) {
@@ -118,18 +122,17 @@ func oldKeysets(t *testing.T, k *Keyring, b *barrier.Barrier, samples []byte) []
 		if altered.accepted(t, k, v) {
 			t.Errorf("%s: an altered sample is accepted", s.Type)
 		}
-		anew = append(anew, newSample(t, k, v, s.Keyset))
+		fresh = append(fresh, newSample(t, k, v, s.Keyset))
 	}
 	for _, typ := range state.KeyTypes() {
 		if opens(typ) && !slices.Contains(seen, typ) {
 			t.Errorf("the old library made no %s", typ)
 		}
 	}
-	return anew
+	return fresh
 }
 
-// adopt makes a version of a keyset, through the adapter that seals those of this
-// room.
+// adopt seals a sample's keyset as a version, using the keyring's own adapter.
 func adopt(t *testing.T, b *barrier.Barrier, s oldSample) *state.KeyVersion {
 	t.Helper()
 	v := &state.KeyVersion{Mount: mount, Name: "old-" + string(s.Type), Number: 1, Type: s.Type, State: state.Active}
@@ -171,7 +174,7 @@ func (s oldSample) accepted(t *testing.T, k *Keyring, v *state.KeyVersion) bool 
 	return err == nil && bytes.Equal(plaintext, s.Input)
 }
 
-// newSample uses v, whose keyset in clear is serialized.
+// newSample creates a sample with v. serialized is v's plaintext keyset.
 func newSample(t *testing.T, k *Keyring, v *state.KeyVersion, serialized []byte) oldSample {
 	t.Helper()
 	s := oldSample{Type: v.Type, Keyset: serialized, Input: fmt.Appendf(nil, "made here with %s", v.Type)}

@@ -8,7 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// operations are all on an existing version, by the action they need.
+// operations returns every operation on an existing version, keyed by the action it requires.
 func operations(k *Keyring, v *state.KeyVersion, p *pass.Pass) map[pass.Action]func() error {
 	return map[pass.Action]func() error{
 		pass.Sign:    func() error { _, err := k.Sign(p, v, Options{}, []byte("x")); return err },
@@ -36,7 +36,7 @@ func using(k *Keyring, v *state.KeyVersion, p *pass.Pass, action pass.Action, do
 	return do(u)
 }
 
-// actions are those on an existing version.
+// actions returns the actions that apply to an existing version.
 func actions() []pass.Action {
 	return []pass.Action{pass.Sign, pass.Verify, pass.Encrypt, pass.Decrypt, pass.Rewrap, pass.HMAC, pass.VerifyHMAC}
 }
@@ -49,6 +49,7 @@ func suited(action pass.Action) state.KeyType {
 }
 
 func TestEveryOperationSpendsItsOwnPassOnce(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	for _, action := range actions() {
 		v := w.version(suited(action))
@@ -81,8 +82,9 @@ func TestEveryOperationSpendsItsOwnPassOnce(t *testing.T) {
 	}
 }
 
-// A pass is gone even when what follows is refused: trying again needs policy.
+// A failed operation still consumes its pass, so a retry needs a new policy check.
 func TestARefusedOperationSpendsThePass(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	v := w.version(state.ECDSAP256)
 	p := pass.Mint(pass.Sign, v.ID())
@@ -95,6 +97,7 @@ func TestARefusedOperationSpendsThePass(t *testing.T) {
 }
 
 func TestUseServesManyItemsOfOneKeyAndOneAction(t *testing.T) {
+	t.Parallel()
 	k := unsealed(t)
 	v1, v2 := generated(t, k, "web", 1, state.ECDSAP256), generated(t, k, "web", 2, state.Ed25519)
 	other := generated(t, k, "we", 1, state.ECDSAP256)
@@ -143,9 +146,10 @@ func TestUseServesManyItemsOfOneKeyAndOneAction(t *testing.T) {
 }
 
 func TestNamesIsID(t *testing.T) {
+	t.Parallel()
 	for _, id := range []string{"m/k", "m/kk", "mm/k", "m/", "/k", "m", "", "mxk", "m/k/"} {
 		for _, v := range []*state.KeyVersion{{Mount: "m", Name: "k"}, {Mount: "m", Name: "kk"}, {Mount: "mm", Name: "k"}, {}, {Mount: "m"}, {Name: "k"}} {
-			if names(id, v) != (v.ID() == id) {
+			if matchesID(id, v) != (v.ID() == id) {
 				t.Errorf("%q and %q", id, v.ID())
 			}
 		}
@@ -153,6 +157,7 @@ func TestNamesIsID(t *testing.T) {
 }
 
 func TestTypesRefuseWhatTheyCannotDo(t *testing.T) {
+	t.Parallel()
 	w := shared(t)
 	for _, typ := range append(state.KeyTypes(), "aes256-siv") {
 		v := &state.KeyVersion{Mount: mount, Name: "x", Number: 1, Type: typ}

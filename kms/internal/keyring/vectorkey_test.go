@@ -26,26 +26,26 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// bench is an unsealed keyring whose key versions are made from the keys of test
-// vectors: as SPKI, or as sealed keysets that nothing but the keyring opens.
-type bench struct {
+// vectorKeyring is an unsealed keyring that turns test vector keys into versions, as SPKI or as
+// sealed keysets.
+type vectorKeyring struct {
 	*Keyring
 	b *barrier.Barrier
 }
 
-func newBench(t testing.TB) *bench {
+func newVectorKeyring(t testing.TB) *vectorKeyring {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	return &bench{k, b}
+	return &vectorKeyring{k, b}
 }
 
-func (w *bench) record(typ state.KeyType) *state.KeyVersion {
+func (w *vectorKeyring) record(typ state.KeyType) *state.KeyVersion {
 	return &state.KeyVersion{Mount: mount, Name: "vector", Number: 1, Type: typ, State: state.Active, KID: "vector"}
 }
 
-// publicVersion is the version of a public JWK.
-func (w *bench) publicVersion(k *jose.JWK) (*state.KeyVersion, error) {
+// publicVersion creates a version from a public JWK.
+func (w *vectorKeyring) publicVersion(k *jose.JWK) (*state.KeyVersion, error) {
 	spki, err := k.SPKI()
 	if err != nil {
 		return nil, err
@@ -63,8 +63,8 @@ func (w *bench) publicVersion(k *jose.JWK) (*state.KeyVersion, error) {
 	return v, nil
 }
 
-// sealedVersion is the version of a clear key.
-func (w *bench) sealedVersion(typ state.KeyType, k key.Key) (*state.KeyVersion, error) {
+// sealedVersion creates a version from a plaintext key.
+func (w *vectorKeyring) sealedVersion(typ state.KeyType, k key.Key) (*state.KeyVersion, error) {
 	m := keyset.NewManager()
 	id, err := m.AddKey(k)
 	if err != nil {
@@ -93,7 +93,7 @@ func secretBytes(b []byte) secretdata.Bytes {
 	return secretdata.NewBytesFromData(b, insecuresecretdataaccess.Token{})
 }
 
-func (w *bench) hmacVersion(raw []byte) (*state.KeyVersion, error) {
+func (w *vectorKeyring) hmacVersion(raw []byte) (*state.KeyVersion, error) {
 	p, err := macParameters(len(raw))
 	if err != nil {
 		return nil, err
@@ -105,7 +105,7 @@ func (w *bench) hmacVersion(raw []byte) (*state.KeyVersion, error) {
 	return w.sealedVersion(state.HMAC, k)
 }
 
-func (w *bench) aesVersion(raw []byte) (*state.KeyVersion, error) {
+func (w *vectorKeyring) aesVersion(raw []byte) (*state.KeyVersion, error) {
 	typ := map[int]state.KeyType{16: state.AES128GCM, 32: state.AES256GCM}[len(raw)]
 	p, err := parameters(typ)
 	if err != nil {
@@ -118,7 +118,7 @@ func (w *bench) aesVersion(raw []byte) (*state.KeyVersion, error) {
 	return w.sealedVersion(typ, k)
 }
 
-func (w *bench) edVersion(seed []byte) (*state.KeyVersion, error) {
+func (w *vectorKeyring) edVersion(seed []byte) (*state.KeyVersion, error) {
 	p, err := parameters(state.Ed25519)
 	if err != nil {
 		return nil, err
@@ -130,8 +130,7 @@ func (w *bench) edVersion(seed []byte) (*state.KeyVersion, error) {
 	return w.sealedVersion(state.Ed25519, k)
 }
 
-// secretJWK are the private members of a JWK in clear, which production code never
-// reads.
+// secretJWK holds a JWK's private members, which production code never reads.
 type secretJWK struct {
 	D, P, Q, DP, DQ, QI, K, N, X, Y string
 	Crv                             string
@@ -155,7 +154,7 @@ func unb64(t testing.TB, s string) []byte {
 	return b
 }
 
-func (w *bench) rsaVersion(t testing.TB, s *secretJWK) (*state.KeyVersion, error) {
+func (w *vectorKeyring) rsaVersion(t testing.TB, s *secretJWK) (*state.KeyVersion, error) {
 	n := unb64(t, s.N)
 	typ := state.KeyType(fmt.Sprintf("rsa-%d", new(big.Int).SetBytes(n).BitLen()))
 	p, err := parameters(typ)
@@ -187,8 +186,8 @@ func (s *secretJWK) ec(t testing.TB) *ecdsa.PrivateKey {
 
 var errNoKey = errors.New("no key of the set has this kid")
 
-// publicHalf takes the private members away: parsing a private JWK as a public
-// one is refused, which has its own tests.
+// publicHalf strips a JWK's private members. The parser rejects private JWKs, which is tested
+// separately.
 func publicHalf(t testing.TB, raw []byte) []byte {
 	t.Helper()
 	var m map[string]json.RawMessage
@@ -207,7 +206,7 @@ func publicHalf(t testing.TB, raw []byte) []byte {
 
 // verifyVector checks a token as an issuer does: the key comes from the kid, the
 // algorithm from the key. raw is a JWK or a set of them, private or public.
-func (w *bench) verifyVector(t testing.TB, raw []byte, token string) (*jose.Token, error) {
+func (w *vectorKeyring) verifyVector(t testing.TB, raw []byte, token string) (*jose.Token, error) {
 	parsed, err := jose.Parse(token)
 	if err != nil {
 		return nil, err
@@ -218,7 +217,7 @@ func (w *bench) verifyVector(t testing.TB, raw []byte, token string) (*jose.Toke
 	}
 	alg := jose.Alg(entry.Alg)
 	if alg == "" {
-		alg = parsed.Header.Alg // whoever does not say is asked for use and key_ops all the same
+		alg = parsed.Header.Alg // use and key_ops are still checked for a key without alg
 	}
 	if err := alg.Check(&parsed.Header); err != nil {
 		return nil, err
@@ -242,7 +241,7 @@ func (w *bench) verifyVector(t testing.TB, raw []byte, token string) (*jose.Toke
 	return parsed, err
 }
 
-func (w *bench) verifier(t testing.TB, entry *jose.Entry) (*state.KeyVersion, error) {
+func (w *vectorKeyring) verifier(t testing.TB, entry *jose.Entry) (*state.KeyVersion, error) {
 	if entry.KTY == jose.KtyOct {
 		return w.hmacVersion(unb64(t, readSecret(t, entry.Raw).K))
 	}
@@ -253,7 +252,7 @@ func (w *bench) verifier(t testing.TB, entry *jose.Entry) (*state.KeyVersion, er
 	return w.publicVersion(k)
 }
 
-// choose finds the key of a kid in a set, or the one key there is.
+// choose returns the key with the given kid from a JWK set, or the single JWK in raw.
 func choose(raw []byte, kid string) (*jose.Entry, error) {
 	var shape struct{ Keys []json.RawMessage }
 	if err := json.Unmarshal(raw, &shape); err != nil {
@@ -283,7 +282,7 @@ func choose(raw []byte, kid string) (*jose.Entry, error) {
 
 // decryptVector decrypts a token with a private JWK under every algorithm that this
 // code knows.
-func (w *bench) decryptVector(t testing.TB, raw []byte, token string) ([]byte, error) {
+func (w *vectorKeyring) decryptVector(t testing.TB, raw []byte, token string) ([]byte, error) {
 	e, err := jose.ParseEncryptedAllowing(token, wide())
 	if err != nil {
 		return nil, err
@@ -328,7 +327,7 @@ func (w *bench) decryptVector(t testing.TB, raw []byte, token string) ([]byte, e
 	return u.DecryptJWE(v, e.Header.Alg, e)
 }
 
-// wide are all algorithms but RSA1_5 and PBES2, which nothing here knows.
+// wide allows every algorithm except RSA1_5 and PBES2, which are not implemented.
 func wide() jose.Allowed {
 	return jose.Allowed{
 		Algs: []jose.KeyAlg{jose.ECDHES, jose.ECDHESA128KW, jose.ECDHESA192KW, jose.ECDHESA256KW, jose.RSAOAEP, jose.RSAOAEP256,

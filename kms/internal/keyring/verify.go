@@ -9,11 +9,10 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// Verify says whether sig is a signature of input by v, in the form that the
-// options name and in no other. Bytes that are no signature at all are false,
-// not an error. The private half stays closed. Errors: ErrClosed,
-// pass.ErrWrongUse, ErrSealed, those of Options.Check, ErrDigestLength,
-// ErrDamaged.
+// Verify reports whether sig is v's signature of input, in exactly the encoding that o selects. A
+// malformed signature yields false, not an error. The private key is not decrypted.
+// Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrDigestLength, ErrDamaged, or an error from
+// Options.Check.
 func (u *Use) Verify(v *state.KeyVersion, o Options, input, sig []byte) (bool, error) {
 	s, err := u.admit(pass.Verify, v)
 	if err != nil {
@@ -36,20 +35,20 @@ func (u *Use) Verify(v *state.KeyVersion, o Options, input, sig []byte) (bool, e
 	return e.public.verify(o, digest, sig), nil
 }
 
-// verify takes every failure of the primitives as "no": key and options were
-// checked before, so the signature is all that can be wrong.
+// verify treats every error as an invalid signature, because the key and options are already
+// validated.
 func (k *publicKey) verify(o Options, digest, sig []byte) bool {
 	switch {
 	case k.ec != nil:
-		// VerifyASN1 takes DER alone, without a byte after it, and r and s from 1
-		// to n-1 alone. It takes (r, n-s) for (r, s), as ECDSA does.
+		// VerifyASN1 requires strict DER without trailing data, and r and s in [1, n-1]. As is
+		// standard for ECDSA, it accepts both (r, s) and (r, n-s).
 		if o.JWS {
 			sig = derFromRaw(sig, scalarSize(k.ec.Curve))
 		}
 		return ecdsa.VerifyASN1(k.ec, digest, sig)
 	case k.ed != nil:
-		// Demands S below the group order and compares the bytes of R, so a
-		// signature has one form.
+		// This requires S below the group order and compares R bytewise, so signatures are not
+		// malleable.
 		return ed25519.VerifyWithOptions(k.ed, digest, sig, o.ed25519()) == nil
 	case k.rsa != nil && o.PKCS1v15:
 		return rsa.VerifyPKCS1v15(k.rsa, o.Hash.std(), digest, sig) == nil

@@ -14,14 +14,13 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 )
 
-// stricter are the cases that Wycheproof calls valid and that are refused here, by
-// file and tcId.
+// stricter lists, by file and tcId, the cases that Wycheproof considers valid but we reject.
 func stricter() map[string][]int {
 	return map[string][]int{
 		"json_web_signature_test.json": {
 			346, 350, // the JWK is bound to PS256 and the token says PS384: one key, one alg
-			347, 351, // the alg of the JWK is "ES521", which no registry has
-			372, 373, // "?" stands in the base64url, which RFC 7515, section 2, does not skip
+			347, 351, // the JWK's alg is "ES521", which is not registered
+			372, 373, // the base64url contains "?", which RFC 7515, section 2, does not allow
 		},
 		"json_web_encryption_test.json": {
 			100, 101, 102, 103, 104, 105, 112, 128, // RSA1_5 is not implemented
@@ -30,10 +29,9 @@ func stricter() map[string][]int {
 	}
 }
 
-// contradicted are the cases of the signature file that the vectors call invalid
-// although they are, byte for byte and under the same key, the case that they call
-// valid: the "=" that their comments speak of is missing in the file. With it they
-// are refused, which TestWycheproofJOSE checks.
+// contradicted maps signature cases marked invalid to a valid case with the same token and key. The
+// "=" padding that their comments mention is missing from the file. TestWycheproofJOSE checks that
+// they are rejected once it is added.
 func contradicted() map[int]int { return map[int]int{367: 357, 370: 357} }
 
 type vectorFile struct {
@@ -78,12 +76,12 @@ func vectorFiles() []string {
 	return []string{"json_web_signature_test.json", "json_web_key_test.json", "json_web_crypto_test.json", "json_web_encryption_test.json"}
 }
 
-// TestWycheproofJOSE puts all 649 cases through the code that verifies and decrypts:
-// 632 end as the vector says, the 15 of stricter are refused, and the 2 of
-// contradicted end as their twin does. No other that the vectors call invalid is
-// accepted.
+// TestWycheproofJOSE verifies or decrypts all 649 cases. 632 give the expected result, the 15 in
+// stricter are rejected, and the 2 in contradicted behave like their valid duplicate. No other
+// invalid case is accepted.
 func TestWycheproofJOSE(t *testing.T) {
-	w := newBench(t)
+	t.Parallel()
+	w := newVectorKeyring(t)
 	agree, refused, twins := 0, 0, 0
 	for _, name := range vectorFiles() {
 		valid := map[int]vectorCase{}
@@ -115,9 +113,9 @@ func TestWycheproofJOSE(t *testing.T) {
 	}
 }
 
-// twin checks that c is the valid case over again, and puts the padding in that
-// the comment of c means.
-func (w *bench) twin(t *testing.T, key json.RawMessage, c, valid vectorCase) {
+// twin checks that c duplicates the valid case, and that it is rejected with the padding its
+// comment describes.
+func (w *vectorKeyring) twin(t *testing.T, key json.RawMessage, c, valid vectorCase) {
 	t.Helper()
 	if c.JWS != valid.JWS || valid.JWS == "" {
 		t.Errorf("case %d is not the same as case %d any more: take it off the list", c.TcID, valid.TcID)
@@ -135,7 +133,7 @@ func (w *bench) twin(t *testing.T, key json.RawMessage, c, valid vectorCase) {
 	}
 }
 
-func (w *bench) vector(t testing.TB, public, private json.RawMessage, c vectorCase) error {
+func (w *vectorKeyring) vector(t testing.TB, public, private json.RawMessage, c vectorCase) error {
 	if c.JWE != "" {
 		plaintext, err := w.decryptVector(t, private, string(c.JWE))
 		if err == nil && c.PT != nil && hex.EncodeToString(plaintext) != *c.PT {

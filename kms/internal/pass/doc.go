@@ -1,11 +1,10 @@
-// Package pass owns the one-shot right to use a key.
+// Package pass implements a single-use permission to use a key.
 //
-// It never decides whether the right is due: that is kms/internal/gate, the
-// only package that may call Mint.
+// It makes no authorization decisions. Those belong to kms/internal/gate, the only package allowed
+// to call Mint.
 //
-// The invariant it keeps: a Pass is redeemed at most once, for the action and
-// the key that policy was asked about. A keyring operation without one does not
-// exist.
+// Invariant: a Pass is redeemed at most once, and only for the action and key that policy approved.
+// Every keyring operation on a stored key requires one.
 //
 // Start reading at Pass.Redeem.
 package pass

@@ -6,11 +6,10 @@ import (
 	"sync/atomic"
 )
 
-// Action is one thing that can be done with a key. A Pass is bound to one.
+// Action is a key operation. Each Pass permits exactly one.
 type Action string
 
-// The actions of the keyring. Generate makes a new key version, Import makes one of
-// a key that was made elsewhere; the others use one that exists.
+// Keyring actions. Generate and Import create a key version; the others use an existing one.
 const (
 	Generate   Action = "generate"
 	Import     Action = "import"
@@ -18,21 +17,21 @@ const (
 	Verify     Action = "verify"
 	Encrypt    Action = "encrypt"
 	Decrypt    Action = "decrypt"
-	Rewrap     Action = "rewrap" // decrypts and encrypts, and gives no plaintext out
+	Rewrap     Action = "rewrap" // re-encrypts without exposing the plaintext
 	HMAC       Action = "hmac"
 	VerifyHMAC Action = "verify-hmac"
 )
 
 var (
-	// ErrSpent says that the Pass was redeemed before. It is a bug in the
-	// caller, never a fault of the request.
-	ErrSpent = errors.New("pass was redeemed before")
-	// ErrWrongUse says that the Pass was minted for another action or key.
+	// ErrSpent means that the Pass was already redeemed. This is always a bug in the calling code,
+	// never a bad request.
+	ErrSpent = errors.New("pass was already redeemed")
+	// ErrWrongUse means that the Pass was minted for another action or key.
 	ErrWrongUse = errors.New("pass is for another action or key")
 )
 
-// Pass is the right to do one action with one key, once. Only kms/internal/gate
-// mints one, after policy allowed the request; scripts/archtest holds that.
+// Pass permits one action on one key, once. Only kms/internal/gate may mint one, after policy has
+// allowed the request; scripts/archtest enforces this.
 type Pass struct {
 	_        [0]func()
 	action   Action
@@ -45,9 +44,8 @@ func Mint(action Action, key string) *Pass {
 	return &Pass{action: action, key: key}
 }
 
-// Redeem spends the Pass. It succeeds once, for the action and key the Pass was
-// minted for. A Pass shown for another use is spent too, so that a mix-up cannot
-// be tried again with better luck.
+// Redeem consumes the Pass. It succeeds once, for the action and key the Pass was minted for. A
+// mismatch also consumes the Pass, so it cannot be retried.
 func (p *Pass) Redeem(action Action, key string) error {
 	if p == nil {
 		return ErrWrongUse
@@ -56,7 +54,7 @@ func (p *Pass) Redeem(action Action, key string) error {
 		return ErrSpent
 	}
 	if p.action != action || p.key != key {
-		return fmt.Errorf("%w: minted for %s, shown for %s", ErrWrongUse, p.action, action)
+		return fmt.Errorf("%w: minted for %s, redeemed for %s", ErrWrongUse, p.action, action)
 	}
 	return nil
 }

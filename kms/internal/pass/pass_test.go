@@ -8,6 +8,7 @@ import (
 )
 
 func TestRedeemOnceOnly(t *testing.T) {
+	t.Parallel()
 	p := Mint(Sign, "m/k")
 	if err := p.Redeem(Sign, "m/k"); err != nil {
 		t.Fatal(err)
@@ -18,6 +19,7 @@ func TestRedeemOnceOnly(t *testing.T) {
 }
 
 func TestRedeemConcurrentlyOnceOnly(t *testing.T) {
+	t.Parallel()
 	p := Mint(Sign, "m/k")
 	var won atomic.Int32
 	var wg sync.WaitGroup
@@ -35,6 +37,7 @@ func TestRedeemConcurrentlyOnceOnly(t *testing.T) {
 }
 
 func TestRedeemForAnotherUseSpendsThePass(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name   string
 		action Action
@@ -53,6 +56,7 @@ func TestRedeemForAnotherUseSpendsThePass(t *testing.T) {
 }
 
 func TestNilPassIsRefused(t *testing.T) {
+	t.Parallel()
 	var p *Pass
 	if err := p.Redeem(Sign, "m/k"); !errors.Is(err, ErrWrongUse) {
 		t.Fatalf("got %v, want ErrWrongUse", err)

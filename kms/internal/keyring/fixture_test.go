@@ -1,6 +1,7 @@
 package keyring
 
 import (
+	"crypto/rsa"
 	"crypto/x509"
 	"maps"
 	"slices"
@@ -51,40 +52,54 @@ func generated(t testing.TB, k *Keyring, name string, number uint32, typ state.K
 		KID: g.KID, Public: g.Public, Sealed: g.Sealed}
 }
 
-// world is one unsealed keyring with a key of each type, made once for all tests
-// that change nothing in it: RSA keys are slow to make.
-type world struct {
+// fixture is an unsealed keyring with one key of each type. Tests share it, because RSA keys are
+// slow to generate, and must not modify it.
+type fixture struct {
 	*Keyring
 	versions map[state.KeyType]*state.KeyVersion // type → its version 1
 }
 
-var theWorld struct {
+var sharedFixture struct {
 	sync.Mutex
-	*world
+	*fixture
 }
 
-func shared(t testing.TB) *world {
+// shared returns the fixture's keys in a new Keyring, so that parallel tests do not share a cache.
+func shared(t testing.TB) *fixture {
 	t.Helper()
-	theWorld.Lock()
-	defer theWorld.Unlock()
-	if theWorld.world == nil {
-		w := &world{unsealed(t), make(map[state.KeyType]*state.KeyVersion)}
+	sharedFixture.Lock()
+	defer sharedFixture.Unlock()
+	if sharedFixture.fixture == nil {
+		w := &fixture{unsealed(t), make(map[state.KeyType]*state.KeyVersion)}
 		for _, typ := range state.KeyTypes() {
 			w.versions[typ] = generated(t, w.Keyring, string(typ), 1, typ)
 		}
-		theWorld.world = w
+		sharedFixture.fixture = w
 	}
-	return theWorld.world
+	k := New()
+	k.Unseal(sharedFixture.session.Load().b)
+	return &fixture{k, sharedFixture.versions}
+}
+
+// sharedRSAKey returns a private copy of the fixture's RSA key of type typ.
+func sharedRSAKey(t testing.TB, typ state.KeyType) *rsa.PrivateKey {
+	t.Helper()
+	w := shared(t)
+	x, err := openSecret(w.session.Load().b, w.versions[typ])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return x.rsa
 }
 
 // version returns a copy that a test may change.
-func (w *world) version(typ state.KeyType) *state.KeyVersion {
+func (w *fixture) version(typ state.KeyType) *state.KeyVersion {
 	v := *w.versions[typ]
 	v.Public, v.Sealed = slices.Clone(v.Public), slices.Clone(v.Sealed)
 	return &v
 }
 
-func (w *world) public(t testing.TB, typ state.KeyType) any {
+func (w *fixture) public(t testing.TB, typ state.KeyType) any {
 	t.Helper()
 	k, err := x509.ParsePKIXPublicKey(w.versions[typ].Public)
 	if err != nil {
