@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The first append after a snapshot comes again if its answer was lost, and with other entries
-// from the next leader. Both name an entry that is in the snapshot alone.
+// The first append after a snapshot is repeated if its response is lost, or sent with different
+// entries by the next leader. Either way its previous entry exists only in the snapshot.
 func TestTheFirstAppendAfterASnapshotComesAgain(t *testing.T) {
 	t.Parallel()
 	c, leader := newScripted(t)
@@ -37,5 +37,5 @@ func TestTheFirstAppendAfterASnapshotComesAgain(t *testing.T) {
 			t.Fatalf("append %d: success is %v", i, answer.Success)
 		}
 	}
-	until(t, "it has what is committed", func() bool { return slices.Equal(c.books[1].read(), []string{"one", "two"}) })
+	waitFor(t, "it has what is committed", func() bool { return slices.Equal(c.machines[1].read(), []string{"one", "two"}) })
 }

@@ -9,10 +9,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// BenchmarkPropose has 64 callers that hand over their entries under one lock,
-// as callers do who number them.
+// BenchmarkPropose runs 64 callers that enqueue under one lock, like callers that number their
+// entries.
 func BenchmarkPropose(b *testing.B) {
-	s, err := Open(Options{Dir: b.TempDir(), Dev: true}, newBook())
+	s, err := Open(Options{Dir: b.TempDir(), Dev: true}, newRecorder())
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func BenchmarkPropose(b *testing.B) {
 	})
 }
 
-// processorTime is what this process has used, in nanoseconds.
+// processorTime returns the CPU time used by this process, in nanoseconds.
 func processorTime(b *testing.B) int64 {
 	var u unix.Rusage
 	if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {
@@ -48,8 +48,7 @@ func processorTime(b *testing.B) int64 {
 	return u.Utime.Nano() + u.Stime.Nano()
 }
 
-// BenchmarkRoom is what an entry pays for knowing that the disk is not full, beside
-// the question itself.
+// BenchmarkRoom measures the free-space check with and without its cache.
 func BenchmarkRoom(b *testing.B) {
 	d, err := openDataDir(b.TempDir())
 	if err != nil {
@@ -64,7 +63,7 @@ func BenchmarkRoom(b *testing.B) {
 		}
 	})
 	b.Run("remembered", func(b *testing.B) {
-		s := space{begun: time.Now()}
+		s := spaceCache{start: time.Now()}
 		for b.Loop() {
 			if room, err := s.hasRoom(reserve, d.free); !room || err != nil {
 				b.Fatal(room, err)

@@ -9,43 +9,42 @@ import (
 	"io"
 )
 
-// The layout of a bbolt file, version 2, as bbolt 1.5 writes it: two meta pages,
-// then pages of a B+ tree, each with a header and a table of elements that
-// point to keys and values behind it. Numbers are in the machine's byte order.
+// The layout of a version 2 bbolt file, as written by bbolt 1.5: two meta pages, then the pages of
+// a B+ tree. Each page has a header, an element table, and the keys and values that the elements
+// point to. Numbers are in native byte order.
 const (
 	boltMagic      = 0xED0CDAED
 	boltVersion    = 2
-	boltNoFreelist = ^uint64(0) // what a meta page says when the free list is not kept on disk
+	boltNoFreelist = ^uint64(0) // free list page id if the list is not stored
 
 	boltHeaderSize  = 16 // page: id 8, kind 2, count 2, overflow 4
 	boltElementSize = 16 // leaf: flags 4, position 4, key size 4, value size 4; branch: position 4, key size 4, page 8
 	boltMetaSize    = 64 // magic 4, version 4, page size 4, flags 4, root 8, sequence 8, free list 8, pages 8, transaction 8, FNV-64a of these 8
-	boltBucketSize  = 16 // root page 8, sequence 8; root page 0: the page itself follows
+	boltBucketSize  = 16 // root page 8, sequence 8; if the root page is 0, an inline page follows
 
 	boltBranch = 1
 	boltLeaf   = 2
 
-	boltBucketFlag = 1 // on an element whose value is a bucket
+	boltBucketFlag = 1 // set on an element whose value is a bucket
 )
 
-// boltCheck reads a bbolt file without bbolt and without mapping it. bbolt
-// itself trusts every byte but those of the meta pages: it panics, faults or
-// loses records on damaged pages, and falls back to the transaction before the
-// last when a meta page is damaged. So every byte that leads to a record is
-// checked here first, against the one layout that bbolt writes.
+// boltCheck validates a bbolt file without using bbolt or mmap. bbolt checks only its meta pages:
+// on other damaged pages it panics, faults or loses records, and on a damaged meta page it silently
+// falls back to the previous transaction. So every byte on the path to a record is first checked
+// here against the exact layout that bbolt writes.
 type boltCheck struct {
 	file     io.ReaderAt
 	pageSize int64
-	pages    uint64              // pages in use or free; none with this id or above
-	seen     map[uint64]struct{} // pages that belong to something already
+	pages    uint64              // page count, used or free; all ids are below it
+	seen     map[uint64]struct{} // pages already visited
 	visit    func(bucket string, key, value []byte) error
 
 	bucket string // bucket being walked
-	last   []byte // last key seen in it
+	last   []byte // last key seen in that bucket
 }
 
-// checkBolt walks all buckets of a bolt file of the given size and shows every
-// record to visit, in the order of keys. The slices are valid during the call.
+// checkBolt walks all buckets of a bolt file and calls visit for every record, in key order. The
+// slices are only valid during the call.
 func checkBolt(file io.ReaderAt, size int64, visit func(bucket string, key, value []byte) error) error {
 	c := &boltCheck{file: file, seen: map[uint64]struct{}{}, visit: visit}
 	root, err := c.metas(size)
@@ -74,15 +73,14 @@ func checkBolt(file io.ReaderAt, size int64, visit func(bucket string, key, valu
 	return nil
 }
 
-// boltMeta is what a meta page says.
+// boltMeta is a decoded meta page.
 type boltMeta struct {
 	pageSize, root, pages, tx uint64
 }
 
-// metas reads both meta pages and returns the root page of the newer one. The
-// older must be sound too: bbolt wrote it with the transaction before, in one
-// disk sector, so a damaged one is rot, and which of the two was the newer
-// could not be told.
+// metas reads both meta pages and returns the root page of the newer one. Both must be intact. A
+// meta page fits in one disk sector, so damage means corruption rather than a torn write, and the
+// damaged page may have been the newer one.
 func (c *boltCheck) metas(size int64) (root uint64, err error) {
 	first, err := c.meta(0)
 	if err != nil {
@@ -128,7 +126,7 @@ func (c *boltCheck) meta(offset int64) (m boltMeta, err error) {
 	return m, nil
 }
 
-// bucketRoot walks a bucket given by its value in the root bucket.
+// bucketRoot walks a bucket, given its value in the root bucket.
 func (c *boltCheck) bucketRoot(value []byte) error {
 	if len(value) < boltBucketSize {
 		return errors.New("its header is cut off")
@@ -150,8 +148,8 @@ func (c *boltCheck) bucketRoot(value []byte) error {
 	return c.leaf(elements, nil, 0)
 }
 
-// page walks the subtree of one page, whose keys must not be below min and
-// whose leaf elements must have these flags.
+// page walks the subtree rooted at page id. No key may be below min, and every leaf element must
+// have the given flags.
 func (c *boltCheck) page(id uint64, min []byte, flags uint32) error {
 	buf, err := c.read(id)
 	if err != nil {
@@ -161,7 +159,7 @@ func (c *boltCheck) page(id uint64, min []byte, flags uint32) error {
 	if err != nil {
 		return fmt.Errorf("page %d: %w", id, err)
 	}
-	// bbolt takes as many pages as the content needs and no more.
+	// bbolt never allocates more pages than the content needs.
 	if int64(end) <= int64(len(buf))-c.pageSize {
 		return fmt.Errorf("page %d: longer than its content", id)
 	}
@@ -179,7 +177,7 @@ func (c *boltCheck) page(id uint64, min []byte, flags uint32) error {
 	return nil
 }
 
-// leaf shows the records of one leaf page to visit.
+// leaf calls visit for each record of a leaf page.
 func (c *boltCheck) leaf(elements boltElements, min []byte, flags uint32) error {
 	for _, e := range elements.list {
 		switch {
@@ -196,7 +194,7 @@ func (c *boltCheck) leaf(elements boltElements, min []byte, flags uint32) error 
 	return nil
 }
 
-// read returns one page with the pages that continue it, and claims them.
+// read returns a page together with its overflow pages, and marks them as seen.
 func (c *boltCheck) read(id uint64) ([]byte, error) {
 	if id < 2 || id >= c.pages {
 		return nil, fmt.Errorf("page %d: no such page", id)
@@ -233,13 +231,12 @@ type boltElements struct {
 
 type boltElement struct {
 	flags      uint32
-	child      uint64 // of a branch element
+	child      uint64 // branch elements only
 	key, value []byte
 }
 
-// parseElements reads a page's table of elements. Keys and values lie behind
-// the table without gaps and in its order; end is where the last one ends. buf
-// holds at least a header.
+// parseElements decodes a page's element table. Keys and values must follow the table in order and
+// without gaps; end is the offset after the last one. buf must hold at least a header.
 func parseElements(buf []byte) (p boltElements, end int, err error) {
 	ne := binary.NativeEndian
 	p.kind = ne.Uint16(buf[8:])
@@ -251,7 +248,7 @@ func parseElements(buf []byte) (p boltElements, end int, err error) {
 	if end > len(buf) || p.kind == boltBranch && count == 0 {
 		return p, 0, fmt.Errorf("%d elements do not fit", count)
 	}
-	// Without elements nothing below could tell a lost count from an empty page.
+	// The checks below cannot distinguish a zeroed count from an empty page.
 	if count == 0 && len(bytes.TrimRight(buf[end:], "\x00")) > 0 {
 		return p, 0, errors.New("it has content and counts none")
 	}

@@ -13,14 +13,13 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// boltLog keeps raft's log and its few values in a bolt file, in the buckets, under the
-// keys and with the bytes of hashicorp/raft-boltdb, which it took the place of: files of
-// either are files of both. That library encodes each entry by reflection, with type
-// information that it gathers anew for each, which took more than the rest of a write.
+// DB stores raft's log and stable values in a bolt file. It uses the same buckets, keys and
+// encoding as hashicorp/raft-boltdb, so each can open the other's files. It is faster because that
+// library repeats its reflection work for every entry, which costs more than the rest of a write.
 type boltLog struct {
 	db     *bbolt.DB
-	handle codec.MsgpackHandle // for reading; keeps what it learnt of raft.Log by reflection
-	room   []byte              // of the entries that StoreLogs encoded last
+	handle codec.MsgpackHandle // for decoding; caches type information
+	buf    []byte              // encoding buffer, reused by StoreLogs
 }
 
 var (
@@ -28,19 +27,17 @@ var (
 	confBucket = []byte("conf")
 )
 
-// errNoValue says that the stable store has no value of that name. Raft compares the
-// text.
+// ErrKeyNotFound is returned for a key that is not in the stable store. Raft compares the text.
 var errNoValue = errors.New("not found")
 
-// keepRoom is up to how many bytes of encoded entries the room for them is kept.
-const keepRoom = 1 << 20
+// maxKeptBuffer is the size in bytes of the largest encoding buffer that is reused.
+const maxKeptBuffer = 1 << 20
 
-// logFill is how full a page of the log becomes before the next is begun. Bolt's own
-// half leaves room for keys in between, of which a log has none: its pages are only
-// ever added to, and it would be twice as long.
+// logFill is the fill factor of log pages. Bolt's default of 0.5 leaves space for inserts, which an
+// append-only log never needs, and would double the file size.
 const logFill = 0.9
 
-// newBoltLog opens a file, which it makes if there is none.
+// open opens a bolt file, creating it and its buckets if necessary.
 func newBoltLog(path string, o *bbolt.Options) (*boltLog, error) {
 	db, err := bbolt.Open(path, 0o600, o)
 	if err != nil {
@@ -62,7 +59,7 @@ func newBoltLog(path string, o *bbolt.Options) (*boltLog, error) {
 // Close closes the file.
 func (b *boltLog) Close() error { return b.db.Close() }
 
-// Sync syncs the file, which every write does by itself.
+// Sync syncs the file. Writes do not need it: every transaction syncs.
 func (b *boltLog) Sync() error { return b.db.Sync() }
 
 // FirstIndex implements raft.LogStore.
@@ -75,7 +72,7 @@ func (b *boltLog) LastIndex() (i uint64, err error) {
 	return b.index(func(c *bbolt.Cursor) []byte { key, _ := c.Last(); return key })
 }
 
-// index is the number of an entry; 0 for none.
+// index returns the index of the entry that the function selects, or 0 if the log is empty.
 func (b *boltLog) index(of func(*bbolt.Cursor) []byte) (i uint64, err error) {
 	err = b.db.View(func(tx *bbolt.Tx) error {
 		if key := of(tx.Bucket(logsBucket).Cursor()); key != nil {
@@ -94,7 +91,7 @@ func (b *boltLog) GetLog(index uint64, l *raft.Log) error {
 		if value == nil {
 			return raft.ErrLogNotFound
 		}
-		// A copy: value is the file itself, and gone with the transaction.
+		// Copy the value: it points into the mmap and is only valid during the transaction.
 		return codec.NewDecoderBytes(bytes.Clone(value), &b.handle).Decode(l)
 	})
 }
@@ -102,26 +99,27 @@ func (b *boltLog) GetLog(index uint64, l *raft.Log) error {
 // StoreLog implements raft.LogStore.
 func (b *boltLog) StoreLog(l *raft.Log) error { return b.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs implements raft.LogStore. It is called by one goroutine at a time, raft's.
+// StoreLogs implements raft.LogStore. It is not safe for concurrent use; raft calls it from one
+// goroutine.
 func (b *boltLog) StoreLogs(logs []*raft.Log) error {
 	begun, size := time.Now(), 0
 	err := b.db.Update(func(tx *bbolt.Tx) error {
 		bucket := tx.Bucket(logsBucket)
 		bucket.FillPercent = logFill
-		room := b.room[:0]
+		room := b.buf[:0]
 		for _, l := range logs {
 			start := len(room)
 			room = appendLog(room, l)
-			// Bolt reads key and value until the transaction is committed. Where room
-			// grows, what it was stays as it is.
+			// Bolt keeps the key and value until the commit. If buf is reallocated, earlier values
+			// stay intact in the old array.
 			if err := bucket.Put(logKey(l.Index), room[start:]); err != nil {
 				return err
 			}
 			size += len(room) - start
 		}
-		b.room = nil
-		if cap(room) <= keepRoom {
-			b.room = room
+		b.buf = nil
+		if cap(room) <= maxKeptBuffer {
+			b.buf = room
 		}
 		return nil
 	})
@@ -150,7 +148,7 @@ func (b *boltLog) Set(key, value []byte) error {
 	return b.db.Update(func(tx *bbolt.Tx) error { return tx.Bucket(confBucket).Put(key, value) })
 }
 
-// Get implements raft.StableStore. Error: errNoValue.
+// Get implements raft.StableStore. It returns ErrKeyNotFound for a missing key.
 func (b *boltLog) Get(key []byte) (value []byte, err error) {
 	err = b.db.View(func(tx *bbolt.Tx) error {
 		held := tx.Bucket(confBucket).Get(key)
@@ -179,8 +177,8 @@ func (b *boltLog) GetUint64(key []byte) (uint64, error) {
 
 func logKey(index uint64) []byte { return binary.BigEndian.AppendUint64(nil, index) }
 
-// appendLog appends an entry in msgpack as codec writes it in raft-boltdb: a map with
-// the names of the fields in order, bytes in the old form without bin, a time as such bytes.
+// appendLog appends the msgpack encoding of l exactly as raft-boltdb produces it: a map sorted by
+// field name, with byte slices and the timestamp in the old raw format rather than bin.
 func appendLog(b []byte, l *raft.Log) []byte {
 	b = append(b, "\x86\xaaAppendedAt"...)
 	b = appendLogTime(b, l.AppendedAt)

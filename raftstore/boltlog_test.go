@@ -16,7 +16,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// anyLog has what lies at the borders of msgpack's forms.
+// anyLog generates entries with values at the boundaries of msgpack's encodings.
 func anyLog(t *rapid.T) *raft.Log {
 	numbers := rapid.OneOf(rapid.SampledFrom([]uint64{0, 1, 127, 128, 255, 256, 65535, 65536, 1<<32 - 1, 1 << 32, 1<<64 - 1}), rapid.Uint64())
 	some := rapid.Custom(func(t *rapid.T) []byte {
@@ -36,7 +36,7 @@ func anyLog(t *rapid.T) *raft.Log {
 	}
 }
 
-// The log is written as raft-boltdb wrote it, and reads back as it was.
+// appendLog produces the same bytes as raft-boltdb, and they decode to the original entry.
 func TestEntriesAreWhatCodecWrites(t *testing.T) {
 	var handle codec.MsgpackHandle
 	rapid.Check(t, func(t *rapid.T) {
@@ -59,8 +59,8 @@ func TestEntriesAreWhatCodecWrites(t *testing.T) {
 	})
 }
 
-// bothLogs opens a file with raft-boltdb, or without.
-func bothLogs(t *testing.T, path string, theirs bool) storage {
+// openEither opens a file with raft-boltdb if theirs is set, and with DB otherwise.
+func openEither(t *testing.T, path string, theirs bool) storage {
 	t.Helper()
 	o := &bbolt.Options{Timeout: time.Second, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType}
 	if !theirs {
@@ -77,12 +77,12 @@ func bothLogs(t *testing.T, path string, theirs bool) storage {
 	return b
 }
 
-// A file of one is a file of the other: nodes are upgraded, and may go back.
+// DB and raft-boltdb can read each other's files, as upgrades and downgrades require.
 func TestLogFilesAreThoseOfRaftBoltDB(t *testing.T) {
 	for _, theirs := range []bool{true, false} {
 		t.Run(fmt.Sprint("raft-boltdb writes: ", theirs), func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), logFile)
-			w := bothLogs(t, path, theirs)
+			w := openEither(t, path, theirs)
 			var logs []*raft.Log
 			for i := range uint64(300) {
 				logs = append(logs, &raft.Log{Index: i + 1, Term: 1 + i/100, Data: bytes.Repeat([]byte{byte(i)}, int(i*i)), Extensions: []byte("0123456789abcdef"), AppendedAt: time.Unix(int64(i), 7).UTC()})
@@ -92,7 +92,7 @@ func TestLogFilesAreThoseOfRaftBoltDB(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r := bothLogs(t, path, !theirs)
+			r := openEither(t, path, !theirs)
 			defer r.Close()
 			first, err := r.FirstIndex()
 			last, err2 := r.LastIndex()
@@ -127,7 +127,7 @@ func TestLogFilesAreThoseOfRaftBoltDB(t *testing.T) {
 	}
 }
 
-// An empty file has no entries, and what was read stays when the file changes.
+// A new file has no entries, and values read from the file stay valid after it changes.
 func TestWhatIsReadFromTheLogIsItsOwn(t *testing.T) {
 	b, err := newBoltLog(filepath.Join(t.TempDir(), logFile), nil)
 	if err != nil {
@@ -147,12 +147,12 @@ func TestWhatIsReadFromTheLogIsItsOwn(t *testing.T) {
 	if err := errors.Join(err, b.GetLog(1, &l), b.DeleteRange(1, 1), b.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(l.Data, data) || !bytes.Equal(value, data) { // a fault here: it was the mapping
+	if !bytes.Equal(l.Data, data) || !bytes.Equal(value, data) { // faults if they point into the mmap
 		t.Error("what was read changed with the file")
 	}
 }
 
-// BenchmarkStoreLogs is a batch of 32 entries of a rotation's size, beside raft-boltdb.
+// BenchmarkStoreLogs writes batches of 32 rotation-sized entries with DB and with raft-boltdb.
 func BenchmarkStoreLogs(b *testing.B) {
 	for _, theirs := range []bool{false, true} {
 		b.Run(fmt.Sprint("raft-boltdb: ", theirs), func(b *testing.B) {

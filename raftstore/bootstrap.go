@@ -8,19 +8,18 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Bootstrap makes this node the only voter of a new cluster and waits until it
-// leads. It is for the first node alone. When ctx ends before the node leads,
-// the cluster exists all the same and WaitLeader can be called again. Errors:
-// ErrBootstrapped, ErrClosed, the fatal error, that of ctx.
+// Bootstrap makes this node the only voter of a new cluster and waits until it is the leader. Call
+// it on the first node only. If ctx ends first, the cluster still exists and the caller can use
+// WaitLeader. Errors: ErrBootstrapped, ErrClosed, the store's fatal error, ctx.Err().
 func (s *Store) Bootstrap(ctx context.Context) error {
-	if err := s.found(); err != nil {
+	if err := s.createCluster(); err != nil {
 		return err
 	}
 	return s.WaitLeader(ctx)
 }
 
-// found writes the first state of a cluster and starts raft on it.
-func (s *Store) found() error {
+// createCluster writes the initial cluster configuration and starts raft.
+func (s *Store) createCluster() error {
 	s.bootstrap.Lock()
 	defer s.bootstrap.Unlock()
 	s.mu.Lock()
@@ -34,12 +33,12 @@ func (s *Store) found() error {
 	case s.Bootstrapped():
 		return ErrBootstrapped
 	}
-	err := isolated(func() error {
-		if err := s.undoHalf(); err != nil {
+	err := runIsolated(func() error {
+		if err := s.undoPartialBootstrap(); err != nil {
 			return err
 		}
 		conf := s.opts.raftConfig(s.identity.NodeID, nil, s.log)
-		return raft.BootstrapCluster(conf, s.records, s.records, s.snapshots, s.transport, raft.Configuration{
+		return raft.BootstrapCluster(conf, s.logStore, s.logStore, s.snapshots, s.transport, raft.Configuration{
 			Servers: []raft.Server{{
 				Suffrage: raft.Voter,
 				ID:       raft.ServerID(s.identity.NodeID),
@@ -58,23 +57,23 @@ func (s *Store) found() error {
 	return s.start()
 }
 
-// undoHalf takes back a bootstrap that a crash cut in two. Raft writes the term
-// and then the first entry; with the term alone it would take the node for a
-// member of a cluster it does not know, for ever. A node that has voted is one.
-func (s *Store) undoHalf() error {
-	last, err := s.records.LastIndex()
+// undoPartialBootstrap rolls back a bootstrap that was interrupted by a crash. Raft writes the term
+// and then the first entry. If it finds only the term, it permanently treats the node as a member
+// of an unknown cluster. A node that has voted really is a member, and is left alone.
+func (s *Store) undoPartialBootstrap() error {
+	last, err := s.logStore.LastIndex()
 	if err != nil || last > 0 {
 		return err
 	}
-	term, err := s.records.GetUint64([]byte("CurrentTerm"))
+	term, err := s.logStore.GetUint64([]byte("CurrentTerm"))
 	if errors.Is(err, errNoValue) {
 		return nil
 	}
 	if err != nil || term != 1 {
 		return err
 	}
-	if _, err := s.records.GetUint64([]byte("LastVoteTerm")); !errors.Is(err, errNoValue) {
+	if _, err := s.logStore.GetUint64([]byte("LastVoteTerm")); !errors.Is(err, errNoValue) {
 		return err
 	}
-	return s.records.SetUint64([]byte("CurrentTerm"), 0)
+	return s.logStore.SetUint64([]byte("CurrentTerm"), 0)
 }

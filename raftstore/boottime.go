@@ -2,5 +2,5 @@ package raftstore
 
 import "time"
 
-// BootTime is how long ago the machine was started, the time that it was suspended included.
+// BootTime returns the time since the host booted, including time spent suspended.
 func BootTime() time.Duration { return time.Duration(bootTime()) }

@@ -2,27 +2,27 @@ package raftstore
 
 import "github.com/hashicorp/raft"
 
-// cached is the log with its newest entries in memory. raft's cache makes a text of
-// the error of a write; here it stays what it was.
-type cached struct {
+// cachedLog keeps the newest log entries in memory. Unlike a bare raft.LogCache, which flattens
+// write errors to text, it returns the original error.
+type cachedLog struct {
 	*raft.LogCache
 	store *Store
 }
 
-// GetLog implements raft.LogStore. Entries before a gap count as compacted. raft keeps them when
-// it installs a snapshot, committed or not, and as a leader would send them as committed.
-func (c cached) GetLog(index uint64, l *raft.Log) error {
-	if index < c.store.records.runStart.Load() {
+// GetLog implements raft.LogStore. Entries before a gap are reported as compacted. Raft keeps them
+// when it installs a snapshot, even if uncommitted, and as leader would send them as committed.
+func (c cachedLog) GetLog(index uint64, l *raft.Log) error {
+	if index < c.store.logStore.runStart.Load() {
 		return raft.ErrLogNotFound
 	}
 	return c.LogCache.GetLog(index, l)
 }
 
-// followsSnapshot reports whether the previous entry of an append is the last one of the snapshot,
-// by index and term, and the log begins right after it. Raft 1.7.3 misses that entry in the log and
-// refuses the append, however often the leader sends the snapshot again.
+// followsSnapshot reports whether the append's previous entry is the snapshot's last entry, by
+// index and term, and the log starts right after it. Raft 1.7.3 looks for that entry only in the
+// log and rejects the append, no matter how often the leader resends the snapshot.
 func (s *Store) followsSnapshot(a *raft.AppendEntriesRequest) bool {
-	if a.PrevLogEntry == 0 || a.PrevLogEntry+1 != s.records.runStart.Load() {
+	if a.PrevLogEntry == 0 || a.PrevLogEntry+1 != s.logStore.runStart.Load() {
 		return false
 	}
 	metas, err := s.snapshots.List()
@@ -30,12 +30,12 @@ func (s *Store) followsSnapshot(a *raft.AppendEntriesRequest) bool {
 }
 
 // StoreLog implements raft.LogStore.
-func (c cached) StoreLog(l *raft.Log) error { return c.StoreLogs([]*raft.Log{l}) }
+func (c cachedLog) StoreLog(l *raft.Log) error { return c.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs implements raft.LogStore. The cache gets copies: a leader's entry is a field of
-// raft's future, so a pointer to it would keep the machine's result alive, and with that a
-// whole state in clear, on a sealed node too.
-func (c cached) StoreLogs(logs []*raft.Log) error {
+// StoreLogs implements raft.LogStore. It caches copies because on the leader each entry is a field
+// of raft's future. A pointer to it would keep the state machine's result alive, and with it a
+// whole plaintext state, even after the node is sealed.
+func (c cachedLog) StoreLogs(logs []*raft.Log) error {
 	copies := make([]*raft.Log, len(logs))
 	for i, l := range logs {
 		entry := *l

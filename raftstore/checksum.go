@@ -11,56 +11,55 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// sumSize is the length, in bytes, of the checksums in the log file: the head
-// of a SHA-256. They tell rot from what was written and defend against nobody;
-// what the entries hold is authenticated by those who wrote it.
+// sumSize is the length in bytes of a checksum, a truncated SHA-256. Checksums detect corruption,
+// not tampering; proposers authenticate the contents of their entries.
 const sumSize = 16
 
-// logShape is what the log file holds.
+// Summary describes the entries in a log file.
 type logShape struct {
-	runStart uint64 // first index of the last run of indexes without a gap; 0: no entries
-	last     uint64 // 0: no entries
+	RunStart uint64 // first index after the last gap; 0 if the log is empty
+	Last     uint64 // last index; 0 if the log is empty
 	lastTerm uint64
 	entries  int64
-	bytes    int64 // of what the entries carry
+	bytes    int64 // total size of the entries' data
 }
 
-// bytesAfter is how long the entries after index are together, about: as if all were of
-// one length. Those before it are kept for followers, or were not cut off before a kill.
-func (s logShape) bytesAfter(index uint64) int64 {
-	if s.last <= index {
+// BytesAfter estimates the total size of the entries after index, assuming equal sizes. The log may
+// hold earlier entries too, kept for followers or not yet compacted when the node was killed.
+func (s logShape) BytesAfter(index uint64) int64 {
+	if s.Last <= index {
 		return 0
 	}
-	return int64(float64(s.bytes) * min(1, float64(s.last-index)/float64(s.entries)))
+	return int64(float64(s.bytes) * min(1, float64(s.Last-index)/float64(s.entries)))
 }
 
-// checkLogFile verifies structure and checksums of the whole file. Errors: a
-// *Corruption, and those of opening it.
-func checkLogFile(path string) (shape logShape, err error) {
+// Check verifies the structure and all checksums of the file at path, as it is on disk. It returns
+// a *CorruptError for a damaged file, or the error from opening it.
+func checkLogFile(path string) (summary logShape, err error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return shape, err
+		return summary, err
 	}
 	defer f.Close()
 	info, err := f.Stat()
 	if err != nil {
-		return shape, err
+		return summary, err
 	}
 	reloadFromDisk(f)
 	var r recordCheck
 	if err := checkBolt(f, info.Size(), r.record); err != nil {
-		return shape, &Corruption{File: path, Kind: ErrCorruptStore, Err: err}
+		return summary, &Corruption{File: path, Kind: ErrCorruptStore, Err: err}
 	}
 	return r.logShape, nil
 }
 
-// recordCheck verifies records in the order of their keys.
+// recordCheck verifies records, which it must receive in key order.
 type recordCheck struct {
 	logShape
-	handle codec.MsgpackHandle // keeps what it learnt of raft.Log by reflection
+	handle codec.MsgpackHandle // caches type information
 }
 
-// record checks one record and notes it.
+// record verifies one record and adds it to the summary.
 func (s *recordCheck) record(bucket string, key, value []byte) error {
 	if bucket == "conf" {
 		_, err := openValue(key, value)
@@ -81,26 +80,25 @@ func (s *recordCheck) record(bucket string, key, value []byte) error {
 	if l.Term < s.lastTerm {
 		return fmt.Errorf("entry %d is of an older term than the one before", index)
 	}
-	if s.last == 0 || index != s.last+1 {
-		s.runStart = index
+	if s.Last == 0 || index != s.Last+1 {
+		s.RunStart = index
 	}
-	s.last, s.lastTerm = index, l.Term
+	s.Last, s.lastTerm = index, l.Term
 	s.entries, s.bytes = s.entries+1, s.bytes+int64(len(l.Data))
 	return nil
 }
 
-// follows tells whether the log continues a state that ends at index. Entries
-// up to index may have gaps, as they have after a snapshot came from a leader;
-// behind it there may be none.
-func (s *logShape) follows(index uint64) error {
-	if s.last > index && s.runStart > index+1 {
-		return fmt.Errorf("entries %d to %d are missing", index+1, s.runStart-1)
+// CheckContinues returns an error unless the log continues a snapshot that ends at index. Gaps up
+// to index are allowed, since installing a leader's snapshot leaves one.
+func (s *logShape) CheckContinues(index uint64) error {
+	if s.Last > index && s.RunStart > index+1 {
+		return fmt.Errorf("entries %d to %d are missing", index+1, s.RunStart-1)
 	}
 	return nil
 }
 
-// entrySum binds what raft acts on. It is kept in the entry's Extensions, which
-// raft leaves to layers like this one.
+// EntrySum returns the checksum of every field of l that raft acts on. It is stored in
+// l.Extensions, which raft reserves for middleware.
 func entrySum(l *raft.Log) []byte {
 	h := sha256.New()
 	var head [17]byte
@@ -112,7 +110,7 @@ func entrySum(l *raft.Log) []byte {
 	return h.Sum(nil)[:sumSize]
 }
 
-// openEntry checks an entry read at index and removes the checksum.
+// VerifyEntry checks an entry that was read at index, and strips its checksum.
 func openEntry(index uint64, l *raft.Log) error {
 	if l.Index != index || string(l.Extensions) != string(entrySum(l)) {
 		return fmt.Errorf("entry %d has the wrong checksum", index)
@@ -133,10 +131,10 @@ func sealValue(key, value []byte) []byte {
 	return append(append([]byte(nil), value...), valueSum(key, value)...)
 }
 
-func openValue(key, sealed []byte) ([]byte, error) {
-	n := len(sealed) - sumSize
-	if n < 0 || string(sealed[n:]) != string(valueSum(key, sealed[:n])) {
+func openValue(key, summed []byte) ([]byte, error) {
+	n := len(summed) - sumSize
+	if n < 0 || string(summed[n:]) != string(valueSum(key, summed[:n])) {
 		return nil, fmt.Errorf("value %q has the wrong checksum", key)
 	}
-	return sealed[:n:n], nil
+	return summed[:n:n], nil
 }

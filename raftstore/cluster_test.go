@@ -10,29 +10,29 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// three nodes whose in-memory transports are joined: what a store says when
-// leadership is really lost cannot be seen with one.
-type three struct {
-	stores []*Store
-	books  []*book
+// memCluster is three nodes connected by in-memory transports, for tests that need a real loss of
+// leadership.
+type memCluster struct {
+	stores   []*Store
+	machines []*recorder
 }
 
-func newThree(t *testing.T) *three {
+func newMemCluster(t *testing.T) *memCluster {
 	t.Helper()
-	c := &three{}
+	c := &memCluster{}
 	for i := range 3 {
-		b := newBook()
+		b := newRecorder()
 		s, err := Open(Options{Dir: t.TempDir(), NodeID: fmt.Sprint("node", i), SnapshotThreshold: 1 << 20, TrailingLogs: 1}, b)
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { s.Close() })
-		c.stores, c.books = append(c.stores, s), append(c.books, b)
+		c.stores, c.machines = append(c.stores, s), append(c.machines, b)
 	}
 	c.join(true)
-	settle(t, c.stores[0])
+	waitReady(t, c.stores[0])
 	propose(t, c.stores[0], "alone")
-	if err := c.stores[0].Snapshot(testContext(t)); err != nil { // the others begin with it
+	if err := c.stores[0].Snapshot(testContext(t)); err != nil { // the followers start from this snapshot
 		t.Fatal(err)
 	}
 	for _, s := range c.stores[1:] {
@@ -47,23 +47,23 @@ func newThree(t *testing.T) *three {
 	return c
 }
 
-// follow starts raft on an empty directory, as a joining node will.
+// startFollower starts raft on an empty directory, like a joining node.
 func (s *Store) follow() error {
 	notify := make(chan bool)
 	conf := s.opts.raftConfig(s.identity.NodeID, notify, s.log)
 	conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = 200e6, 200e6, 100e6
-	r, err := raft.NewRaft(conf, s.fsm, s.records, s.records, s.snapshots, s.transport)
+	r, err := raft.NewRaft(conf, s.fsm, s.logStore, s.logStore, s.snapshots, s.transport)
 	if err != nil {
 		return err
 	}
 	s.raft.Store(&node{Raft: r, shutdown: func() raft.Future { return r.Shutdown() }})
-	s.watching.Go(func() { s.watch(r, notify) })
+	s.background.Go(func() { s.watchLeadership(r, notify) })
 	return nil
 }
 
 func inMemory(s *Store) raft.LoopbackTransport { return s.transport.(raft.LoopbackTransport) }
 
-func (c *three) join(on bool) {
+func (c *memCluster) join(on bool) {
 	for _, a := range c.stores {
 		for _, b := range c.stores {
 			if a != b && on {
@@ -79,22 +79,22 @@ func (c *three) join(on bool) {
 	}
 }
 
-func until(t *testing.T, what string, cond func() bool) {
+func waitFor(t *testing.T, desc string, cond func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !cond(); time.Sleep(5 * time.Millisecond) {
+	for deadline := time.Now().Add(testTimeout); !cond(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatal("never: " + what)
+			t.Fatal("never: " + desc)
 		}
 	}
 }
 
 func TestLeadershipLost(t *testing.T) {
-	c := newThree(t)
+	c := newMemCluster(t)
 	old := c.stores[0]
 	propose(t, old, "together")
 	ctx := testContext(t)
-	for _, b := range c.books { // one that does not know the cluster yet would not vote
-		until(t, "all applied", func() bool { return slices.Equal(b.read(), []string{"alone", "together"}) })
+	for _, b := range c.machines { // a node without the configuration would not vote
+		waitFor(t, "all applied", func() bool { return slices.Equal(b.read(), []string{"alone", "together"}) })
 	}
 
 	_, err := c.stores[1].Propose(ctx, []byte("to a follower"))
@@ -111,12 +111,12 @@ func TestLeadershipLost(t *testing.T) {
 	if errors.Is(err, ErrNotProposed) || errors.Is(err, ErrNotLeader) {
 		t.Errorf("%v is also determinate", err)
 	}
-	until(t, "the old leader steps down", func() bool { return !old.Leading() && old.LeaderSince().IsZero() })
+	waitFor(t, "the old leader steps down", func() bool { return !old.Leading() && old.LeaderSince().IsZero() })
 	_, err = old.Propose(ctx, []byte("too late"))
 	wantErr(t, err, ErrNotLeader)
 
 	var leader *Store
-	until(t, "the others elect one", func() bool {
+	waitFor(t, "the others elect one", func() bool {
 		i := slices.IndexFunc(c.stores[1:], (*Store).Leading)
 		if i >= 0 {
 			leader = c.stores[1+i]
@@ -127,26 +127,26 @@ func TestLeadershipLost(t *testing.T) {
 
 	c.join(true)
 	want := []string{"alone", "together", "without it"}
-	for i, b := range c.books {
-		until(t, fmt.Sprintf("node%d has all", i), func() bool { return slices.Equal(b.read(), want) })
+	for i, b := range c.machines {
+		waitFor(t, fmt.Sprintf("node%d has all", i), func() bool { return slices.Equal(b.read(), want) })
 	}
 	if old.Err() != nil {
 		t.Error(old.Err())
 	}
 }
 
-// A follower takes the snapshot of its leader, checks included.
+// A follower installs the leader's snapshot, and the copy passes verification.
 func TestSnapshotReachesFollowers(t *testing.T) {
-	c := newThree(t)
+	c := newMemCluster(t)
 	propose(t, c.stores[0], "tail")
-	for i, b := range c.books {
-		until(t, "all applied", func() bool { return slices.Equal(b.read(), []string{"alone", "tail"}) })
+	for i, b := range c.machines {
+		waitFor(t, "all applied", func() bool { return slices.Equal(b.read(), []string{"alone", "tail"}) })
 		if _, restores := b.count(); i > 0 && restores != 1 {
 			t.Errorf("node%d restored %d times", i, restores)
 		}
 	}
 	for i, s := range c.stores[1:] {
-		wantTight(t, s.dir.path)
+		wantPrivateModes(t, s.dir.path)
 		if n, err := s.snapshots.verify(); n == 0 || err != nil {
 			t.Errorf("node%d: %d, %v", i+1, n, err)
 		}

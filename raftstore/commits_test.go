@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// TestFollowersHearOfACommitAtOnce has raft never say of itself what is committed, and
-// no later append either.
+// With a one-hour CommitTimeout and no further appends, only commitNotifier can tell the followers
+// about a commit.
 func TestFollowersHearOfACommitAtOnce(t *testing.T) {
 	c := newMeshWith(t, 3, Options{commitTimeout: time.Hour})
 	for i := range 5 {
@@ -18,8 +18,8 @@ func TestFollowersHearOfACommitAtOnce(t *testing.T) {
 		if _, err := c.stores[0].Propose(testContext(t), []byte(entry)); err != nil {
 			t.Fatal(err)
 		}
-		for _, b := range c.books {
-			until(t, "a node applies "+entry, func() bool {
+		for _, b := range c.machines {
+			waitFor(t, "a node applies "+entry, func() bool {
 				read := b.read()
 				return len(read) > 0 && read[len(read)-1] == entry
 			})
@@ -27,14 +27,14 @@ func TestFollowersHearOfACommitAtOnce(t *testing.T) {
 	}
 }
 
-// wire notes what commits send, and answers as a follower that agrees.
-type wire struct {
+// fakeFollower records commit notifications, and accepts them unless deny is set.
+type fakeFollower struct {
 	mu   sync.Mutex
 	sent []raft.AppendEntriesRequest
 	deny bool
 }
 
-func (w *wire) send(_ raft.ServerID, _ raft.ServerAddress, a *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
+func (w *fakeFollower) send(_ raft.ServerID, _ raft.ServerAddress, a *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.sent = append(w.sent, *a)
@@ -42,9 +42,9 @@ func (w *wire) send(_ raft.ServerID, _ raft.ServerAddress, a *raft.AppendEntries
 	return nil
 }
 
-// told returns what was sent since the last call, once nobody sends any more.
-func (w *wire) told(c *commits) (indexes []uint64) {
-	c.work.Wait()
+// notified waits for all senders and returns the commit indexes sent since the last call.
+func (w *fakeFollower) notified(c *commitNotifier) (indexes []uint64) {
+	c.senders.Wait()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, a := range w.sent {
@@ -58,12 +58,12 @@ func (w *wire) told(c *commits) (indexes []uint64) {
 }
 
 func TestCommitsAreToldToThoseWhoHaveTheEntry(t *testing.T) {
-	w := &wire{}
-	c := &commits{send: w.send, work: &sync.WaitGroup{}}
-	check := func(what string, want ...uint64) {
+	w := &fakeFollower{}
+	c := &commitNotifier{send: w.send, senders: &sync.WaitGroup{}}
+	check := func(desc string, want ...uint64) {
 		t.Helper()
-		if got := w.told(c); fmt.Sprint(got) != fmt.Sprint(want) {
-			t.Errorf("%s: told %d, not %d", what, got, want)
+		if got := w.notified(c); fmt.Sprint(got) != fmt.Sprint(want) {
+			t.Errorf("%s: told %d, not %d", desc, got, want)
 		}
 	}
 	took := func(term, prev, entries, commit uint64) {

@@ -20,7 +20,7 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// dump returns the records of a log file as the check reads them.
+// dump verifies a log file and returns its records.
 func dump(file []byte) (records [][3]string, err error) {
 	var check recordCheck
 	err = checkBolt(bytes.NewReader(file), int64(len(file)), func(bucket string, key, value []byte) error {
@@ -30,9 +30,9 @@ func dump(file []byte) (records [][3]string, err error) {
 	return records, err
 }
 
-// same tells whether raft would act alike on two records. When an entry was
-// appended is for information only.
-func same(a, b [3]string) bool {
+// equivalent reports whether two records are equal apart from AppendedAt, which is only
+// informational.
+func equivalent(a, b [3]string) bool {
 	if a == b || a[0] != "logs" || a[1] != b[1] {
 		return a == b
 	}
@@ -46,7 +46,7 @@ func same(a, b [3]string) bool {
 	return reflect.DeepEqual(logs[0], logs[1])
 }
 
-// aLogFile returns a log file with branches, long entries and free pages.
+// aLogFile returns a log file with branch pages, overflow pages and free pages.
 func aLogFile(t testing.TB) []byte {
 	t.Helper()
 	dir, err := openDataDir(t.TempDir())
@@ -54,7 +54,7 @@ func aLogFile(t testing.TB) []byte {
 		t.Fatal(err)
 	}
 	defer dir.close()
-	r, _, err := openRecords(dir, func(err error) { t.Error(err) })
+	r, _, err := openLogStore(dir, func(err error) { t.Error(err) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func aLogFile(t testing.TB) []byte {
 	if err := errors.Join(r.DeleteRange(1, 3), r.SetUint64([]byte("CurrentTerm"), 4), r.Set([]byte("LastVoteCand"), []byte("me"))); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.store.Close(); err != nil {
+	if err := r.db.Close(); err != nil {
 		t.Fatal(err)
 	}
 	file, err := os.ReadFile(r.path)
@@ -80,7 +80,7 @@ func aLogFile(t testing.TB) []byte {
 	return file
 }
 
-// A flipped bit is noticed, or is in a place that holds nothing.
+// A flipped bit is either detected or changes no record.
 func TestEveryFlippedBitIsNoticed(t *testing.T) {
 	file := aLogFile(t)
 	want, err := dump(file)
@@ -90,7 +90,7 @@ func TestEveryFlippedBitIsNoticed(t *testing.T) {
 	var offsets []int
 	rng := rand.New(rand.NewPCG(1, 2))
 	for page := 0; page < len(file); page += os.Getpagesize() {
-		file[page+8] ^= 0x80 // its kind
+		file[page+8] ^= 0x80 // the page type
 		_, err := dump(file)
 		file[page+8] ^= 0x80
 		if page >= 2*os.Getpagesize() && err == nil {
@@ -112,7 +112,7 @@ func TestEveryFlippedBitIsNoticed(t *testing.T) {
 		switch {
 		case err != nil:
 			noticed++
-		case !slices.EqualFunc(got, want, same):
+		case !slices.EqualFunc(got, want, equivalent):
 			t.Fatalf("bit %d of byte %d (page %d, offset %d): other records and no error", bit, at, at/os.Getpagesize(), at%os.Getpagesize())
 		}
 	}
@@ -122,19 +122,19 @@ func TestEveryFlippedBitIsNoticed(t *testing.T) {
 	}
 }
 
-// The check accepts whatever bbolt writes: a false alarm would keep a sound
-// node from starting.
+// The check accepts every file that bbolt writes. A false alarm would keep a healthy node from
+// starting.
 func TestSoundFilesPass(t *testing.T) {
 	dir, err := openDataDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer dir.close()
-	r, _, err := openRecords(dir, func(err error) { t.Error(err) })
+	r, _, err := openLogStore(dir, func(err error) { t.Error(err) })
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer r.store.Close()
+	defer r.db.Close()
 	rng := rand.New(rand.NewPCG(3, 4))
 	first, last := uint64(1), uint64(0)
 	for step := range 250 {
@@ -150,7 +150,7 @@ func TestSoundFilesPass(t *testing.T) {
 				batch = append(batch, &raft.Log{Index: last, Term: last / 100, Data: make([]byte, size)})
 			}
 			err = r.StoreLogs(batch)
-		case n < 8 && last >= first: // compaction, sometimes of all
+		case n < 8 && last >= first: // compaction, sometimes of the whole log
 			to := first + rng.Uint64N(last-first+1)
 			err = r.DeleteRange(first, to)
 			first = to + 1
@@ -164,18 +164,18 @@ func TestSoundFilesPass(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		shape, err := checkLogFile(r.path)
+		summary, err := checkLogFile(r.path)
 		if err != nil {
 			t.Fatalf("step %d: %v", step, err)
 		}
-		if last >= first && (shape.runStart != first || shape.last != last) || last < first && shape.last != 0 {
-			t.Fatalf("step %d: %+v, want %d to %d", step, shape, first, last)
+		if last >= first && (summary.RunStart != first || summary.Last != last) || last < first && summary.Last != 0 {
+			t.Fatalf("step %d: %+v, want %d to %d", step, summary, first, last)
 		}
-		if step%60 == 59 { // as after a restart
-			if err := r.store.Close(); err != nil {
+		if step%60 == 59 { // simulate a restart
+			if err := r.db.Close(); err != nil {
 				t.Fatal(err)
 			}
-			if r, _, err = openRecords(dir, func(err error) { t.Error(err) }); err != nil {
+			if r, _, err = openLogStore(dir, func(err error) { t.Error(err) }); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -184,7 +184,7 @@ func TestSoundFilesPass(t *testing.T) {
 
 func TestCorruptLogFile(t *testing.T) {
 	dir := t.TempDir()
-	s := lead(t, dir, newBook())
+	s := openLeader(t, dir, newRecorder())
 	var want []string
 	for i := range 50 {
 		want = append(want, fmt.Sprint("entry ", i))
@@ -218,7 +218,7 @@ func TestCorruptLogFile(t *testing.T) {
 			if err := os.WriteFile(path, damage(slices.Clone(whole)), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			b := newBook()
+			b := newRecorder()
 			s, err := Open(Options{Dir: dir, Dev: true}, b)
 			if err == nil {
 				s.Close()
@@ -236,14 +236,14 @@ func TestCorruptLogFile(t *testing.T) {
 	if err := os.WriteFile(path, whole, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	b := newBook()
-	lead(t, dir, b)
+	b := newRecorder()
+	openLeader(t, dir, b)
 	if got := b.read(); !slices.Equal(got, want) {
 		t.Errorf("entries %q", got)
 	}
 }
 
-// forgeMetas sets one number of both meta pages and corrects their checksums.
+// forgeMetas sets one field in both meta pages and fixes their checksums.
 func forgeMetas(file []byte, at int, n uint64) []byte {
 	for page := range 2 {
 		meta := file[page*os.Getpagesize()+boltHeaderSize:]
@@ -257,17 +257,17 @@ func forgeMetas(file []byte, at int, n uint64) []byte {
 
 func TestGapInTheLog(t *testing.T) {
 	dir := t.TempDir()
-	s := lead(t, dir, newBook())
+	s := openLeader(t, dir, newRecorder())
 	propose(t, s, "a", "b", "c", "d")
-	last, err := s.records.LastIndex()
+	last, err := s.logStore.LastIndex()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.records.DeleteRange(last-2, last-2); err != nil {
+	if err := s.logStore.DeleteRange(last-2, last-2); err != nil {
 		t.Fatal(err)
 	}
 	closeStore(t, s)
-	_, err = Open(Options{Dir: dir, Dev: true}, newBook())
+	_, err = Open(Options{Dir: dir, Dev: true}, newRecorder())
 	wantErr(t, err, ErrCorruptStore)
 }
 
@@ -279,14 +279,14 @@ func TestLogShape(t *testing.T) {
 	}{
 		{logShape{}, 0, true},
 		{logShape{}, 9, true},
-		{logShape{runStart: 1, last: 5}, 0, true},
-		{logShape{runStart: 2, last: 5}, 0, false},
-		{logShape{runStart: 3, last: 9}, 5, true},
-		{logShape{runStart: 6, last: 9}, 5, true},
-		{logShape{runStart: 7, last: 9}, 5, false},
-		{logShape{runStart: 2, last: 4}, 5, true},
+		{logShape{RunStart: 1, Last: 5}, 0, true},
+		{logShape{RunStart: 2, Last: 5}, 0, false},
+		{logShape{RunStart: 3, Last: 9}, 5, true},
+		{logShape{RunStart: 6, Last: 9}, 5, true},
+		{logShape{RunStart: 7, Last: 9}, 5, false},
+		{logShape{RunStart: 2, Last: 4}, 5, true},
 	} {
-		if err := c.shape.follows(c.snapshot); (err == nil) != c.ok {
+		if err := c.shape.CheckContinues(c.snapshot); (err == nil) != c.ok {
 			t.Errorf("%+v behind %d: %v", c.shape, c.snapshot, err)
 		}
 	}
@@ -299,11 +299,11 @@ func TestStableValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer dir.close()
-	r, _, err := openRecords(dir, func(err error) { t.Error(err) })
+	r, _, err := openLogStore(dir, func(err error) { t.Error(err) })
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer r.store.Close()
+	defer r.db.Close()
 	if _, err := r.Get([]byte("missing")); err == nil || err.Error() != "not found" {
 		t.Errorf("a missing key gives %v, which raft does not know", err)
 	}
@@ -313,10 +313,10 @@ func TestStableValues(t *testing.T) {
 	if n, err := r.GetUint64([]byte("n")); n != 1<<63 || err != nil {
 		t.Errorf("%d, %v", n, err)
 	}
-	sealed := sealValue([]byte("k"), []byte("v"))
+	summed := sealValue([]byte("k"), []byte("v"))
 	for name, err := range map[string]error{
-		"other key": func() error { _, err := openValue([]byte("l"), sealed); return err }(),
-		"cut":       func() error { _, err := openValue([]byte("k"), sealed[1:]); return err }(),
+		"other key": func() error { _, err := openValue([]byte("l"), summed); return err }(),
+		"cut":       func() error { _, err := openValue([]byte("k"), summed[1:]); return err }(),
 		"empty":     func() error { _, err := openValue([]byte("k"), nil); return err }(),
 	} {
 		if err == nil {
@@ -325,8 +325,7 @@ func TestStableValues(t *testing.T) {
 	}
 }
 
-// aSmallLogFile has pages of 1 KiB and is cut behind the last one in use, for
-// the fuzzer's sake.
+// aSmallLogFile returns a compact fuzzing seed: 1 KiB pages, truncated after the last one in use.
 func aSmallLogFile(t testing.TB) []byte {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), logFile)
@@ -334,7 +333,7 @@ func aSmallLogFile(t testing.TB) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &records{store: bolt, path: path, fail: func(err error) { t.Error(err) }}
+	r := &logStore{db: bolt, path: path, fail: func(err error) { t.Error(err) }}
 	for i := range uint64(8) {
 		if err := r.StoreLog(&raft.Log{Index: i + 1, Term: 1, Data: make([]byte, 100+i%2*900)}); err != nil {
 			t.Fatal(err)
@@ -361,12 +360,12 @@ func FuzzCheckBolt(f *testing.F) {
 	f.Add(file[:2048])
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, file []byte) {
-		dump(file) // must not panic, nor run away
+		dump(file) // must not panic or hang
 	})
 }
 
-// FuzzCheckBoltBehindMetas gets past the checksums of the meta pages, which
-// rot does not and a fuzzer hardly ever does.
+// FuzzCheckBoltBehindMetas leaves the meta pages intact, because a fuzzer would almost never get
+// past their checksums.
 func FuzzCheckBoltBehindMetas(f *testing.F) {
 	file := aSmallLogFile(f)
 	for page := 2 * 1024; page < len(file); page += 1024 {

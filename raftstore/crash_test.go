@@ -15,15 +15,15 @@ import (
 	"time"
 )
 
-// childEnv names the data directory of a child process that proposes numbered
-// entries and prints each number once it is acknowledged.
+// childEnv holds the data directory of a child process, which proposes numbered entries and prints
+// each number once it is acknowledged.
 const childEnv = "RAFTSTORE_TEST_CHILD"
 
 func child(dir string) int {
 	if os.Getenv(childEnv+"_SEED") != "" {
 		return seedChild(dir)
 	}
-	b := newBook()
+	b := newRecorder()
 	s, err := Open(Options{Dir: dir, Dev: true, SnapshotThreshold: 30, SnapshotInterval: 10 * time.Millisecond, TrailingLogs: 5}, b)
 	if err != nil {
 		fmt.Println("open:", err)
@@ -45,7 +45,7 @@ func child(dir string) int {
 	}
 	limit, _ := strconv.Atoi(os.Getenv(childEnv + "_LIMIT"))
 	for n := len(b.read()); limit == 0 || n < limit; n++ {
-		// Two at a time, so that a kill meets batches as well.
+		// Propose two at a time, so that kills also hit batches.
 		p, q := s.Enqueue(fmt.Appendf(nil, "n:%d", n)), s.Enqueue(fmt.Appendf(nil, "n:%d", n+1))
 		for _, p := range []*Proposal{p, q} {
 			if _, err := p.Wait(ctx); err != nil {
@@ -67,8 +67,8 @@ func childCommand(dir string, prefix ...string) *exec.Cmd {
 	return cmd
 }
 
-// I1 for one node: whatever moment it is killed at, every acknowledged entry is
-// there afterwards, once and in order.
+// Invariant I1 on a single node: after a kill at any moment, every acknowledged entry is present
+// exactly once and in order.
 func TestKillLosesNothing(t *testing.T) {
 	dir := t.TempDir()
 	rounds := 10
@@ -85,7 +85,7 @@ func TestKillLosesNothing(t *testing.T) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		// Some kills hit the start, too.
+		// Some kills land during startup.
 		kill := time.AfterFunc(time.Duration(20+rand.IntN(400))*time.Millisecond, func() { cmd.Process.Kill() })
 		for lines := bufio.NewScanner(out); lines.Scan(); {
 			n, err := strconv.Atoi(strings.TrimPrefix(lines.Text(), "ack "))
@@ -98,13 +98,13 @@ func TestKillLosesNothing(t *testing.T) {
 		cmd.Wait()
 		kill.Stop()
 
-		b := newBook()
+		b := newRecorder()
 		s := open(t, dir, b)
 		if !s.Bootstrapped() && acknowledged < 0 {
 			closeStore(t, s)
 			continue
 		}
-		settle(t, s)
+		waitReady(t, s)
 		got := b.read()
 		for i, e := range got {
 			if e != fmt.Sprint("n:", i) {
@@ -123,10 +123,9 @@ func TestKillLosesNothing(t *testing.T) {
 	}
 }
 
-// SIGKILL leaves the page cache alone, so that a store which never syncs would
-// pass the test above. Here the kernel's calls are watched: between the write
-// of an entry to the log file and its acknowledgement the file is synced, with
-// nothing written to it after the last sync.
+// SIGKILL does not drop the page cache, so a store that never syncs would pass
+// TestKillLosesNothing. This test traces system calls and checks that every write to the log file
+// is synced before the acknowledgement.
 func TestSyncsBeforeAcknowledging(t *testing.T) {
 	strace, err := exec.LookPath("strace")
 	if err != nil {
@@ -145,7 +144,7 @@ func TestSyncsBeforeAcknowledging(t *testing.T) {
 	}
 	file := regexp.QuoteMeta(filepath.Join(dir, logFile))
 	write := regexp.MustCompile(`pwrite64\(\d+<` + file + `>`)
-	// A call during which another thread was traced takes two lines.
+	// strace splits a call over two lines if another thread interrupts it.
 	sync := regexp.MustCompile(`fdatasync\(\d+<` + file + `>\)? += 0|fdatasync resumed>\) += 0`)
 	ack := regexp.MustCompile(`write\(1<[^>]*>, "ack `)
 	writes, acks, dirty := 0, 0, false

@@ -19,20 +19,18 @@ const (
 	rosterFile      = "roster"
 	snapshotsDir    = "snapshots"
 
-	// tempSuffix ends the names of files being made. It is raft's own suffix
-	// for snapshots being made, too.
+	// tempSuffix marks files that are still being written. Raft uses the same suffix for snapshots.
 	tempSuffix = ".tmp"
 )
 
-// dataDir is a data directory that this process alone holds.
+// dataDir is a data directory that this process has locked.
 type dataDir struct {
 	path string
 	lock *os.File // flock held while open
 }
 
-// openDataDir makes path if it is missing, locks it, removes what a crash left
-// half made and tightens all modes. Errors: ErrLocked, and those of the file
-// system.
+// openDataDir creates path if necessary, locks it, removes temporary files left by a crash and
+// restricts all permissions. Errors: ErrLocked, file system errors.
 func openDataDir(path string) (_ *dataDir, err error) {
 	path, err = filepath.Abs(path)
 	if err != nil {
@@ -41,7 +39,7 @@ func openDataDir(path string) (_ *dataDir, err error) {
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return nil, fmt.Errorf("making the data directory: %w", err)
 	}
-	// Before the lock file is looked at: nobody else can then put one there.
+	// Do this before opening the lock file, so that no other user can plant one.
 	if err := os.Chmod(path, 0o700); err != nil {
 		return nil, fmt.Errorf("making the data directory private, which its owner must do: %w", err)
 	}
@@ -58,30 +56,29 @@ func openDataDir(path string) (_ *dataDir, err error) {
 			d.close()
 		}
 	}()
-	if err := d.sweep(); err != nil {
+	if err := d.removeTempFiles(); err != nil {
 		return nil, err
 	}
-	return d, d.tighten()
+	return d, d.restrictModes()
 }
 
 func (d *dataDir) file(name string) string { return filepath.Join(d.path, name) }
 
 func (d *dataDir) close() { d.lock.Close() }
 
-// sweep removes files and snapshots that a crash left half made. The lock is
-// held, so nobody is making them now. Temporary files of other names belong to
-// others.
-func (d *dataDir) sweep() error {
+// removeTempFiles removes partial files and snapshots left by a crash. The lock is held, so none is
+// still being written. Temporary files with other names belong to other packages.
+func (d *dataDir) removeTempFiles() error {
 	for _, name := range []string{logFile, nodeKeyFile, nodeIDFile, incarnationFile, nodeCertFile, rosterFile} {
 		if err := os.RemoveAll(d.file(name + tempSuffix)); err != nil {
 			return err
 		}
 	}
-	halfMade, err := filepath.Glob(filepath.Join(d.file(snapshotsDir), "*"+tempSuffix))
+	partial, err := filepath.Glob(filepath.Join(d.file(snapshotsDir), "*"+tempSuffix))
 	if err != nil {
 		return err
 	}
-	for _, path := range halfMade {
+	for _, path := range partial {
 		if err := os.RemoveAll(path); err != nil {
 			return err
 		}
@@ -89,9 +86,9 @@ func (d *dataDir) sweep() error {
 	return nil
 }
 
-// tighten makes every directory 0700 and every file 0600. Symbolic links are
-// left alone: a mode set through one would land outside the directory.
-func (d *dataDir) tighten() error {
+// restrictModes sets every directory to 0700 and every file to 0600. It skips symbolic links, whose
+// targets may be outside the directory.
+func (d *dataDir) restrictModes() error {
 	return filepath.WalkDir(d.path, func(path string, e fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -105,7 +102,7 @@ func (d *dataDir) tighten() error {
 	})
 }
 
-// exists tells whether the directory has an entry of that name.
+// exists reports whether the directory has an entry with that name.
 func (d *dataDir) exists(name string) (bool, error) {
 	_, err := os.Lstat(d.file(name))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -123,7 +120,7 @@ func (d *dataDir) free() (uint64, error) {
 	return free, nil
 }
 
-// create writes a new file, whole or not at all, also through a crash.
+// create writes a new file atomically and durably.
 func (d *dataDir) create(name string, data []byte) error {
 	temp := d.file(name + tempSuffix)
 	f, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -140,7 +137,7 @@ func (d *dataDir) create(name string, data []byte) error {
 	return d.publish(name)
 }
 
-// replace writes a file anew, whole or not at all, also through a crash.
+// replace overwrites a file atomically and durably.
 func (d *dataDir) replace(name string, data []byte) error {
 	if err := os.RemoveAll(d.file(name + tempSuffix)); err != nil {
 		return err
@@ -148,7 +145,7 @@ func (d *dataDir) replace(name string, data []byte) error {
 	return d.create(name, data)
 }
 
-// publish gives a finished temporary file its name, durably.
+// publish durably renames a finished temporary file to name.
 func (d *dataDir) publish(name string) error {
 	if err := os.Rename(d.file(name+tempSuffix), d.file(name)); err != nil {
 		return err
@@ -156,7 +153,7 @@ func (d *dataDir) publish(name string) error {
 	return syncDir(d.path)
 }
 
-// syncDir makes the names in a directory durable.
+// syncDir makes a directory's entries durable.
 func syncDir(path string) error {
 	f, err := os.Open(path)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 
 func TestFullDiskRefusesAndResumes(t *testing.T) {
 	mount := tmpfs(t, "24m")
-	b := newBook()
-	s := lead(t, filepath.Join(mount, "data"), b)
+	b := newRecorder()
+	s := openLeader(t, filepath.Join(mount, "data"), b)
 	propose(t, s, "before")
 	filler := filepath.Join(mount, "filler")
 	if err := os.WriteFile(filler, make([]byte, 17<<20), 0o600); err != nil {

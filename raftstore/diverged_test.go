@@ -11,18 +11,18 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The mark of what is applied survives starts that come to nothing, and follows a state
-// that was replaced with an older one.
+// The applied mark does not fall during replay after a restart, but does fall when an older
+// snapshot replaces the state.
 func TestTheMarkOfWhatIsApplied(t *testing.T) {
-	m := appliedMark{kept: 1000}
+	m := appliedMark{stored: 1000}
 	for i, c := range []struct {
 		applied uint64
 		moves   bool
 	}{
-		{0, false}, {500, false}, {1000, false}, {1001, true}, {1001, false}, {1010, true}, // a snapshot, the log again, and new entries
+		{0, false}, {500, false}, {1000, false}, {1001, true}, {1001, false}, {1010, true}, // snapshot, replay, new entries
 		{990, true}, {990, false}, {995, true}, {1020, true}, // an older snapshot, and new entries
 	} {
-		if m.moves(c.applied) != c.moves {
+		if m.update(c.applied) != c.moves {
 			t.Errorf("step %d: %d is written down: %t", i, c.applied, !c.moves)
 		}
 	}
@@ -42,12 +42,12 @@ func TestTheMarkOfWhatIsApplied(t *testing.T) {
 	}
 }
 
-// A leader that was put back to an older copy of its data, and has cut off its log since,
-// sends a snapshot of less than others have applied.
+// A leader that was rolled back to older data and has since compacted its log sends a snapshot
+// older than the follower's state. The follower must stop.
 func TestASnapshotOfLessThanIsApplied(t *testing.T) {
 	c := newMesh(t, 2)
 	propose(t, c.stores[0], "one", "two")
-	c.all("one", "two")
+	c.waitApplied("one", "two")
 	victim, leader := c.stores[1], c.stores[0].transport.(*transport)
 	at := victim.Indexes().Applied
 	request := func(term, index uint64) *raft.InstallSnapshotRequest {
@@ -57,15 +57,15 @@ func TestASnapshotOfLessThanIsApplied(t *testing.T) {
 		}
 	}
 	for _, fine := range []*raft.InstallSnapshotRequest{request(victim.Term(), at), request(victim.Term(), at+9), request(victim.Term()-1, at-1)} {
-		if err := victim.mayInstall(fine); err != nil {
+		if err := victim.checkSnapshotInstall(fine); err != nil {
 			t.Errorf("term %d, index %d: %v", fine.Term, fine.LastLogIndex, err)
 		}
 	}
-	// What an operator took for the cluster's with a recovery may give way to more.
+	// State that came from a recovery may be replaced by an older snapshot.
 	must(t, writeMark(victim.dir, recoveredFile, at))
 	must(t, writeMark(victim.dir, appliedFile, at))
-	must(t, victim.mayInstall(request(victim.Term(), at-1)))
-	if err := victim.dir.hasLost(at - 1); err != nil {
+	must(t, victim.checkSnapshotInstall(request(victim.Term(), at-1)))
+	if err := victim.dir.checkLogComplete(at - 1); err != nil {
 		t.Errorf("what was given up is missed at the next start: %v", err)
 	}
 	must(t, writeMark(victim.dir, recoveredFile, at-1))
@@ -73,18 +73,18 @@ func TestASnapshotOfLessThanIsApplied(t *testing.T) {
 	if err == nil || !errors.Is(victim.Err(), ErrDiverged) {
 		t.Errorf("%v; the node says %v", err, victim.Err())
 	}
-	if got := c.books[1].read(); len(got) != 2 {
+	if got := c.machines[1].read(); len(got) != 2 {
 		t.Errorf("the machine has %q", got)
 	}
 }
 
-// A log that is gone, or an older copy of it, must not be started with: this node would
-// vote without what it had acknowledged.
+// A node must not start with a missing or outdated log: it would vote without entries that it
+// acknowledged.
 func TestALogThatIsMissing(t *testing.T) {
 	dir := t.TempDir()
-	s := lead(t, dir, newBook())
+	s := openLeader(t, dir, newRecorder())
 	propose(t, s, "one", "two")
-	file, old := s.records.path, filepath.Join(t.TempDir(), "old")
+	file, old := s.logStore.path, filepath.Join(t.TempDir(), "old")
 	closeStore(t, s)
 	copyFile := func(to, from string) {
 		b, err := os.ReadFile(from)
@@ -92,20 +92,20 @@ func TestALogThatIsMissing(t *testing.T) {
 		must(t, os.WriteFile(to, b, 0o600))
 	}
 	copyFile(old, file)
-	s = lead(t, dir, newBook())
+	s = openLeader(t, dir, newRecorder())
 	propose(t, s, "three")
 	closeStore(t, s)
 	whole := filepath.Join(t.TempDir(), "whole")
 	copyFile(whole, file)
 	start := func() error {
-		s, err := Open(Options{Dir: dir, Dev: true}, newBook())
+		s, err := Open(Options{Dir: dir, Dev: true}, newRecorder())
 		if err == nil {
 			closeStore(t, s)
 		}
 		return err
 	}
 	must(t, os.Remove(file))
-	for range 2 { // not at the second time either, with the file that the first one made
+	for range 2 { // the second start finds the empty file created by the first
 		if err := start(); !errors.Is(err, ErrLogLost) || !strings.Contains(err.Error(), "join again") {
 			t.Errorf("without the log: %v", err)
 		}
@@ -114,8 +114,8 @@ func TestALogThatIsMissing(t *testing.T) {
 	if err := start(); !errors.Is(err, ErrLogLost) {
 		t.Errorf("with an older log: %v", err)
 	}
-	// Nor does a recovery make it the cluster's, and a directory that does not start.
-	if r, err := OpenRecovery(Options{Dir: dir, Dev: true}, newBook()); !errors.Is(err, ErrLogLost) {
+	// Recovery must fail too, or it would produce a directory that cannot start.
+	if r, err := OpenRecovery(Options{Dir: dir, Dev: true}, newRecorder()); !errors.Is(err, ErrLogLost) {
 		t.Errorf("recovering an older log: %v", err)
 		if err == nil {
 			must(t, r.Close())

@@ -1,23 +1,19 @@
-// Package raftstore keeps an ordered, durable, replicated log of opaque bytes
-// and drives one state machine with it. It owns hashicorp/raft, the bolt file
-// that holds the log, the snapshot directory, the lock and the permissions of
-// the data directory, this node's identity (its id, its incarnation and its TLS
-// key), the cluster port with raft's streams and the requests between members,
-// the roster that says who they are, and the leases under which they serve.
+// Package raftstore keeps an ordered, durable, replicated log of opaque bytes and applies it to one
+// state machine. It owns hashicorp/raft, the data directory (log file, snapshots, lock and
+// permissions), the node's identity (id, incarnation and TLS key), the cluster port that carries
+// raft traffic and peer requests, the member list (Roster), and the leases that allow nodes to
+// serve.
 //
-// It never looks inside an entry or a snapshot and knows no keys, tokens,
-// policies or clocks of the domain. On the cluster port it speaks with nobody
-// whom the roster does not name, and without one configured it opens no port:
-// the one voter talks to itself in memory. It does not retry, reorder or merge
-// writes, and it never calls an outcome failed when it cannot know.
+// It never looks inside an entry or a snapshot, and knows nothing about keys, tokens or policies.
+// The cluster port accepts only nodes in the member list. If no port is configured, none is opened
+// and the single voter uses an in-memory transport. The package never retries, reorders or merges
+// writes, and never reports a write as failed when its outcome is unknown.
 //
-// The invariant: an entry whose proposal was answered with a result is on disk,
-// is handed to the machine exactly once in each life of the process, in the
-// same order in each, and is still there after any crash; bytes that rotted on
-// disk are refused when the directory is opened and never reach the machine.
+// Invariant: once a proposal has returned a result, its entry is on disk, survives any crash, and
+// reaches the state machine exactly once per process run, always in the same order. Corrupt data is
+// rejected when the directory is opened and never reaches the state machine.
 //
-// Start reading at Machine and Options, then Open in store.go, then Enqueue in
-// proposal.go, where the three results of a write are told apart; for clusters in
-// roster.go, port.go and leases.go. The rules of leases are lease/. DESIGN.md
-// says why things are as they are.
+// Start with Machine and Options, then Open in store.go and Enqueue in proposal.go. For clusters
+// read roster.go, port.go and leases.go. Package lease has the lease protocol, internal/logfile has
+// the log's file format and integrity checks, and DESIGN.md explains the decisions.
 package raftstore

@@ -17,8 +17,8 @@ func TestFatalStopsTheMachine(t *testing.T) {
 	for _, word := range []string{"fatal:", "wrapped:", "panic:"} {
 		t.Run(word, func(t *testing.T) {
 			dir := t.TempDir()
-			b := newBook()
-			s := lead(t, dir, b)
+			b := newRecorder()
+			s := openLeader(t, dir, b)
 			propose(t, s, "before")
 			ctx := testContext(t)
 
@@ -60,9 +60,9 @@ func TestFatalStopsTheMachine(t *testing.T) {
 	}
 }
 
-// The adapter itself holds everything back after a failure, whatever raft does.
+// After a failure the adapter blocks every call to the machine, even if raft keeps calling.
 func TestFailedAdapterIsDeaf(t *testing.T) {
-	b := newBook()
+	b := newRecorder()
 	var reported []error
 	a := &adapter{machine: b, fail: func(f *Fatal) { reported = append(reported, f) }}
 	first := a.Apply(&raft.Log{Index: 1, Data: []byte("fatal:")})
@@ -82,7 +82,7 @@ func TestFailedAdapterIsDeaf(t *testing.T) {
 
 func TestRestoreThatFailsIsFatal(t *testing.T) {
 	dir := t.TempDir()
-	s := lead(t, dir, newBook())
+	s := openLeader(t, dir, newRecorder())
 	for range 2 { // an older snapshot must not be tried instead
 		propose(t, s, "a")
 		if err := s.Snapshot(testContext(t)); err != nil {
@@ -90,7 +90,7 @@ func TestRestoreThatFailsIsFatal(t *testing.T) {
 		}
 	}
 	closeStore(t, s)
-	b := newBook()
+	b := newRecorder()
 	b.refuse = errors.New("cannot read this")
 	_, err := Open(Options{Dir: dir, Dev: true}, b)
 	var fatal *Fatal
@@ -98,26 +98,26 @@ func TestRestoreThatFailsIsFatal(t *testing.T) {
 		t.Errorf("Open: %v", err)
 	}
 	b.refuse = nil
-	lead(t, dir, b) // the lock is free again
+	openLeader(t, dir, b) // the lock was released
 }
 
-// breaking is the log file with a switch that makes writes fail.
-type breaking struct {
+// faultyStorage wraps the log file and fails writes on demand.
+type faultyStorage struct {
 	storage
 	logs, conf bool
-	good       int // writes of conf that still succeed
+	good       int // number of Set calls that still succeed
 }
 
 var errDisk = errors.New("input/output error")
 
-func (b *breaking) StoreLogs(l []*raft.Log) error {
+func (b *faultyStorage) StoreLogs(l []*raft.Log) error {
 	if b.logs {
 		return errDisk
 	}
 	return b.storage.StoreLogs(l)
 }
 
-func (b *breaking) Set(k, v []byte) error {
+func (b *faultyStorage) Set(k, v []byte) error {
 	if b.conf {
 		if b.good == 0 {
 			return errDisk
@@ -129,56 +129,56 @@ func (b *breaking) Set(k, v []byte) error {
 
 func TestFailedWriteStopsTheNode(t *testing.T) {
 	dir := t.TempDir()
-	b := newBook()
-	s := lead(t, dir, b)
+	b := newRecorder()
+	s := openLeader(t, dir, b)
 	propose(t, s, "before")
-	disk := &breaking{storage: s.records.store, logs: true}
-	s.records.store = disk
+	disk := &faultyStorage{storage: s.logStore.db, logs: true}
+	s.logStore.db = disk
 	_, err := s.Propose(testContext(t), []byte("lost"))
 	wantErr(t, err, ErrUnknownOutcome, ErrStorageFailed, errDisk)
 	wantErr(t, fatalOf(t, s), ErrStorageFailed, errDisk)
 	disk.logs = false // the next write would succeed, and must not be tried
-	if err := s.records.StoreLog(&raft.Log{Index: 99, Term: 9}); !errors.Is(err, ErrStorageFailed) {
+	if err := s.logStore.StoreLog(&raft.Log{Index: 99, Term: 9}); !errors.Is(err, ErrStorageFailed) {
 		t.Errorf("a write after a failed one: %v", err)
 	}
 	closeStore(t, s)
-	again := newBook()
-	lead(t, dir, again)
+	again := newRecorder()
+	openLeader(t, dir, again)
 	if got := again.read(); !slices.Equal(got, []string{"before"}) {
 		t.Errorf("replayed %q", got)
 	}
 }
 
-// raft panics when it cannot write a term, which would take the process down
-// with no word on why. The first failure is met in Bootstrap's goroutines, the
-// second and third in raft's own while it stands for election.
+// Raft panics if it cannot write a term, which would crash the process without an explanation. The
+// injected failure hits Bootstrap's goroutines first, and in later rounds raft's own during the
+// election.
 func TestFailedTermStopsTheNode(t *testing.T) {
 	for _, good := range []int{0, 1, 2, 3} {
 		dir := t.TempDir()
-		s := open(t, dir, newBook())
-		s.records.store = &breaking{storage: s.records.store, conf: true, good: good}
+		s := open(t, dir, newRecorder())
+		s.logStore.db = &faultyStorage{storage: s.logStore.db, conf: true, good: good}
 		wantErr(t, s.Bootstrap(testContext(t)), ErrStorageFailed, errDisk)
 		wantErr(t, fatalOf(t, s), ErrStorageFailed, errDisk)
 		closeStore(t, s)
-		b := newBook()
-		s = lead(t, dir, b) // with a good disk it goes on from wherever it was
+		b := newRecorder()
+		s = openLeader(t, dir, b) // recovers once the disk works
 		propose(t, s, "a")
 	}
 }
 
-// The same with a real full disk, below the reserve.
+// A write that fails on a really full disk, with the reserve disabled, stops the node.
 func TestFullDiskWhileWriting(t *testing.T) {
 	mount := tmpfs(t, "4m")
-	s, err := Open(Options{Dir: filepath.Join(mount, "data"), Dev: true}, newBook())
+	s, err := Open(Options{Dir: filepath.Join(mount, "data"), Dev: true}, newRecorder())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
 	s.reserve = 0
-	settle(t, s)
+	waitReady(t, s)
 	acknowledged := 0
 	for ; ; acknowledged++ {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 		_, err = s.Propose(ctx, make([]byte, 256<<10))
 		cancel()
 		if err != nil || acknowledged > 100 {
@@ -189,27 +189,27 @@ func TestFullDiskWhileWriting(t *testing.T) {
 	wantErr(t, fatalOf(t, s), ErrStorageFailed)
 	closeStore(t, s)
 
-	// Still full: it may start, or say so, but not that the file is corrupt.
-	if s, err = Open(Options{Dir: filepath.Join(mount, "data"), Dev: true}, newBook()); err == nil {
+	// While the disk is full, Open may succeed or fail, but must not report corruption.
+	if s, err = Open(Options{Dir: filepath.Join(mount, "data"), Dev: true}, newRecorder()); err == nil {
 		closeStore(t, s)
 	} else if wantErr(t, err, ErrStorageFailed); errors.Is(err, ErrCorruptStore) {
 		t.Errorf("a full disk is called corruption: %v", err)
 	}
-	// More room: everything acknowledged is there.
+	// On a larger disk, every acknowledged entry is present.
 	bigger := filepath.Join(t.TempDir(), "data")
 	if err := os.CopyFS(bigger, os.DirFS(filepath.Join(mount, "data"))); err != nil {
 		t.Fatal(err)
 	}
-	again := newBook()
-	lead(t, bigger, again)
+	again := newRecorder()
+	openLeader(t, bigger, again)
 	if got := len(again.read()); got != acknowledged && got != acknowledged+1 {
 		t.Errorf("%d entries, %d acknowledged", got, acknowledged)
 	}
 }
 
 func TestRaftThatStopsByItself(t *testing.T) {
-	b := newBook()
-	s := lead(t, t.TempDir(), b)
+	b := newRecorder()
+	s := openLeader(t, t.TempDir(), b)
 	s.raft.Load().Raft.Shutdown() // as raft does when the node was removed
 	wantErr(t, fatalOf(t, s), ErrStopped)
 	_, err := s.Propose(testContext(t), []byte("x"))
@@ -217,16 +217,16 @@ func TestRaftThatStopsByItself(t *testing.T) {
 	closeStore(t, s)
 }
 
-// An entry that rots while the node runs must not reach the machine.
+// An entry that is corrupted while the node runs must not reach the state machine.
 func TestRottenEntryWhileRunning(t *testing.T) {
-	s := lead(t, t.TempDir(), newBook())
+	s := openLeader(t, t.TempDir(), newRecorder())
 	propose(t, s, "a")
-	last, err := s.records.LastIndex()
+	last, err := s.logStore.LastIndex()
 	if err != nil {
 		t.Fatal(err)
 	}
 	var l raft.Log
-	if err := s.records.store.GetLog(last, &l); err != nil {
+	if err := s.logStore.db.GetLog(last, &l); err != nil {
 		t.Fatal(err)
 	}
 	for name, spoil := range map[string]func(*raft.Log){
@@ -243,12 +243,12 @@ func TestRottenEntryWhileRunning(t *testing.T) {
 		}
 	}
 	l.Data = []byte("b")
-	if err := s.records.store.StoreLog(&l); err != nil {
+	if err := s.logStore.db.StoreLog(&l); err != nil {
 		t.Fatal(err)
 	}
 	returned := false
-	isolated(func() error {
-		s.records.GetLog(last, new(raft.Log))
+	runIsolated(func() error {
+		s.logStore.GetLog(last, new(raft.Log))
 		returned = true
 		return nil
 	})
@@ -256,7 +256,7 @@ func TestRottenEntryWhileRunning(t *testing.T) {
 		t.Error("raft would have gone on with it")
 	}
 	var c *Corruption
-	if err := fatalOf(t, s); !errors.As(err, &c) || !errors.Is(err, ErrCorruptStore) || c.File != s.records.path {
+	if err := fatalOf(t, s); !errors.As(err, &c) || !errors.Is(err, ErrCorruptStore) || c.File != s.logStore.path {
 		t.Errorf("%v", err)
 	}
 	if got := fmt.Sprint(s.Err()); !strings.Contains(got, "raft.db") {
@@ -264,10 +264,10 @@ func TestRottenEntryWhileRunning(t *testing.T) {
 	}
 }
 
-// Of a batch the machine sees its own entries alone, and each result goes to its own;
-// after one that is fatal nobody learns of any.
+// The adapter passes only commands to the machine and maps each result to its entry. After a fatal
+// result, all remaining commands fail.
 func TestABatchOfTheAdapter(t *testing.T) {
-	b := newBook()
+	b := newRecorder()
 	var reported []error
 	a := &adapter{machine: b, fail: func(f *Fatal) { reported = append(reported, f) }}
 	conf := &raft.Log{Index: 1, Type: raft.LogConfiguration, Data: []byte("x")}

@@ -7,11 +7,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// When a node installs a snapshot, raft keeps the end of its old log. Those entries are older
-// than the snapshot, need not be committed, and a gap follows them.
+// When a node installs a snapshot, raft keeps the tail of its old log. Those entries are older than
+// the snapshot, may be uncommitted, and are followed by a gap.
 
 // catchUpBySnapshot starts a closed node after the leader, node0, has compacted its log.
-func (c *meshed) catchUpBySnapshot(i int) {
+func (c *mesh) catchUpBySnapshot(i int) {
 	c.t.Helper()
 	must(c.t, c.stores[0].Snapshot(testContext(c.t)))
 	c.options.TrailingLogs = 512
@@ -19,19 +19,19 @@ func (c *meshed) catchUpBySnapshot(i int) {
 	c.admit(i)
 	must(c.t, c.stores[i].SetRoster(c.roster))
 	must(c.t, c.stores[0].SetRoster(c.roster))
-	until(c.t, "it has the snapshot", func() bool { return slices.Equal(c.books[i].read(), c.books[0].read()) })
+	waitFor(c.t, "it has the snapshot", func() bool { return slices.Equal(c.machines[i].read(), c.machines[0].read()) })
 }
 
 // leaveUncommitted appends entries to the log of a closed node.
-func (c *meshed) leaveUncommitted(node int, entries uint64) {
+func (c *mesh) leaveUncommitted(node int, entries uint64) {
 	c.t.Helper()
-	r, err := OpenRecovery(c.stores[node].opts, newBook())
+	r, err := OpenRecovery(c.stores[node].opts, newRecorder())
 	must(c.t, err)
 	var leftovers []*raft.Log
 	for i := range entries {
-		leftovers = append(leftovers, &raft.Log{Index: r.found.LastIndex + 1 + i, Term: r.found.LastTerm, Data: []byte("uncommitted")})
+		leftovers = append(leftovers, &raft.Log{Index: r.survivor.LastIndex + 1 + i, Term: r.survivor.LastTerm, Data: []byte("uncommitted")})
 	}
-	must(c.t, r.store.records.StoreLogs(leftovers))
+	must(c.t, r.store.logStore.StoreLogs(leftovers))
 	must(c.t, r.Close())
 }
 
@@ -42,7 +42,7 @@ func TestASurvivorThatCaughtUpBySnapshot(t *testing.T) {
 			t.Parallel()
 			c := newMesh(t, 3)
 			propose(t, c.stores[0], "one")
-			c.all("one")
+			c.waitApplied("one")
 			must(t, c.stores[2].Close())
 			must(t, c.stores[0].raft.Load().DemoteVoter("node2", 0, 0).Error())
 			propose(t, c.stores[0], "two")
@@ -52,11 +52,11 @@ func TestASurvivorThatCaughtUpBySnapshot(t *testing.T) {
 				propose(t, c.stores[0], entry)
 			}
 			want := append([]string{"one", "two", "three"}, later...)
-			c.all(want...)
+			c.waitApplied(want...)
 			for _, s := range c.stores {
 				must(t, s.Close())
 			}
-			b := newBook()
+			b := newRecorder()
 			r, err := OpenRecovery(c.stores[2].opts, b)
 			must(t, err)
 			defer r.Close()
@@ -76,45 +76,46 @@ func TestALeaderSendsNothingFromBeforeAGap(t *testing.T) {
 	t.Parallel()
 	c := newMesh(t, 3)
 	propose(t, c.stores[0], "one")
-	c.all("one")
+	c.waitApplied("one")
 	must(t, c.stores[2].Close())
-	// The log of a leader that was cut off: more uncommitted entries than one append carries.
+	// Simulate a partitioned leader's log, with more uncommitted entries than fit in one append.
 	c.leaveUncommitted(2, 70)
 	for range 80 {
 		c.stores[0].Enqueue([]byte("more"))
 	}
 	propose(t, c.stores[0], "last")
 	c.catchUpBySnapshot(2)
-	c.spread()
+	c.publishRoster()
 	propose(t, c.stores[0], "after")
-	c.all(c.books[0].read()...)
+	c.waitApplied(c.machines[0].read()...)
 	must(t, c.stores[0].Transfer(testContext(t), "node2"))
-	until(t, "node2 leads", c.stores[2].Leading)
+	waitFor(t, "node2 leads", c.stores[2].Leading)
 
-	b := &onlyCommitted{newBook(), t}
+	b := &onlyCommitted{newRecorder(), t}
 	s, err := Open(Options{Dir: t.TempDir(), NodeID: "node3", Listen: "127.0.0.1:0"}, b)
 	must(t, err)
 	defer s.Close()
 	c.stores = append(c.stores, s)
 	c.admit(3)
-	c.spread()
+	c.publishRoster()
 	must(t, c.stores[2].AddReplica(testContext(t), "node3"))
 	must(t, s.Join(c.roster, c.ca.sign(t, "node3", s.identity.Public)))
-	until(t, "the new node has everything", func() bool { return slices.Equal(b.read(), c.books[0].read()) })
+	waitFor(t, "the new node has everything", func() bool { return slices.Equal(b.read(), c.machines[0].read()) })
 }
 
-// A follower whose uncommitted entries reach past the snapshot that it installed accepts no appends.
+// A follower whose uncommitted entries extend past its installed snapshot rejects appends until it
+// gets a later snapshot.
 func TestALaterSnapshotFreesAFollowerWithLongLeftovers(t *testing.T) {
 	t.Parallel()
 	c := newMesh(t, 3)
 	propose(t, c.stores[0], "one")
-	c.all("one")
+	c.waitApplied("one")
 	must(t, c.stores[2].Close())
 	c.leaveUncommitted(2, 40)
-	must(t, c.stores[0].Transfer(testContext(t), "node1")) // for a later term
-	until(t, "node1 leads", c.stores[1].Leading)
+	must(t, c.stores[0].Transfer(testContext(t), "node1")) // to advance the term
+	waitFor(t, "node1 leads", c.stores[1].Leading)
 	must(t, c.stores[1].Transfer(testContext(t), "node0"))
-	until(t, "node0 leads", c.stores[0].Leading)
+	waitFor(t, "node0 leads", c.stores[0].Leading)
 	propose(t, c.stores[0], "two")
 	c.catchUpBySnapshot(2)
 	for range 40 {
@@ -123,11 +124,11 @@ func TestALaterSnapshotFreesAFollowerWithLongLeftovers(t *testing.T) {
 	propose(t, c.stores[0], "past the leftovers")
 	must(t, c.stores[0].Snapshot(testContext(t)))
 	propose(t, c.stores[0], "after")
-	c.all(c.books[0].read()...)
+	c.waitApplied(c.machines[0].read()...)
 }
 
 type onlyCommitted struct {
-	*book
+	*recorder
 	t *testing.T
 }
 
@@ -135,5 +136,5 @@ func (b *onlyCommitted) Apply(index uint64, entry []byte) any {
 	if string(entry) == "uncommitted" && !b.t.Failed() {
 		b.t.Errorf("entry %d was applied and never committed", index)
 	}
-	return b.book.Apply(index, entry)
+	return b.recorder.Apply(index, entry)
 }

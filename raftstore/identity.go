@@ -19,17 +19,16 @@ import (
 	"strings"
 )
 
-// Identity is what this node is known by. Nothing in it is secret.
+// Identity identifies a node to its peers. It holds no secrets.
 type Identity struct {
 	NodeID      string // stable name in the cluster
-	Incarnation string // random, one for each life of a data directory: a wiped node that comes back under its old id has another one
-	Public      []byte // public half of the node's TLS key, as DER of a SubjectPublicKeyInfo (RFC 5280, section 4.1)
+	Incarnation string // random per data directory: a wiped node that reuses its id gets a new one
+	Public      []byte // TLS public key, as a DER SubjectPublicKeyInfo (RFC 5280, section 4.1)
 }
 
-// identify loads the identity of the directory, and makes the parts that are
-// missing when the directory holds no log yet. Errors: ErrNodeID, ErrIdentity,
-// and those of the file system.
-func identify(d *dataDir, wantID string) (Identity, error) {
+// loadIdentity reads the node's identity. It creates missing parts only if the directory has no log
+// yet. Errors: ErrNodeID, ErrIdentity, file system errors.
+func loadIdentity(d *dataDir, wantID string) (Identity, error) {
 	hasLog, err := d.exists(logFile)
 	if err != nil {
 		return Identity{}, err
@@ -74,12 +73,11 @@ func identify(d *dataDir, wantID string) (Identity, error) {
 	if err != nil {
 		return Identity{}, err
 	}
-	i := Identity{NodeID: unline(id), Incarnation: unline(incarnation), Public: public}
+	i := Identity{NodeID: parseLine(id), Incarnation: parseLine(incarnation), Public: public}
 	return i, i.check(d, wantID)
 }
 
-// check refuses names that nobody of ours wrote, and a wanted id that is not
-// the one kept.
+// check rejects a malformed id or incarnation, and a wantID that differs from the stored id.
 func (i Identity) check(d *dataDir, wantID string) error {
 	switch {
 	case !nodeIDPattern.MatchString(i.NodeID):
@@ -93,11 +91,11 @@ func (i Identity) check(d *dataDir, wantID string) error {
 	return nil
 }
 
-// line and unline convert between a name and a file of one line. A file that
-// is not one line gives the empty name.
+// line and parseLine convert between a name and the contents of a one-line file. parseLine returns
+// "" for any other contents.
 func line(name string) []byte { return []byte(name + "\n") }
 
-func unline(data []byte) string {
+func parseLine(data []byte) string {
 	name, rest, found := strings.Cut(string(data), "\n")
 	if !found || rest != "" {
 		return ""
@@ -105,10 +103,9 @@ func unline(data []byte) string {
 	return name
 }
 
-// nodeKey is the private half of this node's TLS key. It lives in clear in
-// node.key, mode 0600, since a sealed node must speak to its peers. It is read
-// when the store opens, to check it and to learn the public half. The cluster port
-// holds it for as long as it is open; a node without one holds it no longer.
+// nodeKey is the node's private TLS key. It is stored unencrypted in node.key, mode 0600, because a
+// sealed node must be able to talk to its peers. Open reads it to validate it and derive the public
+// key. Only the cluster port, if there is one, keeps it in memory.
 type nodeKey struct {
 	_   [0]func() // incomparable
 	key *ecdsa.PrivateKey
@@ -116,7 +113,7 @@ type nodeKey struct {
 
 const nodeKeyPEMType = "PRIVATE KEY"
 
-// newNodeKeyPEM makes a P-256 key and encodes it as PKCS #8 (RFC 5208) in PEM.
+// newNodeKeyPEM generates a P-256 key and encodes it as PKCS #8 (RFC 5208) in PEM.
 func newNodeKeyPEM() ([]byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -130,8 +127,7 @@ func newNodeKeyPEM() ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: nodeKeyPEMType, Bytes: der}), nil
 }
 
-// parseNodeKey takes exactly what newNodeKeyPEM writes. Its errors say nothing
-// of the content.
+// parseNodeKey accepts only the format of newNodeKeyPEM. Its errors never quote the input.
 func parseNodeKey(data []byte) (*nodeKey, error) {
 	block, _ := pem.Decode(data)
 	if block == nil || block.Type != nodeKeyPEMType || !bytes.Equal(pem.EncodeToMemory(block), data) {
@@ -149,7 +145,7 @@ func parseNodeKey(data []byte) (*nodeKey, error) {
 	return &nodeKey{key: key}, nil
 }
 
-// nodeKey reads the key of the directory.
+// nodeKey reads and parses node.key.
 func (d *dataDir) nodeKey() (*nodeKey, error) {
 	data, err := os.ReadFile(d.file(nodeKeyFile))
 	if err != nil {
@@ -163,7 +159,7 @@ func (d *dataDir) nodeKey() (*nodeKey, error) {
 	return key, nil
 }
 
-// nodeCertificate is a certificate and the key of this node, for the cluster port.
+// nodeCertificate pairs a DER certificate with the node's key, for use on the cluster port.
 func (d *dataDir) nodeCertificate(der []byte) (*tls.Certificate, error) {
 	key, err := d.nodeKey()
 	if err != nil {
@@ -172,8 +168,7 @@ func (d *dataDir) nodeCertificate(der []byte) (*tls.Certificate, error) {
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key.key}, nil
 }
 
-// certificateRequest asks for a certificate for this node, and proves that it has
-// the key (RFC 2986).
+// certificateRequest returns a certificate request (RFC 2986) signed with the node's key.
 func (d *dataDir) certificateRequest(nodeID string) ([]byte, error) {
 	key, err := d.nodeKey()
 	if err != nil {
@@ -195,12 +190,12 @@ func (k nodeKey) LogValue() slog.Value         { return slog.StringValue(redacte
 func (k nodeKey) MarshalJSON() ([]byte, error) { return nil, errKeyNotMarshalled }
 func (k nodeKey) MarshalText() ([]byte, error) { return nil, errKeyNotMarshalled }
 
-// NodeIDOf returns the node id that a data directory has, "" if it has none, without opening
-// the directory. Errors: those of the file system.
+// NodeIDOf returns the node id stored in a data directory, or "" if there is none. It does not lock
+// the directory.
 func NodeIDOf(dir string) (string, error) {
 	data, err := os.ReadFile(filepath.Join(dir, nodeIDFile))
 	if errors.Is(err, os.ErrNotExist) {
 		return "", nil
 	}
-	return unline(data), err
+	return parseLine(data), err
 }

@@ -20,7 +20,7 @@ import (
 
 func TestIdentityIsKept(t *testing.T) {
 	dir := t.TempDir()
-	s := open(t, dir, newBook())
+	s := open(t, dir, newRecorder())
 	id := s.Identity()
 	if !strings.HasPrefix(id.NodeID, "node-") || id.Incarnation == "" {
 		t.Errorf("%+v", id)
@@ -33,10 +33,10 @@ func TestIdentityIsKept(t *testing.T) {
 		t.Errorf("public key is %T", public)
 	}
 	closeStore(t, s)
-	if got := open(t, dir, newBook()).Identity(); got.NodeID != id.NodeID || got.Incarnation != id.Incarnation || !bytes.Equal(got.Public, id.Public) {
+	if got := open(t, dir, newRecorder()).Identity(); got.NodeID != id.NodeID || got.Incarnation != id.Incarnation || !bytes.Equal(got.Public, id.Public) {
 		t.Errorf("%+v, before %+v", got, id)
 	}
-	other := open(t, t.TempDir(), newBook()).Identity()
+	other := open(t, t.TempDir(), newRecorder()).Identity()
 	if other.NodeID == id.NodeID || other.Incarnation == id.Incarnation || bytes.Equal(other.Public, id.Public) {
 		t.Errorf("two directories share %+v and %+v", other, id)
 	}
@@ -45,7 +45,7 @@ func TestIdentityIsKept(t *testing.T) {
 func TestNodeIDMismatch(t *testing.T) {
 	dir := t.TempDir()
 	for _, c := range []struct{ wanted, got string }{{"alpha", "alpha"}, {"alpha", "alpha"}, {"", "alpha"}, {"beta", ""}} {
-		s, err := Open(Options{Dir: dir, NodeID: c.wanted}, newBook())
+		s, err := Open(Options{Dir: dir, NodeID: c.wanted}, newRecorder())
 		if c.got == "" {
 			wantErr(t, err, ErrNodeID)
 			for _, word := range []string{"alpha", "beta", dir} {
@@ -65,10 +65,10 @@ func TestNodeIDMismatch(t *testing.T) {
 	}
 }
 
-// Beside existing state a lost or damaged identity is never replaced.
+// A lost or damaged identity is never regenerated if the node has state.
 func TestDamagedIdentity(t *testing.T) {
 	dir := t.TempDir()
-	s := lead(t, dir, newBook())
+	s := openLeader(t, dir, newRecorder())
 	closeStore(t, s)
 	for _, name := range []string{nodeKeyFile, nodeIDFile, incarnationFile} {
 		path := filepath.Join(dir, name)
@@ -76,7 +76,7 @@ func TestDamagedIdentity(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for what, data := range map[string][]byte{
+		for desc, data := range map[string][]byte{
 			"missing":  nil,
 			"empty":    {},
 			"cut":      whole[:len(whole)-1],
@@ -89,26 +89,26 @@ func TestDamagedIdentity(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			s, err := Open(Options{Dir: dir}, newBook())
+			s, err := Open(Options{Dir: dir}, newRecorder())
 			if err == nil {
 				s.Close()
 			}
 			if wantErr(t, err, ErrIdentity); err != nil && !strings.Contains(err.Error(), path) {
-				t.Errorf("%s %s: %v does not name the file", name, what, err)
+				t.Errorf("%s %s: %v does not name the file", name, desc, err)
 			}
 		}
 		if err := os.WriteFile(path, whole, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	lead(t, dir, newBook())
+	openLeader(t, dir, newRecorder())
 }
 
-// The log of one node beside the identity of another.
+// Open rejects a log that was copied from another node.
 func TestForeignLog(t *testing.T) {
 	mine, theirs := t.TempDir(), t.TempDir()
 	for _, dir := range []string{mine, theirs} {
-		closeStore(t, lead(t, dir, newBook()))
+		closeStore(t, openLeader(t, dir, newRecorder()))
 	}
 	data, err := os.ReadFile(filepath.Join(theirs, logFile))
 	if err != nil {
@@ -117,7 +117,7 @@ func TestForeignLog(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(mine, logFile), data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, err = Open(Options{Dir: mine}, newBook())
+	_, err = Open(Options{Dir: mine}, newRecorder())
 	wantErr(t, err, ErrIdentity)
 }
 

@@ -9,15 +9,15 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// leadership is what raft last said about this node leading.
+// leadership holds raft's latest notification of whether this node is the leader.
 type leadership struct {
 	mu      sync.Mutex
 	leading bool
-	term    uint64        // term it leads in
-	since   time.Time     // when it was told so; zero while it does not lead
+	term    uint64        // term at the time of the notification
+	since   time.Time     // when leadership was gained; zero if not the leader
 	changed chan struct{} // closed and replaced at each change
 
-	leaderless atomic.Pointer[time.Time] // since when no leader was known; nil while one is
+	leaderless atomic.Pointer[time.Time] // since when no leader is known; nil if one is
 }
 
 func (l *leadership) set(leading bool, term uint64) {
@@ -37,10 +37,10 @@ func (l *leadership) get() (leading bool, term uint64, since time.Time, changed 
 	return l.leading, l.term, l.since, l.changed
 }
 
-// watch takes raft's notices until the store stops. Raft waits for each notice
-// to be taken before it goes on, so none is lost and the term read here is that
-// of the notice, or a later one in which this node does not lead.
-func (s *Store) watch(r *raft.Raft, notices <-chan bool) {
+// watchLeadership receives raft's leadership notifications until the store stops. Raft blocks until
+// each is received, so none is lost. The term read here is either the notification's term or a
+// later one in which this node is not the leader.
+func (s *Store) watchLeadership(r *raft.Raft, notices <-chan bool) {
 	for {
 		select {
 		case leading := <-notices:
@@ -51,10 +51,9 @@ func (s *Store) watch(r *raft.Raft, notices <-chan bool) {
 	}
 }
 
-// leads says whether this node leads, in which term, and when it gained that
-// leadership. Notices arrive a little late, so raft is asked too: leadership lost and
-// won again meanwhile shows in the term.
-func (s *Store) leads() (term uint64, since time.Time, leads bool, changed <-chan struct{}) {
+// leaderState reports whether this node is the leader, in which term and since when. Notifications
+// lag slightly, so it also asks raft: if leadership was lost and regained, the terms differ.
+func (s *Store) leaderState() (term uint64, since time.Time, leads bool, changed <-chan struct{}) {
 	leading, term, since, changed := s.leader.get()
 	r := s.raft.Load()
 	if !leading || r == nil || r.State() != raft.Leader || r.CurrentTerm() != term || s.Err() != nil {
@@ -63,32 +62,28 @@ func (s *Store) leads() (term uint64, since time.Time, leads bool, changed <-cha
 	return term, since, true, changed
 }
 
-// Leading tells whether this node leads, as far as it knows: another one may
-// have been elected meanwhile. It does not say that the machine has caught up;
-// Barrier does.
+// Leading reports whether this node believes it is the leader; another may have been elected since.
+// Use Barrier to make sure that the state machine has caught up.
 func (s *Store) Leading() bool {
-	_, _, leads, _ := s.leads()
+	_, _, leads, _ := s.leaderState()
 	return leads
 }
 
-// LeadingTerm returns the term in which this node leads, and whether it does, as far
-// as it knows. A node gains the lead once in a term at the most: between two calls
-// with the same term nobody else led.
+// LeadingTerm is like Leading but also returns the term. A node is elected at most once per term,
+// so if two calls return the same term, no other node was the leader in between.
 func (s *Store) LeadingTerm() (term uint64, leads bool) {
-	term, _, leads, _ = s.leads()
+	term, _, leads, _ = s.leaderState()
 	return term, leads
 }
 
-// LeaderSince returns when this node gained its present leadership, the zero
-// time when it does not lead. The monotonic reading in it stands still while
-// the machine is suspended.
+// LeaderSince returns when this node became the leader, or the zero time if it is not the leader.
+// The monotonic reading does not advance while the host is suspended.
 func (s *Store) LeaderSince() time.Time {
-	_, since, _, _ := s.leads()
+	_, since, _, _ := s.leaderState()
 	return since
 }
 
-// Leader returns id and address of the leader as this node knows it, empty when
-// it knows none.
+// Leader returns the id and address of the leader known to this node, or empty strings.
 func (s *Store) Leader() (id, address string) {
 	r := s.raft.Load()
 	if r == nil {
@@ -104,8 +99,8 @@ func (s *Store) Leader() (id, address string) {
 	return string(i), string(a)
 }
 
-// Leaderless is for how long this node has known no leader; 0 while it knows one.
-// It counts from the first look: something looks all the time, see Leader.
+// Leaderless returns how long this node has been without a leader, or 0 if it has one. It counts
+// from the first call of Leader that found none; background work calls Leader regularly.
 func (s *Store) Leaderless() time.Duration {
 	if at := s.leader.leaderless.Load(); at != nil {
 		return time.Since(*at)
@@ -120,14 +115,14 @@ func (s *Store) LeadershipChanged() <-chan struct{} {
 	return changed
 }
 
-// WaitLeader waits until this node leads. Errors: ErrNotBootstrapped,
-// ErrClosed, the fatal error, and that of ctx.
+// WaitLeader waits until this node is the leader. Errors: ErrNotBootstrapped, ErrClosed, the
+// store's fatal error, ctx.Err().
 func (s *Store) WaitLeader(ctx context.Context) error {
 	for {
 		if !s.Bootstrapped() {
 			return ErrNotBootstrapped
 		}
-		_, _, leads, changed := s.leads()
+		_, _, leads, changed := s.leaderState()
 		if leads {
 			return nil
 		}

@@ -14,93 +14,93 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// Requests between peers that this package answers itself.
+// Peer operations that this package handles itself.
 const (
-	opEcho  = "echo"  // a voter's part in a round: it needs no unsealed node
-	opLease = "lease" // a holder asks the leader
-	opIndex = "index" // the leader waits for a holder's state
+	opEcho  = "echo"  // the leader asks a voter for its term; works while sealed
+	opLease = "lease" // a holder asks the leader for a lease
+	opIndex = "index" // the leader waits for a holder to reach an index
 )
 
-// Leases is a node's right to serve, and on the leader the right of all others. It
-// is made with the store and lives as long.
+// Leases manages this node's serving lease and, on the leader, grants leases to all nodes. It has
+// the same lifetime as its Store.
 type Leases struct {
 	store *Store
 	cell  lease.Cell
-	sole  atomic.Bool                                   // nobody else can lead, and nobody else ever could: see Grant
-	index func() uint64                                 // of the state that new requests see
-	reach func(ctx context.Context, index uint64) error // waits until that state has got to index
-	wake  chan struct{}                                 // the holder asks now; capacity 1
+	sole  atomic.Bool                                   // this node is the only member there has ever been: see Grant
+	index func() uint64                                 // returns the state index that new requests see
+	reach func(ctx context.Context, index uint64) error // waits until the state reaches index
+	wake  chan struct{}                                 // triggers a renewal; capacity 1
 
-	mu     sync.Mutex // guards what follows; never held while waiting
-	life   lease.Life // 0: this node holds none, and asks for none
-	holder lease.Holder
-	flight *flight // the request under way
-	next   *flight // the one after it, for those who came since
+	mu       sync.Mutex // guards the fields below; never held while waiting
+	life     lease.Life // 0 while the node is not serving
+	holder   lease.Holder
+	inFlight *renewal // the request in flight
+	next     *renewal // the next request, shared by callers that arrived since
 
-	lead *granting // of this leadership; nil on others
+	leader *leaseLeader // nil unless this node is granting leases
 
 	datedUntil int64 // see DatedUntil
 
-	leaders atomic.Uint64          // see LeaderIndex
-	clock   atomic.Pointer[string] // what the leader said of this node's clock; nil for nothing
-	dates   atomic.Pointer[leaderClock]
+	leaderIndex atomic.Uint64          // see LeaderIndex
+	clockError  atomic.Pointer[string] // the leader's complaint about our clock, or nil
+	lastClock   atomic.Pointer[leaderClock]
 }
 
-// flight is one request for a lease and those who wait for what it brings.
-type flight struct {
+// renewal is one lease request, whose result several callers may share.
+type renewal struct {
 	done  chan struct{}
-	index uint64 // of the leader's state when the request arrived
+	index uint64 // the leader's state index when the request arrived
 	err   error
 }
 
-// Serve begins to ask for leases, for a node that was just unsealed. index is the
-// state's that new requests see, and must never fall until Rest; reach waits until
-// it has got to another.
+// Serve starts requesting leases; call it after unsealing. index returns the state index that new
+// requests see, which must not decrease until Rest is called. reach waits until the state reaches a
+// given index.
 func (l *Leases) Serve(index func() uint64, reach func(context.Context, uint64) error) {
 	var life [8]byte
-	_, _ = rand.Read(life[:]) // does not fail
+	_, _ = rand.Read(life[:]) // never fails
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.index, l.reach = index, reach
 	l.life = lease.Life(binary.BigEndian.Uint64(life[:]) | 1)
 	l.holder = lease.NewHolder(l.life)
 	l.publish()
-	l.nudge()
+	l.renewSoon()
 }
 
-// Rest gives the lease up, and asks for none until Serve. A leader grants none from
-// here on either.
+// Rest drops the lease and stops requesting new ones until Serve is called. A leader also stops
+// granting them.
 func (l *Leases) Rest() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.life = 0
 	l.holder.Drop()
 	l.publish()
-	l.lead = nil
+	l.leader = nil
 	l.sole.Store(false)
 }
 
 func (l *Leases) publish() { l.cell.Publish(l.holder.Lease()) }
 
-func (l *Leases) nudge() {
+func (l *Leases) renewSoon() {
 	select {
 	case l.wake <- struct{}{}:
 	default:
 	}
 }
 
-// LongestLease is for how long after a command of the barrier class some node may still
-// serve from before it.
+// LongestLease is how long a node may keep serving from older state after a barrier-class command
+// (one that needs a revocation barrier).
 const LongestLease = lease.Booking
 
-// Errors of the lease.
+// Errors returned by Valid.
 var (
 	ErrNoLease = lease.ErrNoLease
 	ErrBehind  = lease.ErrBehind
 )
 
-// Valid says whether a request may begin now on a state at index. Errors:
-// ErrNoLease, ErrBehind.
+// Valid returns nil if a request may start now on the state at index. Errors: ErrNoLease,
+// ErrBehind.
 func (l *Leases) Valid(index uint64) error {
 	if l.sole.Load() && l.store.Leading() {
 		return nil
@@ -108,16 +108,16 @@ func (l *Leases) Valid(index uint64) error {
 	return l.cell.Valid(bootTime, index)
 }
 
-// Held says whether an answer may still leave, whose request began under a lease.
-// What was revoked since then was revoked while the request was under way.
+// Held reports whether the response to a request that passed Valid may still be sent. It ignores
+// the state index: any revocation since then was concurrent with the request.
 func (l *Leases) Held() bool { return l.Valid(^uint64(0)) == nil }
 
-// Left is how long the lease is good for from now.
+// Left returns the time until the lease expires.
 func (l *Leases) Left() time.Duration {
 	return max(0, time.Duration(l.cell.Load().Until()-bootTime()))
 }
 
-// run asks for a lease all the time, until ctx ends.
+// run keeps renewing the lease until ctx ends.
 func (l *Leases) run(ctx context.Context) {
 	t := time.NewTimer(0)
 	defer t.Stop()
@@ -130,7 +130,7 @@ func (l *Leases) run(ctx context.Context) {
 			return
 		}
 		wait := lease.Renewal
-		if l.resting() {
+		if l.stopped() {
 			wait = lease.Duration
 		} else if _, err := l.Fence(ctx); err != nil {
 			wait = lease.Renewal / 5
@@ -139,16 +139,15 @@ func (l *Leases) run(ctx context.Context) {
 	}
 }
 
-func (l *Leases) resting() bool {
+func (l *Leases) stopped() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.life == 0
 }
 
-// Fence asks the leader, which confirms with a majority after this call that it
-// leads, for the index of its state: whatever any node acknowledged before this
-// call stands at that index or before it. It renews the lease too. Errors: what
-// kept the answer away.
+// Fence returns the leader's state index, which covers every write that any node acknowledged
+// before the call. The leader first confirms its leadership with a majority. Fence also renews the
+// lease, and returns an error if it cannot.
 func (l *Leases) Fence(ctx context.Context) (uint64, error) {
 	l.mu.Lock()
 	if l.life == 0 {
@@ -157,10 +156,10 @@ func (l *Leases) Fence(ctx context.Context) (uint64, error) {
 	}
 	f := l.next
 	if f == nil {
-		f = &flight{done: make(chan struct{})}
-		if l.flight == nil {
-			l.flight = f
-			go l.fly(f)
+		f = &renewal{done: make(chan struct{})}
+		if l.inFlight == nil {
+			l.inFlight = f
+			go l.runRenewals(f)
 		} else {
 			l.next = f
 		}
@@ -174,28 +173,28 @@ func (l *Leases) Fence(ctx context.Context) (uint64, error) {
 	}
 }
 
-// askTime bounds one request for a lease.
-const askTime = lease.Patience
+// renewTimeout bounds one lease request.
+const renewTimeout = lease.RoundTimeout
 
-// fly makes a request, and then the one that others wait for meanwhile.
-func (l *Leases) fly(f *flight) {
+// runRenewals performs f and then each renewal that was queued in the meantime.
+func (l *Leases) runRenewals(f *renewal) {
 	for f != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), askTime)
+		ctx, cancel := context.WithTimeout(context.Background(), renewTimeout)
 		f.index, f.err = l.renew(ctx)
 		cancel()
 		close(f.done)
 		l.mu.Lock()
 		f, l.next = l.next, nil
-		l.flight = f
+		l.inFlight = f
 		l.mu.Unlock()
 	}
 }
 
-// granted is the leader's answer to a request for a lease.
-type granted struct {
+// leaseResponse is the leader's response to a lease request.
+type leaseResponse struct {
 	Grant lease.Grant
-	Index uint64 // of the leader's state when the request arrived
-	Wall  int64  // the leader's clock, in nanoseconds since 1970; since 0.5.0
+	Index uint64 // the leader's state index when the request arrived
+	Wall  int64  // the leader's clock in Unix nanoseconds; added in 0.5.0
 }
 
 var errLeaderless = errors.New("this node knows no leader")
@@ -214,18 +213,18 @@ func (l *Leases) renew(ctx context.Context) (uint64, error) {
 	request := l.holder.Request(lease.At{Index: l.index()}, asked, l.store.opts.Now().UnixNano())
 	l.publish()
 	l.mu.Unlock()
-	var answer granted
+	var answer leaseResponse
 	var err error
 	if leader == l.store.identity.NodeID {
-		answer, err = l.arrive(ctx, leader, request)
+		answer, err = l.handleRequest(ctx, leader, request)
 	} else {
-		err = l.ask(ctx, leader, opLease, request, &answer)
+		err = l.callPeer(ctx, leader, opLease, request, &answer)
 	}
 	refused := (*PeerError)(nil)
 	if errors.As(err, &refused) && refused.Code == codeClock {
-		l.clock.Store(&refused.Text)
+		l.clockError.Store(&refused.Text)
 	} else {
-		l.clock.Store(nil) // whatever is in the way now, nobody says that it is the clock
+		l.clockError.Store(nil) // success, or a failure unrelated to the clock
 	}
 	if err != nil {
 		return 0, err
@@ -235,32 +234,32 @@ func (l *Leases) renew(ctx context.Context) (uint64, error) {
 	if l.life != request.Nonce.Life {
 		return 0, ErrNoLease
 	}
-	heard := bootTime()
-	if err := l.holder.Grant(answer.Grant, heard); err != nil {
+	received := bootTime()
+	if err := l.holder.Grant(answer.Grant, received); err != nil {
 		return 0, err
 	}
-	clock := &leaderClock{answer.Grant.Term, answer.Wall, asked, heard}
+	clock := &leaderClock{answer.Grant.Term, answer.Wall, asked, received}
 	l.compareClock(clock)
-	l.dates.Store(clock)
+	l.lastClock.Store(clock)
 	l.publish()
-	l.leaders.Store(answer.Index)
+	l.leaderIndex.Store(answer.Index)
 	return answer.Index, nil
 }
 
-// ClockWrong is what the leader said of this node's clock if it refused the last lease
-// for it, else "".
+// ClockWrong returns the leader's message if it refused the last lease because of this node's
+// clock, and "" otherwise.
 func (l *Leases) ClockWrong() string {
-	if text := l.clock.Load(); text != nil {
+	if text := l.clockError.Load(); text != nil {
 		return *text
 	}
 	return ""
 }
 
-// LeaderIndex is the index of the leader's state as of the last lease.
-func (l *Leases) LeaderIndex() uint64 { return l.leaders.Load() }
+// LeaderIndex returns the leader's state index as of the last renewal.
+func (l *Leases) LeaderIndex() uint64 { return l.leaderIndex.Load() }
 
-// ask is Store.Ask with JSON both ways.
-func (l *Leases) ask(ctx context.Context, id, op string, in, out any) error {
+// callPeer is Store.Ask with a JSON request and response.
+func (l *Leases) callPeer(ctx context.Context, id, op string, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
 		return err
@@ -275,9 +274,8 @@ func (l *Leases) ask(ctx context.Context, id, op string, in, out any) error {
 	return nil
 }
 
-// answer takes the requests between peers that are about leases; done is false for
-// others.
-func (l *Leases) answer(ctx context.Context, from, op string, body []byte) (out []byte, done bool, err error) {
+// handle serves the peer operations of the lease protocol. done is false for any other operation.
+func (l *Leases) handle(ctx context.Context, from, op string, body []byte) (out []byte, done bool, err error) {
 	var result any
 	switch op {
 	case opEcho:
@@ -287,7 +285,7 @@ func (l *Leases) answer(ctx context.Context, from, op string, body []byte) (out 
 		if json.Unmarshal(body, &r) != nil {
 			return nil, true, errBadMessage
 		}
-		result, err = l.arrive(ctx, from, r)
+		result, err = l.handleRequest(ctx, from, r)
 	case opIndex:
 		result, err = l.report(ctx, body)
 	default:
@@ -302,8 +300,8 @@ func (l *Leases) answer(ctx context.Context, from, op string, body []byte) (out 
 
 var errBadMessage = &PeerError{"bad_message", "the message is not one of this version"}
 
-// echo is the voter's part in a round. The term is read after the question came,
-// and raft shows a later term before a vote in it leaves the node.
+// echo answers a round with this voter's term. Safety requires that the term is read after the
+// request arrives, and that raft raises its term before it sends a vote in that term.
 func (l *Leases) echo(body []byte) (lease.Echo, error) {
 	var round lease.RoundNonce
 	if json.Unmarshal(body, &round) != nil {
@@ -312,7 +310,7 @@ func (l *Leases) echo(body []byte) (lease.Echo, error) {
 	return lease.Echo{Round: round, Term: l.store.Term()}, nil
 }
 
-// report waits for the state that the leader waits for, and says how far it is.
+// report waits for the state to reach the requested index, and returns the index it reached.
 func (l *Leases) report(ctx context.Context, body []byte) (lease.Report, error) {
 	var index uint64
 	if json.Unmarshal(body, &index) != nil {
@@ -324,7 +322,7 @@ func (l *Leases) report(ctx context.Context, body []byte) (lease.Report, error) 
 	if life == 0 {
 		return lease.Report{}, &PeerError{"no_lease", ErrNoLease.Error()}
 	}
-	_ = reach(ctx, index) // whatever it got to is reported
+	_ = reach(ctx, index) // on timeout, report the progress so far
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.life != life {
@@ -335,5 +333,5 @@ func (l *Leases) report(ctx context.Context, body []byte) (lease.Report, error) 
 	return report, nil
 }
 
-// MinIndex is the oldest index that Valid accepts now.
+// MinIndex returns the lowest index that Valid currently accepts.
 func (l *Leases) MinIndex() uint64 { return l.cell.Load().MinIndex() }

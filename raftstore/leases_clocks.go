@@ -7,13 +7,12 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// KnowsClocks says whether this leader can tell whose wall clock is wrong. It can when a
-// majority of its voters have the same time, its own clock included; when it knows the
-// clocks of all; and when it knows those of a majority, and who did not tell for the time
-// of a lease is not there to tell. Two of three that differ do not suffice before that:
-// the one in the middle may be the third's.
+// KnowsClocks reports whether this leader has enough clock offsets to decide which wall clocks are
+// wrong. It does if a majority of the voters (counting itself) agree, if all have reported, or if a
+// majority has reported and the rest were silent for a lease duration. Until then, two differing
+// clocks out of three are not enough: the third may be the median.
 func (l *Leases) KnowsClocks() bool {
-	g := l.leading()
+	g := l.currentLeader()
 	if g == nil {
 		return false
 	}
@@ -26,22 +25,22 @@ func (l *Leases) KnowsClocks() bool {
 	return g.knowsClocks(voters, bootTime())
 }
 
-// knowsClocks is KnowsClocks for these voters. mu is held.
-func (g *granting) knowsClocks(voters []string, now lease.Instant) bool {
+// knowsClocks implements KnowsClocks for the given voters. mu must be held.
+func (g *leaseLeader) knowsClocks(voters []string, now lease.Instant) bool {
 	known := g.grantor.Offsets(voters, now)
 	switch {
 	case 2*len(known) <= len(voters):
 		return false
-	case len(known) == len(voters), now-g.listens >= lease.Instant(lease.Duration):
+	case len(known) == len(voters), now-g.offsetsSince >= lease.Instant(lease.Duration):
 		return true
 	}
 	return lease.Agree(known, len(voters), 2*MaxClockOffset)
 }
 
-// RightClocks gives the voters whose wall clocks are right as far as this leader knows,
-// nil while it cannot tell (see KnowsClocks), and whether it knows the clocks of all.
+// RightClocks returns the voters whose wall clocks this leader considers correct, or nil if it
+// cannot decide yet (see KnowsClocks). all is true if every voter has reported its clock.
 func (l *Leases) RightClocks() (right []string, all bool) {
-	g := l.leading()
+	g := l.currentLeader()
 	if g == nil {
 		return nil, false
 	}
@@ -55,8 +54,8 @@ func (l *Leases) RightClocks() (right []string, all bool) {
 	return g.rightClocks(voters, now), len(g.grantor.Offsets(voters, now)) == len(voters)
 }
 
-// rightClocks is RightClocks of these voters. mu is held.
-func (g *granting) rightClocks(voters []string, now lease.Instant) []string {
+// rightClocks implements RightClocks for the given voters. mu must be held.
+func (g *leaseLeader) rightClocks(voters []string, now lease.Instant) []string {
 	if !g.knowsClocks(voters, now) {
 		return nil
 	}
@@ -67,17 +66,17 @@ func (g *granting) rightClocks(voters []string, now lease.Instant) []string {
 	})
 }
 
-// MaxClockOffset is how far the wall clock of a node that leads, or serves, may be from
-// the median of the voters' clocks: tokens expire by it.
+// MaxClockOffset is how far a node's wall clock may be from the voters' median while it leads or
+// serves. The limit exists because token expiry depends on that clock.
 const MaxClockOffset = 5 * time.Second
 
-// codeClock is the code of an answer to a holder whose clock is further off than that.
+// codeClock is the PeerError code for a holder whose clock exceeds MaxClockOffset.
 const codeClock = "clock_wrong"
 
-// clockOff is how far another node's clock is from the median of those of the voters,
-// if that is too far, as far as this leader knows; 0 if it is not, and for itself, who
-// hands over. mu is held.
-func (g *granting) clockOff(node string) time.Duration {
+// excessiveOffset returns a node's clock offset from the voters' median if it is known to exceed
+// MaxClockOffset, and 0 otherwise. It returns 0 for the leader itself, which transfers leadership
+// instead. mu must be held.
+func (g *leaseLeader) excessiveOffset(node string) time.Duration {
 	_, voters, err := g.members()
 	if err != nil || node == g.self {
 		return 0
@@ -97,26 +96,25 @@ func (g *granting) clockOff(node string) time.Duration {
 	return 0
 }
 
-// ForgetClocks forgets what this leader knows of the wall clocks of others, for one whose
-// own was set.
+// ForgetClocks discards the collected clock offsets. Call it when the leader's own clock has been
+// stepped.
 func (l *Leases) ForgetClocks() {
-	if g := l.leading(); g != nil {
+	if g := l.currentLeader(); g != nil {
 		g.mu.Lock()
 		g.grantor.ForgetOffsets()
-		g.listens = bootTime()
+		g.offsetsSince = bootTime()
 		g.mu.Unlock()
 	}
 }
 
-// ClockOffset is how far this leader's wall clock is behind the median of its
-// voters' clocks; zero on others. It is found anew for each who asks: one that is
-// remembered from before the others told their clocks is zero, and lets a command be
-// stamped by a clock that was just set.
+// ClockOffset returns how far this leader's wall clock is behind the voters' median, or 0 on a
+// follower. It is not cached: a value from before the other nodes reported would be 0, and would
+// let a clock that was just stepped timestamp a command.
 func (l *Leases) ClockOffset() time.Duration {
 	if l.sole.Load() {
 		return 0 // there is no other clock
 	}
-	g := l.leading()
+	g := l.currentLeader()
 	if g == nil {
 		return 0
 	}

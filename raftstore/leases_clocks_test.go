@@ -8,17 +8,17 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// Whose clock is wrong a leader says when it can tell: one that only knows its own clock
-// and a wrong one must not take its own for wrong, and give the lead to that one.
+// A leader judges clocks only once it has enough offsets. If it knows only its own clock and a
+// wrong one, it must not blame its own and transfer leadership to the other node.
 func TestALeaderNamesRightClocksWhenItCanTell(t *testing.T) {
 	const h = time.Hour
 	voters := []string{"a", "b", "c", "d", "e"}
 	for _, c := range []struct {
 		name    string
 		voters  int
-		offsets map[string]time.Duration // a leads
-		after   time.Duration            // since it began to listen
-		want    string                   // "?" if it cannot tell
+		offsets map[string]time.Duration // a is the leader
+		after   time.Duration            // time spent collecting offsets
+		want    string                   // "?" if undecided
 	}{
 		{"nothing known", 3, nil, time.Minute, "?"},
 		{"its own alone", 3, map[string]time.Duration{"a": 0}, time.Minute, "?"},
@@ -36,7 +36,7 @@ func TestALeaderNamesRightClocksWhenItCanTell(t *testing.T) {
 		{"two wrong of five", 5, map[string]time.Duration{"a": 0, "b": h, "c": h, "d": 0, "e": 0}, 0, "ade"},
 		{"three of five agree", 5, map[string]time.Duration{"a": 0, "c": 0, "e": time.Second}, 0, "ace"},
 	} {
-		g := &granting{self: "a", grantor: lease.NewGrantor(lease.Leadership{Self: "a", Term: 1}), listens: 1}
+		g := &leaseLeader{self: "a", grantor: lease.NewGrantor(lease.Leadership{Self: "a", Term: 1}), offsetsSince: 1}
 		of := voters[:c.voters]
 		g.grantor.SetMembers(of)
 		g.grantor.Open(1, false)

@@ -6,41 +6,41 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// What nodes issue is dated by the leader's clock, so that a revocation, which the leader
-// dates, comes after all that was issued before it. The leader's clock comes with each
-// lease, and is good for as long.
+// Nodes timestamp everything they issue with the leader's clock, so that a revocation, which the
+// leader timestamps, is later than everything issued before it. Each lease carries a reading of
+// that clock, which is valid as long as the lease.
 
 // leaderClock is a reading of a leader's wall clock.
 type leaderClock struct {
-	term  uint64
-	wall  int64         // nanoseconds since 1970; 0 from a leader of an earlier release
-	asked lease.Instant // before the reading
-	heard lease.Instant // after it
+	term     uint64
+	wall     int64         // Unix nanoseconds; 0 if the leader runs an older release
+	sent     lease.Instant // local time before the reading
+	received lease.Instant // local time after the reading
 }
 
-// earliest is what the leader's clock shows at least at an instant: this node's may run
-// faster, by a tenth at most.
+// earliest returns a lower bound on the leader's clock at now. The local clock may run up to 10%
+// faster.
 func (c *leaderClock) earliest(now lease.Instant) int64 {
-	passed := int64(max(0, now-c.heard))
+	passed := int64(max(0, now-c.received))
 	return c.wall + passed - passed/10
 }
 
-// latest is what it shows at most.
+// latest returns an upper bound on the leader's clock at now.
 func (c *leaderClock) latest(now lease.Instant) int64 {
-	passed := int64(max(0, now-c.asked))
+	passed := int64(max(0, now-c.sent))
 	return c.wall + passed + passed/10
 }
 
-// LeaderTime is what the leader's wall clock shows now at least, in nanoseconds since
-// 1970. Error: ErrNoLease.
+// LeaderTime returns a lower bound on the leader's current wall clock, in Unix nanoseconds. Error:
+// ErrNoLease.
 func (l *Leases) LeaderTime() (int64, error) {
 	if l.sole.Load() && l.store.Leading() {
 		return l.store.opts.Now().UnixNano(), nil
 	}
-	c := l.dates.Load()
+	c := l.lastClock.Load()
 	now := bootTime()
 	switch {
-	case c == nil || now >= c.asked+lease.Instant(lease.Duration):
+	case c == nil || now >= c.sent+lease.Instant(lease.Duration):
 		return 0, ErrNoLease
 	case c.wall == 0:
 		return l.store.opts.Now().UnixNano(), nil
@@ -48,39 +48,40 @@ func (l *Leases) LeaderTime() (int64, error) {
 	return c.earliest(now), nil
 }
 
-// DatedUntil is up to when nodes may have dated what they issued under another leader, or
-// before this leader's clock was set back, in nanoseconds since 1970.
+// DatedUntil returns the latest timestamp, in Unix nanoseconds, that any node may have issued under
+// a previous leader or before this leader's clock was set back.
 func (l *Leases) DatedUntil() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.lead != nil {
-		l.compareClock(l.ownClock(l.lead.term))
+	if l.leader != nil {
+		l.compareClock(l.ownClock(l.leader.term))
 	}
 	return l.datedUntil
 }
 
-// ownClock is a reading of the clock of this node, which leads in a term.
+// ownClock returns a reading of this node's clock as the leader of term.
 func (l *Leases) ownClock(term uint64) *leaderClock {
 	asked := bootTime()
 	return &leaderClock{term, l.store.opts.Now().UnixNano(), asked, bootTime()}
 }
 
-// clockSlack is by how much a clock may seem to go back between two readings and be taken
-// for right: it is kept right in small steps.
+// clockSlack is how far a clock may go back between two readings without counting as set back. Time
+// synchronization makes small corrections.
 const clockSlack = 50 * time.Millisecond
 
-// compareClock compares a reading with the one that nodes date by. If it is behind what that
-// one lets expect, they may date by that one until their leases are over. mu is held.
+// compareClock compares a new reading with the previous one. If the leader changed or its clock
+// went back, it raises datedUntil, because nodes may use the old clock until their leases expire.
+// mu must be held.
 func (l *Leases) compareClock(c *leaderClock) {
-	old := l.dates.Load()
-	over := c.heard + lease.Instant(lease.Booking)
-	most := c.wall + int64(2*MaxClockOffset+lease.Booking) // by the clock of any leader that is tolerated
+	old := l.lastClock.Load()
+	over := c.received + lease.Instant(lease.Booking)
+	most := c.wall + int64(2*MaxClockOffset+lease.Booking) // upper bound for any tolerated clock
 	switch {
-	case old == nil || old.wall == 0 || c.term > old.term+1: // there may have been one that this node did not hear
+	case old == nil || old.wall == 0 || c.term > old.term+1: // this node may have missed a leader
 		l.datedUntil = max(l.datedUntil, most)
 	case c.term != old.term:
 		l.datedUntil = max(l.datedUntil, min(most, old.latest(over)))
-	case c.wall < old.earliest(c.asked)-int64(clockSlack):
+	case c.wall < old.earliest(c.sent)-int64(clockSlack):
 		l.datedUntil = max(l.datedUntil, old.latest(over))
 	}
 }

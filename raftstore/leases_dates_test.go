@@ -7,8 +7,8 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// Whatever another leader's clock showed while nodes could date by it is not after
-// DatedUntil, and a clock that goes on as it did needs none.
+// DatedUntil covers every timestamp that nodes could have taken from a previous clock. It stays
+// zero while the clock only moves forward.
 func TestDatesOfAnotherClock(t *testing.T) {
 	const second = int64(time.Second)
 	at := func(term uint64, wall, boot int64) *leaderClock {
@@ -16,7 +16,7 @@ func TestDatesOfAnotherClock(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		old, now    *leaderClock
-		least, most int64 // of what is dated, in seconds; 0 nothing
+		least, most int64 // bounds on datedUntil, in seconds
 	}{
 		"goes on":                      {at(3, 1000, 50), at(3, 1001, 51), 0, 0},
 		"was set ahead":                {at(3, 1000, 50), at(3, 1009, 51), 0, 0},
@@ -29,7 +29,7 @@ func TestDatesOfAnotherClock(t *testing.T) {
 		"heard long ago":               {at(3, 1000, 50), at(4, 100_950, 100_000), 100_962, 100_963},
 	} {
 		l := &Leases{}
-		l.dates.Store(c.old)
+		l.lastClock.Store(c.old)
 		l.compareClock(c.now)
 		if got := l.datedUntil; got < c.least*second || got > c.most*second {
 			t.Errorf("%s: dated until %v, want %d to %d s", name, time.Duration(got), c.least, c.most)

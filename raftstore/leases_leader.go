@@ -12,41 +12,41 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// granting is what a leader keeps of the leases of all, for one leadership.
-type granting struct {
+// leaseLeader is the leader's lease state for one term.
+type leaseLeader struct {
 	leases *Leases
 	self   string
-	term   uint64 // of the leadership
+	term   uint64
 
-	mu      sync.Mutex // guards what follows; taken after Leases.mu where both are
-	grantor lease.Grantor
-	waiters map[lease.Nonce]chan lease.Grant
-	pokes   map[string]*poke // by holder; there while it is asked
-	waits   []*barrierWait   // by index, lowest first
-	listens lease.Instant    // since when it listens for the wall clocks of others
+	mu           sync.Mutex // guards the fields below; lock Leases.mu first if both are needed
+	grantor      lease.Grantor
+	waiters      map[lease.Nonce]chan lease.Grant
+	reports      map[string]*reportRequests // holder → report requests in flight
+	waits        []*barrierWait             // sorted by index
+	offsetsSince lease.Instant              // when collection of clock offsets started
 }
 
-// barrierWait is one who waits for a barrier.
+// barrierWait is one pending call of Leases.Barrier.
 type barrierWait struct {
 	index uint64
-	over  chan struct{} // closed once it is done, or err is set
+	done  chan struct{} // closed when the barrier is done or err is set
 	err   error
 }
 
-// Grant begins to grant leases, for the leader of a term whose first command stands at
-// epoch and is applied. The term is the one that LeadingTerm gave before that command
-// was proposed: where the lead was lost and gained again since, others may have
-// committed what comes after the epoch. alone says that no other node was a member at any time before
-// that command: then this node needs no lease for itself until another one is a
-// member, since no other could have changed anything. Error: ErrNotLeader.
+// Grant starts granting leases. Call it once the leader has applied the first command of its term,
+// at index epoch. term must come from a LeadingTerm call made before that command was proposed: if
+// leadership was lost and regained since, another leader may have committed later entries.
+//
+// alone means that no other node was ever a member before that command. No other node can then have
+// changed the state, so this node needs no lease until a member is added. Error: ErrNotLeader.
 func (l *Leases) Grant(term, epoch uint64, alone bool) error {
 	gained := bootTime() // later than the election, which is safe
 	if now, leads := l.store.LeadingTerm(); !leads || now != term {
 		return ErrNotLeader
 	}
-	g := &granting{
+	g := &leaseLeader{
 		leases: l, self: l.store.identity.NodeID, term: term, waiters: map[lease.Nonce]chan lease.Grant{},
-		pokes: map[string]*poke{}, listens: gained,
+		reports: map[string]*reportRequests{}, offsetsSince: gained,
 		grantor: lease.NewGrantor(lease.Leadership{Self: l.store.identity.NodeID, Term: term, Gained: gained}),
 	}
 	members, _, err := g.members()
@@ -58,58 +58,58 @@ func (l *Leases) Grant(term, epoch uint64, alone bool) error {
 	if l.life == 0 {
 		return ErrNoLease
 	}
-	l.holder.Drop() // what another leader granted
+	l.holder.Drop() // drop any lease from a previous leader
 	l.publish()
 	g.grantor.SetMembers(members)
 	g.grantor.Open(epoch, alone)
-	l.lead = g
+	l.leader = g
 	l.sole.Store(alone && len(members) == 1)
 	if alone { // there was no other clock
-		l.dates.Store(l.ownClock(term))
+		l.lastClock.Store(l.ownClock(term))
 	}
-	l.nudge()
+	l.renewSoon()
 	return nil
 }
 
-// Cease grants nothing more. Barriers under way end as they would.
+// Cease stops granting leases. Pending barriers finish normally.
 func (l *Leases) Cease() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.lead = nil
+	l.leader = nil
 	l.sole.Store(false)
 }
 
-func (l *Leases) leading() *granting {
+func (l *Leases) currentLeader() *leaseLeader {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.lead
+	return l.leader
 }
 
-// Raise makes every later lease demand a state at index or later: that of a
-// barrier-class command which was just applied.
+// Raise makes every later lease require a state at index or newer. Call it with the index of each
+// barrier-class command once it is applied.
 func (l *Leases) Raise(index uint64) {
-	if g := l.leading(); g != nil {
+	if g := l.currentLeader(); g != nil {
 		g.mu.Lock()
 		g.grantor.Raise(index)
 		g.mu.Unlock()
 	}
 }
 
-// MembersChanged makes a leader look at its members again.
+// MembersChanged makes the leader reload the cluster configuration.
 func (l *Leases) MembersChanged() {
-	if g := l.leading(); g != nil {
+	if g := l.currentLeader(); g != nil {
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		// Under the lock, or an older list could come after a newer one.
+		// Read under the lock, so that an older list cannot overwrite a newer one.
 		if members, _, err := g.members(); err == nil {
 			g.grantor.SetMembers(members)
 		}
 	}
 }
 
-// members is who may hold a lease, and who of them votes, by raft's latest
-// configuration.
-func (g *granting) members() (all, voters []string, err error) {
+// members returns the nodes that may hold a lease and the voters among them, according to raft's
+// latest configuration.
+func (g *leaseLeader) members() (all, voters []string, err error) {
 	servers, err := g.leases.store.Servers()
 	for _, s := range servers {
 		all = append(all, s.NodeID)
@@ -120,12 +120,12 @@ func (g *granting) members() (all, voters []string, err error) {
 	return all, voters, err
 }
 
-// arrive is a request for a lease at the leader, from a holder that its connection
-// names. It waits for the round that confirms the leadership.
-func (l *Leases) arrive(ctx context.Context, from string, r lease.Request) (granted, error) {
-	g := l.leading()
+// handleRequest serves a lease request on the leader. from is the holder as authenticated by its
+// connection. It waits for a round that confirms the leadership.
+func (l *Leases) handleRequest(ctx context.Context, from string, r lease.Request) (leaseResponse, error) {
+	g := l.currentLeader()
 	if term, leads := l.store.LeadingTerm(); g == nil || !leads || term != g.term {
-		return granted{}, &PeerError{"not_leader", "this node does not lead, or does not serve yet"}
+		return leaseResponse{}, &PeerError{"not_leader", "this node does not lead, or does not serve yet"}
 	}
 	index := l.index()
 	answer := make(chan lease.Grant, 1)
@@ -133,7 +133,7 @@ func (l *Leases) arrive(ctx context.Context, from string, r lease.Request) (gran
 	err := g.grantor.Arrive(from, r, bootTime(), l.store.opts.Now().UnixNano())
 	off := time.Duration(0)
 	if err == nil {
-		off = g.clockOff(from)
+		off = g.excessiveOffset(from)
 	}
 	if err == nil && off == 0 {
 		g.waiters[r.Nonce] = answer
@@ -141,30 +141,30 @@ func (l *Leases) arrive(ctx context.Context, from string, r lease.Request) (gran
 	g.mu.Unlock()
 	switch {
 	case err != nil:
-		return granted{}, &PeerError{"no_lease", err.Error()}
+		return leaseResponse{}, &PeerError{"no_lease", err.Error()}
 	case off > 0:
-		return granted{}, &PeerError{codeClock, fmt.Sprintf("the clock of this node is %v ahead of the others'", off.Round(time.Second))}
+		return leaseResponse{}, &PeerError{codeClock, fmt.Sprintf("the clock of this node is %v ahead of the others'", off.Round(time.Second))}
 	case off < 0:
-		return granted{}, &PeerError{codeClock, fmt.Sprintf("the clock of this node is %v behind the others'", -off.Round(time.Second))}
+		return leaseResponse{}, &PeerError{codeClock, fmt.Sprintf("the clock of this node is %v behind the others'", -off.Round(time.Second))}
 	}
 	defer func() {
 		g.mu.Lock()
 		delete(g.waiters, r.Nonce)
 		g.mu.Unlock()
 	}()
-	g.begin()
+	g.beginRound()
 	select {
 	case grant := <-answer:
-		return granted{grant, index, l.store.opts.Now().UnixNano()}, nil
+		return leaseResponse{grant, index, l.store.opts.Now().UnixNano()}, nil
 	case <-ctx.Done():
-		return granted{}, &PeerError{"no_lease", "no majority of the voters answered in time"}
+		return leaseResponse{}, &PeerError{"no_lease", "no majority of the voters answered in time"}
 	}
 }
 
-// begin begins a round if one is due, and asks the voters.
-func (g *granting) begin() {
+// beginRound starts a round if one is due, and asks the voters for their terms.
+func (g *leaseLeader) beginRound() {
 	g.mu.Lock()
-	// Under the lock, so that the voters are those of after the last request.
+	// Read under the lock, so that the voter list is newer than every request in the round.
 	_, voters, err := g.members()
 	if err != nil {
 		g.mu.Unlock()
@@ -177,57 +177,55 @@ func (g *granting) begin() {
 	}
 	for _, voter := range round.Ask {
 		if voter == g.self {
-			g.echoed(voter, lease.Echo{Round: round.Nonce, Term: g.leases.store.Term()})
+			g.handleEcho(voter, lease.Echo{Round: round.Nonce, Term: g.leases.store.Term()})
 			continue
 		}
 		go func() {
-			ctx, cancel := context.WithTimeout(context.Background(), lease.Patience)
+			ctx, cancel := context.WithTimeout(context.Background(), lease.RoundTimeout)
 			defer cancel()
 			var echo lease.Echo
-			if g.leases.ask(ctx, voter, opEcho, round.Nonce, &echo) == nil {
-				g.echoed(voter, echo)
+			if g.leases.callPeer(ctx, voter, opEcho, round.Nonce, &echo) == nil {
+				g.handleEcho(voter, echo)
 			}
 		}()
 	}
 }
 
-// echoed takes an echo, and hands out what its round grants.
-func (g *granting) echoed(voter string, e lease.Echo) {
+// handleEcho records an echo and delivers the grants if it completes the round.
+func (g *leaseLeader) handleEcho(voter string, e lease.Echo) {
 	g.mu.Lock()
 	grants, err := g.grantor.Echo(voter, e, bootTime())
 	for _, grant := range grants {
 		if waiter := g.waiters[grant.Nonce]; waiter != nil {
-			waiter <- grant // has room: each nonce is granted once
+			waiter <- grant // never blocks: each nonce is granted once
 			delete(g.waiters, grant.Nonce)
 		}
 	}
 	again := len(grants) > 0 && g.grantor.Waiting()
 	g.mu.Unlock()
 	if err == nil && again {
-		g.begin()
+		g.beginRound()
 	}
 }
 
-// errNotLeading is told to who waits for a barrier on a node that never granted.
+// errNotLeading is returned by Barrier on a node that is not granting leases.
 var errNotLeading = errors.New("this node does not lead, so it cannot say when a change is in force everywhere")
 
-// Barrier waits until no node serves from before a barrier-class command that this
-// leader, or one before it, proposed and this node applied at index. It says how long
-// that took. Errors: that of ctx, when the change may not be in force everywhere yet;
-// and one for a node that does not lead any more, which knows nothing of the leases of
-// the next leader.
+// Barrier waits until no node can serve from a state older than index, and returns how long that
+// took. index is a barrier-class command that this or an earlier leader proposed and this node has
+// applied. If ctx ends first, the change may not be in force everywhere yet. Barrier also fails on
+// a deposed leader, which knows nothing about its successor's leases.
 func (l *Leases) Barrier(ctx context.Context, index uint64) (time.Duration, error) {
-	g := l.leading()
+	g := l.currentLeader()
 	if g == nil {
 		return 0, errNotLeading
 	}
-	// What stood in this node's log when it led in this term, another leader of a
-	// later one did not put there.
+	// If this node is still the leader of g.term, no later leader can have written the entry.
 	if term, leads := l.store.LeadingTerm(); !leads || term != g.term {
 		return 0, errNotLeading
 	}
 	began := time.Now()
-	w := &barrierWait{index: index, over: make(chan struct{})}
+	w := &barrierWait{index: index, done: make(chan struct{})}
 	l.mu.Lock()
 	own := lease.Report{}
 	if l.life != 0 {
@@ -240,23 +238,23 @@ func (l *Leases) Barrier(ctx context.Context, index uint64) (time.Duration, erro
 	g.grantor.Raise(index)
 	g.waits = append(g.waits, w)
 	slices.SortStableFunc(g.waits, func(a, b *barrierWait) int { return cmp.Compare(a.index, b.index) })
-	wait := g.settle()
+	wait := g.finishBarriers()
 	g.mu.Unlock()
 	select {
-	case <-w.over: // at once, as on a node that is alone
+	case <-w.done: // already done, as on a single node
 		return time.Since(began), w.err
 	default:
 	}
-	defer g.leave(w)
+	defer g.removeWait(w)
 	t := time.NewTimer(wait)
 	defer t.Stop()
 	for {
 		select {
-		case <-w.over:
+		case <-w.done:
 			return time.Since(began), w.err
 		case <-t.C:
 			g.mu.Lock()
-			wait := g.settle()
+			wait := g.finishBarriers()
 			g.mu.Unlock()
 			t.Reset(wait)
 		case <-ctx.Done():
@@ -265,30 +263,29 @@ func (l *Leases) Barrier(ctx context.Context, index uint64) (time.Duration, erro
 	}
 }
 
-// settle ends the barriers that are done, and has the holders asked whom the others
-// wait for. A barrier is done no later than one of a later command, so it looks at
-// the first that is not, and no further: many may wait at once. It returns when to
-// look again at the latest. mu is held.
-func (g *granting) settle() time.Duration {
+// finishBarriers completes the barriers that are done, and requests reports from the holders that
+// block the rest. Barriers finish in index order, so it stops at the first unfinished one; many may
+// be waiting. It returns the maximum delay before the next call. mu must be held.
+func (g *leaseLeader) finishBarriers() time.Duration {
 	now := bootTime()
 	for len(g.waits) > 0 {
 		w := g.waits[0]
 		wait, err := g.grantor.Barrier(lease.Command{Term: g.grantor.Term(), Index: w.index}, now)
 		if err == nil && !wait.Done {
-			for _, holder := range wait.Poke {
-				g.poke(holder, g.waits[len(g.waits)-1].index) // one report for all of them
+			for _, holder := range wait.Pending {
+				g.requestReport(holder, g.waits[len(g.waits)-1].index) // one report covers all barriers
 			}
 			return time.Duration(wait.Until-now) + time.Millisecond
 		}
 		w.err = err
-		close(w.over)
+		close(w.done)
 		g.waits = g.waits[1:]
 	}
-	return lease.Booking // for whoever did not notice yet that its own is over
+	return lease.Booking // the caller's barrier is done; any delay will do
 }
 
-// leave forgets one who waits no longer.
-func (g *granting) leave(w *barrierWait) {
+// removeWait unregisters a barrier whose caller has returned.
+func (g *leaseLeader) removeWait(w *barrierWait) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.waits = slices.DeleteFunc(g.waits, func(other *barrierWait) bool { return other == w })

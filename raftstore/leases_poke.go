@@ -7,56 +7,56 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// poke is the questions to one holder under way.
-type poke struct {
-	asking int
-	index  uint64 // the highest that is asked for
+// reportRequests tracks the report requests in flight to one holder.
+type reportRequests struct {
+	inFlight int
+	index    uint64 // highest index requested
 }
 
-// maxPokes is how many questions to one holder may be under way. With one alone, who
-// comes while it waits for the holder's state would wait until the next is answered.
-const maxPokes = 3
+// maxReportRequests limits the requests in flight per holder. With a limit of one, a new barrier
+// would have to wait for the current request to finish before sending its own.
+const maxReportRequests = 3
 
-// pokeAgain is the pause before a holder that did not answer is asked again.
-const pokeAgain = 50 * time.Millisecond
+// reportRetryDelay is the pause after a failed report request.
+const reportRetryDelay = 50 * time.Millisecond
 
-// poke asks a holder to report as soon as its state has got to index, unless it is asked
-// for that one or a later one. mu is held.
-func (g *granting) poke(holder string, index uint64) {
+// requestReport asks a holder to report once its state reaches index, unless a request in flight
+// already covers that index. mu must be held.
+func (g *leaseLeader) requestReport(holder string, index uint64) {
 	if holder == g.self {
 		return
 	}
-	p := g.pokes[holder]
+	p := g.reports[holder]
 	if p == nil {
-		p = &poke{}
-		g.pokes[holder] = p
+		p = &reportRequests{}
+		g.reports[holder] = p
 	}
-	if p.asking > 0 && index <= p.index || p.asking == maxPokes { // settle comes again when that one is answered
+	if p.inFlight > 0 && index <= p.index || p.inFlight == maxReportRequests { // retried when a request ends
 		return
 	}
-	p.asking++
+	p.inFlight++
 	p.index = index
-	go g.ask(holder, p, index)
+	go g.fetchReport(holder, p, index)
 }
 
-func (g *granting) ask(holder string, p *poke, index uint64) {
+func (g *leaseLeader) fetchReport(holder string, p *reportRequests, index uint64) {
 	ctx, cancel := context.WithTimeout(context.Background(), lease.Renewal)
 	var report lease.Report
-	err := g.leases.ask(ctx, holder, opIndex, index, &report)
+	err := g.leases.callPeer(ctx, holder, opIndex, index, &report)
 	cancel()
 	if err != nil {
-		time.Sleep(pokeAgain)
+		time.Sleep(reportRetryDelay)
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if err == nil {
 		g.grantor.Report(holder, report)
 	}
-	if p.index == index { // one that failed is not under way any more
+	if p.index == index { // allow a retry for this index
 		p.index = 0
 	}
-	if p.asking--; p.asking == 0 {
-		delete(g.pokes, holder)
+	if p.inFlight--; p.inFlight == 0 {
+		delete(g.reports, holder)
 	}
-	g.settle() // asks again for those who still wait
+	g.finishBarriers() // asks again if barriers are still waiting
 }

@@ -10,22 +10,22 @@ import (
 	"time"
 )
 
-// tally is a state of which only the index is known: what a book has applied.
-type tally struct {
+// fakeState is a state that consists only of its applied index.
+type fakeState struct {
 	mu      sync.Mutex
 	index   uint64
 	changed chan struct{}
 }
 
-func newTally() *tally { return &tally{changed: make(chan struct{})} }
+func newFakeState() *fakeState { return &fakeState{changed: make(chan struct{})} }
 
-func (y *tally) at() uint64 {
+func (y *fakeState) at() uint64 {
 	y.mu.Lock()
 	defer y.mu.Unlock()
 	return y.index
 }
 
-func (y *tally) set(index uint64) {
+func (y *fakeState) set(index uint64) {
 	y.mu.Lock()
 	defer y.mu.Unlock()
 	y.index = max(y.index, index)
@@ -33,7 +33,7 @@ func (y *tally) set(index uint64) {
 	y.changed = make(chan struct{})
 }
 
-func (y *tally) reach(ctx context.Context, index uint64) error {
+func (y *fakeState) reach(ctx context.Context, index uint64) error {
 	for {
 		y.mu.Lock()
 		got, changed := y.index, y.changed
@@ -49,19 +49,19 @@ func (y *tally) reach(ctx context.Context, index uint64) error {
 	}
 }
 
-// leased is a mesh in which every node serves.
-func leased(t *testing.T, n int) (*meshed, []*tally) {
+// leased returns a cluster in which every node holds a lease.
+func leased(t *testing.T, n int) (*mesh, []*fakeState) {
 	t.Helper()
 	c := newMesh(t, n)
-	var states []*tally
+	var states []*fakeState
 	for i, s := range c.stores {
-		states = append(states, newTally())
+		states = append(states, newFakeState())
 		states[i].set(10)
 		s.Leases().Serve(states[i].at, states[i].reach)
 	}
 	must(t, c.stores[0].Leases().Grant(term(t, c.stores[0]), 10, n == 1))
 	for i, s := range c.stores {
-		until(t, fmt.Sprintf("node%d has a lease", i), func() bool { return s.Leases().Valid(states[i].at()) == nil })
+		waitFor(t, fmt.Sprintf("node%d has a lease", i), func() bool { return s.Leases().Valid(states[i].at()) == nil })
 	}
 	return c, states
 }
@@ -77,8 +77,8 @@ func TestEveryNodeServesUnderALease(t *testing.T) {
 		t.Errorf("fence %d, %v", index, err)
 	}
 
-	// The barrier ends when the last node has it.
-	time.Sleep(2300 * time.Millisecond) // what an earlier leader may have granted
+	// The barrier finishes when the last node has applied the command.
+	time.Sleep(2300 * time.Millisecond) // a new leader first waits for older leases to expire
 	c.stores[0].Leases().Raise(30)
 	states[0].set(30)
 	states[1].set(30)
@@ -99,11 +99,11 @@ func TestEveryNodeServesUnderALease(t *testing.T) {
 	if took := <-ended; took > 2*time.Second {
 		t.Errorf("the barrier took %v, though all reported", took)
 	}
-	until(t, "an old state is refused", func() bool { return errors.Is(c.stores[2].Leases().Valid(29), ErrBehind) })
+	waitFor(t, "an old state is refused", func() bool { return errors.Is(c.stores[2].Leases().Valid(29), ErrBehind) })
 }
 
-// Without a majority nobody serves for long, the old leader neither, and a barrier
-// ends without the node that cannot be reached.
+// A barrier finishes despite an unreachable node. Without a majority all leases expire, including
+// the leader's.
 func TestLeasesEndWithoutAMajority(t *testing.T) {
 	c, states := leased(t, 3)
 	must(t, c.stores[1].Close())
@@ -114,18 +114,17 @@ func TestLeasesEndWithoutAMajority(t *testing.T) {
 		t.Fatal(err)
 	}
 	must(t, c.stores[2].Close())
-	until(t, "the last node stops serving", func() bool { return c.stores[0].Leases().Valid(20) != nil && !c.stores[0].Leases().Held() })
+	waitFor(t, "the last node stops serving", func() bool { return c.stores[0].Leases().Valid(20) != nil && !c.stores[0].Leases().Held() })
 	if _, err := c.stores[0].Leases().Fence(testContext(t)); err == nil {
 		t.Error("a leader without a majority says what it has")
 	}
 }
 
-// A leader that was just elected does not end barriers before the leases of the
-// earlier one are over.
+// A new leader finishes no barrier until its predecessor's leases have expired.
 func TestANewLeaderOutwaitsTheOldLeases(t *testing.T) {
 	c, states := leased(t, 3)
 	must(t, c.stores[0].Transfer(testContext(t), "node1"))
-	until(t, "node1 leads", c.stores[1].Leading)
+	waitFor(t, "node1 leads", c.stores[1].Leading)
 	c.stores[0].Leases().Cease()
 	for _, s := range states {
 		s.set(20)
@@ -136,11 +135,11 @@ func TestANewLeaderOutwaitsTheOldLeases(t *testing.T) {
 		t.Errorf("the barrier took %v, %v", took, err)
 	}
 	for i, s := range c.stores {
-		until(t, fmt.Sprintf("node%d serves under the new leader", i), func() bool { return s.Leases().Valid(20) == nil })
+		waitFor(t, fmt.Sprintf("node%d serves under the new leader", i), func() bool { return s.Leases().Valid(20) == nil })
 	}
 }
 
-// A lone node serves at once and its barriers end at once.
+// A single node serves immediately and its barriers do not wait.
 func TestALoneNodeNeedsNobody(t *testing.T) {
 	c, states := leased(t, 1)
 	states[0].set(11)
@@ -155,7 +154,7 @@ func TestALoneNodeNeedsNobody(t *testing.T) {
 	}
 }
 
-// term is the one in which a store leads.
+// term returns the term in which s is the leader.
 func term(t *testing.T, s *Store) uint64 {
 	t.Helper()
 	term, leads := s.LeadingTerm()
@@ -165,20 +164,20 @@ func term(t *testing.T, s *Store) uint64 {
 	return term
 }
 
-// deaf is a way to the others on which nobody is reached.
-type deaf struct{}
+// unreachable is an HTTP transport that fails every request.
+type unreachable struct{}
 
-func (deaf) RoundTrip(*http.Request) (*http.Response, error) {
+func (unreachable) RoundTrip(*http.Request) (*http.Response, error) {
 	return nil, errors.New("nobody is there")
 }
 
-// A leader whom the others still follow, but who does not hear from them that they do, has
-// no majority's word: it grants nothing, itself included. Raft alone would let it.
+// A leader that receives no echoes grants no leases, not even to itself, although raft still
+// considers it the leader.
 func TestALeaseNeedsTheWordOfAMajority(t *testing.T) {
 	c, states := leased(t, 3)
 	leader := c.stores[0]
-	leader.peers.client.Transport.(*http.Transport).RegisterProtocol("https", deaf{}) // the streams of raft stay
-	until(t, "the leader stops serving", func() bool { return leader.Leases().Valid(states[0].at()) != nil })
+	leader.peers.client.Transport.(*http.Transport).RegisterProtocol("https", unreachable{}) // raft traffic is unaffected
+	waitFor(t, "the leader stops serving", func() bool { return leader.Leases().Valid(states[0].at()) != nil })
 	if _, leads := leader.LeadingTerm(); !leads {
 		t.Fatal("it lost the lead meanwhile: the test shows nothing")
 	}
@@ -187,9 +186,9 @@ func TestALeaseNeedsTheWordOfAMajority(t *testing.T) {
 	}
 	l := leader.Leases()
 	l.Rest()
-	until(t, "no request is under way any more", func() bool {
+	waitFor(t, "no request is under way any more", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		return l.flight == nil
+		return l.inFlight == nil
 	})
 }

@@ -11,21 +11,22 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// newScripted returns a node that follows whoever leads and never stands for election, and
-// the transport of the leader that it knows, whose own raft does not speak to it.
-func newScripted(t *testing.T) (c *meshed, leader *transport) {
+// newScripted returns a cluster whose node1 is outside raft's configuration, so it never starts an
+// election and gets no raft traffic. The test sends it RPCs through the returned transport of
+// node0.
+func newScripted(t *testing.T) (c *mesh, leader *transport) {
 	t.Helper()
 	c = newMesh(t, 1)
-	c.dirs, c.stores, c.books = append(c.dirs, t.TempDir()), append(c.stores, nil), append(c.books, nil)
+	c.dirs, c.stores, c.machines = append(c.dirs, t.TempDir()), append(c.stores, nil), append(c.machines, nil)
 	c.open(1)
 	c.admit(1)
-	c.spread()
+	c.publishRoster()
 	return c, c.stores[0].transport.(*transport)
 }
 
 type appendFunc = func(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error
 
-// appendOf is an append of node0 in a term, behind an entry of that index and term.
+// appendOf builds an append from node0 that follows the entry at prev and prevTerm.
 func appendOf(term, prev, prevTerm, commit uint64, entries ...string) *raft.AppendEntriesRequest {
 	a := &raft.AppendEntriesRequest{
 		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("node0"), Addr: []byte("node0")},
@@ -37,8 +38,8 @@ func appendOf(term, prev, prevTerm, commit uint64, entries ...string) *raft.Appe
 	return a
 }
 
-// A follower has entries at the end of its log that an older leader had not committed. The
-// next leader has others there, which are committed, and has not sent them yet.
+// A follower must not apply uncommitted entries left by an old leader when the new leader has
+// committed different entries at those indexes but not sent them yet.
 func TestALeftoverIsNotCommitted(t *testing.T) {
 	for name, send := range map[string]func(*transport) appendFunc{
 		"by a leader of this release":     func(l *transport) appendFunc { return l.AppendEntries },
@@ -59,22 +60,22 @@ func TestALeftoverIsNotCommitted(t *testing.T) {
 				}
 			}
 			want := []string{"one", "two", "three"}
-			until(t, "what is committed is applied", func() bool { return len(c.books[1].read()) >= len(want) })
-			if got := c.books[1].read(); !slices.Equal(got, want) || follower.Err() != nil {
+			waitFor(t, "what is committed is applied", func() bool { return len(c.machines[1].read()) >= len(want) })
+			if got := c.machines[1].read(); !slices.Equal(got, want) || follower.Err() != nil {
 				t.Errorf("applied %q, %v", got, follower.Err())
 			}
 		})
 	}
 }
 
-// A node of an earlier release has applied a leftover, and stops. It is told to start again,
-// and then it has what the cluster has.
+// A node on an older release applies an uncommitted leftover entry and stops. The error advises a
+// restart, after which the node matches the cluster.
 func TestANodeThatAppliedALeftoverStartsAgain(t *testing.T) {
 	c, leader := newScripted(t)
 	must(t, c.stores[1].Join(c.roster, c.ca.sign(t, "node1", c.stores[1].identity.Public)))
-	passedOn := func(a *raft.AppendEntriesRequest) bool { // as raft has it, with no limit
+	passedOn := func(a *raft.AppendEntriesRequest) bool { // bypasses cappedCommitIndex
 		answer := make(chan raft.RPCResponse, 1)
-		c.stores[1].transport.(*transport).heard <- raft.RPC{Command: a, RespChan: answer}
+		c.stores[1].transport.(*transport).incoming <- raft.RPC{Command: a, RespChan: answer}
 		return (<-answer).Response.(*raft.AppendEntriesResponse).Success
 	}
 	committed := appendOf(6, 1, 5, 3, "two", "three")
@@ -90,25 +91,25 @@ func TestANodeThatAppliedALeftoverStartsAgain(t *testing.T) {
 		t.Errorf("it advises: %v", err)
 	}
 	must(t, c.stores[1].Close())
-	must(t, writeMark(c.stores[1].dir, appliedFile, 1)) // it is written each second, and not after a failure
+	must(t, writeMark(c.stores[1].dir, appliedFile, 1)) // the mark lags, and is not written after a failure
 	c.open(1)
 	c.admit(1)
-	c.spread()
+	c.publishRoster()
 	var answer raft.AppendEntriesResponse
 	if err := leader.AppendEntries("node1", "node1", committed, &answer); err != nil || !answer.Success {
 		t.Fatalf("%+v, %v; the node says %v", answer, err, c.stores[1].Err())
 	}
-	until(t, "it has what is committed", func() bool { return slices.Equal(c.books[1].read(), []string{"one", "two", "three"}) })
+	waitFor(t, "it has what is committed", func() bool { return slices.Equal(c.machines[1].read(), []string{"one", "two", "three"}) })
 }
 
-// A follower of an earlier release takes what raft says, so a leader says no more than is so.
+// The leader caps the commit index that it sends, because followers on older releases do not.
 func TestAnAppendCommitsNoMoreThanItNames(t *testing.T) {
 	c, leader := newScripted(t)
 	port := streams{c.stores[1].port}
 	must(t, c.stores[1].SetCertificate(c.ca.sign(t, "node1", c.stores[1].identity.Public), c.ca.cert.Raw))
 	must(t, c.stores[1].transport.(*transport).Close())
 	conns, closing := make(chan net.Conn), make(chan struct{})
-	earlier := (&transport{streams: port, config: leader.config, closing: closing}).over(conns)
+	earlier := (&transport{streams: port, config: leader.config, closing: closing}).newNetworkTransport(conns)
 	defer func() { _ = earlier.Close() }()
 	defer close(closing)
 	go func() { conns <- <-port.raft }()
@@ -130,7 +131,7 @@ func TestAnAppendCommitsNoMoreThanItNames(t *testing.T) {
 				t.Errorf("behind entry %d, with %d more, %d is called committed", got.PrevLogEntry, len(got.Entries), got.LeaderCommitIndex)
 			}
 			rpc.Respond(new(raft.AppendEntriesResponse), nil)
-		case <-time.After(patience):
+		case <-time.After(testTimeout):
 			t.Fatal("nothing arrives")
 		}
 		must(t, <-answered)

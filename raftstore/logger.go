@@ -9,30 +9,29 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// quiet passes raft's messages on one level lower, so that Info speaks of
-// things an operator acts on. Warnings and errors keep their level, except the
-// one warning that every start of a lone voter causes, and the error of a voter that
-// cannot be asked, which comes with each election: see repeats.
-type quiet struct {
+// raftLogger lowers raft's Info and Debug messages by one level, so that Info is left for events
+// that an operator acts on. Warnings and errors keep their level, with two exceptions: the election
+// warning that a single voter logs at every start, and repeated vote errors (see voteLogLimiter).
+type raftLogger struct {
 	hclog.Logger
-	votes *repeats
+	votes *voteLogLimiter
 }
 
-func newQuiet(log hclog.Logger) quiet { return quiet{log, &repeats{}} }
+func newRaftLogger(log hclog.Logger) raftLogger { return raftLogger{log, &voteLogLimiter{}} }
 
 const (
-	startingElection = "heartbeat timeout reached, starting election"
-	voteNotAsked     = "failed to make requestVote RPC"
+	startingElection  = "heartbeat timeout reached, starting election"
+	voteRequestFailed = "failed to make requestVote RPC"
 )
 
-// repeats passes one message on once a minute for each voter that it is about: a node
-// that has no leader for a day would fill its log with it.
-type repeats struct {
+// voteLogLimiter allows one failed-vote message per voter per minute. Without it, a node that has
+// no leader for a day would fill its log.
+type voteLogLimiter struct {
 	mu   sync.Mutex
-	last map[string]time.Time // by voter: when it was passed on
+	last map[string]time.Time // voter → time of the last message
 }
 
-func (r *repeats) due(now time.Time, args []any) bool {
+func (r *voteLogLimiter) allow(now time.Time, args []any) bool {
 	voter := ""
 	if at := slices.Index(args, any("target")); at >= 0 && at+1 < len(args) {
 		voter = fmt.Sprint(args[at+1])
@@ -49,12 +48,12 @@ func (r *repeats) due(now time.Time, args []any) bool {
 	return true
 }
 
-func (q quiet) Debug(msg string, args ...any) { q.Logger.Trace(msg, args...) }
-func (q quiet) Info(msg string, args ...any)  { q.Logger.Debug(msg, args...) }
-func (q quiet) IsDebug() bool                 { return q.Logger.IsTrace() }
-func (q quiet) IsInfo() bool                  { return q.Logger.IsDebug() }
+func (q raftLogger) Debug(msg string, args ...any) { q.Logger.Trace(msg, args...) }
+func (q raftLogger) Info(msg string, args ...any)  { q.Logger.Debug(msg, args...) }
+func (q raftLogger) IsDebug() bool                 { return q.Logger.IsTrace() }
+func (q raftLogger) IsInfo() bool                  { return q.Logger.IsDebug() }
 
-func (q quiet) Warn(msg string, args ...any) {
+func (q raftLogger) Warn(msg string, args ...any) {
 	if msg == startingElection {
 		q.Logger.Debug(msg, args...)
 		return
@@ -62,15 +61,15 @@ func (q quiet) Warn(msg string, args ...any) {
 	q.Logger.Warn(msg, args...)
 }
 
-func (q quiet) Error(msg string, args ...any) {
-	if msg == voteNotAsked && !q.votes.due(time.Now(), args) {
+func (q raftLogger) Error(msg string, args ...any) {
+	if msg == voteRequestFailed && !q.votes.allow(time.Now(), args) {
 		q.Logger.Debug(msg, args...)
 		return
 	}
 	q.Logger.Error(msg, args...)
 }
 
-func (q quiet) Log(level hclog.Level, msg string, args ...any) {
+func (q raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	switch level {
 	case hclog.Debug:
 		q.Debug(msg, args...)
@@ -85,6 +84,10 @@ func (q quiet) Log(level hclog.Level, msg string, args ...any) {
 	}
 }
 
-func (q quiet) With(args ...any) hclog.Logger       { return quiet{q.Logger.With(args...), q.votes} }
-func (q quiet) Named(name string) hclog.Logger      { return quiet{q.Logger.Named(name), q.votes} }
-func (q quiet) ResetNamed(name string) hclog.Logger { return quiet{q.Logger.ResetNamed(name), q.votes} }
+func (q raftLogger) With(args ...any) hclog.Logger {
+	return raftLogger{q.Logger.With(args...), q.votes}
+}
+func (q raftLogger) Named(name string) hclog.Logger { return raftLogger{q.Logger.Named(name), q.votes} }
+func (q raftLogger) ResetNamed(name string) hclog.Logger {
+	return raftLogger{q.Logger.ResetNamed(name), q.votes}
+}

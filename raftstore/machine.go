@@ -9,71 +9,64 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Machine is the state machine that raftstore drives. All calls are serial: no
-// method is called while another one runs. Only Snapshot.WriteTo of a snapshot
-// taken earlier may run beside Apply.
+// Machine is the state machine that raftstore drives. Its methods are never called concurrently,
+// but WriteTo of an earlier Snapshot may run concurrently with Apply.
 type Machine interface {
-	// Apply takes one committed entry. Indexes rise strictly but not by one:
-	// raft's own entries are not shown. data may be kept and must not be
-	// changed. The result goes to the proposer, if it is on this node; a
-	// result that is an error is a refusal by the domain, and goes to the
-	// proposer as it is. A *Fatal result, or a panic, stops the node: Apply is
-	// never called again.
+	// Apply applies one committed entry. Indexes increase strictly but may skip raft's internal
+	// entries. Apply may retain data but must not modify it. The result goes to the proposer, if it
+	// is on this node; an error result is a rejection and is passed on unchanged. A *Fatal result
+	// or a panic stops the node, and Apply is never called again.
 	Apply(index uint64, data []byte) any
 
 	// Snapshot captures the state after the last Apply, in constant time.
 	Snapshot() (Snapshot, error)
 
-	// Restore replaces the whole state by what WriteTo once wrote. The bytes
-	// have been verified against their checksum before this call. An error
-	// stops the node.
+	// Restore replaces the whole state with the output of Snapshot.WriteTo, whose checksum has
+	// already been verified. An error stops the node.
 	Restore(r io.Reader) error
 }
 
 // Entry is one committed entry of the log.
 type Entry struct {
 	Index uint64
-	Data  []byte // may be kept and must not be changed
+	Data  []byte // may be retained, must not be modified
 }
 
-// BatchMachine is a Machine that takes entries many at a time, as they were
-// committed. It need not be one.
+// BatchMachine is an optional interface for a Machine that can apply entries in batches.
 type BatchMachine interface {
 	Machine
 
-	// ApplyBatch is Apply for entries in their order, with a result for each. A
-	// *Fatal is the last result: the entries that have none then, the one that it
-	// befell among them, have no outcome that anybody knows.
+	// ApplyBatch applies entries in order and returns one result for each. A *Fatal must be the
+	// last result; the outcome of that entry and all later ones is unknown.
 	ApplyBatch(entries []Entry) []any
 }
 
 // Snapshot is a state captured at one moment.
 type Snapshot interface {
-	// WriteTo writes the captured state. It runs beside later Applies.
+	// WriteTo writes the captured state. It runs concurrently with later calls of Apply.
 	io.WriterTo
-	// Release is called once, after WriteTo or in its place.
+	// Release is called once, after WriteTo or instead of it.
 	Release()
 }
 
-// adapter shows a Machine to raft. Once the machine has failed, every later
-// call returns the same failure without reaching it: what follows an entry that
-// was applied in part must not be applied, and a snapshot would claim entries
-// that are not in it.
+// adapter implements raft's FSM on top of a Machine. After a failure, every call returns the same
+// error without reaching the machine: nothing may be applied after a partly applied entry, and a
+// snapshot would claim entries that it does not contain.
 type adapter struct {
 	machine   Machine
 	fail      func(*Fatal)
-	committed func(*raft.Log) // hears of what is about to be applied; nil: nobody does
+	committed func(*raft.Log) // optional; receives a batch's last entry before it is applied
 
-	mu     sync.Mutex // guards what follows; raft applies and restores on one goroutine, NewRaft on another
-	failed *Fatal
-	begun  bool // the machine was given something, so there is a state to capture
+	mu       sync.Mutex // guards the fields below; NewRaft and raft's FSM goroutine both call in
+	failed   *Fatal
+	hasState bool // the machine has state to snapshot
 }
 
 // Apply implements raft.FSM.
 func (a *adapter) Apply(l *raft.Log) any { return a.ApplyBatch([]*raft.Log{l})[0] }
 
-// ApplyBatch implements raft.BatchingFSM. Raft shows changes of its configuration
-// here too, which are none of the machine's.
+// ApplyBatch implements raft.BatchingFSM. Raft also passes configuration changes, which are
+// filtered out.
 func (a *adapter) ApplyBatch(logs []*raft.Log) []any {
 	if a.committed != nil {
 		a.committed(logs[len(logs)-1])
@@ -90,7 +83,7 @@ func (a *adapter) ApplyBatch(logs []*raft.Log) []any {
 	}
 	var got []any
 	err := a.call(func() error {
-		a.begun = true
+		a.hasState = true
 		got = a.applyAll(entries)
 		if len(got) > 0 {
 			var fatal *Fatal
@@ -114,8 +107,7 @@ func (a *adapter) ApplyBatch(logs []*raft.Log) []any {
 	return results
 }
 
-// applyAll gives the machine entries until all are applied, or one result is a
-// *Fatal, the last.
+// applyAll applies entries in order and stops after the first *Fatal result.
 func (a *adapter) applyAll(entries []Entry) []any {
 	if m, ok := a.machine.(BatchMachine); ok {
 		return m.ApplyBatch(entries)
@@ -132,14 +124,14 @@ func (a *adapter) applyAll(entries []Entry) []any {
 	return results
 }
 
-// Snapshot implements raft.FSM. A machine that cannot take one now says so with
-// an error that is not fatal: raft logs it and tries again later.
+// Snapshot implements raft.FSM. If the machine returns a non-fatal error, raft logs it and retries
+// later.
 func (a *adapter) Snapshot() (raft.FSMSnapshot, error) {
 	var snap Snapshot
 	var refusal error
 	err := a.call(func() error {
 		var fatal *Fatal
-		if !a.begun { // raft counts its own entries, too
+		if !a.hasState { // only raft's internal entries so far
 			refusal = raft.ErrNothingNewToSnapshot
 			return nil
 		}
@@ -158,17 +150,15 @@ func (a *adapter) Snapshot() (raft.FSMSnapshot, error) {
 	return persister{snap}, nil
 }
 
-// Restore implements raft.FSM. The reader comes from the snapshots of this
-// package, which verified it.
+// Restore implements raft.FSM. snapshots.Open has already verified the stream.
 func (a *adapter) Restore(r io.ReadCloser) error {
 	return a.call(func() error {
-		a.begun = true
+		a.hasState = true
 		return a.machine.Restore(r)
 	})
 }
 
-// call runs f unless the machine has failed before. An error of f or a panic in
-// it becomes the failure.
+// call runs f unless the machine has already failed. An error or panic in f is fatal.
 func (a *adapter) call(f func() error) (err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -192,7 +182,7 @@ func (a *adapter) call(f func() error) (err error) {
 	return f()
 }
 
-// stop waits for the machine to return and keeps every later call from it.
+// stop waits for the current call into the machine and rejects all later ones.
 func (a *adapter) stop() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -205,8 +195,8 @@ func (a *adapter) stop() {
 // Persist succeeds and cancels it when it fails.
 type persister struct{ Snapshot }
 
-// Persist implements raft.FSMSnapshot. A panic here spoils only this snapshot,
-// not the state, so it is an error of the snapshot.
+// Persist implements raft.FSMSnapshot. A panic affects only this snapshot and not the state, so it
+// becomes an ordinary error.
 func (p persister) Persist(sink raft.SnapshotSink) (err error) {
 	defer func() {
 		if r := recover(); r != nil {

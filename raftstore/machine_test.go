@@ -20,30 +20,33 @@ func TestMain(m *testing.M) {
 	if dir := os.Getenv(childEnv); dir != "" {
 		os.Exit(child(dir))
 	}
-	// Raft drops what it handed to the machine's queue when it stops, and answers nobody:
-	// who waits in there waits until the process ends, and a node that failed ends soon.
+	// When raft stops, it drops entries queued for the state machine without resolving their
+	// futures. Goroutines waiting on them leak, which is acceptable because a failed node exits
+	// soon.
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/raft.(*deferError).Error"), goleak.IgnoreAnyFunction("github.com/signet-kms/signet/raftstore.(*Store).drain.func1"))
 }
 
 var errRefused = errors.New("refused by the book")
 
-// book is a machine that remembers the entries in order. Entries that begin
-// with a word in front of a colon do something else as well.
-type book struct {
+// recorder is a Machine that records entries in order. Prefixes such as "fatal:" and "block:"
+// trigger special behavior; see Apply.
+type recorder struct {
 	mu       sync.Mutex
 	entries  []string
 	indexes  []uint64
-	applies  int // Applies in this life
+	applies  int // number of Apply calls
 	restores int
 	released int
-	block    chan struct{} // "block:" waits for it
-	blocked  chan struct{} // "block:" says here that it waits
-	refuse   error         // what Restore returns
+	block    chan struct{} // a "block:" entry waits on this
+	blocked  chan struct{} // signaled when a "block:" entry starts waiting
+	refuse   error         // returned by Restore
 }
 
-func newBook() *book { return &book{block: make(chan struct{}), blocked: make(chan struct{}, 1)} }
+func newRecorder() *recorder {
+	return &recorder{block: make(chan struct{}), blocked: make(chan struct{}, 1)}
+}
 
-func (b *book) Apply(index uint64, data []byte) any {
+func (b *recorder) Apply(index uint64, data []byte) any {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.applies++
@@ -66,23 +69,23 @@ func (b *book) Apply(index uint64, data []byte) any {
 	return len(b.entries)
 }
 
-type bookState struct {
+type recorderState struct {
 	Entries []string
 	Indexes []uint64
 }
 
-type bookSnapshot struct {
-	book  *book
-	state bookState
+type recorderSnapshot struct {
+	recorder *recorder
+	state    recorderState
 }
 
-func (b *book) Snapshot() (Snapshot, error) {
+func (b *recorder) Snapshot() (Snapshot, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return &bookSnapshot{b, bookState{b.entries[:len(b.entries):len(b.entries)], b.indexes[:len(b.indexes):len(b.indexes)]}}, nil
+	return &recorderSnapshot{b, recorderState{b.entries[:len(b.entries):len(b.entries)], b.indexes[:len(b.indexes):len(b.indexes)]}}, nil
 }
 
-func (s *bookSnapshot) WriteTo(w io.Writer) (int64, error) {
+func (s *recorderSnapshot) WriteTo(w io.Writer) (int64, error) {
 	var buf bytes.Buffer
 	if err := gob.NewEncoder(&buf).Encode(s.state); err != nil {
 		return 0, err
@@ -90,19 +93,19 @@ func (s *bookSnapshot) WriteTo(w io.Writer) (int64, error) {
 	return buf.WriteTo(w)
 }
 
-func (s *bookSnapshot) Release() {
-	s.book.mu.Lock()
-	defer s.book.mu.Unlock()
-	s.book.released++
+func (s *recorderSnapshot) Release() {
+	s.recorder.mu.Lock()
+	defer s.recorder.mu.Unlock()
+	s.recorder.released++
 }
 
-func (b *book) Restore(r io.Reader) error {
+func (b *recorder) Restore(r io.Reader) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.refuse != nil {
 		return b.refuse
 	}
-	var state bookState
+	var state recorderState
 	if err := gob.NewDecoder(r).Decode(&state); err != nil {
 		return err
 	}
@@ -111,24 +114,24 @@ func (b *book) Restore(r io.Reader) error {
 	return nil
 }
 
-func (b *book) read() []string {
+func (b *recorder) read() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return append([]string(nil), b.entries...)
 }
 
-func (b *book) count() (applies, restores int) {
+func (b *recorder) count() (applies, restores int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.applies, b.restores
 }
 
-// patience is how long a test waits for what must come.
-const patience = 20 * time.Second
+// testTimeout bounds the wait for an event that must happen.
+const testTimeout = 20 * time.Second
 
 func testContext(t *testing.T) context.Context {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -144,16 +147,15 @@ func open(t *testing.T, dir string, m Machine) *Store {
 	return s
 }
 
-// lead opens a store and makes sure that it leads and that its machine has
-// everything.
-func lead(t *testing.T, dir string, m Machine) *Store {
+// openLeader opens a store and waits until it is the leader and has applied its whole log.
+func openLeader(t *testing.T, dir string, m Machine) *Store {
 	t.Helper()
 	s := open(t, dir, m)
-	settle(t, s)
+	waitReady(t, s)
 	return s
 }
 
-func settle(t *testing.T, s *Store) {
+func waitReady(t *testing.T, s *Store) {
 	t.Helper()
 	ctx := testContext(t)
 	if !s.Bootstrapped() {
@@ -199,7 +201,7 @@ func fatalOf(t *testing.T, s *Store) error {
 	select {
 	case err := <-s.Fatal():
 		return err
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatal("nothing on Fatal")
 		return nil
 	}

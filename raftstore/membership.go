@@ -11,17 +11,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// rpcTimeout bounds one exchange of raft with a peer.
+// rpcTimeout bounds one raft RPC.
 const rpcTimeout = 10 * time.Second
 
-// Errors of membership.
+// Membership errors.
 var (
 	ErrNoMember = errors.New("no such node in the cluster")
 	ErrNoPort   = errors.New("this node has no cluster port: set cluster_addr and start it again")
 )
 
-// Joined says whether this node was admitted to a cluster that others made, or
-// belongs to one whose roster it knows.
+// Joined reports whether the stored member list includes this node, as it does after Join.
 func (s *Store) Joined() (bool, error) {
 	roster, err := readRoster(s.dir, s.opts.Level)
 	if err != nil || roster == nil {
@@ -30,20 +29,20 @@ func (s *Store) Joined() (bool, error) {
 	return roster.Member(s.identity.NodeID) != nil, nil
 }
 
-// Roster returns the roster that this node obeys, nil for none yet. It is not to be
-// changed.
+// Roster returns the current member list, or nil if there is none yet. The caller must not modify
+// it.
 func (s *Store) Roster() *Roster {
 	if s.port == nil {
 		return nil
 	}
-	roster, _ := s.port.known()
+	roster, _ := s.port.credentials()
 	return roster
 }
 
-// SetRoster obeys another roster, durably. One of an earlier epoch, or an earlier
-// version of this one, is ignored. One of the same version takes the place of what this
-// node has: what is committed is told here, and what a recovery wrote into the file may
-// differ. Without a cluster port it does nothing. Errors are those of the file system.
+// SetRoster stores a member list durably and starts enforcing it. A list with an older epoch or
+// version is ignored. A list with the same version replaces the current one, because the committed
+// list may differ from the one that a recovery wrote. SetRoster does nothing without a cluster
+// port.
 func (s *Store) SetRoster(r *Roster) error {
 	if s.port == nil {
 		return nil
@@ -52,7 +51,7 @@ func (s *Store) SetRoster(r *Roster) error {
 	if err != nil {
 		return err
 	}
-	if old, _ := s.port.known(); old != nil {
+	if old, _ := s.port.credentials(); old != nil {
 		if r.Epoch < old.Epoch || r.Epoch == old.Epoch && r.Version < old.Version {
 			return nil
 		}
@@ -67,8 +66,8 @@ func (s *Store) SetRoster(r *Roster) error {
 	return nil
 }
 
-// SetCertificate takes the certificate that the cluster's CA signed for this node's
-// key. Errors: one that is not, and those of the file system.
+// SetCertificate stores the node's certificate and starts using it. It fails unless ca signed the
+// certificate for this node's key.
 func (s *Store) SetCertificate(der, ca []byte) error {
 	if s.port == nil {
 		return ErrNoPort
@@ -87,23 +86,23 @@ func (s *Store) SetCertificate(der, ca []byte) error {
 	return nil
 }
 
-// HasCertificate says whether this node can prove to others who it is.
+// HasCertificate reports whether this node has a certificate for the cluster port.
 func (s *Store) HasCertificate() bool {
 	if s.port == nil {
 		return false
 	}
-	_, own := s.port.known()
+	_, own := s.port.credentials()
 	return own != nil
 }
 
-// CertificateRequest is a request for such a certificate (RFC 2986, DER).
+// CertificateRequest returns a DER certificate request (RFC 2986) for this node's key.
 func (s *Store) CertificateRequest() ([]byte, error) {
 	return s.dir.certificateRequest(s.identity.NodeID)
 }
 
-// Join makes this node a member of the cluster whose roster has it, and waits for
-// nothing: the leader sends it the log. Errors: ErrBootstrapped, ErrNoPort,
-// ErrNoMember, ErrLevel, ErrClosed, the fatal error, those of the file system.
+// Join makes this node a member of the cluster described by r, which must list it. It does not wait
+// for the leader to send the log. Errors: ErrBootstrapped, ErrNoPort, ErrNoMember, ErrLevel,
+// ErrClosed, the store's fatal error, file system errors.
 func (s *Store) Join(r *Roster, certificate []byte) error {
 	s.bootstrap.Lock()
 	defer s.bootstrap.Unlock()
@@ -129,7 +128,7 @@ func (s *Store) Join(r *Roster, certificate []byte) error {
 	if err := s.SetCertificate(certificate, r.CA); err != nil {
 		return err
 	}
-	if err := s.SetRoster(r); err != nil { // last: from here on this node has joined
+	if err := s.SetRoster(r); err != nil { // last, because this write commits the join
 		return err
 	}
 	return s.start()
@@ -141,7 +140,7 @@ type Server struct {
 	Voter  bool
 }
 
-// Servers is raft's configuration as this node has it, committed or not.
+// Servers returns this node's latest raft configuration, which may be uncommitted.
 func (s *Store) Servers() ([]Server, error) {
 	r := s.raft.Load()
 	if r == nil {
@@ -169,17 +168,16 @@ func compareText(a, b string) int {
 	return 0
 }
 
-// AddReplica lets a node take part without a vote. Only the leader can. The change
-// is committed when it returns. It repeats without harm. Errors: ErrNotLeader,
-// ErrUnknownOutcome, that of ctx.
+// AddReplica adds a non-voting node and waits until the change is committed. It is idempotent and
+// works only on the leader. Errors: ErrNotLeader, ErrUnknownOutcome, ctx.Err().
 func (s *Store) AddReplica(ctx context.Context, nodeID string) error {
-	s.leases.sole.Store(false) // before there can be another
+	s.leases.sole.Store(false) // before the second member can exist
 	return s.reconfigure(ctx, func(r *raft.Raft) raft.IndexFuture {
 		return r.AddNonvoter(raft.ServerID(nodeID), raft.ServerAddress(nodeID), 0, membershipTimeout)
 	})
 }
 
-// Promote gives a node a vote. Errors as for AddReplica.
+// Promote makes a node a voter. It returns the same errors as AddReplica.
 func (s *Store) Promote(ctx context.Context, nodeID string) error {
 	s.leases.sole.Store(false)
 	return s.reconfigure(ctx, func(r *raft.Raft) raft.IndexFuture {
@@ -187,14 +185,14 @@ func (s *Store) Promote(ctx context.Context, nodeID string) error {
 	})
 }
 
-// Demote takes a node's vote. Errors as for AddReplica.
+// Demote makes a node a non-voter. It returns the same errors as AddReplica.
 func (s *Store) Demote(ctx context.Context, nodeID string) error {
 	return s.reconfigure(ctx, func(r *raft.Raft) raft.IndexFuture {
 		return r.DemoteVoter(raft.ServerID(nodeID), 0, membershipTimeout)
 	})
 }
 
-// Remove takes a node out of the configuration. Errors as for AddReplica.
+// Remove removes a node from raft's configuration. It returns the same errors as AddReplica.
 func (s *Store) Remove(ctx context.Context, nodeID string) error {
 	return s.reconfigure(ctx, func(r *raft.Raft) raft.IndexFuture {
 		return r.RemoveServer(raft.ServerID(nodeID), 0, membershipTimeout)
@@ -204,7 +202,7 @@ func (s *Store) Remove(ctx context.Context, nodeID string) error {
 const membershipTimeout = 10 * time.Second
 
 func (s *Store) reconfigure(ctx context.Context, change func(*raft.Raft) raft.IndexFuture) error {
-	r, err := s.enter()
+	r, err := s.beginOperation()
 	if err != nil {
 		return err
 	}
@@ -216,23 +214,23 @@ func (s *Store) reconfigure(ctx context.Context, change func(*raft.Raft) raft.In
 	select {
 	case err = <-answer:
 	case <-ctx.Done():
-		return unknown(ctx.Err())
+		return unknownOutcome(ctx.Err())
 	case <-s.failed:
-		return unknown(s.failure)
+		return unknownOutcome(s.failure)
 	}
 	switch {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		return ErrNotLeader
 	case errors.Is(err, raft.ErrLeadershipLost), errors.Is(err, raft.ErrRaftShutdown):
-		return unknown(err)
+		return unknownOutcome(err)
 	}
 	return err
 }
 
-// Transfer hands leadership to a voter, to the most up to date one when nodeID is
-// empty. Errors: ErrNotLeader, and why it failed.
+// Transfer transfers leadership to the given voter, or to the most up-to-date one if nodeID is
+// empty. It returns ErrNotLeader on a follower.
 func (s *Store) Transfer(ctx context.Context, nodeID string) error {
-	r, err := s.enter()
+	r, err := s.beginOperation()
 	if err != nil {
 		return err
 	}
@@ -258,7 +256,7 @@ func (s *Store) Transfer(ctx context.Context, nodeID string) error {
 	}
 }
 
-// Term is the term that this node is in: it has voted for nobody in a later one.
+// Term returns this node's current term. The node has not voted in any later term.
 func (s *Store) Term() uint64 {
 	r := s.raft.Load()
 	if r == nil {
@@ -267,7 +265,7 @@ func (s *Store) Term() uint64 {
 	return r.CurrentTerm()
 }
 
-// LastIndex is the last entry in this node's log, committed or not.
+// LastIndex returns the index of the last log entry, which may be uncommitted.
 func (s *Store) LastIndex() uint64 {
 	r := s.raft.Load()
 	if r == nil {
@@ -276,7 +274,7 @@ func (s *Store) LastIndex() uint64 {
 	return r.LastIndex()
 }
 
-// LastContact is when this node last heard from a leader; zero on the leader.
+// LastContact returns when this node last heard from a leader. It is zero on the leader.
 func (s *Store) LastContact() time.Time {
 	r := s.raft.Load()
 	if r == nil {

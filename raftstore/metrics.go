@@ -6,30 +6,30 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// newCollector points the metrics of raft and its log at a fresh collector,
-// under names that begin with signet_raft_. The compat packages follow the same
-// build tag as raft does, so that both always speak of the same library.
+// newCollector routes the metrics of raft and its log store to a new collector, with the prefix
+// signet_raft_. The compat packages use the same build tag as raft, so both always select the same
+// go-metrics library.
 //
-// That library knows one sink for each process. With several stores in one
-// process, the one opened last collects for all.
+// That library has one global sink. If a process opens several stores, the last one collects the
+// metrics of all.
 func newCollector() (prometheus.Collector, error) {
-	// The sink insists on registering itself somewhere; the caller of
-	// Store.Collector decides where it really goes.
+	// The sink always registers itself, so give it a throwaway registry. The caller of
+	// Store.Collector picks the real one.
 	sink, err := gmprom.NewPrometheusSinkFrom(gmprom.PrometheusOpts{Registerer: prometheus.NewRegistry()})
 	if err != nil {
 		return nil, err
 	}
 	conf := metrics.DefaultConfig("signet")
 	conf.EnableHostname = false
-	conf.EnableRuntimeMetrics = false // client_golang has its own, and this one would leave a goroutine behind
+	conf.EnableRuntimeMetrics = false // client_golang has its own, and these would leak a goroutine
 	if _, err := metrics.NewGlobal(conf, sink); err != nil {
 		return nil, err
 	}
 	return collector{sink}, nil
 }
 
-// collector hides the sink's description, which names a metric that it never
-// reports. Without one, a registry takes the metrics as they come.
+// collector hides the sink's Describe, which names a metric that it never reports. A registry
+// accepts any metrics from a collector that describes none.
 type collector struct{ sink prometheus.Collector }
 
 func (collector) Describe(chan<- *prometheus.Desc)       {}

@@ -10,7 +10,7 @@ import (
 )
 
 func TestRaftMetricsComeOut(t *testing.T) {
-	s := lead(t, t.TempDir(), newBook())
+	s := openLeader(t, t.TempDir(), newRecorder())
 	propose(t, s, "a", "b")
 	registry := prometheus.NewRegistry()
 	if err := registry.Register(s.Collector()); err != nil {
@@ -33,22 +33,22 @@ func TestRaftMetricsComeOut(t *testing.T) {
 			t.Errorf("no %s among %v", name, found)
 		}
 	}
-	// The same collector in a second registry, as after a reload.
+	// The collector can be added to a second registry, as after a reload.
 	if err := prometheus.NewRegistry().Register(s.Collector()); err != nil {
 		t.Error(err)
 	}
 }
 
-// An operator sees no chatter at Info, and no warning from a normal start.
+// A normal start logs nothing at Info level or above.
 func TestRaftIsQuiet(t *testing.T) {
 	var out bytes.Buffer
 	log := hclog.New(&hclog.LoggerOptions{Name: "signet", Output: &out, Level: hclog.Info})
-	s, err := Open(Options{Dir: t.TempDir(), Dev: true, Logger: log}, newBook())
+	s, err := Open(Options{Dir: t.TempDir(), Dev: true, Logger: log}, newRecorder())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	settle(t, s)
+	waitReady(t, s)
 	propose(t, s, "a")
 	if err := s.Snapshot(testContext(t)); err != nil {
 		t.Fatal(err)
@@ -59,7 +59,7 @@ func TestRaftIsQuiet(t *testing.T) {
 	}
 
 	log.SetLevel(hclog.Debug)
-	q := newQuiet(log)
+	q := newRaftLogger(log)
 	q.Debug("one")
 	q.With("a", 1).Info("two")
 	q.Named("sub").Warn("three")

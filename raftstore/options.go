@@ -10,91 +10,85 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// MaxEntry is the largest entry that Enqueue takes, in bytes. Larger ones would
-// hold up heartbeats, which share raft's connections with them.
+// MaxEntry is the largest entry that Enqueue accepts, in bytes. Larger entries would delay
+// heartbeats, which share raft's connections.
 const MaxEntry = raft.SuggestedMaxDataSize
 
 const (
-	// enqueueTimeout bounds how long raft may take to take what is handed over at once.
-	// Raft takes them between two writes to the log file, so this is reached
-	// only when the disk or the machine stands still.
+	// enqueueTimeout bounds how long raft may take to accept one batch. Raft accepts entries
+	// between log writes, so this expires only if the disk or the state machine stalls.
 	enqueueTimeout = 5 * time.Second
 
-	// drainTimeout bounds how long Close waits for proposals under way.
+	// drainTimeout bounds how long Close waits for pending proposals.
 	drainTimeout = 5 * time.Second
 
-	// reserve is the free space, in bytes, below which new entries are
-	// refused. It is kept for what raft must write in any case: a refused
-	// entry costs nothing, a failed write stops the node.
+	// reserve is the free disk space, in bytes, below which new entries are rejected. It is kept
+	// for raft's own writes: a rejected entry is harmless, but a failed write stops the node.
 	reserve = 8 << 20
 
-	// recentLogs is how many of the newest entries stay in memory: those that raft
-	// writes or sends at once, twice over. Most have less than 2 KiB.
+	// recentLogs is the number of entries cached in memory, twice raft's batch size. Most entries
+	// are under 2 KiB.
 	recentLogs = 128
 
-	// keepSnapshots is how many snapshots stay on disk. Only the newest is
-	// ever read; the other is for an operator with a damaged disk.
+	// keepSnapshots is the number of snapshots kept on disk. Only the newest is read; the other is
+	// for manual recovery from disk damage.
 	keepSnapshots = 2
 )
 
-// Options says where and how a store runs. Only Dir is required.
+// Options configures a Store. Only Dir is required.
 type Options struct {
 	// Dir is the data directory. Open makes it 0700 and every file in it 0600.
 	Dir string
 
-	// NodeID names this node in the cluster, for good: letters, digits, '.',
-	// '_' and '-', at most 128. Empty: the id that the directory has, or a
-	// random one when it has none.
+	// NodeID is the node's permanent name in the cluster: up to 128 letters, digits, '.', '_' and
+	// '-'. If empty, the stored id is used, or a random one for a new directory.
 	NodeID string
 
-	// Address is the host:port under which other nodes are to reach this one's
-	// cluster port. Empty: it has none.
+	// Address is the host:port at which other nodes reach the cluster port. It is empty if there is
+	// no port.
 	Address string
 
-	// Listen is the host:port on which the cluster port listens. Empty: there is
-	// no port, and this node is the only one of its cluster.
+	// Listen is the host:port on which the cluster port listens. If empty, no port is opened and
+	// the node is a single-node cluster.
 	Listen string
 
-	// Level is the highest feature level of a cluster that the owner knows. A
-	// roster with a higher one is refused: see ErrLevel.
+	// Level is the highest cluster feature level that the caller supports. A member list with a
+	// higher level is rejected with ErrLevel.
 	Level uint64
 
 	// Dev shortens raft's timings to 50 ms.
 	Dev bool
 
-	// Logger receives what an operator should know, under the name that the
-	// caller gave it. Nil: nothing is logged.
+	// Logger receives messages for the operator and keeps its name. If nil, nothing is logged.
 	Logger hclog.Logger
 
-	// SnapshotThreshold is the number of entries after the last snapshot from
-	// which the next one is due, of a small state at least: see snapshotThreshold.
-	// 0: 8192.
+	// SnapshotThreshold is the minimum number of entries between snapshots; a large state raises it
+	// (see snapshotThreshold). The default is 8192.
 	SnapshotThreshold uint64
 
-	// SnapshotInterval is how often it is looked whether a snapshot is due, at
-	// the least; at the most twice that. 0: 5 s, so that what a node has to
-	// go through again after a kill stays little even when writes are many.
+	// SnapshotInterval is the minimum time between checks for a due snapshot; the maximum is twice
+	// that. The default of 5 s keeps the replay after a crash short even under heavy writes.
 	SnapshotInterval time.Duration
 
-	// TrailingLogs is the number of entries kept in front of a snapshot for
-	// followers that are a little behind. 0: 512.
+	// TrailingLogs is the number of entries kept before a snapshot for followers that lag slightly.
+	// The default is 512.
 	TrailingLogs uint64
 
-	// commitTimeout is after how long of silence raft says again what is committed. 0:
-	// 50 ms, raft's own. Followers hear of it at once otherwise: see commits.
+	// commitTimeout is the idle time after which raft resends the commit index. The default is
+	// raft's 50 ms. Followers normally learn it sooner, from commitNotifier.
 	commitTimeout time.Duration
 
-	// Now is the wall clock, which members compare with each other's. Nil: time.Now.
+	// Now is the wall clock, which members compare with each other. The default is time.Now.
 	Now func() time.Time
 }
 
 var nodeIDPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
 
-// addressPattern keeps what a snapshot's JSON would not give back unchanged out
-// of the cluster's configuration.
+// addressPattern restricts addresses to characters that survive a round trip through a snapshot's
+// JSON metadata.
 var addressPattern = regexp.MustCompile(`^[!-~]{0,255}$`)
 
-// withDefaults checks o and fills in what was left out, the node id excepted.
+// withDefaults validates o and fills in all defaults except the node id.
 func (o Options) withDefaults() (Options, error) {
 	if o.Dir == "" {
 		return o, errors.New("no data directory: set one")
@@ -123,12 +117,12 @@ func (o Options) withDefaults() (Options, error) {
 	return o, nil
 }
 
-// raftConfig translates o. PreVote stays on: it is raft's default.
+// raftConfig builds raft's configuration from o. PreVote stays enabled, as is raft's default.
 func (o Options) raftConfig(nodeID string, notify chan<- bool, logger hclog.Logger) *raft.Config {
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(nodeID)
 	c.NotifyCh = notify
-	c.Logger = newQuiet(logger)
+	c.Logger = newRaftLogger(logger)
 	c.NoLegacyTelemetry = true
 	c.SnapshotThreshold = o.SnapshotThreshold
 	c.SnapshotInterval = o.SnapshotInterval
@@ -138,13 +132,13 @@ func (o Options) raftConfig(nodeID string, notify chan<- bool, logger hclog.Logg
 		c.CommitTimeout = o.commitTimeout
 	}
 
-	// A follower stands for election after one to two heartbeat timeouts without a
-	// leader: see DESIGN.md, "How long an election takes".
+	// A follower starts an election after one to two heartbeat timeouts without a leader. See
+	// DESIGN.md, "How long an election takes".
 	c.HeartbeatTimeout, c.ElectionTimeout = o.heartbeat(), o.heartbeat()
 
-	// Callers number their entries and so hand them over one at a time. With
-	// an unbuffered channel each would be written and synced alone
-	// (BenchmarkPropose: 2.5 ms an entry instead of 0.15 ms).
+	// Callers number their entries and therefore submit them one at a time. With an unbuffered
+	// channel each would be written and synced separately (BenchmarkPropose: 2.5 ms per entry
+	// instead of 0.15 ms).
 	c.BatchApplyCh = true
 
 	if o.Dev {
@@ -153,7 +147,7 @@ func (o Options) raftConfig(nodeID string, notify chan<- bool, logger hclog.Logg
 	return c
 }
 
-// heartbeat is how long a follower goes without a leader before it stands.
+// heartbeat returns how long a follower waits for the leader before it starts an election.
 func (o Options) heartbeat() time.Duration {
 	if o.Dev {
 		return 50 * time.Millisecond

@@ -5,48 +5,48 @@ import (
 	"time"
 )
 
-// A log is slow when every write to it has taken slowWrite for slowFor. A write is two
-// syncs, some 3 ms together on a sound disk, and a busy one has fast writes in between.
+// The log is slow once every write has taken at least slowWrite for a period of slowFor. A write is
+// two syncs, about 3 ms on a healthy disk. A disk that is merely busy still has some fast writes.
 const (
 	slowWrite = 500 * time.Millisecond
 	slowFor   = 3 * time.Second
 )
 
-// pace is how fast the writes to the log are, one after the other.
-type pace struct {
-	mu    sync.Mutex // guards all
-	begun time.Time  // of the write under way; zero: none
-	since time.Time  // when the first slow write began after which there was no fast one; zero: the last was fast
-	last  time.Time  // when that many ended
+// writeLatency detects a slow disk from the duration of consecutive log writes.
+type writeLatency struct {
+	mu      sync.Mutex // guards all fields
+	started time.Time  // start of the current write; zero if idle
+	since   time.Time  // start of the current run of slow writes; zero after a fast write
+	last    time.Time  // end of the last write
 }
 
-func (p *pace) begin(now time.Time) {
+func (p *writeLatency) begin(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.begun = now
+	p.started = now
 }
 
-func (p *pace) end(now time.Time) {
+func (p *writeLatency) end(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
-	case now.Sub(p.begun) < slowWrite:
+	case now.Sub(p.started) < slowWrite:
 		p.since = time.Time{}
-	case p.since.IsZero() || p.begun.Sub(p.last) > slowFor: // nobody wrote for a while, and nobody knows how it was
-		p.since = p.begun
+	case p.since.IsZero() || p.started.Sub(p.last) > slowFor: // an idle period starts a new run
+		p.since = p.started
 	}
-	p.begun, p.last = time.Time{}, now
+	p.started, p.last = time.Time{}, now
 }
 
-func (p *pace) slow(now time.Time) bool {
+func (p *writeLatency) slow(now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.begun.IsZero() && now.Sub(p.begun) >= slowFor {
+	if !p.started.IsZero() && now.Sub(p.started) >= slowFor {
 		return true
 	}
 	return !p.since.IsZero() && now.Sub(p.since) >= slowFor && now.Sub(p.last) < slowFor
 }
 
-// Slow says whether the log's disk has been slow for a while. It is false again a while
-// after the last write.
-func (s *Store) Slow() bool { return s.records.pace.slow(time.Now()) }
+// Slow reports whether log writes have been slow for several seconds. It resets a few seconds after
+// the last write.
+func (s *Store) Slow() bool { return s.logStore.latency.slow(time.Now()) }

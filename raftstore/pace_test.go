@@ -29,7 +29,7 @@ func TestALogIsSlowWhenEveryWriteIs(t *testing.T) {
 		"one that does not end":       {[]write{{0, 0}, {s, -1}}, 4 * s, true},
 		"one that has not ended soon": {[]write{{0, 0}, {s, -1}}, 3 * s, false},
 	} {
-		p, begun := pace{}, time.Now()
+		p, begun := writeLatency{}, time.Now()
 		for _, w := range c.writes {
 			p.begin(begun.Add(w.at))
 			if w.takes >= 0 {

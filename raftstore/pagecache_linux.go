@@ -7,14 +7,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reloadFromDisk replaces the cached pages of a file with those on the disk. After a failed
-// fdatasync Linux marks the unwritten pages clean and keeps them: a restarted node would
-// check, and build on, entries that are gone once they are evicted.
+// reloadFromDisk replaces a file's cached pages with the contents of the disk. After a failed
+// fdatasync, Linux keeps the unwritten pages and marks them clean. A restarted node would otherwise
+// verify and rely on entries that vanish when those pages are evicted.
 func reloadFromDisk(f *os.File) {
 	if unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED) != nil {
-		return // the system lacks the call
+		return // fadvise is not supported
 	}
-	// One pass in order spares the check a seek for each page. An error matters only in a
-	// page that is in use, where the check meets it again.
+	// A sequential read saves the check one seek per page. Errors matter only for pages in use, and
+	// the check will hit those again.
 	_, _ = io.Copy(io.Discard, f)
 }

@@ -20,8 +20,8 @@ func TestTheLogIsCheckedAsItIsOnDisk(t *testing.T) {
 	f, err := os.Open(path)
 	must(t, err)
 	defer f.Close()
-	// By a majority of runs: the thread may also read pages of the test binary, and the
-	// kernel may keep a page that is busy.
+	// Decide by a majority of runs: the thread may also page in the test binary, and the kernel may
+	// keep a busy page cached.
 	readsDisk := func(read func() error) bool {
 		const runs = 9
 		counted := 0

@@ -15,37 +15,36 @@ import (
 	"time"
 )
 
-// MaxMessage is the longest request or answer between peers, in bytes: an entry
-// and what stands around it.
+// MaxMessage is the size limit of a peer request or response, in bytes: one entry plus its
+// envelope.
 const MaxMessage = MaxEntry + 64<<10
 
-// PeerHandler answers a request of another member. from is its node id, which the
-// connection proved. It may be called by many at once, and its context ends with
-// the caller's patience. A *PeerError reaches the caller as it is, any other error
-// as one of code "internal" without its text.
+// PeerHandler serves a request from another member; from is its authenticated node id. It may be
+// called concurrently, and ctx carries the remote caller's timeout. A *PeerError reaches the caller
+// unchanged. Any other error is replaced by a generic one with the code "internal".
 type PeerHandler func(ctx context.Context, from, op string, body []byte) ([]byte, error)
 
-// PeerError is a refusal by a peer.
+// PeerError is an error response from a peer.
 type PeerError struct{ Code, Text string }
 
-// Error is the text.
+// Error returns e.Text.
 func (e *PeerError) Error() string { return e.Text }
 
-// Errors of Ask, beside *PeerError.
+// Errors returned by Ask, in addition to *PeerError.
 var (
-	// ErrNotDelivered: the request reached nobody.
+	// ErrNotDelivered means that the request did not reach the peer.
 	ErrNotDelivered = errors.New("the node cannot be reached")
-	// ErrNoAnswer: the request may have been acted on, and no answer came.
+	// ErrNoAnswer means that no response arrived. The peer may have executed the request.
 	ErrNoAnswer = errors.New("the node did not answer")
 )
 
 const (
-	headerCode  = "Signet-Code"
-	headerUntil = "Signet-Patience" // milliseconds
-	opPrefix    = "/"
+	headerCode    = "Signet-Code"
+	headerTimeout = "Signet-Patience" // milliseconds
+	opPrefix      = "/"
 )
 
-// peers is the side of the port that asks and answers.
+// peers is the HTTP client and server for requests between members.
 type peers struct {
 	port    *port
 	leases  *Leases
@@ -58,8 +57,8 @@ type peers struct {
 func newPeers(p *port, l *Leases) *peers {
 	ps := &peers{port: p, leases: l, closed: make(chan struct{})}
 	ps.server = &http.Server{
-		Handler:           http.HandlerFunc(ps.answer),
-		ReadHeaderTimeout: handshakeTime,
+		Handler:           http.HandlerFunc(ps.handle),
+		ReadHeaderTimeout: handshakeTimeout,
 		IdleTimeout:       2 * time.Minute,
 		MaxHeaderBytes:    8 << 10,
 		ErrorLog:          p.log.StandardLogger(nil),
@@ -87,7 +86,7 @@ type fromKey struct{}
 
 type peerListener struct{ *port }
 
-func (l peerListener) Accept() (net.Conn, error) { return takeFrom(l.port, l.peers) }
+func (l peerListener) Accept() (net.Conn, error) { return acceptFrom(l.port, l.peers) }
 func (l peerListener) Close() error              { return nil }
 func (l peerListener) Addr() net.Addr            { return nodeAddr(l.identity.NodeID) }
 
@@ -97,27 +96,27 @@ func (ps *peers) close() {
 	<-ps.closed
 }
 
-// answer is one request of a peer.
-func (ps *peers) answer(w http.ResponseWriter, r *http.Request) {
+// handle serves one request from a peer.
+func (ps *peers) handle(w http.ResponseWriter, r *http.Request) {
 	handler := ps.handler.Load()
 	from, _ := r.Context().Value(fromKey{}).(string)
 	if from == "" || r.Method != http.MethodPost {
-		refusePeer(w, errNotReady)
+		writePeerError(w, errNotReady)
 		return
 	}
 	ctx := r.Context()
-	if patience, err := time.ParseDuration(r.Header.Get(headerUntil) + "ms"); err == nil {
+	if timeout, err := time.ParseDuration(r.Header.Get(headerTimeout) + "ms"); err == nil {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, patience)
+		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxMessage))
 	if err != nil {
-		refusePeer(w, &PeerError{"bad_message", "the message is too long, or was cut short"})
+		writePeerError(w, &PeerError{"bad_message", "the message is too long, or was cut short"})
 		return
 	}
 	op := strings.TrimPrefix(r.URL.Path, opPrefix)
-	out, done, err := ps.leases.answer(ctx, from, op, body)
+	out, done, err := ps.leases.handle(ctx, from, op, body)
 	switch {
 	case done:
 	case handler == nil:
@@ -126,7 +125,7 @@ func (ps *peers) answer(w http.ResponseWriter, r *http.Request) {
 		out, err = (*handler)(ctx, from, op, body)
 	}
 	if err != nil {
-		refusePeer(w, err)
+		writePeerError(w, err)
 		return
 	}
 	_, _ = w.Write(out)
@@ -134,7 +133,7 @@ func (ps *peers) answer(w http.ResponseWriter, r *http.Request) {
 
 var errNotReady = &PeerError{"not_ready", "the node does not answer peers yet"}
 
-func refusePeer(w http.ResponseWriter, err error) {
+func writePeerError(w http.ResponseWriter, err error) {
 	refusal := &PeerError{Code: "internal", Text: "the node could not answer"}
 	_ = errors.As(err, &refusal)
 	w.Header().Set(headerCode, refusal.Code)
@@ -142,17 +141,17 @@ func refusePeer(w http.ResponseWriter, err error) {
 	_, _ = io.WriteString(w, refusal.Text)
 }
 
-// ask sends a request to a member and waits for its answer.
-func (ps *peers) ask(ctx context.Context, id, op string, body []byte) ([]byte, error) {
+// call sends a request to a member and waits for the response.
+func (ps *peers) call(ctx context.Context, id, op string, body []byte) ([]byte, error) {
 	var connected atomic.Bool
 	traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
 	r, err := http.NewRequestWithContext(traced, http.MethodPost, "https://"+id+opPrefix+op, bytes.NewReader(body))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotDelivered, err)
 	}
-	r.GetBody = nil // never sent twice by the transport: see ErrNoAnswer
+	r.GetBody = nil // prevents retries by the transport: see ErrNoAnswer
 	if deadline, ok := ctx.Deadline(); ok {
-		r.Header.Set(headerUntil, fmt.Sprint(max(1, time.Until(deadline).Milliseconds())))
+		r.Header.Set(headerTimeout, fmt.Sprint(max(1, time.Until(deadline).Milliseconds())))
 	}
 	failed := func(err error) error {
 		if connected.Load() {
@@ -175,19 +174,19 @@ func (ps *peers) ask(ctx context.Context, id, op string, body []byte) ([]byte, e
 	return out, nil
 }
 
-// HandlePeers names who answers requests of other members. Without a cluster port
-// nobody asks.
+// HandlePeers sets the handler for requests from other members. It does nothing without a cluster
+// port.
 func (s *Store) HandlePeers(h PeerHandler) {
 	if s.peers != nil {
 		s.peers.handler.Store(&h)
 	}
 }
 
-// Ask sends a request to another member and returns its answer, at most MaxMessage
-// bytes each. Errors: ErrNotDelivered, ErrNoAnswer, *PeerError.
+// Ask sends a request to another member and returns the response. Each is limited to MaxMessage
+// bytes. Errors: ErrNotDelivered, ErrNoAnswer, *PeerError.
 func (s *Store) Ask(ctx context.Context, nodeID, op string, body []byte) ([]byte, error) {
 	if s.peers == nil {
 		return nil, fmt.Errorf("%w: this node has no cluster port", ErrNotDelivered)
 	}
-	return s.peers.ask(ctx, nodeID, op, body)
+	return s.peers.call(ctx, nodeID, op, body)
 }

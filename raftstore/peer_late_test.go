@@ -11,16 +11,16 @@ import (
 	"time"
 )
 
-// A request that timed out is not delivered later, when the network is back: its caller was
-// told that the outcome is unknown, and may have done something else since.
+// A request that timed out must not be delivered when the network recovers. Its caller was told
+// that the outcome is unknown and may have made later writes.
 func TestARequestThatTimedOutIsNotDelivered(t *testing.T) {
 	c := newMesh(t, 2)
-	var heard atomic.Int32
+	var received atomic.Int32
 	c.stores[0].HandlePeers(func(context.Context, string, string, []byte) ([]byte, error) {
-		heard.Add(1)
+		received.Add(1)
 		return nil, nil
 	})
-	network := newStalling(t, c.stores[0].port.listener.Addr().String())
+	network := newStallingProxy(t, c.stores[0].port.listener.Addr().String())
 	there := *c.roster.Member("node0")
 	there.Address = network.address
 	must(t, c.stores[1].SetRoster(c.roster.With(there)))
@@ -33,23 +33,23 @@ func TestARequestThatTimedOutIsNotDelivered(t *testing.T) {
 	must(t, ask())
 	network.stall()
 	wantErr(t, ask(), ErrNoAnswer)
-	network.goOn()
-	until(t, "the connection has ended", func() bool { return network.ended.Load() > 0 })
+	network.resume()
+	waitFor(t, "the connection has ended", func() bool { return network.ended.Load() > 0 })
 	time.Sleep(100 * time.Millisecond)
-	if n := heard.Load(); n != 1 {
+	if n := received.Load(); n != 1 {
 		t.Errorf("the request that timed out was delivered all the same: the handler had %d requests", n)
 	}
 }
 
-// stalling is a network on which nothing moves for a while. It holds few bytes itself:
-// the rest stays with the kernel of the sender.
-type stalling struct {
+// stallingProxy is a TCP proxy that can pause. Its receive buffer is small, so most data stays in
+// the sender's kernel.
+type stallingProxy struct {
 	address string
 	moving  sync.RWMutex
 	ended   atomic.Int32 // connections that the sender closed
 }
 
-func newStalling(t *testing.T, to string) *stalling {
+func newStallingProxy(t *testing.T, to string) *stallingProxy {
 	small := net.ListenConfig{Control: func(_, _ string, raw syscall.RawConn) (err error) {
 		_ = raw.Control(func(fd uintptr) { err = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUF, 4096) })
 		return err
@@ -57,7 +57,7 @@ func newStalling(t *testing.T, to string) *stalling {
 	l, err := small.Listen(t.Context(), "tcp", "127.0.0.1:0")
 	must(t, err)
 	t.Cleanup(func() { _ = l.Close() })
-	s := &stalling{address: l.Addr().String()}
+	s := &stallingProxy{address: l.Addr().String()}
 	go func() {
 		for {
 			in, err := l.Accept()
@@ -73,16 +73,16 @@ func newStalling(t *testing.T, to string) *stalling {
 				_, _ = io.Copy(in, out)
 				_ = in.Close()
 			}()
-			go s.carry(out, in)
+			go s.forward(out, in)
 		}
 	}()
 	return s
 }
 
-func (s *stalling) stall() { s.moving.Lock() }
-func (s *stalling) goOn()  { s.moving.Unlock() }
+func (s *stallingProxy) stall()  { s.moving.Lock() }
+func (s *stallingProxy) resume() { s.moving.Unlock() }
 
-func (s *stalling) carry(out, in net.Conn) {
+func (s *stallingProxy) forward(out, in net.Conn) {
 	defer func() { _ = out.Close() }()
 	for b := make([]byte, 1024); ; {
 		n, err := in.Read(b)
@@ -90,7 +90,7 @@ func (s *stalling) carry(out, in net.Conn) {
 			s.ended.Add(1)
 			return
 		}
-		s.moving.RLock() // waits while nothing moves
+		s.moving.RLock() // blocks while stalled
 		_, err = out.Write(b[:n])
 		s.moving.RUnlock()
 		if err != nil {

@@ -9,12 +9,11 @@ import (
 	"strings"
 )
 
-// What the two sides of a connection between peers agree on before a byte of it is
-// read. The server name says which cluster, and which epoch of it: a node that was
-// declared dead and comes back is refused by its epoch.
+// ALPN protocols of the cluster port. The handshake also checks the server name, which holds the
+// cluster id and epoch, so a node that was declared dead is rejected if it comes back.
 const (
-	alpnRaft = "signet-raft/1" // raft's own streams
-	alpnPeer = "signet-peer/1" // requests, see Ask
+	alpnRaft = "signet-raft/1" // raft RPCs
+	alpnPeer = "signet-peer/1" // peer requests: see Ask
 )
 
 func (r *Roster) serverName() string {
@@ -26,10 +25,10 @@ var (
 	errNoPeerCert = errors.New("the peer showed no certificate")
 )
 
-// tlsConfig is the side of this node in a connection with peers: TLS 1.3 alone,
-// certificates on both sides, nothing resumed.
+// tlsConfig returns the configuration for peer connections: TLS 1.3 only, mutual authentication, no
+// resumption. If wanted is not empty, the peer must have that node id.
 func (p *port) tlsConfig(wanted string, protocols ...string) (*tls.Config, error) {
-	roster, own := p.known()
+	roster, own := p.credentials()
 	if roster == nil || len(roster.CA) == 0 || own == nil {
 		return nil, errNoRoster
 	}
@@ -39,7 +38,7 @@ func (p *port) tlsConfig(wanted string, protocols ...string) (*tls.Config, error
 		ServerName:             roster.serverName(),
 		NextProtos:             protocols,
 		ClientAuth:             tls.RequireAnyClientCert,
-		InsecureSkipVerify:     true, // VerifyConnection does it: a name in a certificate is a node id here
+		InsecureSkipVerify:     true, // VerifyConnection verifies instead: names are node ids, not hosts
 		SessionTicketsDisabled: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			if cs.ServerName != roster.serverName() {
@@ -57,10 +56,9 @@ func (p *port) tlsConfig(wanted string, protocols ...string) (*tls.Config, error
 	}, nil
 }
 
-// verify says which member a certificate is of. It must be signed by the cluster's
-// CA and be for the key that the roster has for that member. Its dates are not
-// asked: a wrong clock must not part a cluster, and a member is removed by the
-// roster.
+// verify returns the id of the member that cert belongs to. The certificate must be signed by the
+// cluster's CA and hold the key listed for that member. Validity dates are ignored: a wrong clock
+// must not partition the cluster, and access is revoked through the member list.
 func (r *Roster) verify(cert *x509.Certificate) (id string, err error) {
 	id = cert.Subject.CommonName
 	m := r.Member(id)
@@ -82,12 +80,13 @@ func (r *Roster) verify(cert *x509.Certificate) (id string, err error) {
 	return id, nil
 }
 
-// peerOf is the member at the other end of a connection that passed verify.
+// peerOf returns the peer's node id on a connection that passed verify.
 func peerOf(conn *tls.Conn) string {
 	return conn.ConnectionState().PeerCertificates[0].Subject.CommonName
 }
 
-// CheckCertificate says whether a certificate is for this node and of a CA.
+// CheckCertificate returns an error unless ca issued the certificate der for this node's id and
+// key.
 func (i Identity) CheckCertificate(der, ca []byte) error {
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {

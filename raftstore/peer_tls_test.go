@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// Nothing renews the certificates of the cluster port, so no date may end a cluster.
+// Cluster port certificates are never renewed, so their expiry must not break a cluster.
 func TestPeersIgnoreTheDatesOfCertificates(t *testing.T) {
 	t.Parallel()
 	c := newMesh(t, 2) // the second node has joined and been promoted over the port
-	_, own := c.stores[1].port.known()
+	_, own := c.stores[1].port.credentials()
 	cert, err := x509.ParseCertificate(own.Certificate[0])
 	must(t, err)
 	if now := time.Now(); cert.NotAfter.After(now) || c.ca.cert.NotAfter.After(now) {

@@ -17,42 +17,40 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// port is this node's cluster port: one listener, on which raft's streams and
-// requests between peers are told apart by ALPN. Who is on the other side is
-// settled in the handshake; nobody else gets a byte through.
+// port is the cluster port: one listener that carries raft RPCs and peer requests, distinguished by
+// ALPN. Peers are authenticated in the TLS handshake, before any application data is read.
 type port struct {
-	log      hclog.Logger
-	dir      *dataDir
-	identity Identity
-	listener net.Listener
-	raft     chan net.Conn // accepted streams of raft
-	peers    chan net.Conn // accepted connections of requests
-	door     door          // handshakes under way with who came in
-	refusals refusals      // what the others make of this node
+	log        hclog.Logger
+	dir        *dataDir
+	identity   Identity
+	listener   net.Listener
+	raft       chan net.Conn    // accepted raft connections
+	peers      chan net.Conn    // accepted peer request connections
+	handshakes handshakeLimiter // incoming handshakes in progress
+	refusals   refusals         // whether peers accept our certificate
 
 	closing chan struct{}
-	life    context.Context // ends with closing
-	end     context.CancelFunc
+	ctx     context.Context // canceled when closing is closed
+	cancel  context.CancelFunc
 	once    sync.Once
 	done    sync.WaitGroup
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	roster *Roster
-	own    *tls.Certificate
-	conns  map[net.Conn]*Member // who is at the other end, as the roster had it
+	cert   *tls.Certificate
+	conns  map[net.Conn]*Member // connection → member, as listed at handshake time
 }
 
-const handshakeTime = 5 * time.Second
+const handshakeTimeout = 5 * time.Second
 
-// openPort listens and knows what the directory has: the last roster and this
-// node's certificate.
+// openPort loads the stored member list and certificate, and starts listening.
 func openPort(o Options, d *dataDir, id Identity, log hclog.Logger) (*port, error) {
 	p := &port{
 		log: log.Named("peers"), dir: d, identity: id,
 		raft: make(chan net.Conn), peers: make(chan net.Conn),
 		closing: make(chan struct{}), conns: map[net.Conn]*Member{},
 	}
-	p.life, p.end = context.WithCancel(context.Background())
+	p.ctx, p.cancel = context.WithCancel(context.Background())
 	if err := p.load(o.Level); err != nil {
 		return nil, err
 	}
@@ -64,7 +62,7 @@ func openPort(o Options, d *dataDir, id Identity, log hclog.Logger) (*port, erro
 	return p, nil
 }
 
-// load reads the files of an earlier life. level is Options.Level.
+// load reads the stored member list and certificate, if any. level is Options.Level.
 func (p *port) load(level uint64) error {
 	roster, err := readRoster(p.dir, level)
 	if err != nil {
@@ -78,12 +76,12 @@ func (p *port) load(level uint64) error {
 	if err != nil {
 		return err
 	}
-	p.own, err = p.dir.nodeCertificate(der)
+	p.cert, err = p.dir.nodeCertificate(der)
 	return err
 }
 
-// readRoster reads the roster that the directory has, nil for none. Errors: ErrLevel
-// for one above level, ErrIdentity, those of the file system.
+// readRoster returns the stored member list, or nil if there is none. Errors: ErrLevel if its
+// feature level exceeds level, ErrIdentity, file system errors.
 func readRoster(d *dataDir, level uint64) (*Roster, error) {
 	b, err := os.ReadFile(d.file(rosterFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -102,13 +100,13 @@ func readRoster(d *dataDir, level uint64) (*Roster, error) {
 	return roster, nil
 }
 
-func (p *port) known() (*Roster, *tls.Certificate) {
+func (p *port) credentials() (*Roster, *tls.Certificate) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.roster, p.own
+	return p.roster, p.cert
 }
 
-// setRoster obeys another roster, and hangs up on whom it does not have any more.
+// setRoster installs a new member list and disconnects nodes that are no longer in it.
 func (p *port) setRoster(r *Roster) {
 	p.mu.Lock()
 	p.roster = r
@@ -120,7 +118,7 @@ func (p *port) setRoster(r *Roster) {
 		}
 	}
 	p.mu.Unlock()
-	for _, conn := range gone { // which takes the lock
+	for _, conn := range gone { // Close takes p.mu
 		_ = conn.Close()
 	}
 }
@@ -128,7 +126,7 @@ func (p *port) setRoster(r *Roster) {
 func (p *port) setCertificate(own *tls.Certificate) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.own = own
+	p.cert = own
 }
 
 func (p *port) accept() {
@@ -138,45 +136,45 @@ func (p *port) accept() {
 			select {
 			case <-p.closing:
 				return
-			case <-time.After(100 * time.Millisecond): // out of descriptors, perhaps
+			case <-time.After(100 * time.Millisecond): // possibly out of file descriptors
 				continue
 			}
 		}
-		p.door.begin(conn)
-		p.done.Go(func() { p.greet(conn) })
+		p.handshakes.begin(conn)
+		p.done.Go(func() { p.handshake(conn) })
 	}
 }
 
-// greet does the handshake of a connection that came in and hands it on.
-func (p *port) greet(conn net.Conn) {
-	defer p.door.end(conn)
+// handshake authenticates an accepted connection and dispatches it by protocol.
+func (p *port) handshake(conn net.Conn) {
+	defer p.handshakes.end(conn)
 	config, err := p.tlsConfig("", alpnRaft, alpnPeer)
 	if err != nil {
 		_ = conn.Close()
 		return
 	}
-	ctx, cancel := context.WithTimeout(p.life, handshakeTime)
+	ctx, cancel := context.WithTimeout(p.ctx, handshakeTimeout)
 	defer cancel()
-	secured := tls.Server(conn, config)
-	err = secured.HandshakeContext(ctx)
-	p.door.end(conn)
+	tlsConn := tls.Server(conn, config)
+	err = tlsConn.HandshakeContext(ctx)
+	p.handshakes.end(conn)
 	if err != nil {
 		p.log.Debug("refused a connection on the cluster port", "remote", conn.RemoteAddr(), "error", err)
 		_ = conn.Close()
 		return
 	}
 	to := p.peers
-	switch secured.ConnectionState().NegotiatedProtocol {
+	switch tlsConn.ConnectionState().NegotiatedProtocol {
 	case alpnRaft:
 		to = p.raft
 	case alpnPeer:
 	default:
-		_ = secured.Close()
+		_ = tlsConn.Close()
 		return
 	}
-	tracked, ok := p.track(secured)
+	tracked, ok := p.track(tlsConn)
 	if !ok {
-		_ = secured.Close()
+		_ = tlsConn.Close()
 		return
 	}
 	select {
@@ -188,12 +186,12 @@ func (p *port) greet(conn net.Conn) {
 	}
 }
 
-// peerConn is a connection with a known peer.
+// peerConn is a connection to an authenticated member.
 type peerConn struct {
 	*tls.Conn
-	port  *port
-	id    string
-	heard atomic.Bool // a first byte, or the refusal of this node's certificate
+	port        *port
+	id          string
+	verdictSeen atomic.Bool // the peer has sent data or rejected our certificate
 }
 
 func (c *peerConn) Close() error {
@@ -203,8 +201,8 @@ func (c *peerConn) Close() error {
 	return c.Conn.Close()
 }
 
-// track remembers a connection for as long as it is open, unless the roster
-// changed while it was made.
+// track registers a connection until it is closed. It fails if the peer was removed or its key
+// changed during the handshake.
 func (p *port) track(conn *tls.Conn) (*peerConn, bool) {
 	c := &peerConn{Conn: conn, port: p, id: peerOf(conn)}
 	shown := conn.ConnectionState().PeerCertificates[0].RawSubjectPublicKeyInfo
@@ -218,10 +216,9 @@ func (p *port) track(conn *tls.Conn) (*peerConn, bool) {
 	return c, true
 }
 
-// dial connects to a member. It fails for one that the roster does not have, or
-// has removed.
+// dial connects to a member. It fails for unknown and removed nodes.
 func (p *port) dial(ctx context.Context, id, protocol string) (net.Conn, error) {
-	roster, _ := p.known()
+	roster, _ := p.credentials()
 	m := roster.Member(id)
 	switch {
 	case roster == nil:
@@ -235,45 +232,45 @@ func (p *port) dial(ctx context.Context, id, protocol string) (net.Conn, error) 
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, handshakeTime)
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	defer context.AfterFunc(p.life, cancel)()
+	defer context.AfterFunc(p.ctx, cancel)()
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", m.Address)
 	if err != nil {
 		return nil, err
 	}
 	if tcp, ok := conn.(*net.TCPConn); ok && protocol == alpnPeer {
-		// A request that times out closes its connection. By default the kernel would go on
-		// sending it for minutes, and a write whose caller was told that the outcome is
-		// unknown would be carried out when the network is back, over later ones. The
-		// answers come from the other end, which keeps the default.
+		// A request that times out closes its connection, but by default the kernel keeps
+		// retransmitting for minutes. A write already reported as "outcome unknown" could then be
+		// executed when the network recovers, overwriting later writes. The responding side keeps
+		// the default.
 		if err := tcp.SetLinger(0); err != nil {
 			_ = conn.Close()
 			return nil, err
 		}
 	}
-	secured := tls.Client(conn, config)
-	if err := secured.HandshakeContext(ctx); err != nil {
+	tlsConn := tls.Client(conn, config)
+	if err := tlsConn.HandshakeContext(ctx); err != nil {
 		_ = conn.Close()
 		return nil, fmt.Errorf("node %s: %w", id, err)
 	}
-	if secured.ConnectionState().NegotiatedProtocol != protocol {
-		_ = secured.Close()
+	if tlsConn.ConnectionState().NegotiatedProtocol != protocol {
+		_ = tlsConn.Close()
 		return nil, fmt.Errorf("node %s does not speak %s", id, protocol)
 	}
-	tracked, ok := p.track(secured)
+	tracked, ok := p.track(tlsConn)
 	if !ok {
-		_ = secured.Close()
+		_ = tlsConn.Close()
 		return nil, fmt.Errorf("node %q is no member of the cluster any more", id)
 	}
 	return tracked, nil
 }
 
-// close hangs up on everybody.
+// close closes the listener and all connections.
 func (p *port) close() {
 	p.once.Do(func() {
 		close(p.closing)
-		p.end()
+		p.cancel()
 		_ = p.listener.Close()
 		p.mu.Lock()
 		open := make([]net.Conn, 0, len(p.conns))
@@ -288,8 +285,8 @@ func (p *port) close() {
 	})
 }
 
-// streams shows the raft side of the port to raft. Addresses are node ids: where a
-// node is to be reached stands in the roster alone, so it can change.
+// streams adapts the port to raft.StreamLayer. Raft addresses are node ids; network addresses are
+// kept only in the member list, so they can change.
 type streams struct{ *port }
 
 type nodeAddr string
@@ -297,7 +294,7 @@ type nodeAddr string
 func (nodeAddr) Network() string  { return "signet" }
 func (a nodeAddr) String() string { return string(a) }
 
-func (s streams) Accept() (net.Conn, error) { return takeFrom(s.port, s.raft) }
+func (s streams) Accept() (net.Conn, error) { return acceptFrom(s.port, s.raft) }
 func (s streams) Addr() net.Addr            { return nodeAddr(s.identity.NodeID) }
 func (s streams) Close() error              { return nil } // the store closes the port
 
@@ -312,7 +309,7 @@ func (s streams) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	return raft.ServerAddress(id), nil
 }
 
-func takeFrom(p *port, from <-chan net.Conn) (net.Conn, error) {
+func acceptFrom(p *port, from <-chan net.Conn) (net.Conn, error) {
 	select {
 	case c := <-from:
 		return c, nil

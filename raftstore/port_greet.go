@@ -5,24 +5,23 @@ import (
 	"sync"
 )
 
-// handshakesOnce is how many strangers may be at the door at once.
-const handshakesOnce = 64
+// maxHandshakes limits the number of concurrent unauthenticated connections.
+const maxHandshakes = 64
 
-// door are the connections that came in and have not shown yet who they are, the
-// oldest first. When there are too many, one of those is hung up on that have most of
-// them open, and of these the oldest: whoever holds connections open without a word
-// keeps no member out, whose handshake takes a few milliseconds.
-type door struct {
+// handshakeLimiter tracks accepted connections that have not completed the TLS handshake, oldest
+// first. Over the limit, it closes the oldest connection of the host that has the most. Idle
+// connections therefore cannot lock out members, whose handshakes take a few milliseconds.
+type handshakeLimiter struct {
 	mu    sync.Mutex
 	conns []net.Conn
 }
 
-// begin counts a connection in, and hangs up on another one where there are too many.
-func (g *door) begin(conn net.Conn) {
+// begin adds a connection, and evicts another if the limit is exceeded.
+func (g *handshakeLimiter) begin(conn net.Conn) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.conns = append(g.conns, conn)
-	if len(g.conns) <= handshakesOnce {
+	if len(g.conns) <= maxHandshakes {
 		return
 	}
 	from := map[string]int{}
@@ -39,8 +38,8 @@ func (g *door) begin(conn net.Conn) {
 	g.conns = append(g.conns[:worst:worst], g.conns[worst+1:]...)
 }
 
-// end counts a connection out, once or more often.
-func (g *door) end(conn net.Conn) {
+// end removes a connection. It is idempotent.
+func (g *handshakeLimiter) end(conn net.Conn) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for i, c := range g.conns {

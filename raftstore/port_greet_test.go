@@ -6,12 +6,11 @@ import (
 	"time"
 )
 
-// Whoever holds connections to the cluster port open and says nothing keeps no member
-// out, even one that comes from the same address.
+// Idle unauthenticated connections cannot lock out a member, even one on the same host.
 func TestSilentStrangersKeepNobodyOut(t *testing.T) {
 	c := newMesh(t, 2)
 	addr := c.stores[0].port.listener.Addr().String()
-	for range 3 * handshakesOnce {
+	for range 3 * maxHandshakes {
 		conn, err := net.Dial("tcp", addr)
 		must(t, err)
 		defer func() { _ = conn.Close() }()
@@ -22,45 +21,45 @@ func TestSilentStrangersKeepNobodyOut(t *testing.T) {
 		t.Fatalf("a member is kept out, after %v: %v", time.Since(began), err)
 	}
 	_ = conn.Close()
-	until(t, "no more than are allowed wait", func() bool {
-		g := &c.stores[0].port.door
+	waitFor(t, "no more than are allowed wait", func() bool {
+		g := &c.stores[0].port.handshakes
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		return len(g.conns) <= handshakesOnce
+		return len(g.conns) <= maxHandshakes
 	})
 }
 
-// named is a connection from an address.
-type named struct {
+// fakeConn is a connection with a given remote address.
+type fakeConn struct {
 	net.Conn
 	from   string
 	closed bool
 }
 
-func (n *named) RemoteAddr() net.Addr { return nodeAddr(n.from) }
-func (n *named) Close() error         { n.closed = true; return nil }
+func (n *fakeConn) RemoteAddr() net.Addr { return nodeAddr(n.from) }
+func (n *fakeConn) Close() error         { n.closed = true; return nil }
 
-// Who has most connections at the door loses the oldest of them.
+// The host with the most pending handshakes loses its oldest one.
 func TestTheGreediestStrangerLoses(t *testing.T) {
-	var g door
-	few := []*named{{from: "10.0.0.1:1"}, {from: "10.0.0.1:2"}}
+	var g handshakeLimiter
+	few := []*fakeConn{{from: "10.0.0.1:1"}, {from: "10.0.0.1:2"}}
 	for _, c := range few {
 		g.begin(c)
 	}
-	var many []*named
-	for range handshakesOnce {
-		many = append(many, &named{from: "10.0.0.2:7"})
+	var many []*fakeConn
+	for range maxHandshakes {
+		many = append(many, &fakeConn{from: "10.0.0.2:7"})
 		g.begin(many[len(many)-1])
 	}
-	late := &named{from: "10.0.0.3:1"}
+	late := &fakeConn{from: "10.0.0.3:1"}
 	g.begin(late)
-	if few[0].closed || few[1].closed || late.closed || !many[0].closed || !many[2].closed || many[3].closed || len(g.conns) != handshakesOnce {
+	if few[0].closed || few[1].closed || late.closed || !many[0].closed || !many[2].closed || many[3].closed || len(g.conns) != maxHandshakes {
 		t.Errorf("the wrong ones were hung up on; %d are left", len(g.conns))
 	}
 	g.end(late)
 	g.end(late)
 	g.end(many[0])
-	if len(g.conns) != handshakesOnce-1 {
+	if len(g.conns) != maxHandshakes-1 {
 		t.Errorf("%d are left", len(g.conns))
 	}
 }

@@ -7,80 +7,82 @@ import (
 	"time"
 )
 
-// refusals is what the other members last made of this node's certificate. A node that
-// was removed while it was dead, or given up elsewhere, hears nothing else of that: the
-// rosters that say so are of others, who hang up on it.
+// refusals tracks whether other members accept this node's certificate. This is the only way for a
+// node to learn that it was removed while it was down, or dropped in a recovery: its peers
+// disconnect it before it can receive the new member list.
 type refusals struct {
-	mu    sync.Mutex
-	words map[string]word // by node id
+	mu       sync.Mutex
+	verdicts map[string]verdict // node id → latest verdict
 }
 
-// word is the last one of a member.
-type word struct {
+// verdict records whether one member last accepted or refused our certificate.
+type verdict struct {
 	refused bool
-	since   time.Time // it has said so without a break
+	since   time.Time // when the verdict last changed
 	last    time.Time
 }
 
 const (
-	// refusedLong is how long the refusals have to go on: a member that has just been
-	// admitted may call before all others have heard of it.
-	refusedLong = 2 * time.Second
-	// refusedLately is how long a word counts. Elections are tried several times a second.
-	refusedLately = 30 * time.Second
+	// minRefusalPeriod is how long refusals must persist to count. A newly admitted node may
+	// connect before all members know about it.
+	minRefusalPeriod = 2 * time.Second
+	// verdictTTL is how long a verdict stays valid. Elections are retried several times a second,
+	// which refreshes it.
+	verdictTTL = 30 * time.Second
 )
 
-// note keeps the word of a member.
-func (r *refusals) note(id string, refused bool, now time.Time) {
+// record stores a member's verdict.
+func (r *refusals) record(id string, refused bool, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.words == nil {
-		r.words = map[string]word{}
+	if r.verdicts == nil {
+		r.verdicts = map[string]verdict{}
 	}
-	w := r.words[id]
-	if w.refused != refused || now.Sub(w.last) > refusedLately {
-		w = word{refused: refused, since: now}
+	w := r.verdicts[id]
+	if w.refused != refused || now.Sub(w.last) > verdictTTL {
+		w = verdict{refused: refused, since: now}
 	}
 	w.last = now
-	r.words[id] = w
+	r.verdicts[id] = w
 }
 
-// all says whether members refuse this node, and none has taken it lately.
+// all reports whether some member persistently refuses this node and none has recently accepted it.
 func (r *refusals) all(now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	refused := false
-	for _, w := range r.words {
+	for _, w := range r.verdicts {
 		switch {
-		case now.Sub(w.last) > refusedLately:
+		case now.Sub(w.last) > verdictTTL:
 		case !w.refused:
 			return false
-		case w.last.Sub(w.since) >= refusedLong:
+		case w.last.Sub(w.since) >= minRefusalPeriod:
 			refused = true
 		}
 	}
 	return refused
 }
 
-// certificateRefused recognizes what verify at the other end leads to. In TLS 1.3 it
-// comes with the first read, and has no type of its own.
+// certificateRefused reports whether err is the TLS alert that a peer sends when verify fails. In
+// TLS 1.3 it arrives with the first read, and crypto/tls has no exported type for it.
 func certificateRefused(err error) bool {
 	alert := (*net.OpError)(nil)
 	return errors.As(err, &alert) && alert.Op == "remote error" && alert.Err != nil && alert.Err.Error() == "tls: bad certificate"
 }
 
-// Read implements net.Conn, and notes once what the other end makes of this node.
+// Read implements net.Conn. Once per connection, it records whether the peer accepted our
+// certificate.
 func (c *peerConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	if refused := certificateRefused(err); (n > 0 || refused) && c.heard.CompareAndSwap(false, true) {
-		c.port.refusals.note(c.id, refused, time.Now())
+	if refused := certificateRefused(err); (n > 0 || refused) && c.verdictSeen.CompareAndSwap(false, true) {
+		c.port.refusals.record(c.id, refused, time.Now())
 	}
 	return n, err
 }
 
-// RefusedByPeers says whether other members refuse this node's certificate, and none has
-// taken it lately: it was removed, or the cluster was recovered without it. It says
-// nothing of members that cannot be reached.
+// RefusedByPeers reports whether other members refuse this node's certificate and none has recently
+// accepted it. That happens if the node was removed or the cluster was recovered without it.
+// Unreachable members do not count.
 func (s *Store) RefusedByPeers() bool {
 	return s.port != nil && s.port.refusals.all(time.Now())
 }

@@ -22,18 +22,18 @@ func TestOnlyLastingRefusalsOfAllCount(t *testing.T) {
 		refused bool
 		want    bool
 	}{
-		{0, "n1", true, false}, // others may not have heard of this node yet
+		{0, "n1", true, false}, // peers may not know this node yet
 		{time.Second, "n1", true, false},
 		{time.Second, "n1", true, true},
-		{time.Second, "n2", false, false}, // one takes it
+		{time.Second, "n2", false, false}, // one peer accepts it
 		{time.Second, "n1", true, false},
-		{30 * time.Second, "n1", true, true}, // and not lately any more
+		{30 * time.Second, "n1", true, true}, // that acceptance has expired
 		{time.Second, "n1", false, false},
-		{time.Second, "n1", true, false}, // from the beginning
+		{time.Second, "n1", true, false}, // the refusal period restarts
 		{31 * time.Second, "n1", true, false},
 	} {
 		now = now.Add(step.after)
-		r.note(step.id, step.refused, now)
+		r.record(step.id, step.refused, now)
 		if got := r.all(now); got != step.want {
 			t.Errorf("%v: refused %v", step, got)
 		}
@@ -58,30 +58,30 @@ func TestACertificateIsRefusedByItsAlertAlone(t *testing.T) {
 	}
 }
 
-// A voter that cannot be asked is told of once a minute, and each by itself.
+// Failed vote requests are logged once a minute per voter.
 func TestVotesNotAskedAreLoggedOnceAMinute(t *testing.T) {
 	var out bytes.Buffer
-	q := newQuiet(hclog.New(&hclog.LoggerOptions{Output: &out, Level: hclog.Info}))
+	q := newRaftLogger(hclog.New(&hclog.LoggerOptions{Output: &out, Level: hclog.Info}))
 	for term := range 10 {
-		q.Error(voteNotAsked, "target", "n1", "error", "refused", "term", term)
-		q.Named("raft").Error(voteNotAsked, "target", "n2", "error", "refused", "term", term)
+		q.Error(voteRequestFailed, "target", "n1", "error", "refused", "term", term)
+		q.Named("raft").Error(voteRequestFailed, "target", "n2", "error", "refused", "term", term)
 	}
 	q.Error("something else", "target", "n1")
-	if got := strings.Count(out.String(), voteNotAsked); got != 2 || !strings.Contains(out.String(), "something else") {
+	if got := strings.Count(out.String(), voteRequestFailed); got != 2 || !strings.Contains(out.String(), "something else") {
 		t.Errorf("logged %d times:\n%s", got, out.String())
 	}
-	var r repeats
+	var r voteLogLimiter
 	now := time.Now()
-	if args := []any{"target", "n1"}; !r.due(now, args) || r.due(now.Add(59*time.Second), args) || !r.due(now.Add(time.Minute), args) {
+	if args := []any{"target", "n1"}; !r.allow(now, args) || r.allow(now.Add(59*time.Second), args) || !r.allow(now.Add(time.Minute), args) {
 		t.Error("not once a minute")
 	}
 }
 
-// A member that was removed while it was dead learns of it when it comes back.
+// A member that was removed while it was down finds out when it restarts.
 func TestANodeRemovedWhileDeadIsRefused(t *testing.T) {
 	c := newMesh(t, 3)
 	propose(t, c.stores[0], "three")
-	c.all("three")
+	c.waitApplied("three")
 	must(t, c.stores[2].Close())
 	must(t, c.stores[0].Remove(testContext(t), "node2"))
 	gone := *c.roster.Member("node2")
@@ -90,7 +90,7 @@ func TestANodeRemovedWhileDeadIsRefused(t *testing.T) {
 	must(t, c.stores[0].SetRoster(c.roster))
 	must(t, c.stores[1].SetRoster(c.roster))
 	c.open(2)
-	until(t, "it knows that it is refused", c.stores[2].RefusedByPeers)
+	waitFor(t, "it knows that it is refused", c.stores[2].RefusedByPeers)
 	if c.stores[0].RefusedByPeers() || c.stores[1].RefusedByPeers() {
 		t.Error("those who stay take themselves for removed")
 	}

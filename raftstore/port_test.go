@@ -19,7 +19,7 @@ import (
 	"time"
 )
 
-// testCA signs certificates of members, as the domain does.
+// testCA signs member certificates, as kms does in production.
 type testCA struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
@@ -53,57 +53,57 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// meshed is a cluster whose nodes speak over real sockets.
-type meshed struct {
-	t       *testing.T
-	ca      *testCA
-	roster  *Roster
-	options Options
-	dirs    []string
-	stores  []*Store
-	books   []*book
+// mesh is a test cluster connected over loopback sockets.
+type mesh struct {
+	t        *testing.T
+	ca       *testCA
+	roster   *Roster
+	options  Options
+	dirs     []string
+	stores   []*Store
+	machines []*recorder
 }
 
-func newMesh(t *testing.T, n int) *meshed {
+func newMesh(t *testing.T, n int) *mesh {
 	t.Helper()
 	return newMeshWith(t, n, Options{})
 }
 
-// newMeshWith is newMesh with options that all nodes have.
-func newMeshWith(t *testing.T, n int, o Options) *meshed {
+// newMeshWith is like newMesh but opens every node with o.
+func newMeshWith(t *testing.T, n int, o Options) *mesh {
 	t.Helper()
-	c := &meshed{t: t, ca: newTestCA(t), options: o}
+	c := &mesh{t: t, ca: newTestCA(t), options: o}
 	c.roster = &Roster{ClusterID: "11111111-2222-4333-8444-555555555555", Epoch: 1, CA: c.ca.cert.Raw}
 	for i := range n {
 		c.dirs = append(c.dirs, t.TempDir())
-		c.stores, c.books = append(c.stores, nil), append(c.books, nil)
+		c.stores, c.machines = append(c.stores, nil), append(c.machines, nil)
 		c.open(i)
 		c.admit(i)
 	}
 	first := c.stores[0]
 	must(t, first.SetCertificate(c.ca.sign(t, "node0", first.Identity().Public), c.ca.cert.Raw))
-	c.spread()
+	c.publishRoster()
 	must(t, first.Bootstrap(testContext(t)))
 	for i := 1; i < n; i++ {
-		c.enter(i)
+		c.join(i)
 		must(t, first.Promote(testContext(t), fmt.Sprint("node", i)))
 	}
 	return c
 }
 
-func (c *meshed) open(i int) {
+func (c *mesh) open(i int) {
 	c.t.Helper()
-	c.books[i] = newBook()
+	c.machines[i] = newRecorder()
 	o := c.options
 	o.Dir, o.NodeID, o.Listen, o.TrailingLogs = c.dirs[i], fmt.Sprint("node", i), "127.0.0.1:0", max(1, o.TrailingLogs)
-	s, err := Open(o, c.books[i])
+	s, err := Open(o, c.machines[i])
 	must(c.t, err)
 	c.t.Cleanup(func() { s.Close() })
 	c.stores[i] = s
 }
 
-// admit puts a node into the roster, where it is now.
-func (c *meshed) admit(i int) {
+// admit adds a node to the member list with its current address.
+func (c *mesh) admit(i int) {
 	s := c.stores[i]
 	c.roster = c.roster.With(Member{
 		NodeID: s.identity.NodeID, Incarnation: s.identity.Incarnation, TLSKey: s.identity.Public,
@@ -111,53 +111,53 @@ func (c *meshed) admit(i int) {
 	})
 }
 
-func (c *meshed) spread() {
+func (c *mesh) publishRoster() {
 	c.t.Helper()
 	for _, s := range c.stores {
 		must(c.t, s.SetRoster(c.roster))
 	}
 }
 
-// enter lets a node join through node0.
-func (c *meshed) enter(i int) {
+// join adds a node to the cluster through node0.
+func (c *mesh) join(i int) {
 	c.t.Helper()
 	id := fmt.Sprint("node", i)
 	must(c.t, c.stores[0].AddReplica(testContext(c.t), id))
 	must(c.t, c.stores[i].Join(c.roster, c.ca.sign(c.t, id, c.stores[i].identity.Public)))
 }
 
-func (c *meshed) all(want ...string) {
+func (c *mesh) waitApplied(want ...string) {
 	c.t.Helper()
-	for i, b := range c.books {
-		until(c.t, fmt.Sprintf("node%d has %q", i, want), func() bool { return slices.Equal(b.read(), want) })
+	for i, b := range c.machines {
+		waitFor(c.t, fmt.Sprintf("node%d has %q", i, want), func() bool { return slices.Equal(b.read(), want) })
 	}
 }
 
 func TestNodesJoinOverTheClusterPort(t *testing.T) {
 	c := newMesh(t, 3)
 	propose(t, c.stores[0], "over sockets")
-	c.all("over sockets")
+	c.waitApplied("over sockets")
 	servers, err := c.stores[1].Servers()
 	must(t, err)
 	if fmt.Sprint(servers) != "[{node0 true} {node1 true} {node2 true}]" {
 		t.Errorf("servers %v", servers)
 	}
 
-	// A node that starts again knows its peers, and may live elsewhere.
+	// A restarted node remembers its peers and may have a new address.
 	must(t, c.stores[2].Close())
 	c.open(2)
 	if err := c.stores[2].SetRoster(c.roster); err != nil || !c.stores[2].Bootstrapped() {
 		t.Errorf("%v, bootstrapped %t", err, c.stores[2].Bootstrapped())
 	}
 	c.admit(2)
-	c.spread()
+	c.publishRoster()
 	propose(t, c.stores[0], "moved")
-	c.all("over sockets", "moved")
+	c.waitApplied("over sockets", "moved")
 
 	must(t, c.stores[0].Transfer(testContext(t), "node2"))
-	until(t, "node2 leads", c.stores[2].Leading)
+	waitFor(t, "node2 leads", c.stores[2].Leading)
 	propose(t, c.stores[2], "by another")
-	c.all("over sockets", "moved", "by another")
+	c.waitApplied("over sockets", "moved", "by another")
 }
 
 func TestPeersAskEachOther(t *testing.T) {
@@ -214,14 +214,14 @@ func TestPeersAskEachOther(t *testing.T) {
 	}
 }
 
-// Nobody gets a byte through who is not in the roster with the key at hand, under
-// the cluster's CA, of the cluster's epoch, by TLS 1.3.
+// The cluster port requires TLS 1.3, the current epoch, and a certificate from the cluster's CA for
+// a member's listed key.
 func TestStrangersAreRefusedOnTheClusterPort(t *testing.T) {
 	c := newMesh(t, 2)
 	propose(t, c.stores[0], "one")
-	c.all("one")
+	c.waitApplied("one")
 	address := c.stores[0].port.listener.Addr().String()
-	roster, own := c.stores[1].port.known()
+	roster, own := c.stores[1].port.credentials()
 	other := newTestCA(t)
 	self, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
@@ -258,45 +258,45 @@ func TestStrangersAreRefusedOnTheClusterPort(t *testing.T) {
 		if try.cert != nil {
 			config.Certificates = []tls.Certificate{*try.cert}
 		}
-		if got := greeted(t, address, config); got != try.welcome {
+		if got := getsResponse(t, address, config); got != try.welcome {
 			t.Errorf("%s: welcome %t", name, got)
 		}
 	}
 
-	// Somebody else at the address of a member is noticed by who calls.
-	liar := *roster
-	liar.Members = slices.Clone(roster.Members)
-	liar.Member("node0").Address = c.stores[1].port.listener.Addr().String()
-	liar.Version += 5
-	must(t, c.stores[1].SetRoster(&liar))
+	// The dialer detects a different node at a member's address.
+	impostor := *roster
+	impostor.Members = slices.Clone(roster.Members)
+	impostor.Member("node0").Address = c.stores[1].port.listener.Addr().String()
+	impostor.Version += 5
+	must(t, c.stores[1].SetRoster(&impostor))
 	if _, err := c.stores[1].Ask(testContext(t), "node0", "x", nil); !errors.Is(err, ErrNotDelivered) {
 		t.Errorf("node1 takes itself for node0: %v", err)
 	}
 }
 
-// greeted says whether a request gets any answer.
-func greeted(t *testing.T, address string, config *tls.Config) bool {
+// getsResponse reports whether a request sent with config gets any response.
+func getsResponse(t *testing.T, address string, config *tls.Config) bool {
 	t.Helper()
 	conn, err := net.Dial("tcp", address)
 	must(t, err)
 	defer conn.Close()
 	must(t, conn.SetDeadline(time.Now().Add(5*time.Second)))
-	secured := tls.Client(conn, config)
-	if secured.Handshake() != nil {
+	tlsConn := tls.Client(conn, config)
+	if tlsConn.Handshake() != nil {
 		return false
 	}
-	if _, err := secured.Write([]byte("POST /x HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n")); err != nil {
+	if _, err := tlsConn.Write([]byte("POST /x HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n")); err != nil {
 		return false
 	}
-	n, _ := secured.Read(make([]byte, 100))
+	n, _ := tlsConn.Read(make([]byte, 100))
 	return n > 0
 }
 
-// A removed node is hung up on, refused, and cannot disturb those who stay.
+// A removed node is disconnected, cannot reconnect and cannot disturb the remaining members.
 func TestARemovedNodeIsHungUpOn(t *testing.T) {
 	c := newMesh(t, 3)
 	propose(t, c.stores[0], "three")
-	c.all("three")
+	c.waitApplied("three")
 	term := c.stores[0].Term()
 	must(t, c.stores[0].Remove(testContext(t), "node2"))
 	gone := *c.roster.Member("node2")
@@ -304,7 +304,7 @@ func TestARemovedNodeIsHungUpOn(t *testing.T) {
 	c.roster = c.roster.With(gone)
 	must(t, c.stores[0].SetRoster(c.roster))
 	must(t, c.stores[1].SetRoster(c.roster))
-	until(t, "its connections are closed", func() bool {
+	waitFor(t, "its connections are closed", func() bool {
 		for _, s := range c.stores[:2] {
 			s.port.mu.Lock()
 			open := len(slices.Collect(func(yield func(int) bool) {
@@ -324,17 +324,17 @@ func TestARemovedNodeIsHungUpOn(t *testing.T) {
 	if _, err := c.stores[2].Ask(testContext(t), "node0", "x", nil); err == nil {
 		t.Error("a removed node is answered")
 	}
-	time.Sleep(3 * time.Second) // in which it would stand for election, if it could
+	time.Sleep(3 * time.Second) // long enough for it to attempt an election
 	propose(t, c.stores[0], "two")
 	if now := c.stores[0].Term(); now != term || !c.stores[0].Leading() {
 		t.Errorf("a removed node disturbed the others: term %d, before %d", now, term)
 	}
-	if got := c.books[2].read(); slices.Contains(got, "two") {
+	if got := c.machines[2].read(); slices.Contains(got, "two") {
 		t.Errorf("a removed node gets %q", got)
 	}
 }
 
-// A roster that is old, or of an earlier epoch, changes nothing.
+// A member list with an older version or epoch is ignored.
 func TestOldRostersAreIgnored(t *testing.T) {
 	c := newMesh(t, 1)
 	old := *c.roster
@@ -343,7 +343,7 @@ func TestOldRostersAreIgnored(t *testing.T) {
 	if got := c.stores[0].Roster().Version; got != c.roster.Version {
 		t.Errorf("version %d, want %d", got, c.roster.Version)
 	}
-	// One of the same version that says else is what is committed: the file was wrong.
+	// A different list with the same version is the committed one, and replaces the stored list.
 	same := *c.roster
 	same.Members = slices.Clone(same.Members)
 	same.Members[0].APIAddress = "https://elsewhere:1"

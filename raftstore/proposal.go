@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Proposal is an entry on its way.
+// Proposal is a submitted entry whose outcome may still be pending.
 type Proposal struct {
 	store  *Store
 	done   chan struct{} // closed once result and err are set
@@ -16,29 +16,27 @@ type Proposal struct {
 	err    error
 }
 
-// Enqueue hands data to the log and returns without waiting for it to be
-// written. Entries are appended in the order of the calls; callers that need an
-// order make them one after the other. It may wait for room, for a few seconds
-// at the most. data is the store's from here on: whoever gave it must not change it.
-// The outcome is that of Wait.
+// Enqueue submits data to the log without waiting for the write; Wait returns the outcome. Entries
+// are appended in call order, so callers that need an order must serialize their calls. Enqueue may
+// block for a few seconds if the queue is full. The caller must not modify data afterwards.
 func (s *Store) Enqueue(data []byte) *Proposal {
 	p := &Proposal{store: s, done: make(chan struct{})}
 	r, err := s.admit(data)
 	if err != nil {
-		p.end(nil, err)
+		p.finish(nil, err)
 		return p
 	}
 	s.queue.add(queued{p, r, data})
 	return p
 }
 
-func (p *Proposal) end(result any, err error) {
+func (p *Proposal) finish(result any, err error) {
 	p.result, p.err = result, err
 	close(p.done)
 }
 
-// admit refuses what is known not to get anywhere, before raft sees it.
-// Without an error the caller owes a proposals.Done.
+// admit rejects entries that cannot succeed before they reach raft. On success the caller must call
+// s.proposals.Done.
 func (s *Store) admit(data []byte) (*node, error) {
 	switch {
 	case len(data) == 0:
@@ -46,30 +44,29 @@ func (s *Store) admit(data []byte) (*node, error) {
 	case len(data) > MaxEntry:
 		return nil, notProposed(fmt.Errorf("%w: %d bytes of at most %d", ErrTooLarge, len(data), MaxEntry))
 	}
-	// A write to the log file that fails stops the node; one refused here
-	// costs nothing and leaves everything else running.
+	// A failed log write stops the node, whereas rejecting the entry here keeps it running.
 	switch room, err := s.space.hasRoom(s.reserve, s.dir.free); {
 	case err != nil:
 		return nil, notProposed(err)
 	case !room:
 		return nil, notProposed(ErrStorageFull)
 	}
-	r, err := s.enter()
+	r, err := s.beginOperation()
 	if err != nil {
 		return nil, notProposed(err)
 	}
 	return r, nil
 }
 
-// Full says whether new entries are refused for want of space on the disk.
+// Full reports whether new entries are being rejected for lack of disk space.
 func (s *Store) Full() bool {
 	free, err := s.dir.free()
 	return err != nil || free < s.reserve
 }
 
-// enter counts a proposal or barrier in, unless the store is going down. The
-// caller owes a proposals.Done.
-func (s *Store) enter() (*node, error) {
+// beginOperation registers a proposal or barrier, unless the store has failed or is closing. On
+// success the caller must call s.proposals.Done.
+func (s *Store) beginOperation() (*node, error) {
 	if err := s.Err(); err != nil {
 		return nil, err
 	}
@@ -86,15 +83,15 @@ func (s *Store) enter() (*node, error) {
 	return r, nil
 }
 
-// Wait returns the outcome, which is one of these:
+// Wait returns the proposal's outcome, which is one of:
 //
-//   - applied: the machine's result, no error;
-//   - refused by the machine: the error that it returned, as it is;
-//   - ErrNotLeader or ErrNotProposed: nothing was or will be appended;
-//   - ErrUnknownOutcome: the entry may take effect or not. This is what the
-//     end of ctx gives; calling Wait again may still give the outcome.
+//   - applied: the state machine's result and a nil error;
+//   - rejected: the state machine's error, unchanged;
+//   - ErrNotLeader or ErrNotProposed: the entry was not and will not be appended;
+//   - ErrUnknownOutcome: the entry may or may not take effect.
 //
-// It may be called often and by many.
+// If ctx ends first, the error is ErrUnknownOutcome and a later call may still get the result. Wait
+// may be called repeatedly and concurrently.
 func (p *Proposal) Wait(ctx context.Context) (any, error) {
 	var cause error
 	select {
@@ -108,15 +105,14 @@ func (p *Proposal) Wait(ctx context.Context) (any, error) {
 		cause = ErrClosed
 	}
 	select {
-	case <-p.done: // both came; an answer says more
+	case <-p.done: // prefer the result if both are ready
 		return p.result, p.err
 	default:
-		return nil, unknown(cause)
+		return nil, unknownOutcome(cause)
 	}
 }
 
-// Propose is Enqueue and Wait. A ctx that has ended already gives
-// ErrNotProposed.
+// Propose calls Enqueue and Wait. It returns ErrNotProposed if ctx has already ended.
 func (s *Store) Propose(ctx context.Context, data []byte) (any, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, notProposed(err)
@@ -124,69 +120,65 @@ func (s *Store) Propose(ctx context.Context, data []byte) (any, error) {
 	return s.Enqueue(data).Wait(ctx)
 }
 
-// outcome waits for raft and sorts its answer. This is the one place where the
-// machine's own result is told from raft's errors.
+// outcome waits for a raft future and classifies the result. It is the only place that separates
+// the state machine's results from raft's errors.
 func outcome(future raft.ApplyFuture) (any, error) {
 	switch err := future.Error(); {
 	case err == nil:
 		return result(future.Response())
 
-	// Follower, candidate and a leader that has just removed itself answer so
-	// from the queue, before anything is appended.
+	// Returned before the append by a follower, a candidate, or a leader that has just removed
+	// itself.
 	case errors.Is(err, raft.ErrNotLeader):
 		return nil, ErrNotLeader
 
-	// The leader answers so from the queue while it hands over.
+	// Returned before the append during a leadership transfer.
 	case errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		return nil, notProposed(err)
 
-	// Apply gave up before the entry was in the queue.
+	// Apply timed out before the entry reached raft's queue.
 	case errors.Is(err, raft.ErrEnqueueTimeout):
 		return nil, notProposed(err)
 
-	// What is left has been in the queue, or cannot be told from what has:
+	// After any other error the entry may be in the log:
 	//
-	// ErrLeadershipLost: appended here, and perhaps on others that now elect
-	// a leader which commits it.
-	// ErrRaftShutdown: from Apply if raft was down already, but also for an
-	// entry that is committed and was about to go to the machine; enter
-	// sorts out the first case but for a race.
-	// ErrAbortedByRestore: appended; what a restore leaves of it is the
-	// restore's to say.
-	// Anything else comes from writing the log file, which fails before,
-	// while or after the bytes reach the disk.
+	//   - ErrLeadershipLost: it was appended, and the next leader may commit it.
+	//   - ErrRaftShutdown: raft was already down (beginOperation catches that, barring a race),
+	//     or the entry was committed and not yet applied.
+	//   - ErrAbortedByRestore: it was appended, and the restore decides whether it survives.
+	//   - Log write errors: they can occur before, while or after the bytes reach the disk.
 	default:
-		return nil, unknown(err)
+		return nil, unknownOutcome(err)
 	}
 }
 
-// result sorts what the machine returned.
+// result classifies the state machine's return value.
 func result(response any) (any, error) {
 	err, refused := response.(error)
 	if !refused {
 		return response, nil
 	}
-	// Committed, and applied in part or not at all; on the next start it will
-	// be applied again.
+	// After a fatal error the entry is committed but not fully applied. The next start applies it
+	// again.
 	var fatal *Fatal
 	if errors.As(err, &fatal) {
-		return nil, unknown(err)
+		return nil, unknownOutcome(err)
 	}
 	return nil, err
 }
 
-// Barrier waits until the machine has applied everything that was committed
-// before the call. Only a leader can tell. Errors: ErrNotLeader,
-// ErrNotBootstrapped, ErrClosed, the fatal error, that of ctx.
+// Barrier waits until the state machine has applied everything committed before the call. It works
+// only on the leader. Errors: ErrNotLeader, ErrNotBootstrapped, ErrClosed, the store's fatal error,
+// ctx.Err().
 func (s *Store) Barrier(ctx context.Context) error {
-	r, err := s.enter()
+	r, err := s.beginOperation()
 	if err != nil {
 		return err
 	}
 	answer := make(chan error, 1)
 	go func() {
 		defer s.proposals.Done()
-		s.queue.flush() // what was given to Enqueue before comes before
+		s.queue.flush() // order the barrier after earlier Enqueue calls
 		answer <- r.Barrier(s.enqueueTimeout).Error()
 	}()
 	select {
@@ -197,7 +189,7 @@ func (s *Store) Barrier(ctx context.Context) error {
 	case <-s.stopped:
 		return ErrClosed
 	}
-	// A machine that has failed lets barriers through and applies nothing.
+	// Raft's barrier succeeds even if the state machine has failed and applies nothing.
 	if err := s.Err(); err != nil {
 		return err
 	}
@@ -212,10 +204,9 @@ func (s *Store) Barrier(ctx context.Context) error {
 	return err
 }
 
-// Snapshot takes a snapshot now and waits until it is on disk. With nothing
-// applied yet it does nothing. When ctx ends first, the snapshot is completed
-// all the same. Errors: ErrNotBootstrapped, ErrClosed, the fatal error, that of
-// ctx, and those of writing it.
+// Snapshot takes a snapshot and waits until it is on disk. It does nothing if no entry has been
+// applied. If ctx ends first, the snapshot still completes. Errors: ErrNotBootstrapped, ErrClosed,
+// the store's fatal error, ctx.Err(), write errors.
 func (s *Store) Snapshot(ctx context.Context) error {
 	r := s.raft.Load()
 	if r == nil {

@@ -9,8 +9,8 @@ import (
 )
 
 func TestThreeResults(t *testing.T) {
-	b := newBook()
-	s := lead(t, t.TempDir(), b)
+	b := newRecorder()
+	s := openLeader(t, t.TempDir(), b)
 	ctx := testContext(t)
 
 	if got, err := s.Propose(ctx, []byte("fine")); got != 1 || err != nil {
@@ -46,8 +46,8 @@ func TestThreeResults(t *testing.T) {
 }
 
 func TestEndedContextProposesNothing(t *testing.T) {
-	b := newBook()
-	s := lead(t, t.TempDir(), b)
+	b := newRecorder()
+	s := openLeader(t, t.TempDir(), b)
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	_, err := s.Propose(ctx, []byte("x"))
@@ -61,7 +61,7 @@ func TestEndedContextProposesNothing(t *testing.T) {
 }
 
 func TestSizesAreBounded(t *testing.T) {
-	s := lead(t, t.TempDir(), newBook())
+	s := openLeader(t, t.TempDir(), newRecorder())
 	ctx := testContext(t)
 	_, err := s.Propose(ctx, nil)
 	wantErr(t, err, ErrNotProposed, ErrEmpty)
@@ -72,11 +72,11 @@ func TestSizesAreBounded(t *testing.T) {
 	}
 }
 
-// With the machine standing still everything fills up, and what does not fit
-// any more is determinately not proposed.
+// While the state machine is blocked the queues fill up, and further entries fail with
+// ErrNotProposed.
 func TestEnqueueTimeout(t *testing.T) {
-	b := newBook()
-	s := lead(t, t.TempDir(), b)
+	b := newRecorder()
+	s := openLeader(t, t.TempDir(), b)
 	s.enqueueTimeout = 1e6
 	first := s.Enqueue([]byte("block:"))
 	<-b.blocked
@@ -93,7 +93,7 @@ func TestEnqueueTimeout(t *testing.T) {
 		if len(accepted) > 100_000 {
 			t.Fatal("never full")
 		}
-		// A goroutine sees the time-out, so look at the last ones again.
+		// The timeout is reported asynchronously, so recheck the latest proposals.
 		for _, p := range accepted[max(0, len(accepted)-3):] {
 			select {
 			case <-p.done:
@@ -123,18 +123,18 @@ func TestEnqueueTimeout(t *testing.T) {
 	}
 }
 
-// Close while the machine stands still: what is not answered is unknown, and
-// what was not handed over is not.
+// If Close runs while the state machine is blocked, pending proposals have an unknown outcome and
+// new ones fail with ErrNotProposed.
 func TestCloseWithProposalsUnderWay(t *testing.T) {
 	dir := t.TempDir()
-	b := newBook()
-	s := lead(t, dir, b)
+	b := newRecorder()
+	s := openLeader(t, dir, b)
 	s.drainTimeout = 1e6
 	p := s.Enqueue([]byte("block:"))
 	<-b.blocked
 	closed := make(chan error)
 	go func() { closed <- s.Close() }()
-	for s.raft.Load().State() != raft.Shutdown { // Close has given up waiting
+	for s.raft.Load().State() != raft.Shutdown { // until Close stops draining
 	}
 	_, err := s.Propose(testContext(t), []byte("late"))
 	wantErr(t, err, ErrNotProposed, ErrClosed)
@@ -145,15 +145,15 @@ func TestCloseWithProposalsUnderWay(t *testing.T) {
 	if got, err := p.Wait(testContext(t)); !errors.Is(err, ErrUnknownOutcome) && got != 1 {
 		t.Errorf("%v, %v", got, err)
 	}
-	again := newBook()
-	again.block = b.block // closed
-	lead(t, dir, again)
+	again := newRecorder()
+	again.block = b.block // already closed
+	openLeader(t, dir, again)
 	if got := again.read(); len(got) != 1 || got[0] != "block:" {
 		t.Errorf("replayed %q", got)
 	}
 }
 
-// Every error that raft gives an Apply, by what it says about the entry.
+// Each error of raft's Apply maps to exactly one outcome.
 func TestOutcomes(t *testing.T) {
 	refusal := errors.New("no")
 	for _, c := range []struct {
@@ -172,7 +172,7 @@ func TestOutcomes(t *testing.T) {
 		{raft.ErrAbortedByRestore, nil, ErrUnknownOutcome},
 		{ErrStorageFailed, nil, ErrUnknownOutcome},
 	} {
-		got, err := outcome(answered{err: c.err, response: c.response})
+		got, err := outcome(resolvedFuture{err: c.err, response: c.response})
 		if c.want == nil {
 			if got != c.response || err != nil {
 				t.Errorf("%v: %v, %v", c.err, got, err)
@@ -191,12 +191,12 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
-// answered is a future that raft has answered.
-type answered struct {
+// resolvedFuture is a raft future that has already completed.
+type resolvedFuture struct {
 	raft.ApplyFuture
 	err      error
 	response any
 }
 
-func (a answered) Error() error  { return a.err }
-func (a answered) Response() any { return a.response }
+func (a resolvedFuture) Error() error  { return a.err }
+func (a resolvedFuture) Response() any { return a.response }

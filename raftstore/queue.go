@@ -8,18 +8,17 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// queue is the entries on their way to raft. Raft writes what has gathered when it looks,
-// and looks at once: of fifteen that come together it would sync one or two alone, and
-// then the others. So whoever hands over first lets those run who are about to propose,
-// which costs nothing while nobody is; and hands over the next when those are applied.
-// They would wait for the followers in raft as long, which have one append under way at a
-// time, and in smaller batches: each costs every node its syncs.
+// queue batches entries before they go to raft. Raft starts writing as soon as an entry arrives, so
+// of fifteen simultaneous entries it would sync one or two separately. The queue first yields to
+// other proposers, which is free if there are none, and holds back each batch until the previous
+// one is applied. Entries would wait just as long inside raft, which has one append in flight per
+// follower, but in smaller batches, and every batch costs each node its syncs.
 type queue struct {
-	mu      sync.Mutex // guards what follows
-	entries []queued   // in the order in which they are to be appended
-	handing bool       // somebody hands over, or is about to
+	mu      sync.Mutex // guards entries and running
+	entries []queued   // in append order
+	running bool       // the run goroutine has been started
 
-	// order is held while entries are handed over.
+	// order is held while a batch is passed to raft.
 	order sync.Mutex
 }
 
@@ -29,19 +28,19 @@ type queued struct {
 	data     []byte
 }
 
-// gatherYields is how often others run first.
+// gatherYields is how many times run yields before it flushes.
 const gatherYields = 2
 
-// maxQueued is how many entries wait here. Whoever brings more waits until raft takes them.
+// maxQueued is the queue length at which add blocks until raft accepts the entries.
 const maxQueued = 64
 
-// add puts an entry behind those that are there.
+// add appends an entry to the queue.
 func (q *queue) add(e queued) {
 	q.mu.Lock()
 	q.entries = append(q.entries, e)
 	full := len(q.entries) >= maxQueued
-	if !q.handing && !full {
-		q.handing = true
+	if !q.running && !full {
+		q.running = true
 		go q.run()
 	}
 	q.mu.Unlock()
@@ -64,7 +63,7 @@ func (q *queue) run() {
 		}
 		q.mu.Lock()
 		if len(q.entries) == 0 {
-			q.handing = false
+			q.running = false
 			q.mu.Unlock()
 			return
 		}
@@ -72,10 +71,9 @@ func (q *queue) run() {
 	}
 }
 
-// flush hands over what is there, and returns when raft has it: what is handed over after
-// that comes after it. It returns the last of them, nil if there was none. What raft does
-// not take within the store's enqueueTimeout, all together, is not proposed: whoever waits here
-// may hold a lock that others want.
+// flush passes all queued entries to raft, so that anything submitted afterwards is ordered after
+// them. It returns the last proposal passed, or nil. The whole batch shares one enqueueTimeout,
+// because the caller may hold a contended lock; entries that miss it fail with ErrNotProposed.
 func (q *queue) flush() (last *Proposal) {
 	q.order.Lock()
 	defer q.order.Unlock()
@@ -88,14 +86,14 @@ func (q *queue) flush() (last *Proposal) {
 		store := e.proposal.store
 		left := store.enqueueTimeout - time.Since(began)
 		if left <= 0 {
-			e.proposal.end(nil, notProposed(raft.ErrEnqueueTimeout))
+			e.proposal.finish(nil, notProposed(raft.ErrEnqueueTimeout))
 			store.proposals.Done()
 			continue
 		}
 		future := e.raft.Apply(e.data, left)
-		go func() { // each by itself: a raft that stops leaves some without an answer
+		go func() { // one each: raft never resolves some futures when it stops
 			defer store.proposals.Done()
-			e.proposal.end(outcome(future))
+			e.proposal.finish(outcome(future))
 		}()
 		last = e.proposal
 	}

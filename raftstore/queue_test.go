@@ -10,13 +10,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// batches is a book that notes how many entries it gets at once.
-type batches struct {
-	*book
+// batchRecorder is a recorder that also tracks batch sizes.
+type batchRecorder struct {
+	*recorder
 	sizes []int
 }
 
-func (b *batches) ApplyBatch(entries []Entry) []any {
+func (b *batchRecorder) ApplyBatch(entries []Entry) []any {
 	b.sizes = append(b.sizes, len(entries))
 	var results []any
 	for _, e := range entries {
@@ -25,11 +25,10 @@ func (b *batches) ApplyBatch(entries []Entry) []any {
 	return results
 }
 
-// What is proposed while raft is busy goes there together, in order, once it has applied
-// what it had.
+// Entries proposed while a batch is being applied go to raft together and in order afterwards.
 func TestWhatComesTogetherIsAppliedTogether(t *testing.T) {
-	b := &batches{book: newBook()}
-	s := lead(t, t.TempDir(), b)
+	b := &batchRecorder{recorder: newRecorder()}
+	s := openLeader(t, t.TempDir(), b)
 	first := s.Enqueue([]byte("block:"))
 	<-b.blocked
 	had := s.raft.Load().LastIndex()
@@ -57,11 +56,11 @@ func TestWhatComesTogetherIsAppliedTogether(t *testing.T) {
 	}
 }
 
-// A barrier comes after what was given to Enqueue before it, although raft does not
-// have that yet.
+// A barrier is ordered after earlier Enqueue calls, even if their entries have not reached raft
+// yet.
 func TestABarrierComesAfterWhatIsQueued(t *testing.T) {
-	b := newBook()
-	s := lead(t, t.TempDir(), b)
+	b := newRecorder()
+	s := openLeader(t, t.TempDir(), b)
 	for i := range 50 {
 		entry := fmt.Sprint("entry", i)
 		s.Enqueue([]byte(entry))
@@ -74,13 +73,12 @@ func TestABarrierComesAfterWhatIsQueued(t *testing.T) {
 	}
 }
 
-// A raft that stands still holds nobody for long who hands something over: who does so
-// may hold a lock that others want.
+// Enqueue does not block for long when raft stalls, because its caller may hold a contended lock.
 func TestARaftThatStandsStillHoldsNobodyForLong(t *testing.T) {
-	b := newBook()
-	s := lead(t, t.TempDir(), b)
+	b := newRecorder()
+	s := openLeader(t, t.TempDir(), b)
 	s.enqueueTimeout = 50 * time.Millisecond
-	disk, err := s.records.store.(*boltLog).db.Begin(true) // nobody else writes until it ends
+	disk, err := s.logStore.db.(*boltLog).db.Begin(true) // nobody else writes until it ends
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,42 +13,40 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// records is raft's log and stable store: a boltLog, with a checksum in each
-// record. raft panics when a record cannot be read or a term cannot be written,
-// and carries on when an entry cannot be written; here each of these goes to
-// fail, and no write is ever tried after one that failed.
-type records struct {
-	store  storage
-	path   string
-	fail   func(error)
-	broken atomic.Bool // a write has failed
-	pace   pace        // of StoreLogs
+// logStore is raft's log store and stable store. It adds checksums and failure handling to the log
+// file. Raft panics if it cannot read a record or write a term, and carries on if it cannot write
+// an entry. logStore reports all three to fail, and never writes again after a failed write.
+type logStore struct {
+	db      storage
+	path    string
+	fail    func(error)
+	broken  atomic.Bool  // a write has failed
+	latency writeLatency // measures StoreLogs
 
-	runStart atomic.Uint64 // first index after the last gap: see cached.GetLog
-	last     uint64        // of the entry stored last; StoreLogs alone uses it
+	runStart atomic.Uint64 // first index after the last gap: see cachedLog.GetLog
+	last     uint64        // last index stored; used only by StoreLogs
 
-	applied  func() uint64     // the last entry that the machine was given
-	appended func(bytes int64) // is told how long the entries are that were put in; nil: nobody is. Set before raft has them
+	applied  func() uint64     // returns the last index passed to the state machine
+	appended func(bytes int64) // optional; receives each batch's size; set before raft starts
 }
 
-// storage is what a boltLog offers.
+// storage is the part of logfile.DB that logStore uses. Tests wrap it to inject disk faults.
 type storage interface {
 	raft.LogStore
 	raft.StableStore
 	Close() error
 }
 
-// openRecords opens the log file after checking all of it, and makes it when
-// there is none. Errors: a *Corruption of kind ErrCorruptStore, and those of
-// the file system.
-func openRecords(d *dataDir, fail func(error)) (*records, logShape, error) {
+// openLogStore verifies and opens the log file, creating it if necessary. Errors: a *Corruption of
+// kind ErrCorruptStore, file system errors.
+func openLogStore(d *dataDir, fail func(error)) (*logStore, logShape, error) {
 	path := d.file(logFile)
 	exists, err := d.exists(logFile)
 	if err != nil {
 		return nil, logShape{}, err
 	}
 	if !exists {
-		// bbolt fills a new file in several steps and syncs no directory.
+		// bbolt does not create files atomically and does not sync the directory.
 		bolt, err := openBolt(path + tempSuffix)
 		if err != nil {
 			return nil, logShape{}, err
@@ -60,28 +58,26 @@ func openRecords(d *dataDir, fail func(error)) (*records, logShape, error) {
 			return nil, logShape{}, err
 		}
 	}
-	shape, err := checkLogFile(path)
+	summary, err := checkLogFile(path)
 	if err != nil {
 		return nil, logShape{}, err
 	}
 	bolt, err := openBolt(path)
-	var p *panicked
+	var p *panicError
 	switch {
 	case errors.As(err, &p):
 		return nil, logShape{}, &Corruption{File: path, Kind: ErrCorruptStore, Err: err}
-	case err != nil: // the file was sound a moment ago: the disk is full, or worse
+	case err != nil: // the file just passed its check, so the disk is full or failing
 		return nil, logShape{}, fmt.Errorf("%w: %s: %w", ErrStorageFailed, path, err)
 	}
-	r := &records{store: bolt, path: path, fail: fail, last: shape.last, applied: func() uint64 { return 0 }}
-	r.runStart.Store(shape.runStart)
-	return r, shape, nil
+	r := &logStore{db: bolt, path: path, fail: fail, last: summary.Last, applied: func() uint64 { return 0 }}
+	r.runStart.Store(summary.RunStart)
+	return r, summary, nil
 }
 
-// openBolt opens a bolt file. Every transaction is synced. The free list is not
-// kept on disk: it follows from the pages in use, and one on disk could mark a
-// page in use as free.
+// openBolt calls logfile.Open and converts a panic to an error.
 func openBolt(path string) (store *boltLog, err error) {
-	err = guard(func() (err error) {
+	err = catchPanic(func() (err error) {
 		store, err = newBoltLog(path, &bbolt.Options{
 			Timeout:        time.Second,
 			NoFreelistSync: true,
@@ -92,31 +88,30 @@ func openBolt(path string) (store *boltLog, err error) {
 	return store, err
 }
 
-// panicked is a panic that was caught.
-type panicked struct{ value any }
+// panicError is a recovered panic.
+type panicError struct{ value any }
 
-func (p *panicked) Error() string { return fmt.Sprintf("panic: %v", p.value) }
+func (p *panicError) Error() string { return fmt.Sprintf("panic: %v", p.value) }
 
-// guard turns a panic of bbolt, and a fault on its mapping when a page cannot
-// be read from disk, into an error.
-func guard(f func() error) (err error) {
+// catchPanic runs f and returns a panic as an error. That includes the memory fault raised when a
+// page of bbolt's mmap cannot be read from disk.
+func catchPanic(f func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
-			err = &panicked{p}
+			err = &panicError{p}
 		}
 	}()
 	return f()
 }
 
-// write runs one writing transaction. After one that failed, the file may hold
-// either state, and a later sync may report success for pages the kernel has
-// dropped: no further one is run.
-func (r *records) write(f func() error) error {
+// write runs one write transaction, unless an earlier one failed. After a failure the file may hold
+// either state, and a later sync may report success for pages that the kernel has dropped.
+func (r *logStore) write(f func() error) error {
 	if r.broken.Load() {
 		return ErrStorageFailed
 	}
-	err := guard(f)
+	err := catchPanic(f)
 	if err != nil {
 		r.broken.Store(true)
 		err = fmt.Errorf("%w: %s: %w", ErrStorageFailed, r.path, err)
@@ -125,21 +120,20 @@ func (r *records) write(f func() error) error {
 	return err
 }
 
-// halt ends raft's goroutine at a point where raft would panic and take the
-// process with it. Its deferred calls run, so what was under way is answered
-// with lost leadership. The callers outside raft's goroutines go through
-// isolated.
-func (r *records) halt() { runtime.Goexit() }
+// halt ends the calling raft goroutine where raft would otherwise panic and crash the process.
+// Deferred calls still run, so pending proposals fail with lost leadership. Callers outside raft's
+// goroutines must use runIsolated.
+func (r *logStore) halt() { runtime.Goexit() }
 
-// isolated runs f in a goroutine of its own, so that halt ends only that.
-func isolated(f func() error) (err error) {
+// runIsolated runs f in its own goroutine and waits for it, so that halt does not end the caller.
+func runIsolated(f func() error) (err error) {
 	done := make(chan struct{})
-	err = ErrStorageFailed // stays if f never returns
+	err = ErrStorageFailed // the result if f is halted
 	go func() {
 		defer close(done)
 		defer func() {
 			if p := recover(); p != nil {
-				err = &panicked{p}
+				err = &panicError{p}
 			}
 		}()
 		err = f()
@@ -149,22 +143,22 @@ func isolated(f func() error) (err error) {
 }
 
 // FirstIndex implements raft.LogStore.
-func (r *records) FirstIndex() (i uint64, err error) {
-	err = guard(func() error { i, err = r.store.FirstIndex(); return err })
+func (r *logStore) FirstIndex() (i uint64, err error) {
+	err = catchPanic(func() error { i, err = r.db.FirstIndex(); return err })
 	return i, err
 }
 
 // LastIndex implements raft.LogStore.
-func (r *records) LastIndex() (i uint64, err error) {
-	err = guard(func() error { i, err = r.store.LastIndex(); return err })
+func (r *logStore) LastIndex() (i uint64, err error) {
+	err = catchPanic(func() error { i, err = r.db.LastIndex(); return err })
 	return i, err
 }
 
-// GetLog implements raft.LogStore. An entry that is there and cannot be read
-// stops the node; raft would panic, or take a follower for one that is behind.
-func (r *records) GetLog(index uint64, l *raft.Log) error {
-	err := guard(func() error {
-		if err := r.store.GetLog(index, l); err != nil {
+// GetLog implements raft.LogStore. An entry that exists but cannot be read stops the node. Raft
+// would either panic or wrongly conclude that a follower is behind.
+func (r *logStore) GetLog(index uint64, l *raft.Log) error {
+	err := catchPanic(func() error {
+		if err := r.db.GetLog(index, l); err != nil {
 			return err
 		}
 		return openEntry(index, l)
@@ -177,24 +171,24 @@ func (r *records) GetLog(index uint64, l *raft.Log) error {
 }
 
 // StoreLog implements raft.LogStore.
-func (r *records) StoreLog(l *raft.Log) error { return r.StoreLogs([]*raft.Log{l}) }
+func (r *logStore) StoreLog(l *raft.Log) error { return r.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs implements raft.LogStore. raft still uses the entries it passes, so
-// the checksums go into copies.
-func (r *records) StoreLogs(logs []*raft.Log) error {
-	copies, sealed := make([]raft.Log, len(logs)), make([]*raft.Log, len(logs))
+// StoreLogs implements raft.LogStore. It adds checksums to copies, because raft keeps using the
+// originals.
+func (r *logStore) StoreLogs(logs []*raft.Log) error {
+	copies, summed := make([]raft.Log, len(logs)), make([]*raft.Log, len(logs))
 	for i, l := range logs {
 		copies[i] = *l
 		copies[i].Extensions = entrySum(l)
-		sealed[i] = &copies[i]
+		summed[i] = &copies[i]
 		if l.Index > r.last+1 || l.Index < r.runStart.Load() {
 			r.runStart.Store(l.Index)
 		}
 		r.last = l.Index
 	}
-	r.pace.begin(time.Now())
-	defer func() { r.pace.end(time.Now()) }()
-	err := r.write(func() error { return r.store.StoreLogs(sealed) })
+	r.latency.begin(time.Now())
+	defer func() { r.latency.end(time.Now()) }()
+	err := r.write(func() error { return r.db.StoreLogs(summed) })
 	if err == nil && r.appended != nil {
 		var bytes int64
 		for _, l := range logs {
@@ -205,11 +199,10 @@ func (r *records) StoreLogs(logs []*raft.Log) error {
 	return err
 }
 
-// DeleteRange implements raft.LogStore. Raft takes the beginning of the log away,
-// which a snapshot holds, and an end that another leader contradicts. The second is
-// never of entries that this node has applied, unless a majority that had stored them
-// has them no longer.
-func (r *records) DeleteRange(min, max uint64) error {
+// DeleteRange implements raft.LogStore. Raft deletes either a prefix covered by a snapshot or a
+// suffix that conflicts with the leader. Such a suffix includes applied entries only if a majority
+// has lost them, and then the node stops.
+func (r *logStore) DeleteRange(min, max uint64) error {
 	if min <= r.applied() {
 		if last, err := r.LastIndex(); err == nil && max >= last {
 			err = r.diverged(min)
@@ -217,27 +210,27 @@ func (r *records) DeleteRange(min, max uint64) error {
 			return err
 		}
 	}
-	return r.write(func() error { return r.store.DeleteRange(min, max) })
+	return r.write(func() error { return r.db.DeleteRange(min, max) })
 }
 
-// Set implements raft.StableStore. A term or vote that is not on disk must not
-// be acted on, and raft panics without it.
-func (r *records) Set(key, value []byte) error {
-	err := r.write(func() error { return r.store.Set(key, sealValue(key, value)) })
+// Set implements raft.StableStore. It halts on failure: raft must not act on a term or vote that is
+// not on disk, and would panic on the error.
+func (r *logStore) Set(key, value []byte) error {
+	err := r.write(func() error { return r.db.Set(key, sealValue(key, value)) })
 	if err != nil {
 		r.halt()
 	}
 	return err
 }
 
-// Get implements raft.StableStore. A missing key is errNoValue.
-func (r *records) Get(key []byte) (value []byte, err error) {
-	err = guard(func() error {
-		sealed, err := r.store.Get(key)
+// Get implements raft.StableStore. It returns logfile.ErrKeyNotFound for a missing key.
+func (r *logStore) Get(key []byte) (value []byte, err error) {
+	err = catchPanic(func() error {
+		summed, err := r.db.Get(key)
 		if err != nil {
 			return err
 		}
-		value, err = openValue(key, sealed)
+		value, err = openValue(key, summed)
 		return err
 	})
 	if err != nil && !errors.Is(err, errNoValue) {
@@ -248,12 +241,12 @@ func (r *records) Get(key []byte) (value []byte, err error) {
 }
 
 // SetUint64 implements raft.StableStore.
-func (r *records) SetUint64(key []byte, n uint64) error {
+func (r *logStore) SetUint64(key []byte, n uint64) error {
 	return r.Set(key, binary.BigEndian.AppendUint64(nil, n))
 }
 
 // GetUint64 implements raft.StableStore.
-func (r *records) GetUint64(key []byte) (uint64, error) {
+func (r *logStore) GetUint64(key []byte) (uint64, error) {
 	value, err := r.Get(key)
 	if err != nil {
 		return 0, err

@@ -12,41 +12,41 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Errors of recovery.
+// Recovery errors.
 var (
 	ErrMajorityLives = errors.New("a majority of the voters is not given up: start them, and remove the dead through the cluster")
 	ErrNothingGiven  = errors.New("no node was given up")
 )
 
-// Recovery is the data directory of a node that does not run, opened to give up the
-// members that are gone for good. The caller closes it.
+// Recovery is the data directory of a stopped node, opened to remove members that are permanently
+// lost. The caller must close it.
 type Recovery struct {
-	store  *Store
-	roster *Roster // as kept; nil for a node that never had peers
-	config raft.Configuration
-	found  Survivor
+	store    *Store
+	roster   *Roster // as stored; nil if the node never had peers
+	config   raft.Configuration
+	survivor Survivor
 }
 
-// Survivor is what such a directory holds.
+// Survivor describes the data directory of a surviving node.
 type Survivor struct {
 	NodeID    string
-	Roster    *Roster  // as this node knew it last
-	Servers   []Server // raft's configuration, as this node has it
-	LastIndex uint64   // of the log, committed or not
+	Roster    *Roster  // the node's latest member list
+	Servers   []Server // the node's latest raft configuration
+	LastIndex uint64   // last log index, possibly uncommitted
 	LastTerm  uint64
 	Snapshot  uint64 // the index of the newest snapshot
 }
 
-// OpenRecovery locks and checks a data directory, as Open does, and opens no port.
-// The machine is given everything in the directory when Give is called. Errors:
-// ErrNotBootstrapped for a directory without cluster state, and those of Open.
+// OpenRecovery locks and verifies a data directory like Open, but opens no port. Give replays the
+// snapshot and log into m. Errors: ErrNotBootstrapped if there is no cluster state, and the errors
+// of Open.
 func OpenRecovery(o Options, m Machine) (*Recovery, error) {
 	o.Listen = ""
 	o, err := o.withDefaults()
 	if err != nil {
 		return nil, err
 	}
-	// Open would make an identity; there is nothing to recover then.
+	// Without an identity there is nothing to recover, and openFiles would create one.
 	if _, err := os.Stat(filepath.Join(o.Dir, nodeIDFile)); errors.Is(err, os.ErrNotExist) {
 		return nil, ErrNotBootstrapped
 	}
@@ -67,63 +67,61 @@ func OpenRecovery(o Options, m Machine) (*Recovery, error) {
 
 func (r *Recovery) open() (err error) {
 	s := r.store
-	shape, index, err := s.openFiles()
+	summary, index, err := s.openFiles()
 	if err != nil {
 		return err
 	}
-	// Open would refuse the directory after the recovery too, and what is missing was
-	// acknowledged: a recovery keeps revocations, which such a log may have lost.
-	if err := s.dir.hasLost(max(shape.last, index)); err != nil {
+	// Open would still reject an incomplete log after the recovery. The missing entries were
+	// acknowledged and may include revocations, which a recovery must preserve.
+	if err := s.dir.checkLogComplete(max(summary.Last, index)); err != nil {
 		return err
 	}
-	if shape.last == 0 && index == 0 {
+	if summary.Last == 0 && index == 0 {
 		return ErrNotBootstrapped
 	}
 	if r.roster, err = readRoster(s.dir, s.opts.Level); err != nil {
 		return err
 	}
-	r.found = Survivor{NodeID: s.identity.NodeID, Roster: r.roster, Snapshot: index}
+	r.survivor = Survivor{NodeID: s.identity.NodeID, Roster: r.roster, Snapshot: index}
 	return r.scan()
 }
 
-// scan finds raft's configuration: that of the newest snapshot, or of an entry after
-// it. Earlier entries are not read: if the snapshot came from a leader, they are outdated and
-// a gap follows them.
+// scan finds raft's latest configuration, in the newest snapshot or a later entry. It skips earlier
+// entries: if the snapshot came from a leader, they are outdated and followed by a gap.
 func (r *Recovery) scan() error {
 	metas, err := r.store.snapshots.List()
 	if err != nil {
 		return err
 	}
 	if len(metas) > 0 {
-		r.config, r.found.LastIndex, r.found.LastTerm = metas[0].Configuration, metas[0].Index, metas[0].Term
+		r.config, r.survivor.LastIndex, r.survivor.LastTerm = metas[0].Configuration, metas[0].Index, metas[0].Term
 	}
-	last, err := r.store.records.LastIndex()
+	last, err := r.store.logStore.LastIndex()
 	if err != nil {
 		return err
 	}
-	for i := r.found.LastIndex + 1; i <= last; i++ {
+	for i := r.survivor.LastIndex + 1; i <= last; i++ {
 		var entry raft.Log
-		if err := r.store.records.GetLog(i, &entry); err != nil {
+		if err := r.store.logStore.GetLog(i, &entry); err != nil {
 			return err
 		}
 		if entry.Type == raft.LogConfiguration {
 			r.config = raft.DecodeConfiguration(entry.Data)
 		}
-		r.found.LastIndex, r.found.LastTerm = entry.Index, entry.Term
+		r.survivor.LastIndex, r.survivor.LastTerm = entry.Index, entry.Term
 	}
 	for _, server := range r.config.Servers {
-		r.found.Servers = append(r.found.Servers, Server{NodeID: string(server.ID), Voter: server.Suffrage == raft.Voter})
+		r.survivor.Servers = append(r.survivor.Servers, Server{NodeID: string(server.ID), Voter: server.Suffrage == raft.Voter})
 	}
 	return nil
 }
 
-// Survivor tells what the directory holds. It is not to be changed.
-func (r *Recovery) Survivor() Survivor { return r.found }
+// Survivor describes the directory. The caller must not modify the result.
+func (r *Recovery) Survivor() Survivor { return r.survivor }
 
-// Plan says what Give would make of the cluster, or why it would not: raft's
-// configuration, and the roster with its next epoch, whose members refuse those of
-// the one before. Where the node itself had no vote and none is left, it gets one.
-// Errors: ErrNothingGiven, ErrNoMember, ErrMajorityLives, and for the node itself.
+// Plan is a dry run of Give. It returns the new raft configuration and the member list of the next
+// epoch, whose nodes reject those of the previous epoch. If no voter is left, this node becomes
+// one. dead must not include this node. Errors: ErrNothingGiven, ErrNoMember, ErrMajorityLives.
 func (r *Recovery) Plan(dead []string) ([]Server, *Roster, error) {
 	config, roster, err := r.plan(dead)
 	if err != nil {
@@ -138,7 +136,7 @@ func (r *Recovery) Plan(dead []string) ([]Server, *Roster, error) {
 
 func (r *Recovery) plan(dead []string) (raft.Configuration, *Roster, error) {
 	var none raft.Configuration
-	self := raft.ServerID(r.found.NodeID)
+	self := raft.ServerID(r.survivor.NodeID)
 	switch {
 	case len(dead) == 0:
 		return none, nil, ErrNothingGiven
@@ -148,17 +146,17 @@ func (r *Recovery) plan(dead []string) (raft.Configuration, *Roster, error) {
 		return none, nil, fmt.Errorf("node %s is this one: run it on the data of a node that survives", self)
 	}
 	gone := func(id raft.ServerID) bool { return slices.Contains(dead, string(id)) }
-	var strangers, servers []string
+	var unknownIDs, servers []string
 	for _, server := range r.config.Servers {
 		servers = append(servers, string(server.ID))
 	}
 	for _, id := range dead {
 		if r.roster.Member(id) == nil && !slices.Contains(servers, id) {
-			strangers = append(strangers, strconv.Quote(id))
+			unknownIDs = append(unknownIDs, strconv.Quote(id))
 		}
 	}
-	if len(strangers) > 0 {
-		return none, nil, fmt.Errorf("%w: %s (they are %s)", ErrNoMember, strings.Join(strangers, ", "), strings.Join(servers, ", "))
+	if len(unknownIDs) > 0 {
+		return none, nil, fmt.Errorf("%w: %s (they are %s)", ErrNoMember, strings.Join(unknownIDs, ", "), strings.Join(servers, ", "))
 	}
 	var config raft.Configuration
 	voters, left := 0, 0
@@ -181,19 +179,19 @@ func (r *Recovery) plan(dead []string) (raft.Configuration, *Roster, error) {
 	return r.withVote(config, left), r.nextRoster(dead, left), nil
 }
 
-// withVote makes this node a voter where no other is left.
+// withVote makes this node a voter if no voter is left.
 func (r *Recovery) withVote(config raft.Configuration, voters int) raft.Configuration {
 	if voters > 0 {
 		return config
 	}
-	self := raft.ServerID(r.found.NodeID)
+	self := raft.ServerID(r.survivor.NodeID)
 	config.Servers = slices.DeleteFunc(config.Servers, func(s raft.Server) bool { return s.ID == self })
 	config.Servers = append(config.Servers, raft.Server{Suffrage: raft.Voter, ID: self, Address: raft.ServerAddress(self)})
 	return config
 }
 
-// nextRoster is of the next epoch, unless a crash cut a recovery short that wrote it
-// already.
+// nextRoster returns the member list with the dead nodes removed. It advances the epoch, unless an
+// interrupted recovery already did.
 func (r *Recovery) nextRoster(dead []string, voters int) *Roster {
 	next := *r.roster
 	next.Members = slices.Clone(next.Members)
@@ -203,7 +201,7 @@ func (r *Recovery) nextRoster(dead []string, voters int) *Roster {
 		switch {
 		case slices.Contains(dead, m.NodeID) && !m.Removed:
 			m.Removed, changed = true, true
-		case m.NodeID == r.found.NodeID && voters == 0 && m.Suffrage != Voter:
+		case m.NodeID == r.survivor.NodeID && voters == 0 && m.Suffrage != Voter:
 			m.Suffrage, changed = Voter, true
 		}
 	}
@@ -214,11 +212,10 @@ func (r *Recovery) nextRoster(dead []string, voters int) *Roster {
 	return &next
 }
 
-// Give gives up the dead for good: the roster is written, and then one snapshot of
-// all that the log holds, under the new configuration, takes the log's place. What
-// was in this log and not committed is in force from then on. A crash at any step
-// leaves a directory on which it can be run again. Errors: those of Plan, a *Fatal of
-// the machine, and those of the file system.
+// Give permanently removes the dead nodes. It writes the member list, then replaces the log with
+// one snapshot under the new configuration. Uncommitted entries in the log take effect. It can be
+// rerun after a crash at any step. Errors: those of Plan, a *Fatal from the state machine, file
+// system errors.
 func (r *Recovery) Give(dead []string) (*Roster, error) {
 	config, roster, err := r.plan(dead)
 	if err != nil {
@@ -228,8 +225,8 @@ func (r *Recovery) Give(dead []string) (*Roster, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Before all else: the recovered log is no evidence against other survivors.
-	last, err := r.store.records.LastIndex()
+	// Write recoveredFile first, so that a survivor with a shorter log never counts as diverged.
+	last, err := r.store.logStore.LastIndex()
 	if err != nil {
 		return nil, err
 	}
@@ -241,10 +238,10 @@ func (r *Recovery) Give(dead []string) (*Roster, error) {
 	}
 	s := r.store
 	_, transport := raft.NewInmemTransport(raft.ServerAddress(s.identity.NodeID))
-	err = isolated(func() error {
-		return raft.RecoverCluster(s.opts.raftConfig(s.identity.NodeID, nil, s.log), s.fsm, s.records, s.records, s.snapshots, transport, config)
+	err = runIsolated(func() error {
+		return raft.RecoverCluster(s.opts.raftConfig(s.identity.NodeID, nil, s.log), s.fsm, s.logStore, s.logStore, s.snapshots, transport, config)
 	})
-	if cause := s.Err(); cause != nil { // raft goes on after an entry that was not applied
+	if cause := s.Err(); cause != nil { // RecoverCluster ignores Apply errors
 		return nil, cause
 	}
 	if err != nil {
@@ -257,8 +254,8 @@ func (r *Recovery) Give(dead []string) (*Roster, error) {
 // Close unlocks the directory.
 func (r *Recovery) Close() error {
 	var err error
-	if r.store.records != nil {
-		err = r.store.records.store.Close()
+	if r.store.logStore != nil {
+		err = r.store.logStore.db.Close()
 	}
 	r.store.dir.close()
 	return err

@@ -7,15 +7,14 @@ import (
 	"testing"
 )
 
-// lostMajority is a mesh of three, of which the first took part to the end and all
-// are closed.
-func lostMajority(t *testing.T) *meshed {
+// lostMajority returns a stopped three-node cluster in which every node has applied three entries.
+func lostMajority(t *testing.T) *mesh {
 	t.Helper()
 	c := newMesh(t, 3)
 	for _, entry := range []string{"one", "two", "three"} {
 		propose(t, c.stores[0], entry)
 	}
-	c.all("one", "two", "three")
+	c.waitApplied("one", "two", "three")
 	for _, s := range c.stores {
 		must(t, s.Close())
 	}
@@ -37,7 +36,7 @@ func TestASurvivorGoesOnAlone(t *testing.T) {
 	if len(dead) != 2 {
 		t.Fatalf("the dead are %v", dead)
 	}
-	r, err := OpenRecovery(o, newBook())
+	r, err := OpenRecovery(o, newRecorder())
 	must(t, err)
 	before := r.Survivor()
 	if before.Roster.Epoch != 1 || before.LastIndex == 0 || before.LastTerm == 0 || len(before.Servers) != 3 {
@@ -54,15 +53,15 @@ func TestASurvivorGoesOnAlone(t *testing.T) {
 			t.Errorf("giving up %v: %v", bad.dead, err)
 		}
 	}
-	// A crash after the roster was written and before the log was: it is run again,
-	// and the epoch is the one that was written.
+	// Simulate a crash between writing the member list and rewriting the log. The rerun must not
+	// advance the epoch again.
 	_, roster, err := r.Plan(dead)
 	must(t, err)
 	b, err := roster.Marshal()
 	must(t, err)
 	must(t, r.store.dir.replace(rosterFile, b))
 	must(t, r.Close())
-	if r, err = OpenRecovery(o, newBook()); err != nil {
+	if r, err = OpenRecovery(o, newRecorder()); err != nil {
 		t.Fatal(err)
 	}
 	roster, err = r.Give(dead)
@@ -72,15 +71,15 @@ func TestASurvivorGoesOnAlone(t *testing.T) {
 	}
 	must(t, r.Close())
 
-	book := newBook()
-	s, err := Open(o, book)
+	machine := newRecorder()
+	s, err := Open(o, machine)
 	must(t, err)
 	defer s.Close()
 	must(t, s.WaitLeader(testContext(t)))
 	propose(t, s, "four")
-	book.mu.Lock()
-	defer book.mu.Unlock()
-	if got := strings.Join(book.entries, " "); got != "one two three four" {
+	machine.mu.Lock()
+	defer machine.mu.Unlock()
+	if got := strings.Join(machine.entries, " "); got != "one two three four" {
 		t.Errorf("it has %q", got)
 	}
 	if s.Roster().Epoch != 2 {
@@ -96,18 +95,18 @@ func TestASurvivorGoesOnAlone(t *testing.T) {
 
 func mustServers(t *testing.T, o Options) []Server {
 	t.Helper()
-	r, err := OpenRecovery(o, newBook())
+	r, err := OpenRecovery(o, newRecorder())
 	must(t, err)
 	defer r.Close()
 	return r.Survivor().Servers
 }
 
-// A machine that cannot take an entry stops the recovery; the log stays.
+// A fatal error from the state machine aborts the recovery and leaves the log intact.
 func TestARecoveryThatFailsLeavesTheLog(t *testing.T) {
 	c := lostMajority(t)
 	o := c.stores[1].opts
 	dead := slices.DeleteFunc(ids(mustServers(t, o)), func(id string) bool { return id == c.stores[1].identity.NodeID })
-	r, err := OpenRecovery(o, failing{newBook()})
+	r, err := OpenRecovery(o, failing{newRecorder()})
 	must(t, err)
 	var fatal *Fatal
 	if _, err := r.Give(dead); !errors.As(err, &fatal) {
@@ -119,12 +118,12 @@ func TestARecoveryThatFailsLeavesTheLog(t *testing.T) {
 	}
 }
 
-type failing struct{ *book }
+type failing struct{ *recorder }
 
 func (failing) Apply(uint64, []byte) any { return &Fatal{Err: errors.New("no")} }
 
 func TestNothingIsRecoveredFromAnEmptyDirectory(t *testing.T) {
-	if _, err := OpenRecovery(Options{Dir: t.TempDir()}, newBook()); !errors.Is(err, ErrNotBootstrapped) {
+	if _, err := OpenRecovery(Options{Dir: t.TempDir()}, newRecorder()); !errors.Is(err, ErrNotBootstrapped) {
 		t.Errorf("%v", err)
 	}
 }

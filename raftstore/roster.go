@@ -11,41 +11,41 @@ import (
 	"strings"
 )
 
-// The two parts that a member can have in the cluster.
+// Values of Member.Suffrage.
 const (
-	Voter   = "voter"   // elects, is elected, and counts for every majority
-	Replica = "replica" // has everything and serves, and votes for nothing
+	Voter   = "voter"   // votes, can be elected and counts toward the quorum
+	Replica = "replica" // replicates and serves but does not vote
 )
 
-// MaxMembers bounds a roster: voters and replicas, the removed ones included.
+// MaxMembers limits the size of a Roster, including replicas and removed members.
 const MaxMembers = 256
 
-// Member is one node in the roster. Nothing in it is secret.
+// Member is one node in a Roster. It holds no secrets.
 type Member struct {
 	NodeID      string `json:"node_id"`
 	Incarnation string `json:"incarnation"` // see Identity
-	TLSKey      []byte `json:"tls_key"`     // DER of the SubjectPublicKeyInfo (RFC 5280, section 4.1)
+	TLSKey      []byte `json:"tls_key"`     // DER SubjectPublicKeyInfo (RFC 5280, section 4.1)
 	Address     string `json:"address"`     // host:port of the cluster port; "" for a node without one
 	APIAddress  string `json:"api_address,omitempty"`
-	Suffrage    string `json:"suffrage"` // Voter or Replica, as it was last asked for
-	Removed     bool   `json:"removed"`  // is spoken with no more; its id may come back with another incarnation
+	Suffrage    string `json:"suffrage"` // Voter or Replica, as last requested
+	Removed     bool   `json:"removed"`  // may not connect; a new incarnation may reuse the id
 }
 
-// Roster says who belongs to the cluster. It is committed in the log, and kept in
-// a file besides: a node that starts must know its peers before it can read what
-// they have. Its owner authenticates it; this package only obeys it.
+// Roster is the cluster's member list. It is committed to the log and also stored in a file,
+// because a starting node must know its peers before it can replicate from them. The caller
+// authenticates it; this package only enforces it.
 type Roster struct {
 	ClusterID string   `json:"cluster_id"`
-	Epoch     uint64   `json:"epoch"`   // of the cluster: raised when a majority was given up, see Recover
-	Version   uint64   `json:"version"` // grows with every change
-	CA        []byte   `json:"ca"`      // DER of the certificate that signs those of the members; none: no peers yet
+	Epoch     uint64   `json:"epoch"`   // incremented by each quorum recovery: see Recovery
+	Version   uint64   `json:"version"` // incremented by every change
+	CA        []byte   `json:"ca"`      // DER certificate of the cluster's CA; empty if no peers yet
 	Members   []Member `json:"members"`
 
-	Level uint64 `json:"level,omitempty"` // the feature level of the cluster: who knows less takes no part
+	Level uint64 `json:"level,omitempty"` // feature level that every member must support
 }
 
-// ParseRoster reads what Marshal wrote, and the list of members that clusters
-// before 0.4.0 have, which is version 0. Error: what is wrong with it.
+// ParseRoster decodes and validates the output of Marshal. It also accepts the bare member array
+// written before 0.4.0, as version 0.
 func ParseRoster(b []byte) (*Roster, error) {
 	r := &Roster{}
 	var err error
@@ -72,7 +72,7 @@ func strictJSON(b []byte, into any) error {
 	return nil
 }
 
-// Marshal encodes r. Equal rosters have equal bytes.
+// Marshal validates r and encodes it deterministically.
 func (r *Roster) Marshal() ([]byte, error) {
 	if err := r.check(); err != nil {
 		return nil, err
@@ -106,14 +106,13 @@ func (r *Roster) check() error {
 	return nil
 }
 
-// CheckLevel refuses the roster of a cluster at a feature level above the highest that
-// a build knows, whatever else stands in it: a later build may write members that
-// ParseRoster refuses. Error: ErrLevel.
+// CheckLevel returns ErrLevel if an encoded Roster has a feature level above known. It ignores all
+// other fields, because a newer build may write some that ParseRoster rejects.
 func CheckLevel(roster []byte, known uint64) error {
 	var r struct {
 		Level uint64 `json:"level"`
 	}
-	_ = json.Unmarshal(roster, &r) // what is no roster ParseRoster says
+	_ = json.Unmarshal(roster, &r) // ParseRoster reports malformed input
 	return checkLevel(r.Level, known)
 }
 
@@ -124,7 +123,7 @@ func checkLevel(level, known uint64) error {
 	return fmt.Errorf("%w (the cluster is at feature level %d, this build knows levels up to %d)", ErrLevel, level, known)
 }
 
-// Member returns the member with an id, or nil; removed ones are found too.
+// Member returns the member with the given id, even a removed one, or nil.
 func (r *Roster) Member(id string) *Member {
 	if r == nil {
 		return nil
@@ -135,8 +134,7 @@ func (r *Roster) Member(id string) *Member {
 	return nil
 }
 
-// With is the next version of r: m is in it, in place of an earlier member of its
-// id.
+// With returns the next version of r, in which m is added or replaces the member with the same id.
 func (r *Roster) With(m Member) *Roster {
 	next := *r
 	next.Version++
@@ -149,7 +147,7 @@ func (r *Roster) With(m Member) *Roster {
 	return &next
 }
 
-// CheckAddress refuses what is no host:port under which a node can be reached.
+// CheckAddress returns an error unless address is a host:port that other nodes could dial.
 func CheckAddress(address string) error {
 	host, port, err := net.SplitHostPort(address)
 	switch {

@@ -10,30 +10,28 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Errors of seeding.
+// Seeding errors.
 var (
-	// ErrNotEmpty: a directory that holds anything is not written over.
+	// ErrNotEmpty means that the directory already has contents, which are never overwritten.
 	ErrNotEmpty = errors.New("the data directory is not empty: use another one, or move what is in it away")
-	// ErrUnfinished: a Seed that was not finished. What is there is not whole.
+	// ErrUnfinished means that a Seed was interrupted and the directory is incomplete.
 	ErrUnfinished = errors.New("a restore into this data directory was begun and not finished: run it again, or empty the directory")
 )
 
-// seedFile stands in a directory from before anything else is in it until all of it
-// is there.
+// seedFile marks an incomplete directory. It is written first and removed last.
 const seedFile = "restore-unfinished"
 
-// Seed is an empty data directory that is being filled with one state, of which this
-// node is the only member. A crash at any moment leaves a directory that Open
-// refuses with ErrUnfinished and OpenSeed begins anew, or a whole one. The caller
-// closes it.
+// Seed initializes an empty data directory from a given state, with this node as the only member.
+// After a crash the directory is either complete or marked as unfinished; Open then returns
+// ErrUnfinished and OpenSeed starts over. The caller must close the Seed.
 type Seed struct {
 	opts     Options
 	dir      *dataDir
 	identity Identity
 }
 
-// CheckSeed says whether OpenSeed would take a directory, and changes nothing.
-// Errors: ErrNotEmpty with what is in it, and those of the file system.
+// CheckSeed returns nil if OpenSeed would accept dir. It changes nothing. Errors: ErrNotEmpty,
+// naming a file in the way, and file system errors.
 func CheckSeed(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) {
@@ -58,14 +56,14 @@ func CheckSeed(dir string) error {
 	return nil
 }
 
-// OpenSeed makes and locks the directory, marks it as unfinished, drops what an
-// earlier one left, and makes this node's identity. Errors: ErrNotEmpty, ErrLocked,
-// ErrNodeID, and those of the file system.
+// OpenSeed creates and locks the directory, marks it as unfinished, removes the remains of an
+// earlier attempt and creates the node's identity. Errors: ErrNotEmpty, ErrLocked, ErrNodeID, file
+// system errors.
 func OpenSeed(o Options) (_ *Seed, err error) {
 	if o, err = o.withDefaults(); err != nil {
 		return nil, err
 	}
-	if err := CheckSeed(o.Dir); err != nil { // before anything in it is touched
+	if err := CheckSeed(o.Dir); err != nil { // before modifying anything
 		return nil, err
 	}
 	s := &Seed{opts: o}
@@ -77,18 +75,17 @@ func OpenSeed(o Options) (_ *Seed, err error) {
 			s.Close()
 		}
 	}()
-	if err := CheckSeed(o.Dir); err != nil { // nobody else has it from here on
+	if err := CheckSeed(o.Dir); err != nil { // again, now under the lock
 		return nil, err
 	}
 	if err := s.mark(); err != nil {
 		return nil, err
 	}
-	s.identity, err = identify(s.dir, o.NodeID)
+	s.identity, err = loadIdentity(s.dir, o.NodeID)
 	return s, err
 }
 
-// mark makes the mark durable, with the directories that lead to it, and removes all
-// the rest.
+// mark makes seedFile and its parent directories durable, then removes all other contents.
 func (s *Seed) mark() error {
 	if err := syncDir(filepath.Dir(filepath.Dir(s.dir.path))); err != nil {
 		return err
@@ -116,8 +113,8 @@ func (s *Seed) mark() error {
 	return syncDir(s.dir.path)
 }
 
-// finished refuses a directory that a Seed left unfinished.
-func (d *dataDir) finished() error {
+// checkSeedFinished returns ErrUnfinished if a Seed left the directory incomplete.
+func (d *dataDir) checkSeedFinished() error {
 	unfinished, err := d.exists(seedFile)
 	if err == nil && unfinished {
 		err = fmt.Errorf("%w: %s", ErrUnfinished, d.path)
@@ -125,23 +122,22 @@ func (d *dataDir) finished() error {
 	return err
 }
 
-// Identity is what this node will be known by.
+// Identity returns the new node's identity.
 func (s *Seed) Identity() Identity { return s.identity }
 
-// seedTerm is raft's term of the first snapshot.
+// seedTerm is the raft term of the first snapshot.
 const seedTerm = 1
 
-// Fill writes the state at index, as a snapshot of a cluster whose only voter is this
-// node, and removes the mark when all of it is on disk: the directory is whole when
-// this returns nil. Errors are those of state and of the file system.
+// Fill writes state as a snapshot at index, with this node as the only voter, and removes the
+// unfinished marker once everything is on disk. If it returns nil, the directory is complete.
 func (s *Seed) Fill(index uint64, state io.WriterTo) (err error) {
 	failed := error(nil)
-	records, _, err := openRecords(s.dir, func(err error) { failed = err })
+	records, _, err := openLogStore(s.dir, func(err error) { failed = err })
 	if err != nil {
 		return err
 	}
-	err = isolated(func() error { return records.SetUint64([]byte("CurrentTerm"), seedTerm) })
-	if err = errors.Join(err, failed, records.store.Close()); err != nil {
+	err = runIsolated(func() error { return records.SetUint64([]byte("CurrentTerm"), seedTerm) })
+	if err = errors.Join(err, failed, records.db.Close()); err != nil {
 		return err
 	}
 	snapshots, err := openSnapshots(s.dir, s.opts.Logger)

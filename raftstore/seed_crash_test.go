@@ -11,12 +11,12 @@ import (
 	"testing"
 )
 
-// seedChild fills a directory, on one thread: strace counts calls by thread.
+// seedChild seeds a directory. It stays on one thread because strace counts calls per thread.
 func seedChild(dir string) int {
 	runtime.LockOSThread()
 	s, err := OpenSeed(Options{Dir: dir, NodeID: "first"})
 	if err == nil {
-		err = s.Fill(1000, begun("one", "two"))
+		err = s.Fill(1000, snapshotOf("one", "two"))
 		s.Close()
 	}
 	if err != nil {
@@ -26,26 +26,26 @@ func seedChild(dir string) int {
 	return 0
 }
 
-// fates of a directory whose making was cut short.
+// Possible states of a directory after an interrupted Seed.
 const (
-	fateEmpty      = "empty"
-	fateUnfinished = "unfinished"
-	fateWhole      = "whole"
+	seedEmpty      = "empty"
+	seedUnfinished = "unfinished"
+	seedComplete   = "whole"
 )
 
-// fate says what a directory is, and fails the test for one that is anything between.
-func fate(t *testing.T, dir string) string {
+// seedState classifies a directory, and fails the test if it is in none of the allowed states.
+func seedState(t *testing.T, dir string) string {
 	t.Helper()
 	free := CheckSeed(dir) == nil
-	b := newBook()
+	b := newRecorder()
 	s, err := Open(Options{Dir: dir, Dev: true}, b)
 	if errors.Is(err, ErrUnfinished) {
 		if !free {
 			t.Error("it is not whole, and cannot be begun anew")
 		}
 		seeded(t, dir, 2000)
-		closeStore(t, lead(t, dir, newBook()))
-		return fateUnfinished
+		closeStore(t, openLeader(t, dir, newRecorder()))
+		return seedUnfinished
 	}
 	if err != nil {
 		t.Errorf("a node does not start on it: %v", err)
@@ -56,17 +56,17 @@ func fate(t *testing.T, dir string) string {
 		if !free {
 			t.Error("it holds no state, and cannot be begun anew")
 		}
-		return fateEmpty
+		return seedEmpty
 	}
-	settle(t, s)
+	waitReady(t, s)
 	if got := b.read(); free || !slices.Equal(got, []string{"one", "two"}) {
 		t.Errorf("it has %q", got)
 	}
-	return fateWhole
+	return seedComplete
 }
 
-// A process that is killed at any call that changes a file, or whose call fails,
-// leaves a directory that is empty, or unfinished and says so, or whole.
+// A kill or an I/O error at any system call that changes a file leaves the directory empty, marked
+// as unfinished, or complete.
 func TestASeedThatIsCutShort(t *testing.T) {
 	strace, err := exec.LookPath("strace")
 	if err != nil {
@@ -87,9 +87,9 @@ func TestASeedThatIsCutShort(t *testing.T) {
 			if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 				t.Skipf("strace does not work here: %v", err)
 			}
-			found := fate(t, dir)
+			found := seedState(t, dir)
 			seen[found]++
-			if err == nil && found != fateWhole {
+			if err == nil && found != seedComplete {
 				t.Fatalf("%s at call %d: it says that all is well, and the directory is %s: %s", fault, n, found, out)
 			}
 			if t.Failed() {
@@ -100,7 +100,7 @@ func TestASeedThatIsCutShort(t *testing.T) {
 			}
 		}
 		t.Logf("%s: %v", fault, seen)
-		if seen[fateUnfinished] == 0 || seen[fateWhole] == 0 || seen[fateEmpty] == 0 {
+		if seen[seedUnfinished] == 0 || seen[seedComplete] == 0 || seen[seedEmpty] == 0 {
 			t.Errorf("%s: not every fate was met: %v", fault, seen)
 		}
 	}

@@ -10,13 +10,13 @@ import (
 	"testing"
 )
 
-// begun is what a book of these entries writes.
-func begun(entries ...string) *bookSnapshot {
+// snapshotOf returns the snapshot of a recorder that holds these entries.
+func snapshotOf(entries ...string) *recorderSnapshot {
 	var indexes []uint64
 	for i := range entries {
 		indexes = append(indexes, uint64(i+1))
 	}
-	return &bookSnapshot{newBook(), bookState{entries, indexes}}
+	return &recorderSnapshot{newRecorder(), recorderState{entries, indexes}}
 }
 
 func seeded(t *testing.T, dir string, index uint64) Identity {
@@ -24,17 +24,17 @@ func seeded(t *testing.T, dir string, index uint64) Identity {
 	s, err := OpenSeed(Options{Dir: dir, NodeID: "first"})
 	must(t, err)
 	defer s.Close()
-	must(t, s.Fill(index, begun("one", "two")))
+	must(t, s.Fill(index, snapshotOf("one", "two")))
 	return s.Identity()
 }
 
-// A seeded directory is that of a cluster of one node, which goes on from there.
+// A seeded directory starts as a single-node cluster and accepts new writes.
 func TestASeedBeginsACluster(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data", "raft")
 	id := seeded(t, dir, 1000)
-	wantTight(t, dir)
-	b := newBook()
-	s := lead(t, dir, b)
+	wantPrivateModes(t, dir)
+	b := newRecorder()
+	s := openLeader(t, dir, b)
 	if s.Identity().Incarnation != id.Incarnation || s.Identity().NodeID != "first" {
 		t.Errorf("it is %+v, not %+v", s.Identity(), id)
 	}
@@ -47,8 +47,8 @@ func TestASeedBeginsACluster(t *testing.T) {
 		t.Errorf("%v, %v, %+v", servers, err, s.Indexes())
 	}
 	closeStore(t, s)
-	b = newBook()
-	s = lead(t, dir, b)
+	b = newRecorder()
+	s = openLeader(t, dir, b)
 	if got := b.read(); !slices.Equal(got, []string{"one", "two", "three"}) {
 		t.Errorf("after a restart it has %q", got)
 	}
@@ -80,8 +80,7 @@ func (b broken) WriteTo(w io.Writer) (int64, error) {
 	return 4, b.err
 }
 
-// What a restore that failed leaves is started by nobody, and begun anew by the next
-// one.
+// A directory left by a failed restore cannot be opened, and the next restore starts over.
 func TestAnUnfinishedSeedIsRefusedAndReplaced(t *testing.T) {
 	dir, cause := t.TempDir(), errors.New("cause")
 	s, err := OpenSeed(Options{Dir: dir, NodeID: "first"})
@@ -94,38 +93,39 @@ func TestAnUnfinishedSeedIsRefusedAndReplaced(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 	s.Close()
-	if _, err := Open(Options{Dir: dir}, newBook()); !errors.Is(err, ErrUnfinished) {
+	if _, err := Open(Options{Dir: dir}, newRecorder()); !errors.Is(err, ErrUnfinished) {
 		t.Errorf("a node starts on it: %v", err)
 	}
-	if _, err := OpenRecovery(Options{Dir: dir}, newBook()); !errors.Is(err, ErrUnfinished) {
+	if _, err := OpenRecovery(Options{Dir: dir}, newRecorder()); !errors.Is(err, ErrUnfinished) {
 		t.Errorf("it is recovered: %v", err)
 	}
 	if after := seeded(t, dir, 9); after.Incarnation == before.Incarnation {
 		t.Error("the second attempt has the identity of the first")
 	}
-	b := newBook()
-	st := lead(t, dir, b)
+	b := newRecorder()
+	st := openLeader(t, dir, b)
 	closeStore(t, st)
 	if got := b.read(); !slices.Equal(got, []string{"one", "two"}) {
 		t.Errorf("it has %q", got)
 	}
 }
 
-// A disk that is full leaves a directory that says so, and room makes it good.
+// A full disk leaves a directory that Open rejects, and that can be seeded again once there is
+// space.
 func TestASeedOnAFullDisk(t *testing.T) {
-	for _, size := range []int{120, 160, 200, 240} { // KiB that are taken, of 256
+	for _, size := range []int{120, 160, 200, 240} { // KiB already used, out of 256
 		mount := tmpfs(t, "256k")
 		dir, hog := filepath.Join(mount, "data"), filepath.Join(mount, "hog")
 		must(t, os.WriteFile(hog, make([]byte, size<<10), 0o600))
 		s, err := OpenSeed(Options{Dir: dir, NodeID: "first"})
 		if err == nil {
-			err = s.Fill(7, begun(strings.Repeat("x", 120<<10)))
+			err = s.Fill(7, snapshotOf(strings.Repeat("x", 120<<10)))
 			s.Close()
 		}
 		if err == nil {
 			t.Errorf("beside %d KiB it fits", size)
 		}
-		if _, err := Open(Options{Dir: dir}, newBook()); err == nil || !errors.Is(err, ErrUnfinished) && !strings.Contains(err.Error(), "no space left") {
+		if _, err := Open(Options{Dir: dir}, newRecorder()); err == nil || !errors.Is(err, ErrUnfinished) && !strings.Contains(err.Error(), "no space left") {
 			t.Errorf("beside %d KiB: a node starts on it: %v", size, err)
 		}
 		must(t, os.Remove(hog))

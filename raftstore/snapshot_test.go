@@ -13,8 +13,8 @@ import (
 
 func TestSnapshotAndTail(t *testing.T) {
 	dir := t.TempDir()
-	b := newBook()
-	s := lead(t, dir, b)
+	b := newRecorder()
+	s := openLeader(t, dir, b)
 	propose(t, s, "a", "b", "c")
 	if err := s.Snapshot(testContext(t)); err != nil {
 		t.Fatal(err)
@@ -28,8 +28,8 @@ func TestSnapshotAndTail(t *testing.T) {
 		t.Errorf("snapshot released %d times", b.released)
 	}
 
-	again := newBook()
-	s = lead(t, dir, again)
+	again := newRecorder()
+	s = openLeader(t, dir, again)
 	if got := again.read(); !slices.Equal(got, []string{"a", "b", "c", "d", "e"}) {
 		t.Errorf("entries %q", got)
 	}
@@ -42,10 +42,10 @@ func TestSnapshotAndTail(t *testing.T) {
 }
 
 func TestSnapshotOfNothing(t *testing.T) {
-	s := lead(t, t.TempDir(), newBook())
+	s := openLeader(t, t.TempDir(), newRecorder())
 	closeStore(t, s)
-	s = open(t, t.TempDir(), newBook())
-	if err := s.found(); err != nil {
+	s = open(t, t.TempDir(), newRecorder())
+	if err := s.createCluster(); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Snapshot(testContext(t)); err != nil {
@@ -53,15 +53,15 @@ func TestSnapshotOfNothing(t *testing.T) {
 	}
 }
 
-// Snapshots come by themselves, the log is cut, and old ones go.
+// Snapshots are taken automatically, the log is compacted, and old snapshots are deleted.
 func TestSnapshotsByThemselves(t *testing.T) {
 	dir := t.TempDir()
-	s, err := Open(Options{Dir: dir, Dev: true, SnapshotThreshold: 20, SnapshotInterval: 5 * time.Millisecond, TrailingLogs: 5}, newBook())
+	s, err := Open(Options{Dir: dir, Dev: true, SnapshotThreshold: 20, SnapshotInterval: 5 * time.Millisecond, TrailingLogs: 5}, newRecorder())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	settle(t, s)
+	waitReady(t, s)
 	var want []string
 	for round := range 4 {
 		before := s.Indexes().LastSnapshot
@@ -69,36 +69,36 @@ func TestSnapshotsByThemselves(t *testing.T) {
 			want = append(want, fmt.Sprint(round, "-", i))
 			propose(t, s, want[len(want)-1])
 		}
-		for deadline := time.Now().Add(patience); s.Indexes().LastSnapshot == before; time.Sleep(time.Millisecond) {
+		for deadline := time.Now().Add(testTimeout); s.Indexes().LastSnapshot == before; time.Sleep(time.Millisecond) {
 			if time.Now().After(deadline) {
 				t.Fatal("no snapshot came")
 			}
 		}
 	}
-	closeStore(t, s) // waits for the cut that follows a snapshot
-	shape, err := checkLogFile(filepath.Join(dir, logFile))
+	closeStore(t, s) // waits for the compaction that follows a snapshot
+	summary, err := checkLogFile(filepath.Join(dir, logFile))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if shape.runStart < 50 {
-		t.Errorf("the log still begins at %d", shape.runStart)
+	if summary.RunStart < 50 {
+		t.Errorf("the log still begins at %d", summary.RunStart)
 	}
 	if names, _ := os.ReadDir(filepath.Join(dir, snapshotsDir)); len(names) != keepSnapshots {
 		t.Errorf("snapshots on disk: %v", names)
 	}
-	again := newBook()
-	lead(t, dir, again)
+	again := newRecorder()
+	openLeader(t, dir, again)
 	if got := again.read(); !slices.Equal(got, want) {
 		t.Errorf("%d entries, want %d", len(got), len(want))
 	}
 }
 
-// withSnapshots makes a directory with two snapshots and a tail, and returns
-// the directory of the newest snapshot.
+// withSnapshots creates a data directory with two snapshots and one later entry. It also returns
+// the path of the newest snapshot.
 func withSnapshots(t *testing.T) (dir, newest string) {
 	t.Helper()
 	dir = t.TempDir()
-	s := lead(t, dir, newBook())
+	s := openLeader(t, dir, newRecorder())
 	for _, e := range []string{"a", "b"} {
 		propose(t, s, e)
 		if err := s.Snapshot(testContext(t)); err != nil {
@@ -128,7 +128,7 @@ func TestCorruptSnapshot(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		file   string
-		damage func([]byte) []byte // nil: the file goes
+		damage func([]byte) []byte // nil deletes the file
 	}{
 		"first bit of the state": {state, func(b []byte) []byte { b[0] ^= 1; return b }},
 		"last bit of the state":  {state, func(b []byte) []byte { b[len(b)-33] ^= 0x80; return b }},
@@ -162,7 +162,7 @@ func TestCorruptSnapshot(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			b := newBook()
+			b := newRecorder()
 			s, err := Open(Options{Dir: dir, Dev: true}, b)
 			if err == nil {
 				s.Close()
@@ -177,34 +177,34 @@ func TestCorruptSnapshot(t *testing.T) {
 			}
 		})
 	}
-	b := newBook()
-	lead(t, dir, b) // all of it was put back
+	b := newRecorder()
+	openLeader(t, dir, b) // all files have been restored
 	if got := b.read(); !slices.Equal(got, []string{"a", "b", "tail"}) {
 		t.Errorf("entries %q", got)
 	}
 }
 
-// What an operator may do about a damaged snapshot: remove it. That is safe as
-// long as the log reaches back far enough, and is refused when it does not.
+// An operator may delete a damaged snapshot. The node starts if the log reaches back far enough,
+// and refuses to otherwise.
 func TestSnapshotRemovedByHand(t *testing.T) {
 	dir, newest := withSnapshots(t)
 	if err := os.RemoveAll(newest); err != nil {
 		t.Fatal(err)
 	}
-	b := newBook()
-	s := lead(t, dir, b)
+	b := newRecorder()
+	s := openLeader(t, dir, b)
 	if got := b.read(); !slices.Equal(got, []string{"a", "b", "tail"}) {
 		t.Errorf("entries %q", got)
 	}
-	// Now the log is cut behind the snapshots.
-	if err := s.records.DeleteRange(1, s.Indexes().Applied-1); err != nil {
+	// Compact the log, so that it depends on the snapshots.
+	if err := s.logStore.DeleteRange(1, s.Indexes().Applied-1); err != nil {
 		t.Fatal(err)
 	}
 	closeStore(t, s)
 	if err := os.RemoveAll(filepath.Join(dir, snapshotsDir)); err != nil {
 		t.Fatal(err)
 	}
-	_, err := Open(Options{Dir: dir, Dev: true}, newBook())
+	_, err := Open(Options{Dir: dir, Dev: true}, newRecorder())
 	wantErr(t, err, ErrCorruptStore)
 	if err == nil || !strings.Contains(err.Error(), "missing") {
 		t.Errorf("%v", err)

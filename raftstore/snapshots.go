@@ -23,20 +23,19 @@ const (
 	snapshotStateFile = "state.bin"
 )
 
-// snapshots is raft's snapshot store on disk, with a SHA-256 at the end of each
-// stream over the stream and what raft's own file says about it. raft skips a
-// snapshot that it cannot read, takes the next older one and then panics or
-// loses entries; here only the newest exists, and a damaged one is an error.
+// snapshots wraps raft's file snapshot store. It ends each stream with a SHA-256 of the stream and
+// raft's metadata. Raft would skip an unreadable snapshot, use an older one, and then panic or lose
+// entries. So this store lists only the newest snapshot, and reports damage as an error.
 type snapshots struct {
 	raft.SnapshotStore
-	dir  string
-	last atomic.Uint64 // index of the newest snapshot
-	size atomic.Int64  // of it in bytes, without the checksum
-	took func()        // called after each new one; nil: nothing is. Set before raft has the store
+	dir       string
+	last      atomic.Uint64 // index of the newest snapshot
+	size      atomic.Int64  // its size in bytes, without the checksum
+	onCreated func()        // optional; called after each snapshot; set before raft starts
 }
 
 func openSnapshots(d *dataDir, log hclog.Logger) (*snapshots, error) {
-	inner, err := raft.NewFileSnapshotStoreWithLogger(d.path, keepSnapshots, newQuiet(log))
+	inner, err := raft.NewFileSnapshotStoreWithLogger(d.path, keepSnapshots, newRaftLogger(log))
 	if err != nil {
 		return nil, fmt.Errorf("opening the snapshot directory: %w", err)
 	}
@@ -47,9 +46,8 @@ func openSnapshots(d *dataDir, log hclog.Logger) (*snapshots, error) {
 	return s, syncDir(d.path)
 }
 
-// verify checks the whole newest snapshot and returns the index up to which it
-// holds the state, 0 if there is none. Error: a *Corruption of kind
-// ErrCorruptSnapshot, and those of listing the directory.
+// verify checks the newest snapshot and returns its index, or 0 if there is none. Errors: a
+// *Corruption of kind ErrCorruptSnapshot, file system errors.
 func (s *snapshots) verify() (uint64, error) {
 	metas, err := s.List()
 	if err != nil || len(metas) == 0 {
@@ -64,7 +62,7 @@ func (s *snapshots) verify() (uint64, error) {
 	return metas[0].Index, stream.Close()
 }
 
-// List implements raft.SnapshotStore with the newest snapshot alone.
+// List implements raft.SnapshotStore. It returns only the newest snapshot.
 func (s *snapshots) List() ([]*raft.SnapshotMeta, error) {
 	entries, err := os.ReadDir(s.dir)
 	if err != nil {
@@ -86,8 +84,7 @@ func (s *snapshots) List() ([]*raft.SnapshotMeta, error) {
 	return []*raft.SnapshotMeta{meta}, nil
 }
 
-// Open implements raft.SnapshotStore. The stream has been read and verified as
-// a whole before the first byte is returned.
+// Open implements raft.SnapshotStore. It verifies the whole stream before it returns.
 func (s *snapshots) Open(id string) (_ *raft.SnapshotMeta, _ io.ReadCloser, err error) {
 	meta, err := s.meta(id)
 	if err != nil {
@@ -113,8 +110,7 @@ func (s *snapshots) Open(id string) (_ *raft.SnapshotMeta, _ io.ReadCloser, err 
 	}{io.LimitReader(f, meta.Size), f}, nil
 }
 
-// verifyStream reads size bytes into sum and compares it with what follows them
-// up to the end.
+// verifyStream hashes size bytes of r and checks that the rest of r is exactly that checksum.
 func verifyStream(r io.Reader, size int64, sum hash.Hash) error {
 	if _, err := io.CopyN(sum, r, size); err != nil {
 		return fmt.Errorf("reading %d bytes: %w", size, err)
@@ -129,8 +125,7 @@ func verifyStream(r io.Reader, size int64, sum hash.Hash) error {
 	return nil
 }
 
-// meta reads what raft noted about a snapshot. Size is made that of the stream
-// without the checksum.
+// meta reads raft's metadata for a snapshot, with Size adjusted to exclude the checksum.
 func (s *snapshots) meta(id string) (*raft.SnapshotMeta, error) {
 	path := filepath.Join(s.dir, id, snapshotMetaFile)
 	data, err := os.ReadFile(path)
@@ -159,7 +154,7 @@ func (s *snapshots) Create(version raft.SnapshotVersion, index, term uint64, ser
 		return nil, err
 	}
 	dir := filepath.Join(s.dir, inner.ID()+tempSuffix)
-	// raft asks for wider modes; the files are inside our 0700 all the time.
+	// Raft creates these with wider modes. Until now the 0700 parent directory protected them.
 	err = errors.Join(
 		os.Chmod(dir, 0o700),
 		os.Chmod(filepath.Join(dir, snapshotMetaFile), 0o600),
@@ -194,9 +189,8 @@ func (s *sink) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Close completes the snapshot. The names of its files are made durable before
-// raft gives the directory its final name, so that a crash leaves a whole
-// snapshot or none.
+// Close completes the snapshot. It syncs the directory before raft renames it, so that a crash
+// leaves either a complete snapshot or none.
 func (s *sink) Close() error {
 	if s.closed {
 		return nil
@@ -214,14 +208,13 @@ func (s *sink) Close() error {
 	}
 	s.store.last.Store(s.index)
 	s.store.size.Store(s.size)
-	if s.store.took != nil {
-		s.store.took()
+	if s.store.onCreated != nil {
+		s.store.onCreated()
 	}
 	return nil
 }
 
-// snapshotSum starts the checksum of a snapshot with everything that raft keeps
-// beside the stream and acts on.
+// snapshotSum returns a hash initialized with all the snapshot metadata that raft acts on.
 func snapshotSum(version raft.SnapshotVersion, index, term uint64, servers raft.Configuration, serversIndex uint64) hash.Hash {
 	h := sha256.New()
 	encoded := raft.EncodeConfiguration(servers)
@@ -234,7 +227,7 @@ func snapshotSum(version raft.SnapshotVersion, index, term uint64, servers raft.
 	return h
 }
 
-// snapshotName is the name of a snapshot's directory, in raft's order of age.
+// snapshotName is the parsed name of a snapshot directory. Raft sorts by these fields, in order.
 type snapshotName struct{ term, index, millis uint64 }
 
 func (n snapshotName) String() string { return fmt.Sprintf("%d-%d-%d", n.term, n.index, n.millis) }
@@ -249,8 +242,7 @@ func (n snapshotName) before(o snapshotName) bool {
 	return n.millis < o.millis
 }
 
-// parseSnapshotName takes exactly what String gives. Anything else in the
-// directory is not ours.
+// parseSnapshotName accepts only the output of String. Other names are not snapshots.
 func parseSnapshotName(s string) (n snapshotName, ok bool) {
 	_, err := fmt.Sscanf(s, "%d-%d-%d", &n.term, &n.index, &n.millis)
 	return n, err == nil && n.String() == s

@@ -1,29 +1,28 @@
 package raftstore
 
-// A snapshot costs what the state is long. Taken every 8,192 entries, one of a large
-// state costs each of those entries more than all else that is done for it. So as many
-// entries come between two snapshots as have some length of the last one, up to a
-// number that a node goes through again in about a second after a kill; and when the
-// entries turn out longer, fewer.
+// The cost of a snapshot grows with the state. For a large state, one snapshot per 8,192 entries
+// costs more than processing those entries. So the next snapshot waits until the log is about as
+// large as the last one. The number of entries is capped so that replay after a crash takes about a
+// second.
 const (
-	entryLength = 1024    // bytes, about, with what it takes in the log's pages
-	mostEntries = 1 << 16 // between two snapshots
+	typicalEntrySize = 1024    // bytes, including page overhead
+	maxEntries       = 1 << 16 // between two snapshots
 )
 
-// snapshotThreshold is how many entries after a snapshot of size bytes the next one is
-// due, with so many bytes of entries in the log since then. It is least if size is small,
-// and when the log has grown as long as the state.
+// snapshotThreshold returns the number of entries after which the next snapshot is due. size is the
+// size of the last snapshot and logged the bytes appended since. The result is least if the state
+// is small or the log has outgrown it.
 func snapshotThreshold(least uint64, size, logged int64) uint64 {
 	if logged > size {
 		return least
 	}
-	return max(least, min(mostEntries, uint64(max(size, 0))/entryLength))
+	return max(least, min(maxEntries, uint64(max(size, 0))/typicalEntrySize))
 }
 
-// paceSnapshots has the next snapshot taken when it costs little for each entry.
+// update recomputes raft's snapshot threshold.
 func (s *Store) paceSnapshots() {
 	r := s.raft.Load()
-	if r == nil { // raft starts, and what follows its start looks again
+	if r == nil { // Store.start calls update once raft is running
 		return
 	}
 	s.pacing.Lock()
@@ -45,7 +44,7 @@ func (s *Store) tookSnapshot() {
 	s.paceSnapshots()
 }
 
-// appended is called after bytes of entries were put into the log.
+// appended is called with the size of each batch written to the log.
 func (s *Store) appended(bytes int64) {
 	size := s.snapshots.size.Load()
 	if now := s.logged.Add(bytes); now > size && now-bytes <= size {

@@ -5,26 +5,24 @@ import (
 	"time"
 )
 
-// To ask the file system for its free space is a system call, and one for each entry
-// costs more than the rest of Enqueue. Far from the reserve an answer is good for a
-// while: within spaceFresh, spaceAhead bytes more than the reserve do not fill up, at
-// over a gigabyte a second, and if they did the reserve would still be there. Near the
-// reserve every entry asks, as it must.
+// Checking free space is a system call that costs more than the rest of Enqueue. So a result at
+// least spaceMargin above the reserve is cached for spaceCacheTTL. Using up the margin in that time
+// takes over a gigabyte per second, and would still leave the reserve. Closer to the reserve, every
+// entry checks.
 const (
-	spaceFresh = 50 * time.Millisecond
-	spaceAhead = 64 << 20 // bytes above the reserve
+	spaceCacheTTL = 50 * time.Millisecond
+	spaceMargin   = 64 << 20 // bytes above the reserve
 )
 
-// space remembers for a moment that the disk is far from full.
-type space struct {
-	plentyUntil atomic.Int64 // nanoseconds since begun; 0: nothing is known
-	begun       time.Time
+// spaceCache briefly remembers that the disk is far from full.
+type spaceCache struct {
+	plentyUntil atomic.Int64 // nanoseconds since start; 0 if nothing is cached
+	start       time.Time
 }
 
-// hasRoom tells whether entries may be written: whether at least reserve bytes are
-// free. The error is that of asking.
-func (s *space) hasRoom(reserve uint64, free func() (uint64, error)) (bool, error) {
-	now := time.Since(s.begun)
+// hasRoom reports whether at least reserve bytes are free. Errors come from free.
+func (s *spaceCache) hasRoom(reserve uint64, free func() (uint64, error)) (bool, error) {
+	now := time.Since(s.start)
 	if int64(now) < s.plentyUntil.Load() {
 		return true, nil
 	}
@@ -32,9 +30,9 @@ func (s *space) hasRoom(reserve uint64, free func() (uint64, error)) (bool, erro
 	if err != nil {
 		return false, err
 	}
-	if n >= reserve+spaceAhead {
-		// From before the question: what it took is not added to the answer's life.
-		s.plentyUntil.Store(int64(now + spaceFresh))
+	if n >= reserve+spaceMargin {
+		// Count from before the system call, so that a slow call does not extend the cache time.
+		s.plentyUntil.Store(int64(now + spaceCacheTTL))
 	}
 	return n >= reserve, nil
 }

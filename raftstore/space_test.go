@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Far from the reserve an answer is good for spaceFresh and no longer; near it each
-// entry asks, and the first that finds too little is refused.
+// Far from the reserve, a result is cached for exactly spaceCacheTTL. Near it, every entry checks,
+// and the first to find too little space is rejected.
 func TestRoomIsAskedForOftenWhereItIsLittle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const reserve = 8 << 20
@@ -16,25 +16,25 @@ func TestRoomIsAskedForOftenWhereItIsLittle(t *testing.T) {
 		var failure error
 		asked := 0
 		free := func() (uint64, error) { asked++; return left, failure }
-		s := space{begun: time.Now()}
-		check := func(what string, wantRoom bool, wantErr error, wantAsked int) {
+		s := spaceCache{start: time.Now()}
+		check := func(desc string, wantRoom bool, wantErr error, wantAsked int) {
 			t.Helper()
 			asked = 0
 			room, err := s.hasRoom(reserve, free)
 			if room != wantRoom || !errors.Is(err, wantErr) || asked != wantAsked {
-				t.Errorf("%s: room %v, %v, asked %d times", what, room, err, asked)
+				t.Errorf("%s: room %v, %v, asked %d times", desc, room, err, asked)
 			}
 		}
-		left = reserve + spaceAhead
+		left = reserve + spaceMargin
 		check("the first, at the very beginning", true, nil, 1)
 		left = 0
 		check("at once", true, nil, 0)
-		time.Sleep(spaceFresh - 1)
+		time.Sleep(spaceCacheTTL - 1)
 		check("just in time", true, nil, 0)
 		time.Sleep(time.Nanosecond)
 		check("too late", false, nil, 1)
 		check("again", false, nil, 1)
-		left = reserve + spaceAhead - 1
+		left = reserve + spaceMargin - 1
 		check("there is a little", true, nil, 1)
 		left = reserve - 1
 		check("and then it is gone", false, nil, 1)
@@ -42,7 +42,7 @@ func TestRoomIsAskedForOftenWhereItIsLittle(t *testing.T) {
 		check("as much as the reserve", true, nil, 1)
 		failure = errors.New("no answer")
 		check("no answer", false, failure, 1)
-		failure, left = nil, reserve+spaceAhead
+		failure, left = nil, reserve+spaceMargin
 		check("plenty again", true, nil, 1)
 		check("plenty still", true, nil, 0)
 	})

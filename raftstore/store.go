@@ -13,71 +13,67 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Store is one node's part in the replicated log. All methods are safe for
-// concurrent use.
+// Store is one node of the replicated log. All methods are safe for concurrent use.
 type Store struct {
 	opts      Options
 	log       hclog.Logger
 	dir       *dataDir
 	identity  Identity
-	records   *records
+	logStore  *logStore
 	snapshots *snapshots
 	fsm       *adapter
 	metrics   prometheus.Collector
 	transport raft.Transport
-	port      *port  // nil: this node has no cluster port
-	peers     *peers // of the port
+	port      *port  // nil without a cluster port
+	peers     *peers // nil without a cluster port
 	leases    *Leases
 
-	raft   atomic.Pointer[node] // nil until there is cluster state
-	before atomic.Uint64        // what was applied when this process opened the store, at least
-	leader leadership
+	raft          atomic.Pointer[node] // nil until there is cluster state
+	appliedAtOpen atomic.Uint64        // lower bound on the applied index at Open
+	leader        leadership
 
-	transferring atomic.Int64 // the boot time since when a transfer refuses all; 0 for none: see noteTransfer
+	transferring atomic.Int64 // boot time when a transfer first blocked a barrier, or 0
 
-	queue          queue        // of proposals
+	queue          queue        // proposals waiting for raft
 	logged         atomic.Int64 // bytes of entries put into the log since the last snapshot, about
 	pacing         sync.Mutex   // held while raft's configuration is read and replaced
 	enqueueTimeout time.Duration
 	drainTimeout   time.Duration
 	reserve        uint64 // bytes
-	space          space
+	space          spaceCache
 
 	failed   chan struct{} // closed once failure is set
 	failure  error         // written once, before failed is closed
 	failOnce sync.Once
-	fatal    chan error // capacity 1; gets failure
+	fatal    chan error // receives failure; capacity 1
 
-	stopped  chan struct{} // closed when raft has stopped for good
-	watching sync.WaitGroup
+	stopped    chan struct{} // closed once raft has shut down
+	background sync.WaitGroup
 
 	closeOnce sync.Once
 	closeErr  error
 
-	mu        sync.Mutex // guards what follows; never held while waiting for raft or disk, bootstrap apart
+	mu        sync.Mutex // guards closing; never held while waiting for raft or the disk
 	closing   bool
-	proposals sync.WaitGroup // those under way; nothing is added once closing is set
+	proposals sync.WaitGroup // pending operations; none is added once closing is set
 
-	bootstrap sync.Mutex // one Bootstrap at a time
+	bootstrap sync.Mutex // serializes Bootstrap and Join
 }
 
-// node is a raft that runs.
+// node is a running raft instance.
 type node struct {
 	*raft.Raft
-	// shutdown makes the one call of Shutdown whose future waits for raft's
-	// goroutines.
+	// shutdown calls Shutdown once. Only the first call's future waits for raft's goroutines.
 	shutdown func() raft.Future
 }
 
-// Open locks and tightens the data directory, loads or makes this node's
-// identity, verifies the log file and the newest snapshot, restores m from that
-// snapshot and, if the directory holds cluster state, starts raft. The entries
-// after the snapshot reach m once this node leads or follows a leader: wait for
-// WaitLeader and Barrier before reading m. The caller closes the store.
+// Open locks the data directory and restricts its permissions, loads or creates the node's
+// identity, and verifies the log file and the newest snapshot. If there is cluster state, it
+// restores m from the snapshot and starts raft. Later entries reach m only once there is a leader,
+// so call WaitLeader and Barrier before reading m. The caller must close the store.
 //
-// Errors: ErrLocked, ErrUnfinished, ErrNodeID, ErrPortMissing, ErrIdentity, ErrLevel, a *Corruption of kind
-// ErrCorruptStore or ErrCorruptSnapshot, a *Fatal from the machine,
-// ErrStorageFailed, and those of the file system.
+// Errors: ErrLocked, ErrUnfinished, ErrNodeID, ErrPortMissing, ErrIdentity, ErrLevel, ErrLogLost,
+// ErrStorageFailed, a *Corruption, a *Fatal from m, file system errors.
 func Open(o Options, m Machine) (*Store, error) {
 	o, err := o.withDefaults()
 	if err != nil {
@@ -89,7 +85,7 @@ func Open(o Options, m Machine) (*Store, error) {
 		enqueueTimeout: enqueueTimeout,
 		drainTimeout:   drainTimeout,
 		reserve:        reserve,
-		space:          space{begun: time.Now()},
+		space:          spaceCache{start: time.Now()},
 		failed:         make(chan struct{}),
 		fatal:          make(chan error, 1),
 		stopped:        make(chan struct{}),
@@ -106,18 +102,18 @@ func Open(o Options, m Machine) (*Store, error) {
 	return s, nil
 }
 
-// open does what Open promises, in a directory that is locked.
+// open is the part of Open that runs once the directory is locked.
 func (s *Store) open() (err error) {
-	shape, index, err := s.openFiles()
+	summary, index, err := s.openFiles()
 	if err != nil {
 		return err
 	}
-	if err := s.dir.hasLost(max(shape.last, index)); err != nil {
+	if err := s.dir.checkLogComplete(max(summary.Last, index)); err != nil {
 		return err
 	}
-	s.logged.Store(shape.bytesAfter(index))
-	s.before.Store(max(index, readApplied(s.dir)))
-	s.records.applied = func() uint64 { return max(s.before.Load(), s.Indexes().Applied) }
+	s.logged.Store(summary.BytesAfter(index))
+	s.appliedAtOpen.Store(max(index, readApplied(s.dir)))
+	s.logStore.applied = func() uint64 { return max(s.appliedAtOpen.Load(), s.Indexes().Applied) }
 	if s.metrics, err = newCollector(); err != nil {
 		return err
 	}
@@ -125,37 +121,37 @@ func (s *Store) open() (err error) {
 		return err
 	}
 	joined, err := s.Joined()
-	if err != nil || shape.last == 0 && index == 0 && !joined {
+	if err != nil || summary.Last == 0 && index == 0 && !joined {
 		return err
 	}
 	return s.start()
 }
 
-// openFiles opens identity, log and snapshots, in a directory that is locked, and
-// checks them. It returns the shape of the log and the index of the newest snapshot.
-func (s *Store) openFiles() (shape logShape, index uint64, err error) {
-	if err := s.dir.finished(); err != nil {
-		return shape, 0, err
+// openFiles opens and verifies the identity, log and snapshots of a locked directory. It returns a
+// summary of the log and the index of the newest snapshot.
+func (s *Store) openFiles() (summary logShape, index uint64, err error) {
+	if err := s.dir.checkSeedFinished(); err != nil {
+		return summary, 0, err
 	}
-	if s.identity, err = identify(s.dir, s.opts.NodeID); err != nil {
-		return shape, 0, err
+	if s.identity, err = loadIdentity(s.dir, s.opts.NodeID); err != nil {
+		return summary, 0, err
 	}
-	if s.records, shape, err = openRecords(s.dir, s.fail); err != nil {
-		return shape, 0, err
+	if s.logStore, summary, err = openLogStore(s.dir, s.fail); err != nil {
+		return summary, 0, err
 	}
 	if s.snapshots, err = openSnapshots(s.dir, s.log); err != nil {
-		return shape, 0, err
+		return summary, 0, err
 	}
 	if index, err = s.snapshots.verify(); err != nil {
-		return shape, 0, err
+		return summary, 0, err
 	}
-	if err := shape.follows(index); err != nil {
-		return shape, 0, &Corruption{File: s.records.path, Kind: ErrCorruptStore, Err: err}
+	if err := summary.CheckContinues(index); err != nil {
+		return summary, 0, &Corruption{File: s.logStore.path, Kind: ErrCorruptStore, Err: err}
 	}
-	return shape, index, nil
+	return summary, index, nil
 }
 
-// openTransport opens the cluster port, or lets raft talk to itself.
+// openTransport opens the cluster port, or an in-memory transport if none is configured.
 func (s *Store) openTransport() (err error) {
 	if s.opts.Listen == "" {
 		_, s.transport = raft.NewInmemTransport(raft.ServerAddress(s.identity.NodeID))
@@ -166,8 +162,8 @@ func (s *Store) openTransport() (err error) {
 	}
 	s.peers = newPeers(s.port, s.leases)
 	t := newTransport(s, raft.NetworkTransportConfig{
-		Logger: newQuiet(s.log), MaxPool: 3, Timeout: rpcTimeout,
-		MaxRPCsInFlight: 1, // no pipelines, which may lock up for good: see DESIGN.md
+		Logger: newRaftLogger(s.log), MaxPool: 3, Timeout: rpcTimeout,
+		MaxRPCsInFlight: 1, // pipelining can deadlock: see DESIGN.md
 	})
 	s.transport, s.fsm.committed = t, t.commits.committed
 	return nil
@@ -175,11 +171,11 @@ func (s *Store) openTransport() (err error) {
 
 // start runs raft on the state in the directory.
 func (s *Store) start() error {
-	notify := make(chan bool) // unbuffered: raft waits until a change has been taken
+	notify := make(chan bool) // unbuffered, so raft waits until each change is received
 	conf := s.opts.raftConfig(s.identity.NodeID, notify, s.log)
-	// Reloaded below with the timings just as they are: raft acts on a
-	// shorter heartbeat at once.
-	settled := raft.ReloadableConfig{
+	// Start with slightly longer timeouts. electIfSoleVoter then loads the real ones, and raft
+	// reacts to a shortened heartbeat timeout immediately.
+	timings := raft.ReloadableConfig{
 		TrailingLogs:      conf.TrailingLogs,
 		SnapshotInterval:  conf.SnapshotInterval,
 		SnapshotThreshold: conf.SnapshotThreshold,
@@ -189,20 +185,19 @@ func (s *Store) start() error {
 	conf.HeartbeatTimeout += time.Millisecond
 	conf.ElectionTimeout += time.Millisecond
 
-	// Each entry is read once for each follower, and on a follower once to be applied.
-	recent, err := raft.NewLogCache(recentLogs, s.records)
+	// The leader reads each entry once per follower, and a follower reads it once to apply it.
+	recent, err := raft.NewLogCache(recentLogs, s.logStore)
 	if err != nil {
 		return err
 	}
-	s.snapshots.took, s.records.appended = s.tookSnapshot, s.appended
+	s.snapshots.onCreated, s.logStore.appended = s.tookSnapshot, s.appended
 	var r *raft.Raft
-	err = isolated(func() (err error) {
-		r, err = raft.NewRaft(conf, s.fsm, cached{recent, s}, s.records, s.snapshots, s.transport)
+	err = runIsolated(func() (err error) {
+		r, err = raft.NewRaft(conf, s.fsm, cachedLog{recent, s}, s.logStore, s.snapshots, s.transport)
 		return err
 	})
 	if r == nil {
-		// What was reported on the way is the cause; raft says only that
-		// it could not go on.
+		// Prefer the recorded fatal error: raft's own error omits the cause.
 		if cause := s.Err(); cause != nil {
 			return cause
 		}
@@ -210,34 +205,34 @@ func (s *Store) start() error {
 	}
 	n := &node{Raft: r, shutdown: sync.OnceValue(r.Shutdown)}
 	s.raft.Store(n)
-	s.watching.Go(func() { s.watch(r, notify) })
+	s.background.Go(func() { s.watchLeadership(r, notify) })
 	leasing, stop := context.WithCancel(context.Background())
 	go func() {
 		<-s.stopped
 		stop()
 	}()
-	s.watching.Go(func() { s.leases.run(leasing) })
-	s.watching.Go(s.keepApplied)
+	s.background.Go(func() { s.leases.run(leasing) })
+	s.background.Go(s.persistApplied)
 	r.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
 		if state, ok := o.Data.(raft.RaftState); ok && state == raft.Shutdown {
 			s.fail(ErrStopped)
 		}
 		return false
 	}))
-	if s.Err() != nil { // reported before there was a raft to stop
+	if s.Err() != nil { // fail ran before s.raft was set
 		n.shutdown()
 	}
-	if err := s.nudge(r, settled); err != nil {
+	if err := s.electIfSoleVoter(r, timings); err != nil {
 		return err
 	}
 	s.paceSnapshots()
 	return nil
 }
 
-// nudge makes a lone voter stand for election now. Raft would wait one to two
-// heartbeat timeouts first for a leader, and there can be none. Safe whenever
-// it happens: elections are safe at any time.
-func (s *Store) nudge(r *raft.Raft, settled raft.ReloadableConfig) error {
+// electIfSoleVoter makes a sole voter start an election now, instead of waiting one to two
+// heartbeat timeouts for a leader that cannot exist. Elections are safe at any time. On a node
+// without a cluster port it also checks that the configuration holds only this node.
+func (s *Store) electIfSoleVoter(r *raft.Raft, timings raft.ReloadableConfig) error {
 	future := r.GetConfiguration()
 	if err := future.Error(); err != nil {
 		return err
@@ -257,33 +252,33 @@ func (s *Store) nudge(r *raft.Raft, settled raft.ReloadableConfig) error {
 		return fmt.Errorf("%w: the log in %s is of a cluster of %d nodes", ErrPortMissing, s.dir.path, len(servers))
 	case s.port == nil && !member:
 		return fmt.Errorf("%w: the log in %s is of a cluster without %q", ErrIdentity, s.dir.path, s.identity.NodeID)
-	case !alone: // a leader's heartbeats come, or an election
+	case !alone: // wait for a heartbeat or a normal election
 		return nil
 	}
 	s.pacing.Lock()
 	defer s.pacing.Unlock()
-	return r.ReloadConfig(settled)
+	return r.ReloadConfig(timings)
 }
 
-// Leases returns this node's right to serve.
+// Leases returns the node's lease manager.
 func (s *Store) Leases() *Leases { return s.leases }
 
-// Identity returns what this node is known by.
+// Identity returns the node's identity.
 func (s *Store) Identity() Identity { return s.identity }
 
-// Bootstrapped tells whether this node holds cluster state.
+// Bootstrapped reports whether this node holds cluster state.
 func (s *Store) Bootstrapped() bool { return s.raft.Load() != nil }
 
-// Indexes are positions in raft's log. None is the machine's own index: Applied
-// is what was handed to the machine, not what it has finished, and raft's own
-// entries count in all of them. 0 is before the first entry.
+// Indexes are positions in raft's log; 0 precedes the first entry. They differ from the state
+// machine's own index: they count raft's internal entries, and Applied includes entries that the
+// machine has not finished.
 type Indexes struct {
 	Commit       uint64 // newest entry known to be committed
 	Applied      uint64 // newest entry handed to the machine
 	LastSnapshot uint64 // newest entry covered by a snapshot on disk
 }
 
-// Indexes returns raft's positions.
+// Indexes returns the current log positions.
 func (s *Store) Indexes() Indexes {
 	i := Indexes{LastSnapshot: s.snapshots.last.Load()}
 	if r := s.raft.Load(); r != nil {
@@ -292,18 +287,16 @@ func (s *Store) Indexes() Indexes {
 	return i
 }
 
-// Collector returns raft's own metrics, with names that begin with
-// signet_raft_. In a process with several stores, that of the store opened last
-// has the metrics of all.
+// Collector returns raft's metrics, with the prefix signet_raft_. If a process opens several
+// stores, the last one collects the metrics of all.
 func (s *Store) Collector() prometheus.Collector { return s.metrics }
 
-// Fatal delivers one error when the node must stop: a *Fatal from the machine,
-// ErrStorageFailed, a *Corruption met while reading the log, or ErrStopped. The
-// store takes no part in the cluster any more; close it and end the process.
-// Nothing is delivered after Close.
+// Fatal delivers one error if the node must stop: a *Fatal from the state machine,
+// ErrStorageFailed, a *Corruption found while reading the log, or ErrStopped. The store has then
+// stopped participating in the cluster; close it and exit. Nothing is delivered after Close.
 func (s *Store) Fatal() <-chan error { return s.fatal }
 
-// Err returns the error that Fatal delivers, nil while there is none.
+// Err returns the error that Fatal delivers, or nil if there is none.
 func (s *Store) Err() error {
 	select {
 	case <-s.failed:
@@ -319,7 +312,7 @@ func (s *Store) fail(err error) {
 	s.mu.Lock()
 	closing := s.closing
 	s.mu.Unlock()
-	if closing { // what stops now was told to
+	if closing { // errors are expected during Close
 		return
 	}
 	s.failOnce.Do(func() {
@@ -334,9 +327,8 @@ func (s *Store) fail(err error) {
 	})
 }
 
-// Close waits a few seconds for proposals under way, stops raft and unlocks the
-// directory. It waits for a call of the machine to return. Later calls return
-// the same error.
+// Close waits a few seconds for pending proposals, stops raft and unlocks the directory. It also
+// waits for any running call into the state machine. Later calls return the same error.
 func (s *Store) Close() error {
 	s.closeOnce.Do(func() { s.closeErr = s.close() })
 	return s.closeErr
@@ -352,17 +344,17 @@ func (s *Store) close() error {
 		s.drain()
 		stopping := r.shutdown()
 		if s.port != nil {
-			// A stream to a peer that is cut off would hold raft up until each answer
-			// it waits for is overdue.
+			// Close the connections first, or raft would wait for each RPC to an unreachable peer
+			// to time out.
 			s.port.close()
 		}
 		err = stopping.Error()
 	}
-	// Raft that stopped by itself is not waited for above; whatever is left of
-	// it reaches neither the machine nor, further down, the file.
+	// If raft shut itself down, the code above did not wait for its goroutines. Cut them off from
+	// the state machine here, and from the log file below.
 	s.fsm.stop()
 	close(s.stopped)
-	s.watching.Wait()
+	s.background.Wait()
 	s.leader.set(false, 0)
 	if s.port != nil {
 		if t, ok := s.transport.(raft.WithClose); ok {
@@ -371,15 +363,15 @@ func (s *Store) close() error {
 		s.port.close()
 		s.peers.close()
 	}
-	if s.records != nil {
-		err = errors.Join(err, s.records.store.Close())
+	if s.logStore != nil {
+		err = errors.Join(err, s.logStore.db.Close())
 	}
 	s.dir.close()
 	return err
 }
 
-// drain waits for the proposals under way. Raft drops what it has handed to the
-// machine's queue when it stops, and answers nobody.
+// drain waits for pending proposals. When raft stops, it drops the entries queued for the state
+// machine without resolving their futures.
 func (s *Store) drain() {
 	done := make(chan struct{})
 	go func() {

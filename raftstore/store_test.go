@@ -14,8 +14,8 @@ import (
 )
 
 func TestAppliesInOrder(t *testing.T) {
-	b := newBook()
-	s := lead(t, t.TempDir(), b)
+	b := newRecorder()
+	s := openLeader(t, t.TempDir(), b)
 	var want []string
 	var proposals []*Proposal
 	for i := range 300 {
@@ -35,7 +35,7 @@ func TestAppliesInOrder(t *testing.T) {
 	if !slices.IsSorted(b.indexes) || len(slices.Compact(b.indexes)) != len(want) {
 		t.Errorf("indexes do not rise strictly: %v", b.indexes)
 	}
-	// Raft raises its own index a moment after it has told the proposer.
+	// Raft updates its applied index shortly after it responds to the proposer.
 	if err := s.Barrier(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
@@ -45,8 +45,8 @@ func TestAppliesInOrder(t *testing.T) {
 }
 
 func TestConcurrentProposals(t *testing.T) {
-	b := newBook()
-	s := lead(t, t.TempDir(), b)
+	b := newRecorder()
+	s := openLeader(t, t.TempDir(), b)
 	var wg sync.WaitGroup
 	for w := range 8 {
 		wg.Go(func() {
@@ -67,22 +67,22 @@ func TestConcurrentProposals(t *testing.T) {
 
 func TestRestartReplays(t *testing.T) {
 	dir := t.TempDir()
-	b := newBook()
+	b := newRecorder()
 	s := open(t, dir, b)
 	if s.Bootstrapped() {
 		t.Error("an empty directory is bootstrapped")
 	}
-	settle(t, s)
+	waitReady(t, s)
 	propose(t, s, "a", "b", "c")
 	id := s.Identity()
 	closeStore(t, s)
 
-	again := newBook()
+	again := newRecorder()
 	s = open(t, dir, again)
 	if !s.Bootstrapped() {
 		t.Fatal("the state is gone")
 	}
-	settle(t, s)
+	waitReady(t, s)
 	if got := again.read(); !slices.Equal(got, []string{"a", "b", "c"}) {
 		t.Errorf("replayed %q", got)
 	}
@@ -96,7 +96,7 @@ func TestRestartReplays(t *testing.T) {
 }
 
 func TestBeforeBootstrap(t *testing.T) {
-	s := open(t, t.TempDir(), newBook())
+	s := open(t, t.TempDir(), newRecorder())
 	ctx := testContext(t)
 	_, err := s.Propose(ctx, []byte("x"))
 	wantErr(t, err, ErrNotProposed, ErrNotBootstrapped)
@@ -112,7 +112,7 @@ func TestBeforeBootstrap(t *testing.T) {
 }
 
 func TestBootstrapTwice(t *testing.T) {
-	s := open(t, t.TempDir(), newBook())
+	s := open(t, t.TempDir(), newRecorder())
 	var wg sync.WaitGroup
 	errs := make([]error, 4)
 	for i := range errs {
@@ -131,25 +131,26 @@ func TestBootstrapTwice(t *testing.T) {
 	}
 }
 
-// A crash between raft's two writes of a bootstrap leaves the term alone.
+// A crash between the two writes of raft's bootstrap leaves only the term. Bootstrap must still
+// work.
 func TestBootstrapAfterHalfOfOne(t *testing.T) {
 	dir := t.TempDir()
-	s := open(t, dir, newBook())
-	if err := s.records.SetUint64([]byte("CurrentTerm"), 1); err != nil {
+	s := open(t, dir, newRecorder())
+	if err := s.logStore.SetUint64([]byte("CurrentTerm"), 1); err != nil {
 		t.Fatal(err)
 	}
 	closeStore(t, s)
-	s = open(t, dir, newBook())
+	s = open(t, dir, newRecorder())
 	if s.Bootstrapped() {
 		t.Fatal("half a bootstrap counts as one")
 	}
-	settle(t, s)
+	waitReady(t, s)
 
-	// A node that has voted in a cluster is no such half.
+	// A node that has voted is a real member, not a partial bootstrap.
 	dir = t.TempDir()
-	s = open(t, dir, newBook())
+	s = open(t, dir, newRecorder())
 	for _, key := range []string{"CurrentTerm", "LastVoteTerm"} {
-		if err := s.records.SetUint64([]byte(key), 1); err != nil {
+		if err := s.logStore.SetUint64([]byte(key), 1); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -158,15 +159,15 @@ func TestBootstrapAfterHalfOfOne(t *testing.T) {
 
 func TestLeadership(t *testing.T) {
 	dir := t.TempDir()
-	s, err := Open(Options{Dir: dir, NodeID: "alpha", Address: "192.0.2.1:8201", Dev: true}, newBook())
+	s, err := Open(Options{Dir: dir, NodeID: "alpha", Address: "192.0.2.1:8201", Dev: true}, newRecorder())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
 	changed := s.LeadershipChanged()
-	settle(t, s)
+	waitReady(t, s)
 	<-changed
-	if id, address := s.Leader(); id != "alpha" || address != "alpha" { // where that is stands in the roster
+	if id, address := s.Leader(); id != "alpha" || address != "alpha" { // raft addresses are node ids
 		t.Errorf("leader %q at %q", id, address)
 	}
 	if !s.Leading() || s.LeaderSince().IsZero() {
@@ -181,16 +182,16 @@ func TestLeadership(t *testing.T) {
 	wantErr(t, s.WaitLeader(testContext(t)), ErrClosed)
 }
 
-// Production timings too must not make a lone voter wait for nobody: the
-// heartbeat of 500 ms would do so for up to a second.
+// A sole voter elects itself immediately even with production timings, where the 500 ms heartbeat
+// timeout would delay it by up to a second.
 func TestLoneVoterLeadsAtOnce(t *testing.T) {
 	dir := t.TempDir()
 	for range 2 { // after Bootstrap, and after a start with state
-		s, err := Open(Options{Dir: dir}, newBook())
+		s, err := Open(Options{Dir: dir}, newRecorder())
 		if err != nil {
 			t.Fatal(err)
 		}
-		settle(t, s)
+		waitReady(t, s)
 		conf := s.raft.Load().ReloadableConfig()
 		if conf.HeartbeatTimeout != 500*time.Millisecond || conf.ElectionTimeout != 500*time.Millisecond {
 			t.Errorf("timings %v, %v are not what production has", conf.HeartbeatTimeout, conf.ElectionTimeout)
@@ -201,25 +202,25 @@ func TestLoneVoterLeadsAtOnce(t *testing.T) {
 
 func TestSecondOpenIsRefused(t *testing.T) {
 	dir := t.TempDir()
-	s := lead(t, dir, newBook())
-	_, err := Open(Options{Dir: dir}, newBook())
+	s := openLeader(t, dir, newRecorder())
+	_, err := Open(Options{Dir: dir}, newRecorder())
 	wantErr(t, err, ErrLocked)
 	if err == nil || !strings.Contains(err.Error(), dir) {
 		t.Errorf("%v does not name the directory", err)
 	}
 	propose(t, s, "still alive")
 	closeStore(t, s)
-	lead(t, dir, newBook())
+	openLeader(t, dir, newRecorder())
 }
 
 func TestModesAreTightened(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
-	s := lead(t, dir, newBook())
+	s := openLeader(t, dir, newRecorder())
 	propose(t, s, "a")
 	if err := s.Snapshot(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
-	files := wantTight(t, dir) // as made
+	files := wantPrivateModes(t, dir) // newly created files
 	for _, want := range []string{"raft.db", "node.key", "node-id", "node-incarnation", "lock", "state.bin", "meta.json"} {
 		if !files[want] {
 			t.Errorf("no file %s", want)
@@ -244,14 +245,14 @@ func TestModesAreTightened(t *testing.T) {
 		}
 		return os.Chmod(path, mode)
 	})
-	lead(t, dir, newBook())
-	wantTight(t, dir) // as found
+	openLeader(t, dir, newRecorder())
+	wantPrivateModes(t, dir) // existing files
 	if info, err := os.Stat(outside); err != nil || info.Mode().Perm() != 0o644 {
 		t.Errorf("a mode was set through a link: %v, %v", info.Mode(), err)
 	}
 }
 
-func wantTight(t *testing.T, dir string) map[string]bool {
+func wantPrivateModes(t *testing.T, dir string) map[string]bool {
 	t.Helper()
 	files := map[string]bool{}
 	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
@@ -278,7 +279,7 @@ func wantTight(t *testing.T, dir string) map[string]bool {
 
 func TestSweepsWhatACrashLeft(t *testing.T) {
 	dir := t.TempDir()
-	s := lead(t, dir, newBook())
+	s := openLeader(t, dir, newRecorder())
 	closeStore(t, s)
 	half := filepath.Join(dir, "snapshots", "2-9-1700000000000.tmp")
 	if err := os.Mkdir(half, 0o755); err != nil {
@@ -290,7 +291,7 @@ func TestSweepsWhatACrashLeft(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	lead(t, dir, newBook())
+	openLeader(t, dir, newRecorder())
 	for _, path := range []string{half, filepath.Join(dir, "node.key.tmp")} {
 		if _, err := os.Stat(path); !os.IsNotExist(err) {
 			t.Errorf("%s is still there: %v", path, err)
@@ -308,14 +309,14 @@ func TestOptionsAreChecked(t *testing.T) {
 		"id too long":    {Dir: t.TempDir(), NodeID: strings.Repeat("a", 129)},
 		"address spaces": {Dir: t.TempDir(), Address: "a b"},
 	} {
-		if s, err := Open(o, newBook()); err == nil {
+		if s, err := Open(o, newRecorder()); err == nil {
 			t.Errorf("%s: accepted", name)
 			s.Close()
 		}
 	}
-	// Nothing was made in the directories of the refused ones.
+	// Invalid options leave the directory untouched.
 	dir := t.TempDir()
-	if _, err := Open(Options{Dir: dir, NodeID: "/"}, newBook()); err == nil {
+	if _, err := Open(Options{Dir: dir, NodeID: "/"}, newRecorder()); err == nil {
 		t.Error("accepted")
 	}
 	if entries, _ := os.ReadDir(dir); len(entries) != 0 {
@@ -324,7 +325,7 @@ func TestOptionsAreChecked(t *testing.T) {
 }
 
 func TestCloseIsFinal(t *testing.T) {
-	s := lead(t, t.TempDir(), newBook())
+	s := openLeader(t, t.TempDir(), newRecorder())
 	closeStore(t, s)
 	closeStore(t, s)
 	ctx := testContext(t)

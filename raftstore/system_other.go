@@ -9,7 +9,8 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// Elsewhere the package reads what nodes wrote, such as rosters, and opens no store.
+// On other systems the package can parse stored data, such as member lists, but cannot open a
+// store.
 var errNoNode = errors.New("a node runs on Linux and macOS alone")
 
 func bootTime() lease.Instant { return 0 }

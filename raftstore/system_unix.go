@@ -13,18 +13,18 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// bootTime reads a clock that goes on while the machine is suspended; the monotonic
-// readings of Go's clock do not. It cannot fail on a kernel that Go runs on.
+// bootTime reads a clock that keeps running while the host is suspended, unlike Go's monotonic
+// clock. The call cannot fail on any kernel that Go supports.
 func bootTime() lease.Instant {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(clockSinceBoot, &ts); err != nil {
-		return 0 // before every lease: nothing is served
+		return 0 // precedes every lease, so nothing is served
 	}
 	return lease.Instant(ts.Nano())
 }
 
-// openLock locks the directory dir by a file in it. The kernel drops the lock with the
-// process, however that ends. Errors: ErrLocked, and those of the file system.
+// openLock locks dir through its lock file. The kernel releases the lock when the process exits for
+// any reason. Errors: ErrLocked, file system errors.
 func openLock(dir string) (*os.File, error) {
 	f, err := os.OpenFile(filepath.Join(dir, lockFile), os.O_RDWR|os.O_CREATE|unix.O_NOFOLLOW, 0o600)
 	if err != nil {

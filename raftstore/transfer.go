@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// transferTime is how long a leader may refuse everything because it hands the lead
-// over. raft gives a transfer up after an election timeout.
-const transferTime = 10 * time.Second
+// maxTransferTime is how long a leadership transfer may block all writes. Raft normally abandons a
+// transfer after one election timeout.
+const maxTransferTime = 10 * time.Second
 
-// noteTransfer is told, with each barrier, whether raft refused it because a transfer of
-// the lead is under way. A leader that lost the lead in the middle of one may stay in it
-// (raft 1.7.3): elected again it would refuse every write for good, and send heartbeats,
-// so that nobody else is elected. Such a node must end.
+// noteTransfer records whether raft rejected a barrier because of a leadership transfer, and stops
+// the node if that persists. In raft 1.7.3, a leader deposed during a transfer can stay in the
+// transfer state. If re-elected, it rejects every write while its heartbeats prevent a new
+// election.
 func (s *Store) noteTransfer(refused bool) {
 	if !refused {
 		s.transferring.Store(0)
@@ -22,7 +22,7 @@ func (s *Store) noteTransfer(refused bool) {
 	if s.transferring.CompareAndSwap(0, now) {
 		return
 	}
-	if time.Duration(now-s.transferring.Load()) > transferTime {
+	if time.Duration(now-s.transferring.Load()) > maxTransferTime {
 		s.fail(&Fatal{errTransferStuck})
 	}
 }

@@ -8,13 +8,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A leader that raft keeps in a transfer of the lead for good ends, and one that is in
-// one for a moment, again and again, does not.
+// A leader stuck in a leadership transfer stops. Repeated short transfers do not stop it.
 func TestALeaderThatStaysInATransferEnds(t *testing.T) {
 	s := openWithPort(t)
 	for range 3 {
 		s.noteTransfer(true)
-		s.transferring.Add(int64(transferTime) * -9 / 10)
+		s.transferring.Add(int64(maxTransferTime) * -9 / 10)
 		s.noteTransfer(true)
 		s.noteTransfer(false)
 	}
@@ -22,14 +21,14 @@ func TestALeaderThatStaysInATransferEnds(t *testing.T) {
 		t.Fatalf("it ended: %v", err)
 	}
 	s.noteTransfer(true)
-	s.transferring.Add(-int64(transferTime) - int64(time.Second))
+	s.transferring.Add(-int64(maxTransferTime) - int64(time.Second))
 	s.noteTransfer(true)
 	if err := s.Err(); !errors.Is(err, errTransferStuck) {
 		t.Errorf("it goes on: %v", err)
 	}
 }
 
-// raft 1.7.3 locks up in pipelines: see DESIGN.md.
+// Pipelining can deadlock raft 1.7.3: see DESIGN.md.
 func TestEntriesAreNotSentInPipelines(t *testing.T) {
 	s := openWithPort(t)
 	if _, err := s.transport.AppendEntriesPipeline("n2", "n2"); !errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
@@ -39,7 +38,7 @@ func TestEntriesAreNotSentInPipelines(t *testing.T) {
 
 func openWithPort(t *testing.T) *Store {
 	t.Helper()
-	s, err := Open(Options{Dir: t.TempDir(), NodeID: "n1", Listen: "127.0.0.1:0"}, newBook())
+	s, err := Open(Options{Dir: t.TempDir(), NodeID: "n1", Listen: "127.0.0.1:0"}, newRecorder())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,42 +9,41 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// transport carries raft's requests to and from the other members. Raft believes what a
-// request says of its sender, and its own transport does not tell it whose connection a
-// request came on. So each member that calls in has a receiver of its own here, and what
-// names another sender than that one is refused: nobody leads, stands for election or
-// sends a snapshot in the name of another.
+// transport carries raft RPCs between members. Raft trusts the sender named in a request, and its
+// own transport does not reveal which connection the request came from. So each member gets its own
+// receiver, which rejects requests that name a different sender. No member can lead, request votes
+// or send a snapshot as another.
 type transport struct {
-	*raft.NetworkTransport // to the others; nobody calls in on it
+	*raft.NetworkTransport // outgoing RPCs only
 	streams                streams
 	config                 raft.NetworkTransportConfig
-	store                  *Store // is asked about requests before raft sees them
-	heard                  chan raft.RPC
+	store                  *Store // consulted before requests reach raft
+	incoming               chan raft.RPC
 	heartbeat              atomic.Pointer[func(raft.RPC)]
-	commits                commits
+	commits                commitNotifier
 
 	closing chan struct{}
 	once    sync.Once
 	done    sync.WaitGroup
 }
 
-// newTransport hears the members of the port of a store.
+// newTransport starts a transport on the store's cluster port.
 func newTransport(s *Store, config raft.NetworkTransportConfig) *transport {
-	t := &transport{streams: streams{s.port}, store: s, config: config, heard: make(chan raft.RPC), closing: make(chan struct{})}
-	t.NetworkTransport = t.over(make(chan net.Conn))
-	t.commits = commits{send: t.NetworkTransport.AppendEntries, work: &t.done}
+	t := &transport{streams: streams{s.port}, store: s, config: config, incoming: make(chan raft.RPC), closing: make(chan struct{})}
+	t.NetworkTransport = t.newNetworkTransport(make(chan net.Conn))
+	t.commits = commitNotifier{send: t.NetworkTransport.AppendEntries, senders: &t.done}
 	t.done.Go(t.accept)
 	return t
 }
 
-// over is a transport of raft that hears what comes on conns.
-func (t *transport) over(conns chan net.Conn) *raft.NetworkTransport {
+// newNetworkTransport returns a raft transport that serves the connections sent on conns.
+func (t *transport) newNetworkTransport(conns chan net.Conn) *raft.NetworkTransport {
 	config := t.config
 	config.ServerAddressProvider, config.Stream = t.streams, receiver{t.streams, conns, t.closing}
 	return raft.NewNetworkTransportWithConfig(&config)
 }
 
-// receiver is the connections of one member.
+// receiver is a stream layer that accepts the connections of one member.
 type receiver struct {
 	streams
 	conns   chan net.Conn
@@ -61,8 +60,7 @@ func (r receiver) Accept() (net.Conn, error) {
 	}
 }
 
-// accept hands each connection to the receiver of its member. There are no more of them
-// than members.
+// accept passes each connection to its member's receiver. There is at most one receiver per member.
 func (t *transport) accept() {
 	byMember := map[string]chan net.Conn{}
 	for {
@@ -79,7 +77,7 @@ func (t *transport) accept() {
 		if conns == nil {
 			conns = make(chan net.Conn)
 			byMember[member] = conns
-			t.done.Go(func() { t.hear(member, conns) })
+			t.done.Go(func() { t.receive(member, conns) })
 		}
 		select {
 		case conns <- conn:
@@ -90,13 +88,13 @@ func (t *transport) accept() {
 	}
 }
 
-// hear passes on to raft what one member says.
-func (t *transport) hear(member string, conns chan net.Conn) {
-	from := t.over(conns)
+// receive checks the RPCs of one member and forwards them to raft.
+func (t *transport) receive(member string, conns chan net.Conn) {
+	from := t.newNetworkTransport(conns)
 	defer from.Close()
 	var warned atomic.Bool
-	honest := func(rpc raft.RPC) bool {
-		err := speaksFor(rpc, member)
+	authentic := func(rpc raft.RPC) bool {
+		err := checkSender(rpc, member)
 		if err != nil {
 			if warned.CompareAndSwap(false, true) {
 				t.streams.log.Error("a member speaks to raft in the name of another, and is not heard: take it out of the cluster", "node", member, "error", err)
@@ -107,14 +105,14 @@ func (t *transport) hear(member string, conns chan net.Conn) {
 	}
 	pass := func(rpc raft.RPC) {
 		select {
-		case t.heard <- rpc:
+		case t.incoming <- rpc:
 		case <-t.closing:
 		}
 	}
-	from.SetHeartbeatHandler(func(rpc raft.RPC) { // past requests that wait for the disk
-		if fn := t.heartbeat.Load(); !honest(rpc) {
+	from.SetHeartbeatHandler(func(rpc raft.RPC) { // bypasses requests that wait for the disk
+		if fn := t.heartbeat.Load(); !authentic(rpc) {
 			return
-		} else if fn != nil && *fn != nil && t.store.followsIn(rpc.Command.(*raft.AppendEntriesRequest).Term) {
+		} else if fn != nil && *fn != nil && t.store.isFollowerIn(rpc.Command.(*raft.AppendEntriesRequest).Term) {
 			(*fn)(rpc)
 			return
 		}
@@ -123,17 +121,17 @@ func (t *transport) hear(member string, conns chan net.Conn) {
 	for {
 		select {
 		case rpc := <-from.Consumer():
-			if !honest(rpc) {
+			if !authentic(rpc) {
 				continue
 			}
 			switch req := rpc.Command.(type) {
-			case *raft.AppendEntriesRequest: // earlier releases send what raft says
-				req.LeaderCommitIndex = vouchedCommit(req)
+			case *raft.AppendEntriesRequest: // older releases do not cap the commit index
+				req.LeaderCommitIndex = cappedCommitIndex(req)
 				if t.store.followsSnapshot(req) {
-					req.PrevLogEntry, req.PrevLogTerm = 0, 0 // checked; raft would look in the log alone
+					req.PrevLogEntry, req.PrevLogTerm = 0, 0 // already checked; raft would only search the log
 				}
 			case *raft.InstallSnapshotRequest:
-				if err := t.store.mayInstall(req); err != nil {
+				if err := t.store.checkSnapshotInstall(req); err != nil {
 					rpc.Respond(nil, err)
 					continue
 				}
@@ -145,42 +143,41 @@ func (t *transport) hear(member string, conns chan net.Conn) {
 	}
 }
 
-// followsIn reports whether this node is a follower in that term. Only then may a heartbeat
-// bypass raft's main loop. Any other changes role or term, and raft 1.7.3 does that while the
-// loop of a deposed leader still appends entries, which then carry the new leader's term.
-func (s *Store) followsIn(term uint64) bool {
+// isFollowerIn reports whether this node is a follower in term. Only then may a heartbeat bypass
+// raft's main loop. Any other heartbeat changes the role or term, and raft 1.7.3 would do so while
+// a deposed leader's loop is still appending entries, which would then carry the new term.
+func (s *Store) isFollowerIn(term uint64) bool {
 	r := s.raft.Load()
 	return r != nil && r.CurrentTerm() == term && r.State() == raft.Follower
 }
 
-// speaksFor refuses what is not said in a member's own name. Both of its names are asked,
-// which are the same here: raft counts votes and follows leaders by either.
-func speaksFor(rpc raft.RPC, member string) error {
-	said, ok := rpc.Command.(raft.WithRPCHeader)
+// checkSender returns an error unless rpc names member as its sender. It checks both the id and the
+// address, which are equal here, because raft uses either to count votes and follow leaders.
+func checkSender(rpc raft.RPC, member string) error {
+	command, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok {
 		return fmt.Errorf("node %s sends what has no sender", member)
 	}
-	if h := said.GetRPCHeader(); string(h.ID) != member || string(h.Addr) != member {
+	if h := command.GetRPCHeader(); string(h.ID) != member || string(h.Addr) != member {
 		return fmt.Errorf("node %s speaks as node %q at %q", member, h.ID, h.Addr)
 	}
 	return nil
 }
 
-// vouchedCommit returns the index up to which a follower that takes an append may commit: the
-// last entry that the request names or brings, at most. Raft 1.7.3 has the follower commit up
-// to the end of its own log, whose last entries may be left over from an older term and were
-// never committed.
-func vouchedCommit(a *raft.AppendEntriesRequest) uint64 {
+// cappedCommitIndex limits an append's commit index to the last entry that it names or carries.
+// Raft 1.7.3 lets a follower commit up to the end of its own log, which may hold uncommitted
+// entries from an older term.
+func cappedCommitIndex(a *raft.AppendEntriesRequest) uint64 {
 	return min(a.LeaderCommitIndex, a.PrevLogEntry+uint64(len(a.Entries)))
 }
 
 // Consumer implements raft.Transport.
-func (t *transport) Consumer() <-chan raft.RPC { return t.heard }
+func (t *transport) Consumer() <-chan raft.RPC { return t.incoming }
 
 // AppendEntries implements raft.Transport.
 func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	request := *args
-	request.LeaderCommitIndex = vouchedCommit(args)
+	request.LeaderCommitIndex = cappedCommitIndex(args)
 	err := t.NetworkTransport.AppendEntries(id, target, &request, resp)
 	if err == nil && resp.Success {
 		t.commits.appended(id, target, &request)

@@ -8,18 +8,18 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A member's key lets nobody speak for another member: raft would follow whatever leader
-// a request names, and count a vote for whoever it names.
+// A member cannot impersonate another. Raft alone would trust the sender named in a request, both
+// as leader and for votes.
 func TestNobodySpeaksForAnotherMember(t *testing.T) {
 	c := newMesh(t, 3)
 	propose(t, c.stores[0], "before")
-	c.all("before")
-	liar, victim := c.stores[2], c.stores[1]
+	c.waitApplied("before")
+	impostor, victim := c.stores[2], c.stores[1]
 	term := victim.Term()
 	header := func(id, addr string) raft.RPCHeader {
 		return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte(addr)}
 	}
-	to, out := raft.ServerID("node1"), liar.transport.(*transport)
+	to, out := raft.ServerID("node1"), impostor.transport.(*transport)
 	for _, h := range []raft.RPCHeader{header("node0", "node0"), header("node2", "node0"), header("node0", "node2"), header("", "node2"), header("node2", "")} {
 		asked := map[string]func() error{
 			"append": func() error {
@@ -45,9 +45,9 @@ func TestNobodySpeaksForAnotherMember(t *testing.T) {
 					new(raft.InstallSnapshotResponse), bytes.NewReader([]byte{255}))
 			},
 		}
-		for what, ask := range asked {
+		for desc, ask := range asked {
 			if err := ask(); err == nil || !strings.Contains(err.Error(), "node node2 speaks as") {
-				t.Fatalf("%s as %q at %q: %v", what, h.ID, h.Addr, err)
+				t.Fatalf("%s as %q at %q: %v", desc, h.ID, h.Addr, err)
 			}
 		}
 	}
@@ -55,15 +55,15 @@ func TestNobodySpeaksForAnotherMember(t *testing.T) {
 		t.Errorf("the term went from %d to %d", term, got)
 	}
 	propose(t, c.stores[0], "after")
-	c.all("before", "after")
+	c.waitApplied("before", "after")
 }
 
-// A leader that hears a heartbeat of the next one writes no entry under that one's term:
-// the two logs would seem to match, and differ.
+// A leader deposed by a heartbeat must not append under the new term. Its log would appear to match
+// the new leader's but hold different entries.
 func TestADeposedLeaderWritesNothingInTheNewTerm(t *testing.T) {
 	c := newMesh(t, 3)
 	propose(t, c.stores[0], "before")
-	c.all("before")
+	c.waitApplied("before")
 	old := c.stores[0]
 	heartbeat := &raft.AppendEntriesRequest{
 		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("node2"), Addr: []byte("node2")}, Term: old.Term() + 9,
@@ -71,7 +71,7 @@ func TestADeposedLeaderWritesNothingInTheNewTerm(t *testing.T) {
 	must(t, c.stores[2].transport.(*transport).NetworkTransport.AppendEntries("node0", "node0", heartbeat, new(raft.AppendEntriesResponse)))
 	_ = old.raft.Load().Apply([]byte("late"), 0).Error()
 	var last raft.Log
-	must(t, old.records.GetLog(old.LastIndex(), &last))
+	must(t, old.logStore.GetLog(old.LastIndex(), &last))
 	if last.Term == heartbeat.Term {
 		t.Errorf("entry %d, %q, has the term of another leader", last.Index, last.Data)
 	}

@@ -2,32 +2,30 @@ package lease
 
 import "slices"
 
-// Bounds of the book. A node that starts more often within Booking waits for a
-// lease until the bookings of its earlier lives have expired.
+// Limits on bookings. A node that restarts too often within Booking gets no lease until its earlier
+// bookings expire.
 const (
-	maxLives  = 4 // of one holder
-	maxLeases = 8 // of one life with different indexes; more are merged
+	maxLives  = 4 // per holder
+	maxLeases = 8 // per life, with distinct indexes; more are merged
 )
 
-// life is what is booked for one life of a holder.
-type life struct {
+// lifeBookings holds the bookings of one holder during one Life.
+type lifeBookings struct {
 	holder   string
 	life     Life
-	reported uint64    // the highest index it reported
-	leases   []booking // with rising min
+	reported uint64    // highest index that the holder reported
+	leases   []booking // sorted by min
 }
 
-// booking is a lease that a holder may have, until an instant of the leader's
-// clock.
+// booking is the leader's record of a lease that a holder may have. until is on the leader's clock.
 type booking struct {
 	min   uint64
 	until Instant
 }
 
-// book notes a lease before its grant is sent. It reports whether there was
-// room.
+// book records a lease before its grant is sent. It returns false if the holder has too many lives.
 func (g *Grantor) book(a arrival, b booking) bool {
-	i := slices.IndexFunc(g.booked, func(l life) bool { return l.holder == a.holder && l.life == a.request.Nonce.Life })
+	i := slices.IndexFunc(g.booked, func(l lifeBookings) bool { return l.holder == a.holder && l.life == a.request.Nonce.Life })
 	if i < 0 {
 		lives := 0
 		for _, l := range g.booked {
@@ -38,7 +36,7 @@ func (g *Grantor) book(a arrival, b booking) bool {
 		if lives >= maxLives {
 			return false
 		}
-		g.booked = append(g.booked, life{holder: a.holder, life: a.request.Nonce.Life})
+		g.booked = append(g.booked, lifeBookings{holder: a.holder, life: a.request.Nonce.Life})
 		i = len(g.booked) - 1
 	}
 	l := &g.booked[i]
@@ -48,7 +46,7 @@ func (g *Grantor) book(a arrival, b booking) bool {
 	case last >= 0 && l.leases[last].min == b.min:
 		l.leases[last].until = max(l.leases[last].until, b.until)
 	case len(l.leases) == maxLeases:
-		// One booking with the lower index and the later end covers both.
+		// Merge the two oldest: the lower index and the later expiry cover both.
 		l.leases[1] = booking{l.leases[0].min, max(l.leases[0].until, l.leases[1].until)}
 		l.leases = append(l.leases[1:], b)
 	default:
@@ -57,8 +55,8 @@ func (g *Grantor) book(a arrival, b booking) bool {
 	return true
 }
 
-// Report notes how far a holder's state has got. What a life reported says
-// nothing of the holder's next life, which may start from an older state.
+// Report records a holder's state index. It applies only to r.Life, because the holder may restart
+// from an older state.
 func (g *Grantor) Report(holder string, r Report) {
 	for i := range g.booked {
 		if l := &g.booked[i]; l.holder == holder && l.life == r.Life {
@@ -67,35 +65,35 @@ func (g *Grantor) Report(holder string, r Report) {
 	}
 }
 
-// Forget removes the bookings that have expired. Grants and barriers do it too.
+// Forget removes expired bookings. Grants and barriers also call it.
 func (g *Grantor) Forget(now Instant) {
 	for i := range g.booked {
 		l := &g.booked[i]
 		l.leases = slices.DeleteFunc(l.leases, func(b booking) bool { return now >= b.until })
 	}
-	g.booked = slices.DeleteFunc(g.booked, func(l life) bool { return len(l.leases) == 0 })
+	g.booked = slices.DeleteFunc(g.booked, func(l lifeBookings) bool { return len(l.leases) == 0 })
 }
 
-// Wait says how a barrier stands.
+// Wait is the status of a barrier.
 type Wait struct {
-	Done  bool     // no node can serve from before the command any more
-	Until Instant  // else: when it is done at the latest
-	Poke  []string // else: whose reports would end it sooner, if the leadership is old enough
+	Done    bool     // no node can still serve from a state without the command
+	Until   Instant  // if not done: the latest time at which it will be
+	Pending []string // if not done: the holders whose reports could finish it sooner
 }
 
-// Barrier says whether any node can still serve from a view that lacks command
-// b, which this leadership or an earlier one committed and this node's machine
-// has applied. It also raises the index of later grants to b's, so that no
-// lease is added to those it waits for. The caller asks again after reports and
-// at Until. It stays right after the leadership has ended. Errors: ErrLaterTerm.
+// Barrier reports whether any node can still serve from a view that lacks command b. This or an
+// earlier leader must have committed b, and this node must have applied it. Barrier also raises the
+// minimum index of later grants to b.Index, so that new leases cannot prolong the wait. Call it
+// again after each report and at Until. The result stays correct after leadership is lost. Error:
+// ErrLaterTerm.
 func (g *Grantor) Barrier(b Command, now Instant) (Wait, error) {
-	if b.Term > g.lead.Term {
+	if b.Term > g.leadership.Term {
 		return Wait{}, ErrLaterTerm
 	}
 	g.Raise(b.Index)
 	g.Forget(now)
 	w := Wait{Done: true, Until: now}
-	if inherited := g.lead.Gained.after(Booking); now < inherited && !g.alone {
+	if inherited := g.leadership.Gained.after(Booking); now < inherited && !g.alone {
 		w = Wait{Until: inherited}
 	}
 	for _, l := range g.booked {
@@ -107,8 +105,8 @@ func (g *Grantor) Barrier(b Command, now Instant) (Wait, error) {
 				w.Done, w.Until = false, max(w.Until, lease.until)
 			}
 		}
-		if !slices.Contains(w.Poke, l.holder) {
-			w.Poke = append(w.Poke, l.holder)
+		if !slices.Contains(w.Pending, l.holder) {
+			w.Pending = append(w.Pending, l.holder)
 		}
 	}
 	return w, nil

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Without faults the last report ends the barrier, in no time.
+// Without faults, the barrier finishes as soon as the last holder reports.
 func TestBarrierEndsWithTheLastReport(t *testing.T) {
 	g, voters := leading(3)
 	for _, h := range voters {
@@ -20,11 +20,11 @@ func TestBarrierEndsWithTheLastReport(t *testing.T) {
 	}
 	for i, h := range voters {
 		w, err := g.Barrier(Command{3, 11}, at(1))
-		if err != nil || w.Done || w.Until != at(Booking) || !slices.Equal(w.Poke, voters[i:]) {
+		if err != nil || w.Done || w.Until != at(Booking) || !slices.Equal(w.Pending, voters[i:]) {
 			t.Fatalf("before the report of %s: %+v, %v", h, w, err)
 		}
-		g.Report(h, Report{7, 10}) // not far enough
-		g.Report(h, Report{8, 11}) // of another life
+		g.Report(h, Report{7, 10}) // index too low
+		g.Report(h, Report{8, 11}) // wrong life
 		g.Report("x", Report{7, 11})
 		g.Report(h, Report{7, 11})
 	}
@@ -82,7 +82,7 @@ func TestALateRoundGrantsNothing(t *testing.T) {
 	}
 }
 
-// A node that starts again and again waits for its earlier lives.
+// A node that restarts repeatedly must wait for its earlier bookings to expire.
 func TestManyLives(t *testing.T) {
 	g, voters := leading(1)
 	for i := range maxLives + 1 {
@@ -97,9 +97,9 @@ func TestManyLives(t *testing.T) {
 	}
 }
 
-// TestBookProperty sends a grantor whatever comes to mind, keeps every grant it
-// gave in a book without bounds, and compares what that says of barriers. The
-// grantor may wait longer, never less, and never grows.
+// TestBookProperty sends random messages to a Grantor and compares its barriers with an unbounded
+// record of all grants. The Grantor may wait longer but never shorter, and its memory must stay
+// bounded.
 func TestBookProperty(t *testing.T) {
 	type full struct {
 		holder string
@@ -111,8 +111,8 @@ func TestBookProperty(t *testing.T) {
 		g, members := leading(3)
 		now := at(0)
 		var book []full
-		var arrived = map[string]Instant{} // holder → receipt of what waits
-		reported := map[full]uint64{}      // {holder, life} → index since it was first booked
+		var arrived = map[string]Instant{} // holder → arrival time of its waiting request
+		reported := map[full]uint64{}      // {holder, life} → highest reported index
 		var seq uint64
 		for range rapid.IntRange(1, 150).Draw(t, "steps") {
 			now += Instant(rapid.Int64Range(0, int64(300*time.Millisecond)).Draw(t, "passed"))
@@ -152,7 +152,7 @@ func TestBookProperty(t *testing.T) {
 				if err != nil || w.Done && want {
 					t.Fatalf("the barrier of %d is done too early: %v", index, err)
 				}
-				if !w.Done && (w.Until <= now || w.Until > now+Instant(Booking) || len(w.Poke) == 0) {
+				if !w.Done && (w.Until <= now || w.Until > now+Instant(Booking) || len(w.Pending) == 0) {
 					t.Fatalf("the barrier of %d at %d: %+v", index, now, w)
 				}
 			}
@@ -167,7 +167,7 @@ func TestBookProperty(t *testing.T) {
 	})
 }
 
-// Many indexes within one booking are merged so that no barrier ends earlier.
+// Merging bookings never makes a barrier finish early.
 func TestMergedBookings(t *testing.T) {
 	g, voters := leading(1)
 	for i := range uint64(3 * maxLeases) {
@@ -182,7 +182,7 @@ func TestMergedBookings(t *testing.T) {
 		t.Errorf("%d bookings of one life", n)
 	}
 	for i := range uint64(3 * maxLeases) {
-		end := at(time.Duration(i)*time.Millisecond + Booking) // of the lease from 20+i
+		end := at(time.Duration(i)*time.Millisecond + Booking) // expiry of the booking for index 20+i
 		if w, _ := g.Barrier(Command{3, 21 + i}, end-1); w.Done {
 			t.Errorf("the barrier of %d is done before the lease from %d ended", 21+i, 20+i)
 		}

@@ -1,20 +1,19 @@
-// Package lease decides when a node may serve and when a command is in force
-// everywhere. Holder is the side of a node that serves: it asks for leases and
-// keeps the one it has. Grantor is the side of the leader: it grants leases
-// after a round of echoes, books them, and tells when no lease is left under
-// which a node could serve from before a command (the revocation barrier).
+// Package lease decides when a node may serve and when a command is in force on all nodes. Holder
+// runs on every serving node: it requests leases and keeps the current one. Grantor runs on the
+// leader. It grants leases once a majority of voters has confirmed its term (a round of echoes),
+// and records them (bookings). It also implements the revocation barrier: the wait until no lease
+// allows serving from a state that lacks a given command. Commands that need this wait are called
+// barrier-class.
 //
-// It never reads a clock, sends, waits, draws randomness or takes a lock: time
-// comes as an Instant of the node concerned, and what is to be sent is returned.
-// It knows no raft, no keys, and nothing of what a command does. Holder and
-// Grantor are values guarded by their owner's lock; only Lease, which never
-// changes, and Cell are for many goroutines.
+// The package never reads a clock, sends, waits, generates randomness or locks. Callers pass in the
+// local time as an Instant and send the messages that are returned. It knows nothing about raft,
+// keys or the meaning of commands. Callers must guard Holder and Grantor with a lock; only Cell and
+// the immutable Lease are safe for concurrent use.
 //
-// The invariant: once Barrier has said done for a command, no node anywhere
-// passes Lease.Valid with a view of the state older than that command, as long
-// as no clock runs more than a tenth faster than another.
+// Invariant: once Barrier has reported a command as done, Lease.Valid fails on every node for any
+// view of the state older than that command, provided that no clock runs more than 10% faster than
+// another.
 //
-// Start reading at Lease, then Holder, then Grantor. DESIGN.md has the protocol
-// in words, what it assumes, the argument for its safety and what it does not
-// cover; explore_test.go tries every order of events within its bounds.
+// Start with Lease, then Holder, then Grantor. DESIGN.md has the protocol, its assumptions, the
+// safety proof and its limits. explore_test.go checks every order of events within fixed bounds.
 package lease

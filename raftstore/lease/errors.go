@@ -2,43 +2,42 @@ package lease
 
 import "errors"
 
-// What Lease.Valid says when a node must not serve.
+// Errors returned by Lease.Valid when a node must not serve.
 var (
-	// ErrNoLease: this node holds no lease, or the one it held has ended.
+	// ErrNoLease means that this node has no lease or that it has expired.
 	ErrNoLease = errors.New("this node holds no serving lease: ask another node, or try again")
 
-	// ErrBehind: the lease is good and the view of the state is too old for
-	// it. A newer view may pass.
+	// ErrBehind means that the lease is valid but the view of the state is too old. A newer view
+	// may pass.
 	ErrBehind = errors.New("this node's view of the state is older than its lease allows: try again")
 )
 
-// Why Holder.Grant takes no lease from a grant. The lease held before stays.
+// Errors returned by Holder.Grant. The holder keeps its previous lease.
 var (
-	// ErrUnknownNonce: the grant answers nothing that this holder asked and
-	// still waits for: another life asked it, or a later request was granted.
+	// ErrUnknownNonce means that the grant matches no outstanding request: it is for another Life,
+	// or a later request was already granted.
 	ErrUnknownNonce = errors.New("the grant answers no outstanding request")
 
-	// ErrLowerTerm: this holder has had a lease of a later leader.
+	// ErrLowerTerm means that the holder has already had a lease from a later leader.
 	ErrLowerTerm = errors.New("the grant is of a leader that was replaced")
 
-	// ErrLate: the lease had ended before the grant arrived.
+	// ErrLate means that the lease expired before the grant arrived.
 	ErrLate = errors.New("the grant came after the lease had ended")
 )
 
-// What Grantor refuses.
+// Errors returned by Grantor.
 var (
-	// ErrStranger: the sender is no member that may hold a lease.
-	ErrStranger = errors.New("the sender is no member of the cluster: it gets no lease")
+	// ErrNotMember means that the sender is not allowed to hold a lease.
+	ErrNotMember = errors.New("the sender is no member of the cluster: it gets no lease")
 
-	// ErrDeposed: a voter is in a later term, so this leadership is over and
-	// grants nothing more.
+	// ErrDeposed means that a voter is in a later term, so this leader grants no more leases.
 	ErrDeposed = errors.New("a voter knows a later term: this leadership grants no more leases")
 
-	// ErrStaleEcho: the echo does not count: it is of another round, from a
-	// node that the round does not ask, or under an earlier term.
+	// ErrStaleEcho means that the echo is for another round, from a node that was not asked, or
+	// from an earlier term.
 	ErrStaleEcho = errors.New("the echo does not belong to the running round")
 
-	// ErrLaterTerm: the command was committed by a later leader, whose leases
-	// this one does not know. That leader must be asked.
+	// ErrLaterTerm means that a later leader committed the command. Only that leader knows its
+	// leases, so the caller must ask it.
 	ErrLaterTerm = errors.New("the command is of a later leader: ask that one when it is in force everywhere")
 )

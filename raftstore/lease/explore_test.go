@@ -11,23 +11,23 @@ import (
 
 func long() bool { return os.Getenv("SIGNET_TEST_LONG") == "1" }
 
-// came says how a world was reached first.
-type came struct {
+// origin records the step by which a world was first reached.
+type origin struct {
 	from uint64
 	by   action
 }
 
-// result is what an exploration found.
+// result is the outcome of an exploration.
 type result struct {
-	states int
-	depth  int
-	whole  bool // every world within the scope was seen
-	bad    string
-	trace  []string
+	states     int
+	depth      int
+	exhaustive bool // the search was exhaustive
+	bad        string
+	trace      []string
 }
 
-// explore visits every world that can be reached within the scope, nearest
-// first, until one breaks an invariant or limit worlds were seen.
+// explore searches all reachable worlds in the scope breadth-first, until one violates an invariant
+// or limit worlds have been visited.
 func explore(s *scope, r rules, limit int) result {
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // nearly everything made here lives on
 	seed := maphash.MakeSeed()
@@ -37,7 +37,7 @@ func explore(s *scope, r rules, limit int) result {
 		buf = w.encode(buf[:0])
 		return maphash.Bytes(seed, buf)
 	}
-	seen := map[uint64]came{sum(first): {}}
+	seen := map[uint64]origin{sum(first): {}}
 	frontier := []*world{first}
 	keys := []uint64{sum(first)}
 	var acts []action
@@ -56,7 +56,7 @@ func explore(s *scope, r rules, limit int) result {
 				if _, ok := seen[k]; ok {
 					continue
 				}
-				seen[k] = came{keys[i], a}
+				seen[k] = origin{keys[i], a}
 				next, nextKeys = append(next, c), append(nextKeys, k)
 			}
 			frontier[i] = nil
@@ -66,16 +66,16 @@ func explore(s *scope, r rules, limit int) result {
 		}
 		frontier, keys = next, nextKeys
 		if len(next) == 0 {
-			return result{states: len(seen), depth: depth, whole: true}
+			return result{states: len(seen), depth: depth, exhaustive: true}
 		}
 	}
 	return result{}
 }
 
-// trace replays the way to a world, and one step more.
-func trace(s *scope, r rules, seen map[uint64]came, at uint64, last action) []string {
+// trace describes the steps that lead to the world at, followed by last.
+func trace(s *scope, r rules, seen map[uint64]origin, at uint64, last action) []string {
 	acts := []action{last}
-	for c := seen[at]; c != (came{}); c = seen[at] {
+	for c := seen[at]; c != (origin{}); c = seen[at] {
 		acts = append(acts, c.by)
 		at = c.from
 	}
@@ -94,7 +94,7 @@ func trace(s *scope, r rules, seen map[uint64]came, at uint64, last action) []st
 }
 
 func (r result) String() string {
-	return fmt.Sprintf("%d worlds, %d steps deep, whole: %v", r.states, r.depth, r.whole)
+	return fmt.Sprintf("%d worlds, %d steps deep, whole: %v", r.states, r.depth, r.exhaustive)
 }
 
 func (r result) print(t *testing.T) {

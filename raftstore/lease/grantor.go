@@ -2,66 +2,62 @@ package lease
 
 import "slices"
 
-// Leadership is one gain of the lead by one node.
+// Leadership identifies one node's term as leader.
 type Leadership struct {
 	Self   string
 	Term   uint64
 	Gained Instant // read after the election was won; later is safe, earlier is not
 }
 
-// Grantor is the side of a leader, for one leadership: whoever gains the lead,
-// again or in a new process, starts with a new one. Its owner's lock guards it.
-// What it keeps is bounded by the number of members, whatever is sent to it.
+// Grantor is the leader's side of the protocol. Create a new one after every election, and guard it
+// with a lock. Its memory use is bounded by the number of members, regardless of the messages it
+// receives.
 type Grantor struct {
-	lead    Leadership
-	open    bool     // the epoch command is applied
-	over    bool     // a voter showed a later term
-	alone   bool     // nobody else can hold a lease of an earlier leadership
-	min     uint64   // what grants carry; never falls
-	members []string // who may hold a lease, sorted
-	waiting []arrival
-	round   round
-	booked  []life
-	offsets []offset
+	leadership Leadership
+	open       bool     // the term's first command is applied
+	deposed    bool     // a voter reported a later term
+	alone      bool     // no other node can hold a lease from an earlier term
+	min        uint64   // minimum index of new grants; never decreases
+	members    []string // nodes that may hold a lease, sorted
+	waiting    []arrival
+	round      round
+	booked     []lifeBookings
+	offsets    []offset
 }
 
-// arrival is a request that waits for a round, at most one a holder in each of
-// waiting and round.serves.
+// arrival is a request waiting for a round. Grantor.waiting and round.serves each hold at most one
+// per holder.
 type arrival struct {
 	holder  string
 	request Request
 	at      Instant
 }
 
-// round is the running round; nobody to ask means that none runs.
+// round is the current round. voters is empty if none is running.
 type round struct {
 	nonce  RoundNonce
 	began  Instant
 	voters []string // sorted
-	echoed []bool   // beside voters
+	echoed []bool   // parallel to voters
 	serves []arrival
 }
 
-// NewGrantor gives the grantor of a leadership. It grants nothing before Open.
-func NewGrantor(l Leadership) Grantor { return Grantor{lead: l} }
+// NewGrantor returns a Grantor, which grants nothing until Open is called.
+func NewGrantor(l Leadership) Grantor { return Grantor{leadership: l} }
 
-// Open lets grants begin, once the machine has applied this leadership's first
-// command, which stands at index epoch. Every command that an earlier leader
-// committed comes before it, so no grant of this leadership lets a node serve
-// without one of them.
+// Open enables grants. Call it once the state machine has applied this term's first command, at
+// index epoch. All commands of earlier leaders precede that one, so every grant requires them.
 //
-// Alone says that no other node was a member of this cluster, voter or replica,
-// at any time up to that command, and that this node's own holder dropped its
-// lease after the lead was gained. Then no lease of an earlier leadership is
-// left, and barriers need not wait for one.
+// Set alone only if no other node, voter or replica, was ever a member up to that command, and this
+// node's Holder dropped its lease after the election. No lease from an earlier term can then exist,
+// and barriers need not wait for one.
 func (g *Grantor) Open(epoch uint64, alone bool) {
 	g.open, g.alone = true, alone
 	g.Raise(epoch)
 }
 
-// SetMembers says who may hold a lease: voters and replicas, the leader too. A
-// holder that left gets no grant any more; what is booked for it stays until it
-// expires.
+// SetMembers sets the nodes that may hold a lease: voters and replicas, including the leader. A
+// removed node gets no more grants, but its bookings stay until they expire.
 func (g *Grantor) SetMembers(members []string) {
 	g.members = sorted(members)
 	g.waiting = slices.DeleteFunc(g.waiting, func(a arrival) bool { return !g.member(a.holder) })
@@ -73,28 +69,26 @@ func (g *Grantor) member(id string) bool {
 	return ok
 }
 
-// Raise makes every later grant carry at least index. It is called when a
-// barrier-class command is applied; an index below the present one changes
-// nothing.
+// Raise makes every later grant require at least index. Call it when a barrier-class command is
+// applied. It never lowers the minimum.
 func (g *Grantor) Raise(index uint64) { g.min = max(g.min, index) }
 
-// MinIndex is what the next grant carries.
+// MinIndex returns the minimum index that the next grant will carry.
 func (g *Grantor) MinIndex() uint64 { return g.min }
 
-// Term is that of the leadership.
-func (g *Grantor) Term() uint64 { return g.lead.Term }
+// Term returns the leader's term.
+func (g *Grantor) Term() uint64 { return g.leadership.Term }
 
-// Arrive takes a request of a holder, whose identity the caller knows from its
-// certificate, not from the request. Now is read after the request was received
-// and wall is the leader's wall clock. A later request of the same holder takes
-// the place of one that waits. Errors: ErrStranger, ErrDeposed.
+// Arrive queues a lease request, replacing any waiting request from the same holder. holder must
+// come from the peer's certificate, not from the request. now must be read after the request was
+// received; wall is the leader's wall clock. Errors: ErrNotMember, ErrDeposed.
 func (g *Grantor) Arrive(holder string, r Request, now Instant, wall int64) error {
 	if !g.member(holder) {
-		return ErrStranger
+		return ErrNotMember
 	}
 	g.Report(holder, Report{r.Nonce.Life, r.Index})
 	g.noteOffset(holder, r.Wall, now, wall)
-	if g.over {
+	if g.deposed {
 		return ErrDeposed
 	}
 	a := arrival{holder, r, now}
@@ -106,20 +100,19 @@ func (g *Grantor) Arrive(holder string, r Request, now Instant, wall int64) erro
 	return nil
 }
 
-// Begin begins a round that serves every request that has arrived, and says
-// whom to ask. Voters is raft's latest configuration, committed or not, read
-// after the last Arrive: hold the lock from the reading to this call.
+// Begin starts a round for all queued requests and returns the voters to ask. voters must be raft's
+// latest configuration, committed or not, read after the last Arrive: hold the lock from that read
+// until this call.
 //
-// It begins none before Open, after the leadership ended, if no request waits,
-// or if a round with the same voters runs and is younger than Patience. An
-// older round, or one with other voters, is given up and its requests are
-// served by the new one.
+// Begin returns false before Open, after the leader was deposed, if no request is waiting, or if a
+// round with the same voters has run for less than RoundTimeout. Any other running round is
+// abandoned, and the new one takes over its requests.
 func (g *Grantor) Begin(voters []string, now Instant) (Round, bool) {
 	voters = sorted(voters)
-	if !g.open || g.over || len(voters) == 0 {
+	if !g.open || g.deposed || len(voters) == 0 {
 		return Round{}, false
 	}
-	if g.running() && now < g.round.began.after(Patience) && slices.Equal(voters, g.round.voters) {
+	if g.running() && now < g.round.began.after(RoundTimeout) && slices.Equal(voters, g.round.voters) {
 		return Round{}, false
 	}
 	for _, a := range g.round.serves {
@@ -128,17 +121,17 @@ func (g *Grantor) Begin(voters []string, now Instant) (Round, bool) {
 		}
 	}
 	seq := g.round.nonce.Seq
-	g.round = round{nonce: RoundNonce{g.lead.Term, seq}}
+	g.round = round{nonce: RoundNonce{g.leadership.Term, seq}}
 	if len(g.waiting) == 0 {
 		return Round{}, false
 	}
-	g.round = round{RoundNonce{g.lead.Term, seq + 1}, now, voters, make([]bool, len(voters)), g.waiting}
+	g.round = round{RoundNonce{g.leadership.Term, seq + 1}, now, voters, make([]bool, len(voters)), g.waiting}
 	g.waiting = nil
 	return g.Running()
 }
 
-// Running gives the running round and whom it has not heard yet. Asking a voter
-// twice does no harm.
+// Running returns the current round and the voters that have not answered. Asking a voter twice is
+// harmless.
 func (g *Grantor) Running() (Round, bool) {
 	if !g.running() {
 		return Round{}, false
@@ -154,23 +147,23 @@ func (g *Grantor) Running() (Round, bool) {
 
 func (g *Grantor) running() bool { return len(g.round.voters) > 0 }
 
-// Waiting says whether a request waits for a round to begin.
+// Waiting reports whether a request is waiting for a round to start.
 func (g *Grantor) Waiting() bool { return len(g.waiting) > 0 }
 
-// Echo takes a voter's answer to the running round. The leader's own echo comes
-// this way too, with the term that its raft shows after the round began: it may
-// have voted for another by then. With the majority it returns the grants to
-// send, which are booked. Errors: ErrStaleEcho, ErrDeposed.
+// Echo records a voter's answer to the current round. The leader must pass its own echo too, with a
+// term read after the round began, since it may have voted for another node by then. Once a
+// majority has answered, Echo books the grants and returns them for sending. Errors: ErrStaleEcho,
+// ErrDeposed.
 func (g *Grantor) Echo(voter string, e Echo, now Instant) ([]Grant, error) {
 	i, ok := slices.BinarySearch(g.round.voters, voter)
 	if !ok || e.Round != g.round.nonce {
 		return nil, ErrStaleEcho
 	}
-	if e.Term > g.lead.Term {
-		g.over, g.waiting, g.round = true, nil, round{}
+	if e.Term > g.leadership.Term {
+		g.deposed, g.waiting, g.round = true, nil, round{}
 		return nil, ErrDeposed
 	}
-	if e.Term < g.lead.Term {
+	if e.Term < g.leadership.Term {
 		return nil, ErrStaleEcho
 	}
 	g.round.echoed[i] = true
@@ -186,7 +179,7 @@ func (g *Grantor) Echo(voter string, e Echo, now Instant) ([]Grant, error) {
 	return g.grant(now), nil
 }
 
-// grant ends the running round with a grant for each request that it serves.
+// grant ends the current round and returns the grants for its requests.
 func (g *Grantor) grant(now Instant) []Grant {
 	g.Forget(now)
 	var grants []Grant
@@ -195,13 +188,13 @@ func (g *Grantor) grant(now Instant) []Grant {
 		if now >= until || !g.member(a.holder) || !g.book(a, booking{g.min, until}) {
 			continue
 		}
-		grants = append(grants, Grant{a.holder, a.request.Nonce, g.lead.Term, g.min})
+		grants = append(grants, Grant{a.holder, a.request.Nonce, g.leadership.Term, g.min})
 	}
 	g.round = round{nonce: g.round.nonce}
 	return grants
 }
 
-// sorted gives a sorted copy without repeats.
+// sorted returns a sorted copy without duplicates.
 func sorted(ids []string) []string {
 	ids = slices.Clone(ids)
 	slices.Sort(ids)

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// leading gives a grantor of term 3 that node a gained long before second 100,
-// with its epoch command at index 10 and the first n of a to g as members.
+// leading returns an open Grantor for node a, long the leader of term 3, with its first command at
+// index 10. The members are the first n of a to g.
 func leading(n int) (Grantor, []string) {
 	g := NewGrantor(Leadership{"a", 3, at(-time.Minute)})
 	members := []string{"a", "b", "c", "d", "e", "f", "g"}[:n]
@@ -19,7 +19,7 @@ func leading(n int) (Grantor, []string) {
 
 func request(seq uint64) Request { return Request{Nonce: Nonce{7, seq}, Index: 10} }
 
-// granted runs a whole round in no time.
+// granted runs a complete round at now and returns its grants.
 func granted(t *testing.T, g *Grantor, voters []string, now Instant) []Grant {
 	t.Helper()
 	r, ok := g.Begin(voters, now)
@@ -49,7 +49,7 @@ func TestMajority(t *testing.T) {
 			t.Fatalf("%d voters: asks %v", n, r.Ask)
 		}
 		for i := range n/2 + 1 {
-			for range 2 { // an echo that comes twice counts once
+			for range 2 { // a duplicate echo counts once
 				grants, err := g.Echo(voters[i], Echo{r.Nonce, 3}, at(1))
 				if full := i == n/2; full && len(grants) == 1 && err == nil {
 					if grants[0] != (Grant{"a", Nonce{7, 1}, 3, 10}) {
@@ -149,25 +149,25 @@ func TestRoundsAreGivenUp(t *testing.T) {
 	if !ok || second.Nonce == first.Nonce || len(second.Ask) != 2 {
 		t.Fatalf("other voters: %+v", second)
 	}
-	if _, ok := g.Begin(voters[:2], at(Patience)); ok {
+	if _, ok := g.Begin(voters[:2], at(RoundTimeout)); ok {
 		t.Error("given up before its time")
 	}
-	third, ok := g.Begin(voters[:2], at(1+Patience))
+	third, ok := g.Begin(voters[:2], at(1+RoundTimeout))
 	if !ok || len(third.Ask) != 2 {
 		t.Fatalf("an old round: %+v", third)
 	}
-	if _, err := g.Echo("b", Echo{second.Nonce, 3}, at(1+Patience)); !errors.Is(err, ErrStaleEcho) {
+	if _, err := g.Echo("b", Echo{second.Nonce, 3}, at(1+RoundTimeout)); !errors.Is(err, ErrStaleEcho) {
 		t.Errorf("an echo of the round before: %v", err)
 	}
-	_, _ = g.Echo("a", Echo{third.Nonce, 3}, at(1+Patience))
-	if grants, _ := g.Echo("b", Echo{third.Nonce, 3}, at(1+Patience)); len(grants) != 1 {
+	_, _ = g.Echo("a", Echo{third.Nonce, 3}, at(1+RoundTimeout))
+	if grants, _ := g.Echo("b", Echo{third.Nonce, 3}, at(1+RoundTimeout)); len(grants) != 1 {
 		t.Errorf("the request of the first round got %v", grants)
 	}
 }
 
 func TestStrangersAndThoseWhoLeft(t *testing.T) {
 	g, voters := leading(3)
-	if err := g.Arrive("x", request(1), at(0), 0); !errors.Is(err, ErrStranger) {
+	if err := g.Arrive("x", request(1), at(0), 0); !errors.Is(err, ErrNotMember) {
 		t.Errorf("a stranger: %v", err)
 	}
 	_ = g.Arrive("c", request(1), at(0), 0)
@@ -185,7 +185,7 @@ func TestStrangersAndThoseWhoLeft(t *testing.T) {
 	if grants, err := g.Echo("b", Echo{r.Nonce, 3}, at(2)); len(grants) != 0 || err != nil {
 		t.Errorf("a node that left got %v, %v", grants, err)
 	}
-	if w, _ := g.Barrier(Command{3, 11}, at(3)); w.Done || !slices.Equal(w.Poke, []string{"c"}) || w.Until != at(Booking) {
+	if w, _ := g.Barrier(Command{3, 11}, at(3)); w.Done || !slices.Equal(w.Pending, []string{"c"}) || w.Until != at(Booking) {
 		t.Errorf("its lease of before is forgotten: %+v", w)
 	}
 	if w, _ := g.Barrier(Command{3, 11}, at(Booking)); !w.Done {

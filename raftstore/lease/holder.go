@@ -1,31 +1,31 @@
 package lease
 
-// maxSent is how many requests without an answer a holder remembers: as many as
-// it sends within the time of one lease, and some that were sent early.
+// maxSent is the number of unanswered requests that a holder remembers: the regular renewals of one
+// lease duration, plus a few early ones.
 const maxSent = 8
 
-// Holder is the side of a node that serves. Its owner's lock guards it.
+// Holder is a serving node's side of the protocol. The caller must guard it with a lock.
 type Holder struct {
 	life  Life
-	seq   uint64 // of the last request
-	term  uint64 // highest that granted; never falls
-	floor uint64 // no view before it is served from, as leases asked and reports promised; never falls
+	seq   uint64 // sequence number of the last request
+	term  uint64 // highest term of any grant; never decreases
+	floor uint64 // lowest index to serve from, raised by grants and reports
 	lease Lease
-	sent  []sent // requests without an answer, oldest first
+	sent  []sent // unanswered requests, oldest first
 }
 
 type sent struct {
 	seq uint64
-	at  Instant // noted before the request left
+	at  Instant // read before the request was sent
 }
 
-// NewHolder gives a holder without a lease, for one life of a node.
+// NewHolder returns a Holder that has no lease yet.
 func NewHolder(life Life) Holder { return Holder{life: life} }
 
-// Request gives the next request to send to whoever seems to lead. The lease
-// that it may bring counts from now, so now is read before the call. The view
-// that at is of must be the one that is served from by then. It promises what
-// Report promises; wall is the node's wall clock in nanoseconds since 1970.
+// Request returns the next request to send to the presumed leader. The resulting lease counts from
+// now, so now must be read before sending. at must describe the view that the node is already
+// serving from; the request makes the same promise as Report. wall is the node's wall clock in Unix
+// nanoseconds.
 func (h *Holder) Request(at At, now Instant, wall int64) Request {
 	if len(h.sent) == maxSent {
 		h.sent = h.sent[1:]
@@ -36,16 +36,16 @@ func (h *Holder) Request(at At, now Instant, wall int64) Request {
 	return Request{Nonce: Nonce{h.life, h.seq}, Index: r.Index, Wall: wall}
 }
 
-// Report gives what to tell the leader once the state has got to at. From then
-// on requests that were begun on a view before at.Barrier do not pass Valid any
-// more: the leader may take their absence for granted when it ends a barrier.
+// Report returns a message telling the leader that the state has reached at. From then on, Valid
+// rejects views older than at.Barrier, even for requests already in progress. The leader relies on
+// that when it finishes a barrier.
 func (h *Holder) Report(at At) Report {
 	h.floor = max(h.floor, min(at.Barrier, at.Index))
 	return Report{Life: h.life, Index: at.Index}
 }
 
-// Grant takes a lease from an answer. It counts from the instant noted with the
-// request that the answer names. Errors: ErrUnknownNonce, ErrLowerTerm, ErrLate.
+// Grant accepts a lease, which counts from the time of the matching request. Errors:
+// ErrUnknownNonce, ErrLowerTerm, ErrLate.
 func (h *Holder) Grant(g Grant, now Instant) error {
 	if g.Nonce.Life != h.life {
 		return ErrUnknownNonce
@@ -64,25 +64,25 @@ func (h *Holder) Grant(g Grant, now Instant) error {
 	if now < from || now >= from.after(Duration) {
 		return ErrLate
 	}
-	// Answers to older requests could only shorten the lease.
+	// Grants for older requests could only shorten the lease.
 	h.sent = h.sent[i+1:]
 	h.term, h.floor = g.Term, max(h.floor, g.MinIndex)
 	h.lease = Lease{term: g.Term, from: from, until: from.after(Duration)}
 	return nil
 }
 
-// Drop gives the lease up and forgets what was asked, so that no answer under
-// way brings it back. Lower terms and older views stay refused.
+// Drop discards the lease and all outstanding requests, so that a grant in flight cannot restore
+// it. Lower terms and older views are still rejected.
 func (h *Holder) Drop() {
 	h.lease, h.sent = Lease{}, nil
 }
 
-// Lease gives the lease to publish.
+// Lease returns the lease to publish.
 func (h *Holder) Lease() Lease {
 	l := h.lease
 	l.min = h.floor
 	return l
 }
 
-// Term is the highest term that ever granted a lease in this life.
+// Term returns the highest term in which this Holder was granted a lease.
 func (h *Holder) Term() uint64 { return h.term }

@@ -10,8 +10,8 @@ import (
 
 func at(d time.Duration) Instant { return Instant(100*time.Second + d) }
 
-// leased gives a holder of life 7 that asked at second 100 and was granted a
-// lease of term 3 from index 10.
+// leased returns a Holder with life 7 and a lease requested at second 100, with term 3 and minimum
+// index 10.
 func leased(t *testing.T) Holder {
 	t.Helper()
 	h := NewHolder(7)
@@ -62,8 +62,8 @@ func TestNoLeaseAtFirst(t *testing.T) {
 	}
 }
 
-// A goroutine that reads the clock first and pauses would hold the lease that
-// it finds later against a time that is long past.
+// A goroutine that read the clock first and then paused would check the lease against an outdated
+// time.
 func TestCellReadsTheClockAfterTheLease(t *testing.T) {
 	h := leased(t)
 	var cell Cell
@@ -166,13 +166,13 @@ func TestReportBindsRequestsAlreadyBegun(t *testing.T) {
 	}
 }
 
-// TestHolderProperty lets answers to any request come in any order, and compares
-// with what the rules say of the lease that is left.
+// TestHolderProperty delivers grants in random order and compares the resulting lease with a
+// reference model.
 func TestHolderProperty(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := NewHolder(1)
 		now := at(0)
-		asked := map[uint64]Instant{} // seq → when, all ever asked
+		asked := map[uint64]Instant{} // seq → time, for every request
 		var until Instant
 		var term, least uint64
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {

@@ -2,8 +2,8 @@ package lease
 
 import "sync/atomic"
 
-// Lease is a right to serve. It never changes, so goroutines share it. The zero
-// Lease, and nil, is none.
+// Lease is a time-limited right to serve. It is immutable and safe to share. A nil or zero Lease is
+// never valid.
 type Lease struct {
 	term  uint64
 	min   uint64
@@ -11,11 +11,10 @@ type Lease struct {
 	until Instant
 }
 
-// Valid says whether an answer that comes from a view of the state at index may
-// be given, at an instant of this node's clock that was read after the lease
-// was loaded. Errors: ErrNoLease, ErrBehind.
+// Valid returns nil if the node may respond from a view of the state at index. now must be read
+// after the lease was loaded. Errors: ErrNoLease, ErrBehind.
 func (l *Lease) Valid(now Instant, index uint64) error {
-	// A clock before the lease began has gone back, and says nothing.
+	// If now precedes the lease, the clock went backwards and cannot be trusted.
 	if l == nil || now < l.from || now >= l.until {
 		return ErrNoLease
 	}
@@ -25,25 +24,23 @@ func (l *Lease) Valid(now Instant, index uint64) error {
 	return nil
 }
 
-// Term is that of the leader that granted the lease, 0 if there is none.
+// Term returns the term in which the lease was granted, or 0 for the zero Lease.
 func (l *Lease) Term() uint64 { return l.term }
 
-// MinIndex is the oldest index that Valid accepts.
+// MinIndex returns the lowest index that Valid accepts.
 func (l *Lease) MinIndex() uint64 { return l.min }
 
-// Until is the first instant at which the lease is over.
+// Until returns the instant at which the lease expires.
 func (l *Lease) Until() Instant { return l.until }
 
-// Cell is where the owner of a Holder shows its lease to those who serve. The
-// zero Cell shows none.
+// Cell publishes a Holder's lease to request goroutines. The zero Cell holds no lease.
 type Cell struct{ p atomic.Pointer[Lease] }
 
-// Publish shows l from now on. It must be called after each call of Holder that
-// can change the lease, and before a Request or Report that Holder returned
-// leaves the node: what was promised there must bind those who serve by then.
+// Publish makes l the current lease. Call it after every Holder method that can change the lease,
+// and before sending a Request or Report, so that the message's promise is already enforced.
 func (c *Cell) Publish(l Lease) { c.p.Store(&l) }
 
-// Load gives the lease shown last, none at first. It is never nil.
+// Load returns the last published lease, or the zero Lease. It never returns nil.
 func (c *Cell) Load() *Lease {
 	if l := c.p.Load(); l != nil {
 		return l
@@ -51,9 +48,8 @@ func (c *Cell) Load() *Lease {
 	return &Lease{}
 }
 
-// Valid is Lease.Valid of the lease shown, with the clock read after the lease
-// was loaded. In the other order a goroutine that pauses between the two would
-// hold a new lease against an old time.
+// Valid checks the current lease, reading the clock after loading it. In the opposite order, a
+// goroutine that paused in between would check the lease against an outdated time.
 func (c *Cell) Valid(clock func() Instant, index uint64) error {
 	l := c.p.Load()
 	return l.Valid(clock(), index)

@@ -1,70 +1,64 @@
 package lease
 
-// Life tells one run of a node from all others. The owner draws it at random,
-// anew for each process and each unseal, since the state may start from an
-// older snapshot then. No two lives of a node are ever equal.
+// Life identifies one serving period of a node and must never repeat. The caller picks a random
+// value for each process start and each unseal, because the state may then restart from an older
+// snapshot.
 type Life uint64
 
-// Nonce names one request of one life. It is never used again.
+// Nonce identifies one request. It is never reused.
 type Nonce struct {
 	Life Life
 	Seq  uint64
 }
 
-// At is a place in the log that a view of the state stands at. Both come from
-// the same view.
+// At is the log position of a view of the state. Both fields must come from the same view.
 type At struct {
-	Index   uint64 // of the last command in the view
-	Barrier uint64 // of the last barrier-class command in the view, at most Index
+	Index   uint64 // last command in the view
+	Barrier uint64 // last barrier-class command in the view; at most Index
 }
 
-// Request asks the leader for a lease. It says how far the holder's state has
-// got, as Report does.
+// Request asks the leader for a lease. Like Report, it also carries the holder's state index.
 type Request struct {
 	Nonce Nonce
 	Index uint64
-	Wall  int64 // the holder's wall clock, in nanoseconds since 1970
+	Wall  int64 // the holder's wall clock in Unix nanoseconds
 }
 
-// Report tells the leader that every view of the state taken in this life from
-// now on stands at Index or later, and that no older view passes Valid that
-// lacks a barrier-class command up to Index.
+// Report promises the leader two things for the rest of this Life: new views of the state are at
+// Index or later, and Valid rejects any view that lacks a barrier-class command up to Index.
 type Report struct {
 	Life  Life
 	Index uint64
 }
 
-// Grant is the answer to a request.
+// Grant is the response to a Request.
 type Grant struct {
-	Holder   string // who asked
-	Nonce    Nonce  // of the request
-	Term     uint64 // of the leader
-	MinIndex uint64 // the holder serves from no view before this index
+	Holder   string // the requesting node
+	Nonce    Nonce  // copied from the request
+	Term     uint64 // the leader's term
+	MinIndex uint64 // lowest index that the holder may serve from
 }
 
-// RoundNonce names one round of echoes. A term has one leader, so the pair is
-// never used twice.
+// RoundNonce identifies one round of echoes. A term has only one leader, so the pair is unique.
 type RoundNonce struct {
 	Term uint64
 	Seq  uint64
 }
 
-// Round is a round of echoes that runs.
+// Round describes a round of echoes in progress.
 type Round struct {
 	Nonce RoundNonce
-	Ask   []string // voters that have not echoed yet, the leader among them if it votes
+	Ask   []string // voters that have not answered yet, which may include the leader
 }
 
-// Echo is a voter's answer to a round: the term it is in. The voter reads its
-// term after the question arrived, from a source that shows a later term before
-// a vote in that term leaves the voter.
+// Echo is a voter's answer to a round: its current term. The voter must read the term after the
+// request arrives, from a source that is updated before any vote in a later term is sent.
 type Echo struct {
 	Round RoundNonce
 	Term  uint64
 }
 
-// Command is a place in the log together with the term of the leader that put
-// the command there.
+// Command identifies a log entry by its index and the term of the leader that appended it.
 type Command struct {
 	Term  uint64
 	Index uint64

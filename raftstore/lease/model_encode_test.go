@@ -2,9 +2,8 @@ package lease
 
 import "encoding/binary"
 
-// encoder writes everything that decides what can still happen in a world.
-// Instants are written as distances from their clock's present, so worlds that
-// differ in the time of day alone count as one.
+// encoder serializes everything that affects a world's future. Instants are relative to their
+// node's clock, so worlds that differ only in absolute time are equal.
 type encoder struct {
 	b   []byte
 	now Instant
@@ -71,15 +70,15 @@ func (e *encoder) node(n *node) {
 }
 
 func (e *encoder) grantor(g *Grantor) {
-	e.put(g.lead.Term, g.min, g.round.nonce.Seq)
-	e.instant(max(g.lead.Gained, e.now-Instant(Booking)))
+	e.put(g.leadership.Term, g.min, g.round.nonce.Seq)
+	e.instant(max(g.leadership.Gained, e.now-Instant(Booking)))
 	e.flag(g.open)
-	e.flag(g.over)
+	e.flag(g.deposed)
 	e.arrivals(g.waiting)
 	e.arrivals(g.round.serves)
 	e.put(uint64(len(g.round.voters)))
 	if g.running() {
-		e.instant(max(g.round.began, e.now-Instant(Patience)))
+		e.instant(max(g.round.began, e.now-Instant(RoundTimeout)))
 	}
 	for i, v := range g.round.voters {
 		e.put(uint64(v[0]))

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// names gives the ids of a set of nodes.
+// names returns the ids of the nodes in a bit set.
 func names(set uint64) []string {
 	var list []string
 	for i, id := range ids(5) {
@@ -17,7 +17,7 @@ func names(set uint64) []string {
 	return list
 }
 
-// deliver hands one message to whom it is for.
+// deliver passes a message to its recipient.
 func (w *world) deliver(m msg) {
 	to := &w.nodes[m.to]
 	switch m.kind {
@@ -36,15 +36,15 @@ func (w *world) deliver(m msg) {
 			to.holder.term = 0
 		}
 		g := Grant{ids(w.scope.nodes)[m.to], m.nonce, m.term, m.index}
-		_ = to.holder.Grant(g, to.clock) // what it refuses is refused
+		_ = to.holder.Grant(g, to.clock) // rejections are expected
 	case msgReport:
 		if to.leads {
-			w.hear(to, m)
+			w.receiveReport(to, m)
 		}
 	}
 }
 
-func (w *world) hear(to *node, m msg) {
+func (w *world) receiveReport(to *node, m msg) {
 	from := ids(w.scope.nodes)[m.from]
 	to.grantor.Report(from, Report{m.nonce.Life, m.index})
 	if w.anyLife {
@@ -86,7 +86,7 @@ func (w *world) begin(i int) {
 	}
 	for _, v := range r.Ask {
 		if w.selfEcho && number(v) == i {
-			w.echo(i, i, Echo{r.Nonce, g.lead.Term})
+			w.echo(i, i, Echo{r.Nonce, g.leadership.Term})
 			continue
 		}
 		w.send(msg{kind: msgRound, from: int8(i), to: int8(number(v)), round: r.Nonce})
@@ -117,7 +117,7 @@ func (w *world) granted(i int, grants []Grant) {
 	}
 }
 
-// describe says what a step does, for a trace.
+// describe returns the trace line for a step.
 func (w *world) describe(a action) string {
 	all := ids(w.scope.nodes)
 	name := func(i int8) string { return all[i] }

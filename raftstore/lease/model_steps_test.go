@@ -13,17 +13,17 @@ const (
 	doDeliver               // message number a arrives
 	doBegin                 // leader a begins a round
 	doCommand               // leader a appends a barrier-class command
-	doChange                // leader a makes node b a voter, or no voter any more
-	doReplicate             // leader a brings node b's log up to its own
-	doCommit                // leader a learns what a majority holds
-	doApply                 // node a applies what it knows to be committed
+	doChange                // leader a promotes or demotes node b
+	doReplicate             // leader a replicates its log to node b
+	doCommit                // leader a advances its commit index
+	doApply                 // node a applies up to its commit index
 	doElect                 // node a wins an election with the votes of the set b
-	doCrash                 // node a is killed and starts again from a snapshot at index b
+	doCrash                 // node a restarts from a snapshot at index b
 	doReport                // node a reports to leader b
-	doTake                  // a client's request on node a: lease and view taken
-	doAnswer                // the same: lease looked at again, answer given
-	doTick                  // clocks move by steps[a] with rates[b]; a == -1: to the next end of something
-	doDrop                  // node a gives up its lease (walks only)
+	doTake                  // node a starts a client request: checks the lease, takes a view
+	doAnswer                // node a rechecks the lease and responds to the client
+	doTick                  // clocks advance by steps[a] at rates[b]; if a is -1, to the next expiry
+	doDrop                  // node a drops its lease (walks only)
 	doRepeat                // message number a arrives and stays in the network (walks only)
 )
 
@@ -55,7 +55,7 @@ func (w *world) actions(out []action) []action {
 		}
 		for j := range w.nodes {
 			leads := w.nodes[j].leads
-			may := allowed(w.only, i) && allowed(w.targets, j) && (leads || w.early) && !(leads && w.nodes[j].grantor.over)
+			may := allowed(w.only, i) && allowed(w.targets, j) && (leads || w.early) && !(leads && w.nodes[j].grantor.deposed)
 			if n.asked < w.asks && may {
 				add(doAsk, i, j)
 			}
@@ -94,11 +94,11 @@ func allowed(list []int, i int) bool { return list == nil || slices.Contains(lis
 
 func (w *world) leaderActions(i int, out []action) []action {
 	n := &w.nodes[i]
-	if g := &n.grantor; g.open && !g.over && (w.free && g.Waiting() || g.running() && w.replaces(n)) {
+	if g := &n.grantor; g.open && !g.deposed && (w.free && g.Waiting() || g.running() && w.replaces(n)) {
 		out = append(out, action{doBegin, int8(i), 0})
 	}
-	if n.term != n.grantor.lead.Term {
-		return out // raft follows another already; the Grantor was not told
+	if n.term != n.grantor.leadership.Term {
+		return out // raft has stepped down, but the Grantor does not know
 	}
 	if w.used.commands < w.commands && n.applied >= n.epoch {
 		out = append(out, action{doCommand, int8(i), 0})
@@ -122,14 +122,13 @@ func (w *world) leaderActions(i int, out []action) []action {
 	return out
 }
 
-// replaces says whether a round that began now would take the place of the one
-// that runs.
+// replaces reports whether a new round would replace the running one.
 func (w *world) replaces(n *node) bool {
 	r := n.grantor.round
-	return n.clock >= r.began.after(Patience) || !slices.Equal(r.voters, names(last(n.log).voters))
+	return n.clock >= r.began.after(RoundTimeout) || !slices.Equal(r.voters, names(last(n.log).voters))
 }
 
-// quorum is the highest index that a majority holds, if it is of the leader's term.
+// quorum returns the highest index of the leader's term that a majority has stored, or 0.
 func (w *world) quorum(n *node) int {
 	for i := len(n.log); i >= n.epoch; i-- {
 		held := 0
@@ -145,7 +144,7 @@ func (w *world) quorum(n *node) int {
 	return 0
 }
 
-// canWin says whether exactly these voters, a bare majority, can elect i.
+// canWin reports whether votes is a minimal majority that can elect node i.
 func (w *world) canWin(i int, votes uint64) bool {
 	log := w.nodes[i].log
 	voters := last(log).voters
@@ -160,14 +159,14 @@ func (w *world) canWin(i int, votes uint64) bool {
 	return true
 }
 
-// upToDate is raft's rule for votes: log a is at least as far as b.
+// upToDate is raft's voting rule: it reports whether log a is at least as up to date as b.
 func upToDate(a, b []entry) bool {
 	x, y := last(a).term, last(b).term
 	return x > y || x == y && len(a) >= len(b)
 }
 
-// do takes one step. The votes of an election are cast and counted in the same
-// moment: a vote cast earlier only ends a voter's echoes earlier.
+// do performs one step. Elections are atomic, since casting a vote earlier would only stop that
+// voter's echoes sooner.
 func (w *world) do(a action) {
 	i := int(a.a)
 	switch a.kind {
@@ -197,7 +196,7 @@ func (w *world) do(a action) {
 		n := &w.nodes[i]
 		n.applied = n.commit
 		n.views |= 1 << n.applied
-		if n.leads && n.applied >= n.epoch && n.log[n.epoch-1].term == n.grantor.lead.Term {
+		if n.leads && n.applied >= n.epoch && n.log[n.epoch-1].term == n.grantor.leadership.Term {
 			n.grantor.Open(uint64(n.epoch), w.alone || w.noWait)
 		}
 	case doElect:
@@ -205,7 +204,7 @@ func (w *world) do(a action) {
 	case doCrash:
 		w.crash(i, int(a.b))
 	case doTake:
-		w.take(i)
+		w.startRequest(i)
 	case doAnswer:
 		w.answer(i)
 	case doTick:
@@ -218,23 +217,21 @@ func (w *world) do(a action) {
 	}
 	w.barriers()
 	w.check()
-	w.tidy()
+	w.normalize()
 }
 
-// settle takes at once the steps that gain nothing by coming later, which saves
-// an exploration most of its worlds. A round that begins with the arrival, with
-// the voters of then, lets them read their terms as early as ever; terms only
-// grow, so the earliest reading that shows the leader's term is the one that
-// counts longest, and an echo of a later term only ends a leadership. A leader
-// that learns of a commit later only ends barriers later. That a round takes the
-// place of another stays a step of its own.
+// settle immediately performs the steps whose delay cannot cause a violation, which prunes most of
+// the search. Starting a round on arrival, with the current voters, lets them read their terms as
+// early as possible. Terms only grow, so the earliest matching echo stays usable longest, and an
+// echo with a later term only deposes the leader. Learning of a commit later only delays barriers.
+// Replacing a round remains a separate step.
 func (w *world) settle() {
 	for i := range w.nodes {
 		n := &w.nodes[i]
 		if !n.leads {
 			continue
 		}
-		if n.term == n.grantor.lead.Term {
+		if n.term == n.grantor.leadership.Term {
 			n.commit = max(n.commit, w.quorum(n))
 		}
 		if !n.grantor.running() {
@@ -286,8 +283,8 @@ func (w *world) replicate(leader, to int) {
 	n.match[to] = len(n.log)
 }
 
-// take begins a client's request on the view of now, answer ends it.
-func (w *world) take(i int) {
+// startRequest starts a client request on the current view; answer finishes it.
+func (w *world) startRequest(i int) {
 	n := &w.nodes[i]
 	if l := n.holder.Lease(); l.Valid(n.clock, uint64(n.applied)) == nil {
 		n.slot = n.applied
@@ -303,7 +300,7 @@ func (w *world) answer(i int) {
 	n.slot = -1
 }
 
-// at takes every command as barrier-class, as all of them are here.
+// at returns a node's log position. Every command in the model is barrier-class.
 func (w *world) at(n *node) At { return At{uint64(n.applied), uint64(n.applied)} }
 
 func (w *world) unfloor(n *node, floor uint64) {
@@ -336,7 +333,7 @@ func (w *world) elect(i int, votes uint64) {
 	w.lead(i, term+1)
 }
 
-// crash loses all but what raft has on disk; the state starts from a snapshot.
+// crash discards everything except raft's persistent state, and restarts from a snapshot.
 func (w *world) crash(i, snapshot int) {
 	w.used.crashes++
 	n := &w.nodes[i]
@@ -345,8 +342,8 @@ func (w *world) crash(i, snapshot int) {
 		asked: n.asked, slot: -1, views: 1 << snapshot, holder: NewHolder(life0(i, n.lives))}
 }
 
-// tick moves true time by steps[s], or to the next end of a lease, a booking or
-// a wait, and each clock at its rate.
+// tick advances true time by steps[s], or to the next expiry if s is negative. Each clock advances
+// at its own rate.
 func (w *world) tick(s int, rates []int) {
 	w.used.ticks++
 	tenths := 0
@@ -360,8 +357,8 @@ func (w *world) tick(s int, rates []int) {
 	}
 }
 
-// nextEnd is how many tenths of a second it takes, with these rates, until a
-// lease, a booking or a new leader's wait ends; 0 if there is none.
+// nextEnd returns the tenths of a second until the next lease, booking or new leader's wait expires
+// at these rates, or 0 if none is pending.
 func (w *world) nextEnd(rates []int) int {
 	next := 0
 	see := func(i int, t Instant) {
@@ -378,7 +375,7 @@ func (w *world) nextEnd(rates []int) int {
 		if !n.leads {
 			continue
 		}
-		see(i, n.grantor.lead.Gained.after(Booking))
+		see(i, n.grantor.leadership.Gained.after(Booking))
 		for _, l := range n.grantor.booked {
 			for _, b := range l.leases {
 				see(i, b.until)
@@ -388,8 +385,7 @@ func (w *world) nextEnd(rates []int) int {
 	return next
 }
 
-// barriers ends each barrier at the first moment it can end: whoever looks later
-// promises less.
+// barriers finishes each barrier as early as possible, which is the worst case for safety.
 func (w *world) barriers() {
 	for i := range w.nodes {
 		n := &w.nodes[i]
@@ -399,7 +395,7 @@ func (w *world) barriers() {
 		for b := w.returned + 1; b <= n.applied; b++ {
 			c := Command{n.log[b-1].term, uint64(b)}
 			if w.laterTerm {
-				c.Term = min(c.Term, n.grantor.lead.Term)
+				c.Term = min(c.Term, n.grantor.leadership.Term)
 			}
 			if done, err := n.grantor.Barrier(c, n.clock); err == nil && done.Done {
 				w.returned = b
@@ -411,9 +407,8 @@ func (w *world) barriers() {
 	}
 }
 
-// check holds the invariants. A view that lacks a command whose barrier was done
-// must not pass: neither one taken now nor one of this life that a request may
-// have been begun on.
+// check verifies the invariants. Valid must reject every view that lacks a command whose barrier
+// has finished, including earlier views that a request in progress may still hold.
 func (w *world) check() {
 	for i := range w.nodes {
 		n := &w.nodes[i]

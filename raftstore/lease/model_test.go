@@ -2,27 +2,27 @@ package lease
 
 import "slices"
 
-// This file holds the world that explore_test.go and walk_test.go run: nodes
-// with the real Holder and Grantor, a raft that is right by construction, and a
-// network that delivers late, twice, in any order or never.
+// This file defines the model that explore_test.go and walk_test.go run. A world is one state of
+// it: nodes with the real Holder and Grantor, an idealized raft, and a network that delays,
+// duplicates, reorders and drops messages.
 
-// rules are the rules of the protocol, each true where a test breaks it.
+// rules selects protocol rules to break. The zero value is the correct protocol.
 type rules struct {
-	noRound    bool // grants at once, without a round of echoes
-	joinRound  bool // a round under way serves what arrives meanwhile
-	noSlack    bool // books 2 s, as long as the lease
+	noRound    bool // grant without a round of echoes
+	joinRound  bool // new requests join a running round
+	noSlack    bool // bookings last only as long as the lease
 	noWait     bool // a new leader does not wait for older leases
-	lowerTerms bool // a holder takes grants of lower terms
-	once       bool // no second look at the lease before the answer leaves
+	lowerTerms bool // a holder accepts grants from lower terms
+	once       bool // the lease is not rechecked before responding
 	staleMin   bool // grants carry the index of the epoch command only
-	selfEcho   bool // the leader counts itself without a look at its term
+	selfEcho   bool // the leader counts itself without reading its term
 	anyLife    bool // a report counts for all lives of its sender
-	noFloor    bool // a report does not bind requests already begun
-	laterTerm  bool // a replaced leader ends barriers of its successor
+	noFloor    bool // a report does not affect requests in progress
+	laterTerm  bool // a deposed leader finishes its successor's barriers
 	noEpoch    bool // grants before the epoch command is applied
 	anyEcho    bool // echoes of earlier rounds count
-	keepLease  bool // a leader that is alone keeps the lease of its last leadership
-	oldVoters  bool // rounds ask the voters of the time when the lead was gained
+	keepLease  bool // a sole member keeps the lease from its previous term
+	oldVoters  bool // rounds use the voters from the time of the election
 }
 
 // scope bounds a world: how many nodes, and how often each event may happen.
@@ -30,28 +30,28 @@ type scope struct {
 	name      string
 	voters    int
 	nodes     int
-	asks      int   // requests for a lease, of each node
-	elections int   // after the first
-	commands  int   // barrier-class commands, beside each leader's epoch
-	changes   int   // a voter more or less
-	crashes   int   // kill and start again
-	ticks     int   // times that the clocks move
-	slots     bool  // requests of clients are steps too
-	reports   bool  // direct reports, beside those in requests
-	steps     []int // how far true time may move at once, in tenths of a second
+	asks      int   // lease requests per node
+	elections int   // not counting the first
+	commands  int   // barrier-class commands, besides each leader's first
+	changes   int   // promotions and demotions
+	crashes   int   // restarts
+	ticks     int   // clock advances
+	slots     bool  // model client requests too
+	reports   bool  // model standalone reports too
+	steps     []int // possible clock advances, in tenths of a second
 	rates     [][]int
-	only      []int // nodes that ask, nil: all
-	targets   []int // nodes that are asked, nil: all
-	elects    []int // nodes that can be elected, nil: all voters
-	early     bool  // nodes are asked before they lead, too
-	alone     bool  // leaders say that they are alone
-	free      bool  // every step may come late, see settle; messages stay without effect
-	wide      bool  // too wide to be seen whole in the normal run
+	only      []int // nodes that request leases; nil means all
+	targets   []int // nodes that receive requests; nil means all
+	elects    []int // nodes that can be elected; nil means all voters
+	early     bool  // requests may go to nodes that are not the leader yet
+	alone     bool  // leaders pass alone to Open
+	free      bool  // disable settle, and keep obsolete messages
+	wide      bool  // too large to search exhaustively in a normal run
 }
 
 const (
-	slow = 10 // a tenth of a second on the clock in a tenth of a second
-	fast = 11 // the fastest clock beside it that the protocol allows
+	slow = 10 // clock rate 1.0
+	fast = 11 // clock rate 1.1, the most that the protocol allows
 )
 
 type msgKind uint8
@@ -64,7 +64,7 @@ const (
 	msgReport
 )
 
-// msg is in the network: it may be delivered at any time, or never.
+// msg is a message in flight. It may be delivered at any time, or never.
 type msg struct {
 	kind     msgKind
 	from, to int8
@@ -76,28 +76,28 @@ type msg struct {
 
 type node struct {
 	clock   Instant
-	term    uint64  // raft's, on disk
-	log     []entry // on disk; entry i stands at i+1
-	commit  int     // known to be committed
+	term    uint64  // raft term; persistent
+	log     []entry // persistent; log[i] has index i+1
+	commit  int     // commit index
 	applied int
 	lives   int
 	told    int // highest index reported directly
 	peak    uint64
 	holder  Holder
-	leads   bool // its Grantor lives; another may lead as well
+	leads   bool // has a Grantor; may be true on several nodes
 	epoch   int
-	voters  uint64 // when it gained the lead
+	voters  uint64 // voters at the time of its election
 	grantor Grantor
-	match   []int // what followers hold of its log, for its leadership
+	match   []int // as leader: each follower's match index
 	asked   int
-	slot    int    // view that a client's request was begun on, -1 none
-	views   uint64 // set of the indexes that views of this life stood at
+	slot    int    // view index of the client request in progress, or -1
+	views   uint64 // bit set of all view indexes in this life
 }
 
-// entry is one command in a log, and the voters that raft goes by once it has it.
+// entry is a log entry and the voter configuration in effect from it on.
 type entry struct {
 	term   uint64
-	voters uint64 // set of nodes
+	voters uint64 // bit set of nodes
 }
 
 func last(log []entry) entry { return log[len(log)-1] }
@@ -109,14 +109,15 @@ type world struct {
 	msgs     []msg
 	returned int // highest command whose barrier was done
 	used     struct{ elections, commands, changes, crashes, ticks int }
-	bad      string // the invariant that broke
+	bad      string // the violated invariant, if any
 }
 
 func ids(n int) []string { return []string{"a", "b", "c", "d", "e"}[:n] }
 
 func number(id string) int { return int(id[0] - 'a') }
 
-// newWorld has node a lead since long ago, its epoch command applied by all.
+// newWorld returns a world in which node a has long been the leader and all nodes have applied its
+// first command.
 func newWorld(s *scope, r rules) *world {
 	w := &world{scope: s, rules: r, returned: 1}
 	for i := range s.nodes {
@@ -126,14 +127,14 @@ func newWorld(s *scope, r rules) *world {
 	}
 	w.lead(0, 1)
 	a := &w.nodes[0]
-	a.grantor.lead.Gained = a.clock - Instant(Booking)
+	a.grantor.leadership.Gained = a.clock - Instant(Booking)
 	a.grantor.Open(1, s.alone)
 	return w
 }
 
 func life0(node, lives int) Life { return Life(node*100 + lives + 1) }
 
-// lead makes node i the leader of a term whose epoch command stands last in its log.
+// lead makes node i the leader of term. Its last log entry is the term's first command.
 func (w *world) lead(i int, term uint64) {
 	n := &w.nodes[i]
 	n.leads, n.epoch = true, len(n.log)
@@ -176,9 +177,8 @@ func (w *world) clone() *world {
 	return &c
 }
 
-// tidy removes what can have no effect any more, so that worlds that differ in
-// it alone count as one.
-func (w *world) tidy() {
+// normalize removes state that can no longer have an effect, so that equivalent worlds are equal.
+func (w *world) normalize() {
 	for i := range w.nodes {
 		n := &w.nodes[i]
 		n.grantor.offsets = nil
@@ -191,26 +191,26 @@ func (w *world) tidy() {
 		w.msgs = w.msgs[max(len(w.msgs)-40, 0):] // the oldest are lost
 		return
 	}
-	w.msgs = slices.DeleteFunc(w.msgs, w.dead)
+	w.msgs = slices.DeleteFunc(w.msgs, w.obsolete)
 	slices.SortFunc(w.msgs, compareMsg)
 	w.msgs = slices.Compact(w.msgs)
 }
 
-// dead says that delivering m would change nothing.
-func (w *world) dead(m msg) bool {
+// obsolete reports whether delivering m would change nothing.
+func (w *world) obsolete(m msg) bool {
 	to := &w.nodes[m.to]
 	switch m.kind {
 	case msgAsk:
-		return !w.early && !to.leads || to.leads && to.grantor.over || !w.outstanding(int(m.from), m.nonce)
+		return !w.early && !to.leads || to.leads && to.grantor.deposed || !w.outstanding(int(m.from), m.nonce)
 	case msgGrant:
 		return !w.outstanding(int(m.to), m.nonce)
 	case msgRound:
 		from := &w.nodes[m.from]
 		return !w.anyEcho && (!from.leads || !from.grantor.running() || from.grantor.round.nonce != m.round)
 	case msgEcho:
-		return !to.leads || to.grantor.over || !w.anyEcho && (!to.grantor.running() || to.grantor.round.nonce != m.round)
+		return !to.leads || to.grantor.deposed || !w.anyEcho && (!to.grantor.running() || to.grantor.round.nonce != m.round)
 	}
-	return !to.leads || to.grantor.over && len(to.grantor.booked) == 0
+	return !to.leads || to.grantor.deposed && len(to.grantor.booked) == 0
 }
 
 func (w *world) outstanding(i int, n Nonce) bool {

@@ -2,9 +2,8 @@ package lease
 
 import "testing"
 
-// TestBrokenRulesAreCaught breaks one rule at a time and demands that the
-// exploration finds a way from there to a broken invariant. With -v it prints
-// the shortest one.
+// TestBrokenRulesAreCaught breaks one rule at a time and requires the search to find an invariant
+// violation. With -v it prints the shortest counterexample.
 func TestBrokenRulesAreCaught(t *testing.T) {
 	replica := scope{voters: 1, nodes: 2, asks: 1, commands: 1, ticks: 2, steps: []int{5}, only: []int{1}}
 	client := replica

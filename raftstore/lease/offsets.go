@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// offsetAge is how long a holder's wall clock is remembered.
+// offsetAge is how long a holder's clock offset stays valid.
 const offsetAge = 5 * time.Second
 
-// offset is how far a holder's wall clock was ahead of the leader's when its
-// last request arrived. The way of the request makes it smaller by its delay.
+// offset is how far a holder's wall clock was ahead of the leader's when its last request arrived.
+// Network delay makes it an underestimate.
 type offset struct {
 	node string
 	at   Instant
@@ -26,9 +26,9 @@ func (g *Grantor) noteOffset(node string, theirs int64, now Instant, ours int64)
 	}
 }
 
-// Offsets gives how far the wall clocks of these voters were ahead of the
-// leader's, for those that asked for a lease in the last five seconds. The
-// leader is one of them, with an offset near zero, when it asks itself too.
+// Offsets returns how far each voter's wall clock was ahead of the leader's, for the voters that
+// requested a lease in the last five seconds. That includes the leader, with an offset near zero,
+// if it requests leases too.
 func (g *Grantor) Offsets(voters []string, now Instant) []time.Duration {
 	var offsets []time.Duration
 	for _, o := range g.offsets {
@@ -39,12 +39,11 @@ func (g *Grantor) Offsets(voters []string, now Instant) []time.Duration {
 	return offsets
 }
 
-// ForgetOffsets forgets all that Offsets gives, for a leader whose clock was set.
+// ForgetOffsets discards all offsets. Call it when the leader's clock has been stepped.
 func (g *Grantor) ForgetOffsets() { g.offsets = nil }
 
-// Agree says whether a majority of so many voters have wall clocks that differ by no more
-// than within, as far as these offsets of theirs tell. The median of the offsets is then
-// one of that majority's, or between two of them, whatever the rest will say.
+// Agree reports whether the offsets include a majority of the voters whose clocks differ by at most
+// within. If so, the median lies in that majority's range, regardless of the missing offsets.
 func Agree(offsets []time.Duration, voters int, within time.Duration) bool {
 	majority := voters/2 + 1
 	s := slices.Clone(offsets)
@@ -57,8 +56,8 @@ func Agree(offsets []time.Duration, voters int, within time.Duration) bool {
 	return false
 }
 
-// Median gives the middle of the offsets, the mean of the two in the middle if
-// their number is even, and 0 of none. It leaves the slice as it is.
+// Median returns the median of the offsets (the mean of the middle two for an even count), or 0 if
+// there are none. It does not modify the slice.
 func Median(offsets []time.Duration) time.Duration {
 	if len(offsets) == 0 {
 		return 0
@@ -69,7 +68,7 @@ func Median(offsets []time.Duration) time.Duration {
 	return low/2 + high/2 + (low%2+high%2)/2
 }
 
-// difference is a-b, or the nearest duration if that overflows.
+// difference returns a-b, saturating on overflow.
 func difference(a, b int64) time.Duration {
 	d := a - b
 	switch {

@@ -2,5 +2,5 @@
 
 package lease
 
-// raced says that the race detector slows the tests down.
-const raced = true
+// raceEnabled is true if the race detector is on, which slows the tests down.
+const raceEnabled = true

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// allRates gives every way in which n clocks can run, slow or fast each.
+// allRates returns every combination of slow and fast for n clocks.
 func allRates(n int) [][]int {
 	var all [][]int
 	for set := range 1 << n {
@@ -21,7 +21,7 @@ func allRates(n int) [][]int {
 	return all
 }
 
-// scopes are small enough to be seen whole in seconds.
+// scopes returns bounds that are small enough to search exhaustively in seconds.
 func scopes() []scope {
 	half := []int{5}
 	return []scope{
@@ -39,8 +39,7 @@ func scopes() []scope {
 	}
 }
 
-// wider takes a scope further than the normal run has time for, in one direction
-// at a time.
+// wider returns variants of s for the long run, each with one bound relaxed.
 func wider(s scope) []scope {
 	later, asks, elections, crashes, others := s, s, s, s, s
 	later.name, later.ticks = s.name+", later", s.ticks+1
@@ -51,15 +50,15 @@ func wider(s scope) []scope {
 	return []scope{later, asks, elections, crashes, others}
 }
 
-// TestExplore looks at every world within each scope, or the nearest of them
-// where the scope is too wide to be seen whole in the time there is.
+// TestExplore checks every world in each scope. In a scope that is too large it checks the worlds
+// closest to the start.
 func TestExplore(t *testing.T) {
 	for _, s := range scopes() {
 		t.Run(s.name, func(t *testing.T) {
 			limit, rates := 100_000, worst(s.nodes)
 			if long() {
 				limit, rates = 500_000, allRates(s.nodes)
-			} else if raced { // which finds nothing in one goroutine
+			} else if raceEnabled { // the race detector finds nothing in a sequential search
 				limit = 10_000
 			}
 			for _, r := range rates {
@@ -70,7 +69,7 @@ func TestExplore(t *testing.T) {
 					if r.bad != "" {
 						t.Error(r.bad)
 					}
-					if !r.whole && !s.wide && !raced {
+					if !r.exhaustive && !s.wide && !raceEnabled {
 						t.Errorf("more than %d worlds: this scope is to be seen whole", limit)
 					}
 				})
@@ -79,7 +78,7 @@ func TestExplore(t *testing.T) {
 	}
 }
 
-// TestExploreFurther looks at the nearest worlds within wider scopes.
+// TestExploreFurther checks the worlds closest to the start in wider scopes.
 func TestExploreFurther(t *testing.T) {
 	if !long() {
 		t.Skip("takes minutes; SIGNET_TEST_LONG=1 runs it")
@@ -98,8 +97,8 @@ func TestExploreFurther(t *testing.T) {
 	}
 }
 
-// worst has the clocks of leaders run fast and that of the last node, which
-// asks for leases, slow.
+// worst returns the worst-case rates: fast for the leaders and slow for the last node, which
+// requests leases.
 func worst(n int) [][]int {
 	rates := make([]int, n)
 	for i := range rates {

@@ -5,33 +5,31 @@ import (
 	"time"
 )
 
-// The times of the protocol. Booking is Duration and a tenth: a leader whose
-// clock runs a tenth faster than a holder's outwaits the holder all the same.
+// Protocol timings. Booking is Duration plus 10%, so a booking outlasts its lease even if the
+// leader's clock runs 10% faster than the holder's.
 const (
-	// Duration is how long a holder trusts a lease, counted on its own clock
-	// from the moment before it asked.
+	// Duration is how long a lease lasts on the holder's clock, counted from just before the
+	// request.
 	Duration = 2 * time.Second
 
-	// Booking is how long the leader reckons with a lease, counted on its own
-	// clock from the arrival of the request, and how long a new leader waits
-	// for the leases of its predecessors.
+	// Booking is how long the leader assumes that a lease lasts, counted on its own clock from the
+	// request's arrival. A new leader also waits this long for its predecessors' leases to expire.
 	Booking = 2200 * time.Millisecond
 
-	// Renewal is how often a holder asks.
+	// Renewal is the interval between a holder's requests.
 	Renewal = 500 * time.Millisecond
 
-	// Patience is how long a round of echoes may hold up the requests that
-	// came after it began, before another round may replace it.
-	Patience = time.Second
+	// RoundTimeout is how long a round of echoes may delay newer requests before another round can
+	// replace it.
+	RoundTimeout = time.Second
 )
 
-// Instant is a reading of one node's CLOCK_BOOTTIME, in nanoseconds. That clock
-// never goes back, and it counts the time a machine is suspended, which Go's
-// own monotonic reading does not. Instants of two nodes, or of one node before
-// and after a reboot, have nothing to do with each other.
+// Instant is a reading of a node's CLOCK_BOOTTIME, in nanoseconds. That clock never goes backwards
+// and, unlike Go's monotonic clock, keeps running during suspend. Instants are not comparable
+// across nodes or reboots.
 type Instant int64
 
-// after gives the instant d later, the last one there is if that overflows.
+// after returns i+d, saturating on overflow.
 func (i Instant) after(d time.Duration) Instant {
 	if i > math.MaxInt64-Instant(d) {
 		return math.MaxInt64

@@ -8,14 +8,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-// walker takes random steps in a world in which nothing is tidied up: messages
-// come late, twice and after they lost their meaning, and the rates of the
-// clocks change all the time.
+// walker takes random steps without pruning: messages arrive late, twice or after they became
+// obsolete, and clock rates keep changing.
 type walker struct {
-	pick  func(n int) int // below n
+	pick  func(n int) int // returns a number in [0, n)
 	lines []string
-	done  int // barriers
-	taken int // leases
+	done  int // barriers finished
+	taken int // leases acquired
 }
 
 func (k *walker) walk(r rules, steps int) string {
@@ -48,8 +47,8 @@ func (k *walker) walk(r rules, steps int) string {
 	return ""
 }
 
-// next picks a kind of step first, so that none drowns in the others; messages
-// more often, and mostly a young one; kills and elections seldom.
+// next picks the kind of step first, so that rare kinds are not crowded out. It favors deliveries,
+// mostly of recent messages, and seldom picks crashes or elections.
 func (k *walker) next(w *world) action {
 	kinds := map[kind][]action{}
 	var order []kind
@@ -103,7 +102,7 @@ func TestWalk(t *testing.T) {
 	})
 }
 
-// walks takes many walks, the same ones each time, until an invariant breaks.
+// walks runs count deterministic random walks, stopping at the first violation.
 func walks(r rules, count int) (k walker, bad string) {
 	for seed := range count {
 		random := rand.New(rand.NewPCG(uint64(seed), 1))
@@ -119,7 +118,7 @@ func TestManyWalks(t *testing.T) {
 	count := 300
 	if long() {
 		count = 20_000
-	} else if raced {
+	} else if raceEnabled {
 		count = 50
 	}
 	k, bad := walks(rules{}, count)
@@ -132,8 +131,8 @@ func TestManyWalks(t *testing.T) {
 	}
 }
 
-// TestWalksSeeBrokenRules holds that random walks reach the places where broken
-// rules show, those aside that need too many steps in one order.
+// TestWalksSeeBrokenRules checks that random walks detect broken rules. It omits rules whose
+// counterexamples need a long, specific sequence of steps.
 func TestWalksSeeBrokenRules(t *testing.T) {
 	for name, r := range map[string]rules{
 		"no round":    {noRound: true},
