@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/signet-kms/signet/raftstore/internal/logfile"
 )
 
 // Bootstrap makes this node the only voter of a new cluster and waits until it is the leader. Call
@@ -34,7 +36,7 @@ func (s *Store) createCluster() error {
 		return ErrBootstrapped
 	}
 	err := runIsolated(func() error {
-		if err := s.undoPartialBootstrap(); err != nil {
+		if err := s.logStore.undoPartialBootstrap(); err != nil {
 			return err
 		}
 		conf := s.opts.raftConfig(s.identity.NodeID, nil, s.log)
@@ -60,20 +62,20 @@ func (s *Store) createCluster() error {
 // undoPartialBootstrap rolls back a bootstrap that was interrupted by a crash. Raft writes the term
 // and then the first entry. If it finds only the term, it permanently treats the node as a member
 // of an unknown cluster. A node that has voted really is a member, and is left alone.
-func (s *Store) undoPartialBootstrap() error {
-	last, err := s.logStore.LastIndex()
+func (r *logStore) undoPartialBootstrap() error {
+	last, err := r.LastIndex()
 	if err != nil || last > 0 {
 		return err
 	}
-	term, err := s.logStore.GetUint64([]byte("CurrentTerm"))
-	if errors.Is(err, errNoValue) {
+	term, err := r.GetUint64([]byte("CurrentTerm"))
+	if errors.Is(err, logfile.ErrKeyNotFound) {
 		return nil
 	}
 	if err != nil || term != 1 {
 		return err
 	}
-	if _, err := s.logStore.GetUint64([]byte("LastVoteTerm")); !errors.Is(err, errNoValue) {
+	if _, err := r.GetUint64([]byte("LastVoteTerm")); !errors.Is(err, logfile.ErrKeyNotFound) {
 		return err
 	}
-	return s.logStore.SetUint64([]byte("CurrentTerm"), 0)
+	return r.SetUint64([]byte("CurrentTerm"), 0)
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -36,7 +35,7 @@ func newMemCluster(t *testing.T) *memCluster {
 		t.Fatal(err)
 	}
 	for _, s := range c.stores[1:] {
-		if err := s.follow(); err != nil {
+		if err := startFollower(s); err != nil {
 			t.Fatal(err)
 		}
 		add := c.stores[0].raft.Load().AddVoter(raft.ServerID(s.identity.NodeID), inMemory(s).LocalAddr(), 0, 0)
@@ -48,7 +47,7 @@ func newMemCluster(t *testing.T) *memCluster {
 }
 
 // startFollower starts raft on an empty directory, like a joining node.
-func (s *Store) follow() error {
+func startFollower(s *Store) error {
 	notify := make(chan bool)
 	conf := s.opts.raftConfig(s.identity.NodeID, notify, s.log)
 	conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = 200e6, 200e6, 100e6
@@ -75,15 +74,6 @@ func (c *memCluster) join(on bool) {
 		inMemory(c.stores[0]).DisconnectAll()
 		for _, s := range c.stores[1:] {
 			inMemory(s).Disconnect(c.stores[0].transport.LocalAddr())
-		}
-	}
-}
-
-func waitFor(t *testing.T, desc string, cond func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(testTimeout); !cond(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("never: " + desc)
 		}
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/signet-kms/signet/raftstore/internal/logfile"
 )
 
 func TestFatalStopsTheMachine(t *testing.T) {
@@ -238,7 +240,7 @@ func TestRottenEntryWhileRunning(t *testing.T) {
 	} {
 		bad := l
 		spoil(&bad)
-		if err := openEntry(last, &bad); err == nil {
+		if err := logfile.VerifyEntry(last, &bad); err == nil {
 			t.Errorf("%s: not noticed", name)
 		}
 	}

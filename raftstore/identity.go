@@ -11,12 +11,12 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/signet-kms/signet/client/redact"
 )
 
 // Identity identifies a node to its peers. It holds no secrets.
@@ -107,7 +107,7 @@ func parseLine(data []byte) string {
 // sealed node must be able to talk to its peers. Open reads it to validate it and derive the public
 // key. Only the cluster port, if there is one, keeps it in memory.
 type nodeKey struct {
-	_   [0]func() // incomparable
+	redact.Secret
 	key *ecdsa.PrivateKey
 }
 
@@ -178,17 +178,6 @@ func (d *dataDir) certificateRequest(nodeID string) ([]byte, error) {
 }
 
 func (k *nodeKey) public() ([]byte, error) { return x509.MarshalPKIXPublicKey(&k.key.PublicKey) }
-
-const redactedKey = "[node key]"
-
-var errKeyNotMarshalled = errors.New("a node key is not to be marshalled")
-
-func (k nodeKey) String() string               { return redactedKey }
-func (k nodeKey) GoString() string             { return redactedKey }
-func (k nodeKey) Format(f fmt.State, _ rune)   { io.WriteString(f, redactedKey) }
-func (k nodeKey) LogValue() slog.Value         { return slog.StringValue(redactedKey) }
-func (k nodeKey) MarshalJSON() ([]byte, error) { return nil, errKeyNotMarshalled }
-func (k nodeKey) MarshalText() ([]byte, error) { return nil, errKeyNotMarshalled }
 
 // NodeIDOf returns the node id stored in a data directory, or "" if there is none. It does not lock
 // the directory.

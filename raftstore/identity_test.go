@@ -16,6 +16,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/client/redact"
 )
 
 func TestIdentityIsKept(t *testing.T) {
@@ -176,7 +178,7 @@ func TestNodeKeyDoesNotShow(t *testing.T) {
 					t.Errorf("%s of %T shows it", verb, form)
 				}
 			}
-			if _, direct := form.(*nodeKey); direct && out != redactedKey {
+			if _, direct := form.(*nodeKey); direct && out != redact.Text {
 				t.Errorf("%s gives %q", verb, out)
 			}
 		}
@@ -191,7 +193,7 @@ func TestNodeKeyDoesNotShow(t *testing.T) {
 	for _, logger := range []*slog.Logger{slog.New(slog.NewTextHandler(&log, nil)), slog.New(slog.NewJSONHandler(&log, nil))} {
 		logger.Info("x", "key", key, "value", *key)
 	}
-	if strings.Count(log.String(), redactedKey) != 4 {
+	if strings.Count(log.String(), redact.Text) != 4 {
 		t.Errorf("slog: %s", log.String())
 	}
 }

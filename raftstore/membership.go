@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -154,18 +155,8 @@ func (s *Store) Servers() ([]Server, error) {
 	for _, server := range future.Configuration().Servers {
 		out = append(out, Server{NodeID: string(server.ID), Voter: server.Suffrage == raft.Voter})
 	}
-	slices.SortFunc(out, func(a, b Server) int { return compareText(a.NodeID, b.NodeID) })
+	slices.SortFunc(out, func(a, b Server) int { return strings.Compare(a.NodeID, b.NodeID) })
 	return out, nil
-}
-
-func compareText(a, b string) int {
-	switch {
-	case a < b:
-		return -1
-	case a > b:
-		return 1
-	}
-	return 0
 }
 
 // AddReplica adds a non-voting node and waits until the change is committed. It is idempotent and

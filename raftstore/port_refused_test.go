@@ -1,16 +1,12 @@
 package raftstore
 
 import (
-	"bytes"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
-	"strings"
 	"testing"
 	"time"
-
-	"github.com/hashicorp/go-hclog"
 )
 
 func TestOnlyLastingRefusalsOfAllCount(t *testing.T) {
@@ -55,25 +51,6 @@ func TestACertificateIsRefusedByItsAlertAlone(t *testing.T) {
 	}
 	if !certificateRefused(fmt.Errorf("x: %w", &net.OpError{Op: "remote error", Err: errors.New("tls: bad certificate")})) {
 		t.Error("a refusal is not recognized")
-	}
-}
-
-// Failed vote requests are logged once a minute per voter.
-func TestVotesNotAskedAreLoggedOnceAMinute(t *testing.T) {
-	var out bytes.Buffer
-	q := newRaftLogger(hclog.New(&hclog.LoggerOptions{Output: &out, Level: hclog.Info}))
-	for term := range 10 {
-		q.Error(voteRequestFailed, "target", "n1", "error", "refused", "term", term)
-		q.Named("raft").Error(voteRequestFailed, "target", "n2", "error", "refused", "term", term)
-	}
-	q.Error("something else", "target", "n1")
-	if got := strings.Count(out.String(), voteRequestFailed); got != 2 || !strings.Contains(out.String(), "something else") {
-		t.Errorf("logged %d times:\n%s", got, out.String())
-	}
-	var r voteLogLimiter
-	now := time.Now()
-	if args := []any{"target", "n1"}; !r.allow(now, args) || r.allow(now.Add(59*time.Second), args) || !r.allow(now.Add(time.Minute), args) {
-		t.Error("not once a minute")
 	}
 }
 

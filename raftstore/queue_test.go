@@ -78,10 +78,8 @@ func TestARaftThatStandsStillHoldsNobodyForLong(t *testing.T) {
 	b := newRecorder()
 	s := openLeader(t, t.TempDir(), b)
 	s.enqueueTimeout = 50 * time.Millisecond
-	disk, err := s.logStore.db.(*boltLog).db.Begin(true) // nobody else writes until it ends
-	if err != nil {
-		t.Fatal(err)
-	}
+	disk := stalledStorage{s.logStore.db, make(chan struct{})}
+	s.logStore.db = disk
 	var proposals []*Proposal
 	var longest time.Duration
 	for i := range 5 * maxQueued {
@@ -89,9 +87,7 @@ func TestARaftThatStandsStillHoldsNobodyForLong(t *testing.T) {
 		proposals = append(proposals, s.Enqueue([]byte(fmt.Sprint("entry", i))))
 		longest = max(longest, time.Since(began))
 	}
-	if err := disk.Rollback(); err != nil {
-		t.Fatal(err)
-	}
+	close(disk.resume)
 	if longest > maxQueued*s.enqueueTimeout/2 {
 		t.Errorf("one waited for %v", longest)
 	}
@@ -110,4 +106,15 @@ func TestARaftThatStandsStillHoldsNobodyForLong(t *testing.T) {
 	if got := b.read(); refused == 0 || !slices.Equal(got, want) {
 		t.Errorf("%d refused; applied %q, not %q", refused, got, want)
 	}
+}
+
+// stalledStorage blocks log writes until resume is closed.
+type stalledStorage struct {
+	storage
+	resume chan struct{}
+}
+
+func (s stalledStorage) StoreLogs(logs []*raft.Log) error {
+	<-s.resume
+	return s.storage.StoreLogs(logs)
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/raftstore/internal/logfile"
 )
 
 func TestSnapshotAndTail(t *testing.T) {
@@ -76,7 +78,7 @@ func TestSnapshotsByThemselves(t *testing.T) {
 		}
 	}
 	closeStore(t, s) // waits for the compaction that follows a snapshot
-	summary, err := checkLogFile(filepath.Join(dir, logFile))
+	summary, err := logfile.Check(filepath.Join(dir, logFile))
 	if err != nil {
 		t.Fatal(err)
 	}

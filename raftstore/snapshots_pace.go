@@ -1,5 +1,12 @@
 package raftstore
 
+import (
+	"sync"
+	"sync/atomic"
+
+	"github.com/hashicorp/go-hclog"
+)
+
 // The cost of a snapshot grows with the state. For a large state, one snapshot per 8,192 entries
 // costs more than processing those entries. So the next snapshot waits until the log is about as
 // large as the last one. The number of entries is capped so that replay after a crash takes about a
@@ -19,35 +26,46 @@ func snapshotThreshold(least uint64, size, logged int64) uint64 {
 	return max(least, min(maxEntries, uint64(max(size, 0))/typicalEntrySize))
 }
 
+// snapshotPacer adapts raft's snapshot threshold to the sizes of the state and the log.
+type snapshotPacer struct {
+	raft      *atomic.Pointer[node] // holds nil until raft runs
+	snapshots *snapshots
+	log       hclog.Logger
+	least     uint64 // Options.SnapshotThreshold
+
+	logged atomic.Int64 // approximate bytes appended since the last snapshot
+	mu     sync.Mutex   // serializes reloads of raft's configuration
+}
+
 // update recomputes raft's snapshot threshold.
-func (s *Store) paceSnapshots() {
-	r := s.raft.Load()
+func (p *snapshotPacer) update() {
+	r := p.raft.Load()
 	if r == nil { // Store.start calls update once raft is running
 		return
 	}
-	s.pacing.Lock()
-	defer s.pacing.Unlock()
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	next := r.ReloadableConfig()
-	threshold := snapshotThreshold(s.opts.SnapshotThreshold, s.snapshots.size.Load(), s.logged.Load())
+	threshold := snapshotThreshold(p.least, p.snapshots.size.Load(), p.logged.Load())
 	if next.SnapshotThreshold == threshold {
 		return
 	}
 	next.SnapshotThreshold = threshold
 	if err := r.ReloadConfig(next); err != nil {
-		s.log.Warn("snapshots are taken as often as before", "error", err)
+		p.log.Warn("snapshots are taken as often as before", "error", err)
 	}
 }
 
 // tookSnapshot is called after each snapshot.
-func (s *Store) tookSnapshot() {
-	s.logged.Store(0)
-	s.paceSnapshots()
+func (p *snapshotPacer) tookSnapshot() {
+	p.logged.Store(0)
+	p.update()
 }
 
 // appended is called with the size of each batch written to the log.
-func (s *Store) appended(bytes int64) {
-	size := s.snapshots.size.Load()
-	if now := s.logged.Add(bytes); now > size && now-bytes <= size {
-		s.paceSnapshots()
+func (p *snapshotPacer) appended(bytes int64) {
+	size := p.snapshots.size.Load()
+	if now := p.logged.Add(bytes); now > size && now-bytes <= size {
+		p.update()
 	}
 }

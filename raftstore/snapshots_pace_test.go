@@ -56,19 +56,3 @@ func TestSnapshotsOfALargeStateAreRarer(t *testing.T) {
 	}
 	waitFor(t, "a snapshot comes once the log is as long as the state", func() bool { return s.Indexes().LastSnapshot != before })
 }
-
-func TestBytesAfterASnapshot(t *testing.T) {
-	for _, c := range []struct {
-		shape logShape
-		index uint64
-		want  int64
-	}{
-		{logShape{}, 0, 0}, {logShape{}, 7, 0}, {logShape{RunStart: 1, Last: 10, entries: 10, bytes: 1000}, 0, 1000},
-		{logShape{RunStart: 1, Last: 10, entries: 10, bytes: 1000}, 7, 300}, {logShape{RunStart: 1, Last: 10, entries: 10, bytes: 1000}, 10, 0},
-		{logShape{RunStart: 6, Last: 10, entries: 5, bytes: 1000}, 3, 1000}, {logShape{RunStart: 6, Last: 10, entries: 5, bytes: 1000}, 12, 0},
-	} {
-		if got := c.shape.BytesAfter(c.index); got != c.want {
-			t.Errorf("%+v after %d: %d, want %d", c.shape, c.index, got, c.want)
-		}
-	}
-}

@@ -11,6 +11,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/signet-kms/signet/raftstore/internal/logfile"
 )
 
 // Store is one node of the replicated log. All methods are safe for concurrent use.
@@ -34,9 +36,8 @@ type Store struct {
 
 	transferring atomic.Int64 // boot time when a transfer first blocked a barrier, or 0
 
-	queue          queue        // proposals waiting for raft
-	logged         atomic.Int64 // bytes of entries put into the log since the last snapshot, about
-	pacing         sync.Mutex   // held while raft's configuration is read and replaced
+	queue          queue // proposals waiting for raft
+	pacer          *snapshotPacer
 	enqueueTimeout time.Duration
 	drainTimeout   time.Duration
 	reserve        uint64 // bytes
@@ -111,7 +112,8 @@ func (s *Store) open() (err error) {
 	if err := s.dir.checkLogComplete(max(summary.Last, index)); err != nil {
 		return err
 	}
-	s.logged.Store(summary.BytesAfter(index))
+	s.pacer = &snapshotPacer{raft: &s.raft, snapshots: s.snapshots, log: s.log, least: s.opts.SnapshotThreshold}
+	s.pacer.logged.Store(summary.BytesAfter(index))
 	s.appliedAtOpen.Store(max(index, readApplied(s.dir)))
 	s.logStore.applied = func() uint64 { return max(s.appliedAtOpen.Load(), s.Indexes().Applied) }
 	if s.metrics, err = newCollector(); err != nil {
@@ -129,7 +131,7 @@ func (s *Store) open() (err error) {
 
 // openFiles opens and verifies the identity, log and snapshots of a locked directory. It returns a
 // summary of the log and the index of the newest snapshot.
-func (s *Store) openFiles() (summary logShape, index uint64, err error) {
+func (s *Store) openFiles() (summary logfile.Summary, index uint64, err error) {
 	if err := s.dir.checkSeedFinished(); err != nil {
 		return summary, 0, err
 	}
@@ -190,7 +192,7 @@ func (s *Store) start() error {
 	if err != nil {
 		return err
 	}
-	s.snapshots.onCreated, s.logStore.appended = s.tookSnapshot, s.appended
+	s.snapshots.onCreated, s.logStore.appended = s.pacer.tookSnapshot, s.pacer.appended
 	var r *raft.Raft
 	err = runIsolated(func() (err error) {
 		r, err = raft.NewRaft(conf, s.fsm, cachedLog{recent, s}, s.logStore, s.snapshots, s.transport)
@@ -225,7 +227,7 @@ func (s *Store) start() error {
 	if err := s.electIfSoleVoter(r, timings); err != nil {
 		return err
 	}
-	s.paceSnapshots()
+	s.pacer.update()
 	return nil
 }
 
@@ -255,8 +257,8 @@ func (s *Store) electIfSoleVoter(r *raft.Raft, timings raft.ReloadableConfig) er
 	case !alone: // wait for a heartbeat or a normal election
 		return nil
 	}
-	s.pacing.Lock()
-	defer s.pacing.Unlock()
+	s.pacer.mu.Lock()
+	defer s.pacer.mu.Unlock()
 	return r.ReloadConfig(timings)
 }
 

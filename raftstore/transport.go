@@ -112,7 +112,7 @@ func (t *transport) receive(member string, conns chan net.Conn) {
 	from.SetHeartbeatHandler(func(rpc raft.RPC) { // bypasses requests that wait for the disk
 		if fn := t.heartbeat.Load(); !authentic(rpc) {
 			return
-		} else if fn != nil && *fn != nil && t.store.isFollowerIn(rpc.Command.(*raft.AppendEntriesRequest).Term) {
+		} else if fn != nil && *fn != nil && t.isFollowerIn(rpc.Command.(*raft.AppendEntriesRequest).Term) {
 			(*fn)(rpc)
 			return
 		}
@@ -127,7 +127,7 @@ func (t *transport) receive(member string, conns chan net.Conn) {
 			switch req := rpc.Command.(type) {
 			case *raft.AppendEntriesRequest: // older releases do not cap the commit index
 				req.LeaderCommitIndex = cappedCommitIndex(req)
-				if t.store.followsSnapshot(req) {
+				if t.followsSnapshot(req) {
 					req.PrevLogEntry, req.PrevLogTerm = 0, 0 // already checked; raft would only search the log
 				}
 			case *raft.InstallSnapshotRequest:
@@ -143,11 +143,22 @@ func (t *transport) receive(member string, conns chan net.Conn) {
 	}
 }
 
+// followsSnapshot reports whether the append's previous entry is the snapshot's last entry, by
+// index and term, and the log starts right after it. Raft 1.7.3 looks for that entry only in the
+// log and rejects the append, no matter how often the leader resends the snapshot.
+func (t *transport) followsSnapshot(a *raft.AppendEntriesRequest) bool {
+	if a.PrevLogEntry == 0 || a.PrevLogEntry+1 != t.store.logStore.runStart.Load() {
+		return false
+	}
+	metas, err := t.store.snapshots.List()
+	return err == nil && len(metas) > 0 && metas[0].Index == a.PrevLogEntry && metas[0].Term == a.PrevLogTerm
+}
+
 // isFollowerIn reports whether this node is a follower in term. Only then may a heartbeat bypass
 // raft's main loop. Any other heartbeat changes the role or term, and raft 1.7.3 would do so while
 // a deposed leader's loop is still appending entries, which would then carry the new term.
-func (s *Store) isFollowerIn(term uint64) bool {
-	r := s.raft.Load()
+func (t *transport) isFollowerIn(term uint64) bool {
+	r := t.store.raft.Load()
 	return r != nil && r.CurrentTerm() == term && r.State() == raft.Follower
 }
 

@@ -1,4 +1,4 @@
-package raftstore
+package logfile
 
 import (
 	"bytes"
@@ -16,7 +16,7 @@ import (
 // DB stores raft's log and stable values in a bolt file. It uses the same buckets, keys and
 // encoding as hashicorp/raft-boltdb, so each can open the other's files. It is faster because that
 // library repeats its reflection work for every entry, which costs more than the rest of a write.
-type boltLog struct {
+type DB struct {
 	db     *bbolt.DB
 	handle codec.MsgpackHandle // for decoding; caches type information
 	buf    []byte              // encoding buffer, reused by StoreLogs
@@ -28,7 +28,7 @@ var (
 )
 
 // ErrKeyNotFound is returned for a key that is not in the stable store. Raft compares the text.
-var errNoValue = errors.New("not found")
+var ErrKeyNotFound = errors.New("not found")
 
 // maxKeptBuffer is the size in bytes of the largest encoding buffer that is reused.
 const maxKeptBuffer = 1 << 20
@@ -38,7 +38,7 @@ const maxKeptBuffer = 1 << 20
 const logFill = 0.9
 
 // open opens a bolt file, creating it and its buckets if necessary.
-func newBoltLog(path string, o *bbolt.Options) (*boltLog, error) {
+func open(path string, o *bbolt.Options) (*DB, error) {
 	db, err := bbolt.Open(path, 0o600, o)
 	if err != nil {
 		return nil, err
@@ -53,27 +53,27 @@ func newBoltLog(path string, o *bbolt.Options) (*boltLog, error) {
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
-	return &boltLog{db: db}, nil
+	return &DB{db: db}, nil
 }
 
 // Close closes the file.
-func (b *boltLog) Close() error { return b.db.Close() }
+func (b *DB) Close() error { return b.db.Close() }
 
 // Sync syncs the file. Writes do not need it: every transaction syncs.
-func (b *boltLog) Sync() error { return b.db.Sync() }
+func (b *DB) Sync() error { return b.db.Sync() }
 
 // FirstIndex implements raft.LogStore.
-func (b *boltLog) FirstIndex() (i uint64, err error) {
+func (b *DB) FirstIndex() (i uint64, err error) {
 	return b.index(func(c *bbolt.Cursor) []byte { key, _ := c.First(); return key })
 }
 
 // LastIndex implements raft.LogStore.
-func (b *boltLog) LastIndex() (i uint64, err error) {
+func (b *DB) LastIndex() (i uint64, err error) {
 	return b.index(func(c *bbolt.Cursor) []byte { key, _ := c.Last(); return key })
 }
 
 // index returns the index of the entry that the function selects, or 0 if the log is empty.
-func (b *boltLog) index(of func(*bbolt.Cursor) []byte) (i uint64, err error) {
+func (b *DB) index(of func(*bbolt.Cursor) []byte) (i uint64, err error) {
 	err = b.db.View(func(tx *bbolt.Tx) error {
 		if key := of(tx.Bucket(logsBucket).Cursor()); key != nil {
 			i = binary.BigEndian.Uint64(key)
@@ -84,7 +84,7 @@ func (b *boltLog) index(of func(*bbolt.Cursor) []byte) (i uint64, err error) {
 }
 
 // GetLog implements raft.LogStore.
-func (b *boltLog) GetLog(index uint64, l *raft.Log) error {
+func (b *DB) GetLog(index uint64, l *raft.Log) error {
 	defer metrics.MeasureSince([]string{"raft", "boltdb", "getLog"}, time.Now())
 	return b.db.View(func(tx *bbolt.Tx) error {
 		value := tx.Bucket(logsBucket).Get(logKey(index))
@@ -97,29 +97,29 @@ func (b *boltLog) GetLog(index uint64, l *raft.Log) error {
 }
 
 // StoreLog implements raft.LogStore.
-func (b *boltLog) StoreLog(l *raft.Log) error { return b.StoreLogs([]*raft.Log{l}) }
+func (b *DB) StoreLog(l *raft.Log) error { return b.StoreLogs([]*raft.Log{l}) }
 
 // StoreLogs implements raft.LogStore. It is not safe for concurrent use; raft calls it from one
 // goroutine.
-func (b *boltLog) StoreLogs(logs []*raft.Log) error {
+func (b *DB) StoreLogs(logs []*raft.Log) error {
 	begun, size := time.Now(), 0
 	err := b.db.Update(func(tx *bbolt.Tx) error {
 		bucket := tx.Bucket(logsBucket)
 		bucket.FillPercent = logFill
-		room := b.buf[:0]
+		buf := b.buf[:0]
 		for _, l := range logs {
-			start := len(room)
-			room = appendLog(room, l)
+			start := len(buf)
+			buf = appendLog(buf, l)
 			// Bolt keeps the key and value until the commit. If buf is reallocated, earlier values
 			// stay intact in the old array.
-			if err := bucket.Put(logKey(l.Index), room[start:]); err != nil {
+			if err := bucket.Put(logKey(l.Index), buf[start:]); err != nil {
 				return err
 			}
-			size += len(room) - start
+			size += len(buf) - start
 		}
 		b.buf = nil
-		if cap(room) <= maxKeptBuffer {
-			b.buf = room
+		if cap(buf) <= maxKeptBuffer {
+			b.buf = buf
 		}
 		return nil
 	})
@@ -131,7 +131,7 @@ func (b *boltLog) StoreLogs(logs []*raft.Log) error {
 }
 
 // DeleteRange implements raft.LogStore.
-func (b *boltLog) DeleteRange(min, max uint64) error {
+func (b *DB) DeleteRange(min, max uint64) error {
 	return b.db.Update(func(tx *bbolt.Tx) error {
 		c := tx.Bucket(logsBucket).Cursor()
 		for key, _ := c.Seek(logKey(min)); key != nil && binary.BigEndian.Uint64(key) <= max; key, _ = c.Next() {
@@ -144,16 +144,16 @@ func (b *boltLog) DeleteRange(min, max uint64) error {
 }
 
 // Set implements raft.StableStore.
-func (b *boltLog) Set(key, value []byte) error {
+func (b *DB) Set(key, value []byte) error {
 	return b.db.Update(func(tx *bbolt.Tx) error { return tx.Bucket(confBucket).Put(key, value) })
 }
 
 // Get implements raft.StableStore. It returns ErrKeyNotFound for a missing key.
-func (b *boltLog) Get(key []byte) (value []byte, err error) {
+func (b *DB) Get(key []byte) (value []byte, err error) {
 	err = b.db.View(func(tx *bbolt.Tx) error {
 		held := tx.Bucket(confBucket).Get(key)
 		if held == nil {
-			return errNoValue
+			return ErrKeyNotFound
 		}
 		value = bytes.Clone(held)
 		return nil
@@ -162,12 +162,12 @@ func (b *boltLog) Get(key []byte) (value []byte, err error) {
 }
 
 // SetUint64 implements raft.StableStore.
-func (b *boltLog) SetUint64(key []byte, n uint64) error {
+func (b *DB) SetUint64(key []byte, n uint64) error {
 	return b.Set(key, binary.BigEndian.AppendUint64(nil, n))
 }
 
 // GetUint64 implements raft.StableStore.
-func (b *boltLog) GetUint64(key []byte) (uint64, error) {
+func (b *DB) GetUint64(key []byte) (uint64, error) {
 	value, err := b.Get(key)
 	if err != nil {
 		return 0, err

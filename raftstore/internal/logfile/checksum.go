@@ -1,4 +1,4 @@
-package raftstore
+package logfile
 
 import (
 	"crypto/sha256"
@@ -16,7 +16,7 @@ import (
 const sumSize = 16
 
 // Summary describes the entries in a log file.
-type logShape struct {
+type Summary struct {
 	RunStart uint64 // first index after the last gap; 0 if the log is empty
 	Last     uint64 // last index; 0 if the log is empty
 	lastTerm uint64
@@ -26,16 +26,22 @@ type logShape struct {
 
 // BytesAfter estimates the total size of the entries after index, assuming equal sizes. The log may
 // hold earlier entries too, kept for followers or not yet compacted when the node was killed.
-func (s logShape) BytesAfter(index uint64) int64 {
+func (s Summary) BytesAfter(index uint64) int64 {
 	if s.Last <= index {
 		return 0
 	}
 	return int64(float64(s.bytes) * min(1, float64(s.Last-index)/float64(s.entries)))
 }
 
+// CorruptError describes damage found by Check.
+type CorruptError struct{ Err error }
+
+// Error implements error.
+func (e *CorruptError) Error() string { return e.Err.Error() }
+
 // Check verifies the structure and all checksums of the file at path, as it is on disk. It returns
 // a *CorruptError for a damaged file, or the error from opening it.
-func checkLogFile(path string) (summary logShape, err error) {
+func Check(path string) (summary Summary, err error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return summary, err
@@ -48,21 +54,21 @@ func checkLogFile(path string) (summary logShape, err error) {
 	reloadFromDisk(f)
 	var r recordCheck
 	if err := checkBolt(f, info.Size(), r.record); err != nil {
-		return summary, &Corruption{File: path, Kind: ErrCorruptStore, Err: err}
+		return summary, &CorruptError{err}
 	}
-	return r.logShape, nil
+	return r.Summary, nil
 }
 
 // recordCheck verifies records, which it must receive in key order.
 type recordCheck struct {
-	logShape
+	Summary
 	handle codec.MsgpackHandle // caches type information
 }
 
 // record verifies one record and adds it to the summary.
 func (s *recordCheck) record(bucket string, key, value []byte) error {
 	if bucket == "conf" {
-		_, err := openValue(key, value)
+		_, err := VerifyValue(key, value)
 		return err
 	}
 	if len(key) != 8 {
@@ -74,7 +80,7 @@ func (s *recordCheck) record(bucket string, key, value []byte) error {
 	if err := decoder.Decode(&l); err != nil || decoder.NumBytesRead() != len(value) {
 		return fmt.Errorf("entry %d does not decode", index)
 	}
-	if err := openEntry(index, &l); err != nil {
+	if err := VerifyEntry(index, &l); err != nil {
 		return err
 	}
 	if l.Term < s.lastTerm {
@@ -90,7 +96,7 @@ func (s *recordCheck) record(bucket string, key, value []byte) error {
 
 // CheckContinues returns an error unless the log continues a snapshot that ends at index. Gaps up
 // to index are allowed, since installing a leader's snapshot leaves one.
-func (s *logShape) CheckContinues(index uint64) error {
+func (s *Summary) CheckContinues(index uint64) error {
 	if s.Last > index && s.RunStart > index+1 {
 		return fmt.Errorf("entries %d to %d are missing", index+1, s.RunStart-1)
 	}
@@ -99,7 +105,7 @@ func (s *logShape) CheckContinues(index uint64) error {
 
 // EntrySum returns the checksum of every field of l that raft acts on. It is stored in
 // l.Extensions, which raft reserves for middleware.
-func entrySum(l *raft.Log) []byte {
+func EntrySum(l *raft.Log) []byte {
 	h := sha256.New()
 	var head [17]byte
 	binary.BigEndian.PutUint64(head[:], l.Index)
@@ -111,8 +117,8 @@ func entrySum(l *raft.Log) []byte {
 }
 
 // VerifyEntry checks an entry that was read at index, and strips its checksum.
-func openEntry(index uint64, l *raft.Log) error {
-	if l.Index != index || string(l.Extensions) != string(entrySum(l)) {
+func VerifyEntry(index uint64, l *raft.Log) error {
+	if l.Index != index || string(l.Extensions) != string(EntrySum(l)) {
 		return fmt.Errorf("entry %d has the wrong checksum", index)
 	}
 	l.Extensions = nil
@@ -127,11 +133,13 @@ func valueSum(key, value []byte) []byte {
 	return h.Sum(nil)[:sumSize]
 }
 
-func sealValue(key, value []byte) []byte {
+// WithSum returns a copy of a stable store value, followed by a checksum of the key and value.
+func WithSum(key, value []byte) []byte {
 	return append(append([]byte(nil), value...), valueSum(key, value)...)
 }
 
-func openValue(key, summed []byte) ([]byte, error) {
+// VerifyValue checks the output of WithSum and returns the original value.
+func VerifyValue(key, summed []byte) ([]byte, error) {
 	n := len(summed) - sumSize
 	if n < 0 || string(summed[n:]) != string(valueSum(key, summed[:n])) {
 		return nil, fmt.Errorf("value %q has the wrong checksum", key)

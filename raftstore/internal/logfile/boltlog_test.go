@@ -1,4 +1,4 @@
-package raftstore
+package logfile
 
 import (
 	"bytes"
@@ -64,7 +64,7 @@ func openEither(t *testing.T, path string, theirs bool) storage {
 	t.Helper()
 	o := &bbolt.Options{Timeout: time.Second, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType}
 	if !theirs {
-		b, err := newBoltLog(path, o)
+		b, err := open(path, o)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -129,7 +129,7 @@ func TestLogFilesAreThoseOfRaftBoltDB(t *testing.T) {
 
 // A new file has no entries, and values read from the file stay valid after it changes.
 func TestWhatIsReadFromTheLogIsItsOwn(t *testing.T) {
-	b, err := newBoltLog(filepath.Join(t.TempDir(), logFile), nil)
+	b, err := open(filepath.Join(t.TempDir(), logFile), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -163,7 +163,7 @@ func BenchmarkStoreLogs(b *testing.B) {
 			if theirs {
 				store, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: o, MsgpackUseNewTimeFormat: true, NoSync: true})
 			} else {
-				store, err = newBoltLog(path, o)
+				store, err = open(path, o)
 			}
 			if err != nil {
 				b.Fatal(err)

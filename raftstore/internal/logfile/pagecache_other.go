@@ -1,6 +1,6 @@
 //go:build !linux
 
-package raftstore
+package logfile
 
 import "os"
 

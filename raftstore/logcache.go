@@ -18,17 +18,6 @@ func (c cachedLog) GetLog(index uint64, l *raft.Log) error {
 	return c.LogCache.GetLog(index, l)
 }
 
-// followsSnapshot reports whether the append's previous entry is the snapshot's last entry, by
-// index and term, and the log starts right after it. Raft 1.7.3 looks for that entry only in the
-// log and rejects the append, no matter how often the leader resends the snapshot.
-func (s *Store) followsSnapshot(a *raft.AppendEntriesRequest) bool {
-	if a.PrevLogEntry == 0 || a.PrevLogEntry+1 != s.logStore.runStart.Load() {
-		return false
-	}
-	metas, err := s.snapshots.List()
-	return err == nil && len(metas) > 0 && metas[0].Index == a.PrevLogEntry && metas[0].Term == a.PrevLogTerm
-}
-
 // StoreLog implements raft.LogStore.
 func (c cachedLog) StoreLog(l *raft.Log) error { return c.StoreLogs([]*raft.Log{l}) }
 

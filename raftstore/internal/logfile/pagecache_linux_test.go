@@ -1,4 +1,4 @@
-package raftstore
+package logfile
 
 import (
 	"os"
@@ -14,7 +14,7 @@ func TestTheLogIsCheckedAsItIsOnDisk(t *testing.T) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	path := filepath.Join(t.TempDir(), logFile)
-	log, err := openBolt(path)
+	log, err := Open(path)
 	must(t, err)
 	must(t, log.Close())
 	f, err := os.Open(path)
@@ -43,7 +43,7 @@ func TestTheLogIsCheckedAsItIsOnDisk(t *testing.T) {
 		return err
 	})
 	t.Logf("this file system counts reads: %t", countable)
-	if !readsDisk(func() error { _, err := checkLogFile(path); return err }) && countable {
+	if !readsDisk(func() error { _, err := Check(path); return err }) && countable {
 		t.Error("the check read the page cache")
 	}
 }

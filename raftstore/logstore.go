@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	"go.etcd.io/bbolt"
+
+	"github.com/signet-kms/signet/raftstore/internal/logfile"
 )
 
 // logStore is raft's log store and stable store. It adds checksums and failure handling to the log
@@ -39,36 +40,39 @@ type storage interface {
 
 // openLogStore verifies and opens the log file, creating it if necessary. Errors: a *Corruption of
 // kind ErrCorruptStore, file system errors.
-func openLogStore(d *dataDir, fail func(error)) (*logStore, logShape, error) {
+func openLogStore(d *dataDir, fail func(error)) (*logStore, logfile.Summary, error) {
 	path := d.file(logFile)
 	exists, err := d.exists(logFile)
 	if err != nil {
-		return nil, logShape{}, err
+		return nil, logfile.Summary{}, err
 	}
 	if !exists {
 		// bbolt does not create files atomically and does not sync the directory.
 		bolt, err := openBolt(path + tempSuffix)
 		if err != nil {
-			return nil, logShape{}, err
+			return nil, logfile.Summary{}, err
 		}
 		if err := errors.Join(bolt.Sync(), bolt.Close()); err != nil {
-			return nil, logShape{}, err
+			return nil, logfile.Summary{}, err
 		}
 		if err := d.publish(logFile); err != nil {
-			return nil, logShape{}, err
+			return nil, logfile.Summary{}, err
 		}
 	}
-	summary, err := checkLogFile(path)
+	summary, err := logfile.Check(path)
+	if damage := (*logfile.CorruptError)(nil); errors.As(err, &damage) {
+		err = &Corruption{File: path, Kind: ErrCorruptStore, Err: damage.Err}
+	}
 	if err != nil {
-		return nil, logShape{}, err
+		return nil, logfile.Summary{}, err
 	}
 	bolt, err := openBolt(path)
 	var p *panicError
 	switch {
 	case errors.As(err, &p):
-		return nil, logShape{}, &Corruption{File: path, Kind: ErrCorruptStore, Err: err}
+		return nil, logfile.Summary{}, &Corruption{File: path, Kind: ErrCorruptStore, Err: err}
 	case err != nil: // the file just passed its check, so the disk is full or failing
-		return nil, logShape{}, fmt.Errorf("%w: %s: %w", ErrStorageFailed, path, err)
+		return nil, logfile.Summary{}, fmt.Errorf("%w: %s: %w", ErrStorageFailed, path, err)
 	}
 	r := &logStore{db: bolt, path: path, fail: fail, last: summary.Last, applied: func() uint64 { return 0 }}
 	r.runStart.Store(summary.RunStart)
@@ -76,13 +80,9 @@ func openLogStore(d *dataDir, fail func(error)) (*logStore, logShape, error) {
 }
 
 // openBolt calls logfile.Open and converts a panic to an error.
-func openBolt(path string) (store *boltLog, err error) {
+func openBolt(path string) (store *logfile.DB, err error) {
 	err = catchPanic(func() (err error) {
-		store, err = newBoltLog(path, &bbolt.Options{
-			Timeout:        time.Second,
-			NoFreelistSync: true,
-			FreelistType:   bbolt.FreelistMapType,
-		})
+		store, err = logfile.Open(path)
 		return err
 	})
 	return store, err
@@ -161,7 +161,7 @@ func (r *logStore) GetLog(index uint64, l *raft.Log) error {
 		if err := r.db.GetLog(index, l); err != nil {
 			return err
 		}
-		return openEntry(index, l)
+		return logfile.VerifyEntry(index, l)
 	})
 	if err != nil && !errors.Is(err, raft.ErrLogNotFound) {
 		r.fail(&Corruption{File: r.path, Kind: ErrCorruptStore, Err: err})
@@ -179,7 +179,7 @@ func (r *logStore) StoreLogs(logs []*raft.Log) error {
 	copies, summed := make([]raft.Log, len(logs)), make([]*raft.Log, len(logs))
 	for i, l := range logs {
 		copies[i] = *l
-		copies[i].Extensions = entrySum(l)
+		copies[i].Extensions = logfile.EntrySum(l)
 		summed[i] = &copies[i]
 		if l.Index > r.last+1 || l.Index < r.runStart.Load() {
 			r.runStart.Store(l.Index)
@@ -216,7 +216,7 @@ func (r *logStore) DeleteRange(min, max uint64) error {
 // Set implements raft.StableStore. It halts on failure: raft must not act on a term or vote that is
 // not on disk, and would panic on the error.
 func (r *logStore) Set(key, value []byte) error {
-	err := r.write(func() error { return r.db.Set(key, sealValue(key, value)) })
+	err := r.write(func() error { return r.db.Set(key, logfile.WithSum(key, value)) })
 	if err != nil {
 		r.halt()
 	}
@@ -230,10 +230,10 @@ func (r *logStore) Get(key []byte) (value []byte, err error) {
 		if err != nil {
 			return err
 		}
-		value, err = openValue(key, summed)
+		value, err = logfile.VerifyValue(key, summed)
 		return err
 	})
-	if err != nil && !errors.Is(err, errNoValue) {
+	if err != nil && !errors.Is(err, logfile.ErrKeyNotFound) {
 		r.fail(&Corruption{File: r.path, Kind: ErrCorruptStore, Err: err})
 		r.halt()
 	}

@@ -1,0 +1,74 @@
+package raftstore
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// A normal start logs nothing at Info level or above.
+func TestRaftIsQuiet(t *testing.T) {
+	var out bytes.Buffer
+	log := hclog.New(&hclog.LoggerOptions{Name: "signet", Output: &out, Level: hclog.Info})
+	s, err := Open(Options{Dir: t.TempDir(), Dev: true, Logger: log}, newRecorder())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	waitReady(t, s)
+	propose(t, s, "a")
+	if err := s.Snapshot(testContext(t)); err != nil {
+		t.Fatal(err)
+	}
+	closeStore(t, s)
+	if out.Len() != 0 {
+		t.Errorf("logged:\n%s", out.String())
+	}
+
+	log.SetLevel(hclog.Debug)
+	q := newRaftLogger(log)
+	q.Debug("one")
+	q.With("a", 1).Info("two")
+	q.Named("sub").Warn("three")
+	q.ResetNamed("other").Warn(startingElection)
+	q.Log(hclog.Info, "four")
+	q.Log(hclog.Error, "five")
+	q.Log(hclog.Debug, "six")
+	q.Log(hclog.Warn, "seven")
+	got := out.String()
+	for _, want := range []string{"[DEBUG] signet: two: a=1", "[WARN]  signet.sub: three", "[DEBUG] other: " + startingElection, "[DEBUG] signet: four", "[ERROR] signet: five", "[WARN]  signet: seven"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("no %q in\n%s", want, got)
+		}
+	}
+	for _, hidden := range []string{"one", "six"} {
+		if strings.Contains(got, hidden) {
+			t.Errorf("%s is shown", hidden)
+		}
+	}
+	if q.IsDebug() || !q.IsInfo() {
+		t.Error("levels are not moved")
+	}
+}
+
+// Failed vote requests are logged once a minute per voter.
+func TestVotesNotAskedAreLoggedOnceAMinute(t *testing.T) {
+	var out bytes.Buffer
+	q := newRaftLogger(hclog.New(&hclog.LoggerOptions{Output: &out, Level: hclog.Info}))
+	for term := range 10 {
+		q.Error(voteRequestFailed, "target", "n1", "error", "refused", "term", term)
+		q.Named("raft").Error(voteRequestFailed, "target", "n2", "error", "refused", "term", term)
+	}
+	q.Error("something else", "target", "n1")
+	if got := strings.Count(out.String(), voteRequestFailed); got != 2 || !strings.Contains(out.String(), "something else") {
+		t.Errorf("logged %d times:\n%s", got, out.String())
+	}
+	var r voteLogLimiter
+	now := time.Now()
+	if args := []any{"target", "n1"}; !r.allow(now, args) || r.allow(now.Add(59*time.Second), args) || !r.allow(now.Add(time.Minute), args) {
+		t.Error("not once a minute")
+	}
+}

@@ -1,0 +1,120 @@
+package raftstore
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"fmt"
+	"math/big"
+	"slices"
+	"testing"
+)
+
+// testCA signs member certificates, as kms does in production.
+type testCA struct {
+	cert *x509.Certificate
+	key  *ecdsa.PrivateKey
+}
+
+func newTestCA(t *testing.T) *testCA {
+	t.Helper()
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	must(t, err)
+	tmpl := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "ca"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}
+	der, err := x509.CreateCertificate(rand.Reader, tmpl, tmpl, &key.PublicKey, key)
+	must(t, err)
+	cert, err := x509.ParseCertificate(der)
+	must(t, err)
+	return &testCA{cert, key}
+}
+
+func (ca *testCA) sign(t *testing.T, nodeID string, spki []byte) []byte {
+	t.Helper()
+	public, err := x509.ParsePKIXPublicKey(spki)
+	must(t, err)
+	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: nodeID}}, ca.cert, public, ca.key)
+	must(t, err)
+	return der
+}
+
+// mesh is a test cluster connected over loopback sockets.
+type mesh struct {
+	t        *testing.T
+	ca       *testCA
+	roster   *Roster
+	options  Options
+	dirs     []string
+	stores   []*Store
+	machines []*recorder
+}
+
+func newMesh(t *testing.T, n int) *mesh {
+	t.Helper()
+	return newMeshWith(t, n, Options{})
+}
+
+// newMeshWith is like newMesh but opens every node with o.
+func newMeshWith(t *testing.T, n int, o Options) *mesh {
+	t.Helper()
+	c := &mesh{t: t, ca: newTestCA(t), options: o}
+	c.roster = &Roster{ClusterID: "11111111-2222-4333-8444-555555555555", Epoch: 1, CA: c.ca.cert.Raw}
+	for i := range n {
+		c.dirs = append(c.dirs, t.TempDir())
+		c.stores, c.machines = append(c.stores, nil), append(c.machines, nil)
+		c.open(i)
+		c.admit(i)
+	}
+	first := c.stores[0]
+	must(t, first.SetCertificate(c.ca.sign(t, "node0", first.Identity().Public), c.ca.cert.Raw))
+	c.publishRoster()
+	must(t, first.Bootstrap(testContext(t)))
+	for i := 1; i < n; i++ {
+		c.join(i)
+		must(t, first.Promote(testContext(t), fmt.Sprint("node", i)))
+	}
+	return c
+}
+
+func (c *mesh) open(i int) {
+	c.t.Helper()
+	c.machines[i] = newRecorder()
+	o := c.options
+	o.Dir, o.NodeID, o.Listen, o.TrailingLogs = c.dirs[i], fmt.Sprint("node", i), "127.0.0.1:0", max(1, o.TrailingLogs)
+	s, err := Open(o, c.machines[i])
+	must(c.t, err)
+	c.t.Cleanup(func() { s.Close() })
+	c.stores[i] = s
+}
+
+// admit adds a node to the member list with its current address.
+func (c *mesh) admit(i int) {
+	s := c.stores[i]
+	c.roster = c.roster.With(Member{
+		NodeID: s.identity.NodeID, Incarnation: s.identity.Incarnation, TLSKey: s.identity.Public,
+		Address: s.port.listener.Addr().String(), Suffrage: Voter,
+	})
+}
+
+func (c *mesh) publishRoster() {
+	c.t.Helper()
+	for _, s := range c.stores {
+		must(c.t, s.SetRoster(c.roster))
+	}
+}
+
+// join adds a node to the cluster through node0.
+func (c *mesh) join(i int) {
+	c.t.Helper()
+	id := fmt.Sprint("node", i)
+	must(c.t, c.stores[0].AddReplica(testContext(c.t), id))
+	must(c.t, c.stores[i].Join(c.roster, c.ca.sign(c.t, id, c.stores[i].identity.Public)))
+}
+
+func (c *mesh) waitApplied(want ...string) {
+	c.t.Helper()
+	for i, b := range c.machines {
+		waitFor(c.t, fmt.Sprintf("node%d has %q", i, want), func() bool { return slices.Equal(b.read(), want) })
+	}
+}
