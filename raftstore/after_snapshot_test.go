@@ -37,5 +37,5 @@ func TestTheFirstAppendAfterASnapshotComesAgain(t *testing.T) {
 			t.Fatalf("append %d: success is %v", i, answer.Success)
 		}
 	}
-	waitFor(t, "it has what is committed", func() bool { return slices.Equal(c.machines[1].read(), []string{"one", "two"}) })
+	waitFor(t, "the follower applies the committed entries", func() bool { return slices.Equal(c.machines[1].read(), []string{"one", "two"}) })
 }

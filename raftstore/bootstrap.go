@@ -54,7 +54,7 @@ func (s *Store) createCluster() error {
 	case errors.Is(err, raft.ErrCantBootstrap):
 		return ErrBootstrapped
 	case err != nil:
-		return fmt.Errorf("writing the first state: %w", err)
+		return fmt.Errorf("writing the initial cluster state: %w", err)
 	}
 	return s.start()
 }

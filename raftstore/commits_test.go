@@ -49,7 +49,7 @@ func (w *fakeFollower) notified(c *commitNotifier) (indexes []uint64) {
 	defer w.mu.Unlock()
 	for _, a := range w.sent {
 		if len(a.Entries) > 0 || a.PrevLogEntry != a.LeaderCommitIndex {
-			panic("an append that says more than what is committed")
+			panic("a notification carries more than the commit index")
 		}
 		indexes = append(indexes, a.LeaderCommitIndex)
 	}
@@ -78,13 +78,13 @@ func TestCommitsAreToldToThoseWhoHaveTheEntry(t *testing.T) {
 	commit(4)
 	check("nobody follows")
 	took(3, 0, 0, 0)
-	check("a heartbeat says nothing of what the follower has")
+	check("a heartbeat does not reveal the follower's log")
 	took(3, 1, 3, 1)
-	check("its log has got to what is committed", 4)
+	check("the follower reached the committed entry", 4)
 	took(3, 4, 2, 4)
-	check("what is committed it has heard")
+	check("the follower already knows the commit index")
 	commit(5)
-	check("it has more than what is committed", 5)
+	check("the follower's log is ahead of the commit index", 5)
 	commit(5)
 	commit(4)
 	check("nothing new")
@@ -95,12 +95,12 @@ func TestCommitsAreToldToThoseWhoHaveTheEntry(t *testing.T) {
 	took(3, 9, 1, 5)
 	commit(10)
 	took(2, 0, 20, 1)
-	check("an append of before, late", 10)
+	check("a late append from an older term", 10)
 	took(4, 0, 0, 0)
 	commit(11)
-	check("what it had is not known any more in a new term")
+	check("a new term resets the follower's progress")
 	took(4, 10, 1, 10)
-	check("now it is", 11)
+	check("its progress is known again", 11)
 
 	w.deny = true
 	took(4, 11, 1, 11)
@@ -110,7 +110,7 @@ func TestCommitsAreToldToThoseWhoHaveTheEntry(t *testing.T) {
 	took(4, 12, 1, 11)
 	check("then told with the next append that it takes", 12)
 	commit(13)
-	check("and of what comes then", 13)
+	check("later commits are sent too", 13)
 	c.close()
 	took(4, 13, 1, 13)
 	commit(14)

@@ -119,7 +119,7 @@ func TestKillLosesNothing(t *testing.T) {
 	}
 	t.Logf("%d entries after %d kills", acknowledged+1, rounds)
 	if acknowledged < rounds {
-		t.Error("the children did next to nothing")
+		t.Error("the child processes wrote too few entries")
 	}
 }
 

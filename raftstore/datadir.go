@@ -37,11 +37,11 @@ func openDataDir(path string) (_ *dataDir, err error) {
 		return nil, err
 	}
 	if err := os.MkdirAll(path, 0o700); err != nil {
-		return nil, fmt.Errorf("making the data directory: %w", err)
+		return nil, fmt.Errorf("creating the data directory: %w", err)
 	}
 	// Do this before opening the lock file, so that no other user can plant one.
 	if err := os.Chmod(path, 0o700); err != nil {
-		return nil, fmt.Errorf("making the data directory private, which its owner must do: %w", err)
+		return nil, fmt.Errorf("restricting the data directory's permissions (this user must own it): %w", err)
 	}
 	if err := syncDir(filepath.Dir(path)); err != nil {
 		return nil, err
@@ -115,7 +115,7 @@ func (d *dataDir) exists(name string) (bool, error) {
 func (d *dataDir) free() (uint64, error) {
 	free, err := freeSpace(d.path)
 	if err != nil {
-		return 0, fmt.Errorf("asking for the free space of %s: %w", d.path, err)
+		return 0, fmt.Errorf("checking the free space of %s: %w", d.path, err)
 	}
 	return free, nil
 }

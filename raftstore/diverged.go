@@ -31,7 +31,7 @@ func (s *Store) persistApplied() {
 			return
 		}
 		if err := writeMark(s.dir, appliedFile, i); err != nil {
-			s.log.Debug("could not write down what is applied", "error", err)
+			s.log.Debug("could not persist the applied index", "error", err)
 		}
 	}
 	for {
@@ -94,7 +94,7 @@ func readMark(d *dataDir, file string) uint64 {
 // restart usually distinguishes them, because the second is detected before appliedFile is next
 // written.
 func (r *logStore) diverged(from uint64) error {
-	return fmt.Errorf("%w: entries %d to %d in %s; start this node again; if it stops again, keep its data and compare it with the other nodes before anything is wiped: acknowledged writes may be here alone, or there alone; the audit logs name them",
+	return fmt.Errorf("%w: entries %d to %d in %s; start this node again; if it stops again, keep its data and compare it with the other nodes before anything is wiped: either side may hold the only copy of acknowledged writes; the audit logs list them",
 		ErrDiverged, from, r.applied(), r.path)
 }
 

@@ -66,7 +66,7 @@ func TestASnapshotOfLessThanIsApplied(t *testing.T) {
 	must(t, writeMark(victim.dir, appliedFile, at))
 	must(t, victim.checkSnapshotInstall(request(victim.Term(), at-1)))
 	if err := victim.dir.checkLogComplete(at - 1); err != nil {
-		t.Errorf("what was given up is missed at the next start: %v", err)
+		t.Errorf("the next start reports discarded entries as lost: %v", err)
 	}
 	must(t, writeMark(victim.dir, recoveredFile, at-1))
 	err := leader.InstallSnapshot("node1", "node1", request(victim.Term(), at-1), new(raft.InstallSnapshotResponse), bytes.NewReader([]byte{0}))

@@ -9,7 +9,7 @@ import (
 var (
 	// ErrNotLeader means that this node is not the leader. The entry was not appended and never
 	// will be.
-	ErrNotLeader = errors.New("this node does not lead: send the write to the leader")
+	ErrNotLeader = errors.New("this node is not the leader: send the write to the leader")
 
 	// ErrNotProposed means that the entry never reached the log, so it is safe to retry. The
 	// returned error also wraps the cause.
@@ -27,7 +27,7 @@ var (
 	ErrClosed          = errors.New("the store is closed: open it again")
 	ErrTooLarge        = errors.New("the entry is too large: split it")
 	ErrEmpty           = errors.New("the entry is empty: propose at least one byte")
-	ErrStorageFull     = errors.New("the disk of the data directory is full: free space and writes resume by themselves")
+	ErrStorageFull     = errors.New("the disk of the data directory is full: free space and writes resume automatically")
 )
 
 // Errors with which Open rejects a data directory.
@@ -39,7 +39,7 @@ var (
 	ErrNodeID = errors.New("wrong node id")
 
 	// ErrPortMissing means that the node has peers but no cluster port is configured.
-	ErrPortMissing = errors.New("this node is one of a cluster and was started without its cluster port: set cluster_addr, as it was")
+	ErrPortMissing = errors.New("this node belongs to a cluster but was started without its cluster port: set cluster_addr to its previous value")
 
 	// ErrIdentity means that an identity file does not parse, or is missing although the node has
 	// state. It is never regenerated, because the other nodes know the old identity.
@@ -58,7 +58,7 @@ var (
 
 // startOver is the advice for an unusable data directory. It does not suggest restoring an older
 // copy, which would make the node forget writes that it acknowledged.
-const startOver = "move the data directory away and keep it; if the other nodes of the cluster have a leader, remove this one and let it join again; a node alone begins again from a backup"
+const startOver = "move the data directory away and keep it; if the other nodes of the cluster have a leader, remove this one and let it join again; restore a single-node cluster from a backup"
 
 // ErrDiverged means that the leader's log conflicts with entries that this node has applied. The
 // node stops.

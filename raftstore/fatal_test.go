@@ -28,7 +28,7 @@ func TestFatalStopsTheMachine(t *testing.T) {
 			_, err := p.Wait(ctx)
 			wantErr(t, err, ErrUnknownOutcome)
 			var fatal *Fatal
-			if !errors.As(err, &fatal) || !strings.Contains(err.Error(), "the book") {
+			if !errors.As(err, &fatal) || !strings.Contains(err.Error(), "the recorder") {
 				t.Errorf("%v does not carry the cause", err)
 			}
 			_, err = after.Wait(ctx)

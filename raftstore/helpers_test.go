@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/raft.(*deferError).Error"), goleak.IgnoreAnyFunction("github.com/signet-kms/signet/raftstore.(*Store).drain.func1"))
 }
 
-var errRefused = errors.New("refused by the book")
+var errRefused = errors.New("rejected by the recorder")
 
 // recorder is a Machine that records entries in order. Prefixes such as "fatal:" and "block:"
 // trigger special behavior; see Apply.
@@ -55,11 +55,11 @@ func (b *recorder) Apply(index uint64, data []byte) any {
 	case "refuse":
 		return fmt.Errorf("entry %d: %w", index, errRefused)
 	case "fatal":
-		return &Fatal{Err: errors.New("the book burns")}
+		return &Fatal{Err: errors.New("the recorder failed")}
 	case "wrapped":
-		return fmt.Errorf("around: %w", &Fatal{Err: errors.New("the book burns")})
+		return fmt.Errorf("around: %w", &Fatal{Err: errors.New("the recorder failed")})
 	case "panic":
-		panic("the book explodes")
+		panic("the recorder panicked")
 	case "block":
 		b.blocked <- struct{}{}
 		<-b.block
@@ -218,7 +218,7 @@ func waitFor(t *testing.T, desc string, cond func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(testTimeout); !cond(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatal("never: " + desc)
+			t.Fatal("timed out waiting until " + desc)
 		}
 	}
 }

@@ -269,7 +269,7 @@ func (l *Leases) callPeer(ctx context.Context, id, op string, in, out any) error
 		return err
 	}
 	if err := json.Unmarshal(b, out); err != nil {
-		return fmt.Errorf("node %s answers what is no answer to %s", id, op)
+		return fmt.Errorf("node %s sent an invalid response to %s", id, op)
 	}
 	return nil
 }
@@ -298,7 +298,7 @@ func (l *Leases) handle(ctx context.Context, from, op string, body []byte) (out 
 	return out, true, err
 }
 
-var errBadMessage = &PeerError{"bad_message", "the message is not one of this version"}
+var errBadMessage = &PeerError{"bad_message", "this version cannot decode the message"}
 
 // echo answers a round with this voter's term. Safety requires that the term is read after the
 // request arrives, and that raft raises its term before it sends a vote in that term.

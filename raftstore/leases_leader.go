@@ -125,7 +125,7 @@ func (g *leaseLeader) members() (all, voters []string, err error) {
 func (l *Leases) handleRequest(ctx context.Context, from string, r lease.Request) (leaseResponse, error) {
 	g := l.currentLeader()
 	if term, leads := l.store.LeadingTerm(); g == nil || !leads || term != g.term {
-		return leaseResponse{}, &PeerError{"not_leader", "this node does not lead, or does not serve yet"}
+		return leaseResponse{}, &PeerError{"not_leader", "this node is not the leader or is not serving yet"}
 	}
 	index := l.index()
 	answer := make(chan lease.Grant, 1)
@@ -209,7 +209,7 @@ func (g *leaseLeader) handleEcho(voter string, e lease.Echo) {
 }
 
 // errNotLeading is returned by Barrier on a node that is not granting leases.
-var errNotLeading = errors.New("this node does not lead, so it cannot say when a change is in force everywhere")
+var errNotLeading = errors.New("this node is not the leader, so it cannot confirm that a change is in force everywhere")
 
 // Barrier waits until no node can serve from a state older than index, and returns how long that
 // took. index is a barrier-class command that this or an earlier leader proposed and this node has

@@ -116,7 +116,7 @@ func TestLeasesEndWithoutAMajority(t *testing.T) {
 	must(t, c.stores[2].Close())
 	waitFor(t, "the last node stops serving", func() bool { return c.stores[0].Leases().Valid(20) != nil && !c.stores[0].Leases().Held() })
 	if _, err := c.stores[0].Leases().Fence(testContext(t)); err == nil {
-		t.Error("a leader without a majority says what it has")
+		t.Error("Fence succeeded without a majority")
 	}
 }
 
@@ -150,7 +150,7 @@ func TestALoneNodeNeedsNobody(t *testing.T) {
 	}
 	c.stores[0].Leases().Rest()
 	if c.stores[0].Leases().Valid(11) == nil || c.stores[0].Leases().Held() {
-		t.Error("a node that rests serves")
+		t.Error("the node still serves after Rest")
 	}
 }
 
@@ -179,10 +179,10 @@ func TestALeaseNeedsTheWordOfAMajority(t *testing.T) {
 	leader.peers.client.Transport.(*http.Transport).RegisterProtocol("https", unreachable{}) // raft traffic is unaffected
 	waitFor(t, "the leader stops serving", func() bool { return leader.Leases().Valid(states[0].at()) != nil })
 	if _, leads := leader.LeadingTerm(); !leads {
-		t.Fatal("it lost the lead meanwhile: the test shows nothing")
+		t.Fatal("leadership was lost, so the test is inconclusive")
 	}
 	if _, err := leader.Leases().Fence(testContext(t)); err == nil {
-		t.Error("a leader that no majority confirmed says what it has")
+		t.Error("Fence succeeded without a majority of echoes")
 	}
 	l := leader.Leases()
 	l.Rest()

@@ -60,7 +60,7 @@ func TestALeftoverIsNotCommitted(t *testing.T) {
 				}
 			}
 			want := []string{"one", "two", "three"}
-			waitFor(t, "what is committed is applied", func() bool { return len(c.machines[1].read()) >= len(want) })
+			waitFor(t, "the follower applies the committed entries", func() bool { return len(c.machines[1].read()) >= len(want) })
 			if got := c.machines[1].read(); !slices.Equal(got, want) || follower.Err() != nil {
 				t.Errorf("applied %q, %v", got, follower.Err())
 			}
@@ -80,7 +80,7 @@ func TestANodeThatAppliedALeftoverStartsAgain(t *testing.T) {
 	}
 	committed := appendOf(6, 1, 5, 3, "two", "three")
 	if !passedOn(appendOf(5, 0, 0, 1, "one", "leftover", "another")) || !passedOn(appendOf(6, 1, 5, 3)) || passedOn(committed) {
-		t.Fatal("the leftover was not applied, or was taken back without a word")
+		t.Fatal("the leftover was not applied, or was overwritten without an error")
 	}
 	err := c.stores[1].Err()
 	if !errors.Is(err, ErrDiverged) {
@@ -99,7 +99,7 @@ func TestANodeThatAppliedALeftoverStartsAgain(t *testing.T) {
 	if err := leader.AppendEntries("node1", "node1", committed, &answer); err != nil || !answer.Success {
 		t.Fatalf("%+v, %v; the node says %v", answer, err, c.stores[1].Err())
 	}
-	waitFor(t, "it has what is committed", func() bool { return slices.Equal(c.machines[1].read(), []string{"one", "two", "three"}) })
+	waitFor(t, "the follower applies the committed entries", func() bool { return slices.Equal(c.machines[1].read(), []string{"one", "two", "three"}) })
 }
 
 // The leader caps the commit index that it sends, because followers on older releases do not.

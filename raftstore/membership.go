@@ -61,7 +61,7 @@ func (s *Store) SetRoster(r *Roster) error {
 		}
 	}
 	if err := s.dir.replace(rosterFile, b); err != nil {
-		return fmt.Errorf("writing the roster: %w", err)
+		return fmt.Errorf("writing the member list: %w", err)
 	}
 	s.port.setRoster(r)
 	return nil

@@ -112,7 +112,7 @@ func (ps *peers) handle(w http.ResponseWriter, r *http.Request) {
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxMessage))
 	if err != nil {
-		writePeerError(w, &PeerError{"bad_message", "the message is too long, or was cut short"})
+		writePeerError(w, &PeerError{"bad_message", "the message is too long or truncated"})
 		return
 	}
 	op := strings.TrimPrefix(r.URL.Path, opPrefix)
@@ -167,7 +167,7 @@ func (ps *peers) call(ctx context.Context, id, op string, body []byte) ([]byte, 
 	out, err := io.ReadAll(io.LimitReader(resp.Body, MaxMessage+1))
 	switch {
 	case err != nil || len(out) > MaxMessage:
-		return nil, failed(errors.Join(err, errors.New("the answer was cut short")))
+		return nil, failed(errors.Join(err, errors.New("the response was truncated")))
 	case resp.StatusCode != http.StatusOK:
 		return nil, &PeerError{Code: resp.Header.Get(headerCode), Text: string(out)}
 	}

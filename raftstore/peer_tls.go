@@ -22,7 +22,7 @@ func (r *Roster) serverName() string {
 
 var (
 	errNoRoster   = errors.New("this node belongs to no cluster with a cluster port yet")
-	errNoPeerCert = errors.New("the peer showed no certificate")
+	errNoPeerCert = errors.New("the peer presented no certificate")
 )
 
 // tlsConfig returns the configuration for peer connections: TLS 1.3 only, mutual authentication, no
@@ -42,7 +42,7 @@ func (p *port) tlsConfig(wanted string, protocols ...string) (*tls.Config, error
 		SessionTicketsDisabled: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			if cs.ServerName != roster.serverName() {
-				return fmt.Errorf("the peer is of another cluster, or of another epoch of this one: %q", cs.ServerName)
+				return fmt.Errorf("the peer belongs to a different cluster or epoch: %q", cs.ServerName)
 			}
 			if len(cs.PeerCertificates) == 0 {
 				return errNoPeerCert
@@ -64,18 +64,18 @@ func (r *Roster) verify(cert *x509.Certificate) (id string, err error) {
 	m := r.Member(id)
 	switch {
 	case m == nil:
-		return "", fmt.Errorf("node %q is not in the roster", id)
+		return "", fmt.Errorf("node %q is not in the member list", id)
 	case m.Removed:
 		return "", fmt.Errorf("node %s was removed from the cluster", id)
 	case !bytes.Equal(cert.RawSubjectPublicKeyInfo, m.TLSKey):
-		return "", fmt.Errorf("node %s shows a key that is not the one in the roster", id)
+		return "", fmt.Errorf("node %s presented a key that does not match the member list", id)
 	}
 	ca, err := x509.ParseCertificate(r.CA)
 	if err != nil {
 		return "", err
 	}
 	if err := cert.CheckSignatureFrom(ca); err != nil {
-		return "", fmt.Errorf("node %s: its certificate is not of this cluster's CA: %w", id, err)
+		return "", fmt.Errorf("node %s: its certificate was not signed by this cluster's CA: %w", id, err)
 	}
 	return id, nil
 }

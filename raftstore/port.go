@@ -113,7 +113,7 @@ func (p *port) setRoster(r *Roster) {
 	var gone []net.Conn
 	for conn, was := range p.conns {
 		if m := r.Member(was.NodeID); m == nil || m.Removed || m.Incarnation != was.Incarnation || !bytes.Equal(m.TLSKey, was.TLSKey) {
-			p.log.Info("hanging up on a node that is no member any more", "node", was.NodeID)
+			p.log.Info("disconnecting a node that is no longer a member", "node", was.NodeID)
 			gone = append(gone, conn)
 		}
 	}
@@ -224,7 +224,7 @@ func (p *port) dial(ctx context.Context, id, protocol string) (net.Conn, error) 
 	case roster == nil:
 		return nil, errNoRoster
 	case m == nil || m.Removed:
-		return nil, fmt.Errorf("node %q is no member of the cluster", id)
+		return nil, fmt.Errorf("node %q is not a member of the cluster", id)
 	case m.Address == "":
 		return nil, fmt.Errorf("node %q has no cluster port", id)
 	}
@@ -261,7 +261,7 @@ func (p *port) dial(ctx context.Context, id, protocol string) (net.Conn, error) 
 	tracked, ok := p.track(tlsConn)
 	if !ok {
 		_ = tlsConn.Close()
-		return nil, fmt.Errorf("node %q is no member of the cluster any more", id)
+		return nil, fmt.Errorf("node %q is no longer a member of the cluster", id)
 	}
 	return tracked, nil
 }

@@ -54,7 +54,7 @@ func TestTheGreediestStrangerLoses(t *testing.T) {
 	late := &fakeConn{from: "10.0.0.3:1"}
 	g.begin(late)
 	if few[0].closed || few[1].closed || late.closed || !many[0].closed || !many[2].closed || many[3].closed || len(g.conns) != maxHandshakes {
-		t.Errorf("the wrong ones were hung up on; %d are left", len(g.conns))
+		t.Errorf("the wrong connections were closed; %d are left", len(g.conns))
 	}
 	g.end(late)
 	g.end(late)

@@ -35,7 +35,7 @@ func TestOnlyLastingRefusalsOfAllCount(t *testing.T) {
 		}
 	}
 	if r.all(now.Add(time.Hour)) {
-		t.Error("refused by what was said an hour ago")
+		t.Error("an hour-old refusal still counts")
 	}
 }
 
@@ -69,6 +69,6 @@ func TestANodeRemovedWhileDeadIsRefused(t *testing.T) {
 	c.open(2)
 	waitFor(t, "it knows that it is refused", c.stores[2].RefusedByPeers)
 	if c.stores[0].RefusedByPeers() || c.stores[1].RefusedByPeers() {
-		t.Error("those who stay take themselves for removed")
+		t.Error("a remaining member reports that it was refused")
 	}
 }

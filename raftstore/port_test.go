@@ -86,7 +86,7 @@ func TestPeersAskEachOther(t *testing.T) {
 	if _, err = c.stores[0].Ask(short, "node1", "hang", nil); !errors.Is(err, ErrNoAnswer) {
 		t.Error(err)
 	}
-	if _, err = c.stores[0].Ask(ctx, "stranger", "repeat", nil); !errors.Is(err, ErrNotDelivered) {
+	if _, err = c.stores[0].Ask(ctx, "unknown", "repeat", nil); !errors.Is(err, ErrNotDelivered) {
 		t.Error(err)
 	}
 	must(t, c.stores[1].Close())

@@ -42,7 +42,7 @@ func (s *Store) admit(data []byte) (*node, error) {
 	case len(data) == 0:
 		return nil, notProposed(ErrEmpty)
 	case len(data) > MaxEntry:
-		return nil, notProposed(fmt.Errorf("%w: %d bytes of at most %d", ErrTooLarge, len(data), MaxEntry))
+		return nil, notProposed(fmt.Errorf("%w: %d bytes exceed the limit of %d", ErrTooLarge, len(data), MaxEntry))
 	}
 	// A failed log write stops the node, whereas rejecting the entry here keeps it running.
 	switch room, err := s.space.hasRoom(s.reserve, s.dir.free); {

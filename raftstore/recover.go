@@ -14,8 +14,8 @@ import (
 
 // Recovery errors.
 var (
-	ErrMajorityLives = errors.New("a majority of the voters is not given up: start them, and remove the dead through the cluster")
-	ErrNothingGiven  = errors.New("no node was given up")
+	ErrMajorityLives = errors.New("a majority of the voters survives: start them and remove the dead nodes through the cluster")
+	ErrNothingGiven  = errors.New("no node was declared dead")
 )
 
 // Recovery is the data directory of a stopped node, opened to remove members that are permanently
@@ -141,9 +141,9 @@ func (r *Recovery) plan(dead []string) (raft.Configuration, *Roster, error) {
 	case len(dead) == 0:
 		return none, nil, ErrNothingGiven
 	case r.roster == nil:
-		return none, nil, fmt.Errorf("%w: this node never had others beside it", ErrNoMember)
+		return none, nil, fmt.Errorf("%w: this node never had any peers", ErrNoMember)
 	case slices.Contains(dead, string(self)):
-		return none, nil, fmt.Errorf("node %s is this one: run it on the data of a node that survives", self)
+		return none, nil, fmt.Errorf("node %s is this node: run the recovery on the data of a surviving node", self)
 	}
 	gone := func(id raft.ServerID) bool { return slices.Contains(dead, string(id)) }
 	var unknownIDs, servers []string
@@ -156,7 +156,7 @@ func (r *Recovery) plan(dead []string) (raft.Configuration, *Roster, error) {
 		}
 	}
 	if len(unknownIDs) > 0 {
-		return none, nil, fmt.Errorf("%w: %s (they are %s)", ErrNoMember, strings.Join(unknownIDs, ", "), strings.Join(servers, ", "))
+		return none, nil, fmt.Errorf("%w: %s (the members are %s)", ErrNoMember, strings.Join(unknownIDs, ", "), strings.Join(servers, ", "))
 	}
 	var config raft.Configuration
 	voters, left := 0, 0
@@ -234,7 +234,7 @@ func (r *Recovery) Give(dead []string) (*Roster, error) {
 		return nil, err
 	}
 	if err := r.store.dir.replace(rosterFile, b); err != nil {
-		return nil, fmt.Errorf("writing the roster: %w", err)
+		return nil, fmt.Errorf("writing the member list: %w", err)
 	}
 	s := r.store
 	_, transport := raft.NewInmemTransport(raft.ServerAddress(s.identity.NodeID))

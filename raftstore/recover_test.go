@@ -46,7 +46,7 @@ func TestASurvivorGoesOnAlone(t *testing.T) {
 		dead []string
 		want error
 	}{
-		{nil, ErrNothingGiven}, {dead[:1], ErrMajorityLives}, {[]string{"stranger"}, ErrNoMember}, {[]string{self}, nil},
+		{nil, ErrNothingGiven}, {dead[:1], ErrMajorityLives}, {[]string{"unknown"}, ErrNoMember}, {[]string{self}, nil},
 	} {
 		_, err := r.Give(bad.dead)
 		if err == nil || bad.want != nil && !errors.Is(err, bad.want) {
@@ -89,7 +89,7 @@ func TestASurvivorGoesOnAlone(t *testing.T) {
 	old.Epoch, old.Version = 1, 100
 	must(t, s.SetRoster(&old))
 	if s.Roster().Epoch != 2 {
-		t.Error("a roster of the epoch before is obeyed")
+		t.Error("a member list from the previous epoch was accepted")
 	}
 }
 

@@ -55,7 +55,7 @@ func ParseRoster(b []byte) (*Roster, error) {
 		err = strictJSON(b, r)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("roster: %w", err)
+		return nil, fmt.Errorf("member list: %w", err)
 	}
 	return r, r.check()
 }
@@ -67,7 +67,7 @@ func strictJSON(b []byte, into any) error {
 		return err
 	}
 	if d.More() {
-		return errors.New("data after the end")
+		return errors.New("trailing data")
 	}
 	return nil
 }
@@ -82,25 +82,25 @@ func (r *Roster) Marshal() ([]byte, error) {
 
 func (r *Roster) check() error {
 	if len(r.Members) > MaxMembers {
-		return fmt.Errorf("roster: %d members of at most %d", len(r.Members), MaxMembers)
+		return fmt.Errorf("member list: %d members exceed the limit of %d", len(r.Members), MaxMembers)
 	}
 	seen := map[string]bool{}
 	for _, m := range r.Members {
 		switch {
 		case !nodeIDPattern.MatchString(m.NodeID):
-			return fmt.Errorf("roster: %q is no node id", m.NodeID)
+			return fmt.Errorf("member list: %q is not a valid node id", m.NodeID)
 		case seen[m.NodeID]:
-			return fmt.Errorf("roster: node %s stands in it twice", m.NodeID)
+			return fmt.Errorf("member list: node %s is listed twice", m.NodeID)
 		case m.Suffrage != Voter && m.Suffrage != Replica:
-			return fmt.Errorf("roster: node %s is %q, neither voter nor replica", m.NodeID, m.Suffrage)
+			return fmt.Errorf("member list: node %s is %q, neither voter nor replica", m.NodeID, m.Suffrage)
 		case len(m.TLSKey) == 0:
-			return fmt.Errorf("roster: node %s has no key", m.NodeID)
+			return fmt.Errorf("member list: node %s has no key", m.NodeID)
 		}
 		seen[m.NodeID] = true
 	}
 	if len(r.CA) != 0 {
 		if _, err := x509.ParseCertificate(r.CA); err != nil {
-			return fmt.Errorf("roster: the CA: %w", err)
+			return fmt.Errorf("member list: the CA: %w", err)
 		}
 	}
 	return nil
@@ -152,9 +152,9 @@ func CheckAddress(address string) error {
 	host, port, err := net.SplitHostPort(address)
 	switch {
 	case err != nil || host == "" || port == "" || port == "0" || strings.ContainsAny(address, "/ @"):
-		return fmt.Errorf("%q is no address of a cluster port: use host:port", address)
+		return fmt.Errorf("%q is not a valid cluster address: use host:port", address)
 	case net.ParseIP(host) != nil && net.ParseIP(host).IsUnspecified():
-		return fmt.Errorf("%q is every address of a machine: use the one under which the others reach this node", address)
+		return fmt.Errorf("%q is a wildcard address: use the address at which other nodes reach this one", address)
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ func TestOldRostersAreIgnored(t *testing.T) {
 	same.Members[0].APIAddress = "https://elsewhere:1"
 	must(t, c.stores[0].SetRoster(&same))
 	if got := c.stores[0].Roster().Members[0].APIAddress; got != "https://elsewhere:1" {
-		t.Errorf("what is committed does not take the place of what is not: %q", got)
+		t.Errorf("the committed list did not replace the stored one: %q", got)
 	}
 	later := old
 	later.Epoch++
@@ -50,14 +50,14 @@ func TestBadRostersAreRefused(t *testing.T) {
 		t.Errorf("of a cluster before 0.4.0: %v", err)
 	}
 	for name, change := range map[string][2]string{
-		"two of one id":   {`"members":[`, `"members":[{"node_id":"a","incarnation":"i","tls_key":"AA==","address":"h:1","suffrage":"voter","removed":false},`},
-		"no id":           {`"node_id":"a"`, `"node_id":""`},
-		"another part":    {`"suffrage":"voter"`, `"suffrage":"king"`},
-		"no key":          {`"tls_key":"AA=="`, `"tls_key":""`},
-		"a CA that is no": {`"ca":""`, `"ca":"AAAA"`},
-		"unknown member":  {`"epoch":1`, `"epoch":1,"more":1`},
-		"cut short":       {`]}`, `]`},
-		"data after it":   {`]}`, `]}{}`},
+		"two of one id":    {`"members":[`, `"members":[{"node_id":"a","incarnation":"i","tls_key":"AA==","address":"h:1","suffrage":"voter","removed":false},`},
+		"no id":            {`"node_id":"a"`, `"node_id":""`},
+		"unknown suffrage": {`"suffrage":"voter"`, `"suffrage":"king"`},
+		"no key":           {`"tls_key":"AA=="`, `"tls_key":""`},
+		"invalid CA":       {`"ca":""`, `"ca":"AAAA"`},
+		"unknown member":   {`"epoch":1`, `"epoch":1,"more":1`},
+		"cut short":        {`]}`, `]`},
+		"data after it":    {`]}`, `]}{}`},
 	} {
 		if _, err := ParseRoster([]byte(strings.Replace(good, change[0], change[1], 1))); err == nil {
 			t.Errorf("%s: taken", name)

@@ -13,9 +13,9 @@ import (
 // Seeding errors.
 var (
 	// ErrNotEmpty means that the directory already has contents, which are never overwritten.
-	ErrNotEmpty = errors.New("the data directory is not empty: use another one, or move what is in it away")
+	ErrNotEmpty = errors.New("the data directory is not empty: use another one, or move its contents away")
 	// ErrUnfinished means that a Seed was interrupted and the directory is incomplete.
-	ErrUnfinished = errors.New("a restore into this data directory was begun and not finished: run it again, or empty the directory")
+	ErrUnfinished = errors.New("a restore into this data directory did not finish: run it again, or empty the directory")
 )
 
 // seedFile marks an incomplete directory. It is written first and removed last.

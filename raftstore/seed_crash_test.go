@@ -41,7 +41,7 @@ func seedState(t *testing.T, dir string) string {
 	s, err := Open(Options{Dir: dir, Dev: true}, b)
 	if errors.Is(err, ErrUnfinished) {
 		if !free {
-			t.Error("it is not whole, and cannot be begun anew")
+			t.Error("the directory is incomplete and cannot be seeded again")
 		}
 		seeded(t, dir, 2000)
 		closeStore(t, openLeader(t, dir, newRecorder()))
@@ -54,7 +54,7 @@ func seedState(t *testing.T, dir string) string {
 	defer closeStore(t, s)
 	if !s.Bootstrapped() {
 		if !free {
-			t.Error("it holds no state, and cannot be begun anew")
+			t.Error("it holds no state, and cannot be seeded again")
 		}
 		return seedEmpty
 	}
@@ -101,7 +101,7 @@ func TestASeedThatIsCutShort(t *testing.T) {
 		}
 		t.Logf("%s: %v", fault, seen)
 		if seen[seedUnfinished] == 0 || seen[seedComplete] == 0 || seen[seedEmpty] == 0 {
-			t.Errorf("%s: not every fate was met: %v", fault, seen)
+			t.Errorf("%s: not every state was reached: %v", fault, seen)
 		}
 	}
 }

@@ -131,7 +131,7 @@ func TestASeedOnAFullDisk(t *testing.T) {
 		must(t, os.Remove(hog))
 		again, err := OpenSeed(Options{Dir: dir, NodeID: "first"})
 		if err != nil {
-			t.Fatalf("beside %d KiB: it cannot be begun anew: %v", size, err)
+			t.Fatalf("beside %d KiB: it cannot be seeded again: %v", size, err)
 		}
 		again.Close()
 	}

@@ -52,7 +52,7 @@ func (p *snapshotPacer) update() {
 	}
 	next.SnapshotThreshold = threshold
 	if err := r.ReloadConfig(next); err != nil {
-		p.log.Warn("snapshots are taken as often as before", "error", err)
+		p.log.Warn("could not update the snapshot threshold", "error", err)
 	}
 }
 

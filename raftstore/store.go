@@ -251,9 +251,9 @@ func (s *Store) electIfSoleVoter(r *raft.Raft, timings raft.ReloadableConfig) er
 	alone := member && voters == 1
 	switch {
 	case s.port == nil && len(servers) > 1:
-		return fmt.Errorf("%w: the log in %s is of a cluster of %d nodes", ErrPortMissing, s.dir.path, len(servers))
+		return fmt.Errorf("%w: the log in %s belongs to a cluster of %d nodes", ErrPortMissing, s.dir.path, len(servers))
 	case s.port == nil && !member:
-		return fmt.Errorf("%w: the log in %s is of a cluster without %q", ErrIdentity, s.dir.path, s.identity.NodeID)
+		return fmt.Errorf("%w: the log in %s belongs to a cluster without %q", ErrIdentity, s.dir.path, s.identity.NodeID)
 	case !alone: // wait for a heartbeat or a normal election
 		return nil
 	}

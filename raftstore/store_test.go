@@ -104,7 +104,7 @@ func TestBeforeBootstrap(t *testing.T) {
 	wantErr(t, s.WaitLeader(ctx), ErrNotBootstrapped)
 	wantErr(t, s.Snapshot(ctx), ErrNotBootstrapped)
 	if id, address := s.Leader(); s.Leading() || id != "" || address != "" || !s.LeaderSince().IsZero() {
-		t.Error("somebody leads nothing")
+		t.Error("there is a leader before Bootstrap")
 	}
 	if s.Indexes() != (Indexes{}) {
 		t.Errorf("indexes %+v", s.Indexes())

@@ -11,7 +11,7 @@ import (
 
 // On other systems the package can parse stored data, such as member lists, but cannot open a
 // store.
-var errNoNode = errors.New("a node runs on Linux and macOS alone")
+var errNoNode = errors.New("a node runs only on Linux and macOS")
 
 func bootTime() lease.Instant { return 0 }
 

@@ -27,4 +27,4 @@ func (s *Store) noteTransfer(refused bool) {
 	}
 }
 
-var errTransferStuck = errors.New("raft hands the lead over and does not come to an end of it; start the node again")
+var errTransferStuck = errors.New("raft is stuck in a leadership transfer; restart the node")

@@ -97,7 +97,7 @@ func (t *transport) receive(member string, conns chan net.Conn) {
 		err := checkSender(rpc, member)
 		if err != nil {
 			if warned.CompareAndSwap(false, true) {
-				t.streams.log.Error("a member speaks to raft in the name of another, and is not heard: take it out of the cluster", "node", member, "error", err)
+				t.streams.log.Error("rejecting raft requests from a member that impersonates another: remove it from the cluster", "node", member, "error", err)
 			}
 			rpc.Respond(nil, err)
 		}
@@ -167,10 +167,10 @@ func (t *transport) isFollowerIn(term uint64) bool {
 func checkSender(rpc raft.RPC, member string) error {
 	command, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok {
-		return fmt.Errorf("node %s sends what has no sender", member)
+		return fmt.Errorf("node %s sent a request without a sender", member)
 	}
 	if h := command.GetRPCHeader(); string(h.ID) != member || string(h.Addr) != member {
-		return fmt.Errorf("node %s speaks as node %q at %q", member, h.ID, h.Addr)
+		return fmt.Errorf("node %s claims to be node %q at %q", member, h.ID, h.Addr)
 	}
 	return nil
 }

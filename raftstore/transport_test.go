@@ -46,7 +46,7 @@ func TestNobodySpeaksForAnotherMember(t *testing.T) {
 			},
 		}
 		for desc, ask := range asked {
-			if err := ask(); err == nil || !strings.Contains(err.Error(), "node node2 speaks as") {
+			if err := ask(); err == nil || !strings.Contains(err.Error(), "node node2 claims to be") {
 				t.Fatalf("%s as %q at %q: %v", desc, h.ID, h.Addr, err)
 			}
 		}

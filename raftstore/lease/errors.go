@@ -19,7 +19,7 @@ var (
 	ErrUnknownNonce = errors.New("the grant answers no outstanding request")
 
 	// ErrLowerTerm means that the holder has already had a lease from a later leader.
-	ErrLowerTerm = errors.New("the grant is of a leader that was replaced")
+	ErrLowerTerm = errors.New("the grant is from a deposed leader")
 
 	// ErrLate means that the lease expired before the grant arrived.
 	ErrLate = errors.New("the grant came after the lease had ended")
@@ -28,7 +28,7 @@ var (
 // Errors returned by Grantor.
 var (
 	// ErrNotMember means that the sender is not allowed to hold a lease.
-	ErrNotMember = errors.New("the sender is no member of the cluster: it gets no lease")
+	ErrNotMember = errors.New("the sender is not a member of the cluster and cannot hold a lease")
 
 	// ErrDeposed means that a voter is in a later term, so this leader grants no more leases.
 	ErrDeposed = errors.New("a voter knows a later term: this leadership grants no more leases")
@@ -39,5 +39,5 @@ var (
 
 	// ErrLaterTerm means that a later leader committed the command. Only that leader knows its
 	// leases, so the caller must ask it.
-	ErrLaterTerm = errors.New("the command is of a later leader: ask that one when it is in force everywhere")
+	ErrLaterTerm = errors.New("the command is from a later leader: ask that leader whether it is in force everywhere")
 )

@@ -168,7 +168,7 @@ func TestRoundsAreGivenUp(t *testing.T) {
 func TestStrangersAndThoseWhoLeft(t *testing.T) {
 	g, voters := leading(3)
 	if err := g.Arrive("x", request(1), at(0), 0); !errors.Is(err, ErrNotMember) {
-		t.Errorf("a stranger: %v", err)
+		t.Errorf("a non-member: %v", err)
 	}
 	_ = g.Arrive("c", request(1), at(0), 0)
 	if len(granted(t, &g, voters, at(0))) != 1 {
@@ -186,7 +186,7 @@ func TestStrangersAndThoseWhoLeft(t *testing.T) {
 		t.Errorf("a node that left got %v, %v", grants, err)
 	}
 	if w, _ := g.Barrier(Command{3, 11}, at(3)); w.Done || !slices.Equal(w.Pending, []string{"c"}) || w.Until != at(Booking) {
-		t.Errorf("its lease of before is forgotten: %+v", w)
+		t.Errorf("its earlier booking was dropped: %+v", w)
 	}
 	if w, _ := g.Barrier(Command{3, 11}, at(Booking)); !w.Done {
 		t.Errorf("its lease never ends: %+v", w)

@@ -162,7 +162,7 @@ func TestReportBindsRequestsAlreadyBegun(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again := h.Lease(); again.Valid(at(2), 14) != ErrBehind {
-		t.Error("what was reported was forgotten with the lease")
+		t.Error("Drop reset the reported floor")
 	}
 }
 

@@ -30,7 +30,7 @@ func TestBrokenRulesAreCaught(t *testing.T) {
 		rates []int
 	}{
 		{"a grant without a round", rules{noRound: true}, three, []int{fast, fast, slow}},
-		{"a round serves what came after it began", rules{joinRound: true}, again, []int{fast, fast, slow}},
+		{"a round serves requests that arrived after it began", rules{joinRound: true}, again, []int{fast, fast, slow}},
 		{"echoes of earlier rounds count", rules{anyEcho: true}, echoes, []int{fast, fast, slow}},
 		{"the leader echoes without a look at its term", rules{selfEcho: true}, three, []int{fast, fast, slow}},
 		{"bookings without slack", rules{noSlack: true}, replica, []int{fast, slow}},

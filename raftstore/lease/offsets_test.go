@@ -52,7 +52,7 @@ func TestOffsets(t *testing.T) {
 	}
 	g.SetMembers([]string{"a"})
 	if got := g.Offsets(voters, at(2*time.Second)); len(got) != 1 {
-		t.Errorf("those who left are remembered: %v", got)
+		t.Errorf("offsets of removed nodes were kept: %v", got)
 	}
 }
 

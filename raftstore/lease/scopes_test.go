@@ -70,7 +70,7 @@ func TestExplore(t *testing.T) {
 						t.Error(r.bad)
 					}
 					if !r.exhaustive && !s.wide && !raceEnabled {
-						t.Errorf("more than %d worlds: this scope is to be seen whole", limit)
+						t.Errorf("more than %d worlds: this scope must be searched exhaustively", limit)
 					}
 				})
 			}

@@ -127,7 +127,7 @@ func TestManyWalks(t *testing.T) {
 	}
 	t.Logf("%d walks: %d leases taken, %d commands in force everywhere", count, k.taken, k.done)
 	if k.taken < count || k.done < count {
-		t.Error("the walks hardly get anywhere")
+		t.Error("the walks made too little progress")
 	}
 }
 

@@ -102,7 +102,7 @@ func (c *boltCheck) metas(size int64) (root uint64, err error) {
 		newer = second
 	}
 	if newer.pages > uint64(size/c.pageSize) {
-		return 0, fmt.Errorf("it is cut off: %d bytes hold fewer than %d pages", size, newer.pages)
+		return 0, fmt.Errorf("file is truncated: %d bytes hold fewer than %d pages", size, newer.pages)
 	}
 	c.pages = newer.pages
 	return newer.root, nil
@@ -129,21 +129,21 @@ func (c *boltCheck) meta(offset int64) (m boltMeta, err error) {
 // bucketRoot walks a bucket, given its value in the root bucket.
 func (c *boltCheck) bucketRoot(value []byte) error {
 	if len(value) < boltBucketSize {
-		return errors.New("its header is cut off")
+		return errors.New("truncated header")
 	}
 	if root := binary.NativeEndian.Uint64(value); root != 0 {
 		return c.page(root, nil, 0)
 	}
 	inline := value[boltBucketSize:]
 	if len(inline) < boltHeaderSize {
-		return errors.New("its page is cut off")
+		return errors.New("truncated inline page")
 	}
 	elements, end, err := parseElements(inline)
 	if err != nil {
 		return err
 	}
 	if end != len(inline) || elements.kind != boltLeaf {
-		return errors.New("its page is damaged")
+		return errors.New("damaged inline page")
 	}
 	return c.leaf(elements, nil, 0)
 }
@@ -182,7 +182,7 @@ func (c *boltCheck) leaf(elements boltElements, min []byte, flags uint32) error 
 	for _, e := range elements.list {
 		switch {
 		case e.flags != flags:
-			return errors.New("an element of the wrong kind")
+			return errors.New("unexpected element type")
 		case c.last != nil && bytes.Compare(e.key, c.last) <= 0 || bytes.Compare(e.key, min) < 0:
 			return errors.New("keys out of order")
 		}
@@ -205,7 +205,7 @@ func (c *boltCheck) read(id uint64) ([]byte, error) {
 		return nil, fmt.Errorf("page %d: %w", id, err)
 	}
 	if binary.NativeEndian.Uint64(header) != id {
-		return nil, fmt.Errorf("page %d: it says it is another page", id)
+		return nil, fmt.Errorf("page %d: header has a different page id", id)
 	}
 	more := uint64(binary.NativeEndian.Uint32(header[12:]))
 	if more >= c.pages-id {
@@ -250,7 +250,7 @@ func parseElements(buf []byte) (p boltElements, end int, err error) {
 	}
 	// The checks below cannot distinguish a zeroed count from an empty page.
 	if count == 0 && len(bytes.TrimRight(buf[end:], "\x00")) > 0 {
-		return p, 0, errors.New("it has content and counts none")
+		return p, 0, errors.New("element count is zero but the page is not empty")
 	}
 	p.list = make([]boltElement, count)
 	for i := range p.list {
@@ -265,7 +265,7 @@ func parseElements(buf []byte) (p boltElements, end int, err error) {
 		}
 		left := uint64(len(buf) - end)
 		if at+int(position) != end || keySize == 0 || uint64(keySize)+uint64(valueSize) > left {
-			return p, 0, fmt.Errorf("element %d is not where it should be", i)
+			return p, 0, fmt.Errorf("element %d has an invalid offset or size", i)
 		}
 		keyEnd := end + int(keySize)
 		e.key, e.value = buf[end:keyEnd], buf[keyEnd:keyEnd+int(valueSize)]

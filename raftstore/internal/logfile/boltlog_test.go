@@ -148,7 +148,7 @@ func TestWhatIsReadFromTheLogIsItsOwn(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(l.Data, data) || !bytes.Equal(value, data) { // faults if they point into the mmap
-		t.Error("what was read changed with the file")
+		t.Error("a returned value changed with the file")
 	}
 }
 

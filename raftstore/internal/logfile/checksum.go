@@ -84,7 +84,7 @@ func (s *recordCheck) record(bucket string, key, value []byte) error {
 		return err
 	}
 	if l.Term < s.lastTerm {
-		return fmt.Errorf("entry %d is of an older term than the one before", index)
+		return fmt.Errorf("entry %d has a lower term than the previous entry", index)
 	}
 	if s.Last == 0 || index != s.Last+1 {
 		s.RunStart = index
