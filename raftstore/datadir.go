@@ -64,7 +64,7 @@ func openDataDir(path string) (_ *dataDir, err error) {
 
 func (d *dataDir) file(name string) string { return filepath.Join(d.path, name) }
 
-func (d *dataDir) close() { d.lock.Close() }
+func (d *dataDir) close() { closeLock(d.lock) }
 
 // removeTempFiles removes partial files and snapshots left by a crash. The lock is held, so none is
 // still being written. Temporary files with other names belong to other packages.

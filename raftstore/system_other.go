@@ -17,4 +17,6 @@ func bootTime() lease.Instant { return 0 }
 
 func openLock(string) (*os.File, error) { return nil, errNoNode }
 
+func closeLock(*os.File) {}
+
 func freeSpace(string) (uint64, error) { return 0, errNoNode }

@@ -41,6 +41,13 @@ func openLock(dir string) (*os.File, error) {
 	return nil, fmt.Errorf("locking %s: %w", dir, err)
 }
 
+// closeLock releases the lock explicitly. Closing the file is not enough while a child process,
+// between fork and exec, holds a copy of the descriptor.
+func closeLock(f *os.File) {
+	_ = unix.Flock(int(f.Fd()), unix.LOCK_UN)
+	f.Close()
+}
+
 // freeSpace returns the bytes that an unprivileged process may still write at path.
 func freeSpace(path string) (uint64, error) {
 	var st unix.Statfs_t

@@ -1,0 +1,21 @@
+package raftstore
+
+import (
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+// The duplicate descriptor stands in for a child process between fork and exec.
+func TestCloseUnlocksDespiteAnInheritedDescriptor(t *testing.T) {
+	t.Parallel()
+	dir, err := openDataDir(t.TempDir())
+	must(t, err)
+	inherited, err := unix.FcntlInt(dir.lock.Fd(), unix.F_DUPFD_CLOEXEC, 0)
+	must(t, err)
+	defer unix.Close(inherited)
+	dir.close()
+	dir, err = openDataDir(dir.path)
+	must(t, err)
+	dir.close()
+}
