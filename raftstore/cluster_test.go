@@ -79,6 +79,7 @@ func (c *memCluster) join(on bool) {
 }
 
 func TestLeadershipLost(t *testing.T) {
+	t.Parallel()
 	c := newMemCluster(t)
 	old := c.stores[0]
 	propose(t, old, "together")
@@ -127,6 +128,7 @@ func TestLeadershipLost(t *testing.T) {
 
 // A follower installs the leader's snapshot, and the copy passes verification.
 func TestSnapshotReachesFollowers(t *testing.T) {
+	t.Parallel()
 	c := newMemCluster(t)
 	propose(t, c.stores[0], "tail")
 	for i, b := range c.machines {

@@ -12,6 +12,7 @@ import (
 // With a one-hour CommitTimeout and no further appends, only commitNotifier can tell the followers
 // about a commit.
 func TestFollowersHearOfACommitAtOnce(t *testing.T) {
+	t.Parallel()
 	c := newMeshWith(t, 3, Options{commitTimeout: time.Hour})
 	for i := range 5 {
 		entry := fmt.Sprint("entry", i)
@@ -58,6 +59,7 @@ func (w *fakeFollower) notified(c *commitNotifier) (indexes []uint64) {
 }
 
 func TestCommitsAreToldToThoseWhoHaveTheEntry(t *testing.T) {
+	t.Parallel()
 	w := &fakeFollower{}
 	c := &commitNotifier{send: w.send, senders: &sync.WaitGroup{}}
 	check := func(desc string, want ...uint64) {

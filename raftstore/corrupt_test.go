@@ -15,6 +15,7 @@ import (
 )
 
 func TestCorruptLogFile(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := openLeader(t, dir, newRecorder())
 	var want []string
@@ -89,6 +90,7 @@ func forgeMetas(file []byte, at int, n uint64) []byte {
 }
 
 func TestGapInTheLog(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := openLeader(t, dir, newRecorder())
 	propose(t, s, "a", "b", "c", "d")
@@ -105,6 +107,7 @@ func TestGapInTheLog(t *testing.T) {
 }
 
 func TestStableValues(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "data")
 	dir, err := openDataDir(file)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 )
@@ -62,7 +63,8 @@ func child(dir string) int {
 func childCommand(dir string, prefix ...string) *exec.Cmd {
 	args := append(prefix, os.Args[0])
 	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Env = append(os.Environ(), childEnv+"="+dir)
+	// By default the race detector sleeps for a second before the process exits.
+	cmd.Env = append(os.Environ(), childEnv+"="+dir, "GORACE=atexit_sleep_ms=0")
 	cmd.Stderr = os.Stderr
 	return cmd
 }
@@ -70,6 +72,7 @@ func childCommand(dir string, prefix ...string) *exec.Cmd {
 // Invariant I1 on a single node: after a kill at any moment, every acknowledged entry is present
 // exactly once and in order.
 func TestKillLosesNothing(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	rounds := 10
 	if testing.Short() {
@@ -85,8 +88,14 @@ func TestKillLosesNothing(t *testing.T) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		// Some kills land during startup.
-		kill := time.AfterFunc(time.Duration(20+rand.IntN(400))*time.Millisecond, func() { cmd.Process.Kill() })
+		// Every third kill is timed from the launch, so that some land during startup. The others
+		// wait for an acknowledgement, so that the children make progress on a busy machine too.
+		delay := time.Duration(20+rand.IntN(400)) * time.Millisecond
+		kill := time.AfterFunc(testTimeout, func() { cmd.Process.Kill() })
+		startCountdown := sync.OnceFunc(func() { kill.Reset(delay) })
+		if round%3 == 0 {
+			startCountdown()
+		}
 		for lines := bufio.NewScanner(out); lines.Scan(); {
 			n, err := strconv.Atoi(strings.TrimPrefix(lines.Text(), "ack "))
 			if err != nil {
@@ -94,6 +103,7 @@ func TestKillLosesNothing(t *testing.T) {
 				continue
 			}
 			acknowledged = n
+			startCountdown()
 		}
 		cmd.Wait()
 		kill.Stop()
@@ -127,6 +137,7 @@ func TestKillLosesNothing(t *testing.T) {
 // TestKillLosesNothing. This test traces system calls and checks that every write to the log file
 // is synced before the acknowledgement.
 func TestSyncsBeforeAcknowledging(t *testing.T) {
+	t.Parallel()
 	strace, err := exec.LookPath("strace")
 	if err != nil {
 		t.Skip("needs strace")
@@ -145,7 +156,7 @@ func TestSyncsBeforeAcknowledging(t *testing.T) {
 	file := regexp.QuoteMeta(filepath.Join(dir, logFile))
 	write := regexp.MustCompile(`pwrite64\(\d+<` + file + `>`)
 	// strace splits a call over two lines if another thread interrupts it.
-	sync := regexp.MustCompile(`fdatasync\(\d+<` + file + `>\)? += 0|fdatasync resumed>\) += 0`)
+	synced := regexp.MustCompile(`fdatasync\(\d+<` + file + `>\)? += 0|fdatasync resumed>\) += 0`)
 	ack := regexp.MustCompile(`write\(1<[^>]*>, "ack `)
 	writes, acks, dirty := 0, 0, false
 	for line := range strings.Lines(string(data)) {
@@ -153,7 +164,7 @@ func TestSyncsBeforeAcknowledging(t *testing.T) {
 		case write.MatchString(line):
 			dirty = true
 			writes++
-		case sync.MatchString(line):
+		case synced.MatchString(line):
 			dirty = false
 		case ack.MatchString(line):
 			acks++

@@ -8,6 +8,7 @@ import (
 )
 
 func TestFullDiskRefusesAndResumes(t *testing.T) {
+	t.Parallel()
 	mount := tmpfs(t, "24m")
 	b := newRecorder()
 	s := openLeader(t, filepath.Join(mount, "data"), b)

@@ -14,6 +14,7 @@ import (
 // The applied mark does not fall during replay after a restart, but does fall when an older
 // snapshot replaces the state.
 func TestTheMarkOfWhatIsApplied(t *testing.T) {
+	t.Parallel()
 	m := appliedMark{stored: 1000}
 	for i, c := range []struct {
 		applied uint64
@@ -45,6 +46,7 @@ func TestTheMarkOfWhatIsApplied(t *testing.T) {
 // A leader that was rolled back to older data and has since compacted its log sends a snapshot
 // older than the follower's state. The follower must stop.
 func TestASnapshotOfLessThanIsApplied(t *testing.T) {
+	t.Parallel()
 	c := newMesh(t, 2)
 	propose(t, c.stores[0], "one", "two")
 	c.waitApplied("one", "two")
@@ -81,6 +83,7 @@ func TestASnapshotOfLessThanIsApplied(t *testing.T) {
 // A node must not start with a missing or outdated log: it would vote without entries that it
 // acknowledged.
 func TestALogThatIsMissing(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := openLeader(t, dir, newRecorder())
 	propose(t, s, "one", "two")

@@ -16,6 +16,7 @@ import (
 )
 
 func TestFatalStopsTheMachine(t *testing.T) {
+	t.Parallel()
 	for _, word := range []string{"fatal:", "wrapped:", "panic:"} {
 		t.Run(word, func(t *testing.T) {
 			dir := t.TempDir()
@@ -64,6 +65,7 @@ func TestFatalStopsTheMachine(t *testing.T) {
 
 // After a failure the adapter blocks every call to the machine, even if raft keeps calling.
 func TestFailedAdapterIsDeaf(t *testing.T) {
+	t.Parallel()
 	b := newRecorder()
 	var reported []error
 	a := &adapter{machine: b, fail: func(f *Fatal) { reported = append(reported, f) }}
@@ -83,6 +85,7 @@ func TestFailedAdapterIsDeaf(t *testing.T) {
 }
 
 func TestRestoreThatFailsIsFatal(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := openLeader(t, dir, newRecorder())
 	for range 2 { // an older snapshot must not be tried instead
@@ -130,6 +133,7 @@ func (b *faultyStorage) Set(k, v []byte) error {
 }
 
 func TestFailedWriteStopsTheNode(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	b := newRecorder()
 	s := openLeader(t, dir, b)
@@ -155,6 +159,7 @@ func TestFailedWriteStopsTheNode(t *testing.T) {
 // injected failure hits Bootstrap's goroutines first, and in later rounds raft's own during the
 // election.
 func TestFailedTermStopsTheNode(t *testing.T) {
+	t.Parallel()
 	for _, good := range []int{0, 1, 2, 3} {
 		dir := t.TempDir()
 		s := open(t, dir, newRecorder())
@@ -170,6 +175,7 @@ func TestFailedTermStopsTheNode(t *testing.T) {
 
 // A write that fails on a really full disk, with the reserve disabled, stops the node.
 func TestFullDiskWhileWriting(t *testing.T) {
+	t.Parallel()
 	mount := tmpfs(t, "4m")
 	s, err := Open(Options{Dir: filepath.Join(mount, "data"), Dev: true}, newRecorder())
 	if err != nil {
@@ -210,6 +216,7 @@ func TestFullDiskWhileWriting(t *testing.T) {
 }
 
 func TestRaftThatStopsByItself(t *testing.T) {
+	t.Parallel()
 	b := newRecorder()
 	s := openLeader(t, t.TempDir(), b)
 	s.raft.Load().Raft.Shutdown() // as raft does when the node was removed
@@ -221,6 +228,7 @@ func TestRaftThatStopsByItself(t *testing.T) {
 
 // An entry that is corrupted while the node runs must not reach the state machine.
 func TestRottenEntryWhileRunning(t *testing.T) {
+	t.Parallel()
 	s := openLeader(t, t.TempDir(), newRecorder())
 	propose(t, s, "a")
 	last, err := s.logStore.LastIndex()
@@ -269,6 +277,7 @@ func TestRottenEntryWhileRunning(t *testing.T) {
 // The adapter passes only commands to the machine and maps each result to its entry. After a fatal
 // result, all remaining commands fail.
 func TestABatchOfTheAdapter(t *testing.T) {
+	t.Parallel()
 	b := newRecorder()
 	var reported []error
 	a := &adapter{machine: b, fail: func(f *Fatal) { reported = append(reported, f) }}

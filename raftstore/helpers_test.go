@@ -222,3 +222,10 @@ func waitFor(t *testing.T, desc string, cond func() bool) {
 		}
 	}
 }
+
+func skipIfShort(t *testing.T, reason string) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip(reason)
+	}
+}

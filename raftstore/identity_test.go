@@ -21,6 +21,7 @@ import (
 )
 
 func TestIdentityIsKept(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := open(t, dir, newRecorder())
 	id := s.Identity()
@@ -45,6 +46,7 @@ func TestIdentityIsKept(t *testing.T) {
 }
 
 func TestNodeIDMismatch(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	for _, c := range []struct{ wanted, got string }{{"alpha", "alpha"}, {"alpha", "alpha"}, {"", "alpha"}, {"beta", ""}} {
 		s, err := Open(Options{Dir: dir, NodeID: c.wanted}, newRecorder())
@@ -69,6 +71,7 @@ func TestNodeIDMismatch(t *testing.T) {
 
 // A lost or damaged identity is never regenerated if the node has state.
 func TestDamagedIdentity(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := openLeader(t, dir, newRecorder())
 	closeStore(t, s)
@@ -108,6 +111,7 @@ func TestDamagedIdentity(t *testing.T) {
 
 // Open rejects a log that was copied from another node.
 func TestForeignLog(t *testing.T) {
+	t.Parallel()
 	mine, theirs := t.TempDir(), t.TempDir()
 	for _, dir := range []string{mine, theirs} {
 		closeStore(t, openLeader(t, dir, newRecorder()))
@@ -124,6 +128,7 @@ func TestForeignLog(t *testing.T) {
 }
 
 func TestNodeKeyFormat(t *testing.T) {
+	t.Parallel()
 	good, err := newNodeKeyPEM()
 	if err != nil {
 		t.Fatal(err)
@@ -157,6 +162,7 @@ func TestNodeKeyFormat(t *testing.T) {
 }
 
 func TestNodeKeyDoesNotShow(t *testing.T) {
+	t.Parallel()
 	data, err := newNodeKeyPEM()
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 // A leader judges clocks only once it has enough offsets. If it knows only its own clock and a
 // wrong one, it must not blame its own and transfer leadership to the other node.
 func TestALeaderNamesRightClocksWhenItCanTell(t *testing.T) {
+	t.Parallel()
 	const h = time.Hour
 	voters := []string{"a", "b", "c", "d", "e"}
 	for _, c := range []struct {

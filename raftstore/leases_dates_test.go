@@ -10,6 +10,7 @@ import (
 // DatedUntil covers every timestamp that nodes could have taken from a previous clock. It stays
 // zero while the clock only moves forward.
 func TestDatesOfAnotherClock(t *testing.T) {
+	t.Parallel()
 	const second = int64(time.Second)
 	at := func(term uint64, wall, boot int64) *leaderClock {
 		return &leaderClock{term, wall * second, lease.Instant(boot * second), lease.Instant(boot*second + second/100)}

@@ -67,6 +67,8 @@ func leased(t *testing.T, n int) (*mesh, []*fakeState) {
 }
 
 func TestEveryNodeServesUnderALease(t *testing.T) {
+	t.Parallel()
+	skipIfShort(t, "waits for leases to expire")
 	c, states := leased(t, 3)
 	if err := c.stores[1].Leases().Valid(9); !errors.Is(err, ErrBehind) {
 		t.Errorf("a state from before the leader's epoch: %v", err)
@@ -105,6 +107,8 @@ func TestEveryNodeServesUnderALease(t *testing.T) {
 // A barrier finishes despite an unreachable node. Without a majority all leases expire, including
 // the leader's.
 func TestLeasesEndWithoutAMajority(t *testing.T) {
+	t.Parallel()
+	skipIfShort(t, "waits for leases to expire")
 	c, states := leased(t, 3)
 	must(t, c.stores[1].Close())
 	c.stores[0].Leases().Raise(20)
@@ -122,6 +126,7 @@ func TestLeasesEndWithoutAMajority(t *testing.T) {
 
 // A new leader finishes no barrier until its predecessor's leases have expired.
 func TestANewLeaderOutwaitsTheOldLeases(t *testing.T) {
+	t.Parallel()
 	c, states := leased(t, 3)
 	must(t, c.stores[0].Transfer(testContext(t), "node1"))
 	waitFor(t, "node1 leads", c.stores[1].Leading)
@@ -129,9 +134,10 @@ func TestANewLeaderOutwaitsTheOldLeases(t *testing.T) {
 	for _, s := range states {
 		s.set(20)
 	}
+	granted := time.Now()
 	must(t, c.stores[1].Leases().Grant(term(t, c.stores[1]), 20, false))
-	took, err := c.stores[1].Leases().Barrier(testContext(t), 20)
-	if err != nil || took < 2*time.Second {
+	_, err := c.stores[1].Leases().Barrier(testContext(t), 20)
+	if took := time.Since(granted); err != nil || took < 2*time.Second {
 		t.Errorf("the barrier took %v, %v", took, err)
 	}
 	for i, s := range c.stores {
@@ -141,6 +147,7 @@ func TestANewLeaderOutwaitsTheOldLeases(t *testing.T) {
 
 // A single node serves immediately and its barriers do not wait.
 func TestALoneNodeNeedsNobody(t *testing.T) {
+	t.Parallel()
 	c, states := leased(t, 1)
 	states[0].set(11)
 	c.stores[0].Leases().Raise(11)
@@ -174,6 +181,8 @@ func (unreachable) RoundTrip(*http.Request) (*http.Response, error) {
 // A leader that receives no echoes grants no leases, not even to itself, although raft still
 // considers it the leader.
 func TestALeaseNeedsTheWordOfAMajority(t *testing.T) {
+	t.Parallel()
+	skipIfShort(t, "waits for leases to expire")
 	c, states := leased(t, 3)
 	leader := c.stores[0]
 	leader.peers.client.Transport.(*http.Transport).RegisterProtocol("https", unreachable{}) // raft traffic is unaffected

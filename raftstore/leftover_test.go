@@ -41,6 +41,7 @@ func appendOf(term, prev, prevTerm, commit uint64, entries ...string) *raft.Appe
 // A follower must not apply uncommitted entries left by an old leader when the new leader has
 // committed different entries at those indexes but not sent them yet.
 func TestALeftoverIsNotCommitted(t *testing.T) {
+	t.Parallel()
 	for name, send := range map[string]func(*transport) appendFunc{
 		"by a leader of this release":     func(l *transport) appendFunc { return l.AppendEntries },
 		"by a leader of earlier releases": func(l *transport) appendFunc { return l.NetworkTransport.AppendEntries },
@@ -71,6 +72,7 @@ func TestALeftoverIsNotCommitted(t *testing.T) {
 // A node on an older release applies an uncommitted leftover entry and stops. The error advises a
 // restart, after which the node matches the cluster.
 func TestANodeThatAppliedALeftoverStartsAgain(t *testing.T) {
+	t.Parallel()
 	c, leader := newScripted(t)
 	must(t, c.stores[1].Join(c.roster, c.ca.sign(t, "node1", c.stores[1].identity.Public)))
 	passedOn := func(a *raft.AppendEntriesRequest) bool { // bypasses cappedCommitIndex
@@ -104,6 +106,7 @@ func TestANodeThatAppliedALeftoverStartsAgain(t *testing.T) {
 
 // The leader caps the commit index that it sends, because followers on older releases do not.
 func TestAnAppendCommitsNoMoreThanItNames(t *testing.T) {
+	t.Parallel()
 	c, leader := newScripted(t)
 	port := streams{c.stores[1].port}
 	must(t, c.stores[1].SetCertificate(c.ca.sign(t, "node1", c.stores[1].identity.Public), c.ca.cert.Raw))

@@ -11,6 +11,7 @@ import (
 
 // A normal start logs nothing at Info level or above.
 func TestRaftIsQuiet(t *testing.T) {
+	t.Parallel()
 	var out bytes.Buffer
 	log := hclog.New(&hclog.LoggerOptions{Name: "signet", Output: &out, Level: hclog.Info})
 	s, err := Open(Options{Dir: t.TempDir(), Dev: true, Logger: log}, newRecorder())
@@ -56,6 +57,7 @@ func TestRaftIsQuiet(t *testing.T) {
 
 // Failed vote requests are logged once a minute per voter.
 func TestVotesNotAskedAreLoggedOnceAMinute(t *testing.T) {
+	t.Parallel()
 	var out bytes.Buffer
 	q := newRaftLogger(hclog.New(&hclog.LoggerOptions{Output: &out, Level: hclog.Info}))
 	for term := range 10 {

@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
+// Not parallel: the metrics sink is global.
 func TestRaftMetricsComeOut(t *testing.T) {
 	s := openLeader(t, t.TempDir(), newRecorder())
 	propose(t, s, "a", "b")

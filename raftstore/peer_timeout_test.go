@@ -14,6 +14,7 @@ import (
 // A request that timed out must not be delivered when the network recovers. Its caller was told
 // that the outcome is unknown and may have made later writes.
 func TestARequestThatTimedOutIsNotDelivered(t *testing.T) {
+	t.Parallel()
 	c := newMesh(t, 2)
 	var received atomic.Int32
 	c.stores[0].HandlePeers(func(context.Context, string, string, []byte) ([]byte, error) {
@@ -24,15 +25,15 @@ func TestARequestThatTimedOutIsNotDelivered(t *testing.T) {
 	there := *c.roster.Member("node0")
 	there.Address = network.address
 	must(t, c.stores[1].SetRoster(c.roster.With(there)))
-	ask := func() error {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	ask := func(timeout time.Duration) error {
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		defer cancel()
 		_, err := c.stores[1].Ask(ctx, "node0", "write", make([]byte, 24<<10))
 		return err
 	}
-	must(t, ask())
+	must(t, ask(testTimeout))
 	network.stall()
-	wantErr(t, ask(), ErrNoAnswer)
+	wantErr(t, ask(time.Second), ErrNoAnswer)
 	network.resume()
 	waitFor(t, "the connection has ended", func() bool { return network.ended.Load() > 0 })
 	time.Sleep(100 * time.Millisecond)

@@ -10,6 +10,7 @@ import (
 )
 
 func TestOnlyLastingRefusalsOfAllCount(t *testing.T) {
+	t.Parallel()
 	var r refusals
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for _, step := range []struct {
@@ -40,6 +41,7 @@ func TestOnlyLastingRefusalsOfAllCount(t *testing.T) {
 }
 
 func TestACertificateIsRefusedByItsAlertAlone(t *testing.T) {
+	t.Parallel()
 	for _, other := range []error{
 		nil, net.ErrClosed, errors.New("remote error: tls: bad certificate"), tls.AlertError(42),
 		&net.OpError{Op: "remote error", Err: errors.New("tls: internal error")},
@@ -56,6 +58,8 @@ func TestACertificateIsRefusedByItsAlertAlone(t *testing.T) {
 
 // A member that was removed while it was down finds out when it restarts.
 func TestANodeRemovedWhileDeadIsRefused(t *testing.T) {
+	t.Parallel()
+	skipIfShort(t, "waits for seconds of refusals")
 	c := newMesh(t, 3)
 	propose(t, c.stores[0], "three")
 	c.waitApplied("three")

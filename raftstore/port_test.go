@@ -18,6 +18,7 @@ import (
 )
 
 func TestNodesJoinOverTheClusterPort(t *testing.T) {
+	t.Parallel()
 	c := newMesh(t, 3)
 	propose(t, c.stores[0], "over sockets")
 	c.waitApplied("over sockets")
@@ -45,6 +46,7 @@ func TestNodesJoinOverTheClusterPort(t *testing.T) {
 }
 
 func TestPeersAskEachOther(t *testing.T) {
+	t.Parallel()
 	c := newMesh(t, 2)
 	ctx := testContext(t)
 	_, err := c.stores[0].Ask(ctx, "node1", "x", nil)
@@ -52,6 +54,7 @@ func TestPeersAskEachOther(t *testing.T) {
 	if !errors.As(err, &refused) || refused.Code != "not_ready" {
 		t.Errorf("nobody answers yet: %v", err)
 	}
+	callerGaveUp := make(chan struct{})
 	c.stores[1].HandlePeers(func(ctx context.Context, from, op string, body []byte) ([]byte, error) {
 		if _, bounded := ctx.Deadline(); !bounded {
 			t.Error("no deadline arrived")
@@ -63,6 +66,7 @@ func TestPeersAskEachOther(t *testing.T) {
 			return nil, errors.New("secret detail")
 		case "hang":
 			<-ctx.Done()
+			<-callerGaveUp // otherwise the response would race with the caller's timeout
 			return nil, ctx.Err()
 		}
 		return append([]byte(from+" "+op+" "), body...), nil
@@ -86,6 +90,7 @@ func TestPeersAskEachOther(t *testing.T) {
 	if _, err = c.stores[0].Ask(short, "node1", "hang", nil); !errors.Is(err, ErrNoAnswer) {
 		t.Error(err)
 	}
+	close(callerGaveUp)
 	if _, err = c.stores[0].Ask(ctx, "unknown", "repeat", nil); !errors.Is(err, ErrNotDelivered) {
 		t.Error(err)
 	}
@@ -101,6 +106,7 @@ func TestPeersAskEachOther(t *testing.T) {
 // The cluster port requires TLS 1.3, the current epoch, and a certificate from the cluster's CA for
 // a member's listed key.
 func TestStrangersAreRefusedOnTheClusterPort(t *testing.T) {
+	t.Parallel()
 	c := newMesh(t, 2)
 	propose(t, c.stores[0], "one")
 	c.waitApplied("one")
@@ -178,6 +184,8 @@ func getsResponse(t *testing.T, address string, config *tls.Config) bool {
 
 // A removed node is disconnected, cannot reconnect and cannot disturb the remaining members.
 func TestARemovedNodeIsHungUpOn(t *testing.T) {
+	t.Parallel()
+	skipIfShort(t, "waits for several election timeouts")
 	c := newMesh(t, 3)
 	propose(t, c.stores[0], "three")
 	c.waitApplied("three")

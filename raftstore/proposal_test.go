@@ -3,12 +3,14 @@ package raftstore
 import (
 	"context"
 	"errors"
+	"runtime"
 	"testing"
 
 	"github.com/hashicorp/raft"
 )
 
 func TestThreeResults(t *testing.T) {
+	t.Parallel()
 	b := newRecorder()
 	s := openLeader(t, t.TempDir(), b)
 	ctx := testContext(t)
@@ -46,6 +48,7 @@ func TestThreeResults(t *testing.T) {
 }
 
 func TestEndedContextProposesNothing(t *testing.T) {
+	t.Parallel()
 	b := newRecorder()
 	s := openLeader(t, t.TempDir(), b)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -61,6 +64,7 @@ func TestEndedContextProposesNothing(t *testing.T) {
 }
 
 func TestSizesAreBounded(t *testing.T) {
+	t.Parallel()
 	s := openLeader(t, t.TempDir(), newRecorder())
 	ctx := testContext(t)
 	_, err := s.Propose(ctx, nil)
@@ -126,6 +130,7 @@ func TestEnqueueTimeout(t *testing.T) {
 // If Close runs while the state machine is blocked, pending proposals have an unknown outcome and
 // new ones fail with ErrNotProposed.
 func TestCloseWithProposalsUnderWay(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	b := newRecorder()
 	s := openLeader(t, dir, b)
@@ -135,6 +140,7 @@ func TestCloseWithProposalsUnderWay(t *testing.T) {
 	closed := make(chan error)
 	go func() { closed <- s.Close() }()
 	for s.raft.Load().State() != raft.Shutdown { // until Close stops draining
+		runtime.Gosched()
 	}
 	_, err := s.Propose(testContext(t), []byte("late"))
 	wantErr(t, err, ErrNotProposed, ErrClosed)
@@ -155,6 +161,7 @@ func TestCloseWithProposalsUnderWay(t *testing.T) {
 
 // Each error of raft's Apply maps to exactly one outcome.
 func TestOutcomes(t *testing.T) {
+	t.Parallel()
 	refusal := errors.New("no")
 	for _, c := range []struct {
 		err      error

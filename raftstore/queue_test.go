@@ -59,6 +59,7 @@ func TestWhatComesTogetherIsAppliedTogether(t *testing.T) {
 // A barrier is ordered after earlier Enqueue calls, even if their entries have not reached raft
 // yet.
 func TestABarrierComesAfterWhatIsQueued(t *testing.T) {
+	t.Parallel()
 	b := newRecorder()
 	s := openLeader(t, t.TempDir(), b)
 	for i := range 50 {
@@ -75,6 +76,7 @@ func TestABarrierComesAfterWhatIsQueued(t *testing.T) {
 
 // Enqueue does not block for long when raft stalls, because its caller may hold a contended lock.
 func TestARaftThatStandsStillHoldsNobodyForLong(t *testing.T) {
+	t.Parallel()
 	b := newRecorder()
 	s := openLeader(t, t.TempDir(), b)
 	s.enqueueTimeout = 50 * time.Millisecond

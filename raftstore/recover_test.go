@@ -29,6 +29,7 @@ func ids(servers []Server) (out []string) {
 }
 
 func TestASurvivorGoesOnAlone(t *testing.T) {
+	t.Parallel()
 	c := lostMajority(t)
 	o := c.stores[1].opts
 	self := c.stores[1].identity.NodeID
@@ -103,6 +104,7 @@ func mustServers(t *testing.T, o Options) []Server {
 
 // A fatal error from the state machine aborts the recovery and leaves the log intact.
 func TestARecoveryThatFailsLeavesTheLog(t *testing.T) {
+	t.Parallel()
 	c := lostMajority(t)
 	o := c.stores[1].opts
 	dead := slices.DeleteFunc(ids(mustServers(t, o)), func(id string) bool { return id == c.stores[1].identity.NodeID })
@@ -123,6 +125,7 @@ type failing struct{ *recorder }
 func (failing) Apply(uint64, []byte) any { return &Fatal{Err: errors.New("no")} }
 
 func TestNothingIsRecoveredFromAnEmptyDirectory(t *testing.T) {
+	t.Parallel()
 	if _, err := OpenRecovery(Options{Dir: t.TempDir()}, newRecorder()); !errors.Is(err, ErrNotBootstrapped) {
 		t.Errorf("%v", err)
 	}

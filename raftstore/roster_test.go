@@ -8,6 +8,7 @@ import (
 
 // A member list with an older version or epoch is ignored.
 func TestOldRostersAreIgnored(t *testing.T) {
+	t.Parallel()
 	c := newMesh(t, 1)
 	old := *c.roster
 	old.Version--
@@ -38,6 +39,7 @@ func TestOldRostersAreIgnored(t *testing.T) {
 }
 
 func TestBadRostersAreRefused(t *testing.T) {
+	t.Parallel()
 	good := `{"cluster_id":"c","epoch":1,"version":2,"ca":"","members":[{"node_id":"a","incarnation":"i","tls_key":"AA==","address":"h:1","suffrage":"voter","removed":false}]}`
 	r, err := ParseRoster([]byte(good))
 	must(t, err)
@@ -84,6 +86,7 @@ func FuzzParseRoster(f *testing.F) {
 }
 
 func TestAddressesOfClusterPorts(t *testing.T) {
+	t.Parallel()
 	for _, good := range []string{"10.0.0.1:8201", "node-a.example:8201", "[::1]:1"} {
 		must(t, CheckAddress(good))
 	}

@@ -68,6 +68,7 @@ func seedState(t *testing.T, dir string) string {
 // A kill or an I/O error at any system call that changes a file leaves the directory empty, marked
 // as unfinished, or complete.
 func TestASeedThatIsCutShort(t *testing.T) {
+	t.Parallel()
 	strace, err := exec.LookPath("strace")
 	if err != nil {
 		t.Skip("needs strace")
@@ -78,30 +79,33 @@ func TestASeedThatIsCutShort(t *testing.T) {
 		step = 7
 	}
 	for _, fault := range []string{"signal=KILL", "error=EIO"} {
-		seen := map[string]int{}
-		for n := 1; ; n += step {
-			dir := filepath.Join(t.TempDir(), "data")
-			cmd := childCommand(dir, strace, "-f", "-qq", "-o", os.DevNull, "-e", "trace="+calls, "-e", fmt.Sprintf("inject=%s:%s:when=%d", calls, fault, n))
-			cmd.Env = append(cmd.Env, childEnv+"_SEED=1", "GOMAXPROCS=1")
-			out, err := cmd.Output()
-			if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
-				t.Skipf("strace does not work here: %v", err)
+		t.Run(fault, func(t *testing.T) {
+			t.Parallel()
+			seen := map[string]int{}
+			for n := 1; ; n += step {
+				dir := filepath.Join(t.TempDir(), "data")
+				cmd := childCommand(dir, strace, "-f", "-qq", "-o", os.DevNull, "-e", "trace="+calls, "-e", fmt.Sprintf("inject=%s:%s:when=%d", calls, fault, n))
+				cmd.Env = append(cmd.Env, childEnv+"_SEED=1", "GOMAXPROCS=1")
+				out, err := cmd.Output()
+				if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
+					t.Skipf("strace does not work here: %v", err)
+				}
+				found := seedState(t, dir)
+				seen[found]++
+				if err == nil && found != seedComplete {
+					t.Fatalf("%s at call %d: it says that all is well, and the directory is %s: %s", fault, n, found, out)
+				}
+				if t.Failed() {
+					t.Fatalf("%s at call %d: %s", fault, n, out)
+				}
+				if err == nil && n > 70 || n > 400 {
+					break
+				}
 			}
-			found := seedState(t, dir)
-			seen[found]++
-			if err == nil && found != seedComplete {
-				t.Fatalf("%s at call %d: it says that all is well, and the directory is %s: %s", fault, n, found, out)
+			t.Logf("%s: %v", fault, seen)
+			if seen[seedUnfinished] == 0 || seen[seedComplete] == 0 || seen[seedEmpty] == 0 {
+				t.Errorf("%s: not every state was reached: %v", fault, seen)
 			}
-			if t.Failed() {
-				t.Fatalf("%s at call %d: %s", fault, n, out)
-			}
-			if err == nil && n > 70 || n > 400 {
-				break
-			}
-		}
-		t.Logf("%s: %v", fault, seen)
-		if seen[seedUnfinished] == 0 || seen[seedComplete] == 0 || seen[seedEmpty] == 0 {
-			t.Errorf("%s: not every state was reached: %v", fault, seen)
-		}
+		})
 	}
 }

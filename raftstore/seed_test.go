@@ -30,6 +30,7 @@ func seeded(t *testing.T, dir string, index uint64) Identity {
 
 // A seeded directory starts as a single-node cluster and accepts new writes.
 func TestASeedBeginsACluster(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data", "raft")
 	id := seeded(t, dir, 1000)
 	wantPrivateModes(t, dir)
@@ -59,6 +60,7 @@ func TestASeedBeginsACluster(t *testing.T) {
 }
 
 func TestASeedTakesAnEmptyDirectoryAlone(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "lock"), nil, 0o600))
 	must(t, CheckSeed(dir))
@@ -82,6 +84,7 @@ func (b broken) WriteTo(w io.Writer) (int64, error) {
 
 // A directory left by a failed restore cannot be opened, and the next restore starts over.
 func TestAnUnfinishedSeedIsRefusedAndReplaced(t *testing.T) {
+	t.Parallel()
 	dir, cause := t.TempDir(), errors.New("cause")
 	s, err := OpenSeed(Options{Dir: dir, NodeID: "first"})
 	must(t, err)
@@ -113,6 +116,7 @@ func TestAnUnfinishedSeedIsRefusedAndReplaced(t *testing.T) {
 // A full disk leaves a directory that Open rejects, and that can be seeded again once there is
 // space.
 func TestASeedOnAFullDisk(t *testing.T) {
+	t.Parallel()
 	for _, size := range []int{120, 160, 200, 240} { // KiB already used, out of 256
 		mount := tmpfs(t, "256k")
 		dir, hog := filepath.Join(mount, "data"), filepath.Join(mount, "hog")

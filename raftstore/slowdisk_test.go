@@ -6,6 +6,7 @@ import (
 )
 
 func TestALogIsSlowWhenEveryWriteIs(t *testing.T) {
+	t.Parallel()
 	type write struct{ at, takes time.Duration }
 	const ms, s = time.Millisecond, time.Second
 	many := func(n int, takes time.Duration) (out []write) {

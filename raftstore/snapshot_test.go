@@ -14,6 +14,7 @@ import (
 )
 
 func TestSnapshotAndTail(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	b := newRecorder()
 	s := openLeader(t, dir, b)
@@ -44,6 +45,7 @@ func TestSnapshotAndTail(t *testing.T) {
 }
 
 func TestSnapshotOfNothing(t *testing.T) {
+	t.Parallel()
 	s := openLeader(t, t.TempDir(), newRecorder())
 	closeStore(t, s)
 	s = open(t, t.TempDir(), newRecorder())
@@ -57,6 +59,7 @@ func TestSnapshotOfNothing(t *testing.T) {
 
 // Snapshots are taken automatically, the log is compacted, and old snapshots are deleted.
 func TestSnapshotsByThemselves(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s, err := Open(Options{Dir: dir, Dev: true, SnapshotThreshold: 20, SnapshotInterval: 5 * time.Millisecond, TrailingLogs: 5}, newRecorder())
 	if err != nil {
@@ -117,6 +120,7 @@ func withSnapshots(t *testing.T) (dir, newest string) {
 }
 
 func TestCorruptSnapshot(t *testing.T) {
+	t.Parallel()
 	dir, newest := withSnapshots(t)
 	state, meta := filepath.Join(newest, snapshotStateFile), filepath.Join(newest, snapshotMetaFile)
 	replace := func(old, new string) func([]byte) []byte {
@@ -189,6 +193,7 @@ func TestCorruptSnapshot(t *testing.T) {
 // An operator may delete a damaged snapshot. The node starts if the log reaches back far enough,
 // and refuses to otherwise.
 func TestSnapshotRemovedByHand(t *testing.T) {
+	t.Parallel()
 	dir, newest := withSnapshots(t)
 	if err := os.RemoveAll(newest); err != nil {
 		t.Fatal(err)

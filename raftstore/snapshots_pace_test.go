@@ -7,6 +7,7 @@ import (
 )
 
 func TestSnapshotThreshold(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		least        uint64
 		size, logged int64
@@ -24,6 +25,7 @@ func TestSnapshotThreshold(t *testing.T) {
 
 // A large state is snapshotted less often than a small one, also after a restart.
 func TestSnapshotsOfALargeStateAreRarer(t *testing.T) {
+	t.Parallel()
 	o := Options{Dir: t.TempDir(), Dev: true, SnapshotThreshold: 20, SnapshotInterval: 5 * time.Millisecond, TrailingLogs: 5}
 	s, err := Open(o, newRecorder())
 	must(t, err)

@@ -10,6 +10,7 @@ import (
 // Far from the reserve, a result is cached for exactly spaceCacheTTL. Near it, every entry checks,
 // and the first to find too little space is rejected.
 func TestRoomIsAskedForOftenWhereItIsLittle(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const reserve = 8 << 20
 		var left uint64

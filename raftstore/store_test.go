@@ -14,6 +14,7 @@ import (
 )
 
 func TestAppliesInOrder(t *testing.T) {
+	t.Parallel()
 	b := newRecorder()
 	s := openLeader(t, t.TempDir(), b)
 	var want []string
@@ -45,6 +46,7 @@ func TestAppliesInOrder(t *testing.T) {
 }
 
 func TestConcurrentProposals(t *testing.T) {
+	t.Parallel()
 	b := newRecorder()
 	s := openLeader(t, t.TempDir(), b)
 	var wg sync.WaitGroup
@@ -66,6 +68,7 @@ func TestConcurrentProposals(t *testing.T) {
 }
 
 func TestRestartReplays(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	b := newRecorder()
 	s := open(t, dir, b)
@@ -96,6 +99,7 @@ func TestRestartReplays(t *testing.T) {
 }
 
 func TestBeforeBootstrap(t *testing.T) {
+	t.Parallel()
 	s := open(t, t.TempDir(), newRecorder())
 	ctx := testContext(t)
 	_, err := s.Propose(ctx, []byte("x"))
@@ -112,6 +116,7 @@ func TestBeforeBootstrap(t *testing.T) {
 }
 
 func TestBootstrapTwice(t *testing.T) {
+	t.Parallel()
 	s := open(t, t.TempDir(), newRecorder())
 	var wg sync.WaitGroup
 	errs := make([]error, 4)
@@ -134,6 +139,7 @@ func TestBootstrapTwice(t *testing.T) {
 // A crash between the two writes of raft's bootstrap leaves only the term. Bootstrap must still
 // work.
 func TestBootstrapAfterHalfOfOne(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := open(t, dir, newRecorder())
 	if err := s.logStore.SetUint64([]byte("CurrentTerm"), 1); err != nil {
@@ -158,6 +164,7 @@ func TestBootstrapAfterHalfOfOne(t *testing.T) {
 }
 
 func TestLeadership(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s, err := Open(Options{Dir: dir, NodeID: "alpha", Address: "192.0.2.1:8201", Dev: true}, newRecorder())
 	if err != nil {
@@ -185,6 +192,7 @@ func TestLeadership(t *testing.T) {
 // A sole voter elects itself immediately even with production timings, where the 500 ms heartbeat
 // timeout would delay it by up to a second.
 func TestLoneVoterLeadsAtOnce(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	for range 2 { // after Bootstrap, and after a start with state
 		s, err := Open(Options{Dir: dir}, newRecorder())
@@ -194,13 +202,14 @@ func TestLoneVoterLeadsAtOnce(t *testing.T) {
 		waitReady(t, s)
 		conf := s.raft.Load().ReloadableConfig()
 		if conf.HeartbeatTimeout != 500*time.Millisecond || conf.ElectionTimeout != 500*time.Millisecond {
-			t.Errorf("timings %v, %v are not what production has", conf.HeartbeatTimeout, conf.ElectionTimeout)
+			t.Errorf("timings %v, %v differ from production", conf.HeartbeatTimeout, conf.ElectionTimeout)
 		}
 		closeStore(t, s)
 	}
 }
 
 func TestSecondOpenIsRefused(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := openLeader(t, dir, newRecorder())
 	_, err := Open(Options{Dir: dir}, newRecorder())
@@ -214,6 +223,7 @@ func TestSecondOpenIsRefused(t *testing.T) {
 }
 
 func TestModesAreTightened(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
 	s := openLeader(t, dir, newRecorder())
 	propose(t, s, "a")
@@ -278,6 +288,7 @@ func wantPrivateModes(t *testing.T, dir string) map[string]bool {
 }
 
 func TestSweepsWhatACrashLeft(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := openLeader(t, dir, newRecorder())
 	closeStore(t, s)
@@ -303,6 +314,7 @@ func TestSweepsWhatACrashLeft(t *testing.T) {
 }
 
 func TestOptionsAreChecked(t *testing.T) {
+	t.Parallel()
 	for name, o := range map[string]Options{
 		"no directory":   {},
 		"id with slash":  {Dir: t.TempDir(), NodeID: "a/b"},
@@ -325,6 +337,7 @@ func TestOptionsAreChecked(t *testing.T) {
 }
 
 func TestCloseIsFinal(t *testing.T) {
+	t.Parallel()
 	s := openLeader(t, t.TempDir(), newRecorder())
 	closeStore(t, s)
 	closeStore(t, s)

@@ -10,6 +10,7 @@ import (
 
 // A leader stuck in a leadership transfer stops. Repeated short transfers do not stop it.
 func TestALeaderThatStaysInATransferEnds(t *testing.T) {
+	t.Parallel()
 	s := openWithPort(t)
 	for range 3 {
 		s.noteTransfer(true)
@@ -30,6 +31,7 @@ func TestALeaderThatStaysInATransferEnds(t *testing.T) {
 
 // Pipelining can deadlock raft 1.7.3: see DESIGN.md.
 func TestEntriesAreNotSentInPipelines(t *testing.T) {
+	t.Parallel()
 	s := openWithPort(t)
 	if _, err := s.transport.AppendEntriesPipeline("n2", "n2"); !errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
 		t.Errorf("a pipeline: %v", err)

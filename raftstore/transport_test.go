@@ -11,6 +11,7 @@ import (
 // A member cannot impersonate another. Raft alone would trust the sender named in a request, both
 // as leader and for votes.
 func TestNobodySpeaksForAnotherMember(t *testing.T) {
+	t.Parallel()
 	c := newMesh(t, 3)
 	propose(t, c.stores[0], "before")
 	c.waitApplied("before")
@@ -61,6 +62,7 @@ func TestNobodySpeaksForAnotherMember(t *testing.T) {
 // A leader deposed by a heartbeat must not append under the new term. Its log would appear to match
 // the new leader's but hold different entries.
 func TestADeposedLeaderWritesNothingInTheNewTerm(t *testing.T) {
+	t.Parallel()
 	c := newMesh(t, 3)
 	propose(t, c.stores[0], "before")
 	c.waitApplied("before")

@@ -11,6 +11,7 @@ import (
 
 // Without faults, the barrier finishes as soon as the last holder reports.
 func TestBarrierEndsWithTheLastReport(t *testing.T) {
+	t.Parallel()
 	g, voters := leading(3)
 	for _, h := range voters {
 		_ = g.Arrive(h, request(1), at(0), 0)
@@ -40,6 +41,7 @@ func TestBarrierEndsWithTheLastReport(t *testing.T) {
 }
 
 func TestNewLeaderWaits(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name  string
 		open  bool
@@ -68,6 +70,7 @@ func TestNewLeaderWaits(t *testing.T) {
 }
 
 func TestBarrierOfALaterLeader(t *testing.T) {
+	t.Parallel()
 	g, _ := leading(1)
 	if w, err := g.Barrier(Command{4, 11}, at(0)); !errors.Is(err, ErrLaterTerm) || w.Done {
 		t.Errorf("%+v, %v", w, err)
@@ -75,6 +78,7 @@ func TestBarrierOfALaterLeader(t *testing.T) {
 }
 
 func TestALateRoundGrantsNothing(t *testing.T) {
+	t.Parallel()
 	g, voters := leading(1)
 	_ = g.Arrive("a", request(1), at(0), 0)
 	if grants := granted(t, &g, voters, at(Booking)); len(grants) != 0 {
@@ -84,6 +88,7 @@ func TestALateRoundGrantsNothing(t *testing.T) {
 
 // A node that restarts repeatedly must wait for its earlier bookings to expire.
 func TestManyLives(t *testing.T) {
+	t.Parallel()
 	g, voters := leading(1)
 	for i := range maxLives + 1 {
 		_ = g.Arrive("a", Request{Nonce: Nonce{Life(i + 1), 1}}, at(0), 0)
@@ -101,6 +106,7 @@ func TestManyLives(t *testing.T) {
 // record of all grants. The Grantor may wait longer but never shorter, and its memory must stay
 // bounded.
 func TestBookProperty(t *testing.T) {
+	t.Parallel()
 	type full struct {
 		holder string
 		life   Life
@@ -169,6 +175,7 @@ func TestBookProperty(t *testing.T) {
 
 // Merging bookings never makes a barrier finish early.
 func TestMergedBookings(t *testing.T) {
+	t.Parallel()
 	g, voters := leading(1)
 	for i := range uint64(3 * maxLeases) {
 		g.Raise(20 + i)

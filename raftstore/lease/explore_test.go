@@ -9,6 +9,11 @@ import (
 	"testing"
 )
 
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // most allocations of a search stay live
+	m.Run()
+}
+
 func long() bool { return os.Getenv("SIGNET_TEST_LONG") == "1" }
 
 // origin records the step by which a world was first reached.
@@ -29,7 +34,6 @@ type result struct {
 // explore searches all reachable worlds in the scope breadth-first, until one violates an invariant
 // or limit worlds have been visited.
 func explore(s *scope, r rules, limit int) result {
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // nearly everything made here lives on
 	seed := maphash.MakeSeed()
 	first := newWorld(s, r)
 	var buf []byte

@@ -39,6 +39,7 @@ func granted(t *testing.T, g *Grantor, voters []string, now Instant) []Grant {
 }
 
 func TestMajority(t *testing.T) {
+	t.Parallel()
 	for n := 1; n <= 7; n++ {
 		g, voters := leading(n)
 		if err := g.Arrive("a", request(1), at(0), 0); err != nil {
@@ -68,6 +69,7 @@ func TestMajority(t *testing.T) {
 }
 
 func TestNothingIsGrantedBeforeOpen(t *testing.T) {
+	t.Parallel()
 	g := NewGrantor(Leadership{"a", 3, at(0)})
 	g.SetMembers([]string{"a"})
 	if err := g.Arrive("a", request(1), at(1), 0); err != nil {
@@ -83,6 +85,7 @@ func TestNothingIsGrantedBeforeOpen(t *testing.T) {
 }
 
 func TestRequestsWaitForTheNextRound(t *testing.T) {
+	t.Parallel()
 	g, voters := leading(3)
 	_ = g.Arrive("a", request(1), at(0), 0)
 	r, _ := g.Begin(voters, at(0))
@@ -108,6 +111,7 @@ func TestRequestsWaitForTheNextRound(t *testing.T) {
 }
 
 func TestEchoesThatDoNotCount(t *testing.T) {
+	t.Parallel()
 	g, voters := leading(3)
 	_ = g.Arrive("a", request(1), at(0), 0)
 	r, _ := g.Begin(voters, at(0))
@@ -141,6 +145,7 @@ func TestEchoesThatDoNotCount(t *testing.T) {
 }
 
 func TestRoundsAreGivenUp(t *testing.T) {
+	t.Parallel()
 	g, voters := leading(3)
 	_ = g.Arrive("c", request(1), at(0), 0)
 	first, _ := g.Begin(voters, at(0))
@@ -166,6 +171,7 @@ func TestRoundsAreGivenUp(t *testing.T) {
 }
 
 func TestStrangersAndThoseWhoLeft(t *testing.T) {
+	t.Parallel()
 	g, voters := leading(3)
 	if err := g.Arrive("x", request(1), at(0), 0); !errors.Is(err, ErrNotMember) {
 		t.Errorf("a non-member: %v", err)

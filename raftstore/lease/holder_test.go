@@ -23,6 +23,7 @@ func leased(t *testing.T) Holder {
 }
 
 func TestLeaseCountsFromTheRequest(t *testing.T) {
+	t.Parallel()
 	h := leased(t)
 	l := h.Lease()
 	for _, c := range []struct {
@@ -49,6 +50,7 @@ func TestLeaseCountsFromTheRequest(t *testing.T) {
 }
 
 func TestNoLeaseAtFirst(t *testing.T) {
+	t.Parallel()
 	var none *Lease
 	var zero Lease
 	var cell Cell
@@ -65,6 +67,7 @@ func TestNoLeaseAtFirst(t *testing.T) {
 // A goroutine that read the clock first and then paused would check the lease against an outdated
 // time.
 func TestCellReadsTheClockAfterTheLease(t *testing.T) {
+	t.Parallel()
 	h := leased(t)
 	var cell Cell
 	cell.Publish(h.Lease())
@@ -81,6 +84,7 @@ func TestCellReadsTheClockAfterTheLease(t *testing.T) {
 }
 
 func TestGrantsThatDoNotCount(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name string
 		want error
@@ -144,6 +148,7 @@ func TestGrantsThatDoNotCount(t *testing.T) {
 }
 
 func TestReportBindsRequestsAlreadyBegun(t *testing.T) {
+	t.Parallel()
 	h := leased(t)
 	before := h.Lease()
 	if r := h.Report(At{Index: 20, Barrier: 15}); r != (Report{7, 20}) {
@@ -169,6 +174,7 @@ func TestReportBindsRequestsAlreadyBegun(t *testing.T) {
 // TestHolderProperty delivers grants in random order and compares the resulting lease with a
 // reference model.
 func TestHolderProperty(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		h := NewHolder(1)
 		now := at(0)

@@ -5,6 +5,7 @@ import "testing"
 // TestBrokenRulesAreCaught breaks one rule at a time and requires the search to find an invariant
 // violation. With -v it prints the shortest counterexample.
 func TestBrokenRulesAreCaught(t *testing.T) {
+	t.Parallel()
 	replica := scope{voters: 1, nodes: 2, asks: 1, commands: 1, ticks: 2, steps: []int{5}, only: []int{1}}
 	client := replica
 	client.slots, client.reports = true, true
@@ -47,6 +48,7 @@ func TestBrokenRulesAreCaught(t *testing.T) {
 		{"a replaced leader ends its successor's barriers", rules{laterTerm: true}, later, []int{slow, slow, slow}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
 			c.scope.rates = [][]int{c.rates}
 			r := explore(&c.scope, c.rules, 300_000)
 			r.print(t)

@@ -8,6 +8,7 @@ import (
 )
 
 func TestMedian(t *testing.T) {
+	t.Parallel()
 	const top, bottom = time.Duration(math.MaxInt64), time.Duration(math.MinInt64)
 	for _, c := range []struct {
 		in   []time.Duration
@@ -35,6 +36,7 @@ func TestMedian(t *testing.T) {
 }
 
 func TestOffsets(t *testing.T) {
+	t.Parallel()
 	g, voters := leading(3)
 	arrive := func(node string, wall int64, now Instant) {
 		_ = g.Arrive(node, Request{Wall: wall}, now, 1000)
@@ -57,6 +59,7 @@ func TestOffsets(t *testing.T) {
 }
 
 func TestAgree(t *testing.T) {
+	t.Parallel()
 	const top, bottom = time.Duration(math.MaxInt64), time.Duration(math.MinInt64)
 	for _, c := range []struct {
 		in     []time.Duration
@@ -79,6 +82,7 @@ func TestAgree(t *testing.T) {
 }
 
 func TestDifference(t *testing.T) {
+	t.Parallel()
 	for _, c := range [][3]int64{
 		{3, 5, -2}, {math.MaxInt64, -1, math.MaxInt64}, {math.MinInt64, 1, math.MinInt64},
 		{0, math.MinInt64, math.MaxInt64}, {-1, math.MinInt64, math.MaxInt64}, {math.MinInt64, math.MinInt64, 0},
@@ -90,6 +94,7 @@ func TestDifference(t *testing.T) {
 }
 
 func TestInstantsDoNotOverflow(t *testing.T) {
+	t.Parallel()
 	if i := Instant(math.MaxInt64 - 5).after(time.Second); i != math.MaxInt64 {
 		t.Errorf("%d", i)
 	}

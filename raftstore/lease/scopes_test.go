@@ -53,11 +53,17 @@ func wider(s scope) []scope {
 // TestExplore checks every world in each scope. In a scope that is too large it checks the worlds
 // closest to the start.
 func TestExplore(t *testing.T) {
+	t.Parallel()
 	for _, s := range scopes() {
 		t.Run(s.name, func(t *testing.T) {
+			if !long() { // long searches need too much memory to run side by side
+				t.Parallel()
+			}
 			limit, rates := 100_000, worst(s.nodes)
 			if long() {
 				limit, rates = 500_000, allRates(s.nodes)
+			} else if testing.Short() {
+				limit = 3_000
 			} else if raceEnabled { // the race detector finds nothing in a sequential search
 				limit = 10_000
 			}
@@ -69,7 +75,7 @@ func TestExplore(t *testing.T) {
 					if r.bad != "" {
 						t.Error(r.bad)
 					}
-					if !r.exhaustive && !s.wide && !raceEnabled {
+					if !r.exhaustive && !s.wide && !raceEnabled && !testing.Short() {
 						t.Errorf("more than %d worlds: this scope must be searched exhaustively", limit)
 					}
 				})

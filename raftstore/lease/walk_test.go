@@ -94,6 +94,7 @@ func (k *walker) next(w *world) action {
 }
 
 func TestWalk(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		k := walker{pick: func(n int) int { return rapid.IntRange(0, n-1).Draw(rt, "pick") }}
 		if bad := k.walk(rules{}, 150); bad != "" {
@@ -115,10 +116,11 @@ func walks(r rules, count int) (k walker, bad string) {
 }
 
 func TestManyWalks(t *testing.T) {
+	t.Parallel()
 	count := 300
 	if long() {
 		count = 20_000
-	} else if raceEnabled {
+	} else if raceEnabled || testing.Short() {
 		count = 50
 	}
 	k, bad := walks(rules{}, count)
@@ -134,6 +136,7 @@ func TestManyWalks(t *testing.T) {
 // TestWalksSeeBrokenRules checks that random walks detect broken rules. It omits rules whose
 // counterexamples need a long, specific sequence of steps.
 func TestWalksSeeBrokenRules(t *testing.T) {
+	t.Parallel()
 	for name, r := range map[string]rules{
 		"no round":    {noRound: true},
 		"no wait":     {noWait: true},

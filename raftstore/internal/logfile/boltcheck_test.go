@@ -72,6 +72,7 @@ func aLogFile(t testing.TB) []byte {
 
 // A flipped bit is either detected or changes no record.
 func TestEveryFlippedBitIsNoticed(t *testing.T) {
+	t.Parallel()
 	file := aLogFile(t)
 	want, err := dump(file)
 	if err != nil || len(want) != 39 {
@@ -115,6 +116,7 @@ func TestEveryFlippedBitIsNoticed(t *testing.T) {
 // The check accepts every file that bbolt writes. A false alarm would keep a healthy node from
 // starting.
 func TestSoundFilesPass(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(t.TempDir(), logFile)
 	r := openSummed(t, path)
 	defer func() { r.Close() }()

@@ -38,6 +38,7 @@ func anyLog(t *rapid.T) *raft.Log {
 
 // appendLog produces the same bytes as raft-boltdb, and they decode to the original entry.
 func TestEntriesAreWhatCodecWrites(t *testing.T) {
+	t.Parallel()
 	var handle codec.MsgpackHandle
 	rapid.Check(t, func(t *rapid.T) {
 		l := anyLog(t)
@@ -79,6 +80,7 @@ func openEither(t *testing.T, path string, theirs bool) storage {
 
 // DB and raft-boltdb can read each other's files, as upgrades and downgrades require.
 func TestLogFilesAreThoseOfRaftBoltDB(t *testing.T) {
+	t.Parallel()
 	for _, theirs := range []bool{true, false} {
 		t.Run(fmt.Sprint("raft-boltdb writes: ", theirs), func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), logFile)
@@ -129,6 +131,7 @@ func TestLogFilesAreThoseOfRaftBoltDB(t *testing.T) {
 
 // A new file has no entries, and values read from the file stay valid after it changes.
 func TestWhatIsReadFromTheLogIsItsOwn(t *testing.T) {
+	t.Parallel()
 	b, err := open(filepath.Join(t.TempDir(), logFile), nil)
 	if err != nil {
 		t.Fatal(err)

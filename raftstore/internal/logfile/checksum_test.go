@@ -3,6 +3,7 @@ package logfile
 import "testing"
 
 func TestLogShape(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		shape    Summary
 		snapshot uint64
@@ -24,6 +25,7 @@ func TestLogShape(t *testing.T) {
 }
 
 func TestBytesAfterASnapshot(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		shape Summary
 		index uint64
