@@ -22,6 +22,9 @@ func newCollector() (prometheus.Collector, error) {
 	conf := metrics.DefaultConfig("signet")
 	conf.EnableHostname = false
 	conf.EnableRuntimeMetrics = false // client_golang has its own, and these would leak a goroutine
+	// raft-boltdb samples this for every entry, which is costly. The mean size follows from
+	// logBatchSize and logsPerBatch.
+	conf.BlockedPrefixes = []string{"signet.raft.boltdb.logSize"}
 	if _, err := metrics.NewGlobal(conf, sink); err != nil {
 		return nil, err
 	}

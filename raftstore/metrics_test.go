@@ -21,7 +21,7 @@ func TestRaftMetricsComeOut(t *testing.T) {
 	}
 	found := map[string]float64{}
 	for _, f := range families {
-		if !strings.HasPrefix(f.GetName(), "signet_raft_") {
+		if !strings.HasPrefix(f.GetName(), "signet_raft_") || f.GetName() == "signet_raft_boltdb_logSize" {
 			t.Errorf("metric %s", f.GetName())
 		}
 		m := f.GetMetric()[0]

@@ -12,7 +12,7 @@ import (
 // large as the last one. The number of entries is capped so that replay after a crash takes about a
 // second.
 const (
-	typicalEntrySize = 1024    // bytes, including page overhead
+	typicalEntrySize = 1024    // bytes
 	maxEntries       = 1 << 16 // between two snapshots
 )
 

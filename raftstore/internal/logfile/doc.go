@@ -1,4 +1,4 @@
-// Package logfile defines the on-disk format of the raft log: a bbolt file in the layout of
+// Package logfile defines the on-disk format of the raft log: a bbolt file written by
 // hashicorp/raft-boltdb, with a checksum in every record.
 //
 // It does not decide how to react to damage or to a failed write; raftstore's logStore does. The

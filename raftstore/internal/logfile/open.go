@@ -3,16 +3,27 @@ package logfile
 import (
 	"time"
 
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 )
+
+// DB is an open log file. It implements raft.LogStore and raft.StableStore.
+type DB = raftboltdb.BoltStore
+
+// ErrKeyNotFound is returned for a key that is not in the stable store.
+var ErrKeyNotFound = raftboltdb.ErrKeyNotFound
 
 // Open opens the log file at path, creating it if necessary. Every transaction is synced. The
 // free list is rebuilt from the pages in use rather than stored, because a damaged one could mark
 // a live page as free.
 func Open(path string) (*DB, error) {
-	return open(path, &bbolt.Options{
-		Timeout:        time.Second,
-		NoFreelistSync: true,
-		FreelistType:   bbolt.FreelistMapType,
+	return raftboltdb.New(raftboltdb.Options{
+		Path:                    path,
+		MsgpackUseNewTimeFormat: true, // the format of existing files
+		BoltOptions: &bbolt.Options{
+			Timeout:        time.Second,
+			NoFreelistSync: true,
+			FreelistType:   bbolt.FreelistMapType,
+		},
 	})
 }
