@@ -1,21 +1,20 @@
-# Functions that the scripts of this folder share. Sourced, never run; it works
-# in bash 3.2 too, which is what macOS has.
+# Functions shared by the scripts in this directory. Source this file; do not run it. It must work
+# in bash 3.2, which macOS ships.
 # shellcheck shell=bash
 
-# The checkout this file lies in, whatever the current directory is.
+# The root of the checkout, regardless of the working directory.
 unset CDPATH
 root=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
-export GOWORK=off # a go.work above the checkout must not change what is built
+export GOWORK=off # a go.work above the checkout must not affect the build
 
-# Git describes the checkout in what is built from it, also one of another user, whose
-# scripts run here anyway.
+# Let git stamp builds even if another user owns the checkout. We already trust its scripts.
 export "GIT_CONFIG_KEY_${GIT_CONFIG_COUNT:-0}=safe.directory" "GIT_CONFIG_VALUE_${GIT_CONFIG_COUNT:-0}=$root"
 export GIT_CONFIG_COUNT=$((${GIT_CONFIG_COUNT:-0} + 1))
 
-# say prints its arguments, one a line.
+# say prints each argument on its own line.
 say() { printf '%s\n' "$@"; }
 
-# fail prints what is wrong, then a hint a line, and ends the script.
+# fail MESSAGE [HINT...] prints an error and exits with status 1.
 fail() {
 	printf '%s: %s\n' "${0##*/}" "$1" >&2
 	shift
@@ -24,13 +23,13 @@ fail() {
 	exit 1
 }
 
-# misuse is fail for a wrong command line.
+# misuse prints a usage error and exits with status 2.
 misuse() {
 	printf '%s: %s\nhint: see %s --help\n' "${0##*/}" "$1" "$0" >&2
 	exit 2
 }
 
-# older reports that Go version $1 is older than $2, both as in 1.26.0 or 1.26rc1.
+# older succeeds if Go version $1 is older than $2. Versions look like 1.26.0 or 1.26rc1.
 older() {
 	local have=${1%%[a-z]*} want=${2%%[a-z]*} i h w
 	for i in 1 2 3; do
@@ -40,13 +39,12 @@ older() {
 	return 1
 }
 
-# need_go ends the script unless Go is there and new enough, or can fetch the
-# version that go.mod asks for.
+# need_go exits unless Go is installed and is, or can download, the version that go.mod requires.
 need_go() {
 	local want have
 	want=$(sed -n 's/^go \([0-9][0-9a-z.]*\).*/\1/p' "$root/go.mod")
 	command -v go >/dev/null || fail "Go is not installed, or not in PATH" "Signet needs Go $want or newer: https://go.dev/dl/"
-	# Outside of the module and without switching, so that an old Go answers too.
+	# Run outside the module with toolchain switching off, so that an old Go works too.
 	have=$(cd / && GOTOOLCHAIN=local go version 2>/dev/null | sed -n 's/.* go\([0-9][0-9a-z.]*\).*/\1/p') || true
 	[[ -n $have ]] || fail "'go version' does not work: $(cd / && go version 2>&1 | head -n 1)"
 	older "$have" "$want" || return 0
@@ -57,9 +55,8 @@ need_go() {
 	fail "Go $have is too old: Signet needs Go $want or newer" "this one is $(command -v go); the newest is at https://go.dev/dl/"
 }
 
-# build LOG ARGUMENTS… runs go build in the checkout without cgo, and puts what Go
-# says into LOG. Version control that cannot describe the checkout, since there is no
-# git perhaps, does not stop a build.
+# build LOG ARGUMENTS… runs go build without cgo and writes its output to LOG. If version control
+# information is unavailable, it builds without it.
 build() {
 	local log=$1
 	shift
@@ -68,8 +65,8 @@ build() {
 	CGO_ENABLED=0 go build -C "$root" -buildvcs=false "$@" >"$log" 2>&1
 }
 
-# scratch makes a private temporary directory and puts its name into $dir. What an
-# interrupted go command leaves behind goes with it.
+# scratch creates a private temporary directory and sets $dir. Go's temporary files go there too, so
+# they are cleaned up after an interrupt.
 scratch() {
 	local under=${TMPDIR:-/tmp}
 	dir=$(umask 077 && mktemp -d "${under%/}/$1.XXXXXX") ||

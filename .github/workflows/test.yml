@@ -23,7 +23,13 @@ jobs:
           go-version-file: go.mod
       - name: Take the newest dependencies
         if: github.event_name == 'schedule'
-        run: go get -u -t ./... && go mod tidy
+        run: |
+          # The nested modules import this one. Point them at a copy, so their versions stay pinned.
+          cp -R . "$RUNNER_TEMP/pinned"
+          for module in api/apitest/vaultclient scripts/interop.d/go; do
+            go -C "$module" mod edit -replace "github.com/signet-kms/signet=$RUNNER_TEMP/pinned"
+          done
+          go get -u -t ./... && go mod tidy
       - run: .ci/run
         env: # every test, and all of them with the race detector
           SIGNET_TEST_LONG: ${{ github.event_name == 'schedule' && '1' || '' }}

@@ -5,27 +5,28 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-// Edit replaces one text in a source file of the module, which must stand in it once.
+// Edit replaces Old with New in a source file of the module. Old must occur exactly once.
 type Edit struct{ File, Old, New string }
 
-// Release is a daemon built from sources that differ from those here, as another release
-// does. The sources stay as they are.
-type Release struct{ binary func() (*os.File, error) }
+// Release is a server built from different sources, standing in for another release. Building it
+// does not modify the checkout.
+type Release struct{ binary func() (string, error) }
 
-// Changed is the release with edits in it. It is built when it is first asked for.
+// Changed returns a release with the edits applied. It is built on first use.
 func Changed(edits ...Edit) *Release {
-	return &Release{sync.OnceValues(func() (*os.File, error) { return buildChanged(edits) })}
+	return &Release{sync.OnceValues(func() (string, error) { return buildChanged(edits) })}
 }
 
-// Path is a path of the binary, as Binary's. It skips the test if the binary is of a commit
-// that is not there.
+// Path returns the path of the binary, like [Binary]. It skips the test if the release's commit is
+// missing from the repository.
 func (r *Release) Path(t testing.TB) string {
 	t.Helper()
 	if _, err := r.binary(); errors.Is(err, errNoHistory) {
@@ -34,32 +35,22 @@ func (r *Release) Path(t testing.TB) string {
 	return executable(t, r.binary)
 }
 
-func buildChanged(edits []Edit) (*os.File, error) {
-	if err := noteSources(); err != nil {
-		return nil, err
-	}
+func buildChanged(edits []Edit) (string, error) {
 	dir, err := os.MkdirTemp("", "signet-apitest-")
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	defer func() { _ = os.RemoveAll(dir) }() // in the system's temporary directory
+	defer func() { _ = os.RemoveAll(dir) }()
 	overlay, err := overlayOf(dir, edits)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	binary := filepath.Join(dir, "signet")
-	cmd := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w", "-overlay", overlay, "-o", binary, daemon)
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("%s: %w\n%s", strings.Join(cmd.Args, " "), err, out)
-	}
-	return os.Open(binary)
+	return daemon.Build(daemon.BuildOptions{Flags: []string{"-overlay", overlay}})
 }
 
-// overlayOf writes the edited sources into dir, with the file that go build reads about
-// them.
+// overlayOf writes the edited sources to dir and returns a file for go build -overlay.
 func overlayOf(dir string, edits []Edit) (string, error) {
-	root, err := moduleRoot()
+	root, err := daemon.ModuleRoot()
 	if err != nil {
 		return "", err
 	}
@@ -74,7 +65,7 @@ func overlayOf(dir string, edits []Edit) (string, error) {
 			sources[path] = string(b)
 		}
 		if n := strings.Count(sources[path], e.Old); n != 1 {
-			return "", fmt.Errorf("%s has %d times %q", e.File, n, e.Old)
+			return "", fmt.Errorf("%s has %d occurrences of %q, want 1", e.File, n, e.Old)
 		}
 		sources[path] = strings.Replace(sources[path], e.Old, e.New, 1)
 	}
@@ -93,15 +84,8 @@ func overlayOf(dir string, edits []Edit) (string, error) {
 	return name, os.WriteFile(name, list, 0o600)
 }
 
-// moduleRoot is the directory of the sources.
-func moduleRoot() (string, error) {
-	root, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}").Output()
-	return strings.TrimSpace(string(root)), err
-}
-
-// RunWith has the later processes of a node run another binary; "" is the daemon of
-// these sources.
+// RunWith selects the binary for the node's next start. "" selects the default.
 func (n *Node) RunWith(binary string) { n.binary = binary }
 
-// Runs has the nodes of a cluster run another binary from the start: see Changed.
+// Runs makes nodes use the given binary from their first start. See [Changed].
 func Runs(binary string) Option { return func(o *options) { o.binary = binary } }

@@ -15,8 +15,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// CheckAll fails t for each of Problems. Every node is checked at the end of its
-// test; call it in between where a later step would cover something up.
+// CheckAll reports each of [Node.Problems] as a test error. Every node is checked when its test
+// ends; call CheckAll earlier if a later step could hide a problem.
 func (n *Node) CheckAll(t testing.TB) {
 	t.Helper()
 	for _, p := range n.Problems() {
@@ -24,17 +24,17 @@ func (n *Node) CheckAll(t testing.TB) {
 	}
 }
 
-// Problems compares what the node said with what it left: see doc.go. It is empty
-// when all is well.
+// Problems compares the node's responses with its state, files and log, and returns the violations.
+// The package documentation lists the checks.
 func (n *Node) Problems() []string {
 	var out []string
 	if n.Running() {
 		out = n.liveProblems()
 	}
-	return append(out, n.leftProblems()...)
+	return append(out, n.fileProblems()...)
 }
 
-// liveProblems asks a running node.
+// liveProblems runs the checks that need a running node.
 func (n *Node) liveProblems() []string {
 	out := n.healthProblems()
 	if sealed, _ := n.Get("sys/seal-status", "").At("sealed").(bool); sealed {
@@ -43,7 +43,7 @@ func (n *Node) liveProblems() []string {
 	return append(out, n.lostEffects()...)
 }
 
-// lostEffects asks for each effect that can be asked for.
+// lostEffects returns the registered effects whose Still check fails.
 func (n *Node) lostEffects() []string {
 	n.mu.Lock()
 	effects := append([]Effect(nil), n.effects...)
@@ -60,7 +60,7 @@ func (n *Node) lostEffects() []string {
 	return out
 }
 
-// healthProblems compares the ways in which a node tells how it is.
+// healthProblems checks that sys/health, sys/seal-status and sys/init agree.
 func (n *Node) healthProblems() []string {
 	health, seal, status := n.Get("sys/health", ""), n.Get("sys/seal-status", ""), n.Get("sys/init", "")
 	var out []string
@@ -84,21 +84,20 @@ func (n *Node) healthProblems() []string {
 	}
 	reason, _ := health.At("reason").(string)
 	if n.clusterAddr != "" && code == http.StatusOK && (reason == "no_leader" || reason == "no_lease") {
-		code = http.StatusServiceUnavailable // the others are gone, stopped before it perhaps
+		code = http.StatusServiceUnavailable // the other nodes may have been stopped first
 	}
 	want(health.Status == code, "health should be %d", code)
-	// Who serves and must not lead may say why.
-	want(reason == "" || code != http.StatusOK, "health gives a reason why it does not serve, and serves")
-	want(reason != "" || code == http.StatusOK || code == http.StatusTooManyRequests, "health gives no reason why it does not serve")
+	// A standby may give a reason too, to explain why it cannot become leader.
+	want(reason == "" || code != http.StatusOK, "health returns 200 with a failure reason")
+	want(reason != "" || code == http.StatusOK || code == http.StatusTooManyRequests, "health fails without a reason")
 	return out
 }
 
-// leftProblems looks at what the node has left: the log on stderr, the audit log,
-// the files.
-func (n *Node) leftProblems() []string {
+// fileProblems checks the node's output, audit log and data files.
+func (n *Node) fileProblems() []string {
 	out := n.logProblems()
 	if _, err := os.Stat(n.o.dataDir); errors.Is(err, fs.ErrNotExist) && (n.o.dev || len(n.lives) == 0) {
-		return out // a development node leaves nothing, and nor does one that never started
+		return out // development nodes and nodes that never started leave no files
 	}
 	out = append(out, modeProblems(n.o.dataDir, n.o.auditDir)...)
 	out = append(out, n.secretProblems()...)
@@ -109,16 +108,15 @@ func (n *Node) leftProblems() []string {
 	n.mu.Lock()
 	effects, replies := n.effects, n.replies
 	n.mu.Unlock()
-	out = append(out, unrecorded(recs, effects, replies, strings.Contains(n.Log(), logFailed))...)
+	out = append(out, missingRecords(recs, effects, replies, strings.Contains(n.Log(), logFailed))...)
 	if n.Running() {
-		recs = settled(recs)
+		recs = withoutPendingIntents(recs)
 	}
-	return append(out, unfinished(recs, n.lives)...)
+	return append(out, openIntents(recs, n.lives)...)
 }
 
-// settled leaves out the intents of the last moment, whose outcome may be being
-// written.
-func settled(recs []audit.Parsed) []audit.Parsed {
+// withoutPendingIntents drops recent intents whose outcome may not have been written yet.
+func withoutPendingIntents(recs []audit.Parsed) []audit.Parsed {
 	outcomes := map[string]bool{}
 	for _, r := range recs {
 		if r.Type == audit.TypeOutcome {
@@ -134,15 +132,15 @@ func settled(recs []audit.Parsed) []audit.Parsed {
 	return out
 }
 
-// Audit reads the audit log strictly, with the copies that logrotate made beside it:
-// nothing in it but records, numbered without a gap. Only a node that runs or was
-// killed may be in the middle of the last line.
+// Audit verifies and returns the audit log, including files rotated by logrotate. Every line must
+// be a record, with no gaps in the sequence. A partial last line is allowed only if the node is
+// running or was killed.
 func (n *Node) Audit() ([]audit.Parsed, error) {
 	copies, _ := filepath.Glob(n.AuditLog() + ".[0-9]*")
 	var recs []audit.Parsed
 	report, err := audit.Verify(n.AuditDir(), copies, func(line []byte, rec audit.Parsed) error {
 		if !json.Valid(line) {
-			return fmt.Errorf("audit record %d is no JSON", rec.Seq)
+			return fmt.Errorf("audit record %d is not valid JSON", rec.Seq)
 		}
 		recs = append(recs, rec)
 		return nil
@@ -158,7 +156,7 @@ func (n *Node) Audit() ([]audit.Parsed, error) {
 
 func (n *Node) killed() bool { return len(n.lives) > 0 && n.lives[len(n.lives)-1] }
 
-// alarms are what a log of a healthy node never holds.
+// alarms returns the strings that never appear in a healthy node's log.
 func alarms() []string {
 	return []string{"panic", "internal error", "a request failed", "fatal error", "DATA RACE", "goroutine ", "does not encode", "audit record is lost"}
 }
@@ -182,8 +180,8 @@ func (n *Node) secretProblems() []string {
 	if err != nil {
 		found = append(found, err.Error())
 	}
-	for _, what := range s.Find([]byte(n.Log())) {
-		found = append(found, what+" in the log")
+	for _, label := range s.Find([]byte(n.Log())) {
+		found = append(found, label+" in the log")
 	}
 	for i := range found {
 		found[i] = "leaked: " + found[i]
@@ -191,7 +189,7 @@ func (n *Node) secretProblems() []string {
 	return found
 }
 
-// modeProblems finds files that others could read.
+// modeProblems finds files that other users could read.
 func modeProblems(dirs ...string) []string {
 	var out []string
 	for _, dir := range dirs {
@@ -225,5 +223,5 @@ func modeProblems(dirs ...string) []string {
 	return out
 }
 
-// logFailed is what a node says whose audit log fails.
+// logFailed is the message that a node logs when it cannot write its audit log.
 const logFailed = "the audit log fails; operations are refused"

@@ -1,29 +1,25 @@
 package apitest
 
 import (
-	"crypto/rand"
-	"encoding/binary"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-// Cluster is several daemons that are one cluster. Its nodes have the methods of
-// Node; what is done to one by name is done to that process alone.
+// Cluster is a raft cluster of nodes. A method called on one of its Nodes affects only that node.
 type Cluster struct {
 	t     testing.TB
 	Nodes []*Node
 }
 
-// NewCluster starts n nodes with configuration files, makes the cluster on the first,
-// lets the others join with a join token each, unseals all of them, and waits until
-// each serves and each has its vote. They are checked at the end of the test, all
-// that they acknowledged on every one of them.
+// NewCluster starts n nodes, initializes the first and joins the others with join tokens. It
+// returns once all are unsealed, serving and voting. Each node is checked when the test ends.
 func NewCluster(t testing.TB, n int, opts ...Option) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t}
@@ -41,7 +37,7 @@ func NewCluster(t testing.TB, n int, opts ...Option) *Cluster {
 	return c
 }
 
-// Add makes one more node, which is a member of nothing yet and does not run.
+// Add creates another node without starting or joining it.
 func (c *Cluster) Add(id string, opts ...Option) *Node {
 	c.t.Helper()
 	return c.add(id, opts)
@@ -53,50 +49,30 @@ func (c *Cluster) add(id string, opts []Option) *Node {
 		n.o.dataDir, n.o.auditDir = filepath.Join(n.o.under, id, "data", "signet"), filepath.Join(n.o.under, id, "audit", "signet")
 	}
 	if w := n.o.network; w != nil {
-		n.place, n.space = w.add()
+		n.place, n.namespace = w.add()
 		n.id, n.clusterAddr, n.o.listen = id, networkHost(n.place)+":8201", "127.0.0.1:8200"
 	} else {
-		n.id, n.clusterAddr, n.o.listen = id, freeAddress(c.t), freeAddress(c.t)
+		n.id, n.clusterAddr, n.o.listen = id, FreeAddress(c.t), FreeAddress(c.t)
 	}
 	n.Configure()
 	c.Nodes = append(c.Nodes, n)
 	return n
 }
 
-// freeAddress is an address of loopback that nobody listens on now. It is below the
-// ports that kernels give to outgoing connections (32768 and up), of which a node that
-// is down for a moment would lose its own to.
-func freeAddress(t testing.TB) string {
+// FreeAddress returns a loopback address that is reserved until the test process exits.
+func FreeAddress(t testing.TB) string {
 	t.Helper()
-	for range 100 {
-		var b [2]byte
-		_, _ = rand.Read(b[:]) // does not fail
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 10000+binary.BigEndian.Uint16(b[:])%20000))
-		if err == nil {
-			defer func() { _ = l.Close() }()
-			return l.Addr().String()
-		}
+	address, err := daemon.ReserveAddress()
+	if err != nil {
+		t.Fatal(err)
 	}
-	t.Fatal("apitest: no free port")
-	return ""
+	return address
 }
 
-// clusterHCL is the part of the configuration that makes a node one of a cluster.
-func (n *Node) clusterHCL() string {
-	if n.clusterAddr == "" {
-		return ""
-	}
-	scheme := "http"
-	if n.o.cert != "" {
-		scheme = "https"
-	}
-	return fmt.Sprintf("node_id = %q\napi_addr = \"%s://%s\"\ncluster_addr = \"https://%s\"\n", n.id, scheme, n.o.listen, n.clusterAddr)
-}
-
-// ID is the node id of a node of a cluster.
+// ID returns the node ID of a cluster node.
 func (n *Node) ID() string { return n.id }
 
-// JoinToken makes a join token for a node.
+// JoinToken creates a join token for the given node ID.
 func (c *Cluster) JoinToken(id string, replica bool) string {
 	c.t.Helper()
 	var r Reply
@@ -115,7 +91,7 @@ func (c *Cluster) JoinToken(id string, replica bool) string {
 	return token
 }
 
-// Join starts a node, lets it join by a request to its API, and unseals it.
+// Join starts n if necessary, joins it through its API and unseals it.
 func (c *Cluster) Join(n *Node, replica bool) {
 	c.t.Helper()
 	leader := c.Leader()
@@ -138,29 +114,29 @@ func (c *Cluster) Join(n *Node, replica bool) {
 	c.Admitted(n)
 }
 
-// Admitted unseals a node that has joined by itself.
+// Admitted unseals a node that joined without a call to Join.
 func (c *Cluster) Admitted(n *Node) {
 	c.t.Helper()
 	n.adoptSecrets(c.Nodes[0])
 	c.Unseal(n)
 }
 
-// adoptSecrets lets a node know the shares and the root token of its cluster.
+// adoptSecrets copies the cluster's shares, root token and known secrets to n.
 func (n *Node) adoptSecrets(from *Node) {
 	n.root, n.keys, n.o.shares, n.o.threshold = from.root, from.keys, from.o.shares, from.o.threshold
 	from.mu.Lock()
 	defer from.mu.Unlock()
-	for form, what := range from.secrets {
-		n.HandedOut(what, form)
+	for form, label := range from.secrets {
+		n.HandedOut(label, form)
 	}
 }
 
-// Unseal unseals a node that may not know yet that it is part of a cluster. One with a
-// seal of its own it awaits.
+// Unseal unseals n, retrying until n has learned that it is a member. If n uses auto-unseal, it
+// only waits.
 func (c *Cluster) Unseal(n *Node) {
 	c.t.Helper()
 	if n.o.seal != "" {
-		c.Eventually(n.id+" unseals by itself", func() bool { return n.Get("sys/seal-status", "").At("sealed") == false })
+		c.Eventually(n.id+" auto-unseals", func() bool { return n.Get("sys/seal-status", "").At("sealed") == false })
 		return
 	}
 	c.Eventually(n.id+" is unsealed", func() bool {
@@ -173,20 +149,20 @@ func (c *Cluster) Unseal(n *Node) {
 	})
 }
 
-// clusterPatience is how long a cluster may take for anything that it does by itself.
-const clusterPatience = 30 * time.Second
+// clusterTimeout bounds the wait for elections, joins and other automatic cluster actions.
+const clusterTimeout = 30 * time.Second
 
-// Eventually waits until something is so.
-func (c *Cluster) Eventually(what string, is func() bool) {
+// Eventually polls a condition, and fails the test if it does not become true in time.
+func (c *Cluster) Eventually(label string, is func() bool) {
 	c.t.Helper()
-	for end := time.Now().Add(clusterPatience); !is(); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(clusterTimeout); !is(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
-			c.t.Fatalf("never: %s\n%s", what, c.State())
+			c.t.Fatalf("timed out waiting until: %s\n%s", label, c.State())
 		}
 	}
 }
 
-// State says how each node is, for a test that fails.
+// State describes each running node, for failure messages.
 func (c *Cluster) State() string {
 	var b strings.Builder
 	for _, n := range c.Nodes {
@@ -198,7 +174,7 @@ func (c *Cluster) State() string {
 	return b.String()
 }
 
-// Leader is the node that leads, and serves.
+// Leader waits until a leader is serving and returns it.
 func (c *Cluster) Leader() *Node {
 	c.t.Helper()
 	var leader *Node
@@ -228,7 +204,7 @@ func (c *Cluster) TransferTo(n *Node) {
 	c.Settle()
 }
 
-// Followers are the running nodes that do not lead.
+// Followers returns the running nodes other than the leader.
 func (c *Cluster) Followers() []*Node {
 	c.t.Helper()
 	leader := c.Leader()
@@ -241,8 +217,7 @@ func (c *Cluster) Followers() []*Node {
 	return out
 }
 
-// Settle waits until every running node serves, and has its vote if it is to have
-// one.
+// Settle waits until every running node is serving and every intended voter has been promoted.
 func (c *Cluster) Settle() {
 	c.t.Helper()
 	c.Eventually("every node serves and votes", func() bool {

@@ -1,17 +1,13 @@
-// Package apitest owns real nodes for tests: it builds cmd/signet once a test
-// process, starts it on a directory and a loopback port of its own, makes the
-// cluster, unseals it, talks to it over a socket, and stops or kills it.
+// Package apitest runs real Signet nodes and clusters for tests. It starts each node in its own
+// directory on a loopback port, initializes and unseals it, sends it requests, and stops or kills
+// it. Package daemon does the building and the process handling.
 //
-// It never stands in for a part of the daemon: no mock, no shortcut into its
-// memory. What it knows of a node it knows from its answers, its files and its
-// log.
+// Nothing is mocked. The harness observes a node only through its responses, files and log.
 //
-// The invariant it keeps: every test ends in CheckAll, which reads back what the
-// node left and compares it with what it said. The audit log is whole, every
-// answer has its record, every intent its outcome, every acknowledged effect is
-// still there, no secret that was handed out lies in a file or in the log, and
-// all files are private.
+// Every test ends with the checks of [Node.CheckAll]: the audit log is intact, every response has
+// an audit record, every intent has an outcome, every acknowledged effect still holds, no issued
+// secret appears in a file or the log, and all files are private.
 //
-// Start reading at New in node.go, then at Problems in check.go. The stories that
-// the daemon must tell are the tests beside it.
+// Start with New in node.go and Problems in check.go. The tests in this directory are the server's
+// end-to-end scenarios.
 package apitest

@@ -7,43 +7,43 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// Effect is something that a client was told is done.
+// Effect is an operation that the server has acknowledged.
 type Effect struct {
-	What      string            // for the message when it is lost
-	RequestID string            // of the answer; "" if it had none
-	Operation string            // as the audit log calls it; "" is any
+	What      string            // description for failure messages
+	RequestID string            // from the response; may be empty
+	Operation string            // operation name in the audit log; "" matches any
 	Output    bool              // the record must hold the keyed hash of a result
-	Still     func(*Node) error // asks a running, unsealed node; nil: the record says it all
+	Still     func(*Node) error // checks on an unsealed node that the effect persists; optional
 }
 
-// Acked registers an effect. CheckAll wants its record, and Still to be nil.
-// What came through Send is registered without Still already.
+// Acked registers an effect. CheckAll then requires its audit record, and that Still returns nil.
+// Send already registers every response for the audit check.
 func (n *Node) Acked(e Effect) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.effects = append(n.effects, e)
 }
 
-// Effects is how many effects were registered by Acked.
+// Effects returns the number of effects registered with Acked.
 func (n *Node) Effects() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return len(n.effects)
 }
 
-// Forget drops what was registered, for a test that destroys the audit log on
-// purpose: the next process begins a new one.
+// Forget drops all registered responses and effects. Call it after deliberately destroying the
+// audit log.
 func (n *Node) Forget() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.effects, n.replies, n.lives = nil, nil, nil
 }
 
-// replied is an answer that Send saw.
+// replied is a response received by Send.
 type replied struct {
 	method, path string // the path without /v1/
-	id           string // "" for an answer without a body
-	code         string // of an error; "" for a success
+	id           string // request ID; "" if the response had no body
+	code         string // error code; "" on success
 }
 
 func (n *Node) register(method, path string, r Reply) {
@@ -53,9 +53,8 @@ func (n *Node) register(method, path string, r Reply) {
 	if ok {
 		token, secretID = r.Text("auth", "client_token"), r.Text("data", "secret_id")
 	}
-	// Answers without envelope are counted by the node, or its own, as are those to
-	// OPTIONS; a batch that
-	// failed in part is neither success nor error.
+	// Responses without an envelope, and those to HEAD and OPTIONS, have no audit record to match.
+	// A partly failed batch is skipped too, as it is neither a success nor an error.
 	bare := id == "" && len(r.Body) > 0 || method == "HEAD" || method == "OPTIONS"
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -72,19 +71,19 @@ func (n *Node) register(method, path string, r Reply) {
 	if id == "" {
 		for secret := range n.secrets {
 			if strings.Contains(path, secret) {
-				return // the record does not repeat the path, so it cannot be found
+				return // the audit log omits a path that contains a secret
 			}
 		}
 	}
 	if strings.HasPrefix(path, "sys/polic") {
-		path = strings.ToLower(path) // a policy is recorded under its own name, however it was written
+		path = strings.ToLower(path) // the audit log uses the lower-case policy name
 	}
 	n.replies = append(n.replies, replied{method, path, id, code})
 }
 
-// unrecorded finds what was answered and has no record, or one that says something
-// else. failed says that the log failed meanwhile: see contradicted.
-func unrecorded(recs []audit.Parsed, effects []Effect, replies []replied, failed bool) []string {
+// missingRecords finds responses whose audit record is missing or disagrees. failed indicates that
+// the audit log failed during the test; see checkErrorRecord.
+func missingRecords(recs []audit.Parsed, effects []Effect, replies []replied, failed bool) []string {
 	var out []string
 	type place struct{ method, path string }
 	all, byID, done := map[string][]audit.Parsed{}, map[string][]audit.Parsed{}, map[place]int{}
@@ -99,7 +98,7 @@ func unrecorded(recs []audit.Parsed, effects []Effect, replies []replied, failed
 	for _, r := range replies {
 		switch {
 		case r.code != "":
-			out = append(out, r.contradicted(all[r.id], failed)...)
+			out = append(out, r.checkErrorRecord(all[r.id], failed)...)
 		case r.id == "":
 			wanted[place{r.method, r.path}]++
 		case len(byID[r.id]) == 0:
@@ -119,11 +118,11 @@ func unrecorded(recs []audit.Parsed, effects []Effect, replies []replied, failed
 	return out
 }
 
-// contradicted compares an error with its records. There may be none: strangers
-// are recorded within limits, and nobody while the log fails. But whoever is
-// denied had a token, and is always recorded. A log that failed under a record may
-// have kept it all the same: its answer was withheld, and nobody could know.
-func (r *replied) contradicted(recs []audit.Parsed, failed bool) []string {
+// checkErrorRecord compares an error response with its audit records. There may be none, because
+// records of unauthenticated requests are rate-limited and a failed log records nothing. A
+// permission_denied is authenticated and must be recorded. When the log fails during a write, the
+// record may be on disk although the client got an error.
+func (r *replied) checkErrorRecord(recs []audit.Parsed, failed bool) []string {
 	if failed && (r.code == "audit_unavailable" || r.code == "outcome_unknown") {
 		return nil
 	}
@@ -151,18 +150,18 @@ func (e *Effect) recordedIn(recs []audit.Parsed) bool {
 	return false
 }
 
-// unfinished finds intents without an outcome. One is legal where the process that
-// wrote it was killed; lives says which were, in the order of their audit/open.
-func unfinished(recs []audit.Parsed, lives []bool) []string {
-	open := map[string]string{} // request and proposal → what it was
+// openIntents finds intents without an outcome, which only a killed process may leave. lives holds,
+// for each audit/open record in order, whether that process was killed.
+func openIntents(recs []audit.Parsed, lives []bool) []string {
+	open := map[string]string{} // request and proposal ID → operation
 	life := -1
 	var out []string
 	settle := func() {
 		if life >= 0 && life < len(lives) && lives[life] {
 			clear(open)
 		}
-		for id, what := range open {
-			out = append(out, fmt.Sprintf("intent %s (%s) has no outcome", what, id))
+		for id, label := range open {
+			out = append(out, fmt.Sprintf("intent %s (%s) has no outcome", label, id))
 		}
 		clear(open)
 	}

@@ -13,28 +13,27 @@ import (
 	"time"
 )
 
-// errDown is what Send returns between two processes.
-var errDown = errors.New("the node does not run")
+// errDown is returned by Send while the node is stopped.
+var errDown = errors.New("the node is not running")
 
-// Reply is a whole answer.
+// Reply is a complete HTTP response.
 type Reply struct {
 	Status int
 	Header http.Header
 	Body   []byte
 }
 
-// Send makes one HTTP request and reads the answer. The path is below /v1/, or,
-// when it begins with a slash, goes out byte for byte as it is. A body that is a
-// string or bytes goes out as it is, nil is none, anything else as its JSON.
-// headers are names and values in turn.
+// Send sends one request and reads the response. path is relative to /v1/, or sent verbatim if it
+// starts with a slash. A string, []byte or io.Reader body is sent as is, and any other non-nil body
+// as JSON. headers alternates names and values.
 //
-// Every answer is registered, for CheckAll to compare with its record, and every
-// token and secret id in one, to look for where it must not be.
+// Send registers the response and any token or secret ID in it, so that CheckAll can find its audit
+// record and scan for leaks.
 func (n *Node) Send(method, path, token string, body any, headers ...string) (Reply, error) {
 	return n.SendContext(context.Background(), method, path, token, body, headers...)
 }
 
-// SendContext is Send that gives up with ctx.
+// SendContext is like Send with a context.
 func (n *Node) SendContext(ctx context.Context, method, path, token string, body any, headers ...string) (Reply, error) {
 	base := n.url()
 	if base == "" {
@@ -71,7 +70,7 @@ func (n *Node) SendContext(ctx context.Context, method, path, token string, body
 	if err != nil {
 		return Reply{}, err
 	}
-	defer func() { _ = resp.Body.Close() }() // read to its end, or broken
+	defer func() { _ = resp.Body.Close() }()
 	all, err := io.ReadAll(resp.Body)
 	if err != nil {
 		return Reply{}, err
@@ -96,8 +95,8 @@ func encode(body any) (io.Reader, error) {
 	return bytes.NewReader(raw), err
 }
 
-// Do is Send for the test's own goroutine: it fails the test when there is no
-// answer.
+// Do is like Send, but fails the test if there is no response. Call it only from the test's
+// goroutine.
 func (n *Node) Do(method, path, token string, body any, headers ...string) Reply {
 	n.t.Helper()
 	r, err := n.Send(method, path, token, body, headers...)
@@ -107,20 +106,20 @@ func (n *Node) Do(method, path, token string, body any, headers ...string) Reply
 	return r
 }
 
-// Get reads a path.
+// Get sends a GET request.
 func (n *Node) Get(path, token string) Reply {
 	n.t.Helper()
 	return n.Do(http.MethodGet, path, token, nil)
 }
 
-// Post writes to a path.
+// Post sends a POST request.
 func (n *Node) Post(path, token string, body any) Reply {
 	n.t.Helper()
 	return n.Do(http.MethodPost, path, token, body)
 }
 
-// DoRetrying is Do that repeats the request for up to 30 s while the node answers no_lease or
-// no_leader, as clients do. Both say that nothing happened, and a busy machine causes them.
+// DoRetrying is like Do, but retries no_lease and no_leader for up to 30 s, as real clients do.
+// Both codes mean that the request had no effect, and both occur on a busy machine.
 func (n *Node) DoRetrying(method, path, token string, body any) Reply {
 	n.t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
@@ -141,7 +140,7 @@ func (n *Node) Must(path string, body any) Reply {
 	return r
 }
 
-// String shows status and body, for the message of a test that failed.
+// String returns the status and body, for failure messages.
 func (r Reply) String() string {
 	const most = 2000
 	text := string(r.Body)
@@ -151,8 +150,8 @@ func (r Reply) String() string {
 	return fmt.Sprintf("status %d: %s", r.Status, text)
 }
 
-// At walks the JSON of the answer along member names: At("data", "valid"). Numbers
-// are json.Number. It is nil where the walk ends early.
+// At returns the JSON value at a path of field names, such as At("data", "valid"), or nil if there
+// is none. Numbers are json.Number.
 func (r Reply) At(names ...string) any {
 	dec := json.NewDecoder(bytes.NewReader(r.Body))
 	dec.UseNumber()
@@ -170,16 +169,16 @@ func (r Reply) At(names ...string) any {
 	return v
 }
 
-// Text is At for a string: "" for anything else.
+// Text is like At for a string. It returns "" for any other type.
 func (r Reply) Text(names ...string) string {
 	s, _ := r.At(names...).(string)
 	return s
 }
 
-// Code is the code of an error.
+// Code returns the error code.
 func (r Reply) Code() string { return r.Text("code") }
 
-// Errors are the sentences of an error, in one line.
+// Errors returns the error messages, joined on one line.
 func (r Reply) Errors() string {
 	list, _ := r.At("errors").([]any)
 	var texts []string
@@ -189,5 +188,5 @@ func (r Reply) Errors() string {
 	return strings.Join(texts, "; ")
 }
 
-// RequestID is the id of the request, which its audit record has too.
+// RequestID returns the request ID, which also appears in the audit record.
 func (r Reply) RequestID() string { return r.Text("request_id") }

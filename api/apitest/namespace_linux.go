@@ -21,15 +21,16 @@ func newNamespace() (*os.File, error) {
 	}
 	ns, err := os.Open("/proc/thread-self/ns/net")
 	if back := unix.Setns(int(old.Fd()), unix.CLONE_NEWNET); back != nil {
-		return nil, back // the thread stays locked, and nobody else gets it
+		return nil, back // keep the thread locked, so no other goroutine runs in the wrong namespace
 	}
 	runtime.UnlockOSThread()
 	return ns, err
 }
 
-// within calls do on a thread that is in ns. Sockets and processes that it makes stay
-// there. The thread goes on afterwards: a process that it started dies with it.
-func within(ns *os.File, do func() error) error {
+// inNamespace calls do on a thread that has entered ns, so sockets and processes created by do
+// belong to ns. The thread is then restored rather than discarded, because its exit would kill the
+// processes it started.
+func inNamespace(ns *os.File, do func() error) error {
 	if ns == nil {
 		return do()
 	}

@@ -7,9 +7,9 @@ import (
 	"os"
 )
 
-// newNamespace fails: network namespaces are Linux's.
+// newNamespace fails, because only Linux has network namespaces.
 func newNamespace() (*os.File, error) {
-	return nil, errors.New("network namespaces exist on Linux alone")
+	return nil, errors.New("network namespaces require Linux")
 }
 
-func within(_ *os.File, do func() error) error { return do() }
+func inNamespace(_ *os.File, do func() error) error { return do() }

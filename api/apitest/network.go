@@ -12,13 +12,12 @@ import (
 	"testing"
 )
 
-// Network is a network for the nodes of a cluster: each in a network namespace of its
-// own, with a router between them. What one sends another can be cut, each way by
-// itself; packets vanish then, as behind a cable that was pulled. A node's API listens
-// on its loopback, where the harness reaches it whatever is cut.
+// Network puts each node of a cluster in its own network namespace, connected by a router. Each
+// direction between two nodes can be cut separately, which silently drops its packets. A node's API
+// listens on its own loopback, so the harness can always reach it.
 //
-// The namespaces live as long as a file or process of this test holds them, so nothing
-// stays behind, however the test ends. Methods may be called from any goroutine.
+// The namespaces disappear with the test's files and processes, however the test ends. A Network is
+// safe for concurrent use.
 type Network struct {
 	t      testing.TB
 	router *os.File
@@ -28,7 +27,7 @@ type Network struct {
 	cuts  map[[2]int]bool
 }
 
-// NewNetwork makes a network without nodes. It skips the test without the right to.
+// NewNetwork creates an empty network. It skips the test if that is not permitted.
 func NewNetwork(t testing.TB) *Network {
 	t.Helper()
 	if _, err := exec.LookPath("ip"); err != nil {
@@ -40,7 +39,7 @@ func NewNetwork(t testing.TB) *Network {
 		t.Skipf("network namespaces cannot be made here: %v", err)
 	}
 	t.Cleanup(func() { _ = w.router.Close() })
-	err = within(w.router, func() error {
+	err = inNamespace(w.router, func() error {
 		return os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0o644)
 	})
 	if err != nil {
@@ -50,7 +49,7 @@ func NewNetwork(t testing.TB) *Network {
 	return w
 }
 
-// add makes the namespace of the next node and says what its number is.
+// add creates a namespace for a new node and returns it with its index.
 func (w *Network) add() (int, *os.File) {
 	w.t.Helper()
 	ns, err := newNamespace()
@@ -76,7 +75,7 @@ func networkHost(i int) string { return fmt.Sprintf("10.99.%d.2", i) }
 
 func (w *Network) ip(ns *os.File, args string) {
 	w.t.Helper()
-	err := within(ns, func() error {
+	err := inNamespace(ns, func() error {
 		out, err := exec.Command("ip", strings.Fields(args)...).CombinedOutput()
 		if err != nil {
 			return fmt.Errorf("ip %s: %w: %s", args, err, out)
@@ -88,7 +87,7 @@ func (w *Network) ip(ns *os.File, args string) {
 	}
 }
 
-// Cut makes what from sends to vanish from now on.
+// Cut drops all packets in one direction between two nodes.
 func (w *Network) Cut(from, to *Node) { w.set(from, to, true) }
 
 // Mend undoes Cut.
@@ -104,7 +103,7 @@ func (w *Network) Isolate(n *Node, others ...*Node) {
 	}
 }
 
-// Heal mends everything.
+// Heal undoes all cuts between the nodes.
 func (w *Network) Heal(nodes ...*Node) {
 	for _, a := range nodes {
 		for _, b := range nodes {
@@ -128,24 +127,24 @@ func (w *Network) set(from, to *Node, cut bool) {
 	w.ip(w.router, fmt.Sprintf("rule %s from %s to %s blackhole", verb, networkHost(from.place), networkHost(to.place)))
 }
 
-// dial is a dialer for the node's namespace.
+// dial connects from within the node's namespace.
 func (n *Node) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
-	err = within(n.space, func() error {
+	err = inNamespace(n.namespace, func() error {
 		conn, err = (&net.Dialer{}).DialContext(ctx, network, address)
 		return err
 	})
 	return conn, err
 }
 
-// apiFrom is the URL at which n reaches the API of other while the test goes on. In a
-// network a port on n's loopback leads to the other's: tokens cross it in clear.
+// apiFrom returns a URL at which n can reach other's API. Within a Network this is a proxy on n's
+// loopback, since tokens are sent in plaintext.
 func (n *Node) apiFrom(other *Node) string {
 	n.t.Helper()
-	if n.space == nil {
+	if n.namespace == nil {
 		return other.URL()
 	}
 	var l net.Listener
-	err := within(n.space, func() (err error) {
+	err := inNamespace(n.namespace, func() (err error) {
 		l, err = net.Listen("tcp", "127.0.0.1:0")
 		return err
 	})
@@ -176,16 +175,16 @@ func (n *Node) apiFrom(other *Node) string {
 	return "http://" + l.Addr().String()
 }
 
-// Through leads connections of one node to the cluster port of another through carry,
-// which copies between the two ends and returns when both are closed. Open ones break,
-// and break again when stop is called.
+// Through proxies one node's connections to another's cluster port. carry must copy between the two
+// ends and return when both are closed. Open connections break when Through is called, and again
+// when stop is called.
 func (w *Network) Through(from, to *Node, carry func(in, out net.Conn)) (stop func()) {
 	w.t.Helper()
 	host := networkHost(to.place)
-	// Packets to the other end on the loopback of from, where this listens.
-	w.ip(from.space, "addr add "+host+"/32 dev lo")
+	// Assign the peer's address to the sender's loopback, where the proxy listens.
+	w.ip(from.namespace, "addr add "+host+"/32 dev lo")
 	var l net.Listener
-	err := within(from.space, func() (err error) {
+	err := inNamespace(from.namespace, func() (err error) {
 		l, err = net.Listen("tcp", to.clusterAddr)
 		return err
 	})
@@ -202,7 +201,7 @@ func (w *Network) Through(from, to *Node, carry func(in, out net.Conn)) (stop fu
 				return
 			}
 			var out net.Conn
-			err = within(w.router, func() (err error) {
+			err = inNamespace(w.router, func() (err error) {
 				out, err = (&net.Dialer{}).DialContext(w.t.Context(), "tcp", to.clusterAddr)
 				return err
 			})
@@ -228,7 +227,7 @@ func (w *Network) Through(from, to *Node, carry func(in, out net.Conn)) (stop fu
 			_ = c.Close()
 		}
 		mu.Unlock()
-		w.ip(from.space, "addr del "+host+"/32 dev lo")
+		w.ip(from.namespace, "addr del "+host+"/32 dev lo")
 		wg.Wait()
 	}
 }

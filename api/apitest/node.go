@@ -1,6 +1,7 @@
 package apitest
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"net/http"
@@ -11,45 +12,44 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/api/apitest/daemon"
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Node is one daemon: a directory that outlives its processes, and the process
-// that runs now, if any. Its methods fail the test when the harness itself
-// fails; Send and Acked may be called from any goroutine, the others from the
-// test's own.
+// Node is one server: its directories, which survive restarts, and its current process, if any.
+// Methods fail the test on harness errors. Send and Acked may be called from any goroutine, all
+// others only from the test's.
 type Node struct {
 	t    testing.TB
 	o    options
-	dir  string // of this node alone: configuration, key record, and what o does not put elsewhere
+	dir  string // holds the configuration, the key record and, by default, data and audit log
 	root string
-	keys []string // the shares, hex
+	keys []string // unseal shares in hex
 
-	id          string   // of a node of a cluster; "" for a node alone
+	id          string   // node ID; "" for a standalone node
 	clusterAddr string   // host:port
-	place       int      // of a node of a Network, from 1
-	space       *os.File // its network namespace; nil: that of the test
+	place       int      // index in its Network, starting at 1
+	namespace   *os.File // network namespace; nil outside a Network
 
 	log  *buffer // stderr and stdout of all processes
 	http *http.Client
 
-	binary string // that runs; "": the daemon of these sources
+	binary string // overrides the default binary
 
-	expected string // an alarm in the log that is no fault: see Expect
+	expected string // an alarm that the log may contain; see Expect
 
-	lives []bool // one a process that was started → it was killed
+	lives []bool // for each process started, whether it was killed
 
-	mu      sync.Mutex // guards what follows, which the goroutines of a test share
-	proc    *process   // nil when none runs
+	mu      sync.Mutex      // guards the fields below
+	proc    *daemon.Process // nil while stopped
 	effects []Effect
 	replies []replied
-	secrets map[string]string // in every form that was handed out → what it is
+	secrets map[string]string // issued secret → description
 }
 
-// New starts a node with a configuration file, makes its cluster, unseals it, and
-// checks all of it at the end of the test. Without options it has one share, a
-// plaintext loopback listener and the daemon's defaults.
+// New starts, initializes and unseals a node, and checks it when the test ends. By default the node
+// has one share, a plaintext loopback listener and the server's default settings.
 func New(t testing.TB, opts ...Option) *Node {
 	t.Helper()
 	n := newNode(t, opts)
@@ -70,8 +70,8 @@ func New(t testing.TB, opts ...Option) *Node {
 	return n
 }
 
-// Dev starts `signet server --dev` with a root token of the test's choice: one
-// that a scan can find. Its data goes with the process.
+// Dev starts `signet server --dev` with a root token long enough for the leak scan. Its data is
+// deleted when the process exits.
 func Dev(t testing.TB) *Node {
 	t.Helper()
 	n := newNode(t, []Option{func(o *options) { o.dev = true }})
@@ -101,11 +101,11 @@ func newNode(t testing.TB, opts []Option) *Node {
 	return n
 }
 
-// Transport is a new way to the node, for a client whose answers are not remembered.
+// Transport returns a new transport to the node. Responses received through it are not registered.
 func (n *Node) Transport() *http.Transport {
 	tr := &http.Transport{
 		MaxIdleConnsPerHost: 32, DisableCompression: true, DialContext: n.dial,
-		ExpectContinueTimeout: time.Minute, // whoever asks for 100 (Continue) waits for it
+		ExpectContinueTimeout: time.Minute, // always wait for a requested 100 Continue
 	}
 	if n.o.cert == "" {
 		return tr
@@ -120,18 +120,15 @@ func (n *Node) Transport() *http.Transport {
 	return tr
 }
 
-// finish ends the test: what a running node says is checked, then it is stopped,
-// then what it left.
+// finish runs when the test ends. It checks the running node, stops it, and checks its files.
 func (n *Node) finish() {
 	defer n.http.CloseIdleConnections()
 	if n.Running() {
 		n.report(n.liveProblems())
 		n.Stop()
 	}
-	n.report(n.leftProblems())
-	if n.t.Failed() {
-		n.t.Logf("log of the node:\n%s", n.Log())
-	}
+	n.report(n.fileProblems())
+	n.log.PrintIfFailed(n.t, cmp.Or(n.id, "the node"))
 }
 
 func (n *Node) report(problems []string) {
@@ -141,38 +138,34 @@ func (n *Node) report(problems []string) {
 	}
 }
 
-// Root is the root token.
+// Root returns the root token.
 func (n *Node) Root() string { return n.root }
 
-// Shares are the shares in hex, as init gave them.
+// Shares returns the unseal shares in hex.
 func (n *Node) Shares() []string { return n.keys }
 
-// Log is what all processes of the node have printed so far.
+// Log returns the output of all the node's processes so far.
 func (n *Node) Log() string { return n.log.String() }
 
-// AuditDir is the directory of the audit log.
+// AuditDir returns the audit log directory.
 func (n *Node) AuditDir() string { return n.o.auditDir }
 
-// AuditLog is the audit log's file.
+// AuditLog returns the path of the current audit log file.
 func (n *Node) AuditLog() string { return filepath.Join(n.o.auditDir, "audit.log") }
 
-// DataDir is the data directory.
+// DataDir returns the data directory.
 func (n *Node) DataDir() string { return n.o.dataDir }
 
-// KeyRecord is the file in which a node made with RecordKeys writes its keys.
+// KeyRecord returns the file to which a node with the RecordKeys option writes its keys.
 func (n *Node) KeyRecord() string { return filepath.Join(n.dir, "key-record") }
 
-// LoggedBesides says that a command on the node's files opened its audit log, and
-// ended well.
+// LoggedBesides tells the harness that an offline command opened the audit log and exited cleanly.
 func (n *Node) LoggedBesides() { n.lives = append(n.lives, false) }
 
-// ConfigFile is the configuration file.
-func (n *Node) ConfigFile() string { return n.configFile() }
+// ConfigFile returns the path of the configuration file.
+func (n *Node) ConfigFile() string { return filepath.Join(n.dir, "signet.hcl") }
 
-func (n *Node) configFile() string { return filepath.Join(n.dir, "signet.hcl") }
-
-// Client returns the SDK's client for this process of the node: a node that was
-// started again has another address.
+// Client returns an SDK client for the current process. The address may change on restart.
 func (n *Node) Client(token string) *client.Client {
 	n.t.Helper()
 	c, err := client.New(client.Config{
@@ -185,12 +178,17 @@ func (n *Node) Client(token string) *client.Client {
 	return c
 }
 
-// Configure writes the configuration file anew, with more lines. It takes effect
-// at a SIGHUP, as far as a running node takes it, or at the next start.
+// Configure rewrites the configuration file with additional lines. They take effect at the next
+// start or, if reloadable, on SIGHUP.
 func (n *Node) Configure(lines ...string) {
 	n.t.Helper()
-	text := strings.Join(append(lines, n.clusterHCL(), n.o.hcl()), "\n")
-	if err := os.WriteFile(n.configFile(), []byte(text), 0o600); err != nil {
+	config := daemon.Config{
+		DataDir: n.o.dataDir, AuditDir: n.o.auditDir, Durability: n.o.durability,
+		Listen: n.o.listen, TLSCert: n.o.cert, TLSKey: n.o.key, MaxConnections: n.o.connections,
+		NodeID: n.id, ClusterAddr: n.clusterAddr,
+		AuditHCL: n.o.audit, ExtraHCL: strings.Join(lines, "\n") + "\n" + n.o.seal,
+	}
+	if _, err := config.Write(n.dir); err != nil {
 		n.t.Fatal(err)
 	}
 }

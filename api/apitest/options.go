@@ -1,34 +1,32 @@
 package apitest
 
 import (
-	"cmp"
-	"fmt"
 	"path/filepath"
 	"strings"
 )
 
-// Option changes what New makes.
+// Option configures a node.
 type Option func(*options)
 
 type options struct {
 	shares, threshold int
 	stage             stage
 	durability        string
-	dataDir, auditDir string // "": below the test's own directory
+	dataDir, auditDir string // default: in the test's temporary directory
 	cert, key         string // PEM files; "": plaintext
 	hooked            bool
 	clocked           bool
-	seal              string // seal blocks; "": shares alone unseal the node
-	audit             string // further lines of the audit block
+	seal              string // seal blocks; "" means unsealing with shares
+	audit             string // additional lines for the audit block
 	dev               bool
-	listen            string // of the API; "": the kernel chooses a port at every start
+	listen            string // API address; default: a new port at every start
 	network           *Network
 	under             string // see Under
 	binary            string // see Runs
-	connections       int    // at once; 0: the default
+	connections       int    // max_connections; 0 means the default
 }
 
-// stage is how far New brings a node.
+// stage is the state in which New leaves a node.
 type stage int
 
 const (
@@ -37,8 +35,7 @@ const (
 	started
 )
 
-// Shares chooses how many shares are made and how many open the node; the
-// default is one of one.
+// Shares sets the number of shares n and the threshold k. Both default to 1.
 func Shares(n, k int) Option {
 	return func(o *options) { o.shares, o.threshold = n, k }
 }
@@ -46,7 +43,7 @@ func Shares(n, k int) Option {
 // Sealed leaves the node initialized and sealed.
 func Sealed() Option { return func(o *options) { o.stage = initialized } }
 
-// Uninitialized leaves the node without a cluster.
+// Uninitialized starts the node without initializing it.
 func Uninitialized() Option { return func(o *options) { o.stage = started } }
 
 // Durability sets audit.durability, "sync" or "os"; the default is the daemon's.
@@ -63,52 +60,29 @@ func AuditBlock(lines ...string) Option {
 // DataDir puts the data into dir.
 func DataDir(dir string) Option { return func(o *options) { o.dataDir = dir } }
 
-// TLS gives the listener a certificate, which must be valid for 127.0.0.1, and
-// its key: two PEM files. Without it the node speaks plaintext.
+// TLS enables TLS with the given PEM files. The certificate must be valid for 127.0.0.1.
 func TLS(cert, key string) Option { return func(o *options) { o.cert, o.key = cert, key } }
 
-// Under puts the data of each node of a cluster into dir/ID/data/signet, and its audit
-// log into dir/ID/audit/signet: below directories that may be mounts.
+// Under puts each cluster node's data in dir/ID/data/signet and its audit log in
+// dir/ID/audit/signet, so that a test can mount file systems on the parent directories.
 func Under(dir string) Option { return func(o *options) { o.under = dir } }
 
-// In puts each node of a cluster into a namespace of the network.
+// In puts each cluster node in its own namespace of w.
 func In(w *Network) Option { return func(o *options) { o.network = w } }
 
-// RecordKeys runs a daemon built with the tag signet_testhook, which writes every
-// private key that it generates to KeyRecord, for a test that searches for them.
+// RecordKeys runs a server built with the signet_testhook tag. It writes every private key it
+// generates to KeyRecord, so that a test can scan for leaks.
 func RecordKeys() Option { return func(o *options) { o.hooked = true } }
 
-// Clocked runs a daemon whose wall clock SetClock sets, built with the tag
-// signet_testclock.
+// Clocked runs a server built with the signet_testclock tag, which enables SetClock.
 func Clocked() Option { return func(o *options) { o.clocked = true } }
 
-// SealedBy puts seal blocks into the configuration: the node unseals by itself, and
-// its shares are recovery shares.
+// SealedBy configures auto-unseal with the given seal blocks. The node's shares are then recovery
+// shares.
 func SealedBy(blocks string) Option { return func(o *options) { o.seal = blocks } }
 
-// Connections has the node take so many at once.
+// Connections limits the number of concurrent connections.
 func Connections(most int) Option { return func(o *options) { o.connections = most } }
-
-// hcl is the configuration file of a node. The kernel chooses the port of a node
-// alone, a new one at every start.
-func (o *options) hcl() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "data_dir = %q\n\nlistener \"tcp\" {\n  address = %q\n", o.dataDir, cmp.Or(o.listen, "127.0.0.1:0"))
-	if o.connections != 0 {
-		fmt.Fprintf(&b, "  max_connections = %d\n", o.connections)
-	}
-	if o.cert == "" {
-		b.WriteString("  tls_disable = true\n}\n")
-	} else {
-		fmt.Fprintf(&b, "  tls_cert_file = %q\n  tls_key_file = %q\n}\n", o.cert, o.key)
-	}
-	fmt.Fprintf(&b, "\naudit {\n  path = %q\n", o.auditDir)
-	if o.durability != "" {
-		fmt.Fprintf(&b, "  durability = %q\n", o.durability)
-	}
-	b.WriteString(o.audit + "}\n" + o.seal)
-	return b.String()
-}
 
 func (o *options) complete(dir string) {
 	if o.shares == 0 {

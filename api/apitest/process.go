@@ -1,50 +1,41 @@
 package apitest
 
 import (
-	"bytes"
+	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-// How long a node may take to start, and to stop, on a machine that does other
-// things too.
-const (
-	startTime = 60 * time.Second
-	stopTime  = 40 * time.Second
-)
+// buffer collects the output of a node's processes.
+type buffer = daemon.Log
 
-// process is one run of the daemon.
-type process struct {
-	cmd    *exec.Cmd
-	url    string
-	exited chan struct{} // closed when the process is gone
-	err    error         // of Wait; set before exited is closed
-}
+// EndWithTest arranges for cmd, which must not have started yet, to receive sig when the test
+// process exits. This also covers a test that times out, which runs no cleanups.
+func EndWithTest(cmd *exec.Cmd, sig syscall.Signal) { daemon.SignalOnParentExit(cmd, sig) }
 
-// Start runs the daemon and waits for its line "signet ready".
+// Start starts the server and waits until it is ready.
 func (n *Node) Start() {
 	n.t.Helper()
 	if err := n.start(); err != nil {
-		n.t.Fatalf("apitest: %v\n%s", err, n.Log())
+		n.t.Fatalf("apitest: %v", err)
 	}
 }
 
-// StartRefused runs the daemon, expects it to end by itself with exit status 1
-// before it is ready, and returns what it printed.
+// StartRefused expects the server to exit with status 1 during startup, and returns its output.
 func (n *Node) StartRefused() string {
 	n.t.Helper()
 	before := len(n.Log())
 	err := n.start()
 	exit := (*exec.ExitError)(nil)
 	if !errors.As(err, &exit) || exit.ExitCode() != 1 {
-		n.t.Fatalf("apitest: the node should have refused to start with exit status 1: %v\n%s", err, n.Log())
+		n.t.Fatalf("apitest: the node should have refused to start with exit status 1: %v", err)
 	}
 	return n.Log()[before:]
 }
@@ -52,26 +43,11 @@ func (n *Node) StartRefused() string {
 func (n *Node) start() error {
 	n.t.Helper()
 	if n.Running() {
-		return errors.New("the node runs already")
+		return errors.New("the node is already running")
 	}
-	watch := &readyWatch{to: n.log, ready: make(chan string, 1)}
-	p := &process{cmd: n.command(), exited: make(chan struct{})}
-	p.cmd.Stdout, p.cmd.Stderr = watch, n.log
-	if err := within(n.space, p.cmd.Start); err != nil {
+	p, err := daemon.Start(context.Background(), n.processOptions())
+	if err != nil {
 		return err
-	}
-	go func() {
-		p.err = p.cmd.Wait()
-		close(p.exited)
-	}()
-	select {
-	case p.url = <-watch.ready:
-	case <-p.exited:
-		return fmt.Errorf("the node ended before it was ready: %w", p.err)
-	case <-time.After(startTime):
-		_ = p.cmd.Process.Kill()
-		<-p.exited
-		return fmt.Errorf("the node was not ready after %s", startTime)
 	}
 	n.setProcess(p)
 	n.lives = append(n.lives, false)
@@ -81,42 +57,41 @@ func (n *Node) start() error {
 	return nil
 }
 
-func (n *Node) command() *exec.Cmd {
+func (n *Node) processOptions() daemon.Options {
 	n.t.Helper()
-	binary := plainBinary
+	binary := daemon.Binary
 	if n.o.hooked {
 		binary = hookedBinary
 	}
 	if n.o.clocked {
 		binary = clockBinary
 	}
-	args := []string{"server", "--config", n.configFile()}
+	o := daemon.Options{
+		Binary: n.binary, Args: []string{"server", "--config", n.ConfigFile()}, Env: []string{"TMPDIR=" + n.dir}, Log: n.log,
+		Launch: func(start func() error) error { return inNamespace(n.namespace, start) },
+	}
+	if o.Binary == "" {
+		o.Binary = executable(n.t, binary)
+	}
 	if n.o.dev {
-		args = []string{"server", "--dev", "--dev-root-token", n.root, "--listen", "127.0.0.1:0"}
+		o.Args = daemon.DevArgs(n.root)
 	}
-	path := n.binary
-	if path == "" {
-		path = executable(n.t, binary)
-	}
-	cmd := exec.Command(path, args...)
-	cmd.Env = append(os.Environ(), "TMPDIR="+n.dir)
 	if n.o.hooked {
-		cmd.Env = append(cmd.Env, "SIGNET_TEST_KEYRING_RECORD="+n.KeyRecord())
+		o.Env = append(o.Env, "SIGNET_TEST_KEYRING_RECORD="+n.KeyRecord())
 	}
 	if n.o.clocked {
-		cmd.Env = append(cmd.Env, "SIGNET_TESTCLOCK="+n.clockFile())
+		o.Env = append(o.Env, "SIGNET_TESTCLOCK="+n.clockFile())
 	}
-	EndWithTest(cmd, syscall.SIGKILL)
-	return cmd
+	return o
 }
 
 func (n *Node) clockFile() string { return filepath.Join(n.dir, "clock") }
 
-// SetClock sets the wall clock of a node made with Clocked, while it runs too: ahead of
-// the machine's, or behind it.
+// SetClock offsets the clock of a Clocked node from the machine's. The offset may be negative, and
+// may change while the node is running.
 func (n *Node) SetClock(ahead time.Duration) {
 	n.t.Helper()
-	next := n.clockFile() + ".next" // renamed: it is read at any moment
+	next := n.clockFile() + ".next" // replaced atomically, since the node may read it at any time
 	err := os.WriteFile(next, []byte(ahead.String()), 0o600)
 	if err == nil {
 		err = os.Rename(next, n.clockFile())
@@ -126,7 +101,7 @@ func (n *Node) SetClock(ahead time.Duration) {
 	}
 }
 
-// findDevDirs looks where a development node put its temporary directory.
+// findDevDirs locates a development node's temporary directory.
 func (n *Node) findDevDirs() {
 	found, err := filepath.Glob(filepath.Join(n.dir, "signet-dev-*"))
 	if err != nil || len(found) != 1 {
@@ -135,106 +110,78 @@ func (n *Node) findDevDirs() {
 	n.o.dataDir, n.o.auditDir = found[0], filepath.Join(found[0], "audit")
 }
 
-// Running says whether a process runs.
+// Running reports whether the node has been started and not stopped.
 func (n *Node) Running() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.proc != nil
 }
 
-func (n *Node) setProcess(p *process) (old *process) {
+func (n *Node) setProcess(p *daemon.Process) (old *daemon.Process) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	old, n.proc = n.proc, p
 	return old
 }
 
-// url is the address of the running process, "" when there is none.
+// url returns the API's URL, or "" while the node is stopped.
 func (n *Node) url() string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.proc == nil {
 		return ""
 	}
-	return n.proc.url
+	return n.proc.URL
 }
 
-// URL is the address of the running process.
+// URL returns the API's URL. The node must be running.
 func (n *Node) URL() string {
 	n.t.Helper()
 	url := n.url()
 	if url == "" {
-		n.t.Fatal("apitest: the node does not run")
+		n.t.Fatal("apitest: the node is not running")
 	}
 	return url
 }
 
-// Address is host and port of the running process.
+// Address returns the API's host and port.
 func (n *Node) Address() string {
 	n.t.Helper()
 	_, address, _ := strings.Cut(n.URL(), "://")
 	return address
 }
 
-// Pid is the process id of the running process.
+// Pid returns the ID of the running process.
 func (n *Node) Pid() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.proc.cmd.Process.Pid
+	return n.proc.Pid()
 }
 
 // Stop ends the process with SIGTERM and expects exit status 0.
 func (n *Node) Stop() {
 	n.t.Helper()
-	_ = n.URL() // it runs
+	_ = n.URL() // fails the test unless the node is running
 	p := n.setProcess(nil)
-	// A connection on which nothing was ever sent holds a stop up for seconds.
+	// A connection that was never used would delay the shutdown by seconds.
 	n.http.CloseIdleConnections()
-	_ = p.cmd.Process.Signal(syscall.SIGTERM)
-	n.awaitExit(p)
-	if p.err != nil {
-		n.t.Errorf("apitest: the node stopped with %v", p.err)
+	defer n.CloseIdle()
+	if err := p.Stop(daemon.StopTimeout); err != nil {
+		n.t.Errorf("apitest: %v", err)
 	}
 }
 
-// awaitExit waits for a process that was asked to stop.
-func (n *Node) awaitExit(p *process) {
-	n.t.Helper()
-	defer n.http.CloseIdleConnections()
-	select {
-	case <-p.exited:
-	case <-time.After(stopTime):
-		_ = p.cmd.Process.Signal(syscall.SIGQUIT) // it says where it waits
-		select {
-		case <-p.exited:
-		case <-time.After(2 * time.Second):
-		}
-		_ = p.cmd.Process.Kill()
-		<-p.exited
-		n.t.Errorf("apitest: the node did not stop within %s", stopTime)
-	}
-}
-
-// Expect lets the log hold an alarm which the test causes itself: "audit record is
-// lost", by a disk that fails.
+// Expect allows one alarm in the log, for a test that provokes it, for example with a failing disk.
 func (n *Node) Expect(alarm string) { n.expected = alarm }
 
-// Ended says whether the process has ended by itself; Exit tells how.
+// Ended reports whether the process has exited on its own. Exit returns its status.
 func (n *Node) Ended() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.proc == nil {
-		return false
-	}
-	select {
-	case <-n.proc.exited:
-		return true
-	default:
-		return false
-	}
+	return n.proc != nil && n.proc.State() != nil
 }
 
-// TryStart is Start for a node that may refuse to: then it says what it printed.
+// TryStart is like Start, but if the server refuses to start it returns the server's output.
 func (n *Node) TryStart() (printed string, refused bool) {
 	n.t.Helper()
 	before := len(n.Log())
@@ -243,19 +190,22 @@ func (n *Node) TryStart() (printed string, refused bool) {
 		return "", false
 	}
 	if exit := (*exec.ExitError)(nil); !errors.As(err, &exit) || exit.ExitCode() != 1 {
-		n.t.Fatalf("apitest: %v\n%s", err, n.Log())
+		n.t.Fatalf("apitest: %v", err)
 	}
 	return n.Log()[before:], true
 }
 
-// Exit waits until the process has ended by itself and returns its exit status.
+// Exit waits for the process to exit on its own and returns its status.
 func (n *Node) Exit() int {
 	n.t.Helper()
-	_ = n.URL() // it runs
+	_ = n.URL() // fails the test unless the node is running
 	p := n.setProcess(nil)
-	n.unclean()
-	n.awaitExit(p)
-	return p.cmd.ProcessState.ExitCode()
+	n.markKilled()
+	defer n.CloseIdle()
+	if err := p.Wait(daemon.StopTimeout); err != nil {
+		n.t.Errorf("apitest: %v", err)
+	}
+	return p.State().ExitCode()
 }
 
 // Signal sends the running process a signal, such as SIGSTOP.
@@ -269,69 +219,24 @@ func (n *Node) Signal(sig syscall.Signal) {
 // Kill ends the process with SIGKILL.
 func (n *Node) Kill() {
 	n.t.Helper()
-	_ = n.URL() // it runs
+	_ = n.URL() // fails the test unless the node is running
 	p := n.setProcess(nil)
-	n.unclean()
-	_ = p.cmd.Process.Kill()
-	n.awaitExit(p)
+	n.markKilled()
+	p.Kill()
+	n.CloseIdle()
 }
 
-// unclean notes that the last process did not close in order: it may leave an
-// intent without its outcome.
-func (n *Node) unclean() {
+// markKilled records that the last process did not shut down cleanly, and so may have left an
+// intent without an outcome.
+func (n *Node) markKilled() {
 	if last := len(n.lives) - 1; last >= 0 {
 		n.lives[last] = true
 	}
 }
 
-// Restart stops the node and starts it again; a configured one is sealed then.
+// Restart stops and starts the node. Except in development mode, it comes back sealed.
 func (n *Node) Restart() {
 	n.t.Helper()
 	n.Stop()
 	n.Start()
-}
-
-// readyWatch passes the daemon's output on and finds the address in its line
-// "signet ready addr=… sealed=…".
-type readyWatch struct {
-	to    *buffer
-	line  []byte
-	ready chan string
-}
-
-func (w *readyWatch) Write(p []byte) (int, error) {
-	_, _ = w.to.Write(p) // a buffer takes everything
-	w.line = append(w.line, p...)
-	for {
-		line, rest, ok := bytes.Cut(w.line, []byte("\n"))
-		if !ok {
-			return len(p), nil
-		}
-		w.line = rest
-		fields := strings.Fields(string(line))
-		if len(fields) == 4 && fields[0] == "signet" && fields[1] == "ready" {
-			select {
-			case w.ready <- strings.TrimPrefix(fields[2], "addr="):
-			default:
-			}
-		}
-	}
-}
-
-// buffer is a bytes.Buffer for several goroutines.
-type buffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (b *buffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.b.Write(p)
-}
-
-func (b *buffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.b.String()
 }

@@ -17,60 +17,59 @@ import (
 	"strings"
 )
 
-// minSecret is the shortest secret that is looked for, in bytes: shorter ones
-// would be found by chance, and a word such as "root" everywhere.
+// minSecret is the minimum length in bytes of a secret to scan for. Shorter ones, such as "root",
+// would match by chance.
 const minSecret = 16
 
-// Scanner looks for secrets in every form in which one leaks: as they are, in hex
-// of both cases, and in both alphabets of base64, also in the middle of a longer
-// text, where base64 depends on how many bytes come before.
+// Scanner searches for leaked secrets: raw, in upper- and lower-case hex, and in both base64
+// alphabets at every alignment.
 type Scanner struct {
-	patterns map[uint64][]pattern // by their first eight bytes
-	begins   [1 << 16]bool        // the first two bytes of any, which rule out most places
+	patterns map[uint64][]pattern // keyed by their first eight bytes
+	begins   [1 << 16]bool        // two-byte prefixes of all patterns; a fast filter
 }
 
 type pattern struct {
 	bytes []byte
-	what  string // names the secret and the form, never the secret
+	label string // describes the secret and its encoding without revealing it
 }
 
-// Add makes the scanner look for secret, which what names.
-func (s *Scanner) Add(what string, secret []byte) {
+// Add adds a secret to search for. Matches are reported with label.
+func (s *Scanner) Add(label string, secret []byte) {
 	if len(secret) < minSecret {
 		return
 	}
-	s.add(what+", raw", secret)
+	s.add(label+", raw", secret)
 	lower := hex.EncodeToString(secret)
-	s.add(what+", hex", []byte(lower))
-	s.add(what+", upper-case hex", []byte(strings.ToUpper(lower)))
+	s.add(label+", hex", []byte(lower))
+	s.add(label+", upper-case hex", []byte(strings.ToUpper(lower)))
 	for before := range 3 {
-		s.add(what+", base64", inBase64(base64.RawStdEncoding, secret, before))
-		s.add(what+", base64url", inBase64(base64.RawURLEncoding, secret, before))
+		s.add(label+", base64", inBase64(base64.RawStdEncoding, secret, before))
+		s.add(label+", base64url", inBase64(base64.RawURLEncoding, secret, before))
 	}
 }
 
-func (s *Scanner) add(what string, b []byte) {
+func (s *Scanner) add(label string, b []byte) {
 	if s.patterns == nil {
 		s.patterns = map[uint64][]pattern{}
 	}
 	head := binary.LittleEndian.Uint64(b)
 	s.begins[uint16(head)] = true
 	if !slices.ContainsFunc(s.patterns[head], func(p pattern) bool { return bytes.Equal(p.bytes, b) }) {
-		s.patterns[head] = append(s.patterns[head], pattern{b, what})
+		s.patterns[head] = append(s.patterns[head], pattern{b, label})
 	}
 }
 
-// inBase64 is the part of the base64 of a text that depends on the secret alone,
-// when as many bytes come before it in the text.
+// inBase64 returns the base64 characters that depend only on secret, when it is encoded at the byte
+// offset before in a longer text.
 func inBase64(enc *base64.Encoding, secret []byte, before int) []byte {
 	text := enc.EncodeToString(append(make([]byte, before), secret...))
-	head := (before*8 + 5) / 6             // characters with a bit of what comes before
-	tail := (before + len(secret)) * 8 / 6 // the one after has a bit of what follows
+	head := (before*8 + 5) / 6             // skip characters that include preceding bits
+	tail := (before + len(secret)) * 8 / 6 // stop before a character that includes following bits
 	return []byte(text[head:tail])
 }
 
-// Find names the secrets in content. Text that was broken into lines, as PEM is,
-// is looked at without the breaks too.
+// Find returns the labels of the secrets in content. It also searches with line breaks removed, to
+// cover formats such as PEM.
 func (s *Scanner) Find(content []byte) []string {
 	found := s.find(content)
 	whole := content
@@ -80,16 +79,16 @@ func (s *Scanner) Find(content []byte) []string {
 	if len(whole) == len(content) {
 		return found
 	}
-	for _, what := range s.find(whole) {
-		if !slices.Contains(found, what) {
-			found = append(found, what)
+	for _, label := range s.find(whole) {
+		if !slices.Contains(found, label) {
+			found = append(found, label)
 		}
 	}
 	return found
 }
 
-// find is not watched by the race detector, which would make the search of every file of
-// every test ten times as slow. What it reads is its own.
+// find is exempt from the race detector, which would make the scan after every test ten times
+// slower. It reads no shared memory.
 //
 //go:norace
 func (s *Scanner) find(content []byte) []string {
@@ -99,15 +98,15 @@ func (s *Scanner) find(content []byte) []string {
 			continue
 		}
 		for _, p := range s.patterns[binary.LittleEndian.Uint64(content[i:])] {
-			if bytes.HasPrefix(content[i:], p.bytes) && !slices.Contains(found, p.what) {
-				found = append(found, p.what)
+			if bytes.HasPrefix(content[i:], p.bytes) && !slices.Contains(found, p.label) {
+				found = append(found, p.label)
 			}
 		}
 	}
 	return found
 }
 
-// Files names the secrets in the files below dirs, and in their names.
+// Files searches the names and contents of all files under dirs.
 func (s *Scanner) Files(dirs ...string) (found []string, files int, err error) {
 	for _, dir := range dirs {
 		err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
@@ -117,8 +116,8 @@ func (s *Scanner) Files(dirs ...string) (found []string, files int, err error) {
 			if err != nil {
 				return err
 			}
-			for _, what := range s.Find([]byte(path)) {
-				found = append(found, fmt.Sprintf("%s in the name of a file", what))
+			for _, label := range s.Find([]byte(path)) {
+				found = append(found, fmt.Sprintf("%s in the name of a file", label))
 			}
 			if !d.Type().IsRegular() {
 				return nil
@@ -128,12 +127,12 @@ func (s *Scanner) Files(dirs ...string) (found []string, files int, err error) {
 				return nil
 			}
 			if zipped, err := gzip.NewReader(bytes.NewReader(content)); err == nil {
-				inside, _ := io.ReadAll(zipped) // as much as is written
+				inside, _ := io.ReadAll(zipped) // the file may be incomplete
 				content = append(content, inside...)
 			}
 			files++
-			for _, what := range s.Find(content) {
-				found = append(found, fmt.Sprintf("%s in %s", what, path))
+			for _, label := range s.Find(content) {
+				found = append(found, fmt.Sprintf("%s in %s", label, path))
 			}
 			return err
 		})
@@ -144,42 +143,41 @@ func (s *Scanner) Files(dirs ...string) (found []string, files int, err error) {
 	return found, files, nil
 }
 
-// HandedOut registers a share, token or secret id that the node gave to a client: it must be
-// in no file and not in the log.
-func (n *Node) HandedOut(what, secret string) {
+// HandedOut registers a share, token or secret ID issued by the node. It must not appear in any
+// file or in the log.
+func (n *Node) HandedOut(label, secret string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.handedOut(what, secret)
+	n.handedOut(label, secret)
 }
 
-func (n *Node) handedOut(what, secret string) {
+func (n *Node) handedOut(label, secret string) {
 	if _, known := n.secrets[secret]; !known {
-		n.secrets[secret] = fmt.Sprintf("%s (#%d handed out)", what, len(n.secrets)+1)
+		n.secrets[secret] = fmt.Sprintf("%s (#%d handed out)", label, len(n.secrets)+1)
 	}
 }
 
-// Scanner looks for every share, token and secret id that the node handed out: for the text
-// and for the bytes that it stands for.
+// Scanner returns a scanner for every secret that the node has issued, both as text and decoded.
 func (n *Node) Scanner() *Scanner {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	s := &Scanner{}
-	for text, what := range n.secrets {
-		s.Add(what, []byte(text))
+	for text, label := range n.secrets {
+		s.Add(label, []byte(text))
 		if raw, err := hex.DecodeString(text); err == nil {
-			s.Add(what, raw)
+			s.Add(label, raw)
 			if len(raw) == shareBytes {
-				s.Add(what+", its value", raw[shareValue:shareValue+32])
+				s.Add(label+", its value", raw[shareValue:shareValue+32])
 			}
 		}
 		if raw, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(strings.TrimPrefix(text, "sgt."), "sgs.")); err == nil {
-			s.Add(what, raw)
+			s.Add(label, raw)
 		}
 	}
 	return s
 }
 
-// A share is 48 bytes, of which 32 from the twelfth on are the secret.
+// A share is 48 bytes long. Its secret value is the 32 bytes at offset 12.
 const (
 	shareBytes = 48
 	shareValue = 12
@@ -187,6 +185,6 @@ const (
 
 func randomHex(n int) string {
 	b := make([]byte, n)
-	_, _ = rand.Read(b) // does not fail: crypto/rand ends the process instead
+	_, _ = rand.Read(b) // never fails
 	return hex.EncodeToString(b)
 }

@@ -64,6 +64,7 @@ func parse[T any](t *testing.T, r reply) T {
 }
 
 func TestEverySignatureIsOneOfThisRequest(t *testing.T) {
+	t.Parallel()
 	k, post := floor(t)
 	for _, input := range []string{"one", "two", ""} {
 		digest := sha256.Sum256([]byte(input))
@@ -102,6 +103,7 @@ func TestEverySignatureIsOneOfThisRequest(t *testing.T) {
 }
 
 func TestVerifyTellsGoodFromBad(t *testing.T) {
+	t.Parallel()
 	k, post := floor(t)
 	sig, err := k.sign("ecdsa-p256", "", []byte("hello"))
 	if err != nil {
@@ -116,6 +118,7 @@ func TestVerifyTellsGoodFromBad(t *testing.T) {
 }
 
 func TestCiphertextsOpenToTheirPlaintext(t *testing.T) {
+	t.Parallel()
 	_, post := floor(t)
 	a := parse[results](t, post("encrypt/aes256-gcm96", `{"batch_input":[{"plaintext":"aGVsbG8="},{"plaintext":"aGVsbG8="}]}`)).Results
 	b := parse[result](t, post("encrypt/aes256-gcm96", `{"plaintext":"aGVsbG8="}`))
@@ -130,6 +133,7 @@ func TestCiphertextsOpenToTheirPlaintext(t *testing.T) {
 }
 
 func TestHMACDependsOnItsInputAlone(t *testing.T) {
+	t.Parallel()
 	_, post := floor(t)
 	mac := func(input string) string {
 		return parse[result](t, post("hmac/aes256-gcm96", `{"input":"`+input+`"}`)).HMAC
@@ -140,6 +144,7 @@ func TestHMACDependsOnItsInputAlone(t *testing.T) {
 }
 
 func TestWhatItCannotDoIsRefused(t *testing.T) {
+	t.Parallel()
 	k, post := floor(t)
 	good := k.encrypt([]byte("hello"))
 	for name, c := range map[string][2]string{
@@ -162,6 +167,7 @@ func TestWhatItCannotDoIsRefused(t *testing.T) {
 }
 
 func TestRunEnds(t *testing.T) {
+	t.Parallel()
 	var out bytes.Buffer
 	if err := run([]string{"-life", "1ms"}, &out); err != nil || !strings.HasPrefix(out.String(), "benchfloor ready addr=http://127.0.0.1:") {
 		t.Errorf("%q, %v", out.String(), err)

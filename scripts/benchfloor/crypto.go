@@ -19,10 +19,10 @@ import (
 	"sync"
 )
 
-// prefix stands before everything that a transit key makes.
+// prefix starts every signature, ciphertext and HMAC.
 const prefix = "vault:v1:"
 
-// keys are those of one run.
+// keys holds the keys generated for one run.
 type keys struct {
 	_ [0]func()
 
@@ -57,12 +57,12 @@ func makeKeys() (*keys, error) {
 }
 
 var (
-	errKind = errors.New("no such key, or it does not do this")
+	errKind = errors.New("unknown key or unsupported operation")
 	errForm = errors.New("not of the form vault:v1:<base64>")
 )
 
-// sign makes a signature as a node would: jws for ECDSA, SHA-256 but for Ed25519,
-// and for RSA the padding that is named, PSS with a salt as long as the hash.
+// sign signs as a node would. ECDSA uses the JWS encoding, all types except Ed25519 use SHA-256,
+// and PSS uses a salt as long as the hash.
 func (k *keys) sign(key, padding string, input []byte) (string, error) {
 	switch key {
 	case "ecdsa-p256":
@@ -91,7 +91,7 @@ func (k *keys) sign(key, padding string, input []byte) (string, error) {
 	return "", errKind
 }
 
-// verify checks a signature of ecdsa-p256 in the form that sign gives it.
+// verify checks an ecdsa-p256 signature produced by sign.
 func (k *keys) verify(input []byte, signature string) (bool, error) {
 	text, ok := strings.CutPrefix(signature, prefix)
 	sig, err := base64.RawURLEncoding.DecodeString(text)
@@ -125,8 +125,8 @@ func (k *keys) hmac(input []byte) string {
 	return prefix + base64.StdEncoding.EncodeToString(m.Sum(nil))
 }
 
-// signRaw makes n signatures and nothing besides, on every processor at once, as
-// a busy server does. Who started this program divides its CPU time by n.
+// signRaw makes n signatures on all cores, as a busy server would. The parent process divides this
+// one's CPU time by n.
 func (k *keys) signRaw(n int) error {
 	workers := runtime.GOMAXPROCS(0)
 	errs := make([]error, workers)

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// item is one input of a request, or the request itself without a batch.
+// item is one input of a batch, or a whole non-batch request.
 type item struct {
 	Input      []byte `json:"input"`
 	Plaintext  []byte `json:"plaintext"`
@@ -21,8 +21,7 @@ type request struct {
 	Batch   []item `json:"batch_input"`
 }
 
-// result is what one item gives; the members that an operation does not have
-// are absent, as in a node's answer.
+// result is the output for one item. As in a node's response, unused fields are omitted.
 type result struct {
 	Signature  string `json:"signature,omitempty"`
 	Ciphertext string `json:"ciphertext,omitempty"`
@@ -40,22 +39,22 @@ type results struct {
 	Results []result `json:"batch_results"`
 }
 
-// handler answers <mount>/<verb>/<key> as a node does, and jwt/sign and jwt/verify
-// for one issuer. The name of a key is its type, and every key is there.
+// handler serves <mount>/<verb>/<key>, and the JWT endpoints for one issuer. There is one key per
+// type, named after the type.
 type handler struct {
-	keys    *keys
-	answers map[string][]byte // key → the answer to GET <mount>/keys/<key>
-	jwks    []byte
+	keys      *keys
+	responses map[string][]byte // key → response to GET <mount>/keys/<key>
+	jwks      []byte
 }
 
 func newHandler(k *keys) (*handler, error) {
-	h := &handler{keys: k, answers: map[string][]byte{}}
+	h := &handler{keys: k, responses: map[string][]byte{}}
 	public, err := k.public()
 	if err != nil {
 		return nil, err
 	}
 	for name, text := range public {
-		h.answers[name], err = json.Marshal(answer[any]{map[string]any{
+		h.responses[name], err = json.Marshal(answer[any]{map[string]any{
 			"type": name, "latest_version": 1,
 			"keys": map[string]any{"1": map[string]string{"public_key": text}},
 		}})
@@ -63,7 +62,7 @@ func newHandler(k *keys) (*handler, error) {
 			return nil, err
 		}
 	}
-	h.answers[issuerName] = h.answers["ecdsa-p256"]
+	h.responses[issuerName] = h.responses["ecdsa-p256"]
 	h.jwks = []byte(`{"keys":[{"alg":"ES256","crv":"P-256","kid":"` + issuerKID + `","kty":"EC","use":"sig","x":"` + strings.Repeat("A", 43) + `","y":"` + strings.Repeat("A", 43) + `"}]}`)
 	return h, nil
 }
@@ -72,7 +71,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	verb, key, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/v1/transit/"), "/")
 	w.Header().Set("Content-Type", "application/json")
 	if verb == "keys" {
-		_, _ = w.Write(h.answers[key]) // the client is gone if this fails
+		_, _ = w.Write(h.responses[key]) // the client is gone if this fails
 		return
 	}
 	if r.URL.Path == "/issuers/"+issuerName+"/jwks.json" {

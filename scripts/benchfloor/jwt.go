@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// The one issuer of a run.
+// Settings of the only issuer.
 const (
-	issuerName = "jwt-es256" // its key is that of ecdsa-p256
+	issuerName = "jwt-es256" // signs with the ecdsa-p256 key
 	issuerURL  = "https://jwt-es256.example"
 	issuerKID  = "floor"
 	tokenType  = "at+jwt"
 )
 
-var errToken = errors.New("not a token of this issuer that is good now")
+var errToken = errors.New("invalid or expired token")
 
 // tokenRequest is the body of jwt/sign and of jwt/verify.
 type tokenRequest struct {
@@ -51,8 +51,7 @@ type checked struct {
 	Header json.RawMessage `json:"header"`
 }
 
-// issue makes the token that a node would: the claims of the request among those
-// that are the issuer's.
+// issue signs a token as a node would, merging the request's claims with the issuer's.
 func (k *keys) issue(body []byte) (any, error) {
 	var rq tokenRequest
 	if err := json.Unmarshal(body, &rq); err != nil {
@@ -90,7 +89,7 @@ func (k *keys) issue(body []byte) (any, error) {
 	return answer[issued]{out}, err
 }
 
-// introspect answers as RFC 7662 has it: the claims, and that the token is active.
+// introspect returns an RFC 7662 response: the token's claims and "active".
 func (k *keys) introspect(body []byte) (any, error) {
 	form, err := url.ParseQuery(string(body))
 	if err != nil {
@@ -108,7 +107,7 @@ func (k *keys) introspect(body []byte) (any, error) {
 	return out, nil
 }
 
-// check verifies what issue has made, as a service would that receives it.
+// check verifies an issued token as a resource server would.
 func (k *keys) check(body []byte) (any, error) {
 	var rq tokenRequest
 	if err := json.Unmarshal(body, &rq); err != nil {

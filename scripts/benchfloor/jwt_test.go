@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// What the floor issues it verifies, and nothing else.
+// The handler accepts its own tokens and rejects all others.
 func TestTokensOfTheFloor(t *testing.T) {
+	t.Parallel()
 	_, post := floor(t)
 	post2 := func(path, body string) reply { return post("/jwt/"+path, body) }
 	sign := func(body string) reply { return post2("sign/"+issuerName+"/access", body) }

@@ -23,17 +23,17 @@ func main() {
 
 func run(args []string, stdout io.Writer) error {
 	flags := flag.NewFlagSet("benchfloor", flag.ContinueOnError)
-	life := flags.Duration("life", 20*time.Minute, "end after this long")
-	raw := flags.Int("raw", 0, "make so many signatures on every processor, and end")
-	makeCert := flags.String("make-cert", "", "write the certificate and key of a replicated floor to this `file`, and end")
-	sizeOf := flags.String("entry-size", "", "print how long the last commands in this `file`, a log of raft, are, and end")
+	life := flags.Duration("life", 20*time.Minute, "exit after this long")
+	raw := flags.Int("raw", 0, "make this many signatures using all cores, and exit")
+	makeCert := flags.String("make-cert", "", "write the certificate and key for raft peers to this `file`, and exit")
+	sizeOf := flags.String("entry-size", "", "print the median size of the last commands in this raft log `file`, and exit")
 	var rf raftFlags
-	flags.StringVar(&rf.id, "raft", "", "answer writes alone, as the voter with this `id`")
-	flags.StringVar(&rf.peers, "raft-peers", "", "all voters: `id=host:port`,…; empty: this one alone")
+	flags.StringVar(&rf.id, "raft", "", "serve only writes, as the voter with this `id`")
+	flags.StringVar(&rf.peers, "raft-peers", "", "all voters: `id=host:port`,…; empty for a single voter")
 	flags.StringVar(&rf.dir, "raft-dir", "", "its `directory`")
 	flags.StringVar(&rf.cert, "raft-cert", "", "the `file` that -make-cert has written")
 	flags.IntVar(&rf.entry, "raft-entry", 700, "bytes of a proposal")
-	flags.IntVar(&rf.record, "raft-record", 500, "bytes of a line before and after it")
+	flags.IntVar(&rf.record, "raft-record", 500, "bytes per log line")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func run(args []string, stdout io.Writer) error {
 	return nil
 }
 
-// chooseHandler makes what is served; nil if there is nothing to serve.
+// chooseHandler returns the handler for the selected mode, or nil if that mode does not serve.
 func chooseHandler(rf raftFlags, raw int) (http.Handler, error) {
 	if rf.id != "" {
 		return newWriter(rf)

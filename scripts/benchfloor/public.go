@@ -7,8 +7,8 @@ import (
 	"encoding/pem"
 )
 
-// public returns what a node shows of each key, by type: PEM, the bare 32 bytes
-// in base64 for Ed25519, nothing for a symmetric key.
+// public returns the public keys by type, formatted like a node's: PEM, raw base64 for Ed25519, and
+// empty for symmetric keys.
 func (k *keys) public() (map[string]string, error) {
 	out := map[string]string{"aes256-gcm96": ""}
 	for name, key := range map[string]crypto.PublicKey{"ecdsa-p256": k.ecdsa.Public(), "rsa-2048": k.rsa.Public()} {

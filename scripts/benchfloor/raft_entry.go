@@ -8,18 +8,18 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// noise is n bytes that nothing can pack, as sealed commands are.
+// noise returns n random bytes, which are incompressible like encrypted commands.
 func noise(n int) []byte {
 	b := make([]byte, n)
 	_, _ = rand.Read(b) // never fails
 	return b
 }
 
-// lookedAt is how many of a log's last entries entrySize looks at.
-const lookedAt = 32
+// sampledEntries is the number of recent log entries that entrySize samples.
+const sampledEntries = 32
 
-// entrySize returns the median length in bytes of the last commands in a log file
-// of raft. The file is a copy, or of a node that does not run.
+// entrySize returns the median size in bytes of the last commands in a raft log. The file must not
+// be in use.
 func entrySize(file string) (int, error) {
 	store, err := openStore(file)
 	if err != nil {
@@ -35,7 +35,7 @@ func entrySize(file string) (int, error) {
 		return 0, err
 	}
 	var sizes []int
-	for i := last; i >= first && i > 0 && len(sizes) < lookedAt; i-- {
+	for i := last; i >= first && i > 0 && len(sizes) < sampledEntries; i-- {
 		var l raft.Log
 		if err := store.GetLog(i, &l); err != nil {
 			return 0, err

@@ -15,8 +15,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// writer answers a write as a Signet node does, without what makes it one: a line
-// on disk before, the proposal, a line on disk after.
+// writer performs only the I/O of a Signet write: sync a log line, propose to raft, sync another
+// line.
 type writer struct {
 	raft   *raft.Raft
 	log    *lines
@@ -64,15 +64,14 @@ func (w *writer) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(out).Encode(answer[map[string]int64]{map[string]int64{"latest_version": w.done.Add(1) + 1}})
 }
 
-// lines is a file to which many append at once. Whoever finds nobody writing takes
-// what has gathered, writes and syncs it; nobody returns before the disk has its
-// own.
+// lines is an append-only file with group commit. One caller at a time writes and syncs all pending
+// lines, and each caller returns once its line is durable.
 type lines struct {
 	file *os.File
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	buf     []byte
-	group   *group // of buf; nil while that is empty
+	group   *group // the callers waiting for buf; nil if buf is empty
 	writing bool
 	idle    sync.Cond
 }
@@ -96,7 +95,7 @@ func (l *lines) append(b []byte) error {
 	l.mu.Lock()
 	l.buf = append(l.buf, b...)
 	g := l.group
-	if g != nil { // its first member writes it
+	if g != nil { // the group's first member does the write
 		l.mu.Unlock()
 		<-g.done
 		return g.err
@@ -108,7 +107,7 @@ func (l *lines) append(b []byte) error {
 	}
 	l.writing = true
 	l.mu.Unlock()
-	runtime.Gosched() // those about to append share the sync
+	runtime.Gosched() // let more callers join this sync
 	l.mu.Lock()
 	gathered := l.buf
 	l.buf, l.group = nil, nil

@@ -15,19 +15,18 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// raftFlags say which node of a replicated floor this process is.
+// raftFlags configures this process as a raft node.
 type raftFlags struct {
 	id     string
-	peers  string // id=host:port of all of them, with commas between; "" for one voter alone
+	peers  string // comma-separated id=host:port of all nodes; "" for a single voter
 	dir    string
-	cert   string // file with the certificate and key that all of them show; unused without peers
-	entry  int    // bytes of one proposal
-	record int    // bytes of one line of the log beside it
+	cert   string // file with the shared certificate and key; unused without peers
+	entry  int    // bytes per proposal
+	record int    // bytes per log line
 }
 
-// openRaft starts one voter with the set-up of a Signet node: the same timings,
-// queue, bolt options and TLS, the same snapshots. Its machine forgets what it is
-// told.
+// openRaft starts a voter with the same timeouts, queue, bolt options, TLS and snapshot settings as
+// a Signet node. Its state machine does nothing.
 func openRaft(f raftFlags) (*raft.Raft, error) {
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(f.id)
@@ -60,7 +59,7 @@ func openRaft(f raftFlags) (*raft.Raft, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := raft.NewRaft(c, deaf{}, recent, store, snapshots, transport)
+	r, err := raft.NewRaft(c, nopFSM{}, recent, store, snapshots, transport)
 	if err != nil {
 		return nil, err
 	}
@@ -92,13 +91,13 @@ func openTransport(f raftFlags, peers []peer) (raft.Transport, error) {
 		return nil, err
 	}
 	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: s, Logger: hclog.NewNullLogger(), MaxPool: 3, Timeout: 10 * time.Second, MaxRPCsInFlight: 1, // as raftstore has it
+		Stream: s, Logger: hclog.NewNullLogger(), MaxPool: 3, Timeout: 10 * time.Second, MaxRPCsInFlight: 1, // same as raftstore
 	}), nil
 }
 
 type peer struct{ id, address string }
 
-// parsePeers reads id=host:port,…; without any, id is alone.
+// parsePeers parses a list of id=host:port. If it is empty, id is the only peer.
 func parsePeers(id, text string) ([]peer, error) {
 	if text == "" {
 		return []peer{{id, id}}, nil
@@ -126,11 +125,11 @@ func ownAddress(id string, peers []peer) string {
 	return ""
 }
 
-// deaf is a machine that forgets what it is told.
-type deaf struct{}
+// nopFSM is a state machine that discards all entries.
+type nopFSM struct{}
 
-func (deaf) Apply(*raft.Log) any                 { return nil }
-func (deaf) Snapshot() (raft.FSMSnapshot, error) { return deaf{}, nil }
-func (deaf) Restore(r io.ReadCloser) error       { return r.Close() }
-func (deaf) Persist(s raft.SnapshotSink) error   { return s.Close() }
-func (deaf) Release()                            {}
+func (nopFSM) Apply(*raft.Log) any                 { return nil }
+func (nopFSM) Snapshot() (raft.FSMSnapshot, error) { return nopFSM{}, nil }
+func (nopFSM) Restore(r io.ReadCloser) error       { return r.Close() }
+func (nopFSM) Persist(s raft.SnapshotSink) error   { return s.Close() }
+func (nopFSM) Release()                            {}

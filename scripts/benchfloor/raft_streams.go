@@ -16,11 +16,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// streamName is what the one certificate of a floor is for.
+// streamName is the server name in the shared certificate.
 const streamName = "benchfloor"
 
-// writeCertificate makes the certificate and the key that all nodes of one floor
-// show each other, for an hour.
+// writeCertificate writes the certificate and key that all nodes share. They are valid for an hour.
 func writeCertificate(file string) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -44,7 +43,7 @@ func writeCertificate(file string) error {
 	return os.WriteFile(file, append(out, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})...), 0o600)
 }
 
-// streams is raft's network: TCP with TLS 1.3, certificates on both sides.
+// streams is raft's transport: TCP with mutual TLS 1.3.
 type streams struct {
 	net.Listener
 	config *tls.Config

@@ -16,6 +16,7 @@ import (
 )
 
 func TestParsePeers(t *testing.T) {
+	t.Parallel()
 	if p, err := parsePeers("a", "a=x:1,b=y:2"); err != nil || len(p) != 2 || p[1] != (peer{"b", "y:2"}) {
 		t.Errorf("%v, %v", p, err)
 	}
@@ -29,7 +30,7 @@ func TestParsePeers(t *testing.T) {
 	}
 }
 
-// openWriters starts a replicated floor in this process.
+// openWriters starts a raft cluster in this process.
 func openWriters(t *testing.T, ids ...string) []*writer {
 	t.Helper()
 	dir := t.TempDir()
@@ -74,9 +75,10 @@ func leaderOf(t *testing.T, writers []*writer) *writer {
 	return nil
 }
 
-// A write is in the log of every node, and two lines are on disk; the size of a
-// proposal is what entrySize says.
+// A write reaches every node's raft log and appends two lines. entrySize reports the proposal's
+// size.
 func TestWritesAreReplicated(t *testing.T) {
+	t.Parallel()
 	writers := openWriters(t, "a", "b", "c")
 	w := leaderOf(t, writers)
 	s := httptest.NewServer(w)
@@ -125,6 +127,7 @@ func TestWritesAreReplicated(t *testing.T) {
 }
 
 func TestANodeAloneLeads(t *testing.T) {
+	t.Parallel()
 	w := leaderOf(t, openWriters(t, "a"))
 	r := httptest.NewRecorder()
 	w.ServeHTTP(r, httptest.NewRequest(http.MethodGet, "/v1/sys/leader", nil))
@@ -138,8 +141,9 @@ func TestANodeAloneLeads(t *testing.T) {
 	}
 }
 
-// Whoever shows no certificate of this floor is refused.
+// A peer without the shared certificate is rejected.
 func TestStreamsAreForTheFloorAlone(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	var s [2]*streams
 	for i := range s {
@@ -159,7 +163,7 @@ func TestStreamsAreForTheFloorAlone(t *testing.T) {
 			if err != nil {
 				return
 			}
-			_, _ = c.Write([]byte("hello")) // with the handshake
+			_, _ = c.Write([]byte("hello")) // triggers the handshake
 			_ = c.Close()
 		}
 	}()
@@ -171,6 +175,6 @@ func TestStreamsAreForTheFloorAlone(t *testing.T) {
 	_ = own.Close()
 	if c, err := s[1].Dial(address, 5*time.Second); err == nil {
 		_ = c.Close()
-		t.Error("a stranger was let in")
+		t.Error("a peer without the certificate was accepted")
 	}
 }

@@ -2,44 +2,28 @@ package main
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"path/filepath"
 	"time"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/cmd/signet/loadgen"
 )
 
-// clusterSize is how many nodes a cluster has; all of them vote.
+// clusterSize is the number of nodes in a cluster. All are voters.
 const clusterSize = 3
 
-// cluster is configured nodes that are one cluster, each unsealed by one share.
+// cluster is a running raft cluster.
 type cluster struct {
 	nodes []*node
 }
 
-const clusterConfig = `node_id      = %q
-data_dir     = "data"
-api_addr     = "http://%s"
-cluster_addr = "https://%s"
-listener "tcp" {
-  address     = %q
-  tls_disable = true
-}
-seal "shamir" {}
-audit {
-  path       = "audit"
-  durability = %q
-}
-`
+// clusterTimeout bounds the wait for elections, joins and promotions.
+const clusterTimeout = 60 * time.Second
 
-// clusterPatience is how long a cluster may take for what it does by itself.
-const clusterPatience = 60 * time.Second
-
-// startCluster makes a cluster in dir and a token that may do what policy says, on
-// every node.
+// startCluster starts a cluster in dir and creates a token with the given policy.
 func startCluster(ctx context.Context, binary, dir, durability, policy string) (*cluster, error) {
 	c := &cluster{}
 	if err := c.make(ctx, binary, dir, durability, policy); err != nil {
@@ -56,10 +40,7 @@ func (c *cluster) make(ctx context.Context, binary, dir, durability, policy stri
 			return err
 		}
 		id := fmt.Sprintf("n%d", i+1)
-		n := &node{binary: binary, dir: filepath.Join(dir, id)}
-		if err := n.configure(fmt.Sprintf(clusterConfig, id, ports[0], ports[1], ports[0], durability)); err != nil {
-			return err
-		}
+		n := &node{binary: binary, dir: filepath.Join(dir, id), config: daemon.Config{NodeID: id, Listen: ports[0], ClusterAddr: ports[1], Durability: durability}}
 		if err := n.start(ctx); err != nil {
 			return err
 		}
@@ -76,7 +57,7 @@ func (c *cluster) make(ctx context.Context, binary, dir, durability, policy stri
 	return c.settle(ctx)
 }
 
-// join makes a node that runs a member.
+// join adds a running node to the cluster and unseals it.
 func (c *cluster) join(ctx context.Context, id string, n *node) error {
 	first := c.nodes[0]
 	var made struct {
@@ -84,39 +65,39 @@ func (c *cluster) join(ctx context.Context, id string, n *node) error {
 			Token string `json:"join_token"`
 		} `json:"data"`
 	}
-	if err := first.root.call(ctx, http.MethodPost, "sys/storage/raft/join-token", map[string]any{"node_id": id}, &made); err != nil {
+	if err := first.root.Call(ctx, http.MethodPost, "sys/storage/raft/join-token", map[string]any{"node_id": id}, &made); err != nil {
 		return err
 	}
-	err := newAPI(n.addr, "", 1).call(ctx, http.MethodPost, "sys/storage/raft/join",
-		map[string]string{"leader_api_addr": "http://" + first.addr, "join_token": made.Data.Token}, nil)
+	err := n.root.Call(ctx, http.MethodPost, "sys/storage/raft/join",
+		map[string]string{"leader_api_addr": first.URL, "join_token": made.Data.Token}, nil)
 	if err != nil {
 		return err
 	}
-	n.share, n.token, n.root = first.share, first.token, newAPI(n.addr, first.root.token, 64)
-	return until(ctx, "unsealing a node that joined", func() error { return n.unseal(ctx) })
+	n.share, n.token, n.rootToken, n.root.Token = first.share, first.token, first.rootToken, first.rootToken
+	return retry(ctx, "unsealing a node that joined", func() error { return n.unseal(ctx) })
 }
 
-// until tries every 10 ms until there is no error.
-func until(ctx context.Context, what string, try func() error) error {
-	for end := time.Now().Add(clusterPatience); ; {
+// retry calls try every 10 ms until it succeeds or clusterTimeout has passed.
+func retry(ctx context.Context, label string, try func() error) error {
+	for end := time.Now().Add(clusterTimeout); ; {
 		err := try()
 		if err == nil {
 			return nil
 		}
 		if time.Now().After(end) {
-			return fmt.Errorf("%s: %w", what, err)
+			return fmt.Errorf("%s: %w", label, err)
 		}
-		if err := sleep(ctx, 10*time.Millisecond); err != nil {
+		if err := loadgen.Sleep(ctx, 10*time.Millisecond); err != nil {
 			return err
 		}
 	}
 }
 
-// settle waits until every node serves, and has its vote.
+// settle waits until every node is serving and voting.
 func (c *cluster) settle(ctx context.Context) error {
-	return until(ctx, "waiting for the cluster", func() error {
+	return retry(ctx, "waiting for the cluster", func() error {
 		for _, n := range c.nodes {
-			if err := newAPI(n.addr, "", 1).call(ctx, http.MethodGet, "sys/health?standbyok=true", nil, nil); err != nil {
+			if err := n.root.Call(ctx, http.MethodGet, "sys/health?standbyok=true", nil, nil); err != nil {
 				return err
 			}
 		}
@@ -129,7 +110,7 @@ func (c *cluster) settle(ctx context.Context) error {
 				} `json:"config"`
 			} `json:"data"`
 		}
-		if err := c.nodes[0].root.call(ctx, http.MethodGet, "sys/storage/raft/configuration", nil, &conf); err != nil {
+		if err := c.nodes[0].root.Call(ctx, http.MethodGet, "sys/storage/raft/configuration", nil, &conf); err != nil {
 			return err
 		}
 		votes := 0
@@ -145,43 +126,43 @@ func (c *cluster) settle(ctx context.Context) error {
 	})
 }
 
-// leader returns the node that leads, and the others.
+// leader returns the leader and the followers.
 func (c *cluster) leader(ctx context.Context) (leader *node, others []*node, err error) {
-	err = until(ctx, "looking for the leader", func() error {
+	err = retry(ctx, "looking for the leader", func() error {
 		leader, others = nil, nil
 		for _, n := range c.nodes {
-			if leads(ctx, n.addr) {
+			if isLeader(ctx, n.URL) {
 				leader = n
 			} else {
 				others = append(others, n)
 			}
 		}
 		if leader == nil || len(others) != len(c.nodes)-1 {
-			return errors.New("there is not one leader")
+			return errors.New("expected exactly one leader")
 		}
 		return nil
 	})
 	return leader, others, err
 }
 
-// leads asks a server whether it leads.
-func leads(ctx context.Context, addr string) bool {
+// isLeader reports whether the server at url considers itself the leader.
+func isLeader(ctx context.Context, url string) bool {
 	var is struct {
 		Self bool `json:"is_self"`
 	}
-	return newAPI(addr, "", 1).call(ctx, http.MethodGet, "sys/leader", nil, &is) == nil && is.Self
+	api := daemon.NewClient(url, "")
+	defer api.CloseIdle()
+	return api.Call(ctx, http.MethodGet, "sys/leader", nil, &is) == nil && is.Self
 }
 
-// kill ends all nodes as a crash would.
+// kill sends SIGKILL to all nodes.
 func (c *cluster) kill() {
 	for _, n := range c.nodes {
-		if n.process != nil {
-			_ = n.kill()
-		}
+		n.Kill()
 	}
 }
 
-// stop asks all nodes to end, the leader last.
+// stop shuts down all nodes, the leader last.
 func (c *cluster) stop(ctx context.Context) error {
 	leader, others, err := c.leader(ctx)
 	if err != nil {
@@ -194,23 +175,12 @@ func (c *cluster) stop(ctx context.Context) error {
 	return err
 }
 
-// freeAddresses are addresses of loopback that nobody listens on now. They lie
-// below the ports that kernels give to outgoing connections, of which a node that
-// is down for a moment would lose its own to.
-func freeAddresses(n int) ([]string, error) {
-	var out []string
-	for tries := 0; len(out) < n; tries++ {
-		var b [2]byte
-		_, _ = rand.Read(b[:]) // never fails
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 10000+binary.BigEndian.Uint16(b[:])%20000))
-		if err != nil {
-			if tries > 1000 {
-				return nil, err
-			}
-			continue
+func freeAddresses(n int) (addresses []string, err error) {
+	addresses = make([]string, n)
+	for i := range addresses {
+		if addresses[i], err = daemon.ReserveAddress(); err != nil {
+			return nil, err
 		}
-		defer func() { _ = l.Close() }() // held until all are found, so that no two are alike
-		out = append(out, l.Addr().String())
 	}
-	return out, nil
+	return addresses, nil
 }

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 const barrierLimit = 50 // ms
@@ -19,7 +21,7 @@ func (b *bench) barrier(ctx context.Context) error {
 		return err
 	}
 	defer c.kill()
-	if err := c.nodes[0].makeKey(ctx, signaturesBy, signaturesBy); err != nil {
+	if err := c.nodes[0].makeKey(ctx, signingKey, signingKey); err != nil {
 		return err
 	}
 	leader, others, err := c.leader(ctx)
@@ -47,12 +49,12 @@ func (b *bench) barrier(ctx context.Context) error {
 	return c.stop(ctx)
 }
 
-// disable suspends a version and puts it back, n times, and says how long each
-// suspension took.
+// disable repeatedly suspends and reactivates a key version, and returns the duration of each
+// suspension request.
 func (n *node) disable(ctx context.Context, times int) ([]time.Duration, error) {
-	a := newAPI(n.addr, n.token, 1)
+	a := daemon.NewClient(n.URL, n.token)
 	put := func(state string) error {
-		return a.call(ctx, http.MethodPost, "transit/keys/"+signaturesBy+"/state", map[string]any{"version": 1, "state": state}, nil)
+		return a.Call(ctx, http.MethodPost, "transit/keys/"+signingKey+"/state", map[string]any{"version": 1, "state": state}, nil)
 	}
 	var took []time.Duration
 	for range times {

@@ -9,16 +9,18 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 const (
-	rotators    = 64 // writers at once
-	rotatedType = "aes256-gcm96"
-	rotateLeast = 0.7 // of the writes of a bare handler with the same raft
+	rotators       = 64 // concurrent writers
+	rotatedType    = "aes256-gcm96"
+	minRotateRatio = 0.7 // throughput relative to a bare handler on the same raft
 )
 
-// clusterRotate compares writes with those of a bare handler that syncs a line,
-// proposes as many bytes to the same raft, and syncs a line; alone and three.
+// clusterRotate compares rotation throughput with a bare handler, on one node and on three. The
+// handler syncs a log line, proposes an entry of the same size to raft, and syncs another line.
 func (b *bench) clusterRotate(ctx context.Context) error {
 	b.progress("cluster-rotate: starting a lone node and a cluster")
 	n, c, err := b.startBoth(ctx, "cluster-rotate", "sync", `path "transit/*" { capabilities = ["create", "read", "update"] }`)
@@ -26,7 +28,7 @@ func (b *bench) clusterRotate(ctx context.Context) error {
 		return err
 	}
 	defer c.kill()
-	defer func() { _ = n.kill() }()
+	defer func() { n.Kill() }()
 	leader, _, err := c.leader(ctx)
 	if err != nil {
 		return err
@@ -59,23 +61,23 @@ func (b *bench) rotateAgainstFloor(ctx context.Context, n *node, name string, si
 		return err
 	}
 	l := b.load
-	l.conns, l.own = rotators, b.rotated()
-	there := make([]exchange, l.conns*l.own)
-	for i := range there {
-		there[i] = rotation(floor.addr, "none", "floor")
+	l.conns, l.private = rotators, b.keysPerWriter()
+	floorExchanges := make([]exchange, l.conns*l.private)
+	for i := range floorExchanges {
+		floorExchanges[i] = rotation(floor.Address(), "none", "floor")
 	}
 	var rates, floors, ratios, p50, cpu, bareCPU []float64
 	for i := range b.pairs {
 		b.progress("cluster-rotate: %s, pair %d of %d", name, i+1, b.pairs)
-		here, err := freshKeys(ctx, n, i, len(there))
+		nodeExchanges, err := freshKeys(ctx, n, i, len(floorExchanges))
 		if err != nil {
 			return err
 		}
-		node, err := l.run(ctx, n.target(), here)
+		node, err := l.run(ctx, n.target(), nodeExchanges)
 		if err != nil {
 			return err
 		}
-		bare, err := l.run(ctx, target{addr: floor.addr, pid: floor.pid()}, there)
+		bare, err := l.run(ctx, target{addr: floor.Address(), pid: floor.Pid()}, floorExchanges)
 		if err != nil {
 			return fmt.Errorf("the bare handler: %w", err)
 		}
@@ -83,7 +85,7 @@ func (b *bench) rotateAgainstFloor(ctx context.Context, n *node, name string, si
 		rates, floors, ratios = append(rates, node.Rate), append(floors, bare.Rate), append(ratios, quotient(node.Rate, bare.Rate))
 		p50, cpu, bareCPU = append(p50, node.P50/1000), append(cpu, node.CPU), append(bareCPU, bare.CPU)
 	}
-	b.clusterFigure(figure{Name: fmt.Sprintf("cluster-rotate: %d writers at %s ÷ a bare handler with the same raft", rotators, name), Unit: "ratio", Value: spreadOf(ratios), Least: rotateLeast})
+	b.clusterFigure(figure{Name: fmt.Sprintf("cluster-rotate: %d writers at %s ÷ a bare handler with the same raft", rotators, name), Unit: "ratio", Value: spreadOf(ratios), Least: minRotateRatio})
 	b.clusterFigure(figure{Name: "cluster-rotate: rotations a second, " + name, Unit: "/s", Value: spreadOf(rates)})
 	b.clusterFigure(figure{Name: "cluster-rotate: writes a second, the bare handler", Unit: "/s", Value: spreadOf(floors)})
 	b.clusterFigure(figure{Name: "cluster-rotate: p50 of a rotation, " + name, Unit: "ms", Value: spreadOf(p50)})
@@ -96,22 +98,22 @@ func rotation(addr, token, key string) exchange {
 	return keyExchange(target{addr: addr, token: token}, "POST", key, "/rotate", fewVersions)
 }
 
-// rotated is how many keys a writer has, which it rotates in turn: so many that they
-// have few versions in the end, since answers list those.
-func (b *bench) rotated() int { return max(1, min(16, int(8*b.load.length.Seconds()))) }
+// keysPerWriter returns the number of keys that each writer rotates in turn. Responses list a key's
+// versions, so there must be enough keys to keep those lists short.
+func (b *bench) keysPerWriter() int { return max(1, min(16, int(8*b.load.length.Seconds()))) }
 
 // freshKeys makes the keys of all writers and returns the requests that rotate them.
 func freshKeys(ctx context.Context, n *node, turn, keys int) ([]exchange, error) {
 	out := make([]exchange, keys)
 	return out, repeat(ctx, len(out), rotators, func(ctx context.Context, i int) error {
 		name := fmt.Sprintf("rotated-%d-%d", turn, i)
-		out[i] = rotation(n.addr, n.token, name)
+		out[i] = rotation(n.Address(), n.token, name)
 		return n.makeKey(ctx, name, rotatedType)
 	})
 }
 
-// writeSizes has a lone node rotate a key and returns how long its proposals and
-// the lines of its audit log are, in bytes.
+// writeSizes rotates a key on a standalone node and returns the size in bytes of a raft entry and
+// of an audit record.
 func (b *bench) writeSizes(ctx context.Context, n *node) (entry, record int, err error) {
 	const times = 40
 	if err := n.makeKey(ctx, "measured", rotatedType); err != nil {
@@ -129,10 +131,10 @@ func (b *bench) writeSizes(ctx context.Context, n *node) (entry, record int, err
 		return 0, 0, err
 	}
 	if after.lines-before.lines < 2*times {
-		return 0, 0, errors.New("a rotation leaves no two records")
+		return 0, 0, errors.New("a rotation wrote fewer than two audit records")
 	}
 	record = (after.bytes - before.bytes) / (after.lines - before.lines)
-	// A copy, since the node has its log open. Nothing is written to it meanwhile.
+	// Work on a copy, because the node has the file locked. The node is idle at this point.
 	log, err := os.ReadFile(filepath.Join(n.dir, "data", "raft", "raft.db"))
 	if err != nil {
 		return 0, 0, err
@@ -141,12 +143,12 @@ func (b *bench) writeSizes(ctx context.Context, n *node) (entry, record int, err
 	if err := os.WriteFile(copied, log, 0o600); err != nil {
 		return 0, 0, err
 	}
-	said, err := exec.CommandContext(ctx, b.floor, "-entry-size", copied).Output()
+	output, err := exec.CommandContext(ctx, b.floor, "-entry-size", copied).Output()
 	if err == nil {
-		entry, err = strconv.Atoi(strings.TrimSpace(string(said)))
+		entry, err = strconv.Atoi(strings.TrimSpace(string(output)))
 	}
 	if err != nil {
-		return 0, 0, fmt.Errorf("how long a proposal is: %w", err)
+		return 0, 0, fmt.Errorf("measuring the entry size: %w", err)
 	}
 	return entry, record, os.Remove(copied)
 }
@@ -158,8 +160,8 @@ func lines(file string) (extent, error) {
 	return extent{strings.Count(string(text), "\n"), len(text)}, err
 }
 
-// raftFloor is bare handlers with one raft.
-type raftFloor []*process
+// raftFloor is a raft cluster of bare handlers.
+type raftFloor []*daemon.Process
 
 func (b *bench) startRaftFloor(ctx context.Context, size, entry, record int) (raftFloor, error) {
 	dir := filepath.Join(b.dir, fmt.Sprintf("raftfloor%d", size))
@@ -195,10 +197,10 @@ func (b *bench) startRaftFloor(ctx context.Context, size, entry, record int) (ra
 	return f, nil
 }
 
-func (f raftFloor) leader(ctx context.Context) (leader *process, err error) {
-	err = until(ctx, "looking for the bare handler's leader", func() error {
+func (f raftFloor) leader(ctx context.Context) (leader *daemon.Process, err error) {
+	err = retry(ctx, "looking for the bare handler's leader", func() error {
 		for _, p := range f {
-			if leads(ctx, p.addr) {
+			if isLeader(ctx, p.URL) {
 				leader = p
 				return nil
 			}
@@ -210,6 +212,6 @@ func (f raftFloor) leader(ctx context.Context) (leader *process, err error) {
 
 func (f raftFloor) kill() {
 	for _, p := range f {
-		_ = p.kill() // it has nothing to lose
+		p.Kill()
 	}
 }

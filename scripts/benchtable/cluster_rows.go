@@ -6,15 +6,17 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/signet-kms/signet/cmd/signet/loadgen"
 )
 
-// clusterRow is a part about a cluster; each has nodes of its own.
+// clusterRow is a benchmark part that starts its own cluster.
 type clusterRow struct {
 	name string
 	run  func(*bench, context.Context) error
 }
 
-// clusterRows is what -part cluster stands for.
+// clusterRows returns the parts selected by -part cluster.
 func clusterRows() []clusterRow {
 	return []clusterRow{
 		{"cluster-sign", (*bench).clusterSign},
@@ -33,8 +35,8 @@ func clusterRowNames() []string {
 	return names
 }
 
-// allOfCluster puts the names of the rows where "cluster" stands.
-func allOfCluster(names []string) []string {
+// expandCluster replaces "cluster" in names with the individual parts.
+func expandCluster(names []string) []string {
 	if i := slices.Index(names, "cluster"); i >= 0 {
 		return slices.Concat(names[:i], clusterRowNames(), names[i+1:])
 	}
@@ -58,7 +60,7 @@ func (b *bench) clusterFigure(f figure) {
 	b.out.Cluster = append(b.out.Cluster, f)
 }
 
-// startBoth starts a lone node and a cluster that allow the same.
+// startBoth starts a standalone node and a cluster with the same policy.
 func (b *bench) startBoth(ctx context.Context, row, durability, policy string) (*node, *cluster, error) {
 	n, err := startNode(ctx, b.signet, filepath.Join(b.dir, row, "lone"), durability, policy)
 	if err != nil {
@@ -66,22 +68,22 @@ func (b *bench) startBoth(ctx context.Context, row, durability, policy string) (
 	}
 	c, err := startCluster(ctx, b.signet, filepath.Join(b.dir, row), durability, policy)
 	if err != nil {
-		_ = n.kill()
+		n.Kill()
 		return nil, nil, err
 	}
 	return n, c, nil
 }
 
 const (
-	signLeast  = 0.9              // of a lone node's signatures for each CPU second
-	signAudit  = "os"             // what signs does not wait for the disk
-	idleSettle = 2 * time.Second  // after a load, before idleness is measured
-	idleTime   = 10 * time.Second // of which the ticks of /proc are a thousandth
+	minSignRatio = 0.9              // signatures per CPU second, relative to a standalone node
+	signAudit    = "os"             // audit durability: signing does not wait for the disk
+	idleSettle   = 2 * time.Second  // pause between the load and the idle measurement
+	idleTime     = 10 * time.Second // 1,000 ticks of /proc
 )
 
-// clusterSign compares what a signature costs a lone node and all of a cluster, and
-// what the cluster costs while nobody asks it anything. Three lone nodes stand
-// beside them, to tell what being a cluster costs from what three processes cost.
+// clusterSign compares the CPU cost of a signature on a standalone node and on a cluster, then
+// measures idle CPU. It also measures three standalone nodes, to separate the cost of clustering
+// from the cost of running three processes.
 func (b *bench) clusterSign(ctx context.Context) error {
 	o := operations()[0]
 	b.progress("cluster-sign: starting three lone nodes and a cluster")
@@ -93,7 +95,7 @@ func (b *bench) clusterSign(ctx context.Context) error {
 	defer c.kill()
 	defer func() {
 		for _, n := range lone {
-			_ = n.kill()
+			n.Kill()
 		}
 	}()
 	for i := range clusterSize - 1 {
@@ -108,19 +110,19 @@ func (b *bench) clusterSign(ctx context.Context) error {
 		return err
 	}
 	ratio := func(i int) spread {
-		return over(turns, func(t [3]result) float64 { return quotient(t[0].CPU, t[i].CPU) })
+		return spreadBy(turns, func(t [3]result) float64 { return quotient(t[0].CPU, t[i].CPU) })
 	}
-	b.clusterFigure(figure{Name: fmt.Sprintf("cluster-sign: signatures a CPU second with %d connections, the cluster ÷ a lone node", clusterSize*b.load.conns), Unit: "ratio", Value: ratio(1), Least: signLeast})
+	b.clusterFigure(figure{Name: fmt.Sprintf("cluster-sign: signatures a CPU second with %d connections, the cluster ÷ a lone node", clusterSize*b.load.conns), Unit: "ratio", Value: ratio(1), Least: minSignRatio})
 	b.clusterFigure(figure{Name: "cluster-sign: the same, three lone nodes ÷ a lone node", Unit: "ratio", Value: ratio(2)})
 	for i, name := range []string{"a lone node", "the cluster", "three lone nodes"} {
-		b.clusterFigure(figure{Name: "cluster-sign: CPU of a signature, " + name, Unit: "µs", Value: over(turns, func(t [3]result) float64 { return t[i].CPU })})
-		b.clusterFigure(figure{Name: "cluster-sign: signatures a second, " + name, Unit: "/s", Value: over(turns, func(t [3]result) float64 { return t[i].Rate })})
+		b.clusterFigure(figure{Name: "cluster-sign: CPU of a signature, " + name, Unit: "µs", Value: spreadBy(turns, func(t [3]result) float64 { return t[i].CPU })})
+		b.clusterFigure(figure{Name: "cluster-sign: signatures a second, " + name, Unit: "/s", Value: spreadBy(turns, func(t [3]result) float64 { return t[i].Rate })})
 	}
 	return b.clusterIdle(ctx, n, c)
 }
 
-// signTurns measures the first of the lone nodes, the cluster, and all lone nodes,
-// by turns, under the same load.
+// signTurns alternates the same load between one standalone node, the cluster and all standalone
+// nodes.
 func (b *bench) signTurns(ctx context.Context, o operation, lone []*node, c *cluster) ([][3]result, error) {
 	for _, n := range append(lone[:len(lone):len(lone)], c.nodes[0]) {
 		if err := n.makeKey(ctx, o.key, o.key); err != nil {
@@ -143,7 +145,7 @@ func (b *bench) signTurns(ctx context.Context, o operation, lone []*node, c *clu
 		b.progress("cluster-sign: turn %d of %d", i+1, b.pairs)
 		var t [3]result
 		l := b.load
-		l.conns *= clusterSize // each node of the cluster has what a lone one has elsewhere
+		l.conns *= clusterSize // each cluster node gets the usual number of connections
 		for j := range t {
 			var err error
 			if t[j], err = l.runAll(ctx, targets[j], exchanges[j]); err != nil {
@@ -156,7 +158,7 @@ func (b *bench) signTurns(ctx context.Context, o operation, lone []*node, c *clu
 	return turns, nil
 }
 
-// clusterIdle measures what nodes cost while nobody asks them anything.
+// clusterIdle measures the CPU use of idle nodes.
 func (b *bench) clusterIdle(ctx context.Context, n *node, c *cluster) error {
 	long := min(idleTime, 5*b.load.length)
 	b.progress("cluster-sign: idle for %v", long)
@@ -164,24 +166,24 @@ func (b *bench) clusterIdle(ctx context.Context, n *node, c *cluster) error {
 	if err != nil {
 		return err
 	}
-	if err := sleep(ctx, idleSettle); err != nil {
+	if err := loadgen.Sleep(ctx, min(idleSettle, long)); err != nil {
 		return err
 	}
 	nodes := append([]*node{n, leader}, others...)
 	used := make([]time.Duration, len(nodes))
 	begin := time.Now()
 	for i, n := range nodes {
-		if used[i], err = cpuTime(n.pid()); err != nil {
+		if used[i], err = cpuTime(n.Pid()); err != nil {
 			return err
 		}
 	}
-	if err := sleep(ctx, long); err != nil {
+	if err := loadgen.Sleep(ctx, long); err != nil {
 		return err
 	}
 	took := time.Since(begin)
-	var cost []float64 // ms of CPU in a second
+	var cost []float64 // ms of CPU per second
 	for i, n := range nodes {
-		now, err := cpuTime(n.pid())
+		now, err := cpuTime(n.Pid())
 		if err != nil {
 			return err
 		}

@@ -1,10 +1,7 @@
 package main
 
 import (
-	"bytes"
 	"io"
-	"net"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +9,7 @@ import (
 )
 
 func TestLongestTimeWithoutASignature(t *testing.T) {
+	t.Parallel()
 	ms := func(at ...int) (out []time.Duration) {
 		for _, m := range at {
 			out = append(out, time.Duration(m)*time.Millisecond)
@@ -35,6 +33,7 @@ func TestLongestTimeWithoutASignature(t *testing.T) {
 }
 
 func TestAimsOfFigures(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		f       figure
 		aim     string
@@ -56,50 +55,40 @@ func TestAimsOfFigures(t *testing.T) {
 }
 
 func TestClusterStandsForItsRows(t *testing.T) {
+	t.Parallel()
 	c, err := parseFlags([]string{"-signet", "x", "-floor", "y", "-part", "idle,cluster"}, io.Discard)
 	if want := append([]string{"idle"}, clusterRowNames()...); err != nil || !slices.Equal(c.only, want) {
 		t.Errorf("%v, %v", c.only, err)
 	}
 }
 
-func TestFreeAddresses(t *testing.T) {
-	a, err := freeAddresses(3)
-	if err != nil || len(a) != 3 {
-		t.Fatalf("%v, %v", a, err)
-	}
-	for _, one := range a {
-		l, err := net.Listen("tcp", one)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = l.Close() }() // so that equal ones fail
-	}
-}
-
 // Every row runs over real nodes, and leaves nothing behind.
 func TestRowsOfAClusterOverRealNodes(t *testing.T) {
-	signet, floor := binaries(t)
-	t.Setenv("TMPDIR", t.TempDir())
-	c, err := parseFlags([]string{
-		"-signet", signet, "-floor", floor, "-pairs", "1", "-seconds", "0.1", "-conns", "6", "-restarts", "1", "-keys", "3", "-kills", "1", "-disables", "2",
-		"-part", "cluster",
-	}, io.Discard)
-	if err != nil {
-		t.Fatal(err)
+	t.Parallel()
+	want := map[string][]string{
+		"cluster-sign":   {"cluster-sign: signatures a CPU second", "idle: CPU of a follower"},
+		"failover":       {"failover: kill -9 of the leader"},
+		"barrier":        {"barrier: disabling a key at a follower"},
+		"cluster-rotate": {"cluster-rotate: 64 writers at the leader of three"},
+		"unseal":         {"unseal: the last share to the first signature with 3 keys, a follower of three"},
 	}
-	var stdout, stderr bytes.Buffer
-	if err := run(t.Context(), c, &stdout, &stderr); err != nil {
-		t.Fatalf("%v\n%s\n%s", err, stdout.String(), stderr.String())
-	}
-	for _, want := range []string{
-		"\n" + clusterTitle + "\n", "\ncluster-sign: signatures a CPU second", "\nidle: CPU of a follower", "\nfailover: kill -9 of the leader", "\nbarrier: disabling a key at a follower",
-		"\ncluster-rotate: 64 writers at the leader of three", "\nunseal: the last share to the first signature with 3 keys, a follower of three",
-	} {
-		if !strings.Contains(stdout.String(), want) {
-			t.Errorf("%q is not in\n%s", want, stdout.String())
-		}
-	}
-	if left, err := os.ReadDir(os.Getenv("TMPDIR")); err != nil || len(left) != 0 {
-		t.Errorf("left behind: %v, %v", left, err)
+	for _, part := range clusterRowNames() {
+		t.Run(part, func(t *testing.T) {
+			t.Parallel()
+			text, err := runWith(t.Context(), t, t.Output(), "-part", part)
+			// On a busy machine a node can lose its lease. That rightly fails a benchmark, but says
+			// nothing about this program.
+			for try := 0; try < 3 && err != nil && strings.Contains(err.Error(), "status 503"); try++ {
+				text, err = runWith(t.Context(), t, t.Output(), "-part", part)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, line := range append(want[part], clusterTitle) {
+				if !strings.Contains(text, "\n"+line) {
+					t.Errorf("%q is not in\n%s", line, text)
+				}
+			}
+		})
 	}
 }

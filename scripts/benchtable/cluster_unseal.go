@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/signet-kms/signet/cmd/signet/loadgen"
 )
 
-// clusterUnseal measures the unseal of nodes with many keys: a lone one, and one of
-// a cluster, where the others go on.
+// clusterUnseal measures unseal time with many keys, on a standalone node and on a follower of a
+// running cluster.
 func (b *bench) clusterUnseal(ctx context.Context) error {
 	b.progress("unseal: starting a lone node and a cluster")
 	n, c, err := b.startBoth(ctx, "unseal", "sync", benchPolicy(operations()[:1], false))
@@ -15,14 +17,14 @@ func (b *bench) clusterUnseal(ctx context.Context) error {
 		return err
 	}
 	defer c.kill()
-	defer func() { _ = n.kill() }()
+	defer func() { n.Kill() }()
 	b.progress("unseal: filling both with %d keys", b.keys)
 	leader, others, err := c.leader(ctx)
 	if err != nil {
 		return err
 	}
 	for _, full := range []*node{n, leader} {
-		if err := full.makeKey(ctx, signaturesBy, signaturesBy); err != nil {
+		if err := full.makeKey(ctx, signingKey, signingKey); err != nil {
 			return err
 		}
 		if err := fill(ctx, full, b.keys, 0); err != nil {
@@ -45,23 +47,20 @@ func (b *bench) clusterUnseal(ctx context.Context) error {
 	return nil
 }
 
-// unseals kills nodes, in turn, and returns how long each took from the unseal to
-// the first signature, in ms.
+// unseals restarts the nodes in turn and returns the ms from each unseal to the first signature.
 func (b *bench) unseals(ctx context.Context, name string, nodes []*node) ([]float64, error) {
 	var out []float64
 	for i := range b.restarts {
 		b.progress("unseal: %s, %d of %d", name, i+1, b.restarts)
 		n := nodes[i%len(nodes)]
-		if err := n.kill(); err != nil {
-			return nil, err
-		}
+		n.Kill()
 		if err := n.start(ctx); err != nil {
 			return nil, err
 		}
-		if err := sleep(ctx, time.Second); err != nil { // it hears from the others, as it would before a person gives a share
+		if err := loadgen.Sleep(ctx, time.Second); err != nil { // let it reconnect, as it would before an operator enters a share
 			return nil, err
 		}
-		took, err := n.firstSignature(ctx, signaturesBy)
+		took, err := n.firstSignature(ctx, signingKey)
 		if err != nil {
 			return nil, err
 		}

@@ -13,20 +13,21 @@ import (
 
 // config is the command line.
 type config struct {
-	signet, floor, ratio string // programs
+	signet, floor, ratio string // paths of programs
 	source               string // the checkout
-	keep                 string // directory for the filled node of the part size; "": a temporary one
+	keep                 string // where the "size" part keeps its populated node; optional
 	about                string
+	tempDir              string // parent of the nodes' directory; "" means TMPDIR
 	ops                  []operation
-	only                 []string // parts
+	only                 []string // parts to run
 	load                 load
 	pairs                int
 	versions             int
-	rotations            int // of a key in one turn; each of another key with two versions
+	rotations            int // rotations per turn in the "versions" part
 	keys, tokens         int
-	restarts             int // of each sort
-	kills                int // of a cluster's leader
-	disables             int // of a key, at each of two nodes
+	restarts             int // restarts of each kind
+	kills                int // leader kills
+	disables             int // key suspensions at each of two nodes
 	jsonFile             string
 	markdown             bool
 }
@@ -45,18 +46,18 @@ func parseFlags(args []string, output io.Writer) (config, error) {
 	f.SetOutput(output)
 	f.StringVar(&c.signet, "signet", "", "the signet `file` to measure")
 	f.StringVar(&c.floor, "floor", "", "the benchfloor `file`")
-	f.StringVar(&c.ratio, "ratio", "", "another measure of ES256: a `program` to run beside, if any")
+	f.StringVar(&c.ratio, "ratio", "", "optional external `program` that also measures ES256")
 	f.StringVar(&c.source, "source", ".", "the `directory` of the checkout, for go test -bench")
-	f.StringVar(&c.keep, "keep", "", "keep the filled node of the part size in this `directory`, or take it from there")
+	f.StringVar(&c.keep, "keep", "", "`directory` in which the size part keeps and reuses its populated node")
 	f.StringVar(&c.about, "about", "", "a `line` about machine and commit")
-	f.StringVar(&ops, "op", "", "the `operations` to measure, with commas between them; all if empty")
+	f.StringVar(&ops, "op", "", "the `operations` to measure, comma-separated; all if empty")
 	f.StringVar(&only, "part", "", "the `parts` to run: "+strings.Join(parts(), ",")+"; cluster: the last five")
 	f.IntVar(&c.load.conns, "conns", 16, "connections")
 	f.IntVar(&c.pairs, "pairs", 5, "pairs of each comparison")
 	f.Float64Var(&seconds, "seconds", 2, "length of each half of a pair")
-	f.IntVar(&c.versions, "versions", 10000, "versions of the key with many")
+	f.IntVar(&c.versions, "versions", 10000, "versions of the large key")
 	f.IntVar(&c.rotations, "rotations", 100, "rotations in one turn")
-	f.IntVar(&c.restarts, "restarts", 5, "restarts of a loaded node, of each sort")
+	f.IntVar(&c.restarts, "restarts", 5, "restarts of a loaded node, after a stop and after a kill")
 	f.IntVar(&c.kills, "kills", 20, "kills of a cluster's leader")
 	f.IntVar(&c.disables, "disables", 100, "times that a key is disabled, at the leader and at a follower")
 	f.IntVar(&c.keys, "keys", 10000, "keys of the loaded node")
@@ -87,7 +88,7 @@ func parseFlags(args []string, output io.Writer) (config, error) {
 	return c, c.choose(ops, only)
 }
 
-// absolute makes the programs' names good in every directory.
+// absolute makes the configured paths absolute.
 func (c *config) absolute() error {
 	for _, name := range []*string{&c.signet, &c.floor, &c.ratio, &c.source} {
 		if *name == "" {
@@ -102,7 +103,7 @@ func (c *config) absolute() error {
 	return nil
 }
 
-// choose reads the lists. Operations alone mean that part alone.
+// choose parses -op and -part. -op without -part selects only the "operations" part.
 func (c *config) choose(ops, only string) error {
 	names := list(ops)
 	for _, o := range operations() {
@@ -114,7 +115,7 @@ func (c *config) choose(ops, only string) error {
 	if len(names) > 0 {
 		return fmt.Errorf("there is no operation %q: there are %s", names[0], operationNames())
 	}
-	c.only = allOfCluster(list(only))
+	c.only = expandCluster(list(only))
 	for _, p := range c.only {
 		if !slices.Contains(parts(), p) {
 			return fmt.Errorf("there is no part %q: there are %s and cluster", p, strings.Join(parts(), ", "))
@@ -142,7 +143,7 @@ func operationNames() string {
 	return strings.Join(names, ", ")
 }
 
-// how says what a figure is the median of.
+// how describes the measurement method for the report's header.
 func (c *config) how() string {
 	return fmt.Sprintf("medians of %d interleaved pairs of %g s, %d connections, plaintext on loopback; batches of %d; floor: a bare net/http handler with the same crypto",
 		c.pairs, c.load.length.Seconds(), c.load.conns, batchSize)

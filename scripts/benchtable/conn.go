@@ -11,21 +11,20 @@ import (
 	"time"
 )
 
-// maxBody bounds the body of an answer, in bytes.
+// maxBody limits a response body, in bytes.
 const maxBody = 64 << 20
 
-var errHTTP = errors.New("the answer is not one of HTTP/1.1 with a body of known length")
+var errHTTP = errors.New("not an HTTP/1.1 response with a known body length")
 
-// httpConn is a keep-alive connection for one worker. It does what the measure
-// needs of HTTP/1.1 (RFC 9112) and no more, since what the client costs is taken
-// from the server on a small machine.
+// httpConn is one worker's keep-alive connection. It implements a minimal subset of HTTP/1.1 (RFC
+// 9112), because on a small machine the client competes with the server for CPU.
 type httpConn struct {
 	conn net.Conn
 	in   *bufio.Reader
-	body []byte // of the last answer; reused
+	body []byte // buffer for the last response
 }
 
-// dial opens a connection that ends at the deadline, whatever happens on it.
+// dial opens a connection with an absolute deadline.
 func dial(addr string, deadline time.Time) (*httpConn, error) {
 	c, err := net.DialTimeout("tcp", addr, 5*time.Second)
 	if err != nil {
@@ -40,27 +39,26 @@ func dial(addr string, deadline time.Time) (*httpConn, error) {
 
 func (c *httpConn) close() { _ = c.conn.Close() }
 
-// do sends a request as it stands and returns the status and the body of the
-// answer. The body is good until the next call. After an error the connection is
-// of no use.
+// do sends a serialized request and returns the response's status and body. The body is valid until
+// the next call. After an error the connection is unusable.
 func (c *httpConn) do(request []byte) (int, []byte, error) {
 	if _, err := c.conn.Write(request); err != nil {
 		return 0, nil, err
 	}
-	status, body, err := readAnswer(c.in, c.body[:0])
+	status, body, err := readResponse(c.in, c.body[:0])
 	c.body = body
 	return status, body, err
 }
 
-// newRequest spells a request.
+// newRequest serializes a request.
 func newRequest(method, host, path, token string, body []byte) []byte {
 	head := fmt.Sprintf("%s %s HTTP/1.1\r\nHost: %s\r\nX-Vault-Token: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n",
 		method, path, host, token, len(body))
 	return append([]byte(head), body...)
 }
 
-// readAnswer reads one answer and appends its body to into.
-func readAnswer(in *bufio.Reader, into []byte) (status int, body []byte, err error) {
+// readResponse reads one response and appends its body to the given buffer.
+func readResponse(in *bufio.Reader, into []byte) (status int, body []byte, err error) {
 	line, err := readLine(in)
 	if err != nil {
 		return 0, into, err
@@ -103,7 +101,7 @@ func readAnswer(in *bufio.Reader, into []byte) (status int, body []byte, err err
 	return status, body, err
 }
 
-// readLine returns a line without its end, good until the next read.
+// readLine returns a line without its terminator. It is valid until the next read.
 func readLine(in *bufio.Reader) ([]byte, error) {
 	line, err := in.ReadSlice('\n')
 	if err != nil {
@@ -115,7 +113,7 @@ func readLine(in *bufio.Reader) ([]byte, error) {
 	return bytes.TrimSuffix(line[:len(line)-1], []byte("\r")), nil
 }
 
-// parseSize reads a length; nothing but digits is one.
+// parseSize parses a length, accepting only digits.
 func parseSize(text []byte, base int) (int, error) {
 	n, err := strconv.ParseUint(string(text), base, 31)
 	if err != nil || n > maxBody {
@@ -129,7 +127,7 @@ func readN(in *bufio.Reader, into []byte, n int) ([]byte, error) {
 		return into, errHTTP
 	}
 	at := len(into)
-	// Grown as it arrives: the length alone is only a claim.
+	// Grow the buffer as data arrives instead of trusting the declared length.
 	for n > 0 {
 		step := min(n, 1<<20)
 		into = append(into, make([]byte, step)...)
@@ -155,7 +153,7 @@ func readChunks(in *bufio.Reader, into []byte) ([]byte, error) {
 		if into, err = readN(in, into, n); err != nil {
 			return into, err
 		}
-		// After the last chunk: no trailers are expected, so the line is empty too.
+		// Every chunk ends with an empty line, including the last: trailers are not supported.
 		if line, err = readLine(in); err != nil {
 			return into, err
 		}

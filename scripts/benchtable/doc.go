@@ -1,21 +1,17 @@
-// Command benchtable measures a signet binary and prints the benchmark table;
-// scripts/bench builds what it needs and runs it.
+// Command benchtable measures a signet binary and prints the benchmark tables. scripts/bench builds
+// and runs it.
 //
 //	benchtable -signet FILE -floor FILE [-op NAMES] [-part NAMES] [-pairs N] [-seconds N] [-json FILE] [-markdown]
 //
-// It owns the nodes that it starts, in a directory of its own, and what figures
-// mean: microseconds of CPU are those of the server process, user and system, for
-// one request, or one item of a batch. It never measures a server it did not
-// start, and knows nothing of this module: it speaks HTTP like any other client.
+// It starts its own nodes with api/apitest/daemon and loads them over HTTP with cmd/signet/loadgen.
+// CPU figures are the server's user and system time per request, or per item of a batch. The
+// "floor" is scripts/benchfloor, a bare handler that does the same cryptography.
 //
-// The invariant: no figure without a check. The first answer on every connection
-// is verified in full (signatures under the public key that was read, plaintexts,
-// equal HMACs), every other one for its form, and one failure is an error of the
-// whole run. A node and the bare handler, or two nodes, are measured by turns, so
-// that what else the machine does meets both; a figure is the median of the pairs
-// with the smallest and the largest beside it.
+// Every figure is backed by a check. The first response on each connection is fully verified
+// (signature, plaintext or HMAC), later ones are checked for shape, and any failure fails the run.
+// The two sides of a comparison are measured alternately, so that background load affects both.
+// Figures are medians, shown with minimum and maximum.
 //
-// Start reading at main.go; then operation.go (what is asked), load.go (how it is
-// measured), aim.go (what is wanted), and the parts: operations.go, versions.go,
-// loaded.go, size.go, idle.go.
+// Start with main.go, then operation.go (the requests), load.go (the measurement) and aim.go (the
+// goals). Each part has its own file.
 package main

@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// fillNodes makes the nodes that the later parts need, and fills them side by
-// side: most of the time goes by waiting for the disk.
+// fillNodes starts the nodes for the "versions" and "loaded" parts. It populates them concurrently,
+// since most of the time is spent waiting for the disk.
 func (b *bench) fillNodes(ctx context.Context) error {
 	begin := time.Now()
 	var parts []func(context.Context) error
-	// The nodes live as long as the run, not as long as their filling.
+	// Start the nodes with the run's context. The one from repeat would kill them when it returns.
 	if b.has("versions") {
 		n, err := startNode(ctx, b.signet, b.dir+"/versions", "os", versionsPolicy())
 		if err != nil {
@@ -42,13 +42,14 @@ func (b *bench) fillNodes(ctx context.Context) error {
 	return repeat(ctx, len(parts), len(parts), func(ctx context.Context, i int) error { return parts[i](ctx) })
 }
 
-// endNode stops a node that a part is done with, if there is one.
+// endNode stops n, or kills it if err is set. n may be nil.
 func endNode(n *node, err error) error {
 	if n == nil {
 		return err
 	}
 	if err != nil {
-		return errors.Join(err, n.kill())
+		n.Kill()
+		return err
 	}
 	return n.stop()
 }

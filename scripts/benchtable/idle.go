@@ -9,6 +9,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/cmd/signet/loadgen"
 )
 
 const (
@@ -18,10 +21,9 @@ const (
 	matchLimit  = 3   // µs
 )
 
-// idlePart measures a development node: how long it takes to start, and what it
-// holds when nothing happens.
+// idlePart measures a development node's startup time and idle memory.
 func (b *bench) idlePart(ctx context.Context) error {
-	dev := func(name string) (*process, error) {
+	dev := func(name string) (*daemon.Process, error) {
 		return start(ctx, b.dir+"/"+name, b.signet, "server", "--dev", "--listen", "127.0.0.1:0", "--data-dir", "data")
 	}
 	b.progress("a development node, %d times", idleStarts)
@@ -31,8 +33,8 @@ func (b *bench) idlePart(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		ready = append(ready, micros(p.ready)/1000)
-		if err := p.stop(); err != nil {
+		ready = append(ready, micros(p.StartupTime)/1000)
+		if err := p.Stop(stopTimeout); err != nil {
 			return err
 		}
 	}
@@ -41,19 +43,19 @@ func (b *bench) idlePart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = p.kill() }()
-	if err := sleep(ctx, 5*time.Second); err != nil {
+	defer p.Kill()
+	if err := loadgen.Sleep(ctx, 5*time.Second); err != nil {
 		return err
 	}
-	mib, err := resident(p.pid())
+	mib, err := resident(p.Pid())
 	if err != nil {
 		return err
 	}
 	b.figure("development node, resident after 5 s", "MiB", spread{mib, mib, mib}, memoryLimit)
-	return p.stop()
+	return p.Stop(stopTimeout)
 }
 
-// matchPart has Go's benchmark of the router run.
+// matchPart runs the router's Go benchmark.
 func (b *bench) matchPart(ctx context.Context) error {
 	b.progress("finding the route of a sign request")
 	cmd := exec.CommandContext(ctx, "go", "test", "-run", "^$", "-bench", "^BenchmarkMatchSign$", "-benchtime", "300ms", "-count", "5", "./api")
@@ -71,8 +73,8 @@ func (b *bench) matchPart(ctx context.Context) error {
 	return nil
 }
 
-// parseBenchmark reads the times of what go test -bench prints, in µs
-// ("BenchmarkX-2  100  12.5 ns/op", golang.org/design/14313-benchmark-format).
+// parseBenchmark returns the times, in µs, from go test -bench output ("BenchmarkX-2  100  12.5
+// ns/op", golang.org/design/14313-benchmark-format).
 func parseBenchmark(text string) ([]float64, error) {
 	var times []float64
 	for line := range strings.Lines(text) {

@@ -8,9 +8,11 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-// The issuer whose tokens are measured, as benchfloor has it, and the verbs.
+// JWT verbs, and the issuer settings that benchfloor hard-codes.
 const (
 	issuerName = "jwt-es256"
 	jwtSign    = "jwt/sign"
@@ -32,7 +34,7 @@ func (o *operation) jwtPath() string {
 	return o.verb + "/" + o.key
 }
 
-// jwtPolicy allows the operation, and what it takes to check it.
+// jwtPolicy returns a policy for running the operation and verifying its results.
 func (o *operation) jwtPolicy() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "path %q { capabilities = [\"update\"] }\n", o.jwtPath())
@@ -43,26 +45,25 @@ func (o *operation) jwtPolicy() string {
 	return b.String()
 }
 
-// makeIssuer makes the issuer and a profile with the usual rules; no error if they
-// exist.
+// makeIssuer creates the issuer and a typical profile. It is idempotent.
 func (n *node) makeIssuer(ctx context.Context) error {
-	err := n.root.call(ctx, http.MethodPost, "jwt/issuers/"+issuerName, map[string]string{"issuer": "https://" + issuerName + ".example", "alg": "ES256"}, nil)
+	err := n.root.Call(ctx, http.MethodPost, "jwt/issuers/"+issuerName, map[string]string{"issuer": "https://" + issuerName + ".example", "alg": "ES256"}, nil)
 	if err != nil {
 		return err
 	}
-	return n.root.call(ctx, http.MethodPost, "jwt/issuers/"+issuerName+"/profiles/access", json.RawMessage(
+	return n.root.Call(ctx, http.MethodPost, "jwt/issuers/"+issuerName+"/profiles/access", json.RawMessage(
 		`{"audience":["`+audience+`"],"subject":"^user:","scopes":["orders:read","orders:write"],"claims":{"allowed":["role","tenant","groups"]},"audit_claims":["sub"]}`), nil)
 }
 
-// subjectOf is who a token of a run is about.
+// subjectOf returns the subject of the nth token.
 func subjectOf(n int) string { return fmt.Sprintf("user:%06d", n) }
 
 func tokenBody(n int) []byte {
 	return fmt.Appendf(nil, `{"sub":"%s","aud":"%s","scope":"orders:read","ttl":"10m","claims":{"role":"clerk","tenant":"t-%d","groups":["orders","stock"]}}`, subjectOf(n), audience, n)
 }
 
-// tokenAnswer is what sign and verify answer.
-type tokenAnswer struct {
+// tokenResponse is the response of jwt/sign and jwt/verify.
+type tokenResponse struct {
 	Data struct {
 		Token  string          `json:"token"`
 		JTI    string          `json:"jti"`
@@ -71,19 +72,19 @@ type tokenAnswer struct {
 	} `json:"data"`
 }
 
-// prepareJWT makes the requests of an operation on tokens. It returns errNotOffered if
-// the server lacks it.
+// prepareJWT builds the requests for a JWT operation. It returns errNotOffered if the server does
+// not support it.
 func prepareJWT(ctx context.Context, t target, o operation) ([]exchange, error) {
-	a := newAPI(t.addr, t.token, 4)
+	a := daemon.NewClient("http://"+t.addr, t.token)
 	if o.verb == jwks {
 		return []exchange{{
 			request: newRequest(http.MethodGet, t.addr, "/issuers/"+o.key+"/jwks.json", t.token, nil), form: []byte(`"kty":"EC"`), items: 1,
-			check: func(answer []byte) error {
+			check: func(response []byte) error {
 				var set struct {
 					Keys []struct{ X, Y string } `json:"keys"`
 				}
-				if err := json.Unmarshal(answer, &set); err != nil || len(set.Keys) != 1 || len(set.Keys[0].X) != 43 || len(set.Keys[0].Y) != 43 {
-					return fmt.Errorf("%w: this is not a set of one P-256 key: %s", errWrong, answer)
+				if err := json.Unmarshal(response, &set); err != nil || len(set.Keys) != 1 || len(set.Keys[0].X) != 43 || len(set.Keys[0].Y) != 43 {
+					return fmt.Errorf("%w: this is not a set of one P-256 key: %s", errWrong, response)
 				}
 				return nil
 			},
@@ -95,29 +96,29 @@ func prepareJWT(ctx context.Context, t target, o operation) ([]exchange, error) 
 	}
 	var out []exchange
 	for n := range poolSize {
-		body, form, check := tokenBody(n), `"token":"eyJ`, func(got *tokenAnswer) error { return checkToken(got, public["1"], n) }
+		body, form, check := tokenBody(n), `"token":"eyJ`, func(got *tokenResponse) error { return checkToken(got, public["1"], n) }
 		if o.verb == jwtVerify {
-			var made tokenAnswer
-			if err := a.call(ctx, http.MethodPost, jwtSign+"/"+o.key+"/access", json.RawMessage(body), &made); err != nil {
+			var made tokenResponse
+			if err := a.Call(ctx, http.MethodPost, jwtSign+"/"+o.key+"/access", json.RawMessage(body), &made); err != nil {
 				return nil, notOffered(err)
 			}
 			body = fmt.Appendf(nil, `{"token":"%s","audience":"%s"}`, made.Data.Token, audience)
 			form = `"active":true`
-			check = func(got *tokenAnswer) error { return checkVerdict(got, made.Data.Token) }
+			check = func(got *tokenResponse) error { return checkVerdict(got, made.Data.Token) }
 		}
 		request := newRequest(http.MethodPost, t.addr, "/v1/"+o.jwtPath(), t.token, body)
 		if o.verb == jwtIntrospect {
-			var made tokenAnswer
-			if err := a.call(ctx, http.MethodPost, jwtSign+"/"+o.key+"/access", json.RawMessage(body), &made); err != nil {
+			var made tokenResponse
+			if err := a.Call(ctx, http.MethodPost, jwtSign+"/"+o.key+"/access", json.RawMessage(body), &made); err != nil {
 				return nil, notOffered(err)
 			}
 			request = newRequest(http.MethodPost, t.addr, "/v1/"+o.jwtPath(), t.token, []byte("token="+made.Data.Token))
 			request = bytes.Replace(request, []byte("application/json"), []byte("application/x-www-form-urlencoded"), 1)
 			out = append(out, exchange{
 				request: request, form: []byte(`"active":true`), items: 1,
-				check: func(answer []byte) error {
-					if !bytes.Contains(answer, []byte(`"`+subjectOf(n)+`"`)) || !bytes.Contains(answer, []byte(`"`+made.Data.JTI+`"`)) {
-						return fmt.Errorf("%w: the subject or the jti of token %d is not in the answer", errWrong, n)
+				check: func(response []byte) error {
+					if !bytes.Contains(response, []byte(`"`+subjectOf(n)+`"`)) || !bytes.Contains(response, []byte(`"`+made.Data.JTI+`"`)) {
+						return fmt.Errorf("%w: the subject or the jti of token %d is not in the response", errWrong, n)
 					}
 					return nil
 				},
@@ -127,9 +128,9 @@ func prepareJWT(ctx context.Context, t target, o operation) ([]exchange, error) 
 		out = append(out, exchange{
 			request: request,
 			form:    []byte(form), items: 1,
-			check: func(answer []byte) error {
-				var got tokenAnswer
-				if err := json.Unmarshal(answer, &got); err != nil {
+			check: func(response []byte) error {
+				var got tokenResponse
+				if err := json.Unmarshal(response, &got); err != nil {
 					return err
 				}
 				return check(&got)
@@ -139,7 +140,7 @@ func prepareJWT(ctx context.Context, t target, o operation) ([]exchange, error) 
 	if o.verb == jwtIntrospect {
 		return out, nil
 	}
-	_, err = a.send(ctx, http.MethodPost, o.jwtPath(), bytes.Clone(bodyOf(out[0].request)))
+	err = a.Call(ctx, http.MethodPost, o.jwtPath(), json.RawMessage(bodyOf(out[0].request)), nil)
 	return out, notOffered(err)
 }
 
@@ -149,11 +150,11 @@ func bodyOf(request []byte) []byte {
 }
 
 // checkToken verifies the token that was made for the nth request.
-func checkToken(got *tokenAnswer, public string, n int) error {
+func checkToken(got *tokenResponse, public string, n int) error {
 	token := got.Data.Token
 	parts := strings.Split(token, ".")
 	if len(parts) != 3 {
-		return fmt.Errorf("%w: %.20q is no token", errWrong, token)
+		return fmt.Errorf("%w: %.20q is not a JWT", errWrong, token)
 	}
 	if err := checkSignature("ecdsa-p256", "", public, []byte(parts[0]+"."+parts[1]), parts[2]); err != nil {
 		return err
@@ -177,14 +178,14 @@ func checkToken(got *tokenAnswer, public string, n int) error {
 	return nil
 }
 
-// checkVerdict holds the claims that are answered to those of the token.
-func checkVerdict(got *tokenAnswer, token string) error {
+// checkVerdict checks that a verify response is active and has the token's claims.
+func checkVerdict(got *tokenResponse, token string) error {
 	payload, err := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[1])
 	if err != nil {
 		return err
 	}
 	if !got.Data.Active || !bytes.Equal(got.Data.Claims, payload) {
-		return fmt.Errorf("%w: the claims of a token are not those that are answered", errWrong)
+		return fmt.Errorf("%w: the returned claims differ from the token's", errWrong)
 	}
 	return nil
 }

@@ -4,48 +4,33 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 // startFloor builds and starts the bare handler.
 func startFloor(t *testing.T) target {
 	t.Helper()
-	if _, err := os.Stat("/proc/self/stat"); err != nil {
-		t.Skip("this measures by /proc, which is not here")
-	}
-	dir := t.TempDir()
-	binary := filepath.Join(dir, "benchfloor")
-	if out, err := exec.Command("go", "build", "-o", binary, "../benchfloor").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	p, err := start(t.Context(), dir, binary, "-life", "2m")
+	p, err := start(t.Context(), t.TempDir(), program(t, floorBinary), "-life", "30m")
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		if err := p.kill(); err != nil {
-			t.Error(err)
-		}
-	})
-	return target{addr: p.addr, pid: p.pid(), token: "none"}
+	t.Cleanup(p.Kill)
+	return target{addr: p.Address(), pid: p.Pid(), token: "none"}
 }
 
-// changed stands before a server and changes the bodies of its answers to POST.
-func changed(t *testing.T, to target, change func(path string, body []byte) []byte) target {
+// rewritingProxy returns a proxy to a server that rewrites the responses to POST requests.
+func rewritingProxy(t *testing.T, to target, change func(path string, body []byte) []byte) target {
 	t.Helper()
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: to.addr})
 	proxy.ModifyResponse = func(r *http.Response) error {
@@ -66,9 +51,10 @@ func changed(t *testing.T, to target, change func(path string, body []byte) []by
 	return to
 }
 
-func quickLoad() load { return load{conns: 2, warm: time.Millisecond, length: 50 * time.Millisecond} }
+func quickLoad() load { return load{conns: 2, minOps: 3} }
 
 func TestEveryOperationIsMeasured(t *testing.T) {
+	t.Parallel()
 	floor := startFloor(t)
 	for _, o := range operations() {
 		exchanges, err := prepare(t.Context(), floor, o)
@@ -82,9 +68,9 @@ func TestEveryOperationIsMeasured(t *testing.T) {
 	}
 }
 
-// A server that is fast because it is wrong gets no figure. What is changed here
-// is one character behind the prefix, of the last item.
+// Incorrect responses must fail the measurement. The test corrupts one character of the last item.
 func TestWrongAnswersGetNoFigure(t *testing.T) {
+	t.Parallel()
 	floor := startFloor(t)
 	text := regexp.MustCompile(`"(?:vault:v1:|)([A-Za-z0-9+/_-]{20})[A-Za-z0-9+/_=-]*"`)
 	wrong := func(body []byte) []byte {
@@ -96,12 +82,12 @@ func TestWrongAnswersGetNoFigure(t *testing.T) {
 		return body
 	}
 	for _, o := range operations() {
-		if o.verb == jwks { // a GET, which changed leaves alone
+		if o.verb == jwks { // the proxy does not rewrite GET responses
 			continue
 		}
-		// Right until everything is prepared, wrong from then on.
+		// Corrupt responses only after preparation.
 		var armed atomic.Bool
-		server := changed(t, floor, func(path string, body []byte) []byte {
+		server := rewritingProxy(t, floor, func(path string, body []byte) []byte {
 			if armed.Load() && strings.Contains(path, "/"+o.verb+"/") {
 				return wrong(body)
 			}
@@ -118,24 +104,24 @@ func TestWrongAnswersGetNoFigure(t *testing.T) {
 	}
 }
 
-// Nor does one that gives everybody the same good answer. To verify, "true" is
-// the right answer to every request there is.
+// Replaying one valid response for every request must fail the measurement.
 func TestOneAnswerForAllGetsNoFigure(t *testing.T) {
+	t.Parallel()
 	floor := startFloor(t)
 	for _, o := range operations() {
-		if o.verb == "verify" || o.verb == jwks { // these have one answer for all
+		if o.verb == "verify" || o.verb == jwks { // their responses are identical anyway
 			continue
 		}
 		var armed atomic.Bool
 		var old atomic.Pointer[[]byte]
-		server := changed(t, floor, func(path string, body []byte) []byte {
+		server := rewritingProxy(t, floor, func(path string, body []byte) []byte {
 			if !strings.Contains(path, "/"+o.verb+"/") {
 				return body
 			}
 			if first := old.Load(); armed.Load() && first != nil {
 				return *first
 			}
-			old.Store(&body) // the last one is that of the first request, tried once
+			old.Store(&body) // ends up as the response to prepare's trial of the first request
 			return body
 		})
 		exchanges, err := prepare(t.Context(), server, o)
@@ -150,10 +136,11 @@ func TestOneAnswerForAllGetsNoFigure(t *testing.T) {
 }
 
 func TestFailuresAreCounted(t *testing.T) {
+	t.Parallel()
 	floor := startFloor(t)
 	o := operations()[0]
 	var answers atomic.Int64
-	server := changed(t, floor, func(_ string, body []byte) []byte {
+	server := rewritingProxy(t, floor, func(_ string, body []byte) []byte {
 		if n := answers.Add(1); n > 10 && n%5 == 0 {
 			return []byte(`{"data":{}}`)
 		}
@@ -164,7 +151,7 @@ func TestFailuresAreCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	l := quickLoad()
-	l.length = 300 * time.Millisecond
+	l.minOps = 20
 	r, err := l.run(t.Context(), server, exchanges)
 	if err != nil || r.Errors == 0 || r.First != errForm.Error() {
 		t.Errorf("%+v, %v", r, err)
@@ -177,13 +164,14 @@ func TestFailuresAreCounted(t *testing.T) {
 }
 
 func TestRefusalsAreCounted(t *testing.T) {
+	t.Parallel()
 	floor := startFloor(t)
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: floor.addr})
 	var from, every, seen atomic.Int64
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if n := seen.Add(1); every.Load() != 0 && n > from.Load() && n%every.Load() == 0 {
 			w.WriteHeader(http.StatusTooManyRequests)
-			// What it says looks like an answer, and is none.
+			// The body contains a signature, so only the status reveals the failure.
 			_, _ = io.WriteString(w, `{"errors":["slow down"],"data":{"signature":"vault:v1:x"}}`)
 			return
 		}
@@ -197,21 +185,22 @@ func TestRefusalsAreCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	l := quickLoad()
-	l.length = 300 * time.Millisecond
-	from.Store(seen.Load() + 10) // beyond the first answers on the connections
+	l.minOps = 20
+	from.Store(seen.Load() + 10) // let each connection's first request succeed
 	every.Store(5)
 	if r, err := l.run(t.Context(), server, exchanges); err != nil || r.Errors == 0 || r.First != "status 429: slow down" {
 		t.Errorf("%+v, %v", r, err)
 	}
 	every.Store(1)
 	from.Store(0)
-	var refused *statusError
-	if r, err := l.run(t.Context(), server, exchanges); !errors.As(err, &refused) || refused.status != 429 {
+	var refused *daemon.StatusError
+	if r, err := l.run(t.Context(), server, exchanges); !errors.As(err, &refused) || refused.Status != 429 {
 		t.Errorf("%+v, %v", r, err)
 	}
 }
 
 func TestWhatIsNotOffered(t *testing.T) {
+	t.Parallel()
 	for status, want := range map[int]bool{400: true, 404: true, 405: true, 403: false, 500: false, 503: false} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(status)
@@ -226,6 +215,7 @@ func TestWhatIsNotOffered(t *testing.T) {
 }
 
 func TestRepeat(t *testing.T) {
+	t.Parallel()
 	var seen [100]atomic.Int64
 	if err := repeat(t.Context(), len(seen), 7, func(_ context.Context, i int) error { seen[i].Add(1); return nil }); err != nil {
 		t.Fatal(err)
@@ -237,9 +227,12 @@ func TestRepeat(t *testing.T) {
 	}
 	var done atomic.Int64
 	want := errors.New("no")
-	err := repeat(t.Context(), 1000, 2, func(_ context.Context, i int) error {
+	err := repeat(t.Context(), 1000, 2, func(ctx context.Context, i int) error {
 		if done.Add(1); i == 3 {
 			return want
+		}
+		if i > 3 {
+			<-ctx.Done()
 		}
 		return nil
 	})
@@ -250,29 +243,5 @@ func TestRepeat(t *testing.T) {
 	cancel()
 	if err := repeat(ctx, 3, 1, func(context.Context, int) error { return nil }); !errors.Is(err, context.Canceled) {
 		t.Errorf("ended before: %v", err)
-	}
-}
-
-func TestAServerThatDoesNotStart(t *testing.T) {
-	dir := t.TempDir()
-	script := filepath.Join(dir, "bad")
-	if err := os.WriteFile(script, []byte("#!/bin/sh\necho starting\necho 'this is why' >&2\nexit 3\n"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := start(t.Context(), dir, script); err == nil || !strings.Contains(err.Error(), "this is why") {
-		t.Errorf("%v", err)
-	}
-	if err := os.WriteFile(script, []byte("#!/bin/sh\ntrap 'exit 4' TERM\necho 'x ready addr=http://127.0.0.1:9'\nwhile :; do sleep 0.01; done\n"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	p, err := start(t.Context(), dir, script)
-	if err != nil || p.addr != "127.0.0.1:9" {
-		t.Fatal(err)
-	}
-	if err := p.stop(); err == nil || !strings.Contains(err.Error(), fmt.Sprint(4)) {
-		t.Errorf("it ended with 4, and that is: %v", err)
-	}
-	if err := p.kill(); err != nil {
-		t.Errorf("killing what has ended: %v", err)
 	}
 }

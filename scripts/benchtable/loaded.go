@@ -7,13 +7,13 @@ import (
 )
 
 const (
-	loadedLimit  = 1.1                    // times what a signature costs on an empty node
-	firstLimit   = 500 * time.Millisecond // from the unseal to the first signature
-	signaturesBy = "ecdsa-p256"
+	loadedLimit = 1.1                    // cost of a signature relative to an empty node
+	firstLimit  = 500 * time.Millisecond // from the unseal to the first signature
+	signingKey  = "ecdsa-p256"
 )
 
-// loadedPart compares a node that is full of keys and tokens with an empty one,
-// and starts it again.
+// loadedPart compares a node that holds many keys and tokens with an empty one, then measures its
+// restarts.
 func (b *bench) loadedPart(ctx context.Context) error {
 	full := b.loadedNode
 	o := operations()[0]
@@ -21,11 +21,11 @@ func (b *bench) loadedPart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = empty.kill() }()
+	defer func() { empty.Kill() }()
 	b.progress("es256-sign on an empty node and on one with %d keys and %d tokens", b.keys, b.tokens)
 	var both [2][]exchange
 	for i, n := range []*node{empty, full} {
-		if both[i], err = b.prepared(ctx, n, o); err != nil {
+		if both[i], err = b.prepareNode(ctx, n, o); err != nil {
 			return err
 		}
 	}
@@ -35,7 +35,7 @@ func (b *bench) loadedPart(ctx context.Context) error {
 	}
 	b.out.Loaded = append(b.out.Loaded, compare("es256-sign", turns, loadedLimit))
 	for i, n := range []*node{empty, full} {
-		mib, err := resident(n.pid())
+		mib, err := resident(n.Pid())
 		if err != nil {
 			return err
 		}
@@ -52,30 +52,28 @@ func (b *bench) loadedPart(ctx context.Context) error {
 	return nil
 }
 
-// restart ends the node and starts it again, some times.
+// restart measures several restarts of n. how is "stop" or "kill".
 func (b *bench) restart(ctx context.Context, n *node, how string) error {
 	var ready, first, memory []float64
 	for i := range b.restarts {
 		b.progress("start after a %s, %d of %d", how, i+1, b.restarts)
-		end := n.stop
 		if how == "kill" {
-			end = n.kill
-		}
-		if err := end(); err != nil {
+			n.Kill()
+		} else if err := n.stop(); err != nil {
 			return err
 		}
 		if err := n.start(ctx); err != nil {
 			return err
 		}
-		took, err := n.firstSignature(ctx, signaturesBy)
+		took, err := n.firstSignature(ctx, signingKey)
 		if err != nil {
 			return err
 		}
-		mib, err := resident(n.pid())
+		mib, err := resident(n.Pid())
 		if err != nil {
 			return err
 		}
-		ready, first, memory = append(ready, micros(n.ready)/1000), append(first, micros(took)/1000), append(memory, mib)
+		ready, first, memory = append(ready, micros(n.StartupTime)/1000), append(first, micros(took)/1000), append(memory, mib)
 	}
 	b.figure("loaded: start to ready after a "+how, "ms", spreadOf(ready), 0)
 	b.figure("loaded: unseal to first signature after a "+how, "ms", spreadOf(first), float64(firstLimit.Milliseconds()))

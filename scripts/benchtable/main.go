@@ -22,7 +22,7 @@ type bench struct {
 
 	versionsNode, loadedNode *node
 
-	mu     sync.Mutex // guards out.Figures, which two parts fill at a time
+	mu     sync.Mutex // guards out.Figures, which fillNodes appends to concurrently
 	out    report
 	errors []string // requests that failed
 }
@@ -45,10 +45,9 @@ func main() {
 	}
 }
 
-// run measures and prints. It returns an error if something failed, a request
-// included; figures over their aim are none.
+// run measures and prints the report. A failed request is an error; a missed aim is not.
 func run(ctx context.Context, c config, stdout, stderr io.Writer) (err error) {
-	dir, err := os.MkdirTemp("", "signet-benchtable.")
+	dir, err := os.MkdirTemp(c.tempDir, "signet-benchtable.")
 	if err != nil {
 		return err
 	}
@@ -59,6 +58,9 @@ func run(ctx context.Context, c config, stdout, stderr io.Writer) (err error) {
 		_, _ = fmt.Fprintf(stderr, "%4.0f s  "+format+"\n", append([]any{time.Since(begin).Seconds()}, args...)...)
 	}
 	failed := b.parts(ctx)
+	if ctx.Err() != nil {
+		failed = context.Cause(ctx) // any other error is a consequence of killing the servers
+	}
 	b.out.About, b.out.How, b.out.Took = c.about, c.how(), time.Since(begin).Seconds()
 	b.out.versions, b.out.keys, b.out.tokens = c.versions, c.keys, c.tokens
 	b.out.Errors = b.errors
@@ -74,7 +76,7 @@ func run(ctx context.Context, c config, stdout, stderr io.Writer) (err error) {
 	return failed
 }
 
-// parts runs what was chosen. What was measured before an error stays.
+// parts runs the selected parts. Results from before an error are kept.
 func (b *bench) parts(ctx context.Context) error {
 	for _, p := range []struct {
 		name string
@@ -102,7 +104,7 @@ func (b *bench) parts(ctx context.Context) error {
 		}
 		if err = endNode(b.versionsNode, err); err != nil {
 			if b.loadedNode != nil {
-				_ = b.loadedNode.kill()
+				b.loadedNode.Kill()
 			}
 			return fmt.Errorf("versions: %w", err)
 		}

@@ -5,22 +5,22 @@ import (
 	"strings"
 )
 
-// operation is one line of the first table.
+// operation is a row of the operations table.
 type operation struct {
-	name    string // as -op has it
+	name    string // name for -op
 	verb    string
-	key     string // its name, which is its type in the first table
+	key     string // key name; equals keyType in the operations table
 	keyType string
-	padding string // of RSA
-	version int    // of the key that signs; 0: the latest
-	batch   int    // items of one request; 0: no batch
+	padding string // RSA only
+	version int    // signing key version; 0 means the latest
+	batch   int    // items per request; 0 means no batching
 	audit   []string
-	aims    []aim // one for each of audit, or one for all
+	aims    []aim // indexed like audit
 }
 
 const batchSize = 100
 
-// operations is what can be measured, in the order of the table.
+// operations returns all operations in table order.
 func operations() []operation {
 	os, both := []string{"os"}, []string{"os", "sync"}
 	return []operation{
@@ -59,7 +59,7 @@ func batch(name, verb, key string, aims ...aim) operation {
 	return o
 }
 
-// aimWith returns what is wanted with one durability.
+// aimWith returns the aim for the given audit durability.
 func (o *operation) aimWith(durability string) aim {
 	for i, d := range o.audit {
 		if d == durability && i < len(o.aims) {
@@ -69,10 +69,10 @@ func (o *operation) aimWith(durability string) aim {
 	return aim{}
 }
 
-// perItem is how many items one request has.
-func (o *operation) perItem() int { return max(1, o.batch) }
+// itemsPerRequest returns the number of items per request.
+func (o *operation) itemsPerRequest() int { return max(1, o.batch) }
 
-// params are the members of a request that hold for all of its items.
+// params returns the JSON fields shared by all items of a request.
 func (o *operation) params(verb string) string {
 	var b strings.Builder
 	if verb == "sign" && o.version != 0 {
@@ -89,8 +89,8 @@ func (o *operation) params(verb string) string {
 	return b.String()
 }
 
-// benchPolicy allows what the operations do, and nothing else. With ratio it
-// allows what that program does, too.
+// benchPolicy returns the minimal policy for ops. If ratio is set, it also covers the -ratio
+// program.
 func benchPolicy(ops []operation, ratio bool) string {
 	var b strings.Builder
 	seen := map[string]bool{}

@@ -9,18 +9,18 @@ import (
 	"time"
 )
 
-// opFigures are what a node and the bare handler needed for one operation, in µs
-// of CPU for one item.
+// opFigures holds the cost of an operation on a node and on the bare handler, in µs of CPU per
+// item.
 type opFigures struct {
 	Name   string  `json:"operation"`
 	Audit  string  `json:"audit"` // durability of the node's audit log
-	Items  int     `json:"items"` // of one request
+	Items  int     `json:"items"` // per request
 	Server spread  `json:"server_us"`
 	Floor  spread  `json:"floor_us"`
 	Over   spread  `json:"over_us"`
 	Ratio  spread  `json:"ratio"`
 	Rate   float64 `json:"server_items_per_s"`
-	P50    float64 `json:"server_p50_us"` // of a request
+	P50    float64 `json:"server_p50_us"` // per request
 	P99    float64 `json:"server_p99_us"`
 	Errors int64   `json:"errors"`
 	Aim    string  `json:"aim,omitempty"`
@@ -36,7 +36,7 @@ func (b *bench) operationsPart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = floor.kill() }() // it has nothing to lose
+	defer floor.Kill()
 	for _, durability := range []string{"os", "sync"} {
 		var ops []operation
 		for _, o := range b.ops {
@@ -49,7 +49,7 @@ func (b *bench) operationsPart(ctx context.Context) error {
 		if len(ops) == 0 {
 			continue
 		}
-		if err := b.withDurability(ctx, durability, ops, target{addr: floor.addr, pid: floor.pid(), token: "none"}); err != nil {
+		if err := b.withDurability(ctx, durability, ops, target{addr: floor.Address(), pid: floor.Pid(), token: "none"}); err != nil {
 			return fmt.Errorf("audit durability %s: %w", durability, err)
 		}
 	}
@@ -61,7 +61,7 @@ func (b *bench) withDurability(ctx context.Context, durability string, ops []ope
 	if err != nil {
 		return err
 	}
-	defer func() { _ = n.kill() }()
+	defer func() { n.Kill() }()
 	for _, o := range ops {
 		b.progress("%s, audit %s", o.name, durability)
 		f, err := b.measure(ctx, n, floor, o, durability)
@@ -81,10 +81,10 @@ func (b *bench) withDurability(ctx context.Context, durability string, ops []ope
 	return n.stop()
 }
 
-// measure compares a node with the bare handler, by turns.
+// measure alternates the load between a node and the bare handler.
 func (b *bench) measure(ctx context.Context, n *node, floor target, o operation, durability string) (opFigures, error) {
-	f := opFigures{Name: o.name, Audit: durability, Items: o.perItem(), OK: true}
-	here, err := b.prepared(ctx, n, o)
+	f := opFigures{Name: o.name, Audit: durability, Items: o.itemsPerRequest(), OK: true}
+	nodeExchanges, err := b.prepareNode(ctx, n, o)
 	if errors.Is(err, errNotOffered) {
 		f.Note = err.Error()
 		return f, nil
@@ -92,18 +92,18 @@ func (b *bench) measure(ctx context.Context, n *node, floor target, o operation,
 	if err != nil {
 		return f, err
 	}
-	there, err := prepare(ctx, floor, o)
+	floorExchanges, err := prepare(ctx, floor, o)
 	if err != nil {
 		return f, fmt.Errorf("the bare handler: %w", err)
 	}
-	a, items := o.aimWith(durability), float64(o.perItem())
+	a, items := o.aimWith(durability), float64(o.itemsPerRequest())
 	var rates, p50, p99 []float64
 	for range b.pairs {
-		s, err := b.load.run(ctx, n.target(), here)
+		s, err := b.load.run(ctx, n.target(), nodeExchanges)
 		if err != nil {
 			return f, err
 		}
-		l, err := b.load.run(ctx, floor, there)
+		l, err := b.load.run(ctx, floor, floorExchanges)
 		if err != nil {
 			return f, fmt.Errorf("the bare handler: %w", err)
 		}
@@ -118,16 +118,16 @@ func (b *bench) measure(ctx context.Context, n *node, floor target, o operation,
 		b.failed(o.name, s, l)
 		rates, p50, p99 = append(rates, s.Rate*items), append(p50, s.P50), append(p99, s.P99)
 	}
-	f.Server = over(f.Pairs, func(p pair) float64 { return p.Server })
-	f.Floor = over(f.Pairs, func(p pair) float64 { return p.Floor })
-	f.Over, f.Ratio = over(f.Pairs, pair.over), over(f.Pairs, pair.ratio)
+	f.Server = spreadBy(f.Pairs, func(p pair) float64 { return p.Server })
+	f.Floor = spreadBy(f.Pairs, func(p pair) float64 { return p.Floor })
+	f.Over, f.Ratio = spreadBy(f.Pairs, pair.overhead), spreadBy(f.Pairs, pair.ratio)
 	f.Rate, f.P50, f.P99 = spreadOf(rates).Median, spreadOf(p50).Median, spreadOf(p99).Median
 	f.Aim, f.OK = a.judge(f.Pairs)
 	return f, nil
 }
 
-// prepared makes the key of an operation and the requests.
-func (b *bench) prepared(ctx context.Context, n *node, o operation) ([]exchange, error) {
+// prepareNode creates the operation's key and returns its requests.
+func (b *bench) prepareNode(ctx context.Context, n *node, o operation) ([]exchange, error) {
 	var err error
 	if o.jwt() {
 		err = n.makeIssuer(ctx)
@@ -140,12 +140,11 @@ func (b *bench) prepared(ctx context.Context, n *node, o operation) ([]exchange,
 	return prepare(ctx, n.target(), o)
 }
 
-// rawSignatures is how many signatures one raw measure makes: half a second of
-// CPU, beside which the start of the program is nothing.
+// rawSignatures is the number of signatures per raw measurement. They take half a second of CPU, so
+// process startup is negligible.
 const rawSignatures = 20000
 
-// raw returns the CPU time of one ecdsa.Sign in µs, made on all processors at
-// once as a busy server makes them.
+// raw returns the CPU time of one ecdsa.Sign in µs, with all cores signing as on a busy server.
 func (b *bench) raw(ctx context.Context) (float64, error) {
 	cmd := exec.CommandContext(ctx, b.floor, "-raw", fmt.Sprint(rawSignatures))
 	if err := cmd.Run(); err != nil {
@@ -156,7 +155,7 @@ func (b *bench) raw(ctx context.Context) (float64, error) {
 
 func rawOf(cpu time.Duration, signatures int) float64 { return micros(cpu) / float64(signatures) }
 
-// failed keeps what went wrong first.
+// failed records the first error of each result that had failures.
 func (b *bench) failed(name string, results ...result) {
 	for _, r := range results {
 		if r.Errors > 0 {

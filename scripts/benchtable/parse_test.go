@@ -16,6 +16,7 @@ import (
 const stat = "42 (a (b) c) S 1 42 42 0 -1 4194560 1 2 3 4 150 25 7 8 20 0 9 0 100 200 300 18446744073709551615\n"
 
 func TestStat(t *testing.T) {
+	t.Parallel()
 	if got, err := parseStat(stat); err != nil || got != 1750*time.Millisecond {
 		t.Errorf("%v, %v", got, err)
 	}
@@ -30,7 +31,7 @@ func TestStat(t *testing.T) {
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
 		t.Skip("there is no /proc")
 	}
-	for begin := time.Now(); time.Since(begin) < 30*time.Millisecond; { // so that there is CPU time
+	for begin := time.Now(); time.Since(begin) < 30*time.Millisecond; { // use some CPU time
 	}
 	if cpu, err := cpuTime(os.Getpid()); err != nil || cpu <= 0 {
 		t.Errorf("of this process: %v, %v", cpu, err)
@@ -41,6 +42,7 @@ func TestStat(t *testing.T) {
 }
 
 func TestStatus(t *testing.T) {
+	t.Parallel()
 	if got, err := parseStatus("Name:\tVmRSS\nVmHWM:\t 9999 kB\nVmRSS:\t    2560 kB\n"); err != nil || got != 2.5 {
 		t.Errorf("%v, %v", got, err)
 	}
@@ -52,6 +54,7 @@ func TestStatus(t *testing.T) {
 }
 
 func TestAnswersOfHTTP(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		text   string
 		status int
@@ -67,7 +70,7 @@ func TestAnswersOfHTTP(t *testing.T) {
 		"body of lines": {"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\n\r\n\r\n", 200, "\r\n\r\n"},
 	} {
 		in := bufio.NewReader(iotest.OneByteReader(strings.NewReader(c.text)))
-		status, body, err := readAnswer(in, nil)
+		status, body, err := readResponse(in, nil)
 		if err != nil || status != c.status || string(body) != c.body {
 			t.Errorf("%s: %d, %q, %v", name, status, body, err)
 		}
@@ -84,13 +87,14 @@ func TestAnswersOfHTTP(t *testing.T) {
 		"trailer":    "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nX: y\r\n\r\n",
 		"long line":  "HTTP/1.1 200 OK\r\nX: " + strings.Repeat("x", 1<<13) + "\r\nContent-Length: 0\r\n\r\n",
 	} {
-		if status, body, err := readAnswer(bufio.NewReader(strings.NewReader(text)), nil); err == nil {
+		if status, body, err := readResponse(bufio.NewReader(strings.NewReader(text)), nil); err == nil {
 			t.Errorf("%s: %d, %q", name, status, body)
 		}
 	}
 }
 
 func TestItems(t *testing.T) {
+	t.Parallel()
 	got, err := parseItems([]byte(`{"request_id":"r","data":{"signature":"vault:v1:x","key_version":1}}`), 0)
 	if err != nil || len(got) != 1 || got[0].Signature != "vault:v1:x" {
 		t.Errorf("%+v, %v", got, err)
@@ -107,24 +111,17 @@ func TestItems(t *testing.T) {
 }
 
 func TestSpell(t *testing.T) {
-	if got := string(spell(`"a":1,`, []string{`"b":2`}, false)); got != `{"a":1,"b":2}` {
+	t.Parallel()
+	if got := string(requestBody(`"a":1,`, []string{`"b":2`}, false)); got != `{"a":1,"b":2}` {
 		t.Error(got)
 	}
-	if got := string(spell(`"a":1,`, []string{`"b":2`, `"b":3`}, true)); got != `{"a":1,"batch_input":[{"b":2},{"b":3}]}` {
+	if got := string(requestBody(`"a":1,`, []string{`"b":2`, `"b":3`}, true)); got != `{"a":1,"batch_input":[{"b":2},{"b":3}]}` {
 		t.Error(got)
 	}
 }
 
 func TestSmallParsers(t *testing.T) {
-	for line, want := range map[string]string{
-		"signet ready addr=http://127.0.0.1:8200 mode=dev\n": "127.0.0.1:8200",
-		"benchfloor ready addr=http://127.0.0.1:1\n":         "127.0.0.1:1",
-		"signet ready addr=https://127.0.0.1:8200\n":         "", "starting\n": "", "": "",
-	} {
-		if got := readyAddr(line); got != want {
-			t.Errorf("%q: %q", line, got)
-		}
-	}
+	t.Parallel()
 	if v, d, err := split("vault:v12:a:b"); v != "12" || d != "a:b" || err != nil {
 		t.Errorf("%q, %q, %v", v, d, err)
 	}
@@ -145,6 +142,7 @@ func TestSmallParsers(t *testing.T) {
 }
 
 func TestRatio(t *testing.T) {
+	t.Parallel()
 	good := `{"ratio":1.6,"min":1.1,"max":1.9,"server_us":160,"floor_us":100,"server_ops":5000,"server_p99_us":9,"errors":2,"pairs":9}`
 	f, err := parseRatio([]byte(good), "sync", aim{ratioAim, 1.5})
 	if err != nil || f.Ratio != (spread{1.6, 1.1, 1.9}) || f.Over.Median != 60 || f.OK || f.Errors != 2 || f.Audit != "sync" {
@@ -164,7 +162,7 @@ func FuzzReadAnswer(f *testing.F) {
 	f.Add([]byte("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello"))
 	f.Add([]byte("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\n\r\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		status, body, err := readAnswer(bufio.NewReader(bytes.NewReader(text)), nil)
+		status, body, err := readResponse(bufio.NewReader(bytes.NewReader(text)), nil)
 		if err == nil && (status < 200 || status > 599 || len(body) > len(text)) {
 			t.Errorf("status %d and %d bytes of %d", status, len(body), len(text))
 		}

@@ -7,11 +7,11 @@ import (
 	"sync/atomic"
 )
 
-// populators is how many requests fill a node at a time.
+// populators is the number of concurrent requests that populate a node.
 const populators = 64
 
-// repeat calls do with 0 to n-1, up to width at a time, and returns the first
-// error, after which it begins no more.
+// repeat calls do for 0 to n-1, at most width at a time. It stops at the first error and returns
+// it.
 func repeat(ctx context.Context, n, width int, do func(ctx context.Context, i int) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -43,14 +43,14 @@ func fill(ctx context.Context, n *node, keys, tokens int) error {
 		return err
 	}
 	return repeat(ctx, tokens, populators, func(ctx context.Context, _ int) error {
-		_, err := n.root.createToken(ctx, "bench")
+		_, err := createToken(ctx, n.root, "bench")
 		return err
 	})
 }
 
-// rotateTo gives a key so many versions.
+// rotateTo rotates a new key until it has the given number of versions.
 func rotateTo(ctx context.Context, n *node, key string, versions int) error {
 	return repeat(ctx, versions-1, 4, func(ctx context.Context, _ int) error {
-		return n.root.call(ctx, "POST", "transit/keys/"+key+"/rotate", nil, nil)
+		return n.root.Call(ctx, "POST", "transit/keys/"+key+"/rotate", nil, nil)
 	})
 }

@@ -4,19 +4,22 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 const (
 	inputSize = 255 // bytes; a multiple of 3, so that base64 needs no padding
-	sameSize  = 240 // bytes at the beginning of all inputs of a run
-	poolSize  = 128 // inputs, and requests without a batch
-	poolBatch = 8   // requests with one
+	sameSize  = 240 // length of the prefix that all inputs share
+	poolSize  = 128 // number of inputs, and of distinct non-batch requests
+	poolBatch = 8   // number of distinct batch requests
 )
 
-// inputs are what is signed, encrypted and so on: random, and no two alike.
+// inputs returns distinct random inputs to sign or encrypt.
 func inputs() [][]byte {
 	same := make([]byte, sameSize)
 	_, _ = rand.Read(same) // never fails
@@ -32,57 +35,60 @@ func text(b []byte) string { return base64.StdEncoding.EncodeToString(b) }
 // preparer makes the requests of one operation for one server.
 type preparer struct {
 	operation
-	api    *api
+	api    *daemon.Client
 	token  string
 	inputs [][]byte
-	items  []string // of the requests, for each input
-	good   []string // what is expected for each input, where that is known before
+	items  []string // request item for each input
+	good   []string // expected result for each input, if deterministic
 	public map[string]string
 }
 
-// prepare makes the requests of an operation for a server. It returns
-// errNotOffered if the server lacks it.
+// prepare builds the requests for an operation. It returns errNotOffered if the server does not
+// support it.
 func prepare(ctx context.Context, t target, o operation) ([]exchange, error) {
 	if o.jwt() {
 		return prepareJWT(ctx, t, o)
 	}
-	p := &preparer{operation: o, api: newAPI(t.addr, t.token, 4), token: t.token, inputs: inputs()}
+	p := &preparer{operation: o, api: daemon.NewClient("http://"+t.addr, t.token), token: t.token, inputs: inputs()}
 	if err := p.makeItems(ctx); err != nil {
 		return nil, notOffered(err)
 	}
 	var out []exchange
 	for first := range map[bool]int{true: poolBatch, false: poolSize}[o.batch > 0] {
-		which := []int{first} // inputs
+		which := []int{first} // indexes into p.inputs
 		for len(which) < o.batch {
 			which = append(which, (which[len(which)-1]+1)%poolSize)
 		}
 		out = append(out, p.exchange(t.addr, which))
 	}
-	// Once before any load, for a server that does not do this at all.
-	_, err := p.post(ctx, o.verb, spell(o.params(o.verb), p.items[:max(1, o.batch)], o.batch > 0))
+	// Try one request to detect an unsupported operation.
+	_, err := p.post(ctx, o.verb, requestBody(o.params(o.verb), p.items[:max(1, o.batch)], o.batch > 0))
 	return out, notOffered(err)
 }
 
 func (p *preparer) path(verb string) string { return "transit/" + verb + "/" + p.key }
 
 func (p *preparer) post(ctx context.Context, verb string, body []byte) ([]byte, error) {
-	return p.api.send(ctx, http.MethodPost, p.path(verb), body)
+	var out json.RawMessage
+	err := p.api.Call(ctx, http.MethodPost, p.path(verb), json.RawMessage(body), &out)
+	return out, err
 }
 
-// batch has the server do a verb to all inputs.
+// batch applies verb to all inputs in one request.
 func (p *preparer) batch(ctx context.Context, verb, member string) ([]item, error) {
 	items := make([]string, len(p.inputs))
 	for i, in := range p.inputs {
 		items[i] = `"` + member + `":"` + text(in) + `"`
 	}
-	body, err := p.post(ctx, verb, spell(p.params(verb), items, true))
+	body, err := p.post(ctx, verb, requestBody(p.params(verb), items, true))
 	if err != nil {
 		return nil, err
 	}
 	return parseItems(body, len(items))
 }
 
-// makeItems spells the items, for which verify and decrypt need the server.
+// makeItems builds the request items, fetching signatures or ciphertexts from the server if
+// necessary.
 func (p *preparer) makeItems(ctx context.Context) error {
 	var made []item
 	var err error
@@ -116,18 +122,18 @@ func (p *preparer) makeItems(ctx context.Context) error {
 	return nil
 }
 
-// exchange is the request for some inputs.
+// exchange builds the request for the given inputs.
 func (p *preparer) exchange(addr string, which []int) exchange {
 	items := make([]string, len(which))
 	for i, n := range which {
 		items[i] = p.items[n]
 	}
-	body := spell(p.params(p.verb), items, p.operation.batch > 0)
+	body := requestBody(p.params(p.verb), items, p.operation.batch > 0)
 	return exchange{
 		request: newRequest(http.MethodPost, addr, "/v1/"+p.path(p.verb), p.token, body),
 		form:    []byte(p.form()), items: len(which),
-		check: func(answer []byte) error {
-			got, err := parseItems(answer, p.operation.batch)
+		check: func(response []byte) error {
+			got, err := parseItems(response, p.operation.batch)
 			if err != nil {
 				return err
 			}
@@ -136,7 +142,7 @@ func (p *preparer) exchange(addr string, which []int) exchange {
 	}
 }
 
-// form is what every good item has.
+// form returns a string that occurs in every valid result.
 func (p *preparer) form() string {
 	switch p.verb {
 	case "sign":
@@ -151,7 +157,7 @@ func (p *preparer) form() string {
 	return `"valid":true`
 }
 
-// check verifies the answer for some inputs in full.
+// check fully verifies the results for the given inputs.
 func (p *preparer) check(which []int, got []item) error {
 	if p.verb == "encrypt" {
 		return p.checkCiphertexts(which, got)
@@ -182,17 +188,17 @@ func (p *preparer) check(which []int, got []item) error {
 	return nil
 }
 
-// checkCiphertexts has the server open what it has made.
+// checkCiphertexts checks that the server decrypts each ciphertext to its input.
 func (p *preparer) checkCiphertexts(which []int, got []item) error {
 	items := make([]string, len(got))
 	for i, g := range got {
 		plain := text(p.inputs[which[i]])
 		if _, _, err := split(g.Ciphertext); err != nil || strings.Contains(g.Ciphertext, plain) {
-			return fmt.Errorf("%w: a ciphertext of input %d is none", errWrong, which[i])
+			return fmt.Errorf("%w: the ciphertext of input %d is malformed", errWrong, which[i])
 		}
 		items[i] = `"ciphertext":"` + g.Ciphertext + `"`
 	}
-	body, err := p.post(context.Background(), "decrypt", spell("", items, true))
+	body, err := p.post(context.Background(), "decrypt", requestBody("", items, true))
 	if err != nil {
 		return err
 	}
@@ -202,7 +208,7 @@ func (p *preparer) checkCiphertexts(which []int, got []item) error {
 	}
 	for i, o := range opened {
 		if o.Plaintext != text(p.inputs[which[i]]) {
-			return fmt.Errorf("%w: the ciphertext of input %d opens to something else", errWrong, which[i])
+			return fmt.Errorf("%w: the ciphertext of input %d decrypts to a different value", errWrong, which[i])
 		}
 	}
 	return nil

@@ -14,7 +14,7 @@ import (
 // on every platform that Go runs Linux on (proc_pid_stat(5), sysconf(3)).
 const tick = 10 * time.Millisecond
 
-var errProc = errors.New("/proc says something that is not understood")
+var errProc = errors.New("unexpected format in /proc")
 
 // cpuTime returns the CPU time that a process has used, user and system.
 func cpuTime(pid int) (time.Duration, error) {
@@ -52,7 +52,7 @@ func resident(pid int) (float64, error) {
 	return parseStatus(string(text))
 }
 
-// peakResident returns the most resident memory that a process has had, in MiB.
+// peakResident returns the peak resident memory of a process in MiB.
 func peakResident(pid int) (float64, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {

@@ -10,14 +10,14 @@ import (
 	"syscall"
 )
 
-// independent has a program that is not part of this repository measure the same
-// as es256-sign, with its own load and its own bare handler.
+// independent cross-checks es256-sign with an external program, which has its own load generator
+// and bare handler.
 func (b *bench) independent(ctx context.Context, n *node, durability string) (opFigures, error) {
 	seconds := max(1, int(b.load.length.Seconds()))
-	cmd := exec.CommandContext(ctx, b.ratio, "http://"+n.addr, fmt.Sprint(n.pid()), fmt.Sprint(b.pairs), fmt.Sprint(seconds), fmt.Sprint(b.load.conns))
+	cmd := exec.CommandContext(ctx, b.ratio, n.URL, fmt.Sprint(n.Pid()), fmt.Sprint(b.pairs), fmt.Sprint(seconds), fmt.Sprint(b.load.conns))
 	cmd.Env = append(cmd.Environ(), "VAULT_TOKEN="+n.token, "TMPDIR="+b.dir)
-	// Its own traps end what it has started.
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, stopLimit
+	// SIGTERM lets the program stop its own children.
+	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, stopTimeout
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := cmd.Run(); err != nil {
@@ -31,7 +31,7 @@ func (b *bench) independent(ctx context.Context, n *node, durability string) (op
 	return f, err
 }
 
-// parseRatio reads the line that such a program prints.
+// parseRatio parses the external program's output.
 func parseRatio(text []byte, durability string, a aim) (opFigures, error) {
 	var r struct {
 		Ratio  float64 `json:"ratio"`
@@ -44,10 +44,10 @@ func parseRatio(text []byte, durability string, a aim) (opFigures, error) {
 		Errors int64   `json:"errors"`
 	}
 	if err := json.Unmarshal(text, &r); err != nil {
-		return opFigures{}, fmt.Errorf("the other measure: %w", err)
+		return opFigures{}, fmt.Errorf("the -ratio program: %w", err)
 	}
 	if r.Ratio <= 0 || r.Server <= 0 || r.Floor <= 0 || r.Errors < 0 {
-		return opFigures{}, errors.New("the other measure printed no figures")
+		return opFigures{}, errors.New("the -ratio program printed no figures")
 	}
 	one := func(v float64) spread { return spread{v, v, v} }
 	f := opFigures{

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// report is everything that a run has found, and the form of -json.
+// report holds all results of a run. It is also the -json format.
 type report struct {
 	About      string       `json:"about"` // machine, commit
 	How        string       `json:"how"`
@@ -22,18 +22,18 @@ type report struct {
 	versions, keys, tokens int
 }
 
-// figure is one number with a name.
+// figure is a named measurement.
 type figure struct {
 	Name  string  `json:"name"`
 	Unit  string  `json:"unit"`
 	Value spread  `json:"value"`
-	Aim   float64 `json:"aim,omitempty"`       // at most; 0: none
-	Least float64 `json:"aim_least,omitempty"` // at least; 0: none
-	Worst bool    `json:"aim_worst,omitempty"` // the largest value is to reach the aim, not only the median
+	Aim   float64 `json:"aim,omitempty"`       // upper limit; 0 means none
+	Least float64 `json:"aim_least,omitempty"` // lower limit; 0 means none
+	Worst bool    `json:"aim_worst,omitempty"` // Aim applies to the maximum instead of the median
 	OK    bool    `json:"ok"`
 }
 
-// reached says whether a figure is as is wanted.
+// reached reports whether the figure is within its limits.
 func (f *figure) reached() bool {
 	value := f.Value.Median
 	if f.Worst {
@@ -42,7 +42,7 @@ func (f *figure) reached() bool {
 	return (f.Aim == 0 || value <= f.Aim) && (f.Least == 0 || f.Value.Median >= f.Least)
 }
 
-// aim is what is wanted of a figure, "" for nothing.
+// aim describes the figure's limit, or returns "".
 func (f *figure) aim() string {
 	switch {
 	case f.Least != 0:

@@ -6,46 +6,64 @@ import (
 	"errors"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-// binaries builds what a run needs.
-func binaries(t *testing.T) (signet, floor string) {
+var floorBinary = sync.OnceValues(func() (string, error) {
+	return daemon.Build(daemon.BuildOptions{Package: "./scripts/benchfloor"})
+})
+
+// program returns the path from build, or skips the test if servers cannot or should not run.
+func program(t *testing.T, build func() (string, error)) string {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("-short: it builds and runs a node")
+		t.Skip("-short: builds and runs a server")
 	}
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
-		t.Skip("this measures by /proc, which is not here")
+		t.Skip("measurements need /proc")
 	}
-	dir := t.TempDir()
-	if out, err := exec.Command("go", "build", "-o", dir+"/", "../../cmd/signet", "../benchfloor").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	path, err := build()
+	if err != nil {
+		t.Fatal(err)
 	}
-	return filepath.Join(dir, "signet"), filepath.Join(dir, "benchfloor")
+	return path
+}
+
+// runWith runs benchtable with the smallest counts, overridden by args, and returns its output. It
+// fails the test if the run leaves files behind.
+func runWith(ctx context.Context, t *testing.T, progress io.Writer, args ...string) (string, error) {
+	t.Helper()
+	c, err := parseFlags(append([]string{
+		"-signet", program(t, daemon.Binary), "-floor", program(t, floorBinary), "-pairs", "1", "-seconds", "0.1", "-conns", "2",
+		"-rotations", "2", "-restarts", "1", "-keys", "3", "-tokens", "5", "-kills", "1", "-disables", "2",
+	}, args...), io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.tempDir = t.TempDir()
+	var stdout bytes.Buffer
+	err = run(ctx, c, &stdout, progress)
+	if left, err := os.ReadDir(c.tempDir); err != nil || len(left) != 0 {
+		t.Errorf("left behind: %v, %v", left, err)
+	}
+	return stdout.String(), err
 }
 
 // A run over real nodes fills every table and leaves nothing behind.
 func TestARunOverRealNodes(t *testing.T) {
-	signet, floor := binaries(t)
-	t.Setenv("TMPDIR", t.TempDir())
+	t.Parallel()
 	out := filepath.Join(t.TempDir(), "out.json")
-	c, err := parseFlags([]string{
-		"-signet", signet, "-floor", floor, "-about", "here", "-pairs", "1", "-seconds", "0.1", "-conns", "2",
-		"-op", "es256-sign,aes256-decrypt-batch", "-part", "operations,versions,loaded,size", "-versions", "104", "-rotations", "2", "-restarts", "1", "-keys", "3", "-tokens", "5", "-json", out,
-	}, io.Discard)
+	text, err := runWith(t.Context(), t, t.Output(), "-about", "here", "-op", "es256-sign,aes256-decrypt-batch",
+		"-part", "operations,versions,loaded,size", "-versions", "104", "-json", out)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var stdout, stderr bytes.Buffer
-	if err := run(t.Context(), c, &stdout, &stderr); err != nil {
-		t.Fatalf("%v\n%s\n%s", err, stdout.String(), stderr.String())
-	}
-	text := stdout.String()
 	for _, want := range []string{
 		"here\n", "\nes256-sign            os ", "\nes256-sign            sync ", "\naes256-decrypt-batch  os ", "\nA key with 2 versions (A) and with 104 (B)\n",
 		"\nread ", "\nread version 1 ", "\nverify by version 1 ", "\nrotate ", "\nAn empty node (A) and one with 3 keys and 5 tokens (B)\n", "unseal to first signature after a kill",
@@ -58,26 +76,22 @@ func TestARunOverRealNodes(t *testing.T) {
 	if saved, err := os.ReadFile(out); err != nil || !bytes.Contains(saved, []byte(`"pairs"`)) {
 		t.Errorf("the file: %v", err)
 	}
-	if left, err := os.ReadDir(os.Getenv("TMPDIR")); err != nil || len(left) != 0 {
-		t.Errorf("left behind: %v, %v", left, err)
-	}
 }
 
-// An interrupted run ends its nodes and says that it was interrupted.
+// cancelSoon cancels a run shortly after its first progress line.
+type cancelSoon func()
+
+func (c cancelSoon) Write(p []byte) (int, error) {
+	time.AfterFunc(200*time.Millisecond, c)
+	return len(p), nil
+}
+
+// An interrupted run cleans up and returns the cause of the interruption.
 func TestAnInterruptedRun(t *testing.T) {
-	signet, floor := binaries(t)
-	t.Setenv("TMPDIR", t.TempDir())
-	c, err := parseFlags([]string{"-signet", signet, "-floor", floor, "-pairs", "99", "-seconds", "30", "-op", "es256-sign"}, io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	var stdout, stderr bytes.Buffer
-	if err := run(ctx, c, &stdout, &stderr); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("%v", err)
-	}
-	if left, err := os.ReadDir(os.Getenv("TMPDIR")); err != nil || len(left) != 0 {
-		t.Errorf("left behind: %v, %v", left, err)
+	if _, err := runWith(ctx, t, cancelSoon(cancel), "-pairs", "99", "-seconds", "30", "-op", "es256-sign"); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v", err)
 	}
 }

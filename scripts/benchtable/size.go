@@ -11,16 +11,19 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/signet-kms/signet/cmd/signet/loadgen"
 )
 
 const (
-	sizeMemoryLimit = 1.5 // times the memory after a restart, while writing
-	sizeTimeLimit   = 5   // seconds of a seal or a stop
-	sizeWriteShare  = 14  // one token is written for so many in the node: at a million, enough for a snapshot
-	sizeLastWrites  = 600 // before the stop, which then takes a snapshot
+	sizeMemoryLimit = 1.5 // peak memory during writes, relative to after a restart
+	sizeTimeLimit   = 5   // seconds to seal or stop
+	sizeWriteShare  = 14  // write one token per 14 stored; with a million, that triggers a snapshot
+	sizeLastWrites  = 600 // writes before the stop, so that it takes a snapshot
 )
 
-// sizeAccess opens the filled node. It is saved last, and so marks a complete directory.
+// sizeAccess holds the credentials of the populated node. It is saved last, and so marks the
+// directory as complete.
 type sizeAccess struct {
 	Share, Root, Token string
 	Keys, Tokens       int
@@ -34,20 +37,18 @@ func (b *bench) sizePart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n := &node{binary: b.signet, dir: b.dir + "/size", share: access.Share, token: access.Token, root: newAPI("", access.Root, 1)}
-	if err := n.configure(fmt.Sprintf(nodeConfig, "os")); err != nil {
-		return err
-	}
+	n := singleNode(b.signet, b.dir+"/size", "os")
+	n.share, n.token, n.rootToken = access.Share, access.Token, access.Root
 	if err := os.CopyFS(n.dir+"/data", os.DirFS(filled+"/data")); err != nil {
 		return err
 	}
 	if err := n.start(ctx); err != nil {
 		return err
 	}
-	defer func() { _ = n.kill() }()
-	b.seconds("size: start to ready, %d keys and %d tokens", n.ready, b.keys, b.tokens)
-	unseal := func() error { _, err := n.firstSignature(ctx, signaturesBy); return err }
-	seal := func() error { return n.root.call(ctx, http.MethodPut, "sys/seal", nil, nil) }
+	defer func() { n.Kill() }()
+	b.seconds("size: start to ready, %d keys and %d tokens", n.StartupTime, b.keys, b.tokens)
+	unseal := func() error { _, err := n.firstSignature(ctx, signingKey); return err }
+	seal := func() error { return n.root.Call(ctx, http.MethodPut, "sys/seal", nil, nil) }
 	for _, step := range []func() error{
 		func() error { return b.sizeTimed(n, "unseal to first signature", 0, unseal) },
 		func() error { return b.sizeWriting(ctx, n) },
@@ -83,20 +84,19 @@ func (b *bench) sizeFilled(ctx context.Context, dir string) (access sizeAccess, 
 	if err != nil {
 		return access, err
 	}
-	if err := endNode(n, errors.Join(n.makeKey(ctx, signaturesBy, signaturesBy), fill(ctx, n, b.keys, b.tokens))); err != nil {
+	if err := endNode(n, errors.Join(n.makeKey(ctx, signingKey, signingKey), fill(ctx, n, b.keys, b.tokens))); err != nil {
 		return access, err
 	}
-	access = sizeAccess{Share: n.share, Root: n.root.token, Token: n.token, Keys: b.keys, Tokens: b.tokens}
+	access = sizeAccess{Share: n.share, Root: n.rootToken, Token: n.token, Keys: b.keys, Tokens: b.tokens}
 	if text, err = json.Marshal(access); err != nil {
 		return access, err
 	}
 	return access, os.WriteFile(file, text, 0o600)
 }
 
-// sizeWriting compares the most memory that a node has had by the end of many writes with
-// its memory before them.
+// sizeWriting compares a node's peak memory during many writes with its memory before them.
 func (b *bench) sizeWriting(ctx context.Context, n *node) error {
-	before, err := resident(n.pid())
+	before, err := resident(n.Pid())
 	if err != nil {
 		return err
 	}
@@ -104,11 +104,11 @@ func (b *bench) sizeWriting(ctx context.Context, n *node) error {
 	if err := b.sizeTimed(n, fmt.Sprintf("creating %d tokens", writes), 0, func() error { return fill(ctx, n, 0, writes) }); err != nil {
 		return err
 	}
-	// A snapshot that is due by now begins within ten seconds, and its memory counts.
-	if err := sleep(ctx, min(12*time.Second, time.Duration(writes)*time.Millisecond)); err != nil {
+	// Any snapshot that is now due starts within ten seconds, and must be included.
+	if err := loadgen.Sleep(ctx, min(12*time.Second, time.Duration(writes)*time.Millisecond)); err != nil {
 		return err
 	}
-	peak, err := peakResident(n.pid())
+	peak, err := peakResident(n.Pid())
 	if err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func (b *bench) sizeWriting(ctx context.Context, n *node) error {
 // sizeTimed reports the wall time of do, and the node's CPU time meanwhile.
 func (b *bench) sizeTimed(n *node, name string, aim float64, do func() error) error {
 	b.progress("%s", name)
-	before, err := cpuTime(n.pid())
+	before, err := cpuTime(n.Pid())
 	if err != nil {
 		return err
 	}
@@ -131,9 +131,9 @@ func (b *bench) sizeTimed(n *node, name string, aim float64, do func() error) er
 	}
 	b.figure("size: "+name, "s", spreadOf([]float64{time.Since(begin).Seconds()}), aim)
 	var after time.Duration
-	if ended := n.cmd.ProcessState; ended != nil {
+	if ended := n.State(); ended != nil {
 		after = ended.UserTime() + ended.SystemTime()
-	} else if after, err = cpuTime(n.pid()); err != nil {
+	} else if after, err = cpuTime(n.Pid()); err != nil {
 		return err
 	}
 	b.seconds("size: %s, CPU", after-before, name)

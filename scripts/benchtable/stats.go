@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// spread is the median of some values, the smallest and the largest. Zero is the
-// spread of none.
+// spread holds the median, minimum and maximum of some values. It is zero if there are none.
 type spread struct {
 	Median float64 `json:"median"`
 	Min    float64 `json:"min"`
 	Max    float64 `json:"max"`
 }
 
-// spreadOf returns the spread of values. Of two middle values the median is the mean.
+// spreadOf returns the spread of values. For an even count, the median is the mean of the middle
+// two.
 func spreadOf(values []float64) spread {
 	if len(values) == 0 {
 		return spread{}
@@ -23,8 +23,8 @@ func spreadOf(values []float64) spread {
 	return spread{Median: (sorted[(n-1)/2] + sorted[n/2]) / 2, Min: sorted[0], Max: sorted[n-1]}
 }
 
-// over is the spread of what f says of each value.
-func over[T any](values []T, f func(T) float64) spread {
+// spreadBy returns the spread of f applied to each value.
+func spreadBy[T any](values []T, f func(T) float64) spread {
 	out := make([]float64, len(values))
 	for i, v := range values {
 		out[i] = f(v)
@@ -32,8 +32,7 @@ func over[T any](values []T, f func(T) float64) spread {
 	return spreadOf(out)
 }
 
-// quantile is the nearest-rank quantile q, from 0 to 1, of sorted durations in
-// microseconds; 0 of none.
+// quantile returns the nearest-rank quantile q (0 to 1) in microseconds, or 0 if sorted is empty.
 func quantile(sorted []time.Duration, q float64) float64 {
 	if len(sorted) == 0 {
 		return 0

@@ -6,6 +6,7 @@ import (
 )
 
 func TestSpread(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		in   []float64
 		want spread
@@ -22,11 +23,12 @@ func TestSpread(t *testing.T) {
 	}
 	in := []float64{2, 1}
 	if spreadOf(in); in[0] != 2 {
-		t.Error("it sorts what it was given")
+		t.Error("spreadOf modified its argument")
 	}
 }
 
 func TestQuantile(t *testing.T) {
+	t.Parallel()
 	hundred := make([]time.Duration, 100)
 	for i := range hundred {
 		hundred[i] = time.Duration(i+1) * time.Microsecond
@@ -45,8 +47,9 @@ func TestQuantile(t *testing.T) {
 	}
 }
 
-// What is wanted, with pairs on both sides of the line.
+// Each kind of aim is tested just inside and just outside its limit.
 func TestAims(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		aim  aim
 		pair pair
@@ -64,7 +67,7 @@ func TestAims(t *testing.T) {
 		"batch missed":   {aim{batchAim, 4}, pair{Server: 17.1, Floor: 10}, false, "≤ 1.3 × floor + 4 µs"},
 		"floor of no µs": {aim{ratioAim, 1.5}, pair{Server: 10}, true, "ratio ≤ 1.5"},
 	} {
-		// The pair in the middle decides.
+		// The median pair decides.
 		pairs := []pair{{Server: 1e6, Floor: 1, Raw: c.pair.Raw}, c.pair, {Server: -1e6, Floor: 1, Raw: c.pair.Raw}}
 		if text, ok := c.aim.judge(pairs); text != c.text || ok != c.ok {
 			t.Errorf("%s: %q, %v", name, text, ok)
@@ -76,6 +79,7 @@ func TestAims(t *testing.T) {
 }
 
 func TestCompare(t *testing.T) {
+	t.Parallel()
 	turns := []turn{
 		{{P50: 100, CPU: 10}, {P50: 105, CPU: 30}},
 		{{P50: 200, CPU: 20}, {P50: 240, CPU: 22}},

@@ -12,10 +12,10 @@ type table struct {
 	title string
 	head  []string
 	rows  [][]string
-	notes []string // below it: what has no figures, and why
+	notes []string // printed below the table; explain missing rows
 }
 
-// tables are what a reader sees of a report; one without rows is left out.
+// tables returns the report's non-empty tables.
 func (r *report) tables() []table {
 	all := []table{
 		r.operationsTable(),
@@ -72,7 +72,7 @@ func comparisonsTable(title string, comparisons []comparison) table {
 	return t
 }
 
-// clusterTitle is over what is measured of clusters.
+// clusterTitle is the heading of the cluster table.
 const clusterTitle = "Three nodes that are one cluster, on this machine"
 
 func figuresTable(title string, figures []figure) table {
@@ -87,7 +87,7 @@ func figuresTable(title string, figures []figure) table {
 	return t
 }
 
-// text shows a spread; one of equal values is one number.
+// text formats a spread, as a single number if all values are equal.
 func (s spread) text(digits int) string {
 	if s.Min == s.Max {
 		return fmt.Sprintf("%.*f", digits, s.Median)
@@ -102,8 +102,7 @@ func verdictOf(aim string, ok bool) string {
 	return verdict(ok)
 }
 
-// write prints the report: aligned for a terminal, and as Markdown the same with
-// bars, so that both can be read as they stand.
+// write prints the report as plain text or Markdown. Columns are aligned in both.
 func (r *report) write(w io.Writer, markdown bool) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n%s\n", r.About, r.How)

@@ -42,6 +42,7 @@ filling  3.0                  s
 `
 
 func TestTable(t *testing.T) {
+	t.Parallel()
 	r := filled()
 	var b strings.Builder
 	if err := r.write(&b, false); err != nil || b.String() != aligned {
@@ -68,6 +69,7 @@ func TestTable(t *testing.T) {
 }
 
 func TestJSONHasThePairs(t *testing.T) {
+	t.Parallel()
 	r := filled()
 	r.Operations[0].Pairs = []pair{{Server: 150, Floor: 100, Raw: 20}}
 	file := filepath.Join(t.TempDir(), "out.json")
@@ -85,6 +87,7 @@ func TestJSONHasThePairs(t *testing.T) {
 }
 
 func TestFlags(t *testing.T) {
+	t.Parallel()
 	programs := []string{"-signet", "s", "-floor", "f"}
 	c, err := parseFlags(programs, io.Discard)
 	if err != nil || len(c.ops) != len(operations()) || len(c.only) != len(parts()) || !filepath.IsAbs(c.signet) || c.ratio != "" {
@@ -110,12 +113,13 @@ func TestFlags(t *testing.T) {
 	}
 }
 
-// The token of the measure may do what is measured, and is not root.
+// The benchmark's policy allows the measured operations and no more.
 func TestPolicyAllowsWhatIsMeasuredAlone(t *testing.T) {
+	t.Parallel()
 	text := benchPolicy(operations(), false)
 	for _, want := range []string{`path "transit/sign/rsa-2048" { capabilities = ["update"] }`, `path "transit/hmac/aes256-gcm96"`, `path "transit/keys/ed25519" { capabilities = ["read"] }`} {
 		if strings.Count(text, want) != 1 {
-			t.Errorf("%s stands %d times in\n%s", want, strings.Count(text, want), text)
+			t.Errorf("%s occurs %d times in\n%s", want, strings.Count(text, want), text)
 		}
 	}
 	if strings.ContainsAny(text, "*+") || strings.Contains(text, "sudo") || strings.Contains(text, "create") || strings.Contains(text, "load-") {

@@ -10,13 +10,15 @@ import (
 	"fmt"
 	"math/big"
 	"strings"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-var errKey = errors.New("the public key is none that is known here")
+var errKey = errors.New("unsupported public key format")
 
-// publicKeys reads the public keys of a key, by version: what a server shows of
-// itself, which of a long key is its newest versions, or the version asked for.
-func publicKeys(ctx context.Context, a *api, key string, version int) (map[string]string, error) {
+// publicKeys returns a key's public keys by version. If version is 0, it returns the server's
+// default listing, which is limited to the newest versions.
+func publicKeys(ctx context.Context, a *daemon.Client, key string, version int) (map[string]string, error) {
 	var k struct {
 		Data struct {
 			Keys map[string]struct {
@@ -28,7 +30,7 @@ func publicKeys(ctx context.Context, a *api, key string, version int) (map[strin
 	if version != 0 {
 		path += fmt.Sprintf("?version=%d", version)
 	}
-	if err := a.call(ctx, "GET", path, nil, &k); err != nil {
+	if err := a.Call(ctx, "GET", path, nil, &k); err != nil {
 		return nil, err
 	}
 	out := map[string]string{} // version → PEM or base64
@@ -48,8 +50,7 @@ func split(text string) (version, data string, err error) {
 	return version, data, nil
 }
 
-// checkSignature verifies what a key of the given type signed: ecdsa-p256 in jws
-// form, ed25519, or rsa-2048 with the padding that is named.
+// checkSignature verifies an ecdsa-p256 (JWS encoding), ed25519 or rsa-2048 signature.
 func checkSignature(keyType, padding, public string, message []byte, data string) error {
 	encoding, algorithm := base64.StdEncoding, x509.UnknownSignatureAlgorithm
 	switch {
@@ -75,8 +76,7 @@ func checkSignature(keyType, padding, public string, message []byte, data string
 	if err != nil {
 		return err
 	}
-	// Checking what a certificate's key has signed is how the standard library
-	// verifies without naming a package that has private keys.
+	// Verifying through a certificate avoids importing packages that handle private keys.
 	signer := &x509.Certificate{PublicKey: key}
 	if err := signer.CheckSignature(algorithm, message, sig); err != nil {
 		return fmt.Errorf("%w: a signature does not verify: %w", errWrong, err)

@@ -10,7 +10,7 @@ import (
 
 const (
 	fewVersions  = 2
-	versionLimit = 1.2 // times what it costs with two versions
+	versionLimit = 1.2 // cost relative to a key with two versions
 	versionTurns = 5
 	versionConns = 4
 )
@@ -30,7 +30,7 @@ func (b *bench) versionsPart(ctx context.Context) error {
 		return err
 	}
 	spare := small(b.rotations * versionTurns)
-	t := target{addr: n.addr, pid: n.pid(), token: n.token}
+	t := n.target()
 	l := load{conns: versionConns, warm: b.load.warm, length: b.load.length / 2}
 	for _, o := range versionOperations() {
 		b.progress("%s with %d and with %d versions", o.name, fewVersions, b.versions)
@@ -50,7 +50,7 @@ func (b *bench) versionsPart(ctx context.Context) error {
 			many = append(many, keyExchange(t, http.MethodPost, manyKey, "/rotate", b.versions+1))
 		}
 		for half, e := range [][]exchange{few, many} {
-			if these[half], err = once(ctx, t, e); err != nil {
+			if these[half], err = sendEachOnce(ctx, t, e); err != nil {
 				return fmt.Errorf("rotate: %w", err)
 			}
 		}
@@ -93,7 +93,7 @@ func (b *bench) byVersions(ctx context.Context, l load, t target, o operation, s
 	return compare(o.name, turns, versionLimit), err
 }
 
-// turns measures two conditions by turns.
+// turns measures two conditions alternately.
 func (b *bench) turns(ctx context.Context, name string, l load, targets [2]target, both [2][]exchange) ([]turn, error) {
 	var turns []turn
 	for range b.pairs {
@@ -110,7 +110,7 @@ func (b *bench) turns(ctx context.Context, name string, l load, targets [2]targe
 	return turns, nil
 }
 
-// keyExchange is a request whose answer describes a key with at least so many
+// keyExchange builds a request whose response must describe a key with at least the given number of
 // versions.
 func keyExchange(t target, method, key, suffix string, versions int) exchange {
 	return exchange{
@@ -133,7 +133,7 @@ func keyExchange(t target, method, key, suffix string, versions int) exchange {
 	}
 }
 
-// versionsPolicy allows what this part does.
+// versionsPolicy returns the policy for the "versions" part.
 func versionsPolicy() string {
 	return `path "transit/keys/+" { capabilities = ["read"] }
 path "transit/keys/+/rotate" { capabilities = ["update"] }

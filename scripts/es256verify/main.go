@@ -3,12 +3,12 @@
 //
 //	es256verify PUBLIC.pem SIGNATURE.der FILE
 //
-// It owns the verdict where scripts/quickstart finds no openssl. It never imports
-// anything of this module, so that Signet does not judge its own signatures.
+// scripts/quickstart uses it when openssl is missing. To keep the check independent, it imports
+// nothing from this module.
 //
-// The invariant: "Verified OK" and exit code 0 only for a signature in ASN.1 DER
-// of the whole file by that key; 1 for any other signature, 2 for a file that
-// cannot be read or a key that is not on P-256.
+// It prints "Verified OK" and exits with 0 only for a valid ASN.1 DER signature of the whole file.
+// It exits with 1 for any other signature, and with 2 for an unreadable file or a key that is not
+// on P-256.
 //
 // Start reading at verify.
 package main
@@ -49,10 +49,10 @@ func main() {
 
 var (
 	errKey       = errors.New("the public key is not a P-256 key in PEM")
-	errSignature = errors.New("the signature is not one of this key over this input")
+	errSignature = errors.New("the signature does not match the key and input")
 )
 
-// verify checks a DER signature of message by the key in public, an SPKI in PEM.
+// verify checks a DER signature of message against a PEM-encoded SPKI.
 func verify(public, signature, message []byte) error {
 	block, _ := pem.Decode(public)
 	if block == nil || block.Type != "PUBLIC KEY" || !isP256(block.Bytes) {
@@ -62,8 +62,7 @@ func verify(public, signature, message []byte) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errKey, err)
 	}
-	// Checking what a certificate's key has signed is how the standard library
-	// verifies without naming a package that has private keys.
+	// Verifying through a certificate avoids importing packages that handle private keys.
 	signer := &x509.Certificate{PublicKey: key}
 	if signer.CheckSignature(x509.ECDSAWithSHA256, message, signature) != nil {
 		return errSignature
@@ -71,8 +70,8 @@ func verify(public, signature, message []byte) error {
 	return nil
 }
 
-// isP256 reads the algorithm of an SPKI: id-ecPublicKey with the curve
-// secp256r1 (RFC 5480, section 2.1.1).
+// isP256 reports whether an SPKI has the algorithm id-ecPublicKey and the curve secp256r1 (RFC
+// 5480, section 2.1.1).
 func isP256(der []byte) bool {
 	var spki struct {
 		Algorithm struct{ Name, Curve asn1.ObjectIdentifier }

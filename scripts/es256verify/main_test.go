@@ -42,6 +42,7 @@ func signed(t *testing.T, key *ecdsa.PrivateKey, message []byte) []byte {
 }
 
 func TestVerify(t *testing.T) {
+	t.Parallel()
 	key, public := keyOn(t, elliptic.P256())
 	_, other := keyOn(t, elliptic.P256())
 	for _, message := range [][]byte{nil, {0}, []byte("text\n"), bytes.Repeat([]byte{0xff, 0, 0x80}, 1<<18)} {
@@ -71,6 +72,7 @@ func TestVerify(t *testing.T) {
 }
 
 func TestKeysThatAreNotES256AreRefused(t *testing.T) {
+	t.Parallel()
 	key, public := keyOn(t, elliptic.P256())
 	p384, public384 := keyOn(t, elliptic.P384())
 	ed, _, err := ed25519.GenerateKey(rand.Reader)

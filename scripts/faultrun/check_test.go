@@ -10,17 +10,22 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// finish ends the clients and judges what they saw. pictures is the directory for
-// porcupine's, or "".
+// finish stops the clients and checks their history. If pictures is set, porcupine's visualization
+// is written to that directory.
 func (r *run) finish(pictures string) {
 	r.t.Helper()
 	r.settle()
 	time.Sleep(2 * time.Second)
+	r.eventually("enough writes are acknowledged to judge the run", func() bool {
+		r.h.mu.Lock()
+		defer r.h.mu.Unlock()
+		return len(r.h.acked) >= 20
+	})
 	r.ended.Store(true)
 	r.wg.Wait()
-	r.nothingLost()
-	r.sameDigest()
-	r.audited()
+	r.checkNothingLost()
+	r.checkDigests()
+	r.checkAudit()
 	r.h.staleReads()
 	file := ""
 	if pictures != "" {
@@ -42,41 +47,38 @@ func (r *run) finish(pictures string) {
 	for _, v := range r.h.violations {
 		r.t.Error(v)
 	}
-	if r.res.acked < 20 {
-		r.t.Errorf("%d writes were acknowledged: the row shows nothing", r.res.acked)
-	}
 }
 
-// nothingLost reads every key on every node, and uses all that was revoked.
-func (r *run) nothingLost() {
+// checkNothingLost checks on every node that all keys exist and all revocations hold.
+func (r *run) checkNothingLost() {
 	c := &client{r: r, id: 90, rand: r.rand}
 	before := len(r.h.violations)
-	for _, n := range r.clients() {
+	for _, n := range r.members() {
 		for _, key := range r.keysNow() {
 			if !c.read(key, n) {
 				r.h.violated("key %s cannot be read at %s", key, n.ID())
 			}
 		}
 		for _, v := range r.revoked {
-			alive, known, answer := v.use(n)
+			alive, known, reply := v.use(n)
 			for try := 0; !known && try < 50; try++ { // it may be waiting for a leader
 				time.Sleep(100 * time.Millisecond)
-				alive, known, answer = v.use(n)
+				alive, known, reply = v.use(n)
 			}
 			if alive || !known {
-				r.h.violated("%s was revoked, and %s says at the end: %s", v.what, n.ID(), answer)
+				r.h.violated("%s was revoked, and %s says at the end: %s", v.label, n.ID(), reply)
 			}
 		}
 	}
 	r.res.lost = len(r.h.violations) - before
 }
 
-// sameDigest compares the states of all members.
-func (r *run) sameDigest() {
+// checkDigests compares the states of all members.
+func (r *run) checkDigests() {
 	r.t.Helper()
 	var last apitest.Reply
 	r.eventually("all members stand at the same index", func() bool {
-		last = r.look(r.leader(), "sys/storage/raft/configuration?digest=true")
+		last = r.get(r.leader(), "sys/storage/raft/configuration?digest=true")
 		servers, _ := last.At("data", "config", "servers").([]any)
 		at := map[string]bool{}
 		for _, s := range servers {
@@ -87,7 +89,7 @@ func (r *run) sameDigest() {
 				return false
 			}
 		}
-		if len(at) > 1 { // another index, which is no fault, or another state at the same
+		if len(at) > 1 { // different indexes are fine; different digests at one index are not
 			indexes := map[string]bool{}
 			for k := range at {
 				index, _, _ := strings.Cut(k, " ")
@@ -110,8 +112,8 @@ func member(m map[string]any, name string) []byte {
 	return []byte(s.String())
 }
 
-// audited looks for the intent and the outcome of each acknowledged write.
-func (r *run) audited() {
+// checkAudit checks that each acknowledged write has an intent and an outcome record.
+func (r *run) checkAudit() {
 	logs := map[*apitest.Node]map[string]int{}
 	for _, n := range r.c.Nodes {
 		recs, err := n.Audit()
@@ -126,13 +128,13 @@ func (r *run) audited() {
 			case rec.Type == "outcome" && rec.Outcome == "ok":
 				logs[n][rec.RequestID] |= 2
 			case rec.Outcome == "ok" && rec.Fields["idempotent"] == "repeated":
-				logs[n][rec.RequestID] = 3 // it was done before, and this request only told so
+				logs[n][rec.RequestID] = 3 // an idempotent replay; the original request has the records
 			}
 		}
 	}
 	for _, a := range r.h.acked {
 		if a.id != "" && logs[a.node][a.id] != 3 {
-			r.h.violated("%s was acknowledged by %s (request %s) and has not both intent and outcome", a.what, a.node.ID(), a.id)
+			r.h.violated("%s was acknowledged by %s (request %s) and lacks its intent or outcome record", a.label, a.node.ID(), a.id)
 		}
 	}
 }

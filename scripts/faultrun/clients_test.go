@@ -17,7 +17,7 @@ import (
 
 type object = map[string]any
 
-// client is one client of the cluster, which knows all nodes.
+// client is a simulated client that knows all nodes.
 type client struct {
 	r    *run
 	id   int
@@ -25,66 +25,65 @@ type client struct {
 	seq  int
 }
 
-// How long a client waits for one answer, and for a write until it calls its end
-// unknown.
+// Timeouts for a single request, and for all retries of a write.
 const (
-	answerTime = 5 * time.Second
-	writeTime  = 40 * time.Second
+	requestTimeout = 5 * time.Second
+	writeTimeout   = 40 * time.Second
 )
 
 func (c *client) any() *apitest.Node {
-	nodes := c.r.clients()
+	nodes := c.r.members()
 	return nodes[c.rand.IntN(len(nodes))]
 }
 
-// ask sends one request to one node.
-func (c *client) ask(n *apitest.Node, method, path, token string, body any, headers ...string) (apitest.Reply, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), answerTime)
+// send sends one request to one node.
+func (c *client) send(n *apitest.Node, method, path, token string, body any, headers ...string) (apitest.Reply, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	c.r.count()
 	return n.SendContext(ctx, method, path, token, body, headers...)
 }
 
-// errUnknown is the end of a write that nobody tells of.
-var errUnknown = errors.New("nobody says how the write ended")
+// errUnknown is returned for a write whose outcome could not be determined.
+var errUnknown = errors.New("the outcome of the write is unknown")
 
-// write makes one write, with one Idempotency-Key, through one node after the other
-// until one says how it ended. once says that it was sent once.
-func (c *client) write(path string, body any) (answer apitest.Reply, by *apitest.Node, once bool, err error) {
+// write retries a write on random nodes, with one Idempotency-Key, until its outcome is known. once
+// is true if no earlier attempt can have taken effect.
+func (c *client) write(path string, body any) (reply apitest.Reply, by *apitest.Node, once bool, err error) {
 	c.seq++
 	key := fmt.Sprintf("%d-%d-%d", c.r.h.began.UnixNano(), c.id, c.seq)
 	maybe := false
-	for end := time.Now().Add(writeTime); time.Now().Before(end); {
+	for end := time.Now().Add(writeTimeout); time.Now().Before(end); {
 		n := c.any()
-		answer, err = c.ask(n, "POST", path, c.r.root, body, "Idempotency-Key", key)
-		code := wire.Code(answer.Code())
+		reply, err = c.send(n, "POST", path, c.r.root, body, "Idempotency-Key", key)
+		code := wire.Code(reply.Code())
 		switch {
-		case err == nil && answer.Status < 300:
-			c.r.h.acknowledged(n, answer, path)
-			return answer, n, !maybe, nil
+		case err == nil && reply.Status < 300:
+			c.r.h.acknowledged(n, reply, path)
+			return reply, n, !maybe, nil
 		case err == nil && code == wire.TokenNotFound && c.r.restoring.Load() > 0: // a restore revoked it
-			return answer, n, !maybe, nil
-		case err != nil && !errors.Is(err, context.DeadlineExceeded) && !n.Running(): // never sent, or broken
+			return reply, n, !maybe, nil
+		case err != nil && !errors.Is(err, context.DeadlineExceeded) && !n.Running(): // the node died before or during the request
 			maybe = true
-		case err != nil || code == wire.OutcomeUnknown || answer.Status >= 500 && !code.NothingHappened():
+		case err != nil || code == wire.OutcomeUnknown || reply.Status >= 500 && !code.NothingHappened():
 			maybe = true
-		case !code.NothingHappened() && answer.Status != 409:
-			c.r.h.violated("POST %s at %s: %s", path, n.ID(), answer)
-			return answer, n, false, errUnknown
+		case !code.NothingHappened() && reply.Status != 409:
+			c.r.h.violated("POST %s at %s: %s", path, n.ID(), reply)
+			return reply, n, false, errUnknown
 		}
 		c.pause(30)
 	}
-	c.r.h.lostSight()
-	return answer, nil, false, errUnknown
+	c.r.h.countUnknown()
+	return reply, nil, false, errUnknown
 }
 
-func (h *history) acknowledged(n *apitest.Node, r apitest.Reply, what string) {
+func (h *history) acknowledged(n *apitest.Node, r apitest.Reply, label string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.acked = append(h.acked, ack{n, r.RequestID(), what})
+	h.acked = append(h.acked, ack{n, r.RequestID(), label})
 }
 
-func (h *history) lostSight() {
+func (h *history) countUnknown() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.unknown++
@@ -98,7 +97,7 @@ func number(r apitest.Reply, names ...string) int64 {
 	return i
 }
 
-// change is one write of a key in the history.
+// change modifies a key and records the operation in the history.
 func (c *client) change(key, kind string, arg int64) {
 	path, body := "transit/keys/"+key, object(nil)
 	switch kind {
@@ -114,14 +113,14 @@ func (c *client) change(key, kind string, arg int64) {
 	if err == nil {
 		o.ret, o.node = c.r.h.now(), by.ID()
 		o.version, o.min = number(r, "data", "latest_version"), number(r, "data", "min_decryption_version")
-		o.shown = once && o.version > 0 // a repeated answer shows the key of now
+		o.shown = once && o.version > 0 // a replayed response shows the key's current state instead
 		c.r.seen(key, o.version)
 	}
 	c.r.h.add(o)
 }
 
-// registers changes and reads keys that all such clients share.
-func (c *client) registers() {
+// keyWorkload is a workload that modifies and reads keys shared with other clients.
+func (c *client) keyWorkload() {
 	for i := 0; !c.r.over(); i++ {
 		keys := c.r.keysNow()
 		if len(keys) == 0 || c.id == 0 && i%40 == 0 {
@@ -144,7 +143,7 @@ func (c *client) registers() {
 
 func (c *client) read(key string, n *apitest.Node) bool {
 	o := op{client: c.id, key: key, kind: "read", call: c.r.h.now(), node: n.ID()}
-	r, err := c.ask(n, "GET", "transit/keys/"+key, c.r.root, nil)
+	r, err := c.send(n, "GET", "transit/keys/"+key, c.r.root, nil)
 	switch {
 	case err != nil || r.Status == 503 || r.Status == 429:
 		return false
@@ -159,15 +158,15 @@ func (c *client) read(key string, n *apitest.Node) bool {
 	return true
 }
 
-// revokes makes tokens and signed tokens, uses them on all nodes, revokes them, and
-// uses them on all nodes at once.
-func (c *client) revokes() {
+// revokeWorkload is a workload that creates service tokens and JWTs, uses them, revokes them, and
+// immediately tries them on all nodes.
+func (c *client) revokeWorkload() {
 	for i := 0; !c.r.over(); i++ {
 		path, body, use := "", object(nil), (func(*apitest.Node) (alive, known bool, r apitest.Reply))(nil)
 		by := c.any()
-		dated, restores := c.r.right(by), c.r.restoring.Load()
+		dated, restores := c.r.clockIsCorrect(by), c.r.restoring.Load()
 		if i%2 == 0 {
-			r, err := c.ask(by, "POST", "auth/token/create", c.r.root, object{"policies": "default", "ttl": "1h"})
+			r, err := c.send(by, "POST", "auth/token/create", c.r.root, object{"policies": "default", "ttl": "1h"})
 			if err != nil || r.Status != 200 {
 				c.pause(50)
 				continue
@@ -175,11 +174,11 @@ func (c *client) revokes() {
 			token := r.Text("auth", "client_token")
 			path, body = "auth/token/revoke", object{"token": token}
 			use = func(n *apitest.Node) (bool, bool, apitest.Reply) {
-				r, err := c.ask(n, "GET", "auth/token/lookup-self", token, nil)
+				r, err := c.send(n, "GET", "auth/token/lookup-self", token, nil)
 				return r.Status == 200, err == nil && (r.Status == 200 || r.Status == 403), r
 			}
 		} else {
-			r, err := c.ask(by, "POST", "jwt/sign/"+c.r.issuer+"/access", c.r.root, object{"sub": "user:1", "aud": "api://faults"})
+			r, err := c.send(by, "POST", "jwt/sign/"+c.r.issuer+"/access", c.r.root, object{"sub": "user:1", "aud": "api://faults"})
 			if err != nil || r.Status != 200 {
 				c.pause(50)
 				continue
@@ -187,54 +186,54 @@ func (c *client) revokes() {
 			token := r.Text("data", "token")
 			path, body = "jwt/revoke/"+c.r.issuer, object{"token": token}
 			use = func(n *apitest.Node) (bool, bool, apitest.Reply) {
-				r, err := c.ask(n, "POST", "jwt/verify/"+c.r.issuer, c.r.root, object{"token": token})
+				r, err := c.send(n, "POST", "jwt/verify/"+c.r.issuer, c.r.root, object{"token": token})
 				return r.At("data", "active") == true, err == nil && r.Status == 200, r
 			}
 		}
-		if n := c.any(); dated && c.r.right(by) && c.r.right(n) {
-			// A restore takes every token that was made since the backup.
-			if alive, known, r := use(n); known && !alive && c.r.right(n) && restores%2 == 0 && restores == c.r.restoring.Load() {
-				c.r.h.violated("%s refuses what is alive (%s): %s", n.ID(), path, r)
+		if n := c.any(); dated && c.r.clockIsCorrect(by) && c.r.clockIsCorrect(n) {
+			// A restore revokes all tokens created after the backup.
+			if alive, known, r := use(n); known && !alive && c.r.clockIsCorrect(n) && restores%2 == 0 && restores == c.r.restoring.Load() {
+				c.r.h.violated("%s rejects a valid token (%s): %s", n.ID(), path, r)
 			}
 		}
 		if _, _, _, err := c.write(path, body); err != nil {
 			continue
 		}
 		c.r.keepRevoked(revoked{path, use})
-		c.everywhere(revoked{path, use})
+		c.expectRejectedEverywhere(revoked{path, use})
 		c.pause(20)
 	}
 }
 
-// revoked is something that nobody may accept any more.
+// revoked is a token or key version that every node must reject.
 type revoked struct {
-	what string
-	use  func(*apitest.Node) (alive, known bool, r apitest.Reply)
+	label string
+	use   func(*apitest.Node) (alive, known bool, r apitest.Reply)
 }
 
-// everywhere uses what is revoked on all nodes at the same time.
-func (c *client) everywhere(v revoked) {
+// expectRejectedEverywhere checks concurrently that all nodes reject v.
+func (c *client) expectRejectedEverywhere(v revoked) {
 	var wg sync.WaitGroup
-	for _, n := range c.r.clients() {
+	for _, n := range c.r.members() {
 		wg.Go(func() {
 			if alive, _, r := v.use(n); alive {
-				c.r.h.violated("I7: %s accepts what was revoked (%s): %s", n.ID(), v.what, r)
+				c.r.h.violated("I7: %s accepts a revoked token (%s): %s", n.ID(), v.label, r)
 			}
 		})
 	}
 	wg.Wait()
 }
 
-// signs signs on one node and verifies on another.
-func (c *client) signs() {
+// signWorkload is a workload that signs on one node and verifies on another.
+func (c *client) signWorkload() {
 	for !c.r.over() {
 		input := base64.StdEncoding.EncodeToString([]byte(fmt.Sprint(c.rand.Int64())))
 		a, b := c.any(), c.any()
-		r, err := c.ask(a, "POST", "transit/sign/"+c.r.signer, c.r.root, object{"input": input})
+		r, err := c.send(a, "POST", "transit/sign/"+c.r.signer, c.r.root, object{"input": input})
 		if err == nil && r.Status == 200 {
-			v, err := c.ask(b, "POST", "transit/verify/"+c.r.signer, c.r.root, object{"input": input, "signature": r.Text("data", "signature")})
+			v, err := c.send(b, "POST", "transit/verify/"+c.r.signer, c.r.root, object{"input": input, "signature": r.Text("data", "signature")})
 			if err == nil && v.At("data", "valid") != true && v.Status != 503 && v.Status != 429 {
-				c.r.h.violated("%s does not verify what %s signed: %s", b.ID(), a.ID(), v)
+				c.r.h.violated("%s rejects a signature from %s: %s", b.ID(), a.ID(), v)
 			}
 		} else if err == nil && r.Status != 503 && r.Status != 429 {
 			c.r.h.violated("%s does not sign: %s", a.ID(), r)
@@ -246,13 +245,13 @@ func (c *client) signs() {
 	}
 }
 
-// gaps are times at which something worked.
+// gaps records when requests succeeded, to measure outages.
 type gaps struct {
 	mu sync.Mutex
 	at map[string][]success // by node
 }
 
-// success is a request that was answered; when it began and ended.
+// success holds the start and end of a successful request.
 type success struct{ begun, ended time.Time }
 
 func (g *gaps) add(node string, s success) {
@@ -264,7 +263,7 @@ func (g *gaps) add(node string, s success) {
 	g.at[node] = append(g.at[node], s)
 }
 
-// firstAfter is the time from t to the end of the first success that began after it.
+// firstAfter returns the time from t until a request started after t first succeeded.
 func (g *gaps) firstAfter(t time.Time) (time.Duration, bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -279,7 +278,7 @@ func (g *gaps) firstAfter(t time.Time) (time.Duration, bool) {
 	return best, found
 }
 
-// longest is the longest time without a success at a node between two moments.
+// longest returns a node's longest period without a success in the given interval.
 func (g *gaps) longest(node string, from, to time.Time) time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -298,14 +297,14 @@ func (g *gaps) longest(node string, from, to time.Time) time.Duration {
 	return max(longest, to.Sub(last))
 }
 
-// probe asks one node for the same thing all the time.
-func (r *run) probe(n *apitest.Node, g *gaps, patience time.Duration, path string, body object) {
+// probe repeats one request against a node and records its successes in g.
+func (r *run) probe(n *apitest.Node, g *gaps, timeout time.Duration, path string, body object) {
 	for !r.over() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		begun := time.Now()
-		answer, err := n.SendContext(ctx, "POST", path, r.root, body)
+		reply, err := n.SendContext(ctx, "POST", path, r.root, body)
 		cancel()
-		if err == nil && answer.Status == 200 {
+		if err == nil && reply.Status == 200 {
 			g.add(n.ID(), success{begun, time.Now()})
 		}
 		time.Sleep(25 * time.Millisecond)

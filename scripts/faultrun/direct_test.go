@@ -14,20 +14,20 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// direct asks nodes without the harness remembering each answer, for rows that make tens
-// of thousands.
+// direct sends requests without registering the responses with the harness. It is for scenarios
+// that send tens of thousands.
 type direct struct {
 	r     *run
 	http  map[*apitest.Node]*http.Client
 	nodes []*apitest.Node
-	urls  map[*apitest.Node]string // which stay the same when a node is started again
+	urls  map[*apitest.Node]string // stable across restarts
 }
 
 func newDirect(r *run) *direct {
-	d := &direct{r: r, nodes: r.clients(), http: map[*apitest.Node]*http.Client{}, urls: map[*apitest.Node]string{}}
+	d := &direct{r: r, nodes: r.members(), http: map[*apitest.Node]*http.Client{}, urls: map[*apitest.Node]string{}}
 	for _, n := range d.nodes {
 		d.urls[n] = n.URL()
-		d.http[n] = &http.Client{Transport: n.Transport(), Timeout: answerTime}
+		d.http[n] = &http.Client{Transport: n.Transport(), Timeout: requestTimeout}
 		r.t.Cleanup(d.http[n].CloseIdleConnections)
 	}
 	return d
@@ -35,20 +35,20 @@ func newDirect(r *run) *direct {
 
 func (d *direct) any(random *rand.Rand) *apitest.Node { return d.nodes[random.IntN(len(d.nodes))] }
 
-// ask sends one request; path begins with a slash. status is 0 without an answer.
-func (d *direct) ask(n *apitest.Node, method, path string, body any, headers ...string) (status int, header http.Header, content []byte) {
+// send sends one request. path must start with a slash. status is 0 if there was no response.
+func (d *direct) send(n *apitest.Node, method, path string, body any, headers ...string) (status int, header http.Header, content []byte) {
 	var in io.Reader
 	if body != nil {
 		raw, err := json.Marshal(body)
 		if err != nil {
-			panic(err) // a body of the row's own
+			panic(err) // a bug in the test
 		}
 		in = bytes.NewReader(raw)
 	}
 	d.r.count()
 	req, err := http.NewRequestWithContext(context.Background(), method, d.urls[n]+path, in)
 	if err != nil {
-		panic(err) // a path of the row's own
+		panic(err) // a bug in the test
 	}
 	req.Header.Set(wire.HeaderToken, d.r.root)
 	for i := 0; i+1 < len(headers); i += 2 {
@@ -65,14 +65,13 @@ func (d *direct) ask(n *apitest.Node, method, path string, body any, headers ...
 	return resp.StatusCode, resp.Header, content
 }
 
-// insist asks one node after the other until one answers with a success. Every try
-// carries the same Idempotency-Key. An answer that is final and no success is a
-// violation, and so is none in writeTime.
-func (d *direct) insist(random *rand.Rand, key, path string, body any) (content []byte, by *apitest.Node, ok bool) {
+// postUntilSuccess retries a write on random nodes, with one Idempotency-Key, until it succeeds. Timing out
+// is a violation.
+func (d *direct) postUntilSuccess(random *rand.Rand, key, path string, body any) (content []byte, by *apitest.Node, ok bool) {
 	last := ""
-	for end := time.Now().Add(writeTime); time.Now().Before(end); {
+	for end := time.Now().Add(writeTimeout); time.Now().Before(end); {
 		n := d.any(random)
-		status, _, content := d.ask(n, "POST", path, body, "Idempotency-Key", key)
+		status, _, content := d.send(n, "POST", path, body, "Idempotency-Key", key)
 		switch {
 		case status >= 200 && status < 300:
 			return content, n, true
@@ -81,6 +80,6 @@ func (d *direct) insist(random *rand.Rand, key, path string, body any) (content 
 		}
 		time.Sleep(time.Duration(5+random.IntN(40)) * time.Millisecond)
 	}
-	d.r.h.violated("POST %s: no success for %v, at last %s", path, writeTime, last)
+	d.r.h.violated("POST %s: no success for %v, at last %s", path, writeTimeout, last)
 	return nil, nil, false
 }

@@ -1,25 +1,22 @@
-// Package faultrun does harm to real clusters while clients work, and checks what the
-// clients saw against what may be: it has no code but its tests. scripts/faults runs
-// the whole table of faults; go test runs a short form of it.
+// Package faultrun injects faults into real clusters under load and checks the clients' history.
+// It contains only tests. scripts/faults runs all scenarios; plain go test runs a short selection.
 //
-// A row starts three daemons (api/apitest), lets clients write, read, sign, verify and
-// revoke through all of them, does one kind of harm, heals it, waits until every node
-// serves, and looks for violations:
+// Each scenario starts three nodes with api/apitest. Clients write, read, sign, verify and revoke
+// through all of them while one kind of fault is injected and healed. Once every node is serving
+// again, these properties must hold:
 //
-//   - each key is a register of {version, min_decryption_version}; its creations,
-//     rotations and configurations, with what they answered, must be linearizable
-//     (porcupine), whoever made them through whichever node;
-//   - a read on any node shows no version and no minimum that was overwritten before
-//     the read began (these commands are of the barrier class), and nothing that
-//     nobody wrote;
-//   - a token or jti whose revocation has returned is accepted by no node afterwards,
-//     and one that is alive is refused by none;
-//   - what one node signed every node verifies;
-//   - what was acknowledged is there at the end, on every node, with the same digest
-//     of the state at the same index;
-//   - each acknowledged write has its intent and its outcome in the audit log of the
-//     node that answered, and every audit log is whole.
+//   - Creations, rotations and configuration changes are linearizable (checked with porcupine),
+//     with each key modeled as a register of {version, min_decryption_version}.
+//   - No read on any node returns a value that was never written, or that was overwritten before
+//     the read began. These writes wait for the revocation barrier.
+//   - No node accepts a token or jti after its revocation has returned, or rejects a valid one.
+//   - Every node verifies every other node's signatures.
+//   - Every acknowledged write is present on every node, and state digests match at equal indexes.
+//   - Every acknowledged write has an intent and an outcome in the responding node's audit log,
+//     and all audit logs are intact.
 //
-// Writes carry Idempotency-Keys and are repeated on other nodes until one says how
-// they ended, as a client should do.
+// Like well-behaved clients, the workloads retry a write on other nodes with the same
+// Idempotency-Key until its outcome is known.
+//
+// Start with the list of scenarios in rows_test.go.
 package faultrun

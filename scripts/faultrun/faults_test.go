@@ -17,7 +17,7 @@ import (
 var (
 	wanted = flag.String("faults", "", "run the rows whose names have one of these parts, separated by commas; all: every one")
 	seed   = flag.Uint64("seed", uint64(time.Now().UnixNano()), "seed of the clients and of choices")
-	out    = flag.String("out", "", "directory for the table and the pictures of the histories")
+	out    = flag.String("out", "", "directory for the table and the history visualizations")
 	list   = flag.Bool("list", false, "print the names of the rows")
 
 	kills     = flag.Int("kills", 5, "how often the leader is killed")
@@ -25,7 +25,7 @@ var (
 	rotations = flag.Int("rotations", 150, "rotations while nodes are killed")
 )
 
-// TestFaults is the whole table, for scripts/faults.
+// TestFaults runs the full fault table for scripts/faults.
 func TestFaults(t *testing.T) {
 	if *list {
 		for _, row := range rows() {
@@ -34,7 +34,7 @@ func TestFaults(t *testing.T) {
 		return
 	}
 	if *wanted == "" {
-		t.Skip("the whole table takes long, as with SIGNET_TEST_LONG=1: scripts/faults makes it")
+		t.Skip("opt-in like SIGNET_TEST_LONG=1: run the full table with scripts/faults")
 	}
 	if *out != "" {
 		if err := os.MkdirAll(*out, 0o755); err != nil {
@@ -87,7 +87,7 @@ func (r row) chosen() bool {
 	return false
 }
 
-// lineOf is the line of a row that has ended, however; r is nil when it did not begin.
+// lineOf returns the table line of a scenario, however it ended. r is nil if it never started.
 func lineOf(name string, r *run, failed, skipped bool) result {
 	switch {
 	case r == nil && skipped:
@@ -98,7 +98,7 @@ func lineOf(name string, r *run, failed, skipped bool) result {
 	res := r.res
 	switch {
 	case res.fault == "":
-		r.h.mu.Lock() // clients may be under way
+		r.h.mu.Lock() // clients may still be running
 		defer r.h.mu.Unlock()
 		res.fault, res.seed, res.operations, res.acked, res.unknown = name, r.seed, r.h.tried, len(r.h.acked), r.h.unknown
 		res.violations = len(r.h.violations)
@@ -109,8 +109,9 @@ func lineOf(name string, r *run, failed, skipped bool) result {
 	return res
 }
 
-// A row that fails is in the table, wherever it was.
+// A failed scenario appears in the table, at whichever stage it failed.
 func TestTheTableHasWhatFailed(t *testing.T) {
+	t.Parallel()
 	begun := &run{seed: 7, h: &history{tried: 12, violations: []string{"one"}}}
 	judged := &run{seed: 7, h: &history{}, res: result{fault: "x", seed: 7, notes: "n"}}
 	for want, got := range map[string]result{
@@ -139,11 +140,12 @@ func printTable(w io.Writer, table []result) {
 	_ = tw.Flush()
 }
 
-// The short form: a kill of the leader, and a leader that is stopped past its lease,
-// in one cluster. Where namespaces can be made the leader is cut off too.
+// A short version of the fault table: kill the leader, then pause its successor for longer than its
+// lease.
 func TestAClusterSurvivesTheLossOfItsLeader(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
-		t.Skip("starts three daemons and harms them")
+		t.Skip("starts three servers and injects faults")
 	}
 	r := begin(t, "short", *seed, nil)
 	defer r.ended.Store(true)
@@ -154,6 +156,7 @@ func TestAClusterSurvivesTheLossOfItsLeader(t *testing.T) {
 }
 
 func TestAClusterSurvivesAPartitionOfItsLeader(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts three daemons and cuts them off")
 	}

@@ -11,23 +11,23 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// op is one operation on a key, as its client saw it, or on all of them: save and
-// restore, of one backup.
+// op is an operation as its client observed it. Saving and restoring a backup affect all keys;
+// other operations affect one.
 type op struct {
 	client int
-	key    string // "" of save and restore
+	key    string // "" for save and restore
 	kind   string // create, rotate, config, read, save, restore
-	arg    int64  // of config: the minimum
+	arg    int64  // min_decryption_version, for config
 
-	call, ret    int64 // nanoseconds since the run began; ret is never while nobody knows
-	version, min int64 // what the answer showed, when shown
+	call, ret    int64 // ns since the run began; ret is the constant never if the outcome is unknown
+	version, min int64 // from the response; valid if shown is set
 	shown        bool
 	node         string
 }
 
 const never = math.MaxInt64
 
-// history is what all clients did and saw.
+// history records the operations of all clients.
 type history struct {
 	began time.Time
 
@@ -41,9 +41,9 @@ type history struct {
 
 // ack is a write that was acknowledged.
 type ack struct {
-	node *apitest.Node
-	id   string // of the request
-	what string
+	node  *apitest.Node
+	id    string // request ID
+	label string
 }
 
 func (h *history) now() int64 { return int64(time.Since(h.began)) }
@@ -64,13 +64,13 @@ func (h *history) violated(format string, args ...any) {
 
 // register is the state of a key in the model.
 type register struct {
-	there        bool
+	exists       bool
 	version, min int64
-	saved        int64 // the minimum in the backup; 0 when it has not the key
+	saved        int64 // the minimum in the backup; 0 if the backup lacks the key
 }
 
-// writes is the model of one key under creations, rotations and configurations, and
-// under the restore of one backup, which leaves a version and raises a minimum.
+// writes returns the porcupine model of a key. Restoring the backup keeps the key's latest version
+// and can only raise its minimum.
 func writes() porcupine.Model {
 	return porcupine.Model{
 		Partition: func(all []porcupine.Operation) [][]porcupine.Operation {
@@ -99,43 +99,43 @@ func writes() porcupine.Model {
 	}
 }
 
-// step says whether an operation may happen in a state, and to what it leads. One whose
-// end nobody knows may come after all others, so it always may.
+// step reports whether o is legal in state s, and returns the next state. An operation with an
+// unknown outcome is always legal, since it can be ordered last.
 func step(s register, o op) (bool, register) {
 	next := s
 	switch o.kind {
 	case "create":
-		if s.there {
+		if s.exists {
 			return o.ret == never, s
 		}
-		next.there, next.version, next.min = true, 1, 1
+		next.exists, next.version, next.min = true, 1, 1
 	case "rotate":
 		next.version++
 	case "config":
 		next.min = o.arg
 	case "save":
-		next.saved = s.min // 0 before it is made
+		next.saved = s.min // 0 if the key does not exist yet
 		return true, next
 	case "restore":
-		if s.there {
+		if s.exists {
 			next.min = max(s.min, s.saved)
 		}
 		return true, next
 	}
 	if o.ret == never {
-		if !s.there && o.kind != "create" {
+		if !s.exists && o.kind != "create" {
 			return true, s
 		}
 		return true, next
 	}
-	ok := (s.there || o.kind == "create") && next.min <= next.version
+	ok := (s.exists || o.kind == "create") && next.min <= next.version
 	if o.shown {
 		ok = ok && o.version == next.version && o.min == next.min
 	}
 	return ok, next
 }
 
-// linearizable judges the writes, and draws them into a file when file is not empty.
+// linearizable checks the writes with porcupine. If file is set, it writes a visualization there.
 func (h *history) linearizable(file string) porcupine.CheckResult {
 	var ops []porcupine.Operation
 	for _, o := range h.ops {
@@ -153,8 +153,7 @@ func (h *history) linearizable(file string) porcupine.CheckResult {
 	return result
 }
 
-// staleReads finds reads that showed what was overwritten before they began, or what
-// nobody had written yet.
+// staleReads flags reads that returned a value that was already overwritten, or not yet written.
 func (h *history) staleReads() {
 	byKey := map[string][]op{}
 	for _, o := range h.ops {
@@ -173,7 +172,7 @@ func (h *history) staleReads() {
 
 func unreadable(r op, writes []op) string {
 	var least, most int64
-	configs := []op{{kind: "config", arg: 1, call: -1, ret: -1}} // as it was made
+	configs := []op{{kind: "config", arg: 1, call: -1, ret: -1}} // the initial configuration
 	for _, w := range writes {
 		switch w.kind {
 		case "config":
@@ -190,7 +189,7 @@ func unreadable(r op, writes []op) string {
 		}
 	}
 	allowed := false
-	for _, w := range append(configs, broughtBack(configs, writes)...) {
+	for _, w := range append(configs, restoredConfigs(configs, writes)...) {
 		allowed = allowed || w.arg == r.min && w.call < r.ret && !w.overwritten(configs, r)
 	}
 	switch {
@@ -204,9 +203,9 @@ func unreadable(r op, writes []op) string {
 	return ""
 }
 
-// broughtBack are the configurations that restores may have brought back: each that may
-// have been in force when the backup was saved.
-func broughtBack(configs, writes []op) []op {
+// restoredConfigs returns the configurations that a restore may have reinstated: all that may have been
+// current when the backup was saved.
+func restoredConfigs(configs, writes []op) []op {
 	var out []op
 	for _, save := range writes {
 		for _, restore := range writes {
@@ -220,7 +219,7 @@ func broughtBack(configs, writes []op) []op {
 	return out
 }
 
-// overwritten says whether another configuration came after o and was over before r.
+// overwritten reports whether another configuration change started after o and finished before r.
 func (o op) overwritten(configs []op, r op) bool {
 	for _, w := range configs {
 		if w.call > o.ret && w.ret < r.call {

@@ -2,7 +2,7 @@ package faultrun
 
 import "syscall"
 
-// mount puts a file system of a size, such as 24m, on a directory.
+// mount mounts a tmpfs of the given size, such as "24m", on dir.
 func mount(dir, size string) error {
 	return syscall.Mount("tmpfs", dir, "tmpfs", 0, "mode=700,size="+size)
 }

@@ -6,12 +6,11 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// clocked gives the nodes clocks that a row sets.
+// clocked gives the nodes adjustable clocks.
 func clocked(*run) []apitest.Option { return []apitest.Option{apitest.Clocked()} }
 
-// clocks sets the clock of a node an hour ahead, and then an hour back, each for a
-// while. Nothing that lives for half an hour ends for that anywhere. What the node
-// itself says about times meanwhile is its own.
+// clocks sets one node's clock an hour ahead, then an hour behind. This must not expire a 30-minute
+// token on any node. The skewed node's own time-based responses are not checked meanwhile.
 func clocks(r *run, leads bool) {
 	canary := r.leader().Must("auth/token/create", object{"policies": "default", "ttl": "30m"}).Text("auth", "client_token")
 	for _, ahead := range []time.Duration{time.Hour, -time.Hour} {
@@ -22,25 +21,25 @@ func clocks(r *run, leads bool) {
 		}
 		at := time.Now()
 		r.skew(n, ahead)
-		r.struck(at, r.others(n))
-		if !leads { // so that it may be the one that leads next
+		r.measureRecovery(at, r.others(n))
+		if !leads { // give the skewed node a chance to become leader
 			c := client{r: r}
-			_, _ = c.ask(leader, "PUT", "sys/step-down", r.root, nil)
-			r.struck(time.Now(), r.others(n))
+			_, _ = c.send(leader, "PUT", "sys/step-down", r.root, nil)
+			r.measureRecovery(time.Now(), r.others(n))
 		}
 		time.Sleep(time.Until(at.Add(6 * time.Second)))
-		r.straighten(n)
+		r.resetClock(n)
 		r.settle()
 	}
-	for _, n := range r.clients() {
+	for _, n := range r.members() {
 		c := client{r: r}
-		r.eventually(n.ID()+" tells about the token that lives for half an hour", func() bool {
-			answer, err := c.ask(n, "GET", "auth/token/lookup-self", canary, nil)
-			if err == nil && answer.Status == 403 {
-				r.h.violated("%s let a token of half an hour expire: %s", n.ID(), answer)
+		r.eventually(n.ID()+" looks up the 30-minute token", func() bool {
+			reply, err := c.send(n, "GET", "auth/token/lookup-self", canary, nil)
+			if err == nil && reply.Status == 403 {
+				r.h.violated("%s let a token of half an hour expire: %s", n.ID(), reply)
 				return true
 			}
-			return err == nil && answer.Status == 200
+			return err == nil && reply.Status == 200
 		})
 	}
 }
@@ -52,16 +51,16 @@ func (r *run) skew(n *apitest.Node, ahead time.Duration) {
 	n.SetClock(ahead)
 }
 
-func (r *run) straighten(n *apitest.Node) {
+func (r *run) resetClock(n *apitest.Node) {
 	n.SetClock(0)
-	time.Sleep(100 * time.Millisecond) // requests that it answered by the other one
+	time.Sleep(100 * time.Millisecond) // let requests that saw the skewed clock finish
 	r.mu.Lock()
 	delete(r.skewed, n)
 	r.mu.Unlock()
 }
 
-// right says whether a node's clock is the machine's.
-func (r *run) right(n *apitest.Node) bool {
+// clockIsCorrect reports whether a node's clock is unskewed.
+func (r *run) clockIsCorrect(n *apitest.Node) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return !r.skewed[n]

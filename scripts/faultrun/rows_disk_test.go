@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// mounts gives each node file systems of its own: 48 MB for the data, 24 MB for the
-// audit log. It skips the row without the right to mount.
+// mounts gives each node its own file systems: 48 MB for data and 24 MB for the audit log. It skips
+// the scenario if mounting is not permitted.
 func mounts(r *run) []apitest.Option {
 	base, err := os.MkdirTemp("", "signet-faults-")
 	if err != nil {
@@ -42,7 +42,7 @@ func mounts(r *run) []apitest.Option {
 	return []apitest.Option{apitest.Under(base)}
 }
 
-// fill leaves no byte on a disk of a node; the returned function makes room again.
+// fill uses up all space on one of a node's disks until free is called.
 func (r *run) fill(n *apitest.Node, kind string) (free func()) {
 	r.t.Helper()
 	name := filepath.Join(r.disks, n.ID(), kind, "ballast")
@@ -63,35 +63,35 @@ func (r *run) fill(n *apitest.Node, kind string) (free func()) {
 	}
 }
 
-// full fills a disk of a node for a while. The node may refuse or may end; then it is
-// started again when there is room.
+// full keeps one of a node's disks full for a few seconds. The node may reject requests or exit; if
+// it exits, it is restarted afterwards.
 func (r *run) full(n *apitest.Node, kind string) {
 	if kind == "data" {
-		n.Expect("audit record is lost") // of requests that were not answered, where it ends
+		n.Expect("audit record is lost") // for requests in flight when the node exits
 	}
 	at := time.Now()
 	free := r.fill(n, kind)
-	r.struck(at.Add(time.Second), r.others(n))
+	r.measureRecovery(at.Add(time.Second), r.others(n))
 	time.Sleep(4 * time.Second)
 	free()
-	r.reviveIfEnded(n)
+	r.restartIfExited(n)
 	r.settle()
 }
 
-// reviveIfEnded starts a node that ended by itself. It has a moment to do so.
-func (r *run) reviveIfEnded(n *apitest.Node) {
+// restartIfExited waits briefly and restarts the node if it has exited.
+func (r *run) restartIfExited(n *apitest.Node) {
 	r.t.Helper()
 	time.Sleep(500 * time.Millisecond)
 	if !n.Ended() {
 		return
 	}
 	r.res.notes = "the node ended with status " + strconv.Itoa(n.Exit())
-	r.revive(n)
+	r.restart(n)
 }
 
-// damage kills a follower, harms a file of it, and starts it. It recovers by itself, or
-// it refuses to start and says why; then it is removed.
-func (r *run) damage(file func(*run, *apitest.Node) string, harm func(path string, size int64) error) {
+// damage kills a follower, corrupts one of its files and restarts it. The node must either recover,
+// or refuse to start with a clear error, in which case it is removed.
+func (r *run) damage(file func(*run, *apitest.Node) string, inject func(path string, size int64) error) {
 	n := r.others(r.leader())[0]
 	n.Kill()
 	path := file(r, n)
@@ -99,18 +99,18 @@ func (r *run) damage(file func(*run, *apitest.Node) string, harm func(path strin
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	if err := harm(path, info.Size()); err != nil {
+	if err := inject(path, info.Size()); err != nil {
 		r.t.Fatal(err)
 	}
 	if why, refused := n.TryStart(); refused {
 		if !strings.Contains(why, "signet: ") || strings.Contains(why, "panic") || strings.Contains(why, "goroutine ") {
-			r.t.Errorf("a damaged log is not refused in words: %s", why)
+			r.t.Errorf("a corrupt file did not produce a clean error: %s", why)
 		}
 		r.res.notes = "it refused to start: " + lastLine(why)
 		c := client{r: r}
 		r.eventually("the node is removed", func() bool {
-			answer, err := c.ask(r.leader(), "POST", "sys/storage/raft/remove-peer", r.root, object{"server_id": n.ID()})
-			return err == nil && answer.Status < 300
+			reply, err := c.send(r.leader(), "POST", "sys/storage/raft/remove-peer", r.root, object{"server_id": n.ID()})
+			return err == nil && reply.Status < 300
 		})
 		r.leave(n)
 		return
@@ -129,7 +129,7 @@ func lastLine(text string) string {
 	return lines[len(lines)-1]
 }
 
-// snapshotFile is a node's newest snapshot, once it has one: r makes enough writes.
+// snapshotFile returns a node's newest snapshot. Call fillLog first.
 func snapshotFile(r *run, n *apitest.Node) string {
 	found, _ := filepath.Glob(filepath.Join(n.DataDir(), "*", "snapshots", "*", "state.bin"))
 	if len(found) == 0 {
@@ -138,8 +138,8 @@ func snapshotFile(r *run, n *apitest.Node) string {
 	return found[len(found)-1]
 }
 
-// rosterFile is what a node knows its peers by.
-func rosterFile(r *run, n *apitest.Node) string {
+// membershipFile returns the file in which a node stores the cluster membership.
+func membershipFile(r *run, n *apitest.Node) string {
 	found, _ := filepath.Glob(filepath.Join(n.DataDir(), "*", "roster"))
 	if len(found) != 1 {
 		r.t.Fatalf("%s has %d rosters", n.ID(), len(found))
@@ -147,10 +147,10 @@ func rosterFile(r *run, n *apitest.Node) string {
 	return found[0]
 }
 
-// torn cuts the end of the log off, as a disk does that lost the last pages.
+// torn truncates a file, as if the disk had lost its last pages.
 func torn(path string, size int64) error { return os.Truncate(path, size-size/8-777) }
 
-// flipped changes one bit in each of some pages in the middle.
+// flipped flips one bit at several offsets in a file.
 func flipped(path string, size int64) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {

@@ -14,65 +14,64 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// The paths of a backup: saved and restored, and restored whatever is newer.
+// Endpoints for saving and restoring a backup, and for a forced restore.
 const (
 	snapshotPath = "sys/storage/raft/snapshot"
 	forcePath    = snapshotPath + "-force"
 )
 
-// restoreTime is how long a client tries to restore a backup: what a dead node has
-// prepared is in the way for 15 s.
-const restoreTime = time.Minute
+// restoreTimeout bounds the retries of a restore. One abandoned by a dead node blocks others for 15 s.
+const restoreTimeout = time.Minute
 
-// oldBackup takes a backup while clients work, takes things away, and restores the
-// backup: with force while the leader is killed, and without.
+// oldBackup saves a backup under load, revokes some of its contents, and restores it: first
+// normally, then with force while the leader is killed.
 func oldBackup(r *run) {
 	b := newBackup(r)
-	b.takeAway()
+	b.revokeAndWatch()
 	b.restore(snapshotPath, 0)
 	b.check()
-	b.disturb()
-	// An older one than the last restore is refused, by whatever node.
-	for _, n := range r.clients() {
+	b.changeState()
+	// Without force, every node rejects a backup that predates the last restore.
+	for _, n := range r.members() {
 		c := client{r: r}
-		if answer, err := c.ask(n, "POST", snapshotPath, r.root, b.raw); err != nil || answer.Code() != string(wire.BadSnapshot) {
-			r.h.violated("%s: a backup from before the last restore, without force: %v, %s", n.ID(), err, answer)
+		if reply, err := c.send(n, "POST", snapshotPath, r.root, b.raw); err != nil || reply.Code() != string(wire.BadSnapshot) {
+			r.h.violated("%s: a backup from before the last restore, without force: %v, %s", n.ID(), err, reply)
 		}
 	}
 	for round := range 2 {
 		b.restore(forcePath, 1+round*b.pieces/2+r.rand.IntN(b.pieces/2))
 		b.check()
-		b.disturb()
+		b.changeState()
 	}
 	b.stop.Store(true)
 	b.using.Wait()
-	r.res.notes = fmt.Sprintf("%d restores, the leader was killed in %d of them; what was taken away was asked for %d times", b.restores, b.midway, b.asked.Load())
+	r.res.notes = fmt.Sprintf("%d restores, the leader was killed in %d of them; revoked items were tried %d times", b.restores, b.midway, b.asked.Load())
 	if b.midway == 0 {
-		r.t.Error("each restore was over before the leader was killed: the row shows nothing")
+		r.t.Error("each restore was over before the leader was killed: the scenario proves nothing")
 	}
 }
 
-// backup is one backup, and what happened since.
+// backup is a saved backup and the changes made since.
 type backup struct {
 	*run
-	raw      []byte
-	pieces   int // of its state, about
-	taken    []revoked
-	tokens   map[string]string // by the name that they have here
-	restores int
-	midway   int // kills before there was an answer
+	raw          []byte
+	pieces       int // approximate number of chunks in its state
+	revokedItems []revoked
+	tokens       map[string]string // label → token
+	restores     int
+	midway       int // kills that interrupted a restore
 
 	stop  atomic.Bool
 	using sync.WaitGroup
 	asked atomic.Int64
 }
 
-// somePolicy is a text that is told from the others by a path.
+// somePolicy returns a policy that can be recognized by its path.
 func somePolicy(path string) object {
 	return object{"policy": "path \"" + path + "\" { capabilities = [\"read\"] }\n"}
 }
 
-// newBackup makes what is taken away later, and saves a backup.
+// newBackup creates keys, tokens and policies, and saves a backup.
 func newBackup(r *run) *backup {
 	b := &backup{run: r, pieces: 8, tokens: map[string]string{}}
 	n := r.leader()
@@ -98,11 +97,11 @@ func newBackup(r *run) *backup {
 	return b
 }
 
-// save takes the backup, and notes when, for the history of each key.
+// save saves the backup and records that in the history.
 func (b *backup) save() {
 	b.t.Helper()
-	for end := time.Now().Add(writeTime); ; {
-		n := b.clients()[b.rand.IntN(len(b.clients()))]
+	for end := time.Now().Add(writeTimeout); ; {
+		n := b.members()[b.rand.IntN(len(b.members()))]
 		var raw bytes.Buffer
 		call := b.h.now()
 		err := n.Client(b.root).Raft().Snapshot(context.Background(), &raw)
@@ -117,22 +116,22 @@ func (b *backup) save() {
 	}
 }
 
-// takeAway takes away some of what the backup has, and asks for it from then on.
-func (b *backup) takeAway() {
-	b.take()
-	b.disturb()
-	b.askAlways()
+// revokeAndWatch revokes some of the backup's contents and starts checking that they stay revoked.
+func (b *backup) revokeAndWatch() {
+	b.revokeSome()
+	b.changeState()
+	b.watchRevoked()
 }
 
-// take takes away some of what the backup has.
-func (b *backup) take() {
+// take revokes, disables or destroys some of the tokens and keys in the backup.
+func (b *backup) revokeSome() {
 	n, issuer := b.leader(), b.issuer
 	signed := map[string]string{}
 	for _, key := range []string{"gone", "off", "bad", "over", "kept"} {
 		signed[key] = n.Must("transit/sign/"+key, object{"input": "aGk=", "key_version": 1}).Text("data", "signature")
 	}
-	if answer := n.Do("DELETE", "transit/keys/gone?grace=0s", b.root, nil); answer.Status != 204 {
-		b.t.Fatalf("deleting a key: %s", answer)
+	if reply := n.Do("DELETE", "transit/keys/gone?grace=0s", b.root, nil); reply.Status != 204 {
+		b.t.Fatalf("deleting a key: %s", reply)
 	}
 	n.Must("transit/keys/off/state", object{"version": 1, "state": "suspended"})
 	n.Must("transit/keys/bad/state", object{"version": 1, "state": "compromised"})
@@ -143,56 +142,56 @@ func (b *backup) take() {
 	n.Must("auth/token/revoke", object{"token": b.tokens["revoked"]})
 	n.Must("jwt/revoke/"+b.issuer, object{"token": b.tokens["jti"]})
 	for key, signature := range signed {
-		b.taken = append(b.taken,
+		b.revokedItems = append(b.revokedItems,
 			revoked{"version 1 of " + key, func(n *apitest.Node) (bool, bool, apitest.Reply) {
-				r, known := b.told(n, "POST", "transit/verify/"+key, b.root, object{"input": "aGk=", "signature": signature})
+				r, known := b.query(n, "POST", "transit/verify/"+key, b.root, object{"input": "aGk=", "signature": signature})
 				return r.At("data", "valid") == true, known, r
 			}})
-		if key != "kept" { // a minimum for decryption lets it sign
-			b.taken = append(b.taken, revoked{"signing with version 1 of " + key, func(n *apitest.Node) (bool, bool, apitest.Reply) {
-				r, known := b.told(n, "POST", "transit/sign/"+key, b.root, object{"input": "aGk=", "key_version": 1})
+		if key != "kept" { // min_decryption_version does not prevent signing
+			b.revokedItems = append(b.revokedItems, revoked{"signing with version 1 of " + key, func(n *apitest.Node) (bool, bool, apitest.Reply) {
+				r, known := b.query(n, "POST", "transit/sign/"+key, b.root, object{"input": "aGk=", "key_version": 1})
 				return r.Status == 200, known, r
 			}})
 		}
 	}
-	b.taken = append(b.taken,
+	b.revokedItems = append(b.revokedItems,
 		revoked{"auth/token/revoke", func(n *apitest.Node) (bool, bool, apitest.Reply) {
-			r, known := b.told(n, "GET", "auth/token/lookup-self", b.tokens["revoked"], nil)
+			r, known := b.query(n, "GET", "auth/token/lookup-self", b.tokens["revoked"], nil)
 			return r.Status == 200, known, r
 		}},
 		revoked{"jwt/revoke", func(n *apitest.Node) (bool, bool, apitest.Reply) {
-			r, known := b.told(n, "POST", "jwt/verify/"+issuer, b.root, object{"token": b.tokens["jti"]})
+			r, known := b.query(n, "POST", "jwt/verify/"+issuer, b.root, object{"token": b.tokens["jti"]})
 			return r.At("data", "active") == true, known, r
 		}})
-	for _, v := range b.taken {
-		b.keepRevoked(v) // and at the end
+	for _, v := range b.revokedItems {
+		b.keepRevoked(v) // checked again at the end of the run
 	}
 }
 
-// askAlways asks for what was taken away, on all nodes, until stop.
-func (b *backup) askAlways() {
-	for _, n := range b.clients() {
+// watchRevoked keeps trying the revoked items on all nodes until b.stop is set.
+func (b *backup) watchRevoked() {
+	for _, n := range b.members() {
 		b.using.Go(func() {
 			for i := 0; !b.stop.Load() && !b.over(); i++ {
-				b.never(n, b.taken[i%len(b.taken)])
+				b.expectRejected(n, b.revokedItems[i%len(b.revokedItems)])
 				time.Sleep(10 * time.Millisecond)
 			}
 		})
 	}
 }
 
-// told asks a node; known says that it answered of itself, and not that it cannot.
-func (b *backup) told(n *apitest.Node, method, path, token string, body any) (answer apitest.Reply, known bool) {
+// query sends a request. known is false if the node was unavailable.
+func (b *backup) query(n *apitest.Node, method, path, token string, body any) (reply apitest.Reply, known bool) {
 	c := client{r: b.run}
-	answer, err := c.ask(n, method, path, token, body)
-	return answer, err == nil && answer.Status != 429 && answer.Status < 500
+	reply, err := c.send(n, method, path, token, body)
+	return reply, err == nil && reply.Status != 429 && reply.Status < 500
 }
 
-// never asks for what was taken away. known says that the node answered.
-func (b *backup) never(n *apitest.Node, v revoked) (known bool) {
-	alive, known, answer := v.use(n)
+// expectRejected records a violation if n accepts v. known is false if the node was unavailable.
+func (b *backup) expectRejected(n *apitest.Node, v revoked) (known bool) {
+	alive, known, reply := v.use(n)
 	if alive {
-		b.h.violated("%s was taken away, and %s says: %s", v.what, n.ID(), answer)
+		b.h.violated("%s was revoked, but %s returned: %s", v.label, n.ID(), reply)
 	}
 	if known {
 		b.asked.Add(1)
@@ -200,11 +199,11 @@ func (b *backup) never(n *apitest.Node, v revoked) (known bool) {
 	return known
 }
 
-// disturb makes what a restore undoes, by its contract, and what it leaves.
-func (b *backup) disturb() {
+// changeState makes some changes that a restore must undo and some that it must keep.
+func (b *backup) changeState() {
 	n := b.leader()
-	if answer := n.Do("DELETE", "sys/policies/acl/lost", b.root, nil); answer.Status != 204 {
-		b.t.Fatalf("deleting a policy: %s", answer)
+	if reply := n.Do("DELETE", "sys/policies/acl/lost", b.root, nil); reply.Status != 204 {
+		b.t.Fatalf("deleting a policy: %s", reply)
 	}
 	n.Must("sys/policies/acl/other", somePolicy("since"))
 	n.Must("sys/policies/acl/new-"+strconv.Itoa(b.restores), somePolicy("new"))
@@ -212,63 +211,61 @@ func (b *backup) disturb() {
 	b.tokens["since"] = n.NewToken("default")
 }
 
-// restore restores the backup, on one node after the other until one says that it is
-// done; once, under one idempotency key. With kill the leader is killed when so many
-// pieces are there.
+// restore restores the backup once, retrying on random nodes with one idempotency key. If kill is
+// positive, the leader is killed after that many chunks.
 func (b *backup) restore(path string, kill int) {
 	b.t.Helper()
 	leader := b.leader()
 	from := b.others(leader)[b.rand.IntN(2)]
 	before := b.generation()
 	key, o := fmt.Sprintf("restore-%d-%d", b.seed, b.restores), op{kind: "restore", client: 91, call: b.h.now(), ret: never}
-	b.restoring.Add(1) // odd: tokens may go at any moment
+	b.restoring.Add(1) // now odd: tokens may be revoked at any moment
 	type outcome struct {
-		answer apitest.Reply
-		err    error
+		reply apitest.Reply
+		err   error
 	}
 	done := make(chan outcome, 1)
 	go func() {
-		answer, err := b.sendBackup(from, path, key)
-		done <- outcome{answer, err}
+		reply, err := b.sendBackup(from, path, key)
+		done <- outcome{reply, err}
 	}()
 	if kill > 0 {
 		b.killAt(leader, from, kill, func() bool { return len(done) > 0 })
 	}
 	last := <-done
-	for end := time.Now().Add(restoreTime); last.err != nil || last.answer.Status != 200; {
-		code := wire.Code(last.answer.Code())
-		if time.Now().After(end) || last.err == nil && last.answer.Status < 500 && last.answer.Status != 409 && !code.NothingHappened() {
-			b.t.Fatalf("the backup cannot be restored: %v, %s", last.err, last.answer)
+	for end := time.Now().Add(restoreTimeout); last.err != nil || last.reply.Status != 200; {
+		code := wire.Code(last.reply.Code())
+		if time.Now().After(end) || last.err == nil && last.reply.Status < 500 && last.reply.Status != 409 && !code.NothingHappened() {
+			b.t.Fatalf("the backup cannot be restored: %v, %s", last.err, last.reply)
 		}
 		time.Sleep(500 * time.Millisecond)
-		last.answer, last.err = b.sendBackup(b.clients()[b.rand.IntN(3)], path, key)
+		last.reply, last.err = b.sendBackup(b.members()[b.rand.IntN(3)], path, key)
 	}
 	o.ret = b.h.now()
 	b.h.add(o)
 	b.restoring.Add(1)
 	b.restores++
 	if kill > 0 {
-		b.revive(leader)
+		b.restart(leader)
 	}
 	b.settle()
 	if after := b.generation(); after != before+1 {
 		b.h.violated("the generation went from %d to %d with one restore", before, after)
 	}
-	if changes, _ := last.answer.At("data", "changes").([]any); changes == nil {
-		return // it was done by a request before this one, which did not come back
+	if changes, _ := last.reply.At("data", "changes").([]any); changes == nil {
+		return // a replay of an earlier attempt whose response was lost
 	}
 	for _, want := range [][3]string{{"policies", "restored", "lost"}, {"policies", "changed", "other"}, {"keys", "withheld", "gone"}, {"key_versions", "withheld", "transit/over:1"}} {
-		if !named(last.answer, want) {
-			b.h.violated("the answer to the restore does not name %v: %s", want, last.answer)
+		if !listsChange(last.reply, want) {
+			b.h.violated("the answer to the restore does not name %v: %s", want, last.reply)
 		}
 	}
 }
 
-// killAt kills the leader when the restore that from was asked for has so many pieces,
-// or is over.
+// killAt kills the leader once the restore has reached the given number of chunks, or has finished.
 func (b *backup) killAt(leader, from *apitest.Node, pieces int, over func() bool) {
 	for most := int64(0); !over(); {
-		now := number(b.look(from, "sys/storage/raft/snapshot-status"), "data", "restoring", "pieces")
+		now := number(b.get(from, "sys/storage/raft/snapshot-status"), "data", "restoring", "pieces")
 		if most = max(most, now); now >= int64(pieces) || now < most {
 			break
 		}
@@ -278,23 +275,23 @@ func (b *backup) killAt(leader, from *apitest.Node, pieces int, over func() bool
 	}
 	at := time.Now()
 	leader.Kill()
-	b.struck(at, b.others(leader))
+	b.measureRecovery(at, b.others(leader))
 }
 
 func (b *backup) sendBackup(n *apitest.Node, path, key string) (apitest.Reply, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 	b.count()
-	answer, err := n.SendContext(ctx, "POST", path, b.root, b.raw, "Idempotency-Key", key)
-	if err == nil && answer.Status == 200 {
-		b.h.acknowledged(n, answer, path)
+	reply, err := n.SendContext(ctx, "POST", path, b.root, b.raw, "Idempotency-Key", key)
+	if err == nil && reply.Status == 200 {
+		b.h.acknowledged(n, reply, path)
 	}
-	return answer, err
+	return reply, err
 }
 
-// named says whether an answer to a restore has a name in a list of a sort of record.
-func named(answer apitest.Reply, want [3]string) bool {
-	changes, _ := answer.At("data", "changes").([]any)
+// listsChange reports whether a restore response lists want, given as {record type, change, name}.
+func listsChange(reply apitest.Reply, want [3]string) bool {
+	changes, _ := reply.At("data", "changes").([]any)
 	for _, c := range changes {
 		change, _ := c.(map[string]any)
 		part, _ := change[want[1]].(map[string]any)
@@ -307,21 +304,21 @@ func named(answer apitest.Reply, want [3]string) bool {
 
 func (b *backup) generation() int64 {
 	b.t.Helper()
-	var answer apitest.Reply
-	b.eventually("somebody knows the generation", func() bool {
-		answer = b.look(b.leader(), "sys/storage/raft/snapshot-status")
-		return answer.Status == 200
+	var reply apitest.Reply
+	b.eventually("the leader reports the generation", func() bool {
+		reply = b.get(b.leader(), "sys/storage/raft/snapshot-status")
+		return reply.Status == 200
 	})
-	return number(answer, "data", "generation")
+	return number(reply, "data", "generation")
 }
 
-// check asks every node for what was taken away, for what the restore brings back, for
-// what it takes, and for what it leaves.
+// check verifies on every node that revocations still hold, and that the restore reinstated,
+// removed and kept the right records.
 func (b *backup) check() {
 	b.t.Helper()
-	for _, n := range b.clients() {
-		for _, v := range b.taken {
-			b.eventually(n.ID()+" tells about "+v.what, func() bool { return b.never(n, v) })
+	for _, n := range b.members() {
+		for _, v := range b.revokedItems {
+			b.eventually(n.ID()+" responds for "+v.label, func() bool { return b.expectRejected(n, v) })
 		}
 		last := strconv.Itoa(b.restores - 1)
 		for _, want := range []struct {
@@ -336,10 +333,10 @@ func (b *backup) check() {
 			{"transit/keys/since-" + last, b.root, "", 200},
 			{"transit/keys/gone", b.root, "", 404},
 		} {
-			b.eventually(n.ID()+" tells about "+want.path, func() bool {
-				answer, known := b.told(n, "GET", want.path, want.token, nil)
-				if known && (answer.Status != want.status || !bytes.Contains(answer.Body, []byte(want.text))) {
-					b.h.violated("after a restore %s says of %s, where %d %s is right: %s", n.ID(), want.path, want.status, want.text, answer)
+			b.eventually(n.ID()+" responds for "+want.path, func() bool {
+				reply, known := b.query(n, "GET", want.path, want.token, nil)
+				if known && (reply.Status != want.status || !bytes.Contains(reply.Body, []byte(want.text))) {
+					b.h.violated("after a restore %s returned for %s, instead of %d %s: %s", n.ID(), want.path, want.status, want.text, reply)
 				}
 				return known
 			})

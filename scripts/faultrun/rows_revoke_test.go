@@ -12,15 +12,15 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// storm is many revocations, each of which is tried out on every node as soon as it has
-// returned, while the leader changes all the time.
+// storm revokes many tokens during constant leader changes, and tries each on every node as soon as
+// its revocation returns.
 type storm struct {
 	*direct
 	count  int64
 	begun  atomic.Int64
 	done   atomic.Int64
-	atOnce atomic.Int64 // definite answers that were begun right after the return
-	later  atomic.Int64 // of nodes that did not answer at once
+	atOnce atomic.Int64 // verifications answered on the first attempt
+	later  atomic.Int64 // verifications that needed a retry
 
 	mu     sync.Mutex
 	tokens []string
@@ -36,38 +36,38 @@ func revocations(r *run, count int) {
 	changes := s.churn()
 	wg.Wait()
 	r.settle()
-	s.again()
+	s.verifyAllAgain()
 	r.res.notes = fmt.Sprintf("%d revoked through %d changes of the leader, %d verifications at once and %d as soon as the node answered", s.done.Load(), changes, s.atOnce.Load(), s.later.Load())
 }
 
 func (s *storm) work(random *rand.Rand) {
 	for !s.r.over() {
-		i := s.begun.Add(atATime)
+		i := s.begun.Add(batchSize)
 		if i > s.count {
 			return
 		}
-		s.some(random, i)
-		s.done.Add(atATime)
+		s.revokeBatch(random, i)
+		s.done.Add(batchSize)
 	}
 }
 
-// atATime is how many tokens one request is about.
-const atATime = 10
+// batchSize is the number of tokens per request.
+const batchSize = 10
 
-// some makes tokens, revokes them, and asks all nodes about them at once.
-func (s *storm) some(random *rand.Rand, i int64) {
-	wanted := make([]object, atATime)
+// revokeBatch issues a batch of tokens, revokes them, and verifies them on all nodes concurrently.
+func (s *storm) revokeBatch(random *rand.Rand, i int64) {
+	wanted := make([]object, batchSize)
 	for k := range wanted {
 		wanted[k] = object{"sub": "user:1", "aud": "api://faults"}
 	}
-	raw, _, ok := s.insist(random, fmt.Sprintf("storm-%d-sign-%d", s.r.seed, i), "/v1/jwt/sign/"+s.r.issuer+"/access", object{"batch_input": wanted})
+	raw, _, ok := s.postUntilSuccess(random, fmt.Sprintf("storm-%d-sign-%d", s.r.seed, i), "/v1/jwt/sign/"+s.r.issuer+"/access", object{"batch_input": wanted})
 	var signed struct {
 		Data struct {
 			Results []struct{ Token string } `json:"batch_results"`
 		}
 	}
-	if !ok || json.Unmarshal(raw, &signed) != nil || len(signed.Data.Results) != atATime {
-		s.r.h.violated("signing %d tokens: %.300s", atATime, raw)
+	if !ok || json.Unmarshal(raw, &signed) != nil || len(signed.Data.Results) != batchSize {
+		s.r.h.violated("signing %d tokens: %.300s", batchSize, raw)
 		return
 	}
 	var tokens []string
@@ -81,12 +81,12 @@ func (s *storm) some(random *rand.Rand, i int64) {
 			}
 		}
 	}
-	if _, _, ok := s.insist(random, fmt.Sprintf("storm-%d-revoke-%d", s.r.seed, i), "/v1/jwt/revoke/"+s.r.issuer, object{"batch_input": items(tokens)}); !ok {
+	if _, _, ok := s.postUntilSuccess(random, fmt.Sprintf("storm-%d-revoke-%d", s.r.seed, i), "/v1/jwt/revoke/"+s.r.issuer, object{"batch_input": items(tokens)}); !ok {
 		return
 	}
 	var wg sync.WaitGroup
 	for _, n := range s.nodes {
-		wg.Go(func() { s.never(n, tokens) })
+		wg.Go(func() { s.expectRejected(n, tokens) })
 	}
 	wg.Wait()
 	s.mu.Lock()
@@ -102,8 +102,8 @@ func items(tokens []string) []object {
 	return out
 }
 
-// never asks a node about revoked tokens until it answers.
-func (s *storm) never(n *apitest.Node, tokens []string) {
+// expectRejected checks that n rejects the revoked tokens, retrying until it responds.
+func (s *storm) expectRejected(n *apitest.Node, tokens []string) {
 	for try := 0; !s.r.over(); try++ {
 		verdicts := s.verify(n, tokens)
 		for _, v := range verdicts {
@@ -131,9 +131,9 @@ const (
 	refused
 )
 
-// verify asks a node about tokens; nil when it does not tell of all.
+// verify returns n's verdict on each token, or nil if any verdict is missing.
 func (s *storm) verify(n *apitest.Node, tokens []string) []verdict {
-	status, _, raw := s.ask(n, "POST", "/v1/jwt/verify/"+s.r.issuer, object{"batch_input": items(tokens)})
+	status, _, raw := s.send(n, "POST", "/v1/jwt/verify/"+s.r.issuer, object{"batch_input": items(tokens)})
 	var out struct {
 		Data struct {
 			Results []struct{ Active *bool } `json:"batch_results"`
@@ -154,20 +154,20 @@ func (s *storm) verify(n *apitest.Node, tokens []string) []verdict {
 	return verdicts
 }
 
-// churn changes the leader until all is revoked: it steps down, is killed, or stops for
-// longer than its lease.
+// churn forces leader changes until all tokens are revoked. In turn, the leader steps down, is
+// killed, or is paused for longer than its lease.
 func (s *storm) churn() (changes int) {
 	for s.done.Load() < s.count && !s.r.t.Failed() {
 		leader := s.r.leader()
 		at := time.Now()
 		switch changes % 3 {
 		case 0:
-			s.ask(leader, "PUT", "/v1/sys/step-down", nil)
+			s.send(leader, "PUT", "/v1/sys/step-down", nil)
 			time.Sleep(time.Second)
 		case 1:
 			leader.Kill()
-			s.r.struck(at, s.r.others(leader))
-			s.r.revive(leader)
+			s.r.measureRecovery(at, s.r.others(leader))
+			s.r.restart(leader)
 		case 2:
 			leader.Signal(syscall.SIGSTOP)
 			time.Sleep(2500 * time.Millisecond)
@@ -179,8 +179,8 @@ func (s *storm) churn() (changes int) {
 	return changes
 }
 
-// again asks every node about all of them at the end, many at a time.
-func (s *storm) again() {
+// verifyAllAgain verifies all revoked tokens on every node once more.
+func (s *storm) verifyAllAgain() {
 	const many = 100
 	for _, n := range s.nodes {
 		for from := 0; from < len(s.tokens); from += many {
@@ -191,7 +191,7 @@ func (s *storm) again() {
 				verdicts = s.verify(n, part)
 			}
 			if verdicts == nil {
-				s.r.h.violated("%s does not tell about %d tokens at the end", n.ID(), len(part))
+				s.r.h.violated("%s returned no verdict for %d tokens at the end", n.ID(), len(part))
 			}
 			for _, v := range verdicts {
 				if v == accepted {

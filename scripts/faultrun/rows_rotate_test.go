@@ -19,8 +19,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// rotating is many issuers that rotate as fast as they may, and verifiers elsewhere that
-// keep what they fetched for as long as they were told to.
+// rotating rotates many issuers as fast as allowed, while external verifiers cache each JWKS for
+// its full max-age.
 type rotating struct {
 	*direct
 	rotations atomic.Int64
@@ -30,14 +30,14 @@ type rotating struct {
 	failed    atomic.Int64
 }
 
-// verifiers is how many there are of all issuers.
+// verifiers is the total number of verifiers across all issuers.
 const verifiers = 50
 
-// rotateIssuers makes count rotations of issuers in parallel, while harm is done to one
-// node after the other: the leader, a follower, and so on. what names the harm.
-func rotateIssuers(r *run, issuers, count int, what string, harm func(*run, *apitest.Node)) {
+// rotateIssuers performs count rotations while injecting a fault alternately into the leader and a
+// follower. label names the fault.
+func rotateIssuers(r *run, issuers, count int, label string, inject func(*run, *apitest.Node)) {
 	o := &rotating{direct: newDirect(r), wanted: int64(count)}
-	first := r.clients()[0]
+	first := r.members()[0]
 	for i := range issuers {
 		name := "r" + strconv.Itoa(i)
 		first.Must("jwt/issuers/"+name, object{"issuer": "https://" + name + ".example", "alg": "ES256", "jwks_max_age": 1, "leeway": 0, "rotation": object{"lead_time": 2}})
@@ -58,40 +58,40 @@ func rotateIssuers(r *run, issuers, count int, what string, harm func(*run, *api
 			})
 		}
 	}
-	harms := 0
+	faults := 0
 	for o.rotations.Load() < o.wanted && !r.t.Failed() {
 		n := r.leader()
-		if harms%2 == 1 {
+		if faults%2 == 1 {
 			n = r.others(n)[r.rand.IntN(2)]
 		}
-		harm(r, n)
-		harms++
+		inject(r, n)
+		faults++
 		time.Sleep(2 * time.Second)
 	}
 	wg.Wait()
 	over.Store(true)
 	verifying.Wait()
-	r.res.notes = fmt.Sprintf("%d rotations of %d issuers through %d %s, %d tokens verified elsewhere with %d fetched sets, %d failed", o.rotations.Load(), issuers, harms, what, o.verified.Load(), o.fetched.Load(), o.failed.Load())
+	r.res.notes = fmt.Sprintf("%d rotations of %d issuers through %d %s, %d tokens verified elsewhere with %d fetched sets, %d failed", o.rotations.Load(), issuers, faults, label, o.verified.Load(), o.fetched.Load(), o.failed.Load())
 }
 
-// killed kills a node, and starts it.
-func killed(r *run, n *apitest.Node) {
+// killAndRestart kills and restarts a node.
+func killAndRestart(r *run, n *apitest.Node) {
 	at := time.Now()
 	n.Kill()
-	r.struck(at, r.others(n))
-	r.revive(n)
+	r.measureRecovery(at, r.others(n))
+	r.restart(n)
 	r.settle()
 }
 
-// cutOff cuts a node off from the others for longer than its lease; clients reach it.
+// cutOff isolates a node from its peers for longer than its lease. Clients can still reach it.
 func cutOff(r *run, n *apitest.Node) { r.isolate(n, 5*time.Second) }
 
-// rotate rotates an issuer again and again until there were enough of all.
+// rotate keeps rotating one issuer until the total across issuers is reached.
 func (o *rotating) rotate(name string, random *rand.Rand) {
 	for i := 0; o.rotations.Load() < o.wanted && !o.r.over(); i++ {
 		key := fmt.Sprintf("rotate-%d-%s-%d", o.r.seed, name, i)
-		for try := 0; !o.r.over(); try++ { // refused while the last one is under way
-			status, _, _ := o.ask(o.any(random), "POST", "/v1/jwt/rotate/"+name, nil, "Idempotency-Key", key)
+		for try := 0; !o.r.over(); try++ { // rejected while the previous rotation is pending
+			status, _, _ := o.send(o.any(random), "POST", "/v1/jwt/rotate/"+name, nil, "Idempotency-Key", key)
 			if status >= 200 && status < 300 {
 				o.rotations.Add(1)
 				break
@@ -101,27 +101,27 @@ func (o *rotating) rotate(name string, random *rand.Rand) {
 	}
 }
 
-// verifier is somebody elsewhere who has nothing but an issuer's JWKS.
+// verifier is an external service that knows only an issuer's JWKS.
 type verifier struct {
 	*rotating
 	issuer string
 	random *rand.Rand
 
 	keys  map[string]*ecdsa.PublicKey
-	until time.Time // it may be kept
+	until time.Time // when the cached keys expire
 	held  []heldToken
 }
 
-// heldToken is a token that was good once, and is until it expires.
+// heldToken is an issued token, which must verify until it expires.
 type heldToken struct {
 	text    string
 	kid     string
 	expires int64
 }
 
-// step gets a token, and verifies it and those of before.
+// step obtains a new token and verifies all unexpired ones.
 func (v *verifier) step() {
-	status, _, raw := v.ask(v.any(v.random), "POST", "/v1/jwt/sign/"+v.issuer+"/access", object{"sub": "user:1", "aud": "api://rotating"})
+	status, _, raw := v.send(v.any(v.random), "POST", "/v1/jwt/sign/"+v.issuer+"/access", object{"sub": "user:1", "aud": "api://rotating"})
 	var signed struct{ Data struct{ Token string } }
 	if status == 200 && json.Unmarshal(raw, &signed) == nil {
 		token, err := parseToken(signed.Data.Token)
@@ -134,7 +134,7 @@ func (v *verifier) step() {
 	kept := v.held[:0]
 	for _, token := range v.held {
 		if !v.fresh() {
-			return // nobody could tell it the keys
+			return // no node served the JWKS
 		}
 		if time.Now().Unix() >= token.expires {
 			continue
@@ -150,21 +150,21 @@ func (v *verifier) step() {
 	v.held = kept
 }
 
-// fresh fetches the keys when they may be kept no longer. Their age counts from the
-// request, as that of a cache does (RFC 9111, section 4.2.3).
+// fresh refetches the JWKS if it has expired, and reports whether it is now current. Its age counts
+// from the request, as in RFC 9111, section 4.2.3.
 func (v *verifier) fresh() bool {
 	for try := 0; try < 50; try++ {
 		if time.Now().Before(v.until) {
 			return true
 		}
 		asked := time.Now()
-		status, header, raw := v.ask(v.any(v.random), "GET", "/issuers/"+v.issuer+"/jwks.json", nil)
+		status, header, raw := v.send(v.any(v.random), "GET", "/issuers/"+v.issuer+"/jwks.json", nil)
 		age, err := strconv.Atoi(strings.TrimPrefix(header.Get("Cache-Control"), "public, max-age="))
 		if status == 200 && err == nil {
 			if v.keys, err = parseJWKS(raw); err == nil {
 				v.fetched.Add(1)
 				v.until = asked.Add(time.Duration(age) * time.Second)
-				if age == 0 { // good for this once
+				if age == 0 { // valid for this use only
 					v.until = time.Now().Add(10 * time.Millisecond)
 				}
 				continue
@@ -181,7 +181,7 @@ func (v *verifier) fresh() bool {
 func (v *verifier) check(t heldToken) error {
 	key := v.keys[t.kid]
 	if key == nil {
-		return fmt.Errorf("a token's key %s is not in it, of %d", t.kid, len(v.keys))
+		return fmt.Errorf("kid %s is not among the %d keys", t.kid, len(v.keys))
 	}
 	at := strings.LastIndexByte(t.text, '.')
 	sig, err := base64.RawURLEncoding.DecodeString(t.text[at+1:])
@@ -195,7 +195,7 @@ func (v *verifier) check(t heldToken) error {
 func parseToken(text string) (heldToken, error) {
 	parts := strings.Split(text, ".")
 	if len(parts) != 3 {
-		return heldToken{}, errors.New("what was signed is no token")
+		return heldToken{}, errors.New("the issued token is malformed")
 	}
 	var header struct{ Kid string }
 	var claims struct{ Exp int64 }
@@ -223,7 +223,7 @@ func parseJWKS(raw []byte) (map[string]*ecdsa.PublicKey, error) {
 		x, errX := base64.RawURLEncoding.DecodeString(k.X)
 		y, errY := base64.RawURLEncoding.DecodeString(k.Y)
 		if errX != nil || errY != nil || k.Crv != "P-256" {
-			return nil, fmt.Errorf("key %s is none of P-256", k.Kid)
+			return nil, fmt.Errorf("key %s is not a P-256 key", k.Kid)
 		}
 		key, err := ecdsa.ParseUncompressedPublicKey(elliptic.P256(), append(append([]byte{4}, x...), y...))
 		if err != nil {

@@ -12,17 +12,16 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// unattended lets nodes unseal by themselves, with the help of a second daemon that holds
-// their root key.
-func unattended(r *run) []apitest.Option {
-	side := apitest.New(r.t)
-	side.Must("transit/keys/unseal", object{"type": "aes256-gcm96"})
-	side.Policy("seal", "path \"transit/encrypt/unseal\" { capabilities = [\"update\"] }\npath \"transit/decrypt/unseal\" { capabilities = [\"update\"] }\n")
-	return []apitest.Option{apitest.SealedBy(fmt.Sprintf("seal \"transit\" {\n  address = %q\n  key_name = \"unseal\"\n  token = %q\n}\n", side.URL(), side.NewToken("default", "seal")))}
+// autoUnseal configures auto-unseal, with a second Signet server as the external KMS.
+func autoUnseal(r *run) []apitest.Option {
+	externalKMS := apitest.New(r.t)
+	externalKMS.Must("transit/keys/unseal", object{"type": "aes256-gcm96"})
+	externalKMS.Policy("seal", "path \"transit/encrypt/unseal\" { capabilities = [\"update\"] }\npath \"transit/decrypt/unseal\" { capabilities = [\"update\"] }\n")
+	return []apitest.Option{apitest.SealedBy(fmt.Sprintf("seal \"transit\" {\n  address = %q\n  key_name = \"unseal\"\n  token = %q\n}\n", externalKMS.URL(), externalKMS.NewToken("default", "seal")))}
 }
 
-// programs are users of the SDK, each with keys of its own, that share one client with
-// all addresses. They repeat nothing themselves: what fails, they see.
+// programs simulates applications that share one SDK client configured with all addresses. Each
+// uses its own keys. They never retry, so every error that the SDK returns is a violation.
 type programs struct {
 	r      *run
 	c      *sdk.Client
@@ -34,7 +33,7 @@ type programs struct {
 // rollingSDK restarts every node in order, twice, while programs use the SDK.
 func rollingSDK(r *run) {
 	cfg := sdk.Config{Token: sdk.StaticToken(wire.SecretOf(r.root))}
-	for _, n := range r.clients() {
+	for _, n := range r.members() {
 		cfg.Addresses = append(cfg.Addresses, n.URL())
 	}
 	c, err := sdk.New(cfg)
@@ -53,8 +52,8 @@ func rollingSDK(r *run) {
 		for _, n := range append(r.others(leader), leader) {
 			from := p.calls.Load()
 			at := time.Now()
-			n.Restart() // it unseals by itself
-			r.struck(at, r.others(n))
+			n.Restart() // auto-unseals
+			r.measureRecovery(at, r.others(n))
 			r.settle()
 			r.eventually("the programs go on", func() bool { return p.calls.Load() > from+100 })
 		}
@@ -67,19 +66,19 @@ func rollingSDK(r *run) {
 	r.res.notes = fmt.Sprintf("%d calls of the SDK, %d errors that programs saw", p.calls.Load(), len(p.failed))
 }
 
-func (p *programs) call(what string, err error) bool {
+func (p *programs) call(label string, err error) bool {
 	p.calls.Add(1)
 	if err == nil {
 		return true
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.failed = append(p.failed, fmt.Sprintf("%s: %v", what, err))
+	p.failed = append(p.failed, fmt.Sprintf("%s: %v", label, err))
 	return false
 }
 
-// work makes keys, rotates one of them, signs with it and verifies, and compares each
-// answer with what it knows: it alone changes them.
+// work creates keys, and rotates, signs and verifies with one of them. It is their only writer, so
+// it can predict every response.
 func (p *programs) work(i int, over func() bool) {
 	ctx, keys := context.Background(), p.c.Transit("")
 	name := fmt.Sprintf("program-%d", i)

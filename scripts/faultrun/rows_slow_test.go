@@ -15,30 +15,30 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// slowNetwork shows that nothing goes wrong, not that anything goes on: an answer takes a
-// second at the least, and a leader that hears no majority for half a second steps down.
-// It puts a proxy between every two nodes, which holds back each piece of a
-// stream, and breaks connections now and then: TCP shows loss as delay, and heavy loss
-// as a connection that breaks.
+// slowNetwork puts a delaying proxy between every pair of nodes. Over TCP, packet loss appears as
+// delay or as a broken connection.
+//
+// This tests safety, not progress: a round trip takes at least a second, and a leader steps down
+// after half a second without a majority.
 func slowNetwork(r *run) {
 	at := time.Now()
 	var stops []func()
-	for _, from := range r.clients() {
+	for _, from := range r.members() {
 		for _, to := range r.others(from) {
-			stops = append(stops, r.net.Through(from, to, slowly(rand.New(rand.NewPCG(r.seed, uint64(len(stops)))))))
+			stops = append(stops, r.net.Through(from, to, delayingProxy(rand.New(rand.NewPCG(r.seed, uint64(len(stops)))))))
 		}
 	}
 	time.Sleep(20 * time.Second)
 	for _, stop := range stops {
 		stop()
 	}
-	r.struck(at, nil)
+	r.measureRecovery(at, nil)
 	r.settle()
 }
 
-// slowly copies both ways with half a second of delay; three pieces in ten come
-// another half second later, as if they had been sent again, and all behind them.
-func slowly(random *rand.Rand) func(in, out net.Conn) {
+// delayingProxy returns a proxy that delays both directions by 500 ms. Three chunks in ten get another 500
+// ms, as if retransmitted, and hold up the chunks behind them.
+func delayingProxy(random *rand.Rand) func(in, out net.Conn) {
 	var mu sync.Mutex
 	late := func() time.Duration {
 		mu.Lock()
@@ -85,17 +85,17 @@ func delayed(from, to net.Conn, late func() time.Duration) {
 	}
 	_ = to.Close()
 	_ = from.Close()
-	for range pieces { // until the reader has seen that it is over
+	for range pieces { // drain until the reader exits
 	}
 }
 
-// lag stops a follower until the leader has cut its log, so that only a snapshot
-// brings it back.
+// lag pauses a follower until the leader has compacted its log, so that it needs a snapshot to
+// catch up.
 func lag(r *run) {
 	n := r.others(r.leader())[0]
 	at := time.Now()
 	r.stop(n)
-	r.struck(at, r.others(n))
+	r.measureRecovery(at, r.others(n))
 	behind, before := r.index(r.leader()), len(r.leader().Log())
 	r.fillLog()
 	r.res.notes = fmt.Sprintf("%d entries behind", r.index(r.leader())-behind)
@@ -106,23 +106,22 @@ func lag(r *run) {
 	}
 }
 
-// logIsCut is what raft says on a leader that has to send a snapshot.
+// logIsCut is the message that raft logs on a leader that has to send a snapshot.
 const logIsCut = "failed to get log"
 
-// index is that of a node's state.
+// index returns a node's applied index.
 func (r *run) index(n *apitest.Node) int64 {
 	r.t.Helper()
 	c := client{r: r}
-	answer, _ := c.ask(n, "GET", "transit/keys/"+r.signer, r.root, nil)
-	index, err := strconv.ParseInt(answer.Header.Get(wire.HeaderIndex), 10, 64)
+	reply, _ := c.send(n, "GET", "transit/keys/"+r.signer, r.root, nil)
+	index, err := strconv.ParseInt(reply.Header.Get(wire.HeaderIndex), 10, 64)
 	if err != nil {
-		r.t.Fatalf("the index of %s: %s", n.ID(), answer)
+		r.t.Fatalf("the index of %s: %s", n.ID(), reply)
 	}
 	return index
 }
 
-// fillLog makes so many writes, most through the leader, that nodes take a snapshot and
-// cut their logs.
+// fillLog writes enough entries to make the nodes take a snapshot and compact their logs.
 func (r *run) fillLog() {
 	r.t.Helper()
 	leader := r.leader()
@@ -132,7 +131,7 @@ func (r *run) fillLog() {
 	for range 48 {
 		wg.Go(func() {
 			for c := (client{r: r}); !done.Load() && !r.over(); {
-				_, _ = c.ask(leader, "POST", "auth/token/create", r.root, object{"policies": "default", "ttl": "1m"})
+				_, _ = c.send(leader, "POST", "auth/token/create", r.root, object{"policies": "default", "ttl": "1m"})
 			}
 		})
 	}
@@ -141,11 +140,11 @@ func (r *run) fillLog() {
 	}
 	done.Store(true)
 	wg.Wait()
-	time.Sleep(11 * time.Second) // snapshots are looked at every 5 to 10 s
+	time.Sleep(11 * time.Second) // raft checks every 5 to 10 s whether a snapshot is due
 }
 
-// passOn copies both ways until both ends are closed.
-func passOn(in, out net.Conn) {
+// forward copies both ways until both ends are closed.
+func forward(in, out net.Conn) {
 	var wg sync.WaitGroup
 	for _, way := range [][2]net.Conn{{in, out}, {out, in}} {
 		wg.Go(func() {
@@ -157,23 +156,23 @@ func passOn(in, out net.Conn) {
 	wg.Wait()
 }
 
-// lagCut is lag, and the way of the snapshot breaks in its middle, again and again.
+// lagCut repeatedly breaks the connection while a lagging follower receives a snapshot.
 func lagCut(r *run) {
 	leader := r.leader()
 	n := r.others(leader)[0]
 	at := time.Now()
 	r.stop(n)
-	r.struck(at, r.others(n))
+	r.measureRecovery(at, r.others(n))
 	r.fillLog()
 	if r.leader() != leader {
-		r.t.Fatal("another node leads: make the run again")
+		r.t.Fatal("the leader changed; run the scenario again")
 	}
 	cuts := &atomic.Int64{}
-	// The way back has to go through the router too: see Through.
-	stopBack := r.net.Through(n, leader, func(in, out net.Conn) { passOn(in, out) })
+	// The reverse direction must be proxied too; see Through.
+	stopBack := r.net.Through(n, leader, func(in, out net.Conn) { forward(in, out) })
 	stop := r.net.Through(leader, n, func(in, out net.Conn) {
 		if cuts.Load() >= 4 {
-			passOn(in, out)
+			forward(in, out)
 			return
 		}
 		defer func() { _ = in.Close(); _ = out.Close() }()
@@ -192,6 +191,6 @@ func lagCut(r *run) {
 	r.settle()
 	r.res.notes = fmt.Sprintf("%d streams were cut", cuts.Load())
 	if cuts.Load() < 4 {
-		r.t.Errorf("%d streams were cut: the row shows nothing", cuts.Load())
+		r.t.Errorf("%d streams were cut: the scenario proves nothing", cuts.Load())
 	}
 }

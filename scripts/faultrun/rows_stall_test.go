@@ -9,10 +9,10 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// stalling is a daemon whose disk can be harmed at one moment that is over in a
-// millisecond otherwise: when a new leader stores its first entry. While there is a file
-// raft.db.stalls, entries wait for the disk, and raft.db.waits says that one does. With a file
-// raft.db.dies the process is killed once it has stored an entry, which no other node has.
+// stalling is a server patched for precise disk faults, such as in the millisecond when a new
+// leader stores its first entry. While the file raft.db.stalls exists, log writes block and create
+// raft.db.waits. If raft.db.dies exists, the process kills itself after storing an entry, before
+// replicating it.
 var stalling = apitest.Changed(
 	apitest.Edit{File: "raftstore/records.go", Old: "\t\"runtime/debug\"\n", New: "\t\"os\"\n\t\"runtime/debug\"\n\t\"syscall\"\n"},
 	apitest.Edit{File: "raftstore/records.go", Old: "return r.store.StoreLogs(sealed) })\n", New: `
@@ -33,22 +33,22 @@ func stallingDisks(r *run) []apitest.Option {
 	return []apitest.Option{apitest.Runs(stalling.Path(r.t))}
 }
 
-// returningLeader kills the leader with entries that it alone has. The disk of the next one
-// stalls before it has stored anything, until the old one is back: it commits other entries in
-// their place, and the old leader hears that so many are committed before it gets them.
+// returningLeader kills a leader that has unreplicated entries, and stalls its successor's disk
+// until the old leader is back. The successor then commits different entries at those indexes, and
+// the old leader learns the commit index before it receives them.
 func returningLeader(r *run) {
 	stopped := 0
 	for range *kills {
 		old := r.leader()
 		others := r.others(old)
-		r.harm(old, "dies")
+		r.setDiskFault(old, "dies")
 		r.eventually("the leader dies with its next entry", old.Ended)
 		at := time.Now()
 		for _, n := range others {
-			r.harm(n, "stalls")
+			r.setDiskFault(n, "stalls")
 		}
 		old.Kill()
-		r.heal(old, "dies")
+		r.clearDiskFault(old, "dies")
 		var next *apitest.Node
 		r.eventually("another node leads, and waits for its disk", func() bool {
 			for _, n := range others {
@@ -60,29 +60,29 @@ func returningLeader(r *run) {
 		})
 		for _, n := range others {
 			if n != next {
-				r.heal(n, "stalls")
+				r.clearDiskFault(n, "stalls")
 			}
 		}
-		time.Sleep(1300 * time.Millisecond) // the next leader tries to reach it ever more rarely
+		time.Sleep(1300 * time.Millisecond) // let the new leader's reconnect backoff grow
 		old.Start()
-		r.heal(next, "stalls")
-		r.heal(next, "waits")
-		r.struck(at, others)
+		r.clearDiskFault(next, "stalls")
+		r.clearDiskFault(next, "waits")
+		r.measureRecovery(at, others)
 		r.eventually("the old leader serves, or stops", func() bool { return old.Ended() || r.serves(old) })
 		if old.Ended() {
 			stopped++
 			r.h.violated("the old leader %s stopped: %s", old.ID(), lastLine(old.Log()))
 			old.Kill()
-			r.revive(old)
+			r.restart(old)
 		}
 		r.settle()
-		r.goOn()
+		r.awaitWrites()
 	}
 	r.res.notes = fmt.Sprintf("%d of %d old leaders stopped", stopped, *kills)
 }
 
-// goOn waits until the clients had some writes acknowledged.
-func (r *run) goOn() {
+// awaitWrites waits until 20 more writes are acknowledged.
+func (r *run) awaitWrites() {
 	r.t.Helper()
 	acked := func() int {
 		r.h.mu.Lock()
@@ -93,22 +93,22 @@ func (r *run) goOn() {
 	r.eventually("the clients go on", func() bool { return acked() >= before+20 })
 }
 
-func (r *run) harm(n *apitest.Node, how string) {
+func (r *run) setDiskFault(n *apitest.Node, how string) {
 	r.t.Helper()
 	if err := os.WriteFile(logFile(r, n)+"."+how, nil, 0o600); err != nil {
 		r.t.Fatal(err)
 	}
 }
 
-func (r *run) heal(n *apitest.Node, how string) {
+func (r *run) clearDiskFault(n *apitest.Node, how string) {
 	r.t.Helper()
 	if err := os.Remove(logFile(r, n) + "." + how); err != nil {
 		r.t.Fatal(err)
 	}
 }
 
-// serves says whether a node serves, and hands it its shares while it is sealed. It may end
-// meanwhile.
+// serves reports whether a node is serving, and submits its shares if it is sealed. It tolerates
+// the node exiting.
 func (r *run) serves(n *apitest.Node) bool {
 	health, err := n.Send("GET", "sys/health?standbyok=true", "", nil)
 	if err == nil && health.At("sealed") == true {

@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// strace attaches strace to a node with options, until the returned function is called.
-// It skips the row where strace does not run.
+// strace attaches strace to a node until detach is called. It skips the scenario if strace is
+// unavailable.
 func (r *run) strace(n *apitest.Node, options ...string) (detach func()) {
 	r.t.Helper()
 	path, err := exec.LookPath("strace")
@@ -51,29 +51,29 @@ func (r *run) strace(n *apitest.Node, options ...string) (detach func()) {
 	}
 }
 
-// slowSync lets each sync of one of a node's files take so long, for a while.
+// slowSync temporarily delays every sync of one of a node's files.
 func (r *run) slowSync(n *apitest.Node, file string, takes, lasts time.Duration) {
 	at := time.Now()
 	detach := r.strace(n, "-P", file, "-e", "trace=fdatasync,fsync", "-e", fmt.Sprintf("inject=fdatasync,fsync:delay_enter=%d", takes.Microseconds()))
-	r.struck(at, r.others(n))
+	r.measureRecovery(at, r.others(n))
 	time.Sleep(time.Until(at.Add(lasts)))
 	detach()
-	r.reviveIfEnded(n)
+	r.restartIfExited(n)
 	r.settle()
 }
 
-// slowLeader makes the leader's disk slow for longer than it leads with one.
+// slowLeader slows the leader's disk for long enough that it should transfer leadership.
 func slowLeader(r *run) {
 	n := r.leader()
 	before := len(n.Log())
 	r.slowSync(n, logFile(r, n), 500*time.Millisecond, 10*time.Second)
-	r.res.notes = "it kept the lead"
+	r.res.notes = "it remained leader"
 	if strings.Contains(n.Log()[before:], "gave the lead away") {
-		r.res.notes = "it gave the lead away"
+		r.res.notes = "it transferred leadership"
 	}
 }
 
-// logFile is a node's raft log.
+// logFile returns the path of a node's raft log.
 func logFile(r *run, n *apitest.Node) string {
 	found, _ := filepath.Glob(filepath.Join(n.DataDir(), "*", "raft.db"))
 	if len(found) != 1 {
@@ -82,23 +82,23 @@ func logFile(r *run, n *apitest.Node) string {
 	return found[0]
 }
 
-// syncFails lets one fdatasync of a node fail with EIO. The node must end: what the
-// disk has nobody knows. If it was the audit log's, it gives up its lease.
+// syncFails makes one sync fail with EIO. The file's contents are then unknown, so the node must
+// exit or, for the audit log, release its lease.
 func syncFails(r *run, n *apitest.Node, file string) {
-	n.Expect("audit record is lost") // of requests that were not answered
+	n.Expect("audit record is lost") // for requests in flight
 	at := time.Now()
 	detach := r.strace(n, "-P", file, "-e", "trace=fdatasync,fsync", "-e", "inject=fdatasync,fsync:error=EIO:when=1")
 	r.eventually("the node ends after a sync that failed, or gives up its lease", func() bool {
-		return n.Ended() || r.look(n, "sys/health").Status == 503
+		return n.Ended() || r.get(n, "sys/health").Status == 503
 	})
 	detach()
-	r.struck(at, r.others(n))
-	if !n.Ended() { // it serves nothing until it is started again, or mended
+	r.measureRecovery(at, r.others(n))
+	if !n.Ended() { // it stays unavailable until restarted or repaired
 		n.Kill()
 		r.res.notes = "the node gave up its lease"
-		r.revive(n)
+		r.restart(n)
 	} else {
-		r.reviveIfEnded(n)
+		r.restartIfExited(n)
 	}
 	r.settle()
 }

@@ -6,15 +6,15 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// row is one fault.
+// row is a fault scenario, and one row of the result table.
 type row struct {
 	name    string
-	network bool // it needs namespaces
+	network bool // needs network namespaces
 	prepare []func(*run) []apitest.Option
 	inject  func(*run)
 }
 
-// rows are all faults, in the order of the table.
+// rows returns all scenarios in table order.
 func rows() []row {
 	disks := []func(*run) []apitest.Option{mounts}
 	return []row{
@@ -25,13 +25,13 @@ func rows() []row {
 		{name: "SIGSTOP follower", inject: func(r *run) { r.pause(r.others(r.leader())[0], 6*time.Second) }},
 		{name: "leader isolated", network: true, inject: func(r *run) { r.isolate(r.leader(), 8*time.Second) }},
 		{name: "follower isolated", network: true, inject: func(r *run) { r.isolate(r.others(r.leader())[0], 8*time.Second) }},
-		{name: "leader hears nobody", network: true, inject: func(r *run) { r.deaf(r.leader(), 8*time.Second) }},
-		{name: "nobody hears the leader", network: true, inject: func(r *run) { r.mute(r.leader(), 8*time.Second) }},
-		{name: "follower hears nobody", network: true, inject: func(r *run) { r.deaf(r.others(r.leader())[0], 8*time.Second) }},
+		{name: "leader hears nobody", network: true, inject: func(r *run) { r.dropInbound(r.leader(), 8*time.Second) }},
+		{name: "nobody hears the leader", network: true, inject: func(r *run) { r.dropOutbound(r.leader(), 8*time.Second) }},
+		{name: "follower hears nobody", network: true, inject: func(r *run) { r.dropInbound(r.others(r.leader())[0], 8*time.Second) }},
 		{name: "bridge", network: true, inject: bridge},
 		{name: "flapping at 1 Hz", network: true, inject: flap},
 		{name: "rolling restart", inject: rolling},
-		{name: "unattended rolling restart with the SDK", prepare: []func(*run) []apitest.Option{unattended}, inject: rollingSDK},
+		{name: "unattended rolling restart with the SDK", prepare: []func(*run) []apitest.Option{autoUnseal}, inject: rollingSDK},
 		{name: "membership churn", inject: churn},
 		{name: "disk full on leader", prepare: disks, inject: func(r *run) { r.full(r.leader(), "data") }},
 		{name: "disk full on follower", prepare: disks, inject: func(r *run) { r.full(r.others(r.leader())[0], "data") }},
@@ -47,28 +47,28 @@ func rows() []row {
 		{name: "torn log on follower", inject: func(r *run) { r.damage(logFile, torn) }},
 		{name: "bit flip in log on follower", inject: func(r *run) { r.damage(logFile, flipped) }},
 		{name: "bit flip in snapshot on follower", inject: func(r *run) { r.fillLog(); r.damage(snapshotFile, flipped) }},
-		{name: "bit flip in roster on follower", inject: func(r *run) { r.damage(rosterFile, flipped) }},
+		{name: "bit flip in roster on follower", inject: func(r *run) { r.damage(membershipFile, flipped) }},
 		{name: "clock of leader set by an hour", prepare: []func(*run) []apitest.Option{clocked}, inject: func(r *run) { clocks(r, true) }},
 		{name: "clock of follower set by an hour", prepare: []func(*run) []apitest.Option{clocked}, inject: func(r *run) { clocks(r, false) }},
 		{name: "slow follower needs a snapshot", inject: lag},
 		{name: "snapshot stream cut", network: true, inject: lagCut},
 		{name: "restore of an old backup", inject: oldBackup},
-		{name: "restore into an empty cluster", prepare: []func(*run) []apitest.Option{revived}, inject: useRevived},
+		{name: "restore into an empty cluster", prepare: []func(*run) []apitest.Option{recovered}, inject: checkRecovered},
 		{name: "revoked is refused everywhere", inject: func(r *run) { revocations(r, *revokes) }},
-		{name: "rotations with kills", inject: func(r *run) { rotateIssuers(r, 50, *rotations, "kills", killed) }},
+		{name: "rotations with kills", inject: func(r *run) { rotateIssuers(r, 50, *rotations, "kills", killAndRestart) }},
 		{name: "rotations with partitions", network: true, inject: func(r *run) { rotateIssuers(r, 5, *rotations/3, "partitions", cutOff) }},
 	}
 }
 
-// killLeader kills the leader again and again; each is there again before the next.
+// killLeader repeatedly kills the leader, restarting it before the next kill.
 func (r *run) killLeader(times int) {
 	for range times {
 		leader := r.leader()
 		survivors := r.others(leader)
 		at := time.Now()
 		leader.Kill()
-		r.struck(at, survivors)
-		r.revive(leader)
+		r.measureRecovery(at, survivors)
+		r.restart(leader)
 		r.settle()
 	}
 }
@@ -78,16 +78,16 @@ func killFollower(r *run) {
 		n := r.others(r.leader())[i]
 		at := time.Now()
 		n.Kill()
-		r.struck(at, r.others(n))
-		r.revive(n)
+		r.measureRecovery(at, r.others(n))
+		r.restart(n)
 		r.settle()
 	}
 }
 
-// killAll kills all nodes at once, and unseals each by itself, in another order.
+// killAll kills all nodes at once, restarts them, and unseals them one by one in random order.
 func killAll(r *run) {
 	at := time.Now()
-	nodes := r.clients()
+	nodes := r.members()
 	for _, n := range nodes {
 		n.Kill()
 	}
@@ -98,13 +98,13 @@ func killAll(r *run) {
 		r.c.Unseal(nodes[i])
 		time.Sleep(time.Second)
 	}
-	r.struck(at, nil)
+	r.measureRecovery(at, nil)
 }
 
 func (r *run) pause(n *apitest.Node, d time.Duration) {
 	at := time.Now()
 	r.stop(n)
-	r.struck(at, r.others(n))
+	r.measureRecovery(at, r.others(n))
 	time.Sleep(time.Until(at.Add(d)))
 	r.resume(n)
 	r.settle()
@@ -112,7 +112,7 @@ func (r *run) pause(n *apitest.Node, d time.Duration) {
 
 // during waits until a fault has lasted d, then heals everything.
 func (r *run) during(at time.Time, d time.Duration, survivors []*apitest.Node) {
-	r.struck(at, survivors)
+	r.measureRecovery(at, survivors)
 	time.Sleep(time.Until(at.Add(d)))
 	r.net.Heal(r.c.Nodes...)
 	r.settle()
@@ -124,8 +124,8 @@ func (r *run) isolate(n *apitest.Node, d time.Duration) {
 	r.during(at, d, r.others(n))
 }
 
-// deaf lets a node hear nobody.
-func (r *run) deaf(n *apitest.Node, d time.Duration) {
+// dropInbound drops all packets to a node.
+func (r *run) dropInbound(n *apitest.Node, d time.Duration) {
 	at := time.Now()
 	for _, o := range r.others(n) {
 		r.net.Cut(o, n)
@@ -133,8 +133,8 @@ func (r *run) deaf(n *apitest.Node, d time.Duration) {
 	r.during(at, d, r.others(n))
 }
 
-// mute lets nobody hear a node.
-func (r *run) mute(n *apitest.Node, d time.Duration) {
+// dropOutbound drops all packets from a node.
+func (r *run) dropOutbound(n *apitest.Node, d time.Duration) {
 	at := time.Now()
 	for _, o := range r.others(n) {
 		r.net.Cut(n, o)
@@ -151,7 +151,7 @@ func bridge(r *run) {
 	r.during(at, 8*time.Second, nil)
 }
 
-// flap isolates the leader of the moment, and heals, twice a second.
+// flap isolates a random node for half of every second.
 func flap(r *run) {
 	at := time.Now()
 	for range 10 {
@@ -161,7 +161,7 @@ func flap(r *run) {
 		r.net.Heal(r.c.Nodes...)
 		time.Sleep(500 * time.Millisecond)
 	}
-	r.struck(at.Add(10*time.Second), nil)
+	r.measureRecovery(at.Add(10*time.Second), nil)
 	r.settle()
 }
 
@@ -172,12 +172,12 @@ func rolling(r *run) {
 		at := time.Now()
 		n.Restart()
 		r.c.Unseal(n)
-		r.struck(at, r.others(n))
+		r.measureRecovery(at, r.others(n))
 		r.settle()
 	}
 }
 
-// churn adds a replica, gives it a vote, removes it, and removes the leader.
+// churn adds a non-voter, promotes it, removes it, and then removes the leader.
 func churn(r *run) {
 	more := r.c.Add("n4", r.options()...)
 	r.c.Join(more, true)
@@ -187,14 +187,14 @@ func churn(r *run) {
 		r.eventually(path+" of "+id, func() bool {
 			c := client{r: r}
 			asked := r.leader()
-			if asked.ID() == id { // no node removes itself
+			if asked.ID() == id { // a node cannot remove itself
 				asked = r.others(asked)[0]
 			}
-			answer, err := c.ask(asked, "POST", "sys/storage/raft/"+path, r.root, object{"server_id": id})
-			if err == nil && answer.Status >= 400 && answer.Status < 500 && answer.Code() != "not_found" && answer.Status != 409 {
-				r.t.Fatalf("%s of %s: %s", path, id, answer)
+			reply, err := c.send(asked, "POST", "sys/storage/raft/"+path, r.root, object{"server_id": id})
+			if err == nil && reply.Status >= 400 && reply.Status < 500 && reply.Code() != "not_found" && reply.Status != 409 {
+				r.t.Fatalf("%s of %s: %s", path, id, reply)
 			}
-			return err == nil && (answer.Status < 300 || answer.Code() == "not_found")
+			return err == nil && (reply.Status < 300 || reply.Code() == "not_found")
 		})
 	}
 	must("promote", more.ID())
@@ -205,15 +205,15 @@ func churn(r *run) {
 	at := time.Now()
 	must("remove-peer", leader.ID())
 	r.leave(leader)
-	r.struck(at, r.clients())
+	r.measureRecovery(at, r.members())
 }
 
-// leave makes a node one that clients know no more, and that is no member.
+// leave stops clients from using a removed node, and kills it.
 func (r *run) leave(n *apitest.Node) {
 	r.mu.Lock()
 	r.gone[n] = true
 	r.mu.Unlock()
-	time.Sleep(200 * time.Millisecond) // requests of before
+	time.Sleep(200 * time.Millisecond) // let requests in flight finish
 	if n.Running() {
 		n.Kill()
 	}

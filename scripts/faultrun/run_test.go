@@ -13,12 +13,12 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// run is one row under way.
+// run is the state of a running scenario.
 type run struct {
 	t    testing.TB
 	name string
 	seed uint64
-	rand *rand.Rand // of the row's own goroutine
+	rand *rand.Rand // for the scenario's goroutine only
 	c    *apitest.Cluster
 	net  *apitest.Network // nil: loopback
 	root string
@@ -26,23 +26,23 @@ type run struct {
 
 	disks string // see mounts
 
-	makes   func(*run, []apitest.Option) *apitest.Cluster // the cluster; nil for three new nodes
-	revived *backup                                       // see reviveCluster
+	newCluster func(*run, []apitest.Option) *apitest.Cluster // creates the cluster; default: three new nodes
+	recovered  *backup                                       // see recoverCluster
 
 	issuer, signer string
 
 	writes, signatures gaps
 	ended              atomic.Bool
-	restoring          atomic.Int64 // restores that began and that ended; odd while one is under way
+	restoring          atomic.Int64 // incremented when a restore starts and ends, so odd during one
 	wg                 sync.WaitGroup
 
 	mu       sync.Mutex
 	order    []string         // keys that were acknowledged
-	versions map[string]int64 // key → newest version that an answer showed
+	versions map[string]int64 // key → newest version seen in a response
 	since    map[string]int64 // key → when its creation was acknowledged
 	revoked  []revoked
-	gone     map[*apitest.Node]bool // members no more
-	skewed   map[*apitest.Node]bool // their clocks are wrong
+	gone     map[*apitest.Node]bool // removed from the cluster
+	skewed   map[*apitest.Node]bool // nodes with a skewed clock
 
 	res result
 }
@@ -54,7 +54,7 @@ type result struct {
 	operations          int
 	acked, unknown      int
 	lost, violations    int
-	recovery, gap       time.Duration // to the first write; without a signature on a survivor
+	recovery, gap       time.Duration // time to the first write; longest signing outage on a survivor
 	settled             time.Duration
 	linearizable, notes string
 	failures            []string
@@ -74,7 +74,7 @@ func (r *run) keysNow() []string {
 	return r.order[:len(r.order):len(r.order)]
 }
 
-// seen notes a version that an answer showed.
+// seen records a key version from a response.
 func (r *run) seen(key string, version int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -104,8 +104,8 @@ func (r *run) keepRevoked(v revoked) {
 	r.revoked = append(r.revoked, v)
 }
 
-// clients are the nodes that clients know: members, whether they run or not.
-func (r *run) clients() []*apitest.Node {
+// members returns the current members, running or not.
+func (r *run) members() []*apitest.Node {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var out []*apitest.Node
@@ -117,7 +117,7 @@ func (r *run) clients() []*apitest.Node {
 	return out
 }
 
-// begin starts a cluster and clients on it.
+// begin starts a cluster and its workload.
 func begin(t testing.TB, name string, seed uint64, net *apitest.Network, prepare ...func(*run) []apitest.Option) *run {
 	t.Helper()
 	var opts []apitest.Option
@@ -132,9 +132,9 @@ func begin(t testing.TB, name string, seed uint64, net *apitest.Network, prepare
 		opts = append(opts, p(r)...)
 	}
 	r.h = &history{began: time.Now()}
-	if r.makes != nil {
-		r.c = r.makes(r, opts)
-		r.h = &history{began: time.Now()} // what went before is no part of it
+	if r.newCluster != nil {
+		r.c = r.newCluster(r, opts)
+		r.h = &history{began: time.Now()} // discard the history of the setup
 	} else {
 		r.c = apitest.NewCluster(t, 3, opts...)
 	}
@@ -153,11 +153,11 @@ func (r *run) work() {
 		c := &client{r: r, id: i, rand: rand.New(rand.NewPCG(r.seed, uint64(100+i)))}
 		switch {
 		case i < 3:
-			r.wg.Go(c.registers)
+			r.wg.Go(c.keyWorkload)
 		case i < 5:
-			r.wg.Go(c.revokes)
+			r.wg.Go(c.revokeWorkload)
 		default:
-			r.wg.Go(c.signs)
+			r.wg.Go(c.signWorkload)
 		}
 	}
 	for _, n := range r.c.Nodes {
@@ -169,13 +169,13 @@ func (r *run) work() {
 	time.Sleep(time.Second)
 }
 
-// leader is the node that leads now; it never waits long for one that is silent.
+// leader waits for a leader and returns it. Unresponsive nodes time out quickly.
 func (r *run) leader() *apitest.Node {
 	r.t.Helper()
 	var leader *apitest.Node
-	r.eventually("somebody leads", func() bool {
-		for _, n := range r.clients() {
-			if n.Running() && r.look(n, "sys/health").Status == 200 {
+	r.eventually("there is a leader", func() bool {
+		for _, n := range r.members() {
+			if n.Running() && r.get(n, "sys/health").Status == 200 {
 				leader = n
 				return true
 			}
@@ -185,35 +185,35 @@ func (r *run) leader() *apitest.Node {
 	return leader
 }
 
-func (r *run) look(n *apitest.Node, path string) apitest.Reply {
+func (r *run) get(n *apitest.Node, path string) apitest.Reply {
 	c := client{r: r}
-	answer, _ := c.ask(n, "GET", path, r.root, nil)
-	return answer
+	reply, _ := c.send(n, "GET", path, r.root, nil)
+	return reply
 }
 
-func (r *run) eventually(what string, is func() bool) {
+func (r *run) eventually(label string, is func() bool) {
 	r.t.Helper()
 	for end := time.Now().Add(time.Minute); !is(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
-			r.t.Fatalf("never: %s\n%s", what, r.how())
+			r.t.Fatalf("timed out waiting until: %s\n%s", label, r.healthSummary())
 		}
 	}
 }
 
-func (r *run) how() string {
+func (r *run) healthSummary() string {
 	var b strings.Builder
-	for _, n := range r.clients() {
+	for _, n := range r.members() {
 		if n.Running() {
-			fmt.Fprintf(&b, "%s: %s\n", n.ID(), r.look(n, "sys/health"))
+			fmt.Fprintf(&b, "%s: %s\n", n.ID(), r.get(n, "sys/health"))
 		}
 	}
 	return b.String()
 }
 
-// others are the members but n.
+// others returns all members except n.
 func (r *run) others(n *apitest.Node) []*apitest.Node {
 	var out []*apitest.Node
-	for _, o := range r.clients() {
+	for _, o := range r.members() {
 		if o != n {
 			out = append(out, o)
 		}
@@ -221,16 +221,16 @@ func (r *run) others(n *apitest.Node) []*apitest.Node {
 	return out
 }
 
-// revive starts a node that was killed and unseals it.
-func (r *run) revive(n *apitest.Node) {
+// restart starts a node that was killed and unseals it.
+func (r *run) restart(n *apitest.Node) {
 	r.t.Helper()
 	n.Start()
 	r.c.Unseal(n)
 }
 
-// struck measures what a fault at a moment did: until a write succeeded, and how long
-// the survivors could not sign. It waits for the first.
-func (r *run) struck(at time.Time, survivors []*apitest.Node) {
+// measureRecovery waits for the first successful write after a fault at the given time. It records that
+// delay and the survivors' longest signing outage.
+func (r *run) measureRecovery(at time.Time, survivors []*apitest.Node) {
 	r.t.Helper()
 	r.eventually("a write succeeds", func() bool { _, ok := r.writes.firstAfter(at); return ok })
 	d, _ := r.writes.firstAfter(at)
@@ -241,13 +241,13 @@ func (r *run) struck(at time.Time, survivors []*apitest.Node) {
 	}
 }
 
-// settle waits until every member that runs serves.
+// settle waits until every member is serving.
 func (r *run) settle() {
 	r.t.Helper()
 	begun := time.Now()
 	r.eventually("every node serves", func() bool {
-		for _, n := range r.clients() {
-			if !n.Running() || r.look(n, "sys/health?standbyok=true").Status != 200 {
+		for _, n := range r.members() {
+			if !n.Running() || r.get(n, "sys/health?standbyok=true").Status != 200 {
 				return false
 			}
 		}

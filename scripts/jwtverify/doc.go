@@ -3,13 +3,12 @@
 //
 //	jwtverify JWKS-URL ISSUER AUDIENCE <TOKEN
 //
-// It owns the verdict on the token of scripts/quickstart. It never imports anything
-// of this module, so that Signet does not judge its own tokens, and it knows no
-// secret: what it has is a token and what the issuer publishes.
+// scripts/quickstart uses it as an independent check. It imports nothing from this module and needs
+// no secret.
 //
-// The invariant: exit code 0 only for a token that is signed by the key of the JWKS
-// with its kid, with the algorithm which that key names, that is of the issuer, for
-// the audience and still alive; 1 for any other token, 2 if there is none or no JWKS.
+// It exits with 0 only if the token is signed by the JWKS key with its kid, using that key's
+// algorithm, has the given issuer and audience, and has not expired. It exits with 1 for any other
+// token, and with 2 if the token or the JWKS is missing.
 //
 // Start reading at verify.
 package main

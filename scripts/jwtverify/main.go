@@ -65,7 +65,7 @@ func fetch(url string) (*jose.JSONWebKeySet, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = resp.Body.Close() }() // only read
+	defer func() { _ = resp.Body.Close() }()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxInput))
 	if err != nil {
 		return nil, err
@@ -75,19 +75,19 @@ func fetch(url string) (*jose.JSONWebKeySet, error) {
 	}
 	keys := &jose.JSONWebKeySet{}
 	if err := json.Unmarshal(body, keys); err != nil {
-		return nil, fmt.Errorf("%s is no JWKS: %w", url, err)
+		return nil, fmt.Errorf("%s is not a JWKS: %w", url, err)
 	}
 	return keys, nil
 }
 
-// verify returns the claims of a token that is good. The algorithm is the key's: the
-// one in the token only has to be the same.
+// verify returns the claims of a valid token. The key determines the algorithm, and the token's
+// header must match it.
 func verify(token string, keys *jose.JSONWebKeySet, issuer, audience string, now time.Time) (*jwt.Claims, string, error) {
 	parsed, err := jwt.ParseSigned(token, signatures())
 	if err != nil {
 		return nil, "", err
 	}
-	header := parsed.Headers[0] // a compact token has one
+	header := parsed.Headers[0] // a compact token has exactly one
 	found := keys.Key(header.KeyID)
 	if header.KeyID == "" || len(found) != 1 {
 		return nil, "", fmt.Errorf("%d keys of the JWKS have the kid %q", len(found), header.KeyID)
@@ -106,7 +106,7 @@ func verify(token string, keys *jose.JSONWebKeySet, issuer, audience string, now
 	return claims, header.Algorithm, claims.ValidateWithLeeway(want, 0)
 }
 
-// signatures are what go-jose may look at: with public keys, so no HS256.
+// signatures returns the accepted algorithms. All are asymmetric, which excludes HS256.
 func signatures() []jose.SignatureAlgorithm {
 	return []jose.SignatureAlgorithm{
 		jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,

@@ -33,7 +33,7 @@ func public(key *ecdsa.PrivateKey, kid, alg string) jose.JSONWebKey {
 	return jose.JSONWebKey{Key: &key.PublicKey, KeyID: kid, Algorithm: alg, Use: "sig"}
 }
 
-// token signs claims; header members beside alg are those given.
+// token signs claims with the given algorithm, key and header fields.
 func token(t *testing.T, alg jose.SignatureAlgorithm, key any, kid string, claims object) string {
 	t.Helper()
 	payload, err := json.Marshal(claims)
@@ -59,7 +59,7 @@ func token(t *testing.T, alg jose.SignatureAlgorithm, key any, kid string, claim
 	return text
 }
 
-// goodClaims are what verify wants, but for the members of change; nil removes one.
+// goodClaims returns valid claims with the overrides in change. A nil value removes a claim.
 func goodClaims(now time.Time, change object) object {
 	c := object{"iss": "https://i.example", "sub": "user:1", "aud": []string{"api://a"}, "exp": now.Add(time.Minute).Unix()}
 	for name, value := range change {
@@ -71,6 +71,7 @@ func goodClaims(now time.Time, change object) object {
 }
 
 func TestVerify(t *testing.T) {
+	t.Parallel()
 	key, other, now := newKey(t), newKey(t), time.Now()
 	keys := &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{
 		public(other, "k0", "ES256"), public(key, "k1", "ES256"),
@@ -105,6 +106,7 @@ func TestVerify(t *testing.T) {
 }
 
 func TestRun(t *testing.T) {
+	t.Parallel()
 	key, now := newKey(t), time.Now()
 	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{public(key, "k1", "ES256")}})
 	if err != nil {
@@ -125,7 +127,7 @@ func TestRun(t *testing.T) {
 	if err := run([]string{s.URL, "https://i.example", "api://b"}, strings.NewReader(good), io.Discard); !errors.Is(err, errRefused) {
 		t.Errorf("for another audience: %v", err)
 	}
-	// What is no verdict on a token must not look like one.
+	// Usage and JWKS errors must be distinguishable from a rejected token.
 	for name, change := range map[string]func() []string{
 		"no arguments": func() []string { return nil },
 		"two":          func() []string { return args[:2] },

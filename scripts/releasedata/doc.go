@@ -1,22 +1,17 @@
-// Command releasedata makes the data directories that a release leaves behind, for
-// the tests of later ones: what one version of Signet has written, every later
-// version opens.
+// Command releasedata generates data directories with a released binary. Tests use them to check
+// that every later version can open that release's data.
 //
 //	go run ./scripts/releasedata [--out DIR] [--suffix TEXT] BINARY
 //
-// BINARY is the signet binary of the release. The directory below DIR, by default
-// api/apitest/testdata/releases, is named after the version that the binary tells.
-// The tests of api/apitest walk all of them, so that a new release adds its own
-// with this one command, and no code.
+// The output goes to a subdirectory of DIR (default api/apitest/testdata/releases) named after the
+// binary's version. The tests in api/apitest pick up new subdirectories without code changes.
 //
-// It drives the binary through its API alone and knows no format. Each data
-// directory comes with a manifest: shares and tokens, which are fixtures and open
-// nothing else, and questions with the answers that the release itself gave to
-// them just before it ended.
+// It drives the binary only through its API. Each data directory comes with a manifest that holds
+// the fixture's shares and tokens, and requests with the responses that the release gave just
+// before it exited.
 //
-// The invariant it keeps: what is packed is what the release wrote. One thing is
-// changed: pages of the raft log's file that are free, whose content nobody reads,
-// become zeros, so that the file packs to a tenth.
+// The archive holds exactly the bytes that the release wrote, except that free pages of the raft
+// log are zeroed. That makes it ten times smaller.
 //
-// Start reading at main.go, then story.go.
+// Start with main.go, then scenario.go.
 package main

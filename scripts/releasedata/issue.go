@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// tokenLife is how long issued tokens live: longer than anybody opens this release.
-const tokenLife = "87600h"
+// tokenTTL is ten years, so that issued JWTs outlast the fixture.
+const tokenTTL = "87600h"
 
-// issuance makes issuers, tokens of theirs, applications and credentials, and takes
-// some of that back. A release that has no issuers is not asked.
-func (d *daemon) issuance() error {
+// issuance creates issuers, JWTs, applications and credentials, and revokes some of them. It does
+// nothing for a release without issuers.
+func (d *server) issuance() error {
 	r, err := d.send(http.MethodPost, "jwt/issuers/acme", map[string]any{
 		"issuer": "https://acme.example", "alg": "ES256", "jwks_max_age": 1, "rotation": map[string]any{"lead_time": 2},
 	})
@@ -23,7 +23,7 @@ func (d *daemon) issuance() error {
 	if r.status > 299 {
 		return fmt.Errorf("making an issuer: status %d: %v", r.status, r.body.Errors)
 	}
-	for _, step := range []func() error{d.applications, d.issuers, d.tokensOfIssuers, d.rotateIssuer, d.takeBack} {
+	for _, step := range []func() error{d.applications, d.issuers, d.tokensOfIssuers, d.rotateIssuer, d.revokeTokens} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -31,8 +31,8 @@ func (d *daemon) issuance() error {
 	return nil
 }
 
-// applications makes one that is at work and one that is blocked, with their roles.
-func (d *daemon) applications() error {
+// applications creates an active and a blocked application, each with a role.
+func (d *server) applications() error {
 	for _, name := range []string{"shop", "closed"} {
 		if _, err := d.must(http.MethodPost, "identity/applications/"+name, map[string]any{"owner": "team-" + name, "metadata": map[string]string{"tier": "gold"}}); err != nil {
 			return err
@@ -59,7 +59,7 @@ func (d *daemon) applications() error {
 		d.m.Logins = append(d.m.Logins, login{name, id, secret, code})
 		d.readLater("identity/applications/"+name, role)
 	}
-	// A secret id that was destroyed does not come back.
+	// A destroyed secret ID must stay invalid.
 	secret, err := d.text(http.MethodPost, "auth/approle/role/shop/secret-id", nil, "secret_id")
 	if err != nil {
 		return err
@@ -69,8 +69,8 @@ func (d *daemon) applications() error {
 	return err
 }
 
-// issuers makes the others, each with the one profile.
-func (d *daemon) issuers() error {
+// issuers creates the remaining issuers and gives each issuer a profile.
+func (d *server) issuers() error {
 	for name, alg := range map[string]string{"quiet": "EdDSA", "lost": "ES384"} {
 		if _, err := d.must(http.MethodPost, "jwt/issuers/"+name, map[string]any{"issuer": "https://" + name + ".example", "alg": alg}); err != nil {
 			return err
@@ -79,7 +79,7 @@ func (d *daemon) issuers() error {
 	for _, name := range []string{"acme", "quiet", "lost"} {
 		path := "jwt/issuers/" + name + "/profiles/access"
 		if _, err := d.must(http.MethodPost, path, map[string]any{
-			"audience": []string{audience}, "ttl": "1h", "max_ttl": tokenLife, "scopes": []string{"read"},
+			"audience": []string{audience}, "ttl": "1h", "max_ttl": tokenTTL, "scopes": []string{"read"},
 			"claims": map[string]any{"forced": map[string]any{"tenant": "t1"}},
 		}); err != nil {
 			return err
@@ -93,7 +93,7 @@ func (d *daemon) issuers() error {
 
 const audience = "api://fixture"
 
-func (d *daemon) tokensOfIssuers() error {
+func (d *server) tokensOfIssuers() error {
 	for _, name := range d.m.Issuers {
 		for _, subject := range []string{"alice", "gone"} {
 			if _, err := d.issue(name, subject); err != nil {
@@ -104,15 +104,15 @@ func (d *daemon) tokensOfIssuers() error {
 	return nil
 }
 
-// issue has an issuer sign, and keeps the token.
-func (d *daemon) issue(issuer, subject string) (*issued, error) {
+// issue issues a token and adds it to the manifest.
+func (d *server) issue(issuer, subject string) (*issued, error) {
 	var data struct {
 		Token     string    `json:"token"`
 		JTI       string    `json:"jti"`
 		KID       string    `json:"kid"`
 		ExpiresAt time.Time `json:"expires_at"`
 	}
-	r, err := d.must(http.MethodPost, "jwt/sign/"+issuer+"/access", map[string]any{"sub": subject, "aud": audience, "scope": "read", "ttl": tokenLife})
+	r, err := d.must(http.MethodPost, "jwt/sign/"+issuer+"/access", map[string]any{"sub": subject, "aud": audience, "scope": "read", "ttl": tokenTTL})
 	if err == nil {
 		err = json.Unmarshal(r.body.Data, &data)
 	}
@@ -123,8 +123,8 @@ func (d *daemon) issue(issuer, subject string) (*issued, error) {
 	return &d.m.Issued[len(d.m.Issued)-1], nil
 }
 
-// rotateIssuer waits until the next version signs, and signs with it.
-func (d *daemon) rotateIssuer() error {
+// rotateIssuer rotates an issuer, waits for the new version to become active, and issues a token.
+func (d *server) rotateIssuer() error {
 	if _, err := d.must(http.MethodPost, "jwt/rotate/acme", nil); err != nil {
 		return err
 	}
@@ -148,8 +148,9 @@ func (d *daemon) rotateIssuer() error {
 	return errors.New("the issuer's next version was never active")
 }
 
-// takeBack revokes a token by itself, one subject's tokens, and gives a version up.
-func (d *daemon) takeBack() error {
+// revokeTokens revokes a single token and one subject's tokens, and marks a key version
+// compromised.
+func (d *server) revokeTokens() error {
 	one, err := d.issue("quiet", "carol")
 	if err != nil {
 		return err
@@ -174,13 +175,13 @@ func (d *daemon) takeBack() error {
 	}
 	_, err = d.must(http.MethodPost, "jwt/compromise/lost", map[string]string{"kid": kid})
 	if err == nil {
-		_, err = d.issue("lost", "dave") // with the version that was made for it
+		_, err = d.issue("lost", "dave") // signed by the replacement version
 	}
 	return err
 }
 
-// text makes a request and takes one text out of the data of the answer.
-func (d *daemon) text(method, path string, body any, member string) (string, error) {
+// text sends a request and returns one string field of the response's data.
+func (d *server) text(method, path string, body any, member string) (string, error) {
 	r, err := d.must(method, path, body)
 	if err != nil {
 		return "", err
@@ -191,10 +192,10 @@ func (d *daemon) text(method, path string, body any, member string) (string, err
 	}
 	text, ok := data[member].(string)
 	if !ok {
-		return "", fmt.Errorf("%s: no %s in the answer", path, member)
+		return "", fmt.Errorf("%s: no %s in the response", path, member)
 	}
 	return text, nil
 }
 
-// readLater keeps paths to be read at the end of the story.
-func (d *daemon) readLater(paths ...string) { d.reads = append(d.reads, paths...) }
+// readLater queues paths to read at the end of the scenario.
+func (d *server) readLater(paths ...string) { d.reads = append(d.reads, paths...) }

@@ -12,7 +12,7 @@ import (
 
 func main() {
 	out := flag.String("out", "api/apitest/testdata/releases", "the directory of all releases")
-	suffix := flag.String("suffix", "", "of the directory's name, for a new format between two releases")
+	suffix := flag.String("suffix", "", "suffix for the directory name, for a format change between releases")
 	flag.Usage = func() { fmt.Fprintln(os.Stderr, "usage: releasedata [--out DIR] [--suffix TEXT] BINARY") }
 	flag.Parse()
 	if flag.NArg() != 1 {
@@ -25,8 +25,8 @@ func main() {
 	}
 }
 
-// variant is one data directory: how its last process ended, and whether it has a
-// snapshot of raft, with entries after it.
+// variant describes one data directory to generate: whether it has a raft snapshot, and whether its
+// last process is killed.
 type variant struct {
 	name     string
 	snapshot bool
@@ -58,7 +58,7 @@ func run(binary, out, suffix string) error {
 	return os.WriteFile(filepath.Join(dir, "README.md"), []byte(readme(v)), 0o644)
 }
 
-// versionOf asks the binary what release it is.
+// versionOf returns the binary's version.
 func versionOf(binary string) (string, error) {
 	out, err := exec.Command(binary, "version", "-o", "json").Output()
 	if err != nil {
@@ -73,16 +73,16 @@ func versionOf(binary string) (string, error) {
 	return info.Version, nil
 }
 
-// make tells the story of one data directory and packs what is left.
+// make runs the scenario and archives the resulting directory.
 func (v variant) make(binary, version, out string) error {
 	dir, err := os.MkdirTemp("", "signet-releasedata-")
 	if err != nil {
 		return err
 	}
-	defer func() { _ = os.RemoveAll(dir) }() // in the system's temporary directory
-	d := &daemon{binary: binary, dir: dir, m: &manifest{Version: version, Made: time.Now().UTC().Truncate(time.Second), Snapshot: v.snapshot}}
+	defer func() { _ = os.RemoveAll(dir) }()
+	d := &server{binary: binary, dir: dir, m: &manifest{Version: version, Made: time.Now().UTC().Truncate(time.Second), Snapshot: v.snapshot}}
 	defer d.abandon()
-	if err := d.story(v); err != nil {
+	if err := d.runScenario(v); err != nil {
 		return fmt.Errorf("%w\n%s", err, d.log.String())
 	}
 	text, err := json.MarshalIndent(d.m, "", " ")
@@ -96,12 +96,12 @@ func (v variant) make(binary, version, out string) error {
 }
 
 func readme(version string) string {
-	return fmt.Sprintf(`# What signet %[1]s leaves behind
+	return fmt.Sprintf(`# Data written by signet %[1]s
 
 Data directories and audit logs, written by the binary of %[1]s and packed by
 `+"`go run ./scripts/releasedata BINARY`"+`. The tests of api/apitest
-open each of them with the current daemon. Do not edit and do not make again: what
-counts is that the release itself wrote them.
+open each of them with the current daemon. Do not edit or regenerate them: they must
+come from the release itself.
 
 **The shares, tokens and keys in here are fixtures.** They were made for this
 directory, they are public, and they protect nothing. Never use them.
@@ -109,11 +109,11 @@ directory, they are public, and they protect nothing. Never use them.
 | file | state | its last process | audit log |
 |---|---|---|---|
 | log.tar.gz | in the raft log alone | was killed with SIGKILL | from the first record on |
-| snapshot.tar.gz | a raft snapshot, and entries after it | stopped on SIGTERM | begins anew after 2100 entries, as when an operator moves the old one away |
+| snapshot.tar.gz | a raft snapshot, and entries after it | stopped on SIGTERM | restarts after 2100 entries, as when an operator moves the old one away |
 
 Each has `+"`data/`, `audit/` and `manifest.json`"+`: the shares, the tokens with the time at
 which each expires (the root token never does, the others live 32 days at most: the
-tests expect of them what the clock makes of them), how each process ended, and
-questions with the answers that %[1]s gave. Free pages of raft.db are zeroed.
+tests expect expired ones to be rejected), how each process ended, and
+requests with the responses that %[1]s gave. Free pages of raft.db are zeroed.
 `, version)
 }

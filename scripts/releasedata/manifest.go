@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// manifestFile is its name in the archive.
+// manifestFile is the manifest's name in the archive.
 const manifestFile = "manifest.json"
 
-// manifest describes one data directory to the tests, which read exactly these
-// members: api/apitest/releases_test.go.
+// manifest describes a data directory. Keep it in sync with its reader in
+// api/apitest/releases_test.go.
 type manifest struct {
 	Version   string      `json:"version"`
 	Made      time.Time   `json:"made"`
-	Snapshot  bool        `json:"snapshot"` // raft has taken one
+	Snapshot  bool        `json:"snapshot"` // the directory has a raft snapshot
 	Processes []string    `json:"processes"`
 	Shares    []string    `json:"shares"` // hex; all of them are needed
 	RootToken string      `json:"root_token"`
@@ -24,13 +24,13 @@ type manifest struct {
 	Destroyed []destroyed `json:"destroyed"`
 	Answers   []answer    `json:"answers"`
 
-	// Of a release that has issuers:
-	Issuers []string `json:"issuers,omitempty"` // each has the profile access
+	// Only for releases that support issuers:
+	Issuers []string `json:"issuers,omitempty"` // each has a profile named "access"
 	Issued  []issued `json:"issued,omitempty"`
 	Logins  []login  `json:"logins,omitempty"`
 }
 
-// issued is a token of an issuer.
+// issued is a JWT.
 type issued struct {
 	Issuer   string    `json:"issuer"`
 	Subject  string    `json:"subject"`
@@ -39,15 +39,15 @@ type issued struct {
 	JTI      string    `json:"jti"`
 	KID      string    `json:"kid"`
 	Expires  time.Time `json:"expires"`
-	Reason   string    `json:"reason,omitempty"` // for which it is refused, whatever the clock says
+	Reason   string    `json:"reason,omitempty"` // expected rejection reason, regardless of expiry
 }
 
-// login is credentials of an application.
+// login holds an application's AppRole credentials.
 type login struct {
 	Application string `json:"application"`
 	RoleID      string `json:"role_id"`
 	SecretID    string `json:"secret_id"`
-	Code        string `json:"code,omitempty"` // with which they are refused
+	Code        string `json:"code,omitempty"` // expected error code, if any
 }
 
 // How a process ended.
@@ -56,34 +56,34 @@ const (
 	stopped = "stopped"
 )
 
-// token is one that expires.
+// token is a service token with an expiry.
 type token struct {
 	Token    string    `json:"token"`
 	Policies []string  `json:"policies"`
 	Expires  time.Time `json:"expires"`
 }
 
-// key is one that lives.
+// key is an existing transit key.
 type key struct {
 	Name   string `json:"name"`
 	Type   string `json:"type"`
 	Latest int    `json:"latest"`
 }
 
-// destroyed is a key that was deleted; its name goes on above Last.
+// destroyed is a deleted key. If its name is reused, versions continue after Last.
 type destroyed struct {
 	Name string `json:"name"`
 	Type string `json:"type"`
 	Last int    `json:"last"`
 }
 
-// answer is what the release said as root. Later releases may add members to Data
-// and say the rest as it stands.
+// answer is a request sent as root and the release's response. Later releases must respond
+// identically, except that they may add fields to Data.
 type answer struct {
 	Method string          `json:"method"`
-	Path   string          `json:"path"` // below /v1/
+	Path   string          `json:"path"` // relative to /v1/
 	Body   map[string]any  `json:"body,omitempty"`
 	Status int             `json:"status"`
-	Code   string          `json:"code,omitempty"` // of an error
-	Data   json.RawMessage `json:"data,omitempty"` // of a success
+	Code   string          `json:"code,omitempty"` // on error
+	Data   json.RawMessage `json:"data,omitempty"` // on success
 }

@@ -11,11 +11,10 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// boltFile is the name of raft's log, wherever the release puts it.
+// boltFile is the base name of the raft log.
 const boltFile = "raft.db"
 
-// pack writes the named files and directories of dir to file, in the order of their names
-// and without times or owners.
+// pack archives the named entries of dir, sorted by name and without timestamps or owners.
 func pack(file, dir string, names ...string) (err error) {
 	f, err := os.Create(file)
 	if err != nil {
@@ -66,8 +65,8 @@ func add(t *tar.Writer, dir, path string, d fs.DirEntry) error {
 	return err
 }
 
-// zeroFreePages overwrites what a bbolt file says that nobody reads: free pages,
-// which still hold deleted entries, and the rest of the file after the last page.
+// zeroFreePages zeroes the unused parts of a bbolt file: free pages, which still hold deleted
+// entries, and everything after the last page.
 func zeroFreePages(path string) error {
 	type span struct{ from, to int64 }
 	var unused []span

@@ -11,9 +11,9 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// What is deleted is gone from the file, what is there stays, and the file is
-// still one that bbolt finds nothing wrong with.
+// Deleted data is erased, live data is kept, and the file still passes bbolt's consistency check.
 func TestZeroFreePagesTouchesNothingElse(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(t.TempDir(), boltFile)
 	bucket := []byte("b")
 	name := func(i int) []byte { return fmt.Appendf(nil, "%04d", i) }
@@ -67,7 +67,7 @@ func TestZeroFreePagesTouchesNothingElse(t *testing.T) {
 				want = nil
 			}
 			if !bytes.Equal(b.Get(name(i)), want) {
-				return fmt.Errorf("entry %d is another one", i)
+				return fmt.Errorf("entry %d has changed", i)
 			}
 		}
 		for err := range b.Tx().Check() {

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// samples makes signatures or ciphertexts with the newest version of a key, as
-// questions for later.
-func (d *daemon) samples(k *key) error {
+// samples signs or encrypts with a key's newest version, and queues requests that verify or decrypt
+// the results.
+func (d *server) samples(k *key) error {
 	text := b64(fmt.Sprintf("the text of %s, version %d", k.Name, k.Latest))
 	if encrypts(k.Type) {
 		if err := d.encrypt(k, map[string]any{"plaintext": text}); err != nil {
@@ -29,8 +29,8 @@ func encrypts(typ string) bool {
 	return strings.Contains(typ, "gcm") || strings.Contains(typ, "poly1305")
 }
 
-// signOptions are the forms of signatures of a type: few, since what a release
-// keeps is the key.
+// signOptions returns the signature formats to sample for a key type. A few suffice, since only the
+// key is stored.
 func signOptions(typ string) []map[string]any {
 	switch {
 	case strings.HasPrefix(typ, "ecdsa-"):
@@ -44,7 +44,7 @@ func signOptions(typ string) []map[string]any {
 	return []map[string]any{{}}
 }
 
-func (d *daemon) sign(k *key, input string, options map[string]any) error {
+func (d *server) sign(k *key, input string, options map[string]any) error {
 	body := map[string]any{"input": input}
 	maps.Copy(body, options)
 	signature, err := d.made("transit/sign/"+k.Name, body, "signature")
@@ -52,11 +52,11 @@ func (d *daemon) sign(k *key, input string, options map[string]any) error {
 		return err
 	}
 	body["signature"] = signature
-	d.later("transit/verify/"+k.Name, body)
+	d.queueRequest("transit/verify/"+k.Name, body)
 	return nil
 }
 
-func (d *daemon) encrypt(k *key, body map[string]any) error {
+func (d *server) encrypt(k *key, body map[string]any) error {
 	ciphertext, err := d.made("transit/encrypt/"+k.Name, body, "ciphertext")
 	if err != nil {
 		return err
@@ -65,26 +65,26 @@ func (d *daemon) encrypt(k *key, body map[string]any) error {
 	if aad, ok := body["associated_data"]; ok {
 		question["associated_data"] = aad
 	}
-	d.later("transit/decrypt/"+k.Name, question)
+	d.queueRequest("transit/decrypt/"+k.Name, question)
 	return nil
 }
 
-// made posts and takes one text out of the data of the answer.
-func (d *daemon) made(path string, body any, member string) (string, error) {
+// made sends a POST and returns one string field of the response's data.
+func (d *server) made(path string, body any, member string) (string, error) {
 	return d.text(http.MethodPost, path, body, member)
 }
 
-// later keeps a question whose answer is taken at the end of the story.
-func (d *daemon) later(path string, body map[string]any) {
+// queueRequest queues a request whose response is recorded at the end of the scenario.
+func (d *server) queueRequest(path string, body map[string]any) {
 	d.m.Answers = append(d.m.Answers, answer{Method: http.MethodPost, Path: path, Body: body})
 }
 
-// questions asks for everything that a later release must still know.
-func (d *daemon) questions() error {
+// recordResponses records all responses that later releases must reproduce.
+func (d *server) recordResponses() error {
 	kept := d.m.Answers
 	d.m.Answers = nil
 	for _, a := range kept {
-		if err := d.ask(a.Method, a.Path, a.Body); err != nil {
+		if err := d.recordResponse(a.Method, a.Path, a.Body); err != nil {
 			return err
 		}
 	}
@@ -96,7 +96,7 @@ func (d *daemon) questions() error {
 		paths = append(paths, "transit/keys/"+k.Name)
 	}
 	for _, path := range append(paths, d.reads...) {
-		if err := d.ask(http.MethodGet, path, nil); err != nil {
+		if err := d.recordResponse(http.MethodGet, path, nil); err != nil {
 			return err
 		}
 	}

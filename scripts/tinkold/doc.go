@@ -1,20 +1,18 @@
-// Command tinkold is the old library github.com/google/tink/go, in a module of its
-// own: it shows that keysets of before Tink for Go moved open in Signet, and that
-// the old library takes what Signet makes.
+// Command tinkold wraps the old Tink library, github.com/google/tink/go. Tests use it to check that
+// Signet can read that library's keysets, and the other way round.
 //
 //	tinkold make    # print fresh keysets, each with a sample made by the old library, as JSON
 //	tinkold check   # read the same form from stdin: does the old library accept each sample
 //
-// It is a nested module because one program cannot link both libraries: each
-// registers the same protobuf files when it starts, and the second one panics. So
-// nothing here imports Signet, and what goes between them is JSON.
+// It is a nested module because the old and new libraries register the same protobuf files, so a
+// program that links both panics. It exchanges JSON with Signet's tests and imports nothing from
+// Signet.
 //
-// It prints keys in clear, which nothing else in this repository does: they are made
-// for the test that asks, and thrown away with it. Never give it a key that
-// protects something.
+// Unlike anything else in this repository, it prints private keys. They are throwaway test keys;
+// never give it a real one.
 //
-// What a sample is: for keys that sign a signature of input, for ciphers a
-// ciphertext of input with associated_data, for hmac a MAC of input.
+// A sample's output is a signature of input, a ciphertext of input with associated_data, or a MAC
+// of input, depending on the key type.
 //
 //	type                made  checked
 //	ecdsa-p256          yes   yes      SHA-256, DER

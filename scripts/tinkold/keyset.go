@@ -24,9 +24,8 @@ func serialize(h *keyset.Handle) ([]byte, error) {
 
 var errNoPrimary = errors.New("the keyset has no primary key")
 
-// parsePrimary reads a keyset and leaves its primary key alone in it: Signet may
-// keep an HMAC key beside it, and the old library makes no primitive of a keyset
-// with keys of two kinds.
+// parsePrimary parses a keyset and drops all but its primary key. Signet may store an HMAC key in
+// the same keyset, and the old library cannot use keysets of mixed types.
 func parsePrimary(serialized []byte) (*keyset.Handle, error) {
 	ks, err := keyset.NewBinaryReader(bytes.NewReader(serialized)).Read()
 	if err != nil {

@@ -50,12 +50,12 @@ func run(args []string, stdin io.Reader, stdout io.Writer) error {
 	return errUsage
 }
 
-// sample is a keyset and what a library made with it. Bytes are base64.
+// sample is a keyset and an output produced with it. Byte fields are base64 in JSON.
 type sample struct {
-	Type           string `json:"type"`            // Signet's name
-	Keyset         []byte `json:"keyset"`          // the serialized protobuf, in clear
-	Input          []byte `json:"input"`           // what was signed or encrypted
-	AssociatedData []byte `json:"associated_data"` // of ciphers alone
+	Type           string `json:"type"`            // Signet's name for the key type
+	Keyset         []byte `json:"keyset"`          // serialized protobuf, unencrypted
+	Input          []byte `json:"input"`           // message or plaintext
+	AssociatedData []byte `json:"associated_data"` // ciphers only
 	Output         []byte `json:"output"`          // signature, ciphertext or MAC
 }
 
@@ -75,7 +75,7 @@ func makeSample(t keyType) (*sample, error) {
 	return s, err
 }
 
-// check says whether the old library accepts the output.
+// check returns an error unless the old library accepts the output.
 func (s *sample) check() error {
 	for _, t := range types() {
 		if t.name != s.Type {

@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// What make prints, check accepts, and nothing that differs from it by a bit.
+// The check command accepts the output of make, and rejects it after a bit flip.
 func TestCheckAcceptsWhatMakeMade(t *testing.T) {
+	t.Parallel()
 	var out, said bytes.Buffer
 	if err := run([]string{"make"}, nil, &out); err != nil {
 		t.Fatal(err)
@@ -44,6 +45,7 @@ func TestCheckAcceptsWhatMakeMade(t *testing.T) {
 }
 
 func TestUsage(t *testing.T) {
+	t.Parallel()
 	for _, args := range [][]string{nil, {"mend"}, {"make", "x"}} {
 		if err := run(args, nil, nil); err == nil {
 			t.Errorf("%q is taken", args)

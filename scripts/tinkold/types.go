@@ -11,7 +11,7 @@ import (
 	"github.com/google/tink/go/signature"
 )
 
-// kind is what keys of a type do.
+// kind is the primitive that a key type implements.
 type kind int
 
 const (
@@ -20,8 +20,8 @@ const (
 	authenticator
 )
 
-// keyType is a type of key that both libraries have, in the parameters that Signet
-// makes it with; the templates differ from them in the prefix alone.
+// keyType is a key type that both libraries support. Its template matches Signet's parameters
+// except for the output prefix.
 type keyType struct {
 	name     string
 	kind     kind

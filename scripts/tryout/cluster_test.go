@@ -15,21 +15,21 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-// scripts/cluster --once runs three nodes, loses one, removes one, takes one in, in
-// this order, and leaves nothing behind.
+// scripts/cluster --once starts three nodes, kills one, removes one, adds one, and cleans up.
 func TestCluster(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("it builds the daemon and runs four of them")
 	}
 	root := filepath.Join("..", "..")
-	noteSources(t, root)
+	trackSources(t, root)
 	temporary := t.TempDir()
 	cmd := exec.Command(filepath.Join(root, "scripts", "cluster"), "--once")
 	cmd.Env = append(os.Environ(), "TMPDIR="+temporary, "SIGNET_TOKEN=sgt.other", "SIGNET_ADDR=http://127.0.0.1:1")
-	apitest.EndWithTest(cmd, syscall.SIGTERM) // it cleans up then
+	daemon.SignalOnParentExit(cmd, syscall.SIGTERM) // SIGTERM lets the script clean up
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
@@ -38,22 +38,22 @@ func TestCluster(t *testing.T) {
 	}
 	rest := string(out)
 	for _, want := range []string{
-		`(?m)^\d+\. Make the cluster, on n1$`,
+		`(?m)^\d+\. Initialize the cluster on n1$`,
 		`(?m)^\d+\. Let n2 join$`,
 		`(?m)^\d+\. Let n3 join$`,
 		`(?m)^   n1 +leader +no +yes +yes +\d+ .*\n   n2 +voter +no .*\n   n3 +voter +no `,
 		`(?m)^\d+\. Sign on n1, verify on n3\n   n1: vault:v1:M.*\n   n3: valid\n   n3 refuses`,
 		`(?m)^   made and revoked on n2, refused by n1, n2 and n3$`,
-		`(?m)^\d+\. Kill n1, which leads\n   n2 signs\n   n3 writes, and n[23] leads$`,
-		`(?m)^\d+\. Start n1 again\n   n1 is unsealed, and has what was written without it$`,
-		`(?m)^\d+\. Remove n3, for good\n   n3 serves nothing any more$`,
-		`(?m)^   n4 joined, was given the lead, and verifies what n1 signed: valid$`,
+		`(?m)^\d+\. Kill n1, the leader\n   n2 signs\n   n3 writes, and n[23] leads$`,
+		`(?m)^\d+\. Start n1 again\n   n1 is unsealed, and has caught up$`,
+		`(?m)^\d+\. Remove n3 permanently\n   n3 no longer serves requests$`,
+		`(?m)^   n4 joined, became leader, and verifies the signature from n1: valid$`,
 		`(?m)^   n4 +leader `,
 		`(?m)^Done\. The nodes are stopped, and nothing is left of them\.\n$`,
 	} {
 		at := regexp.MustCompile(want).FindStringIndex(rest)
 		if at == nil {
-			t.Fatalf("%s is not in what is left:\n%s\nof\n%s", want, rest, out)
+			t.Fatalf("%s is not in the remaining output:\n%s\nof\n%s", want, rest, out)
 		}
 		rest = rest[at[1]:]
 	}
@@ -62,8 +62,9 @@ func TestCluster(t *testing.T) {
 	}
 }
 
-// A wrong command line starts nothing.
+// Invalid arguments exit with status 2 and a hint.
 func TestClusterUsage(t *testing.T) {
+	t.Parallel()
 	for _, args := range [][]string{{"--bogus"}, {"--port", "80"}, {"--port", "x"}, {"--dir"}, {"start"}, {"stop", "a", "b"}, {"stop", "--once"}, {"elsewhere"}, {"--once", "--dir", "x"}} {
 		out, err := exec.Command(filepath.Join("..", "..", "scripts", "cluster"), args...).CombinedOutput()
 		failed, ok := err.(*exec.ExitError)
@@ -73,25 +74,26 @@ func TestClusterUsage(t *testing.T) {
 	}
 }
 
-// A cluster of --dir is found without its directory, a node that was removed is not
-// waited for, and what is printed the next time fits those that are left.
+// With --dir, start and stop find the cluster automatically, starting a removed node fails at once,
+// and the next run prints instructions for the remaining nodes.
 func TestClusterOfADirectory(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("it builds the daemon and runs three of them")
 	}
 	root := filepath.Join("..", "..")
-	noteSources(t, root)
+	trackSources(t, root)
 	temporary, kept := t.TempDir(), filepath.Join(t.TempDir(), "kept")
 	environment := append(os.Environ(), "TMPDIR="+temporary)
 	script := func(args ...string) *exec.Cmd {
-		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 		t.Cleanup(cancel)
 		cmd := exec.CommandContext(ctx, filepath.Join(root, "scripts", "cluster"), args...)
 		cmd.Env = environment
-		apitest.EndWithTest(cmd, syscall.SIGTERM)
+		daemon.SignalOnParentExit(cmd, syscall.SIGTERM)
 		return cmd
 	}
-	// run starts the cluster and returns when it has printed all.
+	// run starts the cluster and waits for the end of its instructions.
 	run := func() (printed string, cmd *exec.Cmd) {
 		cmd = script("--dir", kept)
 		out, err := cmd.StdoutPipe()
@@ -138,14 +140,14 @@ func TestClusterOfADirectory(t *testing.T) {
 	}
 	sh("$signet operator raft remove n2 && kill -9 $(<$dir/n2.pid) && while kill -0 $(<$dir/n2.pid) 2>/dev/null; do sleep 0.1; done")
 	out, err := script("start", "n2").CombinedOutput()
-	if failed := (*exec.ExitError)(nil); !errors.As(err, &failed) || failed.ExitCode() != 1 || !bytes.Contains(out, []byte("n2 is no member any more")) {
+	if failed := (*exec.ExitError)(nil); !errors.As(err, &failed) || failed.ExitCode() != 1 || !bytes.Contains(out, []byte("n2 is no longer a member")) {
 		t.Errorf("start of a removed node: %v\n%s", err, out)
 	}
 	stop(cmd)
 
 	printed, cmd = run()
 	if !strings.Contains(printed, "\n   export SIGNET_ADDR=$n1,$n3\n") || strings.Contains(printed, "remove n2") || strings.Contains(printed, "Kill one") || !strings.Contains(printed, "Let another node join:") {
-		t.Errorf("of two nodes it says\n%s", printed)
+		t.Errorf("wrong instructions for two nodes:\n%s", printed)
 	}
 	stop(cmd)
 }

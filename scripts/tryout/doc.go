@@ -1,6 +1,5 @@
-// Command tryout is the part of scripts/quickstart and scripts/cluster that bash cannot
-// do without other tools: it sends requests, to sign something and for a token among
-// them, finds their audit records, and finds free ports.
+// Command tryout helps scripts/quickstart and scripts/cluster with steps that would otherwise need
+// extra tools: sending requests, finding audit records and finding free ports.
 //
 //	tryout sign KEY FILE OUT      sign FILE, write the DER signature to OUT, print "REQUEST-ID SIGNATURE"
 //	tryout put PATH JSON          send PUT /v1/PATH
@@ -9,13 +8,12 @@
 //	tryout record LOG REQUEST-ID  print the record of that request
 //	tryout ports N                print N free ports of loopback
 //
-// It owns no format: a request is what any HTTP client would send, and a record
-// is shown as it stands in the log. It never prints the token, which it takes
-// from SIGNET_TOKEN together with SIGNET_ADDR, and it verifies nothing: that is
-// left to a program that has nothing to do with Signet.
+// It reads SIGNET_ADDR and SIGNET_TOKEN, and never prints the token. It sends plain HTTP requests
+// and shows records as they appear in the log. Verification is left to programs that are
+// independent of Signet.
 //
-// The invariant: what it prints about a signature or a token comes from the record with the
-// request id that the server gave for it, and there is exactly one such record.
+// It finds a record by the request ID from the server's response, and fails unless exactly one
+// matches.
 //
 // Start reading at main.go, then sign.go, token.go and record.go.
 package main

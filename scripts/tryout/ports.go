@@ -3,25 +3,27 @@ package main
 import (
 	"fmt"
 	"io"
-	"net"
+	"strings"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-// maxPorts bounds how many ports are asked for at once.
+// maxPorts limits the number of ports per call.
 const maxPorts = 64
 
-// ports writes n different ports of loopback, one a line, on which nobody listens
-// now. Somebody may take one before it is used; then who wants it says so.
+// ports prints n distinct free loopback ports, one per line. They are not reserved once this
+// process exits; a server that finds its port taken fails with an error.
 func ports(stdout io.Writer, n int) error {
 	if n < 1 || n > maxPorts {
 		return fmt.Errorf("1 to %d ports, not %d", maxPorts, n)
 	}
 	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		address, err := daemon.ReserveAddress()
 		if err != nil {
 			return err
 		}
-		defer l.Close() // at the end, so that no port comes twice
-		if _, err := fmt.Fprintln(stdout, l.Addr().(*net.TCPAddr).Port); err != nil {
+		_, port, _ := strings.Cut(address, ":")
+		if _, err := fmt.Fprintln(stdout, port); err != nil {
 			return err
 		}
 	}

@@ -14,11 +14,10 @@ var (
 	errManyRecords = errors.New("more than one record has this request id")
 )
 
-// maxRecord is the length of the longest line that is read, in bytes; a record
-// is at most half of it.
+// maxRecord limits a line, in bytes. It is twice the maximum size of an audit record.
 const maxRecord = 64 << 10
 
-// find returns the one record of a request, as its line stands in the log.
+// find returns the request's audit record verbatim. There must be exactly one.
 func find(log io.Reader, requestID string) (json.RawMessage, error) {
 	var found json.RawMessage
 	lines := bufio.NewScanner(log)
@@ -28,7 +27,7 @@ func find(log io.Reader, requestID string) (json.RawMessage, error) {
 			RequestID string `json:"request_id"`
 		}
 		if err := json.Unmarshal(lines.Bytes(), &record); err != nil {
-			return nil, fmt.Errorf("a line is no record: %w", err)
+			return nil, fmt.Errorf("a line is not an audit record: %w", err)
 		}
 		if requestID == "" || record.RequestID != requestID {
 			continue
@@ -47,7 +46,7 @@ func find(log io.Reader, requestID string) (json.RawMessage, error) {
 	return found, nil
 }
 
-// shown are the fields worth reading first, in this order. The line has more.
+// shown returns the fields to print, in order.
 func shown() []string {
 	return []string{
 		"seq", "time", "request_id", "operation", "key", "key_version", "alg", "issuer", "profile", "jti",
@@ -55,8 +54,8 @@ func shown() []string {
 	}
 }
 
-// show prints a record, a field a line. Values stay escaped as in the log, since
-// a terminal obeys control characters.
+// show prints one field per line. Values stay escaped, so control characters cannot reach the
+// terminal.
 func show(w io.Writer, line json.RawMessage) error {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(line, &fields); err != nil {

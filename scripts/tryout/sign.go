@@ -13,12 +13,12 @@ import (
 	"time"
 )
 
-// maxAnswer bounds what is read of an answer, in bytes.
-const maxAnswer = 64 << 10
+// maxResponse limits a response body, in bytes.
+const maxResponse = 64 << 10
 
-// signature is what a signing request returns.
+// signature is the result of a sign request.
 type signature struct {
-	requestID string // of the request, as the audit log has it
+	requestID string // identifies the audit record
 	text      string // as the server wrote it: vault:v<version>:<base64>
 	der       []byte // ASN.1 DER, as openssl reads it
 }
@@ -29,15 +29,15 @@ func sign(addr, token, key string, input []byte) (signature, error) {
 	if err != nil {
 		return signature{}, err
 	}
-	status, answer, err := send(http.MethodPost, addr, token, "v1/transit/sign/"+url.PathEscape(key), body)
+	status, response, err := send(http.MethodPost, addr, token, "v1/transit/sign/"+url.PathEscape(key), body)
 	if err != nil {
 		return signature{}, err
 	}
-	return parseAnswer(status, answer)
+	return parseResponse(status, response)
 }
 
-// send sends one request and returns what came back, whatever it is.
-func send(method, addr, token, path string, body []byte) (status int, answer []byte, err error) {
+// send sends one request and returns the response, whatever its status.
+func send(method, addr, token, path string, body []byte) (status int, response []byte, err error) {
 	endpoint, err := url.JoinPath(addr, path)
 	if err != nil {
 		return 0, nil, fmt.Errorf("SIGNET_ADDR: %w", err)
@@ -54,16 +54,16 @@ func send(method, addr, token, path string, body []byte) (status int, answer []b
 		return 0, nil, err
 	}
 	defer func() { _ = resp.Body.Close() }()
-	answer, err = io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	response, err = io.ReadAll(io.LimitReader(resp.Body, maxResponse))
 	if err != nil {
-		return 0, nil, fmt.Errorf("the answer broke off: %w", err)
+		return 0, nil, fmt.Errorf("reading the response: %w", err)
 	}
-	return resp.StatusCode, answer, nil
+	return resp.StatusCode, response, nil
 }
 
-var errAnswer = errors.New("the answer is not one of a Signet server")
+var errResponse = errors.New("the response is not from a Signet server")
 
-func parseAnswer(status int, body []byte) (signature, error) {
+func parseResponse(status int, body []byte) (signature, error) {
 	var data struct {
 		Signature string `json:"signature"`
 	}
@@ -73,33 +73,33 @@ func parseAnswer(status int, body []byte) (signature, error) {
 	}
 	fields := strings.Split(data.Signature, ":")
 	if len(fields) != 3 || fields[0] != "vault" {
-		return signature{}, errAnswer
+		return signature{}, errResponse
 	}
 	der, err := base64.StdEncoding.Strict().DecodeString(fields[2])
 	if err != nil || len(der) == 0 {
-		return signature{}, fmt.Errorf("%w: the signature is not base64", errAnswer)
+		return signature{}, fmt.Errorf("%w: the signature is not base64", errResponse)
 	}
 	return signature{requestID: requestID, text: data.Signature, der: der}, nil
 }
 
-// parseEnvelope decodes data of a good answer and returns its request id.
+// parseEnvelope decodes the "data" field of a successful response and returns the request ID.
 func parseEnvelope(status int, body []byte, data any) (requestID string, err error) {
-	var answer struct {
+	var response struct {
 		RequestID string          `json:"request_id"`
 		Errors    []string        `json:"errors"`
 		Data      json.RawMessage `json:"data"`
 	}
-	if err := json.Unmarshal(body, &answer); err != nil {
-		return "", fmt.Errorf("%w (status %d): %w", errAnswer, status, err)
+	if err := json.Unmarshal(body, &response); err != nil {
+		return "", fmt.Errorf("%w (status %d): %w", errResponse, status, err)
 	}
 	if status != http.StatusOK {
-		return "", fmt.Errorf("the server said no (status %d): %q", status, strings.Join(answer.Errors, "; "))
+		return "", fmt.Errorf("the server rejected the request (status %d): %q", status, strings.Join(response.Errors, "; "))
 	}
-	if answer.RequestID == "" || strings.ContainsAny(answer.RequestID, " \n") || len(answer.Data) == 0 {
-		return "", errAnswer
+	if response.RequestID == "" || strings.ContainsAny(response.RequestID, " \n") || len(response.Data) == 0 {
+		return "", errResponse
 	}
-	if err := json.Unmarshal(answer.Data, data); err != nil {
-		return "", fmt.Errorf("%w: %w", errAnswer, err)
+	if err := json.Unmarshal(response.Data, data); err != nil {
+		return "", fmt.Errorf("%w: %w", errResponse, err)
 	}
-	return answer.RequestID, nil
+	return response.RequestID, nil
 }

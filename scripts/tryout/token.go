@@ -7,22 +7,22 @@ import (
 	"strings"
 )
 
-// put sends one PUT below /v1 and fails unless it was done.
+// put sends a PUT to a path under /v1 and returns an error unless it succeeds.
 func put(addr, token, path, body string) error {
-	status, answer, err := send(http.MethodPut, addr, token, "v1/"+path, []byte(body))
+	status, response, err := send(http.MethodPut, addr, token, "v1/"+path, []byte(body))
 	if err != nil {
 		return err
 	}
 	if status == http.StatusNoContent {
 		return nil
 	}
-	_, err = parseEnvelope(status, answer, &json.RawMessage{})
+	_, err = parseEnvelope(status, response, &json.RawMessage{})
 	return err
 }
 
-// issued is what issuing a token returns.
+// issued is the result of a token request.
 type issued struct {
-	requestID string // of the request, as the audit log has it
+	requestID string // identifies the audit record
 	token     string // compact, three segments
 }
 
@@ -32,11 +32,11 @@ func issue(addr, token, issuer, profile, subject, audience string) (issued, erro
 	if err != nil {
 		return issued{}, err
 	}
-	status, answer, err := send(http.MethodPost, addr, token, "v1/jwt/sign/"+url.PathEscape(issuer)+"/"+url.PathEscape(profile), body)
+	status, response, err := send(http.MethodPost, addr, token, "v1/jwt/sign/"+url.PathEscape(issuer)+"/"+url.PathEscape(profile), body)
 	if err != nil {
 		return issued{}, err
 	}
-	return parseIssued(status, answer)
+	return parseIssued(status, response)
 }
 
 func parseIssued(status int, body []byte) (issued, error) {
@@ -48,12 +48,12 @@ func parseIssued(status int, body []byte) (issued, error) {
 		return issued{}, err
 	}
 	if strings.Count(data.Token, ".") != 2 || strings.ContainsFunc(data.Token, notCompact) {
-		return issued{}, errAnswer
+		return issued{}, errResponse
 	}
 	return issued{requestID, data.Token}, nil
 }
 
-// notCompact says whether a character is in no token: base64url and dots are.
+// notCompact reports whether r is neither a base64url character nor a dot.
 func notCompact(r rune) bool {
 	switch {
 	case 'A' <= r && r <= 'Z', 'a' <= r && r <= 'z', '0' <= r && r <= '9', r == '-', r == '_', r == '.':

@@ -16,6 +16,7 @@ import (
 const good = `{"request_id":"r-1","data":{"signature":"vault:v1:MAYCAQECAQE=","key_version":1}}`
 
 func TestSignSendsEveryByte(t *testing.T) {
+	t.Parallel()
 	binary := make([]byte, 0, 1<<16)
 	for i := range 1 << 16 {
 		binary = append(binary, byte(i), byte(i>>8))
@@ -52,7 +53,8 @@ func TestSignSendsEveryByte(t *testing.T) {
 }
 
 func TestAnswersThatAreNoSignatureAreRefused(t *testing.T) {
-	if _, err := parseAnswer(200, []byte(good)); err != nil {
+	t.Parallel()
+	if _, err := parseResponse(200, []byte(good)); err != nil {
 		t.Fatal(err)
 	}
 	for name, body := range map[string]string{
@@ -64,11 +66,11 @@ func TestAnswersThatAreNoSignatureAreRefused(t *testing.T) {
 		"base64url":     `{"request_id":"r-1","data":{"signature":"vault:v1:_-__"}}`,
 		"nothing in it": `{"request_id":"r-1","data":{"signature":"vault:v1:"}}`,
 	} {
-		if _, err := parseAnswer(200, []byte(body)); !errors.Is(err, errAnswer) {
+		if _, err := parseResponse(200, []byte(body)); !errors.Is(err, errResponse) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	_, err := parseAnswer(403, []byte(`{"errors":["permission denied\u001b[2J"]}`))
+	_, err := parseResponse(403, []byte(`{"errors":["permission denied\u001b[2J"]}`))
 	if err == nil || !strings.Contains(err.Error(), "permission denied") || strings.Contains(err.Error(), "\x1b") {
 		t.Errorf("a refusal: %v", err)
 	}
@@ -77,6 +79,7 @@ func TestAnswersThatAreNoSignatureAreRefused(t *testing.T) {
 const goodToken = `{"request_id":"r-9","data":{"token":"eyJ.e30.AA-_","jti":"x"}}`
 
 func TestTokenAsksForSubjectAndAudience(t *testing.T) {
+	t.Parallel()
 	var got, token, path string
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
@@ -101,8 +104,9 @@ func TestTokenAsksForSubjectAndAudience(t *testing.T) {
 }
 
 func TestPut(t *testing.T) {
+	t.Parallel()
 	var got string
-	status, answer := http.StatusOK, `{"request_id":"r-1","data":{}}`
+	status, response := http.StatusOK, `{"request_id":"r-1","data":{}}`
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
 		if err != nil {
@@ -110,7 +114,7 @@ func TestPut(t *testing.T) {
 		}
 		got = r.Method + " " + r.URL.Path + " " + r.Header.Get("X-Vault-Token") + " " + string(body)
 		w.WriteHeader(status)
-		_, _ = io.WriteString(w, answer)
+		_, _ = io.WriteString(w, response)
 	}))
 	defer s.Close()
 	env := map[string]string{"SIGNET_ADDR": s.URL, "SIGNET_TOKEN": "sgt.x"}
@@ -120,19 +124,20 @@ func TestPut(t *testing.T) {
 	if err := do(); err != nil || got != `PUT /v1/jwt/issuers/acme sgt.x {"alg":"ES256"}` {
 		t.Errorf("%q, %v", got, err)
 	}
-	if status, answer = http.StatusNoContent, ""; do() != nil {
-		t.Error("an answer without content is no failure")
+	if status, response = http.StatusNoContent, ""; do() != nil {
+		t.Error("a 204 response was treated as a failure")
 	}
-	status, answer = http.StatusBadRequest, `{"errors":["no \u001b"]}`
+	status, response = http.StatusBadRequest, `{"errors":["no \u001b"]}`
 	if err := do(); err == nil || !strings.Contains(err.Error(), "no \\x1b") {
 		t.Errorf("a refusal: %v", err)
 	}
-	if status, answer = http.StatusOK, `<html>`; !errors.Is(do(), errAnswer) {
-		t.Error("a page is taken for an answer")
+	if status, response = http.StatusOK, `<html>`; !errors.Is(do(), errResponse) {
+		t.Error("an HTML page was accepted")
 	}
 }
 
 func TestAnswersThatAreNoTokenAreRefused(t *testing.T) {
+	t.Parallel()
 	if _, err := parseIssued(200, []byte(goodToken)); err != nil {
 		t.Fatal(err)
 	}
@@ -147,12 +152,12 @@ func TestAnswersThatAreNoTokenAreRefused(t *testing.T) {
 		"a space":       `{"request_id":"r-1","data":{"token":"a.b b.c"}}`,
 		"an escape":     `{"request_id":"r-1","data":{"token":"a.\u001b.c"}}`,
 	} {
-		if _, err := parseIssued(200, []byte(body)); !errors.Is(err, errAnswer) {
+		if _, err := parseIssued(200, []byte(body)); !errors.Is(err, errResponse) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	if _, err := parseIssued(400, []byte(goodToken)); err == nil {
-		t.Error("a refusal with a token in it is taken")
+		t.Error("an error response containing a token was accepted")
 	}
 }
 
@@ -163,6 +168,7 @@ const log = `{"seq":1,"type":"node","operation":"sys/unseal","outcome":"ok"}
 `
 
 func TestRecord(t *testing.T) {
+	t.Parallel()
 	name := filepath.Join(t.TempDir(), "audit.log")
 	if err := os.WriteFile(name, []byte(log), 0o600); err != nil {
 		t.Fatal(err)
@@ -188,6 +194,7 @@ func TestRecord(t *testing.T) {
 }
 
 func TestUsage(t *testing.T) {
+	t.Parallel()
 	for _, args := range [][]string{nil, {"sign"}, {"record", "a"}, {"sign", "a", "b"}, {"token", "a", "b", "c", "d"}, {"put", "a"}, {"other", "a", "b"}} {
 		if err := run(args, func(string) string { return "" }, io.Discard); !errors.Is(err, errUsage) {
 			t.Errorf("%q: %v", args, err)
@@ -199,7 +206,7 @@ func FuzzParseAnswer(f *testing.F) {
 	f.Add(200, []byte(good))
 	f.Add(403, []byte(`{"errors":["permission denied"]}`))
 	f.Fuzz(func(t *testing.T, status int, body []byte) {
-		s, err := parseAnswer(status, body)
+		s, err := parseResponse(status, body)
 		if err == nil && (s.requestID == "" || len(s.der) == 0 || strings.ContainsAny(s.requestID, " \n")) {
 			t.Errorf("%q was accepted", body)
 		}

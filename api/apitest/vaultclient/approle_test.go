@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// A machine logs in with the library's own package, uses its token, and has it
-// renewed.
+// A client logs in with AppRole, uses its token and renews it.
 func TestAppRole(t *testing.T) {
 	t.Parallel()
 	c := dev(t)
@@ -43,16 +42,16 @@ func TestAppRole(t *testing.T) {
 		t.Errorf("the accessors: %s", got)
 	}
 
-	own := with(t, c, "")
+	own := withToken(t, c, "")
 	login := must[*secret](t)(approleLogin(t.Context(), own, roleID, secretID))
 	if login.Auth == nil || login.Auth.ClientToken == "" || own.Token() != login.Auth.ClientToken || login.Auth.Metadata["role_name"] != "web" || login.Auth.Metadata["tag"] != "prod" ||
 		!login.Auth.Renewable || !login.Auth.Orphan || login.Auth.LeaseDuration > 4 {
 		t.Fatalf("login: %+v", login.Auth)
 	}
-	same(t, "the policies", login.Auth.Policies, []string{"default", "signer"})
+	wantSameSet(t, "the policies", login.Auth.Policies, []string{"default", "signer"})
 	must[*secret](t)(own.Logical().Write("transit/sign/web", object{"input": "aGk="}))
 
-	// The watcher renews it past its first lifetime.
+	// The watcher renews the token beyond its initial TTL.
 	w := watch(t, own, &watcherInput{Secret: login, RenewBehavior: errorOnErrors})
 	for range 2 {
 		if s := renewed(t, w); s.Auth == nil || s.Auth.LeaseDuration > 4 {
@@ -61,11 +60,11 @@ func TestAppRole(t *testing.T) {
 	}
 	must[*secret](t)(own.Logical().Write("transit/sign/web", object{"input": "aGk="}))
 
-	must[*secret](t)(approleLogin(t.Context(), with(t, c, ""), roleID, secretID))
-	_, err := approleLogin(t.Context(), with(t, c, ""), roleID, secretID) // one too many
+	must[*secret](t)(approleLogin(t.Context(), withToken(t, c, ""), roleID, secretID))
+	_, err := approleLogin(t.Context(), withToken(t, c, ""), roleID, secretID) // exceeds the secret ID's use limit
 	var refused *responseError
 	if !errors.As(err, &refused) || refused.StatusCode != 400 || !strings.Contains(err.Error(), "invalid role or secret ID") {
-		t.Errorf("a spent secret id: %v", err)
+		t.Errorf("an exhausted secret ID: %v", err)
 	}
 	again, _ := write("auth/approle/role/web/secret-id", nil).Data["secret_id_accessor"].(string)
 	_, err = c.Logical().DeleteWithData("auth/approle/role/web/secret-id-accessor/destroy", map[string][]string{"secret_id_accessor": {again}})

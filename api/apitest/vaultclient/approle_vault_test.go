@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/vault/api/auth/approle"
 )
 
-// approleLogin logs in with Vault's own package for it.
+// approleLogin uses Vault's AppRole package.
 func approleLogin(ctx context.Context, c *client, roleID, secretID string) (*secret, error) {
 	method, err := approle.NewAppRoleAuth(roleID, &approle.SecretID{FromString: secretID})
 	if err != nil {

@@ -1,19 +1,16 @@
-// Package vaultclient tests the daemon with the client libraries of others, as they
-// are: github.com/hashicorp/vault/api and github.com/openbao/openbao/api/v2. What a
-// program that was written for Vault sends, and what it makes of an answer, is
-// theirs here, and not a guess of ours.
+// Package vaultclient tests the server with the unmodified client libraries
+// github.com/hashicorp/vault/api and github.com/openbao/openbao/api/v2, so that requests and
+// response parsing are exactly those of real Vault clients.
 //
-// It is a nested module, so that Signet itself depends on neither library. It never
-// imports Signet: it builds the binary from the checkout around it, runs it, and
-// talks to it over a socket. It holds no code but tests.
+// It is a nested module, so that Signet depends on neither library. It contains only tests, and
+// from Signet imports only api/apitest/daemon.
 //
-// The same tests run with both libraries. The files library_*_test.go say which:
+// A build tag selects the library; see library_*_test.go:
 //
 //	go test -race ./...                 # Vault's
 //	go test -race -tags openbao ./...   # OpenBao's
 //
-// The invariant it keeps: no test knows a wire form. What one expects is what the
-// library hands to its caller.
+// Tests assert only on the values that the library returns, never on the wire format.
 //
-// Start reading at newDaemon in daemon_test.go.
+// Start with dev in daemon_test.go.
 package vaultclient

@@ -15,8 +15,7 @@ import (
 	"testing"
 )
 
-// opensslWrap wraps a key as openssl does it: AES-KWP is that of a library that
-// neither the client nor the daemon has.
+// opensslWrap wraps a key with openssl, whose AES-KWP is independent of both client and server.
 func opensslWrap(t *testing.T, public string, key []byte) string {
 	t.Helper()
 	block, _ := pem.Decode([]byte(public))
@@ -43,7 +42,7 @@ func TestImport(t *testing.T) {
 	public, _ := must[*secret](t)(l.Read("transit/wrapping_key")).Data["public_key"].(string)
 	key := func() []byte {
 		text := must[[]byte](t)(exec.Command("openssl", "genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256").Output())
-		block, _ := pem.Decode(text) // with -outform DER it is SEC 1
+		block, _ := pem.Decode(text) // -outform DER would produce SEC 1
 		return block.Bytes
 	}
 	one := key()

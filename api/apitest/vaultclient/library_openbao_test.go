@@ -15,14 +15,14 @@ type (
 	watcher       = api.LifetimeWatcher
 )
 
-// What a watcher does about errors.
+// Error handling modes of a watcher.
 const (
 	errorOnErrors = api.RenewBehaviorErrorOnErrors
 	ignoreErrors  = api.RenewBehaviorIgnoreErrors
 )
 
-// newClient makes a client that sends each request once. What the environment
-// says of another server does not count.
+// newClient returns a client that never retries. It overrides the address, token and namespace from
+// the environment.
 func newClient(address, token string) (*client, error) {
 	config := api.DefaultConfig()
 	if config.Error != nil {

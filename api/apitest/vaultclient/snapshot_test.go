@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// A backup is taken and restored as by Vault's own library, and by OpenBao's.
+// The library can save and restore a snapshot.
 func TestSnapshotAndRestore(t *testing.T) {
 	t.Parallel()
-	c := newClientOf(t, newDaemon(t, "--config", configured(t)), "")
+	c := uninitialized(t)
 	made, err := c.Sys().Init(&initRequest{SecretShares: 1, SecretThreshold: 1})
 	wantNil(t, err)
 	c.SetToken(made.RootToken)

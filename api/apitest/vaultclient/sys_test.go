@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// A node from nothing to unsealed and back, as an operator's program does it.
+// The library can initialize, unseal and seal a node.
 func TestInitUnsealSeal(t *testing.T) {
 	t.Parallel()
-	c := newClientOf(t, newDaemon(t, "--config", configured(t)), "")
+	c := uninitialized(t)
 	if must[bool](t)(c.Sys().InitStatus()) {
 		t.Fatal("a new node says that it is initialized")
 	}
@@ -24,7 +24,7 @@ func TestInitUnsealSeal(t *testing.T) {
 		t.Fatalf("init gave %d shares", len(made.Keys))
 	}
 	if _, err := c.Sys().Init(&initRequest{SecretShares: 1, SecretThreshold: 1}); err == nil {
-		t.Error("a second init is taken")
+		t.Error("a second init succeeded")
 	}
 	c.SetToken(made.RootToken)
 	if health, err = c.Sys().Health(); err != nil || !health.Initialized || !health.Sealed {
@@ -41,7 +41,7 @@ func TestInitUnsealSeal(t *testing.T) {
 	if s.Progress != 0 {
 		t.Errorf("progress %d after a reset", s.Progress)
 	}
-	wantProgress(t, c, made.KeysB64[2], true, 1) // either spelling
+	wantProgress(t, c, made.KeysB64[2], true, 1) // base64 works as well as hex
 	wantProgress(t, c, made.Keys[0], false, 0)
 	wantServing(t, c)
 	wantNil(t, c.Sys().Seal())
@@ -59,7 +59,7 @@ func wantProgress(t *testing.T, c *client, share string, sealed bool, progress i
 	}
 }
 
-// wantServing looks at an unsealed node from all sides.
+// wantServing checks that every status endpoint reports an unsealed node.
 func wantServing(t *testing.T, c *client) {
 	t.Helper()
 	health, err := c.Sys().Health()
@@ -87,13 +87,13 @@ func TestPolicies(t *testing.T) {
 	if got := must[string](t)(c.Sys().GetPolicy("signer")); got != text {
 		t.Errorf("the policy reads %q", got)
 	}
-	same(t, "the policies", must[[]string](t)(c.Sys().ListPolicies()), []string{"default", "root", "signer"})
+	wantSameSet(t, "the policies", must[[]string](t)(c.Sys().ListPolicies()), []string{"default", "root", "signer"})
 	made, err := c.Auth().Token().Create(&tokenRequest{Policies: []string{"signer"}})
 	wantNil(t, err)
-	caller := with(t, c, made.Auth.ClientToken)
-	same(t, "the caller's capabilities", must[[]string](t)(caller.Sys().CapabilitiesSelf("transit/sign/web")), []string{"update"})
-	same(t, "its capabilities elsewhere", must[[]string](t)(caller.Sys().CapabilitiesSelf("transit/keys/web")), []string{"deny"})
-	same(t, "root's capabilities", must[[]string](t)(c.Sys().CapabilitiesSelf("transit/keys/web")), []string{"root"})
+	caller := withToken(t, c, made.Auth.ClientToken)
+	wantSameSet(t, "the caller's capabilities", must[[]string](t)(caller.Sys().CapabilitiesSelf("transit/sign/web")), []string{"update"})
+	wantSameSet(t, "its capabilities elsewhere", must[[]string](t)(caller.Sys().CapabilitiesSelf("transit/keys/web")), []string{"deny"})
+	wantSameSet(t, "root's capabilities", must[[]string](t)(c.Sys().CapabilitiesSelf("transit/keys/web")), []string{"root"})
 	denied(t, caller.Sys().PutPolicy("mine", text))
 	if err := c.Sys().PutPolicy("broken", "path {"); err == nil || !strings.Contains(err.Error(), "400") {
 		t.Errorf("a policy that does not parse: %v", err)
@@ -104,12 +104,12 @@ func TestPolicies(t *testing.T) {
 	}
 }
 
-// What is not here says so: a secret in the wrong place, or one that was to be
-// wrapped and is not, is worse than an error.
+// Unsupported features must fail. Ignoring them would put a secret in the wrong namespace or return
+// it unwrapped.
 func TestNamespacesAndWrappingAreRefused(t *testing.T) {
 	t.Parallel()
 	c := dev(t)
-	scoped := with(t, c, devToken)
+	scoped := withToken(t, c, devToken)
 	scoped.SetNamespace("team")
 	_, err := scoped.Logical().Write("transit/keys/web", nil)
 	wantStatus(t, err, http.StatusBadRequest, "namespaces")
@@ -120,12 +120,12 @@ func TestNamespacesAndWrappingAreRefused(t *testing.T) {
 		t.Errorf("the root namespace: %v", err)
 	}
 
-	wrapping := with(t, c, devToken)
+	wrapping := withToken(t, c, devToken)
 	wrapping.SetWrappingLookupFunc(func(string, string) string { return "60s" })
 	_, err = wrapping.Auth().Token().Create(&tokenRequest{})
 	wantStatus(t, err, http.StatusBadRequest, "wrapping")
 	if s, err := c.Logical().Read("transit/keys/web"); err != nil || s != nil {
-		t.Errorf("the key was made all the same: %v, %v", s, err)
+		t.Errorf("the key was created anyway: %v, %v", s, err)
 	}
 	_, err = c.Logical().Unwrap("a-wrapping-token")
 	if err == nil {

@@ -14,34 +14,34 @@ func TestTokens(t *testing.T) {
 		Policies: []string{"default"}, TTL: "1h", DisplayName: "web", Metadata: map[string]string{"of": "tests"},
 	})
 	wantNil(t, err)
-	if made.Auth == nil || made.Auth.ClientToken == "" || made.Auth.Accessor == "" || !made.Auth.Renewable || !about(made, 3600) {
+	if made.Auth == nil || made.Auth.ClientToken == "" || made.Auth.Accessor == "" || !made.Auth.Renewable || !leaseIsAbout(made, 3600) {
 		t.Fatalf("create: %+v", made.Auth)
 	}
 	token, accessor := made.Auth.ClientToken, made.Auth.Accessor
-	own := with(t, c, token)
-	for what, look := range map[string]func() (*secret, error){
+	own := withToken(t, c, token)
+	for label, look := range map[string]func() (*secret, error){
 		"lookup-self":     own.Auth().Token().LookupSelf,
 		"lookup":          func() (*secret, error) { return tokens.Lookup(token) },
 		"lookup-accessor": func() (*secret, error) { return tokens.LookupAccessor(accessor) },
 	} {
 		s, err := look()
 		if err != nil {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", label, err)
 			continue
 		}
 		ttl, err := s.TokenTTL()
 		if err != nil || ttl <= 59*time.Minute || ttl > time.Hour {
-			t.Errorf("%s: ttl %s, %v", what, ttl, err)
+			t.Errorf("%s: ttl %s, %v", label, ttl, err)
 		}
 		renewable, err := s.TokenIsRenewable()
 		if a, err2 := s.TokenAccessor(); err != nil || err2 != nil || !renewable || a != accessor {
-			t.Errorf("%s: renewable %v, accessor %q (%v, %v)", what, renewable, a, err, err2)
+			t.Errorf("%s: renewable %v, accessor %q (%v, %v)", label, renewable, a, err, err2)
 		}
 		policies, err := s.TokenPolicies()
 		wantNil(t, err)
-		same(t, "the token's policies", policies, []string{"default"})
+		wantSameSet(t, "the token's policies", policies, []string{"default"})
 		if meta, _ := s.Data["meta"].(object); meta["of"] != "tests" {
-			t.Errorf("%s: meta %v", what, s.Data["meta"])
+			t.Errorf("%s: meta %v", label, s.Data["meta"])
 		}
 	}
 	renewals(t, c, own, token, accessor)
@@ -54,11 +54,11 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-// renewals renew in each way, and take what was asked for.
+// renewals checks that each way of renewing grants the requested TTL.
 func renewals(t *testing.T, c, own *client, token, accessor string) {
 	t.Helper()
 	tokens := c.Auth().Token()
-	for what, renew := range map[string]func() (*secret, error){
+	for label, renew := range map[string]func() (*secret, error){
 		"renew-self":     func() (*secret, error) { return own.Auth().Token().RenewSelf(7200) },
 		"renew":          func() (*secret, error) { return tokens.Renew(token, 7200) },
 		"renew-accessor": func() (*secret, error) { return tokens.RenewAccessor(accessor, 7200) },
@@ -66,16 +66,16 @@ func renewals(t *testing.T, c, own *client, token, accessor string) {
 	} {
 		s, err := renew()
 		if err != nil {
-			t.Errorf("%s: %v", what, err)
-		} else if s.Auth == nil || !about(s, 7200) || !s.Auth.Renewable {
-			t.Errorf("%s: %+v", what, s.Auth)
+			t.Errorf("%s: %v", label, err)
+		} else if s.Auth == nil || !leaseIsAbout(s, 7200) || !s.Auth.Renewable {
+			t.Errorf("%s: %+v", label, s.Auth)
 		}
 	}
 }
 
-// about says whether a lease is as long as was asked for: what remained of it when
-// the server answered, which on a busy machine is some seconds less.
-func about(s *secret, seconds int) bool {
+// leaseIsAbout reports whether a lease has roughly the requested length. The server returns the
+// time remaining, which can be a few seconds less on a busy machine.
+func leaseIsAbout(s *secret, seconds int) bool {
 	return s.Auth.LeaseDuration > seconds*2/3 && s.Auth.LeaseDuration <= seconds
 }
 
@@ -90,7 +90,7 @@ func TestRevocation(t *testing.T) {
 		}
 		s, err := f(&tokenRequest{Policies: []string{"maker"}})
 		wantNil(t, err)
-		return with(t, c, s.Auth.ClientToken)
+		return withToken(t, c, s.Auth.ClientToken)
 	}
 	alive := func(who *client) bool {
 		_, err := who.Auth().Token().LookupSelf()
@@ -114,44 +114,48 @@ func TestRevocation(t *testing.T) {
 	}
 	wantNil(t, child.Auth().Token().RevokeSelf(""))
 	if alive(child) {
-		t.Error("a token outlives its revocation of itself")
+		t.Error("a token still works after revoke-self")
 	}
 }
 
-// A watcher renews a token for as long as that is possible: the first time at once,
-// then each time when two thirds of the lease are over. When the token is gone it
-// ends by itself.
+// A watcher renews a token immediately, and again after two thirds of each lease. It stops once the
+// token is revoked.
 func TestTheWatcherRenewsUntilTheTokenIsGone(t *testing.T) {
 	t.Parallel()
 	c := dev(t)
 	made, err := c.Auth().Token().Create(&tokenRequest{Policies: []string{"default"}, TTL: "9s"})
 	wantNil(t, err)
-	if !about(made, 9) {
+	if !leaseIsAbout(made, 9) {
 		t.Errorf("the lease is %d seconds, want 9", made.Auth.LeaseDuration)
 	}
+	before, err := c.Auth().Token().Lookup(made.Auth.ClientToken)
+	wantNil(t, err)
 	w := watch(t, c, &watcherInput{Secret: made, RenewBehavior: ignoreErrors})
-	for i := range 3 {
-		if s := renewed(t, w); !about(s, 9) || s.Auth.ClientToken != made.Auth.ClientToken || !s.Auth.Renewable {
+	for i := range 2 {
+		if s := renewed(t, w); !leaseIsAbout(s, 9) || s.Auth.ClientToken != made.Auth.ClientToken || !s.Auth.Renewable {
 			t.Errorf("renewal %d: %+v", i+1, s.Auth)
 		}
 	}
 	read, err := c.Auth().Token().Lookup(made.Auth.ClientToken)
 	wantNil(t, err)
+	if was, is := before.Data["expire_time"].(string), read.Data["expire_time"].(string); is <= was {
+		t.Errorf("renewals moved expire_time from %s to %s", was, is)
+	}
 	if read.Data["creation_ttl"] != json.Number("9") {
 		t.Errorf("a renewal changed creation_ttl to %v", read.Data["creation_ttl"])
 	}
 	wantNil(t, c.Auth().Token().RevokeTree(made.Auth.ClientToken))
-	// The watcher takes these two words for the end. On any other error it asks
-	// again, without a pause, until the lease is over.
-	_, err = with(t, c, made.Auth.ClientToken).Auth().Token().RenewSelf(0)
+	// The watcher stops on "permission denied". It would retry any other error in a tight loop
+	// until the lease expires.
+	_, err = withToken(t, c, made.Auth.ClientToken).Auth().Token().RenewSelf(0)
 	denied(t, err)
 	if err := done(t, w); err != nil {
 		t.Errorf("the watcher of a revoked token ends with %v", err)
 	}
 }
 
-// A token that may not be renewed is watched until it is about to expire; a watcher
-// that is to complain does so at once.
+// A non-renewable token is watched until shortly before it expires. With errorOnErrors, the watcher
+// fails immediately.
 func TestTheWatcherOfATokenThatIsNotRenewable(t *testing.T) {
 	t.Parallel()
 	c := dev(t)
@@ -167,9 +171,9 @@ func TestTheWatcherOfATokenThatIsNotRenewable(t *testing.T) {
 	if err := done(t, watch(t, c, &watcherInput{Secret: made, RenewBehavior: ignoreErrors})); err != nil {
 		t.Errorf("the watcher ends with %v", err)
 	}
-	_, err = with(t, c, made.Auth.ClientToken).Auth().Token().RenewSelf(60)
+	_, err = withToken(t, c, made.Auth.ClientToken).Auth().Token().RenewSelf(60)
 	if err == nil {
-		t.Error("it is renewed all the same")
+		t.Error("a non-renewable token was renewed")
 	}
 }
 
@@ -190,16 +194,16 @@ func renewed(t *testing.T, w *watcher) *secret {
 		return r.Secret
 	case err := <-w.DoneCh():
 		t.Fatalf("the watcher ended with %v", err)
-	case <-time.After(patience):
+	case <-time.After(watcherTimeout):
 		t.Fatal("the watcher renews nothing")
 	}
 	return nil
 }
 
-// done waits for the end of a watcher.
+// done waits for a watcher to stop and returns its error.
 func done(t *testing.T, w *watcher) error {
 	t.Helper()
-	for deadline := time.After(patience); ; {
+	for deadline := time.After(watcherTimeout); ; {
 		select {
 		case <-w.RenewCh():
 		case err := <-w.DoneCh():

@@ -28,7 +28,7 @@ func TestKeysOverLogical(t *testing.T) {
 	}
 	_, err := l.Write("transit/keys/web", object{"type": "ecdsa-p256"})
 	wantNil(t, err)
-	_, err = l.Write("transit/keys/box", nil) // without a body it is Vault's default
+	_, err = l.Write("transit/keys/box", nil) // no body selects Vault's default key type
 	wantNil(t, err)
 	_, err = l.Write("transit/keys/web/rotate", nil)
 	wantNil(t, err)
@@ -52,7 +52,7 @@ func TestKeysOverLogical(t *testing.T) {
 	_, err = l.Write("transit/keys/bad", object{"type": "rot13"})
 	wantStatus(t, err, http.StatusBadRequest, "rot13")
 	_, err = l.Write("transit/sign/none", object{"input": b64("x")})
-	wantStatus(t, err, http.StatusBadRequest, "signing key not found") // Vault says 400 too
+	wantStatus(t, err, http.StatusBadRequest, "signing key not found") // Vault also returns 400
 }
 
 func TestSignAndVerify(t *testing.T) {
@@ -72,7 +72,7 @@ func TestSignAndVerify(t *testing.T) {
 			t.Errorf("the signature of %q: %v", input, s.Data)
 		}
 	}
-	// With the public key alone, as whoever gets the signature has it.
+	// Verify with only the public key, as a recipient would.
 	read := must[*secret](t)(l.Read("transit/keys/web"))
 	versions, _ := read.Data["keys"].(object)
 	version, _ := versions["1"].(object)

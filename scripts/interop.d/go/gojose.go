@@ -9,7 +9,7 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 )
 
-// lacksEd25519 holds for every library that has Ed25519 by its older name alone.
+// lacksEd25519 is the lacks entry for libraries that know Ed25519 only as EdDSA.
 func lacksEd25519() map[string]string {
 	return map[string]string{"Ed25519": "knows it as EdDSA only"}
 }
@@ -27,10 +27,10 @@ func goJose() library {
 				return "", err
 			}
 			var c jwt.Claims
-			if err := token.Claims(set, &c); err != nil { // the key with the token's kid
+			if err := token.Claims(set, &c); err != nil { // selects the key by kid
 				return "", err
 			}
-			// Its default leeway would let a token pass that ended a minute ago.
+			// The default leeway would accept a token that expired a minute ago.
 			err = c.ValidateWithLeeway(jwt.Expected{Issuer: q.issuer, AnyAudience: jwt.Audience{q.audience}}, 0)
 			return c.Subject, err
 		},

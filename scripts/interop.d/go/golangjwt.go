@@ -10,7 +10,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-// golangJWT reads no JWKS: go-jose hands it the key.
+// golangJWT cannot parse a JWKS, so go-jose extracts the key for it.
 func golangJWT() library {
 	return library{
 		name: "golang-jwt", version: versionOf("github.com/golang-jwt/jwt/v5"), lacks: lacksEd25519(),

@@ -12,15 +12,15 @@ import (
 	"testing"
 )
 
-// What the libraries in Go make of the tokens is what INTEROP.md in the checkout
-// says of them, with the versions that go.mod pins.
+// The Go libraries' verdicts and versions match the committed INTEROP.md.
 func TestTokensVerifyInLibrariesOfOthers(t *testing.T) {
+	t.Parallel()
 	node := newDaemon(t)
-	made, err := run1(t, node, "", "issue")
+	made, err := runCommand(t, node, "", "issue")
 	if err != nil {
 		t.Fatal(err)
 	}
-	said, err := run1(t, node, made, "verify")
+	said, err := runCommand(t, node, made, "verify")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestTokensVerifyInLibrariesOfOthers(t *testing.T) {
 	judgeTamperedSamples(t, node, made)
 }
 
-// rows reads the first cell of each line of a table → the others.
+// rows maps the first cell of each table row to the remaining cells.
 func rows(text string) map[string][]string {
 	out := map[string][]string{}
 	for line := range strings.Lines(text) {
@@ -63,7 +63,7 @@ func rows(text string) map[string][]string {
 		if len(cells) > 2 {
 			first := strings.TrimPrefix(cells[0], "| ")
 			cells[len(cells)-1] = strings.TrimSuffix(cells[len(cells)-1], " |")
-			if _, taken := out[first]; !taken { // the first table
+			if _, taken := out[first]; !taken { // the first table wins
 				out[first] = cells[1:]
 			}
 		}
@@ -71,10 +71,10 @@ func rows(text string) map[string][]string {
 	return out
 }
 
-// judgeTamperedSamples swaps tokens and keys behind the libraries' back: a harness
-// that did not hand over what it was given would miss that.
+// judgeTamperedSamples swaps tokens and keys in the samples and expects rejections. This proves
+// that the harness really passes them to the libraries.
 func judgeTamperedSamples(t *testing.T, node *server, made string) {
-	empty := node.addr + "/issuers/hs256/jwks.json"
+	empty := node.URL + "/issuers/hs256/jwks.json"
 	for name, change := range map[string]func(of *sample, other sample){
 		"the key of another issuer":          func(of *sample, other sample) { of.JWKS, of.JWKSURI = other.JWKS, other.JWKSURI },
 		"the name of another issuer":         func(of *sample, other sample) { of.Issuer = other.Issuer },
@@ -95,10 +95,10 @@ func judgeTamperedSamples(t *testing.T, node *server, made string) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			change(of, fresh.Issuers[(i+1)%9]) // the first nine are of ECDSA and RSA
+			change(of, fresh.Issuers[(i+1)%9]) // the first nine use ECDSA or RSA
 			for _, l := range libraries() {
 				if l.discovers && of.Issuer == fresh.Issuers[i].Issuer && of.Tokens[good] == fresh.Issuers[i].Tokens[good] {
-					continue // it does not look at the keys that were swapped
+					continue // discovery ignores the swapped keys
 				}
 				if v := l.judge(t.Context(), s, *of)[0]; v.Verdict == accepted {
 					t.Errorf("%s accepts the %s token with %s", l.name, of.Alg, name)
@@ -108,12 +108,12 @@ func judgeTamperedSamples(t *testing.T, node *server, made string) {
 	}
 }
 
-// Each kind of tampered token is another token, and exactly one bit of its bytes is
-// another.
+// Each tampered token differs from the original in exactly one decoded bit.
 func TestTamperingChangesOneBit(t *testing.T) {
+	t.Parallel()
 	token := "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJ1c2VyOjEifQ.AAECAwQFBgc" // {"sub":"user:1"}
 	of := sample{Tokens: map[string]string{good: token}}
-	if err := of.spoil("user:1"); err != nil {
+	if err := of.addTampered("user:1"); err != nil {
 		t.Fatal(err)
 	}
 	if want := "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJ1c2VyOjAifQ.AAECAwQFBgc"; of.Tokens[forged] != want { // user:0
@@ -132,6 +132,7 @@ func TestTamperingChangesOneBit(t *testing.T) {
 }
 
 func TestUsage(t *testing.T) {
+	t.Parallel()
 	noEnv := func(string) string { return "" }
 	for _, args := range [][]string{nil, {"mend"}, {"issue", "x"}, {"verify", "x"}, {"table"}, {"table", "--same-as", "x"}, {"table", "-x", "y"}} {
 		if err := run(context.Background(), args, noEnv, nil, nil); !errors.Is(err, errUsage) {
@@ -139,6 +140,6 @@ func TestUsage(t *testing.T) {
 		}
 	}
 	if err := run(t.Context(), []string{"verify"}, noEnv, strings.NewReader(`{"audiences":[]}`), &bytes.Buffer{}); err == nil {
-		t.Error("samples of another form are taken")
+		t.Error("malformed samples were accepted")
 	}
 }

@@ -12,14 +12,13 @@ import (
 type object = map[string]any
 
 const (
-	self    = "api://interop" // whom the tokens are for
-	another = "api://another" // whom else the profiles allow
+	self    = "api://interop" // the verifiers' audience
+	another = "api://another" // a second audience that the profiles allow
 	subject = "user:1"
 )
 
-// issue makes an issuer for every algorithm, with a profile for plain tokens and one
-// for access tokens (RFC 9068), and has them issue. It returns after the short-lived
-// tokens have expired.
+// issue creates an issuer for every algorithm, and issues plain tokens and RFC 9068 access tokens.
+// It returns after the short-lived tokens have expired.
 func (s *server) issue(ctx context.Context) (*samples, error) {
 	out := &samples{Audience: self, Subject: subject}
 	var last time.Time
@@ -50,12 +49,12 @@ func (s *server) issue(ctx context.Context) (*samples, error) {
 				last = issued.ExpiresAt
 			}
 		}
-		if err := of.spoil(subject); err != nil {
+		if err := of.addTampered(subject); err != nil {
 			return nil, fmt.Errorf("%s: %w", alg, err)
 		}
 		out.Issuers = append(out.Issuers, of)
 	}
-	// Libraries differ over the second in which a token ends.
+	// Libraries disagree on whether a token is valid during its last second.
 	select {
 	case <-time.After(time.Until(last.Add(2 * time.Second))):
 		return out, nil
@@ -64,12 +63,12 @@ func (s *server) issue(ctx context.Context) (*samples, error) {
 	}
 }
 
-// makeIssuer makes the issuer of a sample and reads its JWKS as anybody may.
+// makeIssuer creates a sample's issuer and fetches its JWKS without authentication.
 func (s *server) makeIssuer(ctx context.Context, of *sample) error {
-	of.Issuer = s.addr + "/issuers/" + of.Name
+	of.Issuer = s.URL + "/issuers/" + of.Name
 	of.JWKSURI = of.Issuer + "/jwks.json"
 	path := "jwt/issuers/" + of.Name
-	// The leeway is Signet's alone, and would let it verify what has just expired.
+	// With a leeway, Signet itself would accept the tokens that have just expired.
 	if err := s.call(ctx, http.MethodPut, path, object{"issuer": of.Issuer, "alg": of.Alg, "leeway": "0s"}, nil); err != nil {
 		return err
 	}
@@ -81,11 +80,7 @@ func (s *server) makeIssuer(ctx context.Context, of *sample) error {
 			return err
 		}
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, of.JWKSURI, nil)
-	if err != nil {
-		return err
-	}
-	if of.JWKS, err = s.do(req); err != nil {
+	if err := newServer(s.URL, "").Call(ctx, http.MethodGet, "/issuers/"+of.Name+"/jwks.json", nil, &of.JWKS); err != nil {
 		return err
 	}
 	var set struct {

@@ -18,16 +18,18 @@ func main() {
 	}
 }
 
-var errUsage = errors.New("usage: interop issue | interop verify | interop table [--same-as FILE] VERDICTS…")
+var errUsage = errors.New("usage: interop with-node BINARY COMMAND… | interop issue | interop verify | interop table [--same-as FILE] VERDICTS…")
 
-// patience bounds one run of anything here.
-const patience = 5 * time.Minute
+// runTimeout bounds every subcommand.
+const runTimeout = 5 * time.Minute
 
 func run(ctx context.Context, args []string, env func(string) string, stdin io.Reader, stdout io.Writer) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, runTimeout)
 	defer cancel()
-	node := &server{strings.TrimSuffix(env("SIGNET_ADDR"), "/"), env("SIGNET_TOKEN")}
+	node := newServer(strings.TrimSuffix(env("SIGNET_ADDR"), "/"), env("SIGNET_TOKEN"))
 	switch {
+	case len(args) > 2 && args[0] == "with-node":
+		return withNode(ctx, args[1], args[2:], stdout)
 	case len(args) == 1 && args[0] == "issue":
 		s, err := node.issue(ctx)
 		if err != nil {
@@ -44,8 +46,8 @@ func run(ctx context.Context, args []string, env func(string) string, stdin io.R
 	return errUsage
 }
 
-// table prints the file of some verdicts. It fails, after printing, if one is not as
-// it must be, or if the table differs from that in the file sameAs.
+// table prints INTEROP.md from the verdict files. It then returns an error if a verdict is wrong,
+// or if the output differs from the file sameAs.
 func table(files []string, sameAs string, stdout io.Writer) error {
 	var columns []*column
 	for _, name := range files {
@@ -74,7 +76,7 @@ func table(files []string, sameAs string, stdout io.Writer) error {
 		return err
 	}
 	if !sameTable(string(before), text.String()) {
-		return fmt.Errorf("%s says something else than was seen: run scripts/interop and commit it", sameAs)
+		return fmt.Errorf("%s is out of date: run scripts/interop and commit it", sameAs)
 	}
 	return nil
 }

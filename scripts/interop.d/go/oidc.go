@@ -12,7 +12,7 @@ func goOIDC() library {
 	return library{
 		name: "go-oidc", version: versionOf("github.com/coreos/go-oidc/v3"), discovers: true, lacks: lacksEd25519(),
 		verify: func(ctx context.Context, q question) (string, error) {
-			provider, err := oidc.NewProvider(ctx, q.issuer) // by discovery
+			provider, err := oidc.NewProvider(ctx, q.issuer) // uses discovery
 			if err != nil {
 				return "", err
 			}
@@ -23,7 +23,7 @@ func goOIDC() library {
 			}
 			return token.Subject, nil
 		},
-		// Its errors have texts alone, but for the lifetime.
+		// Only expiry has a typed error; the others must be matched by text.
 		reason: func(err error) string {
 			var late *oidc.TokenExpiredError
 			switch {

@@ -1,62 +1,39 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
+	"crypto/rand"
 	"errors"
-	"fmt"
 	"io"
-	"net/http"
+	"os"
+	"os/exec"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-// server is a running node and a token that may do everything there.
-type server struct {
-	addr, token string // addr without a slash at its end
-}
+// server is a client of a running node, with its root token.
+type server struct{ *daemon.Client }
 
-// maxAnswer bounds what is read of an answer, in bytes.
-const maxAnswer = 1 << 20
+func newServer(url, token string) *server { return &server{daemon.NewClient(url, token)} }
 
-var errAnswer = errors.New("the server said no")
-
-// call sends one request below /v1 and decodes data of the answer.
+// call sends a request and decodes the response's "data" field into data, if not nil.
 func (s *server) call(ctx context.Context, method, path string, body, data any) error {
-	raw, err := json.Marshal(body)
-	if err != nil {
-		return err
+	if data == nil {
+		return s.Call(ctx, method, path, body, nil)
 	}
-	req, err := http.NewRequestWithContext(ctx, method, s.addr+"/v1/"+path, bytes.NewReader(raw))
-	if err != nil {
-		return err
-	}
-	req.Header.Set("X-Vault-Token", s.token)
-	answer, err := s.do(req)
-	if err != nil || data == nil {
-		return err
-	}
-	var envelope struct {
-		Data json.RawMessage `json:"data"`
-	}
-	if err := json.Unmarshal(answer, &envelope); err != nil {
-		return fmt.Errorf("%s: %w", path, err)
-	}
-	return json.Unmarshal(envelope.Data, data)
+	return s.Call(ctx, method, path, body, &struct{ Data any }{data})
 }
 
-// do sends a request and returns the body of a good answer.
-func (s *server) do(req *http.Request) ([]byte, error) {
-	resp, err := http.DefaultClient.Do(req)
+// withNode starts a development node from binary, runs command with SIGNET_ADDR and SIGNET_TOKEN
+// pointing to it, and stops the node.
+func withNode(ctx context.Context, binary string, command []string, stdout io.Writer) error {
+	token := rand.Text()
+	node, err := daemon.Start(ctx, daemon.Options{Binary: binary, Args: daemon.DevArgs(token)})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	defer func() { _ = resp.Body.Close() }() // only read
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
-	if err != nil {
-		return nil, err
-	}
-	if resp.StatusCode/100 != 2 {
-		return nil, fmt.Errorf("%w: %s %s: %s: %s", errAnswer, req.Method, req.URL.Path, resp.Status, answer)
-	}
-	return answer, nil
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	cmd.Env = append(os.Environ(), "SIGNET_ADDR="+node.URL, "SIGNET_TOKEN="+token)
+	cmd.Stdout, cmd.Stderr = stdout, os.Stderr
+	return errors.Join(cmd.Run(), node.Stop(daemon.StopTimeout))
 }

@@ -11,9 +11,8 @@ type errInactive string
 
 func (e errInactive) Error() string { return string(e) }
 
-// itself is the node's own verification: no library of others, but the only verifier
-// of what is signed with a secret.
-func (s *server) itself() library {
+// asLibrary wraps the node's verify endpoint as a library. Nothing else can verify HMAC tokens.
+func (s *server) asLibrary() library {
 	return library{
 		name: signet, version: "of this checkout",
 		verify: func(ctx context.Context, q question) (string, error) {

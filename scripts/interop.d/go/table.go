@@ -9,8 +9,7 @@ import (
 	"strings"
 )
 
-// signet is the library name of the daemon's own verification, the only one that
-// can judge what is signed with a secret.
+// signet is the column name of the server's verify endpoint, the only verifier of HMAC tokens.
 const signet = "Signet"
 
 // column is one library and its verdicts.
@@ -19,7 +18,7 @@ type column struct {
 	verdicts                   map[string]map[string]verdict // algorithm → kind → verdict
 }
 
-// readVerdicts reads a verdict a line. Libraries stay in the order they come in.
+// readVerdicts reads one verdict per line, keeping libraries in order of appearance.
 func readVerdicts(r io.Reader, columns []*column) ([]*column, error) {
 	dec := json.NewDecoder(r)
 	dec.DisallowUnknownFields()
@@ -46,9 +45,9 @@ func readVerdicts(r io.Reader, columns []*column) ([]*column, error) {
 	}
 }
 
-// cell is what the table says of an algorithm, and false if that is not as it has
-// to be: the good token accepted and each other one refused for its own reason, or
-// the algorithm lacking as a whole.
+// cell returns the table cell for an algorithm and whether it passes. To pass, the library must
+// accept the valid tokens and reject the others for the right reasons, or lack the algorithm
+// entirely.
 func (c *column) cell(alg string) (string, bool) {
 	of, kept := c.verdicts[alg], strings.HasPrefix(alg, "HS")
 	if kept && c.library != signet {
@@ -73,7 +72,8 @@ func (c *column) cell(alg string) (string, bool) {
 	return "ok", true
 }
 
-// wrong tells what is wrong with a verdict of a library that has the algorithm.
+// wrong describes the problem with a verdict, or returns "". It assumes that the library supports
+// the algorithm.
 func (v verdict) wrong() string {
 	want := refused
 	if v.Kind == good || v.Kind == access {
@@ -85,14 +85,14 @@ func (v verdict) wrong() string {
 		return ""
 	case v.Verdict != want:
 		return fmt.Sprintf("%s (%s) %s", v.Verdict, v.Reason, v.Error)
-	case v.Reason != must(v.Kind):
-		return fmt.Sprintf("%s because of %q, want %q: %s", v.Verdict, v.Reason, must(v.Kind), v.Error)
+	case v.Reason != expectedReason(v.Kind):
+		return fmt.Sprintf("%s because of %q, want %q: %s", v.Verdict, v.Reason, expectedReason(v.Kind), v.Error)
 	}
 	return ""
 }
 
-// refusals is what the second table says of a kind: with how many algorithms, of
-// those that the library has, it refused the token for the right reason.
+// refusals returns a cell of the second table: for how many supported algorithms the library
+// correctly rejected this kind of token.
 func (c *column) refusals(kind string) string {
 	n, all := 0, 0
 	for _, of := range c.verdicts {
@@ -135,7 +135,7 @@ golang-jwt and jsonwebtoken read no JWKS: the key with the token's kid is found 
 go-jose and by Node.js.
 `
 
-// render writes the file and returns what is not as it must be, a line each.
+// render writes INTEROP.md and returns the failures.
 func render(w *strings.Builder, columns []*column) []string {
 	var faults []string
 	w.WriteString(head)
@@ -177,7 +177,7 @@ func (c *column) title() string {
 	return fmt.Sprintf("%s (%s)", c.library, c.language)
 }
 
-// sameTable compares two files but for the versions.
+// sameTable reports whether two files are equal apart from library versions.
 func sameTable(a, b string) bool {
 	unversioned := func(text string) string {
 		var out strings.Builder

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// verdictsOf is a library that does everything right with every algorithm, changed.
+// verdictsOf returns the verdicts of a flawless library, modified by change.
 func verdictsOf(t *testing.T, change func(v *verdict) bool) string {
 	t.Helper()
 	var out strings.Builder
@@ -17,7 +17,7 @@ func verdictsOf(t *testing.T, change func(v *verdict) bool) string {
 			continue
 		}
 		for _, kind := range kinds() {
-			v := verdict{"C", "lib", "1.0", alg, kind, refused, must(kind), "the library's text"}
+			v := verdict{"C", "lib", "1.0", alg, kind, refused, expectedReason(kind), "the library's text"}
 			if kind == good || kind == access {
 				v.Verdict, v.Error = accepted, ""
 			}
@@ -32,7 +32,7 @@ func verdictsOf(t *testing.T, change func(v *verdict) bool) string {
 	return out.String()
 }
 
-// only changes the verdict on one token of ES256.
+// only restricts change to the verdict on one kind of ES256 token.
 func only(kind string, change func(v *verdict)) func(v *verdict) bool {
 	return func(v *verdict) bool {
 		if v.Alg == "ES256" && v.Kind == kind {
@@ -48,15 +48,16 @@ func tableOf(t *testing.T, verdicts string, args ...string) (string, error) {
 	if err := os.WriteFile(file, []byte(verdicts), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return run1(t, nil, "", append(append([]string{"table"}, args...), file)...)
+	return runCommand(t, nil, "", append(append([]string{"table"}, args...), file)...)
 }
 
-// The table fails for every library that takes what it must refuse, refuses what is
-// good, or gives another reason than the one it was tried for.
+// The table fails if a library accepts an invalid token, rejects a valid one, or gives the wrong
+// reason.
 func TestTheTableFailsForWhatIsNotAsItMustBe(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		change func(v *verdict) bool
-		want   string // of the error; "" if nothing is wrong
+		want   string // expected error text; "" for success
 	}{
 		"all right":                 {nil, ""},
 		"good is refused":           {only(good, func(v *verdict) { v.Verdict = refused }), "good: refused"},
@@ -108,8 +109,9 @@ func lack(v *verdict, why string) bool {
 	return true
 }
 
-// Two files are the same if nothing but versions differ.
+// Files that differ only in versions compare equal.
 func TestSameAs(t *testing.T) {
+	t.Parallel()
 	before, err := tableOf(t, verdictsOf(t, nil))
 	if err != nil {
 		t.Fatal(err)
@@ -123,7 +125,7 @@ func TestSameAs(t *testing.T) {
 		t.Errorf("a newer version: %v", err)
 	}
 	other := verdictsOf(t, func(v *verdict) bool { return lack(v, "has it not") })
-	if _, err := tableOf(t, other, "--same-as", file); err == nil || !strings.Contains(err.Error(), "says something else") {
+	if _, err := tableOf(t, other, "--same-as", file); err == nil || !strings.Contains(err.Error(), "is out of date") {
 		t.Errorf("another verdict: %v", err)
 	}
 }

@@ -9,8 +9,8 @@ import (
 
 var errNotCompact = errors.New("the token is not three segments of base64url")
 
-// tamper changes one segment of a compact token: 1 is the payload, 2 the signature.
-// change gets its bytes and must change them.
+// tamper applies change to the decoded bytes of one token segment: 1 for the payload, 2 for the
+// signature.
 func tamper(token string, segment int, change func(b []byte) error) (string, error) {
 	parts := strings.Split(token, ".")
 	if len(parts) != 3 {
@@ -27,8 +27,8 @@ func tamper(token string, segment int, change func(b []byte) error) (string, err
 	return strings.Join(parts, "."), nil
 }
 
-// flipSignature flips the lowest bit of a byte at three quarters of the signature.
-// That keeps its form: it is in the middle of S, which stays in range.
+// flipSignature flips one bit three quarters into the signature. That is the middle of S, so the
+// signature stays well-formed.
 func flipSignature(token string) (string, error) {
 	return tamper(token, 2, func(b []byte) error {
 		if len(b) == 0 {
@@ -39,8 +39,7 @@ func flipSignature(token string) (string, error) {
 	})
 }
 
-// forge flips one bit in the sub of the payload, which stays good JSON: the token
-// says that it is of somebody else.
+// forge flips one bit of the "sub" claim, leaving valid JSON with a different subject.
 func forge(token, subject string) (string, error) {
 	return tamper(token, 1, func(b []byte) error {
 		at := strings.Index(string(b), `"sub":"`+subject+`"`)
@@ -52,8 +51,8 @@ func forge(token, subject string) (string, error) {
 	})
 }
 
-// spoil adds to the tokens of an issuer what is made of its good one.
-func (of *sample) spoil(subject string) (err error) {
+// addTampered adds tampered copies of the valid token to the sample.
+func (of *sample) addTampered(subject string) (err error) {
 	if of.Tokens[forged], err = forge(of.Tokens[good], subject); err != nil {
 		return err
 	}

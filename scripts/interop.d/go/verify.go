@@ -8,12 +8,12 @@ import (
 	"runtime/debug"
 )
 
-// library is a verifier of others. What it is asked is what a resource server asks:
-// is this a token of that issuer for me, signed with that algorithm.
+// library is a third-party verifier. Like a resource server, it checks a token's issuer, audience,
+// algorithm and signature.
 type library struct {
 	name      string
 	version   string
-	discovers bool              // it finds the JWKS from iss alone
+	discovers bool              // finds the JWKS through OIDC discovery
 	lacks     map[string]string // algorithm → why the library does not have it
 	verify    func(ctx context.Context, q question) (subject string, err error)
 	reason    func(err error) string // badSignature, isExpired, badAudience, or "" for any other error
@@ -21,8 +21,8 @@ type library struct {
 
 type question struct {
 	alg, name, issuer, audience string
-	jwksURI                     string // for a library that fetches by itself
-	jwks                        []byte // for one that does not
+	jwksURI                     string // for libraries that fetch the JWKS
+	jwks                        []byte // for libraries that need it supplied
 	token                       string
 }
 
@@ -30,15 +30,14 @@ func libraries() []library {
 	return []library{goJose(), jwxLibrary(), golangJWT(), goOIDC()}
 }
 
-// verify has every library, and the node itself, judge every sample and writes a
-// verdict a line.
+// verify checks every sample with every library and with the node, and writes one verdict per line.
 func verify(ctx context.Context, node *server, r io.Reader, w io.Writer) error {
 	s, err := readSamples(r)
 	if err != nil {
 		return err
 	}
 	out := json.NewEncoder(w)
-	for _, l := range append([]library{node.itself()}, libraries()...) {
+	for _, l := range append([]library{node.asLibrary()}, libraries()...) {
 		for _, issuer := range s.Issuers {
 			if issuer.Kept && l.name != signet {
 				continue
@@ -63,8 +62,8 @@ func readSamples(r io.Reader) (*samples, error) {
 	return s, nil
 }
 
-// judge gives the verdicts on one issuer's tokens. An algorithm that the library is
-// said to lack is tried all the same, since the next version may have it.
+// judge returns the verdicts on one issuer's tokens. It also tries algorithms listed as
+// unsupported, since a new version may have added them.
 func (l library) judge(ctx context.Context, s *samples, of sample) []verdict {
 	var out []verdict
 	for _, kind := range kinds() {

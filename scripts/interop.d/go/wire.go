@@ -2,37 +2,37 @@ package main
 
 import "encoding/json"
 
-// samples is what issue makes and every verifier reads.
+// samples is the output of issue and the input of every verifier.
 type samples struct {
-	Audience string   `json:"audience"` // what a verifier is: the one that tokens are for
-	Subject  string   `json:"subject"`  // sub of every token but a forged one
-	Issuers  []sample `json:"issuers"`  // one an algorithm
+	Audience string   `json:"audience"` // the audience that verifiers expect
+	Subject  string   `json:"subject"`  // "sub" of all tokens except forged ones
+	Issuers  []sample `json:"issuers"`  // one per algorithm
 }
 
-// sample is an issuer and what it issued.
+// sample is an issuer and its tokens.
 type sample struct {
 	Alg     string            `json:"alg"`
-	Name    string            `json:"name"`   // in Signet's paths
+	Name    string            `json:"name"`   // the issuer's name in API paths
 	Issuer  string            `json:"issuer"` // iss of its tokens
-	JWKS    json.RawMessage   `json:"jwks"`   // as served at
+	JWKS    json.RawMessage   `json:"jwks"`   // as served at JWKSURI
 	JWKSURI string            `json:"jwks_uri"`
-	Kept    bool              `json:"kept"`   // the key is a secret, which the JWKS does not have
+	Kept    bool              `json:"kept"`   // the key is symmetric, so the JWKS is empty
 	Tokens  map[string]string `json:"tokens"` // by kind
 }
 
 // The kinds of tokens, all with the issuer's kid.
 const (
 	good          = "good"
-	access        = "access"         // as good, but an access token: typ at+jwt, two audiences, a scope
-	forged        = "forged"         // another sub, by one bit of the payload
-	flipped       = "flipped"        // one bit of the signature is another
-	expired       = "expired"        // signed as it stands, but too old
-	wrongAudience = "wrong_audience" // signed as it stands, but for somebody else
+	access        = "access"         // a valid access token: typ at+jwt, two audiences, a scope
+	forged        = "forged"         // one bit of "sub" is flipped
+	flipped       = "flipped"        // one bit of the signature is flipped
+	expired       = "expired"        // correctly signed, but expired
+	wrongAudience = "wrong_audience" // correctly signed, but for another audience
 )
 
 func kinds() []string { return []string{good, access, forged, flipped, expired, wrongAudience} }
 
-// verdict is what one library makes of one token.
+// verdict is one library's result for one token.
 type verdict struct {
 	Language string `json:"language"`
 	Library  string `json:"library"`
@@ -40,8 +40,8 @@ type verdict struct {
 	Alg      string `json:"alg"`
 	Kind     string `json:"kind"`
 	Verdict  string `json:"verdict"`
-	Reason   string `json:"reason"` // of a refusal; or why a library lacks or leaves something
-	Error    string `json:"error"`  // of the library, for whoever looks for a fault
+	Reason   string `json:"reason"` // why the token was rejected, or the check is unsupported
+	Error    string `json:"error"`  // the library's message, for debugging
 }
 
 // The verdicts.
@@ -52,16 +52,15 @@ const (
 	left     = "left"    // the library leaves this check to its caller
 )
 
-// The reasons of a refusal. Anything else is not one of the five that a good
-// verifier may give for these tokens.
+// The rejection reasons that a correct verifier may give for these tokens.
 const (
 	badSignature = "signature"
 	isExpired    = "expired"
 	badAudience  = "audience"
 )
 
-// must tells the reason that each kind has to be refused for; the good ones have none.
-func must(kind string) string {
+// expectedReason returns the expected rejection reason for a kind of token, or "" if it is valid.
+func expectedReason(kind string) string {
 	switch kind {
 	case forged, flipped:
 		return badSignature
@@ -73,7 +72,7 @@ func must(kind string) string {
 	return ""
 }
 
-// algs are all that an issuer can have, in the order of the table.
+// algs returns all issuer algorithms in table order.
 func algs() []string {
 	return []string{
 		"ES256", "ES384", "ES512", "RS256", "RS384", "RS512", "PS256", "PS384", "PS512",

@@ -1,5 +1,5 @@
-// Verifies samples of Signet with libraries of JavaScript: samples from stdin, a
-// verdict a line to stdout. What the two forms mean stands in ../go/wire.go.
+// Verifies Signet tokens with JavaScript libraries. Reads samples from stdin and writes one verdict
+// per line to stdout. ../go/wire.go defines both formats.
 
 import { createPublicKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -8,14 +8,14 @@ import jsonwebtoken from 'jsonwebtoken';
 
 const kinds = ['good', 'access', 'forged', 'flipped', 'expired', 'wrong_audience'];
 
-// version of a library, which may hide its package.json.
+// Returns a library's version, even if it does not export its package.json.
 function version(name) {
   const locked = JSON.parse(readFileSync(new URL('./node_modules/.package-lock.json', import.meta.url)));
   return locked.packages[`node_modules/${name}`].version;
 }
 
-// A library gives the sub of a token that it accepts, and throws otherwise. lacks
-// names the algorithms that it does not have, and reason what an error is about.
+// Each library returns the "sub" of a valid token and throws otherwise. lacks lists its unsupported
+// algorithms, and reason classifies its errors.
 const libraries = [
   {
     name: 'jose',

@@ -1,5 +1,5 @@
-"""Verifies samples of Signet with libraries of Python: samples from stdin, a verdict
-a line to stdout. What the two forms mean stands in ../go/wire.go.
+"""Verifies Signet tokens with Python libraries. Reads samples from stdin and writes one
+verdict per line to stdout. ../go/wire.go defines both formats.
 
 The libraries are Debian's packages python3-jwt, python3-jwcrypto and python3-authlib.
 """
@@ -45,7 +45,7 @@ class JWCrypto:
         token = jwcrypto.jwt.JWT(
             algs=[q["alg"]], check_claims={"iss": q["issuer"], "aud": q["audience"], "exp": None}
         )
-        token.leeway = 0  # its default lets a token pass that ended a minute ago
+        token.leeway = 0  # the default accepts a token that expired a minute ago
         token.deserialize(q["token"], keys)
         return json.loads(token.claims)["sub"]
 
@@ -55,7 +55,7 @@ class JWCrypto:
             return "expired"
         if isinstance(err, jwcrypto.jwt.JWTInvalidClaimValue) and "'aud'" in str(err):
             return "audience"
-        # With a set of keys it tells in its text alone that no key would verify.
+        # With a key set, only the error text shows that no key matched.
         if isinstance(err, jwcrypto.jws.InvalidJWSSignature) or (
             isinstance(err, jwcrypto.jwt.JWTMissingKey) and "InvalidJWSSignature" in str(err)
         ):
@@ -92,14 +92,14 @@ class Authlib:
 
 
 def judge(library, samples, sample, kind):
-    """One verdict. An algorithm that the library is said to lack is tried all the same."""
+    """One verdict. Algorithms listed as unsupported are tried too."""
     v = {"language": "Python", "library": library.name, "version": importlib.metadata.version(library.package)}
     v |= {"alg": sample["alg"], "kind": kind, "reason": "", "error": ""}
     q = {"alg": sample["alg"], "issuer": sample["issuer"], "audience": samples["audience"]}
     q |= {"jwks": sample["jwks"], "jwks_uri": sample["jwks_uri"], "token": sample["tokens"][kind]}
     try:
         subject = library.verify(q)
-    except Exception as err:  # whatever a library throws is a refusal, and its reason decides
+    except Exception as err:  # any exception is a rejection; its reason is checked later
         v["error"] = f"{type(err).__name__}: {err}"
         if sample["alg"] in LACKS:
             return v | {"verdict": "lacking", "reason": LACKS[sample["alg"]]}

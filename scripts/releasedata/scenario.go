@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -15,24 +16,24 @@ import (
 	"time"
 )
 
-// dueEntries is more entries than make a snapshot due (2048 in every release).
+// dueEntries exceeds the snapshot threshold, which is 2048 entries in every release.
 const dueEntries = 2100
 
-// story is the life of one data directory.
-func (d *daemon) story(v variant) error {
+// runScenario populates one data directory.
+func (d *server) runScenario(v variant) error {
 	last := stopped
 	if v.killed {
 		last = killed
 	}
-	steps := []func() error{d.start, d.found, d.unseal}
+	steps := []func() error{d.start, d.initialize, d.unseal}
 	if v.snapshot {
 		steps = append(steps, d.fill, d.moveAudit)
 	}
-	steps = append(steps, d.policiesAndTokens, d.keys, d.issuance, d.rotateAudit, d.again(killed), d.rotations, d.destroy)
+	steps = append(steps, d.policiesAndTokens, d.keys, d.issuance, d.rotateAudit, d.restartStep(killed), d.rotations, d.destroy)
 	if v.snapshot {
-		steps = append(steps, d.awaitSnapshot, d.again(killed), d.tail)
+		steps = append(steps, d.awaitSnapshot, d.restartStep(killed), d.writeAfterSnapshot)
 	}
-	steps = append(steps, d.again(stopped), d.questions, func() error { return d.end(last) }, d.countRecords)
+	steps = append(steps, d.restartStep(stopped), d.recordResponses, func() error { return d.end(last) }, d.countRecords)
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return err
@@ -41,38 +42,24 @@ func (d *daemon) story(v variant) error {
 	return nil
 }
 
-// again is a step that restarts the server.
-func (d *daemon) again(how string) func() error {
+// restartStep is a step that restarts the server.
+func (d *server) restartStep(how string) func() error {
 	return func() error { return d.restart(how) }
 }
 
-// found makes the cluster, with three shares of which two are needed.
-func (d *daemon) found() error {
-	r, err := d.must(http.MethodPut, "sys/init", map[string]int{"secret_shares": 3, "secret_threshold": 2})
+// initialize creates the cluster with three shares and a threshold of two.
+func (d *server) initialize() error {
+	shares, root, err := d.api.Init(context.Background(), 3, 2)
 	if err != nil {
 		return err
 	}
-	if len(r.body.Keys) != 3 {
-		return errors.New("init: want three shares")
-	}
-	d.m.RootToken, d.m.Shares = r.body.RootToken, r.body.Keys[:2]
+	d.m.Shares, d.m.RootToken, d.api.Token = shares[:2], root, root
 	return nil
 }
 
-func (d *daemon) unseal() error {
-	for i, share := range d.m.Shares {
-		r, err := d.must(http.MethodPut, "sys/unseal", map[string]string{"key": share})
-		if err != nil {
-			return err
-		}
-		if r.body.Sealed == nil || *r.body.Sealed != (i < len(d.m.Shares)-1) {
-			return fmt.Errorf("unseal: unexpected answer to share %d", i+1)
-		}
-	}
-	return nil
-}
+func (d *server) unseal() error { return d.api.Unseal(context.Background(), d.m.Shares...) }
 
-func (d *daemon) policiesAndTokens() error {
+func (d *server) policiesAndTokens() error {
 	for name, text := range map[string]string{
 		"signer": "path \"transit/sign/*\" {\n  capabilities = [\"update\"]\n}\npath \"transit/verify/*\" {\n  capabilities = [\"update\"]\n}\n",
 		"reader": "path \"transit/keys\" {\n  capabilities = [\"list\"]\n}\npath \"transit/keys/+\" {\n  capabilities = [\"read\"]\n}\n",
@@ -93,7 +80,7 @@ func (d *daemon) policiesAndTokens() error {
 	if err := d.token(map[string]any{"policies": []string{"reader"}, "ttl": "768h", "no_parent": true}); err != nil {
 		return err
 	}
-	// The last one is revoked: it must stay dead.
+	// Revoke the last token. Later releases must still reject it.
 	last := len(d.m.Tokens) - 1
 	d.m.Revoked = append(d.m.Revoked, d.m.Tokens[last].Token)
 	d.m.Tokens = d.m.Tokens[:last]
@@ -101,7 +88,7 @@ func (d *daemon) policiesAndTokens() error {
 	return err
 }
 
-func (d *daemon) token(body map[string]any) error {
+func (d *server) token(body map[string]any) error {
 	r, err := d.must(http.MethodPost, "auth/token/create", body)
 	if err != nil {
 		return err
@@ -113,8 +100,8 @@ func (d *daemon) token(body map[string]any) error {
 	return nil
 }
 
-// types are all types of key that any release has had, with the number of
-// versions that are made. A release that does not know one is not asked for it.
+// types maps every key type of any release to the number of versions to create. Types that a
+// release does not support are skipped.
 func types() map[string]int {
 	return map[string]int{
 		"ecdsa-p256": 3, "ecdsa-p384": 2, "ecdsa-p521": 2, "ed25519": 3, "rsa-2048": 2, "rsa-3072": 2, "rsa-4096": 2,
@@ -122,8 +109,8 @@ func types() map[string]int {
 	}
 }
 
-// keys makes one key of each type, and two for what comes.
-func (d *daemon) keys() error {
+// keys creates one key of each type, and two whose minimum version is raised later.
+func (d *server) keys() error {
 	for _, typ := range slices.Sorted(maps.Keys(types())) {
 		r, err := d.send(http.MethodPost, "transit/keys/"+typ, map[string]string{"type": typ})
 		if err != nil {
@@ -146,7 +133,7 @@ func (d *daemon) keys() error {
 	return d.makeKey("raised-signer", "ecdsa-p256")
 }
 
-func (d *daemon) makeKey(name, typ string) error {
+func (d *server) makeKey(name, typ string) error {
 	if _, err := d.must(http.MethodPost, "transit/keys/"+name, map[string]string{"type": typ}); err != nil {
 		return err
 	}
@@ -154,9 +141,8 @@ func (d *daemon) makeKey(name, typ string) error {
 	return d.samples(&d.m.Keys[len(d.m.Keys)-1])
 }
 
-// rotations gives every key its further versions, with samples of each, and
-// raises what a key still accepts.
-func (d *daemon) rotations() error {
+// rotations rotates every key, samples each version, and raises min_decryption_version on two keys.
+func (d *server) rotations() error {
 	for i := range d.m.Keys {
 		k := &d.m.Keys[i]
 		want, plain := types()[k.Name]
@@ -177,7 +163,7 @@ func (d *daemon) rotations() error {
 	return nil
 }
 
-func (d *daemon) rotate(k *key) error {
+func (d *server) rotate(k *key) error {
 	if _, err := d.must(http.MethodPost, "transit/keys/"+k.Name+"/rotate", nil); err != nil {
 		return err
 	}
@@ -185,16 +171,15 @@ func (d *daemon) rotate(k *key) error {
 	return d.samples(k)
 }
 
-// destroy makes keys that are destroyed: one whose name is free, one whose name
-// was used again and then destroyed once more.
-func (d *daemon) destroy() error {
+// destroy creates and destroys two keys. The second is then recreated and destroyed again.
+func (d *server) destroy() error {
 	for _, k := range []struct {
 		name, typ string
-		lives     []int // the versions that each has made
+		lives     []int // number of versions in each incarnation
 	}{{"gone", "ecdsa-p256", []int{3}}, {"gone-twice", "aes256-gcm96", []int{2, 1}}} {
 		last := 0
 		for _, versions := range k.lives {
-			if err := d.liveAndDie("transit/keys/"+k.name, k.typ, versions); err != nil {
+			if err := d.createAndDestroy("transit/keys/"+k.name, k.typ, versions); err != nil {
 				return err
 			}
 			last += versions
@@ -204,7 +189,7 @@ func (d *daemon) destroy() error {
 	return nil
 }
 
-func (d *daemon) liveAndDie(path, typ string, versions int) error {
+func (d *server) createAndDestroy(path, typ string, versions int) error {
 	if _, err := d.must(http.MethodPost, path, map[string]string{"type": typ}); err != nil {
 		return err
 	}
@@ -220,9 +205,9 @@ func (d *daemon) liveAndDie(path, typ string, versions int) error {
 	return err
 }
 
-// fill makes entries of the smallest kind until a snapshot is due. It is taken
-// within a minute; what is written until then is in it too.
-func (d *daemon) fill() error {
+// fill writes minimal entries until a snapshot is due. Raft takes it within a minute, so it also
+// includes the writes that follow.
+func (d *server) fill() error {
 	jobs := make(chan struct{}, dueEntries)
 	for range dueEntries {
 		jobs <- struct{}{}
@@ -243,9 +228,9 @@ func (d *daemon) fill() error {
 	return errors.Join(errs...)
 }
 
-// moveAudit takes the audit log away, as an operator may: the records of fill are
-// many, alike, and pack badly.
-func (d *daemon) moveAudit() error {
+// moveAudit removes the audit log, as an operator might. The many records from fill would bloat the
+// archive.
+func (d *server) moveAudit() error {
 	if err := d.end(stopped); err != nil {
 		return err
 	}
@@ -259,8 +244,8 @@ func (d *daemon) moveAudit() error {
 	return d.unseal()
 }
 
-// tail writes what no snapshot has.
-func (d *daemon) tail() error {
+// writeAfterSnapshot makes changes that exist only in the raft log.
+func (d *server) writeAfterSnapshot() error {
 	for i := range d.m.Keys {
 		if k := &d.m.Keys[i]; k.Name == "ecdsa-p256" || k.Name == "aes256-gcm96" || k.Name == "raised" {
 			if err := d.rotate(k); err != nil {
@@ -276,7 +261,7 @@ func (d *daemon) tail() error {
 }
 
 // rotateAudit leaves a compressed segment of the audit log.
-func (d *daemon) rotateAudit() error {
+func (d *server) rotateAudit() error {
 	if _, err := d.must(http.MethodPost, "sys/audit-rotate", nil); err != nil {
 		return err
 	}
@@ -289,8 +274,8 @@ func (d *daemon) rotateAudit() error {
 	return errors.New("the closed segment of the audit log was not compressed")
 }
 
-// countRecords counts the lines of the audit log that are whole.
-func (d *daemon) countRecords() error {
+// countRecords counts the complete lines of the audit log.
+func (d *server) countRecords() error {
 	files, _ := filepath.Glob(filepath.Join(d.dir, "audit", "audit*.log*"))
 	log, err := exec.Command("gzip", append([]string{"-cdf"}, files...)...).Output()
 	d.m.Records = bytes.Count(log, []byte("\n"))

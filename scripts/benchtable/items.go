@@ -7,7 +7,7 @@ import (
 	"fmt"
 )
 
-// item is the part of an answer that belongs to one input.
+// item is the result for one input.
 type item struct {
 	Signature  string `json:"signature"`
 	Ciphertext string `json:"ciphertext"`
@@ -17,8 +17,8 @@ type item struct {
 	Error      string `json:"error"`
 }
 
-// parseItems reads the answer to a request with n items; n is 0 without a batch,
-// and then the result is one item.
+// parseItems parses the response to a batch of n items. If n is 0, it parses a non-batch response
+// as one item.
 func parseItems(body []byte, n int) ([]item, error) {
 	var a struct {
 		Data struct {
@@ -43,11 +43,11 @@ func parseItems(body []byte, n int) ([]item, error) {
 	return a.Data.Results, nil
 }
 
-var errWrong = errors.New("the answer is wrong")
+var errWrong = errors.New("incorrect response")
 
-// spell writes a request: the members that hold for all, then the items, which
-// are JSON objects without their braces. One item without batch stands by itself.
-func spell(params string, items []string, batch bool) []byte {
+// requestBody builds a JSON body from shared fields and items. Items are JSON objects without their
+// braces. Without batch, the first item's fields go at the top level.
+func requestBody(params string, items []string, batch bool) []byte {
 	var b bytes.Buffer
 	b.WriteByte('{')
 	b.WriteString(params)

@@ -7,8 +7,7 @@ import (
 	"strings"
 )
 
-// Command runs the node's binary with arguments and stdin, and returns its exit status and
-// what it printed on each of the two ways out.
+// Command runs the node's binary with the given stdin and arguments.
 func (n *Node) Command(stdin string, args ...string) (code int, stdout, stderr string) {
 	n.t.Helper()
 	path := n.binary
@@ -19,13 +18,13 @@ func (n *Node) Command(stdin string, args ...string) (code int, stdout, stderr s
 	cmd.Stdin = strings.NewReader(stdin)
 	var out, err bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &err
-	_ = cmd.Run() // the code tells
+	_ = cmd.Run() // reported through the exit code
 	return cmd.ProcessState.ExitCode(), out.String(), err.String()
 }
 
-// Revive restores a backup into the empty data directory of n, with the shares of
-// from, starts it, unseals it, and returns the cluster that it is the first node of.
-// more are flags of the command.
+// Revive restores a backup into n's empty data directory, using the shares of the node from. It
+// starts and unseals n and returns the new one-node cluster. more holds additional flags for the
+// restore command.
 func (n *Node) Revive(from *Node, backup string, more ...string) *Cluster {
 	n.t.Helper()
 	n.adoptSecrets(from)

@@ -5,10 +5,11 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-// Init makes the cluster with the shares of the node's options and keeps shares
-// and root token.
+// Init initializes the cluster and remembers the shares and the root token.
 func (n *Node) Init() {
 	n.t.Helper()
 	sort, keys := "secret", "keys"
@@ -31,26 +32,26 @@ func (n *Node) Init() {
 	n.HandedOut("the root token", n.root)
 }
 
-// AwaitUnsealed waits until the node has unsealed by itself, and serves.
+// AwaitUnsealed waits until the node has auto-unsealed and is serving.
 func (n *Node) AwaitUnsealed() {
 	n.t.Helper()
 	var r Reply
-	for end := time.Now().Add(startTime); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(daemon.StartTimeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		if r = n.Get("sys/health", ""); r.Status == http.StatusOK {
 			return
 		}
 	}
-	n.t.Fatalf("apitest: the node did not unseal by itself: %s\n%s", r, n.Log())
+	n.t.Fatalf("apitest: the node did not auto-unseal: %s", r)
 }
 
-// SealBy changes the seal blocks, from the next start on.
+// SealBy replaces the seal blocks for the next start.
 func (n *Node) SealBy(blocks string) {
 	n.t.Helper()
 	n.o.seal = blocks
 	n.Configure()
 }
 
-// Unseal gives as many shares as are needed, beginning with the first.
+// Unseal submits shares, in order, up to the threshold.
 func (n *Node) Unseal() {
 	n.t.Helper()
 	for i := range n.o.threshold {
@@ -61,13 +62,13 @@ func (n *Node) Unseal() {
 	}
 }
 
-// Share gives one share.
+// Share submits one unseal share.
 func (n *Node) Share(share string) Reply {
 	n.t.Helper()
 	return n.Do(http.MethodPut, "sys/unseal", "", map[string]string{"key": share})
 }
 
-// NewToken makes a token with policies, as root.
+// NewToken creates a token with the given policies, as root.
 func (n *Node) NewToken(policies ...string) string {
 	n.t.Helper()
 	return n.Must("auth/token/create", map[string]any{"policies": policies}).Text("auth", "client_token")
@@ -79,8 +80,8 @@ func (n *Node) Policy(name, text string) {
 	n.Must("sys/policies/acl/"+name, map[string]string{"policy": text})
 }
 
-// Allow writes a policy that gives capabilities at one path and returns a token
-// with it and the default policy.
+// Allow writes a policy that grants capabilities on one path. It returns a token with that policy
+// and the default policy.
 func (n *Node) Allow(name, path string, capabilities ...string) string {
 	n.t.Helper()
 	n.Policy(name, fmt.Sprintf("path %q {\n  capabilities = [\"%s\"]\n}\n", path, strings.Join(capabilities, `", "`)))

@@ -1,0 +1,105 @@
+package daemon
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+)
+
+// BuildOptions selects the program to build. The zero value is the server in this checkout.
+type BuildOptions struct {
+	Dir     string   // module root; default: [ModuleRoot]
+	Package string   // default: ./cmd/signet
+	Flags   []string // additional flags for go build
+}
+
+var defaultBinary = sync.OnceValues(func() (string, error) { return Build(BuildOptions{}) })
+
+// Binary returns the path of the server built from this checkout. Only the first call builds it.
+func Binary() (string, error) { return defaultBinary() }
+
+// Build compiles a program and returns a path that is valid until this process exits. The file is
+// unlinked at once and executed through /proc, so it needs no cleanup but requires Linux.
+// SIGNET_TEST_RACE=1 enables the race detector.
+func Build(o BuildOptions) (path string, err error) {
+	pkg := cmp.Or(o.Package, "./cmd/signet")
+	if o.Dir == "" {
+		if o.Dir, err = ModuleRoot(); err != nil {
+			return "", err
+		}
+		if err := TrackSources(pkg); err != nil {
+			return "", err
+		}
+	}
+	dir, err := os.MkdirTemp("", "signet-build-")
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	binary := filepath.Join(dir, "program")
+	// Omitting debug information halves the link time.
+	args := append([]string{"build", "-buildvcs=false", "-ldflags=-s -w", "-o", binary}, o.Flags...)
+	cgo := "CGO_ENABLED=0"
+	if os.Getenv("SIGNET_TEST_RACE") == "1" {
+		args, cgo = append(args, "-race"), "CGO_ENABLED=1"
+	}
+	cmd := exec.Command("go", append(args, pkg)...)
+	cmd.Dir, cmd.Env = o.Dir, append(os.Environ(), cgo, "GOWORK=off")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("%s: %w\n%s", cmd, err, out)
+	}
+	file, err := os.Open(binary)
+	if err != nil {
+		return "", err
+	}
+	keepOpen(file)
+	return fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), file.Fd()), nil
+}
+
+// ModuleRoot returns the root of the checkout that contains the working directory.
+func ModuleRoot() (string, error) {
+	dir, err := os.Getwd()
+	if err != nil {
+		return "", err
+	}
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "cmd", "signet", "main.go")); err == nil {
+			return dir, nil
+		}
+	}
+	return "", errors.New("the working directory is not inside a Signet checkout")
+}
+
+// TrackSources makes the sources of packages, given relative to the module root, inputs of the
+// running test. The go test cache ignores files that only a child process reads, and would
+// otherwise report a stale pass after the server has changed.
+func TrackSources(packages ...string) error {
+	root, err := ModuleRoot()
+	if err != nil {
+		return err
+	}
+	const files = `{{if and .Module .Module.Main}}{{$dir := .Dir}}{{range .GoFiles}}{{$dir}}/{{.}}{{"\n"}}{{end}}{{end}}`
+	list := exec.Command("go", append([]string{"list", "-buildvcs=false", "-deps", "-tags", "signet_testhook,signet_testclock", "-f", files}, packages...)...)
+	list.Dir = root
+	out, err := list.Output()
+	if err != nil {
+		return fmt.Errorf("%s: %w", list, err)
+	}
+	for file := range strings.FieldsFuncSeq(string(out), func(r rune) bool { return r == '\n' }) {
+		if _, err := os.Stat(file); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+var keptOpen sync.Map // set of io.Closer
+
+// keepOpen prevents the garbage collector from closing c.
+func keepOpen(c io.Closer) { keptOpen.Store(c, nil) }

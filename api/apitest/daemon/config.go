@@ -1,0 +1,99 @@
+package daemon
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/binary"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// Config is a server configuration. The zero value is a single plaintext node that keeps its files
+// in its working directory and gets a new port from the kernel at every start.
+type Config struct {
+	DataDir, AuditDir string
+	Durability        string // of the audit log: "sync" or "os"
+	Listen            string // host:port of the API
+	TLSCert, TLSKey   string // PEM files
+	MaxConnections    int
+
+	NodeID      string
+	ClusterAddr string // host:port; makes the node a cluster member and requires Listen
+
+	AuditHCL string // additional lines for the audit block
+	ExtraHCL string // additional top-level lines
+}
+
+// Write creates dir if necessary and writes the configuration to signet.hcl in it.
+func (c Config) Write(dir string) (file string, err error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return "", err
+	}
+	file = filepath.Join(dir, "signet.hcl")
+	return file, os.WriteFile(file, []byte(c.hcl()), 0o600)
+}
+
+func (c Config) hcl() string {
+	var b strings.Builder
+	scheme, tls := "http", "  tls_disable = true\n"
+	if c.TLSCert != "" {
+		scheme, tls = "https", fmt.Sprintf("  tls_cert_file = %q\n  tls_key_file = %q\n", c.TLSCert, c.TLSKey)
+	}
+	b.WriteString(c.ExtraHCL + "\n")
+	if c.NodeID != "" {
+		fmt.Fprintf(&b, "node_id = %q\n", c.NodeID)
+	}
+	if c.ClusterAddr != "" {
+		fmt.Fprintf(&b, "api_addr = \"%s://%s\"\ncluster_addr = \"https://%s\"\n", scheme, c.Listen, c.ClusterAddr)
+	}
+	fmt.Fprintf(&b, "data_dir = %q\n\nlistener \"tcp\" {\n  address = %q\n", cmp.Or(c.DataDir, "data"), cmp.Or(c.Listen, "127.0.0.1:0"))
+	if c.MaxConnections != 0 {
+		fmt.Fprintf(&b, "  max_connections = %d\n", c.MaxConnections)
+	}
+	fmt.Fprintf(&b, "%s}\n\naudit {\n  path = %q\n", tls, cmp.Or(c.AuditDir, "audit"))
+	if c.Durability != "" {
+		fmt.Fprintf(&b, "  durability = %q\n", c.Durability)
+	}
+	b.WriteString(c.AuditHCL + "}\n")
+	return b.String()
+}
+
+// DevArgs returns the arguments that start a development server on a free port.
+func DevArgs(rootToken string) []string {
+	return []string{"server", "--dev", "--dev-root-token", rootToken, "--listen", "127.0.0.1:0"}
+}
+
+// ReserveAddress returns a free loopback address for a server that must keep its port across
+// restarts.
+//
+// The port stays available while that server is down. It is below the range that the kernel assigns
+// automatically (32768 and up), and this process holds the UDP port of the same number until it
+// exits, as a lock against other calls of ReserveAddress in any process.
+func ReserveAddress() (address string, err error) {
+	for range 1000 {
+		var b [2]byte
+		_, _ = rand.Read(b[:]) // never fails
+		address = fmt.Sprintf("127.0.0.1:%d", 10000+binary.BigEndian.Uint16(b[:])%20000)
+		if err = reserve(address); err == nil {
+			return address, nil
+		}
+	}
+	return "", fmt.Errorf("no free port: %w", err)
+}
+
+func reserve(address string) error {
+	lock, err := net.ListenPacket("udp", address)
+	if err != nil {
+		return err
+	}
+	probe, err := net.Listen("tcp", address)
+	if err != nil {
+		_ = lock.Close()
+		return err
+	}
+	keepOpen(lock)
+	return probe.Close()
+}

@@ -1,0 +1,44 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"testing"
+)
+
+// StartForTest runs [Binary] with args in a temporary directory. When the test ends, the server
+// must stop cleanly.
+func StartForTest(t testing.TB, args ...string) *Process {
+	t.Helper()
+	binary, err := Binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	// t.Context would kill the server before the cleanup could stop it.
+	p, err := Start(context.Background(), Options{Binary: binary, Args: args, Dir: dir, Env: []string{"TMPDIR=" + dir}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := p.Stop(StopTimeout); err != nil {
+			t.Error(err)
+		}
+		p.Log.PrintIfFailed(t, "server")
+	})
+	return p
+}
+
+// PrintIfFailed prints the log if t has failed. Without -v it bypasses the test's output buffer, so
+// that the test's own messages are printed after the log and are easy to find.
+func (l *Log) PrintIfFailed(t testing.TB, name string) {
+	if !t.Failed() {
+		return
+	}
+	out := t.Output()
+	if !testing.Verbose() {
+		out = os.Stderr
+	}
+	_, _ = fmt.Fprintf(out, "%s: log of %s:\n%s\n", t.Name(), name, l)
+}
