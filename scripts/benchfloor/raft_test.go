@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -13,6 +12,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 func TestParsePeers(t *testing.T) {
@@ -41,13 +42,11 @@ func openWriters(t *testing.T, ids ...string) []*writer {
 	var peers []string
 	if len(ids) > 1 {
 		for _, id := range ids {
-			l, err := net.Listen("tcp", "127.0.0.1:0")
+			address, err := daemon.ReserveAddress()
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer func() { _ = l.Close() }()
-			peers = append(peers, id+"="+l.Addr().String())
-			_ = l.Close()
+			peers = append(peers, id+"="+address)
 		}
 	}
 	var out []*writer

@@ -31,7 +31,10 @@ func TestStat(t *testing.T) {
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
 		t.Skip("there is no /proc")
 	}
-	for begin := time.Now(); time.Since(begin) < 30*time.Millisecond; { // use some CPU time
+	for begin := time.Now(); time.Since(begin) < time.Minute; { // spin until a tick of CPU time is used
+		if cpu, err := cpuTime(os.Getpid()); err != nil || cpu > 0 {
+			break
+		}
 	}
 	if cpu, err := cpuTime(os.Getpid()); err != nil || cpu <= 0 {
 		t.Errorf("of this process: %v, %v", cpu, err)
