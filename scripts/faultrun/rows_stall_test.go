@@ -14,13 +14,13 @@ import (
 // raft.db.waits. If raft.db.dies exists, the process kills itself after storing an entry, before
 // replicating it.
 var stalling = apitest.Changed(
-	apitest.Edit{File: "raftstore/records.go", Old: "\t\"runtime/debug\"\n", New: "\t\"os\"\n\t\"runtime/debug\"\n\t\"syscall\"\n"},
-	apitest.Edit{File: "raftstore/records.go", Old: "return r.store.StoreLogs(sealed) })\n", New: `
+	apitest.Edit{File: "raftstore/logstore.go", Old: "\t\"runtime/debug\"\n", New: "\t\"os\"\n\t\"runtime/debug\"\n\t\"syscall\"\n"},
+	apitest.Edit{File: "raftstore/logstore.go", Old: "return r.db.StoreLogs(summed) })\n", New: `
 		for _, err := os.Stat(r.path + ".stalls"); err == nil; _, err = os.Stat(r.path + ".stalls") {
 			_ = os.WriteFile(r.path+".waits", nil, 0o600)
 			time.Sleep(5 * time.Millisecond)
 		}
-		return r.store.StoreLogs(sealed)
+		return r.db.StoreLogs(summed)
 	})
 	if _, dies := os.Stat(r.path + ".dies"); dies == nil {
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
