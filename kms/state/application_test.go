@@ -1,33 +1,33 @@
 package state
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func application(name string) *PutApplication {
-	return &PutApplication{Application: Application{Name: name, Owner: "team", Policies: []string{"p"}, Metadata: map[string]string{"k": "v"}}}
+	return &PutApplication{Application: stored.Application{Name: name, Owner: "team", Policies: []string{"p"}, Metadata: map[string]string{"k": "v"}}}
 }
 
 func approle(name, app string) *PutAppRole {
-	return &PutAppRole{Role: AppRole{Name: name, RoleID: "id-" + name, Application: app, Policies: []string{"p"}}}
+	return &PutAppRole{Role: stored.AppRole{Name: name, RoleID: "id-" + name, Application: app, Policies: []string{"p"}}}
 }
 
 func secretID(role, name string, uses, expire int64) *CreateSecretID {
-	return &CreateSecretID{SecretID: SecretID{
-		Role: role, Hash: hash(name), Accessor: SecretIDAccessor(hash(name), hash(name)[24:]), Uses: uses, Expire: expire,
+	return &CreateSecretID{SecretID: stored.SecretID{
+		Role: role, Hash: hash(name), Accessor: stored.SecretIDAccessor(hash(name), hash(name)[24:]), Uses: uses, Expire: expire,
 	}}
 }
 
-// login makes a token called name by the secret id of that name.
+// login returns a command that logs in with the given secret ID and creates the token name.
 func login(role, secret, name, app string) *LoginAppRole {
-	c := &LoginAppRole{Role: role, RoleID: "id-" + role, Token: Token{Hash: hash(name), Accessor: "acc-" + name, Application: app}}
+	c := &LoginAppRole{Role: role, RoleID: "id-" + role, Token: stored.Token{Hash: hash(name), Accessor: "acc-" + name, Application: app}}
 	if secret != "" {
 		c.Hash = hash(secret)
 	}
@@ -61,6 +61,7 @@ func randomCredentials(rt *rapid.T, name string) Command {
 }
 
 func TestApplicationStates(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	state := func(want string) {
 		t.Helper()
@@ -68,21 +69,21 @@ func TestApplicationStates(t *testing.T) {
 			t.Fatalf("state %s, want %s", got, want)
 		}
 	}
-	m.refused(&SetApplicationState{Name: "web", Blocked: true}, ErrApplicationMissing)
-	if a := m.ok(application("web")).(*Application); a.Created != m.now || a.Updated != m.now {
+	m.refused(&SetApplicationState{Name: "web", Blocked: true}, stateerr.ErrApplicationMissing)
+	if a := m.ok(application("web")).(*stored.Application); a.Created != m.now || a.Updated != m.now {
 		t.Fatalf("%+v", a)
 	}
-	state(ApplicationRegistered)
-	m.refused(&SetApplicationState{Name: "web"}, ErrNotBlocked)
+	state(stored.ApplicationRegistered)
+	m.refused(&SetApplicationState{Name: "web"}, stateerr.ErrNotBlocked)
 	m.ok(&SetApplicationState{Name: "web", Blocked: true, Reason: "one"})
-	state(ApplicationBlocked)
+	state(stored.ApplicationBlocked)
 	m.ok(&SetApplicationState{Name: "web"})
-	state(ApplicationRegistered)
+	state(stored.ApplicationRegistered)
 	m.ok(approle("role", "web"))
 	m.ok(secretID("role", "s", 0, 0))
 	first := m.now
 	m.ok(login("role", "s", "a", "web"))
-	state(ApplicationActive)
+	state(stored.ApplicationActive)
 	m.now++
 	m.ok(login("role", "s", "b", "web"))
 	if a := m.s.Application("web"); a.Activated != first {
@@ -95,23 +96,23 @@ func TestApplicationStates(t *testing.T) {
 	if a := m.s.Application("web"); a.Blocked != at || a.Reason != "two" {
 		t.Errorf("blocked again: %+v", a)
 	}
-	// To write an application, even with other times in the command, neither
-	// unblocks it nor makes it new.
+	// Updating an application ignores the command's timestamps and keeps the block.
 	c := application("web")
 	c.Application.Activated, c.Application.Created = 7, 7
 	m.ok(c)
-	state(ApplicationBlocked)
-	m.refused(login("role", "s", "c", "web"), ErrApplicationBlocked)
-	m.refused(&UseSecretID{Role: "role", RoleID: "id-role", Hash: hash("s")}, ErrApplicationBlocked)
+	state(stored.ApplicationBlocked)
+	m.refused(login("role", "s", "c", "web"), stateerr.ErrApplicationBlocked)
+	m.refused(&UseSecretID{Role: "role", RoleID: "id-role", Hash: hash("s")}, stateerr.ErrApplicationBlocked)
 	m.ok(&SetApplicationState{Name: "web"})
 	if a := m.s.Application("web"); a.Activated != first || a.Reason != "" || a.Created == 7 {
 		t.Errorf("unblocked: %+v", a)
 	}
-	state(ApplicationActive)
+	state(stored.ApplicationActive)
 	m.ok(login("role", "s", "c", "web"))
 }
 
 func TestADeletedApplicationLeavesNoTokenBehind(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.ok(application("web"))
 	m.ok(application("web2"))
@@ -127,10 +128,10 @@ func TestADeletedApplicationLeavesNoTokenBehind(t *testing.T) {
 	orphan := token("orphan", "", 0)
 	orphan.Token.Application = "web"
 	m.ok(orphan)
-	m.refused(&DeleteApplication{Name: "web"}, ErrApplicationInUse)
+	m.refused(&DeleteApplication{Name: "web"}, stateerr.ErrApplicationInUse)
 	m.ok(&DeleteAppRole{Name: "role"})
 	if m.s.Token(hash("a")) == nil {
-		t.Fatal("a role took the tokens of its logins along")
+		t.Fatal("deleting a role revoked its tokens")
 	}
 	if n := m.ok(&DeleteApplication{Name: "web"}); n != 3 {
 		t.Errorf("%v tokens went", n)
@@ -141,22 +142,23 @@ func TestADeletedApplicationLeavesNoTokenBehind(t *testing.T) {
 		}
 	}
 	if m.s.Token(hash("other")) == nil || m.s.Application("web2") == nil {
-		t.Error("the neighbour went too")
+		t.Error("another application was affected")
 	}
-	// A request that was under way makes no token for it any more.
-	m.refused(&CreateToken{Token: Token{Hash: hash("late"), Accessor: "acc-late", Application: "web"}}, ErrApplicationMissing)
-	m.refused(approle("role", "web"), ErrApplicationMissing)
+	// An in-flight request can no longer create a token for it.
+	m.refused(&CreateToken{Token: stored.Token{Hash: hash("late"), Accessor: "acc-late", Application: "web"}}, stateerr.ErrApplicationMissing)
+	m.refused(approle("role", "web"), stateerr.ErrApplicationMissing)
 	if n := m.ok(&DeleteApplication{Name: "web"}); n != 0 {
 		t.Errorf("deleted again: %v", n)
 	}
 }
 
 func TestRolesAndTheirRoleIDs(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.ok(approle("a", ""))
 	taken := approle("b", "")
 	taken.Role.RoleID = "id-a"
-	m.refused(taken, ErrRoleIDTaken)
+	m.refused(taken, stateerr.ErrRoleIDTaken)
 	renamed := approle("a", "")
 	renamed.Role.RoleID = "other"
 	m.ok(renamed)
@@ -169,36 +171,37 @@ func TestRolesAndTheirRoleIDs(t *testing.T) {
 	}
 	for _, c := range []Command{&PutAppRole{}, &PutApplication{}, &CreateSecretID{}} {
 		_, err := m.do(c)
-		if bad := (*Corruption)(nil); !errors.As(err, &bad) {
+		if bad := (*stateerr.Corruption)(nil); !errors.As(err, &bad) {
 			t.Errorf("%T without its fields: %v", c, err)
 		}
 	}
 }
 
 func TestLoginSpendsUsesAndIsRefusedWhole(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.ok(application("web"))
 	m.ok(approle("role", "web"))
-	m.refused(secretID("none", "s", 0, 0), ErrRoleMissing)
+	m.refused(secretID("none", "s", 0, 0), stateerr.ErrRoleMissing)
 	m.ok(secretID("role", "s", 2, 0))
-	m.refused(secretID("role", "s", 2, 0), ErrSecretIDExists)
-	for what, c := range map[string]*LoginAppRole{
+	m.refused(secretID("role", "s", 2, 0), stateerr.ErrSecretIDExists)
+	for desc, c := range map[string]*LoginAppRole{
 		"another role": login("none", "s", "a", "web"), "another secret": login("role", "t", "a", "web"), "no secret": login("role", "", "a", "web"),
 		"another application": login("role", "s", "a", ""),
-		"an old role id":      {Role: "role", RoleID: "old", Hash: hash("s"), Token: Token{Hash: hash("a"), Accessor: "acc-a", Application: "web"}},
+		"an old role id":      {Role: "role", RoleID: "old", Hash: hash("s"), Token: stored.Token{Hash: hash("a"), Accessor: "acc-a", Application: "web"}},
 	} {
-		t.Log(what)
-		m.refused(c, ErrLogin)
+		t.Log(desc)
+		m.refused(c, stateerr.ErrLogin)
 	}
-	if s := m.ok(login("role", "s", "a", "web")).(*SecretID); s.Uses != 1 {
+	if s := m.ok(login("role", "s", "a", "web")).(*stored.SecretID); s.Uses != 1 {
 		t.Fatalf("%+v", s)
 	}
-	m.refused(login("role", "s", "a", "web"), ErrTokenExists)
-	if s := m.ok(&UseSecretID{Role: "role", RoleID: "id-role", Hash: hash("s")}).(*SecretID); s.Uses != 0 {
+	m.refused(login("role", "s", "a", "web"), stateerr.ErrTokenExists)
+	if s := m.ok(&UseSecretID{Role: "role", RoleID: "id-role", Hash: hash("s")}).(*stored.SecretID); s.Uses != 0 {
 		t.Fatalf("%+v", s)
 	}
-	m.refused(login("role", "s", "b", "web"), ErrLogin)
-	m.refused(&UseSecretID{Role: "role", RoleID: "id-role", Hash: hash("s")}, ErrLogin)
+	m.refused(login("role", "s", "b", "web"), stateerr.ErrLogin)
+	m.refused(&UseSecretID{Role: "role", RoleID: "id-role", Hash: hash("s")}, stateerr.ErrLogin)
 	if m.s.SecretID("role", hash("s")) != nil {
 		t.Fatal("a spent secret id is still there")
 	}
@@ -207,14 +210,15 @@ func TestLoginSpendsUsesAndIsRefusedWhole(t *testing.T) {
 	none.Role.NoSecretID = true
 	m.ok(secretID("role", "t", 0, 0))
 	m.ok(none)
-	m.refused(login("role", "t", "b", "web"), ErrLogin)
-	m.refused(secretID("role", "u", 0, 0), ErrRoleMissing)
+	m.refused(login("role", "t", "b", "web"), stateerr.ErrLogin)
+	m.refused(secretID("role", "u", 0, 0), stateerr.ErrRoleMissing)
 	if r := m.ok(login("role", "", "b", "web")); r != nil {
 		t.Fatalf("%+v", r)
 	}
 }
 
 func TestSecretIDsExpireByReplicatedTimeOnly(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.ok(approle("role", ""))
 	m.ok(token("t", "", 900))
@@ -228,23 +232,24 @@ func TestSecretIDsExpireByReplicatedTimeOnly(t *testing.T) {
 		t.Fatalf("next expiry %d after a use", m.s.NextExpiry())
 	}
 	m.now = 500
-	if _, err := m.do(login("role", "s", "b", "")); !errors.Is(err, ErrLogin) {
+	if _, err := m.do(login("role", "s", "b", "")); !errors.Is(err, stateerr.ErrLogin) {
 		t.Fatalf("a login at the expiry: %v", err)
 	}
 	if m.s.SecretID("role", hash("s")) != nil || m.s.NextExpiry() != 900 {
 		t.Fatal("an expired secret id is still there")
 	}
-	// More than one command removes: the rest are refused all the same.
-	for i := range expireAtOnce + 1 {
+	// Expired secret IDs are refused even when there are too many for one command to remove.
+	for i := range expireBatch + 1 {
 		m.ok(secretID("role", fmt.Sprint("s", i), 0, 600+int64(i)))
 	}
 	m.now = 1 << 40
-	if _, err := m.do(login("role", fmt.Sprint("s", expireAtOnce), "c", "")); !errors.Is(err, ErrLogin) {
+	if _, err := m.do(login("role", fmt.Sprint("s", expireBatch), "c", "")); !errors.Is(err, stateerr.ErrLogin) {
 		t.Fatal(err)
 	}
 }
 
 func TestSecretIDsByAccessor(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.ok(approle("a", ""))
 	m.ok(approle("ab", ""))
@@ -262,7 +267,7 @@ func TestSecretIDsByAccessor(t *testing.T) {
 	if m.s.SecretIDByAccessor("ab", c.SecretID.Accessor) != nil {
 		t.Error("found under another role")
 	}
-	count := func(role string) (n int) { m.s.SecretIDs(role, func(*SecretID) { n++ }); return n }
+	count := func(role string) (n int) { m.s.SecretIDs(role, func(*stored.SecretID) { n++ }); return n }
 	if count("a") != 1 || count("ab") != 1 {
 		t.Error("the secret ids of two roles are mixed up")
 	}
@@ -275,9 +280,10 @@ func TestSecretIDsByAccessor(t *testing.T) {
 	}
 }
 
-// A login that comes again under its proposal id, after a lost leadership, has one
-// effect; under an idempotency key, a secret id is made once.
+// A login resent after a leader change takes effect once, and so does a secret ID creation retried
+// with an idempotency key.
 func TestCredentialsSentTwiceHaveOneEffect(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.ok(approle("role", ""))
 	m.ok(secretID("role", "s", 2, 0))
@@ -294,41 +300,15 @@ func TestCredentialsSentTwiceHaveOneEffect(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := m.send(&Numbered{Proposal: []byte("p2"), Once: o, Command: secretID("role", "u", 0, 0)})
-	if spent := (*Spent)(nil); !errors.As(err, &spent) || m.s.SecretIDByAccessor("role", spent.Accessor) == nil || m.s.SecretID("role", hash("u")) != nil {
+	if spent := (*stateerr.Spent)(nil); !errors.As(err, &spent) || m.s.SecretIDByAccessor("role", spent.Accessor) == nil || m.s.SecretID("role", hash("u")) != nil {
 		t.Fatalf("made again: %v", err)
 	}
 }
 
-func TestASnapshotOfFormat2Opens(t *testing.T) {
-	b, err := os.ReadFile(filepath.Join("testdata", "snapshots", "format-2.bin"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := Read(bytes.NewReader(b), Sequential)
-	if err != nil {
-		t.Fatal(err)
-	}
-	tok := s.TokenByAccessor("acc-b")
-	if tok == nil || tok.Role != "ci" || tok.Uses != 5 || tok.BoundCIDRs[0] != "10.0.0.0/8" || tok.Application != "" || s.TokenByAccessor("acc-c").Meta["k"] != "v" {
-		t.Errorf("token %+v", tok)
-	}
-	if s.Term != 2 || s.Rotation.Commands != 8 || s.TokenRole("ci") == nil || s.Quota("q") == nil || s.NextExpiry() != 900 || len(s.DeletedKeys(testMount)) != 1 || s.Once("acc", hash("key")) == nil {
-		t.Error("records are missing")
-	}
-	m := &machine{t: t, s: s, index: s.Index, seq: s.Seq, now: s.Time}
-	m.ok(application("web")) // and it goes on
-	var again bytes.Buffer
-	if err := m.s.Write(&again); err != nil {
-		t.Fatal(err)
-	}
-	if s, err = Read(&again, Sequential); err != nil || s.Application("web") == nil || s.TokenByAccessor("acc-b") == nil {
-		t.Fatal(err)
-	}
-}
-
-// What issuers issued to an application that is deleted, blocked or not, is refused from
-// then on: its block cannot hold any more, and its name may come back.
+// Deleting an application revokes its JWTs, because it can no longer be blocked and its name can be
+// reused.
 func TestADeletedApplicationHasNoTokensOfIssuers(t *testing.T) {
+	t.Parallel()
 	m, acme := issuing(t, "acme")
 	gone := m.issue("gone", "u-gone")
 	allow := true
@@ -346,10 +326,10 @@ func TestADeletedApplicationHasNoTokensOfIssuers(t *testing.T) {
 	m.ok(&SetClusterLevel{Level: 2, Version: m.s.Membership.Version + 1})
 	m.ok(&DeleteApplication{Name: "web"})
 	if got := cutOffs("web"); got != [2]int64{} {
-		t.Fatalf("what is no application is cut off: %d", got)
+		t.Fatalf("deleting a missing application revoked tokens before %d", got)
 	}
 	now := m.now / 1e9
-	for dated, want := range map[int64]int64{0: now + 1 + retirementReturn, now + 7: now + 8 + retirementReturn} {
+	for dated, want := range map[int64]int64{0: now + 1 + stored.RetirementLag, now + 7: now + 8 + stored.RetirementLag} {
 		m.ok(application("web"))
 		m.ok(&DeleteApplication{Name: "web", Dated: dated})
 		if got := cutOffs("web"); dated != 0 && got != [2]int64{want, want} || got[0] < want || got[1] < want {
@@ -361,8 +341,9 @@ func TestADeletedApplicationHasNoTokensOfIssuers(t *testing.T) {
 	}
 }
 
-// A leader whose clock is behind the last one's says how tokens may be dated.
+// The revoked-before time covers tokens issued by a previous leader whose clock was ahead.
 func TestACutOffIsBehindEveryToken(t *testing.T) {
+	t.Parallel()
 	m, i := issuing(t, "acme")
 	id := m.key(i).Subject("user:1")
 	c := revoking(i, Revocation{ID: id[:], CutOff: true})

@@ -1,84 +1,85 @@
 package state
 
 import (
-	"encoding/binary"
 	"errors"
 
 	"github.com/signet-kms/signet/kms/state/btree"
+	"github.com/signet-kms/signet/kms/state/internal/dedup"
+	"github.com/signet-kms/signet/kms/state/internal/tokenstore"
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Apply carries s over one command, at log index index, and returns the state
-// after it and the command's result: see Applier.Apply. After a *Corruption the
-// state returned is s itself.
+// Apply applies one command to s at the given log index and returns the new state and the command's
+// result; see Applier.Apply. If the error is a *stateerr.Corruption, it returns s unchanged.
 func Apply(s *State, index uint64, n *Numbered) (*State, any, error) {
 	a := NewApplier(s)
 	result, err := a.Apply(index, n)
-	if corruption := (*Corruption)(nil); errors.As(err, &corruption) {
+	if corruption := (*stateerr.Corruption)(nil); errors.As(err, &corruption) {
 		return s, nil, err
 	}
 	return a.State(), result, err
 }
 
-// Applier carries a state over many commands. It costs less than as many calls of
-// Apply, and ends in the same state. It is used by one goroutine.
+// Applier applies a batch of commands. It produces the same state as repeated calls to Apply, at
+// lower cost. It is not safe for concurrent use.
 type Applier struct{ tx *txn }
 
-// NewApplier begins at s, which stays as it is.
+// NewApplier returns an Applier that starts from s. It never modifies s.
 func NewApplier(s *State) *Applier { return &Applier{newTxn(s)} }
 
-// Apply carries the state over one command, at log index index, and returns the
-// command's result.
+// Apply applies one command at the given log index and returns its result.
 //
-// A command that took effect before, by its proposal or under its Once, has none
-// again: the result is a Replay with what the first one gave, or its refusal.
+// A duplicate, recognised by its proposal ID or idempotency key, has no effect. Apply returns a
+// Replay holding the original result, or the original refusal.
 //
-// A Refusal is a result like any other: the command changed nothing, and the state
-// moved on in its index, number and time and in what it remembers of the proposal; in
-// its index alone after ErrOvertaken.
-// After a *Corruption the node must stop, and the Applier is of no more use.
+// A stateerr.Refusal is a normal outcome. The command changes no record, but the index, command
+// number and time advance, and the proposal is recorded. After ErrOvertaken only the index and
+// TermUses advance. After a *stateerr.Corruption the Applier is unusable and the node must stop.
 func (a *Applier) Apply(index uint64, n *Numbered) (any, error) {
 	tx := a.tx
-	if err := follows(&tx.next, n); err != nil {
-		if err == ErrOvertaken {
+	if err := checkOrder(&tx.next, n); err != nil {
+		if err == stateerr.ErrOvertaken {
 			tx.next.Index = index
 			tx.next.TermUses++
 		}
 		return nil, err
 	}
 	tx.begin(index, n)
-	err := tx.repeated(n)
+	err := tx.checkDuplicate(n)
 	if err == nil && !tx.replayed {
-		// A command decides before it changes anything: nothing is undone here.
-		if err = tx.authorised(n); err == nil {
+		// There is no rollback: a command must finish its checks before it changes anything.
+		if err = tx.checkCaller(n); err == nil {
 			err = n.Command.apply(tx)
 		}
 		if err == nil {
-			tx.remember(n)
+			tx.recordSuccess(n)
 		}
 	}
-	var refusal Refusal
+	var refusal stateerr.Refusal
 	switch {
 	case err == nil:
 		return tx.result, nil
 	case errors.As(err, &refusal):
-		tx.rememberProposal(n, refusal)
+		tx.recordProposal(n, refusal)
 	}
 	return nil, err
 }
 
-// Term is the barrier's active term.
+// Term returns the barrier's active key version.
 func (a *Applier) Term() uint64 { return a.tx.next.Term }
 
-// RosterVersion is the version of the roster in force.
+// RosterVersion returns the version of the current membership record.
 func (a *Applier) RosterVersion() uint64 { return a.tx.next.Membership.Version }
 
-// Level is the feature level of the cluster.
+// Level returns the cluster's feature level.
 func (a *Applier) Level() uint64 { return a.tx.next.Membership.Level }
 
-// State returns the state after all that was applied.
+// State returns the state after the commands applied so far.
 func (a *Applier) State() *State { return a.tx.commit() }
 
-// begin moves the state to n's place, and ends what its time ends.
+// begin advances the state to n's position and time, and removes expired records.
 func (tx *txn) begin(index uint64, n *Numbered) {
 	tx.result, tx.replayed = nil, false
 	tx.next.Index, tx.next.Epoch, tx.next.Seq = index, n.Epoch, n.Seq
@@ -88,111 +89,123 @@ func (tx *txn) begin(index uint64, n *Numbered) {
 		tx.next.Leapt = n.At
 	}
 	tx.next.TermUses++
-	tx.expire()
+	tx.tokens.Expire(tx.next.Time, expireBatch)
 	tx.expireSecretIDs()
-	tx.forget()
-	tx.forgetIssued()
-	tx.forgetStaging()
+	tx.dedup.Expire(tx.next.Time)
+	tx.issued.Expire(tx.next.Time)
+	tx.expireStaging()
 }
 
-// Leap is how far replicated time goes ahead at once, in nanoseconds, before State
-// remembers it. Either nobody wrote anything for so long, or a clock was set.
+// Leap is the largest step of replicated time, in nanoseconds, that is not recorded in State.Leapt.
+// A larger step means that the cluster was idle or that a clock was changed.
 const Leap = 10 * 60 * 1e9
 
-// follows demands a number strictly greater than the last one. A gap is legal: a
-// leader may lose a proposal that it numbered.
+// checkOrder requires n's number to be greater than the previous command's. Gaps are allowed,
+// because a leader may lose a proposal after numbering it.
 //
-// A command of an epoch that is over, and an epoch that another leader opened already,
-// are refused: a node may lose the lead and have it again between the moment in which
-// it numbers a command and the one in which raft takes it. Its command did nothing, and
-// must not stop every node for ever. Nobody else can bring one: it is sealed.
-func follows(s *State, n *Numbered) error {
+// A command from a past epoch, or one that opens an epoch that is already open, is refused rather
+// than treated as corruption. A node can lose and regain leadership between numbering a command and
+// handing it to raft, and that must not stop the cluster permanently. Commands are sealed, so only
+// a member can produce one.
+func checkOrder(s *State, n *Numbered) error {
 	_, genesis := n.Command.(*Genesis)
 	if s.Cluster.ID == "" && !genesis {
-		return corrupt("command %T before genesis", n.Command)
+		return stateerr.Corruptf("command %T before genesis", n.Command)
 	}
 	_, epoch := n.Command.(*Epoch)
 	if n.Epoch < s.Epoch || n.Epoch == s.Epoch && epoch {
-		return ErrOvertaken
+		return stateerr.ErrOvertaken
 	}
 	if n.Epoch == s.Epoch && n.Seq <= s.Seq {
-		return corrupt("command number %d.%d does not follow %d.%d", n.Epoch, n.Seq, s.Epoch, s.Seq)
+		return stateerr.Corruptf("command number %d.%d does not follow %d.%d", n.Epoch, n.Seq, s.Epoch, s.Seq)
 	}
 	if !epoch && !genesis && n.Epoch != s.Epoch {
-		return corrupt("command number %d.%d opens an epoch without an epoch command", n.Epoch, n.Seq)
+		return stateerr.Corruptf("command number %d.%d opens an epoch without an epoch command", n.Epoch, n.Seq)
 	}
 	return nil
 }
 
-// txn is an Applier at work: the trees of the next state, open for change.
+// txn holds the next state while an Applier builds it. Its trees are the mutable counterparts of
+// those in State.
 type txn struct {
 	next     State
 	result   any
-	replayed bool // the command took effect before
+	replayed bool // the current command is a duplicate
 
-	mounts     *btree.Txn[*Mount]
-	keys       *btree.Txn[*Key]
-	versions   *btree.Txn[*KeyVersion]
-	tombstones *btree.Txn[*Tombstone]
-	policies   *btree.Txn[*Policy]
-	tokens     *btree.Txn[*Token]
-	accessors  *btree.Txn[[]byte]
-	children   *btree.Txn[struct{}]
-	expiries   *btree.Txn[struct{}]
-	roles      *btree.Txn[*TokenRole]
-	quotas     *btree.Txn[*Quota]
+	mounts     *btree.Txn[*stored.Mount]
+	keys       *btree.Txn[*stored.Key]
+	versions   *btree.Txn[*stored.KeyVersion]
+	tombstones *btree.Txn[*stored.Tombstone]
+	policies   *btree.Txn[*stored.Policy]
+	roles      *btree.Txn[*stored.TokenRole]
+	quotas     *btree.Txn[*stored.Quota]
 	deleted    *btree.Txn[struct{}]
 
-	wrapping       *btree.Txn[*KeyVersion]
-	issuers        *btree.Txn[*Issuer]
-	profiles       *btree.Txn[*Profile]
-	issued         *issuedTxn
-	applications   *btree.Txn[*Application]
-	approles       *btree.Txn[*AppRole]
+	wrapping       *btree.Txn[*stored.KeyVersion]
+	issuers        *btree.Txn[*stored.Issuer]
+	profiles       *btree.Txn[*stored.Profile]
+	issued         *issued.Txn
+	applications   *btree.Txn[*stored.Application]
+	approles       *btree.Txn[*stored.AppRole]
 	roleIDs        *btree.Txn[string]
-	secretIDs      *btree.Txn[*SecretID]
+	secretIDs      *btree.Txn[*stored.SecretID]
 	secretExpiries *btree.Txn[struct{}]
 
-	proposals *btree.Txn[*proposalChunk]
-	once      *btree.Txn[*OnceRecord]
-	onceTimes *btree.Txn[struct{}]
-	onceOrder *btree.Txn[struct{}]
-	onceCount *btree.Txn[int]
-
-	page *proposalChunk // the last of proposals if it was made here, and nobody else has it yet; else nil
+	tokens tokenstore.Txn
+	dedup  dedup.Txn
 }
 
 func newTxn(s *State) *txn {
 	return &txn{
-		next: *s, mounts: s.mounts.Txn(), keys: s.keys.Txn(), versions: s.versions.Txn(),
-		tombstones: s.tombstones.Txn(), policies: s.policies.Txn(), tokens: s.tokens.Txn(),
-		accessors: s.accessors.Txn(), children: s.children.Txn(), expiries: s.expiries.Txn(),
-		roles: s.roles.Txn(), quotas: s.quotas.Txn(), deleted: s.deleted.Txn(),
-		issuers: s.issuers.Txn(), profiles: s.profiles.Txn(), issued: newIssuedTxn(s.issued),
-		applications: s.applications.Txn(), approles: s.approles.Txn(), roleIDs: s.roleIDs.Txn(),
-		secretIDs: s.secretIDs.Txn(), secretExpiries: s.secretExpiries.Txn(),
-		wrapping: s.wrapping.Txn(), proposals: s.proposals.Txn(),
-		once: s.once.Txn(), onceTimes: s.onceTimes.Txn(), onceOrder: s.onceOrder.Txn(), onceCount: s.onceCount.Txn(),
+		next:           *s,
+		mounts:         s.mounts.Txn(),
+		keys:           s.keys.Txn(),
+		versions:       s.versions.Txn(),
+		tombstones:     s.tombstones.Txn(),
+		deleted:        s.deleted.Txn(),
+		wrapping:       s.wrapping.Txn(),
+		policies:       s.policies.Txn(),
+		roles:          s.roles.Txn(),
+		quotas:         s.quotas.Txn(),
+		issuers:        s.issuers.Txn(),
+		profiles:       s.profiles.Txn(),
+		applications:   s.applications.Txn(),
+		approles:       s.approles.Txn(),
+		roleIDs:        s.roleIDs.Txn(),
+		secretIDs:      s.secretIDs.Txn(),
+		secretExpiries: s.secretExpiries.Txn(),
+		tokens:         s.tokens.Txn(),
+		dedup:          s.dedup.Txn(),
+		issued:         issued.NewTxn(s.issued),
 	}
 }
 
 func (tx *txn) commit() *State {
 	n := tx.next
-	tx.page = nil
-	n.mounts, n.keys, n.versions = tx.mounts.Commit(), tx.keys.Commit(), tx.versions.Commit()
-	n.tombstones, n.policies, n.tokens = tx.tombstones.Commit(), tx.policies.Commit(), tx.tokens.Commit()
-	n.accessors, n.children, n.expiries = tx.accessors.Commit(), tx.children.Commit(), tx.expiries.Commit()
-	n.roles, n.quotas, n.deleted = tx.roles.Commit(), tx.quotas.Commit(), tx.deleted.Commit()
-	n.issuers, n.profiles = tx.issuers.Commit(), tx.profiles.Commit()
-	n.issued = tx.issued.commit()
-	n.applications, n.approles, n.roleIDs = tx.applications.Commit(), tx.approles.Commit(), tx.roleIDs.Commit()
-	n.secretIDs, n.secretExpiries = tx.secretIDs.Commit(), tx.secretExpiries.Commit()
-	n.wrapping, n.proposals = tx.wrapping.Commit(), tx.proposals.Commit()
-	n.once, n.onceTimes, n.onceOrder, n.onceCount = tx.once.Commit(), tx.onceTimes.Commit(), tx.onceOrder.Commit(), tx.onceCount.Commit()
+	n.mounts = tx.mounts.Commit()
+	n.keys = tx.keys.Commit()
+	n.versions = tx.versions.Commit()
+	n.tombstones = tx.tombstones.Commit()
+	n.deleted = tx.deleted.Commit()
+	n.wrapping = tx.wrapping.Commit()
+	n.policies = tx.policies.Commit()
+	n.roles = tx.roles.Commit()
+	n.quotas = tx.quotas.Commit()
+	n.issuers = tx.issuers.Commit()
+	n.profiles = tx.profiles.Commit()
+	n.applications = tx.applications.Commit()
+	n.approles = tx.approles.Commit()
+	n.roleIDs = tx.roleIDs.Commit()
+	n.secretIDs = tx.secretIDs.Commit()
+	n.secretExpiries = tx.secretExpiries.Commit()
+	n.tokens = tx.tokens.Commit()
+	n.dedup = tx.dedup.Commit()
+	n.issued = tx.issued.Commit()
 	return &n
 }
 
-// deleteAll removes the entries under a prefix, after the walk: a tree must not change during one.
+// deleteAll deletes all entries under prefix. It collects them first, because a tree must not
+// change during a walk.
 func deleteAll[T any](tx *btree.Txn[T], prefix []byte) {
 	var paths [][]byte
 	tx.Root().WalkPrefix(prefix, func(path []byte, _ T) bool {
@@ -204,51 +217,8 @@ func deleteAll[T any](tx *btree.Txn[T], prefix []byte) {
 	}
 }
 
-// expireAtOnce bounds how many expired tokens one command removes, each with its
-// children.
-const expireAtOnce = 1000
+// expireBatch limits how many expired tokens (each with its descendants) one command removes.
+const expireBatch = 1000
 
-// expire removes tokens whose time is over by replicated time. They were refused
-// from their expiry on; removal only frees the memory. Children go with their
-// parent.
-func (tx *txn) expire() {
-	for range expireAtOnce {
-		first, _, ok := tx.expiries.Root().Minimum()
-		if !ok || int64(binary.BigEndian.Uint64(first)) > tx.next.Time {
-			return
-		}
-		tx.removeTree(first[8:])
-	}
-}
-
-func (*Epoch) apply(*txn) error { return nil }
-func (*Tick) apply(*txn) error  { return nil }
-
-func (c *Genesis) apply(tx *txn) error {
-	if tx.next.Cluster.ID != "" {
-		return ErrGenesisTwice
-	}
-	if c.Cluster.ID == "" || len(c.Cluster.TokenKey) != 32 || len(c.Cluster.AuditKey) != 32 {
-		return corrupt("genesis without cluster id or keys")
-	}
-	tx.next.Cluster = c.Cluster
-	tx.next.TermSince = tx.next.Time
-	tx.next.Membership.Level = c.Level
-	mount, policy := c.Mount, c.Default
-	tx.mounts.Insert([]byte(mount.Path), &mount)
-	tx.policies.Insert([]byte(policy.Name), &policy)
-	return tx.insertToken(c.Root)
-}
-
-func (c *PutPolicy) apply(tx *txn) error {
-	p := c.Policy
-	p.Updated = tx.next.Time
-	tx.putPolicy(&p)
-	return nil
-}
-
-func (c *DeletePolicy) apply(tx *txn) error {
-	_, existed := tx.policies.Delete([]byte(c.Name))
-	tx.result = existed
-	return nil
-}
+// SealRevision returns the number of seal migrations so far.
+func (a *Applier) SealRevision() uint64 { return a.tx.next.SealRevision }

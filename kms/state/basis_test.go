@@ -3,28 +3,32 @@ package state
 import (
 	"reflect"
 	"testing"
+
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// based is a command with a basis, and how the record that it was made from is read and
-// changed.
-type based struct {
+// basisCase describes a command with a Basis, and how to read and change the underlying record.
+type basisCase struct {
 	name   string
 	make   func(b Basis) Command
 	read   func(s *State) Basis
-	change []Command // each leaves another record
+	change []Command // each command changes the record
 }
 
-func basedCommands() []based {
-	role := func(ttl int64) TokenRole { return TokenRole{Name: "r", Allowed: []string{"a"}, TTL: ttl} }
-	approle := func(ttl int64) AppRole { return AppRole{Name: "r", RoleID: "i", Policies: []string{"a"}, TTL: ttl} }
+func basedCommands() []basisCase {
+	role := func(ttl int64) stored.TokenRole { return stored.TokenRole{Name: "r", Allowed: []string{"a"}, TTL: ttl} }
+	approle := func(ttl int64) stored.AppRole {
+		return stored.AppRole{Name: "r", RoleID: "i", Policies: []string{"a"}, TTL: ttl}
+	}
 	readAppRole := func(s *State) Basis { return BasedOn(s.AppRole("r")) }
 	changeAppRole := []Command{&PutAppRole{Role: approle(1)}, &PutAppRole{Role: approle(2)}, &DeleteAppRole{Name: "r"}, &PutAppRole{Role: approle(3)}}
-	profile := func(ttl int64) Profile {
-		return Profile{Issuer: "acme", Name: "p", Definition: []byte("{}"), MaxTTL: ttl}
+	profile := func(ttl int64) stored.Profile {
+		return stored.Profile{Issuer: "acme", Name: "p", Definition: []byte("{}"), MaxTTL: ttl}
 	}
 	readMount := func(s *State) Basis { return BasedOn(s.Mount("transit/")) }
 	changeMount := []Command{&ConfigMount{UUID: testMount, Grace: 1}, &ConfigMount{UUID: testMount, Grace: 2}}
-	return []based{
+	return []basisCase{
 		{"mount", func(b Basis) Command { return &ConfigMount{UUID: testMount, Grace: 9, Basis: b} }, readMount, changeMount},
 		{"deletion of a key", func(b Basis) Command { return &DeleteKey{Mount: testMount, Name: "web", Basis: b} }, readMount, changeMount},
 		{"deletion of an issuer", func(b Basis) Command { return &DeleteIssuer{Name: "acme", Basis: b} }, readMount, changeMount},
@@ -32,61 +36,62 @@ func basedCommands() []based {
 			func(s *State) Basis { return BasedOn(s.TokenRole("r")) },
 			[]Command{&PutTokenRole{Role: role(1)}, &PutTokenRole{Role: role(2)}, &DeleteTokenRole{Name: "r"}}},
 		{"token of a role", func(b Basis) Command {
-			return &CreateToken{Token: Token{Hash: hash("new"), Accessor: "acc-new", Role: "r"}, Basis: b}
+			return &CreateToken{Token: stored.Token{Hash: hash("new"), Accessor: "acc-new", Role: "r"}, Basis: b}
 		}, func(s *State) Basis { return BasedOn(s.TokenRole("r")) },
 			[]Command{&PutTokenRole{Role: role(1)}, &PutTokenRole{Role: role(2)}, &DeleteTokenRole{Name: "r"}}},
 		{"AppRole role", func(b Basis) Command { return &PutAppRole{Role: approle(9), Basis: b} }, readAppRole, changeAppRole},
 		{"secret id", func(b Basis) Command {
-			return &CreateSecretID{SecretID: SecretID{Role: "r", Hash: hash("s"), Accessor: "acc-s"}, Basis: b}
+			return &CreateSecretID{SecretID: stored.SecretID{Role: "r", Hash: hash("s"), Accessor: "acc-s"}, Basis: b}
 		}, readAppRole, changeAppRole},
 		{"renewal of a login", func(b Basis) Command { return &RenewToken{Hash: hash("login"), Expire: 5000, Role: "r", Basis: b} }, readAppRole, changeAppRole},
-		{"application", func(b Basis) Command { return &PutApplication{Application: Application{Name: "a"}, Basis: b} },
+		{"application", func(b Basis) Command { return &PutApplication{Application: stored.Application{Name: "a"}, Basis: b} },
 			func(s *State) Basis { return BasedOn(s.Application("a")) },
-			[]Command{&PutApplication{Application: Application{Name: "a", Owner: "o"}}, &SetApplicationState{Name: "a", Blocked: true}, &DeleteApplication{Name: "a"}}},
+			[]Command{&PutApplication{Application: stored.Application{Name: "a", Owner: "o"}}, &SetApplicationState{Name: "a", Blocked: true}, &DeleteApplication{Name: "a"}}},
 		{"profile", func(b Basis) Command { return &PutProfile{Profile: profile(9), Basis: b} },
 			func(s *State) Basis { return BasedOn(s.Profile("acme", "p")) },
 			[]Command{&PutProfile{Profile: profile(1)}, &PutProfile{Profile: profile(2)}, &DeleteProfile{Issuer: "acme", Name: "p"}}},
 		{"issuer", func(b Basis) Command { return &ConfigIssuer{Name: "acme", Leeway: ptr(int64(9)), Basis: b} },
 			func(s *State) Basis { return BasedOn(s.Issuer("acme")) },
 			[]Command{&ConfigIssuer{Name: "acme", Leeway: ptr(int64(1))}, &ConfigIssuer{Name: "acme", Period: ptr(int64(1e6))}}},
-		{"rotation of the barrier", func(b Basis) Command { return &ConfigRotation{Rotation: Rotation{Interval: 9}, Basis: b} },
+		{"rotation of the barrier", func(b Basis) Command { return &ConfigRotation{Rotation: stored.Rotation{Interval: 9}, Basis: b} },
 			func(s *State) Basis { return BasedOn(&s.Rotation) },
-			[]Command{&ConfigRotation{Rotation: Rotation{Interval: 1}}, &ConfigRotation{Rotation: Rotation{Commands: 1}}}},
-		{"autopilot", func(b Basis) Command { return &SetAutopilot{Config: Autopilot{MinQuorum: 9}, Basis: b} },
+			[]Command{&ConfigRotation{Rotation: stored.Rotation{Interval: 1}}, &ConfigRotation{Rotation: stored.Rotation{Commands: 1}}}},
+		{"autopilot", func(b Basis) Command { return &SetAutopilot{Config: stored.Autopilot{MinQuorum: 9}, Basis: b} },
 			func(s *State) Basis { return BasedOn(s.Membership.Autopilot) },
-			[]Command{&SetAutopilot{Config: Autopilot{MinQuorum: 1}}, &SetAutopilot{Config: Autopilot{MinQuorum: 2}}}},
+			[]Command{&SetAutopilot{Config: stored.Autopilot{MinQuorum: 1}}, &SetAutopilot{Config: stored.Autopilot{MinQuorum: 2}}}},
 	}
 }
 
-// A command that was made from a record is refused once that is another one, and taken as
-// long as it is not.
+// A command is refused if and only if its basis record has changed.
 func TestWhatWasMadeFromAnOldRecordIsRefused(t *testing.T) {
+	t.Parallel()
 	for _, c := range basedCommands() {
 		t.Run(c.name, func(t *testing.T) {
 			m := newMachine(t)
 			m.ok(createIssuer("acme", 1))
-			m.ok(&CreateToken{Token: Token{Hash: hash("login"), Accessor: "acc-login", Expire: 1000}})
+			m.ok(&CreateToken{Token: stored.Token{Hash: hash("login"), Accessor: "acc-login", Expire: 1000}})
 			before := c.read(m.s)
 			for i, change := range c.change {
 				m.ok(change)
-				m.refused(c.make(before), ErrStale)
+				m.refused(c.make(before), stateerr.ErrStale)
 				before = c.read(m.s)
 				if i < len(c.change)-1 {
 					continue
 				}
-				if _, err := m.do(c.make(before)); err == ErrStale {
-					t.Error("what was made from the record in force is refused")
+				if _, err := m.do(c.make(before)); err == stateerr.ErrStale {
+					t.Error("a command based on the current record was refused")
 				}
 			}
 		})
 	}
 }
 
-// Every command with a basis does without it where a member does not know the field.
+// Every command drops its Basis while some member does not support the field.
 func TestABasisIsLeftOutBelowItsLevel(t *testing.T) {
+	t.Parallel()
 	withBasis := map[reflect.Type]bool{}
 	for _, c := range basedCommands() {
-		cmd := c.make(BasedOn(&Quota{}))
+		cmd := c.make(BasedOn(&stored.Quota{}))
 		withBasis[reflect.TypeOf(cmd)] = true
 		level := basisLevel
 		switch cmd.(type) {
@@ -108,22 +113,23 @@ func TestABasisIsLeftOutBelowItsLevel(t *testing.T) {
 		}
 	}
 	for k := KindGenesis; k < 1000; k++ {
-		if c, known := blank(k); known && reflect.ValueOf(c).Elem().FieldByName("Basis").IsValid() != withBasis[reflect.TypeOf(c)] {
+		if c, known := newCommand(k); known && reflect.ValueOf(c).Elem().FieldByName("Basis").IsValid() != withBasis[reflect.TypeOf(c)] {
 			t.Errorf("%T has a basis, and no test", c)
 		}
 	}
 }
 
-// A deletion that finds nothing does not go through all tokens: it would find one here
-// that no command can make.
+// Deleting a missing application skips the token scan. The test plants a token that a scan would
+// find.
 func TestDeletingNoApplicationLooksAtNoToken(t *testing.T) {
+	t.Parallel()
 	for level, want := range []int{1, 1, 0} {
 		m := newMachine(t)
 		if level > 0 {
 			m.ok(&SetClusterLevel{Level: uint64(level), Version: 1})
 		}
 		tx := newTxn(m.s)
-		tx.tokens.Insert(hash("t"), &Token{Hash: hash("t"), Accessor: "acc-t", Application: "none"})
+		tx.tokens.ByHash.Insert(hash("t"), &stored.Token{Hash: hash("t"), Accessor: "acc-t", Application: "none"})
 		m.s = tx.commit()
 		if removed := m.ok(&DeleteApplication{Name: "none"}); removed != want {
 			t.Errorf("at level %d %v tokens were looked at and removed, want %d", level, removed, want)
@@ -131,10 +137,11 @@ func TestDeletingNoApplicationLooksAtNoToken(t *testing.T) {
 	}
 }
 
-// Nor do older members know what a role was written with: its token type, and capitals.
+// Older members support neither a role's token type nor mixed-case policy names.
 func TestOlderMembersGetRolesInTheOldForm(t *testing.T) {
-	typed := &PutAppRole{Role: AppRole{Name: "r", RoleID: "id", Policies: []string{"Dev"}, TokenType: "service"}}
-	for _, c := range []Command{typed, &PutTokenRole{Role: TokenRole{Name: "r", TokenType: "service"}}} {
+	t.Parallel()
+	typed := &PutAppRole{Role: stored.AppRole{Name: "r", RoleID: "id", Policies: []string{"Dev"}, TokenType: "service"}}
+	for _, c := range []Command{typed, &PutTokenRole{Role: stored.TokenRole{Name: "r", TokenType: "service"}}} {
 		if LevelOf(c) != basisLevel || LevelOf(At(c, basisLevel-1)) >= basisLevel {
 			t.Errorf("%T needs level %d, and %d in the old form", c, LevelOf(c), LevelOf(At(c, basisLevel-1)))
 		}
@@ -145,4 +152,12 @@ func TestOlderMembersGetRolesInTheOldForm(t *testing.T) {
 	if got := typed.Role.LoginPolicies(nil); !reflect.DeepEqual(got, []string{"default", "dev"}) {
 		t.Errorf("a login has %q", got)
 	}
+}
+
+func TestAChangeOfAnOldMountIsRefused(t *testing.T) {
+	t.Parallel()
+	m := newMachine(t)
+	before := BasedOn(m.s.Mount("transit/"))
+	m.ok(&ConfigMount{UUID: testMount, Grace: 2, Basis: before})
+	m.refused(&ConfigMount{UUID: testMount, Grace: 1, Basis: before}, stateerr.ErrStale)
 }

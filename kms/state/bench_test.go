@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io"
 	"testing"
+
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// filler applies commands one behind the other.
+// filler applies a sequence of commands to build a benchmark state.
 type filler struct {
 	b          *testing.B
 	a          *Applier
@@ -41,8 +43,8 @@ func BenchmarkRead(b *testing.B) {
 	}
 	for i := range 100_000 {
 		h := sha256.Sum256(fmt.Append(nil, i))
-		f.send(&CreateToken{Token: Token{
-			Hash: h[:], Accessor: AccessorFor(h[:], "abcdefgh"), Parent: hash("root"), Policies: []string{"default", "web"},
+		f.send(&CreateToken{Token: stored.Token{
+			Hash: h[:], Accessor: stored.AccessorFor(h[:], "abcdefgh"), Parent: hash("root"), Policies: []string{"default", "web"},
 			DisplayName: "token-x", Path: "auth/token/create", Created: 5, TTL: 3600, Expire: 1e15 + int64(i), Renewable: true,
 		}})
 	}
@@ -77,5 +79,42 @@ func BenchmarkWrite(b *testing.B) {
 		if err := s.Write(io.Discard); err != nil {
 			b.Fatal(err)
 		}
+	}
+}
+
+// BenchmarkRotations rotates 1,024 keys in turn in batches of fifteen, like a busy cluster. One op
+// is one rotation. The keys are reset periodically to keep their version count low.
+func BenchmarkRotations(b *testing.B) {
+	const keys, together, versions = 1024, 15, 8
+	f := newFiller(b)
+	var rotations []*RotateKey
+	for i := range keys {
+		c := createKey(fmt.Sprint("rotated-0-", i), 1)
+		c.Version.Sealed = make([]byte, 240)
+		f.send(c)
+		rotations = append(rotations, &RotateKey{Version: c.Version})
+	}
+	first := *f
+	s := f.a.State()
+	b.ReportAllocs()
+	b.ResetTimer()
+	at := 0
+	next := func() *RotateKey {
+		r := *rotations[at%keys]
+		r.Version.Number = uint32(at/keys + 2)
+		at++
+		return &r
+	}
+	for i := 0; b.Loop(); i++ {
+		if i%together == 0 {
+			f.a = NewApplier(f.a.State())
+		}
+		if at == keys*versions {
+			b.StopTimer()
+			*f, at = first, 0
+			f.a = NewApplier(s)
+			b.StartTimer()
+		}
+		f.send(next())
 	}
 }

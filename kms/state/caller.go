@@ -1,53 +1,56 @@
 package state
 
-// authorised reports whether the token that authorised a command is still one. A write is
-// decided on one view of the state and applied up to some seconds later, while a leader
-// is elected perhaps; a revocation that was applied in between holds for it too, and what
-// was asked for with the token does not outlive it. Whether the policies of the token
-// still allow the command is not asked, since they are not compiled here: if one of them
-// changed since, the command is refused with ErrStale, and its node decides again.
+import (
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// checkCaller checks that the token that authorised a command is still valid. A write may be
+// applied seconds after it was authorised, for example across an election, and a revocation applied
+// in between must stop it. Policies are not compiled in this package, so they are not evaluated
+// again. If one has changed, the command is refused with ErrStale and its node authorises the
+// request again.
 //
-// A token whose last use was spent on this very request is exhausted, and still there.
+// A token that this request exhausted still exists and passes the check.
 //
-// A command that took effect before is not asked again, or who revokes its own token
-// would be refused its own answer. Without a caller are the commands of the cluster
-// itself, those of logins and of nodes that join, and all that were written below
-// feature level 1. Errors: ErrCallerGone, ErrApplicationBlocked, ErrStale.
-func (tx *txn) authorised(n *Numbered) error {
+// Duplicates are not checked, or a caller that revokes its own token could not get the response.
+// Internal commands, logins, joins and all commands written below feature level 1 have no caller.
+// Errors: ErrCallerGone, ErrApplicationBlocked, ErrStale.
+func (tx *txn) checkCaller(n *Numbered) error {
 	if len(n.Caller) == 0 {
 		return nil
 	}
-	t, ok := tx.tokens.Get(n.Caller)
+	t, ok := tx.tokens.ByHash.Get(n.Caller)
 	if !ok || t.Expire != 0 && tx.next.Time >= t.Expire {
-		return ErrCallerGone
+		return stateerr.ErrCallerGone
 	}
 	if t.Application != "" {
 		switch a, ok := tx.applications.Get([]byte(t.Application)); {
 		case !ok:
-			return ErrCallerGone
+			return stateerr.ErrCallerGone
 		case a.Blocked != 0:
-			return ErrApplicationBlocked
+			return stateerr.ErrApplicationBlocked
 		}
 	}
-	if n.Rights != 0 && n.Rights != rights(tx.policies.Get, t.Policies) {
-		return ErrStale
+	if n.Rights != 0 && n.Rights != policyRevision(tx.policies.Get, t.Policies) {
+		return stateerr.ErrStale
 	}
 	return nil
 }
 
-// Authorises says what a command with the caller and the revision of its policies would be
-// told by s now: see Numbered. It is for changes that begin outside the state.
+// Authorises runs Apply's caller check against s for a token hash and policy revision; see
+// Numbered. It is used for changes that start outside the state machine.
 func (s *State) Authorises(caller []byte, rights uint64) error {
-	return newTxn(s).authorised(&Numbered{Caller: caller, Rights: rights})
+	return newTxn(s).checkCaller(&Numbered{Caller: caller, Rights: rights})
 }
 
-// Rights is the revision of a token's policies: another one after each change, and after
-// the deletion, of one of them. It is never 0. See Numbered.Rights.
-func (s *State) Rights(t *Token) uint64 { return rights(s.policies.Get, t.Policies) }
+// Rights returns a revision of t's policies that changes whenever one of them is written or
+// deleted. It is never 0. See Numbered.Rights.
+func (s *State) Rights(t *stored.Token) uint64 { return policyRevision(s.policies.Get, t.Policies) }
 
-// rights is made of how many of the policies there are, and the latest index at which one
-// was written: a deletion lowers the first, and all else raises the second.
-func rights(get func([]byte) (*Policy, bool), names []string) uint64 {
+// policyRevision combines the number of named policies that exist with the latest log index at
+// which one was written. A deletion lowers the number, and a write raises the index.
+func policyRevision(get func([]byte) (*stored.Policy, bool), names []string) uint64 {
 	there, last := uint64(1), uint64(0)
 	for _, name := range names {
 		if p, ok := get([]byte(name)); ok {
@@ -56,12 +59,4 @@ func rights(get func([]byte) (*Policy, bool), names []string) uint64 {
 		}
 	}
 	return last<<16 | min(there, 1<<16-1)
-}
-
-// putPolicy stores a policy, and notes when. Below feature level 2 nobody reads that.
-func (tx *txn) putPolicy(p *Policy) {
-	if p.Index = 0; tx.knows(2) {
-		p.Index = tx.next.Index
-	}
-	tx.policies.Insert([]byte(p.Name), p)
 }

@@ -3,11 +3,15 @@ package state
 import (
 	"errors"
 	"testing"
+
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// What a token authorised is refused once the token is gone, whatever it is: here an
-// orphan token, which would outlive the revocation.
+// A command is refused once its caller's token is revoked. Here it would create an orphan token
+// that outlives the revocation.
 func TestACommandNeedsItsCaller(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.ok(token("a", "root", 900))
 	orphan := func(name, caller string) *Numbered {
@@ -17,18 +21,18 @@ func TestACommandNeedsItsCaller(t *testing.T) {
 		t.Fatalf("with its token: %v", err)
 	}
 	m.ok(&RevokeToken{Hash: hash("a")})
-	if _, err := m.send(orphan("c", "a")); !errors.Is(err, ErrCallerGone) || m.s.Token(hash("c")) != nil {
+	if _, err := m.send(orphan("c", "a")); !errors.Is(err, stateerr.ErrCallerGone) || m.s.Token(hash("c")) != nil {
 		t.Fatalf("after the revocation: %v", err)
 	}
-	// What took effect is told again, and what was refused stays refused.
+	// Resent proposals get their original outcome.
 	again := orphan("b", "a")
 	again.Again = true
 	if _, err := m.send(again); err != nil {
-		t.Fatalf("what took effect before: %v", err)
+		t.Fatalf("resending an applied proposal: %v", err)
 	}
 	again = orphan("c", "a")
 	again.Again, again.Caller = true, hash("root")
-	if _, err := m.send(again); !errors.Is(err, ErrCallerGone) {
+	if _, err := m.send(again); !errors.Is(err, stateerr.ErrCallerGone) {
 		t.Fatalf("the same proposal was refused and then taken: %v", err)
 	}
 	if _, err := m.send(&Numbered{Proposal: []byte("none"), Command: token("d", "", 0)}); err != nil {
@@ -37,6 +41,7 @@ func TestACommandNeedsItsCaller(t *testing.T) {
 }
 
 func TestACallerMayRevokeItself(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.ok(token("a", "root", 900))
 	revoke := &Numbered{Proposal: []byte("revoke"), Caller: hash("a"), Command: &RevokeToken{Hash: hash("a")}}
@@ -51,17 +56,18 @@ func TestACallerMayRevokeItself(t *testing.T) {
 }
 
 func TestACallersTimeAndApplication(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
-	m.ok(&PutApplication{Application: Application{Name: "web"}})
+	m.ok(&PutApplication{Application: stored.Application{Name: "web"}})
 	made := token("a", "root", 900)
 	made.Token.Application = "web"
 	m.ok(made)
 	ask := func() error {
-		_, err := m.send(&Numbered{Proposal: []byte("p"), Caller: hash("a"), Command: &PutPolicy{Policy{Name: "p", Text: "t"}}})
+		_, err := m.send(&Numbered{Proposal: []byte("p"), Caller: hash("a"), Command: &PutPolicy{stored.Policy{Name: "p", Text: "t"}}})
 		return err
 	}
 	m.ok(&SetApplicationState{Name: "web", Blocked: true})
-	if err := ask(); !errors.Is(err, ErrApplicationBlocked) {
+	if err := ask(); !errors.Is(err, stateerr.ErrApplicationBlocked) {
 		t.Errorf("of a blocked application: %v", err)
 	}
 	m.ok(&SetApplicationState{Name: "web"})
@@ -69,17 +75,18 @@ func TestACallersTimeAndApplication(t *testing.T) {
 		t.Error(err)
 	}
 	m.now = 900
-	if err := ask(); !errors.Is(err, ErrCallerGone) {
+	if err := ask(); !errors.Is(err, stateerr.ErrCallerGone) {
 		t.Errorf("of an expired token: %v", err)
 	}
 	m.ok(token("b", "root", 1900))
 	if m.s.Authorises(hash("b"), 0) != nil || m.s.Authorises(nil, 0) != nil || m.s.Authorises(hash("a"), 0) == nil {
-		t.Error("Authorises says something else")
+		t.Error("Authorises disagrees with Apply")
 	}
 }
 
 // TestGoldenCaller guards the bytes of a command with a caller.
 func TestGoldenCaller(t *testing.T) {
+	t.Parallel()
 	golden(t, "caller", &Numbered{
 		Epoch: 3, Seq: 300, At: 1790000000000000000, Proposal: []byte("0123456789abcdef"), Command: &Tick{}, Caller: hash("token"),
 	})
@@ -92,19 +99,14 @@ func TestGoldenCaller(t *testing.T) {
 	}
 }
 
-// raise brings the cluster of a test to the feature level of this build.
-func (m *machine) raise() {
-	m.t.Helper()
-	m.ok(&SetClusterLevel{Level: Level, Version: m.s.Membership.Version + 1})
-}
-
-// A command that was allowed by policies that changed meanwhile is decided again, and not
-// applied: what it makes might outlive them. Other policies do not matter.
+// A command is refused as stale if its caller's policies have changed, since its effect could
+// outlive them. Changes to other policies do not matter.
 func TestACommandNeedsThePoliciesThatAllowedIt(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.raise()
-	m.ok(&PutPolicy{Policy{Name: "p", Text: "1"}})
-	m.ok(&PutPolicy{Policy{Name: "q", Text: "1"}})
+	m.ok(&PutPolicy{stored.Policy{Name: "p", Text: "1"}})
+	m.ok(&PutPolicy{stored.Policy{Name: "q", Text: "1"}})
 	made := token("a", "", 0)
 	made.Token.Policies = []string{"p", "q"}
 	m.ok(made)
@@ -113,18 +115,18 @@ func TestACommandNeedsThePoliciesThatAllowedIt(t *testing.T) {
 		return err
 	}
 	for i, change := range []Command{
-		&PutPolicy{Policy{Name: "p", Text: "2"}},
-		&PutPolicy{Policy{Name: "p", Text: "2"}},
+		&PutPolicy{stored.Policy{Name: "p", Text: "2"}},
+		&PutPolicy{stored.Policy{Name: "p", Text: "2"}},
 		&DeletePolicy{Name: "q"},
-		&PutPolicy{Policy{Name: "q", Text: "1"}},
+		&PutPolicy{stored.Policy{Name: "q", Text: "1"}},
 		&DeletePolicy{Name: "p"},
 	} {
 		before := m.s.Rights(m.s.Token(hash("a")))
 		m.ok(change)
-		if err := ask(string(rune('b'+i)), before); !errors.Is(err, ErrStale) {
+		if err := ask(string(rune('b'+i)), before); !errors.Is(err, stateerr.ErrStale) {
 			t.Errorf("after change %d: %v", i, err)
 		}
-		m.ok(&PutPolicy{Policy{Name: "other", Text: "1"}})
+		m.ok(&PutPolicy{stored.Policy{Name: "other", Text: "1"}})
 		if err := ask(string(rune('m'+i)), m.s.Rights(m.s.Token(hash("a")))); err != nil {
 			t.Errorf("decided again after change %d: %v", i, err)
 		}
@@ -134,46 +136,47 @@ func TestACommandNeedsThePoliciesThatAllowedIt(t *testing.T) {
 	}
 }
 
-// The last use of a token is spent before the request does anything. Its revocation, and
-// the block of its application, reach the request all the same.
+// A request consumes its token's last use before doing any work. Revoking the token or blocking its
+// application must still stop the request.
 func TestTheLastUseOfARevokedTokenWritesNothing(t *testing.T) {
+	t.Parallel()
 	begin := func() *machine {
 		m := newMachine(t)
 		m.raise()
-		m.ok(&PutApplication{Application: Application{Name: "web"}})
+		m.ok(&PutApplication{Application: stored.Application{Name: "web"}})
 		made := token("a", "", 0)
 		made.Token.Uses, made.Token.Application = 1, "web"
 		m.ok(made)
-		if after, ok := m.ok(&UseToken{Hash: hash("a")}).(*Token); !ok || after.Uses != 0 {
+		if after, ok := m.ok(&UseToken{Hash: hash("a")}).(*stored.Token); !ok || after.Uses != 0 {
 			t.Fatalf("after the last use: %+v", after)
 		}
 		return m
 	}
 	write := func(m *machine) error {
-		_, err := m.send(&Numbered{Proposal: []byte("p"), Caller: hash("a"), Command: &PutPolicy{Policy{Name: "p", Text: "t"}}})
+		_, err := m.send(&Numbered{Proposal: []byte("p"), Caller: hash("a"), Command: &PutPolicy{stored.Policy{Name: "p", Text: "t"}}})
 		return err
 	}
 	m := begin()
 	if err := write(m); err != nil {
 		t.Errorf("the last use: %v", err)
 	}
-	m.refused(&UseToken{Hash: hash("a")}, ErrTokenMissing)
-	m.refused(&RenewToken{Hash: hash("a"), Expire: 1e15}, ErrTokenMissing)
+	m.refused(&UseToken{Hash: hash("a")}, stateerr.ErrTokenMissing)
+	m.refused(&RenewToken{Hash: hash("a"), Expire: 1e15}, stateerr.ErrTokenMissing)
 	if !m.s.Token(hash("a")).Expired(m.now) || len(m.s.Accessors()) != 1 {
-		t.Error("an exhausted token is good for something")
+		t.Error("an exhausted token is still usable or listed")
 	}
 	m = begin()
 	m.ok(&RevokeToken{Hash: hash("a")})
-	if err := write(m); !errors.Is(err, ErrCallerGone) {
+	if err := write(m); !errors.Is(err, stateerr.ErrCallerGone) {
 		t.Errorf("of a revoked token: %v", err)
 	}
 	m = begin()
 	m.ok(&SetApplicationState{Name: "web", Blocked: true})
-	if err := write(m); !errors.Is(err, ErrApplicationBlocked) {
+	if err := write(m); !errors.Is(err, stateerr.ErrApplicationBlocked) {
 		t.Errorf("of a blocked application: %v", err)
 	}
 	m = begin()
-	m.now += 150 * 1e9 // a minute of work, and one for the answer
+	m.now += 150 * 1e9 // longer than a minute to run plus a minute to respond
 	m.ok(&Tick{})
 	if err := write(m); err != nil {
 		t.Errorf("a last use that takes long: %v", err)
@@ -184,7 +187,7 @@ func TestTheLastUseOfARevokedTokenWritesNothing(t *testing.T) {
 	if m.s.Token(hash("a")) != nil {
 		t.Error("an exhausted token stays")
 	}
-	long := token("b", "", 0) // its last use is a restore, say
+	long := token("b", "", 0) // used for a long request, such as a restore
 	long.Token.Uses = 1
 	m.ok(long)
 	m.ok(&UseToken{Hash: hash("b"), Keep: 3600 * 1e9})

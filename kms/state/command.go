@@ -1,364 +1,250 @@
 package state
 
-// Kind numbers the commands. A number is never reused and never changes its
-// meaning: a log written today is applied by every later build. A new command
-// takes the next number and waits, in a cluster, until every node knows it.
+// Kind identifies a command type in the log. Numbers are never reused and never change meaning,
+// because every later build must apply today's logs. A new command takes the next number and is not
+// proposed until every member supports it.
 type Kind uint16
 
-// The kinds of command.
-const (
-	KindGenesis Kind = 1 + iota
-	KindEpoch
-	KindTick
-	KindPutPolicy
-	KindDeletePolicy
-	KindCreateToken
-	KindRenewToken
-	KindRevokeToken
-	KindCreateKey
-	KindConfigKey
-	KindRotateKey
-	KindDeleteKey
-	KindReserveEncryptions
-	KindDestroyKey
-	KindUndeleteKey
-	KindTrimKey
-	KindUseToken
-	KindPutTokenRole
-	KindDeleteTokenRole
-	KindPutQuota
-	KindDeleteQuota
-	KindRotateTerm
-	KindConfigRotation
-	KindCreateIssuer
-	KindConfigIssuer
-	KindDeleteIssuer
-	KindPutProfile
-	KindDeleteProfile
-	KindRotateIssuer
-	KindActivateIssuer
-	KindCancelRotation
-	KindUnpublishVersion
-	KindCompromiseVersion
-
-	KindRevokeIssued    Kind = 43
-	KindSpendIssued     Kind = 44
-	KindSetVersionState Kind = 45
-	KindActivateVersion Kind = 46
-	KindUndeleteIssuer  Kind = 47
-	KindPutWrappingKey  Kind = 48
-	KindMigrateSeal     Kind = 57
-)
-
-// Command is one typed change of the state. A struct's fields may be added to,
-// with a new codec name, "omitempty" and a zero value that means what the old
-// build did, so that old bytes stay the canonical ones; a field is never renamed,
-// retyped or dropped. A field that is added needs a feature level, as a new command
-// does, or the members that do not know it stop: see LevelOf.
+// Command is one change to the state.
+//
+// Fields are never renamed, retyped or removed. A new field needs a new codec name, "omitempty",
+// and a zero value that keeps the old behaviour, so that old encodings stay canonical. Like a new
+// command, it also needs a feature level, or older members would stop on it; see LevelOf.
+//
+// A command may also implement validator, replayer, onceRecorder and downgrader.
 type Command interface {
 	Kind() Kind
 	apply(tx *txn) error
 }
 
-// Genesis makes the cluster. It is the first command of a log and never repeats.
-type Genesis struct {
-	Cluster Cluster `codec:"c"`
-	Mount   Mount   `codec:"m"`
-	Default Policy  `codec:"p"`           // the text of the default policy
-	Root    Token   `codec:"r"`           // the root token
-	Level   uint64  `codec:"l,omitempty"` // the cluster's feature level: that of the build that made it
+// validator is implemented by commands that can be checked without the state. Decode calls
+// validate, so a leader rejects a malformed command before it reaches the log.
+type validator interface {
+	validate() error
 }
 
-// Epoch opens the numbering of a new leadership: the commands after it count
-// from 1 again, under a higher epoch.
-type Epoch struct{}
+// The command kinds. A new command needs a constant, a row in kinds and a Kind method here.
+const (
+	KindGenesis             Kind = 1
+	KindEpoch               Kind = 2
+	KindTick                Kind = 3
+	KindPutPolicy           Kind = 4
+	KindDeletePolicy        Kind = 5
+	KindCreateToken         Kind = 6
+	KindRenewToken          Kind = 7
+	KindRevokeToken         Kind = 8
+	KindCreateKey           Kind = 9
+	KindConfigKey           Kind = 10
+	KindRotateKey           Kind = 11
+	KindDeleteKey           Kind = 12
+	KindReserveEncryptions  Kind = 13
+	KindDestroyKey          Kind = 14
+	KindUndeleteKey         Kind = 15
+	KindTrimKey             Kind = 16
+	KindUseToken            Kind = 17
+	KindPutTokenRole        Kind = 18
+	KindDeleteTokenRole     Kind = 19
+	KindPutQuota            Kind = 20
+	KindDeleteQuota         Kind = 21
+	KindRotateTerm          Kind = 22
+	KindConfigRotation      Kind = 23
+	KindCreateIssuer        Kind = 24
+	KindConfigIssuer        Kind = 25
+	KindDeleteIssuer        Kind = 26
+	KindPutProfile          Kind = 27
+	KindDeleteProfile       Kind = 28
+	KindRotateIssuer        Kind = 29
+	KindActivateIssuer      Kind = 30
+	KindCancelRotation      Kind = 31
+	KindUnpublishVersion    Kind = 32
+	KindCompromiseVersion   Kind = 33
+	KindPutApplication      Kind = 34
+	KindSetApplicationState Kind = 35
+	KindDeleteApplication   Kind = 36
+	KindPutAppRole          Kind = 37
+	KindDeleteAppRole       Kind = 38
+	KindCreateSecretID      Kind = 39
+	KindDeleteSecretID      Kind = 40
+	KindLoginAppRole        Kind = 41
+	KindUseSecretID         Kind = 42
+	KindRevokeIssued        Kind = 43
+	KindSpendIssued         Kind = 44
+	KindSetVersionState     Kind = 45
+	KindActivateVersion     Kind = 46
+	KindUndeleteIssuer      Kind = 47
+	KindPutWrappingKey      Kind = 48
+	KindSetRoster           Kind = 51
+	KindCreateJoinToken     Kind = 52
+	KindDeleteJoinToken     Kind = 53
+	KindSetAutopilot        Kind = 56
+	KindMigrateSeal         Kind = 57
+	KindAbortRestore        Kind = 58
+	KindEnableRestored      Kind = 59
+	KindSetClusterLevel     Kind = 60
+	KindStageRestore        Kind = 61
+	KindCommitRestore       Kind = 62
+	KindConfigMount         Kind = 63
+)
 
-// Tick carries time alone, so that what has expired goes even when nobody
-// writes.
-type Tick struct{}
-
-// PutPolicy writes a policy. Result: nil.
-type PutPolicy struct {
-	Policy Policy `codec:"p"`
+// kindInfo describes one kind of command.
+type kindInfo struct {
+	new     func() Command // returns an empty command to decode into
+	level   uint64         // the feature level that introduced the command
+	barrier bool           // see BarrierClass
 }
 
-// DeletePolicy removes a policy; one that does not exist is no error, as in
-// Vault. Result: bool, whether it existed.
-type DeletePolicy struct {
-	Name string `codec:"n"`
+const withBarrier, noBarrier = true, false
+
+// kinds is indexed by Kind. Unassigned numbers have a zero row.
+var kinds = [...]kindInfo{
+	KindGenesis:             {empty[Genesis], 0, noBarrier},
+	KindEpoch:               {empty[Epoch], 0, noBarrier},
+	KindTick:                {empty[Tick], 0, noBarrier},
+	KindPutPolicy:           {empty[PutPolicy], 0, withBarrier},
+	KindDeletePolicy:        {empty[DeletePolicy], 0, withBarrier},
+	KindCreateToken:         {empty[CreateToken], 0, noBarrier},
+	KindRenewToken:          {empty[RenewToken], 0, noBarrier},
+	KindRevokeToken:         {empty[RevokeToken], 0, withBarrier},
+	KindCreateKey:           {empty[CreateKey], 0, noBarrier},
+	KindConfigKey:           {empty[ConfigKey], 0, withBarrier},
+	KindRotateKey:           {empty[RotateKey], 0, withBarrier},
+	KindDeleteKey:           {empty[DeleteKey], 0, withBarrier},
+	KindReserveEncryptions:  {empty[ReserveEncryptions], 0, noBarrier},
+	KindDestroyKey:          {empty[DestroyKey], 0, withBarrier},
+	KindUndeleteKey:         {empty[UndeleteKey], 0, noBarrier},
+	KindTrimKey:             {empty[TrimKey], 0, withBarrier},
+	KindUseToken:            {empty[UseToken], 0, noBarrier},
+	KindPutTokenRole:        {empty[PutTokenRole], 0, withBarrier},
+	KindDeleteTokenRole:     {empty[DeleteTokenRole], 0, withBarrier},
+	KindPutQuota:            {empty[PutQuota], 0, noBarrier},
+	KindDeleteQuota:         {empty[DeleteQuota], 0, noBarrier},
+	KindRotateTerm:          {empty[RotateTerm], 0, noBarrier},
+	KindConfigRotation:      {empty[ConfigRotation], 0, noBarrier},
+	KindCreateIssuer:        {empty[CreateIssuer], 0, noBarrier},
+	KindConfigIssuer:        {empty[ConfigIssuer], 0, withBarrier},
+	KindDeleteIssuer:        {empty[DeleteIssuer], 0, withBarrier},
+	KindPutProfile:          {empty[PutProfile], 0, withBarrier},
+	KindDeleteProfile:       {empty[DeleteProfile], 0, withBarrier},
+	KindRotateIssuer:        {empty[RotateIssuer], 0, withBarrier},
+	KindActivateIssuer:      {empty[ActivateIssuer], 0, withBarrier},
+	KindCancelRotation:      {empty[CancelRotation], 0, withBarrier},
+	KindUnpublishVersion:    {empty[UnpublishVersion], 0, withBarrier},
+	KindCompromiseVersion:   {empty[CompromiseVersion], 0, withBarrier},
+	KindPutApplication:      {empty[PutApplication], 0, withBarrier},
+	KindSetApplicationState: {empty[SetApplicationState], 0, withBarrier},
+	KindDeleteApplication:   {empty[DeleteApplication], 0, withBarrier},
+	KindPutAppRole:          {empty[PutAppRole], 0, withBarrier},
+	KindDeleteAppRole:       {empty[DeleteAppRole], 0, withBarrier},
+	KindCreateSecretID:      {empty[CreateSecretID], 0, noBarrier},
+	KindDeleteSecretID:      {empty[DeleteSecretID], 0, withBarrier},
+	KindLoginAppRole:        {empty[LoginAppRole], 0, noBarrier},
+	KindUseSecretID:         {empty[UseSecretID], 0, noBarrier},
+	KindRevokeIssued:        {empty[RevokeIssued], 0, withBarrier},
+	KindSpendIssued:         {empty[SpendIssued], 0, withBarrier},
+	KindSetVersionState:     {empty[SetVersionState], 0, withBarrier},
+	KindActivateVersion:     {empty[ActivateVersion], 0, withBarrier},
+	KindUndeleteIssuer:      {empty[UndeleteIssuer], 0, noBarrier},
+	KindPutWrappingKey:      {empty[PutWrappingKey], 0, noBarrier},
+	KindSetRoster:           {empty[SetRoster], 1, withBarrier},
+	KindCreateJoinToken:     {empty[CreateJoinToken], 1, noBarrier},
+	KindDeleteJoinToken:     {empty[DeleteJoinToken], 1, withBarrier},
+	KindSetAutopilot:        {empty[SetAutopilot], 1, noBarrier},
+	KindMigrateSeal:         {empty[MigrateSeal], 1, noBarrier},
+	KindAbortRestore:        {empty[AbortRestore], 1, noBarrier},
+	KindEnableRestored:      {empty[EnableRestored], 1, withBarrier},
+	KindSetClusterLevel:     {empty[SetClusterLevel], 0, noBarrier}, // every build with peers knows it
+	KindStageRestore:        {empty[StageRestore], 1, noBarrier},
+	KindCommitRestore:       {empty[CommitRestore], 1, withBarrier},
+	KindConfigMount:         {empty[ConfigMount], 2, noBarrier},
 }
 
-// CreateToken stores a new token. Result: nil.
-// Its basis is the token role that it was made through.
-type CreateToken struct {
-	Token Token `codec:"t"`
-	Basis
-}
+func (*Genesis) Kind() Kind             { return KindGenesis }
+func (*Epoch) Kind() Kind               { return KindEpoch }
+func (*Tick) Kind() Kind                { return KindTick }
+func (*PutPolicy) Kind() Kind           { return KindPutPolicy }
+func (*DeletePolicy) Kind() Kind        { return KindDeletePolicy }
+func (*CreateToken) Kind() Kind         { return KindCreateToken }
+func (*RenewToken) Kind() Kind          { return KindRenewToken }
+func (*RevokeToken) Kind() Kind         { return KindRevokeToken }
+func (*CreateKey) Kind() Kind           { return KindCreateKey }
+func (*ConfigKey) Kind() Kind           { return KindConfigKey }
+func (*RotateKey) Kind() Kind           { return KindRotateKey }
+func (*DeleteKey) Kind() Kind           { return KindDeleteKey }
+func (*ReserveEncryptions) Kind() Kind  { return KindReserveEncryptions }
+func (*DestroyKey) Kind() Kind          { return KindDestroyKey }
+func (*UndeleteKey) Kind() Kind         { return KindUndeleteKey }
+func (*TrimKey) Kind() Kind             { return KindTrimKey }
+func (*UseToken) Kind() Kind            { return KindUseToken }
+func (*PutTokenRole) Kind() Kind        { return KindPutTokenRole }
+func (*DeleteTokenRole) Kind() Kind     { return KindDeleteTokenRole }
+func (*PutQuota) Kind() Kind            { return KindPutQuota }
+func (*DeleteQuota) Kind() Kind         { return KindDeleteQuota }
+func (*RotateTerm) Kind() Kind          { return KindRotateTerm }
+func (*ConfigRotation) Kind() Kind      { return KindConfigRotation }
+func (*CreateIssuer) Kind() Kind        { return KindCreateIssuer }
+func (*ConfigIssuer) Kind() Kind        { return KindConfigIssuer }
+func (*DeleteIssuer) Kind() Kind        { return KindDeleteIssuer }
+func (*PutProfile) Kind() Kind          { return KindPutProfile }
+func (*DeleteProfile) Kind() Kind       { return KindDeleteProfile }
+func (*RotateIssuer) Kind() Kind        { return KindRotateIssuer }
+func (*ActivateIssuer) Kind() Kind      { return KindActivateIssuer }
+func (*CancelRotation) Kind() Kind      { return KindCancelRotation }
+func (*UnpublishVersion) Kind() Kind    { return KindUnpublishVersion }
+func (*CompromiseVersion) Kind() Kind   { return KindCompromiseVersion }
+func (*PutApplication) Kind() Kind      { return KindPutApplication }
+func (*SetApplicationState) Kind() Kind { return KindSetApplicationState }
+func (*DeleteApplication) Kind() Kind   { return KindDeleteApplication }
+func (*PutAppRole) Kind() Kind          { return KindPutAppRole }
+func (*DeleteAppRole) Kind() Kind       { return KindDeleteAppRole }
+func (*CreateSecretID) Kind() Kind      { return KindCreateSecretID }
+func (*DeleteSecretID) Kind() Kind      { return KindDeleteSecretID }
+func (*LoginAppRole) Kind() Kind        { return KindLoginAppRole }
+func (*UseSecretID) Kind() Kind         { return KindUseSecretID }
+func (*RevokeIssued) Kind() Kind        { return KindRevokeIssued }
+func (*SpendIssued) Kind() Kind         { return KindSpendIssued }
+func (*SetVersionState) Kind() Kind     { return KindSetVersionState }
+func (*ActivateVersion) Kind() Kind     { return KindActivateVersion }
+func (*UndeleteIssuer) Kind() Kind      { return KindUndeleteIssuer }
+func (*PutWrappingKey) Kind() Kind      { return KindPutWrappingKey }
+func (*SetRoster) Kind() Kind           { return KindSetRoster }
+func (*CreateJoinToken) Kind() Kind     { return KindCreateJoinToken }
+func (*DeleteJoinToken) Kind() Kind     { return KindDeleteJoinToken }
+func (*SetAutopilot) Kind() Kind        { return KindSetAutopilot }
+func (*MigrateSeal) Kind() Kind         { return KindMigrateSeal }
+func (*AbortRestore) Kind() Kind        { return KindAbortRestore }
+func (*EnableRestored) Kind() Kind      { return KindEnableRestored }
+func (*SetClusterLevel) Kind() Kind     { return KindSetClusterLevel }
+func (*StageRestore) Kind() Kind        { return KindStageRestore }
+func (*CommitRestore) Kind() Kind       { return KindCommitRestore }
+func (*ConfigMount) Kind() Kind         { return KindConfigMount }
 
-// RenewToken moves a token's expiry. Its basis is the AppRole role that says for how long
-// the token of a login is renewed. Result: *Token.
-type RenewToken struct {
-	Hash   []byte `codec:"h"`
-	Expire int64  `codec:"e"`           // unix nanoseconds
-	Role   string `codec:"r,omitempty"` // of the basis; "" for a token that no login gave
-	Basis
-}
+func empty[T any, P interface {
+	*T
+	Command
+}]() Command { return P(new(T)) }
 
-// RevokeToken removes a token, and with it all its descendants unless Orphan is
-// set, which cuts them loose instead. Result: int, the number of tokens removed.
-type RevokeToken struct {
-	Hash   []byte `codec:"h"`
-	Orphan bool   `codec:"o"`
-}
-
-// CreateKey stores a key with its first version. Result: *Key.
-type CreateKey struct {
-	Key     Key        `codec:"k"`
-	Version KeyVersion `codec:"v"`
-}
-
-// ConfigKey changes what is set. Result: *Key.
-type ConfigKey struct {
-	Mount           string  `codec:"m"`
-	Name            string  `codec:"n"`
-	MinDecryption   *uint32 `codec:"d"`
-	MinEncryption   *uint32 `codec:"e"`
-	DeletionAllowed *bool   `codec:"x"`
-	AutoRotate      *int64  `codec:"r"`
-	Lead            *int64  `codec:"l,omitempty"`
-}
-
-// RotateKey adds the version after the latest. Result: *Key.
-type RotateKey struct {
-	Version KeyVersion `codec:"v"`
-	KeySize uint32     `codec:"z,omitempty"` // of a version that is brought in: bytes of an hmac key
-}
-
-// DeleteKey takes a key out of use. With a grace period it is kept, and can be
-// undeleted until it is destroyed; without one it is destroyed at once, which is
-// what the command meant before there were grace periods. Result: *Key, or nil
-// when it was destroyed.
-type DeleteKey struct {
-	Mount string `codec:"m"`
-	Name  string `codec:"n"`
-	Grace int64  `codec:"g,omitempty"` // nanoseconds
-	Basis        // the mount, whose grace period allowed Grace
-}
-
-// DestroyKey erases a deleted key whose grace period is over, with all its
-// versions, and leaves a tombstone. Early destroys one before that, which an
-// operator asked for. Result: nil.
-type DestroyKey struct {
-	Mount string `codec:"m"`
-	Name  string `codec:"n"`
-	Early bool   `codec:"e,omitempty"`
-}
-
-// UndeleteKey puts a deleted key back to use. Result: *Key.
-type UndeleteKey struct {
-	Mount string `codec:"m"`
-	Name  string `codec:"n"`
-}
-
-// TrimKey erases the versions before MinAvailable. Result: *Key.
-type TrimKey struct {
-	Mount        string `codec:"m"`
-	Name         string `codec:"n"`
-	MinAvailable uint32 `codec:"a"`
-}
-
-// UseToken spends one use of a token whose uses are limited. After the last one it is good
-// for nothing but the request that spent it, and goes when that is over: after three
-// minutes, or Keep if that is longer. Result: *Token, as it is after.
-type UseToken struct {
-	Hash []byte `codec:"h"`
-	Keep int64  `codec:"k,omitempty"` // nanoseconds; 0 for three minutes
-}
-
-func (c *UseToken) needs() uint64 {
-	if c.Keep == 0 {
-		return 0
+// newCommand returns an empty command of kind k, and whether this build knows k.
+func newCommand(k Kind) (Command, bool) {
+	if int(k) >= len(kinds) || kinds[k].new == nil {
+		return nil, false
 	}
-	return 2
+	return kinds[k].new(), true
 }
 
-func (c *UseToken) at(uint64) Command { return &UseToken{Hash: c.Hash} }
+// BarrierClass reports whether commands of kind k can withdraw a key, permission, token or member.
+// Their requests wait for the revocation barrier: they return only once no node can still serve
+// from an earlier state.
+func BarrierClass(k Kind) bool { return int(k) < len(kinds) && kinds[k].barrier }
 
-// PutTokenRole writes a token role. Its basis is the role before. Result: nil.
-type PutTokenRole struct {
-	Role TokenRole `codec:"r"`
-	Basis
-}
-
-// DeleteTokenRole removes a token role; one that does not exist is no error.
-// Tokens made through it stay, and are renewed no more. Result: bool, whether it existed.
-type DeleteTokenRole struct {
-	Name string `codec:"n"`
-}
-
-// PutQuota writes a rate limit. Result: nil.
-type PutQuota struct {
-	Quota Quota `codec:"q"`
-}
-
-// DeleteQuota removes a rate limit; one that does not exist is no error. Result:
-// bool, whether it existed.
-type DeleteQuota struct {
-	Name string `codec:"n"`
-}
-
-// RotateTerm says that a new term of the barrier is active, whose number must
-// follow the last one. The term itself travels in the seal record of the same
-// log entry, which was made of the one in force at the revision Seal. Result: nil.
-type RotateTerm struct {
-	Term uint64 `codec:"t"`
-	Seal uint64 `codec:"s,omitempty"` // the revision of the seal that the record beside it continues
-}
-
-// ConfigRotation sets when the barrier's term rotates by itself. Its basis is what was
-// set before. Result: nil.
-type ConfigRotation struct {
-	Rotation Rotation `codec:"r"`
-	Basis
-}
-
-// ReserveEncryptions books encryptions under a key version before they are made.
-// A node that stops with some left over has counted too many, never too few.
-// Result: *KeyVersion.
-type ReserveEncryptions struct {
-	Mount  string `codec:"m"`
-	Name   string `codec:"n"`
-	Number uint32 `codec:"v"`
-	Count  uint64 `codec:"c"`
-}
-
-func (*Genesis) Kind() Kind      { return KindGenesis }
-func (*Epoch) Kind() Kind        { return KindEpoch }
-func (*Tick) Kind() Kind         { return KindTick }
-func (*PutPolicy) Kind() Kind    { return KindPutPolicy }
-func (*DeletePolicy) Kind() Kind { return KindDeletePolicy }
-func (*CreateToken) Kind() Kind  { return KindCreateToken }
-func (*RenewToken) Kind() Kind   { return KindRenewToken }
-func (*RevokeToken) Kind() Kind  { return KindRevokeToken }
-func (*CreateKey) Kind() Kind    { return KindCreateKey }
-func (*ConfigKey) Kind() Kind    { return KindConfigKey }
-func (*RotateKey) Kind() Kind    { return KindRotateKey }
-func (*DeleteKey) Kind() Kind    { return KindDeleteKey }
-
-func (*CreateIssuer) Kind() Kind      { return KindCreateIssuer }
-func (*ConfigIssuer) Kind() Kind      { return KindConfigIssuer }
-func (*DeleteIssuer) Kind() Kind      { return KindDeleteIssuer }
-func (*UndeleteIssuer) Kind() Kind    { return KindUndeleteIssuer }
-func (*PutProfile) Kind() Kind        { return KindPutProfile }
-func (*DeleteProfile) Kind() Kind     { return KindDeleteProfile }
-func (*RotateIssuer) Kind() Kind      { return KindRotateIssuer }
-func (*ActivateIssuer) Kind() Kind    { return KindActivateIssuer }
-func (*CancelRotation) Kind() Kind    { return KindCancelRotation }
-func (*UnpublishVersion) Kind() Kind  { return KindUnpublishVersion }
-func (*CompromiseVersion) Kind() Kind { return KindCompromiseVersion }
-
-func (*ReserveEncryptions) Kind() Kind { return KindReserveEncryptions }
-func (*DestroyKey) Kind() Kind         { return KindDestroyKey }
-func (*UndeleteKey) Kind() Kind        { return KindUndeleteKey }
-func (*TrimKey) Kind() Kind            { return KindTrimKey }
-func (*UseToken) Kind() Kind           { return KindUseToken }
-func (*PutTokenRole) Kind() Kind       { return KindPutTokenRole }
-func (*DeleteTokenRole) Kind() Kind    { return KindDeleteTokenRole }
-func (*PutQuota) Kind() Kind           { return KindPutQuota }
-func (*DeleteQuota) Kind() Kind        { return KindDeleteQuota }
-func (*RotateTerm) Kind() Kind         { return KindRotateTerm }
-func (*ConfigRotation) Kind() Kind     { return KindConfigRotation }
-
-// blank returns an empty command of a kind to decode into.
-func blank(k Kind) (Command, bool) {
-	switch k {
-	case KindGenesis:
-		return &Genesis{}, true
-	case KindEpoch:
-		return &Epoch{}, true
-	case KindTick:
-		return &Tick{}, true
-	case KindPutPolicy:
-		return &PutPolicy{}, true
-	case KindDeletePolicy:
-		return &DeletePolicy{}, true
-	case KindCreateToken:
-		return &CreateToken{}, true
-	case KindRenewToken:
-		return &RenewToken{}, true
-	case KindRevokeToken:
-		return &RevokeToken{}, true
-	case KindCreateKey:
-		return &CreateKey{}, true
-	case KindConfigKey:
-		return &ConfigKey{}, true
-	case KindRotateKey:
-		return &RotateKey{}, true
-	case KindDeleteKey:
-		return &DeleteKey{}, true
-	case KindReserveEncryptions:
-		return &ReserveEncryptions{}, true
-	case KindDestroyKey:
-		return &DestroyKey{}, true
-	case KindUndeleteKey:
-		return &UndeleteKey{}, true
-	case KindTrimKey:
-		return &TrimKey{}, true
-	case KindUseToken:
-		return &UseToken{}, true
-	case KindPutTokenRole:
-		return &PutTokenRole{}, true
-	case KindDeleteTokenRole:
-		return &DeleteTokenRole{}, true
-	case KindPutQuota:
-		return &PutQuota{}, true
-	case KindDeleteQuota:
-		return &DeleteQuota{}, true
-	case KindRotateTerm:
-		return &RotateTerm{}, true
-	case KindConfigRotation:
-		return &ConfigRotation{}, true
+// AboutOneKey returns the ID of the key that c operates on, if both its effect and its response
+// depend on that key alone. Otherwise it returns "". Such commands can be applied in one batch when
+// their keys differ, since neither can observe the other.
+func AboutOneKey(c Command) string {
+	switch c := c.(type) {
+	case *RotateKey:
+		return c.Version.ID()
+	case *ReserveEncryptions:
+		return c.Mount + "/" + c.Name
 	}
-	return blankIssuer(k)
-}
-
-// blankIssuer is blank for the commands about issuers.
-func blankIssuer(k Kind) (Command, bool) {
-	switch k {
-	case KindCreateIssuer:
-		return &CreateIssuer{}, true
-	case KindConfigIssuer:
-		return &ConfigIssuer{}, true
-	case KindDeleteIssuer:
-		return &DeleteIssuer{}, true
-	case KindUndeleteIssuer:
-		return &UndeleteIssuer{}, true
-	case KindPutProfile:
-		return &PutProfile{}, true
-	case KindDeleteProfile:
-		return &DeleteProfile{}, true
-	case KindRotateIssuer:
-		return &RotateIssuer{}, true
-	case KindActivateIssuer:
-		return &ActivateIssuer{}, true
-	case KindCancelRotation:
-		return &CancelRotation{}, true
-	case KindUnpublishVersion:
-		return &UnpublishVersion{}, true
-	case KindCompromiseVersion:
-		return &CompromiseVersion{}, true
-	case KindRevokeIssued:
-		return &RevokeIssued{}, true
-	case KindSpendIssued:
-		return &SpendIssued{}, true
-	case KindSetVersionState:
-		return &SetVersionState{}, true
-	case KindActivateVersion:
-		return &ActivateVersion{}, true
-	case KindPutWrappingKey:
-		return &PutWrappingKey{}, true
-	case KindMigrateSeal:
-		return &MigrateSeal{}, true
-	}
-	return blankApplication(k)
+	return ""
 }

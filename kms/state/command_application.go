@@ -1,117 +1,150 @@
 package state
 
-// The kinds of command that are about applications and their credentials.
-const (
-	KindPutApplication Kind = 34 + iota
-	KindSetApplicationState
-	KindDeleteApplication
-	KindPutAppRole
-	KindDeleteAppRole
-	KindCreateSecretID
-	KindDeleteSecretID
-	KindLoginAppRole
-	KindUseSecretID
+import (
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// PutApplication registers an application, or writes what is said about one. When
-// it was made, logged in or blocked is not part of that. Its basis is the application
-// before. Result: *Application.
+// PutApplication creates or updates an application. It preserves the creation time, first login and
+// block. Basis: the previous application. Result: *Application.
 type PutApplication struct {
-	Application Application `codec:"a"`
+	Application stored.Application `codec:"a"`
 	Basis
 }
 
-// SetApplicationState blocks an application, or ends its block. A blocked one that
-// is blocked again gets the new reason. Result: *Application.
+func (c *PutApplication) apply(tx *txn) error {
+	a := c.Application
+	if a.Name == "" {
+		return stateerr.Corruptf("application has no name")
+	}
+	old, exists := tx.applications.Get([]byte(a.Name))
+	if err := checkBasis(c.Basis, old); err != nil {
+		return err
+	}
+	a.Created, a.Activated, a.Blocked, a.Reason = tx.next.Time, 0, 0, ""
+	if exists {
+		a.Created, a.Activated, a.Blocked, a.Reason = old.Created, old.Activated, old.Blocked, old.Reason
+	}
+	a.Updated = tx.next.Time
+	tx.applications.Insert([]byte(a.Name), &a)
+	tx.result = &a
+	return nil
+}
+
+func (c *PutApplication) replayResult(tx *txn) any { return tx.applicationResult(c.Application.Name) }
+
+func (c *PutApplication) downgrade(uint64) Command { d := *c; d.Basis = Basis{}; return &d }
+
+// SetApplicationState blocks or unblocks an application. Blocking it again only updates the reason.
+// Result: *Application.
 type SetApplicationState struct {
 	Name    string `codec:"n"`
 	Blocked bool   `codec:"b,omitempty"`
 	Reason  string `codec:"r,omitempty"`
 }
 
-// DeleteApplication removes an application that no role names, and every token
-// that belongs to it, those that issuers issued to it included: whoever registers the
-// name again must not find them alive, and its block must not end. One that does not
-// exist is no error. Result: int, the number of tokens removed.
+func (c *SetApplicationState) apply(tx *txn) error {
+	old, ok := tx.applications.Get([]byte(c.Name))
+	switch {
+	case !ok:
+		return stateerr.ErrApplicationMissing
+	case !c.Blocked && old.Blocked == 0:
+		return stateerr.ErrNotBlocked
+	}
+	a := *old
+	a.Reason = c.Reason
+	switch {
+	case !c.Blocked:
+		a.Blocked, a.Reason = 0, ""
+	case a.Blocked == 0:
+		a.Blocked = tx.next.Time
+	}
+	tx.applications.Insert([]byte(a.Name), &a)
+	tx.result = &a
+	return nil
+}
+
+func (c *SetApplicationState) replayResult(tx *txn) any { return tx.applicationResult(c.Name) }
+
+// DeleteApplication removes an application that no role refers to, and revokes its auth tokens and
+// JWTs. Otherwise deletion would lift a block, and a new application with the same name would
+// inherit the tokens. A missing application is not an error. Result: int, the number of auth tokens
+// removed.
 type DeleteApplication struct {
 	Name  string `codec:"n"`
 	Dated int64  `codec:"d,omitempty"` // see Dating
 }
 
-// PutAppRole writes a role. Its secret ids stay. Its basis is the role before. Result: nil.
-type PutAppRole struct {
-	Role AppRole `codec:"r"`
-	Basis
-}
-
-// DeleteAppRole removes a role and its secret ids; one that does not exist is no
-// error. Tokens of its logins stay. Result: bool, whether it existed.
-type DeleteAppRole struct {
-	Name string `codec:"n"`
-}
-
-// CreateSecretID stores a new secret id. Its basis is the role. Result: nil.
-type CreateSecretID struct {
-	SecretID SecretID `codec:"s"`
-	Basis
-}
-
-// DeleteSecretID removes a secret id; one that does not exist is no error. Result:
-// bool, whether it existed.
-type DeleteSecretID struct {
-	Role string `codec:"r"`
-	Hash []byte `codec:"h"`
-}
-
-// LoginAppRole spends a use of a secret id, stores the token that the login gives,
-// and makes the application active: all of it or nothing, so that no crash gives a
-// use back. A token that may do more than a login gives by now is refused with
-// ErrRoleChanged. Result: *SecretID as it is after, or nil without one.
-type LoginAppRole struct {
-	Role   string `codec:"r"`
-	RoleID string `codec:"i"`           // the role's still
-	Hash   []byte `codec:"h,omitempty"` // of the secret id; absent for a role that wants none
-	Token  Token  `codec:"t"`
-}
-
-// UseSecretID spends a use of a secret id for a request that makes no token.
-// Result: *SecretID as it is after, or nil without one.
-type UseSecretID struct {
-	Role   string `codec:"r"`
-	RoleID string `codec:"i"`
-	Hash   []byte `codec:"h,omitempty"`
-}
-
-func (*PutApplication) Kind() Kind      { return KindPutApplication }
-func (*SetApplicationState) Kind() Kind { return KindSetApplicationState }
-func (*DeleteApplication) Kind() Kind   { return KindDeleteApplication }
-func (*PutAppRole) Kind() Kind          { return KindPutAppRole }
-func (*DeleteAppRole) Kind() Kind       { return KindDeleteAppRole }
-func (*CreateSecretID) Kind() Kind      { return KindCreateSecretID }
-func (*DeleteSecretID) Kind() Kind      { return KindDeleteSecretID }
-func (*LoginAppRole) Kind() Kind        { return KindLoginAppRole }
-func (*UseSecretID) Kind() Kind         { return KindUseSecretID }
-
-func blankApplication(k Kind) (Command, bool) {
-	switch k {
-	case KindPutApplication:
-		return &PutApplication{}, true
-	case KindSetApplicationState:
-		return &SetApplicationState{}, true
-	case KindDeleteApplication:
-		return &DeleteApplication{}, true
-	case KindPutAppRole:
-		return &PutAppRole{}, true
-	case KindDeleteAppRole:
-		return &DeleteAppRole{}, true
-	case KindCreateSecretID:
-		return &CreateSecretID{}, true
-	case KindDeleteSecretID:
-		return &DeleteSecretID{}, true
-	case KindLoginAppRole:
-		return &LoginAppRole{}, true
-	case KindUseSecretID:
-		return &UseSecretID{}, true
+// apply scans all tokens. An index would slow down every login and every unseal, and applications
+// are rarely deleted.
+func (c *DeleteApplication) apply(tx *txn) error {
+	if len(rolesOf(tx.approles.Root(), c.Name)) != 0 {
+		return stateerr.ErrApplicationInUse
 	}
-	return blankMembership(k)
+	_, existed := tx.applications.Delete([]byte(c.Name))
+	if tx.atLevel(2) {
+		if !existed {
+			tx.result = 0 // no token can belong to it; see insertToken
+			return nil
+		}
+		tx.revokeApplicationJWTs(c.Name, tx.issuedBefore(c.Dated)+stored.RetirementLag)
+	}
+	var theirs [][]byte
+	tx.tokens.ByHash.Root().Walk(func(_ []byte, t *stored.Token) bool {
+		if t.Application == c.Name {
+			theirs = append(theirs, t.Hash)
+		}
+		return false
+	})
+	removed := 0
+	for _, hash := range theirs {
+		removed += tx.tokens.RemoveTree(hash)
+	}
+	tx.result = removed
+	return nil
+}
+
+// DatedUntil implements Dating.
+func (c *DeleteApplication) DatedUntil(seconds int64) Command {
+	next := *c
+	next.Dated = seconds
+	return &next
+}
+
+func (c *DeleteApplication) minLevel() uint64 { return levelIf(c.Dated != 0, 2) }
+
+func (c *DeleteApplication) downgrade(uint64) Command { return c.DatedUntil(0) }
+
+func (c *DeleteApplication) validate() error { return checkDated(c.Dated) }
+
+func (tx *txn) applicationResult(name string) any {
+	if a, ok := tx.applications.Get([]byte(name)); ok {
+		return a
+	}
+	return nil
+}
+
+// revokeApplicationJWTs revokes the JWTs issued to an application before the given Unix time in
+// seconds. It covers deleted issuers too, since they can be undeleted.
+func (tx *txn) revokeApplicationJWTs(name string, before int64) {
+	tx.issuers.Root().Walk(func(_ []byte, i *stored.Issuer) bool {
+		key := tx.next.IssuedKey(i)
+		id := key.Application(name)
+		tx.issued.Put(&id, tx.retentionForRevocation(i), issued.MarkRevokedBefore|issued.Mark(before))
+		return false
+	})
+	if !tx.atLevel(3) {
+		return
+	}
+	// A destroyed issuer can be recreated with the same key. Its URL is no longer known, so add one
+	// entry that is not tied to an issuer.
+	tx.tombstones.Root().Walk(func(_ []byte, t *stored.Tombstone) bool {
+		if len(t.KIDs) == 0 {
+			return false
+		}
+		id := tx.next.deletedApplicationID(name)
+		tx.issued.Put(&id, tx.maxRetention(), issued.MarkRevokedBefore|issued.Mark(before))
+		return true
+	})
 }

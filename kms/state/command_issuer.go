@@ -1,15 +1,95 @@
 package state
 
-// CreateIssuer makes an issuer with its key, whose first version signs at once.
-// Result: *Issuer.
+import (
+	"strings"
+
+	"github.com/signet-kms/signet/kms/state/btree"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// keepDestroyed limits how many records of destroyed versions an issuer's key keeps.
+const keepDestroyed = 64
+
+// CreateIssuer creates an issuer and its key. The first version is active immediately. Result:
+// *Issuer.
 type CreateIssuer struct {
-	Issuer  Issuer     `codec:"i"`
-	Key     Key        `codec:"k"`
-	Version KeyVersion `codec:"v"`
+	Issuer  stored.Issuer     `codec:"i"`
+	Key     stored.Key        `codec:"k"`
+	Version stored.KeyVersion `codec:"v"`
 }
 
-// ConfigIssuer changes what is set. Its basis is the issuer before, whose other settings
-// have to fit. Result: *Issuer.
+func (c *CreateIssuer) apply(tx *txn) error {
+	i, k, v := c.Issuer, c.Key, c.Version
+	if tx.mount(i.Mount) == nil {
+		return stateerr.ErrMountMissing
+	}
+	if _, exists := tx.issuers.Get([]byte(i.Name)); exists {
+		return stateerr.ErrIssuerExists
+	}
+	if urlTaken(tx.issuers.Root(), i.URL) {
+		return stateerr.ErrIssuerTaken
+	}
+	path := stored.AppendKeyPath(nil, k.Mount, k.Name)
+	if _, exists := tx.keys.Get(path); exists {
+		return stateerr.ErrKeyExists
+	}
+	first := uint32(1)
+	if t, ok := tx.tombstones.Get(path); ok {
+		first = t.Last + 1
+	}
+	if v.Number != first || v.Mount != k.Mount || v.Name != k.Name || v.Type != k.Type {
+		return stateerr.ErrVersionConflict
+	}
+	if v.Imported && tx.kidTaken(&k, v.KID) {
+		return stateerr.ErrKIDTaken
+	}
+	if v.Imported {
+		if err := tx.checkBans(&i, &v); err != nil {
+			return err
+		}
+	}
+	if k.Mount != i.Mount || k.Name != i.Name || k.Issuer != i.Name || i.UUID == "" || i.MaxAge <= 0 {
+		return stateerr.Corruptf("issuer %s is incomplete or does not match its key", i.Name)
+	}
+	k.Latest, k.MinAvailable, k.MinDecryption = first, first, first
+	// No verifier has cached a JWKS yet, so the first version can sign immediately.
+	v.State, v.Activated, v.Created, k.Created, i.Created = stored.Active, tx.next.Time, tx.next.Time, tx.next.Time, tx.next.Time
+	i.Revision, i.Marks, i.Deleted, i.ByURL = 0, i.BaseMarks(), 0, tx.atLevel(2)
+	tx.putVersion(&v)
+	if v.Imported && tx.atLevel(2) {
+		tx.extendRevokedBefore(&i) // an earlier issuer with this URL may have left some
+	}
+	tx.keys.Insert(path, &k)
+	tx.putIssuer(&i)
+	return nil
+}
+
+func (c *CreateIssuer) replayResult(tx *txn) any { return tx.issuerResult(c.Issuer.Name) }
+
+func (c *CreateIssuer) minLevel() uint64 { return c.Version.MinLevel() }
+
+func (c *CreateIssuer) downgrade(level uint64) Command {
+	older := *c
+	older.Version.DropFieldsAbove(level)
+	return &older
+}
+
+// urlTaken reports whether any issuer, even a deleted one, has this URL, ignoring a trailing slash.
+// Two such issuers would publish their documents at the same address, and only the kid would
+// distinguish their tokens.
+func urlTaken(issuers *btree.Node[*stored.Issuer], url string) bool {
+	url = strings.TrimSuffix(url, "/")
+	taken := false
+	issuers.Walk(func(_ []byte, i *stored.Issuer) bool {
+		taken = strings.TrimSuffix(i.URL, "/") == url
+		return taken
+	})
+	return taken
+}
+
+// ConfigIssuer updates an issuer's settings. Nil fields are left unchanged. Basis: the previous
+// issuer, since the new values were validated against its other settings. Result: *Issuer.
 type ConfigIssuer struct {
 	Name            string  `codec:"n"`
 	JWKSURI         *string `codec:"j,omitempty"`
@@ -21,24 +101,134 @@ type ConfigIssuer struct {
 	Basis
 }
 
-// DeleteIssuer takes an issuer out of use with its key, which is destroyed when
-// the grace period is over, and the issuer with it. Result: *Issuer.
+func (c *ConfigIssuer) apply(tx *txn) error {
+	old, err := tx.issuer(c.Name)
+	if err != nil {
+		return err
+	}
+	if err := checkBasis(c.Basis, old); err != nil {
+		return err
+	}
+	i := *old
+	if c.MaxAge != nil {
+		if *c.MaxAge < i.MaxAge {
+			i.LowerMaxAge(tx.next.Time)
+		}
+		i.MaxAge = *c.MaxAge
+	}
+	setIfPresent(&i.Leeway, c.Leeway)
+	setIfPresent(&i.Lead, c.Lead)
+	setIfPresent(&i.Period, c.Period)
+	setIfPresent(&i.JWKSURI, c.JWKSURI)
+	setIfPresent(&i.DeletionAllowed, c.DeletionAllowed)
+	if i.MaxAge <= 0 || i.Lead < 2*i.MaxAge {
+		return stateerr.ErrBadLead
+	}
+	if more := i.Leeway - i.Marks.Leeway; more > 0 {
+		tx.postponeRemovals(&i, stored.Nanos(more))
+	}
+	i.Marks = i.Marks.Max(i.BaseMarks())
+	tx.putIssuer(&i)
+	return nil
+}
+
+func (c *ConfigIssuer) replayResult(tx *txn) any { return tx.issuerResult(c.Name) }
+
+func (c *ConfigIssuer) downgrade(uint64) Command { d := *c; d.Basis = Basis{}; return &d }
+
+func setIfPresent[T any](to *T, from *T) {
+	if from != nil {
+		*to = *from
+	}
+}
+
+// DeleteIssuer takes an issuer and its key out of use. Both are destroyed after the grace period.
+// Result: *Issuer.
 type DeleteIssuer struct {
 	Name  string `codec:"n"`
 	Grace int64  `codec:"g,omitempty"` // nanoseconds
-	Basis        // the mount of its key, whose grace period allowed Grace
+	Basis        // the mount that Grace was checked against
 }
 
-// UndeleteIssuer puts a deleted issuer back to use. Result: *Issuer.
+func (c *DeleteIssuer) apply(tx *txn) error {
+	old, oldKey, err := tx.issuerKey(c.Name)
+	if err != nil {
+		return err
+	}
+	if err := checkBasis(c.Basis, tx.mount(old.Mount)); err != nil {
+		return err
+	}
+	if !old.DeletionAllowed {
+		return stateerr.ErrDeletionNotAllowed
+	}
+	i, k := *old, *oldKey
+	i.Deleted = tx.next.Time
+	k.Deleted, k.DestroyAt = tx.next.Time, tx.next.Time+max(c.Grace, 0)
+	if k.DestroyAt < k.Deleted {
+		return stateerr.Corruptf("grace period of %d nanoseconds overflows", c.Grace)
+	}
+	path := stored.AppendKeyPath(nil, k.Mount, k.Name)
+	tx.deleted.Insert(stored.TimePath(k.DestroyAt, path), struct{}{})
+	tx.keys.Insert(path, &k)
+	tx.putIssuer(&i)
+	return nil
+}
+
+func (c *DeleteIssuer) minLevel() uint64 { return levelIf(c.Sum != nil, mountBasisLevel) }
+
+func (c *DeleteIssuer) downgrade(uint64) Command { d := *c; d.Basis = Basis{}; return &d }
+
+// UndeleteIssuer restores a deleted issuer. Result: *Issuer.
 type UndeleteIssuer struct {
 	Name string `codec:"n"`
 }
 
-// PutProfile writes a profile. Its basis is the profile before. Result: *Issuer.
+func (c *UndeleteIssuer) apply(tx *txn) error {
+	old, ok := tx.issuers.Get([]byte(c.Name))
+	if !ok {
+		return stateerr.ErrIssuerMissing
+	}
+	path := stored.AppendKeyPath(nil, old.Mount, old.Name)
+	oldKey, ok := tx.keys.Get(path)
+	if !ok || old.Deleted == 0 || oldKey.Deleted == 0 {
+		return stateerr.ErrKeyNotDeleted
+	}
+	i, k := *old, *oldKey
+	tx.deleted.Delete(stored.TimePath(k.DestroyAt, path))
+	i.Deleted, k.Deleted, k.DestroyAt = 0, 0, 0
+	tx.keys.Insert(path, &k)
+	tx.putIssuer(&i)
+	return nil
+}
+
+// PutProfile writes a profile. Basis: the previous profile. Result: *Issuer.
 type PutProfile struct {
-	Profile Profile `codec:"p"`
+	Profile stored.Profile `codec:"p"`
 	Basis
 }
+
+func (c *PutProfile) apply(tx *txn) error {
+	old, err := tx.issuer(c.Profile.Issuer)
+	if err != nil {
+		return err
+	}
+	p, i := c.Profile, *old
+	p.Created, p.Updated = tx.next.Time, tx.next.Time
+	path := stored.ProfilePath(p.Issuer, p.Name)
+	before, exists := tx.profiles.Get(path)
+	if err := checkBasis(c.Basis, before); err != nil {
+		return err
+	}
+	if exists {
+		p.Created = before.Created
+	}
+	i.Marks = i.Marks.Max(stored.Marks{TTL: p.MaxTTL, NotBefore: p.MaxNBF})
+	tx.profiles.Insert(path, &p)
+	tx.putIssuer(&i)
+	return nil
+}
+
+func (c *PutProfile) downgrade(uint64) Command { d := *c; d.Basis = Basis{}; return &d }
 
 // DeleteProfile removes a profile. Result: *Issuer.
 type DeleteProfile struct {
@@ -46,68 +236,59 @@ type DeleteProfile struct {
 	Name   string `codec:"n"`
 }
 
-// RotateIssuer publishes the next version of an issuer's key. It is pending for
-// the issuer's lead time. Result: *Issuer.
-type RotateIssuer struct {
-	Issuer  string     `codec:"i"`
-	Version KeyVersion `codec:"v"`
-	KeySize uint32     `codec:"z,omitempty"` // of a version that is brought in: bytes of an hmac key
-}
-
-// ActivateIssuer makes the pending version the one that signs, when its time has
-// come, and retires the one before it. Result: *Issuer.
-type ActivateIssuer struct {
-	Issuer string `codec:"i"`
-	Number uint32 `codec:"v"`
-}
-
-// CancelRotation takes the pending version back and erases it. Its number is not
-// used again. Result: *Issuer.
-type CancelRotation struct {
-	Issuer string `codec:"i"`
-}
-
-// UnpublishVersion takes a retired or compromised version out of the JWKS when no
-// token under it is alive, and erases its private half. Result: *Issuer.
-type UnpublishVersion struct {
-	Issuer string `codec:"i"`
-	Number uint32 `codec:"v"`
-}
-
-// CompromiseVersion gives a version up at once. If it signs, the pending one
-// takes over, or Next does, which was made for this. Result: *Issuer.
-type CompromiseVersion struct {
-	Issuer string      `codec:"i"`
-	Number uint32      `codec:"v"`
-	Next   *KeyVersion `codec:"x,omitempty"`
-}
-
-func (c *CreateIssuer) needs() uint64 { return c.Version.needs() }
-func (c *RotateIssuer) needs() uint64 { return c.Version.needs() }
-
-func (c *CreateIssuer) at(level uint64) Command {
-	older := *c
-	older.Version.leaveOut(level)
-	return &older
-}
-
-func (c *RotateIssuer) at(level uint64) Command {
-	older := *c
-	older.Version.leaveOut(level)
-	return &older
-}
-
-// needs is the feature level of the newest field that is set.
-func (v *KeyVersion) needs() uint64 {
-	return max(needsIf(v.FormerTTL != 0, 2), needsIf(len(v.Fingerprint) != 0, 3))
-}
-
-// leaveOut drops the fields that are newer than level.
-func (v *KeyVersion) leaveOut(level uint64) {
-	if level < 2 {
-		v.FormerTTL = 0
+func (c *DeleteProfile) apply(tx *txn) error {
+	old, err := tx.issuer(c.Issuer)
+	if err != nil {
+		return err
 	}
-	if level < 3 {
-		v.Fingerprint = nil
+	if _, existed := tx.profiles.Delete(stored.ProfilePath(c.Issuer, c.Name)); !existed {
+		return stateerr.ErrProfileMissing
 	}
+	i := *old // keep the marks: tokens from the profile may still be valid
+	tx.putIssuer(&i)
+	return nil
+}
+
+func (tx *txn) issuer(name string) (*stored.Issuer, error) {
+	i, ok := tx.issuers.Get([]byte(name))
+	switch {
+	case !ok:
+		return nil, stateerr.ErrIssuerMissing
+	case i.Deleted != 0:
+		return nil, stateerr.ErrIssuerDeleted
+	}
+	return i, nil
+}
+
+// putIssuer increments i's revision, stores it and makes it the command's result.
+func (tx *txn) putIssuer(i *stored.Issuer) {
+	i.Revision++
+	tx.issuers.Insert([]byte(i.Name), i)
+	tx.result = i
+}
+
+// issuerKey returns an issuer that is not deleted, and its key.
+func (tx *txn) issuerKey(name string) (*stored.Issuer, *stored.Key, error) {
+	i, err := tx.issuer(name)
+	if err != nil {
+		return nil, nil, err
+	}
+	k, ok := tx.keys.Get(stored.AppendKeyPath(nil, i.Mount, i.Name))
+	if !ok || k.Issuer != i.Name {
+		return nil, nil, stateerr.Corruptf("issuer %s has no key", i.Name)
+	}
+	return i, k, nil
+}
+
+func (tx *txn) issuerResult(name string) any {
+	if i, ok := tx.issuers.Get([]byte(name)); ok {
+		return i
+	}
+	return nil
+}
+
+// destroyIssuer removes an issuer and its profiles after its key has been destroyed.
+func (tx *txn) destroyIssuer(name string) {
+	tx.issuers.Delete([]byte(name))
+	deleteAll(tx.profiles, stored.ProfilePath(name, ""))
 }

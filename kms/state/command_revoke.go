@@ -1,74 +1,262 @@
 package state
 
-// RevokeIssued revokes tokens of an issuer, or everything that it issued for a
-// subject or to an application until now, or before a time. It is kept for as long
-// as such a token could be accepted. Result: []Kept, one for each entry.
+import (
+	"math"
+	"slices"
+
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// A revocation entry outlives its tokens by the sum of these, in seconds: the largest leeway an
+// issuer can have, and a margin for clock skew.
+const (
+	issuedLeeway = 60
+	issuedMargin = 5 * 60
+)
+
+// addSaturating returns at+by, or math.MaxInt64 on overflow.
+func addSaturating(at, by int64) int64 {
+	if at > math.MaxInt64-by {
+		return math.MaxInt64
+	}
+	return at + by
+}
+
+func secondsToNanos(seconds int64) int64 {
+	return min(seconds, math.MaxInt64/1_000_000_000) * 1_000_000_000
+}
+
+// retentionForToken returns the expiry of an entry for a token that expires at exp.
+func retentionForToken(exp int64) uint32 {
+	return issued.CeilMinutes(secondsToNanos(exp + issuedLeeway + issuedMargin))
+}
+
+// RevokeIssued revokes individual JWTs of an issuer, or all JWTs issued to a subject or application
+// before a given time. Each entry is kept for as long as a matching token could be accepted.
+// Result: []Kept, one per entry.
 type RevokeIssued struct {
 	Issuer  string       `codec:"i"`
-	UUID    string       `codec:"u"`           // of the issuer
+	UUID    string       `codec:"u"`           // the issuer's UUID
 	Entries []Revocation `codec:"e"`           // 1 to MaxRevocations
 	Dated   int64        `codec:"d,omitempty"` // see Dating
 }
 
 // Revocation is one entry of RevokeIssued.
 type Revocation struct {
-	ID     []byte `codec:"d"`           // 16 bytes: see IssuedKey
-	CutOff bool   `codec:"c,omitempty"` // of a subject or an application; otherwise a token is revoked
-	Before int64  `codec:"b,omitempty"` // of a cut-off: seconds since 1970; 0 up to now
-	Exp    int64  `codec:"x,omitempty"` // of a token: seconds since 1970; 0 not known
+	ID     []byte `codec:"d"`           // 16 bytes; see issued.Key
+	CutOff bool   `codec:"c,omitempty"` // ID identifies a subject or application rather than a token
+	Before int64  `codec:"b,omitempty"` // with CutOff: revoked-before time in Unix seconds; 0 means now
+	Exp    int64  `codec:"x,omitempty"` // without CutOff: token expiry in Unix seconds; 0 if unknown
 }
 
-// MaxRevocations is how many entries one RevokeIssued has at most.
+// MaxRevocations is the maximum number of entries in a RevokeIssued.
 const MaxRevocations = 1000
 
-// Kept says what became of an entry of RevokeIssued.
+// Kept is the result for one entry of a RevokeIssued.
 type Kept struct {
-	CutOff int64 // in force: seconds since 1970; 0 for a token
-	Until  int64 // when the entry leaves, unix nanoseconds
+	CutOff int64 // effective revoked-before time in Unix seconds; 0 for a token
+	Until  int64 // when the entry expires, in Unix nanoseconds
 }
 
-// SpendIssued uses a token that is good for one use. The second one is refused with
-// ErrIssuedSpent, and one of a token that nobody accepts any more with ErrIssuedOver.
-// Result: true.
-type SpendIssued struct {
-	Issuer string `codec:"i"`
-	UUID   string `codec:"u"` // of the issuer
-	ID     []byte `codec:"d"` // 16 bytes: see IssuedKey
-	Exp    int64  `codec:"x"` // seconds since 1970
-}
-
-// MaxCutOff bounds the seconds of a Revocation and of SpendIssued: the largest
-// integer that every JSON number holds.
+// MaxCutOff is the largest timestamp allowed in Revocation and SpendIssued. JSON numbers are exact
+// up to this value.
 const MaxCutOff = 1 << 53
 
-func (*RevokeIssued) Kind() Kind { return KindRevokeIssued }
-func (*SpendIssued) Kind() Kind  { return KindSpendIssued }
+func (c *RevokeIssued) apply(tx *txn) error {
+	i, err := tx.issuerWithUUID(c.Issuer, c.UUID)
+	if err != nil {
+		return err
+	}
+	now := tx.issuedBefore(c.Dated)
+	for n := range c.Entries {
+		if c.Entries[n].Before > now {
+			return stateerr.ErrCutOffAhead
+		}
+	}
+	longest := tx.retentionForRevocation(i)
+	for n := range c.Entries {
+		e := &c.Entries[n]
+		id, until := issued.ID(e.ID), longest
+		mark := issued.MarkRevoked
+		switch {
+		case e.CutOff:
+			before := e.Before
+			if before == 0 {
+				before = now
+			}
+			mark = issued.MarkRevokedBefore | issued.Mark(before)
+		case e.Exp != 0:
+			until = retentionForToken(e.Exp)
+		}
+		tx.issued.Put(&id, until, mark)
+	}
+	tx.result = c.replayResult(tx)
+	return nil
+}
 
-func (c *RevokeIssued) check() error {
+func (c *RevokeIssued) replayResult(tx *txn) any {
+	out := make([]Kept, len(c.Entries))
+	for n := range c.Entries {
+		id := issued.ID(c.Entries[n].ID)
+		until, mark, _ := tx.issued.Table().Get(&id)
+		out[n] = Kept{CutOff: mark.RevokedBefore(), Until: issued.NanosOf(until)}
+	}
+	return out
+}
+
+func (c *RevokeIssued) validate() error {
 	if err := checkDated(c.Dated); err != nil {
 		return err
 	}
 	if len(c.Entries) == 0 || len(c.Entries) > MaxRevocations {
-		return corrupt("%d revocations in one command", len(c.Entries))
+		return stateerr.Corruptf("invalid number of revocations: %d", len(c.Entries))
 	}
 	for i := range c.Entries {
 		e := &c.Entries[i]
-		if len(e.ID) != len(IssuedID{}) || e.Before < 0 || e.Before > MaxCutOff || e.Exp < 0 || e.Exp > MaxCutOff {
-			return corrupt("a revocation without an id, or with a time out of range")
+		if len(e.ID) != len(issued.ID{}) || e.Before < 0 || e.Before > MaxCutOff || e.Exp < 0 || e.Exp > MaxCutOff {
+			return stateerr.Corruptf("revocation has an invalid id or time")
 		}
 		if e.CutOff && e.Exp != 0 || !e.CutOff && e.Before != 0 {
-			return corrupt("a revocation that is both of a token and a cut-off")
+			return stateerr.Corruptf("revocation mixes token and revoked-before fields")
 		}
-		if e.CutOff != (kindOf(e.ID[0]) != aboutToken) {
-			return corrupt("a revocation with the id of another kind")
+		if e.CutOff != (issued.KindOf(e.ID[0]) != issued.KindToken) {
+			return stateerr.Corruptf("revocation id is of the wrong kind")
 		}
 	}
 	return nil
 }
 
-func (c *SpendIssued) check() error {
-	if len(c.ID) != len(IssuedID{}) || kindOf(c.ID[0]) != aboutToken || c.Exp <= 0 || c.Exp > MaxCutOff {
-		return corrupt("a use of a token without an id of one, or with a time out of range")
+// DatedUntil implements Dating.
+func (c *RevokeIssued) DatedUntil(seconds int64) Command {
+	next := *c
+	next.Dated = seconds
+	return &next
+}
+
+func (c *RevokeIssued) minLevel() uint64 { return levelIf(c.Dated != 0, 2) }
+
+func (c *RevokeIssued) downgrade(uint64) Command { return c.DatedUntil(0) }
+
+// SpendIssued consumes a single-use JWT. A second use is refused with ErrIssuedSpent, and an
+// expired token with ErrIssuedOver. Result: true.
+type SpendIssued struct {
+	Issuer string `codec:"i"`
+	UUID   string `codec:"u"` // the issuer's UUID
+	ID     []byte `codec:"d"` // 16 bytes; see issued.Key
+	Exp    int64  `codec:"x"` // Unix seconds
+}
+
+func (c *SpendIssued) apply(tx *txn) error {
+	if _, err := tx.issuerWithUUID(c.Issuer, c.UUID); err != nil {
+		return err
+	}
+	if tx.next.Time >= secondsToNanos(c.Exp+issuedLeeway) {
+		return stateerr.ErrIssuedOver // its entry may already have been removed
+	}
+	id := issued.ID(c.ID)
+	switch _, mark, _ := tx.issued.Table().Get(&id); {
+	case mark&issued.MarkRevoked != 0:
+		return stateerr.ErrIssuedRevoked
+	case mark&issued.MarkUsed != 0:
+		return stateerr.ErrIssuedSpent
+	}
+	tx.issued.Put(&id, retentionForToken(c.Exp), issued.MarkUsed)
+	tx.result = true
+	return nil
+}
+
+// replayResult returns true: a proposal that succeeded earlier was the token's first use.
+func (*SpendIssued) replayResult(*txn) any { return true }
+
+func (c *SpendIssued) validate() error {
+	if len(c.ID) != len(issued.ID{}) || issued.KindOf(c.ID[0]) != issued.KindToken || c.Exp <= 0 || c.Exp > MaxCutOff {
+		return stateerr.Corruptf("single-use token has an invalid id or expiry")
 	}
 	return nil
 }
+
+// Dating is implemented by commands that revoke all JWTs issued so far, based on their iat. The iat
+// comes from the leader's clock, and a new leader's clock may be behind the old one's. The leader
+// therefore supplies the latest iat that an existing token could have.
+type Dating interface {
+	Command
+	// DatedUntil returns a copy of the command that covers tokens with an iat up to the given Unix
+	// time.
+	DatedUntil(seconds int64) Command
+}
+
+func checkDated(seconds int64) error {
+	if seconds < 0 || seconds > MaxCutOff {
+		return stateerr.Corruptf("latest iat %d is out of range", seconds)
+	}
+	return nil
+}
+
+// issuerWithUUID returns the named issuer if it has the given UUID and is not deleted.
+func (tx *txn) issuerWithUUID(name, uuid string) (*stored.Issuer, error) {
+	i, err := tx.issuer(name)
+	if err == nil && i.UUID != uuid {
+		return nil, stateerr.ErrIssuerMissing
+	}
+	return i, err
+}
+
+// lastAccepted returns the last time, in Unix nanoseconds, at which a token issued so far could be
+// accepted. It considers the signing version, retired versions, and imported versions that their
+// former signer may still be using.
+func (tx *txn) lastAccepted(i *stored.Issuer) int64 {
+	last := addSaturating(tx.next.Time, tx.next.Lifetime(i, &stored.KeyVersion{}))
+	for _, v := range tx.versionsOf(i.Mount, i.Name) {
+		last = max(last, v.RemoveAt)
+		if v.Imported && v.State != stored.Compromised && v.State != stored.Destroyed {
+			last = max(last, addSaturating(tx.next.Time, tx.next.Lifetime(i, v)))
+		}
+	}
+	return last
+}
+
+// retentionForIssuer returns the expiry of an entry that must outlive all existing tokens of i.
+func (tx *txn) retentionForIssuer(i *stored.Issuer) uint32 {
+	return issued.CeilMinutes(addSaturating(tx.lastAccepted(i), (issuedLeeway+issuedMargin)*1e9))
+}
+
+// retentionForRevocation is like retentionForIssuer, for a new revocation. Until an imported
+// version retires it accepts even tokens that outlive its FormerTTL, so the maximum applies.
+func (tx *txn) retentionForRevocation(i *stored.Issuer) uint32 {
+	until := tx.retentionForIssuer(i)
+	for _, v := range tx.versionsOf(i.Mount, i.Name) {
+		if v.Imported && tx.atLevel(3) && (v.State == stored.Pending || v.State == stored.Active || v.State == stored.Suspended) {
+			return max(until, tx.maxRetention())
+		}
+	}
+	return until
+}
+
+// maxRetention returns the expiry of an entry for tokens whose lifetime is unknown.
+func (tx *txn) maxRetention() uint32 {
+	return issued.CeilMinutes(addSaturating(tx.next.Time, stored.Nanos(stored.MaxFormerTTL)))
+}
+
+// extendRevokedBefore keeps revoked-before entries until the tokens of a newly imported key have
+// expired. The former signer's tokens may live longer than was known when an entry was added.
+// Entries do not reveal their issuer, so those of all issuers are extended.
+func (tx *txn) extendRevokedBefore(i *stored.Issuer) {
+	tx.issued.ExtendRevokedBefore(tx.retentionForIssuer(i))
+}
+
+// extendRevokedBeforeForImports calls extendRevokedBefore for keys imported below feature level 2,
+// when entries were kept only for the token lifetimes allowed by profiles.
+func (tx *txn) extendRevokedBeforeForImports() {
+	tx.issuers.Root().Walk(func(_ []byte, i *stored.Issuer) bool {
+		if slices.ContainsFunc(tx.versionsOf(i.Mount, i.Name), func(v *stored.KeyVersion) bool { return v.Imported }) {
+			tx.extendRevokedBefore(i)
+		}
+		return false
+	})
+}
+
+// issuedBefore returns the first Unix second that is later than the iat of every token issued so
+// far. An iat has whole seconds, so the current second must be covered too.
+func (tx *txn) issuedBefore(dated int64) int64 { return max(tx.next.Time/1e9, dated) + 1 }

@@ -1,23 +1,58 @@
 package state
 
-// MigrateSeal says that the root key is wrapped by other sides than before, or by
-// none: the seal record of the same log entry comes into force. Revision must
-// follow the last one, and Term is the one that the record was made at, so that of
-// two records made of the same one the second is refused. Result: nil.
+import (
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// MigrateSeal changes which wrapping providers, if any, protect the root key, by activating the
+// seal record in the same log entry. Revision must be the current revision plus one, and Term the
+// current barrier key version. So if two seal records are derived from the same one, the second is
+// refused. Result: nil.
 type MigrateSeal struct {
 	Revision uint64 `codec:"r"`
 	Term     uint64 `codec:"t"`
 }
 
-func (*MigrateSeal) Kind() Kind { return KindMigrateSeal }
-
 func (c *MigrateSeal) apply(tx *txn) error {
 	if c.Revision != tx.next.SealRevision+1 || c.Term != tx.next.Term {
-		return ErrBadSeal
+		return stateerr.ErrBadSeal
 	}
 	tx.next.SealRevision = c.Revision
 	return nil
 }
 
-// SealRevision is how often the wrappings of the seal were changed.
-func (a *Applier) SealRevision() uint64 { return a.tx.next.SealRevision }
+// RotateTerm activates the barrier's next key version. Term must be the current version plus one.
+// The key itself is in the seal record of the same log entry. Result: nil.
+type RotateTerm struct {
+	Term uint64 `codec:"t"`
+	Seal uint64 `codec:"s,omitempty"` // seal revision that the new seal record was derived from
+}
+
+func (c *RotateTerm) apply(tx *txn) error {
+	if c.Term != tx.next.Term+1 {
+		return stateerr.ErrBadTerm
+	}
+	if c.Seal != tx.next.SealRevision {
+		return stateerr.ErrBadSeal
+	}
+	tx.next.Term, tx.next.TermSince, tx.next.TermUses = c.Term, tx.next.Time, 0
+	return nil
+}
+
+// ConfigRotation configures automatic rotation of the barrier key. Basis: the previous settings.
+// Result: nil.
+type ConfigRotation struct {
+	Rotation stored.Rotation `codec:"r"`
+	Basis
+}
+
+func (c *ConfigRotation) apply(tx *txn) error {
+	if err := checkBasis(c.Basis, &tx.next.Rotation); err != nil {
+		return err
+	}
+	tx.next.Rotation = c.Rotation
+	return nil
+}
+
+func (c *ConfigRotation) downgrade(uint64) Command { d := *c; d.Basis = Basis{}; return &d }

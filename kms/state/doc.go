@@ -1,15 +1,15 @@
-// Package state owns the replicated state of a cluster: a value, and the one
-// function that carries it from one command to the next.
+// Package state implements the cluster's replicated state machine: the State value, the commands
+// that change it, snapshots, and restoring from a backup. The record types are in package stored,
+// and the errors in package stateerr.
 //
-// It never reads a clock, draws a random number or does I/O: time and randomness
-// arrive inside the command, so that every node that applies the same commands
-// holds the same state. It never sees a clear private key: key versions carry
-// sealed bytes.
+// It never reads a clock, generates randomness or does I/O. Time and random values arrive in
+// commands, so every node that applies the same commands has the same state. It never sees a
+// plaintext private key: key versions hold sealed bytes.
 //
-// The invariant it keeps: the same commands give the same bytes (Digest) on
-// every node, and a command that this build does not know stops the node
-// instead of being skipped. A State is never changed once it is visible; Apply
-// returns a new one that shares what did not change.
+// The same commands produce the same bytes (State.Digest) on every node, and an unknown command
+// stops the node instead of being skipped. A published State is immutable; Apply returns a new one
+// that shares the unchanged parts.
 //
-// Start reading at Apply, then at Command in command.go.
+// Start with Apply in apply.go, then the table of commands in command.go. Each command is defined,
+// with all its behaviour, in a command_*.go file. Lookups are in state*.go.
 package state

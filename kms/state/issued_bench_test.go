@@ -6,16 +6,18 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/kms/state/issued"
 )
 
-// million is a state with 1,000,000 entries: see revocations.
-func million(tb testing.TB, oneIn int) (*machine, *IssuedKey) {
+// million returns a state with 1,000,000 entries; see revocations.
+func million(tb testing.TB, oneIn int) (*machine, *issued.Key) {
 	return revocations(tb, 1_000_000, oneIn)
 }
 
-// revocations is a state with that many of them: revoked tokens, and among them, one in so
-// many, cut-offs of subjects; none with 0.
-func revocations(tb testing.TB, count, oneIn int) (*machine, *IssuedKey) {
+// revocations returns a state with count entries. Every oneIn'th revokes a subject and the rest
+// revoke tokens. If oneIn is 0, all revoke tokens.
+func revocations(tb testing.TB, count, oneIn int) (*machine, *issued.Key) {
 	m, i := issuing(tb, "acme")
 	key, a := m.key(i), NewApplier(m.s)
 	for n := 0; n < count; {
@@ -42,8 +44,11 @@ func revocations(tb testing.TB, count, oneIn int) (*machine, *IssuedKey) {
 	return m, key
 }
 
-// An entry is at most 50 bytes of memory, and 28 in a snapshot: a million are 48 MiB.
+// An entry takes at most 50 bytes in memory (48 MiB per million) and 28 in a snapshot.
 func TestMemoryOfRevocations(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs 250,000 entries to amortise the fixed size of the table")
+	}
 	const count, most = 250_000, 50 * 250_000
 	heap := func() int64 {
 		runtime.GC()
@@ -79,10 +84,9 @@ func TestMemoryOfRevocations(t *testing.T) {
 	runtime.KeepAlive(&buf)
 }
 
-// BenchmarkRevocationCheck is what a verification asks among 1,000,000 entries of a
-// token that nobody revoked: the token, its subject and its application. In the
-// first case nobody cut a subject or an application off, in the last two each
-// subject has a cut-off, of before the token, and in the last its application too.
+// BenchmarkRevocationCheck looks up a valid token, its subject and its application among 1,000,000
+// entries. The cases range from a table with token entries only to one in which both the subject
+// and the application have a revoked-before time.
 func BenchmarkRevocationCheck(b *testing.B) {
 	m, key := million(b, 0)
 	b.Run("a jti alone", func(b *testing.B) { revocationCheck(b, m, key, 5_000_000, false) })
@@ -101,9 +105,9 @@ func BenchmarkRevocationCheck(b *testing.B) {
 
 func clientID(n int) string { return fmt.Sprintf("token:%016x", n%MaxRevocations) }
 
-// revocationCheck asks for tokens of subjects from sub on.
-func revocationCheck(b *testing.B, m *machine, key *IssuedKey, sub int, cut bool) {
-	// A token's own claims are at hand, so what is asked for lies behind each other.
+// revocationCheck looks up tokens whose subjects are numbered from sub.
+func revocationCheck(b *testing.B, m *machine, key *issued.Key, sub int, cut bool) {
+	// Keep the inputs contiguous, since a real token's claims are already in the CPU cache.
 	const asked = 1 << 16
 	var jti, subject, client strings.Builder
 	for n := range asked {
@@ -112,7 +116,7 @@ func revocationCheck(b *testing.B, m *machine, key *IssuedKey, sub int, cut bool
 		client.WriteString(clientID(n))
 	}
 	for n := 0; b.Loop(); n = (n + 1) & (asked - 1) {
-		found := m.s.Remembered(key, &IssuedClaims{
+		found := m.s.Remembered(key, &issued.Claims{
 			JTI: jti.String()[n*22 : n*22+22], Subject: subject.String()[n*12 : n*12+12], Application: client.String()[n*22 : n*22+22],
 		})
 		if found.Revoked || (found.CutOff != 0) != cut {

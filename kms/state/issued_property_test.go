@@ -1,59 +1,27 @@
 package state
 
 import (
-	"bytes"
 	"fmt"
+	"math"
+	"reflect"
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// checkIssued recomputes what the table keeps beside its pages.
-func checkIssued(t interface{ Fatalf(string, ...any) }, table *issuedTable) {
-	counts, next := [issuedKinds]int{}, never
-	for a, n := range table.nodes {
-		low := never
-		if n != nil {
-			for b, p := range n.pages {
-				for i := range p.len() {
-					e := p.entry(i)
-					if !markOf(e).valid(kindOf(e[0])) {
-						t.Fatalf("an entry lies among those of another kind")
-					}
-					if e[0] != byte(a) || pageOf(e) != byte(b) || i > 0 && bytes.Compare(p.entry(i - 1)[:16], e[:16]) >= 0 {
-						t.Fatalf("an entry lies on another's page, or out of order")
-					}
-				}
-				if p.first() != n.first[b] {
-					t.Fatalf("page %d/%d: the earliest is %d, not %d", a, b, p.first(), n.first[b])
-				}
-				counts[kindOf(byte(a))] += p.len()
-				low = min(low, p.first())
-			}
-			if low == never {
-				t.Fatalf("a node without entries")
-			}
-		}
-		if table.first[a] != low {
-			t.Fatalf("node %d: the earliest is %d, not %d", a, low, table.first[a])
-		}
-		next = min(next, low)
-	}
-	if table.counts != counts || table.next != next {
-		t.Fatalf("counts %d next %d, not %d %d", counts, next, table.counts, table.next)
-	}
-}
-
-// modelEntry is what an entry must say, in a map.
+// modelEntry is the expected content of an entry.
 type modelEntry struct {
-	until int64 // unix nanoseconds: it may not be forgotten before
-	mark  issuedMark
+	until int64 // the entry must be kept until then, in Unix nanoseconds
+	mark  issued.Mark
 }
 
-// TestNothingIsForgottenEarly checks random commands against a map: what is in it
-// and not over is in the table, views from before stay as they are, and a state
-// read back from its snapshot is the same.
+// TestNothingIsForgottenEarly checks random commands against a model. Unexpired entries must be in
+// the table, earlier states must not change, and snapshots must round-trip.
 func TestNothingIsForgottenEarly(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		m, i := issuing(t, "acme")
 		key, model := m.key(i), issuedModel{}
@@ -66,24 +34,24 @@ func TestNothingIsForgottenEarly(t *testing.T) {
 			m.now += rapid.SampledFrom([]int64{0, 1, 1e9, minute, 20 * minute, 3 * 60 * minute}).Draw(rt, "dt")
 			at := rapid.IntRange(0, 12).Draw(rt, "name")
 			name := fmt.Sprint("n", at)
-			crowded := func(id IssuedID) IssuedID { // many on few pages
-				k := kindOf(id[0])
+			crowded := func(id issued.ID) issued.ID { // crowd the IDs onto a few pages
+				k := issued.KindOf(id[0])
 				id[0], id[1] = 7, byte(at%3)<<3|id[1]&7
-				return id.as(k)
+				return id.WithKind(k)
 			}
 			exp := m.now/1e9 + rapid.Int64Range(0, 7200).Draw(rt, "ttl")
 			switch rapid.IntRange(0, 4).Draw(rt, "kind") {
 			case 0:
 				id := crowded(key.Token(name))
 				m.ok(revoking(i, Revocation{ID: id[:], Exp: exp}))
-				model.add(m.now, id, exp*1e9, markRevoked)
+				model.add(m.now, id, exp*1e9, issued.MarkRevoked)
 			case 1:
 				id := crowded(key.Token(name))
 				if _, err := m.do(&SpendIssued{Issuer: "acme", UUID: i.UUID, ID: id[:], Exp: exp}); err == nil {
 					if e := model[id]; e.mark != 0 && e.until > m.now {
 						rt.Fatalf("%s was used twice", name)
 					}
-					model.add(m.now, id, exp*1e9, markSpent)
+					model.add(m.now, id, exp*1e9, issued.MarkUsed)
 				}
 			case 2:
 				id := crowded(key.Subject(name))
@@ -94,7 +62,7 @@ func TestNothingIsForgottenEarly(t *testing.T) {
 				if kept[0].CutOff <= m.now/1e9 {
 					rt.Fatalf("cut off at %d, and it is %d", kept[0].CutOff, m.now/1e9)
 				}
-				model.add(m.now, id, m.now+3600*1e9, markCutOff|issuedMark(kept[0].CutOff))
+				model.add(m.now, id, m.now+3600*1e9, issued.MarkRevokedBefore|issued.Mark(kept[0].CutOff))
 			case 3:
 				m.ok(&Tick{})
 			case 4:
@@ -102,37 +70,37 @@ func TestNothingIsForgottenEarly(t *testing.T) {
 				views = append(views, held{m.s, d})
 			}
 			checkIssued(rt, m.s.issued)
-			model.hold(rt, m.s, m.now)
+			model.check(rt, m.s, m.now)
 		}
 		for _, v := range views {
 			if d, _ := v.s.Digest(); d != v.digest {
-				rt.Fatalf("a view from before has changed")
+				rt.Fatalf("an earlier state was modified")
 			}
 		}
 		read := reread(rt, m.s)
 		checkIssued(rt, read.issued)
-		model.hold(rt, read, m.now)
+		model.check(rt, read, m.now)
 		a, _ := m.s.Digest()
 		if b, _ := read.Digest(); a != b {
-			rt.Fatalf("the state read back is another")
+			rt.Fatalf("the snapshot does not round-trip")
 		}
 	})
 }
 
-type issuedModel map[IssuedID]modelEntry
+type issuedModel map[issued.ID]modelEntry
 
-func (m issuedModel) add(now int64, id IssuedID, until int64, mark issuedMark) {
+func (m issuedModel) add(now int64, id issued.ID, until int64, mark issued.Mark) {
 	e := m[id]
 	if e.until <= now {
-		e = modelEntry{} // may be forgotten
+		e = modelEntry{} // expired, so the table may have dropped it
 	}
-	m[id] = modelEntry{max(e.until, until), (e.mark|mark)&markFlags | issuedMark(max(e.mark.cutOff(), mark.cutOff()))}
+	m[id] = modelEntry{max(e.until, until), (e.mark|mark)&issued.MarkFlags | issued.Mark(max(e.mark.RevokedBefore(), mark.RevokedBefore()))}
 }
 
-func (m issuedModel) hold(t *rapid.T, s *State, now int64) {
+func (m issuedModel) check(t *rapid.T, s *State, now int64) {
 	for id, e := range m {
-		_, mark, _ := s.issued.get(&id)
-		if e.until > now && (mark&e.mark&markFlags != e.mark&markFlags || mark.cutOff() < e.mark.cutOff()) {
+		_, mark, _ := s.issued.Get(&id)
+		if e.until > now && (mark&e.mark&issued.MarkFlags != e.mark&issued.MarkFlags || mark.RevokedBefore() < e.mark.RevokedBefore()) {
 			t.Fatalf("%x was forgotten %d ns before its time: %x, not %x", id, e.until-now, mark, e.mark)
 		}
 		if e.until <= now && s.Time-e.until > 10*minute+3600*1e9 && mark != 0 {
@@ -141,37 +109,44 @@ func (m issuedModel) hold(t *rapid.T, s *State, now int64) {
 	}
 }
 
-func reread(t interface{ Fatalf(string, ...any) }, s *State) *State {
-	var buf bytes.Buffer
-	if err := s.Write(&buf); err != nil {
-		t.Fatalf("%v", err)
-	}
-	read, err := Read(&buf, Sequential)
-	if err != nil {
-		t.Fatalf("%v", err)
-	}
-	return read
-}
-
-// randomIssued makes an issuer, or revokes and spends what it may have issued; nil
-// sometimes.
+// randomIssued returns a command that creates an issuer or revokes or uses one of its tokens. It
+// may return nil.
 func randomIssued(rt *rapid.T, s *State) Command {
 	i := s.Issuer("acme")
 	if i == nil {
 		return &CreateIssuer{
-			Issuer{Name: "acme", UUID: "u", Mount: testMount, URL: "https://acme.example", Alg: "ES256", MaxAge: 1, Lead: 2},
-			Key{Mount: testMount, Name: "acme", Type: ECDSAP256, Issuer: "acme"}, KeyVersion{Mount: testMount, Name: "acme", Number: s.FirstVersion(testMount, "acme"), Type: ECDSAP256},
+			stored.Issuer{Name: "acme", UUID: "u", Mount: testMount, URL: "https://acme.example", Alg: "ES256", MaxAge: 1, Lead: 2},
+			stored.Key{Mount: testMount, Name: "acme", Type: stored.ECDSAP256, Issuer: "acme"}, stored.KeyVersion{Mount: testMount, Name: "acme", Number: s.FirstVersion(testMount, "acme"), Type: stored.ECDSAP256},
 		}
 	}
-	drawn := IssuedID{rapid.Byte().Draw(rt, "id")}
-	id := bytesOf(drawn.as(aboutToken))
+	drawn := issued.ID{rapid.Byte().Draw(rt, "id")}
+	id := bytesOf(drawn.WithKind(issued.KindToken))
 	switch rapid.IntRange(0, 3).Draw(rt, "entry") {
 	case 0:
 		return revoking(i, Revocation{ID: id, Exp: rapid.Int64Range(0, 9).Draw(rt, "exp")})
 	case 1:
-		return revoking(i, Revocation{ID: bytesOf(drawn.as(rapid.SampledFrom([]issuedKind{aboutSubject, aboutApplication}).Draw(rt, "kind"))), CutOff: true})
+		return revoking(i, Revocation{ID: bytesOf(drawn.WithKind(rapid.SampledFrom([]issued.Kind{issued.KindSubject, issued.KindApplication}).Draw(rt, "kind"))), CutOff: true})
 	case 2:
 		return &SpendIssued{Issuer: "acme", UUID: "u", ID: id, Exp: 1}
 	}
 	return nil
+}
+
+// checkIssued verifies a table's layout and derived data. Read rejects misplaced and invalid
+// entries and rebuilds everything else from scratch.
+func checkIssued(t interface{ Fatalf(string, ...any) }, table *issued.Table) {
+	s := New()
+	s.issued = table
+	if !reflect.DeepEqual(reread(t, s).issued, table) {
+		t.Fatalf("the table differs from one rebuilt from its entries")
+	}
+	n, next := map[issued.Kind]int{}, int64(math.MaxInt64)
+	table.Each(func(e []byte) {
+		n[issued.KindOf(e[0])]++
+		next = min(next, issued.NanosOf(issued.UntilOf(e)))
+	})
+	want := issued.Counts{Tokens: n[issued.KindToken], Subjects: n[issued.KindSubject], Applications: n[issued.KindApplication]}
+	if at, ok := table.NextExpiry(); table.Counts() != want || at != next || ok != (want.All() > 0) {
+		t.Fatalf("counts %v, next expiry %d; want %v, %d", table.Counts(), at, want, next)
+	}
 }

@@ -1,46 +1,45 @@
 package state
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
-	"reflect"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-const minute = int64(time.Minute)
-
-// issuing is a machine with an issuer, whose clock stands at a whole hour.
-func issuing(t testing.TB, name string) (*machine, *Issuer) {
+// issuing returns a machine with one issuer and its clock on a whole hour.
+func issuing(t testing.TB, name string) (*machine, *stored.Issuer) {
 	m := newMachine(t)
 	m.now = 1_790_000_400 * int64(time.Second) / int64(time.Hour) * int64(time.Hour)
 	return m, m.issue(name, "u-"+name)
 }
 
 // issue makes an issuer whose tokens live for an hour at most.
-func (m *machine) issue(name, uuid string) *Issuer {
+func (m *machine) issue(name, uuid string) *stored.Issuer {
 	m.t.Helper()
-	key := Key{Mount: testMount, Name: name, Type: ECDSAP256, Issuer: name}
+	key := stored.Key{Mount: testMount, Name: name, Type: stored.ECDSAP256, Issuer: name}
 	m.ok(&CreateIssuer{
-		Issuer{Name: name, UUID: uuid, Mount: testMount, URL: "https://" + name + ".example", Alg: "ES256", MaxAge: 300, Leeway: 30, Lead: 600},
-		key, KeyVersion{Mount: testMount, Name: name, Number: 1, Type: ECDSAP256, Public: []byte{1}, Sealed: []byte{2}, KID: "kid-" + name},
+		stored.Issuer{Name: name, UUID: uuid, Mount: testMount, URL: "https://" + name + ".example", Alg: "ES256", MaxAge: 300, Leeway: 30, Lead: 600},
+		key, stored.KeyVersion{Mount: testMount, Name: name, Number: 1, Type: stored.ECDSAP256, Public: []byte{1}, Sealed: []byte{2}, KID: "kid-" + name},
 	})
-	return m.ok(&PutProfile{Profile: Profile{Issuer: name, Name: "access", Definition: []byte("{}"), MaxTTL: 3600}}).(*Issuer)
+	return m.ok(&PutProfile{Profile: stored.Profile{Issuer: name, Name: "access", Definition: []byte("{}"), MaxTTL: 3600}}).(*stored.Issuer)
 }
 
-func (m *machine) key(i *Issuer) *IssuedKey { k := m.s.IssuedKey(i); return &k }
+func (m *machine) key(i *stored.Issuer) *issued.Key { k := m.s.IssuedKey(i); return &k }
 
-func revoking(i *Issuer, entries ...Revocation) *RevokeIssued {
+func revoking(i *stored.Issuer, entries ...Revocation) *RevokeIssued {
 	return &RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: entries}
 }
 
-func bytesOf(id IssuedID) []byte { return id[:] }
+func bytesOf(id issued.ID) []byte { return id[:] }
 
 func TestRevokedTokenIsKeptUntilItIsOver(t *testing.T) {
+	t.Parallel()
 	m, i := issuing(t, "acme")
 	id := m.key(i).Token("jti-1")
 	exp := m.now/1e9 + 600
@@ -72,16 +71,17 @@ func TestRevokedTokenIsKeptUntilItIsOver(t *testing.T) {
 	}
 }
 
-// A token of which only the jti is known is kept as long as any that was issued
-// could be accepted: under a retired version, after its profile is gone.
+// A revocation by jti alone outlives every existing token, including those from a retired version
+// and a deleted profile.
 func TestRevocationOutlivesEveryTokenThatItRefuses(t *testing.T) {
+	t.Parallel()
 	m, _ := issuing(t, "acme")
-	m.ok(&PutProfile{Profile: Profile{Issuer: "acme", Name: "long", Definition: []byte("{}"), MaxTTL: 100_000}})
+	m.ok(&PutProfile{Profile: stored.Profile{Issuer: "acme", Name: "long", Definition: []byte("{}"), MaxTTL: 100_000}})
 	m.ok(&DeleteProfile{Issuer: "acme", Name: "long"})
 	lastLong := m.now + 100_000*1e9
-	m.ok(&RotateIssuer{Issuer: "acme", Version: KeyVersion{Mount: testMount, Name: "acme", Number: 2, Type: ECDSAP256, Public: []byte{1}, Sealed: []byte{2}, KID: "kid-2"}})
+	m.ok(&RotateIssuer{Issuer: "acme", Version: stored.KeyVersion{Mount: testMount, Name: "acme", Number: 2, Type: stored.ECDSAP256, Public: []byte{1}, Sealed: []byte{2}, KID: "kid-2"}})
 	m.now += 600 * 1e9
-	i := m.ok(&ActivateIssuer{Issuer: "acme", Number: 2}).(*Issuer)
+	i := m.ok(&ActivateIssuer{Issuer: "acme", Number: 2}).(*stored.Issuer)
 	if i.Marks.TTL != 3600 {
 		t.Fatalf("the marks of the active version: %+v", i.Marks)
 	}
@@ -97,6 +97,7 @@ func TestRevocationOutlivesEveryTokenThatItRefuses(t *testing.T) {
 }
 
 func TestCutOffsRefuseWhatWasIssuedUntilNow(t *testing.T) {
+	t.Parallel()
 	m, i := issuing(t, "acme")
 	id := m.key(i).Subject("user:1")
 	now := m.now / 1e9
@@ -109,7 +110,7 @@ func TestCutOffsRefuseWhatWasIssuedUntilNow(t *testing.T) {
 		t.Fatal("a cut-off went back")
 	}
 	other := m.key(i).Subject("user:2")
-	m.refusedNow(revoking(i, Revocation{ID: id[:], CutOff: true}, Revocation{ID: other[:], CutOff: true, Before: now + 2}), ErrCutOffAhead)
+	m.refusedNow(revoking(i, Revocation{ID: id[:], CutOff: true}, Revocation{ID: other[:], CutOff: true, Before: now + 2}), stateerr.ErrCutOffAhead)
 	if m.s.CutOff(other) != 0 {
 		t.Fatal("a refused command cut somebody off")
 	}
@@ -117,14 +118,13 @@ func TestCutOffsRefuseWhatWasIssuedUntilNow(t *testing.T) {
 	if m.ok(revoking(i, Revocation{ID: id[:], CutOff: true})); m.s.CutOff(id) != now+2 {
 		t.Fatalf("a second later the cut-off is at %d", m.s.CutOff(id)-now)
 	}
-	if n := m.s.CountIssued(); n != (IssuedCounts{Subjects: 1}) {
+	if n := m.s.CountIssued(); n != (issued.Counts{Subjects: 1}) {
 		t.Fatalf("entries: %+v", n)
 	}
 }
 
-// refusedNow is refused without a digest of the whole state: it looks at the
-// entries.
-func (m *machine) refusedNow(c Command, want Refusal) {
+// refusedNow is like refused, but checks only that the revocation table is unchanged.
+func (m *machine) refusedNow(c Command, want stateerr.Refusal) {
 	m.t.Helper()
 	before := m.s.issued
 	if _, err := m.do(c); err != want {
@@ -136,6 +136,7 @@ func (m *machine) refusedNow(c Command, want Refusal) {
 }
 
 func TestRevocationsOfOneIssuer(t *testing.T) {
+	t.Parallel()
 	m, acme := issuing(t, "acme")
 	other := m.issue("other", "u-other")
 	id := m.key(acme).Token("jti")
@@ -143,18 +144,18 @@ func TestRevocationsOfOneIssuer(t *testing.T) {
 	if id == m.key(other).Token("jti") {
 		t.Fatal("two issuers share an id")
 	}
-	m.refusedNow(revoking(&Issuer{Name: "none", UUID: "u"}, Revocation{ID: id[:]}), ErrIssuerMissing)
-	m.refusedNow(revoking(&Issuer{Name: "other", UUID: acme.UUID}, Revocation{ID: id[:]}), ErrIssuerMissing)
-	m.refusedNow(&SpendIssued{Issuer: "other", UUID: acme.UUID, ID: id[:], Exp: 1 << 40}, ErrIssuerMissing)
+	m.refusedNow(revoking(&stored.Issuer{Name: "none", UUID: "u"}, Revocation{ID: id[:]}), stateerr.ErrIssuerMissing)
+	m.refusedNow(revoking(&stored.Issuer{Name: "other", UUID: acme.UUID}, Revocation{ID: id[:]}), stateerr.ErrIssuerMissing)
+	m.refusedNow(&SpendIssued{Issuer: "other", UUID: acme.UUID, ID: id[:], Exp: 1 << 40}, stateerr.ErrIssuerMissing)
 	m.ok(&ConfigIssuer{Name: "acme", DeletionAllowed: ptr(true)})
 	m.ok(&DeleteIssuer{Name: "acme", Grace: minute})
-	m.refusedNow(revoking(acme, Revocation{ID: id[:]}), ErrIssuerDeleted)
-	m.refusedNow(&SpendIssued{Issuer: "acme", UUID: acme.UUID, ID: id[:], Exp: 1 << 40}, ErrIssuerDeleted)
+	m.refusedNow(revoking(acme, Revocation{ID: id[:]}), stateerr.ErrIssuerDeleted)
+	m.refusedNow(&SpendIssued{Issuer: "acme", UUID: acme.UUID, ID: id[:], Exp: 1 << 40}, stateerr.ErrIssuerDeleted)
 	if revoked, _ := m.s.Issued(id); !revoked {
 		t.Fatal("a deleted issuer may come back, and its revocations are gone")
 	}
-	// A later issuer of the same name is another.
-	again := Issuer{UUID: "u-later"}
+	// A later issuer with the same name has different entry IDs.
+	again := stored.Issuer{UUID: "u-later"}
 	if revoked, _ := m.s.Issued(m.key(&again).Token("jti")); revoked {
 		t.Fatal("a later issuer starts with the revocations of an earlier one")
 	}
@@ -166,6 +167,7 @@ func TestRevocationsOfOneIssuer(t *testing.T) {
 }
 
 func TestOneUseOfAToken(t *testing.T) {
+	t.Parallel()
 	m, i := issuing(t, "acme")
 	id, exp := m.key(i).Token("once"), m.now/1e9+600
 	spend := &SpendIssued{Issuer: i.Name, UUID: i.UUID, ID: id[:], Exp: exp}
@@ -175,24 +177,25 @@ func TestOneUseOfAToken(t *testing.T) {
 	if revoked, spent := m.s.Issued(id); revoked || !spent {
 		t.Fatal("a use was taken for a revocation")
 	}
-	m.refusedNow(spend, ErrIssuedSpent)
+	m.refusedNow(spend, stateerr.ErrIssuedSpent)
 	if kept := m.s.KeptUntil(id); kept < (exp+issuedLeeway)*1e9 {
 		t.Fatalf("the use is forgotten at %d, and the token lives until %d", kept, exp)
 	}
-	// Revoked as well, it is both.
+	// A token can be both used and revoked.
 	m.ok(revoking(i, Revocation{ID: id[:], Exp: exp}))
 	if revoked, spent := m.s.Issued(id); !revoked || !spent {
 		t.Fatal("a revocation took the use away")
 	}
-	m.refusedNow(&SpendIssued{Issuer: i.Name, UUID: i.UUID, ID: bytesOf(m.key(i).Token("late")), Exp: m.now/1e9 - issuedLeeway}, ErrIssuedOver)
+	m.refusedNow(&SpendIssued{Issuer: i.Name, UUID: i.UUID, ID: bytesOf(m.key(i).Token("late")), Exp: m.now/1e9 - issuedLeeway}, stateerr.ErrIssuedOver)
 	gone := m.key(i).Token("gone")
 	m.ok(revoking(i, Revocation{ID: gone[:], Exp: exp}))
-	m.refusedNow(&SpendIssued{Issuer: i.Name, UUID: i.UUID, ID: gone[:], Exp: exp}, ErrIssuedRevoked)
+	m.refusedNow(&SpendIssued{Issuer: i.Name, UUID: i.UUID, ID: gone[:], Exp: exp}, stateerr.ErrIssuedRevoked)
 }
 
-// A use that comes again because the leader was lost is still the first, and a
-// second one that comes again is still the second.
+// When proposals are resent after a leader change, the first use still succeeds and the second
+// still fails.
 func TestAUseThatComesAgain(t *testing.T) {
+	t.Parallel()
 	m, i := issuing(t, "acme")
 	id := m.key(i).Token("once")
 	spend := &SpendIssued{Issuer: i.Name, UUID: i.UUID, ID: id[:], Exp: m.now/1e9 + 600}
@@ -206,14 +209,15 @@ func TestAUseThatComesAgain(t *testing.T) {
 		t.Fatal(r, err)
 	}
 	for _, again := range []bool{false, true, true} {
-		if r, err := send("second----------", again); err != ErrIssuedSpent {
+		if r, err := send("second----------", again); err != stateerr.ErrIssuedSpent {
 			t.Fatal(r, err)
 		}
 	}
 }
 
 func TestImpossibleRevocationsAreNotProposed(t *testing.T) {
-	id, subject := make([]byte, 16), bytesOf(IssuedID{}.as(aboutSubject))
+	t.Parallel()
+	id, subject := make([]byte, 16), bytesOf(issued.ID{}.WithKind(issued.KindSubject))
 	many := make([]Revocation, MaxRevocations+1)
 	for i := range many {
 		many[i].ID = id
@@ -249,18 +253,18 @@ func TestImpossibleRevocationsAreNotProposed(t *testing.T) {
 	}
 }
 
-// TestForgettingIsBoundedAndEnds leaves many entries to one command, which stops
-// in time, and what it leaves is still in force.
+// When many entries expire together, each command removes a bounded number until none is left.
 func TestForgettingIsBoundedAndEnds(t *testing.T) {
+	t.Parallel()
 	const entries = 10_000
 	m, _ := issuing(t, "acme")
-	x := newIssuedTxn(m.s.issued)
+	x := issued.NewTxn(m.s.issued)
 	for n := range entries {
-		id := randomID(n).as(aboutToken)
-		x.put(&id, minutesUp(m.now)+uint32(n%3), markRevoked)
+		id := randomID(n).WithKind(issued.KindToken)
+		x.Put(&id, issued.CeilMinutes(m.now)+uint32(n%3), issued.MarkRevoked)
 	}
 	s := *m.s
-	s.issued = x.commit()
+	s.issued = x.Commit()
 	m.s = &s
 	m.now += 5 * minute
 	m.ok(&Tick{})
@@ -269,10 +273,10 @@ func TestForgettingIsBoundedAndEnds(t *testing.T) {
 		t.Fatalf("%d of %d are left after one command", left, entries)
 	}
 	if next := m.s.NextExpiry(); next == 0 || next > m.now {
-		t.Fatalf("nobody is told that more is due: %d", next)
+		t.Fatalf("NextExpiry is %d although expired entries remain", next)
 	}
 	for commands := 1; left > 0; commands++ {
-		if commands > entries/forgetPages+2 {
+		if commands > entries/issued.ExpirePages+2 {
 			t.Fatalf("%d are left after %d commands", left, commands)
 		}
 		m.ok(&Tick{})
@@ -281,14 +285,15 @@ func TestForgettingIsBoundedAndEnds(t *testing.T) {
 	}
 }
 
-// A state that is taken from an Applier stays as it is while that goes on.
+// A state returned by an Applier is unaffected by later commands.
 func TestAnApplierGoesOnWithoutItsStates(t *testing.T) {
+	t.Parallel()
 	m, i := issuing(t, "acme")
 	a, key := NewApplier(m.s), m.key(i)
 	var taken []*State
 	for n := range 5 {
 		id := key.Token(fmt.Sprint(n))
-		id[0] = 9 // one node
+		id[0] = 9 // put all IDs in one node
 		m.seq++
 		m.index++
 		if _, err := a.Apply(m.index, &Numbered{Seq: m.seq, At: m.now, Command: revoking(i, Revocation{ID: id[:]})}); err != nil {
@@ -304,109 +309,8 @@ func TestAnApplierGoesOnWithoutItsStates(t *testing.T) {
 	}
 }
 
-// randomID is spread as ids are.
-func randomID(n int) IssuedID {
+// randomID returns a uniformly distributed ID.
+func randomID(n int) issued.ID {
 	sum := sha256.Sum256(binary.BigEndian.AppendUint64(nil, uint64(n)))
-	return IssuedID(sum[:16])
-}
-
-func TestDamagedEntriesAreRefused(t *testing.T) {
-	entry := func(first, second byte, until uint32, mark issuedMark) []byte {
-		id := IssuedID{first, second, 7}
-		return issuedPage{}.with(0, false, &id, until, mark).rows
-	}
-	join := func(parts ...[]byte) []byte { return bytes.Join(parts, nil) }
-	good := entry(1, 2, 5, markRevoked)
-	for name, texts := range map[string][][]byte{
-		"empty":              {{}},
-		"cut short":          {good[:27]},
-		"too long":           {append(bytes.Clone(good), 0)},
-		"twice":              {join(good, good)},
-		"out of order":       {join(entry(1, 3, 5, markRevoked), good)},
-		"another's page":     {join(good, entry(2, 2, 5, markRevoked))},
-		"texts out of order": {entry(2, 2, 5, markRevoked), good},
-		"a text twice":       {good, good},
-		"no mark":            {entry(1, 2, 5, 0)},
-		"unknown mark":       {entry(1, 2, 5, 1<<63)},
-		"spent at a time":    {entry(1, 2, 5, markSpent|5)},
-		"token and cut-off":  {entry(1, 2, 5, markRevoked|markCutOff|5)},
-		"cut-off of a token": {entry(1, 2, 5, markCutOff|5)},
-		"revoked subject":    {entry(0x81, 2, 5, markRevoked)},
-		"spent application":  {entry(0xc1, 2, 5, markSpent)},
-		"both a subject":     {entry(0x81, 2, 5, markRevoked|markCutOff|5)},
-		"never":              {entry(1, 2, never, markRevoked)},
-	} {
-		if err := readTexts(texts); err == nil {
-			t.Errorf("%s: accepted", name)
-		}
-	}
-	if err := readTexts([][]byte{join(good, entry(1, 3, 6, markRevoked|markSpent)), entry(2, 2, 5, markSpent), entry(0x82, 3, 6, markCutOff|9), entry(0xc2, 3, 6, markCutOff|9)}); err != nil {
-		t.Errorf("good entries: %v", err)
-	}
-	if err := readTexts(make([][]byte, 257)); err == nil {
-		t.Error("more texts than there are first bytes: accepted")
-	}
-}
-
-func readTexts(texts [][]byte) error {
-	var buf bytes.Buffer
-	enc := newEncoder(&buf)
-	for _, b := range texts {
-		if err := enc.Encode(b); err != nil {
-			return err
-		}
-	}
-	tx := newTxn(New())
-	return tx.readIssued(newDecoder(&buf), len(texts), Sequential)
-}
-
-func TestIssuedKeyRedacts(t *testing.T) {
-	s := New()
-	s.Cluster.AuditKey = secret('k')
-	k := s.IssuedKey(&Issuer{UUID: "u"})
-	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%x", "%d"} {
-		for _, v := range []any{k, &k, struct{ K IssuedKey }{k}} {
-			out := fmt.Sprintf(verb, v)
-			if strings.Contains(out, fmt.Sprintf("%x", k.key[:4])) || strings.Contains(out, fmt.Sprint(k.key[0], " ", k.key[1])) || strings.Contains(out, fmt.Sprintf("0x%x, 0x%x", k.key[0], k.key[1])) {
-				t.Errorf("%s of %T shows the key: %s", verb, v, out)
-			}
-		}
-	}
-	if _, err := json.Marshal(k); err == nil {
-		t.Error("the key was written as JSON")
-	}
-}
-
-// Keeping all cut-offs ends in the table that entering each of them again gives, and makes
-// each page once: with a million, every node would stand still for seconds.
-func TestCutOffsAreKeptPageByPage(t *testing.T) {
-	s := New()
-	key, x := s.issuedKeyOf("u"), newIssuedTxn(s.issued)
-	for n := range 40_000 {
-		id, mark := key.Subject(fmt.Sprint(n)), markCutOff|1
-		if n%4 == 0 {
-			id, mark = key.Token(fmt.Sprint(n)), markRevoked
-		}
-		x.put(&id, uint32(1000+n%7), mark)
-	}
-	table := x.commit()
-	const until = 1003
-	want := newIssuedTxn(table)
-	table.each(func(e []byte) {
-		if id := IssuedID(e[:16]); kindOf(id[0]) != aboutToken {
-			want.put(&id, until, markOf(e))
-		}
-	})
-	var got *issuedTable
-	made := testing.AllocsPerRun(1, func() {
-		x := newIssuedTxn(table)
-		x.keepCutOffs(until)
-		got = x.commit()
-	})
-	if !reflect.DeepEqual(got, want.commit()) {
-		t.Error("not what entering each cut-off gives")
-	}
-	if table.next != 1000 || made > 256*nodePages {
-		t.Errorf("%v allocations for %d pages; a reader's table begins at %d", made, 256*nodePages/2, table.next)
-	}
+	return issued.ID(sum[:16])
 }

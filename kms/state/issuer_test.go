@@ -5,25 +5,29 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func createIssuer(name string, number uint32) *CreateIssuer {
 	v := version(name, number)
 	return &CreateIssuer{
-		Issuer:  Issuer{Name: name, UUID: "u-" + name, Mount: testMount, URL: "https://" + name + ".example", Alg: "ES256", MaxAge: 10, Lead: 20, Leeway: 5},
-		Key:     Key{Mount: testMount, Name: name, Type: v.Type, Issuer: name},
+		Issuer:  stored.Issuer{Name: name, UUID: "u-" + name, Mount: testMount, URL: "https://" + name + ".example", Alg: "ES256", MaxAge: 10, Lead: 20, Leeway: 5},
+		Key:     stored.Key{Mount: testMount, Name: name, Type: v.Type, Issuer: name},
 		Version: v,
 	}
 }
 
 func TestIssuerComesWithAKeyThatSignsAtOnce(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
-	i := m.ok(createIssuer("acme", 1)).(*Issuer)
-	if i.Revision != 1 || i.Created != m.now || i.Marks != (Marks{Leeway: 5, MaxAge: 10}) || m.s.Issuer("acme") != i {
+	i := m.ok(createIssuer("acme", 1)).(*stored.Issuer)
+	if i.Revision != 1 || i.Created != m.now || i.Marks != (stored.Marks{Leeway: 5, MaxAge: 10}) || m.s.Issuer("acme") != i {
 		t.Fatalf("%+v", i)
 	}
 	k, v := m.s.Key(testMount, "acme"), m.s.Version(testMount, "acme", 1)
-	if k.Issuer != "acme" || k.SignerNumber() != 1 || v.State != Active || v.Activated != m.now {
+	if k.Issuer != "acme" || k.SignerNumber() != 1 || v.State != stored.Active || v.Activated != m.now {
 		t.Fatalf("%+v %+v", k, v)
 	}
 	if m.s.IssuerCount() != 1 || !m.s.IssuerURLTaken("https://acme.example/") || m.s.IssuerURLTaken("https://acme.example/a") {
@@ -31,8 +35,9 @@ func TestIssuerComesWithAKeyThatSignsAtOnce(t *testing.T) {
 	}
 }
 
-// Every refusal, and that it changed nothing.
+// Each invalid command gets the expected refusal and changes nothing.
 func TestIssuerCommandsThatAreRefused(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.ok(createIssuer("acme", 1))
 	m.ok(createKey("web", 1))
@@ -45,58 +50,59 @@ func TestIssuerCommandsThatAreRefused(t *testing.T) {
 		return c
 	}
 	for _, c := range []struct {
-		what    string
+		desc    string
 		command Command
 		want    error
 	}{
-		{"a name that is taken", createIssuer("acme", 1), ErrIssuerExists},
-		{"the name of a deleted one", createIssuer("gone", 1), ErrIssuerExists},
-		{"the name of a transit key", createIssuer("web", 1), ErrKeyExists},
-		{"a URL that is taken", changed("b", func(c *CreateIssuer) { c.Issuer.URL = "https://acme.example" }), ErrIssuerTaken},
-		{"a URL that is taken, with a slash", changed("b", func(c *CreateIssuer) { c.Issuer.URL = "https://acme.example/" }), ErrIssuerTaken},
-		{"the URL of a deleted one", changed("b", func(c *CreateIssuer) { c.Issuer.URL = "https://gone.example" }), ErrIssuerTaken},
-		{"another mount", changed("b", func(c *CreateIssuer) { c.Issuer.Mount = "none" }), ErrMountMissing},
-		{"a second version", createIssuer("b", 2), ErrVersionConflict},
-		{"a version of another key", changed("b", func(c *CreateIssuer) { c.Version.Name = "c" }), ErrVersionConflict},
-		{"a version of another type", changed("b", func(c *CreateIssuer) { c.Version.Type = Ed25519 }), ErrVersionConflict},
+		{"a name that is taken", createIssuer("acme", 1), stateerr.ErrIssuerExists},
+		{"the name of a deleted one", createIssuer("gone", 1), stateerr.ErrIssuerExists},
+		{"the name of a transit key", createIssuer("web", 1), stateerr.ErrKeyExists},
+		{"a URL that is taken", changed("b", func(c *CreateIssuer) { c.Issuer.URL = "https://acme.example" }), stateerr.ErrIssuerTaken},
+		{"a URL that is taken, with a slash", changed("b", func(c *CreateIssuer) { c.Issuer.URL = "https://acme.example/" }), stateerr.ErrIssuerTaken},
+		{"the URL of a deleted one", changed("b", func(c *CreateIssuer) { c.Issuer.URL = "https://gone.example" }), stateerr.ErrIssuerTaken},
+		{"another mount", changed("b", func(c *CreateIssuer) { c.Issuer.Mount = "none" }), stateerr.ErrMountMissing},
+		{"a second version", createIssuer("b", 2), stateerr.ErrVersionConflict},
+		{"a version of another key", changed("b", func(c *CreateIssuer) { c.Version.Name = "c" }), stateerr.ErrVersionConflict},
+		{"a version of another type", changed("b", func(c *CreateIssuer) { c.Version.Type = stored.Ed25519 }), stateerr.ErrVersionConflict},
 
-		{"config of none", &ConfigIssuer{Name: "none"}, ErrIssuerMissing},
-		{"config of a deleted one", &ConfigIssuer{Name: "gone"}, ErrIssuerDeleted},
-		{"a lead under twice the age", &ConfigIssuer{Name: "acme", Lead: ptr(int64(19))}, ErrBadLead},
-		{"an age over half the lead", &ConfigIssuer{Name: "acme", MaxAge: ptr(int64(11))}, ErrBadLead},
-		{"no age", &ConfigIssuer{Name: "acme", MaxAge: ptr(int64(0))}, ErrBadLead},
+		{"config of none", &ConfigIssuer{Name: "none"}, stateerr.ErrIssuerMissing},
+		{"config of a deleted one", &ConfigIssuer{Name: "gone"}, stateerr.ErrIssuerDeleted},
+		{"a lead under twice the age", &ConfigIssuer{Name: "acme", Lead: ptr(int64(19))}, stateerr.ErrBadLead},
+		{"an age over half the lead", &ConfigIssuer{Name: "acme", MaxAge: ptr(int64(11))}, stateerr.ErrBadLead},
+		{"no age", &ConfigIssuer{Name: "acme", MaxAge: ptr(int64(0))}, stateerr.ErrBadLead},
 
-		{"deletion of none", &DeleteIssuer{Name: "none"}, ErrIssuerMissing},
-		{"deletion that is not allowed", &DeleteIssuer{Name: "acme"}, ErrDeletionNotAllowed},
-		{"deletion twice", &DeleteIssuer{Name: "gone"}, ErrIssuerDeleted},
-		{"undeletion of none", &UndeleteIssuer{Name: "none"}, ErrIssuerMissing},
-		{"undeletion of one in use", &UndeleteIssuer{Name: "acme"}, ErrKeyNotDeleted},
+		{"deletion of none", &DeleteIssuer{Name: "none"}, stateerr.ErrIssuerMissing},
+		{"deletion that is not allowed", &DeleteIssuer{Name: "acme"}, stateerr.ErrDeletionNotAllowed},
+		{"deletion twice", &DeleteIssuer{Name: "gone"}, stateerr.ErrIssuerDeleted},
+		{"undeletion of none", &UndeleteIssuer{Name: "none"}, stateerr.ErrIssuerMissing},
+		{"undeletion of one in use", &UndeleteIssuer{Name: "acme"}, stateerr.ErrKeyNotDeleted},
 
-		{"a profile of none", &PutProfile{Profile: Profile{Issuer: "none", Name: "p"}}, ErrIssuerMissing},
-		{"a profile of a deleted one", &PutProfile{Profile: Profile{Issuer: "gone", Name: "p"}}, ErrIssuerDeleted},
-		{"deletion of a profile of none", &DeleteProfile{Issuer: "none", Name: "p"}, ErrIssuerMissing},
-		{"deletion of a profile of a deleted one", &DeleteProfile{Issuer: "gone", Name: "p"}, ErrIssuerDeleted},
-		{"deletion of no profile", &DeleteProfile{Issuer: "acme", Name: "p"}, ErrProfileMissing},
+		{"a profile of none", &PutProfile{Profile: stored.Profile{Issuer: "none", Name: "p"}}, stateerr.ErrIssuerMissing},
+		{"a profile of a deleted one", &PutProfile{Profile: stored.Profile{Issuer: "gone", Name: "p"}}, stateerr.ErrIssuerDeleted},
+		{"deletion of a profile of none", &DeleteProfile{Issuer: "none", Name: "p"}, stateerr.ErrIssuerMissing},
+		{"deletion of a profile of a deleted one", &DeleteProfile{Issuer: "gone", Name: "p"}, stateerr.ErrIssuerDeleted},
+		{"deletion of no profile", &DeleteProfile{Issuer: "acme", Name: "p"}, stateerr.ErrProfileMissing},
 
-		{"transit creates over it", createKey("acme", 1), ErrKeyBound},
-		{"transit rotates it", &RotateKey{Version: version("acme", 2)}, ErrKeyBound},
-		{"transit configures it", &ConfigKey{Mount: testMount, Name: "acme"}, ErrKeyBound},
-		{"transit deletes it", &DeleteKey{Mount: testMount, Name: "acme"}, ErrKeyBound},
-		{"transit trims it", &TrimKey{Mount: testMount, Name: "acme"}, ErrKeyBound},
-		{"transit books under it", &ReserveEncryptions{Mount: testMount, Name: "acme", Number: 1, Count: 1}, ErrKeyBound},
-		{"transit undeletes it", &UndeleteKey{Mount: testMount, Name: "gone"}, ErrKeyBound},
-		{"transit destroys it early", &DestroyKey{Mount: testMount, Name: "gone", Early: true}, ErrKeyBound},
-		{"destruction before its time", &DestroyKey{Mount: testMount, Name: "gone"}, ErrGraceNotOver},
-		{"destruction of one in use", &DestroyKey{Mount: testMount, Name: "acme"}, ErrKeyNotDeleted},
+		{"transit creates over it", createKey("acme", 1), stateerr.ErrKeyBound},
+		{"transit rotates it", &RotateKey{Version: version("acme", 2)}, stateerr.ErrKeyBound},
+		{"transit configures it", &ConfigKey{Mount: testMount, Name: "acme"}, stateerr.ErrKeyBound},
+		{"transit deletes it", &DeleteKey{Mount: testMount, Name: "acme"}, stateerr.ErrKeyBound},
+		{"transit trims it", &TrimKey{Mount: testMount, Name: "acme"}, stateerr.ErrKeyBound},
+		{"transit books under it", &ReserveEncryptions{Mount: testMount, Name: "acme", Number: 1, Count: 1}, stateerr.ErrKeyBound},
+		{"transit undeletes it", &UndeleteKey{Mount: testMount, Name: "gone"}, stateerr.ErrKeyBound},
+		{"transit destroys it early", &DestroyKey{Mount: testMount, Name: "gone", Early: true}, stateerr.ErrKeyBound},
+		{"destruction before its time", &DestroyKey{Mount: testMount, Name: "gone"}, stateerr.ErrGraceNotOver},
+		{"destruction of one in use", &DestroyKey{Mount: testMount, Name: "acme"}, stateerr.ErrKeyNotDeleted},
 	} {
-		t.Run(c.what, func(t *testing.T) { m.refused(c.command, c.want) })
+		t.Run(c.desc, func(t *testing.T) { m.refused(c.command, c.want) })
 	}
 }
 
-// What no healthy leader writes stops the node.
+// A command that no healthy leader would write stops the node.
 func TestIssuerWithTheKeyOfAnotherIsCorruption(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
-	for what, change := range map[string]func(c *CreateIssuer){
+	for desc, change := range map[string]func(c *CreateIssuer){
 		"a key of another name":   func(c *CreateIssuer) { c.Key.Name, c.Version.Name = "b", "b" },
 		"a key that is not bound": func(c *CreateIssuer) { c.Key.Issuer = "" },
 		"a key of another issuer": func(c *CreateIssuer) { c.Key.Issuer = "b" },
@@ -105,19 +111,20 @@ func TestIssuerWithTheKeyOfAnotherIsCorruption(t *testing.T) {
 	} {
 		c := createIssuer("acme", 1)
 		change(c)
-		if _, err := m.do(c); !errors.As(err, new(*Corruption)) {
-			t.Errorf("%s: %v", what, err)
+		if _, err := m.do(c); !errors.As(err, new(*stateerr.Corruption)) {
+			t.Errorf("%s: %v", desc, err)
 		}
 	}
 	m.ok(createIssuer("acme", 1))
 	m.ok(&ConfigIssuer{Name: "acme", DeletionAllowed: ptr(true)})
-	if _, err := m.do(&DeleteIssuer{Name: "acme", Grace: 1<<63 - 1}); !errors.As(err, new(*Corruption)) {
+	if _, err := m.do(&DeleteIssuer{Name: "acme", Grace: 1<<63 - 1}); !errors.As(err, new(*stateerr.Corruption)) {
 		t.Errorf("a grace period past the end of time: %v", err)
 	}
 }
 
-// A revision holds for the issuer, its profiles and its versions.
+// The revision covers the issuer, its profiles and its versions.
 func TestEveryChangeRaisesTheRevision(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.ok(createIssuer("acme", 1))
 	m.ok(createIssuer("other", 1))
@@ -125,8 +132,8 @@ func TestEveryChangeRaisesTheRevision(t *testing.T) {
 	revision := m.s.Issuer("acme").Revision
 	for _, c := range []Command{
 		&ConfigIssuer{Name: "acme", Leeway: ptr(int64(7)), DeletionAllowed: ptr(true), JWKSURI: ptr("https://x"), Period: ptr(int64(90))},
-		&PutProfile{Profile: Profile{Issuer: "acme", Name: "p", MaxTTL: 3600, MaxNBF: 60}},
-		&PutProfile{Profile: Profile{Issuer: "acme", Name: "p", MaxTTL: 60}},
+		&PutProfile{Profile: stored.Profile{Issuer: "acme", Name: "p", MaxTTL: 3600, MaxNBF: 60}},
+		&PutProfile{Profile: stored.Profile{Issuer: "acme", Name: "p", MaxTTL: 60}},
 		&DeleteProfile{Issuer: "acme", Name: "p"},
 		&DeleteIssuer{Name: "acme", Grace: 1000},
 		&UndeleteIssuer{Name: "acme"},
@@ -142,44 +149,46 @@ func TestEveryChangeRaisesTheRevision(t *testing.T) {
 	if i.Leeway != 7 || i.JWKSURI != "https://x" || i.Period != 90 || i.Deleted != 0 || m.s.Issuer("other") != other {
 		t.Errorf("%+v", i)
 	}
-	// What a profile allowed is remembered when it is gone: its tokens live on.
-	if i.Marks != (Marks{TTL: 3600, NotBefore: 60, Leeway: 7, MaxAge: 10}) {
+	// The marks keep a deleted profile's limits, because its tokens are still valid.
+	if i.Marks != (stored.Marks{TTL: 3600, NotBefore: 60, Leeway: 7, MaxAge: 10}) {
 		t.Errorf("marks %+v", i.Marks)
 	}
 	before := m.s
-	m.ok(&PutPolicy{Policy{Name: "p", Text: "t"}})
+	m.ok(&PutPolicy{stored.Policy{Name: "p", Text: "t"}})
 	if !m.s.SameIssuers(before) {
-		t.Error("a policy makes other issuers")
+		t.Error("writing a policy changed the issuers")
 	}
 }
 
 func TestProfilesKeepTheirCreationAndTheirIssuer(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.ok(createIssuer("a", 1))
-	m.ok(createIssuer("ab", 1)) // a name that begins with the other's
+	m.ok(createIssuer("ab", 1)) // one name is a prefix of the other
 	for _, issuer := range []string{"a", "ab"} {
-		m.ok(&PutProfile{Profile: Profile{Issuer: issuer, Name: "p", Definition: []byte("1")}})
+		m.ok(&PutProfile{Profile: stored.Profile{Issuer: issuer, Name: "p", Definition: []byte("1")}})
 	}
 	first := m.s.Profile("a", "p")
 	m.now += 5
-	m.ok(&PutProfile{Profile: Profile{Issuer: "a", Name: "p", Definition: []byte("2")}})
+	m.ok(&PutProfile{Profile: stored.Profile{Issuer: "a", Name: "p", Definition: []byte("2")}})
 	if p := m.s.Profile("a", "p"); p.Created != first.Created || p.Updated != m.now || string(p.Definition) != "2" || string(first.Definition) != "1" {
 		t.Errorf("%+v after %+v", p, first)
 	}
 	m.ok(&DeleteProfile{Issuer: "a", Name: "p"})
 	n := 0
-	m.s.Profiles("ab", func(*Profile) { n++ })
+	m.s.Profiles("ab", func(*stored.Profile) { n++ })
 	if m.s.Profile("a", "p") != nil || n != 1 {
-		t.Error("a neighbour's profile went along, or it stayed itself")
+		t.Error("the wrong profile was deleted")
 	}
 }
 
-// An issuer ends with its key, and its profiles with it; what is of the same name
-// later is another one, whose versions go on above.
+// Destroying an issuer's key removes the issuer and its profiles. A new issuer with the same name
+// continues the version numbering.
 func TestDestructionOfAKeyTakesItsIssuer(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.ok(createIssuer("acme", 1))
-	m.ok(&PutProfile{Profile: Profile{Issuer: "acme", Name: "p"}})
+	m.ok(&PutProfile{Profile: stored.Profile{Issuer: "acme", Name: "p"}})
 	m.ok(&ConfigIssuer{Name: "acme", DeletionAllowed: ptr(true)})
 	m.ok(&DeleteIssuer{Name: "acme", Grace: 100})
 	if k := m.s.NextDestroy(); k == nil || k.Name != "acme" {
@@ -190,36 +199,37 @@ func TestDestructionOfAKeyTakesItsIssuer(t *testing.T) {
 	if m.s.Issuer("acme") != nil || m.s.Profile("acme", "p") != nil || m.s.Key(testMount, "acme") != nil || m.s.Version(testMount, "acme", 1) != nil || m.s.NextDestroy() != nil {
 		t.Fatal("something of a destroyed issuer is left")
 	}
-	m.refused(&UndeleteIssuer{Name: "acme"}, ErrIssuerMissing)
-	m.refused(createIssuer("acme", 1), ErrVersionConflict)
-	if i := m.ok(createIssuer("acme", 2)).(*Issuer); i.Revision != 1 || m.s.Profile("acme", "p") != nil {
+	m.refused(&UndeleteIssuer{Name: "acme"}, stateerr.ErrIssuerMissing)
+	m.refused(createIssuer("acme", 1), stateerr.ErrVersionConflict)
+	if i := m.ok(createIssuer("acme", 2)).(*stored.Issuer); i.Revision != 1 || m.s.Profile("acme", "p") != nil {
 		t.Errorf("%+v", i)
 	}
 }
 
-// A verifier may hold the set for as long as it was told to, whatever is set since.
+// Lowering the max-age does not shorten the life of JWKS responses that are already cached.
 func TestALoweredAgeIsRemembered(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.ok(createIssuer("acme", 1))
 	at := m.now
-	i := m.ok(&ConfigIssuer{Name: "acme", MaxAge: ptr(int64(2))}).(*Issuer)
+	i := m.ok(&ConfigIssuer{Name: "acme", MaxAge: ptr(int64(2))}).(*stored.Issuer)
 	if i.MaxAgeBefore != 10 || i.MaxAgeUntil != at+10e9 {
 		t.Fatalf("%+v", i)
 	}
 	m.now += 3e9
-	if i = m.ok(&ConfigIssuer{Name: "acme", MaxAge: ptr(int64(1))}).(*Issuer); i.MaxAgeBefore != 10 || i.MaxAgeUntil != at+10e9 {
+	if i = m.ok(&ConfigIssuer{Name: "acme", MaxAge: ptr(int64(1))}).(*stored.Issuer); i.MaxAgeBefore != 10 || i.MaxAgeUntil != at+10e9 {
 		t.Errorf("a smaller age covers a longer one: %+v", i)
 	}
 	m.now += 10e9
-	if i = m.ok(&ConfigIssuer{Name: "acme", MaxAge: ptr(int64(8))}).(*Issuer); i.MaxAgeBefore != 10 {
+	if i = m.ok(&ConfigIssuer{Name: "acme", MaxAge: ptr(int64(8))}).(*stored.Issuer); i.MaxAgeBefore != 10 {
 		t.Errorf("%+v", i)
 	}
-	if i = m.ok(&ConfigIssuer{Name: "acme", MaxAge: ptr(int64(4))}).(*Issuer); i.MaxAgeBefore != 8 || i.MaxAgeUntil != m.now+8e9 {
+	if i = m.ok(&ConfigIssuer{Name: "acme", MaxAge: ptr(int64(4))}).(*stored.Issuer); i.MaxAgeBefore != 8 || i.MaxAgeUntil != m.now+8e9 {
 		t.Errorf("%+v", i)
 	}
 }
 
-// randomIssuerCommand is about an issuer, or nil.
+// randomIssuerCommand returns a random command about issuers or key versions, or nil.
 func randomIssuerCommand(rt *rapid.T, s *State, name string) Command {
 	next := uint32(1)
 	if k := s.Key(testMount, name); k != nil {
@@ -235,7 +245,7 @@ func randomIssuerCommand(rt *rapid.T, s *State, name string) Command {
 	case 4:
 		return &UndeleteIssuer{Name: name}
 	case 5:
-		return &PutProfile{Profile: Profile{Issuer: name, Name: rapid.SampledFrom([]string{"p", "q"}).Draw(rt, "profile"), Definition: []byte("{}"), MaxTTL: 60}}
+		return &PutProfile{Profile: stored.Profile{Issuer: name, Name: rapid.SampledFrom([]string{"p", "q"}).Draw(rt, "profile"), Definition: []byte("{}"), MaxTTL: 60}}
 	case 6:
 		return &DeleteProfile{Issuer: name, Name: "p"}
 	case 7:
@@ -250,7 +260,7 @@ func randomIssuerCommand(rt *rapid.T, s *State, name string) Command {
 		made := version(name, next)
 		return &CompromiseVersion{Issuer: name, Number: rapid.Uint32Range(1, 3).Draw(rt, "number"), Next: &made}
 	case 12, 13:
-		c := &SetVersionState{Mount: testMount, Name: name, Number: rapid.Uint32Range(1, 3).Draw(rt, "number"), State: rapid.SampledFrom(VersionStates()).Draw(rt, "state")}
+		c := &SetVersionState{Mount: testMount, Name: name, Number: rapid.Uint32Range(1, 3).Draw(rt, "number"), State: rapid.SampledFrom(stored.VersionStates()).Draw(rt, "state")}
 		if rapid.Bool().Draw(rt, "of an issuer") {
 			c.Issuer = name
 		}

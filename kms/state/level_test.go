@@ -5,20 +5,24 @@ import (
 	"errors"
 	"reflect"
 	"testing"
+
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func TestTheLevelOnlyRises(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	if got := m.s.Membership.Level; got != 0 {
 		t.Fatalf("a cluster of an earlier release is at level %d", got)
 	}
-	m.refused(&SetClusterLevel{Level: 1, Version: 2}, ErrRosterChanged)
+	m.refused(&SetClusterLevel{Level: 1, Version: 2}, stateerr.ErrRosterChanged)
 	m.ok(&SetClusterLevel{Level: 1, Version: 1})
-	m.refused(&SetClusterLevel{Level: 1, Version: 2}, ErrLevelFalls)
-	m.refused(&SetClusterLevel{Level: 0, Version: 2}, ErrLevelFalls)
-	// A member that came in between was not asked what it knows.
+	m.refused(&SetClusterLevel{Level: 1, Version: 2}, stateerr.ErrLevelFalls)
+	m.refused(&SetClusterLevel{Level: 0, Version: 2}, stateerr.ErrLevelFalls)
+	// A membership change invalidates the command: the new member's level was not checked.
 	m.ok(&SetRoster{Version: 2})
-	m.refused(&SetClusterLevel{Level: 2, Version: 2}, ErrRosterChanged)
+	m.refused(&SetClusterLevel{Level: 2, Version: 2}, stateerr.ErrRosterChanged)
 	if got := m.s.Membership; got.Level != 1 || got.Version != 2 {
 		t.Errorf("level %d, roster %d", got.Level, got.Version)
 	}
@@ -29,26 +33,26 @@ func TestTheLevelOnlyRises(t *testing.T) {
 	if again, err := Read(&buf, Sequential); err != nil || again.Membership.Level != 1 {
 		t.Errorf("a snapshot has another level (%v)", err)
 	}
-	// What this build does not know it does not skip.
+	// An unknown level stops the node.
 	n := &Numbered{Epoch: m.s.Epoch, Seq: m.s.Seq + 1, At: m.s.Time, Command: &SetClusterLevel{Level: Level + 1, Version: 3}}
-	if corruption := (*Corruption)(nil); !func() bool { _, _, err := Apply(m.s, m.s.Index+1, n); return errors.As(err, &corruption) }() {
+	if corruption := (*stateerr.Corruption)(nil); !func() bool { _, _, err := Apply(m.s, m.s.Index+1, n); return errors.As(err, &corruption) }() {
 		t.Error("a level that this build does not know was taken")
 	}
 }
 
-// Whoever adds a command says which level it needs: the highest that this build
-// knows, until it is released.
+// Released commands keep their level. A new command needs this build's Level.
 func TestEveryCommandHasALevel(t *testing.T) {
+	t.Parallel()
 	for k := KindGenesis; k < 1000; k++ {
-		c, known := blank(k)
+		c, known := newCommand(k)
 		if !known {
 			continue
 		}
-		want := uint64(0) // what 0.3.0 knew
+		want := uint64(0) // commands in 0.3.0
 		if k > 48 && k != KindSetClusterLevel {
 			want = 1
 		}
-		if k > 62 { // not yet given to anybody in 0.4.0
+		if k > 62 { // added after 0.4.0
 			want = 2
 		}
 		if got := LevelOf(c); got != want || got > Level {
@@ -58,11 +62,12 @@ func TestEveryCommandHasALevel(t *testing.T) {
 }
 
 func TestAutopilotKeepsWhatIsSet(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
-	if got := m.s.AutopilotNow(); got != DefaultAutopilot() {
+	if got := m.s.AutopilotNow(); got != stored.DefaultAutopilot() {
 		t.Errorf("at first %+v", got)
 	}
-	want := Autopilot{Cleanup: true, DeadAfter: 60e9, LastContact: 1e9, MaxTrailing: 7, MinQuorum: 3}
+	want := stored.Autopilot{Cleanup: true, DeadAfter: 60e9, LastContact: 1e9, MaxTrailing: 7, MinQuorum: 3}
 	m.ok(&SetAutopilot{Config: want})
 	var buf bytes.Buffer
 	if err := m.s.Write(&buf); err != nil {
@@ -74,9 +79,9 @@ func TestAutopilotKeepsWhatIsSet(t *testing.T) {
 	}
 }
 
-// What a restore stages every member has to read, and a snapshot too: both are in the
-// format of the cluster's level.
+// Snapshots and staged backups use a format that every member at the cluster's level can read.
 func TestFormatsGoByTheLevel(t *testing.T) {
+	t.Parallel()
 	if formatLevel(oldestSnapshot) != 0 || formatLevel(4) != 1 || formatLevel(5) != 2 || formatLevel(snapshotFormat+1) != Level {
 		t.Error("a format has another level")
 	}
@@ -85,8 +90,8 @@ func TestFormatsGoByTheLevel(t *testing.T) {
 			t.Errorf("at level %d snapshots have format %d, which not every member reads", level, format)
 		}
 	}
-	older, newer := &State{Membership: Membership{Level: 1}}, &State{Membership: Membership{Level: 2}}
-	if err := MayRestore(older, newer, true); err != ErrNewerBackup {
+	older, newer := &State{Membership: stored.Membership{Level: 1}}, &State{Membership: stored.Membership{Level: 2}}
+	if err := MayRestore(older, newer, true); err != stateerr.ErrNewerBackup {
 		t.Errorf("a backup that older members cannot read: %v", err)
 	}
 	if err := MayRestore(newer, older, true); err != nil {
@@ -94,10 +99,12 @@ func TestFormatsGoByTheLevel(t *testing.T) {
 	}
 }
 
-// A member of level 2 stops at a field that it does not know, in a command or in a backup.
+// A level 2 member would stop on an unknown field in a command or backup, so it must never receive
+// one.
 func TestFieldsOfLevel3ReachNoMemberOfLevel2(t *testing.T) {
-	basis := BasedOn(&Mount{})
-	with, without := KeyVersion{FormerTTL: 60, Fingerprint: hash("secret")}, KeyVersion{FormerTTL: 60}
+	t.Parallel()
+	basis := BasedOn(&stored.Mount{})
+	with, without := stored.KeyVersion{FormerTTL: 60, Fingerprint: hash("secret")}, stored.KeyVersion{FormerTTL: 60}
 	for c, want := range map[Command]Command{
 		&DeleteKey{Grace: 1, Basis: basis}:    &DeleteKey{Grace: 1},
 		&DeleteIssuer{Grace: 1, Basis: basis}: &DeleteIssuer{Grace: 1},
@@ -109,8 +116,8 @@ func TestFieldsOfLevel3ReachNoMemberOfLevel2(t *testing.T) {
 			t.Errorf("%T needs level %d, and is %+v at level 2", c, LevelOf(c), got)
 		}
 	}
-	cluster, backup := &State{Membership: Membership{Level: 2}}, &State{Membership: Membership{Level: 3}}
-	if err := MayRestore(cluster, backup, true); err != ErrNewerBackup {
+	cluster, backup := &State{Membership: stored.Membership{Level: 2}}, &State{Membership: stored.Membership{Level: 3}}
+	if err := MayRestore(cluster, backup, true); err != stateerr.ErrNewerBackup {
 		t.Errorf("a backup of level 3: %v", err)
 	}
 }

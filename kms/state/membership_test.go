@@ -3,35 +3,40 @@ package state
 import (
 	"fmt"
 	"testing"
+
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func TestRostersFollowEachOther(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
-	m.ok(&SetRoster{Version: 1, CAKey: Secret("ca")})
-	m.refused(&SetRoster{Version: 1}, ErrRosterChanged)
-	m.refused(&SetRoster{Version: 3}, ErrRosterChanged)
+	m.ok(&SetRoster{Version: 1, CAKey: stored.Secret("ca")})
+	m.refused(&SetRoster{Version: 1}, stateerr.ErrRosterChanged)
+	m.refused(&SetRoster{Version: 3}, stateerr.ErrRosterChanged)
 	m.ok(&SetRoster{Version: 2})
 	if got := m.s.Membership; got.Version != 2 || string(got.CAKey) != "ca" {
 		t.Errorf("version %d, CA key of %d bytes", got.Version, len(got.CAKey))
 	}
-	// One that was proposed while the outcome of the first was not known must not stop
-	// every node.
-	m.refused(&SetRoster{Version: 3, CAKey: Secret("another")}, ErrRosterChanged)
+	// A second CA key, proposed while the first outcome was unknown, is refused without stopping
+	// the nodes.
+	m.refused(&SetRoster{Version: 3, CAKey: stored.Secret("another")}, stateerr.ErrRosterChanged)
 }
 
 func TestAJoinTokenAdmitsOneNode(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
-	token := func(id string) JoinToken {
-		return JoinToken{ID: id, Hash: hash(id), NodeID: "b", Suffrage: "voter", Created: m.now, Expire: m.now + 100}
+	token := func(id string) stored.JoinToken {
+		return stored.JoinToken{ID: id, Hash: hash(id), NodeID: "b", Suffrage: "voter", Created: m.now, Expire: m.now + 100}
 	}
 	m.ok(&CreateJoinToken{token("one")})
-	m.refused(&SetRoster{Version: 1, JoinToken: "none", Incarnation: "b1"}, ErrJoinToken)
+	m.refused(&SetRoster{Version: 1, JoinToken: "none", Incarnation: "b1"}, stateerr.ErrJoinToken)
 	m.ok(&SetRoster{Version: 1, JoinToken: "one", Incarnation: "b1"})
-	m.refused(&SetRoster{Version: 2, JoinToken: "one", Incarnation: "b2"}, ErrJoinToken)
-	m.ok(&SetRoster{Version: 2, JoinToken: "one", Incarnation: "b1"}) // whose answer was lost
+	m.refused(&SetRoster{Version: 2, JoinToken: "one", Incarnation: "b2"}, stateerr.ErrJoinToken)
+	m.ok(&SetRoster{Version: 2, JoinToken: "one", Incarnation: "b1"}) // a retry after a lost response
 	m.ok(&CreateJoinToken{token("two")})
 	m.now += 100
-	m.refused(&SetRoster{Version: 3, JoinToken: "two", Incarnation: "b1"}, ErrJoinToken)
+	m.refused(&SetRoster{Version: 3, JoinToken: "two", Incarnation: "b1"}, stateerr.ErrJoinToken)
 	m.ok(&CreateJoinToken{token("three")})
 	if n := len(m.s.Membership.JoinTokens); n != 1 {
 		t.Errorf("%d join tokens, those that expired included", n)
@@ -42,11 +47,12 @@ func TestAJoinTokenAdmitsOneNode(t *testing.T) {
 	for i := range MaxJoinTokens {
 		m.ok(&CreateJoinToken{token(fmt.Sprint(i))})
 	}
-	m.refused(&CreateJoinToken{token("more")}, ErrTooManyJoinToken)
+	m.refused(&CreateJoinToken{token("more")}, stateerr.ErrTooManyJoinToken)
 }
 
-// What takes something away waits for all nodes; what only gives does not.
+// Commands that can remove access wait for the revocation barrier; the others do not.
 func TestWhichCommandsAreBarrierClass(t *testing.T) {
+	t.Parallel()
 	free := map[Kind]bool{
 		KindGenesis: true, KindEpoch: true, KindTick: true, KindCreateToken: true, KindRenewToken: true, KindCreateKey: true,
 		KindReserveEncryptions: true, KindUndeleteKey: true, KindUseToken: true, KindPutQuota: true, KindDeleteQuota: true,
@@ -56,7 +62,7 @@ func TestWhichCommandsAreBarrierClass(t *testing.T) {
 		KindConfigMount: true,
 	}
 	for k := KindGenesis; k < 1000; k++ {
-		if _, known := blank(k); known && BarrierClass(k) == free[k] {
+		if _, known := newCommand(k); known && BarrierClass(k) == free[k] {
 			t.Errorf("command kind %d: barrier class %t: say which it is", k, BarrierClass(k))
 		}
 	}

@@ -3,21 +3,24 @@ package state
 import (
 	"bytes"
 	"fmt"
+
+	"github.com/signet-kms/signet/kms/state/internal/msgpack"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Change is what a merge does to one sort of record.
+// Change summarises a merge's effect on one record type.
 type Change struct {
 	What     string
-	Restored Names // they were missing, and come back
-	Changed  Names // they are again as the backup has them
-	Revoked  Names // credentials that were made since the backup: they go
-	Withheld Names // of the backup, and do not come back, or not as they were: destroyed, revoked or limited since
+	Restored Names // missing records that were brought back
+	Changed  Names // records reverted to the backup's version
+	Revoked  Names // credentials created after the backup, now removed
+	Withheld Names // not fully restored, because they were since destroyed, revoked or restricted
 }
 
-// MaxNames is how many names a Change lists of each sort.
+// MaxNames limits the length of Names.First.
 const MaxNames = 50
 
-// Names counts records, and lists the first of them.
+// Names counts records and lists the first few by name.
 type Names struct {
 	Count int
 	First []string
@@ -29,7 +32,7 @@ func (n *Names) add(name string) {
 	}
 }
 
-// The sorts of record that a Change is about.
+// Record types, as reported in a Change.
 const (
 	OfKeys         = "keys"
 	OfVersions     = "key_versions"
@@ -47,32 +50,32 @@ const (
 	OfSettings     = "settings"
 )
 
-// Merge is the state after a backup is restored into s, a state of the same cluster:
-// what is missing comes back, and definitions are as the backup has them, but nothing
-// comes back that was destroyed, revoked, given up, blocked or limited since, and
-// nothing that was made since is lost but credentials. caller is the hash of a token
-// that stays, with those above it. Neither the numbers of the state nor its time nor
-// its generation change. The same two states always give the same third, and to merge
-// a backup twice is to merge it once. DESIGN.md has the table.
+// Merge returns the result of restoring a backup into s, a state of the same cluster. Missing
+// records are restored and definitions revert to the backup. Destruction, revocation, compromise,
+// blocks and restrictions are never undone. Records created after the backup are kept, except
+// credentials. The token with the hash caller is kept, along with its ancestors.
+//
+// The state's index, command number, time and generation do not change. Merge is deterministic and
+// idempotent. DESIGN.md lists the rule for each record type.
 func Merge(s, backup *State, caller []byte) (*State, []Change) {
 	tx := newTxn(s)
-	changes := tx.merge(backup, caller)
+	changes := merge(tx, backup, caller)
 	return tx.commit(), changes
 }
 
-// merging is a merge at work. What it was given is not changed.
-type merging struct {
+// merger holds the working state of a merge. It modifies neither input.
+type merger struct {
 	*txn
-	b       *State
+	backup  *State
 	caller  []byte
 	mounts  map[string]string // UUID → path
-	touched map[string]bool   // names of issuers of whose key a version changed
-	ahead   map[string]bool   // names of issuers of whose key the backup has later versions
+	touched map[string]bool   // names of issuers with a changed key version
+	ahead   map[string]bool   // names of issuers that have newer versions in the backup
 	changes map[string]*Change
 }
 
-func (tx *txn) merge(b *State, caller []byte) []Change {
-	m := &merging{txn: tx, b: b, caller: caller, mounts: map[string]string{}, touched: map[string]bool{}, ahead: map[string]bool{}, changes: map[string]*Change{}}
+func merge(tx *txn, b *State, caller []byte) []Change {
+	m := &merger{txn: tx, backup: b, caller: caller, mounts: map[string]string{}, touched: map[string]bool{}, ahead: map[string]bool{}, changes: map[string]*Change{}}
 	m.mergeMounts()
 	m.mergeTombstones()
 	m.mergeKeys()
@@ -85,134 +88,134 @@ func (tx *txn) merge(b *State, caller []byte) []Change {
 	m.mergeJoinTokens()
 	m.mergeIssued()
 	var out []Change
-	for _, what := range []string{
+	for _, recordType := range []string{
 		OfKeys, OfVersions, OfIssuers, OfProfiles, OfPolicies, OfTokenRoles, OfQuotas, OfApplications, OfAppRoles, OfSecretIDs, OfTokens, OfJoinTokens, OfRevocations, OfSettings,
 	} {
-		if c := m.changes[what]; c != nil {
+		if c := m.changes[recordType]; c != nil {
 			out = append(out, *c)
 		}
 	}
 	return out
 }
 
-func (m *merging) of(what string) *Change {
-	c := m.changes[what]
+func (m *merger) report(recordType string) *Change {
+	c := m.changes[recordType]
 	if c == nil {
-		c = &Change{What: what}
-		m.changes[what] = c
+		c = &Change{What: recordType}
+		m.changes[recordType] = c
 	}
 	return c
 }
 
-// same says whether two records are written alike.
-func same(a, b any) bool {
-	x, err := encode(a)
+// equalRecords reports whether two records have the same encoding.
+func equalRecords(a, b any) bool {
+	x, err := msgpack.Encode(a)
 	if err != nil {
 		return false
 	}
-	y, err := encode(b)
+	y, err := msgpack.Encode(b)
 	return err == nil && bytes.Equal(x, y)
 }
 
-// keyName is a key's name for people.
-func (m *merging) keyName(mount, name string) string { return m.mounts[mount] + name }
+// keyName returns a key's display name, prefixed with its mount path.
+func (m *merger) keyName(mount, name string) string { return m.mounts[mount] + name }
 
-func (m *merging) versionName(v *KeyVersion) string {
+func (m *merger) versionName(v *stored.KeyVersion) string {
 	return fmt.Sprintf("%s:%d", m.keyName(v.Mount, v.Name), v.Number)
 }
 
-// mergeMounts brings mounts back whose path and UUID nobody has.
-func (m *merging) mergeMounts() {
-	note := func(_ []byte, o *Mount) bool { m.mounts[o.UUID] = o.Path; return false }
+// mergeMounts restores mounts whose path and UUID are both unused.
+func (m *merger) mergeMounts() {
+	note := func(_ []byte, o *stored.Mount) bool { m.mounts[o.UUID] = o.Path; return false }
 	m.txn.mounts.Root().Walk(note)
-	m.b.Mounts(func(o *Mount) {
+	m.backup.Mounts(func(o *stored.Mount) {
 		own, taken := m.txn.mounts.Get([]byte(o.Path))
-		if taken && own.UUID == o.UUID && graceOf(o) > graceOf(own) { // as everywhere, the one that protects more
+		if taken && own.UUID == o.UUID && graceOf(o) > graceOf(own) { // the safer setting wins
 			kept := *own
 			kept.Grace = o.Grace
 			m.txn.mounts.Insert([]byte(o.Path), &kept)
-			m.of(OfSettings).Changed.add("grace period of the mount " + o.Path)
+			m.report(OfSettings).Changed.add("grace period of the mount " + o.Path)
 		}
 		if _, there := m.mounts[o.UUID]; !there && !taken {
 			m.txn.mounts.Insert([]byte(o.Path), o)
 			m.mounts[o.UUID] = o.Path
-			m.of(OfSettings).Restored.add("mount " + o.Path)
+			m.report(OfSettings).Restored.add("mount " + o.Path)
 		}
 	})
 }
 
-// graceOf is for how long deleted keys of a mount can be undeleted, in nanoseconds.
-func graceOf(m *Mount) int64 {
+// graceOf returns the mount's effective deletion grace period in nanoseconds.
+func graceOf(m *stored.Mount) int64 {
 	switch m.Grace {
 	case 0:
-		return int64(DefaultGrace)
-	case NoGrace:
+		return int64(stored.DefaultGrace)
+	case stored.NoGrace:
 		return 0
 	}
 	return m.Grace
 }
 
-// mergeTombstones has every tombstone of both, at the higher of their numbers, and
-// destroys what only the backup knows to be destroyed.
-func (m *merging) mergeTombstones() {
-	m.b.tombstones.Root().Walk(func(path []byte, o *Tombstone) bool {
+// mergeTombstones combines the tombstones of both states, keeping the higher version number, and
+// destroys keys whose destruction only the backup recorded.
+func (m *merger) mergeTombstones() {
+	m.backup.tombstones.Root().Walk(func(path []byte, o *stored.Tombstone) bool {
 		t := *o
 		if own, ok := m.tombstones.Get(path); ok {
 			t.Last, t.Destroyed = max(t.Last, own.Last), max(t.Destroyed, own.Destroyed)
-			t.KIDs = bothKIDs(own.KIDs, o.KIDs)
-			if same(&t, own) {
+			t.KIDs = mergeKIDs(own.KIDs, o.KIDs)
+			if equalRecords(&t, own) {
 				return false
 			}
 		}
 		m.tombstones.Insert(path, &t)
 		if k, ok := m.keys.Get(path); ok && k.Created <= o.Destroyed {
-			m.buryVersions(k, o.Last)
+			m.destroyUpTo(k, o.Last)
 		}
 		return false
 	})
 }
 
-// bothKIDs has the newest of both lists; own ones stay longest.
-func bothKIDs(own, others []string) []string {
-	t := Tombstone{KIDs: own}
+// mergeKIDs combines two kid lists. If the result is too long, it drops the oldest of others first.
+func mergeKIDs(own, others []string) []string {
+	t := stored.Tombstone{KIDs: own}
 	var all []string
 	for _, kid := range others {
-		if !t.has(kid) {
+		if !t.HasKID(kid) {
 			all = append(all, kid)
 		}
 	}
 	all = append(all, own...)
-	return all[max(0, len(all)-keepKIDs):]
+	return all[max(0, len(all)-stored.MaxTombstoneKIDs):]
 }
 
-// buryVersions erases the versions of k up to last, and k itself if no other is left.
-func (m *merging) buryVersions(k *Key, last uint32) {
+// destroyUpTo erases k's versions up to last, and destroys k if no later version exists.
+func (m *merger) destroyUpTo(k *stored.Key, last uint32) {
 	if k.Latest <= last {
-		kept := *m.tombstone(k) // destroy writes its own, of the highest number of this state alone
-		m.destroy(k)
+		kept := *m.tombstone(k) // destroy overwrites it using only this state's version numbers
+		m.destroyKey(k)
 		t := *m.tombstone(k)
 		t.Last, t.Destroyed = max(t.Last, kept.Last), kept.Destroyed
-		t.KIDs = bothKIDs(t.KIDs, kept.KIDs)
-		m.tombstones.Insert(appendKeyPath(nil, k.Mount, k.Name), &t)
-		m.of(OfKeys).Revoked.add(m.keyName(k.Mount, k.Name))
+		t.KIDs = mergeKIDs(t.KIDs, kept.KIDs)
+		m.tombstones.Insert(stored.AppendKeyPath(nil, k.Mount, k.Name), &t)
+		m.report(OfKeys).Revoked.add(m.keyName(k.Mount, k.Name))
 		return
 	}
 	for _, v := range m.versionsOf(k.Mount, k.Name) {
-		if v.Number <= last && v.State != Destroyed {
+		if v.Number <= last && v.State != stored.Destroyed {
 			m.erase(v)
 			m.touch(k)
-			m.of(OfVersions).Revoked.add(m.versionName(v))
+			m.report(OfVersions).Revoked.add(m.versionName(v))
 		}
 	}
 }
 
-func (m *merging) tombstone(k *Key) *Tombstone {
-	t, _ := m.tombstones.Get(appendKeyPath(nil, k.Mount, k.Name))
+func (m *merger) tombstone(k *stored.Key) *stored.Tombstone {
+	t, _ := m.tombstones.Get(stored.AppendKeyPath(nil, k.Mount, k.Name))
 	return t
 }
 
-// touch notes that a version of k changed, which is a change of its issuer.
-func (m *merging) touch(k *Key) {
+// touch records that a version of k changed, so that its issuer gets a new revision.
+func (m *merger) touch(k *stored.Key) {
 	if k.Issuer != "" {
 		m.touched[k.Issuer] = true
 	}

@@ -1,20 +1,22 @@
 package state
 
-// mergeIssuers merges the issuers that both have; one that is missing came back with
-// its key, or did not. One that is deleted stays as it is.
-func (m *merging) mergeIssuers() {
-	m.b.Issuers(func(o *Issuer) {
+import "github.com/signet-kms/signet/kms/state/stored"
+
+// mergeIssuers merges issuers that exist in both states, leaving deleted ones unchanged. mergeKeys
+// has already handled missing issuers.
+func (m *merger) mergeIssuers() {
+	m.backup.Issuers(func(o *stored.Issuer) {
 		own, there := m.issuers.Get([]byte(o.Name))
 		switch {
 		case !there || own.UUID != o.UUID:
-			m.of(OfIssuers).Withheld.add(o.Name)
+			m.report(OfIssuers).Withheld.add(o.Name)
 		case own.Deleted == 0:
-			m.sharedIssuer(own, o)
+			m.mergeIssuer(own, o)
 		case o.Deleted == 0:
-			m.of(OfIssuers).Withheld.add(o.Name)
+			m.report(OfIssuers).Withheld.add(o.Name)
 		}
 	})
-	// What is left changed in the versions of its key alone.
+	// For the remaining issuers, only key versions changed.
 	for name := range m.touched {
 		if own, there := m.issuers.Get([]byte(name)); there {
 			i := *own
@@ -23,10 +25,10 @@ func (m *merging) mergeIssuers() {
 	}
 }
 
-// missingIssuer brings back the issuer of a key that the cluster lost, with its
-// profiles, and says whether it did.
-func (m *merging) missingIssuer(k *Key) bool {
-	o := m.b.Issuer(k.Issuer)
+// restoreIssuer restores the issuer and profiles of a key that the cluster lost, and reports
+// whether it could.
+func (m *merger) restoreIssuer(k *stored.Key) bool {
+	o := m.backup.Issuer(k.Issuer)
 	if o == nil || urlTaken(m.issuers.Root(), o.URL) {
 		return false
 	}
@@ -35,58 +37,57 @@ func (m *merging) missingIssuer(k *Key) bool {
 	}
 	i := *o
 	m.putIssuer(&i)
-	m.b.Profiles(o.Name, func(p *Profile) {
-		m.profiles.Insert(profilePath(p.Issuer, p.Name), p)
-		m.of(OfProfiles).Restored.add(p.Issuer + "/" + p.Name)
+	m.backup.Profiles(o.Name, func(p *stored.Profile) {
+		m.profiles.Insert(stored.ProfilePath(p.Issuer, p.Name), p)
+		m.report(OfProfiles).Restored.add(p.Issuer + "/" + p.Name)
 	})
-	m.of(OfIssuers).Restored.add(o.Name)
+	m.report(OfIssuers).Restored.add(o.Name)
 	return true
 }
 
-// sharedIssuer puts the settings and profiles of an issuer back. Its versions were
-// merged with its key. What ends later because of it does so as when an operator had
-// set it: see ConfigIssuer and PutProfile.
-func (m *merging) sharedIssuer(own, o *Issuer) {
+// mergeIssuer restores an issuer's settings and profiles; its versions were merged with its key.
+// Removal times and marks are extended just as ConfigIssuer and PutProfile would extend them.
+func (m *merger) mergeIssuer(own, o *stored.Issuer) {
 	i := *own
 	if o.MaxAge < i.MaxAge {
-		i.lowerMaxAge(m.next.Time)
+		i.LowerMaxAge(m.next.Time)
 	}
 	i.MaxAge, i.Leeway, i.Lead, i.Period, i.JWKSURI = o.MaxAge, o.Leeway, o.Lead, o.Period, o.JWKSURI
 	i.DeletionAllowed = own.DeletionAllowed && o.DeletionAllowed
 	if more := i.Leeway - i.Marks.Leeway; more > 0 {
-		m.keepLonger(&i, nanos(more))
+		m.postponeRemovals(&i, stored.Nanos(more))
 	}
-	i.Marks = i.Marks.raised(i.marks())
+	i.Marks = i.Marks.Max(i.BaseMarks())
 	if m.ahead[i.Name] {
-		i.Marks = i.Marks.raised(o.Marks)
+		i.Marks = i.Marks.Max(o.Marks)
 	}
-	changed := !same(&i, own)
+	changed := !equalRecords(&i, own)
 	if changed {
-		m.of(OfIssuers).Changed.add(i.Name)
+		m.report(OfIssuers).Changed.add(i.Name)
 	}
-	m.b.Profiles(o.Name, func(p *Profile) { changed = m.mergeProfile(&i, p) || changed })
+	m.backup.Profiles(o.Name, func(p *stored.Profile) { changed = m.mergeProfile(&i, p) || changed })
 	if changed || m.touched[i.Name] {
 		m.putIssuer(&i)
 		delete(m.touched, i.Name)
 	}
 }
 
-// mergeProfile puts a profile of the backup back, and says whether it was another.
-func (m *merging) mergeProfile(i *Issuer, o *Profile) bool {
+// mergeProfile restores a profile from the backup and reports whether it differed.
+func (m *merger) mergeProfile(i *stored.Issuer, o *stored.Profile) bool {
 	p := *o
-	path := profilePath(p.Issuer, p.Name)
+	path := stored.ProfilePath(p.Issuer, p.Name)
 	own, there := m.profiles.Get(path)
 	if there {
 		p.Created, p.Updated = own.Created, own.Updated
-		if same(&p, own) {
+		if equalRecords(&p, own) {
 			return false
 		}
-		m.of(OfProfiles).Changed.add(p.Issuer + "/" + p.Name)
+		m.report(OfProfiles).Changed.add(p.Issuer + "/" + p.Name)
 	} else {
-		m.of(OfProfiles).Restored.add(p.Issuer + "/" + p.Name)
+		m.report(OfProfiles).Restored.add(p.Issuer + "/" + p.Name)
 	}
 	p.Updated = m.next.Time
-	i.Marks = i.Marks.raised(Marks{TTL: p.MaxTTL, NotBefore: p.MaxNBF})
+	i.Marks = i.Marks.Max(stored.Marks{TTL: p.MaxTTL, NotBefore: p.MaxNBF})
 	m.profiles.Insert(path, &p)
 	return true
 }

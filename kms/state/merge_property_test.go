@@ -1,41 +1,30 @@
 package state
 
 import (
-	"bytes"
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// backupOf is what a restore gets of a state.
-func backupOf(t interface{ Fatalf(string, ...any) }, s *State) *State {
-	var buf bytes.Buffer
-	if err := s.Restorable(&buf); err != nil {
-		t.Fatalf("%v", err)
-	}
-	b, err := Read(&buf, Sequential)
-	if err != nil {
-		t.Fatalf("%v", err)
-	}
-	return b
-}
-
-// wander applies random commands, as next gives them.
-func wander(rt *rapid.T, m *machine, label string, next func(*rapid.T, *State) Command) {
+// applyRandom applies a random number of commands drawn from next.
+func applyRandom(rt *rapid.T, m *machine, label string, next func(*rapid.T, *State) Command) {
 	for range rapid.IntRange(0, 40).Draw(rt, label) {
 		c := next(rt, m.s)
 		m.now += rapid.Int64Range(0, 50).Draw(rt, "dt")
 		if rapid.IntRange(0, 15).Draw(rt, "leap") == 0 {
-			m.now += 30e9 // past the lead of an issuer
+			m.now += 30e9 // past an issuer's lead time
 		}
 		_, _ = m.do(c)
 	}
 }
 
-// TestMergeBringsNothingBack merges backups of random clusters. In half of the cases
-// the cluster went another way after the backup was begun, as after a recovery that
-// lost writes: then what it remembers holds all the same.
+// TestMergeBringsNothingBack merges backups of random clusters. In half the cases the two histories
+// diverge, as after a recovery that lost writes. The cluster's revocations must hold either way.
 func TestMergeBringsNothingBack(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		m := newMachine(t)
 		if rapid.Bool().Draw(rt, "upgraded") {
@@ -46,9 +35,10 @@ func TestMergeBringsNothingBack(t *testing.T) {
 	})
 }
 
-// TestMergeLeavesSigners is the same for histories of one issuer and one key, whose
-// versions go through all of their lives.
+// TestMergeLeavesSigners checks the same properties on histories that take one issuer and one
+// transit key through every version state.
 func TestMergeLeavesSigners(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		m := upgraded(t)
 		m.ok(token("caller", "root", 0))
@@ -59,17 +49,17 @@ func TestMergeLeavesSigners(t *testing.T) {
 	})
 }
 
-// randomRotation is a command about the versions of the issuer acme or the key web.
+// randomRotation returns a command that changes a version of the issuer acme or the key web.
 func randomRotation(rt *rapid.T, s *State) Command {
 	name := rapid.SampledFrom([]string{"acme", "web"}).Draw(rt, "name")
 	k := s.Key(testMount, name)
 	next := version(name, k.Latest+1)
-	next.KID += rapid.SampledFrom([]string{"", "", "", "x"}).Draw(rt, "kid") // as another history made it
+	next.KID += rapid.SampledFrom([]string{"", "", "", "x"}).Draw(rt, "kid") // diverging histories generate different keys
 	number := rapid.Uint32Range(1, k.Latest).Draw(rt, "number")
 	kind := rapid.SampledFrom([]string{"rotate", "rotate", "activate", "activate", "activate", "cancel", "compromise", "unpublish", "move", "move"}).Draw(rt, "kind")
 	switch {
 	case kind == "move":
-		return &SetVersionState{Mount: testMount, Name: name, Issuer: k.Issuer, Number: number, State: rapid.SampledFrom(VersionStates()).Draw(rt, "state")}
+		return &SetVersionState{Mount: testMount, Name: name, Issuer: k.Issuer, Number: number, State: rapid.SampledFrom(stored.VersionStates()).Draw(rt, "state")}
 	case kind == "rotate" && k.Issuer == "":
 		return &RotateKey{Version: next}
 	case kind == "activate" && k.Issuer == "":
@@ -88,33 +78,34 @@ func randomRotation(rt *rapid.T, s *State) Command {
 	return &CompromiseVersion{Issuer: name, Number: number, Next: &next}
 }
 
-// mergeRandom merges a backup of a random history of m into another one.
+// mergeRandom generates two histories from m, merges a backup of one into the other, and checks the
+// result.
 func mergeRandom(rt *rapid.T, m *machine, next func(*rapid.T, *State) Command) {
-	wander(rt, m, "before", next)
+	applyRandom(rt, m, "before", next)
 	twin := *m
 	if rapid.Bool().Draw(rt, "forked") {
-		wander(rt, &twin, "lost", next)
+		applyRandom(rt, &twin, "lost", next)
 	}
 	backup := backupOf(rt, twin.s)
-	wander(rt, m, "since", next)
+	applyRandom(rt, m, "since", next)
 	merged, _ := Merge(m.s, backup, hash("caller"))
-	law := &mergeLaw{rt: rt, cur: m.s, b: backup, got: merged}
+	law := &mergeCheck{rt: rt, cur: m.s, b: backup, got: merged}
 	law.numbers()
 	law.tombstones()
 	law.versions()
 	law.credentials()
 	law.issued()
 	law.signers()
-	law.twice()
+	law.idempotent()
 }
 
-// mergeLaw is what holds of every merge.
-type mergeLaw struct {
+// mergeCheck checks the properties that every merge must have.
+type mergeCheck struct {
 	rt          *rapid.T
 	cur, b, got *State
 }
 
-func (l *mergeLaw) numbers() {
+func (l *mergeCheck) numbers() {
 	g, c := l.got, l.cur
 	if g.Index != c.Index || g.Epoch != c.Epoch || g.Seq != c.Seq || g.Time != c.Time || g.Term != c.Term || g.Generation != c.Generation ||
 		g.SealRevision != c.SealRevision || g.Membership.Version != c.Membership.Version || g.Cluster.ID != c.Cluster.ID {
@@ -127,15 +118,15 @@ func (l *mergeLaw) numbers() {
 	}
 }
 
-func (l *mergeLaw) tombstones() {
+func (l *mergeCheck) tombstones() {
 	for _, from := range []*State{l.cur, l.b} {
-		from.tombstones.Root().Walk(func(path []byte, was *Tombstone) bool {
+		from.tombstones.Root().Walk(func(path []byte, was *stored.Tombstone) bool {
 			now, ok := l.got.tombstones.Get(path)
 			if !ok || now.Last < was.Last {
 				l.rt.Fatalf("the tombstone of %s fell from %d to %v", was.Name, was.Last, now)
 			}
 			for _, kid := range was.KIDs {
-				if !now.has(kid) {
+				if !now.HasKID(kid) {
 					l.rt.Fatalf("the tombstone of %s forgot %s", was.Name, kid)
 				}
 			}
@@ -144,10 +135,9 @@ func (l *mergeLaw) tombstones() {
 	}
 }
 
-// versions: none is worth more than the cluster remembers, none that the cluster has is
-// lost, and counts never fall.
-func (l *mergeLaw) versions() {
-	l.got.versions.Root().Walk(func(path []byte, v *KeyVersion) bool {
+// versions checks that no version becomes more usable or is lost, and that counts never decrease.
+func (l *mergeCheck) versions() {
+	l.got.versions.Root().Walk(func(path []byte, v *stored.KeyVersion) bool {
 		own, had := l.cur.versions.Get(path)
 		k := l.got.Key(v.Mount, v.Name)
 		if k == nil {
@@ -165,7 +155,7 @@ func (l *mergeLaw) versions() {
 		if !had {
 			return false
 		}
-		if along(v.State) < along(own.State) || own.State == Suspended && (v.State.Produces() || v.State.Accepts()) || len(own.Sealed) == 0 && len(v.Sealed) != 0 {
+		if lifecycleRank(v.State) < lifecycleRank(own.State) || own.State == stored.Suspended && (v.State.Produces() || v.State.Accepts()) || len(own.Sealed) == 0 && len(v.Sealed) != 0 {
 			l.rt.Fatalf("%s:%d was %s and is %s", v.Name, v.Number, own.State, v.State)
 		}
 		if v.Encryptions < own.Encryptions || v.RemoveAt < own.RemoveAt {
@@ -173,24 +163,24 @@ func (l *mergeLaw) versions() {
 		}
 		return false
 	})
-	l.cur.versions.Root().Walk(func(path []byte, own *KeyVersion) bool {
-		if own.State == Destroyed {
+	l.cur.versions.Root().Walk(func(path []byte, own *stored.KeyVersion) bool {
+		if own.State == stored.Destroyed {
 			return false
 		}
 		if t := l.b.Tombstone(own.Mount, own.Name); t != nil && own.Number <= t.Last {
-			return false // the backup knows that it is over
+			return false // destroyed in the backup
 		}
 		if v, there := l.got.versions.Get(path); !there || v.KID != own.KID {
 			l.rt.Fatalf("%s:%d is lost", own.Name, own.Number)
 		}
 		return false
 	})
-	l.cur.Keys(func(own *Key) {
+	l.cur.Keys(func(own *stored.Key) {
 		k := l.got.Key(own.Mount, own.Name)
 		switch {
 		case k == nil && l.b.Tombstone(own.Mount, own.Name) == nil:
 			l.rt.Fatalf("the key %s is lost", own.Name)
-		case k == nil || k.Created != own.Created: // destroyed, as the backup knows, and another one has its name
+		case k == nil || k.Created != own.Created: // destroyed in the backup; the name may have been reused
 		case k.Latest < own.Latest || k.MinDecryption < own.MinDecryption || k.MinEncryption < own.MinEncryption || k.MinAvailable < own.MinAvailable || own.Deleted != 0 && k.Deleted == 0:
 			l.rt.Fatalf("the key %s may do more: %+v, was %+v", own.Name, k, own)
 		case k.MinDecryption > k.SignerNumber() || k.MinEncryption > k.SignerNumber() && k.Issuer == "":
@@ -199,43 +189,43 @@ func (l *mergeLaw) versions() {
 	})
 }
 
-// signers: what signed goes on, or what the backup signed with does, unless somebody
-// ended it on purpose.
-func (l *mergeLaw) signers() {
+// signers checks that a key can still sign with either state's signer, unless an operator ended it
+// deliberately.
+func (l *mergeCheck) signers() {
 	if l.cur.Membership.Level < 2 {
 		return
 	}
-	l.cur.Keys(func(own *Key) {
+	l.cur.Keys(func(own *stored.Key) {
 		k, o := l.got.Key(own.Mount, own.Name), l.b.Key(own.Mount, own.Name)
 		if k == nil || k.Created != own.Created || o == nil || o.Created != own.Created {
 			return
 		}
 		was, theirs, now := l.cur.Version(own.Mount, own.Name, own.SignerNumber()), l.b.Version(o.Mount, o.Name, o.SignerNumber()), l.got.Version(k.Mount, k.Name, k.SignerNumber())
-		if was == nil || was.State != Active || theirs == nil || theirs.State != Active {
+		if was == nil || was.State != stored.Active || theirs == nil || theirs.State != stored.Active {
 			return // one of them could not sign before
 		}
 		ended := l.b.Version(own.Mount, own.Name, was.Number)
-		onPurpose := ended != nil && ended.KID == was.KID && !was.outlives(own, ended) && (ended.Retired != 0 || ended.Compromised != 0)
-		if v := l.got.Version(o.Mount, o.Name, theirs.Number); onPurpose && (v == nil || v.KID != theirs.KID || v.State != Active) {
-			return // and its successor is of another history
+		onPurpose := ended != nil && ended.KID == was.KID && !survivesBackup(was, own, ended) && (ended.Retired != 0 || ended.Compromised != 0)
+		if v := l.got.Version(o.Mount, o.Name, theirs.Number); onPurpose && (v == nil || v.KID != theirs.KID || v.State != stored.Active) {
+			return // its successor belongs to the other history
 		}
-		if now == nil || now.State != Active {
+		if now == nil || now.State != stored.Active {
 			l.rt.Fatalf("%s does not sign any more: version %d is %+v; it was %+v, and %+v in the backup", k.Name, k.SignerNumber(), now, was, theirs)
 		}
 		if k.Issuer == "" {
 			return
 		}
-		l.got.EachVersion(k, func(v *KeyVersion) {
-			if v.Number != now.Number && (v.State == Active || v.State == Suspended && v.Retired == 0) {
+		l.got.EachVersion(k, func(v *stored.KeyVersion) {
+			if v.Number != now.Number && (v.State == stored.Active || v.State == stored.Suspended && v.Retired == 0) {
 				l.rt.Fatalf("%s:%d is %s beside the version that signs, %d", v.Name, v.Number, v.State, now.Number)
 			}
 		})
 	})
 }
 
-func (l *mergeLaw) credentials() {
-	l.got.tokens.Root().Walk(func(hash []byte, t *Token) bool {
-		if own := l.cur.Token(hash); own == nil || !same(own, t) {
+func (l *mergeCheck) credentials() {
+	l.got.tokens.ByHash.Root().Walk(func(hash []byte, t *stored.Token) bool {
+		if own := l.cur.Token(hash); own == nil || !equalRecords(own, t) {
 			l.rt.Fatalf("the token %s is back", t.Accessor)
 		}
 		if l.b.Token(hash) == nil && t.Accessor != "acc-caller" && t.Accessor != "acc-root" {
@@ -249,24 +239,24 @@ func (l *mergeLaw) credentials() {
 	if l.cur.Token(hash("caller")) != nil && l.got.Token(hash("caller")) == nil {
 		l.rt.Fatalf("the caller is locked out")
 	}
-	l.got.secretIDs.Root().Walk(func(path []byte, s *SecretID) bool {
+	l.got.secretIDs.Root().Walk(func(path []byte, s *stored.SecretID) bool {
 		_, both := l.b.secretIDs.Get(path)
-		if own, had := l.cur.secretIDs.Get(path); !had || !both || !same(own, s) {
+		if own, had := l.cur.secretIDs.Get(path); !had || !both || !equalRecords(own, s) {
 			l.rt.Fatalf("the secret id %s is there", s.Accessor)
 		}
 		return false
 	})
 	for _, from := range []*State{l.cur, l.b} {
-		from.applications.Root().Walk(func(path []byte, was *Application) bool {
+		from.applications.Root().Walk(func(path []byte, was *stored.Application) bool {
 			if a, ok := l.got.applications.Get(path); !ok || was.Blocked != 0 && a.Blocked == 0 {
 				l.rt.Fatalf("the application %s: %+v", was.Name, a)
 			}
 			return false
 		})
 	}
-	l.got.approles.Root().Walk(func(path []byte, r *AppRole) bool {
+	l.got.approles.Root().Walk(func(path []byte, r *stored.AppRole) bool {
 		if own, had := l.cur.approles.Get(path); r.NoSecretID && (!had || !own.NoSecretID) {
-			l.rt.Fatalf("the role %s is satisfied with its id", r.Name)
+			l.rt.Fatalf("the role %s no longer requires a secret id", r.Name)
 		}
 		if own, had := l.cur.approles.Get(path); had && l.cur.Membership.Level >= 2 && own.Application != "" {
 			if a := l.cur.Application(own.Application); a.Blocked != 0 && r.Application != a.Name {
@@ -280,48 +270,40 @@ func (l *mergeLaw) credentials() {
 	})
 }
 
-func (l *mergeLaw) issued() {
+func (l *mergeCheck) issued() {
 	for _, from := range []*State{l.cur, l.b} {
-		for _, node := range from.issued.nodes {
-			if node == nil {
-				continue
+		from.issued.Each(func(e []byte) {
+			if issued.UntilOf(e) <= issued.FloorMinutes(l.cur.Time) {
+				return
 			}
-			for i := range node.pages {
-				for n := range node.pages[i].len() {
-					e := node.pages[i].entry(n)
-					id := IssuedID(e[:16])
-					until, mark, ok := l.got.issued.get(&id)
-					if untilOf(e) <= minutesOver(l.cur.Time) {
-						continue
-					}
-					if !ok || until < untilOf(e) || mark&markFlags != (mark|markOf(e))&markFlags || mark.cutOff() < markOf(e).cutOff() {
-						l.rt.Fatalf("an entry about a token was forgotten")
-					}
-				}
+			until, mark, ok := l.got.issued.Get((*issued.ID)(e))
+			was := issued.MarkOf(e)
+			if !ok || until < issued.UntilOf(e) || was&^mark&issued.MarkFlags != 0 || mark.RevokedBefore() < was.RevokedBefore() {
+				l.rt.Fatalf("a revocation entry was lost or weakened")
 			}
-		}
+		})
 	}
 }
 
-// twice: what is written down is the state, and merging again changes nothing.
-func (l *mergeLaw) twice() {
+// idempotent checks that the result survives a snapshot and that a second merge changes nothing.
+func (l *mergeCheck) idempotent() {
 	first, _ := l.got.Digest()
 	read := reread(l.rt, l.got)
 	if d, _ := read.Digest(); d != first {
 		l.rt.Fatalf("the merged state reads back as another")
 	}
-	for what, lens := range map[string][2]int{
-		"deleted": {l.got.deleted.Len(), read.deleted.Len()}, "accessors": {l.got.accessors.Len(), read.accessors.Len()},
-		"children": {l.got.children.Len(), read.children.Len()}, "expiries": {l.got.expiries.Len(), read.expiries.Len()},
+	for desc, lens := range map[string][2]int{
+		"deleted": {l.got.deleted.Len(), read.deleted.Len()}, "accessors": {l.got.tokens.ByAccessor.Len(), read.tokens.ByAccessor.Len()},
+		"children": {l.got.tokens.Children.Len(), read.tokens.Children.Len()}, "expiries": {l.got.tokens.Expiries.Len(), read.tokens.Expiries.Len()},
 		"role ids": {l.got.roleIDs.Len(), read.roleIDs.Len()}, "secret expiries": {l.got.secretExpiries.Len(), read.secretExpiries.Len()},
 		"entries": {l.got.CountIssued().All(), read.CountIssued().All()},
 	} {
 		if lens[0] != lens[1] {
-			l.rt.Fatalf("the index of %s has %d entries, and %d when read back", what, lens[0], lens[1])
+			l.rt.Fatalf("the index of %s has %d entries, and %d when read back", desc, lens[0], lens[1])
 		}
 	}
 	again, _ := Merge(l.got, l.b, hash("caller"))
 	if d, _ := again.Digest(); d != first {
-		l.rt.Fatalf("merged twice is not merged once")
+		l.rt.Fatalf("the merge is not idempotent")
 	}
 }

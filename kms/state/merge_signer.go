@@ -1,26 +1,29 @@
 package state
 
-// Below feature level 2 a merge left the signer as it was, and with it an issuer without
-// a signing key where the backup knew of an activation that the cluster had lost.
+import "github.com/signet-kms/signet/kms/state/stored"
 
-// mergeSigner has the version sign that was activated last, by the cluster or in the
-// backup, or the other one if that is over now. own is the cluster's, from before the merge.
-func (m *merging) mergeSigner(k *Key, own *KeyVersion, o *Key) {
+// mergeSigner picks the signing version: the most recently activated one of either state, or the
+// other state's if that one is no longer usable. own is the cluster's signing version before the
+// merge.
+//
+// Below feature level 2 a merge never changed the signer. That left an issuer unable to sign if the
+// backup contained an activation that the cluster had lost.
+func (m *merger) mergeSigner(k *stored.Key, own *stored.KeyVersion, o *stored.Key) {
 	signer, n := own.Number, o.SignerNumber()
-	theirs, v := m.b.Version(o.Mount, o.Name, n), m.version(k, n)
+	theirs, v := m.backup.Version(o.Mount, o.Name, n), m.version(k, n)
 	if theirs != nil && v != nil && v.KID == theirs.KID {
-		ended := along(own.State) == along(Active) && along(m.version(k, signer).State) > along(Active)
-		switch usable := along(v.State) == along(Active); {
-		case usable && n > signer && !ended && own.State.Produces() && (m.next.Revival.restored(v) || v.Spent()):
-			m.standBack(k, v)
+		ended := lifecycleRank(own.State) == lifecycleRank(stored.Active) && lifecycleRank(m.version(k, signer).State) > lifecycleRank(stored.Active)
+		switch usable := lifecycleRank(v.State) == lifecycleRank(stored.Active); {
+		case usable && n > signer && !ended && own.State.Produces() && (m.next.Revival.Suspended(v) || v.Spent()):
+			m.keepInactive(k, v)
 		case usable && n > signer:
-			m.succeed(k, signer, o)
+			m.retireSigner(k, signer, o)
 			m.touch(k)
 			signer = n
 		case usable && ended && n >= max(k.MinDecryption, k.MinEncryption):
 			signer = n
 		}
-		if n == signer { // tokens under it may have been signed there for longer lives than here
+		if n == signer { // the backup's history may have signed longer-lived tokens with it
 			m.ahead[k.Issuer] = true
 		}
 	}
@@ -29,50 +32,52 @@ func (m *merging) mergeSigner(k *Key, own *KeyVersion, o *Key) {
 	}
 }
 
-// standBack is for a later version of the former cluster, from before a restore into an
-// empty directory: it waits to be enabled, or encrypts no more, and the key is in use. An
-// issuer's comes back as retired, since it has another one that signs.
-func (m *merging) standBack(k *Key, v *KeyVersion) {
-	if i := m.b.Issuer(k.Issuer); i != nil && v.Retired == 0 {
+// keepInactive handles a newer version from before a disaster-recovery restore. It is waiting to be
+// enabled or is exhausted, so it must not replace a working signer. An issuer's version is retired,
+// because an issuer has only one signer.
+func (m *merger) keepInactive(k *stored.Key, v *stored.KeyVersion) {
+	if i := m.backup.Issuer(k.Issuer); i != nil && v.Retired == 0 {
 		m.retire(i, v)
 	}
 }
 
-// succeed retires an issuer's version that has signed until now. Tokens under it that were
-// signed in a history that the cluster lost end when the backup says.
-func (m *merging) succeed(k *Key, signer uint32, o *Key) {
+// retireSigner retires an issuer's previous signing version. It honours the backup's removal time,
+// which covers tokens signed in the history that the cluster lost.
+func (m *merger) retireSigner(k *stored.Key, signer uint32, o *stored.Key) {
 	i, ok := m.issuers.Get([]byte(k.Issuer))
 	before := m.version(k, signer)
 	if !ok || before == nil {
 		return
 	}
 	m.retire(i, before)
-	if theirs := m.b.Version(o.Mount, o.Name, signer); theirs != nil && theirs.KID == before.KID {
+	if theirs := m.backup.Version(o.Mount, o.Name, signer); theirs != nil && theirs.KID == before.KID {
 		r := *m.version(k, signer)
 		r.RemoveAt = max(r.RemoveAt, theirs.RemoveAt)
 		m.putVersion(&r)
 	}
 }
 
-// outlives reports whether v goes on although it has ended in the backup, where the
-// cluster lost what ended it: another version of the issuer became active there, or the
-// rotation to v was cancelled before v was. What somebody ended on purpose ends here too.
-func (v *KeyVersion) outlives(k *Key, o *KeyVersion) bool {
+// survivesBackup reports whether v stays in use although its copy o in the backup has ended. That
+// is the case when o ended as a side effect of history that the cluster lost: another version was
+// activated, or the rotation to o was cancelled. A version that an operator ended deliberately does
+// not survive.
+func survivesBackup(v *stored.KeyVersion, k *stored.Key, o *stored.KeyVersion) bool {
 	switch {
-	case o.Compromised != 0 || v.State == Pending:
+	case o.Compromised != 0 || v.State == stored.Pending:
 		return false
 	case o.ActiveAt != 0 && o.Activated == 0:
-		return o.State == Destroyed
+		return o.State == stored.Destroyed
 	case k.Issuer == "":
 		return false
-	case o.State == Destroyed:
-		return o.RemoveAt != 0 && o.Destroyed >= o.RemoveAt // by itself
+	case o.State == stored.Destroyed:
+		return o.RemoveAt != 0 && o.Destroyed >= o.RemoveAt // removed on schedule
 	}
 	return o.Retired != 0
 }
 
-// after is v with what is to be remembered of o, the same version in the backup.
-func (v *KeyVersion) after(o *KeyVersion) *KeyVersion {
+// withBackupLimits returns a copy of v with the encryption count of o, its copy in the backup, and
+// with o's removal time if v is retired.
+func withBackupLimits(v *stored.KeyVersion, o *stored.KeyVersion) *stored.KeyVersion {
 	next := *v
 	next.Encryptions = o.Encryptions
 	if v.Retired != 0 {

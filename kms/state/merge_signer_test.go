@@ -5,16 +5,9 @@ import (
 	"testing"
 )
 
-// upgraded is a new machine whose cluster is at this build's feature level.
-func upgraded(t testing.TB) *machine {
-	m := newMachine(t)
-	m.ok(&SetClusterLevel{Level: Level, Version: m.s.Membership.Version + 1})
-	return m
-}
-
-// A cluster that lost the activation of a version gets it back with a backup that has
-// it: an issuer signs with the version that is active then, and so does a key.
+// Merging a backup restores an activation that the cluster lost, for both issuers and transit keys.
 func TestARestoredActivationSigns(t *testing.T) {
+	t.Parallel()
 	m := upgraded(t)
 	m.ok(createIssuer("acme", 1))
 	m.ok(createKey("web", 1))
@@ -32,7 +25,7 @@ func TestARestoredActivationSigns(t *testing.T) {
 			t.Errorf("%s is %s, not %s", name, got, want)
 		}
 	}
-	// Where the cluster took the rotation back, the version from before it goes on.
+	// If the cluster cancelled the rotation, the previous version keeps signing.
 	m.ok(&CancelRotation{Issuer: "acme"})
 	s, _ = Merge(m.s, backup, hash("root"))
 	if got := fmt.Sprint(states(s, "acme"), s.Key(testMount, "acme").SignerNumber()); got != "[active destroyed] 1" {
@@ -43,9 +36,11 @@ func TestARestoredActivationSigns(t *testing.T) {
 	next.ok(&RotateIssuer{Issuer: "acme", Version: version("acme", 3)})
 }
 
-// A later backup of the former cluster takes nothing out of use that was enabled since the
-// restore into an empty directory. Its versions wait, also if they did so in the backup.
+// After a disaster-recovery restore, merging a newer backup of the former cluster does not disable
+// re-enabled keys. The added versions wait for EnableRestored, including those already waiting in
+// the backup.
 func TestALaterBackupOfTheFormerClusterStopsNoKey(t *testing.T) {
+	t.Parallel()
 	m := upgraded(t)
 	m.ok(createKey("web", 1))
 	m.ok(createIssuer("acme", 1))
@@ -55,9 +50,9 @@ func TestALaterBackupOfTheFormerClusterStopsNoKey(t *testing.T) {
 	m.ok(&RotateIssuer{Issuer: "acme", Version: version("acme", 2)})
 	m.now += 30e9
 	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
-	waiting, _ := resurrect(t, m.s, nil)
-	for what, later := range map[string]*State{"in use": m.s, "waiting": waiting} {
-		s, _ := resurrect(t, first, nil)
+	waiting, _ := disasterRestore(t, m.s, nil)
+	for desc, later := range map[string]*State{"in use": m.s, "waiting": waiting} {
+		s, _ := disasterRestore(t, first, nil)
 		s.Index, s.Revival.At = later.Index+indexStep, later.Index+indexStep
 		next := &machine{t: t, s: s, index: s.Index, now: s.Time}
 		next.ok(&EnableRestored{Mount: testMount, Name: "web"})
@@ -66,7 +61,7 @@ func TestALaterBackupOfTheFormerClusterStopsNoKey(t *testing.T) {
 		for _, name := range []string{"web", "acme"} {
 			k := next.s.Key(testMount, name)
 			if got := fmt.Sprint(states(next.s, name), k.SignerNumber()); got != "[active suspended] 1" {
-				t.Errorf("%s, from a backup of versions %s: %s", name, what, got)
+				t.Errorf("%s, from a backup of versions %s: %s", name, desc, got)
 			}
 		}
 		for name, want := range map[string]string{"web": "[active active]", "acme": "[active retired]", "new": "[active]"} {

@@ -4,10 +4,12 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"testing"
+
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// A log of feature level 2 ends in the state that the builds of that level gave it. The hashes
-// were taken from such a build. If one changes, the change needs a new level, not a new hash.
+// Replaying a feature level 2 log gives the same state as on a level 2 build, which produced these
+// hashes. If one differs, gate the change on a new level; do not update the hash.
 func TestLogsOfLevel2ReplayUnchanged(t *testing.T) {
 	t.Parallel()
 	for name, log := range map[string]struct {
@@ -39,39 +41,39 @@ func TestLogsOfLevel2ReplayUnchanged(t *testing.T) {
 func (m *machine) toLevel2() { m.ok(&SetClusterLevel{Level: 2, Version: 1}) }
 
 func renewalOfARoleMadeAgain(_ *testing.T, m *machine) {
-	m.ok(&PutTokenRole{Role: TokenRole{Name: "r"}})
+	m.ok(&PutTokenRole{Role: stored.TokenRole{Name: "r"}})
 	created := token("t", "root", m.now+day)
 	created.Token.Renewable, created.Token.Role = true, "r"
 	m.ok(created)
 	m.ok(&DeleteTokenRole{Name: "r"})
 	m.toLevel2()
-	m.ok(&PutTokenRole{Role: TokenRole{Name: "r"}})
+	m.ok(&PutTokenRole{Role: stored.TokenRole{Name: "r"}})
 	m.ok(&RenewToken{Hash: hash("t"), Expire: m.now + 2*day})
 }
 
 func revocationBeforeLevel2(_ *testing.T, m *machine) {
-	i := m.takeOver("acme", "https://a.example", "old", 0)
+	i := m.importIssuer("acme", "https://a.example", "old", 0)
 	m.ok(revoking(i, Revocation{ID: bytesOf(m.key(i).Subject("user:1")), CutOff: true}))
 	m.toLevel2()
 }
 
 func revocationUnderAnImport(_ *testing.T, m *machine) {
 	m.toLevel2()
-	i := m.takeOver("acme", "https://a.example", "old", 60)
+	i := m.importIssuer("acme", "https://a.example", "old", 60)
 	m.ok(revoking(i, Revocation{ID: bytesOf(m.key(i).Token("jti"))}))
 }
 
 func destructionOfAnOlderIssuer(_ *testing.T, m *machine) {
-	m.takeOver("acme", "https://a.example", "old", 0)
+	m.importIssuer("acme", "https://a.example", "old", 0)
 	m.toLevel2()
-	m.drop("acme")
+	m.destroyIssuer("acme")
 }
 
 func deletionBetweenIssuers(_ *testing.T, m *machine) {
 	m.toLevel2()
-	m.takeOver("acme", "https://a.example", "old", 0)
-	m.drop("acme")
-	m.ok(&PutApplication{Application: Application{Name: "a"}})
+	m.importIssuer("acme", "https://a.example", "old", 0)
+	m.destroyIssuer("acme")
+	m.ok(&PutApplication{Application: stored.Application{Name: "a"}})
 	m.ok(&DeleteApplication{Name: "a"})
 }
 
@@ -81,20 +83,20 @@ func mergeOfAPendingVersion(t *testing.T, m *machine) {
 	first := *m.s
 	m.rotated("acme")
 	first.Time += day
-	restored, _ := resurrect(t, &first, nil)
+	restored, _ := disasterRestore(t, &first, nil)
 	m.s, _ = Merge(restored, backupOf(t, m.s), hash("new-root"))
 }
 
 func mergeWithoutARecord(t *testing.T, m *machine) {
 	m.toLevel2()
-	m.takeOver("acme", "https://a.example", "old", 0)
+	m.importIssuer("acme", "https://a.example", "old", 0)
 	m.rotated("acme")
 	m.after(20)
 	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
 	before := m.s
 	m.rotated("acme")
 	m.ok(&CompromiseVersion{Issuer: "acme", Number: 2})
-	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 2, State: Destroyed})
+	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 2, State: stored.Destroyed})
 	for m.s.Version(testMount, "acme", 2) != nil {
 		m.rotated("acme")
 		m.ok(&CancelRotation{Issuer: "acme"})

@@ -6,26 +6,23 @@ import (
 	"io"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
+
 	"github.com/signet-kms/signet/kms/state/btree"
+	"github.com/signet-kms/signet/kms/state/internal/dedup"
+	"github.com/signet-kms/signet/kms/state/internal/msgpack"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// The kinds of command that restore a backup. The state of the backup comes in
-// pieces, each short enough for a log entry, and stays beside the state in force
-// until one command merges it: until then nothing has changed.
+// Size limits for a staged backup. A million tokens and 100,000 keys take about 200 MiB.
 const (
-	KindAbortRestore  Kind = 58
-	KindStageRestore  Kind = 61
-	KindCommitRestore Kind = 62
-)
-
-// Bounds of what a restore stages. A million tokens and 100,000 keys take some 200 MiB.
-const (
-	StagedPiece     = 256 << 10 // bytes of each piece but the last
+	StagedPiece     = 256 << 10 // bytes in every piece except the last
 	MaxStagedPieces = 4096      // a state of 1 GiB
-	piecesAtLevel1  = 1024      // that a member at feature level 1 takes
+	piecesAtLevel1  = 1024      // the limit at feature level 1
 )
 
-// MaxRestorable is how many bytes of Restorable a cluster at a feature level can stage.
+// MaxRestorable returns the largest output of Restorable, in bytes, that a cluster at the given
+// level can stage.
 func MaxRestorable(level uint64) int64 {
 	if level < 2 {
 		return piecesAtLevel1 * StagedPiece
@@ -34,114 +31,39 @@ func MaxRestorable(level uint64) int64 {
 }
 
 const (
-	// stagedPatience is how long after its last piece a restore keeps the place to
-	// itself, in nanoseconds of replicated time. Whoever began it may be dead then.
-	stagedPatience = 15 * 1e9
-	// stagedKept is when the pieces go, if nobody came for them.
+	// stagedExclusive is how long a restore excludes others after its latest piece, in nanoseconds
+	// of replicated time. After that its initiator is presumed dead.
+	stagedExclusive = 15 * 1e9
+	// stagedKept is how long the pieces of an abandoned restore are kept.
 	stagedKept = 60 * 60 * 1e9
 )
 
-// The refusals about restores.
-const (
-	ErrRestoreUnderWay Refusal = "another restore is being prepared; try again when that is done"
-	ErrRestoreGone     Refusal = "the restore was given up, or another one took its place; nothing was changed"
-	ErrOldGeneration   Refusal = "the backup is older than a restore that the cluster has been through since"
-	ErrForeignBackup   Refusal = "the backup is of another cluster"
-)
-
-// StageRestore brings one piece of a backup's state, as Restorable encodes it. The
-// first piece begins a restore, in place of one that nobody goes on with. Result:
-// nil.
-type StageRestore struct {
-	ID     []byte `codec:"i"` // 16 random bytes, of the restore
-	Number uint32 `codec:"n"` // from 0
-	Of     uint32 `codec:"o"` // how many there are
-	Data   []byte `codec:"d"`
-}
-
-// CommitRestore merges what was staged into the state. Result: *Restored.
-type CommitRestore struct {
-	ID     []byte `codec:"i"`
-	Sum    []byte `codec:"s"`           // SHA-256 of all pieces
-	Caller []byte `codec:"c"`           // hash of the token that asked, which stays, and those above it
-	Force  bool   `codec:"f,omitempty"` // also if the backup is older than an earlier restore
-}
-
-// AbortRestore drops what was staged. Result: nil.
-type AbortRestore struct {
-	ID []byte `codec:"i"`
-}
-
-// Restored is what a restore did.
+// Restored is the result of CommitRestore.
 type Restored struct {
-	Generation uint64 // of the cluster, from now on
+	Generation uint64 // the cluster's new generation
 	Changes    []Change
 }
 
-func (*StageRestore) Kind() Kind  { return KindStageRestore }
-func (*CommitRestore) Kind() Kind { return KindCommitRestore }
-func (*AbortRestore) Kind() Kind  { return KindAbortRestore }
-
-func (c *StageRestore) needs() uint64 {
-	if c.Of > piecesAtLevel1 {
-		return 2
-	}
-	return 0
-}
-
-func (c *StageRestore) at(uint64) Command { return c } // it cannot do with fewer pieces
-
-func blankRestore(k Kind) (Command, bool) {
-	switch k {
-	case KindStageRestore:
-		return &StageRestore{}, true
-	case KindCommitRestore:
-		return &CommitRestore{}, true
-	case KindAbortRestore:
-		return &AbortRestore{}, true
-	case KindEnableRestored:
-		return &EnableRestored{}, true
-	case KindConfigMount:
-		return &ConfigMount{}, true
-	}
-	return nil, false
-}
-
-func (c *StageRestore) check() error {
-	last := c.Number+1 == c.Of
-	if len(c.ID) != 16 || c.Number >= c.Of || c.Of > MaxStagedPieces || len(c.Data) == 0 || len(c.Data) > StagedPiece || !last && len(c.Data) != StagedPiece {
-		return corrupt("piece %d of %d of a restore, with %d bytes", c.Number, c.Of, len(c.Data))
-	}
-	return nil
-}
-
-func (c *CommitRestore) check() error {
-	if len(c.ID) != 16 || len(c.Sum) != sha256.Size || len(c.Caller) != 32 {
-		return corrupt("a restore without id, checksum or caller")
-	}
-	return nil
-}
-
-// Staging is a restore that is being prepared. It is immutable once in the state.
+// Staging is a backup upload in progress. It is immutable once in the state.
 type Staging struct {
 	ID      []byte `codec:"i"`
-	Touched int64  `codec:"t"` // when its last piece came, unix nanoseconds
-	Pieces  uint32 `codec:"p"` // that are here …
-	Of      uint32 `codec:"o"` // … of so many
+	Touched int64  `codec:"t"` // arrival of the latest piece, in Unix nanoseconds
+	Pieces  uint32 `codec:"p"` // pieces received
+	Of      uint32 `codec:"o"` // pieces expected
 
 	last *stagedPiece
 }
 
-// stagedPiece is a piece and those before it: states share them.
+// stagedPiece is a node in a linked list of pieces, newest first, that successive states share.
 type stagedPiece struct {
 	before *stagedPiece
 	data   []byte
 }
 
-// Staging is the restore that is being prepared, or nil.
+// Staging returns the backup upload in progress, or nil.
 func (s *State) Staging() *Staging { return s.staging }
 
-// pieces are the pieces in order.
+// pieces returns the pieces in upload order.
 func (g *Staging) pieces() [][]byte {
 	out := make([][]byte, g.Pieces)
 	for p, i := g.last, len(out)-1; p != nil; p, i = p.before, i-1 {
@@ -150,21 +72,53 @@ func (g *Staging) pieces() [][]byte {
 	return out
 }
 
+// StageRestore uploads one piece of a backup encoded by Restorable. Each piece fits in a log entry,
+// and none has any effect until CommitRestore. The first piece starts a restore and replaces an
+// abandoned one. Result: nil.
+type StageRestore struct {
+	ID     []byte `codec:"i"` // 16 random bytes that identify the restore
+	Number uint32 `codec:"n"` // from 0
+	Of     uint32 `codec:"o"` // total number of pieces
+	Data   []byte `codec:"d"`
+}
+
 func (c *StageRestore) apply(tx *txn) error {
 	old := tx.next.staging
 	mine := old != nil && bytes.Equal(old.ID, c.ID)
 	next := &Staging{ID: c.ID, Touched: tx.next.Time, Pieces: c.Number + 1, Of: c.Of, last: &stagedPiece{data: c.Data}}
 	switch {
-	case c.Number == 0 && old != nil && !mine && tx.next.Time-old.Touched < stagedPatience:
-		return ErrRestoreUnderWay
+	case c.Number == 0 && old != nil && !mine && tx.next.Time-old.Touched < stagedExclusive:
+		return stateerr.ErrRestoreUnderWay
 	case c.Number == 0:
 	case !mine || old.Pieces != c.Number || old.Of != c.Of:
-		return ErrRestoreGone
+		return stateerr.ErrRestoreGone
 	default:
 		next.last.before = old.last
 	}
 	tx.next.staging = next
 	return nil
+}
+
+func (c *StageRestore) minLevel() uint64 {
+	if c.Of > piecesAtLevel1 {
+		return 2
+	}
+	return 0
+}
+
+func (c *StageRestore) downgrade(uint64) Command { return c } // no field is optional
+
+func (c *StageRestore) validate() error {
+	last := c.Number+1 == c.Of
+	if len(c.ID) != 16 || c.Number >= c.Of || c.Of > MaxStagedPieces || len(c.Data) == 0 || len(c.Data) > StagedPiece || !last && len(c.Data) != StagedPiece {
+		return stateerr.Corruptf("invalid restore piece %d of %d (%d bytes)", c.Number, c.Of, len(c.Data))
+	}
+	return nil
+}
+
+// AbortRestore discards the staged pieces. Result: nil.
+type AbortRestore struct {
+	ID []byte `codec:"i"`
 }
 
 func (c *AbortRestore) apply(tx *txn) error {
@@ -174,17 +128,25 @@ func (c *AbortRestore) apply(tx *txn) error {
 	return nil
 }
 
-// forgetStaging drops what nobody came for.
-func (tx *txn) forgetStaging() {
+// expireStaging discards an abandoned upload.
+func (tx *txn) expireStaging() {
 	if g := tx.next.staging; g != nil && tx.next.Time-g.Touched >= stagedKept {
 		tx.next.staging = nil
 	}
 }
 
+// CommitRestore merges the staged backup into the state. Result: *Restored.
+type CommitRestore struct {
+	ID     []byte `codec:"i"`
+	Sum    []byte `codec:"s"`           // SHA-256 of all pieces
+	Caller []byte `codec:"c"`           // hash of the caller's token, which is kept with its ancestors
+	Force  bool   `codec:"f,omitempty"` // accept a backup that predates an earlier restore
+}
+
 func (c *CommitRestore) apply(tx *txn) error {
 	g := tx.next.staging
 	if g == nil || !bytes.Equal(g.ID, c.ID) || g.Pieces != g.Of {
-		return ErrRestoreGone
+		return stateerr.ErrRestoreGone
 	}
 	sum, readers := sha256.New(), []io.Reader(nil)
 	for _, piece := range g.pieces() {
@@ -192,10 +154,10 @@ func (c *CommitRestore) apply(tx *txn) error {
 		readers = append(readers, bytes.NewReader(piece))
 	}
 	if !bytes.Equal(sum.Sum(nil), c.Sum) {
-		return ErrRestoreGone
+		return stateerr.ErrRestoreGone
 	}
-	// Whoever proposed it has read these very bytes: who cannot is of a build that
-	// would end in another state, and stops.
+	// The proposer has decoded these same bytes. A node that cannot is running an incompatible
+	// build and must stop.
 	b, err := Read(io.MultiReader(readers...), Sequential)
 	if err != nil {
 		return err
@@ -203,53 +165,57 @@ func (c *CommitRestore) apply(tx *txn) error {
 	if err := mayMerge(&tx.next, b, c.Force); err != nil {
 		return err
 	}
-	changes := tx.merge(b, c.Caller)
+	changes := merge(tx, b, c.Caller)
 	tx.next.Generation = max(tx.next.Generation, b.Generation) + 1
 	tx.next.staging = nil
 	tx.result = &Restored{tx.next.Generation, changes}
 	return nil
 }
 
-// ErrNewerBackup refuses a backup whose format some members may not read.
-const ErrNewerBackup Refusal = "the backup was made by a newer version than some nodes of this cluster run; upgrade them first"
-
-// MayRestore says whether a backup can be restored into a state. Errors:
-// ErrForeignBackup; ErrNewerBackup; ErrOldGeneration unless it is forced.
-func MayRestore(s, backup *State, force bool) error {
-	err := mayMerge(s, backup, force)
-	if err == nil && backup.Membership.Level > max(1, s.Membership.Level) {
-		return ErrNewerBackup // its records may have newer fields in the same format
-	}
-	return err
-}
-
-// mayMerge is the part of MayRestore that Apply repeats, and so must be the same in every build.
-func mayMerge(s, backup *State, force bool) error {
-	switch c, o := &s.Cluster, &backup.Cluster; {
-	case c.ID != o.ID || !bytes.Equal(c.TokenKey, o.TokenKey) || !bytes.Equal(c.AuditKey, o.AuditKey):
-		return ErrForeignBackup
-	case formatLevel(formatAt(backup.Membership.Level)) > max(1, s.Membership.Level):
-		return ErrNewerBackup
-	case backup.Generation < s.Generation && !force:
-		return ErrOldGeneration
+func (c *CommitRestore) validate() error {
+	if len(c.ID) != 16 || len(c.Sum) != sha256.Size || len(c.Caller) != 32 {
+		return stateerr.Corruptf("restore lacks an id, checksum or caller")
 	}
 	return nil
 }
 
-// Restorable encodes what of s a restore uses, to be staged: it neither brings
-// proposals back nor members, and of join tokens it says which there were.
+// MayRestore checks that backup can be merged into s. Errors: ErrForeignBackup, ErrNewerBackup, and
+// ErrOldGeneration unless force is set.
+func MayRestore(s, backup *State, force bool) error {
+	err := mayMerge(s, backup, force)
+	if err == nil && backup.Membership.Level > max(1, s.Membership.Level) {
+		return stateerr.ErrNewerBackup // its records may have newer fields in the same format
+	}
+	return err
+}
+
+// mayMerge is the part of MayRestore that Apply repeats, so it must behave the same in every build.
+func mayMerge(s, backup *State, force bool) error {
+	switch c, o := &s.Cluster, &backup.Cluster; {
+	case c.ID != o.ID || !bytes.Equal(c.TokenKey, o.TokenKey) || !bytes.Equal(c.AuditKey, o.AuditKey):
+		return stateerr.ErrForeignBackup
+	case formatLevel(formatAt(backup.Membership.Level)) > max(1, s.Membership.Level):
+		return stateerr.ErrNewerBackup
+	case backup.Generation < s.Generation && !force:
+		return stateerr.ErrOldGeneration
+	}
+	return nil
+}
+
+// Restorable writes the parts of s that a merge uses. It omits proposals, idempotency records and
+// membership, and keeps only the IDs of join tokens.
 func (s *State) Restorable(w io.Writer) error {
 	part := *s
-	part.Membership, part.staging = Membership{Level: s.Membership.Level}, nil // the level says the format
+	part.Membership, part.staging = stored.Membership{Level: s.Membership.Level}, nil // the level selects the format
 	for _, t := range s.Membership.JoinTokens {
-		part.Membership.JoinTokens = append(part.Membership.JoinTokens, JoinToken{ID: t.ID})
+		part.Membership.JoinTokens = append(part.Membership.JoinTokens, stored.JoinToken{ID: t.ID})
 	}
-	part.proposals, part.once = btree.New[*proposalChunk](), btree.New[*OnceRecord]()
+	part.dedup.Proposals, part.dedup.Once = btree.New[*dedup.Page](), btree.New[*stored.OnceRecord]()
 	return part.Write(w)
 }
 
-// Pieces splits what Restorable wrote into the data of as many StageRestore, which take
-// MaxRestorable bytes at the most.
+// Pieces splits the output of Restorable into StageRestore payloads. b must not be longer than
+// MaxRestorable.
 func Pieces(b []byte) (out [][]byte) {
 	for len(b) > 0 {
 		n := min(len(b), StagedPiece)
@@ -258,7 +224,7 @@ func Pieces(b []byte) (out [][]byte) {
 	return out
 }
 
-// write writes the pieces, whose number the header has.
+// write appends the pieces to a snapshot. Their count is in the header.
 func (g *Staging) write(enc *codec.Encoder) error {
 	if g == nil {
 		return nil
@@ -271,16 +237,16 @@ func (g *Staging) write(enc *codec.Encoder) error {
 	return nil
 }
 
-func (tx *txn) readStaging(dec *codec.Decoder, g *Staging) error {
+func readStaging(tx *txn, dec *codec.Decoder, g *Staging) error {
 	if g == nil {
 		return nil
 	}
 	if g.Pieces == 0 || g.Pieces > g.Of || g.Of > MaxStagedPieces {
-		return corrupt("%d of %d pieces of a restore", g.Pieces, g.Of)
+		return stateerr.Corruptf("invalid staged restore: %d of %d pieces", g.Pieces, g.Of)
 	}
 	for range g.Pieces {
 		p := &stagedPiece{before: g.last}
-		if err := decodeNext(dec, &p.data); err != nil {
+		if err := msgpack.DecodeNext(dec, &p.data); err != nil {
 			return err
 		}
 		g.last = p

@@ -7,11 +7,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func restoreID(b byte) []byte { return bytes.Repeat([]byte{b}, 16) }
 
-// staged is the commands that restore s, in their order.
+// staged returns the commands that restore s.
 func staged(t *testing.T, s *State, id byte) (pieces []*StageRestore, commit *CommitRestore) {
 	t.Helper()
 	var buf bytes.Buffer
@@ -26,30 +29,31 @@ func staged(t *testing.T, s *State, id byte) (pieces []*StageRestore, commit *Co
 	return pieces, &CommitRestore{ID: restoreID(id), Sum: sum[:], Caller: hash("root")}
 }
 
-// large is a state of several pieces.
+// large returns a machine whose backup needs several pieces.
 func large(t *testing.T) *machine {
 	m := newMachine(t)
 	for _, name := range []string{"a", "b", "c", "d", "e"} {
-		m.ok(&PutPolicy{Policy{Name: name, Text: strings.Repeat(name, StagedPiece/2)}})
+		m.ok(&PutPolicy{stored.Policy{Name: name, Text: strings.Repeat(name, StagedPiece/2)}})
 	}
 	return m
 }
 
 func TestARestoreIsStagedAndCommitted(t *testing.T) {
+	t.Parallel()
 	m := large(t)
 	pieces, commit := staged(t, m.s, 1)
 	if len(pieces) < 3 {
 		t.Fatalf("%d pieces", len(pieces))
 	}
 	m.ok(&DeletePolicy{Name: "b"})
-	m.refused(commit, ErrRestoreGone)
-	m.refused(pieces[1], ErrRestoreGone)
+	m.refused(commit, stateerr.ErrRestoreGone)
+	m.refused(pieces[1], stateerr.ErrRestoreGone)
 	m.ok(pieces[0])
-	m.refused(commit, ErrRestoreGone)
-	m.refused(pieces[2], ErrRestoreGone)
+	m.refused(commit, stateerr.ErrRestoreGone)
+	m.refused(pieces[2], stateerr.ErrRestoreGone)
 	others, _ := staged(t, m.s, 2)
-	m.refused(others[0], ErrRestoreUnderWay)
-	m.s = reread(t, m.s) // a snapshot midway has them
+	m.refused(others[0], stateerr.ErrRestoreUnderWay)
+	m.s = reread(t, m.s) // staged pieces survive a snapshot
 	if g := m.s.Staging(); g == nil || g.Pieces != 1 || g.Of != uint32(len(pieces)) {
 		t.Fatalf("%+v", g)
 	}
@@ -58,22 +62,23 @@ func TestARestoreIsStagedAndCommitted(t *testing.T) {
 	}
 	wrong := *commit
 	wrong.Sum = hash("x")
-	m.refused(&wrong, ErrRestoreGone)
+	m.refused(&wrong, stateerr.ErrRestoreGone)
 	before := m.s
 	did := m.ok(commit).(*Restored)
 	if did.Generation != 1 || m.s.Generation != 1 || m.s.Staging() != nil || m.s.Policy("b") == nil || len(did.Changes) != 1 || did.Changes[0].Restored.First[0] != "b" {
 		t.Errorf("%+v", did)
 	}
 	if before.Policy("b") != nil || before.Staging() == nil {
-		t.Error("a view from before has changed")
+		t.Error("an earlier state was modified")
 	}
-	m.refused(commit, ErrRestoreGone)
+	m.refused(commit, stateerr.ErrRestoreGone)
 	if reread(t, m.s).Generation != 1 {
 		t.Error("the generation is not in a snapshot")
 	}
 }
 
 func TestAnOlderGenerationIsForced(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	old := m.s
 	run := func(s *State, force bool) (any, error) {
@@ -89,7 +94,7 @@ func TestAnOlderGenerationIsForced(t *testing.T) {
 			t.Fatalf("generation %d, %v", m.s.Generation, err)
 		}
 	}
-	if _, err := run(old, false); !errors.Is(err, ErrOldGeneration) {
+	if _, err := run(old, false); !errors.Is(err, stateerr.ErrOldGeneration) {
 		t.Fatal(err)
 	}
 	if _, err := run(old, true); err != nil || m.s.Generation != 3 {
@@ -97,22 +102,23 @@ func TestAnOlderGenerationIsForced(t *testing.T) {
 	}
 	foreign := *m.s
 	foreign.Cluster.AuditKey = secret(9)
-	if _, err := run(&foreign, true); !errors.Is(err, ErrForeignBackup) {
+	if _, err := run(&foreign, true); !errors.Is(err, stateerr.ErrForeignBackup) {
 		t.Fatal(err)
 	}
 }
 
-// What nobody goes on with makes room, and goes.
+// An abandoned upload can be replaced, and eventually expires.
 func TestWhatIsStagedDoesNotStay(t *testing.T) {
+	t.Parallel()
 	m := large(t)
 	first, _ := staged(t, m.s, 1)
 	second, _ := staged(t, m.s, 2)
 	m.ok(first[0])
 	m.ok(&AbortRestore{ID: restoreID(2)})
-	m.refused(second[0], ErrRestoreUnderWay)
-	m.now += stagedPatience
+	m.refused(second[0], stateerr.ErrRestoreUnderWay)
+	m.now += stagedExclusive
 	m.ok(second[0])
-	m.refused(first[1], ErrRestoreGone)
+	m.refused(first[1], stateerr.ErrRestoreGone)
 	m.ok(&AbortRestore{ID: restoreID(2)})
 	if m.s.Staging() != nil {
 		t.Error("it is there after it was given up")
@@ -125,17 +131,18 @@ func TestWhatIsStagedDoesNotStay(t *testing.T) {
 	}
 }
 
-// A state that nobody can read stops the node: who can would end in another one.
+// An unreadable backup stops the node, since it would diverge from nodes that can read it.
 func TestAnUnreadableRestoreIsCorruption(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	b := []byte("no state")
 	sum := sha256.Sum256(b)
 	m.ok(&StageRestore{ID: restoreID(1), Of: 1, Data: b})
-	var corruption *Corruption
+	var corruption *stateerr.Corruption
 	if _, err := m.do(&CommitRestore{ID: restoreID(1), Sum: sum[:], Caller: hash("root")}); !errors.As(err, &corruption) {
 		t.Fatal(err)
 	}
-	for what, c := range map[string]Command{
+	for desc, c := range map[string]Command{
 		"no id": &StageRestore{Of: 1, Data: b}, "no data": &StageRestore{ID: restoreID(1), Of: 1}, "behind the end": &StageRestore{ID: restoreID(1), Number: 1, Of: 1, Data: b},
 		"a short piece that is not the last": &StageRestore{ID: restoreID(1), Of: 2, Data: b}, "too many": &StageRestore{ID: restoreID(1), Number: MaxStagedPieces, Of: MaxStagedPieces + 1, Data: b},
 		"too long": &StageRestore{ID: restoreID(1), Of: 1, Data: make([]byte, StagedPiece+1)}, "no sum": &CommitRestore{ID: restoreID(1), Caller: hash("root")},
@@ -146,18 +153,18 @@ func TestAnUnreadableRestoreIsCorruption(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := Decode(raw); !errors.As(err, &corruption) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", desc, err)
 		}
 	}
 }
 
-// Members of the last release take 1,024 pieces: a longer restore waits until they are
-// upgraded.
+// Level 1 members accept 1,024 pieces, so a larger restore requires an upgrade.
 func TestALongRestoreNeedsALevel(t *testing.T) {
+	t.Parallel()
 	for pieces, want := range map[uint32]uint64{1: 1, 1024: 1, 1025: 2, MaxStagedPieces: 2} {
 		c := &StageRestore{ID: restoreID(1), Of: pieces, Data: make([]byte, StagedPiece)}
-		if got := LevelOf(At(c, 1)); got != want || c.check() != nil {
-			t.Errorf("a restore of %d pieces needs level %d: %v", pieces, got, c.check())
+		if got := LevelOf(At(c, 1)); got != want || c.validate() != nil {
+			t.Errorf("a restore of %d pieces needs level %d: %v", pieces, got, c.validate())
 		}
 	}
 	if MaxRestorable(0) != 256<<20 || MaxRestorable(1) != 256<<20 || MaxRestorable(2) != MaxStagedPieces*StagedPiece {
@@ -165,19 +172,19 @@ func TestALongRestoreNeedsALevel(t *testing.T) {
 	}
 }
 
-// changeOf is what a merge does to one sort of record.
-func changeOf(changes []Change, what string) Change {
+// changeOf returns the Change for one record type.
+func changeOf(changes []Change, recordType string) Change {
 	for _, c := range changes {
-		if c.What == what {
+		if c.What == recordType {
 			return c
 		}
 	}
 	return Change{}
 }
 
-// Whoever deleted an application, or a role that is satisfied with its id, took
-// something away: they come back, and give nothing by themselves.
+// A deleted application is restored blocked, and a deleted role is restored requiring a secret ID.
 func TestWhatWasDeletedComesBackClosed(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.ok(application("app"))
 	open := approle("open", "app")
@@ -192,7 +199,7 @@ func TestWhatWasDeletedComesBackClosed(t *testing.T) {
 	m.ok(&DeleteApplication{Name: "app"})
 	m.now += 5
 	s, changes := Merge(m.s, backup, hash("root"))
-	if a := s.Application("app"); a.State() != ApplicationBlocked || a.Reason == "" {
+	if a := s.Application("app"); a.State() != stored.ApplicationBlocked || a.Reason == "" {
 		t.Errorf("%+v", a)
 	}
 	if r := s.AppRole("open"); r.NoSecretID || s.AppRoleByID("id-open") != r || s.SecretID("web", hash("s")) != nil {
@@ -201,7 +208,7 @@ func TestWhatWasDeletedComesBackClosed(t *testing.T) {
 	if c := changeOf(changes, OfAppRoles); c.Restored.Count != 2 || c.Withheld.Count != 1 || changeOf(changes, OfSecretIDs).Withheld.Count != 1 {
 		t.Errorf("%+v", changes)
 	}
-	// An id that another role has by now is not given twice.
+	// A role is not restored if another role now has its role ID.
 	taken := approle("other", "")
 	taken.Role.RoleID = "id-web"
 	m.ok(taken)
@@ -210,9 +217,10 @@ func TestWhatWasDeletedComesBackClosed(t *testing.T) {
 	}
 }
 
-// A cluster that came back in an empty directory may find a later backup of the former
-// one. What that brings waits to be enabled like all the rest.
+// After a disaster-recovery restore, versions merged from a newer backup of the former cluster also
+// wait for EnableRestored.
 func TestABackupOfTheFormerClusterBringsNothingIntoUse(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.ok(createKey("web", 1))
 	first := m.s
@@ -222,10 +230,10 @@ func TestABackupOfTheFormerClusterBringsNothingIntoUse(t *testing.T) {
 	m.ok(&ConfigKey{Mount: testMount, Name: "lead", Lead: ptr(int64(60))})
 	m.ok(&RotateKey{Version: version("lead", 2)})
 	gcm := createKey("gcm", 1)
-	gcm.Key.Type, gcm.Version.Type = AES256GCM, AES256GCM
+	gcm.Key.Type, gcm.Version.Type = stored.AES256GCM, stored.AES256GCM
 	m.ok(gcm)
 	later := backupOf(t, m.s)
-	s, _ := resurrect(t, first, nil)
+	s, _ := disasterRestore(t, first, nil)
 	merged, _ := Merge(s, later, hash("new-root"))
 	for name, want := range map[string]string{
 		"web": "[suspended suspended]", "new": "[suspended]", "lead": "[suspended destroyed]", "gcm": "[suspended]",
@@ -234,7 +242,7 @@ func TestABackupOfTheFormerClusterBringsNothingIntoUse(t *testing.T) {
 			t.Errorf("%s is %s, not %s", name, got, want)
 		}
 	}
-	if v := merged.Version(testMount, "gcm", 1); v.Encryptions != MaxEncryptions {
+	if v := merged.Version(testMount, "gcm", 1); v.Encryptions != stored.MaxEncryptions {
 		t.Errorf("%d encryptions are booked", v.Encryptions)
 	}
 	if v := merged.Version(testMount, "lead", 2); len(v.Sealed) != 0 {
@@ -249,11 +257,12 @@ func TestABackupOfTheFormerClusterBringsNothingIntoUse(t *testing.T) {
 	}
 }
 
-// A join token lets a node in that is sent everything: it is a credential like others.
+// A join token gives a node the whole state, so a restore treats it like any other credential.
 func TestARestoreRevokesJoinTokensMadeSince(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	make := func(id string) {
-		m.ok(&CreateJoinToken{JoinToken{ID: id, Hash: hash(id), NodeID: "n-" + id, Suffrage: "voter", Expire: 1 << 62}})
+		m.ok(&CreateJoinToken{stored.JoinToken{ID: id, Hash: hash(id), NodeID: "n-" + id, Suffrage: "voter", Expire: 1 << 62}})
 	}
 	make("old")
 	make("withdrawn")
@@ -266,20 +275,21 @@ func TestARestoreRevokesJoinTokensMadeSince(t *testing.T) {
 	if s.JoinToken("since") != nil || s.JoinToken("withdrawn") != nil || s.JoinToken("old") == nil || s.JoinToken("used") == nil {
 		t.Errorf("%+v", s.Membership.JoinTokens)
 	}
-	if old := s.JoinToken("old"); !same(old, m.s.JoinToken("old")) {
+	if old := s.JoinToken("old"); !equalRecords(old, m.s.JoinToken("old")) {
 		t.Errorf("it changed: %+v", old)
 	}
 	if c := changeOf(changes, OfJoinTokens); c.Revoked.Count != 1 || c.Revoked.First[0] != "since" {
 		t.Errorf("%+v", changes)
 	}
 	if len(backup.JoinToken("old").Hash) != 0 {
-		t.Error("what lets a node in is staged")
+		t.Error("the staged backup contains a join token hash")
 	}
 }
 
-// A cluster that lost writes, as by a recovery, gets back what the backup has, and
-// keeps what either knows to be over.
+// A cluster that lost writes regains them from the backup. Anything destroyed or disabled in either
+// state stays so.
 func TestMergeIntoAClusterThatLostWrites(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	for _, name := range []string{"web", "dead"} {
 		m.ok(createKey(name, 1))
@@ -290,61 +300,62 @@ func TestMergeIntoAClusterThatLostWrites(t *testing.T) {
 	m.now++
 	lost := *m
 	lost.ok(&RotateKey{Version: version("web", 2)})
-	lost.ok(&SetVersionState{Mount: testMount, Name: "web", Number: 1, State: Retired})
+	lost.ok(&SetVersionState{Mount: testMount, Name: "web", Number: 1, State: stored.Retired})
 	lost.ok(createKey("new", 1))
 	lost.ok(createIssuer("late", 1))
-	lost.ok(&PutProfile{Profile: Profile{Issuer: "late", Name: "p", Definition: []byte("{}"), MaxTTL: 60}})
+	lost.ok(&PutProfile{Profile: stored.Profile{Issuer: "late", Name: "p", Definition: []byte("{}"), MaxTTL: 60}})
 	lost.ok(&DeleteKey{Mount: testMount, Name: "dead"})
 	lost.ok(&RotateIssuer{Issuer: "acme", Version: version("acme", 2)})
 	lost.now += 30e9
 	lost.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
 	short := createKey("box", 1)
-	short.Key.Type, short.Version.Type = AES256GCM, AES256GCM
+	short.Key.Type, short.Version.Type = stored.AES256GCM, stored.AES256GCM
 	lost.ok(short)
 	lost.ok(&PutWrappingKey{wrappingVersion(1)})
 	backup := backupOf(t, lost.s)
-	m.ok(&SetVersionState{Mount: testMount, Name: "web", Number: 1, State: Suspended})
+	m.ok(&SetVersionState{Mount: testMount, Name: "web", Number: 1, State: stored.Suspended})
 	before := m.s.Issuer("acme").Revision
 	s, changes := Merge(m.s, backup, hash("root"))
 	if k := s.Key(testMount, "web"); k.Latest != 2 || s.Version(testMount, "web", 2) == nil {
 		t.Errorf("%+v", k)
 	}
-	if v := s.Version(testMount, "web", 1); v.State != Suspended || v.Retired == 0 {
+	if v := s.Version(testMount, "web", 1); v.State != stored.Suspended || v.Retired == 0 {
 		t.Errorf("a suspended version is %s", v.State)
 	}
 	if s.Key(testMount, "dead") != nil || s.FirstVersion(testMount, "dead") != 2 {
 		t.Error("a key that the backup knows to be destroyed lives")
 	}
 	if s.Key(testMount, "new") == nil || s.Issuer("late") == nil || s.Profile("late", "p") == nil || s.WrappingKey(testMount) == nil {
-		t.Error("what the cluster lost did not come back")
+		t.Error("lost records were not restored")
 	}
-	if v := s.Version(testMount, "box", 1); v.Encryptions < RotateEncryptions {
+	if v := s.Version(testMount, "box", 1); v.Encryptions < stored.RotateEncryptions {
 		t.Errorf("a version that came back counts %d encryptions", v.Encryptions)
 	}
 	i, k := s.Issuer("acme"), s.Key(testMount, "acme")
-	if k.SignerNumber() != 2 || s.Version(testMount, "acme", 1).State != Retired || s.Version(testMount, "acme", 2).State != Active || i.Revision == before {
+	if k.SignerNumber() != 2 || s.Version(testMount, "acme", 1).State != stored.Retired || s.Version(testMount, "acme", 2).State != stored.Active || i.Revision == before {
 		t.Errorf("%+v %+v", i, k)
 	}
 	if c := changeOf(changes, OfKeys); c.Revoked.Count != 1 || c.Restored.Count != 4 {
 		t.Errorf("%+v", c)
 	}
-	// Where both went on from the same version, the cluster's own is the one that counts.
-	m.ok(&RotateKey{Version: func() KeyVersion { v := version("web", 2); v.KID = "another"; return v }()})
+	// If both histories created the same version number, the cluster's version wins.
+	m.ok(&RotateKey{Version: func() stored.KeyVersion { v := version("web", 2); v.KID = "another"; return v }()})
 	if s, _ = Merge(m.s, backup, hash("root")); s.Version(testMount, "web", 2).KID != "another" || s.Key(testMount, "web").Latest != 2 {
 		t.Error("a version of the cluster was replaced")
 	}
 }
 
-// Who restores is not locked out: neither the token that asks nor those above it, though
-// they were made since. All else that was made since goes, their other children too.
+// A restore keeps the caller's token and its ancestors even if they are newer than the backup. All
+// other new tokens are revoked, including their children.
 func TestARestoreKeepsWhoAsks(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	backup := *m.s
-	for _, made := range [][2]string{{"grandparent", ""}, {"parent", "grandparent"}, {"asks", "parent"}, {"child", "asks"}, {"sibling", "parent"}, {"stranger", "root"}} {
+	for _, made := range [][2]string{{"grandparent", ""}, {"parent", "grandparent"}, {"asks", "parent"}, {"child", "asks"}, {"sibling", "parent"}, {"unrelated", "root"}} {
 		m.ok(token(made[0], made[1], 0))
 	}
 	merged, _ := Merge(m.s, &backup, hash("asks"))
-	for name, stays := range map[string]bool{"root": true, "grandparent": true, "parent": true, "asks": true, "child": false, "sibling": false, "stranger": false} {
+	for name, stays := range map[string]bool{"root": true, "grandparent": true, "parent": true, "asks": true, "child": false, "sibling": false, "unrelated": false} {
 		if got := merged.Token(hash(name)) != nil; got != stays {
 			t.Errorf("the token %s is there: %t", name, got)
 		}

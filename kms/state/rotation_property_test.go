@@ -7,19 +7,19 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-const second = int64(1e9)
-
-// life is an issuer with everybody who has to do with it, in simulated time: the
-// machine, whoever changes it, nodes that sign and serve a little behind it, and
-// verifiers that keep a JWKS for as long as they were told.
-type life struct {
+// simulation models an issuer in simulated time, with an operator who changes it, nodes that sign
+// and serve from slightly stale states, and verifiers that cache the JWKS for its max-age.
+type simulation struct {
 	rt     *rapid.T
 	m      *machine
-	past   []moment // what nodes may still go by, oldest first
-	tokens []lifeToken
-	caches []*lifeCache
+	past   []moment // recent states that nodes may still use, oldest first
+	tokens []simToken
+	caches []*simCache
 	made   int
 	signed map[uint32]bool // versions that have signed
 }
@@ -29,57 +29,58 @@ type moment struct {
 	s    *State
 }
 
-type lifeToken struct {
+type simToken struct {
 	kid           string
 	nbf, exp, iat int64 // seconds
 	jti, subject  string
 	revoked       bool
 }
 
-// lifeCache is one verifier.
-type lifeCache struct {
+// simCache is one verifier's JWKS cache.
+type simCache struct {
 	skew  int64 // thousandths of the leeway, -1000 to 1000
 	kids  []string
 	until int64
 }
 
-func newLife(rt *rapid.T, t *testing.T) *life {
-	l := &life{rt: rt, m: raised(t), signed: map[uint32]bool{}}
+func newSimulation(rt *rapid.T, t *testing.T) *simulation {
+	l := &simulation{rt: rt, m: raised(t), signed: map[uint32]bool{}}
 	maxAge := rapid.Int64Range(1, 20).Draw(rt, "max age")
 	l.m.ok(&CreateIssuer{
-		Issuer: Issuer{
+		Issuer: stored.Issuer{
 			Name: "acme", UUID: "u", Mount: testMount, URL: "https://acme.example", Alg: "ES256", MaxAge: maxAge,
 			Lead: 2*maxAge + rapid.Int64Range(0, 20).Draw(rt, "lead"), Leeway: rapid.Int64Range(0, 10).Draw(rt, "leeway"),
 			Period: rapid.SampledFrom([]int64{0, 100, 300}).Draw(rt, "period"),
 		},
-		Key: Key{Mount: testMount, Name: "acme", Type: ECDSAP256, Issuer: "acme"}, Version: l.version(1),
+		Key: stored.Key{Mount: testMount, Name: "acme", Type: stored.ECDSAP256, Issuer: "acme"}, Version: l.version(1),
 	})
 	l.note()
 	l.profile()
 	for range 5 {
-		l.caches = append(l.caches, &lifeCache{skew: rapid.SampledFrom([]int64{-1000, -500, 0, 1000}).Draw(rt, "skew")})
+		l.caches = append(l.caches, &simCache{skew: rapid.SampledFrom([]int64{-1000, -500, 0, 1000}).Draw(rt, "skew")})
 	}
 	return l
 }
 
-func (l *life) issuer() *Issuer { return l.m.s.Issuer("acme") }
-func (l *life) key() *Key       { return l.m.s.Key(testMount, "acme") }
+func (l *simulation) issuer() *stored.Issuer { return l.m.s.Issuer("acme") }
 
-// do applies a command, which may be refused: that is part of life.
-func (l *life) do(c Command) {
+func (l *simulation) key() *stored.Key { return l.m.s.Key(testMount, "acme") }
+
+// do applies a command and ignores refusals.
+func (l *simulation) do(c Command) {
 	_, _ = l.m.do(c)
 	l.note()
 }
 
-func (l *life) note() {
+func (l *simulation) note() {
 	l.past = append(l.past, moment{l.m.now, l.m.s})
 	for len(l.past) > 1 && l.past[1].from <= l.m.now-10*second {
 		l.past = l.past[1:]
 	}
 }
 
-// behind is a state that was in force at some time in the last most nanoseconds.
-func (l *life) behind(most int64) *State {
+// staleState returns a random state that was current within the last most nanoseconds.
+func (l *simulation) staleState(most int64) *State {
 	first := 0
 	for first+1 < len(l.past) && l.past[first+1].from <= l.m.now-most {
 		first++
@@ -87,14 +88,14 @@ func (l *life) behind(most int64) *State {
 	return l.past[rapid.IntRange(first, len(l.past)-1).Draw(l.rt, "view")].s
 }
 
-func (l *life) profile() {
-	l.do(&PutProfile{Profile: Profile{
+func (l *simulation) profile() {
+	l.do(&PutProfile{Profile: stored.Profile{
 		Issuer: "acme", Name: rapid.SampledFrom([]string{"a", "b"}).Draw(l.rt, "profile"),
 		MaxTTL: rapid.Int64Range(1, 60).Draw(l.rt, "ttl"), MaxNBF: rapid.SampledFrom([]int64{0, 0, 5, 40}).Draw(l.rt, "nbf"),
 	}})
 }
 
-func (l *life) config() {
+func (l *simulation) config() {
 	c := &ConfigIssuer{Name: "acme"}
 	switch rapid.IntRange(0, 3).Draw(l.rt, "setting") {
 	case 0:
@@ -110,8 +111,8 @@ func (l *life) config() {
 	l.do(c)
 }
 
-// version is the next one, made here or by somebody who signed with it until now.
-func (l *life) version(number uint32) KeyVersion {
+// version returns a new version that is randomly either generated or imported.
+func (l *simulation) version(number uint32) stored.KeyVersion {
 	v := version("acme", number)
 	if v.Imported = rapid.Bool().Draw(l.rt, "imported"); v.Imported {
 		v.FormerTTL = rapid.SampledFrom([]int64{1, 50, 1000, 10_000}).Draw(l.rt, "former ttl")
@@ -119,12 +120,12 @@ func (l *life) version(number uint32) KeyVersion {
 	return v
 }
 
-func (l *life) rotate() {
+func (l *simulation) rotate() {
 	l.do(&RotateIssuer{Issuer: "acme", Version: l.version(l.key().Latest + 1)})
 }
 
-// tick does what is due, as a node's loop does: never early, perhaps late.
-func (l *life) tick() {
+// tick runs the steps that are due. Like a node's scheduler, it may be late but is never early.
+func (l *simulation) tick() {
 	var due []Due
 	l.m.s.Dues(func(d Due) {
 		if d.At <= l.m.now {
@@ -144,7 +145,7 @@ func (l *life) tick() {
 }
 
 // restart reads the state back from its snapshot.
-func (l *life) restart() {
+func (l *simulation) restart() {
 	var buf bytes.Buffer
 	if err := l.m.s.Write(&buf); err != nil {
 		l.rt.Fatal(err)
@@ -157,45 +158,46 @@ func (l *life) restart() {
 	l.note()
 }
 
-// sign signs as a node does that has not heard of the last three seconds.
-func (l *life) sign() {
-	s := l.behind((retirementReturn - 1) * second)
+// sign signs a token on a node that lags by up to three seconds.
+func (l *simulation) sign() {
+	s := l.staleState((stored.RetirementLag - 1) * second)
 	i := s.Issuer("acme")
 	v := s.Version(testMount, "acme", s.Key(testMount, "acme").SignerNumber())
 	if !v.State.Produces() {
 		return
 	}
-	var all []*Profile
-	s.Profiles("acme", func(p *Profile) { all = append(all, p) })
+	var all []*stored.Profile
+	s.Profiles("acme", func(p *stored.Profile) { all = append(all, p) })
 	if i == nil || len(all) == 0 {
 		return
 	}
 	p := rapid.SampledFrom(all).Draw(l.rt, "profile of token")
-	t := lifeToken{kid: v.KID, iat: l.m.now / second}
+	t := simToken{kid: v.KID, iat: l.m.now / second}
 	t.nbf = t.iat + rapid.SampledFrom([]int64{0, p.MaxNBF}).Draw(l.rt, "nbf")
 	t.exp = t.nbf + rapid.SampledFrom([]int64{1, p.MaxTTL, p.MaxTTL}).Draw(l.rt, "ttl")
 	l.issued(t)
 	l.signed[v.Number] = true
 }
 
-func (l *life) issued(t lifeToken) {
+func (l *simulation) issued(t simToken) {
 	t.jti, t.subject = fmt.Sprint(l.made), rapid.SampledFrom([]string{"a", "b", "c"}).Draw(l.rt, "subject")
 	l.tokens, l.made = append(l.tokens, t), l.made+1
 }
 
-// former is a token of the signer whose key was brought in: of before that, or of now.
-func (l *life) former() {
+// signAsFormer adds a token that an imported key's former signer issued at or before the current
+// time.
+func (l *simulation) signAsFormer() {
 	v := l.m.s.Version(testMount, "acme", l.key().SignerNumber())
 	if !v.Imported || !v.State.Produces() {
 		return
 	}
-	t := lifeToken{kid: v.KID, iat: l.m.now/second - rapid.Int64Range(0, v.FormerTTL).Draw(l.rt, "age")}
+	t := simToken{kid: v.KID, iat: l.m.now/second - rapid.Int64Range(0, v.FormerTTL).Draw(l.rt, "age")}
 	t.nbf, t.exp = t.iat, t.iat+v.FormerTTL
 	l.issued(t)
 }
 
-// revoke revokes a token by its jti alone, or all of a subject.
-func (l *life) revoke() {
+// revoke revokes one token by jti, or all tokens of a subject.
+func (l *simulation) revoke() {
 	i := l.issuer()
 	if len(l.tokens) == 0 {
 		return
@@ -213,24 +215,24 @@ func (l *life) revoke() {
 	}
 }
 
-// remembered is that no token comes back that was revoked.
-func (l *life) remembered() {
+// checkRevocations checks that every revoked token is still revoked.
+func (l *simulation) checkRevocations() {
 	key := l.m.s.IssuedKey(l.issuer())
 	for _, t := range l.tokens {
-		if found := l.m.s.Remembered(&key, &IssuedClaims{JTI: t.jti, Subject: t.subject}); t.revoked && !found.Revoked && t.iat >= found.CutOff {
+		if found := l.m.s.Remembered(&key, &issued.Claims{JTI: t.jti, Subject: t.subject}); t.revoked && !found.Revoked && t.iat >= found.CutOff {
 			l.rt.Fatalf("a token under %s, of %d to %d, was revoked and is active at %d", t.kid, t.iat, t.exp, l.m.now/second)
 		}
 	}
 }
 
-// fetch is an answer of a node that is behind by as much as every lead time leaves
-// room for: the shortest max-age of late.
-func (l *life) fetch(c *lifeCache) {
-	behind := (retirementReturn - 1) * second
+// fetch fills c from a lagging node. The lag is at most the shortest recent max-age, which every
+// lead time allows for.
+func (l *simulation) fetch(c *simCache) {
+	behind := (stored.RetirementLag - 1) * second
 	for _, p := range l.past {
-		behind = min(behind, nanos(p.s.Issuer("acme").MaxAge))
+		behind = min(behind, stored.Nanos(p.s.Issuer("acme").MaxAge))
 	}
-	s := l.behind(behind)
+	s := l.staleState(behind)
 	i := s.Issuer("acme")
 	pending := s.PendingVersion(i)
 	maxAge := i.ServedMaxAge(pending, l.m.now)
@@ -238,7 +240,7 @@ func (l *life) fetch(c *lifeCache) {
 		l.rt.Fatalf("max-age %d with an activation in %d ns", maxAge, pending.ActiveAt-l.m.now)
 	}
 	c.kids = nil
-	s.EachVersion(s.Key(testMount, "acme"), func(v *KeyVersion) {
+	s.EachVersion(s.Key(testMount, "acme"), func(v *stored.KeyVersion) {
 		if v.State.Published() {
 			c.kids = append(c.kids, v.KID)
 		}
@@ -246,10 +248,10 @@ func (l *life) fetch(c *lifeCache) {
 	c.until = l.m.now + maxAge*second
 }
 
-// check has every verifier verify every token that is alive by its clock.
-func (l *life) check() {
-	leeway := nanos(l.issuer().Leeway)
-	l.tokens = slices.DeleteFunc(l.tokens, func(t lifeToken) bool { return t.exp*second+leeway <= l.m.now })
+// check requires each verifier to accept every token that is valid by its own clock.
+func (l *simulation) check() {
+	leeway := stored.Nanos(l.issuer().Leeway)
+	l.tokens = slices.DeleteFunc(l.tokens, func(t simToken) bool { return t.exp*second+leeway <= l.m.now })
 	for _, c := range l.caches {
 		clock := l.m.now + c.skew*leeway/1000
 		for _, t := range l.tokens {
@@ -264,36 +266,36 @@ func (l *life) check() {
 			}
 		}
 	}
-	l.shape()
-	l.remembered()
+	l.checkVersions()
+	l.checkRevocations()
 }
 
-// shape is what holds of the versions at every moment.
-func (l *life) shape() {
-	count := map[VersionState]int{}
-	l.m.s.EachVersion(l.key(), func(v *KeyVersion) {
+// checkVersions checks the invariants on the issuer's versions.
+func (l *simulation) checkVersions() {
+	count := map[stored.VersionState]int{}
+	l.m.s.EachVersion(l.key(), func(v *stored.KeyVersion) {
 		count[v.State]++
-		if (v.State == Destroyed) != (len(v.Sealed) == 0) {
+		if (v.State == stored.Destroyed) != (len(v.Sealed) == 0) {
 			l.rt.Fatalf("%s version %d with a private half of %d bytes", v.State, v.Number, len(v.Sealed))
 		}
-		if v.State == Pending && l.signed[v.Number] {
+		if v.State == stored.Pending && l.signed[v.Number] {
 			l.rt.Fatalf("version %d is pending and has signed", v.Number)
 		}
 	})
 	signer := l.m.s.Version(testMount, "acme", l.key().SignerNumber())
-	if count[Pending] > 1 || count[Active] != 1 || signer.State != Active {
+	if count[stored.Pending] > 1 || count[stored.Active] != 1 || signer.State != stored.Active {
 		l.rt.Fatalf("versions by state: %v, the signer is %s", count, signer.State)
 	}
 }
 
-func (l *life) step() {
+func (l *simulation) step() {
 	dt := rapid.SampledFrom([]int64{0, 1, 3e8, second, 2 * second, 7 * second, 40 * second}).Draw(l.rt, "dt")
 	l.m.now += dt
 	l.note()
-	if rapid.IntRange(0, 3).Draw(l.rt, "ticks") != 0 { // a node that was down comes late
+	if rapid.IntRange(0, 3).Draw(l.rt, "ticks") != 0 { // sometimes run late, like a node that was down
 		l.tick()
 	}
-	switch rapid.IntRange(0, 14).Draw(l.rt, "what") {
+	switch rapid.IntRange(0, 14).Draw(l.rt, "action") {
 	case 0, 1:
 		l.rotate()
 	case 2:
@@ -313,22 +315,22 @@ func (l *life) step() {
 	case 9:
 		l.revoke()
 	case 10, 11:
-		l.former()
+		l.signAsFormer()
 	default:
 		l.sign()
 	}
 	l.check()
 }
 
-// Attack 26, I6. Whatever is rotated, rolled back and configured, whoever is down
-// or behind, and whenever verifiers fetch: every token verifies for its whole
-// life, at everyone who keeps a JWKS no longer than allowed and whose clock is
-// right within the leeway. A pending version never signs. And what is revoked stays so for
-// as long as its token lives. Both hold for the tokens of a former signer, too.
+// Under any mix of rotations, cancellations, setting changes and lagging nodes, every token
+// verifies for its whole lifetime, provided verifiers honour max-age and their clocks are within
+// the leeway (invariant 6). A pending version never signs, and a revocation lasts as long as its
+// token. The same holds for a former signer's tokens.
 func TestEveryTokenVerifiesForItsWholeLife(t *testing.T) {
+	t.Parallel()
 	tokens, versions := 0, uint32(0)
 	rapid.Check(t, func(rt *rapid.T) {
-		l := newLife(rt, t)
+		l := newSimulation(rt, t)
 		for range 120 {
 			l.step()
 		}

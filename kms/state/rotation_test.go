@@ -3,82 +3,88 @@ package state
 import (
 	"bytes"
 	"testing"
+
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-func snapshotHolds(t *testing.T, s *State, what []byte) bool {
+func snapshotHolds(t *testing.T, s *State, desc []byte) bool {
 	t.Helper()
 	var buf bytes.Buffer
 	if err := s.Write(&buf); err != nil {
 		t.Fatal(err)
 	}
-	return bytes.Contains(buf.Bytes(), what)
+	return bytes.Contains(buf.Bytes(), desc)
 }
 
 func TestRotationOfAnIssuer(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.rotIssuer("acme")
-	m.refused(&ActivateIssuer{Issuer: "acme", Number: 1}, ErrNotPending)
-	m.refused(&CancelRotation{Issuer: "acme"}, ErrNotPending)
-	m.refused(&UnpublishVersion{Issuer: "acme", Number: 1}, ErrBadMove)
-	m.refused(&UnpublishVersion{Issuer: "acme", Number: 9}, ErrKeyMissing)
-	m.refused(&RotateIssuer{Issuer: "none", Version: version("none", 2)}, ErrIssuerMissing)
-	m.refused(&RotateIssuer{Issuer: "acme", Version: version("acme", 3)}, ErrVersionConflict)
-	m.refused(&RotateIssuer{Issuer: "acme", Version: version("other", 2)}, ErrVersionConflict)
+	m.refused(&ActivateIssuer{Issuer: "acme", Number: 1}, stateerr.ErrNotPending)
+	m.refused(&CancelRotation{Issuer: "acme"}, stateerr.ErrNotPending)
+	m.refused(&UnpublishVersion{Issuer: "acme", Number: 1}, stateerr.ErrBadMove)
+	m.refused(&UnpublishVersion{Issuer: "acme", Number: 9}, stateerr.ErrKeyMissing)
+	m.refused(&RotateIssuer{Issuer: "none", Version: version("none", 2)}, stateerr.ErrIssuerMissing)
+	m.refused(&RotateIssuer{Issuer: "acme", Version: version("acme", 3)}, stateerr.ErrVersionConflict)
+	m.refused(&RotateIssuer{Issuer: "acme", Version: version("other", 2)}, stateerr.ErrVersionConflict)
 
 	begun, revision := m.now, m.s.Issuer("acme").Revision
 	v := m.rotated("acme")
-	if v.State != Pending || v.Created != begun || v.ActiveAt != begun+20*second || m.s.Issuer("acme").Revision <= revision {
+	if v.State != stored.Pending || v.Created != begun || v.ActiveAt != begun+20*second || m.s.Issuer("acme").Revision <= revision {
 		t.Fatalf("%+v", v)
 	}
 	if m.s.Key(testMount, "acme").SignerNumber() != 1 || m.s.PendingVersion(m.s.Issuer("acme")) != v {
 		t.Fatal("a pending version signs")
 	}
-	m.refused(&RotateIssuer{Issuer: "acme", Version: version("acme", 3)}, ErrRotationPending)
-	m.refused(&UnpublishVersion{Issuer: "acme", Number: 2}, ErrBadMove)
+	m.refused(&RotateIssuer{Issuer: "acme", Version: version("acme", 3)}, stateerr.ErrRotationPending)
+	m.refused(&UnpublishVersion{Issuer: "acme", Number: 2}, stateerr.ErrBadMove)
 	m.now = v.ActiveAt - 1
-	m.refused(&ActivateIssuer{Issuer: "acme", Number: 2}, ErrTooEarly)
-	m.refused(&ActivateIssuer{Issuer: "acme", Number: 1}, ErrNotPending)
+	m.refused(&ActivateIssuer{Issuer: "acme", Number: 2}, stateerr.ErrTooEarly)
+	m.refused(&ActivateIssuer{Issuer: "acme", Number: 1}, stateerr.ErrNotPending)
 	m.now = v.ActiveAt + 7 // late
 	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
 	old := m.s.Version(testMount, "acme", 1)
-	// From the retirement on: its return, ttl, nbf, leeway, max-age.
-	if want := m.now + (4+60+3+5+10)*second; old.State != Retired || old.Retired != m.now || old.RemoveAt != want {
+	// Removal follows retirement by the sum of RetirementLag, TTL, nbf, leeway and max-age.
+	if want := m.now + (4+60+3+5+10)*second; old.State != stored.Retired || old.Retired != m.now || old.RemoveAt != want {
 		t.Fatalf("%+v, want removal at %d", old, want)
 	}
 	m.now = old.RemoveAt - 1
-	m.refused(&UnpublishVersion{Issuer: "acme", Number: 1}, ErrTooEarly)
+	m.refused(&UnpublishVersion{Issuer: "acme", Number: 1}, stateerr.ErrTooEarly)
 	m.now++
 	m.ok(&UnpublishVersion{Issuer: "acme", Number: 1})
-	if got := m.s.Version(testMount, "acme", 1); got.State != Destroyed || len(got.Sealed) != 0 || got.Destroyed != m.now {
+	if got := m.s.Version(testMount, "acme", 1); got.State != stored.Destroyed || len(got.Sealed) != 0 || got.Destroyed != m.now {
 		t.Fatalf("%+v", got)
 	}
-	m.refused(&UnpublishVersion{Issuer: "acme", Number: 1}, ErrBadMove)
-	m.refused(&UnpublishVersion{Issuer: "acme", Number: 2}, ErrBadMove)
+	m.refused(&UnpublishVersion{Issuer: "acme", Number: 1}, stateerr.ErrBadMove)
+	m.refused(&UnpublishVersion{Issuer: "acme", Number: 2}, stateerr.ErrBadMove)
 }
 
 func TestARotationIsRolledBack(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.rotIssuer("acme")
 	v := m.rotated("acme")
-	m.now = v.ActiveAt // due, and not done yet
+	m.now = v.ActiveAt // due, but not yet activated
 	m.ok(&CancelRotation{Issuer: "acme"})
-	if k := m.s.Key(testMount, "acme"); m.stateOf("acme", 2) != Destroyed || k.SignerNumber() != 1 || m.stateOf("acme", 1) != Active {
+	if k := m.s.Key(testMount, "acme"); m.stateOf("acme", 2) != stored.Destroyed || k.SignerNumber() != 1 || m.stateOf("acme", 1) != stored.Active {
 		t.Fatalf("%+v", k)
 	}
-	m.refused(&ActivateIssuer{Issuer: "acme", Number: 2}, ErrNotPending)
-	m.refused(&CancelRotation{Issuer: "acme"}, ErrNotPending)
+	m.refused(&ActivateIssuer{Issuer: "acme", Number: 2}, stateerr.ErrNotPending)
+	m.refused(&CancelRotation{Issuer: "acme"}, stateerr.ErrNotPending)
 	if next := m.rotated("acme"); next.Number != 3 || next.ActiveAt != m.now+20*second {
 		t.Fatalf("%+v", next)
 	}
 }
 
-// The marks are the highest that were in force since the version became active,
-// not what is in force when it retires.
+// Marks hold the highest settings since the version's activation, not the settings at its
+// retirement.
 func TestMarksKeepTheHighest(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.rotIssuer("acme")
 	put := func(name string, ttl, nbf int64) {
-		m.ok(&PutProfile{Profile: Profile{Issuer: "acme", Name: name, MaxTTL: ttl, MaxNBF: nbf}})
+		m.ok(&PutProfile{Profile: stored.Profile{Issuer: "acme", Name: name, MaxTTL: ttl, MaxNBF: nbf}})
 	}
 	put("long", 3600, 0)
 	put("long", 1, 0)
@@ -86,26 +92,26 @@ func TestMarksKeepTheHighest(t *testing.T) {
 	m.ok(&DeleteProfile{Issuer: "acme", Name: "ahead"})
 	m.ok(&ConfigIssuer{Name: "acme", Leeway: ptr(int64(60)), MaxAge: ptr(int64(100)), Lead: ptr(int64(200))})
 	m.ok(&ConfigIssuer{Name: "acme", Leeway: ptr(int64(0)), MaxAge: ptr(int64(1)), Lead: ptr(int64(2))})
-	if got := m.s.Issuer("acme").Marks; got != (Marks{3600, 300, 60, 100}) {
+	if got := m.s.Issuer("acme").Marks; got != (stored.Marks{TTL: 3600, NotBefore: 300, Leeway: 60, MaxAge: 100}) {
 		t.Fatalf("%+v", got)
 	}
 	m.rotated("acme")
 	if got := m.s.Issuer("acme").Marks; got.TTL != 3600 {
 		t.Fatal("the marks are lowered before the version they are of has retired")
 	}
-	m.after(200) // caches of the higher max-age count
+	m.after(200) // the lead time still reflects the higher max-age
 	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
 	if got := m.s.Version(testMount, "acme", 1).RemoveAt - m.now; got != (4+3600+300+60+100)*second {
 		t.Fatalf("removed after %d s", got/second)
 	}
-	if got := m.s.Issuer("acme").Marks; got != (Marks{60, 3, 0, 1}) {
+	if got := m.s.Issuer("acme").Marks; got != (stored.Marks{TTL: 60, NotBefore: 3, Leeway: 0, MaxAge: 1}) {
 		t.Fatalf("the marks of the new version: %+v", got)
 	}
 }
 
-// A verifier that was allowed to keep a JWKS for long is waited for, however often
-// that was changed since.
+// Activation waits for caches filled under a longer max-age, even after several changes.
 func TestCachesOfALoweredMaxAgeAreWaitedFor(t *testing.T) {
+	t.Parallel()
 	config := func(m *machine, maxAge int64) {
 		m.ok(&ConfigIssuer{Name: "acme", MaxAge: &maxAge, Lead: ptr(2 * maxAge)})
 	}
@@ -114,9 +120,9 @@ func TestCachesOfALoweredMaxAgeAreWaitedFor(t *testing.T) {
 	config(m, 100)
 	config(m, 90)
 	m.after(99)
-	config(m, 1) // caches of now are kept for 90 s
+	config(m, 1) // existing caches last another 90 s
 	kept := m.now + 90*second
-	m.after(2) // those of 100 s are over
+	m.after(2) // the 100 s caches have expired
 	if v := m.rotated("acme"); v.ActiveAt < kept {
 		t.Fatalf("active %d s before the last cache is over", (kept-v.ActiveAt)/second)
 	}
@@ -127,15 +133,16 @@ func TestCachesOfALoweredMaxAgeAreWaitedFor(t *testing.T) {
 	}
 }
 
-// A leeway that is raised counts for versions that have retired before.
+// Raising the leeway postpones the removal of versions that are already retired.
 func TestARaisedLeewayKeepsRetiredVersions(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.rotIssuer("acme")
 	m.rotated("acme")
 	m.after(20)
 	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
 	before := m.s.Version(testMount, "acme", 1).RemoveAt
-	for range 2 { // the second time it is known
+	for range 2 { // the second increase adds nothing
 		m.ok(&ConfigIssuer{Name: "acme", Leeway: ptr(int64(60))})
 		if got := m.s.Version(testMount, "acme", 1).RemoveAt - before; got != 55*second {
 			t.Fatalf("%d s longer", got/second)
@@ -145,40 +152,41 @@ func TestARaisedLeewayKeepsRetiredVersions(t *testing.T) {
 }
 
 func TestCompromise(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.rotIssuer("acme")
-	give := func(n uint32, next *KeyVersion) *CompromiseVersion {
+	give := func(n uint32, next *stored.KeyVersion) *CompromiseVersion {
 		return &CompromiseVersion{Issuer: "acme", Number: n, Next: next}
 	}
-	m.refused(give(1, nil), ErrNoNextVersion)
+	m.refused(give(1, nil), stateerr.ErrNoNextVersion)
 	bad := version("acme", 7)
-	m.refused(give(1, &bad), ErrVersionConflict)
-	m.refused(give(9, nil), ErrKeyMissing)
-	m.refused(&CompromiseVersion{Issuer: "none", Number: 1}, ErrIssuerMissing)
+	m.refused(give(1, &bad), stateerr.ErrVersionConflict)
+	m.refused(give(9, nil), stateerr.ErrKeyMissing)
+	m.refused(&CompromiseVersion{Issuer: "none", Number: 1}, stateerr.ErrIssuerMissing)
 
 	next := version("acme", 2)
 	m.ok(give(1, &next))
-	if v := m.s.Version(testMount, "acme", 1); v.State != Compromised || v.Compromised != m.now || v.RemoveAt != m.now+(4+60+3+5+10)*second || v.Retired != 0 {
+	if v := m.s.Version(testMount, "acme", 1); v.State != stored.Compromised || v.Compromised != m.now || v.RemoveAt != m.now+(4+60+3+5+10)*second || v.Retired != 0 {
 		t.Fatalf("%+v", v)
 	}
-	if m.stateOf("acme", 2) != Active || m.s.Key(testMount, "acme").SignerNumber() != 2 {
+	if m.stateOf("acme", 2) != stored.Active || m.s.Key(testMount, "acme").SignerNumber() != 2 {
 		t.Fatal("nobody took over")
 	}
-	m.refused(give(1, nil), ErrBadMove)
+	m.refused(give(1, nil), stateerr.ErrBadMove)
 
-	// The one that is pending takes over at once, though its time has not come.
+	// A pending version takes over immediately, before its lead time is over.
 	m.rotated("acme")
 	m.ok(give(2, nil))
-	if m.stateOf("acme", 3) != Active || m.stateOf("acme", 2) != Compromised || m.s.PendingVersion(m.s.Issuer("acme")) != nil {
+	if m.stateOf("acme", 3) != stored.Active || m.stateOf("acme", 2) != stored.Compromised || m.s.PendingVersion(m.s.Issuer("acme")) != nil {
 		t.Fatal("the pending version did not take over")
 	}
-	// A pending one that leaked goes; the active one stays.
+	// Compromising a pending version leaves the active one in place.
 	m.rotated("acme")
 	m.ok(give(4, nil))
-	if m.stateOf("acme", 3) != Active || m.stateOf("acme", 4) != Compromised || m.s.Key(testMount, "acme").SignerNumber() != 3 {
-		t.Fatal("giving up a pending version changed who signs")
+	if m.stateOf("acme", 3) != stored.Active || m.stateOf("acme", 4) != stored.Compromised || m.s.Key(testMount, "acme").SignerNumber() != 3 {
+		t.Fatal("compromising a pending version changed the signer")
 	}
-	// A retired one keeps its end: its last token is of its retirement.
+	// A retired version keeps its removal time, since it has signed nothing since retiring.
 	v := m.rotated("acme")
 	m.now = v.ActiveAt
 	m.ok(&ActivateIssuer{Issuer: "acme", Number: 5})
@@ -188,12 +196,12 @@ func TestCompromise(t *testing.T) {
 	if got := m.s.Version(testMount, "acme", 3).RemoveAt; got != end {
 		t.Fatalf("its end moved by %d", got-end)
 	}
-	// A suspended one that would sign is replaced as well.
-	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 5, State: Suspended})
-	m.refused(give(5, nil), ErrNoNextVersion)
+	// A suspended signing version is replaced too.
+	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 5, State: stored.Suspended})
+	m.refused(give(5, nil), stateerr.ErrNoNextVersion)
 	six := version("acme", 6)
 	m.ok(give(5, &six))
-	if m.stateOf("acme", 6) != Active {
+	if m.stateOf("acme", 6) != stored.Active {
 		t.Fatal("nobody took over from a suspended version")
 	}
 	for n := uint32(1); n <= 5; n++ {
@@ -203,8 +211,9 @@ func TestCompromise(t *testing.T) {
 	}
 }
 
-// A deleted issuer does nothing, and does it again after it was undeleted.
+// Rotation stops while an issuer is deleted and resumes when it is undeleted.
 func TestADeletedIssuerDoesNotRotate(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.rotIssuer("acme")
 	m.ok(&ConfigIssuer{Name: "acme", DeletionAllowed: ptr(true), Period: ptr(int64(100))})
@@ -216,13 +225,14 @@ func TestADeletedIssuerDoesNotRotate(t *testing.T) {
 		&RotateIssuer{Issuer: "acme", Version: version("acme", 3)}, &ActivateIssuer{Issuer: "acme", Number: 2}, &CancelRotation{Issuer: "acme"},
 		&UnpublishVersion{Issuer: "acme", Number: 1}, &CompromiseVersion{Issuer: "acme", Number: 1},
 	} {
-		m.refused(c, ErrIssuerDeleted)
+		m.refused(c, stateerr.ErrIssuerDeleted)
 	}
 	m.ok(&UndeleteIssuer{Name: "acme"})
 	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
 }
 
 func TestWhatTimeBrings(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.rotIssuer("acme")
 	next := func() (d Due) {
@@ -247,7 +257,7 @@ func TestWhatTimeBrings(t *testing.T) {
 	if d := next(); d.Step != StepActivate || d.At != created+100*second || d.Number != 2 || d.Since != m.s.Version(testMount, "acme", 2).Created || d.Lasts != m.s.Issuer("acme").MaxAge*second {
 		t.Fatalf("%+v", d)
 	}
-	// What was taken back does not come again at once.
+	// Cancelling a rotation restarts the period.
 	m.after(5)
 	m.ok(&CancelRotation{Issuer: "acme"})
 	if d := next(); d.Step != StepRotate || d.At != m.now+80*second {
@@ -268,8 +278,9 @@ func TestWhatTimeBrings(t *testing.T) {
 }
 
 func TestServedMaxAgeEndsWithTheActivation(t *testing.T) {
-	i := &Issuer{MaxAge: 10}
-	p := &KeyVersion{ActiveAt: 100 * second}
+	t.Parallel()
+	i := &stored.Issuer{MaxAge: 10}
+	p := &stored.KeyVersion{ActiveAt: 100 * second}
 	for _, c := range []struct{ now, want int64 }{
 		{0, 10}, {90 * second, 10}, {90*second + 1, 9}, {98 * second, 2}, {99 * second, 1}, {99*second + 1, 0}, {100*second - 1, 0}, {100 * second, 10}, {500 * second, 10},
 	} {
@@ -282,13 +293,14 @@ func TestServedMaxAgeEndsWithTheActivation(t *testing.T) {
 	}
 }
 
-// Schedules whose parts are as large as they can be do not wrap around.
+// Extreme settings do not overflow the schedule.
 func TestNoScheduleWrapsAround(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.now = 1_900_000_000 * second
 	m.rotIssuer("acme")
 	huge := int64(1) << 62
-	m.ok(&PutProfile{Profile: Profile{Issuer: "acme", Name: "huge", MaxTTL: huge, MaxNBF: huge}})
+	m.ok(&PutProfile{Profile: stored.Profile{Issuer: "acme", Name: "huge", MaxTTL: huge, MaxNBF: huge}})
 	m.ok(&ConfigIssuer{Name: "acme", MaxAge: ptr(huge / 2), Lead: ptr(huge), Leeway: ptr(huge), Period: ptr(huge)})
 	v := m.rotated("acme")
 	if v.ActiveAt <= m.now {
@@ -304,9 +316,10 @@ func TestNoScheduleWrapsAround(t *testing.T) {
 	}
 }
 
-// However often a rotation is begun and taken back, few records stay, and those of
-// versions that are alive.
+// Repeatedly starting and cancelling rotations leaves a bounded number of records and keeps the
+// live versions.
 func TestRecordsOfDestroyedVersionsAreFew(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	m.rotIssuer("acme")
 	for range 3 * keepDestroyed {
@@ -314,8 +327,8 @@ func TestRecordsOfDestroyedVersionsAreFew(t *testing.T) {
 		m.ok(&CancelRotation{Issuer: "acme"})
 	}
 	count := 0
-	m.s.EachVersion(m.s.Key(testMount, "acme"), func(*KeyVersion) { count++ })
-	if count > keepDestroyed || m.stateOf("acme", 1) != Active {
+	m.s.EachVersion(m.s.Key(testMount, "acme"), func(*stored.KeyVersion) { count++ })
+	if count > keepDestroyed || m.stateOf("acme", 1) != stored.Active {
 		t.Fatalf("%d records, version 1 is %s", count, m.stateOf("acme", 1))
 	}
 	v := m.rotated("acme")
@@ -328,11 +341,12 @@ func TestRecordsOfDestroyedVersionsAreFew(t *testing.T) {
 	}
 }
 
-// A max-age that is raised while a version is pending is one that nobody had who does
-// not know the version.
+// Raising the max-age does not delay a pending version: every JWKS served with the new value
+// already contains it.
 func TestARaisedMaxAgeHoldsNoActivationUp(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
-	m.rotIssuer("acme") // 10 s, and a lead time of 20 s
+	m.rotIssuer("acme") // max-age 10 s, lead time 20 s
 	v := m.rotated("acme")
 	m.ok(&ConfigIssuer{Name: "acme", MaxAge: ptr(int64(3600)), Lead: ptr(int64(7200))})
 	m.s.Dues(func(d Due) {

@@ -1,53 +1,51 @@
 package state
 
 import (
-	"bytes"
-	"os"
-	"path/filepath"
 	"testing"
+
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Two seal records made of the same one never both come into force, whichever of a
-// rotation and a migration is first.
+// If a rotation and a migration derive from the same seal record, only the first is applied.
 func TestMigrationsAndRotationsExcludeEachOther(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
-	m.refused(&MigrateSeal{Revision: 0, Term: 1}, ErrBadSeal)
-	m.refused(&MigrateSeal{Revision: 2, Term: 1}, ErrBadSeal)
-	m.refused(&MigrateSeal{Revision: 1, Term: 2}, ErrBadSeal)
+	m.refused(&MigrateSeal{Revision: 0, Term: 1}, stateerr.ErrBadSeal)
+	m.refused(&MigrateSeal{Revision: 2, Term: 1}, stateerr.ErrBadSeal)
+	m.refused(&MigrateSeal{Revision: 1, Term: 2}, stateerr.ErrBadSeal)
 	m.ok(&MigrateSeal{Revision: 1, Term: 1})
-	m.refused(&MigrateSeal{Revision: 1, Term: 1}, ErrBadSeal)
-	m.refused(&RotateTerm{Term: 2}, ErrBadSeal) // made before the migration
+	m.refused(&MigrateSeal{Revision: 1, Term: 1}, stateerr.ErrBadSeal)
+	m.refused(&RotateTerm{Term: 2}, stateerr.ErrBadSeal) // made before the migration
 	m.ok(&RotateTerm{Term: 2, Seal: 1})
-	m.refused(&MigrateSeal{Revision: 2, Term: 1}, ErrBadSeal) // made before the rotation
+	m.refused(&MigrateSeal{Revision: 2, Term: 1}, stateerr.ErrBadSeal) // made before the rotation
 	m.ok(&MigrateSeal{Revision: 2, Term: 2})
 	if m.s.SealRevision != 2 || m.s.Term != 2 {
 		t.Errorf("revision %d, term %d", m.s.SealRevision, m.s.Term)
 	}
 }
 
-func TestASnapshotOfFormat3Opens(t *testing.T) {
-	b, err := os.ReadFile(filepath.Join("testdata", "snapshots", "format-3.bin"))
-	if err != nil {
-		t.Fatal(err)
+func TestTermsFollowEachOther(t *testing.T) {
+	t.Parallel()
+	m := newMachine(t)
+	if m.s.Term != 1 {
+		t.Fatalf("term %d", m.s.Term)
 	}
-	s, err := Read(bytes.NewReader(b), Sequential)
-	if err != nil {
-		t.Fatal(err)
+	m.refused(&RotateTerm{Term: 1}, stateerr.ErrBadTerm)
+	m.refused(&RotateTerm{Term: 3}, stateerr.ErrBadTerm)
+	m.now += 5
+	m.refused(&RotateTerm{Term: 2, Seal: 1}, stateerr.ErrBadSeal)
+	m.ok(&RotateTerm{Term: 2})
+	if m.s.Term != 2 || m.s.TermSince != m.now || m.s.TermUses != 0 {
+		t.Fatalf("term %d since %d, used %d times", m.s.Term, m.s.TermSince, m.s.TermUses)
 	}
-	if s.Term != 2 || s.SealRevision != 0 || s.Issuer("acme") == nil || s.Profile("acme", "access") == nil ||
-		s.Application("web") == nil || s.AppRole("role") == nil || s.SecretID("role", hash("s")) == nil {
-		t.Error("records are missing")
+	m.ok(&Tick{})
+	m.ok(&Tick{})
+	if m.s.TermUses != 2 {
+		t.Fatalf("used %d times", m.s.TermUses)
 	}
-	if all := s.CountIssued().All(); all != 1 {
-		t.Errorf("%d revocations", all)
-	}
-	m := &machine{t: t, s: s, index: s.Index, seq: s.Seq, now: s.Time}
-	m.ok(&MigrateSeal{Revision: 1, Term: 2}) // and it goes on
-	var again bytes.Buffer
-	if err := m.s.Write(&again); err != nil {
-		t.Fatal(err)
-	}
-	if s, err = Read(&again, Sequential); err != nil || s.SealRevision != 1 {
-		t.Fatal(err)
+	m.ok(&ConfigRotation{Rotation: stored.Rotation{Disabled: true}})
+	if !m.s.RotationNow().Disabled {
+		t.Fatal("the configuration is not in force")
 	}
 }

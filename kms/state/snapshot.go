@@ -9,73 +9,78 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
 	"github.com/signet-kms/signet/kms/state/btree"
+	"github.com/signet-kms/signet/kms/state/internal/dedup"
+	"github.com/signet-kms/signet/kms/state/internal/msgpack"
+	"github.com/signet-kms/signet/kms/state/internal/tokenstore"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// snapshotFormat is raised when a build writes what older ones cannot read; it
-// reads what they wrote from oldestSnapshot on. Format 2 has token roles, rate
-// limits, the barrier's term, and what was done by proposal and under a Once.
-// Format 3 has issuers and profiles, applications with their credentials, what was
-// revoked, and the key that imported keys are wrapped for. Format 4 has members and
-// join tokens, the revision of the seal, and restores. Format 5 is written from feature
-// level 2 on: see formatAt.
+// snapshotFormat is incremented when older builds could not read a new snapshot. This build reads
+// every format from oldestSnapshot on.
+//
+// Format 2 added token roles, rate limits, the barrier key version, proposals and idempotency
+// records. Format 3 added issuers, profiles, applications and their credentials, revocations and
+// wrapping keys. Format 4 added membership, join tokens, the seal revision and restores. Format 5
+// is written from feature level 2; see formatAt.
 const (
 	snapshotFormat = 5
 	oldestSnapshot = 1
 )
 
-// header opens a snapshot and says how many records of each sort follow.
+// header starts a snapshot. It holds the scalar state and the number of records of each type.
 type header struct {
-	Format     int     `codec:"f"`
-	Index      uint64  `codec:"i"`
-	Epoch      uint64  `codec:"e"`
-	Seq        uint64  `codec:"s"`
-	Time       int64   `codec:"t"`
-	Cluster    Cluster `codec:"c"`
-	Mounts     int     `codec:"m"`
-	Keys       int     `codec:"k"`
-	Versions   int     `codec:"v"`
-	Tombstones int     `codec:"x"`
-	Policies   int     `codec:"p"`
-	Tokens     int     `codec:"o"`
+	Format     int            `codec:"f"`
+	Index      uint64         `codec:"i"`
+	Epoch      uint64         `codec:"e"`
+	Seq        uint64         `codec:"s"`
+	Time       int64          `codec:"t"`
+	Cluster    stored.Cluster `codec:"c"`
+	Mounts     int            `codec:"m"`
+	Keys       int            `codec:"k"`
+	Versions   int            `codec:"v"`
+	Tombstones int            `codec:"x"`
+	Policies   int            `codec:"p"`
+	Tokens     int            `codec:"o"`
 
-	Term      uint64   `codec:"T,omitempty"`
-	TermSince int64    `codec:"S,omitempty"`
-	TermUses  uint64   `codec:"U,omitempty"`
-	Rotation  Rotation `codec:"R,omitempty"`
-	Roles     int      `codec:"r,omitempty"`
-	Quotas    int      `codec:"q,omitempty"`
-	Proposals int      `codec:"P,omitempty"`
-	Once      int      `codec:"O,omitempty"`
-	Leapt     int64    `codec:"L,omitempty"`
-	Issuers   int      `codec:"I,omitempty"`
-	Profiles  int      `codec:"F,omitempty"`
-	Issued    int      `codec:"V,omitempty"` // texts of entries, not entries
+	Term      uint64          `codec:"T,omitempty"`
+	TermSince int64           `codec:"S,omitempty"`
+	TermUses  uint64          `codec:"U,omitempty"`
+	Rotation  stored.Rotation `codec:"R,omitempty"`
+	Roles     int             `codec:"r,omitempty"`
+	Quotas    int             `codec:"q,omitempty"`
+	Proposals int             `codec:"P,omitempty"`
+	Once      int             `codec:"O,omitempty"`
+	Leapt     int64           `codec:"L,omitempty"`
+	Issuers   int             `codec:"I,omitempty"`
+	Profiles  int             `codec:"F,omitempty"`
+	Issued    int             `codec:"V,omitempty"` // number of blocks, not of entries
 
 	Applications int `codec:"A,omitempty"`
 	AppRoles     int `codec:"B,omitempty"`
 	SecretIDs    int `codec:"D,omitempty"`
 	Wrapping     int `codec:"W,omitempty"`
 
-	Membership   Membership `codec:"M,omitempty"`
-	SealRevision uint64     `codec:"Z,omitempty"`
+	Membership   stored.Membership `codec:"M,omitempty"`
+	SealRevision uint64            `codec:"Z,omitempty"`
 
-	Generation uint64   `codec:"G,omitempty"`
-	Revival    *Revival `codec:"Y,omitempty"`
-	Staging    *Staging `codec:"g,omitempty"`
+	Generation uint64          `codec:"G,omitempty"`
+	Revival    *stored.Revival `codec:"Y,omitempty"`
+	Staging    *Staging        `codec:"g,omitempty"`
 }
 
-// Write writes the whole state in clear: the caller seals the stream. Equal
-// states write equal bytes.
+// Write writes a plaintext snapshot of s; the caller must seal the stream. Equal states produce
+// equal bytes.
 func (s *State) Write(w io.Writer) error {
 	buf := bufio.NewWriterSize(w, 64<<10)
-	enc := newEncoder(buf)
+	enc := msgpack.NewEncoder(buf)
 	err := enc.Encode(&header{
 		Format: formatAt(s.Membership.Level), Index: s.Index, Epoch: s.Epoch, Seq: s.Seq, Time: s.Time, Cluster: s.Cluster,
 		Mounts: s.mounts.Len(), Keys: s.keys.Len(), Versions: s.versions.Len(), Tombstones: s.tombstones.Len(),
-		Policies: s.policies.Len(), Tokens: s.tokens.Len(),
+		Policies: s.policies.Len(), Tokens: s.tokens.ByHash.Len(),
 		Term: s.Term, TermSince: s.TermSince, TermUses: s.TermUses, Rotation: s.Rotation,
-		Roles: s.roles.Len(), Quotas: s.quotas.Len(), Proposals: s.proposals.Len(), Once: s.once.Len(), Leapt: s.Leapt,
-		Issuers: s.issuers.Len(), Profiles: s.profiles.Len(), Issued: s.issuedNodes(),
+		Roles: s.roles.Len(), Quotas: s.quotas.Len(), Proposals: s.dedup.Proposals.Len(), Once: s.dedup.Once.Len(), Leapt: s.Leapt,
+		Issuers: s.issuers.Len(), Profiles: s.profiles.Len(), Issued: s.issued.Blocks(),
 		Applications: s.applications.Len(), AppRoles: s.approles.Len(), SecretIDs: s.secretIDs.Len(),
 		Wrapping: s.wrapping.Len(), Membership: s.Membership, SealRevision: s.SealRevision,
 		Generation: s.Generation, Staging: s.staging, Revival: s.Revival,
@@ -86,14 +91,14 @@ func (s *State) Write(w io.Writer) error {
 		func() error { return writeVersions(buf, s.versions) },
 		func() error { return writeTree(enc, s.tombstones) },
 		func() error { return writeTree(enc, s.policies) },
-		func() error { return writeTokens(enc, s.tokens) },
+		func() error { return tokenstore.Write(enc, s.tokens.ByHash) },
 		func() error { return writeTree(enc, s.roles) },
 		func() error { return writeTree(enc, s.quotas) },
-		func() error { return writeTree(enc, s.proposals) },
-		func() error { return writeTree(enc, s.once) },
+		func() error { return writeTree(enc, s.dedup.Proposals) },
+		func() error { return writeTree(enc, s.dedup.Once) },
 		func() error { return writeTree(enc, s.issuers) },
 		func() error { return writeTree(enc, s.profiles) },
-		func() error { return writeIssued(enc, s.issued) },
+		func() error { return s.issued.Write(enc) },
 		func() error { return writeTree(enc, s.applications) },
 		func() error { return writeTree(enc, s.approles) },
 		func() error { return writeTree(enc, s.secretIDs) },
@@ -118,169 +123,171 @@ func writeTree[T any](enc *codec.Encoder, t *btree.Tree[*T]) (err error) {
 	return err
 }
 
-// writeVersions is writeTree, by hand: of nothing else does a state hold as many, and a
-// busy one is written every few seconds. An encoder leaves nothing behind that would have to go
-// before it.
-func writeVersions(w io.Writer, t *btree.Tree[*KeyVersion]) (err error) {
+// writeVersions is writeTree with the fast encoder. Versions are the most numerous records, and a
+// busy cluster takes a snapshot every few seconds. Writing directly to w is safe because the codec
+// encoder does not buffer.
+func writeVersions(w io.Writer, t *btree.Tree[*stored.KeyVersion]) (err error) {
 	var b []byte
-	t.Root().Walk(func(_ []byte, v *KeyVersion) bool {
-		b = v.appendTo(b[:0])
+	t.Root().Walk(func(_ []byte, v *stored.KeyVersion) bool {
+		b = v.AppendTo(b[:0])
 		_, err = w.Write(b)
 		return err != nil
 	})
 	return err
 }
 
-// Read is the inverse of Write. What it reads was authenticated by the seal
-// around it; it still refuses unknown fields, repeated records and a wrong
-// count, as *Corruption. run may be Sequential.
+// Read is the inverse of Write. Although the seal has authenticated the input, Read rejects unknown
+// fields, duplicate records and wrong counts with a *stateerr.Corruption. run may be Sequential.
 func Read(r io.Reader, run Runner) (*State, error) {
-	dec := newDecoder(bufio.NewReaderSize(r, 64<<10))
+	dec := msgpack.NewDecoder(bufio.NewReaderSize(r, 64<<10))
 	var h header
-	if err := decodeNext(dec, &h); err != nil {
+	if err := msgpack.DecodeNext(dec, &h); err != nil {
 		return nil, err
 	}
 	if h.Format < oldestSnapshot || h.Format > snapshotFormat {
-		return nil, corrupt("snapshot format %d is unknown to this build, which reads %d to %d", h.Format, oldestSnapshot, snapshotFormat)
+		return nil, stateerr.Corruptf("snapshot format %d is unknown to this build, which reads %d to %d", h.Format, oldestSnapshot, snapshotFormat)
 	}
 	s := New()
 	s.Index, s.Epoch, s.Seq, s.Time, s.Cluster = h.Index, h.Epoch, h.Seq, h.Time, h.Cluster
 	s.Leapt, s.Membership, s.SealRevision, s.Generation = h.Leapt, h.Membership, h.SealRevision, h.Generation
 	s.Revival = h.Revival
 	s.Term, s.TermSince, s.TermUses, s.Rotation = h.Term, h.TermSince, h.TermUses, h.Rotation
-	if h.Format == oldestSnapshot { // it knew no other term
+	if h.Format == oldestSnapshot { // format 1 predates barrier key rotation
 		s.Term, s.TermSince = 1, h.Cluster.Created
 	}
 	tx := newTxn(s)
-	if err := tx.read(dec, &h, run); err != nil {
+	if err := readRecords(tx, dec, &h, run); err != nil {
 		return nil, err
 	}
 	if err := dec.Decode(new(any)); err != io.EOF {
-		return nil, corrupt("data after the end of the snapshot")
+		return nil, stateerr.Corruptf("data after the end of the snapshot")
 	}
 	return tx.commit(), nil
 }
 
-func (tx *txn) read(dec *codec.Decoder, h *header, run Runner) error {
+func readRecords(tx *txn, dec *codec.Decoder, h *header, run Runner) error {
 	for _, step := range []func() error{
 		func() error {
-			return readTree(dec, h.Mounts, tx.mounts, func(m *Mount) []byte { return []byte(m.Path) })
+			return readTree(dec, h.Mounts, tx.mounts, func(m *stored.Mount) []byte { return []byte(m.Path) })
 		},
 		func() error {
-			return readTree(dec, h.Keys, tx.keys, func(k *Key) []byte { return appendKeyPath(nil, k.Mount, k.Name) })
+			return readTree(dec, h.Keys, tx.keys, func(k *stored.Key) []byte { return stored.AppendKeyPath(nil, k.Mount, k.Name) })
 		},
 		func() error {
-			return readTree(dec, h.Versions, tx.versions, func(v *KeyVersion) []byte {
-				return appendVersionPath(nil, v.Mount, v.Name, v.Number)
+			return readTree(dec, h.Versions, tx.versions, func(v *stored.KeyVersion) []byte {
+				return stored.AppendVersionPath(nil, v.Mount, v.Name, v.Number)
 			})
 		},
 		func() error {
-			return readTree(dec, h.Tombstones, tx.tombstones, func(t *Tombstone) []byte {
-				return appendKeyPath(nil, t.Mount, t.Name)
+			return readTree(dec, h.Tombstones, tx.tombstones, func(t *stored.Tombstone) []byte {
+				return stored.AppendKeyPath(nil, t.Mount, t.Name)
 			})
 		},
 		func() error {
-			return readTree(dec, h.Policies, tx.policies, func(p *Policy) []byte { return []byte(p.Name) })
+			return readTree(dec, h.Policies, tx.policies, func(p *stored.Policy) []byte { return []byte(p.Name) })
 		},
-		func() error { return tx.readTokens(dec, h, run) },
+		func() error { return tx.tokens.Read(dec, h.Format, h.Tokens, run) },
 		func() error {
-			return readTree(dec, h.Roles, tx.roles, func(r *TokenRole) []byte { return []byte(r.Name) })
-		},
-		func() error {
-			return readTree(dec, h.Quotas, tx.quotas, func(q *Quota) []byte { return []byte(q.Name) })
+			return readTree(dec, h.Roles, tx.roles, func(r *stored.TokenRole) []byte { return []byte(r.Name) })
 		},
 		func() error {
-			return readTree(dec, h.Proposals, tx.proposals, func(p *proposalChunk) []byte { return chunkPath(p.Number) })
+			return readTree(dec, h.Quotas, tx.quotas, func(q *stored.Quota) []byte { return []byte(q.Name) })
 		},
 		func() error {
-			return readTree(dec, h.Once, tx.once, func(r *OnceRecord) []byte { return oncePath(r.Once.Caller, r.Once.Key) })
+			return readTree(dec, h.Proposals, tx.dedup.Proposals, func(p *dedup.Page) []byte { return dedup.PagePath(p.Number) })
 		},
 		func() error {
-			return readTree(dec, h.Issuers, tx.issuers, func(i *Issuer) []byte { return []byte(i.Name) })
+			return readTree(dec, h.Once, tx.dedup.Once, func(r *stored.OnceRecord) []byte { return stored.OncePath(r.Once.Caller, r.Once.Key) })
 		},
 		func() error {
-			return readTree(dec, h.Profiles, tx.profiles, func(p *Profile) []byte { return profilePath(p.Issuer, p.Name) })
-		},
-		func() error { return tx.readIssued(dec, h.Issued, run) },
-		func() error {
-			return readTree(dec, h.Applications, tx.applications, func(a *Application) []byte { return []byte(a.Name) })
+			return readTree(dec, h.Issuers, tx.issuers, func(i *stored.Issuer) []byte { return []byte(i.Name) })
 		},
 		func() error {
-			return readTree(dec, h.AppRoles, tx.approles, func(r *AppRole) []byte { return []byte(r.Name) })
+			return readTree(dec, h.Profiles, tx.profiles, func(p *stored.Profile) []byte { return stored.ProfilePath(p.Issuer, p.Name) })
+		},
+		func() error { return tx.issued.Read(dec, h.Issued, run) },
+		func() error {
+			return readTree(dec, h.Applications, tx.applications, func(a *stored.Application) []byte { return []byte(a.Name) })
 		},
 		func() error {
-			return readTree(dec, h.SecretIDs, tx.secretIDs, func(s *SecretID) []byte { return secretPath(s.Role, s.Hash) })
+			return readTree(dec, h.AppRoles, tx.approles, func(r *stored.AppRole) []byte { return []byte(r.Name) })
 		},
 		func() error {
-			return readTree(dec, h.Wrapping, tx.wrapping, func(v *KeyVersion) []byte { return []byte(v.Mount) })
+			return readTree(dec, h.SecretIDs, tx.secretIDs, func(s *stored.SecretID) []byte { return stored.SecretPath(s.Role, s.Hash) })
 		},
-		func() error { return tx.readStaging(dec, h.Staging) },
+		func() error {
+			return readTree(dec, h.Wrapping, tx.wrapping, func(v *stored.KeyVersion) []byte { return []byte(v.Mount) })
+		},
+		func() error { return readStaging(tx, dec, h.Staging) },
 	} {
 		if err := step(); err != nil {
 			return err
 		}
 	}
-	return tx.index()
+	return rebuildIndexes(tx)
 }
 
-// index makes what is derived from the records and therefore not in a snapshot.
-func (tx *txn) index() error {
-	tx.keys.Root().Walk(func(path []byte, k *Key) bool {
+// rebuildIndexes rebuilds the derived indexes, which snapshots omit.
+func rebuildIndexes(tx *txn) error {
+	tx.keys.Root().Walk(func(path []byte, k *stored.Key) bool {
 		if k.Deleted != 0 {
-			tx.deleted.Insert(timed(k.DestroyAt, path), struct{}{})
+			tx.deleted.Insert(stored.TimePath(k.DestroyAt, path), struct{}{})
 		}
 		return false
 	})
-	tx.once.Root().Walk(func(path []byte, r *OnceRecord) bool {
-		caller := []byte(r.Once.Caller)
-		tx.onceTimes.Insert(timed(r.Time, path), struct{}{})
-		tx.onceOrder.Insert(onceOrderPath(caller, r.Time, r.Once.Key), struct{}{})
-		count, _ := tx.onceCount.Get(caller)
-		tx.onceCount.Insert(caller, count+1)
-		return false
-	})
-	if err := tx.indexCredentials(); err != nil {
+	if err := indexCredentials(tx); err != nil {
 		return err
 	}
-	var err error
-	tx.proposals.Root().Walk(func(_ []byte, p *proposalChunk) bool {
-		err = p.each(func(int64, []byte, Refusal) {})
-		return err != nil
-	})
-	return err
+	return tx.dedup.Reindex()
 }
 
 func readTree[T any](dec *codec.Decoder, count int, tx *btree.Txn[*T], path func(*T) []byte) error {
 	for range count {
 		v := new(T)
-		if err := decodeNext(dec, v); err != nil {
+		if err := msgpack.DecodeNext(dec, v); err != nil {
 			return err
 		}
 		if _, repeated := tx.Insert(path(v), v); repeated {
-			return corrupt("a record of type %T is there twice", v)
+			return stateerr.Corruptf("duplicate record of type %T", v)
 		}
 	}
 	return nil
 }
 
-func decodeNext(dec *codec.Decoder, v any) (err error) {
-	defer func() {
-		if r := recover(); r != nil {
-			err = corrupt("undecodable: %v", r)
-		}
-	}()
-	if err := dec.Decode(v); err != nil {
-		return corrupt("snapshot record of type %T: %v", v, err)
-	}
-	return nil
-}
-
-// Digest is the SHA-256 of what Write writes: equal on every node at the same
-// index.
+// Digest returns the SHA-256 of the snapshot of s. It is equal on all nodes at the same index.
 func (s *State) Digest() ([32]byte, error) {
 	h := sha256.New()
 	if err := s.Write(h); err != nil {
 		return [32]byte{}, fmt.Errorf("state digest: %w", err)
 	}
 	return [32]byte(h.Sum(nil)), nil
+}
+
+// indexCredentials rebuilds the role ID and secret ID expiry indexes.
+func indexCredentials(tx *txn) error {
+	repeated := false
+	tx.approles.Root().Walk(func(_ []byte, r *stored.AppRole) bool {
+		_, repeated = tx.roleIDs.Insert([]byte(r.RoleID), r.Name)
+		return repeated
+	})
+	if repeated {
+		return stateerr.Corruptf("two roles have the same role id")
+	}
+	tx.secretIDs.Root().Walk(func(path []byte, s *stored.SecretID) bool {
+		if s.Expire != 0 {
+			tx.secretExpiries.Insert(stored.TimePath(s.Expire, path), struct{}{})
+		}
+		return false
+	})
+	return nil
+}
+
+// Runner runs independent tasks, sequentially or in parallel, and returns when all have finished.
+type Runner func(tasks ...func())
+
+// Sequential runs tasks one after the other.
+func Sequential(tasks ...func()) {
+	for _, task := range tasks {
+		task()
+	}
 }

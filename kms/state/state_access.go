@@ -1,9 +1,13 @@
 package state
 
-import "time"
+import (
+	"slices"
 
-// TokenRole returns a token role by its name, or nil.
-func (s *State) TokenRole(name string) *TokenRole {
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// TokenRole returns the named token role, or nil.
+func (s *State) TokenRole(name string) *stored.TokenRole {
 	r, _ := s.roles.Get([]byte(name))
 	return r
 }
@@ -11,59 +15,81 @@ func (s *State) TokenRole(name string) *TokenRole {
 // TokenRoleNames returns the names of the token roles, sorted.
 func (s *State) TokenRoleNames() []string {
 	var names []string
-	s.roles.Root().Walk(func(_ []byte, r *TokenRole) bool { names = append(names, r.Name); return false })
+	s.roles.Root().Walk(func(_ []byte, r *stored.TokenRole) bool { names = append(names, r.Name); return false })
 	return names
 }
 
-// Quota returns a rate limit by its name, or nil.
-func (s *State) Quota(name string) *Quota {
+// Quota returns the named rate limit, or nil.
+func (s *State) Quota(name string) *stored.Quota {
 	q, _ := s.quotas.Get([]byte(name))
 	return q
 }
 
 // Quotas calls fn for each rate limit, in the order of their names.
-func (s *State) Quotas(fn func(*Quota)) {
-	s.quotas.Root().Walk(func(_ []byte, q *Quota) bool { fn(q); return false })
+func (s *State) Quotas(fn func(*stored.Quota)) {
+	s.quotas.Root().Walk(func(_ []byte, q *stored.Quota) bool { fn(q); return false })
 }
 
-// SameQuotas says whether both states hold the same rate limits.
+// SameQuotas reports whether s and o share their rate limits.
 func (s *State) SameQuotas(o *State) bool { return s.quotas.Root() == o.quotas.Root() }
 
-// When the barrier's term rotates by itself unless somebody configured it. Nonces
-// of 192 bits set no limit to the number of uses; a term that is replaced from
-// time to time bounds what one key in the wrong hands opens.
-const (
-	DefaultRotationInterval = 90 * 24 * time.Hour
-	DefaultRotationCommands = 1 << 32
-)
-
-// RotationNow is the rotation in force: the configured one, or the default.
-func (s *State) RotationNow() Rotation {
-	if s.Rotation == (Rotation{}) {
-		return Rotation{Interval: int64(DefaultRotationInterval), Commands: DefaultRotationCommands}
-	}
-	return s.Rotation
-}
-
-// Once returns what was done under a caller's idempotency key, or nil when it is
-// new or forgotten.
-func (s *State) Once(caller string, key []byte) *OnceRecord {
-	r, _ := s.once.Get(oncePath(caller, key))
+// Once returns the record for a caller's idempotency key, or nil if the key is new or has expired.
+func (s *State) Once(caller string, key []byte) *stored.OnceRecord {
+	r, _ := s.dedup.Once.Get(stored.OncePath(caller, key))
 	return r
 }
 
-// Repeats holds a repeated request to the first one. Errors: ErrOnceMismatch for
-// another request under the same key; *Spent when the first made a token.
-func (r *OnceRecord) Repeats(request []byte) error {
-	switch {
-	case string(r.Once.Request) != string(request):
-		return ErrOnceMismatch
-	case r.Accessor != "":
-		return &Spent{r.Accessor}
+// TokenByAccessor returns the token with the given accessor, or nil.
+func (s *State) TokenByAccessor(accessor string) *stored.Token {
+	if hash, ok := s.tokens.ByAccessor.Get([]byte(accessor)); ok {
+		return s.Token(hash)
 	}
-	return nil
+	prefix, ok := stored.AccessorPrefix(accessor)
+	if !ok {
+		return nil
+	}
+	var found *stored.Token
+	s.tokens.ByHash.Root().WalkPrefix(prefix, func(_ []byte, t *stored.Token) bool {
+		if t.Accessor == accessor {
+			found = t
+		}
+		return found != nil
+	})
+	return found
 }
 
-func oncePath(caller string, key []byte) []byte {
-	return append(append([]byte(caller), 0), key...)
+// Accessors returns the sorted accessors of all tokens that are not exhausted.
+func (s *State) Accessors() []string {
+	out := make([]string, 0, s.tokens.ByHash.Len())
+	s.tokens.ByHash.Root().Walk(func(_ []byte, t *stored.Token) bool {
+		if !t.Exhausted() {
+			out = append(out, t.Accessor)
+		}
+		return false
+	})
+	slices.Sort(out)
+	return out
+}
+
+// Policy returns the named policy, or nil.
+func (s *State) Policy(name string) *stored.Policy {
+	p, _ := s.policies.Get([]byte(name))
+	return p
+}
+
+// PolicyNames returns the sorted names of the stored policies.
+func (s *State) PolicyNames() []string {
+	var names []string
+	s.policies.Root().Walk(func(_ []byte, p *stored.Policy) bool { names = append(names, p.Name); return false })
+	return names
+}
+
+// SamePolicies reports whether s and o share their policies, so that compiled policies can be
+// reused.
+func (s *State) SamePolicies(o *State) bool { return s.policies.Root() == o.policies.Root() }
+
+// Token returns the token with the given hash, or nil. It may have expired.
+func (s *State) Token(hash []byte) *stored.Token {
+	t, _ := s.tokens.ByHash.Get(hash)
+	return t
 }

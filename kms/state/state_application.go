@@ -1,28 +1,50 @@
 package state
 
-import "github.com/signet-kms/signet/kms/state/btree"
+import (
+	"github.com/signet-kms/signet/kms/state/btree"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
 
-// Application returns an application by its name, or nil.
-func (s *State) Application(name string) *Application {
+// applicationTables is the part of State that holds applications and their AppRole credentials.
+type applicationTables struct {
+	applications   *btree.Tree[*stored.Application] // name → application
+	approles       *btree.Tree[*stored.AppRole]     // name → role
+	roleIDs        *btree.Tree[string]              // role id → name of the role
+	secretIDs      *btree.Tree[*stored.SecretID]    // role 0x00 hash → secret id
+	secretExpiries *btree.Tree[struct{}]            // be64 expiry, role 0x00 hash → nothing
+}
+
+func newApplicationTables() applicationTables {
+	return applicationTables{
+		applications:   btree.New[*stored.Application](),
+		approles:       btree.New[*stored.AppRole](),
+		roleIDs:        btree.New[string](),
+		secretIDs:      btree.New[*stored.SecretID](),
+		secretExpiries: btree.New[struct{}](),
+	}
+}
+
+// Application returns the named application, or nil.
+func (s *applicationTables) Application(name string) *stored.Application {
 	a, _ := s.applications.Get([]byte(name))
 	return a
 }
 
 // ApplicationNames returns the names of the applications, sorted.
-func (s *State) ApplicationNames() []string {
+func (s *applicationTables) ApplicationNames() []string {
 	var names []string
-	s.applications.Root().Walk(func(_ []byte, a *Application) bool { names = append(names, a.Name); return false })
+	s.applications.Root().Walk(func(_ []byte, a *stored.Application) bool { names = append(names, a.Name); return false })
 	return names
 }
 
-// AppRole returns a role by its name, or nil.
-func (s *State) AppRole(name string) *AppRole {
+// AppRole returns the named role, or nil.
+func (s *applicationTables) AppRole(name string) *stored.AppRole {
 	r, _ := s.approles.Get([]byte(name))
 	return r
 }
 
-// AppRoleByID returns a role by its role id, or nil.
-func (s *State) AppRoleByID(id string) *AppRole {
+// AppRoleByID returns the role with the given role ID, or nil.
+func (s *applicationTables) AppRoleByID(id string) *stored.AppRole {
 	name, ok := s.roleIDs.Get([]byte(id))
 	if !ok {
 		return nil
@@ -31,19 +53,19 @@ func (s *State) AppRoleByID(id string) *AppRole {
 }
 
 // AppRoleNames returns the names of the roles, sorted.
-func (s *State) AppRoleNames() []string {
+func (s *applicationTables) AppRoleNames() []string {
 	var names []string
-	s.approles.Root().Walk(func(_ []byte, r *AppRole) bool { names = append(names, r.Name); return false })
+	s.approles.Root().Walk(func(_ []byte, r *stored.AppRole) bool { names = append(names, r.Name); return false })
 	return names
 }
 
-// AppRolesOf returns the names of the roles that name an application, sorted.
-func (s *State) AppRolesOf(application string) []string {
+// AppRolesOf returns the sorted names of an application's roles.
+func (s *applicationTables) AppRolesOf(application string) []string {
 	return rolesOf(s.approles.Root(), application)
 }
 
-func rolesOf(roles *btree.Node[*AppRole], application string) (names []string) {
-	roles.Walk(func(_ []byte, r *AppRole) bool {
+func rolesOf(roles *btree.Node[*stored.AppRole], application string) (names []string) {
+	roles.Walk(func(_ []byte, r *stored.AppRole) bool {
 		if r.Application == application {
 			names = append(names, r.Name)
 		}
@@ -52,19 +74,19 @@ func rolesOf(roles *btree.Node[*AppRole], application string) (names []string) {
 	return names
 }
 
-// SecretID returns the secret id of a role with a hash, or nil. It may be expired.
-func (s *State) SecretID(role string, hash []byte) *SecretID {
-	id, _ := s.secretIDs.Get(secretPath(role, hash))
+// SecretID returns the role's secret ID with the given hash, or nil. It may have expired.
+func (s *applicationTables) SecretID(role string, hash []byte) *stored.SecretID {
+	id, _ := s.secretIDs.Get(stored.SecretPath(role, hash))
 	return id
 }
 
-// SecretIDByAccessor returns the secret id of a role with an accessor, or nil.
-func (s *State) SecretIDByAccessor(role, accessor string) (found *SecretID) {
-	prefix, ok := secretAccessorPrefix(accessor)
+// SecretIDByAccessor returns the role's secret ID with the given accessor, or nil.
+func (s *applicationTables) SecretIDByAccessor(role, accessor string) (found *stored.SecretID) {
+	prefix, ok := stored.SecretAccessorPrefix(accessor)
 	if !ok {
 		return nil
 	}
-	s.secretIDs.Root().WalkPrefix(secretPath(role, prefix), func(_ []byte, id *SecretID) bool {
+	s.secretIDs.Root().WalkPrefix(stored.SecretPath(role, prefix), func(_ []byte, id *stored.SecretID) bool {
 		if id.Accessor == accessor {
 			found = id
 		}
@@ -73,14 +95,7 @@ func (s *State) SecretIDByAccessor(role, accessor string) (found *SecretID) {
 	return found
 }
 
-// SecretIDs calls fn for each secret id of a role, expired ones among them.
-func (s *State) SecretIDs(role string, fn func(*SecretID)) {
-	s.secretIDs.Root().WalkPrefix(secretPath(role, nil), func(_ []byte, id *SecretID) bool { fn(id); return false })
-}
-
-// secretPath is the tree key of a secret id. The zero byte, which no name holds,
-// keeps those of the role "a" apart from those of "ab".
-func secretPath(role string, hash []byte) []byte {
-	path := make([]byte, 0, len(role)+1+len(hash))
-	return append(append(append(path, role...), 0), hash...)
+// SecretIDs calls fn for each of a role's secret IDs, including expired ones.
+func (s *applicationTables) SecretIDs(role string, fn func(*stored.SecretID)) {
+	s.secretIDs.Root().WalkPrefix(stored.SecretPath(role, nil), func(_ []byte, id *stored.SecretID) bool { fn(id); return false })
 }

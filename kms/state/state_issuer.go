@@ -1,49 +1,61 @@
 package state
 
+import "github.com/signet-kms/signet/kms/state/stored"
+
 // Issuer returns an issuer, or nil. It may be deleted.
-func (s *State) Issuer(name string) *Issuer {
+func (s *State) Issuer(name string) *stored.Issuer {
 	i, _ := s.issuers.Get([]byte(name))
 	return i
 }
 
-// Issuers calls fn for each issuer, deleted ones too, in the order of their names.
-func (s *State) Issuers(fn func(*Issuer)) {
-	s.issuers.Root().Walk(func(_ []byte, i *Issuer) bool { fn(i); return false })
+// Issuers calls fn for each issuer in name order, including deleted ones.
+func (s *State) Issuers(fn func(*stored.Issuer)) {
+	s.issuers.Root().Walk(func(_ []byte, i *stored.Issuer) bool { fn(i); return false })
 }
 
-// IssuerCount is how many issuers there are, deleted ones included.
+// IssuerCount returns the number of issuers, including deleted ones.
 func (s *State) IssuerCount() int { return s.issuers.Len() }
 
-// IssuerURLTaken says whether a new issuer cannot have this URL.
+// IssuerURLTaken reports whether url conflicts with an existing issuer.
 func (s *State) IssuerURLTaken(url string) bool { return urlTaken(s.issuers.Root(), url) }
 
-// SameIssuers says whether both states hold the same issuers, profiles and
-// versions of issuers' keys.
+// SameIssuers reports whether s and o share their issuers, profiles and issuer key versions.
 func (s *State) SameIssuers(o *State) bool { return s.issuers.Root() == o.issuers.Root() }
 
 // Profile returns a profile of an issuer, or nil.
-func (s *State) Profile(issuer, name string) *Profile {
-	p, _ := s.profiles.Get(profilePath(issuer, name))
+func (s *State) Profile(issuer, name string) *stored.Profile {
+	p, _ := s.profiles.Get(stored.ProfilePath(issuer, name))
 	return p
 }
 
 // Profiles calls fn for each profile of an issuer, in the order of their names.
-func (s *State) Profiles(issuer string, fn func(*Profile)) {
-	s.profiles.Root().WalkPrefix(profilePath(issuer, ""), func(_ []byte, p *Profile) bool { fn(p); return false })
+func (s *State) Profiles(issuer string, fn func(*stored.Profile)) {
+	s.profiles.Root().WalkPrefix(stored.ProfilePath(issuer, ""), func(_ []byte, p *stored.Profile) bool { fn(p); return false })
 }
-
-// profilePath is the tree key of a profile; no name holds a slash.
-func profilePath(issuer, name string) []byte { return []byte(issuer + "/" + name) }
 
 // PendingVersion returns the version of an issuer's key that is published and not
 // active yet, or nil.
-func (s *State) PendingVersion(i *Issuer) *KeyVersion {
+func (s *State) PendingVersion(i *stored.Issuer) *stored.KeyVersion {
 	k := s.Key(i.Mount, i.Name)
 	if k == nil {
 		return nil
 	}
-	if v := s.Version(k.Mount, k.Name, k.Latest); v != nil && v.State == Pending {
+	if v := s.Version(k.Mount, k.Name, k.Latest); v != nil && v.State == stored.Pending {
 		return v
 	}
 	return nil
+}
+
+// Lifetime returns how long from now, in nanoseconds, a verifier may still accept a token already
+// signed by v, a version of i's key. A token's exp is at most one TTL after its nbf.
+func (s *State) Lifetime(i *stored.Issuer, v *stored.KeyVersion) int64 {
+	ttl := i.Marks.TTL
+	if v.Imported && s.Membership.Level >= 2 { // profiles did not limit the former signer's tokens
+		former := v.FormerTTL
+		if former == 0 {
+			former = stored.MaxFormerTTL
+		}
+		ttl = max(ttl, former)
+	}
+	return stored.Nanos(stored.RetirementLag, ttl, i.Marks.NotBefore, i.Marks.Leeway, i.Marks.MaxAge)
 }

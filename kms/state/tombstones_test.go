@@ -8,10 +8,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
-func readLines(lines ...string) (*Tombstones, error) {
-	t := NewTombstones()
+func readLines(lines ...string) (*tombstone.Set, error) {
+	t := tombstone.NewSet()
 	for _, line := range lines {
 		if err := t.Add([]byte(line)); err != nil {
 			return nil, err
@@ -20,19 +24,20 @@ func readLines(lines ...string) (*Tombstones, error) {
 	return t, t.Done()
 }
 
-// entries is n entries about tokens, from a number on.
+// entries returns a line with n token entries, numbered from from.
 func entries(from, n int) string {
 	var b []byte
 	for i := range n {
 		b = append(binary.BigEndian.AppendUint64(b, 0), make([]byte, 8)...)
 		binary.BigEndian.PutUint32(b[len(b)-16:], uint32(from+i))
 		b = binary.BigEndian.AppendUint32(b, 77)
-		b = binary.BigEndian.AppendUint64(b, uint64(markRevoked))
+		b = binary.BigEndian.AppendUint64(b, uint64(issued.MarkRevoked))
 	}
 	return `{"issued":"` + base64.StdEncoding.EncodeToString(b) + `"}`
 }
 
 func TestTombstoneLinesHaveOneForm(t *testing.T) {
+	t.Parallel()
 	const (
 		destroyed = `{"destroyed":{"mount":"m","name":"a","last":2,"at":5}}`
 		key       = `{"key":{"mount":"m","name":"b","latest":3,"min_available":1,"min_decryption":1,"min_encryption":0}}`
@@ -40,17 +45,17 @@ func TestTombstoneLinesHaveOneForm(t *testing.T) {
 		blocked   = `{"blocked":{"name":"app","since":7}}`
 		allowed   = `{"application":"web"}`
 	)
-	good, err := readLines(destroyed, key, version, blocked, allowed, entries(1, issuedALine), entries(issuedALine+1, 3))
+	good, err := readLines(destroyed, key, version, blocked, allowed, entries(1, tombstone.EntriesPerLine), entries(tombstone.EntriesPerLine+1, 3))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n := good.Counts(); n != (TombstoneCounts{1, 1, 1, 1, issuedALine + 3}) {
+	if n := good.Counts(); n != (tombstone.Counts{Destroyed: 1, Keys: 1, Versions: 1, Applications: 1, Issued: tombstone.EntriesPerLine + 3}) {
 		t.Errorf("%+v", n)
 	}
-	if v := good.versionsOf("m", "b"); len(v) != 1 || v[0].Number != 2 || len(good.versionsOf("m", "a")) != 0 {
+	if v := good.VersionsOf("m", "b"); len(v) != 1 || v[0].Number != 2 || len(good.VersionsOf("m", "a")) != 0 {
 		t.Errorf("%+v", v)
 	}
-	for what, lines := range map[string][]string{
+	for desc, lines := range map[string][]string{
 		"nothing":                 {""},
 		"no object":               {"1"},
 		"an empty object":         {"{}"},
@@ -81,24 +86,24 @@ func TestTombstoneLinesHaveOneForm(t *testing.T) {
 		"half an entry":           {`{"issued":"AAAA"}`},
 		"entries out of order":    {entries(2, 1) + "", entries(1, 1)},
 		"a line that is not full": {entries(1, 2), entries(3, 2)},
-		"entries again":           {entries(1, issuedALine), entries(issuedALine, 1)},
-		"a mark that none has":    {`{"issued":"` + base64.StdEncoding.EncodeToString(make([]byte, issuedSize)) + `"}`},
-		"a line too long":         {`{"blocked":{"name":"` + strings.Repeat("a", MaxTombstoneLine) + `","since":7}}`},
+		"entries again":           {entries(1, tombstone.EntriesPerLine), entries(tombstone.EntriesPerLine, 1)},
+		"a mark that none has":    {`{"issued":"` + base64.StdEncoding.EncodeToString(make([]byte, issued.EntrySize)) + `"}`},
+		"a line too long":         {`{"blocked":{"name":"` + strings.Repeat("a", tombstone.MaxLine) + `","since":7}}`},
 	} {
-		if _, err := readLines(lines...); !errors.Is(err, errTombstone) {
-			t.Errorf("%s: %v", what, err)
+		if _, err := readLines(lines...); !errors.Is(err, tombstone.ErrInvalid) {
+			t.Errorf("%s: %v", desc, err)
 		}
 	}
 }
 
-// What is read is what was written, and nothing else is read.
+// Any input that parses must re-encode to the same bytes.
 func FuzzTombstones(f *testing.F) {
 	m, i := issuing(f, "acme")
 	deletable(m, "web")
 	m.ok(&DeleteKey{Mount: testMount, Name: "web"})
 	id := m.key(i).Token("jti")
 	m.ok(revoking(i, Revocation{ID: id[:], Exp: m.now/1e9 + 600}))
-	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 1, State: Suspended})
+	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 1, State: stored.Suspended})
 	m.ok(application("app"))
 	m.ok(&SetApplicationState{Name: "app", Blocked: true})
 	m.ok(application("web"))
@@ -108,7 +113,7 @@ func FuzzTombstones(f *testing.F) {
 	f.Add([]byte(entries(1, 3) + "\n"))
 	f.Add([]byte("{}\n"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		in := NewTombstones()
+		in := tombstone.NewSet()
 		for line := range bytes.Lines(b) {
 			whole, ended := bytes.CutSuffix(line, []byte("\n"))
 			if !ended || in.Add(whole) != nil {

@@ -1,16 +1,22 @@
 package state
 
-import "testing"
+import (
+	"testing"
 
-// A role that is made again after the upgrade is not the one that gave the tokens.
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// The upgrade makes tokens of deleted roles non-renewable, so that a recreated role cannot renew
+// them.
 func TestTheUpgradeEndsRenewalsOfDeletedRoles(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	for _, role := range []string{"kept", "deleted"} {
-		m.ok(&PutTokenRole{Role: TokenRole{Name: role}})
+		m.ok(&PutTokenRole{Role: stored.TokenRole{Name: role}})
 		m.ok(approle(role, ""))
 		created, login := token("created "+role, "root", 0), token("login "+role, "root", 0)
 		created.Token.Renewable, created.Token.Role = true, role
-		login.Token.Renewable, login.Token.Path, login.Token.Meta = true, LoginPath, map[string]string{LoginRole: role}
+		login.Token.Renewable, login.Token.Path, login.Token.Meta = true, stored.LoginPath, map[string]string{stored.LoginRole: role}
 		m.ok(created)
 		m.ok(login)
 	}
@@ -24,26 +30,28 @@ func TestTheUpgradeEndsRenewalsOfDeletedRoles(t *testing.T) {
 	}
 }
 
-// The revocations of an issuer from before feature level 2 end with it. Its kids are barred,
-// which does not stop tokens that have none.
+// An issuer created below feature level 2 loses its revocations when destroyed. Banning its kids
+// does not stop tokens without a kid, so those are refused separately.
 func TestTheKeyOfAnOlderIssuerComesBackForTokensWithAKID(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	v := version("one", 1)
 	v.Imported, v.Public = true, []byte("key")
 	m.ok(m.issuerWith("https://a.example", v))
 	m.raise()
-	m.drop("one")
+	m.destroyIssuer("one")
 	v.Name, v.KID = "two", "another kid"
-	again := m.ok(m.issuerWith("https://a.example", v)).(*Issuer)
+	again := m.ok(m.issuerWith("https://a.example", v)).(*stored.Issuer)
 	if !m.s.NeedsKID(m.key(again), &v) {
 		t.Error("revoked tokens without a kid are active again")
 	}
-	if m.s.NeedsKID(m.key(again), &KeyVersion{Public: []byte("another key")}) {
+	if m.s.NeedsKID(m.key(again), &stored.KeyVersion{Public: []byte("another key")}) {
 		t.Error("tokens of another key need a kid")
 	}
 }
 
 func TestAFingerprintIsLeftOutDuringAnUpgrade(t *testing.T) {
+	t.Parallel()
 	v := version("acme", 1)
 	v.Fingerprint = hash("secret")
 	for _, c := range []Command{&CreateIssuer{Version: v}, &RotateIssuer{Version: v}} {
@@ -53,10 +61,11 @@ func TestAFingerprintIsLeftOutDuringAnUpgrade(t *testing.T) {
 	}
 }
 
-// Below feature level 2 an entry is kept for as long as the tokens of the profiles live.
+// Below feature level 2, entries only outlive the profiles' tokens. The upgrade extends them.
 func TestTheUpgradeKeepsRevocationsForAFormerSignersTokens(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
-	i := m.takeOver("legacy", "https://a.example", "old", 0)
+	i := m.importIssuer("legacy", "https://a.example", "old", 0)
 	id := m.key(i).Subject("user:1")
 	m.ok(revoking(i, Revocation{ID: bytesOf(id), CutOff: true}))
 	m.raise()

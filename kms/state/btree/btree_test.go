@@ -37,7 +37,7 @@ func checkShape(t *testing.T, n *Node[int], root bool) (height int) {
 	return height + 1
 }
 
-// check compares every way to read a tree with a map.
+// check compares the results of every read method with a model map.
 func check(t *testing.T, tree *Tree[int], model map[string]int, probes ...string) {
 	t.Helper()
 	root, keys := tree.Root(), slices.Sorted(maps.Keys(model))

@@ -1,13 +1,13 @@
-// Package btree is the ordered map of the replicated state: a persistent B+ tree with
-// byte strings as keys. A Txn copies the nodes that it changes and shares all others
-// with the Tree it began from. An entry takes about 45 bytes beside its key and is no
-// heap object of its own, which keeps garbage collection cheap with millions of them.
+// Package btree implements the ordered map used by the replicated state: a persistent B+ tree with
+// byte-string keys. A Txn copies the nodes it changes and shares the rest with the original Tree.
+// An entry takes about 45 bytes plus its key and is not a separate heap object, which keeps garbage
+// collection cheap with millions of entries.
 //
-// It never copies or changes a key or a value: the caller must not change them either,
-// once they are inserted. It has no I/O, no clock, no randomness and no locks.
+// It never copies or modifies keys and values, and callers must not modify them after insertion. It
+// uses no I/O, clock, randomness or locks.
 //
-// The invariant: a Tree never changes, so any number of goroutines may read it. Its
-// shape depends on the order of earlier changes; no result does.
+// A Tree is immutable and safe for concurrent reads. Its shape depends on the order of past
+// changes, but no result does.
 //
-// Start reading at node.go (layout and lookups), then txn.go (changes).
+// Start with node.go (layout and lookups), then txn.go (changes).
 package btree

@@ -2,17 +2,17 @@ package btree
 
 import "bytes"
 
-// maxEntries bounds a node. A change copies one node per level, so wider nodes make
-// more garbage, and narrower ones more objects.
+// maxEntries is the capacity of a node. A change copies one node per level, so wider nodes create
+// more garbage, while narrower ones need more heap objects.
 const maxEntries = 16
 
 // Node is a subtree. All its leaves are equally deep, and only a root may be empty.
 type Node[T any] struct {
-	owner   *owner     // the Txn that holds the same one may change this node in place
+	owner   *owner     // a Txn with the same owner may modify the node in place
 	entries []entry[T] // sorted by key; the array is shared with no other node
 }
 
-// entry is a key with its value in a leaf, and a child with its smallest key elsewhere.
+// entry holds a key and value in a leaf, or a child and its smallest key in an inner node.
 type entry[T any] struct {
 	key   []byte
 	value T
@@ -21,7 +21,7 @@ type entry[T any] struct {
 
 func (n *Node[T]) isLeaf() bool { return len(n.entries) == 0 || n.entries[0].child == nil }
 
-// link is the entry for n in its parent.
+// link returns the entry that points to n from its parent.
 func (n *Node[T]) link() entry[T] { return entry[T]{key: n.entries[0].key, child: n} }
 
 // search returns the position of the last entry whose key is not greater than key, -1

@@ -9,8 +9,8 @@ import (
 	iradix "github.com/hashicorp/go-immutable-radix/v2"
 )
 
-// Nodes of earlier releases keep the state in radix trees, and must come to the same
-// results and snapshots during a rolling upgrade.
+// Earlier releases keep the state in radix trees. Both must produce the same results and snapshots
+// during a rolling upgrade.
 func TestSameResultsAsARadixTree(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))

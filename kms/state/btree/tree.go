@@ -9,8 +9,8 @@ type Tree[T any] struct {
 // New returns an empty tree.
 func New[T any]() *Tree[T] { return &Tree[T]{root: &Node[T]{}} }
 
-// FromSorted builds a tree of count entries in linear time. at returns the entry at a
-// position; the keys must rise strictly, which is not checked.
+// FromSorted builds a tree of count entries in linear time. at returns the i'th entry. Keys must be
+// strictly increasing; this is not checked.
 func FromSorted[T any](count int, at func(i int) (key []byte, value T)) *Tree[T] {
 	if count == 0 {
 		return New[T]()
@@ -43,12 +43,12 @@ func pack[T any](count int, at func(i int) entry[T]) []*Node[T] {
 // Len returns the number of entries.
 func (t *Tree[T]) Len() int { return t.size }
 
-// Root returns the root, which is the same pointer as that of the tree that t was made
-// from exactly if nothing was inserted or deleted in between.
+// Root returns the root node. The pointer changes if and only if a transaction inserts or deletes
+// an entry.
 func (t *Tree[T]) Root() *Node[T] { return t.root }
 
 // Get returns the value of key, and whether there is one.
 func (t *Tree[T]) Get(key []byte) (T, bool) { return t.root.Get(key) }
 
-// Txn begins a transaction. t stays as it is.
+// Txn starts a transaction. It never modifies t.
 func (t *Tree[T]) Txn() *Txn[T] { return &Txn[T]{tree: t} }

@@ -2,19 +2,19 @@ package btree
 
 import "slices"
 
-// minEntries is the least that a node other than the root holds. It is well under half
-// of maxEntries, so that alternating inserts and deletes do not split and merge each time.
+// minEntries is the minimum size of a non-root node. It is well under half of maxEntries, so that
+// alternating inserts and deletes do not split and merge each time.
 const minEntries = maxEntries / 4
 
-// owner marks the nodes that a Txn made since its last commit. It has a size, because
-// pointers to values without one may be equal.
+// owner marks the nodes that a Txn created since its last commit. It has a field because pointers
+// to zero-size values may compare equal.
 type owner struct{ _ byte }
 
-// Txn makes a new Tree from an old one. It is used by one goroutine, and may be used on
-// after Commit.
+// Txn builds a new Tree from an existing one. It remains usable after Commit and is not safe for
+// concurrent use.
 type Txn[T any] struct {
 	tree  *Tree[T] // private to the Txn while owner is set
-	owner *owner   // nil: nothing changed since the beginning or the last commit
+	owner *owner   // nil if there are no uncommitted changes
 }
 
 // Root returns the root with all changes so far. It is valid until the next change: do
@@ -30,7 +30,7 @@ func (t *Txn[T]) Commit() *Tree[T] {
 	return t.tree
 }
 
-// Insert sets the value of key, and returns the one it replaced, if any. It keeps key.
+// Insert sets the value of key and returns the previous value, if any. It retains key.
 func (t *Txn[T]) Insert(key []byte, value T) (old T, replaced bool) {
 	root := t.writableRoot()
 	if old, replaced = t.insert(root, key, value); !replaced {
@@ -43,7 +43,7 @@ func (t *Txn[T]) Insert(key []byte, value T) (old T, replaced bool) {
 	return old, replaced
 }
 
-// insert may leave n, which is writable, with one entry too many.
+// insert adds to the writable node n, and may leave it one entry over capacity.
 func (t *Txn[T]) insert(n *Node[T], key []byte, value T) (old T, replaced bool) {
 	i, equal := n.search(key)
 	if n.isLeaf() {
@@ -78,7 +78,8 @@ func (t *Txn[T]) Delete(key []byte) (old T, existed bool) {
 	return old, true
 }
 
-// delete may leave n, which is writable and holds key, with one entry too few.
+// delete removes key from the writable node n, which must contain it, and may leave n one entry
+// short.
 func (t *Txn[T]) delete(n *Node[T], key []byte) {
 	i, _ := n.search(key)
 	if n.isLeaf() {
@@ -100,8 +101,8 @@ func (t *Txn[T]) split(parent *Node[T], i int) {
 	parent.entries = slices.Replace(parent.entries, i, i+1, t.newNode(entries[:half]).link(), t.newNode(entries[half:]).link())
 }
 
-// merge replaces children i and i+1 of the writable parent by one, or by two of equal
-// size if that is too large.
+// merge joins children i and i+1 of the writable parent, and splits the result evenly if it is too
+// large.
 func (t *Txn[T]) merge(parent *Node[T], i int) {
 	both := &Node[T]{owner: t.owner, entries: slices.Concat(parent.entries[i].child.entries, parent.entries[i+1].child.entries)}
 	parent.entries = slices.Replace(parent.entries, i, i+2, both.link())
@@ -126,7 +127,8 @@ func (t *Txn[T]) writable(n *Node[T]) *Node[T] {
 	return t.newNode(n.entries)
 }
 
-// newNode copies entries, with room for the one that most transactions add.
+// newNode copies entries into a new node with room for one more, which is all most transactions
+// add.
 func (t *Txn[T]) newNode(entries []entry[T]) *Node[T] {
 	return &Node[T]{owner: t.owner, entries: append(make([]entry[T], 0, len(entries)+1), entries...)}
 }

@@ -1,0 +1,157 @@
+package state
+
+import (
+	"slices"
+
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// Epoch is a new leader's first command. Later commands are numbered from 1 in the new, higher
+// epoch.
+type Epoch struct{}
+
+func (*Epoch) apply(*txn) error { return nil }
+
+// Tick only advances replicated time, so that expired records are removed from an idle cluster.
+type Tick struct{}
+
+func (*Tick) apply(*txn) error { return nil }
+
+// Genesis initialises the cluster. It is the first command in the log and is applied only once.
+type Genesis struct {
+	Cluster stored.Cluster `codec:"c"`
+	Mount   stored.Mount   `codec:"m"`
+	Default stored.Policy  `codec:"p"`           // the text of the default policy
+	Root    stored.Token   `codec:"r"`           // the root token
+	Level   uint64         `codec:"l,omitempty"` // initial feature level, taken from the initialising build
+}
+
+func (c *Genesis) apply(tx *txn) error {
+	if tx.next.Cluster.ID != "" {
+		return stateerr.ErrGenesisTwice
+	}
+	if c.Cluster.ID == "" || len(c.Cluster.TokenKey) != 32 || len(c.Cluster.AuditKey) != 32 {
+		return stateerr.Corruptf("genesis without cluster id or keys")
+	}
+	tx.next.Cluster = c.Cluster
+	tx.next.TermSince = tx.next.Time
+	tx.next.Membership.Level = c.Level
+	mount, policy := c.Mount, c.Default
+	tx.mounts.Insert([]byte(mount.Path), &mount)
+	tx.policies.Insert([]byte(policy.Name), &policy)
+	return tx.insertToken(c.Root)
+}
+
+// SetAutopilot replaces the autopilot settings. Basis: the previous Membership.Autopilot. Result:
+// nil.
+type SetAutopilot struct {
+	Config stored.Autopilot `codec:"c"`
+	Basis
+}
+
+func (c *SetAutopilot) apply(tx *txn) error {
+	if err := checkBasis(c.Basis, tx.next.Membership.Autopilot); err != nil {
+		return err
+	}
+	set := c.Config
+	tx.next.Membership.Autopilot = &set
+	return nil
+}
+
+func (c *SetAutopilot) downgrade(uint64) Command { d := *c; d.Basis = Basis{}; return &d }
+
+// MaxJoinTokens limits the number of stored join tokens.
+const MaxJoinTokens = 64
+
+// SetRoster activates the membership record in the same log entry. Version must be the current
+// version plus one. If JoinToken is set, the token is marked as used by Incarnation, and only that
+// node may use it again. Result: nil.
+type SetRoster struct {
+	Version     uint64        `codec:"v"`
+	CAKey       stored.Secret `codec:"k,omitempty"` // set only if the cluster has no CA key yet
+	JoinToken   string        `codec:"j,omitempty"` // ID of the join token
+	Incarnation string        `codec:"i,omitempty"`
+}
+
+func (c *SetRoster) apply(tx *txn) error {
+	m := &tx.next.Membership
+	if c.Version != m.Version+1 {
+		return stateerr.ErrRosterChanged
+	}
+	tokens := m.JoinTokens
+	if c.JoinToken != "" {
+		i := slices.IndexFunc(tokens, func(t stored.JoinToken) bool { return t.ID == c.JoinToken })
+		if i < 0 || tokens[i].Expire <= tx.next.Time || tokens[i].Used != "" && tokens[i].Used != c.Incarnation {
+			return stateerr.ErrJoinToken
+		}
+		tokens = slices.Clone(tokens)
+		tokens[i].Used = c.Incarnation
+	}
+	if len(c.CAKey) != 0 && len(m.CAKey) != 0 {
+		return stateerr.ErrRosterChanged // another leader created a CA key first; earlier builds stopped here
+	}
+	m.Version, m.JoinTokens = c.Version, tokens
+	if len(c.CAKey) != 0 {
+		m.CAKey = c.CAKey
+	}
+	return nil
+}
+
+// CreateJoinToken stores a join token and removes expired ones. Result: nil.
+type CreateJoinToken struct {
+	Token stored.JoinToken `codec:"t"`
+}
+
+func (c *CreateJoinToken) apply(tx *txn) error {
+	t := c.Token
+	if t.ID == "" || len(t.Hash) != 32 || t.NodeID == "" {
+		return stateerr.Corruptf("join token lacks an id, hash or node id")
+	}
+	kept := slices.DeleteFunc(slices.Clone(tx.next.Membership.JoinTokens), func(o stored.JoinToken) bool { return o.Expire <= tx.next.Time })
+	if len(kept) >= MaxJoinTokens {
+		return stateerr.ErrTooManyJoinToken
+	}
+	tx.next.Membership.JoinTokens = append(kept, t)
+	return nil
+}
+
+// DeleteJoinToken removes a join token. Result: bool, whether it existed.
+type DeleteJoinToken struct {
+	ID string `codec:"i"`
+}
+
+func (c *DeleteJoinToken) apply(tx *txn) error {
+	before := tx.next.Membership.JoinTokens
+	kept := slices.DeleteFunc(slices.Clone(before), func(o stored.JoinToken) bool { return o.ID == c.ID })
+	tx.result = len(kept) != len(before)
+	tx.next.Membership.JoinTokens = kept
+	return nil
+}
+
+// SetClusterLevel raises the cluster's feature level once every member supports it. The same log
+// entry carries a new membership record with that level, so that a sealed node that is too old also
+// stops. Result: nil.
+type SetClusterLevel struct {
+	Level   uint64 `codec:"l"`
+	Version uint64 `codec:"v"` // the current membership version plus one
+}
+
+func (c *SetClusterLevel) apply(tx *txn) error {
+	m := &tx.next.Membership
+	switch {
+	case c.Version != m.Version+1: // a member whose level was not checked may have joined
+		return stateerr.ErrRosterChanged
+	case c.Level <= m.Level:
+		return stateerr.ErrLevelFalls
+	case c.Level > Level:
+		return stateerr.Corruptf("the cluster goes to feature level %d, and this build knows levels up to %d: start the version that the other nodes run", c.Level, Level)
+	}
+	m.Version, m.Level = c.Version, c.Level
+	tx.banCompromisedKeys(tx.versions.Root())
+	if tx.atLevel(3) {
+		tx.tokens.EndRenewals(tx.roleDeleted)
+		tx.extendRevokedBeforeForImports()
+	}
+	return nil
+}

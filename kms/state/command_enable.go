@@ -1,0 +1,67 @@
+package state
+
+import (
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// Waits reports whether v is waiting for EnableRestored. Automatic rotation is paused meanwhile, so
+// that a disabled key does not gain a usable version.
+func (s *State) Waits(v *stored.KeyVersion) bool { return s.Revival.Suspended(v) }
+
+// EnableRestored re-enables the versions of a key that a disaster-recovery restore suspended,
+// making them active or retired again. Versions suspended by an operator, before or after the
+// restore, stay suspended. Result: int, the number of versions enabled.
+type EnableRestored struct {
+	Mount string `codec:"m"`
+	Name  string `codec:"n"`
+}
+
+func (c *EnableRestored) apply(tx *txn) error {
+	k, err := tx.key(c.Mount, c.Name)
+	switch {
+	case err != nil:
+		return err
+	case k.Deleted != 0:
+		return stateerr.ErrKeyDeleted
+	}
+	n := 0
+	for _, v := range tx.versionsOf(k.Mount, k.Name) {
+		if !tx.next.Revival.Suspended(v) {
+			continue
+		}
+		tx.setVersionState(v, v.StateWhenEnabled())
+		n++
+	}
+	if n == 0 {
+		return stateerr.ErrNotRestored
+	}
+	if old, ok := tx.issuers.Get([]byte(k.Issuer)); ok {
+		i := *old
+		tx.putIssuer(&i)
+	}
+	tx.result = n
+	return nil
+}
+
+// replayResult returns 0: the original proposal already enabled the versions.
+func (*EnableRestored) replayResult(*txn) any { return 0 }
+
+// Restored calls fn for each key that has versions waiting for EnableRestored, passing their count.
+// Deleted keys are skipped.
+func (s *State) Restored(fn func(k *stored.Key, versions int)) {
+	if s.Revival == nil {
+		return
+	}
+	s.Keys(func(k *stored.Key) {
+		n := 0
+		s.EachVersion(k, func(v *stored.KeyVersion) {
+			if s.Revival.Suspended(v) {
+				n++
+			}
+		})
+		if n > 0 && k.Deleted == 0 {
+			fn(k, n)
+		}
+	})
+}

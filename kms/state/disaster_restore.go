@@ -1,0 +1,246 @@
+package state
+
+import (
+	"github.com/signet-kms/signet/kms/state/btree"
+	"github.com/signet-kms/signet/kms/state/internal/dedup"
+	"github.com/signet-kms/signet/kms/state/internal/tokenstore"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/tombstone"
+)
+
+// Resurrection holds the inputs to Resurrect other than the backup, including the time and all
+// random values.
+type Resurrection struct {
+	Now        int64          // unix nanoseconds
+	Tombstones *tombstone.Set // if nil, keys destroyed and JWTs revoked after the backup come back
+	Known      Known          // position at which Tombstones was taken
+
+	Term          uint64        // new barrier key version
+	SealRevision  uint64        // revision of the new seal record
+	RosterVersion uint64        // version of the new membership record
+	CAKey         stored.Secret // private key of the new cluster CA
+	Root          stored.Token  // the only token in the restored state
+	Revival       stored.Revival
+}
+
+// Known is a position in the former cluster's history.
+type Known struct {
+	Generation uint64
+	Index      uint64
+	Epoch      uint64 // command epoch
+	Time       int64  // replicated time in Unix nanoseconds
+}
+
+// indexStep is the multiple that a restored cluster's index is rounded up to. Indexes that clients
+// got from the former cluster are then already in the past, so no request waits for one.
+const indexStep = 1_000_000_000
+
+// restoredGrace is the minimum grace period, in nanoseconds, for deleted keys after a restore
+// without tombstones.
+const restoredGrace = 7 * 24 * 60 * 60 * 1e9
+
+// Resurrected reports the effects of Resurrect. Each list holds at most MaxNames key names.
+type Resurrected struct {
+	Keys      int      `json:"disabled_keys"`     // keys with versions that the restore suspended
+	Suspended int      `json:"disabled_versions"` // versions that now wait for EnableRestored
+	Names     []string `json:"disabled_key_names"`
+	Kept      int      `json:"suspended_before"` // versions already suspended, which EnableRestored skips
+
+	Cancelled  int `json:"pending_erased"`      // versions erased within their lead time; they never signed
+	Marked     int `json:"encryptions_spent"`   // versions marked exhausted because their encryption count is unknown
+	Tokens     int `json:"tokens_revoked"`      // auth tokens
+	SecretIDs  int `json:"secret_ids_revoked"`  // AppRole secret IDs
+	JoinTokens int `json:"join_tokens_revoked"` // node join tokens
+	Roles      int `json:"roles_closed"`        // roles that now require a secret ID
+
+	Destroyed     int      `json:"keys_kept_destroyed"` // keys destroyed by the tombstones
+	DestroyedKeys []string `json:"keys_kept_destroyed_names"`
+	Ended         int      `json:"versions_kept_dead"` // versions destroyed, compromised, retired or suspended by the tombstones
+	EndedKeys     []string `json:"versions_kept_dead_names"`
+	Lost          int      `json:"keys_lost"` // keys created after the backup
+	LostKeys      []string `json:"keys_lost_names"`
+	LostVersions  int      `json:"versions_lost"`        // versions added to the backup's keys after it was taken
+	Blocked       int      `json:"applications_blocked"` // applications blocked by the tombstones
+	Issued        int      `json:"revocations_kept"`     // revocation entries added by the tombstones
+}
+
+func appendName(names []string, name string) []string {
+	if len(names) >= MaxNames || len(names) > 0 && names[len(names)-1] == name {
+		return names
+	}
+	return append(names, name)
+}
+
+// Resurrect performs a disaster-recovery restore: it builds the initial state for an empty data
+// directory from a backup. It applies the tombstones, suspends every usable key version, and
+// replaces all credentials with r.Root. It does not modify backup. Errors: ErrOlderTombstones,
+// *stateerr.Corruption.
+func Resurrect(backup *State, r *Resurrection) (*State, *Resurrected, error) {
+	known := Known{Generation: backup.Generation, Index: backup.Index, Epoch: backup.Epoch, Time: backup.Time}
+	if r.Tombstones != nil {
+		if k := r.Known; k.Generation < known.Generation || k.Generation == known.Generation && k.Index < known.Index {
+			return nil, nil, stateerr.ErrOlderTombstones
+		}
+		known = r.Known
+	}
+	b := &restorer{tx: newTxn(backup), params: r, earlier: backup.Revival, report: &Resurrected{Names: []string{}, DestroyedKeys: []string{}, EndedKeys: []string{}, LostKeys: []string{}}}
+	b.begin(backup, known)
+	b.dropCredentials(backup)
+	if r.Tombstones != nil {
+		b.applyTombstones(r.Tombstones)
+	}
+	b.suspendAll()
+	b.bumpIssuerRevisions()
+	if err := b.tx.insertToken(r.Root); err != nil {
+		return nil, nil, err
+	}
+	return b.tx.commit(), b.report, nil
+}
+
+// restorer holds the working state of a disaster-recovery restore.
+type restorer struct {
+	tx      *txn
+	params  *Resurrection
+	earlier *stored.Revival // the previous such restore recorded in the backup, or nil
+	report  *Resurrected
+}
+
+// begin advances the index, epoch, generation and time past any value the former cluster may have
+// used.
+func (b *restorer) begin(backup *State, known Known) {
+	s := &b.tx.next
+	suspended := max(backup.Time+1, known.Time+1, b.params.Now) // later than every past suspension
+	s.Time = suspended + 1                                      // future suspensions are later still, even with a slow clock
+	s.Leapt = s.Time                                            // delays irreversible steps
+	s.Index = (max(backup.Index, known.Index)/indexStep + 1) * indexStep
+	s.Epoch, s.Seq = max(backup.Epoch, known.Epoch)+1, 0
+	s.Generation = max(backup.Generation, known.Generation) + 1
+	s.staging = nil
+	s.Cluster.Dev = false
+	b.report.JoinTokens = len(s.Membership.JoinTokens)
+	s.Membership.Version, s.Membership.CAKey, s.Membership.JoinTokens = b.params.RosterVersion, b.params.CAKey, nil
+	s.Term, s.TermSince, s.TermUses, s.SealRevision = b.params.Term, s.Time, 0, b.params.SealRevision
+	revival := b.params.Revival
+	revival.At, revival.Time = s.Index, suspended
+	revival.Index, revival.Taken, revival.Accepted = backup.Index, backup.Time, b.params.Tombstones == nil
+	if b.params.Tombstones != nil {
+		revival.TombstonesIndex, revival.TombstonesTime = known.Index, known.Time
+	}
+	s.Revival = &revival
+}
+
+// dropCredentials removes all credentials, and the records used to deduplicate their requests.
+func (b *restorer) dropCredentials(backup *State) {
+	tx := b.tx
+	b.report.Tokens, b.report.SecretIDs = backup.tokens.ByHash.Len(), backup.secretIDs.Len()
+	tx.tokens, tx.dedup = tokenstore.New().Txn(), dedup.New().Txn()
+	tx.secretIDs, tx.secretExpiries = emptyTxn[*stored.SecretID](), emptyTxn[struct{}]()
+	backup.approles.Root().Walk(func(path []byte, old *stored.AppRole) bool {
+		if old.NoSecretID {
+			role := *old
+			role.NoSecretID = false
+			tx.approles.Insert(path, &role)
+			b.report.Roles++
+		}
+		return false
+	})
+}
+
+// suspendAll suspends every usable version. Versions that an operator suspended keep their
+// timestamp, which is how EnableRestored knows to skip them. Versions still waiting after an
+// earlier restore get the new timestamp.
+func (b *restorer) suspendAll() {
+	now := b.tx.next.Time
+	last := ""
+	for _, v := range b.allVersions() {
+		issuer, _ := b.tx.issuers.Get([]byte(v.Name))
+		v = b.tx.retiredIfDue(issuer, v)
+		next := *v
+		switch {
+		case v.State == stored.Pending:
+			b.report.Cancelled++
+			b.tx.erase(v)
+			continue
+		case v.State.Accepts(), b.earlier.Suspended(v):
+			next.State, next.Suspended = stored.Suspended, b.tx.next.Revival.Time
+			b.report.Suspended++
+			b.report.Names = appendName(b.report.Names, v.Name)
+			if id := v.ID(); id != last {
+				b.report.Keys, last = b.report.Keys+1, id
+			}
+		case v.State == stored.Suspended:
+			b.report.Kept++
+		default:
+			continue
+		}
+		if v.Type.ShortNonce() {
+			next.Encryptions = stored.MaxEncryptions
+			b.report.Marked++
+		}
+		b.tx.putVersion(&next)
+	}
+	if b.params.Tombstones != nil {
+		return
+	}
+	for _, old := range b.allKeys() { // a deleted key may have been undeleted after the backup
+		if old.Deleted != 0 && old.DestroyAt < now+restoredGrace {
+			k := *old
+			k.DestroyAt = now + restoredGrace
+			b.replaceKey(old, &k)
+		}
+	}
+}
+
+// retiredIfDue returns a retired copy of v if v is pending and its lead time is over, and v itself
+// otherwise. The lost cluster may have activated it, in which case it is needed to decrypt and
+// verify. i is the issuer with the key's name, or nil.
+func (tx *txn) retiredIfDue(i *stored.Issuer, v *stored.KeyVersion) *stored.KeyVersion {
+	if v.State != stored.Pending || tx.next.Time < v.ActiveAt {
+		return v
+	}
+	r := *v
+	r.State, r.Activated = stored.Retired, v.ActiveAt
+	if r.Retired == 0 { // otherwise the tombstones supplied the time
+		r.Retired = tx.next.Time
+	}
+	if i != nil && i.Mount == v.Mount && r.RemoveAt == 0 {
+		r.RemoveAt = tx.next.Time + tx.next.Lifetime(i, v)
+	}
+	return &r
+}
+
+// replaceKey replaces old with k and updates the index of scheduled destructions.
+func (b *restorer) replaceKey(old, k *stored.Key) {
+	path := stored.AppendKeyPath(nil, k.Mount, k.Name)
+	if old.Deleted != 0 {
+		b.tx.deleted.Delete(stored.TimePath(old.DestroyAt, path))
+	}
+	if k.Deleted != 0 {
+		b.tx.deleted.Insert(stored.TimePath(k.DestroyAt, path), struct{}{})
+	}
+	b.tx.keys.Insert(path, k)
+}
+
+func (b *restorer) allVersions() (all []*stored.KeyVersion) {
+	b.tx.versions.Root().Walk(func(_ []byte, v *stored.KeyVersion) bool { all = append(all, v); return false })
+	return all
+}
+
+func (b *restorer) allKeys() (all []*stored.Key) {
+	b.tx.keys.Root().Walk(func(_ []byte, k *stored.Key) bool { all = append(all, k); return false })
+	return all
+}
+
+// bumpIssuerRevisions increments every issuer's revision, since all their versions changed.
+func (b *restorer) bumpIssuerRevisions() {
+	var all []*stored.Issuer
+	b.tx.issuers.Root().Walk(func(_ []byte, i *stored.Issuer) bool { all = append(all, i); return false })
+	for _, old := range all {
+		i := *old
+		b.tx.putIssuer(&i)
+	}
+}
+
+// emptyTxn returns a transaction on a new, empty tree.
+func emptyTxn[T any]() *btree.Txn[T] { return btree.New[T]().Txn() }

@@ -1,0 +1,184 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/tombstone"
+)
+
+// applyTombstones applies the destructions, blocks and revocations in t to the restored state.
+func (b *restorer) applyTombstones(t *tombstone.Set) {
+	for _, d := range t.Destroyed {
+		b.applyDestroyedKey(d)
+	}
+	for _, k := range t.Keys {
+		b.applyKeyHistory(k, t.VersionsOf(k.Mount, k.Name))
+	}
+	b.blockApplications(t)
+	before := b.tx.issued.Table().Counts().All()
+	t.Issued.Each(func(e []byte) { b.tx.issued.PutEntry(e) })
+	b.report.Issued = b.tx.issued.Table().Counts().All() - before
+}
+
+// blockApplications blocks applications that were blocked or deleted after the backup.
+func (b *restorer) blockApplications(t *tombstone.Set) {
+	since := make(map[string]int64, len(t.Blocked)+len(t.Allowed)) // name → time of the block, or 0
+	for _, a := range t.Blocked {
+		since[a.Name] = a.Since
+	}
+	for _, name := range t.Allowed {
+		since[name] = 0
+	}
+	var all []*stored.Application
+	b.tx.applications.Root().Walk(func(_ []byte, a *stored.Application) bool { all = append(all, a); return false })
+	for _, old := range all {
+		at, known := since[old.Name]
+		next := *old
+		next.Blocked, next.Reason = at, "blocked after the backup that was restored"
+		if !known {
+			next.Blocked, next.Reason = b.tx.next.Time, restoredBlock
+		}
+		if next.Blocked != 0 && old.Blocked == 0 {
+			b.tx.applications.Insert([]byte(old.Name), &next)
+			b.report.Blocked++
+		}
+	}
+	// An application created after the backup is lost, but its JWTs still exist and must stay
+	// blocked.
+	for _, a := range t.Blocked {
+		if _, there := b.tx.applications.Get([]byte(a.Name)); !there {
+			b.tx.applications.Insert([]byte(a.Name), &stored.Application{Name: a.Name, Created: a.Since, Updated: b.tx.next.Time, Blocked: a.Since, Reason: lostBlock})
+			b.report.Blocked++
+		}
+	}
+}
+
+// lostBlock is the block reason for an application known only from the tombstones.
+const lostBlock = "made and blocked after the backup that was restored; its settings are lost"
+
+// applyDestroyedKey records the tombstone d, and destroys the key with that name unless it was
+// created later.
+func (b *restorer) applyDestroyedKey(d *stored.Tombstone) {
+	tx := b.tx
+	path := stored.AppendKeyPath(nil, d.Mount, d.Name)
+	if k, ok := tx.keys.Get(path); ok && k.Latest <= d.Last {
+		b.report.Destroyed++
+		b.report.DestroyedKeys = appendName(b.report.DestroyedKeys, k.Name)
+		tx.destroyKey(k)
+	}
+	b.putTombstone(*d)
+}
+
+// putTombstone stores d, merged with any existing tombstone for the name.
+func (b *restorer) putTombstone(d stored.Tombstone) {
+	path := stored.AppendKeyPath(nil, d.Mount, d.Name)
+	if old, ok := b.tx.tombstones.Get(path); ok {
+		if old.Last > d.Last {
+			d.Last, d.Destroyed = old.Last, old.Destroyed
+		}
+		d.KIDs = unionKIDs(old.KIDs, d.KIDs)
+	}
+	b.tx.tombstones.Insert(path, &d)
+}
+
+// unionKIDs returns the kids that are only in a, followed by b. It drops the oldest if there are
+// too many.
+func unionKIDs(a, b []string) []string {
+	out := slices.DeleteFunc(slices.Clone(a), func(kid string) bool { return slices.Contains(b, kid) })
+	out = append(out, b...)
+	return out[max(0, len(out)-stored.MaxTombstoneKIDs):]
+}
+
+// applyKeyHistory updates a key from the tombstones. Keys and versions created after the backup are
+// lost, but their version numbers stay reserved.
+func (b *restorer) applyKeyHistory(l *tombstone.Key, ended []*tombstone.EndedVersion) {
+	tx, now := b.tx, b.tx.next.Time
+	old, ok := tx.keys.Get(stored.AppendKeyPath(nil, l.Mount, l.Name))
+	if !ok {
+		b.report.Lost++
+		b.report.LostKeys = appendName(b.report.LostKeys, l.Name)
+		d := stored.Tombstone{Mount: l.Mount, Name: l.Name, Last: l.Latest, Destroyed: now}
+		if l.Issuer != "" {
+			for _, v := range ended {
+				if v.KID != "" { // the kid of a dropped record is unknown
+					d.KIDs = append(d.KIDs, v.KID)
+				}
+			}
+			d.KIDs = d.KIDs[max(0, len(d.KIDs)-stored.MaxTombstoneKIDs):]
+		}
+		b.putTombstone(d)
+		return
+	}
+	k := *old
+	for n := max(k.Latest+1, l.MinAvailable); n <= l.Latest && n != 0; n++ {
+		tx.putVersion(&stored.KeyVersion{Mount: k.Mount, Name: k.Name, Number: n, Type: k.Type, State: stored.Destroyed, Created: now, Destroyed: now})
+		b.report.LostVersions++
+	}
+	if l.Latest > k.Latest {
+		k.Signer, k.Latest = k.SignerNumber(), l.Latest
+	}
+	for _, e := range ended {
+		b.endVersion(&k, e)
+	}
+	for n := k.MinAvailable; n < min(l.MinAvailable, old.Latest+1); n++ {
+		if _, erased := tx.versions.Delete(stored.AppendVersionPath(nil, k.Mount, k.Name, n)); erased {
+			b.report.Ended++
+			b.report.EndedKeys = appendName(b.report.EndedKeys, versionText(k.Name, n))
+		}
+	}
+	k.MinAvailable = max(k.MinAvailable, l.MinAvailable)
+	k.MinDecryption = max(k.MinDecryption, l.MinDecryption)
+	k.MinEncryption = max(k.MinEncryption, l.MinEncryption)
+	if i, ok := tx.issuers.Get([]byte(k.Issuer)); ok {
+		next := *i
+		next.Deleted = l.Deleted
+		if l.Marks != nil { // later tokens may outlive the limits in the backup's profiles
+			next.Marks = next.Marks.Max(*l.Marks)
+		}
+		tx.issuers.Insert([]byte(next.Name), &next)
+	}
+	k.Deleted, k.DestroyAt = l.Deleted, l.DestroyAt
+	b.replaceKey(old, &k)
+}
+
+// endVersion moves a version to the state recorded in the tombstones. It never moves backwards: a
+// version that is destroyed or compromised in the backup stays so.
+func (b *restorer) endVersion(k *stored.Key, e *tombstone.EndedVersion) {
+	v := b.tx.version(k, e.Number)
+	if v == nil {
+		return // already erased in the backup
+	}
+	next := *v
+	if next.KID == "" {
+		next.KID = e.KID // the version is a placeholder for a lost one
+	}
+	set := func(to *int64, from int64) {
+		if *to == 0 {
+			*to = from
+		}
+	}
+	set(&next.Retired, e.Retired)
+	set(&next.RemoveAt, e.RemoveAt)
+	set(&next.Compromised, e.Compromised)
+	switch {
+	case v.State == stored.Destroyed:
+	case e.State == stored.Destroyed:
+		next.State, next.Sealed, next.Destroyed = stored.Destroyed, nil, e.Destroyed
+	case v.State == stored.Compromised:
+	case e.State == stored.Compromised:
+		next.State, next.Suspended = stored.Compromised, 0
+	case e.State == stored.Suspended:
+		next.State, next.Suspended = stored.Suspended, e.Suspended
+	case v.State == stored.Active && e.State == stored.Retired:
+		next.State = stored.Retired
+	}
+	if next.State != v.State {
+		b.report.Ended++
+		b.report.EndedKeys = appendName(b.report.EndedKeys, versionText(k.Name, v.Number))
+	}
+	b.tx.putVersion(&next)
+}
+
+func versionText(key string, number uint32) string { return fmt.Sprintf("%s version %d", key, number) }

@@ -1,0 +1,308 @@
+package state
+
+import (
+	"testing"
+
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// importIssuer creates an issuer with an imported key. ttl is the lifetime of the former signer's
+// tokens in seconds, or 0 if unknown.
+func (m *machine) importIssuer(name, url, kid string, ttl int64) *stored.Issuer {
+	m.t.Helper()
+	v := version(name, m.s.FirstVersion(testMount, name))
+	v.KID, v.Imported, v.FormerTTL = kid, true, ttl
+	return m.ok(m.issuerWith(url, v)).(*stored.Issuer)
+}
+
+func (m *machine) issuerWith(url string, v stored.KeyVersion) *CreateIssuer {
+	return &CreateIssuer{
+		stored.Issuer{Name: v.Name, UUID: "u-" + v.Name + v.KID, Mount: testMount, URL: url, Alg: "ES256", MaxAge: 10, Leeway: 5, Lead: 20, DeletionAllowed: true},
+		stored.Key{Mount: testMount, Name: v.Name, Type: stored.ECDSAP256, Issuer: v.Name, Imported: v.Imported, ImportRotation: true}, v,
+	}
+}
+
+// destroyIssuer deletes an issuer and destroys it.
+func (m *machine) destroyIssuer(name string) {
+	m.t.Helper()
+	m.ok(&DeleteIssuer{Name: name})
+	m.ok(&DestroyKey{Mount: testMount, Name: name})
+}
+
+// FormerTTL is omitted while some member does not support it.
+func TestHowLongTokensLiveIsLeftOutDuringAnUpgrade(t *testing.T) {
+	t.Parallel()
+	v := version("acme", 1)
+	v.FormerTTL = 60
+	for _, c := range []Command{&CreateIssuer{Version: v}, &RotateIssuer{Version: v}} {
+		if LevelOf(c) != 2 || At(c, 2) != c || LevelOf(At(c, 1)) != 0 || LevelOf(c) != 2 {
+			t.Errorf("%T needs level %d, and %d without the field", c, LevelOf(c), LevelOf(At(c, 1)))
+		}
+	}
+}
+
+// Revocations last as long as the former signer's tokens, which profiles do not limit.
+func TestRevocationsOfAFormerSignersTokensHold(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ ttl, lives int64 }{
+		"as the import says":     {30 * 24 * 3600, 30 * day},
+		"where it says nothing":  {0, 9 * 365 * day},
+		"shorter than a profile": {1, 3600 * second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := raised(t)
+			i := m.importIssuer("legacy", "https://legacy.example", "old", c.ttl)
+			m.ok(&PutProfile{Profile: stored.Profile{Issuer: "legacy", Name: "access", Definition: []byte("{}"), MaxTTL: 3600}})
+			until := m.now + c.lives
+			hold := func(desc string) {
+				t.Helper()
+				for about, e := range map[string]Revocation{
+					"jti":         {ID: bytesOf(m.key(i).Token(desc))},
+					"subject":     {ID: bytesOf(m.key(i).Subject(desc)), CutOff: true},
+					"application": {ID: bytesOf(m.key(i).Application(desc)), CutOff: true},
+				} {
+					if kept := m.ok(revoking(i, e)).([]Kept); kept[0].Until < until {
+						t.Errorf("%s: %s revoked, and active again %d s before the tokens end", desc, about, (until-kept[0].Until)/second)
+					}
+				}
+			}
+			hold("while it signs")
+			m.rotated("legacy")
+			hold("while the next one is pending")
+			m.after(20)
+			m.ok(&ActivateIssuer{Issuer: "legacy", Number: 2})
+			hold("after it retired")
+		})
+	}
+}
+
+// An imported version is kept until the former signer's tokens have expired.
+func TestAFormerSignersTokensOutliveTheRotation(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ ttl, lives int64 }{{3600, 3600 * second}, {0, 9 * 365 * day}} {
+		m := raised(t)
+		m.importIssuer("legacy", "https://legacy.example", "old", c.ttl)
+		m.rotated("legacy")
+		m.after(20)
+		m.ok(&ActivateIssuer{Issuer: "legacy", Number: 2})
+		old := m.s.Version(testMount, "legacy", 1)
+		if left := old.RemoveAt - m.now; left < c.lives || c.ttl != 0 && left > c.lives+60*second {
+			t.Errorf("tokens live for %d s, and their key is removed after %d s", c.ttl, left/second)
+		}
+		m.rotated("legacy")
+		m.after(20)
+		m.ok(&ActivateIssuer{Issuer: "legacy", Number: 3})
+		if made := m.s.Version(testMount, "legacy", 2); made.RemoveAt-m.now > 60*second {
+			t.Errorf("a version that was made here is removed after %d s", (made.RemoveAt-m.now)/second)
+		}
+	}
+}
+
+// An issuer recreated with the same URL inherits its revocations, even under another name.
+func TestAnIssuerThatIsRenamedKeepsItsRevocations(t *testing.T) {
+	t.Parallel()
+	m := raised(t)
+	one := m.importIssuer("one", "https://a.example", "old", 3600)
+	token, subject := m.key(one).Token("jti"), m.key(one).Subject("user:1")
+	m.ok(revoking(one, Revocation{ID: token[:]}, Revocation{ID: subject[:], CutOff: true}))
+	m.destroyIssuer("one")
+	two := m.importIssuer("two", "https://a.example", "old", 3600)
+	if revoked, _ := m.s.Issued(m.key(two).Token("jti")); !revoked {
+		t.Error("a revoked token is active again")
+	}
+	if m.s.CutOff(m.key(two).Subject("user:1")) == 0 {
+		t.Error("the tokens of a subject are active again")
+	}
+	other := m.importIssuer("one", "https://b.example", "new", 3600)
+	if revoked, _ := m.s.Issued(m.key(other).Token("jti")); revoked {
+		t.Error("an issuer with another URL starts with revocations")
+	}
+}
+
+// A compromised kid cannot be imported again under another issuer name.
+func TestACompromisedKIDDoesNotComeBack(t *testing.T) {
+	t.Parallel()
+	m := raised(t)
+	m.importIssuer("one", "https://a.example", "old", 3600)
+	m.rotated("one")
+	m.ok(&CompromiseVersion{Issuer: "one", Number: 1})
+	m.destroyIssuer("one")
+	v := version("two", 1)
+	v.KID, v.Imported = "old", true
+	m.after(40 * 365 * 24 * 3600)
+	m.ok(&Tick{})
+	m.refused(m.issuerWith("https://a.example", v), stateerr.ErrKIDBarred)
+	m.importIssuer("two", "https://a.example", "new", 0)
+	v.Number = 2
+	m.refused(&RotateIssuer{Issuer: "two", Version: v}, stateerr.ErrKIDBarred)
+	v.Name, v.Number = "three", 1
+	m.ok(m.issuerWith("https://b.example", v)) // the ban applies to one URL only
+}
+
+// A compromised key cannot be imported again under another kid, for another issuer, or as a transit
+// key.
+func TestACompromisedKeyDoesNotComeBack(t *testing.T) {
+	t.Parallel()
+	m := raised(t)
+	imported := func(name, kid, public string, number uint32) stored.KeyVersion {
+		v := version(name, number)
+		v.KID, v.Imported, v.Public = kid, true, []byte(public)
+		return v
+	}
+	m.ok(m.issuerWith("https://a.example", imported("one", "old", "leaked", 1)))
+	m.rotated("one")
+	m.ok(&CompromiseVersion{Issuer: "one", Number: 1})
+	m.destroyIssuer("one")
+	m.after(40 * 365 * 24 * 3600)
+	m.ok(&Tick{})
+	m.refused(m.issuerWith("https://a.example", imported("two", "new", "leaked", 1)), stateerr.ErrKeyCompromised)
+	m.refused(m.issuerWith("https://b.example", imported("two", "old", "leaked", 1)), stateerr.ErrKeyCompromised)
+	m.ok(m.issuerWith("https://a.example", imported("two", "new", "another", 1)))
+	m.refused(&RotateIssuer{Issuer: "two", Version: imported("two", "newer", "leaked", 2)}, stateerr.ErrKeyCompromised)
+
+	create := func(name, public string) *CreateKey {
+		c := createKey(name, 1)
+		c.Version = imported(name, name, public, 1)
+		c.Key.Imported = true
+		return c
+	}
+	m.refused(create("web", "leaked"), stateerr.ErrKeyCompromised)
+	m.ok(create("web", "bad"))
+	m.ok(&SetVersionState{Mount: testMount, Name: "web", Number: 1, State: stored.Compromised})
+	m.refused(create("web2", "bad"), stateerr.ErrKeyCompromised)
+	m.refused(&RotateKey{Version: imported("web", "web", "bad", 2)}, stateerr.ErrKeyCompromised)
+	m.refused(&RotateIssuer{Issuer: "two", Version: imported("two", "newer", "bad", 2)}, stateerr.ErrKeyCompromised)
+	m.ok(&RotateKey{Version: imported("web", "web", "good", 2)})
+}
+
+// Keys compromised below feature level 2 are banned on upgrade, and when an older backup is
+// restored.
+func TestAKeyThatWasCompromisedBeforeAnUpgradeDoesNotComeBack(t *testing.T) {
+	t.Parallel()
+	imported := func(name, kid, public string, number uint32) stored.KeyVersion {
+		v := version(name, number)
+		v.KID, v.Imported, v.Public = kid, true, []byte(public)
+		return v
+	}
+	create := func(name, public string) *CreateKey {
+		c := createKey(name, 1)
+		c.Version, c.Key.Imported = imported(name, name, public, 1), true
+		return c
+	}
+	old := newMachine(t)
+	newer := *old
+	old.ok(old.issuerWith("https://a.example", imported("one", "old", "leaked", 1)))
+	old.rotated("one")
+	old.ok(&CompromiseVersion{Issuer: "one", Number: 1})
+	old.ok(create("web", "bad"))
+	old.ok(&SetVersionState{Mount: testMount, Name: "web", Number: 1, State: stored.Compromised})
+	old.ok(&SetVersionState{Mount: testMount, Name: "web", Number: 1, State: stored.Destroyed})
+	old.ok(create("fine", "good"))
+
+	upgraded := *old
+	upgraded.raise()
+	newer.raise()
+	newer.s, _ = Merge(newer.s, old.s, hash("root"))
+	for name, m := range map[string]*machine{"upgraded": &upgraded, "restored": &newer} {
+		t.Run(name, func(t *testing.T) {
+			m.t = t
+			m.refused(create("again", "leaked"), stateerr.ErrKeyCompromised)
+			m.refused(create("again", "bad"), stateerr.ErrKeyCompromised)
+			m.refused(m.issuerWith("https://b.example", imported("two", "new", "leaked", 1)), stateerr.ErrKeyCompromised)
+			m.ok(create("again", "good"))
+		})
+	}
+}
+
+// Reusing an issuer's name for a transit key does not free its kids.
+func TestATransitKeyFreesNoKID(t *testing.T) {
+	t.Parallel()
+	m := raised(t)
+	m.importIssuer("legacy", "https://a.example", "old", 0)
+	m.destroyIssuer("legacy")
+	create := createKey("legacy", 2)
+	create.Key.DeletionAllowed = true
+	m.ok(create)
+	m.ok(&DeleteKey{Mount: testMount, Name: "legacy"})
+	v := version("legacy", 3)
+	v.KID, v.Imported = "old", true
+	m.refused(m.issuerWith("https://b.example", v), stateerr.ErrKIDTaken)
+}
+
+// A far-future expiry must not overflow and make the entry appear due.
+func TestAnEntryOfATokenWithoutAnEnd(t *testing.T) {
+	t.Parallel()
+	m := raised(t)
+	i := m.importIssuer("legacy", "https://legacy.example", "old", 0)
+	kept := m.ok(revoking(i, Revocation{ID: bytesOf(m.key(i).Token("jti")), Exp: MaxCutOff})).([]Kept)
+	if next := m.s.NextExpiry(); next <= m.now || kept[0].Until != next || m.s.KeptUntil(m.key(i).Token("jti")) != next {
+		t.Errorf("kept until %d, and the next end is at %d", kept[0].Until, next)
+	}
+}
+
+// Tombstones carry the revocations of an issuer that the backup lacks. They apply when the issuer
+// is recreated.
+func TestRevocationsOutliveAnIssuerThatARestoreLost(t *testing.T) {
+	t.Parallel()
+	m := raised(t)
+	backup := m.s
+	one := m.importIssuer("one", "https://a.example", "old", 3600)
+	m.ok(revoking(one, Revocation{ID: bytesOf(m.key(one).Token("jti"))}))
+	m.importIssuer("bad", "https://b.example", "leaked", 3600)
+	m.rotated("bad")
+	m.ok(&CompromiseVersion{Issuer: "bad", Number: 1})
+	m.s, _ = disasterRestore(t, backup, m.s)
+	m.index, m.now = m.s.Index, m.s.Time
+	again := m.importIssuer("again", "https://a.example", "old", 3600)
+	if revoked, _ := m.s.Issued(m.key(again).Token("jti")); !revoked {
+		t.Error("a revoked token is active again")
+	}
+	v := version("other", 1)
+	v.KID, v.Imported = "leaked", true
+	m.refused(m.issuerWith("https://b.example", v), stateerr.ErrKIDBarred)
+}
+
+// An issuer created below feature level 2 loses its revocations when destroyed, so its kid is
+// banned until its tokens have expired.
+func TestTheKeyOfAnOlderIssuerWaitsForItsTokens(t *testing.T) {
+	t.Parallel()
+	m := newMachine(t)
+	m.importIssuer("one", "https://a.example", "old", 0)
+	m.ok(&SetClusterLevel{Level: Level, Version: 1})
+	m.destroyIssuer("one")
+	v := version("two", 1)
+	v.KID, v.Imported = "old", true
+	m.refused(m.issuerWith("https://a.example", v), stateerr.ErrKIDBarred)
+	m.after(11 * 366 * 24 * 3600)
+	m.ok(&Tick{})
+	m.ok(m.issuerWith("https://a.example", v))
+}
+
+// Importing a key extends existing revoked-before entries to cover the former signer's tokens.
+func TestACutOffOutlivesTheTokensOfALaterKey(t *testing.T) {
+	t.Parallel()
+	m := upgraded(t)
+	i := m.issue("acme", "u-acme")
+	m.ok(application("web"))
+	m.ok(revoking(i, Revocation{ID: bytesOf(m.key(i).Subject("user:1")), CutOff: true}))
+	m.ok(&DeleteApplication{Name: "web"})
+	c := &RotateIssuer{Issuer: "acme", Version: version("acme", 2)}
+	c.Version.Imported, c.Version.FormerTTL = true, 720*3600
+	m.ok(c)
+	m.now += 700 * 3600 * 1e9
+	m.ok(&Tick{})
+	m.ok(&Tick{})
+	for desc, claims := range map[string]issued.Claims{"subject": {Subject: "user:1"}, "application": {Application: "web"}} {
+		if m.s.Remembered(m.key(i), &claims).CutOff == 0 {
+			t.Errorf("the cut-off of the %s is forgotten", desc)
+		}
+	}
+	m.now += 21 * 3600 * 1e9
+	m.ok(&Tick{})
+	m.ok(&Tick{})
+	if n := m.s.CountIssued().All(); n != 0 {
+		t.Errorf("%d entries stay for ever", n)
+	}
+}

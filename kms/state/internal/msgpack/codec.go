@@ -1,0 +1,107 @@
+package msgpack
+
+import (
+	"bytes"
+	"io"
+
+	"github.com/hashicorp/go-msgpack/v2/codec"
+
+	"github.com/signet-kms/signet/kms/state/stateerr"
+)
+
+// FastCodec is implemented by types with a hand-written encoding, which avoids reflection on the
+// write path: a leader encodes each rotation four times and decodes it three times. Property tests
+// check that the bytes match the reflective encoder's.
+type FastCodec interface {
+	// AppendTo appends the same bytes that EncodeReflect returns.
+	AppendTo(b []byte) []byte
+	// DecodeFrom decodes b and reports whether it is exactly in AppendTo's form. If not, the
+	// receiver is unchanged and DecodeReflect diagnoses the input. It does not retain b, except for
+	// a command envelope's Body.
+	DecodeFrom(b []byte) bool
+}
+
+// newHandle configures the encoding. Structs are maps with sorted field names, so equal values have
+// equal bytes. An unknown name is an error, so a field from a newer leader is never silently
+// dropped.
+func newHandle() *codec.MsgpackHandle {
+	h := &codec.MsgpackHandle{}
+	h.Canonical = true
+	h.ErrorIfNoField = true
+	h.WriteExt = true
+	h.RawToString = false
+	return h
+}
+
+// handle is built once and never changed: codec caches type information in it.
+var handle = newHandle()
+
+// Encode returns the canonical encoding of v.
+func Encode(v any) ([]byte, error) {
+	if v, ok := v.(FastCodec); ok {
+		return v.AppendTo(make([]byte, 0, fastBufferSize)), nil
+	}
+	return EncodeReflect(v)
+}
+
+// fastBufferSize is the initial buffer size in bytes, enough for a key rotation.
+const fastBufferSize = 512
+
+// EncodeReflect is Encode without the FastCodec shortcut.
+func EncodeReflect(v any) ([]byte, error) {
+	var buf bytes.Buffer
+	if err := codec.NewEncoder(&buf, handle).Encode(v); err != nil {
+		return nil, err
+	}
+	return buf.Bytes(), nil
+}
+
+// Decode decodes exactly one value into v. It accepts only the bytes that Encode would write, which
+// rules out trailing data, repeated names and any other non-canonical form. Errors are of type
+// *stateerr.Corruption.
+func Decode(b []byte, v any) (err error) {
+	if v, ok := v.(FastCodec); ok && v.DecodeFrom(b) {
+		return nil
+	}
+	return DecodeReflect(b, v)
+}
+
+// DecodeReflect is Decode without the FastCodec shortcut.
+func DecodeReflect(b []byte, v any) (err error) {
+	defer func() {
+		// codec reports some malformed input by panicking inside user types.
+		if r := recover(); r != nil {
+			err = stateerr.Corruptf("undecodable: %v", r)
+		}
+	}()
+	if err := codec.NewDecoderBytes(b, handle).Decode(v); err != nil {
+		return stateerr.Corruptf("undecodable: %v", err)
+	}
+	again, err := EncodeReflect(v)
+	if err != nil {
+		return stateerr.Corruptf("cannot re-encode: %v", err)
+	}
+	if !bytes.Equal(again, b) {
+		return stateerr.Corruptf("not in canonical form")
+	}
+	return nil
+}
+
+// NewEncoder returns an encoder that writes a sequence of values to w.
+func NewEncoder(w io.Writer) *codec.Encoder { return codec.NewEncoder(w, handle) }
+
+// NewDecoder returns a decoder that reads a sequence of values from r.
+func NewDecoder(r io.Reader) *codec.Decoder { return codec.NewDecoder(r, handle) }
+
+// DecodeNext reads the next snapshot record into v. Errors are of type *stateerr.Corruption.
+func DecodeNext(dec *codec.Decoder, v any) (err error) {
+	defer func() {
+		if r := recover(); r != nil {
+			err = stateerr.Corruptf("undecodable: %v", r)
+		}
+	}()
+	if err := dec.Decode(v); err != nil {
+		return stateerr.Corruptf("snapshot record of type %T: %v", v, err)
+	}
+	return nil
+}

@@ -1,0 +1,56 @@
+package issued
+
+import (
+	"crypto/sha256"
+
+	"github.com/signet-kms/signet/client/redact"
+)
+
+// Key derives the entry IDs of one issuer. It is secret, so clients can neither choose an ID nor
+// link one to a token or subject.
+type Key struct {
+	redact.Secret
+	key [32]byte
+}
+
+// NewKey derives a Key from a cluster secret. owner is the issuer's URL or UUID, or "" for entries
+// that apply to all issuers.
+func NewKey(secret []byte, owner string) Key {
+	h := sha256.New()
+	h.Write([]byte("signet issued v1\x00"))
+	h.Write(secret)
+	h.Write([]byte(owner))
+	return Key{key: [32]byte(h.Sum(nil))}
+}
+
+// id hashes value. Up to 22 bytes, the length of our jti, fit in one SHA-256 block.
+func (k *Key) id(about Kind, kind byte, value string) ID {
+	var buf [256]byte
+	b := append(append(append(buf[:0], k.key[:]...), kind), value...)
+	sum := sha256.Sum256(b)
+	return ID(sum[:16]).WithKind(about)
+}
+
+// Token returns the entry ID for the token with the given jti.
+func (k *Key) Token(jti string) ID { return k.id(KindToken, 'j', jti) }
+
+// Payload returns the entry ID for a token without a jti, derived from its payload.
+func (k *Key) Payload(payload []byte) ID {
+	sum := sha256.Sum256(payload)
+	return k.id(KindToken, 'p', string(sum[:]))
+}
+
+// Banned returns the ID of the entry that bans importing kid.
+func (k *Key) Banned(kid string) ID { return k.id(KindToken, 'k', kid) }
+
+// NeedsKID returns the ID of the entry that makes a kid mandatory for a public key's tokens. All
+// shared secrets map to one ID, because those imported below feature level 3 cannot be compared.
+func (k *Key) NeedsKID(public []byte) ID { return k.id(KindToken, 'n', string(public)) }
+
+// Subject returns the entry ID for a subject's revoked-before time.
+func (k *Key) Subject(sub string) ID { return k.id(KindSubject, 's', sub) }
+
+// Application returns the entry ID for an application's revoked-before time.
+func (k *Key) Application(clientID string) ID {
+	return k.id(KindApplication, 'c', clientID)
+}

@@ -1,0 +1,87 @@
+package issued
+
+// Claims holds the parts of a token that entries can refer to. Empty fields are not looked up.
+type Claims struct {
+	JTI         string
+	Payload     []byte // identifies the token if it has no jti
+	Subject     string
+	Application string
+}
+
+// Status is the revocation status of a token.
+type Status struct {
+	Revoked bool
+	Spent   bool  // the single-use token has been used
+	CutOff  int64 // latest revoked-before time of its subject and application, in Unix seconds, or 0
+}
+
+// Lookup returns the status of a token from the issuer with key k. It runs on every verification,
+// so it skips hashing for kinds that have no entries, and it starts all searches before finishing
+// any so that their cache misses overlap.
+func (t *Table) Lookup(k *Key, c *Claims) (out Status) {
+	var token, subject, application search
+	if t.counts[KindToken] != 0 {
+		switch {
+		case c.JTI != "":
+			token.start(t, k.Token(c.JTI))
+		case len(c.Payload) != 0:
+			token.start(t, k.Payload(c.Payload))
+		}
+	}
+	if t.counts[KindSubject] != 0 && c.Subject != "" {
+		subject.start(t, k.Subject(c.Subject))
+	}
+	if t.counts[KindApplication] != 0 && c.Application != "" {
+		application.start(t, k.Application(c.Application))
+	}
+	mark := token.mark()
+	out.Revoked, out.Spent = mark&MarkRevoked != 0, mark&MarkUsed != 0
+	out.CutOff = max(subject.mark().RevokedBefore(), application.mark().RevokedBefore())
+	return out
+}
+
+// search is a lookup in progress.
+type search struct {
+	id   ID
+	page *entryPage // nil if the entry cannot exist
+	at   int        // estimated position of id
+	near uint32     // the key at that position
+}
+
+// start locates id's page and loads a key from it without using the value yet, so the CPU can work
+// on the next ID while the load completes.
+func (k *search) start(t *Table, id ID) {
+	page := t.page(&id)
+	if page == nil || len(page.keys) == 0 {
+		return
+	}
+	at := page.guess(keyOf(id[:]))
+	k.id, k.page, k.at, k.near = id, page, at, page.keys[at]
+}
+
+// mark finishes the search and returns the entry's mark, or 0 if there is no entry.
+func (k *search) mark() Mark {
+	if k.page == nil {
+		return 0
+	}
+	at, found := k.page.findFrom(&k.id, k.at, k.near)
+	if !found {
+		return 0
+	}
+	return MarkOf(k.page.entry(at))
+}
+
+// Counts holds the number of entries of each kind. Expired entries count, and remain in effect,
+// until they are removed.
+type Counts struct{ Tokens, Subjects, Applications int }
+
+// All returns the total number of entries.
+func (n Counts) All() int { return n.Tokens + n.Subjects + n.Applications }
+
+// Counts returns the number of entries of each kind.
+func (t *Table) Counts() Counts {
+	return Counts{t.counts[KindToken], t.counts[KindSubject], t.counts[KindApplication]}
+}
+
+// NextExpiry returns the earliest expiry in Unix nanoseconds. ok is false if t is empty.
+func (t *Table) NextExpiry() (at int64, ok bool) { return NanosOf(t.next), t.next != never }

@@ -1,0 +1,127 @@
+package state
+
+import (
+	"crypto/sha256"
+
+	"github.com/signet-kms/signet/kms/state/btree"
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// kidTaken reports whether any current or past version of an issuer's key has kid, including those
+// of earlier issuers with the same name. A token identifies its key by kid alone. Only imports need
+// the check, since generated kids are unique.
+func (tx *txn) kidTaken(k *stored.Key, kid string) bool {
+	for _, v := range tx.versionsOf(k.Mount, k.Name) {
+		if v.KID == kid {
+			return true
+		}
+	}
+	if t, ok := tx.tombstones.Get(stored.AppendKeyPath(nil, k.Mount, k.Name)); ok {
+		return t.HasKID(kid)
+	}
+	return false
+}
+
+// banKID prevents v's kid from being imported again by any issuer with i's URL. The ban is
+// permanent if v is compromised, and otherwise lasts until its tokens have expired.
+func (tx *txn) banKID(i *stored.Issuer, v *stored.KeyVersion) {
+	if !tx.atLevel(2) || v.KID == "" {
+		return
+	}
+	until := issued.Forever
+	if v.Compromised == 0 {
+		until = tx.retentionForIssuer(i)
+	}
+	key := tx.next.issuedKeyOf(i.URL)
+	id := key.Banned(v.KID)
+	tx.issued.Put(&id, until, issued.MarkRevoked)
+	if v.Compromised != 0 {
+		tx.banKey(v)
+	}
+}
+
+// banKey prevents a compromised key from being imported again under any kid or name, since an
+// attacker could still sign with it. A symmetric key is identified by its fingerprint, if it has
+// one.
+func (tx *txn) banKey(v *stored.KeyVersion) {
+	if tx.atLevel(2) && len(v.Identity()) != 0 {
+		id := tx.next.compromisedKeyID(v)
+		tx.issued.Put(&id, issued.Forever, issued.MarkRevoked)
+	}
+}
+
+// banCompromisedKeys bans the key of every compromised version. Below feature level 2, compromised
+// keys were not banned.
+func (tx *txn) banCompromisedKeys(versions *btree.Node[*stored.KeyVersion]) {
+	versions.Walk(func(_ []byte, v *stored.KeyVersion) bool {
+		if v.Compromised != 0 {
+			tx.banKey(v)
+		}
+		return false
+	})
+}
+
+func (s *State) compromisedKeyID(v *stored.KeyVersion) issued.ID {
+	all, sum := s.issuedKeyOf(""), sha256.Sum256(v.Identity())
+	return all.Banned(string(sum[:]))
+}
+
+// keyBanned reports whether v is an import of a key banned by banKey.
+func (tx *txn) keyBanned(v *stored.KeyVersion) bool {
+	if !v.Imported {
+		return false
+	}
+	id := tx.next.compromisedKeyID(v)
+	_, _, found := tx.issued.Table().Get(&id)
+	return found
+}
+
+// checkBans refuses to import a version whose kid or key is banned. Errors: ErrKIDBarred,
+// ErrKeyCompromised.
+func (tx *txn) checkBans(i *stored.Issuer, v *stored.KeyVersion) error {
+	key := tx.next.issuedKeyOf(i.URL)
+	id := key.Banned(v.KID)
+	if _, _, found := tx.issued.Table().Get(&id); found {
+		return stateerr.ErrKIDBarred
+	}
+	if tx.keyBanned(v) {
+		return stateerr.ErrKeyCompromised
+	}
+	return nil
+}
+
+// banIssuerKIDs runs when an issuer is destroyed. It bans each kid whose reimport would make
+// invalid tokens valid again: those of compromised versions, or all of them if the issuer's
+// revocations are keyed by its UUID and so are lost with it.
+func (tx *txn) banIssuerKIDs(i *stored.Issuer) {
+	for _, v := range tx.versionsOf(i.Mount, i.Name) {
+		if v.Compromised != 0 || !i.ByURL {
+			tx.banKID(i, v)
+		}
+		if v.Imported && !i.ByURL && tx.atLevel(3) {
+			key := tx.next.issuedKeyOf(i.URL)
+			id := key.NeedsKID(v.Public)
+			tx.issued.Put(&id, tx.retentionForIssuer(i), issued.MarkRevoked)
+		}
+	}
+}
+
+// usedKIDs returns the kids to keep in k's tombstone: those of earlier issuers with the same name
+// and, if k belongs to an issuer, those of its own versions.
+func (tx *txn) usedKIDs(k *stored.Key) (kids []string) {
+	if k.Issuer == "" && !tx.atLevel(2) {
+		return nil
+	}
+	if t, ok := tx.tombstones.Get(stored.AppendKeyPath(nil, k.Mount, k.Name)); ok {
+		kids = append(kids, t.KIDs...)
+	}
+	if k.Issuer == "" {
+		return kids
+	}
+	for _, v := range tx.versionsOf(k.Mount, k.Name) {
+		kids = append(kids, v.KID)
+	}
+	return kids[max(0, len(kids)-stored.MaxTombstoneKIDs):]
+}

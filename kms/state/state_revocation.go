@@ -1,0 +1,69 @@
+package state
+
+import (
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// Remembered returns the revocation status of a JWT from the issuer with key k.
+func (s *State) Remembered(k *issued.Key, c *issued.Claims) issued.Status {
+	return s.issued.Lookup(k, c)
+}
+
+func (s *State) deletedApplicationID(name string) issued.ID {
+	all := s.issuedKeyOf("")
+	return all.Application(name)
+}
+
+// ApplicationDeleted returns the revoked-before time of a deleted application in Unix seconds, or
+// 0. It applies to issuers created later with an imported key.
+func (s *State) ApplicationDeleted(name string) int64 {
+	if name == "" || s.issued.Counts().Applications == 0 {
+		return 0
+	}
+	return s.CutOff(s.deletedApplicationID(name))
+}
+
+// NeedsKID reports whether tokens signed by v must carry a kid. They must if an earlier issuer with
+// the same URL used the same key and its revocations were lost when it was destroyed.
+func (s *State) NeedsKID(k *issued.Key, v *stored.KeyVersion) bool {
+	barred, _ := s.Issued(k.NeedsKID(v.Public))
+	return barred
+}
+
+// Issued reports whether a JWT is revoked and, for a single-use one, whether it has been used.
+func (s *State) Issued(id issued.ID) (revoked, spent bool) {
+	_, mark, _ := s.issued.Get(&id)
+	return mark&issued.MarkRevoked != 0, mark&issued.MarkUsed != 0
+}
+
+// CutOff returns the revoked-before time for id in Unix seconds, or 0.
+func (s *State) CutOff(id issued.ID) int64 {
+	_, mark, _ := s.issued.Get(&id)
+	return mark.RevokedBefore()
+}
+
+// KeptUntil returns when the revocation entry id expires, in Unix nanoseconds, or 0 if there is
+// none.
+func (s *State) KeptUntil(id issued.ID) int64 {
+	until, _, found := s.issued.Get(&id)
+	if !found {
+		return 0
+	}
+	return issued.NanosOf(until)
+}
+
+// CountIssued returns the number of revocation entries of each kind.
+func (s *State) CountIssued() issued.Counts {
+	return s.issued.Counts()
+}
+
+// IssuedKey returns the key that derives the IDs of i's revocation entries.
+func (s *State) IssuedKey(i *stored.Issuer) issued.Key {
+	if i.ByURL {
+		return s.issuedKeyOf(i.URL)
+	}
+	return s.issuedKeyOf(i.UUID)
+}
+
+func (s *State) issuedKeyOf(owner string) issued.Key { return issued.NewKey(s.Cluster.AuditKey, owner) }

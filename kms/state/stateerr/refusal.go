@@ -1,0 +1,96 @@
+package stateerr
+
+// Refusal is a deterministic rejection of a command. Every node returns the same one, the command
+// has no effect, and the proposer receives the error.
+//
+// The text of a refusal returned by Apply is stored with its proposal, so it is part of snapshots
+// and of the state digest. Do not reword it.
+type Refusal string
+
+func (r Refusal) Error() string { return string(r) }
+
+// Refusals about keys, tokens, issuers and the log. They use Vault's wording where Vault has an
+// equivalent, because scripts match on it.
+const (
+	ErrKeyExists          Refusal = "key already exists"
+	ErrKeyMissing         Refusal = "key not found"
+	ErrVersionConflict    Refusal = "the key was changed by another request; read it and try again"
+	ErrDeletionNotAllowed Refusal = "deletion is not allowed for this key"
+	ErrEncryptionsSpent   Refusal = "this key version has made as many encryptions as is safe, or how many is not known since a restore; rotate the key"
+	ErrBadMinimum         Refusal = "minimum version out of range: min_decryption_version is at most the version that signs and encrypts now, and min_encryption_version is 0 or between the two"
+	ErrTokenMissing       Refusal = "token not found"
+	ErrCallerGone         Refusal = "permission denied: invalid token" // deliberately as vague as every other token error
+	ErrTokenExists        Refusal = "a token with this ID exists"
+	ErrKeyDeleted         Refusal = "the key is deleted; undelete it first"
+	ErrKeyNotDeleted      Refusal = "the key is not deleted"
+	ErrGraceNotOver       Refusal = "the key's grace period is not over"
+	ErrBadTrim            Refusal = "min_available_version out of range: it never falls, and is at most min_decryption_version and min_encryption_version"
+	ErrOnceMismatch       Refusal = "this idempotency key was used for another request"
+	ErrOnceSpent          Refusal = "this request was carried out before, and what it made is shown once"
+	ErrBadTerm            Refusal = "another term of the barrier became active meanwhile"
+	ErrBadSeal            Refusal = "the seal was changed by another request meanwhile; try again"
+	ErrKeyBound           Refusal = "the key serves an issuer, and nothing else uses it; sign tokens with jwt/sign"
+	ErrIssuerMissing      Refusal = "issuer not found"
+	ErrIssuerExists       Refusal = "issuer already exists"
+	ErrIssuerTaken        Refusal = "another issuer has this issuer URL"
+	ErrIssuerDeleted      Refusal = "the issuer is deleted; undelete it first"
+	ErrProfileMissing     Refusal = "profile not found"
+	ErrRotationPending    Refusal = "a rotation is under way: a version is pending"
+	ErrNotPending         Refusal = "no version is pending"
+	ErrTooEarly           Refusal = "the time for this has not come"
+	ErrBadLead            Refusal = "the lead time is at least twice jwks_max_age"
+	ErrBadMove            Refusal = "a version in this state cannot be put into that one"
+	ErrNoNextVersion      Refusal = "the key was changed by another request: its next version is missing; try again"
+	ErrIssuedSpent        Refusal = "the token was used before, and is good for one use"
+	ErrIssuedRevoked      Refusal = "the token is revoked"
+	ErrIssuedOver         Refusal = "the token has expired"
+	ErrCutOffAhead        Refusal = "issued_before lies ahead: leave it out for all tokens issued until now"
+	ErrImportedKey        Refusal = "the key was imported, and does not allow rotation here; import its next version"
+	ErrNotImported        Refusal = "versions are imported into an imported key alone"
+	ErrKIDTaken           Refusal = "another version of this issuer's key has, or had, this kid"
+	ErrKIDBarred          Refusal = "an earlier issuer with this URL had a key with this kid, and what was taken from its tokens would be valid again; choose another kid"
+	ErrKeyCompromised     Refusal = "this key was compromised, under this name or another: whoever has it could sign with it; import another one"
+	ErrMountMissing       Refusal = "no such mount"
+	ErrGenesisTwice       Refusal = "cluster is already initialized"
+	ErrOvertaken          Refusal = "another leader came before this command; nothing was done, try again"
+	ErrStale              Refusal = "what the request was decided on was changed by another request meanwhile; nothing was written, try again"
+)
+
+// Spent wraps ErrOnceSpent with the accessor of the credential that the original request created.
+type Spent struct{ Accessor string }
+
+func (*Spent) Error() string { return ErrOnceSpent.Error() }
+
+func (*Spent) Unwrap() error { return ErrOnceSpent }
+
+// Refusals about applications and their credentials.
+const (
+	ErrApplicationMissing Refusal = "no such application"
+	ErrApplicationInUse   Refusal = "roles name this application; delete them first: a role that gets another application takes its secret ids there, the leaked ones too"
+	ErrApplicationBlocked Refusal = "the application is blocked"
+	ErrNotBlocked         Refusal = "the application is not blocked"
+	ErrRoleMissing        Refusal = "the role does not exist, or takes no secret ids"
+	ErrRoleIDTaken        Refusal = "role_id already in use"
+	ErrSecretIDExists     Refusal = "this secret id is registered already"
+	ErrRoleChanged        Refusal = "the role or its application was changed meanwhile, and nothing was done; log in again"
+	ErrLogin              Refusal = "invalid role or secret ID"
+)
+
+// Refusals about cluster membership.
+const (
+	ErrRosterChanged    Refusal = "the members of the cluster changed meanwhile; try again"
+	ErrJoinToken        Refusal = "the join token is unknown, has expired or was used"
+	ErrTooManyJoinToken Refusal = "there are too many join tokens: delete some, or wait until they expire"
+	ErrLevelFalls       Refusal = "the feature level of a cluster only rises"
+)
+
+// Refusals about restores.
+const (
+	ErrRestoreUnderWay Refusal = "another restore is being prepared; try again when that is done"
+	ErrRestoreGone     Refusal = "the restore was given up, or another one took its place; nothing was changed"
+	ErrOldGeneration   Refusal = "the backup is older than a restore that the cluster has been through since"
+	ErrForeignBackup   Refusal = "the backup is of another cluster"
+	ErrNewerBackup     Refusal = "the backup was made by a newer version than some nodes of this cluster run; upgrade them first"
+	ErrOlderTombstones Refusal = "the tombstones are older than the backup"
+	ErrNotRestored     Refusal = "the restore suspended no version of this key, or they were all enabled or given up since"
+)

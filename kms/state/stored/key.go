@@ -1,0 +1,119 @@
+package stored
+
+import (
+	"slices"
+
+	"github.com/signet-kms/signet/kms/state/stateerr"
+)
+
+// Limits on encryptions under one version with random 96-bit nonces (NIST SP
+// 800-38D, section 8.3, allows 2^32 over all nodes together).
+const (
+	MaxEncryptions    = 1 << 32
+	RotateEncryptions = 1 << 31 // the key rotates automatically at this count
+)
+
+// Key holds the settings shared by all versions of a key. MergeSettings decides how a restore
+// treats each of them.
+type Key struct {
+	Mount           string  `codec:"m"` // the mount's UUID
+	Name            string  `codec:"n"`
+	Type            KeyType `codec:"t"`
+	Latest          uint32  `codec:"l"` // the newest version
+	MinAvailable    uint32  `codec:"a"` // the oldest version that is kept
+	MinDecryption   uint32  `codec:"d"` // older versions neither verify nor decrypt
+	MinEncryption   uint32  `codec:"e"` // older versions neither sign nor encrypt; 0 allows any version on request
+	DeletionAllowed bool    `codec:"x"`
+	AutoRotate      int64   `codec:"r"` // seconds between automatic rotations; 0 disables them
+	Created         int64   `codec:"c"` // unix nanoseconds
+
+	// Issuer names the issuer that owns the key, or is "" for a transit key. Only that issuer may
+	// use it; otherwise permission to sign raw bytes would allow forging any claims.
+	Issuer string `codec:"i,omitempty"`
+	// Signer is the signing version if that is not Latest, because Latest is pending or was
+	// destroyed.
+	Signer uint32 `codec:"g,omitempty"`
+
+	// Imported is set if the key was imported and has not been rotated here since. Only then can
+	// further versions be imported. For an issuer's key it describes the latest version.
+	Imported bool `codec:"j,omitempty"`
+	// ImportRotation allows an imported key to be rotated here.
+	ImportRotation bool `codec:"q,omitempty"`
+
+	// Lead is the lead time of a transit key: how many seconds a new version stays pending. An
+	// issuer's key uses Issuer.Lead instead.
+	Lead int64 `codec:"o,omitempty"`
+
+	KeySize   uint32 `codec:"z,omitempty"` // size of an HMAC key in bytes; 0 for other types
+	Deleted   int64  `codec:"y,omitempty"` // deletion time in Unix nanoseconds; 0 if not deleted
+	DestroyAt int64  `codec:"w,omitempty"` // end of the grace period in Unix nanoseconds
+}
+
+// SignerNumber returns the version that signs and encrypts by default.
+func (k *Key) SignerNumber() uint32 {
+	if k.Signer != 0 {
+		return k.Signer
+	}
+	return k.Latest
+}
+
+// ID returns the key's cluster-wide identifier, "<mount uuid>/<name>".
+func (k *Key) ID() string { return k.Mount + "/" + k.Name }
+
+// Tombstone records a destroyed key. Its name can be reused, but its version numbers cannot.
+type Tombstone struct {
+	Mount     string `codec:"m"`
+	Name      string `codec:"n"`
+	Last      uint32 `codec:"l"` // the highest version number ever used
+	Destroyed int64  `codec:"d"` // unix nanoseconds
+
+	// KIDs lists the kids used by an issuer's key, oldest first. A later issuer with the same name
+	// cannot reuse them.
+	KIDs []string `codec:"k,omitempty"`
+}
+
+// MaxTombstoneKIDs is the number of kids kept in the tombstone of an issuer's key.
+const MaxTombstoneKIDs = 256
+
+// AcceptOrigin checks that k accepts an imported or a generated next version, and records its
+// origin and size. Once an imported key is rotated here, it counts as generated. Errors:
+// ErrImportedKey, ErrNotImported.
+func (k *Key) AcceptOrigin(imported bool, size uint32) error {
+	switch {
+	case imported && !k.Imported:
+		return stateerr.ErrNotImported
+	case !imported && k.Imported && !k.ImportRotation:
+		return stateerr.ErrImportedKey
+	}
+	if k.Imported = imported; size != 0 {
+		k.KeySize = size
+	}
+	return nil
+}
+
+// HasKID reports whether the destroyed key used kid.
+func (t *Tombstone) HasKID(kid string) bool { return slices.Contains(t.KIDs, kid) }
+
+// CheckNext returns ErrVersionConflict unless v can be the next version of k.
+func (k *Key) CheckNext(v *KeyVersion) error {
+	if v.Number != k.Latest+1 || v.Type != k.Type || v.Mount != k.Mount || v.Name != k.Name {
+		return stateerr.ErrVersionConflict
+	}
+	return nil
+}
+
+// MergeSettings sets k's settings from the backup's key o, except where that would allow more than
+// the cluster's key own does.
+func (k *Key) MergeSettings(own, o *Key) {
+	k.AutoRotate, k.Lead = o.AutoRotate, o.Lead
+	k.DeletionAllowed = own.DeletionAllowed && o.DeletionAllowed
+	k.MinDecryption = max(own.MinDecryption, o.MinDecryption)
+	k.MinEncryption = max(own.MinEncryption, o.MinEncryption)
+	if k.MinEncryption != 0 {
+		k.MinEncryption = max(k.MinEncryption, k.MinDecryption)
+	}
+	// The minimum versions must not exclude the signing version.
+	if signer := k.SignerNumber(); k.MinDecryption > signer || k.MinEncryption > signer {
+		k.MinDecryption, k.MinEncryption = own.MinDecryption, own.MinEncryption
+	}
+}

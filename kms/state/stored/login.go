@@ -1,0 +1,67 @@
+package stored
+
+import (
+	"slices"
+	"strings"
+)
+
+// LoginPath is the Token.Path of tokens created by an AppRole login.
+const LoginPath = "auth/approle/login"
+
+// LoginRole is the Token.Meta key that holds the login's role name.
+const LoginRole = "role_name"
+
+// defaultPolicy is attached to every login unless the role opts out.
+const defaultPolicy = "default"
+
+// LoginPolicies returns the sorted policies that a login receives from the role and its
+// application. a is nil if the role has no application.
+func (r *AppRole) LoginPolicies(a *Application) []string {
+	policies := LowerPolicyNames(r.Policies)
+	if a != nil {
+		policies = append(policies, a.Policies...)
+	}
+	if !r.NoDefault {
+		policies = append(policies, defaultPolicy)
+	}
+	slices.Sort(policies)
+	return slices.Compact(policies)
+}
+
+// LowerPolicyNames returns policy names in their canonical, lower-case form.
+func LowerPolicyNames(names []string) []string {
+	out := make([]string, len(names))
+	for i, name := range names {
+		out[i] = strings.ToLower(name)
+	}
+	return out
+}
+
+// Grants reports whether a login with this role would get a token at least as powerful as t. s is
+// nil if the role requires no secret ID.
+func (r *AppRole) Grants(a *Application, s *SecretID, t *Token) bool {
+	allowed := r.LoginPolicies(a)
+	for _, p := range t.Policies {
+		if _, ok := slices.BinarySearch(allowed, p); !ok {
+			return false
+		}
+	}
+	if !boundWithin(t.BoundCIDRs, r.TokenCIDRs) || s != nil && !boundWithin(t.BoundCIDRs, s.TokenCIDRs) {
+		return false
+	}
+	// Without a period, the role's TTL limits the token's lifetime.
+	if r.Period == 0 && (t.Period != 0 || !withinLimit(t.TTL, r.TTL)) {
+		return false
+	}
+	return withinLimit(t.Period, r.Period) && withinLimit(t.TTL, r.Period) && withinLimit(t.TTL, r.MaxTTL) &&
+		withinLimit(t.ExplicitMax, r.ExplicitMax) && withinLimit(t.TTL, r.ExplicitMax) && withinLimit(t.Uses, r.Uses)
+}
+
+// boundWithin reports whether the CIDR list bound is at least as strict as allowed. An empty list
+// matches every address.
+func boundWithin(bound, allowed []string) bool {
+	return len(allowed) == 0 || len(bound) != 0 && BoundsInside(bound, allowed)
+}
+
+// withinLimit reports whether n does not exceed limit. For both, 0 means unlimited.
+func withinLimit(n, limit int64) bool { return limit == 0 || n != 0 && n <= limit }

@@ -1,0 +1,77 @@
+package stored
+
+import (
+	"github.com/signet-kms/signet/kms/state/internal/msgpack"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+)
+
+// Once makes a request idempotent. A retried request produces a new command with the same Once, and
+// only the first takes effect.
+type Once struct {
+	Caller  string `codec:"c"` // the accessor of the caller's token
+	Key     []byte `codec:"k"` // 32 bytes: hash of the caller's idempotency key
+	Request []byte `codec:"r"` // 32 bytes: hash of the request
+}
+
+// OnceRecord stores the result of an idempotent request, to answer its retries.
+type OnceRecord struct {
+	Once     Once   `codec:"o"`
+	Time     int64  `codec:"t"`           // replicated time in Unix nanoseconds
+	Key      *Key   `codec:"k,omitempty"` // the key just after the command
+	Token    []byte `codec:"h,omitempty"` // hash of the token that was renewed
+	Accessor string `codec:"a,omitempty"` // accessor of the created token or secret ID, which is never shown again
+}
+
+// Result returns the original command's result: a *Key, a *Token looked up in tokens, or nil. It
+// returns ErrTokenMissing if the renewed token no longer exists.
+func (r *OnceRecord) Result(tokens interface{ Token(hash []byte) *Token }) (any, error) {
+	switch {
+	case r.Key != nil:
+		return r.Key, nil
+	case len(r.Token) != 0:
+		if t := tokens.Token(r.Token); t != nil {
+			return t, nil
+		}
+		return nil, stateerr.ErrTokenMissing
+	}
+	return nil, nil
+}
+
+// Validate rejects a malformed Once; nil is valid. It runs before a command is proposed, because in
+// the log such a value would stop every node.
+func (o *Once) Validate() error {
+	if o != nil && (len(o.Key) != 32 || len(o.Request) != 32 || o.Caller == "") {
+		return stateerr.Corruptf("idempotent command lacks a caller or hashes")
+	}
+	return nil
+}
+
+// Repeats checks a retry against the original request. It returns ErrOnceMismatch if the requests
+// differ, and a *stateerr.Spent if the original created a credential.
+func (r *OnceRecord) Repeats(request []byte) error {
+	switch {
+	case string(r.Once.Request) != string(request):
+		return stateerr.ErrOnceMismatch
+	case r.Accessor != "":
+		return &stateerr.Spent{Accessor: r.Accessor}
+	}
+	return nil
+}
+
+// Decode reads o without using reflection. It reports failure through r.Bad.
+func (o *Once) Decode(r *msgpack.Reader) {
+	f := r.MapHeader()
+	for name := r.Next(&f); name != 0; name = r.Next(&f) {
+		switch name {
+		case 'c':
+			o.Caller = r.Text()
+		case 'k':
+			o.Key = r.Bytes()
+		case 'r':
+			o.Request = r.Bytes()
+		default:
+			r.Bad = true
+		}
+	}
+	r.Require(f, "ckr")
+}

@@ -1,0 +1,105 @@
+package tombstone
+
+import (
+	"slices"
+
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// Set lists everything that a restore must not undo, as of one log index: destroyed keys, disabled
+// versions, minimum versions, blocked applications and JWT revocations. It also names every
+// existing key and application, so that a restore can detect lost keys and deleted applications.
+//
+// A Set comes from State.Tombstones or is parsed with Add. Its slices are sorted in the order in
+// which Each writes them.
+type Set struct {
+	Destroyed []*stored.Tombstone
+	Keys      []*Key
+	Versions  []*EndedVersion
+	Blocked   []*BlockedApplication
+	Allowed   []string // names of the applications that are not blocked
+	Issued    *issued.Table
+
+	adding *issued.Txn // builds Issued until Done is called
+	last   position    // position of the last line added
+}
+
+// Key holds the limits of a key that has not been destroyed.
+type Key struct {
+	Mount         string        `json:"mount"` // the mount's UUID
+	Name          string        `json:"name"`
+	Issuer        string        `json:"issuer,omitempty"` // "" for a transit key
+	Latest        uint32        `json:"latest"`           // the highest version number ever used
+	MinAvailable  uint32        `json:"min_available"`    // older versions are erased
+	MinDecryption uint32        `json:"min_decryption"`
+	MinEncryption uint32        `json:"min_encryption"`
+	Deleted       int64         `json:"deleted,omitempty"`    // deletion time in Unix nanoseconds; 0 if not deleted
+	DestroyAt     int64         `json:"destroy_at,omitempty"` // unix nanoseconds
+	Marks         *stored.Marks `json:"marks,omitempty"`      // the issuer's bounds on token lifetime
+}
+
+// EndedVersion is a suspended, retired, compromised or destroyed version. Times are Unix
+// nanoseconds, or 0 if the event has not happened.
+type EndedVersion struct {
+	Mount       string              `json:"mount"`
+	Name        string              `json:"name"`
+	Number      uint32              `json:"version"`
+	State       stored.VersionState `json:"state"`
+	KID         string              `json:"kid,omitempty"`
+	Suspended   int64               `json:"suspended,omitempty"`
+	Retired     int64               `json:"retired,omitempty"`
+	RemoveAt    int64               `json:"remove_at,omitempty"`
+	Compromised int64               `json:"compromised,omitempty"`
+	Destroyed   int64               `json:"destroyed,omitempty"`
+}
+
+// BlockedApplication records an application's block.
+type BlockedApplication struct {
+	Name  string `json:"name"`
+	Since int64  `json:"since"` // unix nanoseconds
+}
+
+// Ended reports whether a Set lists versions in state s.
+func Ended(s stored.VersionState) bool { return s != stored.Active && s != stored.Pending }
+
+// AddDropped lists as destroyed the versions between two consecutive records of a key. The state
+// drops old records of destroyed versions, but a backup may still hold their keys.
+func (t *Set) AddDropped(previous, next *stored.KeyVersion) {
+	if previous == nil || previous.Mount != next.Mount || previous.Name != next.Name {
+		return
+	}
+	for n := previous.Number + 1; n < next.Number; n++ {
+		// The destruction time is unknown, so use the next record's creation time.
+		t.Versions = append(t.Versions, &EndedVersion{Mount: next.Mount, Name: next.Name, Number: n, State: stored.Destroyed, Destroyed: next.Created})
+	}
+}
+
+// Counts summarises a Set.
+type Counts struct {
+	Destroyed    int // names of destroyed keys
+	Keys         int // existing keys
+	Versions     int // their destroyed, compromised, retired or suspended versions
+	Applications int // blocked applications
+	Issued       int // revocation entries
+}
+
+// Counts returns the number of records of each type.
+func (t *Set) Counts() Counts {
+	n := Counts{Destroyed: len(t.Destroyed), Keys: len(t.Keys), Versions: len(t.Versions), Applications: len(t.Blocked)}
+	n.Issued = t.Issued.Counts().All()
+	return n
+}
+
+// VersionsOf returns a key's ended versions in order. They are adjacent because Versions is sorted
+// by tree key.
+func (t *Set) VersionsOf(mount, name string) []*EndedVersion {
+	from, _ := slices.BinarySearchFunc(t.Versions, stored.AppendVersionPath(nil, mount, name, 0), func(v *EndedVersion, path []byte) int {
+		return slices.Compare(stored.AppendVersionPath(nil, v.Mount, v.Name, v.Number), path)
+	})
+	to := from
+	for to < len(t.Versions) && t.Versions[to].Mount == mount && t.Versions[to].Name == name {
+		to++
+	}
+	return t.Versions[from:to]
+}

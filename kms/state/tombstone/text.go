@@ -1,0 +1,234 @@
+package tombstone
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// The text format has one JSON object per line, with a single member that names the record type.
+// Types appear in a fixed order and records in tree order, so each Set has exactly one encoding.
+
+// MaxLine is the maximum length of a line in bytes, excluding the newline.
+const MaxLine = 64 << 10
+
+// EntriesPerLine is the maximum number of revocation entries on a line.
+const EntriesPerLine = 1024
+
+type tombstoneLine struct {
+	Destroyed *destroyedKey       `json:"destroyed,omitempty"`
+	Key       *Key                `json:"key,omitempty"`
+	Version   *EndedVersion       `json:"version,omitempty"`
+	Blocked   *BlockedApplication `json:"blocked,omitempty"`
+	Allowed   string              `json:"application,omitempty"` // an application that is not blocked
+	Issued    string              `json:"issued,omitempty"`      // base64 of whole entries in ascending order
+}
+
+// destroyedKey is the JSON form of a stored.Tombstone.
+type destroyedKey struct {
+	Mount string   `json:"mount"`
+	Name  string   `json:"name"`
+	Last  uint32   `json:"last"`
+	At    int64    `json:"at"`
+	KIDs  []string `json:"kids,omitempty"`
+}
+
+// position is a line's sort key.
+type position struct {
+	section int
+	path    string
+}
+
+// ErrInvalid is wrapped by every parse error.
+var ErrInvalid = errors.New("invalid tombstone line")
+
+func badLine(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrInvalid, fmt.Sprintf(format, args...))
+}
+
+// Each calls fn for each line, without the newline. The slice is valid only during the call. Each
+// fails if fn does or if a record exceeds MaxLine.
+func (t *Set) Each(fn func(line []byte) error) error {
+	write := func(l *tombstoneLine) error {
+		b, err := json.Marshal(l)
+		if err != nil {
+			return err
+		}
+		if len(b) > MaxLine {
+			return badLine("a record is %d bytes long", len(b))
+		}
+		return fn(b)
+	}
+	for _, d := range t.Destroyed {
+		if err := write(&tombstoneLine{Destroyed: &destroyedKey{d.Mount, d.Name, d.Last, d.Destroyed, d.KIDs}}); err != nil {
+			return err
+		}
+	}
+	for _, k := range t.Keys {
+		if err := write(&tombstoneLine{Key: k}); err != nil {
+			return err
+		}
+	}
+	for _, v := range t.Versions {
+		if err := write(&tombstoneLine{Version: v}); err != nil {
+			return err
+		}
+	}
+	for _, a := range t.Blocked {
+		if err := write(&tombstoneLine{Blocked: a}); err != nil {
+			return err
+		}
+	}
+	for _, name := range t.Allowed {
+		if err := write(&tombstoneLine{Allowed: name}); err != nil {
+			return err
+		}
+	}
+	var err error
+	rows := make([]byte, 0, EntriesPerLine*issued.EntrySize)
+	flush := func() {
+		if len(rows) > 0 && err == nil {
+			err = write(&tombstoneLine{Issued: base64.StdEncoding.EncodeToString(rows)})
+		}
+		rows = rows[:0]
+	}
+	t.Issued.Each(func(entry []byte) {
+		if rows = append(rows, entry...); len(rows) == cap(rows) {
+			flush()
+		}
+	})
+	flush()
+	return err
+}
+
+// NewSet returns an empty Set. Call Add for each line and then Done.
+func NewSet() *Set {
+	return &Set{Issued: issued.NewTable(), adding: issued.NewTxn(issued.NewTable())}
+}
+
+// Add parses the next line. It accepts only the exact encoding and order that Each produces.
+func (t *Set) Add(line []byte) error {
+	if len(line) > MaxLine {
+		return badLine("longer than %d bytes", MaxLine)
+	}
+	l := new(tombstoneLine)
+	if err := json.Unmarshal(line, l); err != nil {
+		return badLine("malformed JSON")
+	}
+	if again, err := json.Marshal(l); err != nil || !bytes.Equal(again, line) {
+		return badLine("not in canonical form")
+	}
+	if !l.single() {
+		return badLine("must contain exactly one record")
+	}
+	at, err := t.addRecord(l)
+	if err != nil {
+		return err
+	}
+	if at.section < t.last.section || at.section == t.last.section && at.path <= t.last.path {
+		return badLine("duplicate or out of order")
+	}
+	t.last = at
+	return nil
+}
+
+func (l *tombstoneLine) single() bool {
+	n := 0
+	for _, there := range []bool{l.Destroyed != nil, l.Key != nil, l.Version != nil, l.Blocked != nil, l.Allowed != "", l.Issued != ""} {
+		if there {
+			n++
+		}
+	}
+	return n == 1
+}
+
+// addRecord validates and stores a line's record, and returns its sort key.
+func (t *Set) addRecord(l *tombstoneLine) (position, error) {
+	switch {
+	case l.Destroyed != nil:
+		d := l.Destroyed
+		if !validNames(d.Mount, d.Name) || d.Last == 0 || len(d.KIDs) > stored.MaxTombstoneKIDs {
+			return position{}, badLine("destroyed key has an invalid name or versions")
+		}
+		t.Destroyed = append(t.Destroyed, &stored.Tombstone{Mount: d.Mount, Name: d.Name, Last: d.Last, Destroyed: d.At, KIDs: d.KIDs})
+		return position{1, string(stored.AppendKeyPath(nil, d.Mount, d.Name))}, nil
+	case l.Key != nil:
+		k := l.Key
+		if !validNames(k.Mount, k.Name) || k.Latest == 0 || k.MinAvailable > k.Latest || k.Issuer != "" && k.Issuer != k.Name {
+			return position{}, badLine("key has an invalid name or versions")
+		}
+		t.Keys = append(t.Keys, k)
+		return position{2, string(stored.AppendKeyPath(nil, k.Mount, k.Name))}, nil
+	case l.Version != nil:
+		v := l.Version
+		if !validNames(v.Mount, v.Name) || v.Number == 0 || !v.State.Known() || !Ended(v.State) {
+			return position{}, badLine("version is invalid, active or pending")
+		}
+		t.Versions = append(t.Versions, v)
+		return position{3, string(stored.AppendVersionPath(nil, v.Mount, v.Name, v.Number))}, nil
+	case l.Blocked != nil:
+		if l.Blocked.Name == "" || l.Blocked.Since <= 0 {
+			return position{}, badLine("application lacks a name or block time")
+		}
+		t.Blocked = append(t.Blocked, l.Blocked)
+		return position{4, l.Blocked.Name}, nil
+	case l.Allowed != "":
+		t.Allowed = append(t.Allowed, l.Allowed)
+		return position{5, l.Allowed}, nil
+	}
+	return t.addIssued(l.Issued)
+}
+
+// validNames reports whether mount and name can identify a key. Neither may contain a tree key
+// separator.
+func validNames(mount, name string) bool {
+	return mount != "" && name != "" && len(mount)+len(name) < 1024 && !strings.ContainsAny(mount+name, "/\x00")
+}
+
+func (t *Set) addIssued(text string) (position, error) {
+	rows, err := base64.StdEncoding.Strict().DecodeString(text)
+	if err != nil || len(rows) == 0 || len(rows)%issued.EntrySize != 0 || len(rows) > EntriesPerLine*issued.EntrySize {
+		return position{}, badLine("revocation entries are truncated")
+	}
+	before := ""
+	if t.last.section == 6 {
+		if len(t.last.path) != EntriesPerLine*issued.EntrySize {
+			return position{}, badLine("revocation entries follow a line that was not full")
+		}
+		before = t.last.path[(EntriesPerLine-1)*issued.EntrySize:][:16]
+	}
+	for e := range slices.Chunk(rows, issued.EntrySize) {
+		id := issued.ID(e)
+		if string(id[:]) <= before || !issued.ValidEntry(e) {
+			return position{}, badLine("revocation entries are invalid or out of order")
+		}
+		before = string(id[:])
+		t.adding.PutEntry(e)
+	}
+	return position{6, string(rows)}, nil
+}
+
+// Done finishes parsing. It fails if a version's key is missing or its number exceeds the key's
+// latest.
+func (t *Set) Done() error {
+	if t.adding != nil {
+		t.Issued, t.adding = t.adding.Commit(), nil
+	}
+	latest := make(map[string]uint32, len(t.Keys))
+	for _, k := range t.Keys {
+		latest[string(stored.AppendKeyPath(nil, k.Mount, k.Name))] = k.Latest
+	}
+	for _, v := range t.Versions {
+		if v.Number > latest[string(stored.AppendKeyPath(nil, v.Mount, v.Name))] {
+			return badLine("version does not belong to a listed key")
+		}
+	}
+	return nil
+}
