@@ -12,12 +12,12 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// nodeCommand starts a node that can be one of a cluster, with a configuration file
-// of its own, and puts its address into $NAME:
+// nodeCommand starts a cluster-capable node with its own configuration file, and stores its
+// address in $NAME:
 //
 //	node NAME [LEADER TOKEN-FILE]
 //
-// With a leader it joins that by a retry_join block.
+// If LEADER is given, the node joins it through a retry_join block.
 func nodeCommand(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 && len(args) != 3 {
 		ts.Fatalf("usage: node NAME [LEADER TOKEN-FILE]")
@@ -43,7 +43,7 @@ listener "tcp" {
 	ts.Setenv(args[0], address)
 }
 
-// freeLoopback is an address of loopback on which nobody listens now.
+// freeLoopback returns a loopback address that is currently unused.
 func freeLoopback(ts *testscript.TestScript) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	ts.Check(err)
@@ -66,7 +66,7 @@ func untilCommand(ts *testscript.TestScript, neg bool, args []string) {
 			return
 		}
 		if time.Now().After(end) {
-			ts.Fatalf("never: %s (%v)", args[0], err)
+			ts.Fatalf("timed out waiting for %s (%v)", args[0], err)
 		}
 	}
 }

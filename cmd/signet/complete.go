@@ -12,36 +12,37 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/cmd/signet/benchcmd"
+	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// completionTime is how long a shell waits for names.
-const completionTime = 2 * time.Second
+// completionTimeout limits how long a shell waits for names from the server.
+const completionTimeout = 2 * time.Second
 
-// lister lists what an argument or a flag may be; before are the arguments that stand
-// before it.
+// A lister returns the candidates for an argument or flag. before holds the preceding arguments.
 type lister func(ctx context.Context, cl *client.Client, cmd *cobra.Command, before []string) ([]string, error)
 
-// addCompletion has shells complete the names that commands take: those on the server,
-// asked with the user's token, and words that are fixed.
-func addCompletion(c *cli, cmd *cobra.Command) {
+// addCompletion sets up shell completion for cmd and its subcommands. Candidates are either fixed
+// words or names fetched from the server with the user's token.
+func addCompletion(c *cli.Env, cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		addCompletion(c, sub)
 	}
 	if cmd.HasSubCommands() {
 		return
 	}
-	arguments := argumentsOf(cmd)
+	arguments := placeholders(cmd)
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, before []string, begun string) ([]string, cobra.ShellCompDirective) {
 		if len(before) >= len(arguments) {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		return c.complete(cmd, arguments[len(before)], before, begun)
+		return complete(c, cmd, arguments[len(before)], before, begun)
 	}
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		word := ""
-		switch choice, fixed := f.Value.(choiceFlag); {
+		switch choice, fixed := f.Value.(cli.ChoiceFlag); {
 		case fixed:
-			_ = cmd.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(choice.choices, cobra.ShellCompDirectiveNoFileComp))
+			_ = cmd.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(choice.Choices, cobra.ShellCompDirectiveNoFileComp))
 			return
 		case strings.HasSuffix(f.Name, "policy"):
 			word = "POLICY"
@@ -52,17 +53,17 @@ func addCompletion(c *cli, cmd *cobra.Command) {
 		case f.Name == "role":
 			word = "role NAME"
 		default:
-			return // files
+			return // the shell completes file names
 		}
 		_ = cmd.RegisterFlagCompletionFunc(f.Name, func(cmd *cobra.Command, before []string, begun string) ([]string, cobra.ShellCompDirective) {
-			return c.complete(cmd, word, before, begun)
+			return complete(c, cmd, word, before, begun)
 		})
 	})
 }
 
-// argumentsOf returns what the arguments of a command are, as its usage line calls them:
-// KEY, FILE. NAME has the group of the command before it.
-func argumentsOf(cmd *cobra.Command) []string {
+// placeholders returns the placeholders in cmd's usage line, such as KEY or FILE. NAME is prefixed
+// with the parent command, as in "policy NAME".
+func placeholders(cmd *cobra.Command) []string {
 	options := regexp.MustCompile(`\{[^}]*\}|\[?-[^ ]+( [A-Z]+\]?)?`)
 	word := regexp.MustCompile(`[A-Z][A-Z_]+`)
 	use := strings.NewReplacer("TOKEN|", "", "|-", "").Replace(strings.TrimPrefix(cmd.Use, cmd.Name()))
@@ -78,14 +79,14 @@ func argumentsOf(cmd *cobra.Command) []string {
 	return out
 }
 
-func (c *cli) complete(cmd *cobra.Command, word string, before []string, begun string) ([]string, cobra.ShellCompDirective) {
+func complete(c *cli.Env, cmd *cobra.Command, word string, before []string, begun string) ([]string, cobra.ShellCompDirective) {
 	if word == "FILE" {
 		return nil, cobra.ShellCompDirectiveDefault
 	}
 	if fixed := fixedWords()[word]; fixed != nil {
 		return fixed, cobra.ShellCompDirectiveNoFileComp
 	}
-	list := namesOf()[word]
+	list := listers()[word]
 	if list == nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
@@ -96,20 +97,16 @@ func (c *cli) complete(cmd *cobra.Command, word string, before []string, begun s
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 	defer cl.Close()
-	ctx, cancel := context.WithTimeout(cmd.Context(), completionTime)
+	ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
 	defer cancel()
-	found, _ := list(ctx, cl, cmd, before) // whoever may not list types
-	found = slices.DeleteFunc(found, func(name string) bool { return !strings.HasPrefix(name, begun) || printable(name) != name })
+	found, _ := list(ctx, cl, cmd, before) // on error, such as no list permission, offer nothing
+	found = slices.DeleteFunc(found, func(name string) bool { return !strings.HasPrefix(name, begun) || cli.Printable(name) != name })
 	return found, cobra.ShellCompDirectiveNoFileComp
 }
 
 func fixedWords() map[string][]string {
-	operations := []string{}
-	for _, op := range benchOps() {
-		operations = append(operations, op.name+"\t"+op.about)
-	}
 	return map[string][]string{
-		"OPERATION":  operations,
+		"OPERATION":  benchcmd.Completions(),
 		"OUTPUT":     {"table", "json"},
 		"ALG":        {"ES256", "ES384", "ES512", "EdDSA", "PS256", "PS384", "PS512", "RS256", "RS384", "RS512", "HS256", "HS384", "HS512"},
 		"CAPABILITY": {"create", "read", "update", "delete", "list", "sudo"},
@@ -117,8 +114,8 @@ func fixedWords() map[string][]string {
 	}
 }
 
-// namesOf is which names each word of a usage line stands for.
-func namesOf() map[string]lister {
+// listers maps each placeholder to the function that lists its candidates.
+func listers() map[string]lister {
 	issuers := func(ctx context.Context, cl *client.Client, cmd *cobra.Command, _ []string) ([]string, error) {
 		if cmd.Name() == "undelete" {
 			gone, err := cl.JWT().DeletedIssuers(ctx)
@@ -175,7 +172,7 @@ func namesOf() map[string]lister {
 	}
 }
 
-// versionsOf lists the versions of the key that stands before.
+// versionsOf lists the versions of the key named by the first argument.
 func versionsOf(ctx context.Context, cl *client.Client, cmd *cobra.Command, before []string) ([]string, error) {
 	mount, err := cmd.Flags().GetString("mount")
 	if err != nil {
@@ -185,7 +182,7 @@ func versionsOf(ctx context.Context, cl *client.Client, cmd *cobra.Command, befo
 	return slices.Sorted(maps.Keys(key.Keys)), err
 }
 
-// kidsOf lists the keys of the issuer that stands before.
+// kidsOf lists the kids of the issuer named by the first argument.
 func kidsOf(ctx context.Context, cl *client.Client, _ *cobra.Command, before []string) ([]string, error) {
 	issuer, err := cl.JWT().ReadIssuer(ctx, before[0])
 	var kids []string

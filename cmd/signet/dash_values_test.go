@@ -6,12 +6,15 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
 const dashKid = "-rBHUFvYNiTjbwwtzHif9bAYyyQCCYS7Yv_OB90iSG0"
 
 func TestEveryArgumentMayBeginWithADash(t *testing.T) {
-	root := newRootCommand(&cli{})
+	t.Parallel()
+	root := newRootCommand(&cli.Env{})
 	var walk func(*cobra.Command)
 	walk = func(cmd *cobra.Command) {
 		for _, sub := range cmd.Commands() {
@@ -23,7 +26,7 @@ func TestEveryArgumentMayBeginWithADash(t *testing.T) {
 				if cmd.DisableFlagParsing || cmd.ValidateArgs(args) != nil {
 					continue
 				}
-				found, rest, err := root.Find(withDashValues(root, append(strings.Fields(cmd.CommandPath())[1:], args...)))
+				found, rest, err := root.Find(cli.WithDashValues(root, append(strings.Fields(cmd.CommandPath())[1:], args...)))
 				if err != nil || found != cmd || cmd.ParseFlags(rest) != nil || !slices.Equal(cmd.Flags().Args(), args) {
 					t.Errorf("%s does not take %q", cmd.CommandPath(), args)
 				}
@@ -35,16 +38,17 @@ func TestEveryArgumentMayBeginWithADash(t *testing.T) {
 
 // zsh does not split $flags, and no shell splits "$flags".
 func TestFlagsInOneWordAreNoArgument(t *testing.T) {
+	t.Parallel()
 	for _, word := range []string{"-o json", "--dry-run --output json", "--dry-run\r", "-force\r"} {
 		line := []string{"operator", "snapshot", "save", word}
-		if got := withDashValues(newRootCommand(&cli{}), line); !slices.Equal(got, line) {
+		if got := cli.WithDashValues(newRootCommand(&cli.Env{}), line); !slices.Equal(got, line) {
 			t.Errorf("%q became the name of the file", word)
 		}
 	}
 }
 
 func TestDashValuesAmongFlags(t *testing.T) {
-	t.Setenv("SIGNET_ADDR", "ftp://") // a line that parses fails at this, and sends nothing
+	t.Setenv("SIGNET_ADDR", "ftp://") // valid command lines fail on this address before sending anything
 	t.Setenv("SIGNET_FORMAT", "")
 	const parsed = "SIGNET_ADDR is"
 	for line, want := range map[string]string{
@@ -74,7 +78,7 @@ func TestDashValuesAmongFlags(t *testing.T) {
 	} {
 		var out strings.Builder
 		code := run(strings.Fields(strings.ReplaceAll(line, "KID", dashKid)), nil, &out, &out)
-		if code != exitUsage || !strings.Contains(out.String(), want) || strings.Contains(out.String(), "canary") {
+		if code != cli.ExitUsage || !strings.Contains(out.String(), want) || strings.Contains(out.String(), "canary") {
 			t.Errorf("%s: exit %d, want %q: %s", line, code, want, &out)
 		}
 	}

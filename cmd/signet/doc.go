@@ -1,18 +1,21 @@
-// Command signet is the whole of Signet in one binary: the server, and the
-// commands that operators, key managers and users of keys type.
+// Command signet is the Signet server and its command-line client, in one binary.
 //
-// The command files own the words: arguments, prompts, output as tables or
-// JSON, exit codes, and hints that say what to do after an error. What a command
-// does is a call of package client. They never import anything else of the
-// module, never take a share or a token from an argument, and never print one
-// except where it is issued; the server's own files (server*.go) wire the
-// daemon and print no tables.
+// Package main only assembles the command tree and shell completion. The code is in:
 //
-// The invariant: 0 is returned only when what was asked for was done; 1 when
-// server or network said no, 2 for wrong usage, before anything was sent; 3
-// when the server is sealed; 4 when a verdict is negative. Results go to
-// stdout, everything else to stderr.
+//	cli          flags, input, output, errors, hints and exit codes
+//	transitcmd   key, sign, verify, encrypt, decrypt, rewrap, hmac
+//	jwtcmd       jwt, issuer, profile
+//	authcmd      login, token, policy, quota, application, approle
+//	operatorcmd  operator, status, audit
+//	benchcmd     bench, which uses loadgen
+//	keyfile      key files for the import commands
+//	offline      jwt decode, operator snapshot inspect, audit verify
+//	server       server, operator recover, restore into an empty directory
+//	buildinfo    version
 //
-// Start reading at main.go, then exit.go and hint.go; after that there is one
-// file for each group of commands.
+// Results go to stdout and everything else to stderr. The exit code is 0 only on success, 1 for a
+// server or network error, 2 for a usage error, 3 if the server is sealed, and 4 for a negative
+// verdict.
+//
+// Start reading at main.go. DESIGN.md explains how to add a command.
 package main

@@ -1,38 +1,33 @@
 package main
 
 import (
-	"context"
 	"io"
 	"os"
-	"os/signal"
-	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
+	"github.com/signet-kms/signet/cmd/signet/authcmd"
+	"github.com/signet-kms/signet/cmd/signet/benchcmd"
+	"github.com/signet-kms/signet/cmd/signet/buildinfo"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/jwtcmd"
 	"github.com/signet-kms/signet/cmd/signet/offline"
+	"github.com/signet-kms/signet/cmd/signet/operatorcmd"
+	"github.com/signet-kms/signet/cmd/signet/server"
+	"github.com/signet-kms/signet/cmd/signet/transitcmd"
 )
 
 func main() {
 	os.Exit(run(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
-// run executes one command line and returns the exit code. The context of the
-// command ends at the first SIGINT or SIGTERM; a second one kills the process.
+// run executes one command line and returns the exit code.
 func run(args []string, stdin *os.File, stdout, stderr io.Writer) int {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
-	context.AfterFunc(ctx, stop)
-
-	root := newRootCommand(&cli{stdin: stdin, stdout: stdout, stderr: stderr})
-	root.SetArgs(withDashValues(root, args))
-	root.SetIn(stdin)
-	root.SetOut(stdout)
-	root.SetErr(stderr)
-	return report(stderr, root.ExecuteContext(ctx))
+	c := &cli.Env{Stdin: stdin, Stdout: stdout, Stderr: stderr}
+	return c.Execute(newRootCommand(c), args)
 }
 
-// Groups of the help, by who needs them.
+// Command groups in the help output.
 const (
 	groupUse     = "use"
 	groupKeys    = "keys"
@@ -41,17 +36,15 @@ const (
 	groupOther   = "other"
 )
 
-func newRootCommand(c *cli) *cobra.Command {
+func newRootCommand(c *cli.Env) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "signet",
 		Short: "sign, verify, encrypt and decrypt with keys that never leave the server",
 		Long: `Signet keeps private keys in a sealed server, signs, verifies, encrypts and
 decrypts with them on request, and records every use of a key.`,
-		Version:       version,
-		SilenceErrors: true, // report prints them, with hints
-		SilenceUsage:  true,
-		Args:          subcommandRequired,
-		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Version: buildinfo.Version,
+		Args:    cli.SubcommandRequired,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.SetVersionTemplate("signet {{.Version}}\n")
 	root.AddGroup(
@@ -67,57 +60,37 @@ decrypts with them on request, and records every use of a key.`,
 			root.AddCommand(cmd)
 		}
 	}
-	add(groupUse, newSignCommand(c), newVerifyCommand(c), newEncryptCommand(c), newDecryptCommand(c), newRewrapCommand(c), newHMACCommand(c), newJWTCommand(c, decodeJWT))
-	add(groupKeys, newKeyCommand(c), newIssuerCommand(c), newProfileCommand(c))
-	add(groupAccess, newLoginCommand(c), newTokenCommand(c), newPolicyCommand(c), newQuotaCommand(c), newApplicationCommand(c), newAppRoleCommand(c))
-	add(groupOperate, newServerCommand(), newOperatorCommand(c, inspectSnapshot), newStatusCommand(c), newAuditCommand(c), newBenchCommand(c))
-	add(groupOther, newVersionCommand(c))
-	addRecovery(c, root)
-	addIdempotencyKeys(root)
+	// Commands that need the server's packages are passed into their groups from here, so that
+	// the *cmd packages depend only on the SDK.
+	jwt := jwtcmd.NewCommand(c, offline.NewJWTDecodeCommand(c))
+	audit := operatorcmd.NewAuditCommand(c, offline.NewAuditVerifyCommand(c))
+	operator := operatorcmd.NewCommand(c, offline.NewSnapshotInspectCommand(c), server.Restore)
+	operator.AddCommand(server.OperatorCommands(c)...)
+
+	add(groupUse, transitcmd.CryptoCommands(c)...)
+	add(groupUse, jwt)
+	add(groupKeys, transitcmd.NewKeyCommand(c), jwtcmd.NewIssuerCommand(c), jwtcmd.NewProfileCommand(c))
+	add(groupAccess, authcmd.Commands(c)...)
+	add(groupOperate, server.NewCommand(), operator, operatorcmd.NewStatusCommand(c), audit, benchcmd.NewCommand(c))
+	add(groupOther, buildinfo.NewCommand(c))
 	addCompletion(c, root)
 	root.SetHelpCommandGroupID(groupOther)
 	root.SetCompletionCommandGroupID(groupOther)
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		// A flag of a subcommand that is unknown: the flags are read first.
-		if args := cmd.Flags().Args(); cmd.HasSubCommands() && len(args) > 0 {
-			return unknownCommand(cmd, args[0])
-		}
-		// What was glued to an unknown shorthand is not repeated: -tTOKEN.
-		text, _, _ := strings.Cut(err.Error(), " in -")
-		return flagError(cmd, text)
-	})
 	root.SetUsageTemplate(root.UsageTemplate() + environmentHelp)
 	return root
-}
-
-// decodeJWT lends the commands what needs no server.
-func decodeJWT(token string) decodedJWT {
-	d := offline.DecodeJWT(token)
-	return decodedJWT{Malformed: d.Malformed, Encrypted: d.Encrypted, Header: d.Header, Claims: d.Claims, Problems: d.Problems}
-}
-
-func inspectSnapshot(r io.Reader) (snapshotContent, error) {
-	s, err := offline.InspectSnapshot(r)
-	if err != nil {
-		return snapshotContent{}, err
-	}
-	return snapshotContent{
-		ClusterID: s.ClusterID, ClusterEpoch: s.ClusterEpoch, Index: s.Index, Term: s.Term, Time: s.Time, Made: s.Made, Node: s.Node, Software: s.Software,
-		Shares: s.Shares, Threshold: s.Threshold, ShareGeneration: s.ShareGeneration, Members: s.Members, StateSize: s.StateSize, SHA256: s.SHA256,
-	}, nil
 }
 
 const environmentHelp = `{{if not .HasParent}}
 Environment:
   SIGNET_ADDR         address of the server (https://127.0.0.1:8200), or of several
                       nodes of one cluster with commas between them: the first one
-                      that serves is used; what is about one node, such as unseal
-                      and status, is asked of the first address alone
+                      that serves is used; single-node commands, such as unseal
+                      and seal, go to the first address only
   SIGNET_TOKEN        token; without it the one that "signet login" stored
   SIGNET_CACERT       PEM file of the CA of the server's certificate
   SIGNET_CLIENT_CERT  PEM file of a client certificate
   SIGNET_CLIENT_KEY   PEM file of its key
   SIGNET_FORMAT       table or json
 
-Exit codes: 0 done, 1 server or network said no, 2 usage, 3 sealed, 4 negative verdict
+Exit codes: 0 done, 1 server or network error, 2 usage, 3 sealed, 4 negative verdict
 {{end}}`

@@ -28,8 +28,8 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"signet": main})
 }
 
-// Stories of the binary without a server: usage, help, what it says when the
-// network or the answer is wrong.
+// These scripts run the binary without a real server. They cover usage, help, and the messages
+// for network errors and error responses.
 func TestScript(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir:   "testdata/script",
@@ -40,7 +40,7 @@ func TestScript(t *testing.T) {
 	})
 }
 
-// Stories of the binary with a real daemon, the same binary.
+// These scripts run the binary against real daemons.
 func TestDaemonScript(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts daemons")
@@ -54,19 +54,18 @@ func TestDaemonScript(t *testing.T) {
 	})
 }
 
-// bareEnvironment keeps the developer's own settings out, and gives each script
-// a home of its own.
+// bareEnvironment isolates a script from the developer's settings and gives it its own home
+// directory.
 func bareEnvironment(env *testscript.Env) error {
 	env.Setenv("HOME", env.WorkDir)
 	env.Setenv("NO_PROXY", "*")
 	return nil
 }
 
-// answerCommand starts a server that gives one recorded answer to everything:
+// answerCommand starts a server that sends the same response to every request, and sets
+// SIGNET_ADDR and SIGNET_TOKEN:
 //
 //	answer [tls] STATUS FILE
-//
-// and sets SIGNET_ADDR, and SIGNET_TOKEN to a token.
 func answerCommand(ts *testscript.TestScript, neg bool, args []string) {
 	if neg {
 		ts.Fatalf("answer cannot be negated")
@@ -116,11 +115,12 @@ func schemeCommand(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Setenv("SIGNET_ADDR", args[0]+"://"+host)
 }
 
-// codeCommand runs a command that must exit with a code other than 0:
+// codeCommand runs a command that must fail with the given exit code:
 //
 //	code N COMMAND ARG...
 //
-// `! exec` would take any, a panic's 2 among them, so it looks for that too.
+// Unlike `! exec`, it checks the code, and tells a panic from a usage error, which both exit with
+// 2.
 func codeCommand(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: code N COMMAND ARG...")
@@ -152,7 +152,7 @@ func daemonCommand(ts *testscript.TestScript, neg bool, args []string) {
 // startDaemon runs `signet server` with args in dir until stop is called, and
 // returns the address of its ready line.
 func startDaemon(dir string, args ...string) (address string, stop func(), err error) {
-	path, err := exec.LookPath("signet") // TestMain has put it there
+	path, err := exec.LookPath("signet") // installed by TestMain
 	if err != nil {
 		return "", func() {}, err
 	}
@@ -184,12 +184,12 @@ func startDaemon(dir string, args ...string) (address string, stop func(), err e
 	return address, stop, nil
 }
 
-// trimCommand writes the rest of the line of FILE that begins with PREFIX to OUT:
+// trimCommand extracts a value from a table. It finds the line of FILE that starts with PREFIX
+// and writes the rest of it to OUT:
 //
 //	trim FILE PREFIX OUT
 //
-// It is how a script takes a value out of a table, to pipe it in or, with an
-// OUT of the form env:NAME, to put it into the environment.
+// If OUT has the form env:NAME, it sets that environment variable instead.
 func trimCommand(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 3 {
 		ts.Fatalf("usage: trim FILE PREFIX OUT")

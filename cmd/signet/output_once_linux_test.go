@@ -9,10 +9,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
 )
 
-// secretAnswers are answers with what is shown once.
-func secretAnswers(w http.ResponseWriter, r *http.Request) {
+// serveSecrets serves responses that contain one-time secrets.
+func serveSecrets(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(io.Discard, r.Body)
 	w.Header().Set("Content-Type", "application/json")
 	_, _ = io.WriteString(w, map[string]string{
@@ -26,10 +29,10 @@ func secretAnswers(w http.ResponseWriter, r *http.Request) {
 	}[r.URL.Path])
 }
 
-// What is shown once and cannot be written to where it should be appears on the terminal.
-// Without one it is lost, and the advice is how to be rid of it.
+// If stdout fails, a one-time secret is shown on the terminal. Without a terminal, a hint
+// explains how to invalidate it.
 func TestASecretThatCannotBeWritten(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(secretAnswers))
+	server := httptest.NewServer(http.HandlerFunc(serveSecrets))
 	t.Cleanup(server.Close)
 	t.Setenv("SIGNET_ADDR", server.URL)
 	t.Setenv("SIGNET_TOKEN", "sgt.recorded")
@@ -51,17 +54,17 @@ func TestASecretThatCannotBeWritten(t *testing.T) {
 			args := append(strings.Fields(command), "-o", format)
 			var stderr bytes.Buffer
 			code := run(args, null, full, &stderr)
-			if said := stderr.String(); code != exitRefused || !strings.Contains(said, "no space left") || !strings.Contains(said, advice) || strings.Contains(said, "start again") || strings.Contains(said, "canary") {
+			if said := stderr.String(); code != cli.ExitError || !strings.Contains(said, "no space left") || !strings.Contains(said, advice) || strings.Contains(said, "start again") || strings.Contains(said, "canary") {
 				t.Errorf("%s: exit code %d\n%s", args, code, said)
 			}
-			person, screened := terminal(t)
+			person, screened := ptytest.Open(t)
 			code = run(args, null, full, screened)
-			seen := screen(t, person)
+			seen := ptytest.Screen(t, person)
 			for end := time.Now().Add(10 * time.Second); !strings.Contains(seen, "hint: ") && time.Now().Before(end); {
-				time.Sleep(time.Millisecond) // a terminal shows what was written a little later
-				seen += screen(t, person)
+				time.Sleep(time.Millisecond) // terminal output arrives asynchronously
+				seen += ptytest.Screen(t, person)
 			}
-			if code != exitRefused || !strings.Contains(seen, "canary") || strings.Contains(seen, advice) {
+			if code != cli.ExitError || !strings.Contains(seen, "canary") || strings.Contains(seen, advice) {
 				t.Errorf("%s at a terminal: exit code %d\n%s", args, code, seen)
 			}
 			_, _ = full.Close(), null.Close()

@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
 var update = flag.Bool("update", false, "write docs/cli.md")
@@ -21,11 +23,12 @@ Every command has ` + "`--help`" + `, and those that print results take ` + "`-o
 environment variables, [Operations](operations.md#exit-codes) the exit codes.
 `
 
-// docs/cli.md says what the help of each command says.
+// docs/cli.md must match the commands' help texts.
 func TestReferenceOfCommands(t *testing.T) {
+	t.Parallel()
 	var out strings.Builder
 	out.WriteString(cliHead)
-	root := newRootCommand(&cli{})
+	root := newRootCommand(&cli.Env{})
 	for _, group := range root.Groups() {
 		fmt.Fprintf(&out, "\n## %s\n", strings.TrimSuffix(group.Title, ":"))
 		for _, cmd := range root.Commands() {

@@ -23,9 +23,10 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// A client.Signer over each type of key, with a real daemon, in the places
-// where Go programs have their private keys: it must pass as one.
+// For each key type, a client.Signer backed by a real daemon works wherever Go expects a private
+// key.
 func TestSignerPassesAsAPrivateKey(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts a daemon")
 	}
@@ -49,7 +50,8 @@ func TestSignerPassesAsAPrivateKey(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			// The key moves on; the signer, whose public key is out, must not.
+			// The signer must stay on its version after a rotation, since its public key is in
+			// use.
 			if _, err := transit.RotateKey(ctx, keyType); err != nil {
 				t.Fatal(err)
 			}
@@ -81,7 +83,7 @@ func selfSigned(t *testing.T, signer *client.Signer) *x509.Certificate {
 	return certificate
 }
 
-// handshake serves TLS with the key: the peer verifies a signature made by it.
+// handshake completes TLS handshakes with signer as the server's key.
 func handshake(t *testing.T, certificate *x509.Certificate, signer crypto.Signer) {
 	t.Helper()
 	roots := x509.NewCertPool()

@@ -1,12 +1,11 @@
-// Package offline owns the commands that need no server: they look at what is
-// handed to them, on any machine.
+// Package offline implements the commands that inspect local input without a server: jwt decode,
+// operator snapshot inspect and audit verify.
 //
-// It opens no connection, reads no token and no configuration, and holds no key.
-// What it says of a token is therefore never that the token is good.
+// It opens no connection, reads no credentials or configuration, and holds no key, so it never
+// reports a token as valid.
 //
-// The invariant it keeps: it reads by the rules of the server's own packages, so
-// that what it calls well-formed the server can read, and what it finds fault with
-// the server refuses.
+// It uses the server's own parsers. Input is therefore well-formed here exactly when the server
+// can read it.
 //
 // Start reading at DecodeJWT in jwt.go.
 package offline

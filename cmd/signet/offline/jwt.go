@@ -12,22 +12,22 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 )
 
-// DecodedJWT is what stands in a token, unverified. Header and Claims are as they
-// stand there, and nil where nothing can be read.
+// DecodedJWT is the unverified content of a token. Header and Claims are verbatim, or nil if
+// unreadable.
 type DecodedJWT struct {
 	Header    []byte
 	Claims    []byte
 	Encrypted bool     // a JWE: its claims cannot be read without a key
-	Malformed bool     // no token at all: the segments are not 3 or 5, or an object cannot be read
-	Problems  []string // each format rule that it breaks
+	Malformed bool     // not a token: it lacks 3 or 5 segments, or an object is unreadable
+	Problems  []string // violated format rules
 }
 
-// DecodeJWT takes a compact token apart without verifying anything. What can be read
-// is read, also where the rules are broken, and each broken rule is told.
+// DecodeJWT parses a compact token without verifying it. It decodes as much as possible and lists
+// every violated rule.
 func DecodeJWT(text string) DecodedJWT {
 	var d DecodedJWT
 	if trimmed := strings.TrimSpace(text); trimmed != text {
-		// A file ends in a line break; inside the token there is none.
+		// Files usually end with a newline.
 		text = trimmed
 	}
 	if len(text) > jose.MaxToken {
@@ -47,11 +47,11 @@ func DecodeJWT(text string) DecodedJWT {
 	if len(parts) != 3 {
 		d.problem(fmt.Sprintf("it has %d segments: a signed token has 3, an encrypted one 5", len(parts)))
 	}
-	for i, what := range []string{"the header", "the payload", "the signature"} {
+	for i, part := range []string{"the header", "the payload", "the signature"} {
 		if i >= len(parts) {
 			break
 		}
-		raw := d.segment(what, parts[i])
+		raw := d.segment(part, parts[i])
 		switch i {
 		case 0:
 			d.Header = raw
@@ -69,7 +69,7 @@ func DecodeJWT(text string) DecodedJWT {
 	return d
 }
 
-// isObject says whether raw reads as a JSON object, whatever rules it breaks.
+// isObject reports whether raw is a JSON object, tolerating duplicate names and invalid UTF-8.
 func isObject(raw []byte) bool {
 	return jsontext.Value(raw).IsValid(jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)) && jsontext.Value(raw).Kind() == '{'
 }
@@ -83,13 +83,13 @@ func (d *DecodedJWT) problem(text string) {
 	d.Problems = append(d.Problems, text)
 }
 
-// segment decodes base64url, and what is nearly that.
-func (d *DecodedJWT) segment(what, text string) []byte {
+// segment decodes base64url. On failure it records a problem and tries a lenient decoding.
+func (d *DecodedJWT) segment(part, text string) []byte {
 	raw, err := base64.RawURLEncoding.Strict().DecodeString(text)
 	if err == nil && !strings.ContainsAny(text, "\r\n") {
 		return raw
 	}
-	d.problem(what + " is not base64url without padding, or has bits to spare")
+	d.problem(part + " is not base64url without padding, or has non-zero trailing bits")
 	loose := strings.NewReplacer("+", "-", "/", "_", "=", "", "\r", "", "\n", "", " ", "").Replace(text)
 	raw, err = base64.RawURLEncoding.DecodeString(loose)
 	if err != nil {
@@ -98,7 +98,7 @@ func (d *DecodedJWT) segment(what, text string) []byte {
 	return raw
 }
 
-// header tells what is wrong with it: as a whole, and of each member alone.
+// header records the problems of the header and of each of its members.
 func (d *DecodedJWT) header() {
 	check := func(raw []byte) error {
 		_, err := jose.Parse(base64.RawURLEncoding.EncodeToString(raw) + ".e30.AAAA")
@@ -115,8 +115,8 @@ func (d *DecodedJWT) claims() {
 	d.object(d.Claims, check, "exp", `"exp":1`)
 }
 
-// object checks an object whole, and then each of its members by itself, beside the
-// one that every object must have.
+// object checks a JSON object. If that fails, it checks each member separately to find all
+// problems. must names the required member, and good is a valid instance of it.
 func (d *DecodedJWT) object(raw []byte, check func([]byte) error, must, good string) {
 	if raw == nil {
 		return
@@ -140,13 +140,13 @@ func (d *DecodedJWT) object(raw []byte, check func([]byte) error, must, good str
 	if err := check([]byte("{}")); !seen && jsontext.Value(raw).Kind() == '{' && err != nil {
 		d.problem(shorten(err))
 	}
-	if len(d.Problems) == found { // no member is to blame: it is no object, or one is there twice
+	if len(d.Problems) == found { // no single member is at fault: not an object, or a duplicate name
 		d.problem(shorten(whole))
 	}
 }
 
-// members walks an object, whose names may stand twice.
-func members(raw []byte, each func(name string, member []byte)) error {
+// members calls visit for each member of an object, including duplicates.
+func members(raw []byte, visit func(name string, member []byte)) error {
 	dec := jsontext.NewDecoder(bytes.NewReader(raw), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	if t, err := dec.ReadToken(); err != nil || t.Kind() != '{' {
 		return errors.New("not an object")
@@ -165,12 +165,12 @@ func members(raw []byte, each func(name string, member []byte)) error {
 		if err != nil {
 			return err
 		}
-		each(string(plain), append(member, value...))
+		visit(string(plain), append(member, value...))
 	}
 	return nil
 }
 
-// shorten drops what is said of every problem.
+// shorten returns err's message without the prefix that all problems share.
 func shorten(err error) string {
 	text := err.Error()
 	for _, prefix := range []string{jose.ErrMalformed.Error() + ": ", jose.ErrClaims.Error() + ": "} {

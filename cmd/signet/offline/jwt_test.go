@@ -17,6 +17,7 @@ const (
 )
 
 func TestDecodeShowsWhatIsThere(t *testing.T) {
+	t.Parallel()
 	good := encode(goodHeader) + "." + encode(goodClaims) + ".c2ln"
 	for _, text := range []string{good, good + "\n", "  " + good} {
 		if d := DecodeJWT(text); len(d.Problems) != 0 || string(d.Header) != goodHeader || string(d.Claims) != goodClaims || d.Encrypted {
@@ -26,6 +27,7 @@ func TestDecodeShowsWhatIsThere(t *testing.T) {
 }
 
 func TestDecodeTellsEachBrokenRule(t *testing.T) {
+	t.Parallel()
 	h, c := encode(goodHeader), encode(goodClaims)
 	for text, want := range map[string][]string{
 		"":                         {"1 segments"},
@@ -54,8 +56,9 @@ func TestDecodeTellsEachBrokenRule(t *testing.T) {
 	}
 }
 
-// Malformed is what cannot be read at all, and not what merely breaks rules.
+// Malformed is set only for unreadable input, not for mere rule violations.
 func TestDecodeTellsWhatIsNoToken(t *testing.T) {
+	t.Parallel()
 	h, c := encode(goodHeader), encode(goodClaims)
 	for text, malformed := range map[string]bool{
 		h + "." + c + ".c2ln":                      false,
@@ -79,7 +82,7 @@ func TestDecodeTellsWhatIsNoToken(t *testing.T) {
 	}
 }
 
-// What is told to be well-formed the server reads, and the other way round.
+// DecodeJWT reports no problems exactly when the server's parser accepts the token.
 func FuzzDecodeJWT(f *testing.F) {
 	f.Add(encode(goodHeader) + "." + encode(goodClaims) + ".c2ln")
 	f.Add(encode(`{"alg":"none"}`) + "." + encode(`{"exp":1,"exp":2}`) + ".")

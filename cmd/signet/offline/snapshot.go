@@ -12,27 +12,26 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-// Snapshot is what a backup says of itself in clear.
+// Snapshot is the unencrypted metadata of a backup.
 type Snapshot struct {
-	ClusterID       string
-	ClusterEpoch    uint64
-	Index           uint64
-	Term            uint64    // of the barrier
-	Time            time.Time // of the last change in it
-	Made            time.Time // when it was begun, by the clock of Node
-	Node            string    // that wrote it
-	Software        string
-	Shares          int
-	Threshold       int
-	ShareGeneration uint32
-	Members         []string // node ids, the removed ones left out
-	StateSize       int64    // bytes, sealed
-	SHA256          string   // of the whole file, hex
+	ClusterID       string    `json:"cluster_id"`
+	ClusterEpoch    uint64    `json:"cluster_epoch"`
+	Index           uint64    `json:"index"`
+	Term            uint64    `json:"term"` // barrier key version
+	Time            time.Time `json:"time"` // last state change
+	Made            time.Time `json:"made"` // start of the backup, by Node's clock
+	Node            string    `json:"node"` // node that wrote the backup
+	Software        string    `json:"software"`
+	Shares          int       `json:"shares"`
+	Threshold       int       `json:"threshold"`
+	ShareGeneration uint32    `json:"share_generation"`
+	Members         []string  `json:"members"`    // node ids, excluding removed nodes
+	StateSize       int64     `json:"state_size"` // size of the encrypted state, in bytes
+	SHA256          string    `json:"sha256"`     // hash of the whole file, in hex
 }
 
-// InspectSnapshot reads a backup to its end and compares its files with the
-// checksums in it. Whether those are the cluster's own only a server can say: a
-// forger can make a file that passes here. Errors: backup.ErrFormat, those of r.
+// InspectSnapshot reads a whole backup and verifies its embedded checksums. A forged file can
+// pass; only a server can authenticate a backup. It returns backup.ErrFormat or an error from r.
 func InspectSnapshot(r io.Reader) (*Snapshot, error) {
 	whole := sha256.New()
 	in := bufio.NewReader(io.TeeReader(r, whole))

@@ -1,0 +1,113 @@
+package authcmd
+
+import (
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newSecretIDCommand(c *cli.Env) *cobra.Command {
+	return cli.Group("secret-id", "create, list, look up and destroy secret ids",
+		newSecretIDCreateCommand(c), newSecretIDListCommand(c), newSecretIDLookupCommand(c), newSecretIDDestroyCommand(c))
+}
+
+func newSecretIDCreateCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "create ROLE", Short: "create a secret id, shown once", Args: cli.ExactArgs("ROLE"),
+		Long: `Creates a secret id for a role and prints it. It cannot be shown again. With --custom
+you supply the value, at a hidden prompt or on stdin.`,
+	}
+	f := cmd.Flags()
+	var req wire.SecretIDRequest
+	f.Var(cli.DurationFlag{To: &req.TTL}, "ttl", "lifetime, not longer than the role allows")
+	uses := f.Int("num-uses", 0, "maximum `number` of logins, up to the role's limit")
+	meta := f.StringToString("metadata", nil, "`name=value` to attach to the tokens")
+	from := f.StringSlice("cidr", nil, "`address` or prefix that logins may come from")
+	bound := f.StringSlice("bound-cidr", nil, "`address` or prefix that the tokens may be used from")
+	custom := f.Bool("custom", false, "read the secret id from the terminal or stdin")
+	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
+		cli.SetIfChanged(f.Changed("num-uses"), &req.NumUses, wire.IntOf(*uses))
+		cli.SetIfChanged(len(*meta) > 0, &req.Metadata, wire.KeyValues(*meta))
+		cli.SetIfChanged(f.Changed("cidr"), &req.CIDRList, wire.StringList(cli.TrimList(*from)))
+		cli.SetIfChanged(f.Changed("bound-cidr"), &req.TokenBoundCIDRs, wire.StringList(cli.TrimList(*bound)))
+		if *custom {
+			secret, err := c.ReadSecret(ctx, "secret id")
+			if err != nil {
+				return err
+			}
+			req.SecretID = secret
+		}
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		made, err := cl.AppRole().CreateSecretID(ctx, args[0], req)
+		if err != nil {
+			return err
+		}
+		return c.PrintOnce(made, cli.Columns(
+			cli.Row{"secret id", made.SecretID.Reveal()}, cli.Row{"accessor", made.Accessor},
+			cli.Row{"uses", useLimit(made.NumUses)}, cli.Row{"lifetime", cli.Seconds(made.TTL, "does not expire")},
+		), "destroy the lost secret id: signet approle secret-id destroy "+cli.Printable(args[0])+" "+cli.Printable(made.Accessor))
+	})
+}
+
+func newSecretIDListCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "list ROLE", Short: "list the accessors of a role's secret ids", Args: cli.ExactArgs("ROLE")}
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		accessors, err := cl.AppRole().ListSecretIDs(ctx, args[0])
+		if err != nil {
+			return err
+		}
+		return c.Print(wire.Keys{Keys: accessors}, cli.Lines(accessors))
+	})
+}
+
+func newSecretIDLookupCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "lookup ROLE ACCESSOR", Short: "look up a secret id by its accessor", Args: cli.ExactArgs("ROLE", "ACCESSOR")}
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		d, err := cl.AppRole().LookupSecretID(ctx, args[0], args[1])
+		if err != nil {
+			return err
+		}
+		return c.Print(d, cli.Columns(
+			cli.Row{"accessor", d.Accessor}, cli.Row{"uses left", useLimit(d.NumUses)}, cli.Row{"created", d.CreationTime}, cli.Row{"expires", orNever(d.ExpirationTime)},
+			cli.Row{"metadata", metaText(d.Metadata)}, cli.Row{"logins from", d.CIDRList}, cli.Row{"tokens bound to", d.TokenBoundCIDRs},
+		))
+	})
+}
+
+func orNever(at time.Time) any {
+	if at.IsZero() {
+		return "never"
+	}
+	return at
+}
+
+func newSecretIDDestroyCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "destroy ROLE ACCESSOR", Short: "destroy a secret id by its accessor", Args: cli.ExactArgs("ROLE", "ACCESSOR"),
+		Long: `Destroys a secret id, so that it can no longer be used to log in. Tokens from earlier
+logins stay valid.`}
+	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		if err := cl.AppRole().DestroySecretID(ctx, args[0], args[1]); err != nil {
+			return err
+		}
+		return c.Print(map[string]string{"destroyed": args[1]}, cli.Line("destroyed: "+cli.Printable(args[1])))
+	})
+}

@@ -1,0 +1,92 @@
+package authcmd
+
+import (
+	"context"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// maxPolicy exceeds the server's limit, so that the user sees the server's error.
+const maxPolicy = 1 << 20
+
+func newPolicyCommand(c *cli.Env) *cobra.Command {
+	return cli.Group("policy", "write, read, list, delete and check policies",
+		newPolicyWriteCommand(c), newPolicyReadCommand(c), newPolicyListCommand(c), newPolicyDeleteCommand(c), newPolicyCheckCommand(c))
+}
+
+func newPolicyWriteCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "write NAME FILE|-", Short: "create or replace a policy", Args: cli.ExactArgs("NAME", "FILE or -"),
+		Long:    "Creates or replaces a policy from a file, or from stdin with -. The syntax is Vault's.",
+		Example: "  signet policy write web - <<'.'\n  path \"transit/sign/web\" { capabilities = [\"update\"] }\n  .",
+	}
+	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
+		text, err := c.ReadText(args[1], maxPolicy)
+		if err != nil {
+			return err
+		}
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		if err := cl.Sys().WritePolicy(ctx, args[0], string(text)); err != nil {
+			return err
+		}
+		return c.Print(map[string]string{"written": args[0]}, cli.Line("written: "+cli.Printable(args[0])))
+	})
+}
+
+func newPolicyReadCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "read NAME", Short: "print a policy", Args: cli.ExactArgs("NAME")}
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		text, err := cl.Sys().ReadPolicy(ctx, args[0])
+		if err != nil {
+			return err
+		}
+		return c.Print(wire.PolicyData{Name: args[0], Policy: text}, func(w io.Writer) error {
+			// Print it unquoted, so that it can be saved to a file.
+			_, err := io.WriteString(w, strings.TrimRight(text, "\n")+"\n")
+			return err
+		})
+	})
+}
+
+func newPolicyListCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "list", Short: "list the policies", Args: cli.ExactArgs()}
+	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		names, err := cl.Sys().ListPolicies(ctx)
+		if err != nil {
+			return err
+		}
+		return c.Print(wire.Keys{Keys: names}, cli.Lines(names))
+	})
+}
+
+func newPolicyDeleteCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "delete NAME", Short: "delete a policy", Args: cli.ExactArgs("NAME"),
+		Long: "Deletes a policy. Tokens that have it lose its permissions immediately."}
+	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		_, readErr := cl.Sys().ReadPolicy(ctx, args[0])
+		if err := cl.Sys().DeletePolicy(ctx, args[0]); err != nil {
+			return err
+		}
+		return c.PrintDeleted(args[0], "policy", readErr)
+	})
+}

@@ -1,0 +1,128 @@
+package authcmd
+
+import (
+	"context"
+	"io"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newQuotaCommand(c *cli.Env) *cobra.Command {
+	return cli.Group("quota", "write, read, list and delete rate limits",
+		newQuotaWriteCommand(c), newQuotaReadCommand(c), newQuotaListCommand(c), newQuotaDeleteCommand(c))
+}
+
+func newQuotaWriteCommand(c *cli.Env) *cobra.Command {
+	var rate, interval, block = wire.Float{}, wire.DurationOf(time.Second), wire.Duration{}
+	var path string
+	per := wire.QuotaPerSource
+	cmd := &cobra.Command{
+		Use: "write NAME --rate N", Short: "create or replace a rate limit", Args: cli.ExactArgs("NAME"),
+		Long: `Creates or replaces a rate limit: the number of requests per interval for each source
+address, each token, or each application across all its tokens. That number is both
+the sustained rate and the burst size. Capacity refills evenly, so after a pause one
+interval can admit almost twice as many requests.
+
+A request must pass every limit that covers its path, so two limits on one path give
+two windows. A path covers itself and everything below it. A trailing "*" matches any
+suffix, and an empty path covers everything. Requests over a limit get status 429 and
+the time to retry.
+
+Unseal, seal and status requests are never limited. Tokens that may write limits can
+always manage them.`,
+		Example: `  signet quota write burst --rate 10 --per token --path transit
+  signet quota write daily --rate 5000 --interval 24h --per token --path transit
+  signet quota write everybody --rate 200 --block 1m`,
+	}
+	f := cmd.Flags()
+	f.Var(cli.FloatFlag{To: &rate}, "rate", "requests per interval, greater than 0 (required)")
+	f.Var(cli.DurationFlag{To: &interval}, "interval", "the interval, 1ms to 24h")
+	f.StringVar(&path, "path", "", "path to limit, such as transit or transit/sign/web* (default: everything)")
+	f.Var(cli.ChoiceFlag{To: &per, Choices: []string{wire.QuotaPerSource, wire.QuotaPerToken, wire.QuotaPerApplication}}, "per", "count requests per source (address), token or application")
+	f.Var(cli.DurationFlag{To: &block}, "block", "block a client for this long once it exceeds the limit")
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		if !rate.Set {
+			return cli.Usage(cmd, "--rate is missing")
+		}
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		err = cl.Sys().WriteQuota(ctx, args[0], client.Quota{
+			Path: path, PerToken: per == wire.QuotaPerToken, PerApplication: per == wire.QuotaPerApplication, Rate: rate.Value, Interval: interval.Value, Block: block.Value,
+		})
+		if err != nil {
+			return err
+		}
+		return c.Print(map[string]string{"written": args[0]}, cli.Line("written: "+cli.Printable(args[0])))
+	})
+}
+
+func newQuotaReadCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "read NAME", Short: "show a rate limit", Args: cli.ExactArgs("NAME")}
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		q, err := cl.Sys().ReadQuota(ctx, args[0])
+		if err != nil {
+			return err
+		}
+		return c.Print(q, quotaTable(q))
+	})
+}
+
+func quotaTable(q wire.QuotaData) func(io.Writer) error {
+	path, block := q.Path, "no"
+	if path == "" {
+		path = "everything"
+	}
+	if q.BlockInterval.Value != 0 {
+		block = q.BlockInterval.Value.String()
+	}
+	return cli.Columns(
+		cli.Row{"name", q.Name},
+		cli.Row{"path", path},
+		cli.Row{"for each", q.Per},
+		cli.Row{"requests", strconv.FormatFloat(q.Rate, 'g', -1, 64)},
+		cli.Row{"in", q.Interval.Value.String()},
+		cli.Row{"blocks for", block},
+	)
+}
+
+func newQuotaListCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "list", Short: "list the rate limits", Args: cli.ExactArgs()}
+	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		names, err := cl.Sys().ListQuotas(ctx)
+		if err != nil {
+			return err
+		}
+		return c.Print(wire.Keys{Keys: names}, cli.Lines(names))
+	})
+}
+
+func newQuotaDeleteCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "delete NAME", Short: "delete a rate limit", Args: cli.ExactArgs("NAME")}
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		_, readErr := cl.Sys().ReadQuota(ctx, args[0])
+		if err := cl.Sys().DeleteQuota(ctx, args[0]); err != nil {
+			return err
+		}
+		return c.PrintDeleted(args[0], "rate limit", readErr)
+	})
+}

@@ -1,0 +1,181 @@
+package authcmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newTokenCommand(c *cli.Env) *cobra.Command {
+	return cli.Group("token", "create, look up, list, renew and revoke tokens",
+		newTokenCreateCommand(c), newTokenLookupCommand(c), newTokenListCommand(c), newTokenRenewCommand(c),
+		newTokenRevokeCommand(c), newTokenRoleCommand(c))
+}
+
+// tokenSelector identifies the token that a command acts on.
+type tokenSelector struct {
+	accessor *string
+	stdin    bool // "-" was given: read the token from stdin
+}
+
+// tokenArgs adds --accessor to cmd and accepts "-" as its only argument.
+func tokenArgs(cmd *cobra.Command) *tokenSelector {
+	w := &tokenSelector{accessor: cmd.Flags().String("accessor", "", "select the token with this `accessor`")}
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case len(args) > 1 || (len(args) == 1 && args[0] != "-"):
+			// Do not echo the argument: it may be a token.
+			return cli.Usage(cmd, "a token is not taken from the command line: write - to type it or pipe it in")
+		case cmd.Flags().Changed("accessor") && *w.accessor == "":
+			return cli.Usage(cmd, "--accessor is empty: omit it to select the current token")
+		case len(args) == 1 && *w.accessor != "":
+			return cli.Usage(cmd, "either - or --accessor")
+		}
+		w.stdin = len(args) == 1
+		return nil
+	}
+	return w
+}
+
+func newTokenLookupCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "lookup [-]", Short: "show the current token or another one",
+		Long: `Shows the current token. To select another one, use --accessor, or - to read it from a
+hidden prompt or stdin.`,
+	}
+	w := tokenArgs(cmd)
+	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		var data wire.TokenData
+		switch {
+		case w.stdin:
+			var token client.Secret
+			if token, err = c.ReadSecret(ctx, "token"); err != nil {
+				return err
+			}
+			data, err = cl.Token().Lookup(ctx, token)
+		case *w.accessor != "":
+			data, err = cl.Token().LookupAccessor(ctx, *w.accessor)
+		default:
+			data, err = cl.Token().LookupSelf(ctx)
+		}
+		if err != nil {
+			return err
+		}
+		data.ID = client.Secret{} // never print the token
+		return c.Print(data, cli.Columns(tokenRows(data)...))
+	})
+}
+
+func newTokenListCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "list", Short: "list the accessors of all tokens", Args: cli.ExactArgs(),
+		Long: `Lists the accessors of all tokens. An accessor can look up, renew and revoke a token,
+but cannot authenticate. Requires list and sudo on auth/token/accessors.`,
+	}
+	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		accessors, err := cl.Token().Accessors(ctx)
+		if err != nil {
+			return err
+		}
+		return c.Print(wire.Keys{Keys: accessors}, cli.Lines(accessors))
+	})
+}
+
+func newTokenRenewCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "renew [-]", Short: "renew the current token or another one",
+		Long: `Renews the current token. To select another one, use --accessor, or - to read it from
+a hidden prompt or stdin.`,
+	}
+	w := tokenArgs(cmd)
+	var increment wire.Duration
+	cmd.Flags().Var(cli.DurationFlag{To: &increment}, "increment", "lifetime from now, such as 12h (default: its original lifetime)")
+	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		var auth *wire.Auth
+		switch {
+		case w.stdin:
+			var token client.Secret
+			if token, err = c.ReadSecret(ctx, "token"); err != nil {
+				return err
+			}
+			auth, err = cl.Token().Renew(ctx, token, increment.Value)
+		case *w.accessor != "":
+			auth, err = cl.Token().RenewAccessor(ctx, *w.accessor, increment.Value)
+		default:
+			auth, err = cl.Token().RenewSelf(ctx, increment.Value)
+		}
+		if err != nil {
+			return err
+		}
+		return printRenewed(c, auth)
+	})
+}
+
+func newTokenRevokeCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "revoke -|--accessor A|--self", Short: "revoke a token and the tokens created with it",
+		Long: `Revokes a token and all tokens created with it. Select the token with --self,
+--accessor, or - to read it from a hidden prompt or stdin.`,
+	}
+	w := tokenArgs(cmd)
+	self := cmd.Flags().Bool("self", false, "revoke the current token")
+	keep := cmd.Flags().Bool("keep-children", false, "keep the tokens created with it (only with -)")
+	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
+		if chosen := countTrue(w.stdin, *w.accessor != "", *self); chosen != 1 {
+			return cli.Usage(cmd, "say which token: one of -, --accessor and --self")
+		}
+		if *keep && !w.stdin {
+			return cli.Usage(cmd, "--keep-children requires -")
+		}
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		if err := revoke(ctx, c, cl, w, *keep); err != nil {
+			return err
+		}
+		return c.Print(map[string]bool{"revoked": true}, cli.Line("revoked"))
+	})
+}
+
+func revoke(ctx context.Context, c *cli.Env, cl *client.Client, w *tokenSelector, keepChildren bool) error {
+	switch {
+	case *w.accessor != "":
+		return cl.Token().RevokeAccessor(ctx, *w.accessor)
+	case !w.stdin:
+		return cl.Token().RevokeSelf(ctx)
+	}
+	token, err := c.ReadSecret(ctx, "token")
+	if err != nil {
+		return err
+	}
+	if keepChildren {
+		return cl.Token().RevokeOrphan(ctx, token)
+	}
+	return cl.Token().Revoke(ctx, token)
+}
+
+func countTrue(conditions ...bool) (n int) {
+	for _, c := range conditions {
+		if c {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,72 @@
+package authcmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newTokenCreateCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "create", Short: "create a token", Args: cli.ExactArgs(),
+		Long: `Creates a token and prints it. Without --policy, it gets the policies of the current
+token or of the role.
+
+A periodic token is valid for its period, which restarts at each renewal. Creating one
+requires sudo, or a role with a period.`,
+		Example: `  signet token create --policy web --ttl 12h
+  signet token create --policy deploy --num-uses 1 --ttl 10m
+  signet token create --role ci`,
+	}
+	f := cmd.Flags()
+	var req wire.TokenCreateRequest
+	policies := f.StringSlice("policy", nil, "`policy` of the new token (repeatable)")
+	meta := f.StringToString("meta", nil, "`name=value`, shown by token lookup")
+	f.Var(cli.DurationFlag{To: &req.TTL}, "ttl", "lifetime, such as 12h or 30d")
+	f.Var(cli.DurationFlag{To: &req.Period}, "period", "lifetime granted by each renewal, with no overall limit")
+	f.Var(cli.DurationFlag{To: &req.ExplicitMaxTTL}, "explicit-max-ttl", "maximum lifetime including renewals")
+	numUses := f.Int("num-uses", 0, "maximum `number` of requests (0: no limit)")
+	role := f.String("role", "", "`name` of the token role to use")
+	f.StringVar(&req.DisplayName, "display-name", "", "`name` shown in lookups and in the audit log")
+	orphan := f.Bool("orphan", false, "create a token that survives revocation of the current token")
+	noDefault := f.Bool("no-default-policy", false, "do not attach the default policy")
+	renewable := f.Bool("renewable", true, "allow the token to be renewed")
+	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
+		if f.Changed("policy") {
+			req.Policies = cli.TrimList(*policies)
+		}
+		if len(*meta) > 0 {
+			req.Meta = *meta
+		}
+		cli.SetIfChanged(f.Changed("num-uses"), &req.NumUses, wire.IntOf(*numUses))
+		cli.SetIfChanged(f.Changed("no-default-policy"), &req.NoDefaultPolicy, wire.BoolOf(*noDefault))
+		cli.SetIfChanged(f.Changed("renewable"), &req.Renewable, wire.BoolOf(*renewable))
+		if f.Changed("role") && *role == "" {
+			return cli.Usage(cmd, "--role needs a name")
+		}
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		auth, err := createToken(ctx, cl, req, *role, *orphan)
+		if err != nil {
+			return err
+		}
+		return printAuth(c, auth)
+	})
+}
+
+func createToken(ctx context.Context, cl *client.Client, req wire.TokenCreateRequest, role string, orphan bool) (*wire.Auth, error) {
+	switch {
+	case role != "":
+		cli.SetIfChanged(orphan, &req.NoParent, wire.BoolOf(true))
+		return cl.Token().CreateWithRole(ctx, role, req)
+	case orphan:
+		return cl.Token().CreateOrphan(ctx, req)
+	}
+	return cl.Token().Create(ctx, req)
+}

@@ -1,0 +1,79 @@
+package authcmd
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// printAuth prints a newly created token. No other function in this package prints one.
+func printAuth(c *cli.Env, auth *wire.Auth) error {
+	return c.PrintOnce(auth, cli.Columns(append([]cli.Row{{"token", auth.ClientToken.Reveal()}}, authRows(auth)...)...),
+		"revoke the lost token: signet token revoke --accessor "+cli.Printable(auth.Accessor))
+}
+
+func printRenewed(c *cli.Env, auth *wire.Auth) error {
+	auth.ClientToken = client.Secret{}
+	return c.Print(auth, cli.Columns(authRows(auth)...))
+}
+
+func authRows(auth *wire.Auth) []cli.Row {
+	return []cli.Row{
+		{"accessor", auth.Accessor},
+		{"policies", auth.Policies},
+		{"lifetime", cli.Seconds(auth.LeaseDuration, "does not expire")},
+		{"renewable", auth.Renewable},
+		{"orphan", auth.Orphan},
+		{"uses", uses(auth.NumUses)},
+		{"meta", metaText(auth.Metadata)},
+	}
+}
+
+func tokenRows(d wire.TokenData) []cli.Row {
+	expires := "never"
+	if d.ExpireTime != nil {
+		expires = d.ExpireTime.UTC().Format(time.RFC3339)
+	}
+	return []cli.Row{
+		{"accessor", d.Accessor},
+		{"display name", d.DisplayName},
+		{"application", d.Application},
+		{"policies", d.Policies},
+		{"created", time.Unix(d.CreationTime, 0)},
+		{"created at path", d.Path},
+		{"expires", expires},
+		{"time left", cli.Seconds(d.TTL, "does not expire")},
+		{"renewable", d.Renewable},
+		{"orphan", d.Orphan},
+		{"uses left", uses(d.NumUses)},
+		{"period", cli.Seconds(d.Period, "not periodic")},
+		{"explicit end after", cli.Seconds(d.ExplicitMaxTTL, "none")},
+		{"role", d.Role},
+		{"bound to", d.BoundCIDRs},
+		{"meta", metaText(d.Meta)},
+	}
+}
+
+func uses(n int64) string {
+	switch {
+	case n == 0:
+		return "no limit"
+	case n < 0:
+		return "none, this was the last"
+	}
+	return fmt.Sprint(n)
+}
+
+func metaText(meta map[string]string) string {
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(meta)) {
+		parts = append(parts, name+"="+meta[name])
+	}
+	return strings.Join(parts, ", ")
+}

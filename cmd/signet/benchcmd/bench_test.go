@@ -1,0 +1,210 @@
+package benchcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/loadgen"
+)
+
+// newRun returns a run that lasts until its work cancels ctx.
+func newRun(workers int, work benchWork) *loadgen.Run {
+	return newBenchRun(work, benchOptions{duration: time.Hour, concurrency: workers}, func(string) {})
+}
+
+func TestBenchCountsErrorsByCodeAndGoesOn(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	refused := &client.Error{Status: 429, Code: wire.RateLimited}
+	proxy := &client.Error{Status: 502}
+	item := &itemFailed{wire.ItemError{Error: "no", Code: wire.BadCiphertext}}
+	var n atomic.Int64
+	r := newRun(1, benchWork{do: func(context.Context) ([]string, error) {
+		switch n.Add(1) {
+		case 2, 3:
+			return nil, refused
+		case 4:
+			return nil, proxy
+		case 5:
+			return nil, item
+		case 8: // 1 was the warm-up; 6 and 7 are counted
+			cancel()
+			return nil, ctx.Err()
+		}
+		return nil, nil
+	}})
+	if err := r.Execute(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if r.Latency.Count() != 2 || r.Failed.Load() != 4 || !errors.Is(r.FirstError, refused) {
+		t.Errorf("%d operations, %d errors, the first %v", r.Latency.Count(), r.Failed.Load(), r.FirstError)
+	}
+	for code, want := range map[string]uint64{"rate_limited": 2, "status_502": 1, "bad_ciphertext": 1} {
+		if r.Errors[code] != want {
+			t.Errorf("%d of %s, want %d", r.Errors[code], code, want)
+		}
+	}
+}
+
+// A worker whose warm-up fails is checked at its first success, which is not counted.
+func TestBenchChecksTheFirstAnswerOfEachWorker(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var done, checks atomic.Int64
+	r := newRun(3, benchWork{
+		do: func(context.Context) ([]string, error) {
+			switch n := done.Add(1); {
+			case n == 1:
+				return nil, errors.New("late")
+			case n > 100:
+				cancel()
+				return nil, ctx.Err()
+			}
+			return []string{"answer"}, nil
+		},
+		check: func(_ context.Context, answer []string) error {
+			if answer[0] != "answer" {
+				t.Errorf("checked %q", answer)
+			}
+			checks.Add(1)
+			return nil
+		},
+	})
+	if err := r.Execute(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if checks.Load() < 2 || checks.Load() > 3 || r.Latency.Count()+uint64(checks.Load()) != 99 {
+		t.Errorf("%d checks and %d counted of 99 answers", checks.Load(), r.Latency.Count())
+	}
+}
+
+func TestBenchEndsOnAWrongAnswer(t *testing.T) {
+	t.Parallel()
+	for name, work := range map[string]benchWork{
+		"of an operation": {do: func(context.Context) ([]string, error) { return nil, errWrongAnswer }},
+		"found by the check": {
+			do:    func(context.Context) ([]string, error) { return nil, nil },
+			check: func(context.Context, []string) error { return errWrongAnswer },
+		},
+	} {
+		if err := newRun(4, work).Execute(t.Context()); !errors.Is(err, errWrongAnswer) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	var n atomic.Int64 // after the warm-up too
+	r := newRun(2, benchWork{do: func(context.Context) ([]string, error) {
+		if n.Add(1) > 10 {
+			return nil, errWrongAnswer
+		}
+		return nil, nil
+	}})
+	if err := r.Execute(t.Context()); !errors.Is(err, errWrongAnswer) {
+		t.Errorf("later: %v", err)
+	}
+}
+
+func TestBenchEndsIfNothingSucceedsAtFirst(t *testing.T) {
+	t.Parallel()
+	sealed := &client.Error{Status: 503, Code: wire.Sealed}
+	r := newRun(4, benchWork{do: func(context.Context) ([]string, error) { return nil, sealed }})
+	if err := r.Execute(t.Context()); !errors.Is(err, client.ErrSealed) {
+		t.Error(err)
+	}
+}
+
+func TestBenchSaysOnceThatItMayNotCheck(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var n, warnings atomic.Int64
+	r := newBenchRun(benchWork{
+		do: func(context.Context) ([]string, error) {
+			if n.Add(1) > 20 {
+				cancel()
+			}
+			return nil, nil
+		},
+		check: func(context.Context, []string) error { return &client.Error{Status: 403} },
+	}, benchOptions{duration: time.Hour, concurrency: 4}, func(string) { warnings.Add(1) })
+	if err := r.Execute(ctx); err != nil || warnings.Load() != 1 || r.Failed.Load() != 0 {
+		t.Errorf("%v, %d warnings, %d errors", err, warnings.Load(), r.Failed.Load())
+	}
+}
+
+// The latency of an operation delayed by a stall is measured from its scheduled start.
+func TestBenchAtARateCountsTheWait(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var n atomic.Int64
+	r := newRun(1, benchWork{do: func(context.Context) ([]string, error) {
+		switch n.Add(1) { // 1 is the warm-up
+		case 2:
+			time.Sleep(300 * time.Millisecond)
+		case 4:
+			cancel()
+		}
+		return nil, nil
+	}})
+	r.Interval = 50 * time.Millisecond
+	if err := r.Execute(ctx); err != nil {
+		t.Fatal(err)
+	}
+	// The operations scheduled for 50 and 100 ms started after 300 ms.
+	if r.Latency.Count() != 3 || r.Latency.Percentile(0) < 200*time.Millisecond {
+		t.Errorf("%d operations, the shortest %v", r.Latency.Count(), r.Latency.Percentile(0))
+	}
+}
+
+// Tokens that expire during a verify benchmark are replaced, and the run continues.
+func TestBenchOfTokensThatExpire(t *testing.T) {
+	t.Parallel()
+	var issued, verified atomic.Int64
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		w.Header().Set("Content-Type", "application/json")
+		switch {
+		case strings.HasPrefix(r.URL.Path, "/v1/jwt/sign/"):
+			_, _ = fmt.Fprintf(w, `{"data":{"token":"t%d.","jti":"j"}}`, issued.Add(1))
+		case verified.Add(1) > 10 && strings.Contains(string(body), "t1."):
+			_, _ = io.WriteString(w, `{"data":{"active":false,"reason":"expired"}}`)
+		default:
+			_, _ = io.WriteString(w, `{"data":{"active":true}}`)
+		}
+	}))
+	defer server.Close()
+	cl, err := client.New(client.Config{Addresses: []string{server.URL}, Token: client.StaticToken(wire.SecretOf("sgt.x"))})
+	if err != nil {
+		t.Fatal(err)
+	}
+	work, err := benchJWTVerify(t.Context(), &benchTarget{client: cl, token: benchToken{issuer: "acme", profile: "access"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var workers sync.WaitGroup
+	for range 4 {
+		workers.Go(func() {
+			for range 20 {
+				if _, err := work.do(t.Context()); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+	}
+	if workers.Wait(); issued.Load() != 2 {
+		t.Errorf("tokens were issued %d times", issued.Load())
+	}
+}

@@ -1,0 +1,83 @@
+// Package buildinfo holds the release version and implements signet version.
+package buildinfo
+
+import (
+	"context"
+	"runtime"
+	"runtime/debug"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/mod/module"
+
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/kms/clock"
+)
+
+// Version is the semantic version shown by signet version and in the server's seal status.
+const Version = "0.5.0" + clock.Build
+
+// buildInfo is the result of signet version.
+type buildInfo struct {
+	Version  string `json:"version"`
+	Commit   string `json:"commit"`   // commit hash or tag; "" if built without version control
+	Modified bool   `json:"modified"` // the checkout had uncommitted changes
+	Time     string `json:"time"`     // commit time, RFC 3339
+	Go       string `json:"go"`
+	Platform string `json:"platform"`
+}
+
+// read returns the build information that the Go toolchain embedded in the binary.
+func read() buildInfo {
+	out := buildInfo{Version: Version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
+	if info, ok := debug.ReadBuildInfo(); ok {
+		out.from(info)
+	}
+	return out
+}
+
+// from takes the commit from the VCS settings or, after `go install …@version`, from the module
+// version.
+func (b *buildInfo) from(info *debug.BuildInfo) {
+	for _, s := range info.Settings {
+		switch s.Key {
+		case "vcs.revision":
+			b.Commit = s.Value
+		case "vcs.time":
+			b.Time = s.Value
+		case "vcs.modified":
+			b.Modified = s.Value == "true"
+		}
+	}
+	moduleVersion := info.Main.Version
+	if b.Commit != "" || !strings.HasPrefix(moduleVersion, "v") { // "(devel)"
+		return
+	}
+	b.Commit = moduleVersion
+	if rev, err := module.PseudoVersionRev(moduleVersion); err == nil {
+		b.Commit = rev
+	}
+	if at, err := module.PseudoVersionTime(moduleVersion); err == nil {
+		b.Time = at.Format(time.RFC3339)
+	}
+}
+
+// Date returns the commit time in RFC 3339 format, or "" if built without version control.
+// Using the compile time would make builds irreproducible.
+func Date() string { return read().Time }
+
+// NewCommand returns "signet version".
+func NewCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "version", Short: "print version, commit and Go version", Args: cli.ExactArgs()}
+	return c.Action(cmd, func(context.Context, []string) error {
+		b := read()
+		commit := b.Commit
+		if b.Modified {
+			commit += " (modified)"
+		}
+		return c.Print(b, cli.Columns(
+			cli.Row{"signet", b.Version}, cli.Row{"commit", commit}, cli.Row{"time", b.Time}, cli.Row{"go", b.Go}, cli.Row{"platform", b.Platform},
+		))
+	})
+}

@@ -1,0 +1,31 @@
+package buildinfo
+
+import (
+	"runtime/debug"
+	"testing"
+)
+
+// signet version finds the commit for each way of building the binary.
+func TestCommitOfTheBuild(t *testing.T) {
+	t.Parallel()
+	checkout := []debug.BuildSetting{
+		{Key: "vcs.revision", Value: "0a346713c5fe0000000000000000000000000000"}, {Key: "vcs.time", Value: "2026-12-24T10:00:00Z"}, {Key: "vcs.modified", Value: "true"},
+	}
+	for _, c := range []struct {
+		name     string
+		module   string
+		settings []debug.BuildSetting
+		want     buildInfo
+	}{
+		{"a checkout", "v0.5.1-0.20261224100000-0a346713c5fe+dirty", checkout, buildInfo{Commit: "0a346713c5fe0000000000000000000000000000", Time: "2026-12-24T10:00:00Z", Modified: true}},
+		{"go install of a tag", "v0.5.0", nil, buildInfo{Commit: "v0.5.0"}},
+		{"go install of a branch", "v0.5.1-0.20261224100000-0a346713c5fe", nil, buildInfo{Commit: "0a346713c5fe", Time: "2026-12-24T10:00:00Z"}},
+		{"an archive of the source", "(devel)", nil, buildInfo{}},
+	} {
+		var have buildInfo
+		have.from(&debug.BuildInfo{Main: debug.Module{Version: c.module}, Settings: c.settings})
+		if have != c.want {
+			t.Errorf("%s: %+v, want %+v", c.name, have, c.want)
+		}
+	}
+}

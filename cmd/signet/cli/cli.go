@@ -1,0 +1,117 @@
+package cli
+
+import (
+	"context"
+	"io"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+)
+
+// Env holds the standard streams and the output format, which all commands share.
+type Env struct {
+	Stdin          *os.File
+	Stdout, Stderr io.Writer
+	output         string // value of -o; "" means SIGNET_FORMAT
+}
+
+// Connect returns a client configured from the environment. It retries less than the SDK's
+// default, because a person is waiting.
+func (c *Env) Connect() (*client.Client, error) {
+	return c.ConnectWith(client.FromEnvironment())
+}
+
+// ConnectWith is like Connect, but starts from cfg.
+func (c *Env) ConnectWith(cfg client.Config) (*client.Client, error) {
+	cfg.Retry = client.Retry{Attempts: 3, MaxWait: time.Second}
+	if several := len(cfg.Addresses); several > 1 {
+		cfg.Retry.Attempts = 6 * several // enough to outlast an election, which takes seconds
+	}
+	cfg.Warn = func(text string) { c.Note("warning: " + text) }
+	return client.New(cfg)
+}
+
+// Note writes a progress message or warning to stderr.
+func (c *Env) Note(text string) { _, _ = io.WriteString(c.Stderr, "signet: "+text+"\n") }
+
+// Action adds the -o flag to cmd, makes do its action and returns cmd. The output format and
+// the idempotency key are validated before do sends anything.
+func (c *Env) Action(cmd *cobra.Command, do func(ctx context.Context, args []string) error) *cobra.Command {
+	cmd.Flags().StringVarP(&c.output, "output", "o", "", "`format`: table or json (default: SIGNET_FORMAT, or table)")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		ctx, err := commandContext(cmd)
+		if err != nil {
+			return err
+		}
+		if _, err := c.Format(); err != nil {
+			return Usage(cmd, err.Error())
+		}
+		return do(ctx, args)
+	}
+	return cmd
+}
+
+// ExactArgs requires one argument for each of names, which are used in the error message.
+func ExactArgs(names ...string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		switch {
+		case len(args) < len(names):
+			return Usage(cmd, names[len(args)]+" is missing")
+		case len(args) > len(names):
+			return Usage(cmd, "too many arguments: "+Printable(args[len(names)]))
+		}
+		return nil
+	}
+}
+
+// SubcommandRequired rejects an unknown subcommand and suggests alternatives. Only the root
+// command may be called without a subcommand.
+func SubcommandRequired(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		return unknownCommand(cmd, args[0])
+	}
+	if cmd.HasParent() {
+		return Usage(cmd, cmd.CommandPath()+" needs a subcommand: "+subcommands(cmd))
+	}
+	return nil
+}
+
+// Group returns a command that only contains subcommands.
+func Group(use, short string, commands ...*cobra.Command) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: use, Short: short, Args: SubcommandRequired,
+		RunE: func(*cobra.Command, []string) error { return nil }, // not reached: Args always fails
+	}
+	cmd.AddCommand(commands...)
+	return cmd
+}
+
+// Execute runs a command line, prints any error with its hints, and returns the exit code. The
+// first SIGINT or SIGTERM cancels the command's context, and a second one kills the process.
+func (c *Env) Execute(root *cobra.Command, args []string) int {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	defer stop()
+	context.AfterFunc(ctx, stop)
+
+	root.SilenceErrors, root.SilenceUsage = true, true
+	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		// Flags are parsed first, so the real problem may be an unknown subcommand.
+		if args := cmd.Flags().Args(); cmd.HasSubCommands() && len(args) > 0 {
+			return unknownCommand(cmd, args[0])
+		}
+		// Do not echo text attached to an unknown shorthand, as in -tTOKEN.
+		text, _, _ := strings.Cut(err.Error(), " in -")
+		return flagError(cmd, text)
+	})
+	root.SetArgs(WithDashValues(root, args))
+	root.SetIn(c.Stdin)
+	root.SetOut(c.Stdout)
+	root.SetErr(c.Stderr)
+	return report(c.Stderr, root.ExecuteContext(ctx))
+}

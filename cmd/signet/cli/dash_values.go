@@ -1,0 +1,90 @@
+package cli
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// WithDashValues moves the positional arguments behind "--" if one of them starts with a dash, as
+// one kid in 64 does. Such a word counts as an argument if it does not look like a flag and the
+// command accepts another argument. Other command lines are returned unchanged.
+func WithDashValues(root *cobra.Command, line []string) []string {
+	cmd, words, err := root.Find(line)
+	if err != nil || cmd.HasSubCommands() || cmd.DisableFlagParsing {
+		return line
+	}
+	cmd.InitDefaultHelpFlag()
+	path := strings.Fields(cmd.CommandPath())[1:]
+	var flags, args []string
+	found := false
+	for i := 0; i < len(words); i++ {
+		word := words[i]
+		switch known, takesNext := lookUpFlag(cmd, word); {
+		case word == "--":
+			args, i = append(args, words[i+1:]...), len(words)
+		case word == "-" || !strings.HasPrefix(word, "-"):
+			args = append(args, word)
+		case takesNext && i+1 < len(words):
+			flags = append(flags, word, words[i+1])
+			i++
+		case known && !takesNext:
+			flags = append(flags, word)
+		case !known && !looksLikeFlag(word):
+			args, found = append(args, word), true
+		case found: // a bad flag: make the error name it, not the earlier value
+			return slices.Concat(path, flags, words[i:])
+		default:
+			return line
+		}
+	}
+	if !found || cmd.ValidateArgs(args) != nil {
+		return line
+	}
+	return slices.Concat(path, flags, []string{"--"}, args)
+}
+
+// lookUpFlag reports whether word is a flag of cmd, and whether the next word is its value.
+func lookUpFlag(cmd *cobra.Command, word string) (known, takesNext bool) {
+	if long, ok := strings.CutPrefix(word, "--"); ok {
+		name, _, hasValue := strings.Cut(long, "=")
+		f := cmd.Flags().Lookup(name)
+		return f != nil, f != nil && !hasValue && f.NoOptDefVal == ""
+	}
+	if len(word) < 2 || word[0] != '-' {
+		return false, false
+	}
+	switch f, attached := cmd.Flags().ShorthandLookup(word[1:2]), word[2:]; {
+	case f == nil:
+		return false, false
+	case attached == "":
+		return true, f.NoOptDefVal == ""
+	case f.Name == "output" || f.Name == "help": // a kid may begin with -o or -h
+		return looksLikeFlag(word), false
+	}
+	return true, false
+}
+
+// flagForm matches words that were probably meant as flags. A random identifier is long and
+// mixes cases or digits: fewer than one kid in 10^15 matches.
+var flagForm = regexp.MustCompile(`^(?:` +
+	`-[a-z_-]+=?$` + // -dry-run, --dry_run, -ttl=$UNSET
+	`|-\S*\s` + // "-o json" in one word
+	`|-[A-Za-z_-]{1,15}$` + // -V, -dryRun
+	`|--.{1,18}$` + // --sha256
+	`|--?[A-Za-z][\w-]*=[^=]` + // -ttl=1h, but not the padding of base64
+	`|-.*(?:sg[ts]|sgj1|hvs)\.` + // -tTOKEN, which must not be sent as a name or echoed
+	`)`)
+
+func looksLikeFlag(word string) bool { return flagForm.MatchString(word) }
+
+// flagError returns the usage error for a flag that could not be parsed.
+func flagError(cmd *cobra.Command, text string) error {
+	lacksArgument := !cmd.HasSubCommands() && cmd.ValidateArgs(nil) != nil && cmd.ValidateArgs(cmd.Flags().Args()) != nil
+	if !lacksArgument || !strings.HasPrefix(text, "unknown ") {
+		return Usage(cmd, text)
+	}
+	return UsageError(text, "see: "+cmd.CommandPath()+" --help; if it is an argument, write the flags first, then --, then the arguments")
+}

@@ -1,0 +1,141 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// Exit codes. Scripts depend on them.
+const (
+	ExitOK       = 0
+	ExitError    = 1
+	ExitUsage    = 2
+	ExitSealed   = 3
+	ExitNegative = 4
+)
+
+// usageError reports an invalid command line, environment or input.
+type usageError struct{ text, hint string }
+
+func (e *usageError) Error() string { return e.text }
+
+// UsageError returns an error with exit code 2. hint, if not empty, suggests a fix.
+func UsageError(text, hint string) error { return &usageError{text, hint} }
+
+// Usage returns a UsageError whose hint points to the help of cmd.
+func Usage(cmd *cobra.Command, text string) error {
+	return UsageError(text, fmt.Sprintf("see: %s --help", cmd.CommandPath()))
+}
+
+// WithHints attaches command-specific hints to err. They replace the hints for its error code.
+func WithHints(err error, hints ...string) error { return &hintedError{err, hints} }
+
+// hintedError is the error type returned by WithHints.
+type hintedError struct {
+	err   error
+	hints []string
+}
+
+func (a *hintedError) Error() string { return a.err.Error() }
+func (a *hintedError) Unwrap() error { return a.err }
+
+// CodeOf returns the server's error code, or "" if err is not a server response.
+func CodeOf(err error) wire.Code {
+	apiErr := (*client.Error)(nil)
+	if errors.As(err, &apiErr) {
+		return apiErr.Code
+	}
+	return ""
+}
+
+// ErrUnsupportedOS is returned on other platforms by commands that run a node or open its files.
+var ErrUnsupportedOS = WithHints(errors.New("a node runs only on Linux and macOS"),
+	"every other command works here: set SIGNET_ADDR to the node's address")
+
+// ErrVerdict sets exit code 4 after a command has printed a negative result.
+var ErrVerdict = errors.New("the verdict is negative")
+
+// ErrSealedShown sets exit code 3 after a command has printed that the server is sealed.
+var ErrSealedShown = errors.New("the server is sealed")
+
+// report prints err on one line, followed by its hints, and returns the exit code. Each element
+// of an ErrorList is printed separately.
+func report(stderr io.Writer, err error) int {
+	switch {
+	case err == nil:
+		return ExitOK
+	case errors.Is(err, ErrVerdict):
+		return ExitNegative
+	case errors.Is(err, ErrSealedShown):
+		return ExitSealed
+	}
+	all := ErrorList{err}
+	_ = errors.As(err, &all)
+	for _, err := range all {
+		_, _ = fmt.Fprintf(stderr, "signet: %s\n", Printable(describe(err)))
+		for _, hint := range Hints(err) {
+			_, _ = fmt.Fprintf(stderr, "hint: %s\n", Printable(hint))
+		}
+	}
+	switch {
+	case IsUsage(err):
+		return ExitUsage
+	case errors.Is(err, client.ErrSealed):
+		return ExitSealed
+	default:
+		return ExitError
+	}
+}
+
+// IsUsage reports whether err results in exit code 2.
+func IsUsage(err error) bool {
+	wrong := (*usageError)(nil)
+	return errors.As(err, &wrong) || errors.Is(err, client.ErrBadName) || errors.Is(err, client.ErrBadAddress) ||
+		errors.Is(err, client.ErrPlaintext) || errors.Is(err, client.ErrBadTLS)
+}
+
+// describe formats err for the terminal. It omits the HTTP method, path and status; hints mention
+// them where they help.
+func describe(err error) string {
+	apiErr := (*client.Error)(nil)
+	network := (*client.NetworkError)(nil)
+	switch {
+	case errors.Is(err, context.Canceled):
+		return "interrupted" + unknownOutcome(err)
+	case errors.As(err, &apiErr):
+		return DescribeResponse(apiErr)
+	case errors.As(err, &network):
+		return describeNetwork(network) + unknownOutcome(err)
+	default:
+		return err.Error()
+	}
+}
+
+func unknownOutcome(err error) string {
+	if errors.Is(err, client.ErrOutcomeUnknown) {
+		return "; it may or may not have been done"
+	}
+	return ""
+}
+
+// An ErrorList is printed one error per line, each with its hints, so that all problems in a file
+// are reported together.
+type ErrorList []error
+
+func (m ErrorList) Error() string {
+	texts := make([]string, len(m))
+	for i, err := range m {
+		texts[i] = err.Error()
+	}
+	return strings.Join(texts, "\n")
+}
+
+func (m ErrorList) Unwrap() []error { return m }

@@ -1,0 +1,40 @@
+package cli
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// SetLists copies the list flags that were set into lists, which maps flag names to
+// destinations. An empty value clears the list.
+func SetLists(cmd *cobra.Command, lists map[string]*wire.StringList) error {
+	for name, list := range lists {
+		if !cmd.Flags().Changed(name) {
+			continue
+		}
+		values, err := cmd.Flags().GetStringSlice(name)
+		if err != nil {
+			return err
+		}
+		*list = TrimList(values)
+	}
+	return nil
+}
+
+// TrimList trims spaces from each element and drops empty ones, as the server does. It preserves
+// nil.
+func TrimList(list []string) []string {
+	if list == nil {
+		return nil
+	}
+	out := []string{}
+	for _, one := range list {
+		if one = strings.TrimSpace(one); one != "" {
+			out = append(out, one)
+		}
+	}
+	return out
+}

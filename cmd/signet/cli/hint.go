@@ -1,0 +1,252 @@
+package cli
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"syscall"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// DescribeResponse returns the server's error message. Messages that are worded for compatibility
+// with Vault clients are replaced with clearer ones.
+func DescribeResponse(err *client.Error) string {
+	switch err.Code {
+	case wire.Sealed:
+		return "the server is sealed"
+	case wire.NotInitialized:
+		return "the server is not initialized"
+	case wire.InvalidToken:
+		return "permission denied: the token is not valid (any more)"
+	case wire.DeletionNotAllowed:
+		if k := parseKeyPath(err.Path); k.Name != "" { // Vault's message calls the key a "policy"
+			return "the settings of the key " + k.Name + " do not allow its deletion"
+		}
+	}
+	message := strings.Join(err.Errors, "; ")
+	if missing := missingText(err, message); missing != "" {
+		message = missing
+	}
+	if message == "" && err.Code != "" {
+		message = strings.ReplaceAll(string(err.Code), "_", " ")
+	}
+	if message == "" {
+		message = strings.ToLower(http.StatusText(err.Status))
+	}
+	if err.Code == "" {
+		message = fmt.Sprintf("the response, with status %d, is not from a Signet server: %s", err.Status, message)
+	}
+	if err.Code == wire.Internal && err.RequestID != "" {
+		message += " (request " + err.RequestID + ")"
+	}
+	return strings.TrimRight(message, ".") + unknownOutcome(err)
+}
+
+func describeNetwork(err *client.NetworkError) string {
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return "connection refused by " + err.Address
+	case errors.Is(err, context.DeadlineExceeded):
+		return "timed out waiting for " + err.Address
+	case isPlainHTTP(err):
+		return err.Address + " answers http, not https"
+	case errors.Is(err, client.ErrBadAnswer):
+		return err.Err.Error()
+	}
+	return "cannot reach " + err.Address + ": " + err.Err.Error()
+}
+
+// isPlainHTTP reports whether err came from a plain HTTP server where TLS was expected. net/http
+// replaces the tls.RecordHeaderError with its own error in that case.
+func isPlainHTTP(err error) bool {
+	var record tls.RecordHeaderError
+	return errors.Is(err, http.ErrSchemeMismatch) || errors.As(err, &record)
+}
+
+// Hints returns one-line suggestions for fixing err.
+func Hints(err error) []string {
+	wrong := (*usageError)(nil)
+	if errors.As(err, &wrong) {
+		return optionalHint(wrong.hint)
+	}
+	advised := (*hintedError)(nil)
+	if errors.As(err, &advised) {
+		return advised.hints
+	}
+	apiErr := (*client.Error)(nil)
+	if errors.As(err, &apiErr) {
+		return hintsForResponse(apiErr)
+	}
+	network := (*client.NetworkError)(nil)
+	if errors.As(err, &network) {
+		return hintsForNetwork(network)
+	}
+	switch {
+	case errors.Is(err, client.ErrNoToken):
+		return []string{"store one with: signet login"}
+	case errors.Is(err, client.ErrBadAddress), errors.Is(err, client.ErrPlaintext):
+		return []string{"SIGNET_ADDR is " + AddressInUse()}
+	case errors.Is(err, client.ErrBadTLS):
+		return []string{"look at SIGNET_CACERT, SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY"}
+	case errors.Is(err, client.ErrTokenFile):
+		return []string{"chmod 600 it if it is yours, or store a new token with: signet login"}
+	}
+	return hintsForFile(err)
+}
+
+func optionalHint(hint string) []string {
+	if hint == "" {
+		return nil
+	}
+	return []string{hint}
+}
+
+// AddressInUse describes the server address for messages.
+func AddressInUse() string {
+	if address := os.Getenv("SIGNET_ADDR"); address != "" {
+		return address
+	}
+	return client.DefaultAddress + ", the default"
+}
+
+func hintsForNetwork(err *client.NetworkError) []string {
+	if hints, ok := hintsForCertificate(err); ok {
+		return hints
+	}
+	var lookup *net.DNSError
+	switch {
+	case errors.Is(err, context.Canceled):
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return []string{
+			"is the server running? the address is " + AddressInUse(),
+			"set SIGNET_ADDR to use another address, or start a development server with: signet server --dev",
+		}
+	case isPlainHTTP(err):
+		return []string{"a development server speaks http: set SIGNET_ADDR=" + strings.Replace(err.Address, "https://", "http://", 1)}
+	case errors.As(err, &lookup):
+		return []string{"SIGNET_ADDR is " + AddressInUse()}
+	case errors.Is(err, client.ErrOutcomeUnknown):
+		return []string{
+			"check the result before you retry: the request reached the server, but no response arrived",
+			"with an --idempotency-key, the same command can be run again safely",
+		}
+	case errors.Is(err, context.DeadlineExceeded):
+		return []string{"is this the right address? SIGNET_ADDR is " + AddressInUse()}
+	}
+	return nil
+}
+
+func hintsForResponse(err *client.Error) []string {
+	if hints := issuerHints(err); hints != nil {
+		return hints
+	}
+	if hints := raftHints(err); hints != nil {
+		return hints
+	}
+	switch err.Code {
+	case wire.Sealed:
+		return []string{"unseal it, one share at a time, with: signet operator unseal", "check the progress with: signet status"}
+	case wire.NotInitialized:
+		return []string{"initialize it, once, with: signet operator init"}
+	case wire.InvalidToken:
+		return []string{"log in with another one: signet login" + envTokenNote()}
+	case wire.PermissionDenied:
+		if err.Path == "sys/policies/check" {
+			return []string{
+				`this needs the capability update on the path "sys/policies/check"`,
+				"checking other tokens or policies also needs sudo on that path, or read on each policy",
+			}
+		}
+		needs := fmt.Sprintf("this needs the capability %s on the path %q", capability(err), err.Path)
+		if issuer, profile := parseIssuerPath(err.Path); err.Method == http.MethodDelete && (parseKeyPath(err.Path).verb == "keys" || issuer != "" && profile == "") {
+			needs += ", and sudo for less than seven days of grace"
+		}
+		return []string{
+			needs,
+			"see the token's policies with: signet token lookup" + envTokenNote(),
+			"see which rule decides with: signet policy check " + Printable(err.Path) + " --capability " + strings.NewReplacer("create or ", "", " and ", ",").Replace(capability(err)),
+		}
+	case wire.AlreadyInitialized:
+		return []string{
+			"if it is sealed, unseal it with: signet operator unseal",
+			"the shares and the root token were shown once, when it was initialized",
+			"only if nobody received them and it was never used: stop it, empty its data directory, start it, and initialize it again",
+		}
+	case wire.TokenNotFound:
+		return []string{"it has expired, was revoked, or was mistyped"}
+	case wire.UnsupportedPath:
+		if k := parseKeyPath(err.Path); k.flag() != "" {
+			return []string{"--mount is " + k.Mount + "; without it the mount is transit"}
+		}
+		return []string{"is the server older than this program? compare signet version with signet status"}
+	case wire.VersionTooNew, wire.VersionTooOld:
+		return []string{"see the versions and their bounds with: signet key read " + parseKeyPath(err.Path).Args()}
+	case wire.KeyNotFound, wire.NotFound:
+		return optionalHint(listHint(err.Path))
+	case wire.KeyDeleted:
+		k := parseKeyPath(err.Path)
+		return []string{"restore it with: signet key undelete " + k.Args(), "see the deadline with: signet key list --deleted" + k.flag()}
+	case wire.IdempotencyMismatch:
+		return []string{"use a different --idempotency-key for each request"}
+	case wire.InvalidCredentials:
+		return []string{"the role id, secret id or source address is wrong, or the secret id is used up or expired: the server's audit log has the reason"}
+	case wire.ApplicationBlocked:
+		return []string{"an administrator can run: signet application unblock NAME"}
+	case wire.BadTransition:
+		return optionalHint(listHint(err.Path))
+	case wire.BadRequest:
+		if k := parseKeyPath(err.Path); k.rest == "trim" {
+			return []string{"first disable the versions below N with: signet key config " + k.Args("--min-decryption-version N", "--min-encryption-version N")}
+		}
+	case wire.ClaimNotAllowed, wire.NoSigningKey:
+		return jwtHints(err)
+	case wire.IdempotencySpent:
+		if role, ok := strings.CutPrefix(err.Path, "auth/approle/role/"); ok {
+			role, _, _ = strings.Cut(role, "/")
+			return []string{"destroy that secret id with: signet approle secret-id destroy " + Printable(role) + " " + Printable(err.Accessor), "then run the command again with another --idempotency-key"}
+		}
+		return []string{"revoke that token with: signet token revoke --accessor " + Printable(err.Accessor), "then run the command again with another --idempotency-key"}
+	case wire.DeletionNotAllowed:
+		return []string{"allow it first with: signet key config " + parseKeyPath(err.Path).Args("--deletion-allowed")}
+	case wire.AuditUnavailable:
+		return []string{"every request needs an audit record: signet status shows why the log cannot be written (full disk or missing directory)"}
+	case wire.StorageFull:
+		return []string{"free space on the disk of the server's data directory; signing still works"}
+	case wire.EncryptionsSpent:
+		return []string{"make a new version with: signet key rotate " + parseKeyPath(err.Path).Args()}
+	case wire.NoLeader, wire.NoLease:
+		return []string{"an election may be in progress: try again in a moment, see signet status"}
+	case wire.OutcomeUnknown:
+		return []string{"check the result before you retry", "with an --idempotency-key, the same command can be run again safely"}
+	case wire.RateLimited:
+		return []string{"see the limits with: signet quota list", "tokens that may write limits are not limited on sys/quotas"}
+	case wire.Overloaded:
+		return []string{"try again in a moment"}
+	case wire.BodyTooLarge:
+		return []string{"sign the hash of the input instead, with --prehashed"}
+	}
+	if strings.HasPrefix(string(err.Code), "share_") && err.Path == "sys/unseal" { // the message already explains the problem
+		return []string{"it did not count; check a share without using it: signet operator verify-share"}
+	}
+	if err.Code == "" && strings.Contains(strings.Join(err.Errors, " "), "HTTPS server") {
+		return []string{"the server speaks https: set SIGNET_ADDR=" + strings.ReplaceAll(AddressInUse(), "http://", "https://")}
+	}
+	if err.Code == "" {
+		return []string{"SIGNET_ADDR is " + AddressInUse()}
+	}
+	return nil
+}
+
+func envTokenNote() string {
+	if os.Getenv("SIGNET_TOKEN") != "" {
+		return " (SIGNET_TOKEN is set and overrides the stored one)"
+	}
+	return ""
+}

@@ -1,0 +1,42 @@
+package cli
+
+import (
+	"strings"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// missingText replaces a generic "not found" message with one that names the object, taken from
+// the request path. It returns "" for other responses.
+func missingText(err *client.Error, message string) string {
+	switch err.Code {
+	case wire.NotFound, wire.KeyNotFound, wire.IssuerNotFound, wire.ProfileNotFound:
+	default:
+		return ""
+	}
+	if message != "" && message != strings.ReplaceAll(string(err.Code), "_", " ") && !strings.HasSuffix(message, "not found") {
+		return "" // the message already names the object
+	}
+	if k := parseKeyPath(err.Path); k.Name != "" {
+		if k.flag() != "" {
+			return "no key named " + k.Name + " in the mount " + k.Mount
+		}
+		return "no key named " + k.Name
+	}
+	if issuer, profile := parseIssuerPath(err.Path); profile != "" {
+		return "no profile named " + profile + " of an issuer named " + issuer
+	} else if issuer != "" {
+		return "no issuer named " + issuer
+	}
+	for _, thing := range []struct{ below, kind string }{
+		{"identity/applications/", "application"}, {"auth/approle/role/", "role"}, {"auth/token/roles/", "token role"},
+		{"sys/policies/acl/", "policy"}, {"sys/quotas/rate-limit/", "rate limit"},
+	} {
+		if name, ok := strings.CutPrefix(err.Path, thing.below); ok {
+			name, _, _ = strings.Cut(name, "/")
+			return "no " + thing.kind + " named " + name
+		}
+	}
+	return ""
+}

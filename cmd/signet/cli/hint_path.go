@@ -1,0 +1,146 @@
+package cli
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/client"
+)
+
+// KeyPath is a parsed transit request path.
+type KeyPath struct {
+	Mount string // "transit", "team/eu"
+	verb  string // "keys", "sign"; "" if this is not a transit path
+	Name  string // key name, if any
+	rest  string // after the name: "", "config"
+}
+
+// parseKeyPath parses a path such as transit/keys/web/config. The first segment always belongs to the
+// mount, which may have the same name as a verb.
+func parseKeyPath(path string) KeyPath {
+	parts := strings.Split(path, "/")
+	if parts[0] == "sys" || parts[0] == "auth" || parts[0] == "identity" || parts[0] == "jwt" {
+		return KeyPath{}
+	}
+	verbs := []string{"keys", "sign", "verify", "encrypt", "decrypt", "rewrap", "hmac", "datakey"}
+	for i, part := range parts {
+		if i == 0 || !slices.Contains(verbs, part) {
+			continue
+		}
+		k := KeyPath{Mount: strings.Join(parts[:i], "/"), verb: part}
+		if len(parts) > i+1 {
+			k.Name, k.rest = parts[i+1], strings.Join(parts[i+2:], "/")
+		}
+		return k
+	}
+	return KeyPath{}
+}
+
+// Args returns the arguments for a suggested command: the key name, flags, and --mount if needed.
+func (k KeyPath) Args(flags ...string) string {
+	return strings.Join(append([]string{cmp.Or(k.Name, "NAME")}, flags...), " ") + k.flag()
+}
+
+func (k KeyPath) flag() string {
+	if k.Mount == "" || k.Mount == "transit" {
+		return ""
+	}
+	return " --mount " + k.Mount
+}
+
+// capability returns the policy capabilities that the failed request requires.
+func capability(err *client.Error) string {
+	if strings.HasPrefix(err.Path, "sys/quotas/") {
+		return quotaCapability(err) + " and sudo"
+	}
+	switch err.Path {
+	case "sys/seal", "sys/audit-rotate", "sys/rotate", "sys/rotate/config", "sys/migrate-seal":
+		if err.Method != http.MethodGet {
+			return "update and sudo"
+		}
+	case "auth/token/accessors":
+		return "list and sudo"
+	}
+	if need := raftCapability(err); need != "" {
+		return need
+	}
+	if need := loginCapability(err); need != "" {
+		return need
+	}
+	if strings.HasPrefix(err.Path, "jwt/compromise/") {
+		return "update and sudo"
+	}
+	if needs := issuerCapability(err); needs != "" {
+		return needs
+	}
+	k := parseKeyPath(err.Path)
+	switch err.Method {
+	case http.MethodGet:
+		if (k.verb == "keys" && k.Name == "") || err.Path == "sys/policies/acl" {
+			return "list"
+		}
+		return "read"
+	case http.MethodDelete:
+		return "delete"
+	}
+	if (k.verb == "keys" && k.rest == "") || strings.HasPrefix(err.Path, "sys/policies/acl/") {
+		return "create or update"
+	}
+	return "update"
+}
+
+// listHint suggests the command that lists the objects under path.
+func listHint(path string) string {
+	if k := parseKeyPath(path); k.verb != "" {
+		return "see the keys with: signet key list" + k.flag()
+	}
+	if strings.HasPrefix(path, "sys/policies/") {
+		return "see the policies with: signet policy list"
+	}
+	if strings.HasPrefix(path, "sys/quotas/") {
+		return "see the rate limits with: signet quota list"
+	}
+	switch parts := strings.Split(path, "/"); {
+	case strings.HasPrefix(path, "identity/applications"):
+		return "see the applications with: signet application list"
+	case len(parts) > 4 && strings.HasPrefix(path, "auth/approle/role/"):
+		return "see the roles with: signet approle list, and the accessors of one with: signet approle secret-id list ROLE"
+	case strings.HasPrefix(path, "auth/approle/role"):
+		return "see the roles with: signet approle list"
+	case strings.HasPrefix(path, "auth/token/roles"):
+		return "see the token roles with: signet token role list"
+	}
+	return ""
+}
+
+// loginCapability returns the capability required on application, AppRole and token role paths,
+// or "" if the general rule applies.
+func loginCapability(err *client.Error) string {
+	for _, prefix := range []string{"identity/applications", "auth/approle/role", "auth/token/roles"} {
+		rest, ok := strings.CutPrefix(err.Path, prefix)
+		switch {
+		case !ok:
+			continue
+		case err.Method == http.MethodGet && (rest == "" || strings.HasSuffix(rest, "/secret-id")):
+			return "list"
+		case err.Method == http.MethodPost && strings.Count(rest, "/") == 1:
+			return "create or update"
+		}
+	}
+	return ""
+}
+
+// quotaCapability returns the capability required on a quota path, in addition to sudo.
+func quotaCapability(err *client.Error) string {
+	switch {
+	case err.Method == http.MethodDelete:
+		return "delete"
+	case err.Method != http.MethodGet:
+		return "update"
+	case err.Path == "sys/quotas/rate-limit":
+		return "list"
+	}
+	return "read"
+}

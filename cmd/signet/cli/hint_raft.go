@@ -1,0 +1,71 @@
+package cli
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+const raftPaths = "sys/storage/raft/"
+
+// raftHints returns hints for membership and snapshot requests, or nil if the general ones apply.
+func raftHints(err *client.Error) []string {
+	endpoint, ok := strings.CutPrefix(err.Path, raftPaths)
+	if !ok && err.Path != "sys/step-down" {
+		return nil
+	}
+	if strings.HasPrefix(endpoint, "snapshot") {
+		return snapshotHints(err)
+	}
+	switch err.Code {
+	case wire.NotFound:
+		if strings.HasPrefix(endpoint, "join-token") {
+			return []string{"see them with: signet operator raft join-tokens"}
+		}
+		return []string{"see the nodes with: signet operator raft list"}
+	case wire.OutcomeUnknown:
+		return []string{"check the result with: signet operator raft list"}
+	}
+	if endpoint != "join" {
+		return nil
+	}
+	switch err.Code {
+	case wire.AlreadyInitialized:
+		return []string{"a node that is a member already only needs its shares: signet operator unseal", "to let it join another cluster, stop it, move its data_dir away, and start it again"}
+	case wire.InvalidCredentials:
+		return []string{"make another one, on the cluster, with: signet operator raft join-token NODE_ID (NODE_ID is the node_id of the node that joins)"}
+	case wire.NotAdmitted:
+		return []string{"--leader must be the URL of an unsealed node of the cluster; --leader-ca is the CA of its certificate", "the joining node sends the request, so it must be able to reach that URL"}
+	}
+	return nil
+}
+
+// snapshotHints returns hints for snapshot requests.
+func snapshotHints(err *client.Error) []string {
+	switch text := strings.Join(err.Errors, " "); {
+	case err.Code == wire.OutcomeUnknown:
+		return []string{"if the restore succeeded, the generation has increased: signet operator snapshot status"}
+	case err.Code == wire.BadSnapshot && strings.Contains(text, "was restored since"):
+		return []string{"preview the changes with: signet operator snapshot restore FILE --force --dry-run"}
+	}
+	return nil
+}
+
+// raftCapability returns the capability required on raft paths, or "" if the general rule
+// applies.
+func raftCapability(err *client.Error) string {
+	endpoint, ok := strings.CutPrefix(err.Path, raftPaths)
+	switch reading := err.Method == http.MethodGet; {
+	case !ok && err.Path != "sys/step-down", endpoint == "configuration", strings.HasPrefix(endpoint, "autopilot/") && reading:
+		return ""
+	case endpoint == "join-token" && reading:
+		return "list and sudo"
+	case err.Method == http.MethodDelete:
+		return "delete and sudo"
+	case (endpoint == "snapshot" || endpoint == "snapshot-status") && reading:
+		return "read"
+	}
+	return "update and sudo"
+}

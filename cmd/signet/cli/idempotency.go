@@ -1,0 +1,38 @@
+package cli
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+)
+
+// IdempotencyFlag is the name of the flag that Idempotent adds.
+const IdempotencyFlag = "idempotency-key"
+
+// Idempotent adds --idempotency-key to cmd and returns cmd. Use it only for a command that makes
+// exactly one write request.
+func Idempotent(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().String(IdempotencyFlag, "", "repeating the command with the same `key` within a day has no further effect")
+	return cmd
+}
+
+// commandContext returns cmd's context, carrying the idempotency key if one was given.
+func commandContext(cmd *cobra.Command) (context.Context, error) {
+	if !cmd.Flags().Changed(IdempotencyFlag) {
+		return cmd.Context(), nil
+	}
+	key := cmd.Flag(IdempotencyFlag).Value.String()
+	if !validIdempotencyKey(key) {
+		return nil, Usage(cmd, "--idempotency-key is 1 to 255 printable ASCII characters")
+	}
+	return client.WithIdempotencyKey(cmd.Context(), key), nil
+}
+
+// validIdempotencyKey applies the server's rule, so that a bad key is rejected before sending.
+func validIdempotencyKey(key string) bool {
+	other := func(r rune) bool { return r < ' ' || r > '~' }
+	return key != "" && len(key) <= 255 && !strings.ContainsFunc(key, other) && strings.TrimSpace(key) == key
+}

@@ -1,0 +1,104 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"runtime"
+
+	"github.com/signet-kms/signet/client/savedtext"
+)
+
+// MaxInput is the largest input that fits in a 32 MiB request as base64, leaving room for the
+// other fields.
+const MaxInput = (32<<20 - 64<<10) / 4 * 3
+
+// ReadText is like ReadInput, but converts the content to UTF-8 without a byte order mark.
+func (c *Env) ReadText(name string, limit int64) ([]byte, error) {
+	raw, err := c.ReadInput(name, limit)
+	if err != nil {
+		return nil, err
+	}
+	text, err := savedtext.Decode(raw)
+	if err != nil {
+		return nil, UsageError(fmt.Sprintf("read %s: %v", InputName(name), err), "")
+	}
+	return text, nil
+}
+
+// InputName returns the name of an input file as used in messages.
+func InputName(name string) string {
+	if name == "-" {
+		return "stdin"
+	}
+	return name
+}
+
+// ReadInput reads up to limit bytes from a file, or from stdin if name is "-". Longer input is an
+// error.
+func (c *Env) ReadInput(name string, limit int64) ([]byte, error) {
+	from, shown := c.Stdin, InputName(name)
+	if name != "-" {
+		f, err := os.Open(savedtext.Home(name))
+		if err != nil {
+			return nil, UsageError(err.Error(), "the input is a file, or - for stdin")
+		}
+		defer func() { _ = f.Close() }()
+		from = f
+	}
+	content, err := io.ReadAll(io.LimitReader(from, limit+1))
+	if err != nil {
+		if at := (*fs.PathError)(nil); errors.As(err, &at) {
+			err = at.Err // avoid naming the file twice
+		}
+		return nil, UsageError(fmt.Sprintf("read %s: %v", shown, err), "")
+	}
+	if int64(len(content)) > limit {
+		return nil, UsageError(
+			fmt.Sprintf("%s is over the %d bytes that one request can carry", shown, limit),
+			"sign the hash of it instead, with --prehashed")
+	}
+	return content, nil
+}
+
+// OpenToOthers reports whether a file's mode grants access to other users. It is always false on
+// Windows.
+func OpenToOthers(info os.FileInfo) bool {
+	return runtime.GOOS != "windows" && info.Mode().Perm()&0o077 != 0
+}
+
+// IsFile reports whether text names an existing file. A token or signature never does.
+func IsFile(text string) bool {
+	info, err := os.Stat(savedtext.Home(text))
+	return err == nil && !info.IsDir()
+}
+
+// ReadSecretFile returns the secret in a file. It fails if other users can access the file.
+func ReadSecretFile(name string) (string, error) {
+	name = savedtext.Home(name)
+	info, err := os.Stat(name)
+	if err != nil {
+		return "", err
+	}
+	if !info.Mode().IsRegular() {
+		return "", fmt.Errorf("%s is not a regular file", name)
+	}
+	if OpenToOthers(info) {
+		return "", fmt.Errorf("%s can be read by others (mode %04o); run chmod 600 on it", name, info.Mode().Perm())
+	}
+	content, err := os.ReadFile(name)
+	if err != nil {
+		return "", err
+	}
+	text, err := savedtext.Decode(content)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", name, err)
+	}
+	secret := savedtext.Secret(string(text))
+	if secret == "" {
+		return "", fmt.Errorf("%s is empty", name)
+	}
+	return secret, nil
+}

@@ -1,0 +1,158 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+	"unicode"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// Format returns "table" or "json".
+func (c *Env) Format() (string, error) {
+	format, from := c.output, "--output"
+	if format == "" {
+		format, from = os.Getenv("SIGNET_FORMAT"), "SIGNET_FORMAT"
+	}
+	switch format {
+	case "":
+		return "table", nil
+	case "table", "json":
+		return format, nil
+	}
+	return "", fmt.Errorf("%s is table or json, not %q", from, format)
+}
+
+// Print writes a result to stdout. It encodes value for JSON output and calls table otherwise.
+func (c *Env) Print(value any, table func(io.Writer) error) error {
+	format, err := c.Format()
+	if err != nil {
+		return err
+	}
+	if format == "json" {
+		// This encoder reveals wire secrets, which is needed for new tokens and shares.
+		out, err := json.Marshal(value, json.Deterministic(true), jsontext.WithIndent("  "))
+		if err != nil {
+			return err
+		}
+		_, err = c.Stdout.Write(append(out, '\n'))
+		return wrapWriteError(err)
+	}
+	return wrapWriteError(table(c.Stdout))
+}
+
+// PrintVerdict is like Print, but returns ErrVerdict if positive is false.
+func (c *Env) PrintVerdict(value any, positive bool, table func(io.Writer) error) error {
+	if err := c.Print(value, table); err != nil || positive {
+		return err
+	}
+	return ErrVerdict
+}
+
+// wrapWriteError adds context to an error from writing a result. A lost result must fail the command.
+func wrapWriteError(err error) error {
+	if err != nil {
+		return fmt.Errorf("write the result: %w", err)
+	}
+	return nil
+}
+
+// Line returns a table with a single line.
+func Line(text string) func(io.Writer) error {
+	return func(w io.Writer) error {
+		_, err := io.WriteString(w, text+"\n")
+		return err
+	}
+}
+
+// Lines returns a table with one name per line.
+func Lines(names []string) func(io.Writer) error {
+	return func(w io.Writer) error {
+		for _, name := range names {
+			if _, err := io.WriteString(w, Printable(name)+"\n"); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+// A Row holds the cells of one table line.
+type Row []any
+
+// Columns returns a table of aligned columns.
+func Columns(rows ...Row) func(io.Writer) error {
+	return func(w io.Writer) error {
+		tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+		for _, r := range rows {
+			cells := make([]string, len(r))
+			for i, cell := range r {
+				cells[i] = Cell(cell)
+			}
+			if _, err := io.WriteString(tw, strings.Join(cells, "\t")+"\n"); err != nil {
+				return err
+			}
+		}
+		return tw.Flush()
+	}
+}
+
+// Cell formats a value for a table.
+func Cell(cell any) string {
+	switch v := cell.(type) {
+	case string:
+		if v == "" {
+			return "-"
+		}
+		return Printable(v)
+	case bool:
+		if v {
+			return "yes"
+		}
+		return "no"
+	case time.Time:
+		return v.UTC().Format(time.RFC3339)
+	case []string:
+		return Cell(strings.Join(v, ", "))
+	default:
+		return Printable(fmt.Sprint(v))
+	}
+}
+
+// Seconds formats n seconds as a duration, or returns none if n is 0.
+func Seconds(n int64, none string) string {
+	if n == 0 {
+		return none
+	}
+	return (time.Duration(n) * time.Second).String()
+}
+
+// Printable makes untrusted text safe for a terminal by quoting it if it contains non-graphic
+// characters.
+func Printable(s string) string {
+	if strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsGraphic(r) || r == unicode.ReplacementChar }) {
+		return strconv.QuoteToGraphic(s)
+	}
+	return s
+}
+
+// Progress returns a function that prints progress to stderr, at most once a second.
+func (c *Env) Progress() func(step string, done, of int64) {
+	next := time.Now().Add(time.Second)
+	return func(step string, done, of int64) {
+		if time.Now().Before(next) {
+			return
+		}
+		next = time.Now().Add(time.Second)
+		if of > 0 {
+			step += fmt.Sprintf(": %d of %d MiB", done>>20, of>>20)
+		}
+		c.Note(step)
+	}
+}

@@ -1,0 +1,42 @@
+package cli
+
+import (
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// DeletedTable lists deleted keys or issuers and when each will be destroyed.
+func DeletedTable(gone wire.DeletedKeys) func(io.Writer) error {
+	return func(w io.Writer) error {
+		if len(gone.Keys) == 0 {
+			return nil
+		}
+		rows := []Row{{"NAME", "DELETED", "DESTROYED AFTER"}}
+		for _, name := range slices.Sorted(slices.Values(gone.Keys)) {
+			rows = append(rows, Row{name, gone.KeyInfo[name].DeletionTime, gone.KeyInfo[name].DestroyTime})
+		}
+		return Columns(rows...)(w)
+	}
+}
+
+// DeleteResult is the result of signet key delete and signet issuer delete.
+type DeleteResult struct {
+	Deleted     string     `json:"deleted"`
+	DestroyTime *time.Time `json:"destroy_time,omitzero"` // nil if the caller lacks list permission
+	Destroyed   bool       `json:"destroyed"`
+}
+
+// PrintDeleted reports a successful delete. The server also accepts deleting a missing object, which
+// would hide a typo, so the caller reads the object first and passes the error as readErr. Only
+// "not found" changes the output, since the caller may lack read permission.
+func (c *Env) PrintDeleted(name, kind string, readErr error) error {
+	if errors.Is(readErr, client.ErrNotFound) {
+		return c.Print(map[string]string{"missing": name}, Line("there was no "+kind+" named "+Printable(name)))
+	}
+	return c.Print(map[string]string{"deleted": name}, Line("deleted: "+Printable(name)))
+}

@@ -1,0 +1,31 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"golang.org/x/term"
+)
+
+// PrintOnce is like Print, for a secret that the server returns only once. If stdout fails, for
+// example on a full disk or closed pipe, it shows the secret on the terminal. Without a terminal
+// the secret is lost, and the hint lost explains how to clean up.
+func (c *Env) PrintOnce(value any, table func(io.Writer) error, lost string) error {
+	signal.Ignore(syscall.SIGPIPE) // get a write error instead of being killed
+	err := c.Print(value, table)
+	if err == nil {
+		return nil
+	}
+	if f, ok := c.Stderr.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+		c.Note("could not write to stdout, so the result is shown here, once:\n")
+		here := *c
+		here.Stdout = f
+		if here.Print(value, table) == nil {
+			return WithHints(err, "the operation succeeded and its result is shown above: save it now")
+		}
+	}
+	return WithHints(fmt.Errorf("%w: the operation succeeded, but its one-time secret is lost", err), lost)
+}

@@ -1,0 +1,46 @@
+package cli
+
+import (
+	"errors"
+	"io"
+	"testing"
+	"time"
+)
+
+type brokenWriter struct{}
+
+func (brokenWriter) Write([]byte) (int, error) { return 0, errors.New("disk full") }
+
+// A failure to write the result must fail the command.
+func TestALostResultIsAnError(t *testing.T) {
+	t.Parallel()
+	for _, format := range []string{"table", "json"} {
+		c := &Env{Stdout: brokenWriter{}, output: format}
+		for name, table := range map[string]func(io.Writer) error{
+			"line": Line("x"), "lines": Lines([]string{"x"}), "columns": Columns(Row{"a", "b"}),
+		} {
+			if err := c.Print("x", table); err == nil {
+				t.Errorf("%s as %s: no error", name, format)
+			}
+		}
+	}
+}
+
+func TestCells(t *testing.T) {
+	t.Parallel()
+	at := time.Date(2026, 1, 2, 3, 4, 5, 6, time.FixedZone("", 3600))
+	for _, c := range []struct {
+		cell any
+		want string
+	}{
+		{"", "-"}, {"x", "x"}, {true, "yes"}, {false, "no"}, {7, "7"}, {at, "2026-01-02T02:04:05Z"},
+		{[]string{"a", "b"}, "a, b"}, {[]string(nil), "-"}, {"a\x1b[2Jb", `"a\x1b[2Jb"`}, {"a\tb", `"a\tb"`}, {"a\u202eb", `"a\u202eb"`}, {"ü", "ü"},
+	} {
+		if got := Cell(c.cell); got != c.want {
+			t.Errorf("%#v: got %s, want %s", c.cell, got, c.want)
+		}
+	}
+	if Seconds(0, "never") != "never" || Seconds(90, "never") != "1m30s" {
+		t.Error("seconds")
+	}
+}

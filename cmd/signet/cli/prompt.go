@@ -1,0 +1,147 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// maxSecret bounds a line that holds a share or a token.
+const maxSecret = 4096
+
+// SecretFromStdin validates the arguments of a command that reads a secret from stdin. It accepts
+// none, or "-".
+func SecretFromStdin(cmd *cobra.Command, args []string) error {
+	if len(args) > 1 || (len(args) == 1 && args[0] != "-") {
+		// Do not echo the argument: it may be the secret.
+		return Usage(cmd, "a share or token is not taken from the command line: type it when asked, or pipe it in")
+	}
+	return nil
+}
+
+// ReadSecret reads one secret, from a hidden prompt if stdin is a terminal and otherwise from its
+// only line. kind names the secret in messages, such as "share".
+func (c *Env) ReadSecret(ctx context.Context, kind string) (client.Secret, error) {
+	if c.Interactive() {
+		return c.PromptSecret(ctx, kind)
+	}
+	all, err := c.PipedSecrets(kind)
+	if err != nil {
+		return client.Secret{}, err
+	}
+	if len(all) > 1 {
+		return client.Secret{}, UsageError("more than one line on stdin, want one "+kind, "")
+	}
+	return all[0], nil
+}
+
+// Interactive reports whether stdin is a terminal.
+func (c *Env) Interactive() bool { return term.IsTerminal(int(c.Stdin.Fd())) }
+
+// PipedSecrets reads at least one secret from stdin. The input is either one secret per line or
+// the output of "operator init", from which the lines labelled kind are taken.
+func (c *Env) PipedSecrets(kind string) ([]client.Secret, error) {
+	raw, err := c.ReadText("-", 256*maxSecret)
+	if err != nil {
+		return nil, err
+	}
+	defer clear(raw)
+	text := string(raw)
+	all := savedtext.Labelled(text, kind)
+	if all == nil {
+		for line := range strings.Lines(text) {
+			all = append(all, parseSecret(kind, line))
+		}
+	}
+	var out []client.Secret
+	for _, secret := range all {
+		if len(secret) > maxSecret {
+			return nil, UsageError("a line on stdin is too long for a "+kind, "")
+		}
+		if secret != "" {
+			out = append(out, wire.SecretOf(secret))
+		}
+	}
+	if len(out) == 0 {
+		return nil, UsageError("no "+kind+" on stdin", "type it at a terminal, or pipe it in")
+	}
+	return out, nil
+}
+
+// PromptSecret prompts on stderr and reads a secret without echo. It restores the terminal even if
+// interrupted.
+func (c *Env) PromptSecret(ctx context.Context, kind string) (client.Secret, error) {
+	fd := int(c.Stdin.Fd())
+	before, err := term.GetState(fd)
+	if err != nil {
+		return client.Secret{}, fmt.Errorf("read the %s: %w", kind, err)
+	}
+	_, _ = fmt.Fprintf(c.Stderr, "%s (not shown): ", kind)
+	type typed struct {
+		text []byte
+		err  error
+	}
+	done := make(chan typed, 1)
+	// A terminal read cannot be interrupted. If ctx is canceled, this goroutine is left running
+	// until the process exits.
+	go func() {
+		text, err := term.ReadPassword(fd)
+		done <- typed{text, err}
+	}()
+	select {
+	case <-ctx.Done():
+		_ = term.Restore(fd, before)
+		_, _ = io.WriteString(c.Stderr, "\n")
+		return client.Secret{}, ctx.Err()
+	case got := <-done:
+		_, _ = io.WriteString(c.Stderr, "\n")
+		text := parseSecret(kind, string(got.text))
+		if errors.Is(got.err, io.EOF) || (got.err == nil && text == "") {
+			return client.Secret{}, UsageError("no "+kind+" given", "")
+		}
+		if got.err != nil {
+			return client.Secret{}, fmt.Errorf("read the %s: %w", kind, got.err)
+		}
+		return wire.SecretOf(text), nil
+	}
+}
+
+// parseSecret extracts the secret from an input line. Secret ids are only trimmed, because custom
+// ones may contain any character.
+func parseSecret(kind, line string) string {
+	if kind == "secret id" {
+		return strings.TrimSpace(line)
+	}
+	return savedtext.Secret(line)
+}
+
+// Confirm prints a warning and asks the user to type word. Any other input is an error.
+func (c *Env) Confirm(ctx context.Context, warning, word string) error {
+	_, _ = fmt.Fprintf(c.Stderr, "signet: %s\ntype %s to continue: ", warning, Printable(word))
+	typed := make(chan string, 1)
+	// A terminal read cannot be interrupted. If ctx is canceled, this goroutine is left running
+	// until the process exits.
+	go func() {
+		var text string
+		_, _ = fmt.Fscanln(c.Stdin, &text)
+		typed <- text
+	}()
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case text := <-typed:
+		if strings.TrimSpace(text) != word {
+			return UsageError("not confirmed; nothing was done", "")
+		}
+		return nil
+	}
+}

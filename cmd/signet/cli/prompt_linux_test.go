@@ -1,0 +1,129 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
+)
+
+func echoes(t *testing.T, f *os.File) bool {
+	t.Helper()
+	state, err := unix.IoctlGetTermios(int(f.Fd()), unix.TCGETS)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return state.Lflag&unix.ECHO != 0
+}
+
+// waitForEcho waits until the terminal's echo setting equals want.
+func waitForEcho(t *testing.T, f *os.File, want bool) {
+	t.Helper()
+	for range 6000 {
+		if echoes(t, f) == want {
+			return
+		}
+		time.Sleep(5 * time.Millisecond)
+	}
+	t.Fatalf("the terminal's echo did not become %v", want)
+}
+
+func TestSecretsAreTypedWithoutEcho(t *testing.T) {
+	t.Parallel()
+	person, stdin := ptytest.Open(t)
+	var stderr bytes.Buffer
+	c := &Env{Stdin: stdin, Stderr: &stderr}
+	type result struct {
+		text string
+		err  error
+	}
+	done := make(chan result, 1)
+	go func() {
+		secret, err := c.ReadSecret(context.Background(), "share")
+		done <- result{secret.Reveal(), err}
+	}()
+	waitForEcho(t, stdin, false)
+	if _, err := person.WriteString(" canary-share \n"); err != nil {
+		t.Fatal(err)
+	}
+	got := <-done
+	if got.err != nil || got.text != "canary-share" {
+		t.Errorf("got %q, %v", got.text, got.err)
+	}
+	if stderr.String() != "share (not shown): \n" {
+		t.Errorf("prompt %q", stderr.String())
+	}
+	waitForEcho(t, stdin, true)
+	if seen := ptytest.Screen(t, person); strings.Contains(seen, "canary") {
+		t.Errorf("the screen shows %q", seen)
+	}
+}
+
+func TestAnEmptyLineIsNoSecret(t *testing.T) {
+	t.Parallel()
+	person, stdin := ptytest.Open(t)
+	c := &Env{Stdin: stdin, Stderr: &bytes.Buffer{}}
+	done := make(chan error, 1)
+	go func() {
+		_, err := c.ReadSecret(context.Background(), "token")
+		done <- err
+	}()
+	waitForEcho(t, stdin, false)
+	if _, err := person.WriteString("\n"); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-done; !IsUsage(err) {
+		t.Errorf("got %v", err)
+	}
+}
+
+// An interrupted prompt must turn echo back on.
+func TestInterruptedPromptPutsTheTerminalBack(t *testing.T) {
+	t.Parallel()
+	person, stdin := ptytest.Open(t)
+	c := &Env{Stdin: stdin, Stderr: &bytes.Buffer{}}
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan error, 1)
+	go func() {
+		_, err := c.ReadSecret(ctx, "share")
+		done <- err
+	}()
+	waitForEcho(t, stdin, false)
+	cancel()
+	if err := <-done; !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v", err)
+	}
+	if !echoes(t, stdin) {
+		t.Error("the terminal does not echo any more")
+	}
+	_, _ = person.WriteString("\n") // unblock the reading goroutine
+}
+
+func TestDestructionIsConfirmedByTheName(t *testing.T) {
+	t.Parallel()
+	for typed, want := range map[string]bool{"web\n": true, "wep\n": false, "y\n": false, "\n": false} {
+		person, stdin := ptytest.Open(t)
+		var stderr bytes.Buffer
+		c := &Env{Stdin: stdin, Stderr: &stderr}
+		if _, err := person.WriteString(typed); err != nil {
+			t.Fatal(err)
+		}
+		err := c.Confirm(context.Background(), "this destroys the key web", "web")
+		if (err == nil) != want || !strings.Contains(stderr.String(), "type web to continue: ") {
+			t.Errorf("typed %q: %v, asked %q", typed, err, stderr.String())
+		}
+	}
+	_, stdin := ptytest.Open(t)
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel()
+	if err := (&Env{Stdin: stdin, Stderr: &bytes.Buffer{}}).Confirm(ctx, "this", "web"); !errors.Is(err, context.Canceled) {
+		t.Errorf("interrupted: %v", err)
+	}
+}

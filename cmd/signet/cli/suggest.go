@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// vaultEquivalent returns the Signet equivalent of a Vault command, or "".
+func vaultEquivalent(command string) string {
+	raft := "signet operator raft "
+	switch command {
+	case raft + "list-peers", "signet operator members":
+		return raft + "list"
+	case raft + "remove-peer":
+		return raft + "remove NODE_ID"
+	case raft + "snapshot":
+		return "signet operator snapshot, with save, inspect and restore"
+	case raft + "autopilot get-config":
+		return raft + "autopilot config"
+	case raft + "autopilot set-config":
+		return raft + "autopilot config set"
+	}
+	return ""
+}
+
+// synonymCommand returns the subcommand of cmd that corresponds to a verb from other tools, such as "ls",
+// or "". Removal verbs never suggest an irreversible command when a reversible one exists.
+func synonymCommand(cmd *cobra.Command, word string) string {
+	for _, synonym := range []struct {
+		words      []string
+		candidates []string // the first one that exists is suggested
+	}{
+		{[]string{"ls", "dir"}, []string{"list"}},
+		{[]string{"get", "show", "cat", "describe", "info", "view"}, []string{"read", "lookup"}},
+		{[]string{"new", "add", "make", "generate", "gen"}, []string{"create", "write"}},
+		{[]string{"set", "put", "update", "edit"}, []string{"write", "config"}},
+		{[]string{"rm", "remove", "del", "erase", "destroy"}, []string{"delete", "revoke"}},
+	} {
+		if !slices.Contains(synonym.words, word) {
+			continue
+		}
+		for _, name := range synonym.candidates {
+			if sub, _, err := cmd.Find([]string{name}); err == nil && sub != cmd {
+				return sub.CommandPath()
+			}
+		}
+	}
+	return ""
+}
+
+// commandsNamed returns the paths of the nested commands with the given name, such as "signet
+// operator unseal" for "unseal".
+func commandsNamed(cmd *cobra.Command, name string) []string {
+	var out []string
+	for _, sub := range cmd.Commands() {
+		if sub.Name() == name && sub.HasParent() && sub.Parent().HasParent() && sub.IsAvailableCommand() {
+			out = append(out, sub.CommandPath())
+		}
+		out = append(out, commandsNamed(sub, name)...)
+	}
+	return out
+}
+
+func unknownCommand(cmd *cobra.Command, name string) error {
+	hint := "one of: " + subcommands(cmd)
+	if cmd.SuggestionsMinimumDistance <= 0 {
+		cmd.SuggestionsMinimumDistance = 2
+	}
+	if ours := vaultEquivalent(cmd.CommandPath() + " " + name); ours != "" {
+		hint = "the equivalent is: " + ours
+	} else if ours := synonymCommand(cmd, name); ours != "" {
+		hint = "the equivalent is: " + ours
+	} else if found := commandsNamed(cmd.Root(), name); len(found) > 0 {
+		hint = "did you mean: " + strings.Join(found, ", ")
+	} else if similar := cmd.SuggestionsFor(name); len(similar) > 0 {
+		hint = "did you mean: " + cmd.CommandPath() + " " + strings.Join(similar, ", ")
+	}
+	return UsageError(fmt.Sprintf("unknown command %q for %s", name, cmd.CommandPath()), hint)
+}
+
+func subcommands(cmd *cobra.Command) string {
+	var names []string
+	for _, sub := range cmd.Commands() {
+		if sub.IsAvailableCommand() {
+			names = append(names, sub.Name())
+		}
+	}
+	return strings.Join(names, ", ")
+}

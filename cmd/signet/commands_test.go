@@ -1,0 +1,76 @@
+package main
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// Only commands that make exactly one write request accept --idempotency-key.
+func TestCommandsThatTakeAnIdempotencyKey(t *testing.T) {
+	t.Parallel()
+	want := []string{
+		"key create", "key rotate", "key config", "key delete", "key undelete", "key trim", "key state", "issuer rotate", "issuer cancel-rotation", "issuer compromise", "issuer state",
+		"issuer create", "issuer config", "issuer delete", "issuer undelete", "profile write", "profile delete",
+		"token create", "token renew", "token revoke", "policy write", "policy delete",
+		"jwt revoke",
+		"operator migrate-seal", "operator snapshot restore",
+		"application write", "application block", "application unblock", "application delete",
+		"operator raft remove", "operator raft promote", "operator raft demote",
+		"operator raft autopilot config set", "operator raft revoke-join-token",
+		"approle write", "approle delete", "approle secret-id create", "approle secret-id destroy",
+	}
+	var got []string
+	var walk func(*cobra.Command)
+	walk = func(cmd *cobra.Command) {
+		if cmd.Flags().Lookup(cli.IdempotencyFlag) != nil {
+			got = append(got, strings.TrimPrefix(cmd.CommandPath(), "signet "))
+		}
+		for _, sub := range cmd.Commands() {
+			walk(sub)
+		}
+	}
+	walk(newRootCommand(&cli.Env{}))
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
+		t.Errorf("commands with --idempotency-key:\n got %q\nwant %q", got, want)
+	}
+}
+
+// Every command has a short help text, takes -o if it prints a result, and has no flag for a
+// secret.
+func TestEveryCommand(t *testing.T) {
+	t.Parallel()
+	root := newRootCommand(&cli.Env{})
+	seen := 0
+	for _, top := range root.Commands() {
+		for _, cmd := range append(top.Commands(), top) {
+			seen++
+			if cmd.Short == "" || strings.HasSuffix(cmd.Short, ".") || cmd.Short[:1] != strings.ToLower(cmd.Short[:1]) {
+				t.Errorf("%s: short help %q", cmd.CommandPath(), cmd.Short)
+			}
+			if cmd.HasSubCommands() || cmd.Name() == "server" {
+				continue
+			}
+			if cmd.Flags().Lookup("output") == nil {
+				t.Errorf("%s has no -o", cmd.CommandPath())
+			}
+			for _, name := range []string{"token", "share", "key", "secret"} {
+				if cmd.Name() == "bench" && name == "key" {
+					continue // a key name, not a secret
+				}
+				if cmd.Flags().Lookup(name) != nil {
+					t.Errorf("%s takes --%s from the command line", cmd.CommandPath(), name)
+				}
+			}
+		}
+	}
+	if seen < 28 {
+		t.Errorf("only %d commands", seen)
+	}
+}

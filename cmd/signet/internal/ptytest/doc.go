@@ -1,0 +1,2 @@
+// Package ptytest provides pseudo-terminals for tests on Linux.
+package ptytest

@@ -1,0 +1,5 @@
+// Package jwtcmd implements the jwt, issuer and profile commands, except jwt decode, which is in
+// package offline. It reaches the server only through the SDK.
+//
+// Start reading at jwt.go. jwt_verify.go explains each reason for rejecting a token.
+package jwtcmd

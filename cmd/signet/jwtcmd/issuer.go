@@ -1,0 +1,248 @@
+package jwtcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// NewIssuerCommand returns "signet issuer".
+func NewIssuerCommand(c *cli.Env) *cobra.Command {
+	return cli.Group("issuer", "create, list, read, configure, rotate and delete issuers of tokens",
+		newIssuerCreateCommand(c), newIssuerListCommand(c), newIssuerReadCommand(c), newIssuerConfigCommand(c),
+		newIssuerDeleteCommand(c), newIssuerUndeleteCommand(c),
+		newIssuerRotateCommand(c), newIssuerRotationCommand(c), newIssuerCancelCommand(c), newIssuerCompromiseCommand(c), newIssuerStateCommand(c))
+}
+
+// onJWT sets cmd's action to do, which receives a JWT client.
+func onJWT(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, j client.JWT, args []string) error) *cobra.Command {
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		return do(ctx, cl.JWT(), args)
+	})
+}
+
+// onIssuer sets cmd's action to a call that returns an issuer, and prints the issuer.
+func onIssuer(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error)) *cobra.Command {
+	cmd.Args = cli.ExactArgs("NAME")
+	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
+		issuer, err := do(ctx, j, args[0])
+		if err != nil {
+			return err
+		}
+		return c.Print(issuer, issuerTable(issuer))
+	})
+}
+
+// addIssuerFlags adds the flags shared by issuer create and issuer config.
+func addIssuerFlags(cmd *cobra.Command, req *wire.IssuerRequest) {
+	f := cmd.Flags()
+	f.Var(cli.DurationFlag{To: &req.JWKSMaxAge}, "jwks-max-age", "how long verifiers may cache the public keys, 1s to 24h (default 5m)")
+	f.Var(cli.DurationFlag{To: &req.Leeway}, "leeway", "clock skew tolerated in verification, at most 60s (default 30s)")
+	f.Var(cli.DurationFlag{To: &req.Rotation.Period}, "rotation-period", "rotate the key this often, such as 30d (0: never)")
+	f.Var(cli.DurationFlag{To: &req.Rotation.LeadTime}, "lead-time", "how long a new key is published before it signs (default and minimum: twice --jwks-max-age)")
+	f.Var(cli.StringFlag{To: &req.JWKSURI}, "jwks-uri", "where verifiers find the keys (default: the issuer URL and /jwks.json)")
+	cli.AddBoolFlag(cmd, &req.DeletionAllowed, "deletion-allowed", "the issuer may be deleted")
+}
+
+func newIssuerCreateCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "create NAME --issuer URL", Short: "create an issuer with its key",
+		Long: `Creates an issuer: the URL that tokens carry as iss, an algorithm, and a key that
+signs only this issuer's tokens. The URL, algorithm and key type are permanent.
+
+If the URL points to /issuers/NAME on this server, such as
+https://signet.example/issuers/NAME, the server publishes keys and metadata where
+verifiers expect them. For any other URL, publish the documents listed by "signet
+issuer read" there yourself, or set --jwks-uri.
+
+--import takes over the key of an existing signer. Set --kid to the kid in its tokens,
+so that they keep verifying here and elsewhere. Set --token-ttl to their maximum
+lifetime (default ten years): the key stays published and accepts them for that long
+after the next rotation. The key is wrapped on this machine. Destroy the file once a
+token from the previous signer verifies.
+
+For an HS algorithm, the file holds the raw secret or a JWK. If the previous signer
+base64-decodes its secret, decode it first:
+
+  base64 -d secret.txt | signet issuer create NAME --issuer URL --alg HS256 --import -
+
+Next, define the content of its tokens: signet profile write NAME PROFILE`,
+		Example: `  signet issuer create acme --issuer https://signet.example/issuers/acme
+  signet issuer create acme --issuer https://acme.example --alg PS256 --key-type rsa-3072 --rotation-period 30d
+  signet issuer create acme --issuer https://acme.example --import old.pem --kid 2024-key --token-ttl 24h`,
+	}
+	var req wire.IssuerRequest
+	f := cmd.Flags()
+	f.Var(cli.StringFlag{To: &req.Issuer}, "issuer", "https `URL` of the issuer; with --import, the iss of the existing tokens (required)")
+	f.Var(cli.StringFlag{To: &req.Alg}, "alg", "JOSE algorithm, such as ES256, PS256, RS256, EdDSA or HS256 (default ES256)")
+	f.Var(cli.StringFlag{To: &req.KeyType}, "key-type", "for RSA algorithms: rsa-2048 (default), rsa-3072 or rsa-4096")
+	addIssuerFlags(cmd, &req)
+	var from importFlags
+	from.add(c, cmd)
+	return onIssuer(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
+		if req.Issuer.Value == "" {
+			return wire.IssuerData{}, cli.Usage(cmd, "--issuer is missing: the URL that tokens name as their iss")
+		}
+		var err error
+		if req.Import, err = from.wrapped(ctx, cmd, j, func() (bool, error) { return strings.HasPrefix(req.Alg.Value, "HS"), nil }); err != nil {
+			return wire.IssuerData{}, err
+		}
+		issuer, err := j.WriteIssuer(ctx, name, req)
+		if err == nil && req.Import != nil {
+			noteIssuerImported(c, name, from.file)
+		}
+		if err == nil && issuer.Revision > 1 {
+			c.Note("warning: the issuer " + cli.Printable(name) + " existed already, and was given these settings; 'signet issuer config' is meant for that")
+		}
+		return issuer, err
+	})
+}
+
+func newIssuerConfigCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "config NAME", Short: "change the settings of an issuer",
+		Long:    "Changes the given settings. The issuer URL, algorithm and key type cannot be changed.",
+		Example: "  signet issuer config acme --rotation-period 30d --lead-time 1h\n  signet issuer config acme --deletion-allowed",
+	}
+	var req wire.IssuerRequest
+	addIssuerFlags(cmd, &req)
+	return onIssuer(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
+		if req == (wire.IssuerRequest{}) {
+			return wire.IssuerData{}, cli.Usage(cmd, "give at least one setting to change")
+		}
+		// Without this check, a mistyped name would try to create a new issuer.
+		if _, err := j.ReadIssuer(ctx, name); err != nil {
+			return wire.IssuerData{}, err
+		}
+		return j.WriteIssuer(ctx, name, req)
+	})
+}
+
+func newIssuerReadCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "read NAME", Short: "show an issuer and the versions of its key"}
+	return onIssuer(c, cmd, func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
+		return j.ReadIssuer(ctx, name)
+	})
+}
+
+func newIssuerListCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "list", Short: "list the issuers", Args: cli.ExactArgs()}
+	deleted := cmd.Flags().Bool("deleted", false, "list deleted issuers that can still be undeleted")
+	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, _ []string) error {
+		if *deleted {
+			gone, err := j.DeletedIssuers(ctx)
+			if err != nil {
+				return err
+			}
+			return c.Print(gone, cli.DeletedTable(gone))
+		}
+		names, err := j.ListIssuers(ctx)
+		if err != nil {
+			return err
+		}
+		return c.Print(wire.Keys{Keys: names}, cli.Lines(names))
+	})
+}
+
+func newIssuerDeleteCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "delete NAME [--grace DURATION]", Short: "delete an issuer", Args: cli.ExactArgs("NAME"),
+		Long: `Deletes an issuer. First allow it with: signet issuer config NAME --deletion-allowed
+
+A deleted issuer stops signing and publishing keys, so verifiers reject its tokens
+once they fetch the keys again. The issuer and its key are destroyed after the grace
+period, seven days by default. Until then, signet issuer undelete restores it. A grace
+period under seven days requires the sudo capability.`,
+		Example: "  signet issuer delete acme\n  signet issuer delete acme --grace 30d",
+	}
+	var grace wire.Duration
+	cmd.Flags().Var(cli.DurationFlag{To: &grace}, "grace", "how long it can be undeleted, such as 24h or 30d (default: 7d)")
+	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
+		var err error
+		if grace.Set {
+			err = j.DeleteIssuerAfter(ctx, args[0], grace.Value)
+		} else {
+			err = j.DeleteIssuer(ctx, args[0])
+		}
+		if err != nil {
+			return err
+		}
+		out, message := cli.DeleteResult{Deleted: args[0]}, "deleted: "+cli.Printable(args[0])
+		// The delete succeeded. Ignore errors here: the caller may lack list permission.
+		if gone, err := j.DeletedIssuers(ctx); err == nil {
+			if i, there := gone.KeyInfo[args[0]]; there {
+				out.DestroyTime = &i.DestroyTime
+				message += ", can be undeleted until " + i.DestroyTime.Format(time.RFC3339)
+			}
+		}
+		return c.Print(out, cli.Line(message))
+	})
+}
+
+func newIssuerUndeleteCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "undelete NAME", Short: "restore a deleted issuer",
+		Long: `Restores a deleted issuer with its key and profiles. To see the candidates, run:
+signet issuer list --deleted`}
+	return onIssuer(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
+		return j.UndeleteIssuer(ctx, name)
+	})
+}
+
+func issuerTable(i wire.IssuerData) func(io.Writer) error {
+	return func(w io.Writer) error {
+		every := func(d wire.Duration, none string) string { return cli.Seconds(int64(d.Value/time.Second), none) }
+		jwks, documents := i.JWKSURI, []string{i.Documents.JWKS, i.Documents.OpenIDConfiguration, i.Documents.OAuthAuthorizationServer}
+		if jwks == "" && !strings.HasPrefix(i.Alg, "HS") {
+			jwks = "none: the issuer is no https URL; say where verifiers find the keys with signet issuer config --jwks-uri"
+		} else if jwks == "" {
+			jwks, documents = "none: the key is a shared secret, and this server alone verifies", nil
+		}
+		if err := cli.Columns(
+			cli.Row{"name", i.Name},
+			cli.Row{"issuer", i.Issuer},
+			cli.Row{"alg", i.Alg},
+			cli.Row{"key type", i.KeyType},
+			cli.Row{"jwks uri", jwks},
+			cli.Row{"jwks max age", every(i.JWKSMaxAge, "0s")},
+			cli.Row{"leeway", every(i.Leeway, "0s")},
+			cli.Row{"rotates every", every(i.Rotation.Period, "never")},
+			cli.Row{"lead time", every(i.Rotation.LeadTime, "0s")},
+			cli.Row{"signing version", versionText(i.ActiveVersion)},
+			cli.Row{"deletion allowed", i.DeletionAllowed},
+			cli.Row{"documents", documents},
+		)(w); err != nil {
+			return err
+		}
+		if _, err := io.WriteString(w, "\n"); err != nil {
+			return err
+		}
+		rows := []cli.Row{{"VERSION", "CREATED", "STATE", "KID"}}
+		for _, v := range i.Versions {
+			kid := v.KID
+			if v.Imported {
+				kid += " (imported)"
+			}
+			rows = append(rows, cli.Row{v.Version, v.CreationTime, v.State, kid})
+		}
+		return cli.Columns(rows...)(w)
+	}
+}
+
+func versionText(n int) string {
+	if n == 0 {
+		return "none"
+	}
+	return fmt.Sprint(n)
+}

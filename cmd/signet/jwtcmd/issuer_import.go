@@ -1,0 +1,68 @@
+package jwtcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/keyfile"
+)
+
+// noteIssuerImported tells the user to verify an old token before destroying the file. Only that proves
+// that the key and kid match the previous signer's, which may have base64-decoded a text secret.
+func noteIssuerImported(c *cli.Env, issuer, file string) {
+	if file == "-" {
+		file = "its source"
+	}
+	c.Note("the key is imported; check that a token from the previous signer verifies (signet jwt verify " + cli.Printable(issuer) + " -), and then destroy " + cli.Printable(file) + ", and its copies and backups")
+}
+
+// importFlags are the flags for importing an issuer's key.
+type importFlags struct {
+	keys      *keyfile.Reader
+	file, kid string
+	ttl       wire.Duration
+}
+
+func (f *importFlags) add(c *cli.Env, cmd *cobra.Command) {
+	f.keys = keyfile.NewReader(c, cmd)
+	cmd.Flags().StringVar(&f.file, "import", "", "`file` with an existing private key (PEM, DER, JWK, OpenSSH) or, for an HS alg, the secret; - for stdin")
+	cmd.Flags().StringVar(&f.kid, "kid", "", "with --import: the `kid` in the key's tokens (default: the JWK's kid, or the RFC 7638 thumbprint)")
+	cmd.Flags().Var(cli.DurationFlag{To: &f.ttl}, "token-ttl", "with --import: maximum lifetime of the tokens signed elsewhere, such as 24h (default 10 years)")
+}
+
+// wrapped returns the wrapped key, or nil without --import. raw reports whether the file holds an
+// HMAC secret. --idempotency-key is rejected: wrapping is randomized, so the server would not
+// recognize a retry.
+func (f *importFlags) wrapped(ctx context.Context, cmd *cobra.Command, j client.JWT, raw func() (bool, error)) (*wire.IssuerImport, error) {
+	switch {
+	case f.file == "" && !cmd.Flags().Changed("import"):
+		switch {
+		case f.kid != "":
+			return nil, cli.Usage(cmd, "--kid requires --import")
+		case f.ttl.Set:
+			return nil, cli.Usage(cmd, "--token-ttl requires --import")
+		}
+		return nil, nil
+	case cmd.Flags().Changed(cli.IdempotencyFlag):
+		return nil, cli.Usage(cmd, fmt.Sprintf("--%s cannot be used with --import: check whether the import succeeded, and repeat it if not", cli.IdempotencyFlag))
+	}
+	bytes, err := raw()
+	if err != nil {
+		return nil, err
+	}
+	key, kid, err := f.keys.Wrap(ctx, j, f.file, bytes)
+	if err != nil {
+		return nil, err
+	}
+	out := &wire.IssuerImport{Ciphertext: key.Ciphertext, HashFunction: key.HashFunction, TokenTTL: f.ttl}
+	if kid = cmp.Or(f.kid, kid); kid != "" {
+		out.KID = wire.StringOf(kid)
+	}
+	return out, nil
+}

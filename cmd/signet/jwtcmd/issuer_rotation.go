@@ -1,0 +1,205 @@
+package jwtcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/keyfile"
+)
+
+// onRotation sets cmd's action to a call that returns a rotation schedule, and prints the
+// schedule.
+func onRotation(c *cli.Env, cmd *cobra.Command, do func(j client.JWT, ctx context.Context, issuer string) (wire.RotationData, error)) *cobra.Command {
+	cmd.Args = cli.ExactArgs("NAME")
+	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
+		data, err := do(j, ctx, args[0])
+		if err != nil {
+			return err
+		}
+		return c.Print(data, rotationTable(data, time.Now()))
+	})
+}
+
+func newIssuerRotateCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "rotate NAME", Short: "publish the next key of an issuer",
+		Long: `Publishes the next version of an issuer's key. It starts signing after the lead time,
+when every verifier has fetched it. The previous version keeps verifying until its
+last token expires, so no request fails.
+
+With --import, the next key is read from a file and wrapped on this machine. Destroy
+the file after the import.
+
+To cancel a pending rotation: signet issuer cancel-rotation NAME`,
+	}
+	var from importFlags
+	from.add(c, cmd)
+	return onRotation(c, cli.Idempotent(cmd), func(j client.JWT, ctx context.Context, issuer string) (wire.RotationData, error) {
+		key, err := from.wrapped(ctx, cmd, j, func() (bool, error) {
+			old, err := j.ReadIssuer(ctx, issuer)
+			return keyfile.Symmetric(old.KeyType), err
+		})
+		switch {
+		case err != nil:
+			return wire.RotationData{}, err
+		case key == nil:
+			return j.Rotate(ctx, issuer)
+		}
+		data, err := j.RotateTo(ctx, issuer, *key)
+		if err == nil {
+			keyfile.NoteImported(c, from.file)
+		}
+		return data, err
+	})
+}
+
+func newIssuerRotationCommand(c *cli.Env) *cobra.Command {
+	return onRotation(c, &cobra.Command{Use: "rotation NAME", Short: "show the past and scheduled events of an issuer's keys"}, client.JWT.Rotation)
+}
+
+func newIssuerCancelCommand(c *cli.Env) *cobra.Command {
+	return onRotation(c, cli.Idempotent(&cobra.Command{Use: "cancel-rotation NAME", Short: "withdraw a published key before it starts signing"}), client.JWT.CancelRotation)
+}
+
+// rotationTable shows the timeline, with each event's time relative to now.
+func rotationTable(d wire.RotationData, now time.Time) func(io.Writer) error {
+	return func(w io.Writer) error {
+		active := "none: nothing is signed"
+		if d.ActiveVersion != 0 {
+			active = fmt.Sprint(d.ActiveVersion)
+		}
+		rows := []cli.Row{{"issuer", d.Issuer}, {"signs", active}}
+		if d.PendingVersion != 0 {
+			rows = append(rows, cli.Row{"signs next", fmt.Sprintf("%d, from %s on (%s)", d.PendingVersion, d.ActiveAt.UTC().Format(time.RFC3339), fromNow(d.ActiveAt, now))})
+		}
+		if !d.NextRotation.IsZero() {
+			rows = append(rows, cli.Row{"next rotation", fmt.Sprintf("%s (%s)", d.NextRotation.UTC().Format(time.RFC3339), fromNow(d.NextRotation, now))})
+		}
+		if err := cli.Columns(rows...)(w); err != nil {
+			return err
+		}
+		if _, err := io.WriteString(w, "\n"); err != nil {
+			return err
+		}
+		rows = []cli.Row{{"TIME", "WHEN", "VERSION", "EVENT", "KID"}}
+		for _, e := range d.Timeline {
+			event := e.Event
+			if e.Expected {
+				event = "will be " + event
+			}
+			rows = append(rows, cli.Row{e.Time, fromNow(e.Time, now), e.Version, event, e.KID})
+		}
+		return cli.Columns(rows...)(w)
+	}
+}
+
+// fromNow formats at relative to now, such as "in 5m" or "3 days ago".
+func fromNow(at, now time.Time) string {
+	d := at.Sub(now)
+	word := func(d time.Duration) string {
+		switch {
+		case d < time.Minute:
+			return d.Round(100 * time.Millisecond).String()
+		case d < 48*time.Hour:
+			return strings.TrimSuffix(d.Round(time.Second).String(), "0s")
+		}
+		return fmt.Sprintf("%d days", int(d.Hours()/24))
+	}
+	switch {
+	case d.Abs() < 100*time.Millisecond:
+		return "now"
+	case d < 0:
+		return word(-d) + " ago"
+	}
+	return "in " + word(d)
+}
+
+func newIssuerCompromiseCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "compromise NAME KID [--dry-run]", Short: "mark an issuer's key as compromised", Args: cli.ExactArgs("NAME", "KID"),
+		Long: `Marks the key version with this kid as compromised, immediately and permanently. It is
+removed from the published keys, all its tokens are rejected regardless of their issue
+time, and another version takes over signing. External verifiers may use their cached
+keys for up to the issuer's --jwks-max-age.
+
+--dry-run shows the impact without changing anything. It also requires the sudo
+capability.`,
+		Example: "  signet issuer compromise acme 1vn0... --dry-run\n  signet issuer compromise acme 1vn0... --yes",
+	}
+	dry := cmd.Flags().Bool("dry-run", false, "show the impact without changing anything")
+	yes := cmd.Flags().Bool("yes", false, "skip the confirmation prompt")
+	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
+		switch {
+		case *dry && *yes:
+			return cli.Usage(cmd, "either --dry-run or --yes")
+		case !*dry && !*yes && !c.Interactive():
+			return cli.UsageError("this invalidates every token signed by the key, and there is no terminal to confirm on", "confirm with --yes, or preview with --dry-run")
+		case !*dry && !*yes:
+			if err := c.Confirm(ctx, "this permanently invalidates every token that "+cli.Printable(args[0])+" signed with this kid", args[0]); err != nil {
+				return err
+			}
+		}
+		data, err := j.Compromise(ctx, args[0], args[1], *dry)
+		if err != nil {
+			return err
+		}
+		return c.Print(data, compromiseTable(data, time.Now()))
+	})
+}
+
+func compromiseTable(d wire.CompromiseData, now time.Time) func(io.Writer) error {
+	at := func(t time.Time, none string) string {
+		if t.IsZero() {
+			return none
+		}
+		return t.UTC().Format(time.RFC3339) + " (" + fromNow(t, now) + ")"
+	}
+	next := "none"
+	switch {
+	case d.NextVersion != 0:
+		next = fmt.Sprintf("%d, %s", d.NextVersion, d.NextKID)
+	case d.NextUnknown:
+		next = "one that is made for it"
+	}
+	if d.NextUnknown {
+		next += "; verifiers that keep the published keys do not know it yet"
+	}
+	rows := []cli.Row{
+		{"given up", !d.DryRun},
+		{"version", fmt.Sprintf("%d, %s", d.Version, d.KID)},
+		{"state", d.State},
+		{"signed since", at(d.SignedSince, "never")},
+		{"signed until", at(d.SignedUntil, "never")},
+		{"its tokens end by", at(d.TokensEnd, "there are none")},
+		{"kept elsewhere until", at(d.CachedUntil, "-")},
+		{"signs from then on", next},
+		{"profiles", d.Profiles},
+	}
+	return cli.Columns(rows...)
+}
+
+func newIssuerStateCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "state NAME KID STATE", Short: "suspend, resume or destroy an issuer's key", Args: cli.ExactArgs("NAME", "KID", "STATE"),
+		Long: `Sets the state of the key version with this kid. Use suspended to disable it, active
+or retired to resume it, and destroyed to permanently erase a retired or compromised
+version. For other transitions, use rotate and compromise.`,
+		Example: "  signet issuer state acme 1vn0... suspended --reason 'laptop lost'",
+	}
+	reason := cmd.Flags().String("reason", "", "`text` for the audit log, at most 256 bytes")
+	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
+		issuer, err := j.SetIssuerVersionState(ctx, args[0], args[1], args[2], *reason)
+		if err != nil {
+			return err
+		}
+		return c.Print(issuer, issuerTable(issuer))
+	})
+}

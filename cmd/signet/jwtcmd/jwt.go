@@ -1,0 +1,65 @@
+package jwtcmd
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// maxTokenInput limits the size of a token read from a file or stdin, in bytes.
+const maxTokenInput = 64<<10 + 16
+
+// NewCommand returns "signet jwt". The decode subcommand comes from package offline.
+func NewCommand(c *cli.Env, decode *cobra.Command) *cobra.Command {
+	return cli.Group("jwt", "issue, verify, decrypt, revoke and read tokens for other services",
+		newJWTSignCommand(c), newJWTVerifyCommand(c), newJWTDecryptCommand(c), newJWTRevokeCommand(c), newJWTIntrospectCommand(c), decode)
+}
+
+// TokenArgs accepts the named arguments followed by an optional token, file name or "-".
+func TokenArgs(names ...string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		switch {
+		case len(args) < len(names):
+			return cli.Usage(cmd, names[len(args)]+" is missing")
+		case len(args) > len(names)+1:
+			return cli.Usage(cmd, fmt.Sprintf("too many arguments: %d, want %s and a token", len(args), strings.Join(names, ", ")))
+		}
+		return nil
+	}
+}
+
+// ReadToken returns the token in args[at], which may also name a file or stdin. It defaults to
+// stdin, and trims surrounding whitespace.
+func ReadToken(c *cli.Env, args []string, at int) (string, error) {
+	text := "-"
+	if len(args) > at {
+		text = args[at]
+	}
+	if text != "-" && !cli.IsFile(text) && looksLikeFile(text) {
+		return "", cli.UsageError("there is no file "+cli.Printable(text)+", and it is not a token either", "")
+	}
+	if text == "-" || cli.IsFile(text) {
+		raw, err := c.ReadText(text, maxTokenInput)
+		if err != nil {
+			return "", err
+		}
+		text = string(raw)
+	}
+	if text = savedtext.JWT(text); text == "" {
+		return "", cli.UsageError("there is no token in the input", "pass the token as an argument, in a file, or on stdin")
+	}
+	return text, nil
+}
+
+// looksLikeFile reports whether text was probably meant as a file name rather than a token.
+func looksLikeFile(text string) bool {
+	known := slices.Contains([]string{".jwt", ".jws", ".jwe", ".txt", ".token", ".json"}, strings.ToLower(filepath.Ext(text)))
+	path := strings.HasPrefix(text, "/") || strings.HasPrefix(text, "./") || strings.HasPrefix(text, "../") || strings.HasPrefix(text, "~/")
+	return known && strings.Count(text, ".") < 3 || path
+}

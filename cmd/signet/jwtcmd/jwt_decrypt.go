@@ -1,0 +1,59 @@
+package jwtcmd
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newJWTDecryptCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "decrypt ISSUER [TOKEN|FILE|-]", Short: "decrypt and verify an encrypted token", Args: TokenArgs("ISSUER"),
+		Long: `Decrypts a token with a key named in one of the issuer's profiles, and verifies the
+signed token inside. The content is shown only if that token is valid, because anyone
+can encrypt to a public key. Exits with 4 if it is not valid. Without TOKEN, reads
+from stdin.`,
+		Example: "  signet jwt sign acme sealed --sub user:1 --aud a | signet jwt decrypt acme --aud a",
+	}
+	var req wire.JWTVerifyRequest
+	requirementFlags(cmd, &req)
+	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
+		token, err := ReadToken(c, args, 1)
+		if err != nil {
+			return err
+		}
+		out, err := j.Decrypt(ctx, args[0], wire.JWTDecryptRequest{
+			Token: wire.SecretOf(token), Audience: req.Audience, Typ: req.Typ, Profile: req.Profile, Scope: req.Scope, MaxAge: req.MaxAge, SingleUse: req.SingleUse,
+		})
+		if err != nil {
+			return err
+		}
+		return c.PrintVerdict(out, out.Active, decryptedTable(out, time.Now()))
+	})
+}
+
+func decryptedTable(d wire.JWTDecryptData, now time.Time) func(io.Writer) error {
+	if !d.Active {
+		return cli.Columns(cli.Row{"active", "no"}, cli.Row{"reason", string(d.Reason)}, cli.Row{"that is", decryptReasonText(d.Reason)})
+	}
+	return cli.Columns(append([]cli.Row{{"active", "yes"}, {"signed", "yes"}, {"encrypted", "yes"}}, TokenRows(d.Header, d.Claims, now)...)...)
+}
+
+// decryptReasonText is like reasonText, but also covers decryption failures.
+func decryptReasonText(reason wire.JWTReason) string {
+	switch reason {
+	case wire.ReasonMalformed:
+		return "not a well-formed encrypted token with a signed token inside; for an unencrypted token use: signet jwt verify"
+	case wire.ReasonBadSignature:
+		return "it does not decrypt with the key that it names, or the inner token is not signed by the issuer"
+	case wire.ReasonUnknownKey:
+		return "its key is not in any of this issuer's profiles or no longer decrypts, or the inner token is from another issuer"
+	}
+	return reasonText(reason)
+}

@@ -1,0 +1,111 @@
+package jwtcmd
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newJWTRevokeCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "revoke ISSUER [TOKEN|FILE|-]", Short: "revoke a token, or all tokens of a subject or application", Args: TokenArgs("ISSUER"),
+		Long: `Revokes one token, given as TOKEN, on stdin or by --jti. With --sub or --client-id,
+revokes all tokens issued for that subject or to that application, up to now or to
+--issued-before. Once the command returns, no node accepts the revoked tokens.`,
+		Example: "  signet jwt revoke acme eyJhbGciOi…\n  signet jwt revoke acme --sub user:1",
+	}
+	var req wire.JWTRevokeRequest
+	flags := cmd.Flags()
+	flags.StringVar(&req.JTI, "jti", "", "revoke the token with this `jti`")
+	flags.StringVar(&req.Subject, "sub", "", "all tokens for this `subject`")
+	flags.StringVar(&req.ClientID, "client-id", "", "all tokens that were issued to this `application`")
+	flags.Var(cli.TimeFlag{To: &req.IssuedBefore}, "issued-before", "with --sub and --client-id: those issued before this `time` (2026-11-22T07:00:00Z, or seconds since 1970)")
+	flags.Var(cli.TimeFlag{To: &req.Expires}, "expires", "with --jti: the `time` at which the token expires")
+	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
+		named := req.JTI != "" || req.Subject != "" || req.ClientID != ""
+		switch {
+		case named && len(args) > 1:
+			return cli.Usage(cmd, "a token cannot be combined with --jti, --sub or --client-id: name one thing to revoke")
+		case !named:
+			token, err := ReadToken(c, args, 1)
+			if err != nil {
+				return err
+			}
+			req.Token = wire.SecretOf(token)
+		}
+		out, err := j.Revoke(ctx, args[0], req)
+		if err != nil {
+			return err
+		}
+		return c.Print(out, revokedTable(out))
+	})
+}
+
+func revokedTable(d wire.JWTRevokeData) func(io.Writer) error {
+	rows := []cli.Row{{"effective", d.Effective}}
+	if d.JTI != "" {
+		rows = append(rows, cli.Row{"jti", d.JTI})
+	}
+	if d.IssuedBefore != 0 {
+		rows = append(rows, cli.Row{"issued before", time.Unix(d.IssuedBefore, 0).UTC().Format(time.RFC3339)})
+	}
+	if d.Expired {
+		rows = append(rows, cli.Row{"expired", "yes: nothing had to be recorded"})
+	}
+	if d.KeptUntil != nil {
+		rows = append(rows, cli.Row{"kept until", d.KeptUntil.Format(time.RFC3339)})
+	}
+	return cli.Columns(rows...)
+}
+
+func newJWTIntrospectCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "introspect ISSUER [TOKEN|FILE|-]", Short: "ask about a token as a resource server does (RFC 7662)", Args: TokenArgs("ISSUER"),
+		Long: `Asks the server whether a token is active, and shows the response a resource server
+would get. Exits with 4 if it is not active; signet jwt verify shows the reason.
+Without TOKEN, reads from stdin.`,
+	}
+	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
+		token, err := ReadToken(c, args, 1)
+		if err != nil {
+			return err
+		}
+		out, err := j.Introspect(ctx, args[0], wire.SecretOf(token))
+		if err != nil {
+			return err
+		}
+		return c.PrintVerdict(out.Claims, out.Active, introspectionTable(out))
+	})
+}
+
+func introspectionTable(i wire.Introspection) func(io.Writer) error {
+	if !i.Active {
+		return cli.Columns(cli.Row{"active", "no"})
+	}
+	rows := []cli.Row{{"active", "yes"}}
+	for _, r := range []struct{ name, value string }{
+		{"token_type", i.TokenType}, {"iss", i.Issuer}, {"sub", i.Subject}, {"client_id", i.ClientID}, {"scope", i.Scope}, {"jti", i.JTI},
+	} {
+		if r.value != "" {
+			rows = append(rows, cli.Row{r.name, cli.Printable(r.value)})
+		}
+	}
+	for _, audience := range i.Audience {
+		rows = append(rows, cli.Row{"aud", cli.Printable(audience)})
+	}
+	for _, r := range []struct {
+		name  string
+		value int64
+	}{{"iat", i.IssuedAt}, {"nbf", i.NotBefore}, {"exp", i.Expires}} {
+		if r.value != 0 {
+			rows = append(rows, cli.Row{r.name, time.Unix(r.value, 0).UTC().Format(time.RFC3339)})
+		}
+	}
+	return cli.Columns(rows...)
+}

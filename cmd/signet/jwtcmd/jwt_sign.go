@@ -1,0 +1,146 @@
+package jwtcmd
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// maxClaims is the maximum size of a claims file, in bytes.
+const maxClaims = 64 << 10
+
+// jwtSignFlags are the flags of signet jwt sign.
+type jwtSignFlags struct {
+	sub, scope, file     string
+	aud, claims, context []string
+	ttl, nbf             wire.Duration
+	subGiven             bool
+}
+
+func newJWTSignCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "sign ISSUER PROFILE", Short: "issue a token", Args: cli.ExactArgs("ISSUER", "PROFILE"),
+		Long: `Issues a token from a profile and prints only the token. If the request violates the
+profile, the error names the rule.
+
+Write a claim as NAME=TEXT for a string, or NAME:=JSON for any other value.`,
+		Example: "  signet jwt sign acme access --sub user:1 --aud api://orders --ttl 10m\n  signet jwt sign acme access --sub user:1 --claim role=clerk --claim 'groups:=[\"a\",\"b\"]'",
+	}
+	var f jwtSignFlags
+	flags := cmd.Flags()
+	flags.StringVar(&f.sub, "sub", "", "subject of the token")
+	flags.StringArrayVar(&f.aud, "aud", nil, "`audience` of the token; may be repeated (default: from the profile)")
+	flags.StringVar(&f.scope, "scope", "", "space-separated `scopes`")
+	flags.Var(cli.DurationFlag{To: &f.ttl}, "ttl", "lifetime (default: from the profile)")
+	flags.Var(cli.DurationFlag{To: &f.nbf}, "nbf", "delay before the token becomes valid")
+	flags.StringArrayVar(&f.claims, "claim", nil, "a claim, `NAME=TEXT` or NAME:=JSON; may be repeated")
+	flags.StringVar(&f.file, "claims-file", "", "`file` with a JSON object of claims, or - for stdin")
+	flags.StringArrayVar(&f.context, "context", nil, "`NAME=TEXT` describing the end user's request, recorded only in the audit log; may be repeated")
+	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
+		f.subGiven = cmd.Flags().Changed("sub")
+		req, err := f.request(c)
+		if err != nil {
+			return err
+		}
+		out, err := j.Sign(ctx, args[0], args[1], req)
+		if err != nil {
+			return err
+		}
+		return c.Print(out, cli.Line(cli.Printable(out.Token.Reveal())))
+	})
+}
+
+func (f *jwtSignFlags) request(c *cli.Env) (wire.JWTSignRequest, error) {
+	req := wire.JWTSignRequest{JWTSignInput: wire.JWTSignInput{Audience: f.aud, Scope: f.scope, TTL: f.ttl, NotBefore: f.nbf}}
+	if f.subGiven {
+		req.Subject = &f.sub
+	}
+	for _, pair := range f.context {
+		name, value, ok := strings.Cut(pair, "=")
+		if !ok || name == "" {
+			return req, cli.UsageError("--context is NAME=TEXT", "")
+		}
+		if req.Context == nil {
+			req.Context = map[string]string{}
+		}
+		req.Context[name] = value
+	}
+	var err error
+	req.Claims, err = f.claimsJSON(c)
+	return req, err
+}
+
+// claimsJSON returns the claims from the file followed by those from the flags, or nil if there are
+// none. Values are copied verbatim, so numbers keep their precision.
+func (f *jwtSignFlags) claimsJSON(c *cli.Env) (jsontext.Value, error) {
+	out := []byte{'{'}
+	if f.file != "" {
+		raw, err := c.ReadText(f.file, maxClaims)
+		if err != nil {
+			return nil, err
+		}
+		raw = bytes.TrimSpace(raw)
+		if mistake := cmp.Or(savedtext.JSONMistake(raw), savedtext.JSONRepetition(raw)); mistake != "" {
+			return nil, cli.UsageError(cli.InputName(f.file)+", "+mistake, "the claims are one JSON object")
+		}
+		if raw[0] != '{' {
+			return nil, cli.UsageError(cli.InputName(f.file)+" does not hold one JSON object", "")
+		}
+		out = bytes.TrimSpace(raw[:len(raw)-1])
+	}
+	for _, claim := range f.claims {
+		member, err := claimMember(claim)
+		if err != nil {
+			return nil, err
+		}
+		if out[len(out)-1] != '{' {
+			out = append(out, ',')
+		}
+		out = append(out, member...)
+	}
+	if f.file == "" && len(f.claims) == 0 {
+		return nil, nil
+	}
+	if out = append(out, '}'); !jsontext.Value(out).IsValid() {
+		return nil, cli.UsageError("a claim is given twice", "")
+	}
+	return out, nil
+}
+
+// claimMember turns NAME=TEXT or NAME:=JSON into a member of an object.
+func claimMember(claim string) ([]byte, error) {
+	name, value, ok := strings.Cut(claim, "=")
+	raw := strings.HasSuffix(name, ":")
+	if raw {
+		name = strings.TrimSuffix(name, ":")
+	}
+	if !ok || name == "" {
+		return nil, cli.UsageError("--claim is NAME=TEXT, or NAME:=JSON", "")
+	}
+	member, err := jsontext.AppendQuote(nil, name)
+	if err != nil {
+		return nil, cli.UsageError("the name of a --claim is not UTF-8", "")
+	}
+	member = append(member, ':')
+	switch {
+	case !raw:
+		if member, err = jsontext.AppendQuote(member, value); err != nil {
+			return nil, cli.UsageError(fmt.Sprintf("--claim %s is not UTF-8", cli.Printable(name)), "")
+		}
+	case !jsontext.Value(value).IsValid():
+		return nil, cli.UsageError(fmt.Sprintf("--claim %s:= is not followed by JSON", cli.Printable(name)), "text needs quotes there, or = in place of :=")
+	default:
+		member = append(member, value...)
+	}
+	return member, nil
+}

@@ -1,0 +1,85 @@
+package jwtcmd
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newJWTVerifyCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "verify ISSUER [TOKEN|FILE|-]", Short: "verify a token", Args: TokenArgs("ISSUER"),
+		Long: `Asks the server whether a token is from this issuer and currently valid, and shows its
+content. Exits with 4 if it is not valid. Without TOKEN, reads from stdin.`,
+		Example: "  signet jwt verify acme --aud api://orders eyJhbGciOi…\n  signet jwt sign acme access --sub user:1 --aud a | signet jwt verify acme",
+	}
+	var req wire.JWTVerifyRequest
+	requirementFlags(cmd, &req)
+	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
+		token, err := ReadToken(c, args, 1)
+		if err != nil {
+			return err
+		}
+		req.Token = wire.SecretOf(token)
+		out, err := j.Verify(ctx, args[0], req)
+		if err != nil {
+			return err
+		}
+		return c.PrintVerdict(out, out.Active, verdictTable(out, time.Now()))
+	})
+}
+
+// requirementFlags adds the flags that set requirements for a token.
+func requirementFlags(cmd *cobra.Command, req *wire.JWTVerifyRequest) {
+	flags := cmd.Flags()
+	flags.StringVar(&req.Audience, "aud", "", "required `audience`")
+	flags.StringVar(&req.Typ, "typ", "", "required `type` (default: the type of any of the issuer's profiles)")
+	flags.StringVar(&req.Profile, "profile", "", "`profile` that the token must match: type, audiences, subject, scopes and forced claims")
+	flags.StringVar(&req.Scope, "scope", "", "required `scopes`, space-separated")
+	flags.Var(cli.DurationFlag{To: &req.MaxAge}, "max-age", "maximum time since the token was issued")
+	flags.BoolVar(&req.SingleUse, "single-use", false, "consume the token: a later check with --single-use reports it as replayed")
+}
+
+func verdictTable(v wire.JWTVerifyData, now time.Time) func(io.Writer) error {
+	if !v.Active {
+		return cli.Columns(cli.Row{"active", "no"}, cli.Row{"reason", string(v.Reason)}, cli.Row{"that is", reasonText(v.Reason)})
+	}
+	return cli.Columns(append([]cli.Row{{"active", "yes"}}, TokenRows(v.Header, v.Claims, now)...)...)
+}
+
+// reasonText explains why a token is not active.
+func reasonText(reason wire.JWTReason) string {
+	switch reason {
+	case wire.ReasonMalformed:
+		return "not a well-formed signed token; see the problems with: signet jwt decode"
+	case wire.ReasonBadSignature:
+		return "the signature does not match the key that the token names"
+	case wire.ReasonUnknownKey:
+		return "this issuer accepts no key with the token's kid; an imported key has the --kid given at import"
+	case wire.ReasonWrongType:
+		return "its typ is not the required one, or it does not match the required profile"
+	case wire.ReasonWrongIssuer:
+		return "its iss is not this issuer"
+	case wire.ReasonWrongAudience:
+		return "it is for another audience"
+	case wire.ReasonExpired:
+		return "it has expired, or is older than asked for"
+	case wire.ReasonNotYetValid:
+		return "it is not valid yet: look at nbf, and at the clocks"
+	case wire.ReasonRevoked:
+		return "it was revoked, or its subject or client was"
+	case wire.ReasonKeyCompromised:
+		return "its key is compromised: anybody may have signed it"
+	case wire.ReasonInsufficientScope:
+		return "it lacks a required scope"
+	case wire.ReasonReplayed:
+		return "it was used before"
+	}
+	return "this program does not know that reason; a newer one may"
+}

@@ -1,0 +1,240 @@
+package jwtcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// NewProfileCommand returns "signet profile".
+func NewProfileCommand(c *cli.Env) *cobra.Command {
+	return cli.Group("profile", "write, read, list and delete an issuer's token profiles",
+		newProfileWriteCommand(c), newProfileReadCommand(c), newProfileListCommand(c), newProfileDeleteCommand(c))
+}
+
+// maxProfile exceeds the server's limit, so that the user sees the server's error.
+const maxProfile = 1 << 20
+
+func newProfileWriteCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "write ISSUER NAME [-f FILE|-]", Short: "create or replace a profile", Args: cli.ExactArgs("ISSUER", "NAME"),
+		Long: `Creates or replaces a profile, which defines the allowed content of one kind of token.
+Using the profile requires update on jwt/sign/ISSUER/NAME.
+
+The flags cover the common settings. For the rest, use a JSON file (- for stdin) in
+the format of the profile field of "signet profile read -o json".
+
+Without --audience, callers may choose any audience. Without --allow, they may add any
+claim that is not reserved. With --no-claims, they may add none.`,
+		Example: `  signet profile write acme access --audience api://orders --subject '^user:' --scope orders:read
+  signet profile write acme access --force 'tenant="{{application.metadata.tenant}}"' --no-claims
+  signet profile write acme sealed --encrypt-to recipient.jwk --encrypt-alg ECDH-ES+A256KW
+  signet profile write acme id -f profile.json`,
+	}
+	var p wire.Profile
+	f := cmd.Flags()
+	file := f.StringP("file", "f", "", "read the profile from a JSON `file`; - is stdin")
+	addProfileFlags(cmd, &p)
+	enc := addEncryptFlags(cmd)
+	none := f.Bool("no-claims", false, "do not let callers add claims")
+	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
+		if *file != "" {
+			if others := changedProfileFlag(cmd); others != "" {
+				return cli.Usage(cmd, "-f defines the whole profile, so --"+others+" cannot be used with it")
+			}
+			if err := readProfile(c, *file, &p); err != nil {
+				return err
+			}
+		}
+		if err := applyEncryptFlags(c, cmd, enc, &p); err != nil {
+			return err
+		}
+		if *none {
+			if p.Claims.Allowed != nil {
+				return cli.Usage(cmd, "either --allow or --no-claims")
+			}
+			p.Claims.Allowed = []string{}
+		}
+		out, err := j.WriteProfile(ctx, args[0], args[1], p)
+		if err != nil {
+			return err
+		}
+		return c.Print(out, profileTable(out))
+	})
+}
+
+func addProfileFlags(cmd *cobra.Command, p *wire.Profile) {
+	f := cmd.Flags()
+	f.Var(cli.StringFlag{To: &p.Typ}, "typ", "typ header, a media type such as JWT (default at+jwt)")
+	f.Var(cli.DurationFlag{To: &p.TTL}, "ttl", "token lifetime if none is requested (default 15m)")
+	f.Var(cli.DurationFlag{To: &p.MaxTTL}, "max-ttl", "maximum lifetime (default 1h)")
+	f.Var(cli.DurationFlag{To: &p.MaxNBF}, "max-nbf", "maximum delay before a token becomes valid (default 0)")
+	f.Var(cli.StringFlag{To: &p.Subject}, "subject", "regular `expression` that sub must match, such as ^user:")
+	f.StringArrayVar(&p.Audience, "audience", nil, "allowed `audience` (repeatable)")
+	f.StringArrayVar(&p.Scopes, "scope", nil, "allowed `scope` (repeatable)")
+	f.StringArrayVar(&p.Claims.Required, "require", nil, "required `claim` (repeatable)")
+	f.StringArrayVar(&p.Claims.Allowed, "allow", nil, "`claim` that callers may add; all others are rejected (repeatable)")
+	f.StringArrayVar(&p.Claims.Forbidden, "forbid", nil, "forbidden `claim` (repeatable)")
+	f.Var(forcedFlag{&p.Claims.Forced}, "force", "`claim=JSON` that the server always sets (repeatable)")
+	f.StringArrayVar(&p.AuditClaims, "audit-claim", nil, "`claim` to record unhashed in the audit log (repeatable)")
+}
+
+// changedProfileFlag returns the name of a flag that was given and sets profile content, or "".
+func changedProfileFlag(cmd *cobra.Command) string {
+	for _, name := range []string{
+		"typ", "ttl", "max-ttl", "max-nbf", "subject", "audience", "scope", "require", "allow", "forbid", "force", "audit-claim", "no-claims",
+		"encrypt-to", "encrypt-key", "encrypt-alg", "encrypt-enc",
+	} {
+		if cmd.Flags().Changed(name) {
+			return name
+		}
+	}
+	return ""
+}
+
+// readProfile reads a profile from a file. Unknown members are errors, so that a typo cannot
+// silently drop a rule.
+func readProfile(c *cli.Env, name string, into *wire.Profile) error {
+	content, err := c.ReadText(name, maxProfile)
+	if err != nil {
+		return err
+	}
+	const hint = "see one with: signet profile read ISSUER NAME -o json"
+	if mistake := cmp.Or(savedtext.JSONMistake(content), savedtext.JSONRepetition(content)); mistake != "" {
+		return cli.UsageError(cli.InputName(name)+", "+mistake, hint)
+	}
+	// Also accept the output of "profile read -o json", which nests the profile.
+	var read struct {
+		Profile jsontext.Value `json:"profile"`
+	}
+	if json.Unmarshal(content, &read) == nil && read.Profile != nil {
+		var printed wire.ProfileData
+		err = json.Unmarshal(content, &printed, json.RejectUnknownMembers(true))
+		*into = printed.Profile
+	} else {
+		err = json.Unmarshal(content, into, json.RejectUnknownMembers(true))
+	}
+	if at := (*json.SemanticError)(nil); errors.As(err, &at) {
+		problem := "has the wrong type"
+		if errors.Is(err, json.ErrUnknownName) {
+			problem = "is not known"
+		}
+		return cli.UsageError(cli.InputName(name)+": the member "+cli.Printable(string(at.JSONPointer))+" "+problem, hint)
+	}
+	return err
+}
+
+func newProfileReadCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "read ISSUER NAME", Short: "show a profile", Args: cli.ExactArgs("ISSUER", "NAME")}
+	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
+		out, err := j.ReadProfile(ctx, args[0], args[1])
+		if err != nil {
+			return err
+		}
+		return c.Print(out, profileTable(out))
+	})
+}
+
+func newProfileListCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "list ISSUER", Short: "list the profiles of an issuer", Args: cli.ExactArgs("ISSUER")}
+	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
+		names, err := j.ListProfiles(ctx, args[0])
+		if err != nil {
+			return err
+		}
+		return c.Print(wire.Keys{Keys: names}, cli.Lines(names))
+	})
+}
+
+func newProfileDeleteCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "delete ISSUER NAME", Short: "delete a profile", Args: cli.ExactArgs("ISSUER", "NAME"),
+		Long: `Deletes a profile. Tokens already issued from it stay valid until they expire or are
+revoked.`}
+	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
+		if err := j.DeleteProfile(ctx, args[0], args[1]); err != nil {
+			return err
+		}
+		return c.Print(map[string]string{"deleted": args[1]}, cli.Line("deleted: "+cli.Printable(args[1])))
+	})
+}
+
+func profileTable(d wire.ProfileData) func(io.Writer) error {
+	p := d.Profile
+	claims := func(list []string, none string) string {
+		if len(list) == 0 {
+			return none
+		}
+		return strings.Join(list, ", ")
+	}
+	allowed := claims(p.Claims.Allowed, "none")
+	if p.Claims.Allowed == nil {
+		allowed = "any that is not reserved, forced or forbidden"
+	}
+	every := func(w wire.Duration) string { return cli.Seconds(int64(w.Value/time.Second), "0s") }
+	encrypted := "no"
+	if p.Encrypt != nil {
+		encrypted = p.Encrypt.Alg.Value + ", " + p.Encrypt.Enc.Value
+		if p.Encrypt.TransitKey.Value != "" {
+			encrypted += ", with the transit key " + p.Encrypt.TransitKey.Value
+		}
+	}
+	return cli.Columns(
+		cli.Row{"name", d.Name}, cli.Row{"issuer", d.Issuer}, cli.Row{"typ", p.Typ.Value},
+		cli.Row{"ttl", every(p.TTL)}, cli.Row{"max ttl", every(p.MaxTTL)}, cli.Row{"max nbf", every(p.MaxNBF)},
+		cli.Row{"audience", claims(p.Audience, "any")}, cli.Row{"subject", claims(nonEmpty(p.Subject.Value), "any")}, cli.Row{"scopes", claims(p.Scopes, "none")},
+		cli.Row{"forced claims", claims(forcedText(p.Claims.Forced), "none")}, cli.Row{"required claims", claims(p.Claims.Required, "none")},
+		cli.Row{"allowed claims", allowed}, cli.Row{"forbidden claims", claims(p.Claims.Forbidden, "none")},
+		cli.Row{"schema", len(p.Claims.Schema) > 0 && p.Claims.Schema.Kind() != 'n'}, cli.Row{"max token bytes", p.MaxTokenBytes.Value},
+		cli.Row{"encrypted", encrypted}, cli.Row{"audited claims", claims(p.AuditClaims, "none")},
+	)
+}
+
+func nonEmpty(text string) []string {
+	if text == "" {
+		return nil
+	}
+	return []string{text}
+}
+
+func forcedText(forced map[string]jsontext.Value) (out []string) {
+	for _, name := range slices.Sorted(maps.Keys(forced)) {
+		out = append(out, name+"="+string(forced[name]))
+	}
+	return out
+}
+
+// forcedFlag collects claim=JSON pairs.
+type forcedFlag struct{ to *map[string]jsontext.Value }
+
+func (f forcedFlag) String() string { return "" }
+
+func (f forcedFlag) Set(text string) error {
+	name, value, ok := strings.Cut(text, "=")
+	if v := jsontext.Value(value); !ok || name == "" || !v.IsValid() {
+		return errors.New(`want claim=JSON, such as n=1 or tenant='"acme"'`)
+	}
+	if *f.to == nil {
+		*f.to = map[string]jsontext.Value{}
+	}
+	if _, twice := (*f.to)[name]; twice {
+		return errors.New("the claim is forced twice")
+	}
+	(*f.to)[name] = jsontext.Value(value)
+	return nil
+}
+
+func (f forcedFlag) Type() string { return "claim=JSON" }

@@ -1,0 +1,271 @@
+package keyfile
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/asn1"
+	"encoding/pem"
+	"errors"
+	"regexp"
+	"strings"
+	"unicode"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"golang.org/x/crypto/ssh"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// parsePrivateKey returns the single private key in content as PKCS #8 DER. It accepts PEM and DER
+// (PKCS #8, SEC 1, PKCS #1), OpenSSH and JWK (RFC 7517). Errors describe the file but never quote
+// it.
+func parsePrivateKey(content []byte) ([]byte, error) {
+	if key, err := fromDER(content); err == nil {
+		return key, nil
+	}
+	if kind, hint := unsupportedFormat(content); kind != "" {
+		return nil, cli.UsageError("the file is "+kind, hint)
+	}
+	decoded, err := savedtext.Decode(content)
+	if err != nil && bytes.Contains(content, []byte("-----BEGIN ")) {
+		decoded, err = content, nil // text around the PEM block may be in any encoding
+	}
+	if err != nil {
+		return nil, cli.UsageError("the file holds no private key in a known form: "+err.Error(), "")
+	}
+	if text := bytes.TrimSpace(decoded); bytes.HasPrefix(text, []byte("{")) {
+		return fromJWK(text)
+	}
+	text := savedtext.PEM(decoded)
+	defer clear(text)
+	return fromPEM(text)
+}
+
+// fromPEM extracts the private key from a PEM file, skipping EC parameters, certificates and
+// public keys.
+func fromPEM(text []byte) (key []byte, err error) {
+	public := ""
+	for rest := text; ; {
+		var block *pem.Block
+		if block, rest = pem.Decode(rest); block == nil {
+			break
+		}
+		defer clear(block.Bytes)
+		var found []byte
+		switch block.Type {
+		case "PRIVATE KEY", "EC PRIVATE KEY", "RSA PRIVATE KEY":
+			if block.Headers["DEK-Info"] != "" {
+				err = encryptedFile()
+			} else if found, err = fromDER(block.Bytes); err != nil {
+				err = cli.UsageError("the "+block.Type+" in the file is damaged or of an unknown type", "")
+			}
+		case "OPENSSH PRIVATE KEY":
+			found, err = fromOpenSSH(block)
+		case "ENCRYPTED PRIVATE KEY":
+			err = encryptedFile()
+		case "PUBLIC KEY", "RSA PUBLIC KEY":
+			public = "public key"
+			continue
+		case "CERTIFICATE":
+			public = "certificate"
+			continue
+		default:
+			continue
+		}
+		if key != nil && err == nil {
+			err = cli.UsageError("the file holds more than one private key", "put the key to import in a separate file")
+			clear(found)
+		}
+		if err != nil {
+			clear(key)
+			return nil, err
+		}
+		key = found
+	}
+	switch {
+	case key != nil:
+		return key, nil
+	case public != "":
+		return nil, cli.UsageError("the file holds a "+public+" and no private key", "the private key is in another file, which often ends in .key")
+	case bytes.Contains(text, []byte("-----BEGIN PGP")):
+		return nil, cli.UsageError("the file is a PGP key, which cannot be imported", "")
+	case bytes.HasPrefix(text, []byte("PuTTY-User-Key-File")):
+		return nil, cli.UsageError("the file is a PuTTY key", "convert it to OpenSSH format first: puttygen FILE -O private-openssh-new -o NEW")
+	case bytes.Contains(text, []byte("-----BEGIN ")):
+		return nil, cli.UsageError("the PEM text of the file is damaged: a line is missing or has changed", "")
+	}
+	return nil, cli.UsageError("the file holds no private key: want PEM, DER, a JWK or an OpenSSH key", "")
+}
+
+// fromDER converts a PKCS #8, SEC 1 (RFC 5915) or PKCS #1 (RFC 8017) key to PKCS #8.
+func fromDER(der []byte) ([]byte, error) {
+	if private, err := x509.ParsePKCS8PrivateKey(der); err == nil {
+		return x509.MarshalPKCS8PrivateKey(private)
+	}
+	if private, err := x509.ParseECPrivateKey(der); err == nil {
+		return x509.MarshalPKCS8PrivateKey(private)
+	}
+	if private, err := x509.ParsePKCS1PrivateKey(der); err == nil {
+		return x509.MarshalPKCS8PrivateKey(private)
+	}
+	// Also accept RSA keys that are restricted to RSASSA-PSS (RFC 4055).
+	var info struct {
+		Version    int
+		Algorithm  pkix.AlgorithmIdentifier
+		PrivateKey []byte
+	}
+	if _, err := asn1.Unmarshal(der, &info); err == nil && info.Algorithm.Algorithm.Equal(asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 1, 10}) {
+		if private, err := x509.ParsePKCS1PrivateKey(info.PrivateKey); err == nil {
+			return x509.MarshalPKCS8PrivateKey(private)
+		}
+	}
+	return nil, errors.New("no private key in DER")
+}
+
+func fromOpenSSH(block *pem.Block) ([]byte, error) {
+	text := pem.EncodeToMemory(block)
+	defer clear(text)
+	private, err := ssh.ParseRawPrivateKey(text)
+	if locked := (*ssh.PassphraseMissingError)(nil); errors.As(err, &locked) {
+		return nil, cli.UsageError("the OpenSSH key is encrypted with a password", "remove the password from a copy: ssh-keygen -p -N '' -f COPY")
+	}
+	if err != nil {
+		return nil, cli.UsageError("the OpenSSH key is damaged or of an unknown type", "")
+	}
+	if ed, ok := private.(*ed25519.PrivateKey); ok {
+		private = *ed
+	}
+	return x509.MarshalPKCS8PrivateKey(private)
+}
+
+func fromJWK(text []byte) ([]byte, error) {
+	key, err := readJWK(text)
+	if err != nil {
+		return nil, err
+	}
+	if key.IsPublic() {
+		return nil, cli.UsageError("the JWK is a public key", "a private JWK has a d member")
+	}
+	if bits, ok := key.Key.([]byte); ok {
+		clear(bits)
+		return nil, cli.UsageError("the JWK is a symmetric key (kty oct)", "use a symmetric --type, or an --alg that begins with HS")
+	}
+	return x509.MarshalPKCS8PrivateKey(key.Key)
+}
+
+// readJWK parses a JWK, or a JWK set with exactly one key.
+func readJWK(text []byte) (key jose.JSONWebKey, err error) {
+	if text, err = SingleJWK(text); err != nil {
+		return key, err
+	}
+	if err := key.UnmarshalJSON(text); err != nil {
+		return key, cli.UsageError("the JWK does not parse or is of an unknown type", "")
+	}
+	return key, nil
+}
+
+// SingleJWK returns text if it is a JWK, or the only key if it is a JWK set (RFC 7517, section 5).
+func SingleJWK(text []byte) ([]byte, error) {
+	if mistake := savedtext.JSONMistake(text); mistake != "" {
+		return nil, cli.UsageError("the file looks like a JWK but is not valid JSON: "+mistake, "")
+	}
+	var set struct {
+		Keys []jsontext.Value `json:"keys"`
+	}
+	if json.Unmarshal(text, &set) != nil || len(set.Keys) == 0 {
+		return text, nil
+	}
+	if len(set.Keys) > 1 {
+		return nil, cli.UsageError("the file is a set of several JWKs", "put the key to use in a separate file")
+	}
+	return set.Keys[0], nil
+}
+
+// parseKID returns the kid of the JWK in content, or "" if there is none.
+func parseKID(content []byte) string {
+	text, err := savedtext.Decode(content)
+	if text = bytes.TrimSpace(text); err != nil || !bytes.HasPrefix(text, []byte("{")) {
+		return ""
+	}
+	key, _ := readJWK(text)
+	return key.KeyID
+}
+
+// parseSecret returns the symmetric key in content: either the k value of a JWK, in which case exact
+// is true, or the file's bytes with Windows text encodings undone. It rejects content that would
+// silently import the wrong key. The result may alias content.
+func parseSecret(content []byte) (secret []byte, exact bool, err error) {
+	text := decodeTextSecret(content)
+	line := strings.TrimRight(string(text), "\r\n")
+	switch {
+	case text == nil: // random bytes
+		return content, false, nil
+	case bytes.Contains(text, []byte("-----BEGIN ")):
+		return nil, false, cli.UsageError("a symmetric key must be raw bytes, but this is PEM", "set --type or --alg to match the key")
+	case strings.HasPrefix(line, "{") && savedtext.JSONMistake(text) == "":
+		key, err := readJWK(text)
+		if err != nil {
+			return nil, false, err
+		}
+		secret, ok := key.Key.([]byte)
+		if !ok {
+			return nil, false, cli.UsageError("the JWK is not a symmetric key (kty oct)", "set --type or --alg to match the key")
+		}
+		return secret, true, nil
+	case strings.ContainsAny(line, "\r\n"):
+		return nil, false, cli.UsageError("the secret has more than one line", bareSecretHint)
+	case savedtext.Secret(line) != line, settingLine.MatchString(line):
+		return nil, false, cli.UsageError("there is a name, quotes or spaces around the secret, as in a settings file", bareSecretHint)
+	}
+	return text, false, nil
+}
+
+// settingLine matches a NAME=value line, although a real secret could look the same.
+var settingLine = regexp.MustCompile(`^(?:export\s+|set\s+)?[A-Z][A-Z0-9_]*=[^=]`)
+
+const bareSecretHint = "put only the secret in the file; if the whole file is the secret, pass --line-break keep"
+
+// decodeTextSecret decodes a text secret, removing Notepad's byte order mark and PowerShell's UTF-16.
+// It returns nil for binary data. UTF-16 is accepted only if every character is printable
+// Latin-1, so that random bytes are not mistaken for text.
+func decodeTextSecret(content []byte) []byte {
+	content = bytes.TrimPrefix(content, []byte("\xef\xbb\xbf"))
+	text, err := savedtext.Decode(content)
+	if err != nil || len(text) == 0 {
+		return nil
+	}
+	wide := !bytes.Equal(text, content)
+	for _, r := range string(text) {
+		if wide && r > 0xff || !unicode.IsPrint(r) && !unicode.IsSpace(r) {
+			return nil
+		}
+	}
+	return text
+}
+
+// unsupportedFormat recognizes binary formats that are unsupported or contain no private key.
+func unsupportedFormat(content []byte) (kind, hint string) {
+	pkcs7Data := []byte{0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x07}
+	if _, err := x509.ParseCertificate(content); err == nil {
+		return "a certificate, which holds only the public key", ""
+	}
+	if _, err := x509.ParsePKIXPublicKey(content); err == nil {
+		return "a public key", "the private one is in another file"
+	}
+	switch {
+	case bytes.HasPrefix(content, []byte{0x30}) && bytes.Contains(content[:min(len(content), 64)], pkcs7Data):
+		return "a PKCS #12 store, which has a password", "openssl pkcs12 -in FILE -nocerts -nodes | signet key import NAME - --type TYPE"
+	case bytes.HasPrefix(content, []byte{0xfe, 0xed, 0xfe, 0xed}):
+		return "a Java key store", "keytool -importkeystore -srckeystore FILE -destkeystore new.p12 -deststoretype PKCS12, and then: openssl pkcs12 -in new.p12 -nocerts -nodes"
+	}
+	return "", ""
+}
+
+func encryptedFile() error {
+	return cli.UsageError("the key is encrypted with a password", "decrypt it in a pipe: openssl pkcs8 -topk8 -nocrypt -in FILE | signet key import NAME - --type TYPE")
+}

@@ -1,0 +1,116 @@
+package keyfile
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// maxKeyFile is the maximum size of a key file, in bytes.
+const maxKeyFile = 16 << 10
+
+// Symmetric reports whether keys of this type are raw bytes.
+func Symmetric(typ string) bool {
+	switch typ {
+	case wire.KeyAES128GCM, wire.KeyAES256GCM, wire.KeyChaCha20, wire.KeyXChaCha20, wire.KeyHMAC:
+		return true
+	}
+	return false
+}
+
+// A Reader reads key files for one command.
+type Reader struct {
+	env       *cli.Env
+	lineBreak string // value of --line-break; "" means ask
+}
+
+// NewReader adds --line-break to cmd and returns a Reader that obeys it.
+func NewReader(c *cli.Env, cmd *cobra.Command) *Reader {
+	r := &Reader{env: c}
+	cmd.Flags().Var(cli.ChoiceFlag{To: &r.lineBreak, Choices: []string{"keep", "drop"}}, "line-break", "keep or drop: whether a line break at the end of a secret is part of it (default: ask); with keep the file is the secret, byte for byte")
+	return r
+}
+
+// readKeyFile returns a symmetric secret if raw is set, and otherwise a private key as PKCS #8
+// DER. The caller must clear it. kid is set if the file is a JWK that has one. Errors never quote
+// the file's content.
+func (r *Reader) readKeyFile(ctx context.Context, name string, raw bool) (key []byte, kid string, err error) {
+	if info, err := os.Stat(savedtext.Home(name)); name != "-" && err == nil && info.Mode().IsRegular() && cli.OpenToOthers(info) {
+		r.env.Note("warning: others on this machine may read " + cli.Printable(name) + "; chmod 600 it, and consider whether the key is still a secret")
+	}
+	content, err := r.env.ReadInput(name, maxKeyFile)
+	if err != nil {
+		return nil, "", err
+	}
+	switch kid = parseKID(content); {
+	case !raw:
+		defer clear(content)
+		key, err = parsePrivateKey(content)
+	case r.lineBreak == "keep":
+		return content, "", nil
+	default:
+		var exact bool
+		if key, exact, err = parseSecret(content); err != nil || exact {
+			clear(content)
+		} else {
+			key, err = r.withoutLineBreak(ctx, name, key)
+		}
+	}
+	return key, kid, err
+}
+
+// withoutLineBreak removes the trailing newline from a text secret, if the user agrees. It never
+// guesses: a wrong guess imports a different key, which goes unnoticed until a token is rejected,
+// and by then the file may be destroyed.
+func (r *Reader) withoutLineBreak(ctx context.Context, name string, secret []byte) ([]byte, error) {
+	bare := bytes.TrimSuffix(bytes.TrimSuffix(secret, []byte("\n")), []byte("\r"))
+	if len(bare) == len(secret) || !utf8.Valid(secret) {
+		return secret, nil
+	}
+	if r.lineBreak == "" && (name == "-" || !r.env.Interactive()) {
+		clear(secret)
+		return nil, cli.UsageError("the secret ends with a line break, which an editor may have added",
+			"say whether it is part of the key: --line-break drop or --line-break keep")
+	}
+	if r.lineBreak == "" {
+		if err := r.env.Confirm(ctx, "the secret ends with a line break, which an editor may have added; with --line-break keep it is part of the key", "drop"); err != nil {
+			clear(secret)
+			return nil, err
+		}
+	}
+	return bare, nil
+}
+
+// Wrap reads a key file and wraps the key for the server. raw selects a symmetric key. kid is
+// set if the file is a JWK that has one.
+func (r *Reader) Wrap(ctx context.Context, to Wrapper, name string, raw bool) (wrapped wire.KeyImport, kid string, err error) {
+	key, kid, err := r.readKeyFile(ctx, name, raw)
+	if err != nil {
+		return wire.KeyImport{}, "", err
+	}
+	defer clear(key)
+	wrapped, err = to.Wrap(ctx, key)
+	return wrapped, kid, err
+}
+
+// A Wrapper encrypts a key with the server's wrapping key. client.Transit and client.JWT
+// implement it.
+type Wrapper interface {
+	Wrap(ctx context.Context, key []byte) (wire.KeyImport, error)
+}
+
+// NoteImported reminds the user to destroy the file after an import.
+func NoteImported(c *cli.Env, file string) {
+	if file == "-" {
+		c.Note("the key is imported; destroy its source now, and its copies and backups")
+		return
+	}
+	c.Note("the key is imported; destroy " + cli.Printable(file) + " now, and its copies and backups")
+}

@@ -1,0 +1,40 @@
+package offline
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// NewSnapshotInspectCommand returns "signet operator snapshot inspect".
+func NewSnapshotInspectCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "inspect FILE", Short: "show a backup's metadata, without a server", Args: cli.ExactArgs("FILE"),
+		Long: `Reads a whole backup, verifies its checksums and shows its metadata, without
+contacting a server. This detects damage but not forgery; for that, use 'signet
+operator snapshot verify'.`,
+	}
+	return c.Action(cmd, func(_ context.Context, args []string) error {
+		f, err := os.Open(savedtext.Home(args[0]))
+		if err != nil {
+			return err
+		}
+		defer func() { _ = f.Close() }() // opened read-only
+		s, err := InspectSnapshot(f)
+		if err != nil {
+			return fmt.Errorf("%s: %w", cli.Printable(args[0]), err)
+		}
+		return c.Print(s, cli.Columns(
+			cli.Row{"cluster", s.ClusterID}, cli.Row{"cluster epoch", s.ClusterEpoch}, cli.Row{"members", s.Members},
+			cli.Row{"made", s.Made}, cli.Row{"state as of", s.Time}, cli.Row{"index", s.Index}, cli.Row{"barrier term", s.Term},
+			cli.Row{"written by", s.Node + ", version " + s.Software},
+			cli.Row{"opens with", fmt.Sprintf("%d of %d shares of share generation %d", s.Threshold, s.Shares, s.ShareGeneration)},
+			cli.Row{"sealed state", fmt.Sprintf("%d bytes", s.StateSize)}, cli.Row{"sha256", s.SHA256},
+		))
+	})
+}

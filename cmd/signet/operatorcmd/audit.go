@@ -1,0 +1,35 @@
+package operatorcmd
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// NewAuditCommand returns "signet audit". The verify subcommand comes from package offline.
+func NewAuditCommand(c *cli.Env, verify *cobra.Command) *cobra.Command {
+	return cli.Group("audit", "rotate and verify the audit log", newAuditRotateCommand(c), verify)
+}
+
+func newAuditRotateCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "rotate", Short: "close the active segment of a node's audit log", Args: cli.ExactArgs(),
+		Long: `Closes the active segment of the audit log and starts a new one, on the node at the
+first address. Requests are served throughout. A node also rotates by size, by age and
+on SIGHUP. Requires update and sudo on sys/audit-rotate.`,
+	}
+	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		r, err := cl.Sys().RotateAuditLog(ctx)
+		if err != nil {
+			return err
+		}
+		return c.Print(r, cli.Line(fmt.Sprintf("rotated: audit.log of node %s begins with seq %d", cli.Printable(r.Node), r.FirstSeq)))
+	})
+}

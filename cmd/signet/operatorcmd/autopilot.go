@@ -1,0 +1,102 @@
+package operatorcmd
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newAutopilotCommand(c *cli.Env) *cobra.Command {
+	config := newAutopilotConfigCommand(c)
+	config.AddCommand(newAutopilotSetCommand(c))
+	return cli.Group("autopilot", "inspect and configure automatic membership management", newAutopilotStateCommand(c), config)
+}
+
+func newAutopilotStateCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "state", Short: "show the leader's view of node health", Args: cli.ExactArgs(),
+		Long: `Shows the leader's view of the cluster: which nodes respond, which are healthy and
+since when, and how many voters can fail before writes stop. A node is healthy if it
+responds, can write its audit log, has heard from the leader recently and is not far
+behind; see signet operator raft autopilot config. Sealed nodes are treated like any
+other. The timers restart when the leader changes.`,
+	}
+	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		st, err := cl.Raft().AutopilotState(ctx)
+		if err != nil {
+			return err
+		}
+		rows := []cli.Row{{"healthy", st.Healthy}, {"failure tolerance", st.FailureTolerance}, {"leader", st.Leader}, {"voters", strings.Join(st.Voters, ", ")}, {},
+			{"NODE", "STATUS", "ALIVE", "HEALTHY", "SINCE", "LAST CONTACT", "TERM", "INDEX", "VERSION"}}
+		for _, id := range slices.Sorted(maps.Keys(st.Servers)) {
+			s := st.Servers[id]
+			rows = append(rows, cli.Row{id, s.Status, s.NodeStatus == "alive", s.Healthy, s.StableSince, s.LastContact, s.LastTerm, s.LastIndex, s.Version})
+		}
+		return c.Print(st, cli.Columns(rows...))
+	})
+}
+
+func newAutopilotConfigCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "config", Short: "show or change the autopilot settings", Args: cli.ExactArgs(),
+		Long: "Shows the autopilot settings. The flags of config set describe each one.",
+	}
+	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		a, err := cl.Raft().AutopilotConfig(ctx)
+		if err != nil {
+			return err
+		}
+		return c.Print(a, cli.Columns(
+			cli.Row{"cleanup dead servers", a.CleanupDeadServers}, cli.Row{"dead server last contact threshold", a.DeadServerLastContactThreshold}, cli.Row{"min quorum", a.MinQuorum},
+			cli.Row{"last contact threshold", a.LastContactThreshold}, cli.Row{"max trailing logs", a.MaxTrailingLogs}, cli.Row{"server stabilization time", a.ServerStabilizationTime},
+		))
+	})
+}
+
+func newAutopilotSetCommand(c *cli.Env) *cobra.Command {
+	var req wire.AutopilotConfigRequest
+	cmd := &cobra.Command{
+		Use: "set", Short: "change the autopilot settings", Args: cli.ExactArgs(),
+		Long: `Changes the given autopilot settings and leaves the others as they are.
+
+With --cleanup-dead-servers, the leader permanently removes a node that has not
+responded for --dead-server-last-contact-threshold, like signet operator raft remove.
+It removes one node at a time, only while a majority of voters responds, and always
+keeps at least --min-quorum voters. The timers restart when the leader changes.`,
+		Example: "  signet operator raft autopilot config set --cleanup-dead-servers --min-quorum 3 --dead-server-last-contact-threshold 24h",
+	}
+	f := cmd.Flags()
+	cli.AddBoolFlag(cmd, &req.CleanupDeadServers, "cleanup-dead-servers", "remove dead nodes automatically")
+	f.Var(cli.DurationFlag{To: &req.DeadServerLastContactThreshold}, "dead-server-last-contact-threshold", "time without contact after which a node is dead, at least 1m")
+	f.Var(cli.DurationFlag{To: &req.LastContactThreshold}, "last-contact-threshold", "maximum time since a healthy node heard from the leader")
+	f.Var(cli.CountFlag{To: &req.MaxTrailingLogs}, "max-trailing-logs", "maximum number of log entries that a healthy node may lag")
+	f.Var(cli.CountFlag{To: &req.MinQuorum}, "min-quorum", "minimum number of voters that cleanup keeps, 3 to 7")
+	f.Var(cli.DurationFlag{To: &req.ServerStabilizationTime}, "server-stabilization-time", "how long a node must be healthy before it becomes a voter")
+	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
+		if req == (wire.AutopilotConfigRequest{}) {
+			return cli.Usage(cmd, "nothing to set")
+		}
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		if err := cl.Raft().SetAutopilotConfig(ctx, req); err != nil {
+			return err
+		}
+		return c.Print(map[string]bool{"set": true}, cli.Line("set"))
+	})
+}

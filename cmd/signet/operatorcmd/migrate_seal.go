@@ -1,0 +1,69 @@
+package operatorcmd
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newMigrateSealCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "migrate-seal", Short: "switch between auto-unseal and manual unsealing", Args: cli.ExactArgs(),
+		Long: `Wraps the root key with exactly the seals in the server's configuration, so that the
+server unseals automatically at each start. Run it again after rotating the key in the
+external KMS. The shares do not change and still unseal the server. After --to shamir,
+only the shares do.
+
+The configuration is read at startup. Add the seal and restart before migrating, and
+remove it only after --to shamir. All nodes of a cluster need the same seals.`,
+		Example: "  signet operator migrate-seal\n  signet operator migrate-seal --to shamir",
+	}
+	to := cmd.Flags().String("to", "", "use only seals of this `type`: transit or exec, or shamir for none")
+	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
+		if *to != "" && *to != "transit" && *to != "exec" && *to != "shamir" {
+			return cli.Usage(cmd, "--to is transit, exec or shamir")
+		}
+		cl, err := connectForWrapping(c)
+		if err != nil {
+			return err
+		}
+		out, err := cl.Sys().MigrateSeal(ctx, *to)
+		if err != nil {
+			return err
+		}
+		return c.Print(out, cli.Line(migrationText(out)))
+	})
+}
+
+func migrationText(m wire.SealMigration) string {
+	if len(m.Wrappings) == 0 {
+		return "the shares alone unseal the server"
+	}
+	var names []string
+	for _, w := range m.Wrappings {
+		name := cli.Printable(w.Type)
+		if w.Name != w.Type {
+			name += " " + cli.Printable(w.Name)
+		}
+		if w.Version > 0 {
+			name += fmt.Sprintf(" (version %d of its key)", w.Version)
+		}
+		names = append(names, name)
+	}
+	return "the server unseals by itself with " + strings.Join(names, ", or ") + "; the shares still unseal it"
+}
+
+// connectForWrapping returns a client whose timeout covers the slowest possible seals: three
+// seals, each with five calls of a minute. The server's own timeouts end the request first.
+func connectForWrapping(c *cli.Env) (*client.Client, error) {
+	cfg := client.FromEnvironment()
+	cfg.Timeout = 16 * time.Minute
+	return c.ConnectWith(cfg)
+}

@@ -1,0 +1,17 @@
+package operatorcmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// NewCommand returns "signet operator". inspect and restore are the parts of its snapshot
+// subcommand that do not use the API.
+func NewCommand(c *cli.Env, inspect *cobra.Command, restore RestoreFunc) *cobra.Command {
+	statusCommand := NewStatusCommand(c)
+	return cli.Group("operator", "initialize, unseal and seal a server, and run a cluster",
+		newInitCommand(c), newUnsealCommand(c), newVerifyShareCommand(c), newSealCommand(c), newMigrateSealCommand(c), statusCommand,
+		newRotateCommand(c), newKeyStatusCommand(c), newRotateConfigCommand(c), newRaftCommand(c), newStepDownCommand(c),
+		newSnapshotCommand(c, inspect, restore))
+}

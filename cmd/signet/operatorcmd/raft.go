@@ -1,0 +1,75 @@
+package operatorcmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newRaftCommand(c *cli.Env) *cobra.Command {
+	return cli.Group("raft", "list, admit, remove and change the nodes of a cluster",
+		newRaftListCommand(c), newRaftJoinTokenCommand(c), newRaftJoinCommand(c), newRaftRemoveCommand(c),
+		newRaftPromoteCommand(c), newRaftDemoteCommand(c), newRaftTransferCommand(c),
+		newAutopilotCommand(c), newJoinTokensCommand(c), newRevokeJoinTokenCommand(c))
+}
+
+func newRaftListCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "list", Short: "list the cluster's nodes and their status", Args: cli.ExactArgs(),
+		Long: `Lists the nodes of the cluster. Any node can answer. For a node that does not respond,
+the unknown values are shown as "-".
+
+ROLE     leader, voter, "waiting for its vote" until it has caught up, or replica,
+         which never votes
+SEALED   whether it still needs its shares; a sealed node votes but does not serve
+SERVING  whether it serves requests: it is unsealed and holds a lease from the leader
+HEALTHY  whether its audit log is writable and its disk has free space
+LAG      number of log entries it has not received yet
+VERSION  its software version
+LEVEL    highest feature level it supports; the cluster upgrades automatically to
+         the lowest of these (see signet status)`,
+	}
+	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		out, err := cl.Raft().Configuration(ctx)
+		if err != nil {
+			return err
+		}
+		return c.Print(out, cli.Columns(memberRows(out.Servers)...))
+	})
+}
+
+func memberRows(servers []wire.RaftServer) []cli.Row {
+	rows := []cli.Row{{"NODE", "ROLE", "SEALED", "SERVING", "HEALTHY", "LAG", "CLUSTER ADDRESS", "API ADDRESS", "VERSION", "LEVEL"}}
+	var last uint64
+	for _, s := range servers {
+		last = max(last, s.LastIndex)
+	}
+	for _, s := range servers {
+		r := cli.Row{s.NodeID, roleOf(s), "-", "-", "-", "-", s.Address, s.APIAddress, "-", "-"}
+		if s.Reachable {
+			r[2], r[3], r[4], r[5], r[8], r[9] = s.Sealed, s.Serving, s.Healthy, last-s.LastIndex, s.Version, s.FeatureLevel
+		}
+		rows = append(rows, r)
+	}
+	return rows
+}
+
+// roleOf describes a node's raft role.
+func roleOf(s wire.RaftServer) string {
+	switch {
+	case s.Leader:
+		return "leader"
+	case s.Voter:
+		return "voter"
+	case s.WillVote:
+		return "waiting for its vote"
+	}
+	return "replica"
+}

@@ -1,0 +1,122 @@
+package operatorcmd
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newRaftRemoveCommand(c *cli.Env) *cobra.Command {
+	return memberCommand(c, cli.Idempotent(&cobra.Command{
+		Use: "remove NODE_ID", Short: "permanently remove a node from the cluster", Args: cli.ExactArgs("NODE_ID"),
+		Long: `Permanently removes a node, running or not, and returns once it can no longer serve
+requests. To rejoin, it needs an empty data directory and a new join token. Wipe its
+old data directory, which still holds the cluster's encrypted state. Send the command
+to any other node of the cluster.`,
+	}), "removed", func(r client.Raft, ctx context.Context, nodeID string) error {
+		return removeNode(ctx, c, r, nodeID)
+	})
+}
+
+// removeNode removes a node. If the request reaches that node itself, it tries the next address.
+func removeNode(ctx context.Context, c *cli.Env, r client.Raft, nodeID string) error {
+	err := r.Remove(ctx, nodeID)
+	nodes := client.FromEnvironment()
+	for more := len(nodes.Addresses) - 1; more > 0 && isSelfRemoval(err); more-- {
+		nodes.Addresses = append(nodes.Addresses[1:], nodes.Addresses[0])
+		cl, connErr := c.ConnectWith(nodes)
+		if connErr != nil {
+			return connErr
+		}
+		err = cl.Raft().Remove(ctx, nodeID)
+		cl.Close()
+	}
+	return err
+}
+
+// isSelfRemoval reports whether a node refused to remove itself. That error has no code of its own,
+// so the message is matched.
+func isSelfRemoval(err error) bool {
+	var refused *client.Error
+	return errors.As(err, &refused) && refused.Code == wire.BadRequest && strings.Contains(strings.Join(refused.Errors, " "), "is the one that was asked")
+}
+
+func newRaftPromoteCommand(c *cli.Env) *cobra.Command {
+	return memberCommand(c, cli.Idempotent(&cobra.Command{
+		Use: "promote NODE_ID", Short: "make a replica a voter", Args: cli.ExactArgs("NODE_ID"),
+		Long: "Makes a replica a voter as soon as it has caught up; see: signet operator raft list",
+	}), "promoted", client.Raft.Promote)
+}
+
+func newRaftDemoteCommand(c *cli.Env) *cobra.Command {
+	return memberCommand(c, cli.Idempotent(&cobra.Command{
+		Use: "demote NODE_ID", Short: "make a voter a replica", Args: cli.ExactArgs("NODE_ID"),
+		Long: "Makes a voter a replica. It keeps serving. A leader transfers leadership first.",
+	}), "demoted", client.Raft.Demote)
+}
+
+// memberCommand sets cmd's action to a membership change for one node. done labels the result,
+// such as "removed".
+func memberCommand(c *cli.Env, cmd *cobra.Command, done string, change func(r client.Raft, ctx context.Context, nodeID string) error) *cobra.Command {
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		if err := change(cl.Raft(), ctx, args[0]); err != nil {
+			return err
+		}
+		return c.Print(map[string]string{done: args[0]}, cli.Line(done+": "+cli.Printable(args[0])))
+	})
+}
+
+func newRaftTransferCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "transfer [NODE_ID]", Short: "transfer leadership to another voter", Args: optionalNode,
+		Long: `Transfers leadership to the named voter, or to the most up-to-date one. In-flight
+requests complete. Send the command to any node of the cluster.`,
+	}
+	return transferAction(c, cmd)
+}
+
+func newStepDownCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "step-down", Short: "transfer leadership to the most up-to-date voter", Args: cli.ExactArgs(),
+		Long: "The same as: signet operator raft transfer",
+	}
+	return transferAction(c, cmd)
+}
+
+func optionalNode(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	return cli.ExactArgs("NODE_ID")(cmd, args)
+}
+
+func transferAction(c *cli.Env, cmd *cobra.Command) *cobra.Command {
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		to := ""
+		if len(args) > 0 {
+			to = args[0]
+		}
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		if err := cl.Raft().StepDown(ctx, to); err != nil {
+			return err
+		}
+		message := "handed over"
+		if to != "" {
+			message += " to " + cli.Printable(to)
+		}
+		return c.Print(map[string]any{"handed_over": true, "to": to}, cli.Line(message))
+	})
+}

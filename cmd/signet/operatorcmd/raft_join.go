@@ -1,0 +1,153 @@
+package operatorcmd
+
+import (
+	"context"
+	"net/url"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newRaftJoinTokenCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "join-token NODE_ID", Short: "create a single-use token that lets a node join", Args: cli.ExactArgs("NODE_ID"),
+		Long: `Creates and prints a single-use token that lets the node with this id join the
+cluster. It cannot be shown again. The token also identifies the cluster, so the node
+cannot be tricked into joining a different one.`,
+		Example: "  signet operator raft join-token n2 > join-token     (then chmod 600, and to the node)\n  signet operator raft join-token reader1 --replica --ttl 10m",
+	}
+	var req wire.JoinTokenRequest
+	f := cmd.Flags()
+	f.Var(cli.DurationFlag{To: &req.TTL}, "ttl", "lifetime, a minute to a day (default 1h)")
+	replica := f.Bool("replica", false, "join as a replica, which serves all requests but does not vote")
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		req.NodeID = args[0]
+		cli.SetIfChanged(*replica, &req.NonVoter, wire.BoolOf(true))
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		made, err := cl.Raft().CreateJoinToken(ctx, req)
+		if err != nil {
+			return err
+		}
+		if err := c.PrintOnce(made, cli.Line(cli.Printable(made.JoinToken.Reveal())),
+			"revoke the lost join token: signet operator raft revoke-join-token "+cli.Printable(made.ID)); err != nil {
+			return err
+		}
+		if format, _ := c.Format(); format == "table" { // notes go to stderr, so a pipe gets only the token
+			c.Note("node " + cli.Printable(made.NodeID) + " can join with it until " + cli.Cell(made.ExpiresAt) + ", once; either")
+			c.Note("  put it into a file of mode 0600 on that node, and name that as join_token_file in raft { retry_join { … } },")
+			c.Note("  or pipe it, on that node, into: signet operator raft join --leader URL")
+		}
+		return nil
+	})
+}
+
+func newRaftJoinCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "join --leader URL [-]", Short: "make the node at SIGNET_ADDR a member of a cluster", Args: cli.SecretFromStdin,
+		Long: `Joins the uninitialized node at SIGNET_ADDR to a cluster. The join token is read from
+a hidden prompt, stdin or a file. --leader may be any node of the cluster, which
+forwards the request to the leader. No auth token is needed.`,
+		Example: "  SIGNET_ADDR=https://10.0.0.2:8200 signet operator raft join --leader https://10.0.0.1:8200 < join-token",
+	}
+	f := cmd.Flags()
+	leader := f.String("leader", "", "`URL` of a node of the cluster, as the joining node reaches it")
+	ca := f.String("leader-ca", "", "PEM `file` of the CA of that node's certificate (default: the joining node's system roots)")
+	from := f.String("token-file", "-", "`file` with the join token, or - for the terminal or stdin")
+	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		if *leader == "" {
+			return cli.Usage(cmd, "--leader is missing: the URL of a node of the cluster")
+		}
+		if u, err := url.Parse(*leader); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+			return cli.Usage(cmd, "--leader is a URL such as https://10.0.0.1:8200")
+		}
+		if joins, _, _ := strings.Cut(os.Getenv("SIGNET_ADDR"), ","); sameAddress(*leader, joins) {
+			return cli.Usage(cmd, "--leader "+cli.Printable(*leader)+" is the node that joins, at SIGNET_ADDR: name a node of the cluster")
+		}
+		req := wire.JoinRequest{LeaderAPIAddr: *leader}
+		if *ca != "" {
+			pem, err := savedtext.ReadPEM(*ca)
+			if err != nil {
+				return cli.UsageError(err.Error(), "--leader-ca is a PEM file")
+			}
+			req.LeaderCACert = string(pem)
+		}
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		if req.JoinToken, err = readJoinToken(ctx, c, *from); err != nil {
+			return err
+		}
+		if err := cl.Raft().Join(ctx, req); err != nil {
+			return err
+		}
+		return c.Print(wire.JoinResponse{Joined: true}, cli.Line("joined; now unseal it, with the shares of the cluster: signet operator unseal"))
+	})
+}
+
+// sameAddress reports whether two URLs are equal, ignoring case and trailing slashes.
+func sameAddress(a, b string) bool {
+	of := func(text string) string { return strings.ToLower(strings.TrimRight(strings.TrimSpace(text), "/")) }
+	return of(a) == of(b)
+}
+
+func readJoinToken(ctx context.Context, c *cli.Env, from string) (client.Secret, error) {
+	if from == "-" {
+		return c.ReadSecret(ctx, "join token")
+	}
+	token, err := cli.ReadSecretFile(from)
+	if err != nil {
+		return client.Secret{}, cli.UsageError(err.Error(), "")
+	}
+	return wire.SecretOf(token), nil
+}
+
+func newJoinTokensCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "join-tokens", Short: "list the join tokens that have not expired", Args: cli.ExactArgs(),
+		Long: "Lists the ids of unexpired join tokens. The tokens themselves are not stored.",
+	}
+	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		list, err := cl.Raft().JoinTokens(ctx)
+		if err != nil {
+			return err
+		}
+		rows := []cli.Row{{"ID", "NODE", "REPLICA", "EXPIRES", "MADE BY", "USED"}}
+		for _, id := range list.Keys {
+			t := list.KeyInfo[id]
+			rows = append(rows, cli.Row{id, t.NodeID, t.NonVoter, t.ExpiresAt, t.CreatedBy, t.UsedBy != ""})
+		}
+		return c.Print(list, cli.Columns(rows...))
+	})
+}
+
+func newRevokeJoinTokenCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "revoke-join-token ID", Short: "revoke a join token", Args: cli.ExactArgs("ID"),
+		Long: `Revokes a join token by its id; see signet operator raft join-tokens. A node that
+already joined with it remains a member.`,
+	}
+	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		if err := cl.Raft().RevokeJoinToken(ctx, args[0]); err != nil {
+			return err
+		}
+		return c.Print(map[string]string{"revoked": args[0]}, cli.Line("revoked: "+cli.Printable(args[0])))
+	})
+}

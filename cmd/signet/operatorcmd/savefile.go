@@ -1,0 +1,106 @@
+package operatorcmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// saveFile creates a file with mode 0600, atomically and durably. A killed process leaves
+// FILE.partial-N behind, which the next save of the same FILE removes.
+func saveFile(path string, write func(io.Writer) error) (size int64, err error) {
+	if path == "-" {
+		return 0, cli.UsageError("this goes into a file, not to stdout", "name a FILE: it appears only once complete and synced, which a pipe cannot guarantee")
+	}
+	path = savedtext.Home(path)
+	if _, err := os.Lstat(path); err == nil {
+		return 0, fileExists(path)
+	} else if !errors.Is(err, os.ErrNotExist) {
+		return 0, err
+	}
+	dir := filepath.Dir(path)
+	removeStale(path + ".partial-")
+	f, err := os.CreateTemp(dir, filepath.Base(path)+".partial-*") // 0600
+	if errors.Is(err, os.ErrNotExist) {
+		return 0, fmt.Errorf("there is no directory %s", cli.Printable(dir))
+	}
+	if err != nil {
+		return 0, err
+	}
+	if err := lockPartial(f); err != nil {
+		return 0, errors.Join(err, f.Close(), os.Remove(f.Name()))
+	}
+	defer func() {
+		if err != nil {
+			_ = f.Close() // may already be closed
+			_ = os.Remove(f.Name())
+		}
+	}()
+	if err := write(f); err != nil {
+		return 0, err
+	}
+	info, err := f.Stat()
+	if err != nil {
+		return 0, err
+	}
+	if err := f.Sync(); err != nil {
+		return 0, err
+	}
+	// Keep the file open until it is renamed, or another process could remove it as stale.
+	// Windows cannot rename open files, but stale files are not removed there.
+	if runtime.GOOS == "windows" {
+		if err := f.Close(); err != nil {
+			return 0, err
+		}
+	}
+	if err := renameNoReplace(f.Name(), path); errors.Is(err, os.ErrExist) {
+		return 0, fileExists(path)
+	} else if err != nil {
+		return 0, err
+	}
+	_ = f.Close() // already synced
+	return info.Size(), syncDir(dir)
+}
+
+func fileExists(path string) error {
+	return cli.UsageError(cli.Printable(path)+" exists already", "no file is overwritten: choose a new name")
+}
+
+// renameNoReplace renames temp to path. It returns os.ErrExist if path exists.
+func renameNoReplace(temp, path string) error {
+	err := os.Link(temp, path)
+	if err == nil {
+		_ = os.Remove(temp) // on failure, the next save removes it
+		return nil
+	}
+	if errors.Is(err, os.ErrExist) {
+		return err
+	}
+	// The file system has no hard links. Claim the name with an empty file, then replace it.
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(f.Close(), os.Rename(temp, path)); err != nil {
+		return errors.Join(err, os.Remove(path))
+	}
+	return nil
+}
+
+// syncDir makes a directory's entries durable.
+func syncDir(path string) error {
+	if runtime.GOOS == "windows" {
+		return nil // Windows cannot sync directories
+	}
+	d, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.Sync(), d.Close())
+}

@@ -1,0 +1,99 @@
+package operatorcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newSnapshotCommand(c *cli.Env, inspect *cobra.Command, restore RestoreFunc) *cobra.Command {
+	return cli.Group("snapshot", "save, inspect and restore backups",
+		newSnapshotSaveCommand(c), inspect, newSnapshotVerifyCommand(c), newSnapshotRestoreCommand(c, restore), newSnapshotStatusCommand(c),
+		newSnapshotTombstonesCommand(c), newSnapshotEnableCommand(c))
+}
+
+func newSnapshotSaveCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "save FILE", Short: "write a backup of the whole cluster", Args: cli.ExactArgs("FILE"),
+		Long: `Writes a backup of the whole cluster to FILE, which must not exist. The backup is
+encrypted, and the shares decrypt it. FILE appears only once it is complete and synced
+to disk. Requires read on sys/storage/raft/snapshot.`,
+		Example: "  signet operator snapshot save backup-$(date +%F).snapshot",
+	}
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		size, err := saveFile(args[0], func(w io.Writer) error { return cl.Raft().Snapshot(ctx, w) })
+		if err != nil {
+			return err
+		}
+		return c.Print(map[string]any{"file": args[0], "size": size}, cli.Line(fmt.Sprintf("saved: %s (%d bytes)", cli.Printable(args[0]), size)))
+	})
+}
+
+// snapshotVerdict is the result of signet operator snapshot verify.
+type snapshotVerdict struct {
+	Valid  bool                 `json:"valid"`
+	Reason string               `json:"reason,omitzero"`
+	Report *wire.SnapshotReport `json:"snapshot,omitzero"`
+}
+
+func newSnapshotVerifyCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "verify FILE", Short: "verify a backup on the server", Args: cli.ExactArgs("FILE"),
+		Long: `Sends a backup to the server, which decrypts and fully verifies it without changing
+anything. Exits with 4 if it is damaged, forged or from another cluster. Requires
+update and sudo on sys/storage/raft/snapshot-verify.`,
+	}
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		f, err := os.Open(savedtext.Home(args[0]))
+		if err != nil {
+			return err
+		}
+		defer func() { _ = f.Close() }() // opened read-only
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		report, err := cl.Raft().VerifySnapshot(ctx, f)
+		if cli.CodeOf(err) == wire.BadSnapshot {
+			why := ""
+			if apiErr := (*client.Error)(nil); errors.As(err, &apiErr) {
+				why = cli.DescribeResponse(apiErr)
+			}
+			return c.PrintVerdict(snapshotVerdict{Reason: why}, false, cli.Line("invalid: "+cli.Printable(why)))
+		}
+		if err != nil {
+			return err
+		}
+		return c.PrintVerdict(snapshotVerdict{Valid: true, Report: &report}, true, snapshotTable(&report))
+	})
+}
+
+func snapshotTable(s *wire.SnapshotReport) func(io.Writer) error {
+	return cli.Columns(append([]cli.Row{{"valid", true}}, snapshotRows(s)...)...)
+}
+
+// snapshotRows describes a backup and the shares that decrypt it.
+func snapshotRows(s *wire.SnapshotReport) []cli.Row {
+	opens := fmt.Sprintf("%d of %d shares of share generation %d", s.Threshold, s.Shares, s.ShareGeneration)
+	if !s.SameShares {
+		opens += ", not the present ones"
+	}
+	return []cli.Row{
+		{"cluster", s.ClusterID}, {"cluster epoch", s.ClusterEpoch}, {"restore generation of the backup", s.Generation}, {"made", s.Made}, {"state as of", s.Time}, {"index", s.Index},
+		{"barrier term", s.Term}, {"written by", s.Node + ", version " + s.Software}, {"opens with", opens},
+		{"keys", s.Keys}, {"key versions", s.Versions}, {"tokens", s.Tokens}, {"policies", s.Policies}, {"issuers", s.Issuers},
+	}
+}

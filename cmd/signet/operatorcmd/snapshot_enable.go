@@ -1,0 +1,72 @@
+package operatorcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newSnapshotEnableCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "enable [NAME...]", Short: "re-enable keys after a restore into an empty directory", Args: cobra.ArbitraryArgs,
+		Long: `Returns the key versions that a restore into an empty directory disabled to their
+previous state, active or retired. Versions suspended before the restore stay
+suspended. Without names, lists the keys that are still disabled. Requires read and
+sudo on sys/storage/raft/restored, and update and sudo on
+sys/storage/raft/restored/enable.
+
+Review the keys first: the restore has no record of anything destroyed, compromised or
+revoked after the tombstones were written.`,
+		Example: "  signet operator snapshot enable\n  signet operator snapshot enable web mail\n  signet operator snapshot enable --all",
+	}
+	mount := cmd.Flags().String("mount", "transit", "path of the transit engine that holds the keys")
+	all := cmd.Flags().Bool("all", false, "enable all keys that the restore disabled")
+	return c.Action(cmd, func(ctx context.Context, names []string) error {
+		if *all && len(names) > 0 {
+			return cli.Usage(cmd, "either names or --all")
+		}
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		var keys []wire.RestoredKey
+		for _, name := range names {
+			keys = append(keys, wire.RestoredKey{Mount: *mount, Name: name})
+		}
+		if len(names) == 0 {
+			if keys, err = cl.Raft().RestoredKeys(ctx); err != nil {
+				return err
+			}
+			if !*all {
+				return c.Print(wire.RestoredKeys{Keys: keys}, restoredTable("waits", keys))
+			}
+		}
+		done := []wire.RestoredKey{}
+		progress := c.Progress()
+		for i, k := range keys {
+			progress(fmt.Sprintf("enabled %d of %d keys", i, len(keys)), 0, 0)
+			if k.Versions, err = cl.Raft().EnableRestored(ctx, k.Mount, k.Name); err != nil {
+				c.Note(fmt.Sprintf("%d of %d keys are enabled; %s is not", len(done), len(keys), cli.Printable(k.Name)))
+				return err
+			}
+			done = append(done, k)
+		}
+		return c.Print(wire.RestoredKeys{Keys: done}, restoredTable("enabled", done))
+	})
+}
+
+func restoredTable(label string, keys []wire.RestoredKey) func(io.Writer) error {
+	if len(keys) == 0 {
+		return cli.Line("no key waits to be enabled")
+	}
+	var rows []cli.Row
+	for _, k := range keys {
+		rows = append(rows, cli.Row{label, fmt.Sprintf("%s/%s, %d versions", k.Mount, k.Name, k.Versions)})
+	}
+	return cli.Columns(rows...)
+}

@@ -1,0 +1,248 @@
+package operatorcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newSnapshotRestoreCommand(c *cli.Env, restore RestoreFunc) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "restore FILE", Short: "restore a backup into the cluster that wrote it, or into an empty directory", Args: cli.ExactArgs("FILE"),
+		Long: `Sends a backup to the cluster that wrote it, which verifies it fully and restores it
+atomically. Missing objects return. Policies, roles, rate limits and settings revert,
+even if they were more permissive. Keys, versions and credentials that were destroyed,
+revoked, compromised or disabled since the backup never return, even with --force.
+Newer keys are kept. Newer tokens, secret ids and join tokens are revoked, except the
+caller's token.
+
+--dry-run shows the changes and the shares that decrypt the backup, and changes
+nothing. A backup that predates another restore needs --force. Requires update and
+sudo on sys/storage/raft/snapshot, or with --force on sys/storage/raft/snapshot-force.
+
+If the cluster is lost, --config FILE creates a new one from the backup. That node
+must be stopped and have an empty data directory, and becomes the first member. The
+backup is decrypted with the configured seals or with its shares, entered as for
+unseal. All key versions are disabled, all tokens and secret ids are revoked, and the
+old cluster's nodes are refused. --tombstones reapplies the destructions and
+revocations made after the backup. Without it, --accept-resurrection is required.`,
+		Example: "  signet operator snapshot restore b.snapshot --dry-run\n  signet operator snapshot restore b.snapshot --yes\n  signet operator snapshot restore b.snapshot --config /etc/signet/signet.hcl --tombstones newest.tombstones",
+	}
+	dry := cmd.Flags().Bool("dry-run", false, "show the changes without applying them")
+	force := cmd.Flags().Bool("force", false, "allow a backup that predates another restore")
+	yes := cmd.Flags().Bool("yes", false, "skip the confirmation prompt")
+	empty := &RestoreFlags{}
+	empty.register(cmd)
+	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
+		switch empty.DryRun = *dry; {
+		case empty.Config != "" && (*force || *yes):
+			return cli.Usage(cmd, "--force and --yes are for a running cluster, not for --config")
+		case empty.Config != "":
+			return restore(ctx, c, cmd, empty, args[0])
+		case empty.Tombstones != "" || empty.Accept:
+			return cli.Usage(cmd, "--tombstones and --accept-resurrection require --config, for an empty data directory")
+		}
+		if *dry && *yes {
+			return cli.Usage(cmd, "either --dry-run or --yes")
+		}
+		f, err := os.Open(savedtext.Home(args[0]))
+		if err != nil {
+			return err
+		}
+		defer func() { _ = f.Close() }() // opened read-only
+		if !*dry && !*yes {
+			if err := confirmRestore(ctx, c, args[0]); err != nil {
+				return err
+			}
+		}
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		done, err := sendRestore(ctx, c, cl, f, client.RestoreOptions{DryRun: *dry, Force: *force})
+		if err != nil {
+			return err
+		}
+		return c.Print(done, restoreTable(&done))
+	})
+}
+
+func confirmRestore(ctx context.Context, c *cli.Env, path string) error {
+	if !c.Interactive() {
+		return cli.UsageError("a restore changes the whole cluster, and there is no terminal to confirm on", "confirm with --yes, or preview with --dry-run")
+	}
+	return c.Confirm(ctx, "this restores the whole cluster from "+cli.Printable(path)+" and revokes tokens and secret ids made since", filepath.Base(path))
+}
+
+// sendRestore uploads the backup while reporting progress.
+func sendRestore(ctx context.Context, c *cli.Env, cl *client.Client, f *os.File, o client.RestoreOptions) (wire.SnapshotRestore, error) {
+	info, err := f.Stat()
+	if err != nil {
+		return wire.SnapshotRestore{}, err
+	}
+	body := &countedFile{f: f}
+	progressCtx, stop := context.WithCancel(ctx)
+	stopped := make(chan struct{})
+	go func() {
+		defer close(stopped)
+		reportRestoreProgress(progressCtx, c, cl, body, info.Size(), !o.DryRun)
+	}()
+	done, err := cl.Raft().Restore(ctx, body, o)
+	stop()
+	<-stopped
+	if err != nil && !o.DryRun && !errors.Is(err, client.ErrOutcomeUnknown) {
+		return done, cli.WithHints(err, append(cli.Hints(err), "nothing was changed")...)
+	}
+	return done, err
+}
+
+// countedFile is a file whose read offset can be observed concurrently.
+type countedFile struct {
+	f  *os.File
+	at atomic.Int64
+}
+
+func (b *countedFile) Read(p []byte) (int, error) {
+	n, err := b.f.Read(p)
+	b.at.Add(int64(n))
+	return n, err
+}
+
+func (b *countedFile) Seek(offset int64, whence int) (int64, error) {
+	at, err := b.f.Seek(offset, whence)
+	b.at.Store(at)
+	return at, err
+}
+
+// progressEvery is the interval between progress reports during a restore.
+const progressEvery = time.Second
+
+// reportRestoreProgress prints the progress of a restore whenever it changes. Progress after the upload is
+// shown only if the caller may read the snapshot status.
+func reportRestoreProgress(ctx context.Context, c *cli.Env, cl *client.Client, body *countedFile, size int64, staged bool) {
+	tick := time.NewTicker(progressEvery)
+	defer tick.Stop()
+	last := ""
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		at := body.at.Load()
+		text := fmt.Sprintf("sent %d of %d bytes", at, size)
+		if at >= size {
+			text = "upload complete; the server is reading the backup"
+			if staged {
+				if status, err := cl.Raft().SnapshotStatus(ctx); err == nil && status.Restoring != nil {
+					text = fmt.Sprintf("prepared %d of %d pieces", status.Restoring.Pieces, status.Restoring.Of)
+				}
+			}
+		}
+		if text != last && ctx.Err() == nil {
+			last = text
+			c.Note(text)
+		}
+	}
+}
+
+func restoreTable(r *wire.SnapshotRestore) func(io.Writer) error {
+	rows := []cli.Row{{"restored", !r.DryRun}, {"restore generation", r.Generation}}
+	rows = append(rows, snapshotRows(&r.Snapshot)...)
+	rows = append(rows, cli.Row{"sha256", r.SHA256})
+	last := len(rows)
+	for _, change := range r.Changes {
+		kind := strings.ReplaceAll(change.What, "_", " ")
+		for _, part := range []struct {
+			word  string
+			names wire.SnapshotNames
+		}{{"come back", change.Restored}, {"as they were", change.Changed}, {"revoked", change.Revoked}, {"withheld", change.Withheld}} {
+			if part.names.Count > 0 {
+				rows = append(rows, cli.Row{kind + " " + part.word, namesText(part.names)})
+			}
+		}
+	}
+	switch {
+	case len(rows) > last:
+	case r.DryRun:
+		rows = append(rows, cli.Row{"changes", "none: nothing would change"})
+	default:
+		rows = append(rows, cli.Row{"changes", "none: all was as in the backup"})
+	}
+	return cli.Columns(rows...)
+}
+
+// namesText formats a count followed by as many names as fit on a line.
+func namesText(n wire.SnapshotNames) string {
+	const shown = 10
+	text := fmt.Sprint(n.Count)
+	for i, name := range n.Names {
+		switch i {
+		case 0:
+			text += ": " + name
+		case shown:
+			return text + ", …"
+		default:
+			text += ", " + name
+		}
+	}
+	if n.Count > len(n.Names) && len(n.Names) > 0 {
+		text += ", …"
+	}
+	return text
+}
+
+func newSnapshotStatusCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "status", Short: "show the restore generation and the progress of a restore", Args: cli.ExactArgs(),
+		Long: `Shows the cluster's generation, which is the number of completed restores, and the
+progress of a running restore. Requires read on sys/storage/raft/snapshot-status.`,
+	}
+	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		s, err := cl.Raft().SnapshotStatus(ctx)
+		if err != nil {
+			return err
+		}
+		rows := []cli.Row{{"generation", s.Generation}, {"restoring", s.Restoring != nil}}
+		if g := s.Restoring; g != nil {
+			rows = append(rows, cli.Row{"prepared", fmt.Sprintf("%d of %d pieces, the last at %s", g.Pieces, g.Of, g.Touched.UTC().Format(time.RFC3339))})
+		}
+		return c.Print(s, cli.Columns(rows...))
+	})
+}
+
+// A RestoreFunc restores the backup at path into an empty data directory. Package server
+// implements it, because it writes a node's files directly.
+type RestoreFunc func(ctx context.Context, c *cli.Env, cmd *cobra.Command, f *RestoreFlags, path string) error
+
+// RestoreFlags holds the flags for a restore into the empty data directory of a stopped node.
+type RestoreFlags struct {
+	Config     string
+	Tombstones string
+	Accept     bool
+	DryRun     bool
+}
+
+// register registers the flags on cmd.
+func (f *RestoreFlags) register(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.Config, "config", "", "configuration `file` of a node with an empty data directory, which becomes the cluster's first member")
+	cmd.Flags().StringVar(&f.Tombstones, "tombstones", "", "with --config: `file` written by 'operator snapshot tombstones'")
+	cmd.Flags().BoolVar(&f.Accept, "accept-resurrection", false, "with --config: restore without tombstones, undoing destructions, revocations and blocks made since the backup")
+}

@@ -1,0 +1,159 @@
+package operatorcmd
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// status is the result of `signet status`.
+type status struct {
+	Seal   wire.SealStatus `json:"seal"`
+	Health wire.Health     `json:"health"`
+	Leader wire.Leader     `json:"leader"`
+}
+
+// NewStatusCommand returns "signet status".
+func NewStatusCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "status", Short: "show whether the server is sealed and healthy", Args: cli.ExactArgs(),
+		Long: `Shows whether the server is initialized, sealed and healthy, and which node is the
+leader. Needs no token. With several addresses in SIGNET_ADDR, prints one line per
+node. Exits with 3 if a server is sealed.`,
+	}
+	return c.Action(cmd, func(ctx context.Context, _ []string) error { return showStatus(ctx, c) })
+}
+
+func showStatus(ctx context.Context, c *cli.Env) error {
+	if cfg := client.FromEnvironment(); len(cfg.Addresses) > 1 {
+		return showStatuses(ctx, c, cfg)
+	}
+	cl, err := c.Connect()
+	if err != nil {
+		return err
+	}
+	s, err := readStatus(ctx, cl)
+	if err != nil {
+		return err
+	}
+	err = c.Print(s, cli.Columns(
+		cli.Row{"initialized", s.Seal.Initialized},
+		cli.Row{"sealed", s.Seal.Sealed},
+		cli.Row{"seal type", s.Seal.Type},
+		cli.Row{"unseal progress", unsealProgress(s.Seal)},
+		cli.Row{"unseals by itself", autoUnsealText(s.Seal)},
+		cli.Row{"health", s.health()},
+		cli.Row{"role", s.role()},
+		cli.Row{"lease", s.lease()},
+		cli.Row{"leader", s.leader()},
+		cli.Row{"log", fmt.Sprintf("applied to entry %d of %d", s.Leader.RaftAppliedIndex, s.Leader.RaftCommittedIndex)},
+		cli.Row{"cluster", s.Seal.ClusterName},
+		cli.Row{"cluster id", s.Seal.ClusterID},
+		cli.Row{"feature level", s.level()},
+		cli.Row{"storage", s.Seal.StorageType},
+		cli.Row{"version", s.Seal.Version},
+	))
+	if s.Seal.SealWarning != "" {
+		c.Note("warning: " + cli.Printable(s.Seal.SealWarning))
+	}
+	if err == nil && s.Seal.Sealed {
+		return cli.ErrSealedShown
+	}
+	return err
+}
+
+// health describes whether the node is serving and, if not, why.
+func (s status) health() string {
+	if s.Health.Reason == "" {
+		return "serving"
+	}
+	text := "not serving: " + string(s.Health.Reason)
+	if s.Health.Why != "" {
+		text += " (" + cli.Printable(s.Health.Why) + ")"
+	}
+	return text
+}
+
+// role returns the raft role that the node reports.
+func (s status) role() string {
+	switch {
+	case !s.Health.Initialized:
+		return ""
+	case s.Leader.IsSelf:
+		return "leader"
+	case s.leader() == "":
+		return "follower, and knows no leader"
+	}
+	return "follower"
+}
+
+// lease describes whether the node holds the lease it needs to serve requests.
+func (s status) lease() string {
+	switch {
+	case s.Health.Sealed || !s.Health.Initialized:
+		return ""
+	case s.Health.Reason == wire.NoLease || s.Health.Reason == wire.NoLeader:
+		return "none: it answers when the leader has heard from a majority"
+	}
+	return "held"
+}
+
+// level returns the cluster's feature level, which a sealed node does not know.
+func (s status) level() string {
+	if s.Health.Sealed || !s.Health.Initialized {
+		return ""
+	}
+	return fmt.Sprint(s.Health.FeatureLevel)
+}
+
+// leader returns the leader's address.
+func (s status) leader() string {
+	if s.Leader.LeaderAddress == "" {
+		return s.Leader.LeaderClusterAddress
+	}
+	return s.Leader.LeaderAddress
+}
+
+func readStatus(ctx context.Context, cl *client.Client) (s status, err error) {
+	if s.Seal, err = cl.Sys().SealStatus(ctx); err != nil {
+		return s, err
+	}
+	if s.Health, err = cl.Sys().Health(ctx); err != nil {
+		return s, err
+	}
+	s.Leader, err = cl.Sys().Leader(ctx)
+	return s, err
+}
+
+// autoUnsealText describes the state of auto-unseal.
+func autoUnsealText(s wire.SealStatus) string {
+	text := "no"
+	if s.RecoverySeal {
+		text = "yes"
+	}
+	if ttl := s.SealTokenTTL; ttl != nil {
+		text += " (time left on the seal's token: " + cli.Seconds(*ttl, "none") + ")"
+	}
+	if s.Waiting != "" {
+		text += ", but waits: " + cli.Printable(s.Waiting)
+	}
+	if s.Migration {
+		text += "; but the configuration of this node has other seals, so it may not: see 'signet operator migrate-seal'"
+	}
+	return text
+}
+
+func unsealProgress(s wire.SealStatus) string {
+	switch {
+	case !s.Initialized:
+		return "not initialized"
+	case !s.Sealed:
+		return fmt.Sprintf("unsealed (any %d of %d shares unseal it)", s.T, s.N)
+	}
+	return fmt.Sprintf("%d of %d shares given, of %d that exist", s.Progress, s.T, s.N)
+}

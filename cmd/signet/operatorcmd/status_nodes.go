@@ -1,0 +1,75 @@
+package operatorcmd
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// nodeStatus is one node's status, or the error from fetching it.
+type nodeStatus struct {
+	Address string  `json:"address"`
+	Status  *status `json:"status,omitzero"`
+	Error   string  `json:"error,omitzero"`
+
+	err error
+}
+
+// showStatuses queries each address in cfg separately. It returns the first node's error if none
+// responds, and cli.ErrSealedShown if any is sealed.
+func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
+	nodes := make([]nodeStatus, len(cfg.Addresses))
+	var wg sync.WaitGroup
+	for i, address := range cfg.Addresses {
+		wg.Go(func() { nodes[i] = statusOf(ctx, c, cfg, address) })
+	}
+	wg.Wait()
+	responded, sealed := 0, false
+	rows := []cli.Row{{"ADDRESS", "ROLE", "SEALED", "HEALTH", "LEADER", "VERSION"}}
+	for _, n := range nodes {
+		if n.err != nil {
+			rows = append(rows, cli.Row{n.Address, "-", "-", "no answer: " + n.Error, "-", "-"})
+			continue
+		}
+		s := n.Status
+		responded, sealed = responded+1, sealed || s.Seal.Sealed
+		rows = append(rows, cli.Row{n.Address, s.role(), s.Seal.Sealed, s.health(), s.leader(), s.Seal.Version})
+	}
+	if responded == 0 {
+		return nodes[0].err
+	}
+	if err := c.Print(map[string]any{"nodes": nodes}, cli.Columns(rows...)); err != nil {
+		return err
+	}
+	for _, n := range nodes {
+		if n.err == nil && n.Status.Seal.SealWarning != "" {
+			c.Note("warning: " + cli.Printable(n.Address+": "+n.Status.Seal.SealWarning))
+		}
+	}
+	if sealed {
+		return cli.ErrSealedShown
+	}
+	return nil
+}
+
+func statusOf(ctx context.Context, c *cli.Env, cfg client.Config, address string) nodeStatus {
+	cfg.Addresses = []string{address}
+	n := nodeStatus{Address: address}
+	cl, err := c.ConnectWith(cfg)
+	if err == nil {
+		defer cl.Close()
+		var s status
+		if s, err = readStatus(ctx, cl); err == nil {
+			n.Status = &s
+			return n
+		}
+	}
+	n.err, n.Error = err, err.Error()
+	if apiErr := (*client.Error)(nil); errors.As(err, &apiErr) {
+		n.Error = cli.DescribeResponse(apiErr)
+	}
+	return n
+}

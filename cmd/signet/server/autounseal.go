@@ -1,0 +1,52 @@
+//go:build linux || darwin
+
+package server
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/seal"
+)
+
+// startAutoUnseal unseals the node in the background and renews the transit seals' tokens, until
+// stop is called.
+func (c *serverConfig) startAutoUnseal(ctx context.Context, logger hclog.Logger, service *kms.Service) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { service.Sealing.UnsealUnattended(ctx) })
+	for _, t := range c.renewed {
+		running.Go(func() { t.KeepToken(ctx, tokenLogger(logger.With("name", t.Name()))) })
+	}
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// tokenLogger logs the warning about a seal's token when it changes, and hourly while it lasts.
+func tokenLogger(logger hclog.Logger) func(seal.TokenStatus) {
+	var last string
+	var loggedAt time.Time
+	return func(s seal.TokenStatus) {
+		switch {
+		case s.Warning == "" && last != "":
+			logger.Info("the token of a seal is in order again")
+		case s.Warning != "" && (s.Warning+s.Detail != last || time.Since(loggedAt) >= time.Hour):
+			args := []any{"why", s.Warning}
+			if s.Detail != "" {
+				args = append(args, "error", s.Detail)
+			}
+			if ttl, ok := s.TTL(); ok {
+				args = append(args, "expires_in", ttl.Round(time.Second).String())
+			}
+			logger.Warn("a seal may not unseal this node at a later start", args...)
+			loggedAt = time.Now()
+		}
+		last = s.Warning + s.Detail
+	}
+}

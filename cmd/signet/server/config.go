@@ -1,0 +1,294 @@
+//go:build linux || darwin
+
+package server
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/gohcl"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/cmd/signet/buildinfo"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/members"
+	"github.com/signet-kms/signet/raftstore"
+	"github.com/signet-kms/signet/seal"
+	"github.com/signet-kms/signet/seal/wrap"
+)
+
+// serverConfig is the decoded configuration file, or the equivalent for a development node. Every
+// field has a default.
+type serverConfig struct {
+	NodeID        string           `hcl:"node_id,optional"`
+	DataDir       string           `hcl:"data_dir,optional"`
+	APIAddr       string           `hcl:"api_addr,optional"`
+	ClusterAddr   string           `hcl:"cluster_addr,optional"`
+	ClusterName   string           `hcl:"cluster_name,optional"`
+	LogLevel      string           `hcl:"log_level,optional"`
+	LogFormat     string           `hcl:"log_format,optional"`
+	PublicMetrics bool             `hcl:"unauthenticated_metrics,optional"`
+	Listeners     []listenerConfig `hcl:"listener,block"`
+	Seals         []*sealConfig    `hcl:"seal,block"`
+	Audit         *auditConfig     `hcl:"audit,block"`
+	Raft          *raftConfig      `hcl:"raft,block"`
+	Snapshots     *snapshotsConfig `hcl:"snapshots,block"`
+
+	file       string          // path of the configuration file; "" for a development node
+	body       *hclsyntax.Body // parsed file; nil if it is not valid HCL
+	incomplete bool            // some fields could not be decoded
+	dev        bool
+	rootToken  string         // value of --dev-root-token
+	temporary  bool           // remove DataDir on exit
+	listener   listenerConfig // the listener block, with defaults applied
+	cert       servedCertificate
+	refused    atomic.Uint64 // connections over the limit; see limitedListener
+
+	wrappers []seal.Wrapper  // one per auto-unseal block, in file order
+	renewed  []*wrap.Transit // the wrappers whose token needs renewing
+}
+
+type listenerConfig struct {
+	Kind        string `hcl:"kind,label"`
+	Address     string `hcl:"address,optional"`
+	TLSCertFile string `hcl:"tls_cert_file,optional"`
+	TLSKeyFile  string `hcl:"tls_key_file,optional"`
+	TLSDisable  bool   `hcl:"tls_disable,optional"`
+
+	MaxConnections int `hcl:"max_connections,optional"`
+	MaxPerSource   int `hcl:"max_connections_per_source,optional"` // a source is an IPv4 address or an IPv6 /64
+}
+
+const defaultListen = "127.0.0.1:8200"
+
+// loadServerConfig reads the configuration file, or builds the configuration of a development
+// node. Errors name the file, line and field.
+func loadServerConfig(f serverFlags) (*serverConfig, error) {
+	switch {
+	case f.dev && f.config != "":
+		return nil, cli.UsageError("--dev and --config are mutually exclusive", "a development node has no configuration file")
+	case !f.dev && f.config == "":
+		return nil, cli.UsageError("no configuration", "give --config FILE, or --dev to try things out")
+	case !f.dev && (f.rootToken != "" || f.listen != "" || f.dataDir != ""):
+		return nil, cli.UsageError("--dev-root-token, --listen and --data-dir require --dev", "a configured node takes them from its file")
+	case f.dev:
+		return devConfig(f)
+	}
+	c := &serverConfig{file: savedtext.Home(f.config)}
+	if err := c.read(); err != nil {
+		return nil, err
+	}
+	return c, c.refuseDevData()
+}
+
+// read decodes the file, applies defaults and validates it. Field errors are returned together as
+// a cli.ErrorList.
+func (c *serverConfig) read() error {
+	text, err := os.ReadFile(c.file)
+	if err != nil {
+		return fmt.Errorf("configuration: %w", err)
+	}
+	if decoded, err := savedtext.Decode(text); err == nil {
+		text = decoded // on failure HCL reports the position, and accepts any encoding in comments
+	}
+	if !bytes.Contains(text, []byte("\n")) {
+		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n")) // classic Mac OS line endings
+	}
+	file, found := hclsyntax.ParseConfig(text, c.file, hcl.InitialPos)
+	if found.HasErrors() {
+		// Report only the first syntax error. Later ones are often caused by it.
+		return slices.MinFunc(syntaxErrors(found), func(a, b error) int { return cmp.Compare(lineOf(a), lineOf(b)) })
+	}
+	c.body, _ = file.Body.(*hclsyntax.Body)
+	var syntax []error
+	if found := gohcl.DecodeBody(file.Body, nil, c); found.HasErrors() {
+		syntax, c.incomplete = syntaxErrors(found), true
+	}
+	return c.collectErrors(syntax, c.complete())
+}
+
+// complete applies defaults and validates the values. It returns all errors, joined.
+func (c *serverConfig) complete() error {
+	c.expandHome()
+	setDefault(&c.DataDir, "/var/lib/signet")
+	setDefault(&c.LogLevel, "info")
+	setDefault(&c.LogFormat, "standard")
+	c.listener = listenerConfig{Kind: "tcp"}
+	if len(c.Listeners) > 0 {
+		c.listener = c.Listeners[0]
+	}
+	setDefault(&c.listener.Address, defaultListen)
+	// Loopback traffic never leaves the machine, so TLS is optional there.
+	if l := &c.listener; l.TLSCertFile == "" && l.TLSKeyFile == "" && isLoopback(l.Address) {
+		l.TLSDisable = true
+	}
+	c.listener.limitConnections()
+	return errors.Join(c.checkLogging(), c.completeAudit(), checkURL("api_addr", c.APIAddr), checkURL("cluster_addr", c.ClusterAddr), c.checkCluster(), c.checkListener(), c.checkSnapshots(), c.completeSeals())
+}
+
+// checkLogging validates log_level and log_format.
+func (c *serverConfig) checkLogging() error {
+	var found []error
+	if hclog.LevelFromString(c.LogLevel) == hclog.NoLevel {
+		found = append(found, fieldErrorf("log_level", "%q is unknown; use trace, debug, info, warn, error or off", c.LogLevel))
+	}
+	if c.LogFormat != "standard" && c.LogFormat != "json" {
+		found = append(found, fieldErrorf("log_format", "%q is unknown; use standard or json", c.LogFormat))
+	}
+	return errors.Join(found...)
+}
+
+// expandHome expands "~" in all configured paths.
+func (c *serverConfig) expandHome() {
+	paths := []*string{&c.DataDir}
+	if c.Audit != nil {
+		paths = append(paths, &c.Audit.Path)
+	}
+	for i := range c.Listeners {
+		paths = append(paths, &c.Listeners[i].TLSCertFile, &c.Listeners[i].TLSKeyFile)
+	}
+	if c.Snapshots != nil {
+		paths = append(paths, &c.Snapshots.Directory)
+	}
+	if c.Raft != nil {
+		for i := range c.Raft.RetryJoin {
+			paths = append(paths, &c.Raft.RetryJoin[i].LeaderCACertFile, &c.Raft.RetryJoin[i].JoinTokenFile)
+		}
+	}
+	for _, s := range c.Seals {
+		paths = append(paths, &s.TokenFile, &s.CACert, &s.ClientCert, &s.ClientKey)
+		for _, command := range [][]string{s.Wrap, s.Unwrap} {
+			if len(command) > 0 {
+				paths = append(paths, &command[0])
+			}
+		}
+	}
+	for _, path := range paths {
+		*path = savedtext.Home(*path)
+	}
+}
+
+// checkCluster rejects a cluster_addr that peers could not reach, and retry_join without a
+// cluster_addr.
+func (c *serverConfig) checkCluster() error {
+	var joins []retryJoinConfig
+	if c.Raft != nil {
+		joins = c.Raft.RetryJoin
+	}
+	if c.ClusterAddr == "" {
+		if len(joins) > 0 {
+			return fieldErrorf("retry_join", "a node that joins others needs a cluster_addr")
+		}
+		return nil
+	}
+	var found []error
+	if strings.HasPrefix(c.ClusterAddr, "http://") {
+		found = append(found, fieldErrorf("cluster_addr", "the cluster port requires TLS: write https://"))
+	} else if err := raftstore.CheckAddress(c.clusterPort()); err != nil && members.CheckAPIAddress(c.ClusterAddr) == nil {
+		found = append(found, fieldErrorf("cluster_addr", "%w", err))
+	}
+	for _, at := range joins {
+		found = append(found, checkURL("leader_api_addr", at.LeaderAPIAddr))
+	}
+	return errors.Join(found...)
+}
+
+// clusterPort returns the host:port of cluster_addr. The port defaults to 8201.
+func (c *serverConfig) clusterPort() string {
+	if c.ClusterAddr == "" || c.dev {
+		return "" // no cluster listener
+	}
+	u, err := url.Parse(c.ClusterAddr)
+	if err != nil {
+		return ""
+	}
+	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "8201"))
+}
+
+// checkURL rejects a URL that peers could not use to reach a node.
+func checkURL(field, text string) error {
+	if members.CheckAPIAddress(text) != nil {
+		return fieldErrorf(field, "want a URL of scheme, host and port, such as https://10.0.0.1:8200") // do not quote the value: it may contain a password
+	}
+	return nil
+}
+
+func setDefault(field *string, value string) {
+	if *field == "" {
+		*field = value
+	}
+}
+
+func (c *serverConfig) checkListener() error {
+	l := c.listener
+	var found []error
+	if len(c.Listeners) > 1 {
+		found = append(found, fieldErrorf("listener", "there is more than one; a node has one address"))
+	}
+	if l.Kind != "tcp" {
+		found = append(found, fieldErrorf("listener", "type %q is unknown; use tcp", l.Kind))
+	}
+	_, port, err := net.SplitHostPort(l.Address)
+	if err == nil {
+		_, err = net.LookupPort("tcp", port)
+	}
+	switch {
+	case err != nil:
+		found = append(found, fieldErrorf("address", "%q is not host:port, such as 0.0.0.0:8200", l.Address))
+	case l.TLSDisable && !isLoopback(l.Address):
+		found = append(found, fieldErrorf("tls_disable", "%s is not a loopback address, and tokens must not be sent unencrypted", l.Address))
+	case !l.TLSDisable && (l.TLSCertFile == "" || l.TLSKeyFile == ""):
+		found = append(found, fieldErrorf("listener", "tls_cert_file and tls_key_file are needed; tls_disable = true is only allowed on loopback"))
+	}
+	return errors.Join(append(found, l.checkConnections())...)
+}
+
+func isLoopback(address string) bool {
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		return false
+	}
+	if host == "localhost" {
+		return true
+	}
+	addr, err := netip.ParseAddr(strings.Trim(host, "[]"))
+	return err == nil && addr.Unmap().IsLoopback()
+}
+
+// serviceConfig returns the configuration for kms.Open.
+func (c *serverConfig) serviceConfig(logger hclog.Logger) kms.Config {
+	return kms.Config{
+		Store:       raftstore.Options{Dir: filepath.Join(c.DataDir, "raft"), NodeID: c.NodeID, Address: c.clusterPort(), Listen: c.clusterPort(), Dev: c.dev, Logger: logger.Named("raftstore"), Now: clock.Now},
+		Audit:       c.Audit.options(logger),
+		Logger:      logger,
+		Version:     buildinfo.Version,
+		APIAddr:     c.APIAddr,
+		ClusterName: c.ClusterName,
+		Snapshots:   c.schedule(),
+		Dev:         c.dev,
+		Joins:       !c.dev && c.Raft != nil && len(c.Raft.RetryJoin) > 0,
+		Seals:       c.wrappers,
+	}
+}
+
+// cleanup removes a development node's temporary data directory.
+func (c *serverConfig) cleanup() {
+	if c.temporary {
+		_ = os.RemoveAll(c.DataDir) // best effort: it is a private temporary directory
+	}
+}

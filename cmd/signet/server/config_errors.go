@@ -1,0 +1,151 @@
+//go:build linux || darwin
+
+package server
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// fieldError reports an invalid value in a configuration field.
+type fieldError struct {
+	field string
+	err   error
+	block [2]string // type and label of the enclosing block; empty matches any
+}
+
+func (e *fieldError) Error() string { return e.field + ": " + e.err.Error() }
+func (e *fieldError) Unwrap() error { return e.err }
+
+func fieldErrorf(field, format string, args ...any) error {
+	return &fieldError{field: field, err: fmt.Errorf(format, args...)}
+}
+
+// blockFieldErrorf is like fieldErrorf, for a field name that occurs in several blocks.
+func blockFieldErrorf(block, label, field, format string, args ...any) error {
+	return &fieldError{field: field, err: fmt.Errorf(format, args...), block: [2]string{block, label}}
+}
+
+// syntaxErrors converts HCL diagnostics to errors with a file and line.
+func syntaxErrors(err error) []error {
+	var all hcl.Diagnostics
+	if !errors.As(err, &all) || slices.ContainsFunc(all, func(d *hcl.Diagnostic) bool { return d.Subject == nil }) {
+		return []error{fmt.Errorf("configuration: %w", err)}
+	}
+	var out []error
+	for _, d := range all {
+		text := strings.TrimSuffix(strings.ReplaceAll(d.Detail, "\n", " "), ".")
+		switch d.Summary {
+		case "Missing newline after argument":
+			text = `each field needs a line of its own, and a value such as "64MiB" or "24h" needs quotes`
+		case "Variables not allowed":
+			text = "a string needs quotes, such as \"n1\""
+		}
+		out = append(out, &lineError{d.Subject.Filename, d.Subject.Start.Line, fmt.Errorf("%s; %s", strings.ToLower(d.Summary), text)})
+	}
+	return out
+}
+
+// lineError is an error at a line of the configuration file. line is 0 if the field is not in the
+// file.
+type lineError struct {
+	file string
+	line int
+	err  error
+}
+
+func (e *lineError) Error() string {
+	if e.line == 0 {
+		return fmt.Sprintf("configuration: %s: %v", e.file, e.err)
+	}
+	return fmt.Sprintf("configuration: %s:%d: %v", e.file, e.line, e.err)
+}
+
+func (e *lineError) Unwrap() error { return e.err }
+
+// withLine adds the file and line to a fieldError.
+func (c *serverConfig) withLine(err error) error {
+	var wrong *fieldError
+	var done *lineError
+	if c.file == "" || !errors.As(err, &wrong) || errors.As(err, &done) {
+		return err
+	}
+	line := 0
+	if c.body != nil {
+		line = lineIn(c.body, wrong.field, wrong.block, wrong.block[0] == "")
+	}
+	return &lineError{c.file, line, err}
+}
+
+// lineIn returns the line of the first attribute or block named field, or 0. Unless inside is
+// set, it searches only within the block of the given type and label.
+func lineIn(body *hclsyntax.Body, field string, block [2]string, inside bool) int {
+	first := 0
+	found := func(line int) {
+		if line != 0 && (first == 0 || line < first) {
+			first = line
+		}
+	}
+	if a := body.Attributes[field]; a != nil && inside {
+		found(a.NameRange.Start.Line)
+	}
+	for _, b := range body.Blocks {
+		if b.Type == field && inside {
+			found(b.TypeRange.Start.Line)
+		}
+		found(lineIn(b.Body, field, block, inside || b.Type == block[0] && slices.Contains(b.Labels, block[1])))
+	}
+	return first
+}
+
+// collectErrors combines syntax errors with the joined errors in err, sorted by line. If there are
+// syntax errors, it drops other errors on the same line or without a line, since they may be
+// consequences.
+func (c *serverConfig) collectErrors(syntax []error, err error) error {
+	all := slices.Clone(syntax)
+	for _, one := range flattenErrors(err) {
+		one = c.withLine(one)
+		follows := slices.ContainsFunc(syntax, func(err error) bool { return lineOf(one) == 0 || lineOf(one) == lineOf(err) })
+		if !follows {
+			all = append(all, one)
+		}
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	// Errors without a line sort last.
+	slices.SortStableFunc(all, func(a, b error) int { return cmp.Compare(uint(lineOf(a)-1), uint(lineOf(b)-1)) })
+	return cli.ErrorList(all)
+}
+
+// lineOf returns the line of a lineError, or 0.
+func lineOf(err error) int {
+	if at := (*lineError)(nil); errors.As(err, &at) {
+		return at.line
+	}
+	return 0
+}
+
+// flattenErrors recursively splits an error created by errors.Join.
+func flattenErrors(err error) []error {
+	if err == nil {
+		return nil
+	}
+	many, ok := err.(interface{ Unwrap() []error })
+	if _, is := err.(*fieldError); !ok || is {
+		return []error{err}
+	}
+	var out []error
+	for _, one := range many.Unwrap() {
+		out = append(out, flattenErrors(one)...)
+	}
+	return out
+}

@@ -1,0 +1,48 @@
+//go:build linux || darwin
+
+package server
+
+import (
+	"errors"
+	"path/filepath"
+	"time"
+
+	"github.com/signet-kms/signet/kms"
+)
+
+// snapshotsConfig is the snapshots block, which schedules backups on the leader.
+type snapshotsConfig struct {
+	Directory string `hcl:"directory,optional"` // default: data_dir/snapshots
+	Every     string `hcl:"every,optional"`     // default: 24h
+	Keep      int    `hcl:"keep,optional"`      // default: 7
+
+	every time.Duration
+}
+
+func (c *serverConfig) checkSnapshots() error {
+	s := c.Snapshots
+	if s == nil {
+		return nil
+	}
+	setDefault(&s.Directory, filepath.Join(c.DataDir, "snapshots"))
+	setDefault(&s.Every, "24h")
+	var found []error
+	var err error
+	if s.every, err = time.ParseDuration(s.Every); err != nil || s.every < kms.MinBackupEvery {
+		found = append(found, fieldErrorf("every", "%q is not a duration of at least %s, such as 24h", s.Every, kms.MinBackupEvery))
+	}
+	if s.Keep == 0 {
+		s.Keep = 7
+	}
+	if s.Keep < 1 {
+		found = append(found, fieldErrorf("keep", "at least one snapshot is kept, not %d", s.Keep))
+	}
+	return errors.Join(found...)
+}
+
+func (c *serverConfig) schedule() kms.BackupPlan {
+	if c.Snapshots == nil {
+		return kms.BackupPlan{}
+	}
+	return kms.BackupPlan{Dir: c.Snapshots.Directory, Every: c.Snapshots.every, Keep: c.Snapshots.Keep}
+}

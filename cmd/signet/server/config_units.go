@@ -1,0 +1,56 @@
+//go:build linux || darwin
+
+package server
+
+import (
+	"errors"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// splitUnit splits "1.5 GiB" into a number and a lower-case unit. It rejects "1.000", which means
+// one thousand in many locales.
+func splitUnit(text string) (number float64, unit string, ok bool) {
+	unit = strings.TrimLeft(text, "0123456789.")
+	digits := text[:len(text)-len(unit)]
+	_, fraction, _ := strings.Cut(digits, ".")
+	number, err := strconv.ParseFloat(digits, 64)
+	return number, strings.ToLower(strings.TrimSpace(unit)), err == nil && len(fraction) < 3
+}
+
+// parseSize reads a positive number of bytes. K, M, G and T are powers of 1024, as
+// in logrotate and systemd, and so are Ki and KiB; kB, MB, GB and TB are powers of 1000.
+func parseSize(text string) (int64, error) {
+	units := map[string]float64{"": 1, "b": 1}
+	for i, prefix := range []string{"k", "m", "g", "t"} {
+		binary := math.Pow(1024, float64(i+1))
+		units[prefix], units[prefix+"i"], units[prefix+"ib"], units[prefix+"b"] = binary, binary, binary, math.Pow(1000, float64(i+1))
+	}
+	number, unit, ok := splitUnit(text)
+	size := number * units[unit]
+	if !ok || size < 1 || size >= 1<<62 {
+		return 0, errors.New(`is not a size such as "64MiB" or "20GB"; for the default leave the field out`)
+	}
+	return int64(size), nil
+}
+
+// parseAge parses a duration of at least a second, in Go syntax or in hours, days, weeks or
+// years. A year is 366 days, so that retention is never too short.
+func parseAge(text string) (time.Duration, error) {
+	const day, week, year = 24, 7 * 24, 366 * 24
+	hours := map[string]float64{
+		"h": 1, "hour": 1, "hours": 1, "d": day, "day": day, "days": day,
+		"w": week, "week": week, "weeks": week, "y": year, "year": year, "years": year,
+	}
+	number, unit, ok := splitUnit(text)
+	d, err := time.ParseDuration(text)
+	if n := number * hours[unit]; n > 0 && n <= 200*year {
+		d, err = time.Duration(n*float64(time.Hour)), nil
+	}
+	if !ok || err != nil || d < time.Second {
+		return 0, errors.New(`is not a duration such as "12h" or "90d"; for the default leave the field out`)
+	}
+	return d, nil
+}

@@ -1,0 +1,68 @@
+//go:build linux || darwin
+
+package server
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"net/http"
+	"net/netip"
+	"sync/atomic"
+
+	"github.com/signet-kms/signet/api"
+)
+
+// limitedConn is a connection tracked by a limitedListener. Its times come from
+// limitedListener.now.
+type limitedConn struct {
+	net.Conn
+	l        *limitedListener
+	source   netip.Prefix
+	accepted int64        // time of Accept
+	reserved bool         // in the reserve: serves only health checks
+	idle     atomic.Int64 // time it became idle; 0 while serving a request
+}
+
+func (c *limitedConn) Close() error {
+	defer c.l.unregister(c)
+	return c.Conn.Close()
+}
+
+// CloseWrite lets net/http half-close the connection before it hangs up on a client that is still
+// sending.
+func (c *limitedConn) CloseWrite() error {
+	if tcp, ok := c.Conn.(*net.TCPConn); ok {
+		return tcp.CloseWrite()
+	}
+	return nil
+}
+
+// trackConnections makes web record when connections become idle, and restricts reserved connections to
+// health checks.
+func trackConnections(web *http.Server) {
+	web.ConnState = func(conn net.Conn, state http.ConnState) {
+		c := asLimitedConn(conn)
+		switch {
+		case c == nil:
+		case state == http.StateActive:
+			c.idle.Store(0)
+		case state == http.StateIdle:
+			c.idle.Store(c.l.now())
+		}
+	}
+	web.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
+		if c := asLimitedConn(conn); c != nil && c.reserved {
+			return api.ForHealthAlone(ctx)
+		}
+		return ctx
+	}
+}
+
+func asLimitedConn(conn net.Conn) *limitedConn {
+	if t, ok := conn.(*tls.Conn); ok {
+		conn = t.NetConn()
+	}
+	c, _ := conn.(*limitedConn)
+	return c
+}

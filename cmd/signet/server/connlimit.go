@@ -1,0 +1,184 @@
+//go:build linux || darwin
+
+package server
+
+import (
+	"net"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// defaultConnections is the default limit on client connections. The limit keeps file descriptors
+// available for the raft log and the audit log.
+const defaultConnections = 4096
+
+// limitedListener limits the number of open connections. A source may hold at most perSource, and
+// no more than remain free for others: one source gets half, two get a third each, so there is
+// always room for a new one. At the limit, the longest-idle connection is evicted.
+//
+// If none is idle, the new connection goes into a small reserve that serves only health checks.
+type limitedListener struct {
+	net.Listener
+	limit, perSource int
+	refused          *atomic.Uint64 // counts connections placed in the reserve
+	started          time.Time
+
+	mu      sync.Mutex
+	open    connections
+	reserve connections
+}
+
+// Limits for the reserve. Its connections serve one request each, and the oldest is evicted
+// first.
+const (
+	reserveSize      = 64
+	reservePerSource = 8
+)
+
+// connections is a set of open connections, guarded by limitedListener.mu.
+type connections struct {
+	all    map[*limitedConn]struct{}
+	source map[netip.Prefix]int // source → number of connections
+}
+
+func newConnections() connections {
+	return connections{map[*limitedConn]struct{}{}, map[netip.Prefix]int{}}
+}
+
+func newLimitedListener(l net.Listener, most, perSource int, refused *atomic.Uint64) *limitedListener {
+	return &limitedListener{
+		Listener: l, limit: most, perSource: perSource, refused: refused, started: time.Now(),
+		open: newConnections(), reserve: newConnections(),
+	}
+}
+
+func (l *limitedListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	c := &limitedConn{Conn: conn, l: l, source: sourceOf(conn.RemoteAddr()), accepted: l.now()}
+	c.idle.Store(c.accepted)
+	if evicted := l.register(c); evicted != nil {
+		_ = evicted.Close()
+	}
+	return c, nil
+}
+
+// register registers c. It returns the connection evicted to make room, if any, for the caller to
+// close.
+func (l *limitedListener) register(c *limitedConn) (evicted *limitedConn) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	own, free := l.open.source[c.source]+1, l.limit-len(l.open.all)-1
+	switch {
+	case own > l.perSource || own > max(free, 1):
+		evicted = l.open.longestIdle(c.source)
+	case free < 0:
+		evicted = l.open.longestIdle(l.open.largestSource())
+	default:
+		l.open.add(c)
+		return nil
+	}
+	if evicted != nil {
+		l.open.remove(evicted)
+		l.open.add(c)
+		return evicted
+	}
+	l.refused.Add(1)
+	c.reserved = true
+	if l.reserve.source[c.source] >= reservePerSource {
+		evicted = l.reserve.oldest(c.source)
+	} else if len(l.reserve.all) >= reserveSize {
+		evicted = l.reserve.oldest(l.reserve.largestSource())
+	}
+	if evicted != nil {
+		l.reserve.remove(evicted)
+	}
+	l.reserve.add(c)
+	return evicted
+}
+
+func (l *limitedListener) unregister(c *limitedConn) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.open.remove(c)
+	l.reserve.remove(c)
+}
+
+func (l *limitedListener) now() int64 { return int64(time.Since(l.started)) + 1 }
+
+func (s *connections) add(c *limitedConn) {
+	s.all[c] = struct{}{}
+	s.source[c.source]++
+}
+
+// remove deletes c from the set if it is present.
+func (s *connections) remove(c *limitedConn) {
+	if _, there := s.all[c]; !there {
+		return
+	}
+	delete(s.all, c)
+	if s.source[c.source]--; s.source[c.source] == 0 {
+		delete(s.source, c.source)
+	}
+}
+
+// largestSource returns the source with the most idle connections or, if none is idle, the most
+// connections.
+func (s *connections) largestSource() (found netip.Prefix) {
+	idle := map[netip.Prefix]int{}
+	for c := range s.all {
+		if c.idle.Load() != 0 {
+			idle[c.source]++
+		}
+	}
+	if len(idle) == 0 {
+		idle = s.source
+	}
+	most := 0
+	for source, n := range idle {
+		if n > most {
+			found, most = source, n
+		}
+	}
+	return found
+}
+
+// longestIdle returns the source's longest-idle connection, or nil if all are busy.
+func (s *connections) longestIdle(source netip.Prefix) (found *limitedConn) {
+	since := int64(0)
+	for c := range s.all {
+		if idle := c.idle.Load(); c.source == source && idle != 0 && (found == nil || idle < since) {
+			found, since = c, idle
+		}
+	}
+	return found
+}
+
+// oldest returns the source's oldest connection.
+func (s *connections) oldest(source netip.Prefix) (found *limitedConn) {
+	for c := range s.all {
+		if c.source == source && (found == nil || c.accepted < found.accepted) {
+			found = c
+		}
+	}
+	return found
+}
+
+// sourceOf returns the prefix under which a peer is counted: its IPv4 address, or its IPv6 /64,
+// since one host can use a whole /64.
+func sourceOf(peer net.Addr) netip.Prefix {
+	ap, err := netip.ParseAddrPort(peer.String())
+	if err != nil {
+		return netip.Prefix{} // peers without an IP address share one source
+	}
+	addr := ap.Addr().Unmap().WithZone("")
+	bits := 64
+	if addr.Is4() {
+		bits = 32
+	}
+	return netip.PrefixFrom(addr, bits).Masked()
+}

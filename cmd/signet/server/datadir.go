@@ -1,0 +1,64 @@
+//go:build linux || darwin
+
+package server
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// makeDataDir creates the data directory if needed. An existing one keeps its mode, since it may
+// be shared and the node's own files are private. The exception is a world-writable, non-sticky
+// directory that we own, where anyone could replace the node's files.
+func (c *serverConfig) makeDataDir() error {
+	if err := os.MkdirAll(c.DataDir, 0o700); err != nil {
+		return fieldErrorf("data_dir", "%w", err)
+	}
+	info, err := os.Stat(c.DataDir)
+	if err == nil && info.Mode()&(fs.ModeSticky|0o002) == 0o002 && int(info.Sys().(*syscall.Stat_t).Uid) == os.Geteuid() {
+		err = os.Chmod(c.DataDir, 0o700)
+	}
+	if err != nil {
+		return fieldErrorf("data_dir", "%w", err)
+	}
+	return nil
+}
+
+// warnAboutDataDir logs a mode or an owner that is probably a mistake.
+func (c *serverConfig) warnAboutDataDir(logger hclog.Logger) {
+	if info, err := os.Stat(c.DataDir); err == nil && info.Mode()&0o006 != 0 {
+		logger.Warn("the data directory is open to other users; run chmod o-rwx on it unless they need it", "data_dir", c.DataDir, "mode", fmt.Sprintf("%04o", info.Mode().Perm()))
+	}
+	if err := c.checkOwner("signet server"); err != nil {
+		logger.Warn("the node runs as root in another user's data directory", "error", err)
+	}
+}
+
+// checkOwner stops command from running as root on another user's data, where it would create files
+// that user cannot read. It also checks the raft directory, because a mounted volume is often
+// owned by root and the service's group.
+func (c *serverConfig) checkOwner(command string) error {
+	if os.Geteuid() != 0 {
+		return nil
+	}
+	for _, dir := range []string{c.DataDir, filepath.Join(c.DataDir, "raft")} {
+		info, err := os.Stat(dir)
+		if err != nil {
+			continue // missing, or reported when it is opened
+		}
+		if owner := info.Sys().(*syscall.Stat_t); owner.Uid != 0 {
+			return cli.WithHints(fmt.Errorf("%s belongs to user %d, who could not read files that root creates there", dir, owner.Uid),
+				fmt.Sprintf("run it as that user, for instance: setpriv --reuid %d --regid %d --clear-groups %s …", owner.Uid, owner.Gid, command),
+				"if the node itself runs as root, give the directory to root",
+			)
+		}
+	}
+	return nil
+}

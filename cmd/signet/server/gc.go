@@ -1,0 +1,134 @@
+//go:build linux || darwin
+
+package server
+
+import (
+	"os"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"sync/atomic"
+	"time"
+)
+
+// GC targets, as the percentage by which the heap may outgrow the live data. A fresh node has a
+// few megabytes live, and collecting hundreds of times a minute reduces signing throughput. With
+// 100,000 tokens it has about 100 MB live, and a heap four times that size wastes memory.
+//
+// A write produces about 30 KiB of garbage, hundreds of megabytes a second under load, and the
+// cost of a collection depends on the live heap, not on the garbage. A busy node therefore gets
+// gcBusyRoom of headroom (about that of a quiet node with 50 MiB live), unless its quiet target
+// is larger. The target drops again when the load ends.
+//
+// Above 200 MiB live, headroom is fixed at gcHugeRoom, but is at least gcHugeHeap percent, so
+// that a machine sized for a large state does not need a multiple of it under load.
+const (
+	smallHeap    = 48 << 20 // bytes live
+	gcSmallHeap  = 300
+	gcLargeHeap  = 150
+	gcInterval   = 2 * time.Second
+	gcHysteresis = smallHeap / 4
+
+	gcBusy     = 2         // collections per gcInterval that count as busy
+	gcBusyRoom = 160 << 20 // bytes
+	gcBusyHeap = 1000      // percent, at most
+	gcStep     = 50        // percent; smaller changes are ignored
+
+	gcHugeRoom = 300 << 20 // bytes
+	gcHugeHeap = 30        // percent, at least
+)
+
+// tuneGC adjusts the GC target as the heap grows and shrinks, until stop is called. It does
+// nothing if GOGC is set.
+func tuneGC() (stop func()) {
+	if os.Getenv("GOGC") != "" {
+		return func() {}
+	}
+	debug.SetGCPercent(gcSmallHeap)
+	done, collected := make(chan struct{}), make(chan struct{}, 1)
+	watched := watchCollections(collected)
+	go func() {
+		tick := time.NewTicker(gcInterval)
+		defer tick.Stop()
+		last := time.Now()
+		for percent, before := gcSmallHeap, uint64(0); ; {
+			ticked := false
+			select {
+			case <-tick.C:
+				ticked = true
+			case <-collected:
+			case <-done:
+				watched.Store(false)
+				return
+			}
+			live, cycles := heapStats()
+			count := cycles - before
+			if ticked {
+				before = cycles
+			} else {
+				// React to a burst of writes now, to avoid many collections before the next tick.
+				soon := time.Since(last) < gcInterval/gcBusy
+				if last = time.Now(); !soon {
+					continue
+				}
+				count = max(count, gcBusy)
+			}
+			if next := gcPercent(percent, live, count); next != percent {
+				percent = next
+				debug.SetGCPercent(percent)
+			}
+		}
+	}()
+	return func() { close(done) }
+}
+
+// watchCollections does a non-blocking send on collected after each garbage collection, until
+// watched is set to false.
+func watchCollections(collected chan<- struct{}) (watched *atomic.Bool) {
+	watched = new(atomic.Bool)
+	watched.Store(true)
+	type canary struct{ _ [16]byte } // large enough to bypass the tiny allocator
+	var again func(*canary)
+	again = func(c *canary) {
+		if !watched.Load() {
+			return
+		}
+		select {
+		case collected <- struct{}{}:
+		default:
+		}
+		runtime.SetFinalizer(c, again) // re-arm for the next collection
+	}
+	runtime.SetFinalizer(new(canary), again)
+	return watched
+}
+
+// gcPercent returns the next GC target, given the current one, the live bytes and the collections
+// since the last tick. Hysteresis keeps it stable near a threshold.
+func gcPercent(current int, live, cycles uint64) int {
+	if huge := 100 * gcHugeRoom / max(live, 1); huge < gcLargeHeap {
+		return max(int(huge), gcHugeHeap)
+	}
+	quiet := gcSmallHeap
+	if live > smallHeap+gcHysteresis || live >= smallHeap-gcHysteresis && current <= gcLargeHeap {
+		quiet = gcLargeHeap
+	}
+	busy := int(min(gcBusyHeap, 100*gcBusyRoom/max(live, 1)))
+	switch {
+	case cycles*uint64(current) < gcBusy*uint64(quiet) || busy <= quiet: // the quiet target would cause fewer than gcBusy collections
+		return quiet
+	case current > quiet && max(current-busy, busy-current) < gcStep:
+		return current
+	}
+	return busy
+}
+
+// heapStats returns the live bytes after the last collection and the number of automatic collections.
+func heapStats() (live, cycles uint64) {
+	s := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/cycles/automatic:gc-cycles"}}
+	metrics.Read(s)
+	if s[0].Value.Kind() != metrics.KindUint64 || s[1].Value.Kind() != metrics.KindUint64 {
+		return 0, 0
+	}
+	return s[0].Value.Uint64(), s[1].Value.Uint64()
+}

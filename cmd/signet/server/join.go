@@ -1,0 +1,129 @@
+//go:build linux || darwin
+
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/api"
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/members"
+)
+
+// raftConfig is the raft block, which lists the nodes to join through at startup.
+type raftConfig struct {
+	RetryJoin []retryJoinConfig `hcl:"retry_join,block"`
+}
+
+// retryJoinConfig names one node of the cluster to join.
+type retryJoinConfig struct {
+	LeaderAPIAddr    string `hcl:"leader_api_addr"`
+	LeaderCACertFile string `hcl:"leader_ca_cert_file,optional"`
+	JoinTokenFile    string `hcl:"join_token_file"`
+}
+
+// admit asks the cluster node at address to admit this node.
+func admit(ctx context.Context, address, caCert string, req *members.AdmitRequest) (*members.AdmitResponse, error) {
+	c, err := client.New(client.Config{Addresses: []string{address}, CACertPEM: []byte(caCert)})
+	if err != nil {
+		return nil, fmt.Errorf("%w: leader_api_addr: %w", errs.BadRequest, err)
+	}
+	defer c.Close()
+	out, err := c.Raft().Admit(ctx, wire.AdmitRequest{
+		TokenID: req.TokenID, Proof: req.Proof, NodeID: req.NodeID, Incarnation: req.Incarnation, CSR: req.CSR, ClusterAddr: req.Address, APIAddr: req.APIAddress, FeatureLevel: req.Level,
+	})
+	var refused *client.Error
+	switch {
+	case err == nil:
+		return &members.AdmitResponse{Certificate: out.Certificate, Roster: out.Roster, Proof: out.Proof}, nil
+	case errors.As(err, &refused) && refused.Code == wire.InvalidCredentials:
+		return nil, errs.Rephrase(errs.InvalidCredentials, strings.Join(refused.Errors, "; "))
+	case errors.As(err, &refused) && refused.Code == wire.ClusterLevel:
+		return nil, errs.Rephrase(errs.ClusterLevel, strings.Join(refused.Errors, "; "))
+	case errors.As(err, &refused) && refused.Code == wire.BadRequest:
+		return nil, errs.Rephrase(errs.BadRequest, strings.Join(refused.Errors, "; "))
+	case errors.As(err, &refused) && refused.Code == wire.NotInitialized:
+		return nil, errs.Rephrase(errs.NotAdmitted, address+" is in no cluster itself, or is this node: name a node that is in the cluster")
+	case errors.As(err, &refused):
+		return nil, errs.Rephrase(errs.NotAdmitted, fmt.Sprintf("%s does not admit this node: %s", address, strings.Join(refused.Errors, "; ")))
+	}
+	return nil, errs.Rephrase(errs.NotAdmitted, fmt.Sprintf("this node cannot ask %s to admit it: %v", address, err))
+}
+
+// admitter returns the function that sends join requests, or nil for a development node.
+func (c *serverConfig) admitter() api.Admitter {
+	if c.dev {
+		return nil
+	}
+	if c.Raft == nil || len(c.Raft.RetryJoin) == 0 {
+		return admit
+	}
+	// Join requests to an uninitialized node are unauthenticated. With retry_join configured,
+	// contact only the addresses listed there.
+	return func(ctx context.Context, address, caCert string, req *members.AdmitRequest) (*members.AdmitResponse, error) {
+		for _, at := range c.Raft.RetryJoin {
+			if strings.EqualFold(strings.TrimRight(at.LeaderAPIAddr, "/"), strings.TrimRight(address, "/")) {
+				return admit(ctx, address, caCert, req)
+			}
+		}
+		return nil, errs.Rephrase(errs.BadRequest, "the configuration of this node has retry_join, and it joins only through an address that is named there")
+	}
+}
+
+const joinRetryInterval = 2 * time.Second
+
+// retryJoin tries each retry_join address in turn until one admits this node, the node is
+// initialized some other way, or ctx is done.
+func (c *serverConfig) retryJoin(ctx context.Context, service *kms.Service, logger hclog.Logger) {
+	if c.Raft == nil || len(c.Raft.RetryJoin) == 0 || service.Core.Replica.Initialized() {
+		return
+	}
+	last := ""
+	for ctx.Err() == nil && !service.Core.Replica.Initialized() {
+		for _, at := range c.Raft.RetryJoin {
+			err := joinAt(ctx, service, at)
+			if err == nil {
+				logger.Info("joined the cluster", "through", at.LeaderAPIAddr)
+				return
+			}
+			service.Core.Replica.NotAdmitted(err)
+			if text := err.Error(); text != last && ctx.Err() == nil {
+				last = text
+				logger.Warn("could not join the cluster, trying again", "through", at.LeaderAPIAddr, "error", err)
+			}
+		}
+		select {
+		case <-time.After(joinRetryInterval):
+		case <-ctx.Done():
+		}
+	}
+}
+
+func joinAt(ctx context.Context, service *kms.Service, at retryJoinConfig) error {
+	token, err := cli.ReadSecretFile(at.JoinTokenFile)
+	if err != nil {
+		return fmt.Errorf("join_token_file: %w", err)
+	}
+	var caCert []byte
+	if at.LeaderCACertFile != "" {
+		if caCert, err = savedtext.ReadPEM(at.LeaderCACertFile); err != nil {
+			return fmt.Errorf("leader_ca_cert_file: %w", err)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	return service.Members.Join(ctx, kms.Origin{Method: "START", Path: "sys/storage/raft/join"}, token, func(ctx context.Context, req *members.AdmitRequest) (*members.AdmitResponse, error) {
+		return admit(ctx, at.LeaderAPIAddr, string(caCert), req)
+	})
+}

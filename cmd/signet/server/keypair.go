@@ -1,0 +1,72 @@
+//go:build linux || darwin
+
+package server
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/signet-kms/signet/client/savedtext"
+)
+
+// keyPair is the listener's certificate chain and private key. It is immutable.
+type keyPair struct {
+	tls               *tls.Certificate
+	chain             []*x509.Certificate // the leaf first
+	certFile, keyFile string
+}
+
+// readKeyPair reads a certificate and its key. It rejects a world-readable key file.
+func readKeyPair(certFile, keyFile string) (*keyPair, error) {
+	if info, err := os.Stat(keyFile); err == nil && info.Mode().Perm()&0o007 != 0 {
+		return nil, fieldErrorf("tls_key_file", "%s can be read by everybody (mode %04o); run chmod 600 on it", keyFile, info.Mode().Perm())
+	}
+	var loaded tls.Config
+	if err := savedtext.AddKeyPair(&loaded, certFile, keyFile); err != nil {
+		return nil, fieldErrorf("tls_cert_file", "%s with tls_key_file %s: %v", certFile, keyFile, err)
+	}
+	p := &keyPair{tls: &loaded.Certificates[0], certFile: certFile, keyFile: keyFile}
+	for _, der := range p.tls.Certificate {
+		// crypto/tls has already parsed the leaf. Tolerate other certificates that Go cannot
+		// parse, since clients may accept them.
+		if cert, err := x509.ParseCertificate(der); err == nil {
+			p.chain = append(p.chain, cert)
+		}
+	}
+	return p, nil
+}
+
+// expiry returns the earliest NotAfter in the chain.
+func (p *keyPair) expiry() time.Time {
+	return slices.MinFunc(p.chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
+}
+
+// mayReplace returns an error if p is outside its validity period and old is not. The leaf is
+// also compared on its own, because clients may find a path around an expired intermediate.
+func (p *keyPair) mayReplace(old *keyPair, now time.Time) error {
+	switch {
+	case checkDates(now, old.chain...) == nil:
+		return checkDates(now, p.chain...)
+	case checkDates(now, old.chain[0]) == nil:
+		return checkDates(now, p.chain[0])
+	}
+	return nil
+}
+
+// checkDates returns an error for the first certificate that is not valid at now.
+func checkDates(now time.Time, certs ...*x509.Certificate) error {
+	for _, cert := range certs {
+		why := "has expired"
+		if now.Before(cert.NotBefore) {
+			why = "is not valid yet"
+		} else if !now.After(cert.NotAfter) {
+			continue
+		}
+		return fieldErrorf("tls_cert_file", "the certificate is valid from %s to %s, and not now: %q %s",
+			cert.NotBefore.Format(time.DateOnly), cert.NotAfter.Format(time.DateOnly), cert.Subject, why)
+	}
+	return nil
+}

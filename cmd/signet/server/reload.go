@@ -1,0 +1,83 @@
+//go:build linux || darwin
+
+package server
+
+import (
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/clock"
+)
+
+// catchSignals keeps SIGHUP and SIGPIPE from killing the process, including during startup and
+// shutdown, because systemd does not restart a service killed by either. A SIGHUP during startup
+// is buffered in the returned channel.
+func catchSignals() <-chan os.Signal {
+	// signal.Ignore would be inherited by exec seals.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	return hangups
+}
+
+// reloadOnHangup rotates the audit log at each SIGHUP, and then reloads the configuration
+// file if there is one.
+func (c *serverConfig) reloadOnHangup(hangups <-chan os.Signal, logger hclog.Logger, service *kms.Service) (stop func()) {
+	done := make(chan struct{})
+	go func() {
+		for {
+			select {
+			case <-hangups:
+			case <-done:
+				return
+			}
+			service.Sys.RotateAuditLogOnSignal()
+			if !c.dev {
+				c.reload(logger)
+			}
+		}
+	}()
+	return func() { close(done) }
+}
+
+// reload applies the log level and the certificate independently, so that an error elsewhere in
+// the file does not block a renewed certificate.
+func (c *serverConfig) reload(logger hclog.Logger) {
+	fresh := &serverConfig{file: c.file}
+	fileErr := fresh.read()
+	if level := hclog.LevelFromString(fresh.LogLevel); level != hclog.NoLevel && !fresh.incomplete {
+		logger.SetLevel(level)
+	}
+	if fileErr == nil && fresh.listener.TLSDisable != c.listener.TLSDisable {
+		fileErr = fresh.withLine(fieldErrorf("listener", "turning TLS on or off needs a restart"))
+	}
+	if fileErr != nil {
+		logger.Error("could not reload all of the configuration", "error", fileErr)
+	}
+	if err := c.reloadCertificate(logger, fresh.listener); err != nil {
+		logger.Error("could not reload the certificate; the one in use stays", "error", fresh.withLine(err))
+	} else if fileErr == nil {
+		logger.Info("reloaded the certificate and the log level")
+	}
+}
+
+// reloadCertificate loads the files named in l. If there are none, as after a syntax error, it
+// reloads the current certificate's files.
+func (c *serverConfig) reloadCertificate(logger hclog.Logger, l listenerConfig) error {
+	old := c.cert.current.Load()
+	if old == nil {
+		return nil
+	}
+	if l.TLSCertFile == "" || l.TLSKeyFile == "" {
+		l.TLSCertFile, l.TLSKeyFile = old.certFile, old.keyFile
+	}
+	pair, err := readKeyPair(l.TLSCertFile, l.TLSKeyFile)
+	if err != nil {
+		return err
+	}
+	return c.cert.replace(logger, pair, clock.Now())
+}

@@ -1,0 +1,100 @@
+package transitcmd
+
+import (
+	"errors"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// signFlags adds the flags shared by sign and verify.
+func signFlags(cmd *cobra.Command, o *wire.SignOptions) {
+	HashFlags(cmd, o)
+	cli.AddBoolFlag(cmd, &o.Prehashed, "prehashed", "the input is already a hash, as raw bytes")
+	cmd.Flags().Var(saltFlag{&o.SaltLength}, "salt", "RSA PSS: length in bytes, hash, or auto (default)")
+}
+
+// HashFlags adds --hash, --padding and --marshaling.
+func HashFlags(cmd *cobra.Command, o *wire.SignOptions) {
+	cmd.Flags().Var(cli.ChoiceFlag{To: &o.HashAlgorithm, Choices: []string{
+		wire.HashSHA2_224, wire.HashSHA2_256, wire.HashSHA2_384, wire.HashSHA2_512,
+		wire.HashSHA3_224, wire.HashSHA3_256, wire.HashSHA3_384, wire.HashSHA3_512, wire.HashSHA1, wire.HashNone,
+	}}, "hash", "hash of the input: sha2-256 (default), sha2-384, sha2-512, sha3-256, …")
+	cmd.Flags().Var(cli.ChoiceFlag{To: &o.SignatureAlgorithm, Choices: []string{wire.PaddingPSS, wire.PaddingPKCS1v15}}, "padding", "RSA: pss (default) or pkcs1v15")
+	cmd.Flags().Var(cli.ChoiceFlag{To: &o.MarshalingAlgorithm, Choices: []string{wire.MarshalingASN1, wire.MarshalingJWS}}, "marshaling", "asn1 (default) or jws")
+}
+
+func keyVersionFlag(cmd *cobra.Command, to *wire.Int) {
+	cmd.Flags().Var(versionFlag{to}, "key-version", "use version `N` of the key (0: the current version)")
+}
+
+func aadFlag(cmd *cobra.Command, to *wire.Bytes) {
+	cmd.Flags().Var(bytesFlag{to}, "aad", "associated data: this `text` is not encrypted, but needed again to decrypt")
+}
+
+// versionFlag accepts a key version. 0 selects the default version and leaves the field unset.
+type versionFlag struct{ to *wire.Int }
+
+func (f versionFlag) String() string {
+	if f.to == nil || !f.to.Set {
+		return ""
+	}
+	return strconv.FormatInt(f.to.Value, 10)
+}
+
+func (f versionFlag) Set(text string) error {
+	n, err := strconv.ParseUint(text, 10, 31)
+	if err != nil {
+		return errors.New("want the number of a version, or 0 for the current one")
+	}
+	*f.to = wire.Int{}
+	if n > 0 {
+		*f.to = wire.IntOf(int(n))
+	}
+	return nil
+}
+
+func (f versionFlag) Type() string { return "N" }
+
+// bytesFlag sends its text as bytes. An empty value leaves the field unset.
+type bytesFlag struct{ to *wire.Bytes }
+
+func (f bytesFlag) String() string { return "" }
+
+func (f bytesFlag) Set(text string) error {
+	*f.to = wire.Bytes{}
+	if text != "" {
+		*f.to = wire.BytesOf([]byte(text))
+	}
+	return nil
+}
+
+func (f bytesFlag) Type() string { return "text" }
+
+// saltFlag accepts an RSA-PSS salt length.
+type saltFlag struct{ to *wire.String }
+
+func (f saltFlag) String() string {
+	if f.to == nil {
+		return ""
+	}
+	return f.to.Value
+}
+
+func (f saltFlag) Set(text string) error {
+	if n, err := strconv.Atoi(text); text != wire.SaltAuto && text != wire.SaltHash && (err != nil || n < 0) {
+		return errors.New("want auto, hash or a length in bytes")
+	}
+	*f.to = wire.StringOf(text)
+	return nil
+}
+
+func (f saltFlag) Type() string { return "length" }
+
+// MountFlag adds --mount to cmd.
+func MountFlag(cmd *cobra.Command) *string {
+	return cmd.Flags().String("mount", "transit", "`path` of the transit engine that holds the keys")
+}

@@ -1,0 +1,36 @@
+package transitcmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// macHashes returns the hash functions that HMAC supports.
+func macHashes() []string {
+	return []string{
+		wire.HashSHA2_224, wire.HashSHA2_256, wire.HashSHA2_384, wire.HashSHA2_512,
+		wire.HashSHA3_224, wire.HashSHA3_256, wire.HashSHA3_384, wire.HashSHA3_512,
+	}
+}
+
+func newHMACCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "hmac KEY FILE|-", Short: "compute the HMAC of a file or stdin",
+		Long: `Computes and prints the HMAC of a file, or of stdin with -. Every key, regardless of
+type, has its own HMAC key. To check an HMAC: signet verify --hmac`,
+		Example: "  signet hmac web release.tar\n  signet verify web --hmac vault:v1:qL8c… release.tar",
+	}
+	var req wire.HMACRequest
+	cmd.Flags().Var(cli.ChoiceFlag{To: &req.HashAlgorithm, Choices: macHashes()}, "hash", "hash function: sha2-256 (default), sha2-384, sha2-512, sha3-256, …")
+	keyVersionFlag(cmd, &req.KeyVersion)
+	return onInput(c, cmd, cli.MaxInput, func(ctx context.Context, t client.Transit, key string, input []byte) (result, error) {
+		req.Input = wire.BytesOf(input)
+		mac, err := t.HMAC(ctx, key, req)
+		return result{value: wire.HMACData{HMAC: mac}, table: cli.Line(cli.Printable(mac))}, err
+	})
+}

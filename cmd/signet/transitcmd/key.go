@@ -1,0 +1,133 @@
+package transitcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// NewKeyCommand returns "signet key".
+func NewKeyCommand(c *cli.Env) *cobra.Command {
+	return cli.Group("key", "create, import, list, read, rotate, configure, trim and delete keys",
+		newKeyCreateCommand(c), newKeyImportCommand(c), newKeyImportVersionCommand(c), newKeyListCommand(c), newKeyReadCommand(c),
+		newKeyRotateCommand(c), newKeyConfigCommand(c),
+		newKeyTrimCommand(c), newKeyDeleteCommand(c), newKeyUndeleteCommand(c), newKeyStateCommand(c))
+}
+
+// keyTypes returns the key types that the server supports.
+func keyTypes() []string {
+	return []string{
+		wire.KeyECDSAP256, wire.KeyECDSAP384, wire.KeyECDSAP521, wire.KeyEd25519,
+		wire.KeyRSA2048, wire.KeyRSA3072, wire.KeyRSA4096, wire.KeyAES256GCM,
+		wire.KeyAES128GCM, wire.KeyChaCha20, wire.KeyXChaCha20, wire.KeyHMAC,
+	}
+}
+
+// onKey sets cmd's action to a call that returns a key, and prints the key.
+func onKey(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error)) *cobra.Command {
+	cmd.Args = cli.ExactArgs("NAME")
+	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
+		key, err := do(ctx, t, args[0])
+		if err != nil {
+			return err
+		}
+		return c.Print(key, keyTable(key))
+	})
+}
+
+func newKeyCreateCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "create NAME --type TYPE", Short: "create a key",
+		Long:    "Creates a key. The types are:\n  " + strings.Join(keyTypes(), ", "),
+		Example: "  signet key create web --type ecdsa-p256",
+	}
+	var req wire.KeyCreateRequest
+	cmd.Flags().Var(cli.ChoiceFlag{To: &req.Type, Choices: keyTypes()}, "type", "type of the key (required)")
+	cmd.Flags().Var(cli.DurationFlag{To: &req.AutoRotatePeriod}, "auto-rotate-period", "make a new version this often, such as 30d")
+	size := cmd.Flags().Int("key-size", 0, "with --type hmac: `bytes` of the key, 32 (default) to 512")
+	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+		if req.Type == "" {
+			return wire.KeyData{}, cli.Usage(cmd, "--type is missing: "+strings.Join(keyTypes(), ", "))
+		}
+		if cmd.Flags().Changed("key-size") {
+			if req.Type != wire.KeyHMAC {
+				return wire.KeyData{}, cli.Usage(cmd, "--key-size requires --type hmac")
+			}
+			req.KeySize = wire.IntOf(*size)
+		}
+		key, err := t.CreateKey(ctx, name, req)
+		if err == nil && key.Type != req.Type {
+			// For an existing key the server only warns. Fail, so that the caller does not assume
+			// the key has the requested type.
+			err = fmt.Errorf("the key %s exists already and is of type %s", name, key.Type)
+		}
+		if err == nil && req.KeySize.Set && int64(key.KeySize) != req.KeySize.Value {
+			err = fmt.Errorf("the key %s exists already and has %d bytes", name, key.KeySize)
+		}
+		return key, err
+	})
+}
+
+func newKeyListCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "list", Short: "list the keys", Args: cli.ExactArgs()}
+	deleted := cmd.Flags().Bool("deleted", false, "list deleted keys that can still be undeleted")
+	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, _ []string) error {
+		if *deleted {
+			return listDeleted(ctx, c, t)
+		}
+		names, err := t.ListKeys(ctx)
+		if err != nil {
+			return err
+		}
+		return c.Print(wire.Keys{Keys: names}, cli.Lines(names))
+	})
+}
+
+func newKeyRotateCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "rotate NAME", Short: "make a new version of a key",
+		Long: `Creates a new version of a key. It signs and encrypts from now on, or after the key's
+lead time if one is set. Older versions still verify and decrypt.`}
+	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+		return t.RotateKey(ctx, name)
+	})
+}
+
+func newKeyConfigCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "config NAME", Short: "change the settings of a key",
+		Example: "  signet key config web --min-decryption-version 2\n  signet key config web --deletion-allowed",
+	}
+	f := cmd.Flags()
+	var req wire.KeyConfigRequest
+	decryption := f.Int("min-decryption-version", 0, "versions below `N` neither decrypt nor verify")
+	encryption := f.Int("min-encryption-version", 0, "versions below `N` neither encrypt nor sign (0: only the latest)")
+	deletion := f.Bool("deletion-allowed", false, "the key may be deleted")
+	f.Var(cli.DurationFlag{To: &req.AutoRotatePeriod}, "auto-rotate-period", "make a new version this often, such as 30d (0: never)")
+	f.Var(cli.DurationFlag{To: &req.RotationLeadTime}, "rotation-lead-time", "delay before a new version starts signing, such as 10m (0: none)")
+	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+		cli.SetIfChanged(f.Changed("min-decryption-version"), &req.MinDecryptionVersion, wire.IntOf(*decryption))
+		cli.SetIfChanged(f.Changed("min-encryption-version"), &req.MinEncryptionVersion, wire.IntOf(*encryption))
+		cli.SetIfChanged(f.Changed("deletion-allowed"), &req.DeletionAllowed, wire.BoolOf(*deletion))
+		if req.MinDecryptionVersion.IsZero() && req.MinEncryptionVersion.IsZero() && req.DeletionAllowed.IsZero() && req.AutoRotatePeriod.IsZero() && req.RotationLeadTime.IsZero() {
+			return wire.KeyData{}, cli.Usage(cmd, "give at least one setting to change")
+		}
+		return t.ConfigureKey(ctx, name, req)
+	})
+}
+
+// listDeleted prints the keys that can be undeleted.
+func listDeleted(ctx context.Context, c *cli.Env, t client.Transit) error {
+	keys, err := t.DeletedKeys(ctx)
+	if err != nil {
+		return err
+	}
+	slices.Sort(keys.Keys)
+	return c.Print(keys, cli.DeletedTable(keys))
+}

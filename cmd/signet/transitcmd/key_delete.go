@@ -1,0 +1,109 @@
+package transitcmd
+
+import (
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newKeyDeleteCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "delete NAME [--grace DURATION|--now]", Short: "delete a key",
+		Args: cli.ExactArgs("NAME"),
+		Long: `Deletes a key. First allow it with: signet key config NAME --deletion-allowed
+
+A deleted key cannot be used, and is destroyed after the grace period, seven days by
+default. Until then, signet key undelete restores it. A grace period under seven days
+requires the sudo capability.
+
+--now destroys the key immediately, even if it is already deleted. This cannot be
+undone: the key can never sign again, and its ciphertexts cannot be decrypted.`,
+		Example: "  signet key delete web\n  signet key delete web --grace 30d\n  signet key delete web --now --yes",
+	}
+	f := cmd.Flags()
+	var grace wire.Duration
+	f.Var(cli.DurationFlag{To: &grace}, "grace", "how long it can be undeleted, such as 24h or 30d (default: 7d)")
+	now := f.Bool("now", false, "destroy the key immediately and permanently")
+	yes := f.Bool("yes", false, "with --now: skip the confirmation prompt")
+	return onTransit(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, args []string) error {
+		switch {
+		case *now && grace.Set:
+			return cli.Usage(cmd, "either --grace or --now")
+		case grace.Set && grace.Value == 0:
+			return cli.Usage(cmd, "a grace period of 0 destroys the key at once: use --now")
+		case *yes && !*now:
+			return cli.Usage(cmd, "--yes requires --now")
+		case *now:
+			return destroyKey(ctx, c, t, args[0], *yes)
+		}
+		return deleteKey(ctx, c, t, args[0], grace)
+	})
+}
+
+func deleteKey(ctx context.Context, c *cli.Env, t client.Transit, name string, grace wire.Duration) error {
+	var err error
+	if grace.Set {
+		err = t.DeleteKeyAfter(ctx, name, grace.Value)
+	} else {
+		err = t.DeleteKey(ctx, name)
+	}
+	if err != nil {
+		return err
+	}
+	out := cli.DeleteResult{Deleted: name}
+	text := "deleted: " + cli.Printable(name)
+	// The delete succeeded. Ignore errors here: the caller may lack list permission.
+	if keys, err := t.DeletedKeys(ctx); err == nil {
+		if key, there := keys.KeyInfo[name]; there {
+			out.DestroyTime = &key.DestroyTime
+			text += ", can be undeleted until " + key.DestroyTime.Format(time.RFC3339)
+		}
+	}
+	return c.Print(out, cli.Line(text))
+}
+
+// destroyKey permanently destroys a key, after confirmation.
+func destroyKey(ctx context.Context, c *cli.Env, t client.Transit, name string, confirmed bool) error {
+	if !confirmed && !c.Interactive() {
+		return cli.UsageError("--now destroys the key permanently, and there is no terminal to confirm on", "confirm with: --now --yes")
+	}
+	if !confirmed {
+		if err := c.Confirm(ctx, "this destroys the key "+cli.Printable(name)+" with all its versions, permanently", name); err != nil {
+			return err
+		}
+	}
+	if err := t.DeleteKeyAfter(ctx, name, 0); err != nil {
+		return err
+	}
+	return c.Print(cli.DeleteResult{Deleted: name, Destroyed: true}, cli.Line("destroyed: "+cli.Printable(name)))
+}
+
+func newKeyUndeleteCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "undelete NAME", Short: "restore a deleted key",
+		Long: `Restores a deleted key with all its versions. To see the candidates, run:
+signet key list --deleted`}
+	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+		return t.UndeleteKey(ctx, name)
+	})
+}
+
+func newKeyTrimCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "trim NAME --min-available-version N", Short: "erase the oldest versions of a key permanently",
+		Long: `Permanently erases the versions of a key below N. Disable them first: N must not
+exceed the key's minimum decryption and encryption versions.`,
+		Example: "  signet key config web --min-decryption-version 3 --min-encryption-version 3\n  signet key trim web --min-available-version 3",
+	}
+	from := cmd.Flags().Int("min-available-version", 0, "the oldest version `N` to keep (required)")
+	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+		if *from < 1 {
+			return wire.KeyData{}, cli.Usage(cmd, "--min-available-version is missing or not positive")
+		}
+		return t.TrimKey(ctx, name, *from)
+	})
+}

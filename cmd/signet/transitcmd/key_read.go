@@ -1,0 +1,114 @@
+package transitcmd
+
+import (
+	"context"
+	"crypto"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newKeyReadCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "read NAME", Short: "show a key and its versions", Args: cli.ExactArgs("NAME"),
+		Long: `Shows a key and its newest 100 versions. With --public, prints only the public key, as
+PEM.`,
+	}
+	public := cmd.Flags().Bool("public", false, "print the public key only")
+	version := cmd.Flags().Int("key-version", 0, "show only version `N` (default with --public: the signing version)")
+	all := cmd.Flags().Bool("all-versions", false, "show all versions")
+	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
+		var key wire.KeyData
+		var err error
+		switch {
+		case *version < 0:
+			return cli.Usage(cmd, "--key-version must not be negative")
+		case *all && (*public || *version != 0):
+			return cli.Usage(cmd, "--all-versions cannot be used with --public or --key-version")
+		case *public:
+			return printPublicKey(ctx, c, t, args[0], *version)
+		case *version != 0:
+			key, err = t.ReadKeyVersion(ctx, args[0], *version)
+		case *all:
+			key, err = readAll(ctx, t, args[0])
+		default:
+			key, err = readNewest(ctx, c, t, args[0])
+		}
+		if err != nil {
+			return err
+		}
+		return c.Print(key, keyTable(key))
+	})
+}
+
+// The number of versions shown by default, and the page size used by --all-versions.
+const (
+	shownVersions = 100
+	pageVersions  = 1000
+)
+
+// readNewest reads a key with its newest versions, and prints a note if there are more.
+func readNewest(ctx context.Context, c *cli.Env, t client.Transit, name string) (wire.KeyData, error) {
+	key, err := t.ReadKeyNewest(ctx, name, shownVersions)
+	if all := key.LatestVersion - key.MinAvailableVersion + 1; err == nil && len(key.Keys) < all {
+		c.Note(fmt.Sprintf("the newest %d of %d versions; see all with --all-versions", len(key.Keys), all))
+	}
+	return key, err
+}
+
+// readAll reads a key with all its versions, page by page.
+func readAll(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+	all := wire.KeyVersions{}
+	for after := 0; ; {
+		key, err := t.ReadKeyVersions(ctx, name, after, pageVersions)
+		if err != nil {
+			return wire.KeyData{}, err
+		}
+		for number, v := range key.Keys {
+			all[number] = v
+		}
+		// The first page starts after any trimmed versions.
+		if after = max(after, key.MinAvailableVersion-1) + len(key.Keys); len(key.Keys) == 0 || after >= key.LatestVersion {
+			key.Keys = all
+			return key, nil
+		}
+	}
+}
+
+// publicKey is the result of `signet key read --public`.
+type publicKey struct {
+	Version   int    `json:"version"`
+	KID       string `json:"kid"`
+	PublicKey string `json:"public_key"` // SPKI PEM for every type
+}
+
+func printPublicKey(ctx context.Context, c *cli.Env, t client.Transit, name string, version int) error {
+	signer, err := t.Signer(ctx, name, client.SignerOptions{Version: version})
+	if err != nil {
+		return err
+	}
+	pem, err := spkiPEM(signer.Public())
+	if err != nil {
+		return fmt.Errorf("encode the public key of version %d: %w", signer.Version(), err)
+	}
+	return c.Print(publicKey{signer.Version(), signer.KeyID(), pem}, func(w io.Writer) error {
+		_, err := io.WriteString(w, pem)
+		return err
+	})
+}
+
+// spkiPEM encodes a public key of any type, including Ed25519, in the format openssl reads.
+func spkiPEM(public crypto.PublicKey) (string, error) {
+	der, err := x509.MarshalPKIXPublicKey(public)
+	if err != nil {
+		return "", err
+	}
+	return string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der})), nil
+}

@@ -1,0 +1,57 @@
+package transitcmd
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newKeyStateCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "state NAME VERSION STATE", Short: "change the state of a key version", Args: cli.ExactArgs("NAME", "VERSION", "STATE"),
+		Long: `Changes the state of one version of a key:
+
+  suspended    unusable until set back to active (or retired)
+  retired      verifies and decrypts, but does not sign or encrypt
+  compromised  permanently unusable
+  destroyed    key material is permanently erased; the version must be retired,
+               compromised or pending, and the sudo capability is required
+
+If the latest version cannot sign, no version does: rotate the key to get a new one.`,
+		Example: "  signet key state web 3 suspended --reason 'under inquiry'\n  signet key state web 3 active",
+	}
+	reason := cmd.Flags().String("reason", "", "`text` for the audit log, at most 256 bytes")
+	return onTransit(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, args []string) error {
+		version, err := strconv.ParseUint(args[1], 10, 31)
+		if err != nil || version == 0 {
+			return cli.Usage(cmd, "VERSION is the number of a version, not "+cli.Printable(args[1]))
+		}
+		key, err := t.SetKeyVersionState(ctx, args[0], int(version), args[2], *reason)
+		if cli.CodeOf(err) == wire.BadTransition {
+			return withStateHints(err, args, cmd.Flag("mount").Value.String())
+		}
+		if err != nil {
+			return err
+		}
+		return c.Print(key, keyTable(key))
+	})
+}
+
+// withStateHints adds hints to a rejected state change, suggesting the command to run first or
+// instead. args are the command's arguments.
+func withStateHints(err error, args []string, mount string) error {
+	k := cli.KeyPath{Mount: mount, Name: args[0]}
+	hints := []string{"see the states of its versions with: signet key read " + k.Args()}
+	switch args[2] {
+	case "destroyed":
+		hints = append(hints, "retire it first with: signet key state "+k.Args(args[1], "retired"))
+	case "active", "pending":
+		hints = append(hints, "make a version that signs with: signet key rotate "+k.Args())
+	}
+	return cli.WithHints(err, hints...)
+}

@@ -1,0 +1,80 @@
+package transitcmd
+
+import (
+	"cmp"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func keyTable(key wire.KeyData) func(io.Writer) error {
+	return func(w io.Writer) error {
+		rows := []cli.Row{
+			{"name", key.Name},
+			{"type", key.Type},
+			{"latest version", key.LatestVersion},
+			{"min available version", key.MinAvailableVersion},
+			{"min decryption version", key.MinDecryptionVersion},
+			{"min encryption version", key.MinEncryptionVersion},
+			{"rotates itself every", cli.Seconds(key.AutoRotatePeriod, "never")},
+			{"a new version waits", cli.Seconds(key.RotationLeadTime, "no, it signs at once")},
+			{"deletion allowed", key.DeletionAllowed},
+			{"can", strings.Join(abilities(key), ", ")},
+		}
+		if key.Issuer != "" {
+			rows[len(rows)-1] = cli.Row{"serves", "the issuer " + key.Issuer + ", and nothing else"}
+		}
+		if key.KeySize != 0 {
+			rows = append(rows, cli.Row{"key size", strconv.Itoa(key.KeySize) + " bytes"})
+		}
+		if key.ImportedKey {
+			rows = append(rows, cli.Row{"imported", map[bool]string{true: "yes, and may rotate", false: "yes, and so are its next versions"}[key.ImportedKeyRotates.Value]})
+		}
+		if key.DefaultVersion != 0 && key.DefaultVersion != key.LatestVersion {
+			rows = slices.Insert(rows, 3, cli.Row{"signs and encrypts", "version " + strconv.Itoa(key.DefaultVersion)})
+		}
+		err := cli.Columns(rows...)(w)
+		if err != nil {
+			return err
+		}
+		if _, err := io.WriteString(w, "\n"); err != nil {
+			return err
+		}
+		return cli.Columns(versionRows(key)...)(w)
+	}
+}
+
+func abilities(key wire.KeyData) (out []string) {
+	for _, a := range []struct {
+		has  bool
+		name string
+	}{{key.SupportsSigning, "sign, verify"}, {key.SupportsEncryption, "encrypt"}, {key.SupportsDecryption, "decrypt, rewrap"}, {true, "hmac"}} {
+		if a.has {
+			out = append(out, a.name)
+		}
+	}
+	return out
+}
+
+func versionRows(key wire.KeyData) []cli.Row {
+	rows := []cli.Row{{"VERSION", "CREATED", "STATE", "KID"}}
+	names := slices.SortedFunc(maps.Keys(key.Keys), func(a, b string) int {
+		if len(a) != len(b) {
+			return len(a) - len(b) // longer decimal numbers are greater
+		}
+		return strings.Compare(a, b)
+	})
+	for _, name := range names {
+		v := key.Keys[name]
+		if v.State == "" { // symmetric keys list only their inactive versions
+			v.State = cmp.Or(key.VersionStates[name], wire.StateActive)
+		}
+		rows = append(rows, cli.Row{name, v.CreationTime, v.State, v.KID})
+	}
+	return rows
+}

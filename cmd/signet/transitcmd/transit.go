@@ -1,0 +1,62 @@
+package transitcmd
+
+import (
+	"context"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// CryptoCommands returns the top-level commands that use a key.
+func CryptoCommands(c *cli.Env) []*cobra.Command {
+	return []*cobra.Command{
+		newSignCommand(c), newVerifyCommand(c), newEncryptCommand(c), newDecryptCommand(c),
+		newRewrapCommand(c), newHMACCommand(c),
+	}
+}
+
+// onTransit adds --mount to cmd and sets its action to do, which receives a client for that
+// mount.
+func onTransit(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, t client.Transit, args []string) error) *cobra.Command {
+	mount := MountFlag(cmd)
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		if *mount == "" { // probably an unset shell variable, so do not fall back to the default
+			return cli.Usage(cmd, "--mount is empty")
+		}
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		return do(ctx, cl.Transit(*mount), args)
+	})
+}
+
+// result is the output of a command built with onInput.
+type result struct {
+	value   any                   // JSON output
+	table   func(io.Writer) error // table output
+	verdict error                 // cli.ErrVerdict for a negative result
+}
+
+// onInput sets up a command with the arguments KEY and FILE. Its action reads at most limit bytes
+// from the file or stdin, runs call and prints the result.
+func onInput(c *cli.Env, cmd *cobra.Command, limit int64, call func(ctx context.Context, t client.Transit, key string, input []byte) (result, error)) *cobra.Command {
+	cmd.Args = cli.ExactArgs("KEY", "FILE or - (stdin)")
+	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
+		input, err := c.ReadInput(args[1], limit)
+		if err != nil {
+			return err
+		}
+		out, err := call(ctx, t, args[0], input)
+		if err != nil {
+			return err
+		}
+		if err := c.Print(out.value, out.table); err != nil {
+			return err
+		}
+		return out.verdict
+	})
+}
