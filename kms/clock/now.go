@@ -4,8 +4,8 @@ package clock
 
 import "time"
 
-// Build is added to the version of the program: what kind of build it is.
+// Build is the suffix of the program's version. It is empty in an ordinary build.
 const Build = ""
 
-// Now is the time by the wall clock, with a monotonic reading.
+// Now returns the wall-clock time, with a monotonic reading.
 func Now() time.Time { return time.Now() }

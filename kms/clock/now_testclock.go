@@ -10,11 +10,11 @@ import (
 	"unsafe"
 )
 
-// Build is added to the version of the program: nobody takes it for a release.
+// Build is the suffix of the program's version, so that a test build is not mistaken for a release.
 const Build = "+testclock"
 
-// Now is the time by a wall clock that is as far ahead as the file says. It panics when
-// the file cannot be read: a test that set no clock must not pass.
+// Now returns the time plus the offset in the clock file. It panics if the file is unreadable, so
+// that a test cannot pass with a clock that it failed to set.
 func Now() time.Time {
 	now := time.Now()
 	file := os.Getenv("SIGNET_TESTCLOCK")
@@ -32,9 +32,9 @@ func Now() time.Time {
 	return set(now, ahead.Truncate(time.Second))
 }
 
-// set moves the wall reading of t and leaves its monotonic one, which package time has
-// no way for. A time with both has its seconds since 1885 in bits 30 to 62 of the
-// first word; what comes out is checked.
+// set shifts the wall reading of t but not its monotonic reading, for which package time has no
+// API. It relies on bits 30 to 62 of the first word holding the seconds since 1885, and verifies
+// the result.
 func set(t time.Time, ahead time.Duration) time.Time {
 	moved := t
 	*(*uint64)(unsafe.Pointer(&moved)) += uint64(int64(ahead/time.Second) << 30)

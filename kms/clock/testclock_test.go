@@ -9,8 +9,11 @@ import (
 	"time"
 )
 
-// A clock that is set leaves the monotonic one as it is.
+// Setting the clock does not affect the monotonic reading.
 func TestASetClock(t *testing.T) {
+	if Build != "+testclock" {
+		t.Errorf("Build = %q, want +testclock", Build)
+	}
 	file := filepath.Join(t.TempDir(), "clock")
 	t.Setenv("SIGNET_TESTCLOCK", file)
 	for _, ahead := range []time.Duration{0, time.Hour, -time.Hour, 90 * time.Second} {

@@ -101,8 +101,8 @@ var (
 	ShareRepeated   = New(http.StatusBadRequest, wire.ShareRepeated, "share was already given")
 )
 
-// Code returns the stable code of err: "" for nil, "internal" for what has none.
-// Sentinels of this package and refusals of a transport have one.
+// Code returns the stable code of err: "" for nil, and "internal" if no error in its chain has a
+// Code method.
 func Code(err error) string {
 	if err == nil {
 		return ""

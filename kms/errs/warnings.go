@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// MaxNamed is how many names a warning lists, or how many rules have one.
+// MaxNamed limits the names listed in one warning, and the number of policy rules warned about.
 const MaxNamed = 8
 
-// WarnMissing adds one warning, of at most a few names.
-func WarnMissing(to *[]string, what string, names []string, so string) {
+// WarnMissing appends one warning about the missing records in names, if there are any.
+func WarnMissing(to *[]string, kind string, names []string, consequence string) {
 	if len(names) == 0 {
 		return
 	}
@@ -17,5 +17,5 @@ func WarnMissing(to *[]string, what string, names []string, so string) {
 	if len(names) > MaxNamed {
 		more, names = fmt.Sprintf(" and %d more", len(names)-MaxNamed), names[:MaxNamed]
 	}
-	*to = append(*to, fmt.Sprintf("there is no %s of the name %s%s; it %s", what, strings.Join(names, ", "), more, so))
+	*to = append(*to, fmt.Sprintf("there is no %s of the name %s%s; it %s", kind, strings.Join(names, ", "), more, consequence))
 }

@@ -9,13 +9,13 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// aclCache holds what the policies of one state compile to, by the set of policy
-// names. A state with other policies gets a new one, so nothing in it is stale.
+// aclCache holds compiled ACLs by set of policy names. It is replaced whenever a policy changes, so
+// it is never stale.
 type aclCache struct {
 	bySet sync.Map // "a\x00b" → *policy.ACL
 }
 
-// Carry keeps the compiled policies while they are unchanged.
+// Carry is the OnView hook that shares the ACL cache between views while policies are unchanged.
 func Carry(prev, next *replica.View) {
 	if prev != nil && prev.SamePolicies(next.State) {
 		next.ACLCache = prev.ACLCache
@@ -44,12 +44,10 @@ func (c *aclCache) bySetOf(s *state.State, set string, policies []string) *polic
 	return acl
 }
 
-// ParsePolicies parses policies by their names. One that is missing was not
-// written, or deleted, and grants nothing, as in Vault.
+// ParsePolicies parses the named policies. A missing policy grants nothing, as in Vault.
 //
-// A text that does not parse was written by another build; the error says which.
-// It grants nothing, and what it denied other policies might grant, so then none
-// is returned.
+// If a policy does not parse, because a different build wrote it, the error names it and no
+// policies are returned: the others might grant access that it denies.
 func ParsePolicies(s *state.State, names []string) (parsed []*policy.Policy, missing []string, err error) {
 	for _, name := range names {
 		p := s.Policy(name)

@@ -9,7 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// CheckApplication refuses a blocked application, and one that is gone.
+// CheckApplication returns an error if the application is blocked or deleted.
 func CheckApplication(v *replica.View, name string) error {
 	a := v.Application(name)
 	switch {
@@ -21,9 +21,9 @@ func CheckApplication(v *replica.View, name string) error {
 	return nil
 }
 
-// LookupToken finds a live token. Only what carries this cluster's MAC is looked
-// up, so a forged token costs one MAC and no search; a development cluster also
-// knows tokens that were chosen by hand. With now 0 it finds expired ones too.
+// LookupToken returns the record of a live token, or nil. A forged token fails the MAC check and
+// costs no lookup, except on a development cluster, which allows custom tokens. If now is 0,
+// expired and exhausted tokens are returned too.
 func LookupToken(v *replica.View, token string, now int64) *state.Token {
 	if !credential.ValidToken(v.Cluster.TokenKey, token) && !v.Cluster.Dev {
 		return nil
@@ -36,8 +36,8 @@ func LookupToken(v *replica.View, token string, now int64) *state.Token {
 	return t
 }
 
-// TokenAlive reports whether a token and those above it are there and not expired. A child is
-// worth no more than its parents, which may have expired and not be removed yet.
+// TokenAlive reports whether t and all its ancestors exist and are unexpired. An expired ancestor
+// may not have been removed yet.
 func TokenAlive(v *replica.View, t *state.Token, now int64) bool {
 	for ; t != nil; t = v.Token(t.Parent) {
 		if t.Expire != 0 && now >= t.Expire {
@@ -50,9 +50,8 @@ func TokenAlive(v *replica.View, t *state.Token, now int64) bool {
 	return false
 }
 
-// AddressIn says whether a peer's address is one of those that a token is bound to:
-// addresses and prefixes as state.ParseBound reads them. An address that is none is
-// not.
+// AddressIn reports whether remote matches one of the addresses or prefixes in bound, which are in
+// the format of state.ParseBound. An invalid address matches nothing.
 func AddressIn(bound []string, remote string) bool {
 	addr, err := netip.ParseAddr(remote)
 	if err != nil {

@@ -17,18 +17,14 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// The cluster's CA signs the certificates that members show each other on the
-// cluster port, and nothing else. Its key is part of the sealed state; this file is
-// the only one that has it in clear, for the time of one signature.
+// notAfter means "no expiry" (RFC 5280, section 4.1.2.5). Access ends through removal from the
+// membership; an expiry date would one day partition the cluster.
+var notAfter = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
 
-// forever is the end of certificates that have none (RFC 5280, section 4.1.2.5): a
-// member is removed by the roster, and a date would part a cluster one day.
-var forever = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
+// notBefore is far in the past, so that nodes with slow clocks accept new certificates.
+var notBefore = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// always is their beginning: clocks that are behind must not refuse them.
-var always = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
-
-// New makes the CA of a cluster: its certificate and its key, as PKCS #8.
+// New creates a cluster CA and returns its DER certificate and PKCS #8 key.
 func New(clusterID string) (cert []byte, key state.Secret, err error) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -36,7 +32,7 @@ func New(clusterID string) (cert []byte, key state.Secret, err error) {
 	}
 	tmpl := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{Organization: []string{"Signet"}, CommonName: "cluster " + clusterID},
-		NotBefore: always, NotAfter: forever, IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign,
+		NotBefore: notBefore, NotAfter: notAfter, IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign,
 	}
 	if cert, err = x509.CreateCertificate(rand.Reader, tmpl, tmpl, &private.PublicKey, private); err != nil {
 		return nil, nil, err
@@ -45,8 +41,7 @@ func New(clusterID string) (cert []byte, key state.Secret, err error) {
 	return cert, key, err
 }
 
-// SignMember signs the certificate of a member's key, which spki is (DER of a
-// SubjectPublicKeyInfo).
+// SignMember issues a member certificate for spki, a DER SubjectPublicKeyInfo.
 func SignMember(caCert []byte, caKey state.Secret, nodeID string, spki []byte) ([]byte, error) {
 	parent, err := x509.ParseCertificate(caCert)
 	if err != nil {
@@ -66,13 +61,13 @@ func SignMember(caCert []byte, caKey state.Secret, nodeID string, spki []byte) (
 	}
 	serial := new(big.Int).SetBytes(random.Bytes(16))
 	return x509.CreateCertificate(rand.Reader, &x509.Certificate{
-		SerialNumber: serial, Subject: pkix.Name{CommonName: nodeID}, NotBefore: always, NotAfter: forever,
+		SerialNumber: serial, Subject: pkix.Name{CommonName: nodeID}, NotBefore: notBefore, NotAfter: notAfter,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}, parent, public, signer)
 }
 
-// ReadRequest checks a certificate request (RFC 2986): that whoever made it has the
-// key, and that the key is of the kind that nodes have. It returns the key's SPKI.
+// ReadRequest verifies that a certificate request (RFC 2986) is self-signed with a P-256 key and
+// names nodeID. It returns the key's SubjectPublicKeyInfo.
 func ReadRequest(csr []byte, nodeID string) ([]byte, error) {
 	r, err := x509.ParseCertificateRequest(csr)
 	if err != nil {
@@ -88,7 +83,7 @@ func ReadRequest(csr []byte, nodeID string) ([]byte, error) {
 	return r.RawSubjectPublicKeyInfo, nil
 }
 
-// SpkiHash is what a join token pins of the CA.
+// SPKIHash returns the SHA-256 of a certificate's public key. Join tokens pin the CA with it.
 func SpkiHash(cert []byte) ([32]byte, error) {
 	parsed, err := x509.ParseCertificate(cert)
 	if err != nil {

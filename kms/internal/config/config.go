@@ -10,28 +10,27 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-// BackupPlan has the leader write backups by itself. The zero value writes none.
+// BackupPlan configures scheduled backups, which the leader writes. The zero value disables them.
 type BackupPlan struct {
-	Dir   string        // is made 0700
-	Every time.Duration // from MinBackupEvery on
-	Keep  int           // so many of this cluster's stay; the oldest go
+	Dir   string        // created with mode 0700
+	Every time.Duration // at least MinBackupEvery
+	Keep  int           // number of this cluster's backups to keep; the oldest are deleted
 }
 
 // MinBackupEvery is the shortest time between two scheduled backups.
 const MinBackupEvery = time.Second
 
-// Config is what Open needs. The service opens and closes the audit log and the
-// store.
+// Config configures a node. The node opens and closes the store and the audit log itself.
 type Config struct {
-	Store       raftstore.Options // Open opens it: the machine is the service's own
-	Audit       audit.Options     // Open opens it, under the name that the store's identity gives the node
+	Store       raftstore.Options // Level is set by the node
+	Audit       audit.Options     // Node is set from the store's identity
 	Logger      hclog.Logger
-	Version     string // of the build, semantic
-	APIAddr     string // what clients reach
-	ClusterName string // for init; "" is "signet"
+	Version     string // semantic version of the build
+	APIAddr     string // address advertised to clients
+	ClusterName string // used at init; defaults to "signet"
 	Snapshots   BackupPlan
-	Dev         bool // a development node: init may take the root token from the caller
-	Joins       bool // without data it waits to be admitted to a cluster, and makes none of its own
+	Dev         bool // development mode: the caller of init may choose the root token
+	Joins       bool // with an empty store, wait to join a cluster instead of allowing init
 
-	Seals []seal.Wrapper // other sides that hold the root key beside the shares; none: people unseal the node
+	Seals []seal.Wrapper // external KMSs for auto-unseal; if empty, only shares unseal the node
 }

@@ -8,21 +8,22 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// SecretIDText is a secret id in clear, on its way to the one who asked for it. It
-// is never stored. It redacts itself everywhere but in Reveal.
+// SecretIDText is an AppRole secret id in clear. It is never stored, and is redacted everywhere
+// except in Reveal.
 type SecretIDText struct{ Token }
 
-// A secret id that a node made is "sgs." and what a token has after its prefix. One
-// that a caller chose is anything else.
+// A generated secret id has the format of a token, with the prefix "sgs.". Any other text is a
+// custom secret id.
 const (
 	SecretIDPrefix = "sgs."
 	secretIDDomain = "signet secret id mac v1"
 
-	MinCustomSecret = 16  // characters: it is guessed against without a limit but those of rate
+	MinCustomSecret = 16  // characters; only rate limits slow down guessing
 	MaxCustomSecret = 512 // bytes
 	MaxRoleID       = 256 // bytes
 )
 
+// NewSecretID generates a secret id with a MAC under key.
 func NewSecretID(key state.Secret) SecretIDText {
 	return SecretIDText{newText(key, SecretIDPrefix, secretIDDomain)}
 }
@@ -30,8 +31,7 @@ func NewSecretID(key state.Secret) SecretIDText {
 // SecretIDFrom wraps a secret id that a caller sent.
 func SecretIDFrom(text string) SecretIDText { return SecretIDText{TokenOf(strings.TrimSpace(text))} }
 
-// WellFormed says whether text can be a secret id: one that a node made carries its
-// MAC.
+// WellFormed reports whether text could be a secret id. A generated one must have a valid MAC.
 func WellFormed(key state.Secret, text string) bool {
 	if strings.HasPrefix(text, SecretIDPrefix) {
 		return validText(key, text, SecretIDPrefix, secretIDDomain)
@@ -39,8 +39,8 @@ func WellFormed(key state.Secret, text string) bool {
 	return text != "" && len(text) <= MaxCustomSecret
 }
 
-// Hash is all that is stored of a role's secret id. It is keyed: one that a person
-// chose may be guessed, and its accessor shows half of the hash.
+// Hash returns the stored form of a role's secret id. It is keyed, because a custom secret id may
+// be guessable and its accessor reveals half of the hash.
 func (t SecretIDText) Hash(key state.Secret, role string) []byte {
 	m := hmac.New(sha256.New, key)
 	m.Write([]byte("signet secret id v1\x00" + role + "\x00"))

@@ -11,17 +11,16 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// Token is an auth token in clear, on its way to the one who asked for it. It is
-// never stored. It redacts itself everywhere but in Reveal.
+// Token is a service token in clear. It is never stored, and is redacted everywhere except in
+// Reveal.
 type Token struct {
 	redact.Secret
 	text *string // behind a pointer: fmt would print a string field of an enclosing struct
 }
 
-// A token is "sgt." and the base64url of 24 random bytes and an 8-byte MAC of
-// them under the cluster's token key: 192 bits to guess, and a forged one is
-// told from a real one without a look at the state. The MAC is no authorisation;
-// that is the lookup of the whole token's hash.
+// A token is "sgt." followed by the base64url of 24 random bytes and their 8-byte MAC under the
+// cluster's token key. The MAC only rejects forgeries without a state lookup; authentication is the
+// lookup of the whole token's hash.
 const (
 	tokenPrefix = "sgt."
 	tokenRandom = 24
@@ -29,21 +28,23 @@ const (
 	tokenDomain = "signet token mac v1"
 )
 
+// NewToken generates a token with a MAC under key.
 func NewToken(key state.Secret) Token { return newText(key, tokenPrefix, tokenDomain) }
 
-// newText makes a random text with a MAC over it. Each sort of text has a domain of
-// its own, so that none passes for another.
+// newText generates a random credential with a MAC. Each kind has its own domain, so that one kind
+// cannot pass for another.
 func newText(key state.Secret, prefix, domain string) Token {
 	raw := make([]byte, tokenRandom, tokenRandom+tokenMAC)
-	_, _ = rand.Read(raw) // does not fail: crypto/rand ends the process instead
+	_, _ = rand.Read(raw) // never fails; crypto/rand crashes the process instead
 	raw = append(raw, macOf(key, domain, raw)...)
 	return TokenOf(prefix + base64.RawURLEncoding.EncodeToString(raw))
 }
 
-// TokenFrom wraps a token that a caller sent in a body, perhaps as a file has it, with
-// the end of its line.
+// TokenFrom wraps a token from a request body. It trims whitespace, such as a token file's final
+// newline.
 func TokenFrom(text string) Token { return TokenOf(strings.TrimSpace(text)) }
 
+// TokenOf wraps text unchanged.
 func TokenOf(text string) Token { return Token{text: &text} }
 
 func macOf(key state.Secret, domain string, random []byte) []byte {
@@ -53,7 +54,7 @@ func macOf(key state.Secret, domain string, random []byte) []byte {
 	return m.Sum(nil)[:tokenMAC]
 }
 
-// ValidToken says whether this cluster made text, as far as its MAC tells.
+// ValidToken reports whether text is a token with a valid MAC under key.
 func ValidToken(key state.Secret, text string) bool {
 	return validText(key, text, tokenPrefix, tokenDomain)
 }
@@ -70,7 +71,7 @@ func validText(key state.Secret, text, prefix, domain string) bool {
 	return hmac.Equal(raw[tokenRandom:], macOf(key, domain, raw[:tokenRandom]))
 }
 
-// Reveal returns the token itself, for the answer to the one who asked for it.
+// Reveal returns the token in clear.
 func (t Token) Reveal() string {
 	if t.text == nil {
 		return ""
@@ -78,13 +79,13 @@ func (t Token) Reveal() string {
 	return *t.text
 }
 
+// Hash returns the TokenHash of t.
 func (t Token) Hash() []byte {
 	h := TokenHash(t.Reveal())
 	return h[:]
 }
 
-// TokenHash is all that is stored of a token. A token holds 192 random bits, so
-// a plain hash hides it.
+// TokenHash returns the stored form of a token. An unkeyed hash suffices for 192 random bits.
 func TokenHash(token string) [32]byte {
 	const domain = "signet token v1\x00"
 	var buf [128]byte

@@ -13,9 +13,10 @@ import (
 )
 
 func TestTokensAreForgedInVain(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	key := n.Core.Replica.View().Cluster.TokenKey
-	good := credential.NewToken(key).Reveal() // carries the MAC, and was never issued
+	good := credential.NewToken(key).Reveal() // valid MAC, but never issued
 	flipped := "A"
 	if n.Root[10:11] == flipped {
 		flipped = "B"
@@ -30,7 +31,7 @@ func TestTokensAreForgedInVain(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := n.Core.Authenticate(c, token); !errors.Is(err, errs.InvalidToken) {
-			t.Errorf("%s: %v, want ErrInvalidToken", name, err)
+			t.Errorf("%s: %v, want errs.InvalidToken", name, err)
 		}
 	}
 }

@@ -1,12 +1,10 @@
-// Package gate owns the one decision that everything passes: policy and audit in
-// one act, which yields the right to proceed.
+// Package gate combines the policy check and the audit record of a request into one step, which
+// yields the right to proceed.
 //
-// It never does what it admits, and it never admits anything that it could not
-// record.
+// It never runs an operation itself, and never admits a request that it cannot record.
 //
-// The invariant it keeps: a Pass exists only if policy allowed the request, and
-// an answer is released only after Admission.Close or Admission.Intent has made
-// the record durable. A refusal is recorded like everything else.
+// Invariant: a Pass exists only if policy allowed the request, and a response is sent only after
+// Admission.Close or Admission.Intent has made its record durable. Refusals are recorded too.
 //
 // Start reading at Gate.Admit.
 package gate

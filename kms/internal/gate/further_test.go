@@ -8,9 +8,9 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// One permission may stand for several rights, each of them spent once, and for no
-// other.
+// An admission grants exactly the additional rights that were requested, each for one use.
 func TestFurtherRights(t *testing.T) {
+	t.Parallel()
 	g, _ := newGate(t)
 	r := signRequest(&policy.Caller{Root: true})
 	box := Right{Action: pass.Encrypt, Key: "m/box"}
@@ -23,7 +23,7 @@ func TestFurtherRights(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := a.FurtherPass(box).Redeem(pass.Encrypt, "m/box"); !errors.Is(err, pass.ErrSpent) {
-		t.Errorf("a right was spent twice: %v", err)
+		t.Errorf("a right was redeemed twice: %v", err)
 	}
 	for _, other := range []Right{{pass.Decrypt, "m/box"}, {pass.Encrypt, "m/web"}, {pass.Sign, "m/web"}, {}} {
 		if err := a.FurtherPass(other).Redeem(other.Action, other.Key); !errors.Is(err, pass.ErrWrongUse) {
@@ -32,7 +32,7 @@ func TestFurtherRights(t *testing.T) {
 	}
 	r.Caller = &policy.Caller{}
 	if a, err := g.Admit(r); !errors.Is(err, ErrDenied) || a != nil {
-		t.Errorf("who is denied has a right: %v, %v", a, err)
+		t.Errorf("a denied caller was admitted: %v, %v", a, err)
 	}
 	a, err = g.Admit(signRequest(&policy.Caller{Root: true}))
 	if err != nil || a.FurtherPass(box) != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// ErrDenied says that no policy of the caller allows the request. Its record is
-// durable.
+// ErrDenied means that the caller's policies do not allow the request. The refusal has been
+// recorded.
 var ErrDenied = errors.New("permission denied")
 
 // Gate admits requests. It is safe for concurrent use.
@@ -22,19 +22,19 @@ type Gate struct {
 // New returns a gate that records in log, which it does not own.
 func New(log *audit.Log) *Gate { return &Gate{log: log} }
 
-// Request is what is asked.
+// Request is the input of Admit.
 type Request struct {
 	Caller    *policy.Caller
 	RequestID string
-	Operation string            // what the record calls it, "transit/sign"
-	Method    string            // of HTTP
+	Operation string            // name in the audit record, such as "transit/sign"
+	Method    string            // HTTP method
 	Path      string            // the policy path, without /v1/
-	Need      policy.Capability // all of them
-	Action    pass.Action       // "" where no key is used
+	Need      policy.Capability // the caller must have all of these
+	Action    pass.Action       // "" if no key is used
 	Key       string            // "<mount uuid>/<name>" for Action
-	Further   []Right           // what else the same permission includes
+	Further   []Right           // additional key uses covered by the same permission
 	Remote    string
-	Late      bool // go on while the log cannot be written; the record follows, marked late
+	Late      bool // proceed even if the log is unwritable; the record follows, marked late
 }
 
 // Right is one action on one key, "<mount uuid>/<name>".
@@ -43,25 +43,24 @@ type Right struct {
 	Key    string
 }
 
-// Admission is an admitted request: the right to proceed once, and the record
-// that has to be durable before anything leaves. Fill Record, then call Close.
+// Admission is an admitted request. It holds single-use rights to keys, and the audit record that
+// must be durable before the response is sent. Fill in Record, then call Close.
 type Admission struct {
 	Record  audit.Record
 	Chunks  []*audit.Record // further records of a batch, appended with Record
 	gate    *Gate
 	pass    *pass.Pass
-	further map[Right]*pass.Pass // nil: none were asked for
+	further map[Right]*pass.Pass // nil if none were requested
 	started time.Time
 	intent  bool
 	late    bool
 }
 
-// Admit asks policy. It returns ErrDenied, after recording the refusal, or an
-// error of the audit log, or an Admission that holds a Pass if an action was
-// asked for.
+// Admit checks policy and returns an Admission with a Pass for each requested key use. Errors:
+// ErrDenied and audit log errors.
 func (g *Gate) Admit(r *Request) (*Admission, error) {
 	if err := g.log.Err(); err != nil && !r.Late {
-		// Asked early, so that no key is used for a result that cannot leave.
+		// Fail early, so that no key is used for a result that could not be sent.
 		return nil, err
 	}
 	a := &Admission{gate: g, started: time.Now(), late: r.Late}
@@ -90,16 +89,16 @@ func (g *Gate) Admit(r *Request) (*Admission, error) {
 	return a, nil
 }
 
-// FurtherPass is the right to what Request.Further named, to be redeemed once. It
-// is nil for anything else, which no keyring takes.
+// FurtherPass returns the Pass for a right in Request.Further. For any other right it returns nil,
+// which the keyring rejects.
 func (a *Admission) FurtherPass(r Right) *pass.Pass { return a.further[r] }
 
-// Pass is the right to use the key, to be redeemed in the keyring. It is nil
-// where none was asked for.
+// Pass returns the Pass for Request.Action, to be redeemed in the keyring, or nil if there was no
+// action.
 func (a *Admission) Pass() *pass.Pass { return a.pass }
 
-// Intent makes durable that a write is about to be proposed under id. After it
-// the request may have an effect, so Outcome must follow, whatever happens.
+// Intent durably records that a write is about to be proposed. The write may then take effect, so
+// Close must always follow.
 func (a *Admission) Intent(proposal string) error {
 	scrub(&a.Record)
 	intent := a.Record
@@ -111,13 +110,11 @@ func (a *Admission) Intent(proposal string) error {
 	return nil
 }
 
-// Close writes the record with the outcome and returns when it is durable. An
-// error means that nothing may leave.
+// Close records the outcome and returns once it is durable. On error, no result may be sent.
 //
-// After an Intent the outcome is written if it can be; otherwise it is kept and
-// written late, since the write itself is recorded already and may have
-// happened: the caller must not be told that it failed. Where it cannot be kept the
-// error is audit.ErrLost.
+// The exception is after Intent: the write is on record and may have happened, so the client must
+// not be told that it failed. An outcome that cannot be written is then queued for later. If that
+// fails too, the error is audit.ErrLost.
 func (a *Admission) Close(outcome, code string) error {
 	a.Record.Outcome, a.Record.Code = outcome, code
 	a.Record.Duration = time.Since(a.started)
@@ -147,7 +144,7 @@ func (a *Admission) append() error {
 	return a.gate.log.Append(&a.Record)
 }
 
-// Hash is the keyed hash under which a sensitive value appears in the log.
+// Hash returns the keyed hash that represents a sensitive value in the log.
 func (g *Gate) Hash(d audit.Domain, b []byte) string { return g.log.Hash(d, b) }
 
 // Note sets a field of the request's audit record.

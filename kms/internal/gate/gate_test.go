@@ -34,6 +34,7 @@ func signRequest(c *policy.Caller) *Request {
 }
 
 func TestAdmitMintsAPassForWhatPolicyAllowed(t *testing.T) {
+	t.Parallel()
 	g, _ := newGate(t)
 	a, err := g.Admit(signRequest(&policy.Caller{Root: true}))
 	if err != nil {
@@ -43,11 +44,12 @@ func TestAdmitMintsAPassForWhatPolicyAllowed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := a.Pass().Redeem(pass.Sign, "m/web"); !errors.Is(err, pass.ErrSpent) {
-		t.Fatalf("a pass was spent twice: %v", err)
+		t.Fatalf("a pass was redeemed twice: %v", err)
 	}
 }
 
 func TestARefusalIsRecordedAndYieldsNothing(t *testing.T) {
+	t.Parallel()
 	g, read := newGate(t)
 	a, err := g.Admit(signRequest(&policy.Caller{Accessor: "acc"})) // no policies
 	if !errors.Is(err, ErrDenied) || a != nil {
@@ -59,6 +61,7 @@ func TestARefusalIsRecordedAndYieldsNothing(t *testing.T) {
 }
 
 func TestNoPassWithoutALog(t *testing.T) {
+	t.Parallel()
 	g, _ := newGate(t)
 	if err := g.log.Close(); err != nil {
 		t.Fatal(err)
@@ -74,6 +77,7 @@ func TestNoPassWithoutALog(t *testing.T) {
 }
 
 func TestIntentThenOutcome(t *testing.T) {
+	t.Parallel()
 	g, read := newGate(t)
 	a, err := g.Admit(signRequest(&policy.Caller{Root: true}))
 	if err != nil {
@@ -93,8 +97,9 @@ func TestIntentThenOutcome(t *testing.T) {
 	}
 }
 
-// The outcome of a write that no log will ever have is told apart from one that comes late.
+// Close distinguishes a permanently lost outcome from a delayed one.
 func TestAnOutcomeThatIsLost(t *testing.T) {
+	t.Parallel()
 	g, _ := newGate(t)
 	a, err := g.Admit(signRequest(&policy.Caller{Root: true}))
 	if err != nil {
@@ -107,11 +112,12 @@ func TestAnOutcomeThatIsLost(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := a.Close("ok", ""); !errors.Is(err, audit.ErrLost) {
-		t.Fatalf("a log that is over: %v", err)
+		t.Fatalf("Close on a closed log = %v, want audit.ErrLost", err)
 	}
 }
 
 func TestSecretsInTheWrongPlaceAreScrubbed(t *testing.T) {
+	t.Parallel()
 	g, read := newGate(t)
 	token := "sgt." + strings.Repeat("Ab3_", 10) + "xyz"
 	hexShare, b64Share := strings.Repeat("0a", 48), strings.Repeat("Ab+/", 15)+"Ab+8"
@@ -142,9 +148,10 @@ func TestSecretsInTheWrongPlaceAreScrubbed(t *testing.T) {
 	}
 }
 
-// TestTokensInRecordsOfTokensAreScrubbed: in a claim that is to be read, in its name,
-// in a context, in a chunk, and a signed token in the place of a name.
+// Tokens are scrubbed from claim names and values, context fields and chunks. So is a JWT used as a
+// name.
 func TestTokensInRecordsOfTokensAreScrubbed(t *testing.T) {
+	t.Parallel()
 	g, read := newGate(t)
 	token := "sgt." + strings.Repeat("Ab3_", 10) + "xyz"
 	jwt := "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJ1c2VyOjEifQ.c2lnbmF0dXJl"
@@ -177,9 +184,10 @@ func TestTokensInRecordsOfTokensAreScrubbed(t *testing.T) {
 	}
 }
 
-// TestScrubLeavesNoPart: the hex form of a share is itself base64, and a slash
-// joins a path to it.
+// No fragment of a secret survives, although a hex share is also valid base64 and so is the slash
+// that joins it to a path.
 func TestScrubLeavesNoPart(t *testing.T) {
+	t.Parallel()
 	token := "sgt." + strings.Repeat("Ab3_", 10) + "xyz"
 	hexShare := "0165515fbaae4800" + strings.Repeat("b36fe30e99e33536", 5)
 	b64Share := "AdtLYlYcLQAAAAEBBKfFr4J7856mIhymby3TIjsr+x9h21SLpYwXVZkpVQEKru1O"
@@ -213,9 +221,10 @@ func TestScrubLeavesNoPart(t *testing.T) {
 	}
 }
 
-// A share may have slashes: what a route takes for a name is then a part of it,
-// which looks like nothing by itself.
+// A share may contain slashes. A name parsed from the path is then a fragment of the share that
+// matches no pattern.
 func TestNamesOutOfAPathWithAShareAreHidden(t *testing.T) {
+	t.Parallel()
 	share := "AZk9" + strings.Repeat("Q7x", 20)
 	for at := 1; at < len(share)-1; at++ {
 		split := share[:at] + "/" + share[at+1:]

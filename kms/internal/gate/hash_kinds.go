@@ -1,31 +1,30 @@
 package gate
 
-// The kinds of values that the audit log has as keyed hashes. Hashes of one kind and
-// one key are comparable, and no others. So the question of each kind is who can have
-// values of their own choice hashed in it, and thereby test guesses on what the log has.
+// Kinds of values that appear in the audit log as keyed hashes. Hashes are comparable only within
+// one kind and key. A caller that can get chosen values hashed under a kind can test guesses
+// against the log, so kinds are separated by permission.
 const (
-	// Inputs are guessable. Each verb has its own kind: only who may do the same with
-	// the same key can test a guess.
+	// Inputs are guessable, so each operation has its own kind. Testing a guess requires permission
+	// for the same operation on the same key.
 	HashSigned    = "signed"
 	HashVerified  = "verified"
 	HashMACed     = "maced"
 	HashEncrypted = "encrypted"
 	HashDecrypted = "decrypted"
 
-	// What a key has made cannot be guessed without the key. The verbs that make it and
-	// those that take it share a kind, so that it can be followed from record to record.
+	// Outputs cannot be guessed without the key. Producers and consumers share a kind, so that a
+	// value can be traced across records.
 	HashSignature  = "signature"
 	HashMAC        = "mac"
 	HashCiphertext = "ciphertext"
 	HashToken      = "token"
 	HashWrappedKey = "wrapped key"
 
-	// Claims are guessable, and comparable within an issuer and a name: by who may issue
-	// tokens with a value of their choice there, or revoke by subject.
+	// Claims are guessable, and comparable per issuer and claim name. Testing a guess requires
+	// permission to issue tokens with a chosen value, or to revoke by subject.
 	HashClaim = "claim"
 
-	// Only who may write the policy or the profile can test a guess.
+	// Testing a guess requires permission to write the policy or profile.
 	HashPolicy  = "policy"
 	HashProfile = "profile"
 )
-

@@ -7,29 +7,29 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// What tokens, secret ids and shares look like. People paste them into the wrong field, such
-// as a key's name, and a record is kept for years.
+// Patterns of tokens, secret ids and shares. People paste these into the wrong field, such as a key
+// name, and audit records are kept for years.
 //
 //	a token          "sgt." and 43 characters of base64url
-//	a secret id      "sgs." and as many
+//	a secret id      "sgs." and 43 characters of base64url
 //	a join token     "sgj1.", its id, and two times 43 characters, with dots between them
-//	a signed token   base64url of {" and more, a dot, and more of it
+//	a signed token   base64url of a JSON object, a dot, and more base64url
 //	a share, hex     96 digits
-//	a share, base64  64 characters, the first an A, in both cases; any may be a slash
+//	a share, base64  64 characters, the first an A, mixed case; any may be a slash
 var (
 	tokenOrHex  = regexp.MustCompile(`sg[ts]\.[A-Za-z0-9_-]{20,}|sgj1\.[A-Za-z0-9_-]+\.[A-Za-z0-9_-]{20,}|eyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]+|[0-9a-fA-F]{96}`)
 	base64Share = regexp.MustCompile(`A[A-Za-z0-9+/]{63}`)
 )
 
 const (
-	// shortestSecret is the length below which nothing is looked at.
+	// shortestSecret is the length below which strings are not scanned.
 	shortestSecret = 24
 	redacted       = "[redacted]"
 )
 
-// Scrub returns s with every segment between slashes replaced that holds what
-// looks like a token or a share, whole: what is left beside a match may be a part
-// of the secret too. From a share with slashes in it on, nothing is left.
+// Scrub redacts each slash-separated segment of s that appears to contain a token or share. It
+// replaces whole segments, because text next to a match may belong to the secret. If a share spans
+// segments, the rest of s is dropped too.
 func Scrub(s string) string {
 	if !LooksSecret(s) {
 		return s
@@ -47,20 +47,20 @@ func Scrub(s string) string {
 	return s
 }
 
-// The longest path and method in a record, in bytes: more than any route needs, and
-// too little for a caller to fill the disk with.
+// Maximum lengths of a recorded path and method, in bytes. They fit every route and keep callers
+// from filling the disk.
 const (
 	maxPath   = 512
 	maxMethod = 16
 )
 
-// ScrubPath is Scrub for the path of a request. One that is too long ends in "...".
+// ScrubPath scrubs a request path and truncates it with "..." if it is too long.
 func ScrubPath(path string) string { return shorten(Scrub(path), maxPath) }
 
 // ScrubMethod is ScrubPath for the method.
 func ScrubMethod(method string) string { return shorten(Scrub(method), maxMethod) }
 
-// shorten comes after Scrub, which would not know a secret without its end.
+// shorten truncates s. Call it after Scrub, which would not recognize a truncated secret.
 func shorten(s string, most int) string {
 	if len(s) <= most {
 		return s
@@ -68,8 +68,8 @@ func shorten(s string, most int) string {
 	return s[:most] + "..."
 }
 
-// shareAt is where a base64 share may begin in s, or -1. A name of 64 characters
-// in one case, such as a hash in hex, is none.
+// shareAt returns the offset of a possible base64 share in s, or -1. Single-case runs, such as hex
+// hashes, do not count.
 func shareAt(s string) int {
 	for _, m := range base64Share.FindAllStringIndex(s, -1) {
 		run := s[m[0]:m[1]]
@@ -80,7 +80,7 @@ func shareAt(s string) int {
 	return -1
 }
 
-// LooksSecret says whether Scrub would change s.
+// LooksSecret reports whether Scrub would change s.
 func LooksSecret(s string) bool {
 	return mayBeSecret(s) && (tokenOrHex.MatchString(s) || shareAt(s) >= 0)
 }
@@ -88,8 +88,7 @@ func LooksSecret(s string) bool {
 // shortestShare is the length of a share in base64; one in hex is longer.
 const shortestShare = 64
 
-// mayBeSecret is whether s has what a match needs, for names and paths, which are
-// looked at in every record and have none of it.
+// mayBeSecret is a cheap prefilter that spares ordinary names and paths the regular expressions.
 func mayBeSecret(s string) bool {
 	if len(s) < shortestSecret {
 		return false
@@ -97,7 +96,7 @@ func mayBeSecret(s string) bool {
 	return len(s) >= shortestShare || strings.Contains(s, "sgt.") || strings.Contains(s, "sgs.") || strings.Contains(s, "sgj1.") || strings.Contains(s, "eyJ")
 }
 
-// scrub cleans what a caller may have chosen in a record.
+// scrub redacts secrets in the caller-controlled fields of r.
 func scrub(r *audit.Record) {
 	path := r.Path
 	r.Path = Scrub(path)
@@ -106,8 +105,8 @@ func scrub(r *audit.Record) {
 	for _, name := range []*string{&r.Key, &r.Issuer, &r.Profile, &r.JTI} {
 		*name = Scrub(*name)
 		if hidden && *name != "" {
-			// A share may have slashes, and the names taken from a path are then
-			// parts of it that look like nothing.
+			// A share may contain slashes, so names parsed from the path may be fragments of it
+			// that match no pattern.
 			*name = redacted
 		}
 	}

@@ -3,10 +3,41 @@ package machine
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore"
 )
+
+// Applied is the result of a command together with the state directly after it, so that a response
+// never depends on later changes. The state may also include commands on other keys; see
+// entryGroup.
+type Applied struct {
+	Result   any
+	State    *state.State
+	Replayed bool // an earlier request made the change; see node.Call.Idempotent
+
+	Barrier BarrierWait
+}
+
+// FirstResult returns d with the original result if the command was a replay.
+func (d Applied) FirstResult() Applied {
+	if again, ok := d.Result.(state.Replay); ok {
+		d.Result, d.Replayed = again.Result, again.Asked
+	}
+	return d
+}
+
+// BarrierWait describes the revocation barrier of a write. It is zero for writes that need none.
+type BarrierWait struct {
+	Everywhere bool          `json:"everywhere,omitempty"` // no node serves from a state older than the write
+	Took       time.Duration `json:"took,omitempty"`       // time waited after the commit
+}
+
+// deferredEntry is the result of an entry on a sealed node. Its outcome is unknown until unseal.
+type kept struct{}
+
+var _ raftstore.BatchMachine = (*Machine)(nil)
 
 // Apply implements raftstore.Machine.
 func (m *Machine) Apply(index uint64, data []byte) any {
@@ -28,37 +59,37 @@ func (m *Machine) ApplyBatch(entries []raftstore.Entry) []any {
 	return r.results
 }
 
-// run applies entries, and makes one state of neighbours that have nothing to do with
-// each other: each is about one key, and no two about the same. What any of them did,
-// and is answered with, stands in the state after all of them as it did right after
-// itself; so that state is the only one that is made and published. Sixty rotations
-// copy the trees' upper nodes once. Who waits until all nodes know of one waits for
-// the index of that state, which is not before its own.
+// entryGroup applies consecutive independent entries in one transaction and publishes a single
+// state for them, so that sixty rotations copy the upper tree nodes once.
+//
+// Entries are independent if each touches exactly one key and no two touch the same key. Each
+// entry's result is then as valid in the final state as directly after the entry. A revocation
+// barrier waits for the index of the final state, which is at least that of the entry.
 type run struct {
 	m       *Machine
-	results []any // of all entries that are done, in order
+	results []any // of all finished entries, in log order
 
 	at      position
-	keys    map[string]bool // that the entries of this run are about; nil: none is open
+	keys    map[string]bool // keys touched by the open group; nil if no group is open
 	waiting []outcomeThere
 }
 
-// outcomeThere is an entry's outcome before there is a state to go with it.
+// pendingOutcome is the outcome of an entry whose state has not been published yet.
 type outcomeThere struct {
 	index   uint64
-	last    *state.Numbered // nil: the entry had no command
+	last    *state.Numbered // the entry's last command; nil if it had none
 	result  any
 	refusal error
 }
 
-// entry applies one entry, now or as part of the run. An error is fatal.
+// apply applies one entry, alone or as part of the open group. Any error is fatal.
 func (r *run) entry(e raftstore.Entry) error {
 	parts, err := state.DecodeEntry(e.Data)
 	if err != nil {
 		return err
 	}
 	if len(parts) != 1 || parts[0].Kind != state.PartCommand {
-		r.end() // what is in clear beside a command is told at once
+		r.end() // clear records take effect immediately, so earlier entries must be finished first
 	}
 	for _, p := range parts {
 		if err := r.m.takeClear(p); err != nil {
@@ -91,8 +122,8 @@ func (r *run) entry(e raftstore.Entry) error {
 	r.keys[key] = true
 	result, err := r.at.apply(r.m.opened, e.Index, parts, commands)
 	if refusal := state.Refusal(""); err != nil && !errors.As(err, &refusal) {
-		// What was applied before it in this run is committed, and true; but the
-		// transaction may hold a part of this entry, and is not to be trusted.
+		// The earlier entries of the group are committed, but the transaction may contain part of
+		// this failed entry and must not be published.
 		r.keys, r.waiting = nil, nil
 		return err
 	}
@@ -107,7 +138,7 @@ func (r *run) entry(e raftstore.Entry) error {
 	return nil
 }
 
-// end makes the state after the run, publishes it, and then tells the outcomes.
+// flush publishes the state of the open group, then reports the outcomes of its entries.
 func (r *run) end() {
 	if r.keys == nil {
 		return

@@ -5,17 +5,17 @@ import (
 	"io"
 )
 
-// maxBufferBlock is the size, in bytes, up to which the blocks of a blockBuffer grow.
+// maxBufferBlock is the maximum size of a block in a blockBuffer, in bytes.
 const maxBufferBlock = 1 << 20
 
-// blockBuffer holds a long byte string in blocks. Unlike a bytes.Buffer it never copies
-// to grow, so a sealed state takes its length in memory, and not up to four times that.
+// blockBuffer holds a long byte string in blocks. Unlike a bytes.Buffer it never copies to grow,
+// which would take up to four times the size of a sealed state in memory.
 type blockBuffer struct {
 	blocks [][]byte
 	size   int
 }
 
-// Write implements io.Writer, and does not fail.
+// Write implements io.Writer. It never fails.
 func (b *blockBuffer) Write(p []byte) (int, error) {
 	for rest := p; len(rest) > 0; {
 		last := len(b.blocks) - 1
@@ -30,7 +30,7 @@ func (b *blockBuffer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// reader reads all that was written, and leaves it there.
+// reader returns a reader of the contents. Reading does not consume the buffer.
 func (b *blockBuffer) reader() io.Reader {
 	readers := make([]io.Reader, len(b.blocks))
 	for i, block := range b.blocks {

@@ -1,19 +1,77 @@
 package machine
 
 import (
+	"encoding/binary"
 	"errors"
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/seal"
+	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// AttachClear puts what stood beside a command back to it.
-func AttachClear(n *state.Numbered, beside []state.Part) error {
-	if len(beside) == 0 {
+// CommandName is the barrier name under which commands in the log are encrypted.
+var CommandName = barrier.Name{Kind: "command"}
+
+// Purposes of the MACs on clear records.
+const (
+	MACSeal       = "seal record"
+	MACMembership = "roster"
+)
+
+// ClearRecord is a record that must be readable while sealed, with a barrier MAC that is verified
+// at unseal.
+type ClearRecord struct {
+	Body []byte
+	MAC  []byte
+}
+
+// Encode returns the stored form: the body's length as an unsigned varint, the body, the MAC.
+func (c ClearRecord) Encode() []byte {
+	out := binary.AppendUvarint(nil, uint64(len(c.Body)))
+	return append(append(out, c.Body...), c.MAC...)
+}
+
+func parseClear(b []byte) (ClearRecord, error) {
+	n, width := binary.Uvarint(b)
+	if width <= 0 || n == 0 || n > uint64(len(b)-width) {
+		return ClearRecord{}, errors.New("clear record is cut short")
+	}
+	body := b[width : width+int(n)]
+	return ClearRecord{Body: body, MAC: b[width+int(n):]}, nil
+}
+
+// WithSealRecord is a command together with the seal record that it activates. Both go into one log
+// entry.
+type WithSealRecord struct {
+	state.Command
+	record ClearRecord
+}
+
+// WithMembership is a command that changes the members or the feature level, together with the new
+// membership record. Both go into one log entry.
+type WithMembership struct {
+	state.Command
+	Record ClearRecord
+}
+
+// SplitClear separates the command, which will be encrypted, from any attached clear record.
+func SplitClear(cmd state.Command) (state.Command, []state.Part) {
+	switch w := cmd.(type) {
+	case *WithSealRecord:
+		return w.Command, []state.Part{{Kind: state.PartSeal, Data: w.record.Encode()}}
+	case *WithMembership:
+		return w.Command, []state.Part{{Kind: state.PartRoster, Data: w.Record.Encode()}}
+	}
+	return cmd, nil
+}
+
+// AttachClear is the inverse of SplitClear: it attaches an entry's clear record to its command.
+func AttachClear(n *state.Numbered, clearParts []state.Part) error {
+	if len(clearParts) == 0 {
 		return nil
 	}
-	c, err := parseClear(beside[0].Data)
+	c, err := parseClear(clearParts[0].Data)
 	if err != nil {
 		return err
 	}
@@ -28,25 +86,8 @@ func AttachClear(n *state.Numbered, beside []state.Part) error {
 	return nil
 }
 
-// WithMembership is a command that puts a roster in force, SetRoster or SetClusterLevel,
-// with the roster that goes into the same entry.
-type WithMembership struct {
-	state.Command
-	Record ClearRecord
-}
-
-// Opened returns what is open. errs.Sealed.
-func (m *Machine) Opened() (*seal.Opened, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.opened == nil {
-		return nil, errs.Sealed
-	}
-	return m.opened, nil
-}
-
-// NextSeal makes the successor of the seal record with other wrappings, and the
-// command that goes with it. errs.Sealed.
+// NextSeal returns the command and seal record that replace the wrappings of the root key. Error:
+// errs.Sealed.
 func (m *Machine) NextSeal(wrappings []seal.Wrapping) (*WithSealRecord, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -60,15 +101,9 @@ func (m *Machine) NextSeal(wrappings []seal.Wrapping) (*WithSealRecord, error) {
 	return m.beside(next, &state.MigrateSeal{Revision: next.Revision, Term: m.state.Term})
 }
 
-// WithSealRecord is a command with the seal record that goes into the same entry.
-type WithSealRecord struct {
-	state.Command
-	record ClearRecord
-}
-
-// NextBarrierKey makes the successor of the seal record with one more term, whose number
-// it returns, and the command that goes with it. errs.Sealed.
-func (m *Machine) NextBarrierKey(now int64) (cmd *WithSealRecord, term uint64, err error) {
+// NextBarrierKey returns the command and seal record that add a barrier key version, and the number
+// of that version. Error: errs.Sealed.
+func (m *Machine) NextBarrierKey(now int64) (cmd *WithSealRecord, keyVersion uint64, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.opened == nil {
@@ -78,13 +113,13 @@ func (m *Machine) NextBarrierKey(now int64) (cmd *WithSealRecord, term uint64, e
 	if err != nil {
 		return nil, 0, err
 	}
-	term = m.state.Term + 1
-	cmd, err = m.beside(next, &state.RotateTerm{Term: term, Seal: m.state.SealRevision})
-	return cmd, term, err
+	keyVersion = m.state.Term + 1
+	cmd, err = m.beside(next, &state.RotateTerm{Term: keyVersion, Seal: m.state.SealRevision})
+	return cmd, keyVersion, err
 }
 
-// beside joins a command and the record that it puts in force. The MAC is of the
-// present term: nobody has the next one before the record is in force. The caller
+// attachSealRecord pairs cmd with the seal record that it activates. The MAC uses the current
+// barrier key version, because no node has the next one until the record is active. The caller
 // holds mu.
 func (m *Machine) beside(next *seal.Record, cmd state.Command) (*WithSealRecord, error) {
 	body, err := next.Marshal()
@@ -96,16 +131,4 @@ func (m *Machine) beside(next *seal.Record, cmd state.Command) (*WithSealRecord,
 		return nil, err
 	}
 	return &WithSealRecord{cmd, ClearRecord{body, mac}}, nil
-}
-
-// SplitClear takes a command apart into what is sealed and what stands beside it in
-// clear.
-func SplitClear(cmd state.Command) (state.Command, []state.Part) {
-	switch w := cmd.(type) {
-	case *WithSealRecord:
-		return w.Command, []state.Part{{Kind: state.PartSeal, Data: w.record.Encode()}}
-	case *WithMembership:
-		return w.Command, []state.Part{{Kind: state.PartRoster, Data: w.Record.Encode()}}
-	}
-	return cmd, nil
 }

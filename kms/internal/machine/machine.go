@@ -2,55 +2,51 @@ package machine
 
 import (
 	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"sync"
 	"sync/atomic"
-	"time"
 
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Machine stands between raft's bytes and the state. While the node is unsealed
-// it opens each command and applies it; while it is sealed it keeps the bytes and
-// applies them at unseal, so that a sealed node still votes and replicates.
+// Machine applies raft log entries to the state. While unsealed it decrypts and applies each
+// command. While sealed it buffers the entries until unseal, so a sealed node still votes and
+// replicates.
 type Machine struct {
-	publish func(*state.State) // told each new state, in order; nil at seal
+	publish func(*state.State) // receives each new state in order, and nil at seal
 
-	// members is told each roster that comes into force, in order, and some of them
-	// again; a sealed machine tells those of which it heard. It may be nil.
+	// onMembership, if set, receives each membership that takes effect, in order and possibly more
+	// than once. While sealed, changes are reported only after ConfirmMembership.
 	members func(*raftstore.Roster)
 
-	// noticed is told each command that an unsealed machine applied: its number in
-	// the log, what it was, and what came of it. It may be nil.
+	// onApplied, if set, receives the log index and outcome of each command applied while unsealed.
 	noticed func(index uint64, n *state.Numbered, done Applied, refusal error)
 
-	// parsed is the seal record for those who must not wait for mu: it is held
-	// while a large state is sealed or opened.
+	// parsed is the active seal record. It is readable without mu, which is held for as long as a
+	// large state takes to encrypt or decrypt.
 	parsed atomic.Pointer[seal.Record]
-	// seen is the last seal record that stands in the log, in force or not: a
-	// sealed node cannot tell. It is good for nothing but to look for what other
-	// sides may unwrap.
+	// newest is the last seal record in the log. A sealed node cannot tell whether it took effect,
+	// so it is used only to find wrappings for auto-unseal.
 	seen atomic.Pointer[seal.Record]
 
-	// unsettled is the index of the last of rosters; 0 for none.
+	// UnconfirmedIndex is the log index of the last unconfirmed membership, or 0.
 	Unsettled atomic.Uint64
 
-	// closed is set, under mu, once the state is discarded: see close.
+	// closed is set under mu once the state is discarded. See Close.
 	closed atomic.Bool
 
 	mu      sync.Mutex        // held for one batch of entries, Restore, unseal or seal
-	record  ClearRecord       // the seal record in force at base, or now
-	roster  ClearRecord       // the roster in force at base, or now
-	base    sealedState       // what the state was when this node last sealed or restored
+	record  ClearRecord       // active seal record; while sealed, as of base
+	roster  ClearRecord       // active membership; while sealed, as of base
+	base    sealedState       // the state at the last seal or restore
 	tail    []tailEntry       // committed after base, not yet applied
-	rosters []rosterSeen      // in tail, see noteRosters
-	settled [sha256.Size]byte // SHA-256 of the roster that settleRosters obeyed last
+	rosters []rosterSeen      // memberships found in tail; see noteUnconfirmed
+	settled [sha256.Size]byte // hash of the last membership adopted by ConfirmMembership
 	opened  *seal.Opened      // nil while sealed
 	state   *state.State      // nil while sealed
 }
@@ -60,49 +56,33 @@ func New(publish func(*state.State), members func(*raftstore.Roster), noticed fu
 	return &Machine{publish: publish, members: members, noticed: noticed}
 }
 
-// NewDetached returns a machine that nobody observes, for offline work.
+// NewDetached returns a machine without callbacks, for offline work.
 func NewDetached() *Machine { return New(func(*state.State) {}, nil, nil) }
 
-// tailEntry is a log entry that waits for unseal.
+// tailEntry is a log entry buffered until unseal.
 type tailEntry struct {
 	index uint64
 	data  []byte
 }
 
-// sealedState is a whole state as one sealed stream, and the number it is bound
-// to, which stands beside it in clear.
+// sealedState is an encrypted state. Its epoch, sequence number and index are stored in clear and
+// authenticated by the encryption.
 type sealedState struct {
 	epoch, seq, index uint64
-	stream            *blockBuffer // nil: the state before genesis
+	stream            *blockBuffer // nil for the empty state before genesis
 }
 
 func (b *sealedState) name() barrier.Name {
 	return barrier.Name{Kind: "state", Name: fmt.Sprintf("%d.%d", b.epoch, b.seq), Version: b.index}
 }
 
-// Applied is the result of an entry that took effect: the command's own, and the
-// state right after it, so that an answer never depends on what came next. Between
-// the two may be commands about other keys: see run.
-type Applied struct {
-	Result   any
-	State    *state.State
-	Replayed bool // another request had done it before: see Call.Idempotent
-
-	Barrier BarrierWait
-}
-
-// kept is the result of an entry that a sealed node will apply at unseal. What
-// becomes of it then is not known before.
-type kept struct{}
-
-var CommandName = barrier.Name{Kind: "command"}
-
-// AwaitCallbacks returns when whoever waits for what is published has been told of it too.
+// AwaitCallbacks waits until the callbacks for every state published so far have returned.
 func (m *Machine) AwaitCallbacks() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 }
 
+// readClearPart validates a clear record, and adopts it if it is the first of its kind.
 func (m *Machine) takeClear(p state.Part) error {
 	switch p.Kind {
 	case state.PartSeal:
@@ -115,8 +95,8 @@ func (m *Machine) takeClear(p state.Part) error {
 			return err
 		}
 		if m.record.Body != nil {
-			// One of another seal would lock out every share there is. One of
-			// this seal waits for the command beside it: see position.
+			// A record of a different seal would invalidate every share. A record of this seal
+			// takes effect only if its command does; see position.apply.
 			if err := parsed.SameShares(m.SealRecord()); err != nil {
 				return fmt.Errorf("a second seal record: %w", err)
 			}
@@ -136,9 +116,9 @@ func (m *Machine) takeClear(p state.Part) error {
 	return nil
 }
 
-// Unseal opens what was kept sealed, checks the clear records against the
-// barrier, and applies the tail. On an error the machine stays sealed as it was,
-// and the caller wipes opened, which may have moved on.
+// Unseal verifies the clear records, decrypts the base state and applies the buffered entries. On
+// error the machine is unchanged and the caller must wipe opened, which may have advanced to a
+// later seal record.
 func (m *Machine) Unseal(opened *seal.Opened) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -183,7 +163,7 @@ func (m *Machine) Unseal(opened *seal.Opened) error {
 	if at.parsed.Revision != s.SealRevision {
 		return &raftstore.Fatal{Err: fmt.Errorf("the seal record holds wrappings of revision %d, the state has revision %d", at.parsed.Revision, s.SealRevision)}
 	}
-	if at.members, err = raftstore.ParseRoster(at.roster.Body); err != nil { // also when it is the one of base
+	if at.members, err = raftstore.ParseRoster(at.roster.Body); err != nil { // report it even if unchanged since base
 		return &raftstore.Fatal{Err: err}
 	}
 	m.opened, m.base, m.tail = opened, sealedState{}, nil
@@ -211,8 +191,8 @@ func (m *Machine) openBase(bar *barrier.Barrier) (*state.State, error) {
 	return s, nil
 }
 
-// Seal puts the state away under the barrier and forgets both. The caller wipes
-// what it returns, which is nil if the machine was sealed.
+// Seal encrypts the state and drops both the clear state and the barrier. It returns the key
+// material for the caller to wipe, or nil if the machine was already sealed.
 func (m *Machine) Seal() (*seal.Opened, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -222,17 +202,17 @@ func (m *Machine) Seal() (*seal.Opened, error) {
 	}
 	bar := opened.Barrier()
 	base, err := sealState(bar, bar.Term(), m.state)
-	// Also when that failed: the keys go, and a node without them must not look
-	// unsealed. The caller stops it, and the log on disk has everything.
+	// Drop the state even if encryption failed: the keys will be wiped, so the node must not look
+	// unsealed. The caller stops the node, and the log on disk is complete.
 	m.closed.Store(err != nil)
 	m.base, m.tail, m.opened, m.state = base, nil, nil, nil
 	m.publish(nil)
 	return opened, err
 }
 
-// Close is seal for a node that stops: it discards the state, in constant time, since
-// the log on disk has everything. From then on the machine refuses to unseal and to take
-// a snapshot, which would replace that log by an empty state.
+// Close replaces Seal at shutdown. It discards the state in constant time, since the log on disk is
+// complete. Afterwards the machine refuses to unseal or to take a snapshot, which would replace
+// that log with an empty state.
 func (m *Machine) Close() *seal.Opened {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -243,11 +223,11 @@ func (m *Machine) Close() *seal.Opened {
 	return opened
 }
 
-// sealState seals s under the term that was active when s was the state: the seal
-// record beside it holds no later one.
-func sealState(bar *barrier.Barrier, term uint64, s *state.State) (sealedState, error) {
+// sealState encrypts s. keyVersion must be the barrier key version that was active at s, because
+// the seal record stored with s contains no later one.
+func sealState(bar *barrier.Barrier, keyVersion uint64, s *state.State) (sealedState, error) {
 	base := sealedState{epoch: s.Epoch, seq: s.Seq, index: s.Index, stream: &blockBuffer{}}
-	w, err := bar.SealStreamUnder(term, base.stream, base.name())
+	w, err := bar.SealStreamUnder(keyVersion, base.stream, base.name())
 	if err != nil {
 		return sealedState{}, err
 	}
@@ -260,46 +240,14 @@ func sealState(bar *barrier.Barrier, term uint64, s *state.State) (sealedState, 
 	return base, nil
 }
 
-// SealRecord returns the seal record in force, at base on a sealed node, or nil
-// before init.
+// SealRecord returns the active seal record, or nil before init. On a sealed node it ignores the
+// buffered entries.
 func (m *Machine) SealRecord() *seal.Record { return m.parsed.Load() }
 
 // NewestRecord returns the last seal record of the log, or nil before init.
 func (m *Machine) NewestRecord() *seal.Record { return m.seen.Load() }
 
-// Purposes of the MACs on clear records.
-const (
-	MACSeal       = "seal record"
-	MACMembership = "roster"
-)
-
-// ClearRecord is a record that must be readable while sealed, and its MAC by the
-// barrier, checked at unseal. On the wire: the body's length as an unsigned
-// varint, the body, the MAC.
-type ClearRecord struct {
-	Body []byte
-	MAC  []byte
-}
-
-func (c ClearRecord) Encode() []byte {
-	out := binary.AppendUvarint(nil, uint64(len(c.Body)))
-	return append(append(out, c.Body...), c.MAC...)
-}
-
-func parseClear(b []byte) (ClearRecord, error) {
-	n, width := binary.Uvarint(b)
-	if width <= 0 || n == 0 || n > uint64(len(b)-width) {
-		return ClearRecord{}, errors.New("clear record is cut short")
-	}
-	body := b[width : width+int(n)]
-	return ClearRecord{Body: body, MAC: b[width+int(n):]}, nil
-}
-
-var _ raftstore.BatchMachine = (*Machine)(nil)
-
-var _ io.WriterTo = (*Snapshot)(nil)
-
-// Parallel runs tasks on all processors: somebody waits for the unseal.
+// Parallel runs tasks concurrently and waits for all of them.
 func Parallel(tasks ...func()) {
 	var wg sync.WaitGroup
 	for _, task := range tasks {
@@ -308,18 +256,12 @@ func Parallel(tasks ...func()) {
 	wg.Wait()
 }
 
-// BarrierWait is what is known of a write that takes something away. The zero value
-// is that of one which does not.
-type BarrierWait struct {
-	Everywhere bool          `json:"everywhere,omitempty"` // no node serves from before it
-	Took       time.Duration `json:"took,omitempty"`       // the wait for that, after it was committed
-}
-
-// FirstResult is done with the result of the first time, where a command had taken effect
-// before.
-func (d Applied) FirstResult() Applied {
-	if again, ok := d.Result.(state.Replay); ok {
-		d.Result, d.Replayed = again.Result, again.Asked
+// Opened returns the unsealed key material, or errs.Sealed.
+func (m *Machine) Opened() (*seal.Opened, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.opened == nil {
+		return nil, errs.Sealed
 	}
-	return d
+	return m.opened, nil
 }

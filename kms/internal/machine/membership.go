@@ -12,16 +12,16 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// rosterSeen is a roster that a sealed machine saw beside a command, of which it cannot
-// tell whether it took effect.
+// unconfirmedMembership is a membership record in a buffered entry. A sealed machine cannot tell
+// whether the entry's command succeeded.
 type rosterSeen struct {
 	index uint64
 	sum   [sha256.Size]byte
 	body  []byte
 }
 
-// takeRoster takes the first roster there is. Later ones wait for the command beside
-// them: on an unsealed machine see position, on a sealed one noteRosters.
+// initMembership adopts c if it is the first membership record. Later records take effect only if
+// their command does; see position.apply and, while sealed, noteUnconfirmed.
 func (m *Machine) takeRoster(c ClearRecord) error {
 	if m.roster.Body != nil {
 		if m.opened != nil {
@@ -41,12 +41,12 @@ func (m *Machine) takeRoster(c ClearRecord) error {
 	return nil
 }
 
-// noteRosters keeps the rosters of an entry that waits for unseal. None of them decides
-// anything until an unsealed member says which one is in force, see settleRosters: the
-// command beside it may be refused, and then its version goes to another roster.
+// noteUnconfirmed remembers the membership records of a buffered entry. They have no effect until
+// ConfirmMembership: the entry's command may be refused, and its version number reused for a
+// different membership.
 func (m *Machine) noteRosters(index uint64, parts []state.Part) error {
 	if !slices.ContainsFunc(parts, func(p state.Part) bool { return p.Kind == state.PartCommand }) {
-		return nil // nothing puts it in force
+		return nil // without a command the record never takes effect
 	}
 	for _, p := range parts {
 		if p.Kind != state.PartRoster {
@@ -57,7 +57,7 @@ func (m *Machine) noteRosters(index uint64, parts []state.Part) error {
 			return err
 		}
 		if bytes.Equal(c.Body, m.roster.Body) {
-			continue // the first one, which was taken
+			continue // the initial membership, already adopted
 		}
 		m.rosters = append(m.rosters, rosterSeen{index, sha256.Sum256(c.Body), c.Body})
 		m.Unsettled.Store(index)
@@ -65,18 +65,20 @@ func (m *Machine) noteRosters(index uint64, parts []state.Part) error {
 	return nil
 }
 
-// errRosterAhead: what is in force comes later than this machine's log goes, or was made up.
+// errMembershipAhead means that the reported membership is beyond this node's log, or forged.
 var errRosterAhead = errors.New("the roster that is in force is not in this node's log yet")
 
-// ConfirmMembership is told the SHA-256 of the roster that is in force after the entry at
-// index upTo. It obeys that one if it stands in this machine's own log; whoever says so
-// can name no other. Those up to there decide nothing any more. Where the one in force
-// is not known here, all stay: one of them may be that of before it. Error: errRosterAhead.
+// ConfirmMembership tells a sealed machine the SHA-256 of the membership that is active at index
+// upTo, as reported by an unsealed member. The machine adopts it only if it is in its own log, so a
+// peer cannot inject one, and then drops the candidates up to that index.
+//
+// For an unknown hash it returns errMembershipAhead and keeps all candidates, since one of them may
+// be the predecessor of the reported membership.
 func (m *Machine) ConfirmMembership(sum [sha256.Size]byte, upTo uint64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.opened != nil {
-		return nil // it knows by itself
+		return nil // an unsealed machine needs no confirmation
 	}
 	at := slices.IndexFunc(m.rosters, func(r rosterSeen) bool { return r.sum == sum })
 	if at < 0 && sum != m.settled && sum != sha256.Sum256(m.roster.Body) {
@@ -103,8 +105,8 @@ func (m *Machine) setRosters(waiting []rosterSeen) {
 	}
 }
 
-// MembershipHash is the SHA-256 of the roster in force, and the index of the last entry
-// that had a say in that. Error: errs.Sealed.
+// MembershipHash returns the SHA-256 of the active membership and the index of the current state.
+// Error: errs.Sealed.
 func (m *Machine) MembershipHash() (sum [sha256.Size]byte, index uint64, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -120,7 +122,7 @@ func (m *Machine) tellMembers(r *raftstore.Roster) {
 	}
 }
 
-// rosterOf is the roster in force, as the machine has it.
+// Membership returns the active membership. On a sealed node it ignores the buffered entries.
 func (m *Machine) Membership() (*raftstore.Roster, error) {
 	m.mu.Lock()
 	body := m.roster.Body

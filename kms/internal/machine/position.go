@@ -11,16 +11,16 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// position is how far the log is applied: the state, and the seal record in
-// force. An unsealed machine moves it entry by entry; a sealed one, which keeps
-// the entries, moves it through all of them at unseal, and comes out at the same.
+// position is the state, seal record and membership at one point in the log. An unsealed machine
+// advances it as entries arrive; a sealed one advances it through all buffered entries at unseal,
+// with the same result.
 type position struct {
 	run    *state.Applier
 	record ClearRecord
-	parsed *seal.Record // of record
+	parsed *seal.Record // record, parsed
 	roster ClearRecord
 
-	members *raftstore.Roster // came into force and is not told yet; nil for none
+	members *raftstore.Roster // a newly active membership still to be reported, or nil
 }
 
 func (m *Machine) moveTo(at position) {
@@ -32,15 +32,13 @@ func (m *Machine) moveTo(at position) {
 	}
 }
 
-// apply applies the commands of one entry. If one of them made another
-// term the active one, or changed the wrappings of the seal, the seal record
-// beside it comes into force: the two are one change. The record beside a command that was refused, or that had taken
-// effect before, does nothing.
+// apply applies the commands of one entry. If they change the barrier key version, the seal's
+// wrappings or the membership, the entry's clear record takes effect atomically with them. The
+// record of a refused or replayed command is ignored.
 //
-// A state.Refusal is a result like any other. After any other error the node must
-// stop.
+// A state.Refusal is an ordinary result. After any other error the node must stop.
 func (at *position) apply(opened *seal.Opened, index uint64, parts []state.Part, commands []*state.Numbered) (any, error) {
-	term, revision, members := at.run.Term(), at.run.SealRevision(), at.run.RosterVersion()
+	keyVersion, revision, members := at.run.Term(), at.run.SealRevision(), at.run.RosterVersion()
 	var result any
 	var err error
 	for _, n := range commands {
@@ -51,7 +49,7 @@ func (at *position) apply(opened *seal.Opened, index uint64, parts []state.Part,
 	if refusal := state.Refusal(""); err != nil && !errors.As(err, &refusal) {
 		return nil, err
 	}
-	rotated, migrated := at.run.Term() != term, at.run.SealRevision() != revision
+	rotated, migrated := at.run.Term() != keyVersion, at.run.SealRevision() != revision
 	if rotated && migrated {
 		return nil, &state.Corruption{Err: errors.New("one entry rotates the barrier and migrates the seal")}
 	}
@@ -73,8 +71,8 @@ func (at *position) apply(opened *seal.Opened, index uint64, parts []state.Part,
 	return result, err
 }
 
-// adoptRoster puts the roster of an entry in force, whose version the state has
-// made the one in force.
+// adoptMembership verifies and activates an entry's membership record, which must have the version
+// that the state now expects.
 func (at *position) adoptRoster(bar *barrier.Barrier, version uint64, parts []state.Part) error {
 	i := slices.IndexFunc(parts, func(p state.Part) bool { return p.Kind == state.PartRoster })
 	if i < 0 || slices.IndexFunc(parts[i+1:], func(p state.Part) bool { return p.Kind == state.PartRoster }) >= 0 {
@@ -104,7 +102,7 @@ func (at *position) adoptRoster(bar *barrier.Barrier, version uint64, parts []st
 	return nil
 }
 
-// openCommands opens the commands of one entry.
+// openCommands decrypts and decodes the commands of one entry.
 func openCommands(bar *barrier.Barrier, parts []state.Part) ([]*state.Numbered, error) {
 	commands := make([]*state.Numbered, 0, 1)
 	for _, p := range parts {
@@ -124,9 +122,9 @@ func openCommands(bar *barrier.Barrier, parts []state.Part) ([]*state.Numbered, 
 	return commands, nil
 }
 
-// adopt puts the seal record of an entry in force, which the state has made the
-// one that counts. take is Adopt or AdoptSeal of what is open.
-func (at *position) adopt(take func(*seal.Record) error, bar *barrier.Barrier, parts []state.Part) error {
+// adoptSealRecord verifies and activates an entry's seal record, which must match the state.
+// install is the Adopt or AdoptSeal method of seal.Opened.
+func (at *position) adopt(install func(*seal.Record) error, bar *barrier.Barrier, parts []state.Part) error {
 	var record ClearRecord
 	for _, p := range parts {
 		if p.Kind != state.PartSeal {
@@ -150,11 +148,11 @@ func (at *position) adopt(take func(*seal.Record) error, bar *barrier.Barrier, p
 	if err := bar.VerifyMAC(MACSeal, record.Body, record.MAC); err != nil {
 		return fmt.Errorf("the seal record was changed outside of the cluster: %w", err)
 	}
-	if err := take(parsed); err != nil {
+	if err := install(parsed); err != nil {
 		return err
 	}
-	if term := bar.Term(); term != at.run.Term() {
-		return fmt.Errorf("the seal record makes term %d the active one", term)
+	if keyVersion := bar.Term(); keyVersion != at.run.Term() {
+		return fmt.Errorf("the seal record makes term %d the active one", keyVersion)
 	}
 	if parsed.Revision != at.run.SealRevision() {
 		return fmt.Errorf("the seal record is of revision %d", parsed.Revision)

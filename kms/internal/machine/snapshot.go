@@ -15,9 +15,9 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// A raft snapshot of the machine: a magic, then fields, each its kind, its length
-// as an unsigned varint and its bytes, then an end field. Clear records, the
-// state as one sealed stream, and the entries that a sealed node had not opened.
+// A raft snapshot is a magic string followed by fields, the last of which is fieldEnd. A field is a
+// kind byte, an unsigned varint length and the data. The fields hold the clear records, the
+// encrypted state, and any entries buffered by a sealed node.
 const (
 	snapshotMagic = "SIGNETS1"
 
@@ -29,9 +29,8 @@ const (
 	fieldEnd    = 6
 )
 
-// maxSnapshotField refuses lengths that no field has. It is no bound on memory:
-// what is read grows with the bytes that are there, and a state that could be
-// written must be readable.
+// maxSnapshotField rejects absurd lengths. It is not a memory limit: buffers grow only with the
+// bytes actually read, and any state that could be written must be readable.
 const maxSnapshotField = 1 << 40
 
 // Snapshot is the machine at one index. Its values are shared with the
@@ -42,8 +41,8 @@ type Snapshot struct {
 	tail           []tailEntry // when sealed
 	State          *state.State
 	Bar            *barrier.Barrier
-	Term           uint64       // of the barrier, that record holds as the active one
-	closed         *atomic.Bool // the machine's; nil if the snapshot is of none
+	Term           uint64       // the barrier key version that is active in Record
+	closed         *atomic.Bool // Machine.closed; nil if not taken from a machine
 }
 
 // Snapshot implements raftstore.Machine. It copies pointers only; the state is
@@ -59,7 +58,8 @@ func (m *Machine) Snapshot() (raftstore.Snapshot, error) {
 		State: m.state, closed: &m.closed,
 	}
 	if m.opened != nil {
-		// The barrier moves on while the snapshot is written; its record does not.
+		// The barrier may rotate while the snapshot is written, so pin the version that matches
+		// Record.
 		s.Bar = m.opened.Barrier()
 		s.Term = s.Bar.Term()
 	}
@@ -131,8 +131,8 @@ func (f *fieldWriter) field(kind byte, data []byte) {
 	f.raw(data)
 }
 
-// Restore implements raftstore.Machine: it replaces everything. An unsealed
-// machine opens what it is given at once and stays as it was if that fails.
+// Restore implements raftstore.Machine. An unsealed machine decrypts the snapshot immediately, and
+// is unchanged if that fails.
 func (m *Machine) Restore(r io.Reader) error {
 	fresh := NewDetached()
 	if err := fresh.readSnapshot(bufio.NewReader(r)); err != nil {
@@ -141,14 +141,14 @@ func (m *Machine) Restore(r io.Reader) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.opened != nil {
-		// Opened beside what is in use: what fails halfway must not have given
-		// this machine a term.
-		beside, err := m.opened.Beside(fresh.SealRecord())
+		// Use a separate copy of the keys, so that a failed restore cannot add a key version to the
+		// live barrier.
+		separate, err := m.opened.Beside(fresh.SealRecord())
 		if err != nil {
 			return fmt.Errorf("snapshot: %w", err)
 		}
-		defer beside.Wipe()
-		if err := fresh.Unseal(beside); err != nil {
+		defer separate.Wipe()
+		if err := fresh.Unseal(separate); err != nil {
 			return err
 		}
 		if err := m.opened.Reach(fresh.SealRecord()); err != nil {
@@ -217,7 +217,7 @@ func (m *Machine) readSnapshot(r *bufio.Reader) error {
 	}
 }
 
-// look takes note of what stands in clear in an entry that waits for unseal.
+// scanEntry notes the clear records of a buffered entry read from a snapshot.
 func (m *Machine) look(index uint64, entry []byte) error {
 	parts, err := state.DecodeEntry(entry)
 	if err != nil {
@@ -225,7 +225,7 @@ func (m *Machine) look(index uint64, entry []byte) error {
 	}
 	for _, p := range parts {
 		if p.Kind != state.PartSeal || m.record.Body == nil {
-			continue // a log that holds its genesis still, which unseal reads
+			continue // not a seal record, or the log still starts at genesis, which Unseal reads
 		}
 		if err := m.takeClear(p); err != nil {
 			return err
@@ -243,7 +243,7 @@ func readField(r *bufio.Reader) (byte, *blockBuffer, error) {
 	if err != nil || n > maxSnapshotField {
 		return 0, nil, errors.New("field length is damaged")
 	}
-	var buf blockBuffer // grows with what is there, not with what the length claims
+	var buf blockBuffer // grows with the bytes read, since the length is untrusted
 	if _, err := io.CopyN(&buf, r, int64(n)); err != nil {
 		return 0, nil, errors.New("cut short")
 	}
@@ -264,7 +264,7 @@ func (b *sealedState) parseNumber(data []byte) error {
 	return nil
 }
 
-// ReadBack opens the bytes as the first unseal will, before anything depends on them.
+// ReadBack verifies that the snapshot can be written, restored and unsealed.
 func (s *Snapshot) ReadBack(opened *seal.Opened) error {
 	var buf bytes.Buffer
 	if _, err := s.WriteTo(&buf); err != nil {
@@ -274,13 +274,15 @@ func (s *Snapshot) ReadBack(opened *seal.Opened) error {
 	if err := m.Restore(&buf); err != nil {
 		return fmt.Errorf("what would be written does not read back: %w", err)
 	}
-	beside, err := opened.Beside(m.SealRecord())
+	separate, err := opened.Beside(m.SealRecord())
 	if err != nil {
 		return fmt.Errorf("what would be written does not open: %w", err)
 	}
-	defer beside.Wipe()
-	if err := m.Unseal(beside); err != nil {
+	defer separate.Wipe()
+	if err := m.Unseal(separate); err != nil {
 		return fmt.Errorf("what would be written does not open: %w", err)
 	}
 	return nil
 }
+
+var _ io.WriterTo = (*Snapshot)(nil)

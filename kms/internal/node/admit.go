@@ -8,10 +8,22 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// MayAsk refuses a caller to whom policy gives nothing at all at its path. It is asked
-// before the body is read, and the verb asks for what it needs afterwards. operation
-// names the verb in the record of a refusal. Errors: errs.PermissionDenied, and those of
-// the audit log.
+// Operation describes a request to policy and to the audit log.
+type Verb struct {
+	Operation string            // for the audit record, such as "transit/sign"
+	Need      policy.Capability // required on the path of the call
+	Action    pass.Action       // use of Key; "" if no key is used
+	Key       string            // "<mount uuid>/<name>"
+	Late      bool              // proceed even if the audit log is unwritable, and record later
+
+	// These optional lookups run after Admit has moved the call to the latest view.
+	Find    func() string       // overrides Key; returns "" if no key is used
+	Further func() []gate.Right // additional uses of other keys
+}
+
+// CheckPath refuses a caller that has no capability at all on the request path. It runs before the
+// body is read; the operation checks its exact capabilities later. operation is the name for the
+// audit record of a refusal. Errors: errs.PermissionDenied and audit log errors.
 func (n *Node) MayAsk(c *Call, operation string) error {
 	if caps := c.Caller.Capabilities(c.Path); caps != 0 && caps&policy.Deny == 0 {
 		return nil
@@ -20,48 +32,35 @@ func (n *Node) MayAsk(c *Call, operation string) error {
 	return err
 }
 
-// Verb is what a Call is about, for policy and audit.
-type Verb struct {
-	Operation string
-	Need      policy.Capability
-	Action    pass.Action // "" where no key is used
-	Key       string      // identity, "<mount uuid>/<name>"
-	Late      bool        // works even while the audit log cannot be written
-
-	// These look up in the state that the caller is admitted on, which may be newer than that
-	// of the Call before.
-	Find    func() string       // key, or "" where none is used; nil: key is set
-	Further func() []gate.Right // what the verb does beside action, with other keys; nil: nothing
-}
-
-// Admit asks policy, for the caller as it is now.
-func (n *Node) Admit(c *Call, v Verb) (*gate.Admission, error) {
+// Admit reauthenticates the caller and checks policy. Refusals are recorded. After a success, end
+// the admission with Finish or Record.
+func (n *Node) Admit(c *Call, op Verb) (*gate.Admission, error) {
 	if err := n.Reauthenticate(c); err != nil {
 		n.Reject(c.Origin, c, err)
 		return nil, err
 	}
-	if v.Find != nil {
-		if v.Key = v.Find(); v.Key == "" {
-			v.Action = ""
+	if op.Find != nil {
+		if op.Key = op.Find(); op.Key == "" {
+			op.Action = ""
 		}
 	}
 	var further []gate.Right
-	if v.Further != nil {
-		further = v.Further()
+	if op.Further != nil {
+		further = op.Further()
 	}
 	a, err := n.Gate.Admit(&gate.Request{
-		Caller: &c.Caller, RequestID: c.RequestID, Operation: v.Operation, Method: c.Method, Path: c.Path,
-		Need: v.Need, Action: v.Action, Key: v.Key, Further: further, Remote: c.Remote, Late: v.Late,
+		Caller: &c.Caller, RequestID: c.RequestID, Operation: op.Operation, Method: c.Method, Path: c.Path,
+		Need: op.Need, Action: op.Action, Key: op.Key, Further: further, Remote: c.Remote, Late: op.Late,
 	})
 	if err == gate.ErrDenied {
 		return nil, errs.PermissionDenied
 	}
-	c.needs |= v.Need
+	c.needs |= op.Need
 	return a, translate.Error(err)
 }
 
-// Refuse ends a verb with err, but asks policy first: who may not use a path is
-// not told what is there.
-func (n *Node) Refuse(c *Call, v Verb, err error) error {
-	return n.Read(c, v, func(*gate.Admission) error { return err })
+// Refuse ends an operation with err. It checks policy first, so that an unauthorized caller learns
+// nothing about the resource.
+func (n *Node) Refuse(c *Call, op Verb, err error) error {
+	return n.Read(c, op, func(*gate.Admission) error { return err })
 }

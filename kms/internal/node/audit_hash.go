@@ -4,9 +4,9 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// Hash is the keyed hash of a sensitive value of a key, issuer or policy for the log;
-// "" for nil, which stands for absent, and for a value without a kind, which nobody
-// compares.
+// Hash returns the keyed hash of a sensitive value for the audit log. key names the key, issuer or
+// policy that the value belongs to. It returns "" if b is nil (absent) or kind is empty (never
+// compared).
 func (n *Node) Hash(kind, key string, b []byte) string {
 	if b == nil || kind == "" {
 		return ""

@@ -7,9 +7,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 )
 
-// ClientLeft is asked before each item of a batch that writes nothing. Nobody will read
-// the results of the rest when the client hung up; the record says how many were done.
-// Error: errs.ClientLeft.
+// ClientLeft returns errs.ClientLeft if the client has disconnected, and notes the number of
+// finished items in the audit record. Call it before each item of a read-only batch.
 func (c *Call) ClientLeft(a *gate.Admission, done int) error {
 	if c.Client == nil || c.Client.Err() == nil {
 		return nil

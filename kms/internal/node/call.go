@@ -15,57 +15,62 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// Origin is what a transport knows of a request before it is authenticated.
+// Origin describes a request before authentication.
 type Origin struct {
 	RequestID string
-	Method    string // of HTTP
+	Method    string // HTTP method
 	Path      string // the policy path: without /v1/, cleaned
 	Remote    string // the peer's IP address
 }
 
-// Call is one request under way: where it came from, who asks, and the one view
-// of the state that decides all of it. It is used by one goroutine.
+// Call is one request in progress: its origin, its caller, and the view of the state on which it is
+// decided. It is not safe for concurrent use.
 type Call struct {
 	Origin
-	Caller   policy.Caller
-	Warnings []string        // for the answer
-	Asides   []string        // warnings that do not turn an answer without a body into one with a body
-	Client   context.Context // ends when the client hangs up; nil: nobody knows
 
-	View          *replica.View
-	known         *replica.View // in which the caller was looked up last; nil: in none for this decision
-	serving       uint64        // the serving period in which the view was taken
-	Token         *state.Token
-	Login         Login             // what was shown instead of a token; nil for a token
-	needs         policy.Capability // that policy gave at Path: see Confirm
-	Fenced        bool              // the view has all that was acknowledged before the call: see fence and BeginAt
-	missed        bool              // the answer says that something is not there: see doubts
-	Counted       bool              // the uses of what was shown are limited, and one was spent on this request
-	useErr        error             // why no use could be counted: see Reauthenticate
-	RateChecked   bool              // the token's rate limits were asked
-	seen          *state.Token      // a live token that was refused for where it came from
-	RefusalFields map[string]string // of credentials that were refused, for the record
-	late          bool              // works even while the audit log cannot be written
-	Streams       bool              // may take hours: see maxStream
+	// Set by the transport.
+	Client  context.Context // canceled when the client disconnects; may be nil
+	Streams bool            // the request may take up to maxStream
+	Once    *state.Once     // set through Idempotent; nil without an idempotency key
 
-	used     []*state.KeyVersion // versions that made something for the answer: see uses
-	Accepted []*state.KeyVersion // versions that decrypted or verified something for it
-	Profile  *state.Profile      // by which tokens were issued for the answer; nil: none were
+	// The state on which the request is decided.
+	View    *replica.View
+	Fenced  bool   // View includes every write acknowledged before the call; see Fence
+	missed  bool   // the response reports a missing record; see NeedsLatest
+	serving uint64 // the replica's serving period at Begin
+	late    bool   // proceed even if the audit log is unwritable
 
-	conditions []condition // see requires
+	// Authentication.
+	Caller      policy.Caller
+	Token       *state.Token  // nil if unauthenticated, and for the node's own calls
+	Login       Login         // credentials sent in place of a token, or nil
+	Counted     bool          // the request consumed one use of a limited token or secret id
+	RateChecked bool          // the request was counted against the caller's quotas
+	known       *replica.View // where the caller was last looked up; nil if not yet in this attempt
+	useErr      error         // why consuming a use failed; see Reauthenticate
 
-	Once     *state.Once // nil: see Idempotent
-	Replayed bool        // an earlier request did the write, and its result is told again
+	// Details of a failed authentication, for the audit record.
+	RefusalFields map[string]string // describes refused credentials
+	seen          *state.Token      // a known token that was refused, for example for its address
 
-	barrier machine.BarrierWait // of a write
+	// Preconditions of the response, which Confirm checks again.
+	Profile    *state.Profile      // under which tokens were issued, or nil
+	Accepted   []*state.KeyVersion // see AcceptsWith
+	used       []*state.KeyVersion // see ProducesWith
+	needs      policy.Capability   // capabilities required on Path
+	conditions []condition         // see Require
+
+	// Output for the response.
+	Warnings []string
+	Asides   []string            // warnings that are sent only if the response has a body anyway
+	Replayed bool                // the result is that of an earlier request with the same idempotency key
+	barrier  machine.BarrierWait // see Everywhere
 }
 
-// Begin takes the view that the whole request is decided on, before
-// authentication. It fails on a node that may not answer: errs.NotInitialized,
-// errs.Sealed, errs.NoLeader, errs.AuditUnavailable.
+// Begin starts an unauthenticated call on the current view. The node must hold a lease, and its
+// state must be as recent as the lease requires; see raftstore/lease.
 //
-// A node serves under a lease, on a state that is not older than the lease allows:
-// see raftstore/lease. An unsealed node that has none answers errs.NoLease.
+// Errors: errs.NotInitialized, errs.Sealed, errs.NoLeader, errs.NoLease, errs.AuditUnavailable.
 func (n *Node) Begin(o Origin) (*Call, error) {
 	c, err := n.BeginUnaudited(o)
 	if err != nil {
@@ -78,8 +83,8 @@ func (n *Node) Begin(o Origin) (*Call, error) {
 	return c, nil
 }
 
-// BeginUnaudited is Begin for what must work even while the audit log cannot be
-// written, and is recorded when it can be: sealing the node.
+// BeginUnaudited is like Begin but succeeds while the audit log is unwritable; records are written
+// once it recovers. It exists so that a node can always be sealed.
 func (n *Node) BeginUnaudited(o Origin) (*Call, error) {
 	serving, v := n.Replica.ServingPeriod.Load(), n.Replica.View()
 	if v == nil {
@@ -98,22 +103,35 @@ func (n *Node) BeginUnaudited(o Origin) (*Call, error) {
 	return &Call{Origin: o, View: v, serving: serving, late: true}, nil
 }
 
-// Source is what counts as one source: see sourceOf.
-func (o *Origin) Source() string { return sourceOf(o.Remote) }
-
-// BeginAsNode begins a request that the node makes by itself, under a name that stands
-// in its records.
+// BeginAsNode starts a call with root rights for the node's own background work. name is the
+// caller's display name in the audit log.
 func (n *Node) BeginAsNode(name, method, path string) (*Call, error) {
 	c, err := n.Begin(Origin{RequestID: random.UUID(), Method: method, Path: path})
 	if err == nil {
 		c.Caller = policy.Caller{Root: true, DisplayName: name}
-		c.Fenced = true // by the leader itself, which opened its epoch on all there was
+		c.Fenced = true // the leader applied all earlier entries before it opened its epoch
 	}
 	return c, err
 }
 
-// sourceOf is what counts as one source: an IPv4 address, and for IPv6 the /64,
-// of which one host can have every address.
+// Now returns the time, in Unix nanoseconds, for checking and setting token expiry. It is never
+// before replicated time, so setting the clock back does not revive expired tokens.
+func (c *Call) Now() int64 { return max(clock.Now().UnixNano(), c.View.Time) }
+
+// ReleaseState replaces the call's view with an empty one at the same index. The seal operation
+// needs this: its reference would keep the clear state alive through the garbage collection after
+// sealing, and marking that state would take as long as encrypting it.
+func (c *Call) ReleaseState() {
+	empty := &replica.View{State: state.New()}
+	empty.Index = c.View.Index
+	c.View, c.known = empty, empty
+}
+
+// Source returns the address or network by which per-client limits count the request.
+func (o *Origin) Source() string { return sourceOf(o.Remote) }
+
+// sourceOf returns an IPv4 address unchanged and reduces an IPv6 address to its /64, because one
+// host can use every address in it.
 func sourceOf(remote string) string {
 	if strings.IndexByte(remote, ':') < 0 {
 		return remote
@@ -127,17 +145,4 @@ func sourceOf(remote string) string {
 		return remote
 	}
 	return net.String()
-}
-
-// Now is the time by which tokens are accepted and given their end: a clock that
-// was set back brings none to life again.
-func (c *Call) Now() int64 { return max(clock.Now().UnixNano(), c.View.Time) }
-
-// ReleaseState leaves the call that seals an empty state with the index for its answer.
-// The real one would survive the seal's collection, in clear, and marking it would take
-// as long as encrypting it.
-func (c *Call) ReleaseState() {
-	empty := &replica.View{State: state.New()}
-	empty.Index = c.View.Index
-	c.View, c.known = empty, empty
 }

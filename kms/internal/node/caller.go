@@ -10,22 +10,34 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// Who asks, and what they may do, is looked up three times: from the headers, before a
-// byte of the body is read (Identify); when the request was read whole, which may take a
-// minute (Reauthenticate); and when the answer is ready (Confirm). So what was taken away
-// from a caller is taken away from its requests under way too.
+// exhaustedLevel is the first feature level at which a token stays in the state for a while after
+// its last use. At lower levels an exhausted token looks the same as a revoked one.
+const exhaustedLevel = 2
 
-// Identify finds the caller behind a token, from what a request's headers say.
-// errs.InvalidToken covers missing, malformed, forged, unknown, expired, revoked and used
-// up ones alike, and those from where they may not be used; errs.ApplicationBlocked a good
-// one of a blocked application. It spends no use: see Reauthenticate.
+// Login holds credentials that a request sent in place of a token.
+type Login interface {
+	// CallerIn checks the credentials in v. The returned token is synthetic and never stored.
+	CallerIn(v *replica.View, c *Call) (*state.Token, policy.Caller, error)
+	// SpendUse commits one use of the credentials, if their uses are limited.
+	SpendUse(c *Call) error
+}
+
+// The caller and its rights are checked three times: from the headers, before the body is read
+// (Identify); after the body is read, which may take a minute (Reauthenticate); and when the
+// response is ready (Confirm). A revocation therefore also affects requests in progress.
+
+// Identify sets the caller from a token, without consuming one of the token's uses.
+//
+// It returns errs.InvalidToken if the token is missing, malformed, forged, unknown, expired,
+// revoked, exhausted or sent from a disallowed address, and errs.ApplicationBlocked for a valid
+// token of a blocked application.
 func (n *Node) Identify(c *Call, token string) error {
-	if c.Token != nil { // when the request was decided before
+	if c.Token != nil { // carried over from an earlier attempt; see BeginAt
 		return nil
 	}
 	t := access.LookupToken(c.View, token, c.Now())
 	if t == nil {
-		// A token without this cluster's MAC is on no node.
+		// A token without this cluster's MAC cannot exist in a newer state either.
 		if credential.ValidToken(c.View.Cluster.TokenKey, token) && n.NeedsLatest(c, errs.InvalidToken) {
 			return errs.Stale(errs.InvalidToken)
 		}
@@ -50,13 +62,14 @@ func (n *Node) Authenticate(c *Call, token string) error {
 	return n.Reauthenticate(c)
 }
 
-// Reauthenticate moves a call to the newest state with its caller, as both are now. It is
-// for when the request was read whole, and does nothing where nothing changed or expired.
-// Of a token or secret id whose uses are limited it spends one, the first time for a
-// request; then it waits for the cluster and has the errors of a write too, and *Limited.
-// Other errors are those of Identify.
+// Reauthenticate moves the call to the latest view and checks the caller there. Call it once the
+// body is read. The check is skipped if nothing has changed or expired. Errors are those of
+// Identify.
+//
+// If the token or secret id has limited uses, the first call for a request consumes one. That is a
+// replicated write, so it can also return the errors of a write and *errs.Limited.
 func (n *Node) Reauthenticate(c *Call) error {
-	if c.Token == nil { // the node itself, or nobody
+	if c.Token == nil { // the node itself, or unauthenticated
 		return c.useErr
 	}
 	if c.known == nil || n.Replica.View() != c.known || c.expired() {
@@ -81,8 +94,8 @@ func (n *Node) Reauthenticate(c *Call) error {
 	return c.useErr
 }
 
-// newest is the newest state that this node may answer from. Errors: errs.Sealed, also when
-// the node was sealed and unsealed since the request began; errs.NoLease, errs.NoLeader.
+// servingView returns the latest view that this node may serve from. Errors: errs.NoLease,
+// errs.NoLeader, and errs.Sealed if the node was sealed at any time since the request began.
 func (n *Node) newest(c *Call) (*replica.View, error) {
 	v := n.Replica.View()
 	if v == nil || n.Replica.Sealing.Load() || n.Replica.ServingPeriod.Load() != c.serving {
@@ -91,14 +104,14 @@ func (n *Node) newest(c *Call) (*replica.View, error) {
 	return n.Replica.LeasedView(v)
 }
 
-// expired reports whether the time of the caller is over. Nothing is written when it is, so
-// the newest state may still be the one in which the caller was found.
+// expired reports whether the caller's token has expired. Expiry writes nothing, so it can happen
+// while the view stays the same.
 func (c *Call) expired() bool {
 	return !access.TokenAlive(c.known, c.Token, max(clock.Now().UnixNano(), c.known.Time))
 }
 
-// callerIn is the token of a call, and its caller, in another state. Errors:
-// errs.InvalidToken, errs.ApplicationBlocked.
+// callerIn looks up the call's token and caller in v. Errors: errs.InvalidToken,
+// errs.ApplicationBlocked.
 func (n *Node) callerIn(v *replica.View, c *Call) (*state.Token, policy.Caller, error) {
 	if c.Login != nil {
 		return c.Login.CallerIn(v, c)
@@ -107,7 +120,7 @@ func (n *Node) callerIn(v *replica.View, c *Call) (*state.Token, policy.Caller, 
 	at.View = v
 	t := v.Token(c.Token.Hash)
 	if c.Counted && (t != nil || v.Membership.Level < exhaustedLevel) {
-		t = c.Token // as the use left it that this request spent
+		t = c.Token // the token as it was after this request consumed its use
 	}
 	if t == nil || !access.TokenAlive(v, t, at.Now()) {
 		return nil, policy.Caller{}, errs.InvalidToken
@@ -120,10 +133,6 @@ func (n *Node) callerIn(v *replica.View, c *Call) (*state.Token, policy.Caller, 
 	return t, callerWith(v, t, c.Remote), nil
 }
 
-// exhaustedLevel is the feature level from which on a token stays in the state for a while
-// after its last use. Below it nobody can tell that from a revocation.
-const exhaustedLevel = 2
-
 func callerWith(v *replica.View, t *state.Token, remote string) policy.Caller {
 	return policy.Caller{
 		Root: t.Root(), TokenID: t.ID(), Accessor: t.Accessor, DisplayName: t.DisplayName,
@@ -131,12 +140,12 @@ func callerWith(v *replica.View, t *state.Token, remote string) policy.Caller {
 	}
 }
 
-// Authority is the token that a command of this call stands on, and must still be there
-// when the command is applied. nil: no token, as of a login.
+// Authority returns the hash of the token that must still exist when this call's command is
+// applied, or nil if there is none, as for a login.
 //
-// Below exhaustedLevel a token whose uses are counted goes with its last use, while other
-// requests may have theirs before them: its parent, if it has one, stands for it. From then
-// on it stays for a while, and what is written later is refused, as after a revocation.
+// Below exhaustedLevel a limited token is deleted on its last use, possibly while requests with
+// earlier uses are still running, so its parent (if any) is returned instead. From that level on
+// the token is kept for a while, after which its writes are refused as if it were revoked.
 func (c *Call) Authority() []byte {
 	switch {
 	case c.Token == nil:
@@ -147,8 +156,7 @@ func (c *Call) Authority() []byte {
 	return c.Token.Hash
 }
 
-// Rights is the revision of the policies that allowed what the call asks for: see
-// state.Numbered.
+// Rights returns the revision of the policies that authorized the call. See state.Numbered.
 func (c *Call) Rights() uint64 {
 	if c.Token == nil || c.known.Membership.Level < exhaustedLevel {
 		return 0
@@ -156,20 +164,12 @@ func (c *Call) Rights() uint64 {
 	return c.known.Rights(c.Token)
 }
 
-// Login stands for credentials that a request sent in place of a token.
-type Login interface {
-	// CallerIn checks the credentials in another view. The token is in no state.
-	CallerIn(v *replica.View, c *Call) (*state.Token, policy.Caller, error)
-	// SpendUse commits one use of the credentials, if their uses are limited.
-	SpendUse(c *Call) error
-}
-
-// SetLogin makes the holder of verified credentials the caller. Its rate limits were checked.
+// SetLogin authenticates the call with credentials that were already verified and rate limited.
 func (c *Call) SetLogin(l Login, t *state.Token, caller policy.Caller) {
 	c.Login, c.Token, c.known, c.Caller, c.RateChecked, c.RefusalFields = l, t, c.View, caller, true, nil
 }
 
-// spendLogin spends a use of the call's login. After an error the call is unauthenticated.
+// spendLogin consumes one use of the call's login. After an error the call is unauthenticated.
 func (c *Call) spendLogin() error {
 	if err := c.Login.SpendUse(c); err != nil {
 		c.Token, c.Login, c.Caller = nil, nil, policy.Caller{}
@@ -179,8 +179,8 @@ func (c *Call) spendLogin() error {
 	return nil
 }
 
-// LimitToken counts an authenticated request against the quotas of its token and of
-// its application, once. Errors: *Limited.
+// LimitToken counts an authenticated request, at most once, against the quotas of its token and
+// application. Error: *errs.Limited.
 func (n *Node) LimitToken(c *Call) error {
 	if c.RateChecked {
 		return nil

@@ -1,28 +1,32 @@
 package node
 
 import (
+	"errors"
+	"time"
+
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
 )
 
-// condition is something that allowed an answer, beside the policy for the request's path and
-// the key versions in use. It is given the call as it would be in a newer state, and returns an
-// error if the answer is not allowed there.
+// condition is a precondition of a response, in addition to path policy and key state. It receives
+// a copy of the call on a newer view, and returns an error if the response is no longer allowed.
 type condition func(now *Call) error
 
-// Require has Confirm check a condition that holds in the call's view.
+// Require registers a condition that holds now, for Confirm to check again.
 func (c *Call) Require(holds condition) { c.conditions = append(c.conditions, holds) }
 
-// Confirm reports whether a result may still leave: the node was not sealed since Begin and has
-// a lease; the caller may still ask for it; and the key versions behind it are still in use.
-// Otherwise the result is withheld. Errors: errs.Sealed, errs.NoLease, errs.NoLeader, errs.KeyDeleted,
-// errs.VersionState, errs.VersionTooOld, errs.Busy, and those of stillAllowed.
+// Confirm checks that a result may still be sent: the node has a lease and was not sealed since
+// Begin, the caller is still authorized, and the key versions used are still usable. On error the
+// result must be withheld.
+//
+// Errors: errs.Sealed, errs.NoLease, errs.NoLeader, errs.KeyDeleted, errs.VersionState,
+// errs.VersionTooOld, errs.Busy, and those of stillAllowed.
 func (n *Node) Confirm(c *Call) error {
 	v, err := n.newest(c)
 	if err != nil {
 		return err
 	}
-	// The caller first: one that is refused must not learn the state of a key.
+	// Check the caller first: an unauthorized one must not learn the state of a key.
 	if err := n.stillAllowed(v, c); err != nil {
 		return err
 	}
@@ -53,9 +57,8 @@ func (n *Node) stillAllowed(v *replica.View, c *Call) error {
 	return nil
 }
 
-// confirmCredentials is the last check before a write of a caller that showed a role id and a
-// secret id. Its command names no token, so the state machine cannot check the caller. Errors:
-// those of Confirm.
+// confirmCredentials calls Confirm before a write that is authenticated by role id and secret id.
+// Its command names no token, so the state machine cannot check the caller.
 func (n *Node) confirmCredentials(c *Call) error {
 	if c.Login == nil {
 		return nil
@@ -63,9 +66,9 @@ func (n *Node) confirmCredentials(c *Call) error {
 	return n.Confirm(c)
 }
 
-// ConfirmSecret is the last check before a secret leaves that a committed write created. It waits
-// through an election, since the secret cannot be asked for again. Error: errs.OutcomeUnknown,
-// because the codes of Confirm tell a client that nothing was written.
+// ConfirmSecret is the last check before sending a secret created by a committed write. It waits
+// out an election, because the secret cannot be requested again. It fails with errs.OutcomeUnknown,
+// since the errors of Confirm would tell the client that nothing was written.
 func (n *Node) ConfirmSecret(c *Call, kind string) error {
 	err := n.ConfirmRest(c)
 	if err == nil {
@@ -73,4 +76,19 @@ func (n *Node) ConfirmSecret(c *Call, kind string) error {
 	}
 	n.Withhold(c, errs.OutcomeUnknown)
 	return errs.Errorf(errs.OutcomeUnknown, "the %s was created but is withheld (%s), so nobody has it; the audit log names it under this request's id", kind, errs.Code(err))
+}
+
+// leaseWaitTimeout is how long ConfirmWaiting waits for a lease.
+const leaselessAnswer = 15 * time.Second
+
+// ConfirmWaiting is like Confirm but waits for a lost lease to return, so that an election does not
+// abort a partly sent response.
+func (n *Node) ConfirmRest(c *Call) error {
+	for deadline := time.Now().Add(leaselessAnswer); ; {
+		err := n.Confirm(c)
+		if !errors.Is(err, errs.NoLease) && !errors.Is(err, errs.NoLeader) || time.Now().After(deadline) || n.Replica.Closing.Load() {
+			return err
+		}
+		time.Sleep(50 * time.Millisecond)
+	}
 }

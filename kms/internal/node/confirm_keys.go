@@ -11,29 +11,27 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// overtaken is how long after the retirement of an issuer's version a token under
-// it may still leave. state.Issuer.Lifetime allows for more.
+// retirementGrace is how long after an issuer's key version is retired a token signed with it may
+// still be sent. state.Issuer.Lifetime includes a larger margin.
 const overtaken = 3 * time.Second
 
-// ProducesWith notes a version that makes something for the answer. A body may arrive
-// slowly, and the view is taken before it: what was suspended, given up or deleted
-// meanwhile must not sign once more, see Confirm.
+// ProducesWith notes that v signed or encrypted part of the response. Confirm withholds the
+// response if v was suspended, compromised or deleted after the call's view was taken.
 func (c *Call) ProducesWith(v *state.KeyVersion) {
 	if n := len(c.used); n == 0 || c.used[n-1] != v {
 		c.used = append(c.used, v)
 	}
 }
 
-// AcceptsWith notes a version that decrypts or verifies something for the answer, as uses does
-// for one that makes something.
+// AcceptsWith is like ProducesWith for a version that decrypted or verified input.
 func (c *Call) AcceptsWith(v *state.KeyVersion) {
 	if n := len(c.Accepted); n == 0 || c.Accepted[n-1] != v {
 		c.Accepted = append(c.Accepted, v)
 	}
 }
 
-// stillUsable reports whether all versions that a call used may be used so in v, and whether
-// tokens that it issued are those that it would issue by v.
+// stillUsable checks that v still permits every use of a key version by the call, and would issue
+// the same tokens.
 func (c *Call) stillUsable(v *replica.View) error {
 	if v == c.View {
 		return nil
@@ -54,8 +52,8 @@ func (c *Call) stillUsable(v *replica.View) error {
 	return nil
 }
 
-// stillIssues reports whether profile and application, which decide what is in a token, are
-// still what they were. Who asks again gets a token by what they are now.
+// stillIssues checks that the profile and application, which determine a token's claims, are
+// unchanged in v. A retry gets a token based on the new definitions.
 func (c *Call) stillIssues(v *replica.View) error {
 	if c.Profile == nil {
 		return nil
@@ -70,16 +68,16 @@ func (c *Call) stillIssues(v *replica.View) error {
 	return nil
 }
 
-// mayProduce says whether what u made may leave; now is the version as it is now in
-// v, or nil.
+// mayProduce checks that output of version u may still be sent. now is the same version in v, or
+// nil.
 func mayProduce(v *replica.View, u, now *state.KeyVersion) error {
 	k := v.Key(u.Mount, u.Name)
 	switch {
 	case k == nil || k.Deleted != 0 || now == nil:
 		return deletedMeanwhile(u)
 	case now.State == state.Retired && now.RemoveAt != 0:
-		// A rotation breaks nobody: a request that it overtakes is within what the
-		// version's end allows for, unless it took very long.
+		// Rotation must not fail requests in progress. The version stays published long enough to
+		// cover their tokens, unless the request was very slow.
 		if clock.Now().UnixNano()-now.Retired > int64(overtaken) {
 			return errs.Errorf(errs.Busy, "the key of the issuer %s rotated while the request was under way; nothing was answered, ask again", u.Name)
 		}
@@ -89,8 +87,8 @@ func mayProduce(v *replica.View, u, now *state.KeyVersion) error {
 	return nil
 }
 
-// mayAccept says whether what u decrypted or verified may leave; now is the version as it
-// is now in v, or nil.
+// mayAccept checks that a result decrypted or verified by version u may still be sent. now is the
+// same version in v, or nil.
 func mayAccept(v *replica.View, u, now *state.KeyVersion) error {
 	k := v.Key(u.Mount, u.Name)
 	switch {

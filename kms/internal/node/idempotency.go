@@ -10,19 +10,18 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// maxIdempotencyKey is how long a caller's idempotency key may be, in bytes.
+// maxIdempotencyKey is the maximum length of an idempotency key, in bytes.
 const maxIdempotencyKey = 255
 
-// Idempotent asks that the call's write takes effect once, however often it is
-// sent: the same key, caller and request give the same result again, for a day
-// and the caller's last 10,000. What a write refuses is not remembered, so it may
-// be sent again under the same key. key is 1 to 255 printable ASCII characters;
-// request is all that makes the request what it is. It has no effect on verbs
-// that change nothing.
+// Idempotent makes the call's write take effect at most once: the same key, caller and request
+// return the first result. Results are kept for a day, up to 10,000 per caller. Refused writes are
+// not kept and may be retried under the same key. Reads are unaffected.
 //
-// The write then also returns errs.IdempotencyMismatch, when the key came with
-// another request before, and errs.IdempotencySpent, when the first one made a
-// token. Error here: errs.BadRequest.
+// key must be 1 to 255 printable ASCII characters, or the error is errs.BadRequest. request holds
+// all the parts that identify the request.
+//
+// Write then returns errs.IdempotencyMismatch if the key was used for a different request, and
+// errs.IdempotencySpent if the first request created a token.
 func (c *Call) Idempotent(key string, request ...[]byte) error {
 	if len(key) == 0 || len(key) > maxIdempotencyKey {
 		return errs.Errorf(errs.BadRequest, "an idempotency key has 1 to %d characters", maxIdempotencyKey)
@@ -32,19 +31,19 @@ func (c *Call) Idempotent(key string, request ...[]byte) error {
 			return errs.Errorf(errs.BadRequest, "an idempotency key holds printable ASCII characters alone")
 		}
 	}
-	asked := sha256.New()
+	digest := sha256.New()
 	for _, part := range request {
-		fmt.Fprintf(asked, "%d:", len(part)) // so that no two splits read the same
-		asked.Write(part)
+		fmt.Fprintf(digest, "%d:", len(part)) // the length prefix keeps part boundaries unambiguous
+		digest.Write(part)
 	}
 	hashed := sha256.Sum256([]byte("signet idempotency key v1\x00" + key))
-	c.Once = &state.Once{Caller: c.Caller.Accessor, Key: hashed[:], Request: asked.Sum(nil)}
+	c.Once = &state.Once{Caller: c.Caller.Accessor, Key: hashed[:], Request: digest.Sum(nil)}
 	return nil
 }
 
-// Repeated finds what the call's request did when it was sent before. The state
-// machine decides again, should two be under way at once. Errors:
-// errs.IdempotencyMismatch, errs.IdempotencySpent.
+// Repeated reports whether the request was already executed and, if so, returns its result.
+// Concurrent duplicates are caught by the state machine. Errors: errs.IdempotencyMismatch,
+// errs.IdempotencySpent.
 func (c *Call) Repeated(a *gate.Admission) (result any, again bool, err error) {
 	first := c.EarlierResult()
 	if first == nil {
@@ -58,7 +57,7 @@ func (c *Call) Repeated(a *gate.Admission) (result any, again bool, err error) {
 	return result, true, translate.Error(translate.Repeated(err))
 }
 
-// EarlierResult is what was done under the call's idempotency key before, or nil.
+// EarlierResult returns the record stored under the call's idempotency key, or nil.
 func (c *Call) EarlierResult() *state.OnceRecord {
 	if c.Once == nil {
 		return nil

@@ -9,19 +9,32 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// LockToWrite takes the lock of what a call is about to change, and then moves the call
-// to the newest view. The lock is held from the look at the record until its change is
-// applied: two changes at once must not undo each other. Those of other nodes are found
-// by the basis of the command: see state.Basis.
+// keyLocks serializes writes per key or record, so that two concurrent rotations create two
+// versions instead of one version and a refusal. A lock may be held throughout RSA key generation,
+// but does not delay writes to other records.
+type keyLocks struct {
+	mu   sync.Mutex
+	held map[string]*keyLock // record id → lock, while it has a holder or waiters
+}
+
+type keyLock struct {
+	users int           // holders and waiters
+	turn  chan struct{} // created by the first waiter; holds one element while the lock is free
+}
+
+// LockToWrite locks the record named id and moves the call to the latest view. Hold the lock from
+// reading the record until its change is applied, so that concurrent changes do not undo each
+// other. The lock is local; state.Basis detects changes made through other nodes.
 //
-// Whoever has none of the capabilities on the path is refused before it queues: such
-// refusals are recorded one by one, and would hold up those who may write. Policy is asked
-// again under the lock. Errors: errs.PermissionDenied, errs.Busy, those of fence; recorded.
-func (n *Node) LockToWrite(ctx context.Context, c *Call, operation, what string, needs ...policy.Capability) (unlock func(), err error) {
+// A caller with none of the capabilities in needs is refused before it queues, because auditing its
+// refusal under the lock would delay legitimate writers. Write checks policy again.
+//
+// Errors are already audited: errs.PermissionDenied, errs.Busy, and those of Fence.
+func (n *Node) LockToWrite(ctx context.Context, c *Call, operation, id string, needs ...policy.Capability) (unlock func(), err error) {
 	if !slices.ContainsFunc(needs, func(need policy.Capability) bool { return c.Caller.Allow(c.Path, need) }) {
 		return nil, n.Refuse(c, Verb{Operation: operation, Need: needs[0]}, errs.PermissionDenied)
 	}
-	unlock, err = n.keyLocks.lock(ctx, what)
+	unlock, err = n.keyLocks.lock(ctx, id)
 	if err == nil {
 		n.Refresh(c)
 		if err = n.Fence(ctx, c); err == nil {
@@ -33,24 +46,11 @@ func (n *Node) LockToWrite(ctx context.Context, c *Call, operation, what string,
 	return nil, err
 }
 
-// keyLocks serialise the writes to one key, or one record, so that two rotations at once
-// make two versions instead of one version and a refusal. A lock is held until the change
-// is applied, which may include making an RSA key; others are not held up.
-type keyLocks struct {
-	mu   sync.Mutex
-	held map[string]*keyLock // key identity → lock, while somebody holds or awaits it
-}
-
-type keyLock struct {
-	users int           // holders and waiters
-	turn  chan struct{} // made by the first who waits; holds one element while the lock is free
-}
-
-// lock waits for the turn, or for the end of ctx: then errs.Busy.
+// lock acquires the lock for id. It returns errs.Busy if ctx ends first.
 func (l *keyLocks) lock(ctx context.Context, id string) (unlock func(), err error) {
 	l.mu.Lock()
 	k := l.held[id]
-	if k == nil { // nobody holds it
+	if k == nil { // uncontended
 		if l.held == nil {
 			l.held = make(map[string]*keyLock)
 		}
@@ -74,7 +74,7 @@ func (l *keyLocks) lock(ctx context.Context, id string) (unlock func(), err erro
 	}
 }
 
-// leave ends the use of a lock by one who holds it, or by one who gives up waiting.
+// leave releases the lock if held is true, and otherwise removes a waiter.
 func (l *keyLocks) leave(id string, k *keyLock, held bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -83,6 +83,6 @@ func (l *keyLocks) leave(id string, k *keyLock, held bool) {
 	case k.users == 0:
 		delete(l.held, id)
 	case held:
-		k.turn <- struct{}{} // has room: only who holds the lock gives it away
+		k.turn <- struct{}{} // never blocks: only the holder sends
 	}
 }

@@ -65,16 +65,16 @@ func Open(cfg config.Config) (*Node, error) {
 	return n, nil
 }
 
-// WakeScheduler makes tick look again at what is due.
+// WakeScheduler makes the scheduler recompute its next deadline.
 func (n *Node) WakeScheduler() {
 	select {
 	case n.Due <- struct{}{}:
-	default: // it will
+	default: // already signaled
 	}
 }
 
-// Fatal delivers the error after which the node must exit: its state or its log
-// is not to be trusted, and starting again is the way to recover.
+// Fatal returns a channel for an error that leaves the state or a log untrustworthy. The process
+// must then exit; a restart recovers.
 func (n *Node) Fatal() <-chan error {
 	out := make(chan error, 1)
 	go func() {
@@ -90,7 +90,7 @@ func (n *Node) Fatal() <-chan error {
 	return out
 }
 
-// Go runs background work, for which Stop waits.
+// Go runs work in a goroutine that Stop waits for.
 func (n *Node) Go(work func()) { n.done.Go(work) }
 
 // Stop ends the background work and waits for it.
@@ -100,10 +100,10 @@ func (n *Node) Stop() {
 	n.done.Wait()
 }
 
-// Fail stops the node: its state is not to be trusted any more.
+// Fail delivers err on the Fatal channel, which stops the node.
 func (n *Node) Fail(err error) {
 	select {
 	case n.fatal <- err:
-	default: // one is enough
+	default: // keep the first error
 	}
 }

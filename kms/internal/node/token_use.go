@@ -16,40 +16,37 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// LastUse says whether this request was the last use of the caller's token, which
-// is gone since.
+// LastUse reports whether this request consumed the last use of the caller's token.
 func (c *Call) LastUse() bool { return c.Counted && c.Token.Uses == 0 }
 
-// maxStream is how long a request with a body of any length may take.
+// maxStream is the maximum duration of a streaming request.
 const maxStream = 2 * time.Hour
 
-// countUse finishes the authentication of a token whose uses are limited. A request
-// over a rate limit spends none: it is to come again.
+// countUse completes the authentication of a token with limited uses. A rate-limited request
+// consumes no use, since the client is expected to retry.
 func (n *Node) countUse(c *Call) error {
 	if err := n.LimitToken(c); err != nil {
 		return err
 	}
-	// Not the request's own context: what became of the use must be known to the
-	// log even if the client hangs up.
+	// Do not use the request's context: the outcome must be audited even if the client disconnects.
 	ctx, cancel := context.WithTimeout(context.Background(), replica.WriteTimeout)
 	defer cancel()
 	after, err := n.spendUse(ctx, c, c.Token)
 	if err != nil {
 		c.seen = c.Token
-		c.Token, c.Caller = nil, policy.Caller{} // nobody, as far as this request goes
+		c.Token, c.Caller = nil, policy.Caller{} // the call is now unauthenticated
 		return err
 	}
 	c.Token, c.Counted = after, true
 	return nil
 }
 
-// spendUse takes one use from a token whose uses are counted, through raft, before
-// the request it is spent on does anything, and whether that request succeeds or
-// not. So n uses are n requests, however many arrive at once or before a crash:
-// where the outcome is not known the request is refused.
+// spendUse commits one use of a token before the request runs, whether or not the request then
+// succeeds. If the outcome is unknown the request is refused, so n uses admit at most n requests
+// despite concurrency and crashes.
 //
-// Errors: errs.InvalidToken when somebody else spent the last, errs.OutcomeUnknown,
-// and those of a write.
+// Errors: errs.InvalidToken if another request took the last use, errs.OutcomeUnknown, and those of
+// a write.
 func (n *Node) spendUse(ctx context.Context, c *Call, t *state.Token) (*state.Token, error) {
 	id := random.ProposalID()
 	rec := audit.Record{
@@ -70,11 +67,11 @@ func (n *Node) spendUse(ctx context.Context, c *Call, t *state.Token) (*state.To
 	done, err := n.Proposer.Propose(ctx, id, state.At(use, c.View.Membership.Level))
 	n.MoveTo(c, done)
 	if errors.Is(err, errs.TokenNotFound) || errors.Is(err, state.ErrTokenMissing) {
-		err = errs.InvalidToken // spent, expired or revoked since the view was taken
+		err = errs.InvalidToken // exhausted, expired or revoked since the view was taken
 	}
 	after, ok := done.Result.(*state.Token)
 	if err == nil && !ok {
-		// Something was applied, and what it left is not known.
+		// The command was applied but its result is unavailable.
 		err = errs.Errorf(errs.OutcomeUnknown, "a use of the token was spent, and how many are left is not known; the request was not served")
 	}
 	rec.Type, rec.Outcome, rec.Code = audit.TypeOutcome, translate.Outcome(err), errs.Code(err)

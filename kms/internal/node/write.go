@@ -17,46 +17,24 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// impatience is how old a write is at least whose client may have given up.
-const impatience = time.Second
-
-// abandoned refuses a write that is not proposed yet when its client has hung up. A node that
-// was paused, such as a virtual machine that is moved, resumes its requests where they were.
-// Their clients have timed out and asked other nodes, whose later changes must not be undone.
-// A younger write is carried out: its client may have closed one direction of the connection
-// only. Error: errs.Busy.
-func abandoned(ctx context.Context, began time.Duration) error {
-	if raftstore.BootTime()-began < impatience {
-		return nil
-	}
-	clock.Sleep(ctx, 10*time.Millisecond) // the end of the connection may not be noticed yet
-	if !errors.Is(ctx.Err(), context.Canceled) {
-		return nil
-	}
-	return errs.Errorf(errs.Busy, "the client hung up before the write was begun; nothing was written")
-}
-
-// Write runs a verb that changes the cluster: policy, then build, which checks
-// the request and makes the command, then a durable intent, the proposal, and a
-// record of the outcome. The result is the state machine's.
+// Write runs an operation that changes replicated state, and returns the state machine's result. It
+// checks policy, calls build, durably records the intent, commits the command and records the
+// outcome. build validates the request and returns the command, or nil if nothing needs to change.
 //
-// A request that was carried out before under the same idempotency key changes
-// nothing and has the result of the first: see Call.Idempotent.
+// A request repeated under an idempotency key returns the first result; see Call.Idempotent. If a
+// concurrent change invalidated the command, nothing is written and the error satisfies
+// errs.IsStale.
 //
-// If what the request was decided on changed before the command was applied, nothing was
-// written, and the error is Doubted.
-//
-// If the outcome cannot be recorded after the write was done, the answer is a
-// success with a warning: the intent is on disk, and the outcome follows when the
-// log can be written again. Where it never will, because the disk failed, the answer is
-// errs.OutcomeUnknown, which is what the log says too.
-func (n *Node) Write(ctx context.Context, c *Call, v Verb, build func(a *gate.Admission) (state.Command, error)) (any, error) {
+// If the command commits but its outcome cannot be recorded yet, Write succeeds with a warning: the
+// intent is on disk and the outcome follows when the log recovers. If the disk has failed
+// permanently, Write returns errs.OutcomeUnknown, in agreement with the log.
+func (n *Node) Write(ctx context.Context, c *Call, op Verb, build func(a *gate.Admission) (state.Command, error)) (any, error) {
 	began := raftstore.BootTime()
 	if err := n.Fence(ctx, c); err != nil {
 		n.Reject(c.Origin, c, err)
 		return nil, err
 	}
-	a, err := n.Admit(c, v)
+	a, err := n.Admit(c, op)
 	if err != nil {
 		return nil, err
 	}
@@ -72,8 +50,8 @@ func (n *Node) Write(ctx context.Context, c *Call, v Verb, build func(a *gate.Ad
 		err = n.Replica.AwaitLevel(ctx, cmd)
 	}
 	if cmd == nil && err == nil {
-		// That there is nothing to revoke, or to delete, only the cluster knows: a
-		// leader that was replaced may not have seen it being made.
+		// "Nothing to revoke or delete" needs the latest state: a deposed leader may have missed
+		// the record's creation.
 		c.NoteMissing()
 	}
 	if err = translate.Error(err); n.NeedsLatest(c, err) {
@@ -85,13 +63,13 @@ func (n *Node) Write(ctx context.Context, c *Call, v Verb, build func(a *gate.Ad
 	if err != nil {
 		return nil, n.Finish(c, a, err)
 	}
-	unchanged := cmd == nil // but whoever changed it may still be waiting until all nodes know
+	unchanged := cmd == nil // an earlier identical change may still be in its revocation barrier
 	if unchanged && c.Once == nil {
 		return nil, n.Finish(c, a, n.AwaitBarrier(ctx, c))
 	}
 	if unchanged {
-		// Remembered like a change: the same request, sent again after somebody else changed
-		// the record, must not undo that.
+		// Store the idempotency key anyway, so that a retry cannot undo another caller's later
+		// change.
 		cmd = &state.Tick{}
 	}
 	id := random.ProposalID()
@@ -105,7 +83,7 @@ func (n *Node) Write(ctx context.Context, c *Call, v Verb, build func(a *gate.Ad
 	defer cancel()
 	done, err := n.Proposer.ProposeFor(ctx, &state.Numbered{Proposal: id, Once: c.Once, Caller: c.Authority(), Rights: c.Rights(), Command: cmd})
 	if c.Replayed = done.Replayed; c.Replayed || errors.Is(err, errs.IdempotencyMismatch) || errors.Is(err, errs.IdempotencySpent) {
-		a.Note("idempotent", "repeated") // by a request that was under way at the same time
+		a.Note("idempotent", "repeated") // a concurrent request used the key first
 	}
 	if unchanged && err == nil {
 		err = n.AwaitBarrier(ctx, c)
@@ -127,31 +105,48 @@ func (c *Call) Committed(done machine.Applied) {
 	c.barrier, c.Replayed, c.View = done.Barrier, done.Replayed, c.View.WithState(done.State)
 }
 
-// Everywhere says whether the call's write took something away, and is in force on
-// all nodes: no request that begins now, on any of them, is decided without it. took
-// is how long the call waited for that after its write was committed.
+// Everywhere reports whether the call's write passed a revocation barrier, so that every new
+// request on any node sees it. took is the time waited after the commit.
 func (c *Call) Everywhere() (took time.Duration, everywhere bool) {
 	return c.barrier.Took, c.barrier.Everywhere
 }
 
-// AwaitBarrier has a request that finds done what it asks for return no sooner than the
-// one that did it may: what that took away is taken away everywhere. It may be a
-// repeat, or somebody else's who revokes the same token. Which command the first one was
-// is not remembered, so all of them wait, those for nothing that need not.
+// AwaitBarrier waits until no node serves from a state older than the call's view. A request that
+// finds its work already done, such as a second revocation of a token, must not return before the
+// first one is effective everywhere. The first command is not known, so all such requests wait,
+// even if that command needed no barrier.
 func (n *Node) AwaitBarrier(ctx context.Context, c *Call) error {
 	if err := n.Confirm(c); err != nil {
-		return err // it could not be told anyway
+		return err // the response would be withheld anyway
 	}
 	ctx, cancel := replica.Detach(ctx)
 	defer cancel()
 	return n.Proposer.AwaitRevocationBarrier(ctx, c.View.Index)
 }
 
-// AfterBarrier is err, which says that what was to be taken away is not there, told no sooner than
-// to who took it away: scripts take "not found" for "done".
+// AfterBarrier returns err after AwaitBarrier. Use it when the target of a revocation or deletion
+// is missing, because scripts treat "not found" as "done".
 func (n *Node) AfterBarrier(ctx context.Context, c *Call, err error) error {
-	if n.NeedsLatest(c, err) { // it is decided again
+	if n.NeedsLatest(c, err) { // the request will be retried
 		return err
 	}
 	return errs.First(n.AwaitBarrier(ctx, c), err)
+}
+
+// abandonAfter is the age from which a write is dropped if its client has disconnected.
+const impatience = time.Second
+
+// checkAbandoned returns errs.Busy for an old, not yet proposed write whose client has
+// disconnected. A paused node, such as a migrating virtual machine, resumes requests whose clients
+// have timed out and moved on to other nodes; it must not undo their later changes. A recent write
+// proceeds, because its client may only have half-closed the connection.
+func abandoned(ctx context.Context, began time.Duration) error {
+	if raftstore.BootTime()-began < impatience {
+		return nil
+	}
+	clock.Sleep(ctx, 10*time.Millisecond) // give the server time to notice a closed connection
+	if !errors.Is(ctx.Err(), context.Canceled) {
+		return nil
+	}
+	return errs.Errorf(errs.Busy, "the client hung up before the write was begun; nothing was written")
 }

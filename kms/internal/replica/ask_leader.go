@@ -7,22 +7,19 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 )
 
-// A leader that is frozen keeps its connections and answers nothing. The others elect
-// another one within a second or two; who still waited for the frozen one's answer would
-// do so until the request's time is over, for a write that the new leader can decide.
+// A frozen leader keeps its connections open but never responds. The others elect a successor
+// within a second or two, so a request should move on instead of waiting until its deadline.
 
 const (
-	// deposedLook is how often one who waits for a leader looks whether it still leads.
+	// leaderPollInterval is how often AskLeader checks for a new leader.
 	deposedLook = 500 * time.Millisecond
-	// deposedLooks is at how many of these looks another one leads before the answer is
-	// given up: a leader that handed over says so itself, a moment after the new one is
-	// known.
+	// leaderChangePolls is how many consecutive polls must find a new leader before AskLeader gives
+	// up. After an orderly transfer, the old leader responds shortly after the new one is known.
 	deposedLooks = 3
 )
 
-// AskLeader is Store.Ask of the leader, for what the leader alone can answer. It
-// gives up, with raftstore.ErrNoAnswer, once this node knows for a while that another
-// one leads.
+// AskLeader sends a peer request to leader. It returns raftstore.ErrNoAnswer once a different node
+// has been the leader for a while.
 func (p *Proposer) AskLeader(ctx context.Context, leader, op string, body []byte) ([]byte, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -31,9 +28,8 @@ func (p *Proposer) AskLeader(ctx context.Context, leader, op string, body []byte
 	return p.store.Ask(ctx, leader, op, body)
 }
 
-// watchDeposed calls gone once another node leads, and is known to for a while. It
-// returns with ctx.
-func (p *Proposer) watchDeposed(ctx context.Context, leader string, gone func()) {
+// watchDeposed calls cancel once leader has been replaced. It returns when ctx ends.
+func (p *Proposer) watchDeposed(ctx context.Context, leader string, cancel func()) {
 	for seen := 0; ctx.Err() == nil; clock.Sleep(ctx, deposedLook) {
 		now := p.replica.RemoteLeader()
 		if now == leader || now == "" && !p.Leading() {
@@ -41,7 +37,7 @@ func (p *Proposer) watchDeposed(ctx context.Context, leader string, gone func())
 			continue
 		}
 		if seen++; seen == deposedLooks {
-			gone()
+			cancel()
 		}
 	}
 }

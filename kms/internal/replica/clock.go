@@ -8,13 +8,13 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// maxClockOffset is how far a leader's clock may be from the median of its voters'
-// clocks. Its clock is what tokens expire by, in all the cluster.
+// maxClockOffset is the maximum distance of the leader's clock from the median of the voters'
+// clocks. Tokens expire by the leader's clock throughout the cluster.
 const maxClockOffset = raftstore.MaxClockOffset
 
-// CheckClock says why this leader must not stamp anything; nil on others, and while
-// its clock is right as far as it knows. With two voters nobody can say whose clock
-// is wrong: then neither leads while they differ by twice the bound.
+// CheckClock returns an error if this node is the leader and its clock is too far off to timestamp
+// commands. Two voters cannot tell which clock is wrong, so neither leads while they differ by
+// twice maxClockOffset.
 func (r *Replica) CheckClock() error {
 	off := r.clockOffset()
 	switch {
@@ -26,8 +26,8 @@ func (r *Replica) CheckClock() error {
 	return nil
 }
 
-// CheckedNow returns the time, unix nanoseconds, and notices a clock that jumped. What
-// a leader knows of the clocks of others goes by its own, and is worth nothing then.
+// CheckedNow returns the time in Unix nanoseconds and detects clock jumps. A jump discards the
+// measured offsets of other nodes, which were relative to the old clock.
 func (r *Replica) CheckedNow() int64 {
 	now := clock.Now()
 	if jump := r.clockMonitor.look(now); jump != 0 {
@@ -38,9 +38,9 @@ func (r *Replica) CheckedNow() int64 {
 	return now.UnixNano()
 }
 
-// clockUnsure refuses to stamp anything on a leader whose clock was set a moment ago,
-// until it can tell again whose is right: within a renewal of the leases, mostly. One
-// command with a time far ahead would expire tokens in all the cluster, for good.
+// checkClockAfterJump blocks commands after a clock jump until the leader has compared clocks
+// again, usually within one lease renewal. A single command dated far ahead would permanently
+// expire tokens throughout the cluster.
 func (r *Replica) clockUnsure() error {
 	if !r.clockSet.Load() {
 		return nil

@@ -6,23 +6,22 @@ import (
 )
 
 const (
-	// clockJump is how far the wall clock may run away from the monotonic one
-	// between two looks before it counts as set by somebody.
+	// clockJump is the largest drift between the wall and monotonic clocks, from one observation to
+	// the next, that does not count as a jump.
 	clockJump = 5 * time.Second
-	// clockPatience is how long nothing irreversible is done after that: time for
-	// somebody to notice and put the clock right.
+	// clockHoldoff is how long irreversible work is suspended after a jump, so that an operator can
+	// correct the clock.
 	clockPatience = 10 * time.Minute
 )
 
-// clockMonitor watches this node's clock for those who destroy by its time.
+// clockMonitor detects clock jumps, so that nothing is destroyed on the basis of a wrong time.
 type clockMonitor struct {
 	mu    sync.Mutex
-	last  time.Time // of the last look, with its monotonic reading
-	until time.Time // nothing irreversible before it; zero for no limit
+	last  time.Time // last observation, with its monotonic reading
+	until time.Time // end of the holdoff; zero if there is none
 }
 
-// look compares the clock with the last look. It reports a jump, in either
-// direction, and by how much.
+// observe returns the signed size of a jump since the last observation, or 0.
 func (k *clockMonitor) look(now time.Time) (jumped time.Duration) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -33,7 +32,7 @@ func (k *clockMonitor) look(now time.Time) (jumped time.Duration) {
 	return jumped
 }
 
-// advance is look with what both clocks say has passed. mu is held.
+// advance implements observe, given the time elapsed on both clocks. The caller holds mu.
 func (k *clockMonitor) advance(wall, monotonic time.Duration, now time.Time) time.Duration {
 	jump := wall - monotonic
 	if jump.Abs() <= clockJump {
@@ -43,11 +42,10 @@ func (k *clockMonitor) advance(wall, monotonic time.Duration, now time.Time) tim
 	return jump
 }
 
-// begin starts to watch, at unseal. known is the replicated time: when the wall
-// clock is far ahead of it the node may have been down for long or its clock may
-// be wrong, and which of the two cannot be told. leapt is when replicated time
-// itself last went far ahead: whoever starts a node again with a wrong clock, after
-// it has written something by it, is not believed sooner for that.
+// begin starts monitoring at unseal. known is the replicated time. A clock far ahead of it starts a
+// holdoff, because a long downtime and a wrong clock look the same. leapt is when replicated time
+// last jumped forward; it keeps a restart from ending the holdoff of a node that has already
+// written with a wrong clock.
 func (k *clockMonitor) begin(now, known, leapt time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -64,7 +62,7 @@ func (k *clockMonitor) begin(now, known, leapt time.Time) {
 	}
 }
 
-// steady says whether something irreversible may be done by this clock.
+// steady reports whether irreversible work is allowed.
 func (k *clockMonitor) steady() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()

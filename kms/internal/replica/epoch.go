@@ -12,9 +12,62 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// startLeading begins to grant leases and to number commands, for the leader of a term whose
-// epoch command stands at index, and who led in that term before it proposed it. A leader
-// with peers numbers none before it has heard their clocks.
+// clockOffsetsTimeout is how long a new leader waits for clock offsets. They arrive with the lease
+// requests that followers send on seeing a new leader. Sealed voters send none, so a timeout is not
+// an error.
+const clocksTime = 600 * time.Millisecond
+
+// OpenEpoch waits until everything committed before is applied here, commits an
+// epoch command above all epochs seen, and begins to serve.
+func (p *Proposer) OpenEpoch(ctx context.Context) (err error) {
+	defer func() {
+		if err != nil {
+			p.epochErr.Store(&err)
+		}
+	}()
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	term, leads := p.store.LeadingTerm()
+	if !leads {
+		return errs.NoLeader
+	}
+	if err := p.store.Barrier(ctx); err != nil {
+		return err
+	}
+	v := p.replica.View()
+	if v == nil {
+		return errs.Sealed
+	}
+	epoch, at := v.Epoch+1, clock.Now().UnixNano()
+	if p.replica.HasPeers() {
+		at = v.Time // the local clock is unverified until collectClockOffsets
+	}
+	sealed, err := p.sealCommand(&state.Numbered{Epoch: epoch, At: at, Proposal: random.ProposalID(), Command: &state.Epoch{}})
+	if err != nil {
+		return err
+	}
+	result, err := p.store.Propose(ctx, sealed)
+	if err != nil {
+		return err
+	}
+	done, ok := result.(machine.Applied)
+	if !ok {
+		return errs.Sealed
+	}
+	return p.startLeading(ctx, term, epoch, done.State.Index)
+}
+
+// EndEpoch stops numbering commands and granting leases.
+func (p *Proposer) EndEpoch() {
+	p.numbering.Lock()
+	defer p.numbering.Unlock()
+	p.numbering.epoch = 0
+	p.store.Leases().Cease()
+}
+
+// startLeading begins granting leases and numbering commands. index is that of the epoch command,
+// and term is the raft term in which this node led before proposing it. A leader with peers first
+// collects their clock offsets.
 func (p *Proposer) startLeading(ctx context.Context, term, epoch, index uint64) error {
 	p.numbering.Lock()
 	defer p.numbering.Unlock()
@@ -40,16 +93,11 @@ func (p *Proposer) startLeading(ctx context.Context, term, epoch, index uint64) 
 	return nil
 }
 
-// leadsIn says whether this node leads in a term now.
+// leadsIn reports whether this node is currently the leader in term.
 func (p *Proposer) leadsIn(term uint64) bool {
 	now, leads := p.store.LeadingTerm()
 	return leads && now == term
 }
-
-// clocksTime is how long a new leader waits until it can tell whose clock is right: they
-// come with requests for leases, which holders make as soon as they see a new
-// leader. Sealed voters make none, so it does not insist.
-const clocksTime = 600 * time.Millisecond
 
 // collectClockOffsets waits until this new leader can tell whether its clock is right.
 func (p *Proposer) collectClockOffsets(ctx context.Context) error {
@@ -64,63 +112,16 @@ func (p *Proposer) collectClockOffsets(ctx context.Context) error {
 	return nil
 }
 
-// Leading says whether this node leads and numbers commands.
+// Leading reports whether this node is the leader and has an open epoch.
 func (p *Proposer) Leading() bool {
 	p.numbering.Lock()
 	defer p.numbering.Unlock()
 	return p.leadingLocked()
 }
 
-// leadingLocked is leading for who holds numbering. The epoch that was opened in an
-// earlier term is over, even where nobody took notice yet that the lead was lost and
-// gained again: the leader in between has opened a higher one.
+// leadingLocked is Leading with the numbering lock held. It compares terms because leadership may
+// have been lost and regained unnoticed, and the intervening leader will have opened a higher
+// epoch.
 func (p *Proposer) leadingLocked() bool {
 	return p.numbering.epoch != 0 && p.leadsIn(p.numbering.term)
-}
-
-func (p *Proposer) EndEpoch() {
-	p.numbering.Lock()
-	defer p.numbering.Unlock()
-	p.numbering.epoch = 0
-	p.store.Leases().Cease()
-}
-
-// OpenEpoch waits until everything committed before is applied here, commits an
-// epoch command above all epochs seen, and begins to serve.
-func (p *Proposer) OpenEpoch(ctx context.Context) (err error) {
-	defer func() {
-		if err != nil {
-			p.epochErr.Store(&err)
-		}
-	}()
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	term, leads := p.store.LeadingTerm()
-	if !leads {
-		return errs.NoLeader
-	}
-	if err := p.store.Barrier(ctx); err != nil {
-		return err
-	}
-	v := p.replica.View()
-	if v == nil {
-		return errs.Sealed
-	}
-	epoch, at := v.Epoch+1, clock.Now().UnixNano()
-	if p.replica.HasPeers() {
-		at = v.Time // whether its clock is right this node does not know yet: see hearClocks
-	}
-	sealed, err := p.sealCommand(&state.Numbered{Epoch: epoch, At: at, Proposal: random.ProposalID(), Command: &state.Epoch{}})
-	if err != nil {
-		return err
-	}
-	result, err := p.store.Propose(ctx, sealed)
-	if err != nil {
-		return err
-	}
-	done, ok := result.(machine.Applied)
-	if !ok {
-		return errs.Sealed
-	}
-	return p.startLeading(ctx, term, epoch, done.State.Index)
 }

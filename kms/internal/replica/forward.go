@@ -16,23 +16,37 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// errLeadsItself is errs.NoLeader on a node that followed when it was asked: nothing is
-// appended yet, and it may do so itself.
-var errLeadsItself = errors.New("this node leads now")
-
-// forwardedName binds the seal of a command on its way to the leader. It carries no
-// number yet, so it is none that a log could hold.
-var forwardedName = barrier.Name{Kind: "forwarded"}
-
-// forwarded is the leader's answer to a proposal of another node.
-type forwarded struct {
-	Index   uint64              `json:"index"`             // the outcome is known to who has applied the log up to here
-	Barrier machine.BarrierWait `json:"barrier,omitempty"` // of a barrier-class command
+// localOutcome is the outcome of a forwarded command on this node's machine.
+type outcomeHere struct {
+	done    machine.Applied
+	refusal error
 }
 
-// forward has the leader commit a command that this node decided on. The outcome is
-// the one that this node's own machine finds: the result needs no encoding, and the
-// state that the answer is made from has the write in it.
+func (h outcomeHere) told(b machine.BarrierWait) (machine.Applied, error) {
+	if h.refusal != nil {
+		return machine.Applied{}, translate.Error(translate.Repeated(h.refusal))
+	}
+	h.done.Barrier = b
+	return h.done.FirstResult(), nil
+}
+
+// errBecameLeader accompanies errs.NoLeader if this node became the leader while forwarding.
+// Nothing was appended, so it can commit the command itself.
+var errLeadsItself = errors.New("this node leads now")
+
+// forwardedName is the barrier name of forwarded commands. They are not numbered yet, so they must
+// not decrypt as log entries.
+var forwardedName = barrier.Name{Kind: "forwarded"}
+
+// forwardResponse is the leader's response to a forwarded proposal.
+type forwarded struct {
+	Index   uint64              `json:"index"`             // applying the log up to here yields the outcome
+	Barrier machine.BarrierWait `json:"barrier,omitempty"` // set for a barrier-class command
+}
+
+// forward asks the leader to commit a command, and takes the outcome from the local machine.
+// Results therefore need no encoding, and the response is built from a state that includes the
+// write.
 func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered) (machine.Applied, error) {
 	outcome := make(chan outcomeHere, 1)
 	p.replica.waiters.Store(string(n.Proposal), outcome)
@@ -41,50 +55,49 @@ func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered
 	if err != nil {
 		return machine.Applied{}, err
 	}
-	var answer forwarded
-	if err := p.askAnyLeader(ctx, leader, message, &answer); err != nil {
+	var resp forwarded
+	if err := p.askAnyLeader(ctx, leader, message, &resp); err != nil {
 		return machine.Applied{}, err
 	}
 	p.replica.observed.forwarded.Inc()
-	// The leader has the outcome, and so will this node, unless it skipped the entry
-	// with a snapshot.
+	// Wait for the local outcome. There is none if a snapshot made this node skip the entry.
 	for {
 		next := p.replica.moved.next()
 		select {
-		case here := <-outcome:
-			return here.told(answer.Barrier)
+		case local := <-outcome:
+			return local.told(resp.Barrier)
 		default:
 		}
 		v := p.replica.View()
 		if v == nil {
 			return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "this node was sealed while the write was under way; it is done, or refused, on the others")
 		}
-		if v.Index >= answer.Index {
-			p.machine.AwaitCallbacks() // it is told after the view that has it
+		if v.Index >= resp.Index {
+			p.machine.AwaitCallbacks() // outcomes are delivered after their view is published
 			select {
-			case here := <-outcome:
-				return here.told(answer.Barrier)
+			case local := <-outcome:
+				return local.told(resp.Barrier)
 			default:
 				return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the write is decided, and this node did not see how; read before trying again")
 			}
 		}
 		select {
 		case <-next:
-		case here := <-outcome:
-			return here.told(answer.Barrier)
+		case local := <-outcome:
+			return local.told(resp.Barrier)
 		case <-ctx.Done():
 			return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the write is decided, and this node does not know how yet; read before trying again")
 		}
 	}
 }
 
-// askAnyLeader asks the leader, and the next one while that one certainly did not
-// take it: it stopped, or does not lead any more.
-func (p *Proposer) askAnyLeader(ctx context.Context, leader string, message []byte, answer *forwarded) error {
-	patience := time.Now().Add(electionTime)
+// askAnyLeader sends a proposal to the leader. It retries with the next leader as long as the
+// proposal was certainly not accepted.
+func (p *Proposer) askAnyLeader(ctx context.Context, leader string, message []byte, resp *forwarded) error {
+	deadline := time.Now().Add(electionTime)
 	for {
-		err := p.sendProposal(ctx, leader, message, answer)
-		if !errors.Is(err, errs.NoLeader) || time.Now().After(patience) || !p.awaitLead(ctx) {
+		err := p.sendProposal(ctx, leader, message, resp)
+		if !errors.Is(err, errs.NoLeader) || time.Now().After(deadline) || !p.awaitLead(ctx) {
 			return err
 		}
 		if leader = p.replica.RemoteLeader(); leader == "" {
@@ -93,13 +106,13 @@ func (p *Proposer) askAnyLeader(ctx context.Context, leader string, message []by
 	}
 }
 
-// sendProposal hands the message over, and translates what came of it.
-func (p *Proposer) sendProposal(ctx context.Context, leader string, message []byte, answer *forwarded) error {
+// sendProposal sends message to leader and translates the response.
+func (p *Proposer) sendProposal(ctx context.Context, leader string, message []byte, resp *forwarded) error {
 	b, err := p.AskLeader(ctx, leader, opPropose, message)
 	refusal := (*raftstore.PeerError)(nil)
 	switch {
 	case err == nil:
-		if json.Unmarshal(b, answer) != nil {
+		if json.Unmarshal(b, resp) != nil {
 			return errs.OutcomeUnknown
 		}
 		return nil
@@ -118,11 +131,11 @@ func (p *Proposer) sendProposal(ctx context.Context, leader string, message []by
 	return errs.Errorf(errs.OutcomeUnknown, "the leader: %s", refusal.Text)
 }
 
-// sealForwarded puts a command, and what stands beside it in clear, into a message.
+// sealForwarded encodes the encrypted command and its clear record, if any, as a message.
 func (p *Proposer) sealForwarded(n *state.Numbered) ([]byte, error) {
 	plain := *n
-	var beside []state.Part
-	plain.Command, beside = machine.SplitClear(n.Command)
+	var clearParts []state.Part
+	plain.Command, clearParts = machine.SplitClear(n.Command)
 	clear, err := state.Encode(&plain)
 	if err != nil {
 		return nil, err
@@ -131,11 +144,11 @@ func (p *Proposer) sealForwarded(n *state.Numbered) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return state.EncodeEntry(append(beside, state.Part{Kind: state.PartCommand, Data: sealed})...), nil
+	return state.EncodeEntry(append(clearParts, state.Part{Kind: state.PartCommand, Data: sealed})...), nil
 }
 
-// SealMessage seals a message to another member: who sends it holds the barrier, and not
-// just the key of a node. Error: errs.Sealed.
+// SealMessage encrypts a message for another member. This proves that the sender holds the barrier
+// key and not just a node's TLS key. Error: errs.Sealed.
 func (p *Proposer) SealMessage(name barrier.Name, clear []byte) ([]byte, error) {
 	p.numbering.Lock()
 	defer p.numbering.Unlock()
@@ -145,7 +158,7 @@ func (p *Proposer) SealMessage(name barrier.Name, clear []byte) ([]byte, error) 
 	return p.numbering.bar.Seal(name, clear)
 }
 
-// OpenMessage is the inverse.
+// OpenMessage decrypts a message from SealMessage.
 func (p *Proposer) OpenMessage(name barrier.Name, sealed []byte) ([]byte, error) {
 	bar := p.Barrier()
 	if bar == nil {
@@ -175,16 +188,15 @@ func (p *Proposer) openForwarded(message []byte) (*state.Numbered, error) {
 	return n, machine.AttachClear(n, parts[:i])
 }
 
-// answerPropose commits what a follower decided on. The follower authenticated the
-// caller, asked the policy and wrote the intent; it holds the barrier, as this node
-// does, so it could do no less by itself.
+// handlePropose commits a forwarded command. The follower has authenticated the caller, checked
+// policy and recorded the intent. It holds the barrier key, so it is as trusted as the leader.
 func (p *Proposer) answerPropose(ctx context.Context, _ string, message []byte) ([]byte, error) {
 	if !p.Leading() {
 		return nil, ErrNotTheLeader
 	}
 	n, err := p.openForwarded(message)
 	if corruption := (*state.Corruption)(nil); errors.As(err, &corruption) {
-		// Members propose what the cluster's level allows, so this is none of them.
+		// Members propose only commands of the cluster's feature level, so this one is beyond it.
 		return nil, PeerError(errs.Errorf(errs.ClusterLevel, "the leader does not know this change: %s", corruption.Err))
 	}
 	if err != nil {
@@ -197,7 +209,7 @@ func (p *Proposer) answerPropose(ctx context.Context, _ string, message []byte) 
 	case err == nil && state.BarrierClass(n.Command.Kind()):
 		done.Barrier, err = p.everywhere(ctx, done.State.Index)
 	case translate.Refusal(err) != "" && translate.Refusal(err) != state.ErrOvertaken, errs.Code(err) != "internal" && !p.infrastructure(err):
-		// Refused by the state machine: the follower's own says with what.
+		// The state machine refused the command. The follower gets the reason from its own machine.
 		return json.Marshal(forwarded{Index: p.replica.StateIndex()})
 	}
 	if err != nil {
@@ -206,8 +218,8 @@ func (p *Proposer) answerPropose(ctx context.Context, _ string, message []byte) 
 	return json.Marshal(forwarded{done.State.Index, done.Barrier})
 }
 
-// infrastructure says whether an error is one of a write that did not get to the
-// machine, or of which nobody knows.
+// isCommitFailure reports whether err means that a command did not reach the state machine, or that
+// its outcome is unknown.
 func (p *Proposer) infrastructure(err error) bool {
 	return slices.ContainsFunc([]*errs.Error{errs.Sealed, errs.NoLeader, errs.Busy, errs.StorageFull, errs.OutcomeUnknown, errs.AuditUnavailable, errs.ClusterLevel}, func(e *errs.Error) bool { return errors.Is(err, e) })
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// CheckInitialized says whether the cluster was made: errs.NotInitialized when it was not,
-// errs.NoLeader while that cannot be known yet.
+// CheckInitialized returns nil if the cluster is initialized, errs.NotInitialized if it is not, and
+// errs.NoLeader while this node cannot tell.
 func (r *Replica) CheckInitialized() error {
 	switch {
 	case r.machine.SealRecord() != nil:
@@ -31,18 +31,19 @@ func (r *Replica) CheckInitialized() error {
 
 var errRemoved = errs.Errorf(errs.NoLeader, "this node was removed from the cluster, for good: the others refuse it; give it an empty data directory, and it can join as a new one")
 
-// errRefused is for a node that was dead when that happened: nobody can tell it which.
+// errRefused is for a node that was down during its removal or a recovery, and cannot tell which of
+// the two happened.
 var errRefused = errs.Errorf(errs.NoLeader, "the other members refuse this node's certificate: it was removed, or the cluster was recovered without it; look at 'signet operator raft list' there, and give this node an empty data directory, with which it can join as a new one")
 
-// refusedByPeers says that it is not the lack of a majority that keeps this node from
-// having a leader.
+// refusedByPeers reports whether this node has no leader because its peers reject it, rather than
+// for lack of a quorum.
 func (r *Replica) refusedByPeers() bool {
 	leader, _ := r.store.Leader()
 	return leader == "" && r.store.RefusedByPeers()
 }
 
-// removed says whether this node was a member and is none any more, as far as it heard:
-// a removed node is hung up on, and may have missed it. One that joins has a leader.
+// removed reports whether this node knows that it was removed; it may have been disconnected before
+// learning so. A joining node is also absent from the configuration, but has a leader.
 func (r *Replica) removed() bool {
 	id := r.store.Identity().NodeID
 	if m := r.store.Roster().Member(id); m != nil && m.Removed {
@@ -55,8 +56,8 @@ func (r *Replica) removed() bool {
 	return err == nil && len(servers) > 0 && !slices.ContainsFunc(servers, func(m raftstore.Server) bool { return m.NodeID == id })
 }
 
-// NotAdmitted notes why a node that waits to join a cluster was not admitted. Its
-// status says it, until it is.
+// SetJoinError stores the reason why a join failed. The node's status shows it until a join
+// succeeds.
 func (r *Replica) NotAdmitted(why error) {
 	text := why.Error()
 	r.notAdmitted.Store(&text)
@@ -69,6 +70,6 @@ func (r *Replica) joining() error {
 	return errs.Errorf(errs.NotInitialized, "this node waits to join a cluster")
 }
 
-// Initialized says whether the cluster was made. A node that cannot know it yet
-// says yes: it has data, and nobody must be led to make a second cluster on it.
+// Initialized reports whether the cluster is initialized. A node that cannot tell yet reports true:
+// it has data, and an operator must not be prompted to initialize it again.
 func (r *Replica) Initialized() bool { return !errors.Is(r.CheckInitialized(), errs.NotInitialized) }

@@ -9,7 +9,7 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// mayServe says whether a request may begin on v.
+// mayServe checks that the lease allows a request to begin on v.
 func (r *Replica) mayServe(v *View) error {
 	if v == nil {
 		return errs.Sealed
@@ -17,12 +17,11 @@ func (r *Replica) mayServe(v *View) error {
 	return r.store.Leases().Valid(v.Index)
 }
 
-// behindFor is how long a request waits for this node's state to get to where the
-// lease, or the leader, demands it.
+// lagTimeout is how long a request waits for the local state to reach a required index.
 const behindFor = 250 * time.Millisecond
 
-// LeasedView returns v, or a newer state where the lease of this node demands that:
-// it has it in a moment. Errors: errs.Sealed, errs.NoLease, errs.NoLeader.
+// LeasedView returns v if the lease allows serving from it, and otherwise waits briefly for a newer
+// view. Errors: errs.Sealed, errs.NoLease, errs.NoLeader.
 func (r *Replica) LeasedView(v *View) (*View, error) {
 	err := r.mayServe(v)
 	if errors.Is(err, raftstore.ErrNoLease) && r.store.Leading() {
@@ -48,13 +47,16 @@ func (r *Replica) awaitOwnLease() {
 	_, _ = r.store.Leases().Fence(ctx) // the caller checks the lease
 }
 
-// catchUpWithLease waits until this node's state is as new as its lease demands.
+// catchUpWithLease waits for the state to reach the lease's minimum index, and reports whether it
+// did.
 func (r *Replica) catchUpWithLease() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), behindFor)
 	defer cancel()
 	return r.AwaitIndex(ctx, r.store.Leases().MinIndex()) == nil
 }
 
+// WhyNotServing returns the error for a node that cannot serve: errs.Sealed, errs.NoLeader or
+// errs.NoLease. It never returns nil.
 func (r *Replica) WhyNotServing() error {
 	if r.View() == nil || r.Sealing.Load() {
 		return errs.Sealed
@@ -68,10 +70,11 @@ func (r *Replica) WhyNotServing() error {
 	return errs.NoLease
 }
 
-// longElection is when an election is none any more: raft holds several a second.
+// longElection is the time without a leader after which quorum is presumed lost. Raft attempts
+// several elections a second.
 const longElection = 15 * time.Second
 
-// noLeader is errs.NoLeader, which tells after a while what an operator has to see to.
+// noLeader returns errs.NoLeader, with advice for the operator if the cause looks permanent.
 func (r *Replica) noLeader() error {
 	if r.removed() {
 		return errRemoved
@@ -94,19 +97,18 @@ func (r *Replica) noLeader() error {
 		since.Round(time.Second), voters/2+1, voters)
 }
 
-// HasPeers says whether the cluster has, or had, other members than this node.
+// HasPeers reports whether the cluster has ever had a member other than this node.
 func (r *Replica) HasPeers() bool {
-	roster := r.store.Roster()
-	if roster != nil && len(roster.Members) > 1 {
+	membership := r.store.Roster()
+	if membership != nil && len(membership.Members) > 1 {
 		return true
 	}
 	servers, err := r.store.Servers()
 	return err == nil && (len(servers) > 1 || len(servers) == 1 && servers[0].NodeID != r.store.Identity().NodeID) ||
-		roster != nil && len(servers) == 0
+		membership != nil && len(servers) == 0
 }
 
-// RemoteLeader names the leader when that is another node; "" on a leader, and while
-// there is none.
+// RemoteLeader returns the leader's node id, or "" if this node is the leader or there is none.
 func (r *Replica) RemoteLeader() string {
 	if r.store.Leading() {
 		return ""

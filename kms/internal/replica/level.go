@@ -12,11 +12,11 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// LowestLevel asks all members which feature level they know. It returns the lowest, 0
-// while one does not answer, and in words who is below that of this build.
-func (r *Replica) LowestLevel(ctx context.Context, roster *raftstore.Roster) (uint64, []string) {
+// LowestLevel asks all members for their feature level and returns the lowest, or 0 if one does not
+// respond. It also describes each member that is unreachable or below this build's level.
+func (r *Replica) LowestLevel(ctx context.Context, membership *raftstore.Roster) (uint64, []string) {
 	var ids []string
-	for _, m := range roster.Members {
+	for _, m := range membership.Members {
 		if !m.Removed {
 			ids = append(ids, m.NodeID)
 		}
@@ -35,8 +35,8 @@ func (r *Replica) LowestLevel(ctx context.Context, roster *raftstore.Roster) (ui
 	return level, old
 }
 
-// levelAllows refuses a command that the cluster's feature level does not have. Error:
-// errs.ClusterLevel. A state that is behind refuses more, never less.
+// levelAllows returns errs.ClusterLevel if cmd needs a higher feature level than the cluster's. A
+// stale view can only make it stricter.
 func (r *Replica) levelAllows(cmd state.Command) error {
 	v := r.View()
 	if need := state.LevelOf(cmd); v != nil && v.Membership.Level < need {
@@ -45,22 +45,23 @@ func (r *Replica) levelAllows(cmd state.Command) error {
 	return nil
 }
 
-// raiseTime is how long a write waits for a level that all members know already:
-// the leader raises it as soon as it leads.
+// levelRaiseTimeout is how long a write waits for a level that all members support. A leader raises
+// the level as soon as it is elected.
 const raiseTime = 3 * time.Second
 
-// AwaitLevel is levelAllows, and says which nodes are too old.
+// AwaitLevel checks that the cluster's feature level allows cmd, waiting briefly if the level is
+// about to be raised. Its errs.ClusterLevel names the nodes that are too old.
 func (r *Replica) AwaitLevel(ctx context.Context, cmd state.Command) error {
 	refused := r.levelAllows(cmd)
 	if refused == nil {
 		return nil
 	}
-	roster, err := r.machine.Membership()
+	membership, err := r.machine.Membership()
 	if err != nil {
 		return err
 	}
 	need := state.LevelOf(cmd)
-	level, old := r.LowestLevel(ctx, roster)
+	level, old := r.LowestLevel(ctx, membership)
 	if level < need {
 		return fmt.Errorf("%w: upgrade or remove %s", refused, strings.Join(old, ", "))
 	}

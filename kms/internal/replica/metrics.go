@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// observed is what this node counts of its part in the cluster.
+// clusterMetrics measures forwarding and revocation barriers.
 type observed struct {
 	barrier   prometheus.Histogram
 	waiting   prometheus.Gauge
@@ -22,7 +22,7 @@ func newObserved() observed {
 	}
 }
 
-// Collectors are the metrics of this node's part in the cluster.
+// Collectors returns the metrics for leadership, leases and replication.
 func (p *Proposer) Collectors() []prometheus.Collector {
 	gauge := func(name, help string, value func() float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value)

@@ -11,24 +11,29 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
+// PeerHandler handles a request on the cluster port. from is the sender's node id.
+type PeerHandler func(ctx context.Context, from string, body []byte) ([]byte, error)
+
+// ErrForwarding means that a request was not delivered to the leader.
+var ErrForwarding = errors.New("the leader cannot be reached")
+
+// ErrNotTheLeader is a follower's response to a peer request meant for the leader.
 var ErrNotTheLeader = &raftstore.PeerError{Code: CodeNotProposed, Text: "this node does not lead"}
 
-// Requests between members that the domain answers.
+// Peer requests handled by this package.
 const (
-	opPropose = "propose" // a follower has a command committed
-	opBarrier = "barrier" // a follower asks when a command is in force everywhere
-	opStatus  = "status"  // how a member is
+	opPropose = "propose" // commit a follower's command
+	opBarrier = "barrier" // wait for a revocation barrier
+	opStatus  = "status"  // return a MemberStatus
 )
 
-// Codes of refusals between members, beside those of the domain.
+// Peer error codes, in addition to those of package errs.
 const (
-	CodeNotProposed = "not_proposed" // nothing was appended: it may be tried again
+	CodeNotProposed = "not_proposed" // nothing was appended, so a retry is safe
 	codeUnknown     = "outcome_unknown"
 )
 
-var ErrForwarding = errors.New("the leader cannot be reached")
-
-// PeerError is an error on its way to another member.
+// PeerError converts err for sending to another member.
 func PeerError(err error) error {
 	code := errs.Code(err)
 	if code == errs.NoLeader.Code() {
@@ -37,7 +42,7 @@ func PeerError(err error) error {
 	return &raftstore.PeerError{Code: code, Text: err.Error()}
 }
 
-// AnswerPeer answers another member.
+// AnswerPeer dispatches a peer request to its handler.
 func (r *Replica) AnswerPeer(ctx context.Context, from, op string, body []byte) ([]byte, error) {
 	if op == opStatus {
 		return json.Marshal(r.OwnStatus(string(body) == askDigest))
@@ -47,9 +52,6 @@ func (r *Replica) AnswerPeer(ctx context.Context, from, op string, body []byte) 
 	}
 	return nil, &raftstore.PeerError{Code: "unsupported", Text: "this node does not know " + state.Quote(op) + "; it may be of another version"}
 }
-
-// PeerHandler answers a request of the member from on the cluster port.
-type PeerHandler func(ctx context.Context, from string, body []byte) ([]byte, error)
 
 // HandlePeer registers the handler of an operation between members. Call it before ServePeers.
 func (r *Replica) HandlePeer(op string, handler PeerHandler) { r.handlers[op] = handler }

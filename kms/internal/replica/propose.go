@@ -14,33 +14,42 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// Propose commits a command under the proposal id and returns the state machine's
-// result. When leadership is lost under way it is proposed again, under the same
-// id, until ctx ends: the state knows the id, so it takes effect once. Errors:
-// errs.Sealed, errs.NoLeader and errs.Busy when it certainly did not happen,
-// errs.OutcomeUnknown when it may have, and the refusals of the state machine.
-func (p *Proposer) Propose(ctx context.Context, id []byte, cmd state.Command) (machine.Applied, error) {
-	return p.ProposeFor(ctx, &state.Numbered{Proposal: id, Command: cmd})
-}
+// WriteTimeout bounds a write that has no deadline of its own. A client disconnect does not cancel
+// a proposed write, because the audit log would not learn its outcome.
+const WriteTimeout = 10 * time.Second
 
-// ProposeFor is propose for a command that somebody asked for: n has its Proposal and
-// Command, its Once if it is to take effect once, and the Caller whose token authorised
-// it, who must still be one when it is applied. Further error: errs.InvalidToken.
-func (p *Proposer) ProposeFor(ctx context.Context, n *state.Numbered) (machine.Applied, error) {
-	return resubmit(ctx, p.awaitLead, func(again bool) (machine.Applied, error) {
-		asked := *n
-		asked.Again = again
-		return p.submit(ctx, &asked)
-	})
-}
+// electionTimeout is how long a write waits for an election.
+const electionTime = 4 * time.Second
 
 // resubmitFor is half of the time for which the state remembers a proposal.
 const resubmitFor = 5 * time.Minute
 
-// resubmit tries until the outcome is known or ctx ends. await returns when it
-// makes sense to try again, and false when it does not. try is told whether it
-// tries again. It gives up before the state forgets the proposal, which would take effect
-// twice: deadlines stand still while the machine is suspended.
+// Propose commits a command under a proposal id and returns the state machine's result. If
+// leadership changes it retries until ctx ends; the state remembers the id, so the command takes
+// effect once.
+//
+// Errors: errs.Sealed, errs.NoLeader or errs.Busy if the command was certainly not applied,
+// errs.OutcomeUnknown if it may have been, and the state machine's refusals.
+func (p *Proposer) Propose(ctx context.Context, id []byte, cmd state.Command) (machine.Applied, error) {
+	return p.ProposeFor(ctx, &state.Numbered{Proposal: id, Command: cmd})
+}
+
+// ProposeFor is Propose on behalf of a caller. n carries Proposal, Command, optionally Once, and
+// Caller, the authorizing token. It returns errs.InvalidToken if that token is gone when the
+// command is applied.
+func (p *Proposer) ProposeFor(ctx context.Context, n *state.Numbered) (machine.Applied, error) {
+	return resubmit(ctx, p.awaitLead, func(again bool) (machine.Applied, error) {
+		attempt := *n
+		attempt.Again = again
+		return p.submit(ctx, &attempt)
+	})
+}
+
+// resubmit calls try until the outcome is known or ctx ends. await blocks until a retry makes
+// sense, or returns false to give up.
+//
+// It also stops before the state forgets the proposal id, after which a retry could take effect
+// twice. ctx cannot ensure that, since deadlines do not advance while the host is suspended.
 func resubmit(ctx context.Context, await func(context.Context) bool, try func(again bool) (machine.Applied, error)) (machine.Applied, error) {
 	began := raftstore.BootTime()
 	done, err := try(false)
@@ -53,8 +62,8 @@ func resubmit(ctx context.Context, await func(context.Context) bool, try func(ag
 		case audit.OutcomeUnknown:
 			unknown = err
 		case audit.OutcomeFailed:
-			// This one did not happen for sure; an earlier one still may have. Who
-			// cannot reach a leader has not heard of the next one yet, perhaps.
+			// This attempt certainly failed, but an earlier one may have succeeded. Keep trying
+			// after errs.NoLeader: this node may not know the new leader yet.
 			if !errors.Is(err, errs.NoLeader) {
 				return machine.Applied{}, unknown
 			}
@@ -66,21 +75,18 @@ func resubmit(ctx context.Context, await func(context.Context) bool, try func(ag
 	return machine.Applied{}, err
 }
 
-// electionTime is how long a write waits for a leader that is being elected.
-const electionTime = 4 * time.Second
-
-// awaitElection waits until there is a leader, here or elsewhere.
+// awaitElection is awaitLeader limited to electionTimeout.
 func (p *Proposer) awaitElection(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, electionTime)
 	defer cancel()
 	return p.awaitLead(ctx)
 }
 
-// awaitLead waits until this node leads, or knows who does. It gives up with
-// ctx, and on a node that is being sealed or stopped.
+// awaitLeader waits until a leader is known. It returns false if ctx ends or the node is sealing or
+// stopping.
 func (p *Proposer) awaitLead(ctx context.Context) bool {
 	for ctx.Err() == nil && !p.replica.Closing.Load() && !p.replica.Sealing.Load() && p.replica.View() != nil {
-		clock.Sleep(ctx, 10*time.Millisecond) // at least once: what fails at once is not tried all the time
+		clock.Sleep(ctx, 10*time.Millisecond) // sleep first, so that immediate failures do not spin
 		if p.Leading() || p.replica.RemoteLeader() != "" {
 			return ctx.Err() == nil
 		}
@@ -88,9 +94,8 @@ func (p *Proposer) awaitLead(ctx context.Context) bool {
 	return false
 }
 
-// submit commits a command, through the leader if that is another node, and returns
-// when it is in force wherever it has to be. While there is no leader it waits for
-// one.
+// submit commits a command, locally or through the leader, and waits for its revocation barrier if
+// it needs one. If there is no leader it waits for an election.
 func (p *Proposer) submit(ctx context.Context, n *state.Numbered) (machine.Applied, error) {
 	if p.replica.RemoteLeader() == "" && !p.Leading() && p.replica.HasPeers() && !p.awaitElection(ctx) {
 		return machine.Applied{}, p.replica.WhyNotServing()
@@ -108,15 +113,15 @@ func (p *Proposer) submit(ctx context.Context, n *state.Numbered) (machine.Appli
 	return done, err
 }
 
-// commit gives a command its number, seals it, hands it to raft in number order
-// and waits. Number and time that n may have are not looked at.
+// commit numbers, timestamps and encrypts a command, enqueues it in raft and waits for the result.
+// Any number or time already in n is ignored.
 func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Applied, error) {
 	if err := errs.First(p.replica.CheckClock(), p.replica.levelAllows(n.Command)); err != nil {
 		return machine.Applied{}, err
 	}
 	numbered := *n
 	if v := p.replica.View(); v == nil || v.Membership.Level < state.CallerLevel {
-		numbered.Caller = nil // a build that may still be gone back to would not read it
+		numbered.Caller = nil // a rollback to a build that cannot decode it is still possible
 	}
 	p.numbering.Lock()
 	if p.numbering.bar == nil || p.replica.Sealing.Load() {
@@ -137,15 +142,15 @@ func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Appli
 		return machine.Applied{}, err
 	}
 	numbered.Command = p.datedUntilNow(n.Command, now)
-	p.numbering.seq++ // a number that is lost with an error below is a legal gap
+	p.numbering.seq++ // an error below leaves a gap, which is allowed
 	numbered.Epoch, numbered.Seq, numbered.At = p.numbering.epoch, p.numbering.seq, now
 	entry, err := p.sealCommandLocked(&numbered)
 	if err != nil {
 		p.numbering.Unlock()
 		return machine.Applied{}, err
 	}
-	// Handed over under the lock, so that raft's queue has the order of the
-	// numbers: a lower number behind a higher one would stop every node.
+	// Enqueue under the lock to keep the log in sequence order. An out-of-order number would stop
+	// every node.
 	proposal := p.store.Enqueue(entry)
 	p.numbering.Unlock()
 	result, err := proposal.Wait(ctx)
@@ -170,14 +175,13 @@ func (p *Proposer) sealCommand(n *state.Numbered) ([]byte, error) {
 
 func (p *Proposer) sealCommandLocked(n *state.Numbered) ([]byte, error) {
 	plain := *n
-	var beside []state.Part
-	plain.Command, beside = machine.SplitClear(n.Command)
+	var clearParts []state.Part
+	plain.Command, clearParts = machine.SplitClear(n.Command)
 	clear, err := state.Encode(&plain)
 	if err != nil {
 		return nil, err
 	}
-	// A leader that cannot read its own command must not give it to the others:
-	// they would all stop.
+	// Never replicate an undecodable command: it would stop every node.
 	if _, err := state.Decode(clear); err != nil {
 		return nil, err
 	}
@@ -185,13 +189,8 @@ func (p *Proposer) sealCommandLocked(n *state.Numbered) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return state.EncodeEntry(append(beside, state.Part{Kind: state.PartCommand, Data: sealed})...), nil
+	return state.EncodeEntry(append(clearParts, state.Part{Kind: state.PartCommand, Data: sealed})...), nil
 }
-
-// WriteTimeout bounds how long a write without a deadline of its own waits for its
-// outcome. No write ends because the client hung up: that would make the outcome
-// unknown to the log.
-const WriteTimeout = 10 * time.Second
 
 // Detach keeps a request's deadline and drops its cancellation.
 func Detach(ctx context.Context) (context.Context, context.CancelFunc) {
@@ -202,22 +201,8 @@ func Detach(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithDeadline(context.WithoutCancel(ctx), deadline)
 }
 
-func (h outcomeHere) told(b machine.BarrierWait) (machine.Applied, error) {
-	if h.refusal != nil {
-		return machine.Applied{}, translate.Error(translate.Repeated(h.refusal))
-	}
-	h.done.Barrier = b
-	return h.done.FirstResult(), nil
-}
-
-// outcomeHere is what came of a command when this node applied it.
-type outcomeHere struct {
-	done    machine.Applied
-	refusal error
-}
-
-// datedUntilNow is cmd for the tokens that exist, if it refuses all of them: they may be
-// dated ahead of this leader's clock, which shows now.
+// datedUntilNow extends a command that revokes all existing tokens to cover those issued by nodes
+// whose clocks are ahead of now, the leader's time. Other commands are returned unchanged.
 func (p *Proposer) datedUntilNow(cmd state.Command, now int64) state.Command {
 	d, ok := cmd.(state.Dating)
 	if !ok || p.replica.levelAllows(d.DatedUntil(1)) != nil {

@@ -10,26 +10,28 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-// MayBeStale says whether verbs may return what is Doubted.
+// MayBeStale reports whether the cluster has other members, whose state may be newer.
 func (r *Replica) MayBeStale() bool {
-	roster := r.store.Roster()
-	return roster != nil && len(roster.Members) > 1
+	membership := r.store.Roster()
+	return membership != nil && len(membership.Members) > 1
 }
 
-// demandTime bounds how long a request waits for a state that is new enough.
+// freshTimeout bounds the wait in AwaitFresh.
 const demandTime = time.Second
 
+// AwaitFresh waits until the view has reached index and, if latest is set, the leader's index.
+// Errors: errs.Sealed, errs.NoLease, errs.IndexUnknown.
 func (r *Replica) AwaitFresh(ctx context.Context, index uint64, latest bool) error {
 	ctx, cancel := context.WithTimeout(ctx, demandTime)
 	defer cancel()
 	if latest {
-		leaders, err := r.LeaderIndex(ctx)
+		leaderIndex, err := r.LeaderIndex(ctx)
 		if err != nil {
 			return r.LeaderIndexError(err)
 		}
-		index = max(index, leaders)
+		index = max(index, leaderIndex)
 	} else {
-		soon, cancel := context.WithTimeout(ctx, behindFor) // the most of it: no need to ask anybody
+		soon, cancel := context.WithTimeout(ctx, behindFor) // usually enough, and saves asking the leader
 		defer cancel()
 		if r.AwaitIndex(soon, index) == nil {
 			return nil
@@ -47,25 +49,24 @@ func (r *Replica) AwaitFresh(ctx context.Context, index uint64, latest bool) err
 	return nil
 }
 
-// known says whether the cluster may have been at index. It was not if the leader, which
-// a majority confirmed after the call, has a shorter log: whatever was acknowledged
-// anywhere stands in it, applied there or not yet.
+// indexMayExist reports whether the cluster may have reached index. It has not if a freshly
+// confirmed leader has a shorter log, because that log contains every acknowledged write, applied
+// or not.
 func (r *Replica) known(ctx context.Context, index uint64) bool {
 	for {
-		leaders, err := r.LeaderIndex(ctx)
-		if err != nil || leaders >= index {
-			return true // or nobody says else
+		leaderIndex, err := r.LeaderIndex(ctx)
+		if err != nil || leaderIndex >= index {
+			return true // reached, or there is no evidence against it
 		}
-		if last, said := r.leadersLog(ctx); said && last < index {
+		if last, ok := r.leadersLog(ctx); ok && last < index {
 			return false
 		}
 		clock.Sleep(ctx, 50*time.Millisecond)
 	}
 }
 
-// leadersLog is the index of the last entry in the log of the leader, and whether it
-// said so.
-func (r *Replica) leadersLog(ctx context.Context) (last uint64, said bool) {
+// leaderLastIndex returns the last index of the leader's log, and whether the leader responded.
+func (r *Replica) leadersLog(ctx context.Context) (last uint64, ok bool) {
 	leader, _ := r.store.Leader()
 	if leader == "" {
 		return 0, false
@@ -77,7 +78,7 @@ func (r *Replica) leadersLog(ctx context.Context) (last uint64, said bool) {
 	return status.LastIndex, true
 }
 
-// LeaderIndex asks the leader until it says where it is, or ctx ends.
+// LeaderIndex returns the leader's state index, retrying until ctx ends or the node is sealed.
 func (r *Replica) LeaderIndex(ctx context.Context) (uint64, error) {
 	for {
 		index, err := r.store.Leases().Fence(ctx)
@@ -88,6 +89,7 @@ func (r *Replica) LeaderIndex(ctx context.Context) (uint64, error) {
 	}
 }
 
+// LeaderIndexError converts a failure to catch up with the leader into errs.Sealed or errs.NoLease.
 func (r *Replica) LeaderIndexError(err error) error {
 	if r.View() == nil {
 		return errs.Sealed

@@ -19,7 +19,7 @@ import (
 // Replica is this node's copy of the replicated state, and its right to serve from it. It is
 // safe for concurrent use.
 type Replica struct {
-	Replayed      atomic.Bool   // the log as of the start is applied, so a missing cluster does not exist
+	Replayed      atomic.Bool   // the startup log is applied, so no seal record means not initialized
 	ServingPeriod atomic.Uint64 // counts unseals; 0 while sealed
 	Sealing       atomic.Bool   // the node is about to seal, and proposes nothing more
 	Closing       atomic.Bool   // the node is about to stop, and waits for no election
@@ -32,7 +32,7 @@ type Replica struct {
 
 	view        atomic.Pointer[View] // nil while sealed
 	moved       moved
-	waiters     sync.Map               // proposal id → chan outcomeHere, for forwarded proposals
+	waiters     sync.Map               // proposal id → chan localOutcome, for forwarded proposals
 	notAdmitted atomic.Pointer[string] // why the last attempt to join failed
 	observed    observed
 
@@ -73,7 +73,7 @@ func (r *Replica) Store() *raftstore.Store { return r.store }
 // Machine returns the state machine.
 func (r *Replica) Machine() *machine.Machine { return r.machine }
 
-// noticed is told every command that this node applied.
+// onApplied is the machine's callback for each applied command.
 func (r *Replica) noticed(index uint64, n *state.Numbered, done machine.Applied, refusal error) {
 	if state.BarrierClass(n.Command.Kind()) {
 		r.store.Leases().Raise(index)
@@ -89,20 +89,20 @@ func (r *Replica) noticed(index uint64, n *state.Numbered, done machine.Applied,
 	if w, waits := r.waiters.Load(string(n.Proposal)); waits {
 		select {
 		case w.(chan outcomeHere) <- outcomeHere{done, refusal}:
-		default: // it has one: the command came twice
+		default: // a duplicate of a command whose outcome was already delivered
 		}
 	}
 }
 
-// obeyRoster takes a roster that came into force.
-func (r *Replica) obeyRoster(roster *raftstore.Roster) {
-	if err := r.store.SetRoster(roster); err != nil {
+// applyMembership passes a newly active membership to the store.
+func (r *Replica) obeyRoster(membership *raftstore.Roster) {
+	if err := r.store.SetRoster(membership); err != nil {
 		r.log.Error("could not keep the roster; this node may not find its peers after a restart", "error", err)
 	}
 	r.store.Leases().MembersChanged()
 }
 
-// earlyMembers keeps the roster that comes while the store is being opened.
+// membershipRelay holds back the latest membership reported while the store is still opening.
 type earlyMembers struct {
 	mu   sync.Mutex
 	last *raftstore.Roster
@@ -132,9 +132,8 @@ func (e *earlyMembers) pass(to func(*raftstore.Roster)) {
 // before others start, so it does not wait.
 const catchUpTime = 5 * time.Second
 
-// catchUp waits until what was committed before the start is known here again.
-// Until then a cluster that exists must not look like one that was never made:
-// see exists.
+// catchUp waits for the log to be replayed at startup. Until then an existing cluster must not look
+// uninitialized; see CheckInitialized.
 func (r *Replica) catchUp(ctx context.Context) {
 	if !r.store.Bootstrapped() {
 		r.Replayed.Store(true)

@@ -12,9 +12,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// everywhere waits, at the leader, until no node serves from before index, where a
-// command stands that takes something away. Error: errs.OutcomeUnknown, and then the
-// same proposal may be made again: it takes no second effect, and waits again.
+// runRevocationBarrier waits, on the leader, until no node serves from a state older than index.
+// After errs.OutcomeUnknown the proposal may be retried: it has no second effect and waits again.
 func (p *Proposer) everywhere(ctx context.Context, index uint64) (machine.BarrierWait, error) {
 	p.replica.observed.waiting.Inc()
 	took, err := p.store.Leases().Barrier(ctx, index)
@@ -26,8 +25,8 @@ func (p *Proposer) everywhere(ctx context.Context, index uint64) (machine.Barrie
 	return machine.BarrierWait{Everywhere: true, Took: took}, nil
 }
 
-// AwaitRevocationBarrier waits, on any node, until no node serves from before index. It asks
-// again when the lead changes.
+// AwaitRevocationBarrier waits until no node serves from a state older than index. It works on any
+// node and retries if leadership changes.
 func (p *Proposer) AwaitRevocationBarrier(ctx context.Context, index uint64) error {
 	_, err := resubmit(ctx, p.awaitLead, func(bool) (machine.Applied, error) {
 		leader := p.replica.RemoteLeader()
@@ -47,7 +46,7 @@ func (p *Proposer) AwaitRevocationBarrier(ctx context.Context, index uint64) err
 	return err
 }
 
-// answerBarrier is everywhereSince at the leader.
+// handleBarrier serves a follower's AwaitRevocationBarrier.
 func (p *Proposer) answerBarrier(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	var index uint64
 	if json.Unmarshal(body, &index) != nil {
@@ -56,7 +55,7 @@ func (p *Proposer) answerBarrier(ctx context.Context, _ string, body []byte) ([]
 	if !p.Leading() {
 		return nil, ErrNotTheLeader
 	}
-	if err := p.replica.AwaitIndex(ctx, index); err != nil { // where the index is not known, nothing is certain
+	if err := p.replica.AwaitIndex(ctx, index); err != nil { // the leader cannot vouch for an index it has not applied
 		return nil, PeerError(errors.Join(errs.OutcomeUnknown, err))
 	}
 	if _, err := p.everywhere(ctx, index); err != nil {

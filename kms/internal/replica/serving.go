@@ -13,7 +13,7 @@ import (
 // Error: errs.NoLeader; the node stays unsealed.
 func (p *Proposer) StartServing(ctx context.Context, bar *barrier.Barrier) error {
 	p.replica.clockMonitor.begin(clock.Now(), time.Unix(0, p.replica.View().Time), time.Unix(0, p.replica.View().Leapt))
-	p.epochErr.Store(nil) // of an earlier unseal
+	p.epochErr.Store(nil) // left over from an earlier unseal
 	p.numbering.Lock()
 	p.numbering.bar = bar
 	p.numbering.periods++
@@ -22,7 +22,7 @@ func (p *Proposer) StartServing(ctx context.Context, bar *barrier.Barrier) error
 	p.store.Leases().Serve(p.replica.StateIndex, p.replica.AwaitIndex)
 	select {
 	case p.JustUnsealed <- struct{}{}:
-	default: // it is awake already
+	default: // already signaled
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), WriteTimeout)
 	defer cancel()
@@ -56,6 +56,7 @@ func (p *Proposer) Barrier() *barrier.Barrier {
 	return p.numbering.bar
 }
 
+// Unsealed reports whether the node is between StartServing and EndServing.
 func (p *Proposer) Unsealed() bool {
 	p.numbering.Lock()
 	defer p.numbering.Unlock()

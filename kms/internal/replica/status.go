@@ -11,11 +11,32 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// mayLead says whether this node could take writes if it led: its audit log can be
-// written, and its disk has room.
+// MemberStatus is a member's report about itself.
+type MemberStatus struct {
+	Version   string `json:"version"`
+	Level     uint64 `json:"level"` // highest feature level of its build
+	Sealed    bool   `json:"sealed"`
+	Serving   bool   `json:"serving"`
+	LastIndex uint64 `json:"last_index"` // last index of its raft log
+	Term      uint64 `json:"term"`
+	Applied   uint64 `json:"applied"`
+	State     uint64 `json:"state"` // index of the state that requests see; 0 while sealed
+	Healthy   bool   `json:"healthy"`
+	Slow      bool   `json:"slow,omitzero"` // its log's disk has been slow for a while
+	// LastContact is the time since it heard from a leader, in milliseconds. It is 0 on the leader
+	// and -1 if there has been no contact.
+	LastContact int64  `json:"last_contact_ms"`
+	Digest      string `json:"digest,omitempty"` // hex SHA-256 of the state at index State, if requested
+}
+
+// askDigest is the opStatus body that requests a state digest, which is as expensive as a snapshot.
+const askDigest = "digest"
+
+// mayLead reports whether this node is fit to lead: its audit log is writable and its disk is not
+// full.
 func (r *Replica) mayLead() bool { return r.audit.Err() == nil && !r.store.Full() }
 
-// SelfMember is how this node stands, or should stand, in the roster.
+// SelfMember returns the membership entry for this node's identity and configuration.
 func (r *Replica) SelfMember(suffrage string) raftstore.Member {
 	id := r.store.Identity()
 	return raftstore.Member{
@@ -24,7 +45,8 @@ func (r *Replica) SelfMember(suffrage string) raftstore.Member {
 	}
 }
 
-// Statuses asks members how they are, all at once; nil is one that does not answer.
+// Statuses queries the given members concurrently. An element is nil if that member did not
+// respond.
 func (r *Replica) Statuses(ctx context.Context, ids []string) []*MemberStatus {
 	ctx, cancel := context.WithTimeout(ctx, StatusTimeout)
 	defer cancel()
@@ -37,24 +59,7 @@ func (r *Replica) Statuses(ctx context.Context, ids []string) []*MemberStatus {
 	return list
 }
 
-// MemberStatus is what a member says of itself.
-type MemberStatus struct {
-	Version   string `json:"version"`
-	Level     uint64 `json:"level"` // the feature level that its build knows
-	Sealed    bool   `json:"sealed"`
-	Serving   bool   `json:"serving"`
-	LastIndex uint64 `json:"last_index"` // of its log
-	Term      uint64 `json:"term"`
-	Applied   uint64 `json:"applied"`
-	State     uint64 `json:"state"` // index of the state that requests see; 0 while sealed
-	Healthy   bool   `json:"healthy"`
-	Slow      bool   `json:"slow,omitzero"` // its log's disk has been slow for a while
-	// LastContact is how long ago it heard from a leader, in milliseconds: -1 never, 0 on
-	// a leader.
-	LastContact int64  `json:"last_contact_ms"`
-	Digest      string `json:"digest,omitempty"` // SHA-256 of the state at State, hex; only when it was asked for
-}
-
+// OwnStatus returns this node's status, optionally with a state digest.
 func (r *Replica) OwnStatus(digest bool) MemberStatus {
 	v := r.View()
 	m := MemberStatus{
@@ -65,7 +70,7 @@ func (r *Replica) OwnStatus(digest bool) MemberStatus {
 		return m
 	}
 	m.State = v.Index
-	if digest { // of the same view as the index
+	if digest { // use v, so that digest and index match
 		if sum, err := v.Digest(); err == nil {
 			m.Digest = hex.EncodeToString(sum[:])
 		}
@@ -73,7 +78,7 @@ func (r *Replica) OwnStatus(digest bool) MemberStatus {
 	return m
 }
 
-// sinceContact is MemberStatus.LastContact.
+// sinceContact computes MemberStatus.LastContact.
 func (r *Replica) sinceContact() int64 {
 	at := r.store.LastContact()
 	switch {
@@ -85,16 +90,13 @@ func (r *Replica) sinceContact() int64 {
 	return max(0, time.Since(at).Milliseconds())
 }
 
-// askDigest is the body of opStatus that asks for the digest of the state too: it
-// costs as much as writing a snapshot.
-const askDigest = "digest"
-
-// How long members are asked how they are, and for a digest.
+// Timeouts for a status request without and with a digest.
 const (
 	StatusTimeout = 500 * time.Millisecond
 	DigestTimeout = 5 * time.Second
 )
 
+// StatusOf returns a member's status, or nil if it does not respond.
 func (r *Replica) StatusOf(ctx context.Context, id string, digest bool) *MemberStatus {
 	if id == r.store.Identity().NodeID {
 		own := r.OwnStatus(digest)

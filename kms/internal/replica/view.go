@@ -28,31 +28,7 @@ func (v *View) WithState(st *state.State) *View {
 // View returns the view that new requests see, or nil while the node is sealed.
 func (r *Replica) View() *View { return r.view.Load() }
 
-// moved tells who waits that the view changed. Nobody waits most of the time.
-type moved struct {
-	mu sync.Mutex
-	ch chan struct{} // nil while nobody waits
-}
-
-func (m *moved) tell() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.ch != nil {
-		close(m.ch)
-		m.ch = nil
-	}
-}
-
-func (m *moved) next() <-chan struct{} {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.ch == nil {
-		m.ch = make(chan struct{})
-	}
-	return m.ch
-}
-
-// StateIndex is the index of the state that new requests see; 0 while sealed.
+// StateIndex returns the index of the current view, or 0 while sealed.
 func (r *Replica) StateIndex() uint64 {
 	if v := r.View(); v != nil {
 		return v.Index
@@ -60,8 +36,7 @@ func (r *Replica) StateIndex() uint64 {
 	return 0
 }
 
-// AwaitIndex waits until new requests see a state at index or later. Errors: errs.Sealed,
-// that of ctx.
+// AwaitIndex waits until the current view has reached index. Errors: errs.Sealed, ctx.Err().
 func (r *Replica) AwaitIndex(ctx context.Context, index uint64) error {
 	for {
 		next := r.moved.next()
@@ -80,8 +55,7 @@ func (r *Replica) AwaitIndex(ctx context.Context, index uint64) error {
 	}
 }
 
-// publish makes a state the one that new requests see. The machine calls it in
-// order.
+// publish makes st the current view. The machine calls it in log order, and with nil at seal.
 func (r *Replica) publish(st *state.State) {
 	defer r.moved.tell()
 	if st == nil {
@@ -96,17 +70,42 @@ func (r *Replica) publish(st *state.State) {
 	for _, hook := range r.onView {
 		hook(old, next)
 	}
-	// A snapshot of another survivor, after a recovery, may be older than what this node
-	// had: what it told the leader of how far it is must not count for it any more.
-	fell := old != nil && st.Index < old.Index && r.ServingPeriod.Load() != 0
-	if fell {
+	// After a recovery, another survivor's snapshot may be older than this node's state. Restart
+	// the lease, so that the index reported to the leader earlier no longer counts.
+	regressed := old != nil && st.Index < old.Index && r.ServingPeriod.Load() != 0
+	if regressed {
 		r.store.Leases().Rest()
 	}
 	r.view.Store(next)
-	if fell {
+	if regressed {
 		r.store.Leases().Serve(r.StateIndex, r.AwaitIndex)
 	}
 	for _, hook := range r.onState {
 		hook(st)
 	}
+}
+
+// broadcast wakes all goroutines that wait for a new view. It allocates nothing in the common case
+// of no waiters.
+type moved struct {
+	mu sync.Mutex
+	ch chan struct{} // nil without waiters
+}
+
+func (m *moved) tell() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.ch != nil {
+		close(m.ch)
+		m.ch = nil
+	}
+}
+
+func (m *moved) next() <-chan struct{} {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.ch == nil {
+		m.ch = make(chan struct{})
+	}
+	return m.ch
 }

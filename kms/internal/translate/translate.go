@@ -14,11 +14,11 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-// ErrOutcomeLost is told when the outcome of what was done is not in the log and never will be.
+// ErrOutcomeLost is returned if the outcome of a completed action can never be audited.
 var ErrOutcomeLost = errs.Errorf(errs.OutcomeUnknown, "the disk under the audit log failed before the outcome was recorded; this node stops: ask another one what is so before trying again")
 
-// Outcome is the word in the audit record: whose fault it was that something did
-// not happen, or that nobody knows whether it did.
+// Outcome classifies err for the audit record: ok, refused (the caller's fault), failed (the
+// server's fault), withheld or unknown.
 func Outcome(err error) string {
 	if err == nil {
 		return audit.OutcomeOK
@@ -34,7 +34,7 @@ func Outcome(err error) string {
 	return audit.OutcomeRefused
 }
 
-// translated is an error of a lower package under the sentinel that callers see.
+// translated presents a lower package's error as a sentinel of package errs.
 type translated struct {
 	base *errs.Error
 	text string
@@ -55,9 +55,8 @@ func Refusal(err error) state.Refusal {
 	return refusal
 }
 
-// conflicts are the refusals of a write whose request was decided on a state that another
-// node has changed since. On one node the second of two such requests waits for the first,
-// and is decided on what that one left; from several nodes it is decided again.
+// conflicts lists the refusals caused by a concurrent write through another node. Writes on one
+// node are serialized by a lock; across nodes, the loser is retried on the latest state.
 var conflicts = []state.Refusal{
 	state.ErrStale, state.ErrVersionConflict, state.ErrKeyExists, state.ErrKeyDeleted, state.ErrIssuerExists, state.ErrIssuerDeleted,
 	state.ErrProfileMissing, state.ErrApplicationMissing, state.ErrRoleChanged, state.ErrBadTerm, state.ErrBadSeal,
@@ -66,8 +65,7 @@ var conflicts = []state.Refusal{
 // IsConflict reports whether a write was refused with one of the conflicts.
 func IsConflict(err error) bool { return slices.Contains(conflicts, Refusal(err)) }
 
-// translations maps the errors of the rooms below to sentinels of this one. The
-// text of the error below is kept: it says what is wrong in this case.
+// translations maps errors of lower packages to sentinels. The first match wins.
 var translations = []struct {
 	from error
 	to   *errs.Error
@@ -139,12 +137,12 @@ var translations = []struct {
 	{state.ErrOldGeneration, errs.BadSnapshot},
 	{state.ErrNewerBackup, errs.ClusterLevel},
 	{state.ErrForeignBackup, errs.BadSnapshot},
-	// Before ErrNotProposed, which they are as well.
 	{state.ErrRosterChanged, errs.Busy},
 	{state.ErrLevelFalls, errs.Busy}, // another leader raised it
 	{raftstore.ErrLevel, errs.ClusterLevel},
 	{state.ErrJoinToken, errs.InvalidCredentials},
 	{state.ErrTooManyJoinToken, errs.BadRequest},
+	// These must precede ErrNotProposed, which they also match.
 	{raftstore.ErrStorageFull, errs.StorageFull},
 	{raftstore.ErrTooLarge, errs.BadRequest},
 	{raftstore.ErrNotLeader, errs.NoLeader},
@@ -166,8 +164,8 @@ var translations = []struct {
 	{audit.ErrUnavailable, errs.AuditUnavailable},
 }
 
-// Error gives an error from below the sentinel it means here. An error that
-// means nothing here stays as it is and is "internal" to the caller.
+// Error maps a lower package's error to its sentinel and keeps the more specific original text.
+// Unknown errors are returned unchanged, and reach the client as "internal".
 func Error(err error) error {
 	if err == nil {
 		return nil
@@ -184,7 +182,8 @@ func Error(err error) error {
 	return err
 }
 
-// Repeated gives the state machine's answer the words of this package.
+// Repeated converts the state machine's refusal to replay a one-time secret into an
+// *errs.SpentError. Other errors are returned unchanged.
 func Repeated(err error) error {
 	if e := (*state.Spent)(nil); errors.As(err, &e) {
 		return &errs.SpentError{Accessor: e.Accessor}

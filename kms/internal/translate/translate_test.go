@@ -10,8 +10,9 @@ import (
 )
 
 func TestUnknownErrorsAreInternal(t *testing.T) {
+	t.Parallel()
 	if errs.Code(errors.New("pq: password is hunter2")) != "internal" || errs.Code(nil) != "" {
-		t.Fatal("code of an error that is no sentinel")
+		t.Fatal("wrong code for nil or an unknown error")
 	}
 	for _, tr := range translations {
 		e := tr.to

@@ -8,6 +8,7 @@ import (
 )
 
 func TestTokenRedacts(t *testing.T) {
+	t.Parallel()
 	tok := TokenOf("sgt.hunter2")
 	outer := struct{ hidden, Shown Token }{tok, tok}
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%d", "%c", "%U"} {

@@ -7,11 +7,11 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 )
 
-// Read runs a verb that changes nothing in the cluster: policy, then do, then one
-// record with the outcome, durable before act returns nil. What do computed may
-// be used only then. An error may be Doubted, and then there is no record.
-func (n *Node) Read(c *Call, v Verb, do func(a *gate.Admission) error) error {
-	a, err := n.Admit(c, v)
+// Read runs an operation that does not change replicated state: it checks policy, calls do, and
+// writes one durable audit record. The results of do may be used only if Read returns nil. No
+// record is written for an error that satisfies errs.IsStale.
+func (n *Node) Read(c *Call, op Verb, do func(a *gate.Admission) error) error {
+	a, err := n.Admit(c, op)
 	if err != nil {
 		return err
 	}
@@ -21,10 +21,9 @@ func (n *Node) Read(c *Call, v Verb, do func(a *gate.Admission) error) error {
 	return n.Finish(c, a, err)
 }
 
-// Finish ends a verb that changed nothing, with its one record. The record may
-// have taken its time, and the node may have been sealed, or have lost its right
-// to answer, meanwhile: then the result is withheld. So is a refusal, whose text may
-// describe the state.
+// Finish records and confirms an operation that changed nothing. The node may have been sealed or
+// lost its lease while the record was written; the result is then withheld. So is a refusal,
+// because its text may describe the state.
 func (n *Node) Finish(c *Call, a *gate.Admission, err error) error {
 	if closeErr := n.Record(a, err); closeErr != nil || err != nil && translate.Outcome(err) != audit.OutcomeRefused {
 		return errs.First(closeErr, err)

@@ -1,0 +1,2 @@
+// Package random generates random bytes and identifiers from crypto/rand.
+package random
