@@ -39,7 +39,7 @@ func set(t time.Time, ahead time.Duration) time.Time {
 	moved := t
 	*(*uint64)(unsafe.Pointer(&moved)) += uint64(int64(ahead/time.Second) << 30)
 	if moved.UnixNano()-t.UnixNano() != int64(ahead) || moved.Sub(t) != 0 {
-		panic(fmt.Sprintf("clock: package time keeps its times in another way than this one knows: %v ahead gives %v", ahead, moved.UnixNano()-t.UnixNano()))
+		panic(fmt.Sprintf("clock: the layout of time.Time has changed: %v ahead gives %v", ahead, moved.UnixNano()-t.UnixNano()))
 	}
 	return moved
 }

@@ -37,12 +37,12 @@ var (
 	NotAdmitted         = New(http.StatusBadGateway, wire.NotAdmitted, "the cluster does not admit this node")
 	NoLease             = New(http.StatusServiceUnavailable, wire.NoLease, "this node may be behind the cluster and does not answer until the leader has confirmed it; try again shortly, or ask another node")
 	AuditUnavailable    = New(http.StatusServiceUnavailable, wire.AuditUnavailable, "the audit log cannot be written, and nothing is done without its record")
-	ClientLeft          = New(http.StatusServiceUnavailable, wire.ClientLeft, "the client hung up before its batch was done; the rest was not begun")
+	ClientLeft          = New(http.StatusServiceUnavailable, wire.ClientLeft, "the client disconnected during its batch; the remaining items were skipped")
 	Busy                = New(http.StatusServiceUnavailable, wire.Overloaded, "the node is busy; nothing was done, try again shortly")
 	StorageFull         = New(http.StatusServiceUnavailable, wire.StorageFull, "the disk of the data directory is almost full; nothing was written")
 	OutcomeUnknown      = New(http.StatusConflict, wire.OutcomeUnknown, "the write was begun and its outcome is not known; read before trying again")
-	IdempotencyMismatch = New(http.StatusConflict, wire.IdempotencyMismatch, "this idempotency key was used for another request; take a new one")
-	IdempotencySpent    = New(http.StatusConflict, wire.IdempotencySpent, "this request was carried out before, and what it made is shown once")
+	IdempotencyMismatch = New(http.StatusConflict, wire.IdempotencyMismatch, "this idempotency key was used for another request; use a new one")
+	IdempotencySpent    = New(http.StatusConflict, wire.IdempotencySpent, "this request was already executed, and its result is shown only once")
 	BadRequest          = New(http.StatusBadRequest, wire.BadRequest, "bad request")
 	NotFound            = New(http.StatusNotFound, wire.NotFound, "not found")
 	NoMount             = New(http.StatusNotFound, wire.UnsupportedPath, "no engine is mounted here")
@@ -71,12 +71,12 @@ var (
 
 	UnwrapFailed       = New(http.StatusBadRequest, wire.UnwrapFailed, "the ciphertext of the imported key does not unwrap")
 	KeyRejected        = New(http.StatusBadRequest, wire.KeyRejected, "the key is not imported")
-	RotationNotAllowed = New(http.StatusBadRequest, wire.RotationNotAllowed, "the key was imported without allow_rotation, and has no versions made here")
+	RotationNotAllowed = New(http.StatusBadRequest, wire.RotationNotAllowed, "the key was imported without allow_rotation, so Signet cannot generate versions of it")
 
 	VersionState  = New(http.StatusBadRequest, wire.VersionState, "the state of the key version does not allow this")
-	BadTransition = New(http.StatusBadRequest, wire.BadTransition, "this does not follow from the present state")
+	BadTransition = New(http.StatusBadRequest, wire.BadTransition, "the current state does not allow this transition")
 
-	EncryptionsSpent = New(http.StatusBadRequest, wire.EncryptionsSpent, "this key version has made as many encryptions as is safe, or how many is not known since a restore; rotate the key")
+	EncryptionsSpent = New(http.StatusBadRequest, wire.EncryptionsSpent, "this key version has reached its safe limit of encryptions, or its count is unknown after a restore; rotate the key")
 
 	BadPolicy         = New(http.StatusBadRequest, wire.BadPolicy, "invalid policy")
 	PolicyProtected   = New(http.StatusBadRequest, wire.PolicyProtected, "this policy is built in")
@@ -86,9 +86,9 @@ var (
 	InvalidCredentials = New(http.StatusBadRequest, wire.InvalidCredentials, "invalid role or secret ID")
 	ApplicationBlocked = New(http.StatusForbidden, wire.ApplicationBlocked, "the application is blocked")
 
-	IndexUnknown    = New(http.StatusPreconditionFailed, wire.IndexUnknown, "the cluster's state is not as far as the index that is asked for: that index is of a history that was lost, or of another cluster")
+	IndexUnknown    = New(http.StatusPreconditionFailed, wire.IndexUnknown, "the cluster has not reached the requested index: it belongs to a lost history or to another cluster")
 	ClusterLevel    = New(http.StatusBadRequest, wire.ClusterLevel, "a node of the cluster is too old for this; upgrade every node first")
-	SealUnavailable = New(http.StatusBadGateway, wire.SealUnavailable, "a seal of the configuration does not do its part")
+	SealUnavailable = New(http.StatusBadGateway, wire.SealUnavailable, "a configured seal is unavailable")
 	BadSnapshot     = New(http.StatusBadRequest, wire.BadSnapshot, "the snapshot cannot be used")
 
 	ShareEncoding   = New(http.StatusBadRequest, wire.ShareEncoding, "share is neither hex nor base64")

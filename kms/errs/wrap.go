@@ -50,7 +50,7 @@ func IsStale(err error) bool { return err != nil && errors.As(err, new(*staleErr
 
 // ChangedMeanwhile returns the error for a result invalidated by a concurrent change.
 func ChangedMeanwhile(kind, name string) error {
-	return Errorf(Busy, "the %s %s changed while the request was under way; nothing was answered, ask again", kind, name)
+	return Errorf(Busy, "the %s %s changed during the request; no result was returned, try again", kind, name)
 }
 
 // SpentError is IdempotencySpent with the accessor of the credential that the first request

@@ -74,11 +74,11 @@ func ReadRequest(csr []byte, nodeID string) ([]byte, error) {
 		return nil, errors.New("the certificate request does not parse")
 	}
 	if err := r.CheckSignature(); err != nil {
-		return nil, errors.New("the certificate request does not prove its key")
+		return nil, errors.New("the certificate request has an invalid signature")
 	}
 	key, ok := r.PublicKey.(*ecdsa.PublicKey)
 	if !ok || key.Curve != elliptic.P256() || r.Subject.CommonName != nodeID {
-		return nil, errors.New("the certificate request is not one of a node: a P-256 key and the node's id")
+		return nil, errors.New("the certificate request must have a P-256 key and the node's id")
 	}
 	return r.RawSubjectPublicKeyInfo, nil
 }

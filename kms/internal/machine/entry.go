@@ -81,7 +81,7 @@ func AttachClear(n *state.Numbered, clearParts []state.Part) error {
 	case *state.SetRoster, *state.SetClusterLevel:
 		n.Command = &WithMembership{cmd, c}
 	default:
-		return errors.New("nothing stands beside such a command")
+		return errors.New("this command takes no clear record")
 	}
 	return nil
 }

@@ -158,7 +158,7 @@ func (m *Machine) Unseal(opened *seal.Opened) error {
 		return &raftstore.Fatal{Err: errors.New("the log holds a seal record but no genesis")}
 	}
 	if bar.Term() != s.Term {
-		return &raftstore.Fatal{Err: fmt.Errorf("the seal record holds term %d as the active one, the state has term %d", bar.Term(), s.Term)}
+		return &raftstore.Fatal{Err: fmt.Errorf("the active barrier key version is %d in the seal record but %d in the state", bar.Term(), s.Term)}
 	}
 	if at.parsed.Revision != s.SealRevision {
 		return &raftstore.Fatal{Err: fmt.Errorf("the seal record holds wrappings of revision %d, the state has revision %d", at.parsed.Revision, s.SealRevision)}
@@ -186,7 +186,7 @@ func (m *Machine) openBase(bar *barrier.Barrier) (*state.State, error) {
 		return nil, fmt.Errorf("snapshot: %w", err)
 	}
 	if s.Index != m.base.index || s.Epoch != m.base.epoch || s.Seq != m.base.seq {
-		return nil, errors.New("snapshot: its state is not the one it is labelled with")
+		return nil, errors.New("snapshot: the state does not match its label")
 	}
 	return s, nil
 }

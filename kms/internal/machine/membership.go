@@ -66,7 +66,7 @@ func (m *Machine) noteRosters(index uint64, parts []state.Part) error {
 }
 
 // errMembershipAhead means that the reported membership is beyond this node's log, or forged.
-var errRosterAhead = errors.New("the roster that is in force is not in this node's log yet")
+var errRosterAhead = errors.New("the active membership is not in this node's log yet")
 
 // ConfirmMembership tells a sealed machine the SHA-256 of the membership that is active at index
 // upTo, as reported by an unsealed member. The machine adopts it only if it is in its own log, so a
@@ -128,7 +128,7 @@ func (m *Machine) Membership() (*raftstore.Roster, error) {
 	body := m.roster.Body
 	m.mu.Unlock()
 	if body == nil {
-		return nil, errors.New("there is no roster yet")
+		return nil, errors.New("there is no membership yet")
 	}
 	return raftstore.ParseRoster(body)
 }

@@ -55,7 +55,7 @@ func (at *position) apply(opened *seal.Opened, index uint64, parts []state.Part,
 	}
 	if rotated {
 		if err := at.adopt(opened.Adopt, opened.Barrier(), parts); err != nil {
-			return nil, &state.Corruption{Err: fmt.Errorf("term %d of the barrier: %w", at.run.Term(), err)}
+			return nil, &state.Corruption{Err: fmt.Errorf("barrier key version %d: %w", at.run.Term(), err)}
 		}
 	}
 	if migrated {
@@ -65,7 +65,7 @@ func (at *position) apply(opened *seal.Opened, index uint64, parts []state.Part,
 	}
 	if v := at.run.RosterVersion(); v != members {
 		if err := at.adoptRoster(opened.Barrier(), v, parts); err != nil {
-			return nil, &state.Corruption{Err: fmt.Errorf("version %d of the roster: %w", v, err)}
+			return nil, &state.Corruption{Err: fmt.Errorf("membership version %d: %w", v, err)}
 		}
 	}
 	return result, err
@@ -76,7 +76,7 @@ func (at *position) apply(opened *seal.Opened, index uint64, parts []state.Part,
 func (at *position) adoptRoster(bar *barrier.Barrier, version uint64, parts []state.Part) error {
 	i := slices.IndexFunc(parts, func(p state.Part) bool { return p.Kind == state.PartRoster })
 	if i < 0 || slices.IndexFunc(parts[i+1:], func(p state.Part) bool { return p.Kind == state.PartRoster }) >= 0 {
-		return errors.New("not one roster came with it")
+		return errors.New("the entry must have exactly one membership record")
 	}
 	c, err := parseClear(parts[i].Data)
 	if err != nil {
@@ -93,10 +93,10 @@ func (at *position) adoptRoster(bar *barrier.Barrier, version uint64, parts []st
 		return fmt.Errorf("it was changed outside of the cluster: %w", err)
 	}
 	if parsed.Version != version {
-		return fmt.Errorf("it says that it is version %d", parsed.Version)
+		return fmt.Errorf("the record has version %d", parsed.Version)
 	}
 	if parsed.Level != at.run.Level() {
-		return fmt.Errorf("it says that the cluster is at feature level %d, which is at %d", parsed.Level, at.run.Level())
+		return fmt.Errorf("the record has feature level %d, but the cluster is at %d", parsed.Level, at.run.Level())
 	}
 	at.roster, at.members = c, parsed
 	return nil
@@ -131,7 +131,7 @@ func (at *position) adopt(install func(*seal.Record) error, bar *barrier.Barrier
 			continue
 		}
 		if record.Body != nil {
-			return errors.New("two seal records came with it")
+			return errors.New("the entry has two seal records")
 		}
 		var err error
 		if record, err = parseClear(p.Data); err != nil {
@@ -139,7 +139,7 @@ func (at *position) adopt(install func(*seal.Record) error, bar *barrier.Barrier
 		}
 	}
 	if record.Body == nil {
-		return errors.New("no seal record came with it")
+		return errors.New("the entry has no seal record")
 	}
 	parsed, err := seal.ParseRecord(record.Body)
 	if err != nil {
@@ -152,7 +152,7 @@ func (at *position) adopt(install func(*seal.Record) error, bar *barrier.Barrier
 		return err
 	}
 	if keyVersion := bar.Term(); keyVersion != at.run.Term() {
-		return fmt.Errorf("the seal record makes term %d the active one", keyVersion)
+		return fmt.Errorf("the seal record activates barrier key version %d", keyVersion)
 	}
 	if parsed.Revision != at.run.SealRevision() {
 		return fmt.Errorf("the seal record is of revision %d", parsed.Revision)

@@ -272,15 +272,15 @@ func (s *Snapshot) ReadBack(opened *seal.Opened) error {
 	}
 	m := NewDetached()
 	if err := m.Restore(&buf); err != nil {
-		return fmt.Errorf("what would be written does not read back: %w", err)
+		return fmt.Errorf("the new snapshot cannot be read back: %w", err)
 	}
 	separate, err := opened.Beside(m.SealRecord())
 	if err != nil {
-		return fmt.Errorf("what would be written does not open: %w", err)
+		return fmt.Errorf("the new snapshot cannot be unsealed: %w", err)
 	}
 	defer separate.Wipe()
 	if err := m.Unseal(separate); err != nil {
-		return fmt.Errorf("what would be written does not open: %w", err)
+		return fmt.Errorf("the new snapshot cannot be unsealed: %w", err)
 	}
 	return nil
 }

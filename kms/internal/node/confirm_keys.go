@@ -79,7 +79,7 @@ func mayProduce(v *replica.View, u, now *state.KeyVersion) error {
 		// Rotation must not fail requests in progress. The version stays published long enough to
 		// cover their tokens, unless the request was very slow.
 		if clock.Now().UnixNano()-now.Retired > int64(overtaken) {
-			return errs.Errorf(errs.Busy, "the key of the issuer %s rotated while the request was under way; nothing was answered, ask again", u.Name)
+			return errs.Errorf(errs.Busy, "the key of the issuer %s rotated during the request; no result was returned, try again", u.Name)
 		}
 	case !now.State.Produces():
 		return changedMeanwhile(now)
@@ -95,7 +95,7 @@ func mayAccept(v *replica.View, u, now *state.KeyVersion) error {
 	case k == nil || k.Deleted != 0 || now == nil:
 		return deletedMeanwhile(u)
 	case u.Number < k.MinDecryption:
-		return errs.Errorf(errs.VersionTooOld, "version %d of the key %s went below the minimum version while the request was under way; nothing was answered", u.Number, u.Name)
+		return errs.Errorf(errs.VersionTooOld, "version %d of the key %s went below the minimum version during the request; no result was returned", u.Number, u.Name)
 	case !now.State.Accepts():
 		return changedMeanwhile(now)
 	}
@@ -103,9 +103,9 @@ func mayAccept(v *replica.View, u, now *state.KeyVersion) error {
 }
 
 func deletedMeanwhile(u *state.KeyVersion) error {
-	return errs.Errorf(errs.KeyDeleted, "the key %s was deleted while the request was under way", u.Name)
+	return errs.Errorf(errs.KeyDeleted, "the key %s was deleted during the request", u.Name)
 }
 
 func changedMeanwhile(now *state.KeyVersion) error {
-	return errs.Errorf(errs.VersionState, "version %d of the key %s became %s while the request was under way; nothing was answered, ask again", now.Number, now.Name, now.State)
+	return errs.Errorf(errs.VersionState, "version %d of the key %s became %s during the request; no result was returned, try again", now.Number, now.Name, now.State)
 }

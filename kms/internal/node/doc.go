@@ -8,7 +8,7 @@
 // callback. Look at c.View only inside the callback, because admission may replace it. A read:
 //
 //	var q *state.Quota // use it only if err is nil
-//	op := node.Operation{Name: "sys/quotas/read", Need: policy.Read}
+//	op := node.Operation{Name: "sys/quotas/read", Need: policy.Read | policy.Sudo}
 //	err := n.Read(c, op, func(a *gate.Admission) error {
 //		q = c.View.Quota(name)
 //		return nil
@@ -16,7 +16,7 @@
 //
 // The callback of a write returns a command, or nil if there is nothing to change:
 //
-//	op := node.Operation{Name: "sys/quotas/delete", Need: policy.Delete}
+//	op := node.Operation{Name: "sys/quotas/delete", Need: policy.Delete | policy.Sudo}
 //	_, err := n.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 //		a.Note("quota", name) // a field of the audit record
 //		return &state.DeleteQuota{Name: name}, nil

@@ -28,7 +28,7 @@ func (c *Call) Idempotent(key string, request ...[]byte) error {
 	}
 	for i := range len(key) {
 		if key[i] < ' ' || key[i] > '~' {
-			return errs.Errorf(errs.BadRequest, "an idempotency key holds printable ASCII characters alone")
+			return errs.Errorf(errs.BadRequest, "an idempotency key must contain only printable ASCII characters")
 		}
 	}
 	digest := sha256.New()

@@ -72,7 +72,7 @@ func (n *Node) spendUse(ctx context.Context, c *Call, t *state.Token) (*state.To
 	after, ok := done.Result.(*state.Token)
 	if err == nil && !ok {
 		// The command was applied but its result is unavailable.
-		err = errs.Errorf(errs.OutcomeUnknown, "a use of the token was spent, and how many are left is not known; the request was not served")
+		err = errs.Errorf(errs.OutcomeUnknown, "a use of the token was consumed and the remaining count is unknown; the request was not served")
 	}
 	rec.Type, rec.Outcome, rec.Code = audit.TypeOutcome, translate.Outcome(err), errs.Code(err)
 	if err == nil {

@@ -148,5 +148,5 @@ func abandoned(ctx context.Context, began time.Duration) error {
 	if !errors.Is(ctx.Err(), context.Canceled) {
 		return nil
 	}
-	return errs.Errorf(errs.Busy, "the client hung up before the write was begun; nothing was written")
+	return errs.Errorf(errs.Busy, "the client disconnected before the write started; nothing was written")
 }

@@ -19,9 +19,9 @@ func (r *Replica) CheckClock() error {
 	off := r.clockOffset()
 	switch {
 	case off > maxClockOffset:
-		return errs.Errorf(errs.NoLeader, "the clock of this node, which leads, is %v behind those of the others, so it writes nothing and hands over: put its clock right", off.Round(time.Second))
+		return errs.Errorf(errs.NoLeader, "this leader's clock is %v behind the other nodes, so it refuses writes and transfers leadership: correct its clock", off.Round(time.Second))
 	case off < -maxClockOffset:
-		return errs.Errorf(errs.NoLeader, "the clock of this node, which leads, is %v ahead of those of the others, so it writes nothing and hands over: put its clock right", -off.Round(time.Second))
+		return errs.Errorf(errs.NoLeader, "this leader's clock is %v ahead of the other nodes, so it refuses writes and transfers leadership: correct its clock", -off.Round(time.Second))
 	}
 	return nil
 }
@@ -33,7 +33,7 @@ func (r *Replica) CheckedNow() int64 {
 	if jump := r.clockMonitor.look(now); jump != 0 {
 		r.clockSet.Store(true)
 		r.store.Leases().ForgetClocks()
-		r.log.Warn("the clock of this node jumped; nothing is destroyed for a while, and tokens may expire early or late: put it right", "by", jump)
+		r.log.Warn("the clock of this node jumped; nothing is destroyed for a while, and tokens may expire early or late: correct the clock", "by", jump)
 	}
 	return now.UnixNano()
 }
@@ -46,7 +46,7 @@ func (r *Replica) clockUnsure() error {
 		return nil
 	}
 	if r.HasPeers() && !r.store.Leases().KnowsClocks() {
-		return errs.Errorf(errs.NoLeader, "the clock of this node, which leads, was set a moment ago, and is not compared with those of the others yet; try again in a second")
+		return errs.Errorf(errs.NoLeader, "this leader's clock was set a moment ago and has not been compared with the other nodes yet; try again in a second")
 	}
 	r.clockSet.Store(false)
 	return r.CheckClock()

@@ -70,7 +70,7 @@ func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered
 		}
 		v := p.replica.View()
 		if v == nil {
-			return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "this node was sealed while the write was under way; it is done, or refused, on the others")
+			return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "this node was sealed during the write; the other nodes have applied or refused it")
 		}
 		if v.Index >= resp.Index {
 			p.machine.AwaitCallbacks() // outcomes are delivered after their view is published
@@ -78,7 +78,7 @@ func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered
 			case local := <-outcome:
 				return local.told(resp.Barrier)
 			default:
-				return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the write is decided, and this node did not see how; read before trying again")
+				return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the leader processed the write, but this node missed the outcome; read before trying again")
 			}
 		}
 		select {
@@ -86,7 +86,7 @@ func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered
 		case local := <-outcome:
 			return local.told(resp.Barrier)
 		case <-ctx.Done():
-			return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the write is decided, and this node does not know how yet; read before trying again")
+			return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the leader processed the write, but this node does not have the outcome yet; read before trying again")
 		}
 	}
 }
@@ -175,7 +175,7 @@ func (p *Proposer) openForwarded(message []byte) (*state.Numbered, error) {
 	}
 	i := slices.IndexFunc(parts, func(p state.Part) bool { return p.Kind == state.PartCommand })
 	if i != len(parts)-1 {
-		return nil, errors.New("a proposal has one command, after what stands beside it")
+		return nil, errors.New("a proposal must have exactly one command, as its last part")
 	}
 	clear, err := p.OpenMessage(forwardedName, parts[i].Data)
 	if err != nil {

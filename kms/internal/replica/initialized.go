@@ -26,14 +26,14 @@ func (r *Replica) CheckInitialized() error {
 	if r.refusedByPeers() {
 		return errRefused
 	}
-	return errs.Errorf(errs.NoLeader, "the node has just started and does not know its log yet; try again shortly")
+	return errs.Errorf(errs.NoLeader, "the node has just started and has not replayed its log yet; try again shortly")
 }
 
-var errRemoved = errs.Errorf(errs.NoLeader, "this node was removed from the cluster, for good: the others refuse it; give it an empty data directory, and it can join as a new one")
+var errRemoved = errs.Errorf(errs.NoLeader, "this node was removed from the cluster permanently and the others refuse it; give it an empty data directory to join as a new node")
 
 // errRefused is for a node that was down during its removal or a recovery, and cannot tell which of
 // the two happened.
-var errRefused = errs.Errorf(errs.NoLeader, "the other members refuse this node's certificate: it was removed, or the cluster was recovered without it; look at 'signet operator raft list' there, and give this node an empty data directory, with which it can join as a new one")
+var errRefused = errs.Errorf(errs.NoLeader, "the other members refuse this node's certificate: it was removed, or the cluster was recovered without it; look at 'signet operator raft list' there, and give this node an empty data directory to join as a new node")
 
 // refusedByPeers reports whether this node has no leader because its peers reject it, rather than
 // for lack of a quorum.

@@ -65,7 +65,7 @@ func (r *Replica) WhyNotServing() error {
 		return r.noLeader()
 	}
 	if why := r.store.Leases().ClockWrong(); why != "" {
-		return errs.Errorf(errs.NoLease, "%s, so it does not answer: put its clock right", why)
+		return errs.Errorf(errs.NoLease, "%s, so it refuses requests: correct its clock", why)
 	}
 	return errs.NoLease
 }
@@ -93,7 +93,7 @@ func (r *Replica) noLeader() error {
 	if err != nil || voters < 2 || since < longElection {
 		return errs.NoLeader
 	}
-	return errs.Errorf(errs.NoLeader, "the cluster has had no leader for %v, as far as this node knows: %d of its %d voters have to run and to reach one another, sealed or not; if so many are lost for good, go on without them with 'signet operator recover'",
+	return errs.Errorf(errs.NoLeader, "the cluster has had no leader for %v, as far as this node knows: %d of its %d voters have to run and to reach one another, sealed or not; if quorum is permanently lost, continue with 'signet operator recover'",
 		since.Round(time.Second), voters/2+1, voters)
 }
 

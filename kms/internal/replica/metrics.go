@@ -14,11 +14,11 @@ type observed struct {
 func newObserved() observed {
 	return observed{
 		barrier: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "signet_barrier_seconds", Help: "How long the leader waited, after a write that takes something away was committed, until it was in force on every node.",
+			Name: "signet_barrier_seconds", Help: "Time from the commit of a revoking write until it was effective on every node.",
 			Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5},
 		}),
-		waiting:   prometheus.NewGauge(prometheus.GaugeOpts{Name: "signet_barrier_waits", Help: "Writes that wait, at this leader, until they are in force on every node."}),
-		forwarded: prometheus.NewCounter(prometheus.CounterOpts{Name: "signet_forwarded_total", Help: "Writes that this node took and the leader committed."}),
+		waiting:   prometheus.NewGauge(prometheus.GaugeOpts{Name: "signet_barrier_waits", Help: "Writes waiting on this leader to become effective on every node."}),
+		forwarded: prometheus.NewCounter(prometheus.CounterOpts{Name: "signet_forwarded_total", Help: "Writes forwarded by this node and committed by the leader."}),
 	}
 }
 
@@ -37,7 +37,7 @@ func (p *Proposer) Collectors() []prometheus.Collector {
 	return []prometheus.Collector{
 		gauge("signet_leader", "1 while this node leads and takes writes.", func() float64 { return is(p.Leading()) }),
 		gauge("signet_lease_held", "1 while this node may serve.", func() float64 { return is(leases.Held()) }),
-		gauge("signet_lease_left_seconds", "How long this node may serve yet if the leader confirms it no more.", func() float64 { return leases.Left().Seconds() }),
+		gauge("signet_lease_left_seconds", "Time until this node's lease expires unless it is renewed.", func() float64 { return leases.Left().Seconds() }),
 		gauge("signet_raft_lag_entries", "How far this node's state is behind the leader's, as of the last lease.", func() float64 {
 			at, leaders := p.replica.StateIndex(), leases.LeaderIndex()
 			if at == 0 || leaders <= at {

@@ -159,7 +159,7 @@ func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Appli
 	}
 	done, ok := result.(machine.Applied)
 	if !ok {
-		return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the node was sealed while the write was under way; it is done, or refused, at the next unseal")
+		return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the node was sealed during the write; it will be applied or refused at the next unseal")
 	}
 	return done.FirstResult(), nil
 }

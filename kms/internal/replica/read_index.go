@@ -44,7 +44,7 @@ func (r *Replica) AwaitFresh(ctx context.Context, index uint64, latest bool) err
 		if errors.Is(err, errs.Sealed) {
 			return err
 		}
-		return errs.Errorf(errs.NoLease, "this node's state is at %d, and %d is asked for; try again shortly, or ask another node", r.StateIndex(), index)
+		return errs.Errorf(errs.NoLease, "this node's state is at %d, but %d is required; try again shortly, or ask another node", r.StateIndex(), index)
 	}
 	return nil
 }
@@ -94,5 +94,5 @@ func (r *Replica) LeaderIndexError(err error) error {
 	if r.View() == nil {
 		return errs.Sealed
 	}
-	return fmt.Errorf("%w: the leader does not say how far the cluster is: %w", errs.NoLease, err)
+	return fmt.Errorf("%w: could not catch up with the leader: %w", errs.NoLease, err)
 }

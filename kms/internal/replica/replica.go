@@ -97,7 +97,7 @@ func (r *Replica) noticed(index uint64, n *state.Numbered, done machine.Applied,
 // applyMembership passes a newly active membership to the store.
 func (r *Replica) obeyRoster(membership *raftstore.Roster) {
 	if err := r.store.SetRoster(membership); err != nil {
-		r.log.Error("could not keep the roster; this node may not find its peers after a restart", "error", err)
+		r.log.Error("could not save the membership; this node may not find its peers after a restart", "error", err)
 	}
 	r.store.Leases().MembersChanged()
 }

@@ -19,7 +19,7 @@ func (p *Proposer) everywhere(ctx context.Context, index uint64) (machine.Barrie
 	took, err := p.store.Leases().Barrier(ctx, index)
 	p.replica.observed.waiting.Dec()
 	if err != nil {
-		return machine.BarrierWait{}, errs.Errorf(errs.OutcomeUnknown, "the change is made, but whether other nodes know it is not certain yet: they do within %v", 3*time.Second)
+		return machine.BarrierWait{}, errs.Errorf(errs.OutcomeUnknown, "the change is committed but not yet confirmed on all nodes: it takes effect there within %v", 3*time.Second)
 	}
 	p.replica.observed.barrier.Observe(took.Seconds())
 	return machine.BarrierWait{Everywhere: true, Took: took}, nil
@@ -39,7 +39,7 @@ func (p *Proposer) AwaitRevocationBarrier(ctx context.Context, index uint64) err
 			_, err = p.AskLeader(ctx, leader, opBarrier, body)
 		}
 		if err != nil {
-			return machine.Applied{}, fmt.Errorf("%w: the write was done before, and the leader does not say whether all nodes know it: %w", errs.OutcomeUnknown, err)
+			return machine.Applied{}, fmt.Errorf("%w: the write was already committed, but the leader did not confirm that all nodes have it: %w", errs.OutcomeUnknown, err)
 		}
 		return machine.Applied{}, nil
 	})

@@ -31,7 +31,7 @@ func (p *Proposer) StartServing(ctx context.Context, bar *barrier.Barrier) error
 			if why := p.epochErr.Load(); why != nil {
 				return errs.Errorf(errs.NoLeader, "the node is unsealed, but it cannot serve yet: %s", *why)
 			}
-			return errs.Errorf(errs.NoLeader, "the node is unsealed, but there is no leader yet from whom it has a lease; it serves when there is one")
+			return errs.Errorf(errs.NoLeader, "the node is unsealed, but there is no leader yet to grant it a lease; it will serve once there is one")
 		}
 		clock.Sleep(ctx, time.Millisecond)
 	}

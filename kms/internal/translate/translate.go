@@ -15,7 +15,7 @@ import (
 )
 
 // ErrOutcomeLost is returned if the outcome of a completed action can never be audited.
-var ErrOutcomeLost = errs.Errorf(errs.OutcomeUnknown, "the disk under the audit log failed before the outcome was recorded; this node stops: ask another one what is so before trying again")
+var ErrOutcomeLost = errs.Errorf(errs.OutcomeUnknown, "the disk under the audit log failed before the outcome was recorded; this node stops: check the result on another node before trying again")
 
 // Outcome classifies err for the audit record: ok, refused (the caller's fault), failed (the
 // server's fault), withheld or unknown.
