@@ -11,8 +11,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A node that comes back under another address of its cluster port finds its way
-// back, though the leader looks for it under the old one; the leader of before too.
+// A node that restarts with a new cluster address rejoins, although the leader still dials the old
+// one. The test moves a follower and then the leader.
 func TestAnAddressChanges(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -32,8 +32,8 @@ func TestAnAddressChanges(t *testing.T) {
 	}
 }
 
-// A voter is put back to an older copy of its data, so a majority forgets a write
-// that was acknowledged. The node that has it does not go on as if nothing were.
+// One voter is rolled back to an old copy of its data, so a majority loses an acknowledged write.
+// The node that still has the write must detect the conflict and exit.
 func TestAnOlderCopyOfAVoterIsNoticed(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -57,7 +57,7 @@ func TestAnOlderCopyOfAVoterIsNoticed(t *testing.T) {
 	c.Unseal(old)
 	c.Unseal(absent)
 	c.Eventually("the two are a majority", func() bool { return absent.Get("sys/health?standbyok=true", "").Status == 200 })
-	for range 3 { // as many as the write that they forgot, and more
+	for range 3 { // grow the log past the index of the lost write
 		absent.Must("transit/keys/instead", object{"type": "ed25519"})
 		wantStatus(t, absent.Post("transit/keys/instead/rotate", absent.Root(), nil), 200)
 	}

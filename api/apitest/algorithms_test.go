@@ -20,7 +20,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// hashes are the names that sign takes.
+// hashes returns the hash algorithms that sign accepts, by API name.
 func hashes() map[string]crypto.Hash {
 	return map[string]crypto.Hash{
 		"sha2-224": crypto.SHA224, "sha2-256": crypto.SHA256, "sha2-384": crypto.SHA384, "sha2-512": crypto.SHA512,
@@ -34,16 +34,16 @@ func digestOf(h crypto.Hash, input []byte) []byte {
 	return d.Sum(nil)
 }
 
-// combination is one way to sign, and how somebody else verifies it.
+// combination is one set of signing options and an independent verifier for it.
 type combination struct {
 	name   string
-	body   object // without input
-	input  []byte // what is sent
+	body   object // request fields other than input
+	input  []byte // the message, or its digest if prehashed
 	enc    *base64.Encoding
 	verify func(key crypto.PublicKey, signature []byte) bool
 }
 
-// combinations are all ways in which a key of a type signs a message.
+// combinations returns every way to sign message with a key of type typ.
 func combinations(typ string, message []byte) []combination {
 	var out []combination
 	add := func(name string, body object, input []byte, verify func(crypto.PublicKey, []byte) bool) {
@@ -102,7 +102,7 @@ func rsaCombinations(name string, body object, input []byte, h crypto.Hash, dige
 	pss := func(salt int) func(crypto.PublicKey, []byte) bool {
 		return func(key crypto.PublicKey, sig []byte) bool {
 			k := key.(*rsa.PublicKey)
-			if salt == 0 { // the longest
+			if salt == 0 { // maximum salt length
 				salt = k.Size() - h.Size() - 2
 			}
 			return rsa.VerifyPSS(k, h, digest, sig, &rsa.PSSOptions{SaltLength: salt}) == nil
@@ -119,8 +119,8 @@ func rsaCombinations(name string, body object, input []byte, h crypto.Hash, dige
 	}
 }
 
-// Every signature is judged by the standard library, from the public key that
-// anybody can read; and then by the daemon, right and tampered with.
+// The standard library verifies every kind of signature against the published public key. The
+// daemon then verifies each one too, and rejects tampered copies.
 func TestEverySignatureVerifiesElsewhere(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -151,8 +151,8 @@ func TestEverySignatureVerifiesElsewhere(t *testing.T) {
 	}
 }
 
-// otherType avoids making further large RSA keys, which take seconds: the key of
-// another type or of the same size that is there stands in for the wrong key.
+// otherType returns the type to use for the wrong key. It avoids generating a second large RSA key,
+// which takes seconds.
 func otherType(typ string) string {
 	if strings.HasPrefix(typ, "rsa") {
 		return "rsa-2048"
@@ -168,9 +168,9 @@ func signAll(t *testing.T, n *apitest.Node, key string, all []combination) []str
 		body["input"] = b64(string(c.input))
 		path := "transit/sign/" + key
 		if hash, ok := body["hash_algorithm"].(string); ok && i%2 == 1 {
-			delete(body, "hash_algorithm") // in the path it says the same
+			delete(body, "hash_algorithm") // the hash can also be given in the path
 			if i%4 == 1 {
-				body["algorithm"] = hash // and under its old name
+				body["algorithm"] = hash // or under its legacy field name
 			} else {
 				path += "/" + hash
 			}
@@ -207,7 +207,7 @@ func verifyAll(t *testing.T, n *apitest.Node, key string, all []combination, sig
 			t.Errorf("%s: a changed input verifies", c.name)
 		}
 		if i%3 != 0 {
-			continue // the rest depends on no option
+			continue // the remaining checks do not depend on the options
 		}
 		raw := signatureBytes(t, signatures[i], 1, c.enc)
 		raw[len(raw)-1] ^= 1
@@ -241,8 +241,8 @@ func rawToDER(raw []byte) []byte {
 	return append([]byte{0x30, byte(len(body))}, body...)
 }
 
-// A compact JWS that is put together from a signature verifies in go-jose for
-// every algorithm that JOSE has.
+// For every asymmetric JOSE algorithm, go-jose verifies a compact JWS built from a transit
+// signature.
 func TestEveryJOSEAlgorithmVerifiesInGoJose(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -264,7 +264,7 @@ func TestEveryJOSEAlgorithmVerifiesInGoJose(t *testing.T) {
 		t.Run(c.alg, func(t *testing.T) {
 			n.Must("transit/keys/"+c.typ, object{"type": c.typ})
 			key := publicKey(t, n.Get("transit/keys/"+c.typ, n.Root()), 1)
-			for i := range 10 { // leading zeros in R or S come once in a while
+			for i := range 10 { // R or S occasionally has leading zeros
 				input := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"`+c.alg+`"}`)) + "." + base64.RawURLEncoding.EncodeToString([]byte(strconv.Itoa(i)))
 				body := object{"input": b64(input), "marshaling_algorithm": "jws"}
 				maps.Copy(body, c.options)
@@ -281,8 +281,8 @@ func TestEveryJOSEAlgorithmVerifiesInGoJose(t *testing.T) {
 	}
 }
 
-// After a rotation the new version signs, the old one verifies until it is no
-// longer wanted, and each verifies its own alone.
+// After a rotation the new version signs, and old versions verify until the minimum is raised. Each
+// version verifies only its own signatures.
 func TestRotationKeepsOldSignaturesUntilTheMinimum(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -338,8 +338,7 @@ func TestRotationKeepsOldSignaturesUntilTheMinimum(t *testing.T) {
 	wantStatus(t, verify(signatures[0]), 200)
 }
 
-// A destroyed key is gone with its signatures, and its version numbers never come
-// again.
+// A destroyed key no longer verifies its signatures, and its version numbers are never reused.
 func TestADestroyedKeyNeverComesBack(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -418,7 +417,7 @@ func TestEncryption(t *testing.T) {
 		}
 		n.Must("transit/keys/turn/config", object{"min_decryption_version": 2})
 		wantError(t, n.Post("transit/decrypt/turn", n.Root(), object{"ciphertext": old}), 400, "version_too_old")
-		wantError(t, n.Post("transit/encrypt/turn", n.Root(), object{"plaintext": "aGk=", "key_version": 1}), 400, "version_too_old") // it could not be decrypted
+		wantError(t, n.Post("transit/encrypt/turn", n.Root(), object{"plaintext": "aGk=", "key_version": 1}), 400, "version_too_old") // the result could not be decrypted
 		n.Must("transit/keys/turn/config", object{"min_encryption_version": 2})
 		wantError(t, n.Post("transit/encrypt/turn", n.Root(), object{"plaintext": "aGk=", "key_version": 1}), 400, "version_too_old")
 		wantError(t, n.Post("transit/decrypt/turn", n.Root(), object{"ciphertext": strings.Replace(old, ":v1:", ":v3:", 1)}), 400, "version_too_new")

@@ -21,7 +21,8 @@ func TestApplications(t *testing.T) {
 	wantError(t, n.Do("LIST", "identity/applications", root, nil), 404, "not_found")
 	wantError(t, n.Get(appAt+"web", root), 404, "not_found")
 	wantStatus(t, n.Do("DELETE", appAt+"web", root, nil), 204)
-	// A policy that is not there is a warning, as Vault has it of tokens; otherwise there is nothing to say.
+	// Naming a missing policy produces a warning, as it does for tokens in Vault. Otherwise the
+	// response has no body.
 	if r := wantStatus(t, n.Do("PUT", appAt+"early", root, object{"policies": "b"}), 200); !strings.Contains(fmt.Sprint(r.At("warnings")), `no policy of the name "b"`) {
 		t.Errorf("%s", r)
 	}
@@ -68,8 +69,8 @@ func TestApplications(t *testing.T) {
 	wantError(t, n.Get("auth/token/lookup-self", token), 403, "invalid_token")
 }
 
-// A block holds from the next request on, for everything that is the application's:
-// before policy, in the same words for what policy allows and what it does not.
+// Blocking an application affects all its credentials from the next request on. The check precedes
+// policy, so allowed and forbidden paths return the same error.
 func TestABlockedApplicationIsRefusedEverything(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -117,7 +118,7 @@ path "auth/token/create" { capabilities = ["update"] }`)
 	}
 }
 
-// A rate limit by application counts all its tokens together, and nobody else.
+// A per-application rate limit is shared by that application's tokens and affects no other token.
 func TestRateLimitsByApplication(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -152,7 +153,7 @@ func TestRateLimitsByApplication(t *testing.T) {
 	wantStatus(t, n.Get("auth/token/lookup-self?x", n.Root()), 200)
 }
 
-// The SDK speaks to both.
+// The SDK manages applications and AppRoles.
 func TestApplicationsThroughTheSDK(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -204,7 +205,7 @@ func TestApplicationsThroughTheSDK(t *testing.T) {
 	}
 }
 
-// firstOf makes a secret id and returns its accessor.
+// firstOf creates a secret ID for the role "web" and returns its accessor.
 func firstOf(t *testing.T, n *apitest.Node) string {
 	t.Helper()
 	return n.Must(roleAt+"web/secret-id", nil).Text("data", "secret_id_accessor")

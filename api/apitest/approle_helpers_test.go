@@ -9,10 +9,10 @@ import (
 
 const roleAt = "auth/approle/role/"
 
-// machine is a role with a secret id, ready to log in.
+// machine holds the credentials for an AppRole login.
 type machine struct{ role, roleID, secretID, accessor string }
 
-// newMachine makes a role with a fresh secret id.
+// newMachine creates a role and, unless the role needs none, a secret ID.
 func newMachine(t *testing.T, n *apitest.Node, role string, settings object) machine {
 	t.Helper()
 	n.Must(roleAt+role, settings)
@@ -23,7 +23,7 @@ func newMachine(t *testing.T, n *apitest.Node, role string, settings object) mac
 	return m
 }
 
-// another gives the machine another secret id.
+// another replaces the machine's secret ID with a new one.
 func (m *machine) another(n *apitest.Node, body object) {
 	r := n.Must(roleAt+m.role+"/secret-id", body)
 	m.secretID, m.accessor = r.Text("data", "secret_id"), r.Text("data", "secret_id_accessor")
@@ -41,8 +41,8 @@ func (m machine) token(t *testing.T, n *apitest.Node) string {
 	return wantStatus(t, m.login(n), 200).Text("auth", "client_token")
 }
 
-// applicable makes what a route of applications or roles needs, and returns a body
-// that it can work with; nil for other routes.
+// applicable creates the prerequisites of an application, AppRole or seal migration route and
+// returns a valid request body. It returns nil for other routes.
 func applicable(t *testing.T, n *apitest.Node, path string) object {
 	t.Helper()
 	switch last := path[strings.LastIndexByte(path, '/')+1:]; {

@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// data compares members of an answer's data, as text.
+// data checks fields of the response's data object, comparing them as strings.
 func data(t *testing.T, what string, r apitest.Reply, want map[string]string) {
 	t.Helper()
 	for member, value := range want {
@@ -22,8 +22,8 @@ func data(t *testing.T, what string, r apitest.Reply, want map[string]string) {
 	}
 }
 
-// A role is written, read with Vault's names, changed field by field and by the
-// paths of its settings, listed and deleted.
+// A role can be created, read under Vault's field names, updated field by field or through the
+// per-setting paths, listed and deleted.
 func TestAppRoles(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -105,7 +105,7 @@ func TestAppRoles(t *testing.T) {
 	wantError(t, n.Get(roleAt+"web", root), 404, "not_found")
 }
 
-// Secret ids, as Vault's clients see them.
+// Secret IDs behave as Vault clients expect.
 func TestSecretIDs(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -186,12 +186,11 @@ func TestSecretIDs(t *testing.T) {
 	wantStatus(t, n.Do("DELETE", roleAt+"web", root, nil), 204)
 	wantError(t, m.login(n), 400, "invalid_credentials")
 	n.Must(roleAt+"web", object{"role_id": m.roleID})
-	wantError(t, m.login(n), 400, "invalid_credentials") // they went with the first role
+	wantError(t, m.login(n), 400, "invalid_credentials") // secret IDs were deleted with the original role
 }
 
-// What a stranger sees of a login that fails is one answer, whatever is wrong, and
-// nothing else: attack 52. What is no login at all ends before anybody is looked for:
-// attack 51.
+// Every failed login returns the same response, whatever the cause (attack 52). Malformed requests
+// are rejected before any credential lookup (attack 51).
 func TestFailedLoginsTellNothing(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -237,8 +236,7 @@ func TestFailedLoginsTellNothing(t *testing.T) {
 	for _, path := range []string{"auth/approle/../approle/login", "auth/approle%2Flogin", "auth/approle/role/./web", "auth/approle/role/web%2f..", "auth/approle/role/w%65b"} {
 		wantError(t, n.Do("PUT", path, "", m.body()), 400, "bad_path")
 	}
-	// A role's id is no name: it is nobody's path. A repeated name is not honoured
-	// with half of its values.
+	// The valid credentials still work.
 	wantStatus(t, m.login(n), 200)
 	refused := records(t, n, func(r audit.Parsed) bool { return r.Path == "auth/approle/login" && r.Outcome == audit.OutcomeRefused })
 	if len(refused) == 0 {
@@ -251,9 +249,8 @@ func TestFailedLoginsTellNothing(t *testing.T) {
 	}
 }
 
-// Policies on the paths of roles say what they say: a deny wins, names have one
-// spelling, and an application's credentials give nobody the right to others:
-// attacks 47, 48 and 50.
+// Policies on role paths cannot be bypassed: deny wins, names have a single spelling, and access to
+// one role's credentials gives no access to another's (attacks 47, 48 and 50).
 func TestPoliciesOnRoles(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -273,14 +270,14 @@ path "auth/approle/role/Web*" { capabilities = ["create", "update", "read", "lis
 			t.Errorf("%s %s: %s", c[0], c[1], r)
 		}
 	}
-	// Another role's accessor under a path that policy allows leads nowhere.
+	// Another role's accessor is not found, even under an allowed path.
 	wantError(t, n.Post(roleAt+"web/secret-id-accessor/lookup", token, object{"secret_id_accessor": db.accessor}), 404, "not_found")
 	wantError(t, n.Post(roleAt+"web/secret-id-accessor/destroy", token, object{"secret_id_accessor": db.accessor}), 404, "not_found")
 	wantStatus(t, db.login(n), 200)
-	// "Web" is another role than "web": no spelling of a name reaches it.
+	// Role names are case-sensitive: writing "Web" does not change "web".
 	wantStatus(t, n.Post(roleAt+"Web", token, object{"token_policies": "default"}), 204)
 	data(t, "web", n.Get(roleAt+"web", n.Root()), map[string]string{"token_policies": "[]"})
-	// Create is for what is new, update for what exists, as in Vault.
+	// As in Vault, a new role needs create and an existing role needs update.
 	for capability, want := range map[string][2]int{"create": {204, 403}, "update": {403, 204}} {
 		token := n.Allow("only-"+capability, roleAt+"*", capability)
 		for i, name := range []string{"new-" + capability, "web"} {
@@ -292,8 +289,8 @@ path "auth/approle/role/Web*" { capabilities = ["create", "update", "read", "lis
 	_ = web
 }
 
-// No spelling of root comes into a role or an application, whoever writes it, so no
-// login ever gives it: attack 49.
+// No caller can attach the root policy to a role or an application under any spelling, so a login
+// never grants it (attack 49).
 func TestNoLoginGivesRoot(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -316,8 +313,7 @@ func TestNoLoginGivesRoot(t *testing.T) {
 	wantError(t, n.Get("sys/mounts", m.token(t, n)), 403, "permission_denied")
 }
 
-// However many logins come at once, and wherever the process is killed, no more
-// succeed than the secret id has uses.
+// Successful logins never exceed the secret ID's use count, despite concurrency and kills.
 func TestNoKillGivesALoginBack(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -356,7 +352,7 @@ func TestNoKillGivesALoginBack(t *testing.T) {
 	}
 	before := in.Load()
 	stream(func() bool { return false }).Wait()
-	// A use that was spent when the process was killed may have let nobody in.
+	// A login in flight during a kill may consume a use without returning a token.
 	if got := in.Load(); got > uses || got < uses-3*8 || before == 0 || refused.Load() == 0 {
 		t.Errorf("%d logins on %d uses, %d of them before the last start", got, uses, before)
 	}
@@ -367,8 +363,8 @@ func TestNoKillGivesALoginBack(t *testing.T) {
 	})
 }
 
-// With less than 64 MiB for the audit log, logins are refused: they are the one
-// thing that a stranger makes the node write. Who has a token goes on.
+// Logins are refused when the audit log has less than 64 MiB free, because they are the only write
+// that an unauthenticated client can trigger. Requests with a token still work.
 func TestLittleSpaceForTheLogRefusesLogins(t *testing.T) {
 	t.Parallel()
 	mount := tmpfs(t, "48m")
@@ -376,14 +372,14 @@ func TestLittleSpaceForTheLogRefusesLogins(t *testing.T) {
 	n.Must("transit/keys/web", object{"type": "ed25519"})
 	m := newMachine(t, n, "web", object{"secret_id_num_uses": 1})
 	wantText(t, wantError(t, m.login(n), 503, "audit_unavailable"), "only requests with a token")
-	wantError(t, n.Do("PUT", "auth/approle/login", "", object{"role_id": "x"}), 503, "audit_unavailable") // and tells nobody from another
+	wantError(t, n.Do("PUT", "auth/approle/login", "", object{"role_id": "x"}), 503, "audit_unavailable") // same response for bad credentials
 	data(t, "the secret id", n.Post(roleAt+"web/secret-id/lookup", n.Root(), object{"secret_id": m.secretID}), map[string]string{"secret_id_num_uses": "1"})
 	wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200)
 	limited := newToken(t, n, n.Root(), object{"policies": "default", "num_uses": 1}).Text("auth", "client_token")
 	wantStatus(t, n.Get("auth/token/lookup-self", limited), 200)
 }
 
-// A sealed node logs nobody in, and says so before it looks at what it was sent.
+// A sealed node refuses logins before it checks the credentials.
 func TestLoginOnASealedNode(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)

@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// rotations counts the headers of a node's audit log by their reason.
+// rotations counts the segment headers in a node's audit log by rotation reason.
 func rotations(t *testing.T, n *apitest.Node) map[string]int {
 	t.Helper()
 	reasons := map[string]int{}
@@ -26,8 +26,9 @@ func rotations(t *testing.T, n *apitest.Node) map[string]int {
 	return reasons
 }
 
-// The real logrotate runs while clients sign and the node rotates by size. No request is
-// refused; CheckAll finds each signature's record, equal in the segments and the copies.
+// The real logrotate runs while clients sign and the node rotates by size. No request may be
+// refused. CheckAll verifies that each signature has a record and that the segments and logrotate's
+// copies agree.
 func TestLogrotateUnderLoad(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("logrotate"); err != nil {
@@ -46,7 +47,8 @@ func TestLogrotateUnderLoad(t *testing.T) {
 			for i := range times {
 				next := s.signed.Load() + int64(20+i*97%450)
 				eventually(t, "the clients sign", func() bool { return s.signed.Load() > next })
-				// It complains when both rotate in the same moment, which must lose nothing either.
+				// logrotate complains if the node rotates at the same moment. No record may be lost
+				// then either.
 				if out, err := exec.Command("logrotate", "--force", "--state", config+".state", config).CombinedOutput(); err != nil || len(out) > 0 {
 					t.Logf("logrotate: %v: %s", err, out)
 				}
@@ -63,8 +65,8 @@ func TestLogrotateUnderLoad(t *testing.T) {
 	}
 }
 
-// The node is killed while it signs and rotates without a pause. CheckAll finds the
-// record of each signature that left.
+// The node is killed while it continuously signs and rotates its audit log. CheckAll verifies that
+// every returned signature has a record.
 func TestKillsAroundRotations(t *testing.T) {
 	t.Parallel()
 	kills, interrupted := 3, 0

@@ -16,13 +16,12 @@ const (
 	autopilotState  = "sys/storage/raft/autopilot/state"
 )
 
-// hasty is a daemon that takes a node for dead after a second, if it is told to.
+// hasty is a build that accepts a dead-server threshold as low as one second.
 var hasty = apitest.Changed(
 	apitest.Edit{File: "kms/autopilot_tend.go", Old: "minDeadAfter  = time.Minute", New: "minDeadAfter  = time.Second"},
 )
 
-// The settings of autopilot, on a node alone: what is absent stays, and what makes no
-// sense is refused.
+// An autopilot configuration update keeps omitted fields and rejects invalid values.
 func TestTheSettingsOfAutopilot(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -54,7 +53,7 @@ func TestTheSettingsOfAutopilot(t *testing.T) {
 		}
 	}
 	same("after refusals", settings)
-	// As Vault's clients send it: numbers as texts, times as seconds or texts.
+	// Vault clients send numbers as strings, and durations as seconds or strings.
 	wantStatus(t, n.Post(autopilotConfig, n.Root(), object{
 		"cleanup_dead_servers": true, "min_quorum": "3", "dead_server_last_contact_threshold": 90, "server_stabilization_time": "0s",
 	}), 204)
@@ -66,7 +65,7 @@ func TestTheSettingsOfAutopilot(t *testing.T) {
 	same("after a restart", settings)
 
 	reader := n.Allow("reads", "sys/storage/raft/*", "read")
-	writer := n.Allow("writes", "sys/storage/raft/*", "update", "create") // and no sudo
+	writer := n.Allow("writes", "sys/storage/raft/*", "update", "create") // no sudo
 	wantError(t, n.Post(autopilotConfig, writer, object{"min_quorum": 5}), 403, "permission_denied")
 	wantError(t, n.Get(autopilotState, writer), 403, "permission_denied")
 	wantError(t, n.Get(autopilotConfig, writer), 403, "permission_denied")
@@ -76,8 +75,8 @@ func TestTheSettingsOfAutopilot(t *testing.T) {
 	}
 }
 
-// The leader sees who is dead, whoever is asked, and removes it once when it is told
-// to; never below the quorum that must stay.
+// Every node reports the leader's view of node health. With cleanup enabled, the leader removes a
+// dead node exactly once, but never goes below min_quorum.
 func TestDeadNodesAreCleanedUp(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 4, apitest.Runs(hasty.Path(t)))
@@ -99,7 +98,7 @@ func TestDeadNodesAreCleanedUp(t *testing.T) {
 		t.Errorf("stable since %v (%v)", server["stable_since"], err)
 	}
 
-	// Off by default: a dead node stays.
+	// Cleanup is off by default, so the dead node stays.
 	f := c.Followers()
 	asker, dead, second := f[0], f[1], f[2]
 	dead.Kill()
@@ -110,12 +109,12 @@ func TestDeadNodesAreCleanedUp(t *testing.T) {
 	if m := member(t, asker, dead.ID()); m == nil {
 		t.Fatal("a dead node was removed, and nobody asked for it")
 	}
-	// Four voters, and four must stay: it stays. Three must: it goes.
+	// With four voters, the dead node stays at min_quorum 4 and is removed at min_quorum 3.
 	set := func(body object) { wantStatus(t, asker.Post(autopilotConfig, root, body), 204) }
 	set(object{"cleanup_dead_servers": true, "min_quorum": 4, "dead_server_last_contact_threshold": 1})
 	for range 3 {
 		before := len(removals(t, c.Leader()))
-		time.Sleep(700 * time.Millisecond) // looks go by
+		time.Sleep(700 * time.Millisecond) // let autopilot run a few times
 		if m := member(t, asker, dead.ID()); m == nil || before != 0 {
 			t.Fatal("a removal left fewer voters than must stay")
 		}
@@ -130,12 +129,12 @@ func TestDeadNodesAreCleanedUp(t *testing.T) {
 	}
 	wantStatus(t, asker.Post("transit/keys/after", root, object{"type": "ed25519"}), 200)
 
-	// Of three voters none goes, and the one that comes back is not touched.
+	// With three voters left, a second dead node is not removed, before or after it returns.
 	second.Kill()
 	c.Eventually("the second dead node shows", func() bool {
 		return asker.Get(autopilotState, root).At("data", "servers", second.ID(), "node_status") == "failed"
 	})
-	time.Sleep(2 * time.Second) // it is dead by the settings
+	time.Sleep(2 * time.Second) // exceed the dead-server threshold
 	if m := member(t, asker, second.ID()); m == nil {
 		t.Fatal("a removal left two voters")
 	}
@@ -145,14 +144,14 @@ func TestDeadNodesAreCleanedUp(t *testing.T) {
 	if got := removals(t, leader); len(got) != 1 {
 		t.Errorf("%d removals", len(got))
 	}
-	dead.Start() // it knows nothing of it, and hears nothing any more
+	dead.Start() // it is unaware of its removal, and no peer contacts it
 	if r := dead.Get("sys/health", ""); r.Status != 503 {
 		t.Errorf("a removed node says %s", r)
 	}
 	dead.Stop()
 }
 
-// removals are the outcomes of removals that a node made.
+// removals returns a node's audit outcome records for peer removals.
 func removals(t *testing.T, n *apitest.Node) []audit.Parsed {
 	t.Helper()
 	recs, err := n.Audit()
@@ -162,7 +161,7 @@ func removals(t *testing.T, n *apitest.Node) []audit.Parsed {
 	})
 }
 
-// Join tokens are listed without their secrets, on any node, and revoked.
+// Any node can list join tokens, without their secrets, and revoke them.
 func TestJoinTokensAreListedAndRevoked(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 2)
@@ -188,7 +187,7 @@ func TestJoinTokensAreListedAndRevoked(t *testing.T) {
 	wantError(t, f.Do("DELETE", path+"/"+id, maker, nil), 403, "permission_denied")
 	wantError(t, f.Do("LIST", path, f.Allow("lists", path, "list"), nil), 403, "permission_denied") // without sudo
 	wantError(t, f.Do("DELETE", path+"/nothing", root, nil), 404, "not_found")
-	for range 2 { // the second time under the same key is the first one
+	for range 2 { // a repeat with the same idempotency key also succeeds
 		wantStatus(t, f.Do("DELETE", path+"/"+id, root, nil, onceHeader, "revoke"), 204)
 	}
 	wantError(t, leader.Do("DELETE", path+"/"+id, root, nil), 404, "not_found")
@@ -196,7 +195,7 @@ func TestJoinTokensAreListedAndRevoked(t *testing.T) {
 	n.Start()
 	wantError(t, joins(n, leader, token), 400, "invalid_credentials")
 	n.Stop()
-	// One that was used is listed as such, and its node stays when it is revoked.
+	// A used token is listed as used. Revoking it does not remove the node that joined with it.
 	used := c.JoinToken("n3", true)
 	n.Start()
 	wantStatus(t, joins(n, leader, used), 200)

@@ -18,7 +18,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// server is a daemon with arguments that apitest.New has no option for.
+// server is a daemon started with arguments for which apitest.New has no option.
 type server struct {
 	cmd *exec.Cmd
 	url string
@@ -89,8 +89,7 @@ func (s *server) get(t *testing.T, path, token string, status int) []byte {
 	return s.send(t, "GET", path, token, "", status)
 }
 
-// wantExit runs the daemon's binary to its end and expects an exit status and a
-// text on stderr.
+// wantExit runs the binary and checks its exit status and that stderr contains text.
 func wantExit(t *testing.T, status int, text string, args ...string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
@@ -105,15 +104,14 @@ func wantExit(t *testing.T, status int, text string, args ...string) {
 	}
 }
 
-// configFor writes a configuration file with a data directory and further lines.
+// configFor writes a configuration file for dataDir, appends more, and returns its path.
 func configFor(t *testing.T, dataDir, more string) string {
 	t.Helper()
 	return writeFile(t, filepath.Join(t.TempDir(), "signet.hcl"), fmt.Appendf(nil,
 		"data_dir = %q\nlistener \"tcp\" {\n  address = \"127.0.0.1:0\"\n  tls_disable = true\n}\n%s", dataDir, more))
 }
 
-// runToEnd runs the daemon's binary, expects exit status 1 and returns what it
-// printed.
+// runToEnd runs the binary, expects exit status 1 and returns its output.
 func runToEnd(t *testing.T, tmp string, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)

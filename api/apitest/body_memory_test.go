@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Callers who encrypt 20 MiB each at once are served, some of them a little later, and the
-// node does not take several times the memory of its budgets.
+// Concurrent 20 MiB encrypt requests all succeed, some after a retry, and the node's memory stays
+// in proportion to its body budgets.
 func TestLargeRequestsTakeTheMemoryThatTheyBooked(t *testing.T) {
 	if os.Getenv("SIGNET_TEST_RACE") == "1" {
 		t.Skip("the race detector takes most of the memory")
@@ -27,7 +27,7 @@ func TestLargeRequestsTakeTheMemoryThatTheyBooked(t *testing.T) {
 			n := apitest.New(t, apitest.Durability("os"))
 			n.Must("transit/keys/box", object{"type": "aes256-gcm96"})
 			before := peakMemory(t, n)
-			client := &http.Client{Transport: n.Transport()} // one that remembers no answers
+			client := &http.Client{Transport: n.Transport()} // unlike n.Send, it does not record responses
 			encrypt := func() (int, error) {
 				req, err := http.NewRequest("POST", n.URL()+"/v1/transit/encrypt/box", strings.NewReader(body))
 				if err != nil {

@@ -12,9 +12,9 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// The streams of one HTTP/2 connection are held to the same: half-sent bodies stop nobody
-// else, and a refusal comes while the body is still being sent. They go to a follower,
-// which has to forward the revocation.
+// Body limits also apply to the streams of one HTTP/2 connection: stalled bodies block no other
+// client, and a refusal arrives while the body is still being sent. The target is a follower, so it
+// must also be able to forward the revocation.
 func TestHalfSentBodiesOverHTTP2(t *testing.T) {
 	t.Parallel()
 	n := apitest.NewCluster(t, 3, apitest.TLS(certificate(t)), apitest.Durability("os")).Followers()[0]
@@ -55,9 +55,9 @@ func TestHalfSentBodiesOverHTTP2(t *testing.T) {
 			}
 			_ = r.Close()
 		}()
-		_, _ = io.WriteString(w, quarter) // the rest never comes
+		_, _ = io.WriteString(w, quarter) // the rest is never sent
 	}
-	time.Sleep(200 * time.Millisecond) // until they are read
+	time.Sleep(200 * time.Millisecond) // let the server read them
 	wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200)
 	wantStatus(t, n.Post("auth/token/revoke", n.Root(), object{"token": token}), 204)
 	wantStatus(t, n.Get("sys/health?standbyok=true", ""), 200)

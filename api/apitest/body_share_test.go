@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// rawFrom is raw from another loopback address, and does not mind being hung up on.
+// rawFrom is like dialRaw, but connects from the given loopback address and ignores write errors.
 func rawFrom(t *testing.T, n *apitest.Node, source, text string) net.Conn {
 	t.Helper()
 	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(source)}, Timeout: 10 * time.Second}
@@ -26,8 +26,8 @@ func rawFrom(t *testing.T, n *apitest.Node, source, text string) net.Conn {
 	return conn
 }
 
-// One token sends the first quarter of eight large bodies and stops. Everybody else goes
-// on, and that token can be revoked.
+// One token sends the first quarter of eight large bodies and stalls. Other clients are unaffected,
+// and the token can still be revoked.
 func TestHalfSentBodiesOfOneTokenStopNobodyElse(t *testing.T) {
 	n := nodeWithKeys(t, apitest.Durability("os"))
 	m := newMachine(t, n, "shop", object{"token_policies": "default"})
@@ -36,7 +36,7 @@ func TestHalfSentBodiesOfOneTokenStopNobodyElse(t *testing.T) {
 		for range 8 {
 			rawFrom(t, n, "127.0.0.2", head("POST", "/v1/transit/sign/web", token, 32*mebibyte-1)+quarter)
 		}
-		time.Sleep(200 * time.Millisecond) // until they are read
+		time.Sleep(200 * time.Millisecond) // let the server read them
 		for what, r := range map[string]apitest.Reply{
 			"sign":              n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}),
 			"login":             m.login(n),
@@ -51,8 +51,7 @@ func TestHalfSentBodiesOfOneTokenStopNobodyElse(t *testing.T) {
 	}
 }
 
-// Bodies without a token that are sent half keep nobody from unsealing the node or from
-// logging in.
+// Stalled bodies from unauthenticated clients do not block unsealing or logins.
 func TestHalfSentBodiesOfStrangersStopNoUnseal(t *testing.T) {
 	n := apitest.New(t, apitest.Durability("os"), apitest.Shares(3, 2))
 	m := newMachine(t, n, "shop", object{"token_policies": "default"})
@@ -61,7 +60,7 @@ func TestHalfSentBodiesOfStrangersStopNoUnseal(t *testing.T) {
 	for range 40 {
 		rawFrom(t, n, "127.0.0.2", head("PUT", "/v1/sys/unseal", "", mebibyte-1)+part)
 	}
-	time.Sleep(200 * time.Millisecond) // until they are read
+	time.Sleep(200 * time.Millisecond) // let the server read them
 	for i, share := range n.Shares()[:2] {
 		if r := wantStatus(t, n.Share(share), 200); r.At("sealed") != (i == 0) {
 			t.Errorf("after share %d: %s", i+1, r)
@@ -70,7 +69,7 @@ func TestHalfSentBodiesOfStrangersStopNoUnseal(t *testing.T) {
 	wantStatus(t, m.login(n), 200)
 }
 
-// A refusal is an answer for a client that sends its whole body before it reads, too.
+// A client that sends its whole body before reading still receives the error response.
 func TestARefusalOfALargeBodyIsReadable(t *testing.T) {
 	n := nodeWithKeys(t, apitest.Durability("os"))
 	token := n.NewToken("default")
@@ -84,7 +83,7 @@ func TestARefusalOfALargeBodyIsReadable(t *testing.T) {
 		"too large for the path": {n.Root(), 413, "/v1/transit/keys/web/config"},
 	} {
 		conn := raw(t, n, head("POST", c.path, c.token, int64(len(body))))
-		time.Sleep(700 * time.Millisecond) // by now a server that does not read on would have hung up
+		time.Sleep(700 * time.Millisecond) // a server that does not drain the body would close by now
 		if _, err := io.WriteString(conn, body); err != nil {
 			t.Errorf("%s: the body could not be sent: %v", what, err)
 			continue

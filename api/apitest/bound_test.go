@@ -8,9 +8,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// An issuer's key is for its tokens alone: every verb of transit is refused, to
-// root too, but reading and listing. The walk is over the table, so that a verb
-// that is added later is refused as well, or this fails.
+// An issuer's key signs only that issuer's tokens. Transit refuses every operation on it except
+// read and list, even for root. The test walks the route table, so it covers new operations too.
 func TestTransitRefusesTheKeysOfIssuers(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -34,7 +33,7 @@ func TestTransitRefusesTheKeysOfIssuers(t *testing.T) {
 			for name := range before {
 				path := route.fill("{name}", name, "{kind}", "signing-key")
 				r := n.Do(method, path, n.Root(), body)
-				if strings.HasSuffix(path, "/state") { // a path of ours, which takes nothing that it does not know
+				if strings.HasSuffix(path, "/state") { // Signet-specific routes reject unknown fields
 					r = n.Do(method, path, n.Root(), object{"version": 1, "state": "suspended"})
 				}
 				switch {
@@ -69,7 +68,7 @@ func TestTransitRefusesTheKeysOfIssuers(t *testing.T) {
 	if names := strs(n.Do("LIST", "transit/keys", n.Root(), nil), "data", "keys"); fmt.Sprint(names) != "[ec mac rsa]" {
 		t.Errorf("keys %v", names)
 	}
-	// A transit key has no issuer, and goes on as ever.
+	// An ordinary transit key has no issuer and is unaffected.
 	n.Must("transit/keys/web", object{"type": "ed25519"})
 	if r := n.Get("transit/keys/web", n.Root()); strings.Contains(string(r.Body), "issuer") {
 		t.Errorf("%s", r)

@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// An operator's day: five shares, three open the node after a restart, and each
-// mistake with a share is named at once and costs nothing.
+// Three of five shares unseal the node after a restart. Each bad share gets a specific error
+// immediately and does not affect unseal progress.
 func TestAnOperatorUnsealsWithThreeOfFive(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Shares(5, 3), apitest.Sealed())
@@ -24,7 +24,7 @@ func TestAnOperatorUnsealsWithThreeOfFive(t *testing.T) {
 	}
 	wantStatus(t, n.Share(n.Shares()[0]), 200)
 	wantStatus(t, n.Share(n.Shares()[1]), 200)
-	n.Restart() // takes the progress away
+	n.Restart() // resets unseal progress
 	progress := func() int64 { return number(t, n.Get("sys/seal-status", ""), "progress") }
 	if got := progress(); got != 0 {
 		t.Errorf("progress %d after a restart", got)
@@ -71,7 +71,7 @@ func TestAnOperatorUnsealsWithThreeOfFive(t *testing.T) {
 			t.Fatalf("after share %d of three: %s", i+1, r)
 		}
 	}
-	wantStatus(t, n.Share(good), 200) // a share for an open node is no error
+	wantStatus(t, n.Share(good), 200) // submitting a share to an unsealed node is not an error
 	wantError(t, n.Do("PUT", "sys/unseal", "", object{"key": good, "migrate": true}), 400, "unsupported")
 
 	codes := map[string]int{}
@@ -90,7 +90,7 @@ func TestAnOperatorUnsealsWithThreeOfFive(t *testing.T) {
 	}
 }
 
-// A share that is right in form but forged, and each field of it that can lie.
+// A share with a valid checksum and one forged field gets an error specific to that field.
 func TestForgedSharesAreNamed(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Shares(5, 3), apitest.Sealed())
@@ -123,7 +123,7 @@ func TestForgedSharesAreNamed(t *testing.T) {
 	n.Unseal()
 }
 
-// Any share can be checked without using it, sealed or not.
+// Verifying a share works on sealed and unsealed nodes and does not advance unseal progress.
 func TestVerifyShareUsesNothing(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Shares(5, 3), apitest.Sealed())
@@ -147,7 +147,7 @@ func TestVerifyShareUsesNothing(t *testing.T) {
 	}
 }
 
-// Whoever guesses shares is slowed down, by unseal and verify-share together.
+// Wrong shares are rate limited, with one limit shared by unseal and verify-share.
 func TestWrongSharesAreLimited(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Shares(2, 2), apitest.Sealed())
@@ -173,7 +173,7 @@ func TestWrongSharesAreLimited(t *testing.T) {
 	n.Unseal()
 }
 
-// Init happens once, with sane numbers.
+// Init validates its parameters and succeeds only once.
 func TestInitHappensOnce(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Uninitialized(), apitest.Shares(5, 3))
@@ -207,7 +207,7 @@ func TestInitHappensOnce(t *testing.T) {
 	n.Unseal()
 }
 
-// I11: a sealed node answers 503 to everything but a short list, whoever asks.
+// A sealed node returns 503 on all but a few routes, regardless of the token (invariant I11).
 func TestASealedNodeAnswersNothingElse(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -231,7 +231,7 @@ func TestASealedNodeAnswersNothingElse(t *testing.T) {
 					continue
 				}
 				walked++
-				if method == "HEAD" { // without a body to look at
+				if method == "HEAD" { // no body to check
 					wantStatus(t, r, 503)
 					continue
 				}
@@ -253,8 +253,7 @@ func TestASealedNodeAnswersNothingElse(t *testing.T) {
 	n.Unseal()
 }
 
-// Seal by the API drops every key at once, and the shares bring the same keys
-// back.
+// Sealing through the API drops all keys immediately, and unsealing restores the same keys.
 func TestSealDropsTheKeys(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Shares(3, 2))
@@ -300,7 +299,7 @@ func base64Of(t *testing.T, share string) string {
 	return base64.StdEncoding.EncodeToString(raw)
 }
 
-// swapped exchanges two neighbours of a share that differ.
+// swapped returns share with two adjacent, different characters transposed.
 func swapped(share string) string {
 	b := []byte(share)
 	for i := 40; i < len(b); i++ {

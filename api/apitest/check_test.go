@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// A check that never fails checks nothing: each of them is shown a fault.
+// Each of the harness's checks detects a deliberately injected fault.
 func TestCheckAllFindsWhatIsWrong(t *testing.T) {
 	t.Parallel()
 	n := New(t)
@@ -37,7 +37,7 @@ func TestCheckAllFindsWhatIsWrong(t *testing.T) {
 		write(t, path, content)
 		return func() {
 			if err != nil {
-				_ = os.Remove(path) // it was not there
+				_ = os.Remove(path) // the file did not exist before
 				return
 			}
 			write(t, path, old)
@@ -141,8 +141,7 @@ func TestCheckAllFindsWhatIsWrong(t *testing.T) {
 	})
 }
 
-// A secret is found whatever stands around it, and nothing is found in its
-// neighbourhood.
+// The scanner finds a secret in every encoding and at every alignment, and ignores near misses.
 func TestScannerFindsEveryForm(t *testing.T) {
 	t.Parallel()
 	secret := []byte("\x00\xff\xfe0123456789abcdef\x80\x81zz")

@@ -21,8 +21,7 @@ func ciphers() []string {
 	return []string{"aes128-gcm96", "aes256-gcm96", "chacha20-poly1305", "xchacha20-poly1305"}
 }
 
-// elsewhere is the cipher of version 1 of a key, made from what the node wrote
-// down of it.
+// elsewhere builds an independent AEAD from version 1 of a recorded key.
 func elsewhere(t *testing.T, typ string, keys map[string][]byte) cipher.AEAD {
 	t.Helper()
 	var aead cipher.AEAD
@@ -89,7 +88,7 @@ func TestEveryCipherAgreesWithAnother(t *testing.T) {
 	}
 }
 
-// rewraps moves ciphertexts to a new version, alone and in a batch.
+// rewraps checks rewrapping to a new version, singly and in a batch.
 func rewraps(t *testing.T, n *apitest.Node, typ string) {
 	t.Helper()
 	var old []object
@@ -141,7 +140,7 @@ func rewraps(t *testing.T, n *apitest.Node, typ string) {
 	n.Must("transit/keys/"+typ+"/config", object{"min_decryption_version": 1})
 }
 
-// verbsOf are the records of a request without those of bookings it caused.
+// verbsOf returns a request's audit records, excluding encryption reservations that it triggered.
 func verbsOf(t *testing.T, n *apitest.Node, r apitest.Reply) []audit.Parsed {
 	t.Helper()
 	return records(t, n, func(rec audit.Parsed) bool {
@@ -184,7 +183,7 @@ func dataKeys(t *testing.T, n *apitest.Node, typ string) {
 	wantError(t, n.Post("transit/datakey/else/"+typ, n.Root(), nil), 404, "unsupported_path")
 }
 
-// A cipher with nonces of 192 bits books no encryptions; the others do.
+// Ciphers reserve encryptions against their nonce limit, except those with 192-bit nonces.
 func TestShortNoncesAreBooked(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -203,7 +202,7 @@ func TestShortNoncesAreBooked(t *testing.T) {
 		}
 	}
 	for _, typ := range ciphers() {
-		want := 3 // encrypt, rewrap and datakey, each with a version of its own
+		want := 3 // encrypt, rewrap and datakey each used a different version
 		if typ == "xchacha20-poly1305" {
 			want = 0
 		}
@@ -315,7 +314,7 @@ func TestHash(t *testing.T) {
 	wantError(t, n.Post("nowhere/hash", n.Root(), object{"input": "aGk="}), 404, "unsupported_path")
 }
 
-// Each verb has a path of its own, and a policy for one says nothing of another.
+// Each operation has its own path, and a policy for one path does not grant another.
 func TestEachVerbNeedsItsOwnPath(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

@@ -12,14 +12,14 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// The limits of the build below, in place of 2^32, 2^31 and blocks of 2^12 to 2^20.
+// Limits of the build below. The real values are 2^32, 2^31 and blocks of 2^12 to 2^20.
 const (
 	fewEncryptions  = 1 << 15
-	halfOfThem      = 1 << 11 // less than half: to rotate takes as long as ever
+	halfOfThem      = 1 << 11 // well below half, because rotation is no faster in this build
 	encryptionBlock = 256
 )
 
-// fewer is a release whose keys are used up a million times sooner.
+// fewer is a build whose keys reach their encryption limit quickly.
 var fewer = apitest.Changed(
 	apitest.Edit{File: "kms/state/key.go", Old: "MaxEncryptions    = 1 << 32", New: fmt.Sprint("MaxEncryptions    = ", fewEncryptions)},
 	apitest.Edit{File: "kms/state/key.go", Old: "RotateEncryptions = 1 << 31", New: fmt.Sprint("RotateEncryptions = ", halfOfThem)},
@@ -27,16 +27,16 @@ var fewer = apitest.Changed(
 	apitest.Edit{File: "kms/budget.go", Old: "maxBlock   = 1 << 20", New: fmt.Sprint("maxBlock   = ", encryptionBlock)},
 )
 
-// encryptions is what several clients made with one key, on all nodes at once.
+// encryptions tallies the results of concurrent clients that use one key on all nodes.
 type encryptions struct {
 	mu    sync.Mutex
-	made  map[int]int // by version
-	spent int         // refused, since the version is used up
-	other []string    // refused for something else
+	made  map[int]int // key version → successful encryptions
+	spent int         // refusals because the version was exhausted
+	other []string    // all other errors
 }
 
-// encrypt encrypts so many at a time on all nodes, until each client was refused or has
-// seen the version last.
+// encrypt sends batches of the given size to all nodes. Each client stops when the key is exhausted
+// or reaches version last.
 func encrypt(ctx context.Context, c *apitest.Cluster, key string, many, last int) *encryptions {
 	var batch []object
 	for range many {
@@ -52,7 +52,7 @@ func encrypt(ctx context.Context, c *apitest.Cluster, key string, many, last int
 					if err == nil && (r.Status == 200 || r.Status == 400) && done.note(r, last) {
 						return
 					}
-					time.Sleep(10 * time.Millisecond) // it may be killed, or without a leader
+					time.Sleep(10 * time.Millisecond) // the node may be down or have no leader
 				}
 			})
 		}
@@ -61,7 +61,7 @@ func encrypt(ctx context.Context, c *apitest.Cluster, key string, many, last int
 	return done
 }
 
-// note counts an answer, and says whether it is the client's last.
+// note tallies a response and reports whether the client should stop.
 func (e *encryptions) note(r apitest.Reply, last int) (over bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -84,9 +84,9 @@ func (e *encryptions) note(r apitest.Reply, last int) (over bool) {
 	return over
 }
 
-// Three nodes that encrypt under one key at the same time book what they make, so that
-// the limit of its nonces holds for all of them together; at half of it the key rotates,
-// once, before anybody is refused, and when the leader is killed meanwhile too.
+// Three nodes encrypt with one key concurrently. They reserve encryptions, so the nonce limit holds
+// across the cluster. At the rotation threshold the key rotates exactly once, before any request is
+// refused, even if the leader is killed.
 func TestNodesDoNotUseAKeyUpTogether(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Runs(fewer.Path(t)))
@@ -94,7 +94,7 @@ func TestNodesDoNotUseAKeyUpTogether(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer stop()
 
-	// One that does not rotate by itself.
+	// An imported key does not rotate automatically, so it reaches the limit.
 	o := outsider{t, c.Leader()}
 	o.n.Must("transit/keys/from-elsewhere/import", object{"type": "aes256-gcm96", "ciphertext": o.wrapped(randomBytes(32))})
 	done := encrypt(ctx, c, "from-elsewhere", 200, 2)

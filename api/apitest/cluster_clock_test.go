@@ -9,8 +9,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Whoever has a wrong clock, nothing ends early for that, and what was revoked through
-// that node is refused by the others.
+// A wrong clock on any one node does not expire credentials early, and revocations made through
+// that node take effect on the others.
 func TestNodesWithWrongClocks(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Clocked())
@@ -18,10 +18,10 @@ func TestNodesWithWrongClocks(t *testing.T) {
 	mintable(leader, "clocks", "ES256", object{"audience": []string{"api://a"}, "max_ttl": "30m", "ttl": "30m"})
 	canary := leader.Must("auth/token/create", object{"policies": "default", "ttl": "30m"}).Text("auth", "client_token")
 
-	// By the clock of this follower both are over; the others accept them still.
+	// These two tokens will have expired by the follower's clock, but not by the other clocks.
 	token := leader.Must("auth/token/create", object{"policies": "default", "ttl": "30m"}).Text("auth", "client_token")
 	signed := leader.Must("jwt/sign/clocks/access", object{"sub": "u", "aud": "api://a"}).Text("data", "token")
-	// It has its lease for a moment yet: it may say that it revoked them if it did.
+	// The follower keeps its lease briefly. It may report success only if it really revoked them.
 	f[0].SetClock(2 * time.Hour)
 	a, b := f[0].Post("auth/token/revoke", root, object{"token": token}), f[0].Post("jwt/revoke/clocks", root, object{"token": signed})
 	f[0].SetClock(0)
@@ -42,7 +42,7 @@ func TestNodesWithWrongClocks(t *testing.T) {
 		}
 	}
 
-	// Then it gets none, since it would accept and refuse by a time of its own.
+	// The follower then gets no new lease, because it would check expiry against the wrong time.
 	for _, off := range []time.Duration{time.Hour, -time.Hour} {
 		f[0].SetClock(off)
 		c.Eventually("it does not answer by a wrong clock", func() bool {
@@ -54,7 +54,7 @@ func TestNodesWithWrongClocks(t *testing.T) {
 		c.Eventually("it serves again", func() bool { return f[0].Get("sys/health?standbyok=true", "").Status == 200 })
 	}
 
-	// While everybody writes, the leader's clock is set.
+	// Step the leader's clock while all nodes accept writes.
 	var writers sync.WaitGroup
 	end := time.Now().Add(3 * time.Second)
 	for _, n := range c.Nodes {
@@ -76,8 +76,9 @@ func TestNodesWithWrongClocks(t *testing.T) {
 	}
 }
 
-// A leader whose clock is wrong hears one other only, so it cannot tell whose is wrong; that
-// other one hears both, and follows it. It gives the lead away all the same, now and then.
+// A leader with a wrong clock can reach only one follower, so it cannot tell which clock is wrong.
+// That follower reaches both peers and keeps following. The leader must still eventually transfer
+// leadership.
 func TestALeaderWithAWrongClockThatHearsOneOther(t *testing.T) {
 	t.Parallel()
 	w := apitest.NewNetwork(t)
@@ -85,7 +86,7 @@ func TestALeaderWithAWrongClockThatHearsOneOther(t *testing.T) {
 	root := c.Nodes[0].Root()
 	leader, f := c.Leader(), c.Followers()
 	w.Isolate(leader, f[1])
-	time.Sleep(6 * time.Second) // clocks are remembered for five
+	time.Sleep(6 * time.Second) // clock offsets are remembered for five seconds
 	leader.SetClock(time.Hour)
 	c.Eventually("somebody leads whose clock is right", func() bool {
 		a, err := f[0].Send("POST", "auth/token/create", root, object{"policies": "default", "ttl": "24h"})

@@ -11,9 +11,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// What is due by time is done once in the cluster, whoever leads by then: a key is
-// destroyed though the leader that was asked to is gone, and one that rotates by itself
-// is not rotated again by the next leader.
+// Scheduled work runs once per cluster, across leader changes. A deleted key is destroyed even if
+// the leader that deleted it is gone, and a new leader does not repeat an automatic rotation.
 func TestWhatIsDueIsDoneOnce(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Clocked())
@@ -37,7 +36,7 @@ func TestWhatIsDueIsDoneOnce(t *testing.T) {
 	for _, n := range c.Nodes {
 		n.SetClock(61 * time.Minute)
 	}
-	// A key that is deleted makes the leader look at what is due.
+	// Deleting a key wakes the leader's scheduler.
 	look := func(name string) {
 		t.Helper()
 		c.Eventually("the leader looks at what is due", func() bool {
@@ -59,7 +58,7 @@ func TestWhatIsDueIsDoneOnce(t *testing.T) {
 	wantStatus(t, before.Do(http.MethodPut, "sys/step-down", root, nil), 204)
 	c.Eventually("another node leads", func() bool { return c.Leader() != before })
 	look("second")
-	time.Sleep(500 * time.Millisecond) // what it found due it has done
+	time.Sleep(500 * time.Millisecond) // let the scheduler finish
 	if now := latest(); now != "2" {
 		t.Errorf("after a change of the leader the key has version %s", now)
 	}
@@ -73,7 +72,7 @@ func TestWhatIsDueIsDoneOnce(t *testing.T) {
 		}
 	}
 	for _, what := range []string{"auto-rotate auto", "auto-destroy gone-0", "auto-destroy gone-1", "auto-destroy gone-2"} {
-		// One whose leader died between the two has no outcome in any log.
+		// If the leader died between intent and outcome, no log has the outcome.
 		if done[what] > 1 || done[what] == 0 && what == "auto-rotate auto" {
 			t.Errorf("%s: done %d times", what, done[what])
 		}

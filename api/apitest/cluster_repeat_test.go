@@ -7,8 +7,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Who repeats a revocation that is under way is told no sooner than the first one that
-// it is done: while a node that is cut off still serves, under its lease, from before it.
+// A retry of an in-flight revocation waits for the revocation barrier too. It must not return while
+// a partitioned node still accepts the token under its lease.
 func TestARepeatedRevocationWaitsToo(t *testing.T) {
 	t.Parallel()
 	network := apitest.NewNetwork(t)

@@ -8,7 +8,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// What one node has just made no other node denies, however far behind it is.
+// A lagging node never reports that a token or key just created on another node does not exist.
 func TestNoNodeDeniesWhatAnotherMade(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -29,8 +29,7 @@ func TestNoNodeDeniesWhatAnotherMade(t *testing.T) {
 	}
 }
 
-// Changes of one key through all nodes at once are done, or may be tried again: none is
-// the caller's fault.
+// Concurrent rotations of one key through all nodes either succeed or return a retryable error.
 func TestChangesThroughAllNodesAtOnce(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)

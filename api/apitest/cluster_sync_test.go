@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A follower has an entry on its disk before it tells the leader so: what a majority
-// acknowledged is on the disks of a majority. kill -9 cannot show that.
+// A follower syncs an entry before acknowledging it, so a committed entry is on a majority of
+// disks. The test uses strace because kill -9 cannot show this.
 func TestAFollowerSyncsBeforeItAcknowledges(t *testing.T) {
 	t.Parallel()
 	strace := tool(t, "strace")
@@ -19,7 +19,7 @@ func TestAFollowerSyncsBeforeItAcknowledges(t *testing.T) {
 	for range 5 {
 		leader.Must("auth/token/create", object{"policies": "default"})
 	}
-	time.Sleep(500 * time.Millisecond) // what was written last is synced
+	time.Sleep(500 * time.Millisecond) // let the last write be synced
 	tr.stop()
 	entries := 0
 	for i, call := range tr.calls {
@@ -27,8 +27,7 @@ func TestAFollowerSyncsBeforeItAcknowledges(t *testing.T) {
 			continue
 		}
 		entries++
-		// The answer to the leader is the next thing that leaves on the stream that
-		// the entries came on; before anything of raft's is read again, it is synced.
+		// Every write to the raft log must be followed by a sync.
 		later := tr.calls[i+1:]
 		synced := slices.IndexFunc(later, func(c traced) bool { return c.is(step{"fdatasync", "raft.db", ""}) })
 		if synced < 0 {
@@ -40,8 +39,8 @@ func TestAFollowerSyncsBeforeItAcknowledges(t *testing.T) {
 	}
 }
 
-// A follower too has the record of an answer on its disk before the answer leaves, and
-// the intent of a write before the leader hears of it.
+// A follower syncs the audit record before it responds, and syncs a write's intent record before it
+// forwards the write to the leader.
 func TestAFollowerRecordsBeforeItAnswers(t *testing.T) {
 	t.Parallel()
 	strace := tool(t, "strace")
@@ -49,7 +48,7 @@ func TestAFollowerRecordsBeforeItAnswers(t *testing.T) {
 	follower := c.Followers()[0]
 	follower.Must("transit/keys/web", object{"type": "ecdsa-p256"})
 	tr := startTrace(t, strace, follower)
-	var signs []apitest.Reply // several: one may be recorded in time by chance
+	var signs []apitest.Reply // several, because a single one could be ordered correctly by chance
 	for range 10 {
 		signs = append(signs, follower.Must("transit/sign/web", object{"input": b64("traced")}))
 	}

@@ -6,8 +6,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Every node signs, verifies, encrypts and decrypts, and takes writes; what one
-// acknowledged the others have.
+// Every node signs, verifies, encrypts, decrypts and accepts writes. A write acknowledged by one
+// node is visible on the others.
 func TestEveryNodeOfAClusterServes(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)

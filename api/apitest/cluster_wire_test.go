@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// How a cluster shows itself on the wire. One cluster serves all of it.
+// These checks of a cluster's HTTP behaviour share one cluster.
 func TestWhatAClusterSaysOnTheWire(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Durability("os"))
@@ -25,8 +25,8 @@ func TestWhatAClusterSaysOnTheWire(t *testing.T) {
 	selfMadeWork(t, c)
 }
 
-// What the leader acknowledged is there on a follower at once, though it learns of a
-// commit some milliseconds later.
+// noFalseNegative checks that an acknowledged write is immediately visible on followers, although
+// they learn of the commit a few milliseconds later.
 func noFalseNegative(t *testing.T, c *apitest.Cluster) {
 	leader := c.Leader()
 	root := leader.Root()
@@ -53,7 +53,7 @@ func noFalseNegative(t *testing.T, c *apitest.Cluster) {
 			wantStatus(t, f.Post("auth/approle/login", "", object{"role_id": id, "secret_id": secret}), 200)
 		}
 	}
-	// What is really not there is refused, and recorded once, without its doubt.
+	// A request for a missing object is refused and audited once, despite the stale-read retry.
 	f := c.Followers()[0]
 	for _, gone := range []struct {
 		reply apitest.Reply
@@ -85,7 +85,8 @@ func indexesOnTheWire(t *testing.T, c *apitest.Cluster) {
 	leader, root := c.Leader(), c.Nodes[0].Root()
 	for round := range 10 {
 		for _, f := range c.Followers() {
-			// A list has no refusal that could be doubted, so this is about the header.
+			// A stale list is not an error and is never retried, so only the header can make it
+			// fresh.
 			name := fmt.Sprintf("index-%d-%s", round, f.ID())
 			w := leader.Must("transit/keys/"+name, object{"type": "aes256-gcm96"})
 			at := indexOf(t, w)
@@ -102,7 +103,7 @@ func indexesOnTheWire(t *testing.T, c *apitest.Cluster) {
 	}
 	for _, n := range c.Nodes {
 		r := n.Do("GET", "transit/keys/index-0-x", root, nil, "X-Signet-Index", "999999999")
-		wantError(t, r, 412, "index_unknown") // the leader is not there, and nobody will be
+		wantError(t, r, 412, "index_unknown") // beyond the leader's index
 		for _, bad := range [][]string{{"X-Signet-Index", "x"}, {"X-Signet-Index", "-1"}, {"X-Signet-Index", "+1"}, {"X-Signet-Index", ""}, {"X-Signet-Index", "18446744073709551616"},
 			{"X-Signet-Index", "1", "X-Signet-Index", "1"}, {"X-Signet-Consistency", "eventual"}, {"X-Signet-Consistency", ""}} {
 			wantError(t, n.Do("GET", "auth/token/lookup-self", root, nil, bad...), 400, "bad_request")
@@ -128,7 +129,7 @@ func effectiveEverywhere(t *testing.T, c *apitest.Cluster) {
 		if _, err := strconv.Atoi(r.Header.Get("X-Signet-Barrier-Ms")); err != nil || r.Header.Get("X-Signet-Effective") != "everywhere" || r.At("data", "effective") != nil {
 			t.Errorf("on %s: %v %s", n.ID(), r.Header, r)
 		}
-		// Again, on another node: what was done stays done, and is everywhere.
+		// A retry on another node returns the original result.
 		again := wantStatus(t, c.Nodes[(i+1)%3].Do("POST", "transit/keys/"+name+"/rotate", root, nil, "Idempotency-Key", "rotate-"+name), 200)
 		if !reflect.DeepEqual(again.At("data"), r.At("data")) {
 			t.Errorf("%s and then %s", r, again)
@@ -171,8 +172,8 @@ func clusterMetrics(t *testing.T, c *apitest.Cluster) {
 	}
 }
 
-// Uses of tokens and secret ids, single uses, and encryptions are counted over the
-// cluster, whichever nodes they come to.
+// countedThroughFollowers checks that token uses, secret ID uses, single-use JWTs and encryptions
+// are counted cluster-wide.
 func countedThroughFollowers(t *testing.T, c *apitest.Cluster) {
 	leader, root := c.Leader(), c.Nodes[0].Root()
 	all := append(c.Followers(), leader)
@@ -221,7 +222,8 @@ func countedThroughFollowers(t *testing.T, c *apitest.Cluster) {
 	}
 }
 
-// What nodes do by themselves the leader does alone, and operators may ask any node.
+// selfMadeWork checks that only the leader runs background work, while any node accepts operator
+// requests.
 func selfMadeWork(t *testing.T, c *apitest.Cluster) {
 	leader, root := c.Leader(), c.Nodes[0].Root()
 	f := c.Followers()[0]
@@ -245,7 +247,8 @@ func selfMadeWork(t *testing.T, c *apitest.Cluster) {
 			t.Errorf("%s did %d things by itself, first %s", n.ID(), len(by), by[0].Operation)
 		}
 	}
-	// Two nodes rotate one key at once: each rotation is one, or says to come again.
+	// All nodes rotate one key concurrently. Each request rotates once or returns a retryable
+	// error.
 	f.Must("transit/keys/both", object{"type": "ed25519"})
 	var wg sync.WaitGroup
 	for _, n := range c.Nodes {

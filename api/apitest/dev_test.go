@@ -16,11 +16,11 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// What a newcomer does with curl and a development node.
+// A new user signs a JWT with curl against a development node.
 func TestANewcomerSignsAJWTWithCurl(t *testing.T) {
 	t.Parallel()
 	n := apitest.Dev(t)
-	form := []string{"Content-Type", "application/x-www-form-urlencoded"} // what curl -d sends
+	form := []string{"Content-Type", "application/x-www-form-urlencoded"} // as sent by curl -d
 	made := wantStatus(t, n.Do("POST", "transit/keys/web", n.Root(), `{"type":"ecdsa-p256"}`, form...), 200)
 	kid := made.Text("data", "keys", "1", "kid")
 	if kid == "" {
@@ -91,7 +91,7 @@ func TestANewcomerSignsAJWTWithCurl(t *testing.T) {
 	})
 }
 
-// Without --data-dir nothing stays of a development node.
+// Without --data-dir, a development node leaves no files behind.
 func TestADevNodeLeavesNothing(t *testing.T) {
 	t.Parallel()
 	n := apitest.Dev(t)
@@ -104,8 +104,8 @@ func TestADevNodeLeavesNothing(t *testing.T) {
 	}
 }
 
-// A development node with a data directory finds its keys again, and its
-// directory is not taken for a configured node's, nor the other way round.
+// A development node with a data directory keeps its keys across restarts. Development nodes and
+// configured nodes refuse each other's directories.
 func TestADevNodeWithADataDirectory(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "dev")

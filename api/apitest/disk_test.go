@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// fill takes all space of a file system and returns how to give it back.
+// fill uses up all space on dir's file system and returns a function that frees it.
 func fill(t *testing.T, dir string) (free func()) {
 	t.Helper()
 	name := filepath.Join(dir, "filler")
@@ -35,8 +35,8 @@ func fill(t *testing.T, dir string) (free func()) {
 	}
 }
 
-// signers sign until stop; refusals of the audit log are counted, anything else
-// is an error.
+// signers are clients that sign until stopped. They count audit_unavailable responses and treat any
+// other failure as an error.
 type signers struct {
 	wg              sync.WaitGroup
 	stopped         atomic.Bool
@@ -79,8 +79,7 @@ func (s *signers) stop(t *testing.T) {
 	}
 }
 
-// wantUnavailable expects the way in which a node fails whose audit log cannot be
-// written: closed, and visibly so.
+// wantUnavailable checks that a node with an unwritable audit log fails closed and reports why.
 func wantUnavailable(t *testing.T, n *apitest.Node, why string) {
 	t.Helper()
 	eventually(t, "signing is refused", func() bool {
@@ -132,9 +131,8 @@ func nodeWithKeys(t *testing.T, opts ...apitest.Option) *apitest.Node {
 	return n
 }
 
-// The disk under the audit log fills up while clients sign. Nothing is signed
-// without a record, the node says what is wrong, and goes on by itself when there
-// is space again.
+// The audit log's disk fills up while clients sign. The node returns no signature without a record,
+// reports the problem, and recovers automatically once space is freed.
 func TestAFullDiskUnderTheAuditLog(t *testing.T) {
 	t.Parallel()
 	for _, durability := range []string{"sync", "os"} {
@@ -169,8 +167,7 @@ func TestAFullDiskUnderTheAuditLog(t *testing.T) {
 	}
 }
 
-// A node starts and unseals while the disk is full, and an operator can seal it
-// then.
+// A node can be started, unsealed and sealed while the audit log's disk is full.
 func TestAFullDiskDoesNotStopTheOperator(t *testing.T) {
 	t.Parallel()
 	mount := tmpfs(t, "4m")
@@ -180,7 +177,7 @@ func TestAFullDiskDoesNotStopTheOperator(t *testing.T) {
 	free := fill(t, mount)
 	n.Start()
 	wantStatus(t, n.Get("sys/seal-status", ""), 200)
-	for range 20 { // their records fill the last block of the file
+	for range 20 { // these records fill the file's last block
 		wantStatus(t, n.Do("PUT", "sys/verify-share", "", object{"key": n.Shares()[0]}), 200)
 	}
 	wantStatus(t, n.Share(n.Shares()[0]), 200)
@@ -215,8 +212,8 @@ func TestAFullDiskDoesNotStopTheOperator(t *testing.T) {
 	}
 }
 
-// The log's directory is taken away. The node notices before the next answer, and
-// goes on when it is back.
+// If the audit directory is moved away, the node notices before its next response. It resumes when
+// the directory is back.
 func TestTheAuditLogIsTakenAway(t *testing.T) {
 	t.Parallel()
 	n := nodeWithKeys(t)
@@ -234,8 +231,7 @@ func TestTheAuditLogIsTakenAway(t *testing.T) {
 	}
 }
 
-// A directory that does not come back: the node starts a new log when it is started
-// again.
+// If the audit directory is deleted permanently, the node starts a new log after a restart.
 func TestTheAuditLogIsDeletedForGood(t *testing.T) {
 	t.Parallel()
 	n := nodeWithKeys(t)
@@ -248,8 +244,8 @@ func TestTheAuditLogIsDeletedForGood(t *testing.T) {
 	wantResumed(t, n)
 }
 
-// Bytes that somebody else wrote into the log: the node refuses, and does not start
-// on it, naming the line; what was cut off is noticed while it runs.
+// If another process appends to or truncates the audit log, the running node refuses requests. It
+// then refuses to start and names the corrupt line.
 func TestTheAuditLogIsChangedByAnother(t *testing.T) {
 	t.Parallel()
 	n := nodeWithKeys(t)
@@ -277,7 +273,7 @@ func TestTheAuditLogIsChangedByAnother(t *testing.T) {
 	if out := n.StartRefused(); !strings.Contains(out, "audit log corrupt") || !strings.Contains(out, "line 1 ") {
 		t.Errorf("a log that was cut off: %s", out)
 	}
-	must(t, os.Rename(n.AuditDir(), n.AuditDir()+".cut")) // what an operator does, who keeps the evidence
+	must(t, os.Rename(n.AuditDir(), n.AuditDir()+".cut")) // as an operator would, to keep the evidence
 	n.Forget()
 	n.Start()
 	n.Unseal()
@@ -303,9 +299,8 @@ func must(t *testing.T, errs ...error) {
 	}
 }
 
-// The disk under the data fills up. Signing needs none of it and goes on; writes
-// are refused in clear words, without an outcome that nobody knows, and what was
-// acknowledged is there after a restart.
+// The data disk fills up. Signing continues, writes are refused with a clear error, and
+// acknowledged writes survive a restart.
 func TestAFullDiskUnderTheData(t *testing.T) {
 	t.Parallel()
 	mount := tmpfs(t, "40m") // the store keeps a reserve
@@ -313,7 +308,7 @@ func TestAFullDiskUnderTheData(t *testing.T) {
 	free := fill(t, mount)
 	made := []string{}
 	refusedAt := -1
-	for i := range 200 { // the store's file has some room inside
+	for i := range 200 { // the store's file has some preallocated space
 		name := "k" + strconv.Itoa(i)
 		r := n.Post("transit/keys/"+name, n.Root(), object{"type": "ed25519"})
 		if r.Status == 200 {

@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// documentPaths are the public documents of an issuer.
+// documentPaths returns the paths of an issuer's public documents.
 func documentPaths(issuer string) []string {
 	base := "/issuers/" + issuer
 	return []string{base + "/jwks.json", base + "/.well-known/openid-configuration", "/.well-known/oauth-authorization-server" + base}
@@ -43,7 +43,7 @@ func TestPublicDocuments(t *testing.T) {
 				t.Errorf("%s %s: %d bytes, of %s", method, path, len(r.Body), r.Header.Get("Content-Length"))
 			}
 		}
-		// The token of a request is nobody's business here, and a bad one no obstacle.
+		// The token is ignored, even if it is invalid.
 		wantStatus(t, n.Get(path, "sgt.nonsense"), 200)
 		wantError(t, n.Do("POST", path, n.Root(), object{}), 405, "method_not_allowed")
 		wantError(t, n.Do("DELETE", path, n.Root(), nil), 405, "method_not_allowed")
@@ -84,9 +84,8 @@ func TestPublicDocuments(t *testing.T) {
 	}
 }
 
-// An OAuth client finds introspection and revocation in the metadata, and uses them with
-// the credentials of an application as its library sends them. They are named where they
-// answer, and nowhere else.
+// An OAuth client discovers the introspection and revocation endpoints in the metadata and calls
+// them with AppRole credentials. The metadata lists them only if the issuer URL points at Signet.
 func TestOAuthClientsFindTheEndpoints(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -124,7 +123,7 @@ func TestOAuthClientsFindTheEndpoints(t *testing.T) {
 	}
 }
 
-// The documents are for every origin; nothing else is for any.
+// Public documents allow cross-origin requests. No other route does.
 func TestOnlyPublicDocumentsAreForOtherOrigins(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -173,7 +172,7 @@ func TestDocumentsThatDidNotChangeAreNotSent(t *testing.T) {
 		wantStatus(t, n.Do("HEAD", path, "", nil, "If-None-Match", tag), 304)
 		wantStatus(t, n.Do("GET", path, "", nil, "If-None-Match", `"x"`, "If-None-Match", tag), 304)
 	}
-	// Another age or profile is no other set of keys.
+	// Changing the max age or a profile does not change the key set's ETag.
 	tag := n.Get(documentPaths("acme")[0], "").Header.Get("ETag")
 	n.Must("jwt/issuers/acme", object{"jwks_max_age": 60})
 	n.Must("jwt/issuers/acme/profiles/p", object{})
@@ -182,7 +181,7 @@ func TestDocumentsThatDidNotChangeAreNotSent(t *testing.T) {
 	}
 }
 
-// A shared secret is nobody else's: its issuer publishes an empty set.
+// An HMAC issuer publishes an empty key set.
 func TestSymmetricIssuersPublishNothing(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"), apitest.RecordKeys())
@@ -200,7 +199,7 @@ func TestASealedNodeServesNoDocuments(t *testing.T) {
 	n := apitest.New(t, apitest.Durability("os"))
 	newIssuer(t, n, "acme", nil)
 	wantStatus(t, n.Post("sys/seal", n.Root(), nil), 204)
-	for _, name := range []string{"acme", "none"} { // what there is, a sealed node does not tell
+	for _, name := range []string{"acme", "none"} { // a sealed node does not reveal which issuers exist
 		for _, path := range documentPaths(name) {
 			r := wantError(t, n.Get(path, ""), http.StatusServiceUnavailable, "sealed")
 			if r.Header.Get("Retry-After") == "" || r.Header.Get("Cache-Control") != "no-store" {

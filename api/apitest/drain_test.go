@@ -16,8 +16,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// A stop finishes what is under way, writes too, and takes nothing new; the audit
-// log ends with it.
+// A graceful stop refuses new connections and completes in-flight requests, including writes. The
+// stop is the last record in the audit log.
 func TestAStopFinishesWhatIsUnderWay(t *testing.T) {
 	t.Parallel()
 	n := nodeWithKeys(t)
@@ -58,8 +58,7 @@ func TestAStopFinishesWhatIsUnderWay(t *testing.T) {
 	wantStatus(t, n.Get("transit/keys/late", n.Root()), 200)
 }
 
-// begun sends a request but for its body, of which the first byte, and returns
-// when the handler has asked for the rest: it is under way.
+// begun starts a request, waits until the handler asks for the body, and sends only its first byte.
 func begun(t *testing.T, n *apitest.Node, path, body string) net.Conn {
 	t.Helper()
 	conn := raw(t, n, fmt.Sprintf("POST /v1/%s HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Vault-Token: %s\r\nExpect: 100-continue\r\nContent-Length: %d\r\n\r\n", path, n.Root(), len(body)))
@@ -73,7 +72,7 @@ func begun(t *testing.T, n *apitest.Node, path, body string) net.Conn {
 	return conn
 }
 
-// A stop comes through although every place for a connection is taken.
+// A node stops gracefully even when it is at its connection limit.
 func TestAStopOfANodeThatIsFull(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Connections(20))
@@ -83,8 +82,8 @@ func TestAStopOfANodeThatIsFull(t *testing.T) {
 	n.Stop()
 }
 
-// Two addresses lock nobody out, with connections that say nothing or with requests that
-// never end; and when all the room is taken, health is answered all the same.
+// Two source addresses cannot lock out other clients with idle connections or unfinished requests.
+// Health checks work even at the connection limit.
 func TestConnectionsLeaveRoomForOthers(t *testing.T) {
 	t.Parallel()
 	n := nodeWithKeys(t, apitest.Connections(40))
@@ -107,7 +106,7 @@ func TestConnectionsLeaveRoomForOthers(t *testing.T) {
 	}
 	works("silent connections")
 
-	// A request whose body does not come; 100 Continue says that it is read.
+	// busy starts a request and never sends the body. 100 Continue shows that it was admitted.
 	busy := func(source string) (status int) {
 		conn := dialFrom(t, n, source)
 		must(t, conn.SetDeadline(time.Now().Add(60*time.Second)))
@@ -152,8 +151,8 @@ func dialFrom(t *testing.T, n *apitest.Node, source string) net.Conn {
 	return conn
 }
 
-// A body that trickles in is cut off after a minute, and a head after ten seconds;
-// neither is answered with success, and the node serves others.
+// A slow body times out after a minute and slow headers after ten seconds. Neither request
+// succeeds, and the node keeps serving other clients.
 func TestSlowRequestsAreCutOff(t *testing.T) {
 	if !long() {
 		t.Skip("takes over a minute; SIGNET_TEST_LONG=1 runs it")
@@ -172,7 +171,7 @@ func TestSlowRequestsAreCutOff(t *testing.T) {
 			conn := raw(t, n, c.text)
 			must(t, conn.SetDeadline(time.Now().Add(c.bound)))
 			go func() {
-				for { // until it is cut off, or closed with the test
+				for { // until the server or the test closes the connection
 					if _, err := io.WriteString(conn, "a"); err != nil {
 						return
 					}

@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// safe is a command of a test that keeps what it wraps in a file, and gives a
-// number for it: what a hardware module does.
+// safe returns wrap and unwrap scripts that imitate a hardware module: wrap stores the key in dir
+// and prints a handle.
 func safe(t *testing.T) (dir, wrap, unwrap string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -50,8 +50,8 @@ func TestExecSeal(t *testing.T) {
 	n.AwaitUnsealed()
 }
 
-// A command that hangs, floods, tells what it was given, or gives something else
-// unseals nothing, and nothing of it gets anywhere.
+// An unwrap command that hangs, floods its output, fails or returns the wrong data does not unseal
+// the node. Key material that it prints is never logged.
 func TestBadCommands(t *testing.T) {
 	t.Parallel()
 	dir, wrap, unwrap := safe(t)
@@ -83,7 +83,7 @@ func TestBadCommands(t *testing.T) {
 		waits(t, n, c.why)
 		n.Unseal()
 		if strings.Contains(c.text, child) {
-			n.Stop() // lest it is run again
+			n.Stop() // so that the command is not run again
 			isGone(t, child)
 			n.Start()
 			n.Unseal()
@@ -95,7 +95,7 @@ func TestBadCommands(t *testing.T) {
 	badWraps(t, n, wrap)
 }
 
-// isGone expects the process whose number a file holds to end.
+// isGone waits for the process whose PID is in file to exit.
 func isGone(t *testing.T, file string) {
 	t.Helper()
 	pid, err := os.ReadFile(file)
@@ -110,8 +110,8 @@ func isGone(t *testing.T, file string) {
 	}
 }
 
-// badWraps: nor does a command wrap that gives in clear what it was given, or that
-// its counterpart does not understand.
+// badWraps checks that migration rejects a wrap command that returns its input unchanged, and one
+// whose output does not unwrap to the same key.
 func badWraps(t *testing.T, n *apitest.Node, wrap string) {
 	t.Helper()
 	n.SealBy(execHCL([]string{"/bin/cat"}, []string{"/bin/cat"}))
@@ -127,7 +127,7 @@ func badWraps(t *testing.T, n *apitest.Node, wrap string) {
 func TestSealConfigurationsThatAreRefused(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	must(t, os.Chmod(dir, 0o700)) // whatever the umask
+	must(t, os.Chmod(dir, 0o700)) // regardless of umask
 	loose := filepath.Join(dir, "loose")
 	must(t, os.WriteFile(loose, []byte("#!/bin/sh\n"), 0o700))
 	must(t, os.Chmod(loose, 0o722))

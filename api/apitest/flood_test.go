@@ -17,18 +17,18 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// strangersDo is what anybody can send to a node that serves.
+// strangersDo describes a request that an unauthenticated client sends repeatedly.
 type strangersDo struct {
 	name               string
 	count              int
 	method, path, body string
 	token              string
-	status             int    // 0: any
-	code               string // as it is recorded; "" where nothing has to be
+	status             int    // expected status, or 0 for any
+	code               string // expected audit code, or "" if no record is required
 }
 
-// No remote off-switch: whatever strangers send, the audit log grows by a bounded
-// amount, none of it is lost from the count, and a client that signs goes on.
+// Unauthenticated clients cannot disable a node by filling its audit log. The log grows at a
+// bounded rate, every request is still counted, and an authenticated client keeps signing.
 func TestAFloodOfStrangersDoesNotFillTheLog(t *testing.T) {
 	t.Parallel()
 	for name, floods := range map[string][]strangersDo{
@@ -55,7 +55,7 @@ func floodWhileSigning(t *testing.T, floods []strangersDo) {
 	before := len(records(t, n, func(audit.Parsed) bool { return true }))
 	s := startSigners(n, 1)
 	start := time.Now()
-	wanted := map[string]int64{} // code → how many have to be recorded or counted
+	wanted := map[string]int64{} // code → requests that must be recorded or counted
 	for _, f := range floods {
 		if other := sendMany(n, f.count, f.method, f.path, f.token, f.body, f.status); other != "" {
 			t.Errorf("%s: an answer of the flood: %s", f.name, other)
@@ -72,7 +72,7 @@ func floodWhileSigning(t *testing.T, floods []strangersDo) {
 		for _, r := range records(t, n, func(audit.Parsed) bool { return true })[before:] {
 			if r.Operation == "audit/refused" {
 				for code, count := range r.Fields {
-					if c, err := strconv.ParseInt(count, 10, 64); err == nil { // "since" is none
+					if c, err := strconv.ParseInt(count, 10, 64); err == nil { // skips the "since" field
 						counted[code] += c
 					}
 				}
@@ -87,8 +87,8 @@ func floodWhileSigning(t *testing.T, floods []strangersDo) {
 		}
 		return true
 	})
-	// Of one source 10 at once and 10 a second are recorded singly, and a second has
-	// one summary; the signer's own; and what the node adds once a minute.
+	// The bound allows a burst of 10 records, then 10 records and one summary per second, plus the
+	// signer's records and the node's once-a-minute records.
 	seconds := int64(time.Since(start).Seconds()) + 1
 	grown := int64(len(records(t, n, func(audit.Parsed) bool { return true })) - before)
 	if bound := 25 + 12*seconds + signed; grown > bound {
@@ -100,7 +100,7 @@ func floodWhileSigning(t *testing.T, floods []strangersDo) {
 	t.Logf("%d s: %d records, %d of them the signer's; recorded or counted %v", seconds, grown, signed, counted)
 }
 
-// A node that is sealed, or not made yet, is as open to strangers.
+// Audit log growth is also bounded on sealed and uninitialized nodes.
 func TestAFloodBeforeTheNodeServes(t *testing.T) {
 	t.Parallel()
 	for _, flood := range []struct {
@@ -127,9 +127,8 @@ func TestAFloodBeforeTheNodeServes(t *testing.T) {
 	}
 }
 
-// sendMany sends the same request many times over several connections, many at a
-// time, and returns an answer that should not be, if any. Status 0 is any; count is
-// a multiple of 25.
+// sendMany pipelines count copies of a request over several connections and describes an unexpected
+// response, if any. A status of 0 matches any status. count must be a multiple of 25.
 func sendMany(n *apitest.Node, count int, method, path, token, body string, status int) string {
 	const together = 25
 	request := fmt.Sprintf("%s /v1/%s HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Vault-Token: %s\r\nContent-Length: %d\r\n\r\n%s", method, path, token, len(body), body)

@@ -13,9 +13,9 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Tokens of a former signer verify with the typ that they have, which no profile says, and
-// what is revoked of them stays so for as long as they live: under another name of the
-// issuer too, and after a kill.
+// Tokens signed before their key was imported verify with any typ, without a matching profile.
+// Their revocations last until they expire, even across a kill and if the issuer is recreated under
+// another name.
 func TestTokensOfAFormerSigner(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -70,7 +70,7 @@ func TestTokensOfAFormerSigner(t *testing.T) {
 	check("after a kill", "renamed")
 }
 
-// A profile that is deleted, or written again with another typ, ends no token.
+// Deleting a profile or changing its typ does not invalidate existing tokens.
 func TestATokenOutlivesItsProfile(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -92,8 +92,8 @@ func TestATokenOutlivesItsProfile(t *testing.T) {
 	}
 }
 
-// Most libraries write no kid, some no typ, and scopes, audience and times in forms of
-// their own. Verification, introspection, a gateway and revocation agree on such tokens.
+// Other JWT libraries often omit kid or typ, and encode scopes, audiences and times differently.
+// Verification, introspection, gateway authorization and revocation all handle such tokens.
 func TestTokensAsOtherLibrariesWriteThem(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -134,7 +134,7 @@ func TestTokensAsOtherLibrariesWriteThem(t *testing.T) {
 		if r := n.Must("jwt/verify/acme", object{"token": token, "typ": "at+jwt"}); r.Text("data", "reason") != "wrong_type" {
 			t.Errorf("%s passes for an access token: %s", name, r)
 		}
-		if name == "jose" { // as its client does, and the others as an operator does
+		if name == "jose" { // revoke this one as an OAuth client, the others as an operator
 			wantStatus(t, posted(n, "jwt/revocation/acme", n.Root(), url.Values{"token": {token}}), 200)
 		} else {
 			n.Must("jwt/revoke/acme", object{"token": token})
@@ -145,8 +145,8 @@ func TestTokensAsOtherLibrariesWriteThem(t *testing.T) {
 	}
 }
 
-// A token without a kid is judged by the imported keys alone, each of which goes on for as
-// long as its tokens live; and it chooses neither key nor algorithm.
+// A token without a kid is checked only against imported keys, which remain valid for the lifetime
+// of their tokens. The token cannot choose the key or the algorithm.
 func TestWhichKeySignedATokenWithoutAKID(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -196,7 +196,7 @@ func TestWhichKeySignedATokenWithoutAKID(t *testing.T) {
 	}
 }
 
-// Callers here choose the claim scp where a profile allows it. It gives them no scope.
+// A caller may set the scp claim if the profile allows it, but the claim grants no scope.
 func TestNobodyGivesHimselfScopes(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -212,8 +212,8 @@ func TestNobodyGivesHimselfScopes(t *testing.T) {
 	}
 }
 
-// The iss of a former signer is often a name, or a URL within a network. It stays what it
-// was; an issuer that begins here has an https URL.
+// An imported issuer keeps its iss, which is often a plain name or an internal URL. A new issuer
+// needs an https URL.
 func TestAFormerSignerMayHaveAnyIssuer(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

@@ -8,10 +8,9 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A leader is frozen while a follower waits for its answer: its connections stay, and
-// say nothing. The write is decided with the leader that is elected next, while the
-// first one is still frozen: it does not wait for it until the request's time is over,
-// and it does not end with nobody knowing.
+// The leader freezes, with its connections open, while a follower waits for a forwarded write. The
+// follower completes the write through the next leader instead of timing out or reporting an
+// unknown outcome.
 func TestAWriteGoesOnWhenTheLeaderFreezes(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -21,7 +20,7 @@ func TestAWriteGoesOnWhenTheLeaderFreezes(t *testing.T) {
 		wantStatus(t, n.Get("auth/token/lookup-self", token), 200)
 	}
 
-	// The leader waits, before it answers, until the third node's lease is over.
+	// With the third node frozen, the leader cannot respond until that node's lease expires.
 	third.Signal(syscall.SIGSTOP)
 	defer third.Signal(syscall.SIGCONT)
 	answers := make(chan apitest.Reply, 1)

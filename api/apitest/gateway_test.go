@@ -14,8 +14,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// guarded makes the issuer acme, and a token that may ask about its tokens and do
-// nothing else.
+// guarded creates the issuer "acme" and returns a token that may only call its authorize endpoint.
 func guarded(t *testing.T, n *apitest.Node) (gateway string) {
 	t.Helper()
 	n.Must("jwt/issuers/acme", object{"issuer": "https://acme.example", "leeway": 0})
@@ -25,7 +24,8 @@ func guarded(t *testing.T, n *apitest.Node) (gateway string) {
 	return newToken(t, n, n.Root(), object{"policies": "gateway", "no_default_policy": true}).Text("auth", "client_token")
 }
 
-// minted makes a token of acme for api://orders with orders:read, but for what more says.
+// minted returns a JWT from "acme" for api://orders with scope orders:read. Fields in more override
+// these defaults.
 func minted(n *apitest.Node, profile string, more object) string {
 	body := object{"sub": "user:1", "aud": "api://orders"}
 	if profile == "access" {
@@ -37,7 +37,7 @@ func minted(n *apitest.Node, profile string, more object) string {
 	return n.Must("jwt/sign/acme/"+profile, body).Text("data", "token")
 }
 
-// denied expects that a request does not pass, and that nobody is told why.
+// denied checks that a request was denied and that the response reveals no details.
 func denied(t *testing.T, what string, r apitest.Reply, status int, challenge string) {
 	t.Helper()
 	if r.Status != status || r.Header.Get("WWW-Authenticate") != challenge || len(r.Body) > 0 || r.Header.Get("Cache-Control") != "no-store" {
@@ -77,7 +77,7 @@ func TestAGatewayIsToldWhoAsks(t *testing.T) {
 			t.Errorf("%v for %s", r.Header, claims)
 		}
 	}
-	// A header that has nothing to say is there, to replace a forged one.
+	// An empty header is still sent, so that it overwrites a forged one.
 	r := wantStatus(t, n.Do("GET", "jwt/authorize/acme", gateway, nil, "Authorization", "Bearer "+minted(n, "id", nil)), 200)
 	if got, there := r.Header["X-Signet-Scope"]; !there || got[0] != "" {
 		t.Errorf("headers %v", r.Header)
@@ -89,7 +89,7 @@ func TestAGatewayIsToldWhoAsks(t *testing.T) {
 	}
 }
 
-// No claim breaks out of its header, and none looks like another.
+// Claim values cannot inject headers or be normalized into a different value.
 func TestClaimsThatNoHeaderCarries(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -169,9 +169,8 @@ func TestAGatewayLetsNobodyElsePass(t *testing.T) {
 	}
 }
 
-// The gateway proves itself by X-Vault-Token alone, and may not ask without a policy.
-// What is wrong with its configuration is no 2xx, and no 401, which would be the end
-// user's fault.
+// A gateway authenticates only with X-Vault-Token and needs a policy. A misconfiguration returns
+// neither 2xx nor 401, which would blame the end user.
 func TestAGatewayHasToBeOne(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -207,9 +206,8 @@ func TestAGatewayHasToBeOne(t *testing.T) {
 	wantStatus(t, ask("jwt/authorize/acme", gateway), 200)
 }
 
-// envoy asks as the ext_authz filter does over HTTP: its own path with the end user's
-// behind it, the end user's method and Host, no body, Authorization, and the headers
-// that the configuration adds. It returns status and headers.
+// envoy sends a request as Envoy's HTTP ext_authz filter does: the end user's path appended to the
+// endpoint, the end user's method and Host, the given headers, and no body.
 func envoy(t *testing.T, n *apitest.Node, method, asked string, headers ...string) *http.Response {
 	t.Helper()
 	conn, err := net.Dial("tcp", n.Address())
@@ -225,7 +223,7 @@ func envoy(t *testing.T, n *apitest.Node, method, asked string, headers ...strin
 	return readResponse(t, conn, method)
 }
 
-// readResponse reads an answer, and what becomes of its body is not looked at.
+// readResponse reads a response and discards its body.
 func readResponse(t *testing.T, conn net.Conn, method string) *http.Response {
 	t.Helper()
 	r, err := http.ReadResponse(bufio.NewReader(conn), &http.Request{Method: method})
@@ -254,8 +252,8 @@ func TestTheWireOfEnvoy(t *testing.T) {
 			t.Errorf("what an end user asks for is in the record: %+v", rec)
 		}
 	}
-	// What another hop could take for a way to another endpoint, and what would take
-	// the demands from where the end user reaches.
+	// Reject paths that a proxy could normalize to another endpoint, and forms that would let the
+	// end user control the requirements.
 	for asked, want := range map[string]int{
 		"/../../../sys/health": 400, "/%2e%2E/x": 400, "/..": 400, "/.": 400, "/a%2Fb": 400, `/a\b`: 400, "/a%5Cb": 400, "/%0d%0a": 400, "/%00": 400,
 		"": 405, "?audience=api://orders": 405, "*": 400, "%2f": 400, "/../acme": 400,

@@ -25,10 +25,10 @@ type object = map[string]any
 
 func b64(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }
 
-// long says whether the heavy counts are wanted.
+// long reports whether tests should use their large iteration counts.
 func long() bool { return os.Getenv("SIGNET_TEST_LONG") == "1" }
 
-// wantStatus expects a status and returns the answer.
+// wantStatus checks the status and returns r.
 func wantStatus(t *testing.T, r apitest.Reply, status int) apitest.Reply {
 	t.Helper()
 	if r.Status != status {
@@ -37,8 +37,8 @@ func wantStatus(t *testing.T, r apitest.Reply, status int) apitest.Reply {
 	return r
 }
 
-// wantError expects an error answer in the form that all have: errors, code and
-// request id, and nothing else, but for the accessor of a token that was made before.
+// wantError checks the status, the code and the standard error shape: errors, code and request_id.
+// An idempotency_spent error also carries the accessor of the original token.
 func wantError(t *testing.T, r apitest.Reply, status int, code string) apitest.Reply {
 	t.Helper()
 	var body map[string]json.RawMessage
@@ -57,7 +57,7 @@ func wantError(t *testing.T, r apitest.Reply, status int, code string) apitest.R
 			t.Errorf("no accessor of what was made: %s", r)
 		}
 	}
-	if _, oauth := body["error"]; oauth { // RFC 6749, section 5.2, at the two endpoints of OAuth
+	if _, oauth := body["error"]; oauth { // the two OAuth endpoints add the fields of RFC 6749, section 5.2
 		members = 5
 	}
 	if err := json.Unmarshal(r.Body, &form); err != nil || form.Errors == nil || form.RequestID == "" || len(body) != members {
@@ -72,7 +72,7 @@ func wantError(t *testing.T, r apitest.Reply, status int, code string) apitest.R
 	return r
 }
 
-// wantText expects words in the sentences of an error.
+// wantText checks that the error messages contain text.
 func wantText(t *testing.T, r apitest.Reply, text string) {
 	t.Helper()
 	if !strings.Contains(r.Errors(), text) {
@@ -80,7 +80,7 @@ func wantText(t *testing.T, r apitest.Reply, text string) {
 	}
 }
 
-// number expects a JSON number, and not a text.
+// number returns the integer at a JSON path. It fails the test if the value is not a JSON number.
 func number(t *testing.T, r apitest.Reply, names ...string) int64 {
 	t.Helper()
 	n, ok := r.At(names...).(json.Number)
@@ -94,7 +94,7 @@ func number(t *testing.T, r apitest.Reply, names ...string) int64 {
 	return i
 }
 
-// strs is a list of texts of an answer.
+// strs returns the list at a JSON path as strings.
 func strs(r apitest.Reply, names ...string) []string {
 	list, _ := r.At(names...).([]any)
 	var out []string
@@ -104,8 +104,7 @@ func strs(r apitest.Reply, names ...string) []string {
 	return out
 }
 
-// publicKey reads a version's public key as its type has it: SPKI in PEM, or 32
-// bytes of ed25519 in base64.
+// publicKey parses a version's public key: base64 for ed25519, PEM-encoded SPKI otherwise.
 func publicKey(t *testing.T, read apitest.Reply, version int) crypto.PublicKey {
 	t.Helper()
 	text := read.Text("data", "keys", fmt.Sprint(version), "public_key")
@@ -123,7 +122,7 @@ func publicKey(t *testing.T, read apitest.Reply, version int) crypto.PublicKey {
 	return key
 }
 
-// parsePEM reads an SPKI in PEM; nil for anything else.
+// parsePEM parses a PEM-encoded SPKI. It returns nil for any other input.
 func parsePEM(text string) crypto.PublicKey {
 	block, rest := pem.Decode([]byte(text))
 	if block == nil || block.Type != "PUBLIC KEY" || len(rest) != 0 {
@@ -136,7 +135,7 @@ func parsePEM(text string) crypto.PublicKey {
 	return key
 }
 
-// signatureBytes takes "vault:v<version>:<text>" apart.
+// signatureBytes checks the version in "vault:v<version>:<text>" and decodes the text.
 func signatureBytes(t *testing.T, signature string, version int, enc *base64.Encoding) []byte {
 	t.Helper()
 	text, ok := strings.CutPrefix(signature, fmt.Sprintf("vault:v%d:", version))
@@ -161,7 +160,7 @@ func derOf(t *testing.T, raw []byte) []byte {
 	return der
 }
 
-// tool finds a program or skips the test by its name.
+// tool returns the path of a program, or skips the test if it is not installed.
 func tool(t *testing.T, name string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
@@ -179,7 +178,7 @@ func writeFile(t *testing.T, path string, content []byte) string {
 	return path
 }
 
-// records reads the audit log and keeps what pick says.
+// records returns the audit records that match pick.
 func records(t *testing.T, n *apitest.Node, pick func(audit.Parsed) bool) []audit.Parsed {
 	t.Helper()
 	all, err := n.Audit()
@@ -195,12 +194,12 @@ func records(t *testing.T, n *apitest.Node, pick func(audit.Parsed) bool) []audi
 	return out
 }
 
-// ofRequest picks the records of one request.
+// ofRequest returns a filter that matches the audit records of one request.
 func ofRequest(r apitest.Reply) func(audit.Parsed) bool {
 	return func(rec audit.Parsed) bool { return rec.RequestID == r.RequestID() && rec.RequestID != "" }
 }
 
-// eventually waits for something that the daemon brings about by itself.
+// eventually polls cond for up to a minute and fails the test if it never holds.
 func eventually(t *testing.T, what string, cond func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(60 * time.Second); !cond(); {
@@ -211,7 +210,7 @@ func eventually(t *testing.T, what string, cond func() bool) {
 	}
 }
 
-// lasting is the data of an answer without what it says of its own write.
+// lasting returns a response's data without the fields that describe the revocation barrier.
 func lasting(r apitest.Reply) any {
 	data, _ := r.At("data").(map[string]any)
 	data = maps.Clone(data)

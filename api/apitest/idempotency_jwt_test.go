@@ -7,8 +7,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// prepareIssuer is prepare for a route of issuers and their tokens: name is the issuer's and
-// the profile's. It returns the body, and whether it knows the route.
+// prepareIssuer is prepareWrite for the JWT routes. It uses name for both issuer and profile,
+// returns the request body, and reports whether it knows the route.
 func prepareIssuer(t *testing.T, n *apitest.Node, r tableRoute, name string, deleting bool) (body any, known bool) {
 	t.Helper()
 	settings := object{"issuer": "https://" + name + ".example", "deletion_allowed": true}

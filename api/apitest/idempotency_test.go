@@ -14,15 +14,16 @@ import (
 
 const onceHeader = "Idempotency-Key"
 
-// write is one request that changes something.
+// write is a request that changes state.
 type write struct {
 	path, token string
 	body        any
-	spends      bool // makes a token, which is shown once
-	ends        bool // revokes the token that it came with
+	spends      bool // creates a credential that is returned only once
+	ends        bool // revokes the caller's own token
 }
 
-// prepare makes what a write route needs, anew for each number.
+// prepare creates the prerequisites of a write route and returns a valid request. Each number gets
+// its own objects.
 func prepare(t *testing.T, n *apitest.Node, r tableRoute, method string, number int) write {
 	t.Helper()
 	name := fmt.Sprintf("once-%d", number)
@@ -119,7 +120,7 @@ func prepare(t *testing.T, n *apitest.Node, r tableRoute, method string, number 
 	return w
 }
 
-// prepareRole is prepare for the routes of a role.
+// prepareRole is prepareWrite for the AppRole routes.
 func (w *write) prepareRole(t *testing.T, n *apitest.Node, name, below string, deleting bool) {
 	t.Helper()
 	role := "auth/approle/role/" + name
@@ -133,7 +134,7 @@ func (w *write) prepareRole(t *testing.T, n *apitest.Node, name, below string, d
 	value, known := settings[below]
 	made := func() apitest.Reply { return n.Must(role+"/secret-id", nil) }
 	of := func(member, value string) {
-		if w.body = (object{member: value}); deleting { // as Vault's clients send it
+		if w.body = (object{member: value}); deleting { // Vault clients put DELETE parameters in the query
 			w.path += "?" + member + "=" + value
 		}
 	}
@@ -157,14 +158,14 @@ func (w *write) prepareRole(t *testing.T, n *apitest.Node, name, below string, d
 	}
 }
 
-// writeRoutes are the routes that change the state and that a node alone takes.
+// writeRoutes returns the state-changing routes that work on a single node.
 func writeRoutes(t *testing.T) []tableRoute {
 	t.Helper()
 	return slices.DeleteFunc(routeTable(t), func(r tableRoute) bool {
 		switch {
 		case r.auth != "token" || r.timeout == "quick" || r.timeout == "streaming":
 			return true
-		case r.pattern == "{mount}/wrapping_key": // reads, and makes what is read once: TestThereIsOneWrappingKey
+		case r.pattern == "{mount}/wrapping_key": // a read that creates the key on first use; see TestThereIsOneWrappingKey
 			return true
 		case strings.HasPrefix(r.pattern, "sys/storage/raft/"):
 			return !strings.Contains(r.pattern, "autopilot")
@@ -173,8 +174,8 @@ func writeRoutes(t *testing.T) []tableRoute {
 	})
 }
 
-// I2: every write route is sent twice under one key. The second time nothing
-// happens, and the answer is that of the first.
+// Every write is sent twice with the same idempotency key. The second request has no effect and
+// returns the first response (invariant I2).
 func TestEveryWriteSentTwiceHasOneEffect(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"), apitest.SealedBy(rot13()))
@@ -196,7 +197,7 @@ func TestEveryWriteSentTwiceHasOneEffect(t *testing.T) {
 				t.Errorf("%s: %s", what, first)
 				continue
 			}
-			other := map[string]string{"POST": "PUT", "PUT": "POST", "DELETE": "DELETE"}[method] // the same request to us
+			other := map[string]string{"POST": "PUT", "PUT": "POST", "DELETE": "DELETE"}[method] // POST and PUT are equivalent
 			again := send(other, w.path)
 			switch {
 			case w.ends:
@@ -228,8 +229,8 @@ func TestEveryWriteSentTwiceHasOneEffect(t *testing.T) {
 	}
 }
 
-// withoutTimes is an answer's data without how long its barrier took, and whether it
-// had one: a repeat does not say.
+// withoutTimes returns a response's data without the revocation barrier fields, which a replayed
+// response omits.
 func withoutTimes(r apitest.Reply) any {
 	data, is := r.At("data").(map[string]any)
 	if !is {
@@ -274,17 +275,17 @@ func TestAnIdempotencyKeyBelongsToOneRequestOfOneCaller(t *testing.T) {
 		t.Fatalf("version %d, want 3", got)
 	}
 
-	// Another caller's key of the same name is another key.
+	// Idempotency keys are scoped to the caller.
 	other := n.Allow("rotator", "transit/keys/web/rotate", "update")
 	r := wantStatus(t, rotate(other, nil, onceHeader, "k"), 200)
 	if got := number(t, r, "data", "latest_version"); got != 4 {
 		t.Errorf("another caller was answered with version %d", got)
 	}
-	// What a caller may no longer do it is not told again.
+	// A response is not replayed to a caller that has since lost permission.
 	n.Policy("rotator", `path "transit/keys/web/rotate" { capabilities = ["read"] }`)
 	wantError(t, rotate(other, nil, onceHeader, "k"), 403, "permission_denied")
 
-	// What changes nothing ignores the key.
+	// Requests that change no state ignore the key.
 	sign := func() string {
 		return wantStatus(t, n.Do("POST", "transit/sign/web", n.Root(), object{"input": "aGk="}, onceHeader, "s"), 200).Text("data", "signature")
 	}
@@ -295,15 +296,14 @@ func TestAnIdempotencyKeyBelongsToOneRequestOfOneCaller(t *testing.T) {
 	wantStatus(t, n.Do("GET", "transit/keys/web", n.Root(), nil, onceHeader, "s"), 200)
 	wantStatus(t, rotate(n.Root(), nil, onceHeader, "s"), 200)
 
-	// A refusal is not remembered: once the reason is gone, the request works.
+	// Refusals are not remembered, so a retry succeeds once the cause is fixed.
 	early := func() apitest.Reply { return n.Do("POST", "transit/keys/late/rotate", n.Root(), nil, onceHeader, "e") }
 	wantError(t, early(), 400, "key_not_found")
 	n.Must("transit/keys/late", object{"type": "ed25519"})
 	wantStatus(t, early(), 200)
 }
 
-// A request that found nothing to change is remembered too: sent again, it does not undo what
-// somebody else changed in between.
+// A no-op write is remembered too, so retrying it does not undo another client's later change.
 func TestARepeatOfWhatChangedNothingUndoesNothing(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -314,7 +314,7 @@ func TestARepeatOfWhatChangedNothingUndoesNothing(t *testing.T) {
 	for i, c := range []struct {
 		method, path string
 		body         any
-		since        func() // what somebody else does between the two
+		since        func() // another client's change between the two attempts
 		read         string
 		member, want string
 	}{

@@ -19,8 +19,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// Whoever asks first has the wrapping key made, and all get that one, now and for the
-// life of the cluster.
+// The wrapping key is generated on first use. All callers get the same key for the life of the
+// cluster.
 func TestThereIsOneWrappingKey(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -65,8 +65,7 @@ func TestThereIsOneWrappingKey(t *testing.T) {
 	}
 }
 
-// A key from elsewhere goes on as it did: what it signed verifies, and what it signs
-// verifies with its public key.
+// An imported key keeps its public key and verifies signatures made before the import.
 func TestAnImportedKeyGoesOn(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -103,7 +102,7 @@ func TestAnImportedKeyGoesOn(t *testing.T) {
 	}
 	n.Must("transit/encrypt/aes256-gcm96", object{"plaintext": "aGk="})
 
-	// Versions come from where the ones before came from.
+	// New versions of an imported key must be imported too, unless rotation was allowed.
 	wantText(t, wantError(t, n.Post("transit/keys/web/rotate", n.Root(), nil), 400, "rotation_not_allowed"), "imported key web does not allow rotation")
 	wantError(t, n.Post("transit/keys/web/config", n.Root(), object{"auto_rotate_period": "24h"}), 400, "rotation_not_allowed")
 	next := newEC(t, elliptic.P256())
@@ -224,8 +223,8 @@ func TestKeysThatAreNotImported(t *testing.T) {
 	}
 }
 
-// An issuer goes on with the key of the former one: tokens of then verify here, and
-// new ones verify where the old key is known.
+// An issuer with an imported key verifies the previous signer's tokens, and its new tokens verify
+// against the same public key.
 func TestAnIssuerGoesOnWithAnImportedKey(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -271,7 +270,7 @@ func TestAnIssuerGoesOnWithAnImportedKey(t *testing.T) {
 			verifiedElsewhere(t, n, name, c.alg, kid, now.Text("data", "token"))
 		}
 		wantText(t, wantError(t, n.Post("jwt/rotate/"+name, n.Root(), object{"import": object{"ciphertext": o.wrapped(c.next), "kid": kid}}), 400, "bad_request"), "has, or had, this kid")
-		if c.alg != "HS512" { // whose keys cannot be compared
+		if c.alg != "HS512" { // HMAC keys have no public key to compare
 			wantText(t, wantError(t, n.Post("jwt/rotate/"+name, n.Root(), object{"import": object{"ciphertext": o.wrapped(c.key), "kid": "other"}}), 400, "bad_request"), "is version 1 of "+name)
 		}
 		r = n.Must("jwt/rotate/"+name, object{"import": object{"ciphertext": o.wrapped(c.next), "kid": "next-of-" + name}})
@@ -287,7 +286,7 @@ func TestAnIssuerGoesOnWithAnImportedKey(t *testing.T) {
 				t.Errorf("%s: after the rotation: %s", c.alg, r)
 			}
 		}
-		n.Must("jwt/rotate/"+name, nil) // one made here follows
+		n.Must("jwt/rotate/"+name, nil) // a generated version can follow an imported one
 		if r := n.Get("transit/keys/"+name, n.Root()); r.At("data", "imported_key") != false {
 			t.Errorf("%s: %s", c.alg, r)
 		}

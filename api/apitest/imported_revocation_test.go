@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// The cases share a node, because its wrapping key is slow to make.
+// The subtests share a node because generating its wrapping key is slow.
 func TestRevocationsUnderImportedKeys(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -105,7 +105,7 @@ func wantReasonAt(t *testing.T, n *apitest.Node, issuer, token, want string) {
 	}
 }
 
-// wantWarning looks for a text in the warnings of the body and of the header.
+// wantWarning checks that a warning in the body or the headers contains text.
 func wantWarning(t *testing.T, r apitest.Reply, text string) {
 	t.Helper()
 	if !strings.Contains(fmt.Sprint(r.At("warnings"), r.Header.Values("X-Signet-Warning")), text) {

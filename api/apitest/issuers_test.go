@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// newIssuer makes an issuer with a URL of its own.
+// newIssuer creates an issuer whose URL is derived from its name.
 func newIssuer(t *testing.T, n *apitest.Node, name string, more object) apitest.Reply {
 	t.Helper()
 	body := object{"issuer": "https://" + name + ".example"}
@@ -20,7 +20,7 @@ func newIssuer(t *testing.T, n *apitest.Node, name string, more object) apitest.
 	return n.Must("jwt/issuers/"+name, body)
 }
 
-// versionOf is a version of an issuer's key, by its place in the answer.
+// versionOf returns the key version at an index in an issuer response, or nil.
 func versionOf(r apitest.Reply, place int) map[string]any {
 	list, _ := r.At("data", "versions").([]any)
 	if place >= len(list) {
@@ -180,7 +180,7 @@ func TestIssuerSettingsChangeAlone(t *testing.T) {
 	for name, value := range map[string]string{"issuer": "https://other.example", "alg": "ES384", "key_type": "ed25519"} {
 		wantText(t, wantError(t, put(object{name: value}), 400, "bad_request"), "for life")
 	}
-	// The same again changes nothing, and is no write.
+	// Sending the current values does not cause a write.
 	same := wantStatus(t, put(object{"issuer": "https://acme.example", "alg": "ES256", "key_type": "ecdsa-p256", "leeway": "30s"}), 200)
 	if !reflect.DeepEqual(same.At("data"), made.At("data")) || len(records(t, n, ofRequest(same))) != 1 {
 		t.Errorf("%s after %s", same, made)
@@ -192,10 +192,10 @@ func TestIssuerSettingsChangeAlone(t *testing.T) {
 			t.Errorf("age %d, lead %d, period %d, want %d, %d, %d", a, l, p, age, lead, period)
 		}
 	}
-	want(put(object{"jwks_max_age": "10m"}), 600, 1200, 0)                     // raises the lead that nobody chose
-	want(put(object{"jwks_max_age": "1m"}), 60, 1200, 0)                       // and does not lower it
-	wantError(t, put(object{"jwks_max_age": "11m"}), 400, "bad_request")       // nor raises one that it does not follow from
-	want(put(object{"rotation": object{"period": "720h"}}), 60, 1200, 2592000) // alone
+	want(put(object{"jwks_max_age": "10m"}), 600, 1200, 0)                     // raises the default lead time
+	want(put(object{"jwks_max_age": "1m"}), 60, 1200, 0)                       // but never lowers it
+	wantError(t, put(object{"jwks_max_age": "11m"}), 400, "bad_request")       // or raises one that is no longer the default
+	want(put(object{"rotation": object{"period": "720h"}}), 60, 1200, 2592000) // changes only the period
 	want(put(object{"rotation": object{"lead_time": "2m"}, "deletion_allowed": true}), 60, 120, 2592000)
 	r := put(object{"jwks_uri": "https://cdn.example/k?v=1", "rotation": object{"period": 0}})
 	want(r, 60, 120, 0)
@@ -224,10 +224,10 @@ func TestADeletedIssuerComesBackWhole(t *testing.T) {
 	weak := n.Allow("deleter", "jwt/issuers/acme", "delete")
 	wantError(t, n.Do("DELETE", "jwt/issuers/acme?grace=1h", weak, nil), 403, "permission_denied")
 	wantStatus(t, n.Do("DELETE", "jwt/issuers/acme", weak, nil), 204)
-	wantStatus(t, remove(""), 204) // again changes nothing
+	wantStatus(t, remove(""), 204) // deleting again is a no-op
 	wantError(t, remove("?grace=8d"), 400, "bad_request")
 
-	// Nothing of it is there.
+	// The deleted issuer is unavailable on every route.
 	wantText(t, wantError(t, n.Get("jwt/issuers/acme", n.Root()), 404, "not_found"), "can be undeleted")
 	wantError(t, n.Do("LIST", "jwt/issuers", n.Root(), nil), 404, "not_found")
 	for _, path := range []string{"/issuers/acme/jwks.json", "/issuers/acme/.well-known/openid-configuration", "/.well-known/oauth-authorization-server/issuers/acme"} {
@@ -238,7 +238,7 @@ func TestADeletedIssuerComesBackWhole(t *testing.T) {
 	wantError(t, n.Do("PUT", "jwt/issuers/acme", n.Root(), object{"leeway": 1}), 400, "key_deleted")
 	wantError(t, n.Do("PUT", "jwt/issuers/acme/profiles/x", n.Root(), object{}), 400, "key_deleted")
 	wantError(t, n.Do("DELETE", "jwt/issuers/acme/profiles/access", n.Root(), nil), 400, "key_deleted")
-	wantError(t, n.Do("PUT", "jwt/issuers/b", n.Root(), object{"issuer": "https://acme.example"}), 400, "bad_request") // its URL stays its own
+	wantError(t, n.Do("PUT", "jwt/issuers/b", n.Root(), object{"issuer": "https://acme.example"}), 400, "bad_request") // its URL stays reserved
 	wantError(t, n.Post("transit/keys/acme/undelete", n.Root(), nil), 400, "key_bound_to_issuer")
 	wantError(t, n.Do("DELETE", "transit/keys/acme?grace=0", n.Root(), nil), 400, "key_bound_to_issuer")
 	if r := wantStatus(t, n.Do("GET", "jwt/issuers?list=true&deleted=true", n.Root(), nil), 200); r.At("data", "key_info", "acme", "destroy_time") == nil {
@@ -266,7 +266,7 @@ func TestADeletedIssuerIsDestroyedWithItsKey(t *testing.T) {
 	})
 	wantError(t, n.Post("jwt/issuers/acme/undelete", n.Root(), nil), 400, "issuer_not_found")
 	wantError(t, n.Get("transit/keys/acme", n.Root()), 404, "not_found")
-	r := newIssuer(t, n, "acme", nil) // whose versions go on above
+	r := newIssuer(t, n, "acme", nil) // version numbers continue
 	if v := versionOf(r, 0); fmt.Sprint(v["version"]) != "2" || number(t, r, "data", "active_version") != 2 {
 		t.Errorf("%s", r)
 	}
@@ -291,7 +291,7 @@ func TestIssuersSurviveARestartAndAKill(t *testing.T) {
 		wantError(t, n.Get("/issuers/acme/jwks.json", ""), 503, "sealed")
 		n.Unseal()
 		after := n.Get("jwt/issuers/acme", n.Root())
-		// The profile was written after.
+		// The revision is 2 because writing the profile incremented it.
 		if !reflect.DeepEqual(after.At("data", "versions"), made.At("data", "versions")) || number(t, after, "data", "revision") != 2 {
 			t.Errorf("%s after %s", after, made)
 		}
@@ -306,7 +306,8 @@ func TestIssuersSurviveARestartAndAKill(t *testing.T) {
 	wantStatus(t, n.Post("jwt/issuers/gone/undelete", n.Root(), nil), 200)
 }
 
-// Policies go by the path. Nobody learns without one what there is.
+// Issuer routes are authorized by path. A caller without permission cannot tell which issuers
+// exist.
 func TestPoliciesOnIssuers(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -330,13 +331,13 @@ func TestPoliciesOnIssuers(t *testing.T) {
 	wantStatus(t, n.Do("LIST", "jwt/issuers/acme/profiles", lister, nil), 200)
 	wantError(t, n.Get("jwt/issuers/acme", lister), 403, "permission_denied")
 	wantError(t, n.Get("jwt/issuers/acme/profiles/access", lister), 403, "permission_denied")
-	// create makes, and changes nothing that is there; update does both.
+	// The create capability does not allow changing an existing issuer or profile.
 	maker := n.Allow("maker", "jwt/issuers/*", "create")
 	wantStatus(t, n.Do("PUT", "jwt/issuers/b", maker, object{"issuer": "https://b.example"}), 200)
 	wantError(t, n.Do("PUT", "jwt/issuers/b", maker, object{"leeway": 1}), 403, "permission_denied")
 	wantStatus(t, n.Do("PUT", "jwt/issuers/b/profiles/p", maker, object{}), 200)
 	wantError(t, n.Do("PUT", "jwt/issuers/b/profiles/p", maker, object{}), 403, "permission_denied")
-	// Rights on transit are none here, and the other way round.
+	// Transit permissions grant nothing on JWT routes, and vice versa.
 	transit := n.Allow("transit-all", "transit/*", "create", "read", "update", "delete", "list", "sudo")
 	wantError(t, n.Do("PUT", "jwt/issuers/c", transit, object{"issuer": "https://c.example"}), 403, "permission_denied")
 	owner := n.Allow("owner", "jwt/*", "create", "read", "update", "delete", "list", "sudo")

@@ -13,12 +13,11 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// between is somebody at the address of a node of the cluster, whose certificate is
-// good. It keeps what it is sent.
+// between stands in for a cluster node at a trusted address and records all requests.
 type between struct {
 	mu    sync.Mutex
 	heard []byte
-	admit func(body []byte) []byte // what it answers to a request to join
+	admit func(body []byte) []byte // builds the response to a join request
 }
 
 func (b *between) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -37,8 +36,8 @@ func (b *between) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNotFound)
 }
 
-// A node that joins hands its token to nobody: not to who took the place of a node of
-// the cluster, and not to who passes everything on. What comes back altered is refused.
+// A joining node never reveals its join token, either to an impostor or to a relaying proxy. It
+// rejects a response that was tampered with.
 func TestAJoinTokenIsGivenToNobody(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 1)
@@ -71,7 +70,7 @@ func TestAJoinTokenIsGivenToNobody(t *testing.T) {
 		return n.Do(http.MethodPost, "sys/storage/raft/join", "", object{"leader_api_addr": server.URL, "join_token": token})
 	}
 	wantText(t, wantError(t, join(), 400, "invalid_credentials"), "not of the cluster")
-	// With everything from the cluster itself, but for another address of the leader.
+	// Relay the cluster's real response, but alter the membership in it.
 	stranger.admit = answer(func(data map[string]any) {
 		roster, err := base64.StdEncoding.DecodeString(data["roster"].(string))
 		must(t, err)

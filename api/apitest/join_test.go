@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// retryJoin is the block of a configuration file that lets a node join.
+// retryJoin returns a retry_join configuration block.
 func retryJoin(leader, tokenFile, caFile string) string {
 	ca := ""
 	if caFile != "" {
@@ -24,8 +24,8 @@ func joins(n *apitest.Node, leader *apitest.Node, token string) apitest.Reply {
 	return n.Do(http.MethodPost, "sys/storage/raft/join", "", object{"leader_api_addr": leader.URL(), "join_token": token})
 }
 
-// A configured node joins by itself, through any node of the cluster, as soon as its
-// token file is there and is nobody else's, without a restart.
+// A node with retry_join joins through any member, without a restart, as soon as its token file
+// exists and has private permissions.
 func TestRetryJoin(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 2)
@@ -50,7 +50,7 @@ func TestRetryJoin(t *testing.T) {
 	c.Settle()
 	wantStatus(t, n.Post("transit/keys/third", c.Nodes[0].Root(), object{"type": "ed25519"}), 200)
 
-	// It starts again as what it is: the block and the used token do no harm.
+	// After a restart, the leftover retry_join block and used token are harmless.
 	n.Restart()
 	c.Unseal(n)
 	c.Settle()
@@ -59,7 +59,7 @@ func TestRetryJoin(t *testing.T) {
 	}
 }
 
-// Over TLS the node asks only who has a certificate of the CA that it was given.
+// Over TLS, a node joins only through a server whose certificate chains to the configured CA.
 func TestRetryJoinOverTLS(t *testing.T) {
 	t.Parallel()
 	cert, key := certificate(t)
@@ -86,8 +86,8 @@ func TestRetryJoinOverTLS(t *testing.T) {
 	wantStatus(t, n.Post("transit/keys/replica", c.Nodes[0].Root(), object{"type": "ed25519"}), 200)
 }
 
-// Nobody joins without a token that this cluster made for this node and that nobody
-// else used, and no node joins another cluster than its token's.
+// Joining requires an unused token that this cluster issued for this node. A node joins only the
+// cluster that issued its token.
 func TestJoinRefusals(t *testing.T) {
 	t.Parallel()
 	a, b := apitest.NewCluster(t, 1), apitest.NewCluster(t, 1)
@@ -96,13 +96,13 @@ func TestJoinRefusals(t *testing.T) {
 	n := a.Add("n2")
 	n.Start()
 	good, others := a.JoinToken("n2", false), b.JoinToken("n2", false)
-	again := a.JoinToken("n2", false) // before anybody of that id is a member
+	again := a.JoinToken("n2", false) // issued before n2 is a member
 
 	wantText(t, wantError(t, joins(n, first, "nonsense"), 400, "bad_request"), "no join token")
 	wantText(t, wantError(t, joins(n, first, ""), 400, "bad_request"), "join_token is missing")
-	wantError(t, joins(n, first, others), 400, "invalid_credentials")                  // of another cluster
-	wantError(t, joins(n, b.Nodes[0], good), 400, "invalid_credentials")               // led to another cluster
-	wantError(t, joins(n, first, good[:10]+"A"+good[11:]), 400, "invalid_credentials") // of no token
+	wantError(t, joins(n, first, others), 400, "invalid_credentials")                  // another cluster's token
+	wantError(t, joins(n, b.Nodes[0], good), 400, "invalid_credentials")               // sent to the wrong cluster
+	wantError(t, joins(n, first, good[:10]+"A"+good[11:]), 400, "invalid_credentials") // unknown token ID
 	wantError(t, joins(n, first, a.JoinToken("n7", false)), 400, "invalid_credentials")
 	forged := good[:strings.LastIndex(good, ".")] + others[strings.LastIndex(others, "."):]
 	wantText(t, wantError(t, joins(n, first, forged), 400, "invalid_credentials"), "not of the cluster that made the join token")
@@ -114,7 +114,7 @@ func TestJoinRefusals(t *testing.T) {
 	a.Admitted(n)
 
 	wantText(t, wantError(t, first.Post("sys/storage/raft/join-token", root, object{"node_id": "n2"}), 400, "bad_request"), "is a member already")
-	// Another node that says it is n2: with the used token, and with one that is not.
+	// A second node claims to be n2, first with the used token and then with an unused one.
 	twin := a.Add("n2")
 	twin.Start()
 	wantError(t, joins(twin, first, good), 400, "invalid_credentials")
@@ -122,18 +122,18 @@ func TestJoinRefusals(t *testing.T) {
 	twin.Stop()
 	a.Settle()
 
-	// Removed is for good: the data of the first life does not come back.
+	// Removal is permanent: the node cannot rejoin with its old data.
 	wantStatus(t, first.Post("sys/storage/raft/remove-peer", root, asked("n2")), 204)
 	wantError(t, joins(n, first, good), 400, "already_initialized")
 	n.Stop()
-	// A node without a cluster port joins nobody.
+	// A node without a cluster port cannot join.
 	alone := apitest.New(t, apitest.Uninitialized())
 	wantText(t, wantError(t, joins(alone, first, a.JoinToken("n9", false)), 400, "bad_request"), "cluster_addr")
 	wantStatus(t, first.Post("transit/keys/still", root, object{"type": "ed25519"}), 200)
 }
 
-// A node that was removed does not come back with the join token of its first life, also
-// when another one with its id has come and gone since.
+// A removed node cannot rejoin with its original token, even after another node with the same ID
+// has joined and been removed.
 func TestAUsedJoinTokenBringsNobodyBack(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 1, apitest.Durability("os"))
@@ -168,7 +168,7 @@ func TestAUsedJoinTokenBringsNobodyBack(t *testing.T) {
 	back()
 }
 
-// Whoever is asked, sys/ha-status and sys/leader name the leader.
+// sys/ha-status and sys/leader name the leader on every node.
 func TestHAStatus(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 2)
@@ -202,7 +202,7 @@ func TestHAStatus(t *testing.T) {
 	wantError(t, c.Nodes[1].Get("sys/ha-status", weak), 403, "permission_denied")
 }
 
-// A join token that was put where its id belongs is in no log.
+// A join token passed by mistake in place of its ID is not logged.
 func TestAJoinTokenInThePlaceOfItsID(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 1)

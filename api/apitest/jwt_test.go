@@ -19,7 +19,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// mintable makes an issuer with the profile "access".
+// mintable creates an issuer with a profile named "access".
 func mintable(n *apitest.Node, name, alg string, profile object) {
 	n.Must("jwt/issuers/"+name, object{"issuer": "https://" + name + ".example", "alg": alg})
 	n.Must("jwt/issuers/"+name+"/profiles/access", profile)
@@ -37,8 +37,7 @@ func part(t *testing.T, token string, at int) []byte {
 	return raw
 }
 
-// Tokens of every asymmetric algorithm verify by the published keys alone, in a
-// library that is not ours.
+// go-jose verifies tokens of every asymmetric algorithm using only the published keys.
 func TestTokensVerifyByThePublishedKeys(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -80,8 +79,8 @@ func TestTokensVerifyByThePublishedKeys(t *testing.T) {
 	}
 }
 
-// What is refused to be signed, over the wire: the status, the code, and the name of
-// what is wrong, but never what was sent there.
+// A refused signing request gets the right status and code. The error names the offending field but
+// does not echo claim values.
 func TestWhatAProfileRefuses(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -122,7 +121,7 @@ func TestWhatAProfileRefuses(t *testing.T) {
 		"no batch":             {`{"batch_input":{}}`, "bad_request", "batch_input"},
 	} {
 		r := wantError(t, n.Do("POST", "jwt/sign/acme/access", n.Root(), c.body), 400, c.code)
-		// Audiences and scopes are named; what stands in a claim is not repeated.
+		// Errors may quote audiences and scopes, but no other values.
 		if !strings.Contains(r.Errors(), c.says) || c.says != canary && strings.Contains(string(r.Body), canary) {
 			t.Errorf("%s: %s", name, r)
 		}
@@ -147,7 +146,7 @@ func auditText(t *testing.T, n *apitest.Node) string {
 	return b.String()
 }
 
-// A permission is to mint one profile, and to verify for one issuer.
+// Permission to sign is granted per profile, and permission to verify per issuer.
 func TestATokenIsMintedByPolicy(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -167,11 +166,11 @@ func TestATokenIsMintedByPolicy(t *testing.T) {
 		t.Error(v)
 	}
 	wantError(t, n.Post("jwt/verify/other", checker, object{"token": token}), 403, "permission_denied")
-	// Nobody signs bytes that look like a token with the issuer's key.
+	// Transit cannot be used to forge a token with the issuer's key.
 	wantError(t, n.Post("transit/sign/acme", n.Root(), object{"input": b64("x")}), 400, "key_bound_to_issuer")
 }
 
-// Tokens that an attacker makes out of what is public, or out of a good token.
+// Tokens forged from public information or from a valid token are rejected.
 func TestForgedTokensAreNotActive(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -318,7 +317,7 @@ func TestABatchOfTokensOverTheWire(t *testing.T) {
 	wantError(t, n.Post("jwt/sign/acme/access", n.Root(), object{"batch_input": make([]object, 1001)}), 400, "bad_request")
 }
 
-// Tokens live on through a kill and a restart; no token is in any file or log.
+// Tokens remain valid after a kill and restart, and appear in no file or log.
 func TestTokensOutliveTheNode(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -351,7 +350,7 @@ func TestTokensOutliveTheNode(t *testing.T) {
 	}
 }
 
-// tokensOfIssuers has issuers of both kinds of keys sign and verify.
+// tokensOfIssuers signs and verifies JWTs with a symmetric and an asymmetric issuer.
 func (w *watcher) tokensOfIssuers(ok func(apitest.Reply) apitest.Reply) {
 	root := w.n.Root()
 	for _, alg := range []string{"HS256", "ES256"} {

@@ -19,11 +19,9 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// I1 and I4: the process is killed in the middle of a stream of writes and
-// signatures from several clients, again and again on the same data. Whatever was
-// acknowledged is there afterwards, with the very public keys that were answered;
-// what was under way is there or is not; and every signature that left has its
-// record.
+// The node is killed repeatedly while several clients write and sign (invariants I1 and I4). Every
+// acknowledged write must survive with the same public keys, in-flight writes must be atomic, and
+// every returned signature must have an audit record.
 func TestKillLosesNothingThatWasAcknowledged(t *testing.T) {
 	t.Parallel()
 	rounds := 6
@@ -31,7 +29,7 @@ func TestKillLosesNothingThatWasAcknowledged(t *testing.T) {
 		rounds = 50
 	}
 	n := apitest.New(t)
-	done := map[string]int{} // kind of effect → how many were acknowledged
+	done := map[string]int{} // operation → acknowledged count
 	for round := range rounds {
 		interrupt(t, n, round, done, func() {
 			n.Kill()
@@ -46,8 +44,8 @@ func TestKillLosesNothingThatWasAcknowledged(t *testing.T) {
 	}
 }
 
-// A stop and a seal in the middle of the same stream lose nothing either, and leave
-// no intent without its outcome: CheckAll allows that to a killed process alone.
+// Stopping or sealing under the same load loses nothing either. Every intent record must also have
+// an outcome; CheckAll excuses a missing outcome only after a kill.
 func TestStopAndSealLoseNothingThatWasAcknowledged(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -68,8 +66,8 @@ func TestStopAndSealLoseNothingThatWasAcknowledged(t *testing.T) {
 	t.Logf("acknowledged: %v", done)
 }
 
-// interrupt lets clients work, does something to the node that leaves it sealed,
-// unseals it, and asks for everything that was acknowledged.
+// interrupt runs clients, calls act, which must leave the node sealed, then unseals the node and
+// checks all acknowledged writes.
 func interrupt(t *testing.T, n *apitest.Node, round int, done map[string]int, act func()) {
 	t.Helper()
 	var acknowledged atomic.Int64
@@ -104,27 +102,26 @@ func interrupt(t *testing.T, n *apitest.Node, round int, done map[string]int, ac
 	}
 }
 
-// worker is one client with keys, tokens and a policy of its own, so that it knows
-// what must be there.
+// worker is a client with its own keys, tokens and policy, so it knows their expected state.
 type worker struct {
 	n    *apitest.Node
 	name string
 	root string
-	err  error // what no client should see
+	err  error // an unexpected response
 
-	certain bool           // the last write was refused with a code that says that nothing happened
-	all     *atomic.Int64  // what was acknowledged to all workers
-	done    map[string]int // kind of effect → how many were acknowledged
+	certain bool           // the last write failed with a code that guarantees no effect
+	all     *atomic.Int64  // acknowledged requests across all workers
+	done    map[string]int // operation → acknowledged count
 
-	order      []string            // the keys, as they were made
-	maybeKey   string              // whose creation or rotation was under way
+	order      []string            // key names in creation order
+	maybeKey   string              // key with a create or rotate in flight
 	keys       map[string][]string // key → public keys of its versions, from 1
 	minimum    map[string]int64    // key → acknowledged min_decryption_version
-	maybeMin   string              // a key whose config was under way
-	policy     string              // the text last acknowledged, "" for none
-	maybe      string              // the text that was under way
-	tokens     map[string]bool     // token → it is alive
-	maybeToken string              // whose revocation was under way
+	maybeMin   string              // key with a config change in flight
+	policy     string              // last acknowledged policy text, or ""
+	maybe      string              // policy text in flight
+	tokens     map[string]bool     // token → whether it is still valid
+	maybeToken string              // token with a revocation in flight
 	signatures []made
 	boxes      []made // ciphertexts
 }
@@ -150,11 +147,11 @@ func (w *worker) run() {
 				w.err = err
 			}
 		}
-		return // the node is gone, or sealed
+		return // the node is down or sealed
 	}
 }
 
-// refusal is an answer that is no success. None is expected.
+// refusal is an error that wraps an unsuccessful response.
 type refusal struct{ r apitest.Reply }
 
 func (e *refusal) Error() string { return e.r.String() }
@@ -210,7 +207,7 @@ func (w *worker) create() error {
 	return nil
 }
 
-// pick is a key of the worker; signing says of which kind.
+// pick returns a random signing or encryption key, and reports whether it found one.
 func (w *worker) pick(signing bool) (string, bool) {
 	for range 10 {
 		name := w.order[rand.IntN(len(w.order))]
@@ -257,7 +254,7 @@ func (w *worker) writePolicy(i int) error {
 	return err
 }
 
-// token makes a token, and revokes one of those that are there now and then.
+// token creates a token and sometimes revokes an earlier one.
 func (w *worker) token() error {
 	for token, alive := range w.tokens {
 		if !alive || len(w.tokens)%2 == 1 {
@@ -306,7 +303,7 @@ func (w *worker) encrypt(i int) error {
 	return err
 }
 
-// check says what was acknowledged and is not there.
+// check returns an error for each acknowledged write that was lost.
 func (w *worker) check() []error {
 	var lost []error
 	fail := func(format string, args ...any) {
@@ -374,7 +371,7 @@ func (w *worker) check() []error {
 	return lost
 }
 
-// verifies judges a signature by the public key that was answered.
+// verifies reports whether a signature matches the public key that the node returned earlier.
 func (w *worker) verifies(s made) bool {
 	versions := w.keys[s.key]
 	if s.version < 1 || s.version > len(versions) {

@@ -10,17 +10,17 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// leads hands the lead to a node. It returns as soon as that one leads.
+// leads transfers leadership to n. Unlike Cluster.TransferTo, it does not wait for a commit.
 func leads(t *testing.T, c *apitest.Cluster, through, n *apitest.Node) {
 	t.Helper()
 	c.Eventually(n.ID()+" leads", func() bool {
 		r, err := through.Send(http.MethodPut, "sys/step-down", c.Nodes[0].Root(), asked(n.ID()))
-		return err == nil && (r.Status == 204 || r.Status == 400) // 400: it leads already
+		return err == nil && (r.Status == 204 || r.Status == 400) // 400 means that n is already the leader
 	})
 }
 
-// servesOn writes through a node, and then finds every node serving for longer than
-// leases of before last.
+// servesOn writes through n and checks that all nodes still serve after earlier leases have
+// expired.
 func servesOn(t *testing.T, c *apitest.Cluster, n *apitest.Node, key string) {
 	t.Helper()
 	alive := func() {
@@ -40,8 +40,8 @@ func servesOn(t *testing.T, c *apitest.Cluster, n *apitest.Node, key string) {
 	c.Settle()
 }
 
-// A node that loses the lead and has it again before it looked, and nobody else did
-// anything with it, leads anew: it grants leases under its own term.
+// A node loses and regains leadership before it notices, with no writes in between. It must treat
+// this as a new leadership and grant leases under the new term.
 func TestTheLeadComesBackAtOnce(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -53,9 +53,9 @@ func TestTheLeadComesBackAtOnce(t *testing.T) {
 	}
 }
 
-// A leader that was stopped, lost the lead, and has it again as soon as it runs, leads
-// anew: it numbers its commands above those that the other leader made, or every node
-// would stop at them, now and at each start.
+// A frozen leader is replaced, then regains leadership as soon as it resumes. It must number its
+// commands above the interim leader's. Otherwise every node would halt on them, even after a
+// restart.
 func TestTheLeadComesBackToOneThatWasStopped(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -74,7 +74,7 @@ func stopAndLead(t *testing.T, c *apitest.Cluster, i int) {
 		return err == nil && r.Status == 200
 	})
 	given := make(chan bool, 1)
-	go func() { // asks until the node that was stopped answers
+	go func() { // retry until the frozen node responds
 		for end := time.Now().Add(10 * time.Second); time.Now().Before(end); {
 			r, err := others[1].Send(http.MethodPut, "sys/step-down", root, asked(home.ID()))
 			if err == nil && r.Status == 204 {

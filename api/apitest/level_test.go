@@ -7,8 +7,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// nextRelease is a build one feature level above this one: rate limits are written by
-// another command, which this build does not know.
+// nextRelease is a build one feature level ahead. It writes rate limits with a command that the
+// current build does not know.
 var nextRelease = apitest.Changed(
 	apitest.Edit{File: "kms/state/level.go", Old: "const Level uint64 = 3\n", New: "const Level uint64 = 4\n"},
 	apitest.Edit{File: "kms/state/level.go", Old: "\tcase k > KindCommitRestore:", New: "\tcase k == 250:\n\t\treturn 4\n\tcase k > KindCommitRestore:"},
@@ -27,9 +27,8 @@ func (c *PutNextQuota) apply(tx *txn) error { return (&PutQuota{c.Quota}).apply(
 
 const tooOld = "this build is too old for the cluster"
 
-// A cluster is upgraded node by node, under load. What only the next release knows is
-// refused while a node of this one is there, and works as soon as none is; then this
-// one is refused.
+// A cluster is upgraded node by node under load. A new feature is refused until the last node is
+// upgraded. After that, the old build is refused.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
 	next := nextRelease.Path(t)
@@ -59,10 +58,9 @@ func TestRollingUpgrade(t *testing.T) {
 			wantText(t, r, "feature level 4 of the cluster, which is at 3")
 			wantText(t, r, "node "+old.ID()+" (version ")
 		}
-		wantStatus(t, limit(old), 204) // as it always did
+		wantStatus(t, limit(old), 204) // the old command still works
 	}
-	// The lead goes to a node of each kind, and nothing is known of what the others
-	// know but what they say.
+	// Try an old and a new leader. Each must learn the other nodes' levels from their reports.
 	for _, n := range []*apitest.Node{c.Nodes[2], c.Nodes[0]} {
 		c.TransferTo(n)
 		load.goesOnFor(30)
@@ -80,7 +78,7 @@ func TestRollingUpgrade(t *testing.T) {
 	load.finish()
 	sameDigest(t, c)
 
-	// Nobody goes back, and nobody of this release comes in.
+	// Members cannot be downgraded, and nodes with the old build cannot join.
 	back := c.Nodes[2]
 	back.Stop()
 	back.RunWith("")
@@ -99,13 +97,13 @@ func TestRollingUpgrade(t *testing.T) {
 	stranger.Stop()
 	stranger.RunWith(next)
 	stranger.Start()
-	wantStatus(t, joins(stranger, leader, token), 200) // the token is not spent
+	wantStatus(t, joins(stranger, leader, token), 200) // the refusal did not consume the token
 	c.Admitted(stranger)
 	c.Settle()
 }
 
-// A node alone is its own last one: it rises at once. The log tells an older release
-// so, where there is no list of members beside it.
+// A single node raises its feature level immediately. It has no membership file, so an older build
+// detects the level from the raft log.
 func TestUpgradeOfANodeAlone(t *testing.T) {
 	t.Parallel()
 	next := nextRelease.Path(t)
@@ -115,7 +113,7 @@ func TestUpgradeOfANodeAlone(t *testing.T) {
 	n.RunWith(next)
 	n.Start()
 	n.Unseal()
-	wantStatus(t, n.Post("sys/quotas/rate-limit/all", n.Root(), object{"rate": 1e8}), 204) // at once: it waits for the level
+	wantStatus(t, n.Post("sys/quotas/rate-limit/all", n.Root(), object{"rate": 1e8}), 204) // the request waits for the level to rise
 	if h := n.Get("sys/health", ""); number(t, h, "feature_level") != 4 {
 		t.Errorf("health: %s", h)
 	}
@@ -132,7 +130,7 @@ func TestUpgradeOfANodeAlone(t *testing.T) {
 	}
 }
 
-// levels is the feature level of each node, and of the "cluster".
+// levels returns the feature levels by node ID, and the cluster's level under "cluster".
 func levels(t *testing.T, n *apitest.Node) map[string]int64 {
 	t.Helper()
 	r := wantStatus(t, n.Get("sys/storage/raft/configuration", n.Root()), 200)
@@ -145,7 +143,7 @@ func levels(t *testing.T, n *apitest.Node) map[string]int64 {
 	return out
 }
 
-// sameDigest waits until all nodes are at one index, and wants one state there.
+// sameDigest waits until all nodes reach the same index and checks that their state digests match.
 func sameDigest(t *testing.T, c *apitest.Cluster) {
 	t.Helper()
 	c.Eventually("all nodes are at one index with one digest", func() bool {

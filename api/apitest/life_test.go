@@ -9,7 +9,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// deletable makes a key that may be deleted.
+// deletable creates a key with deletion allowed and returns its path.
 func deletable(n *apitest.Node, name, typ string) string {
 	path := "transit/keys/" + name
 	n.Must(path, object{"type": typ})
@@ -19,7 +19,8 @@ func deletable(n *apitest.Node, name, typ string) string {
 
 func drop(n *apitest.Node, path, token string) apitest.Reply { return n.Do("DELETE", path, token, nil) }
 
-// deletedKey says when a deleted key was, and will be; "" and "" if it is none.
+// deletedKey returns a deleted key's deletion and destruction times, or empty strings if it is not
+// listed.
 func deletedKey(n *apitest.Node, name string) (deletion, destroy string) {
 	r := n.Do("LIST", "transit/keys?deleted=true", n.Root(), nil)
 	return r.Text("data", "key_info", name, "deletion_time"), r.Text("data", "key_info", name, "destroy_time")
@@ -56,8 +57,8 @@ func TestRefusalsOfDeleteUndeleteAndTrim(t *testing.T) {
 	wantError(t, n.Post("transit/keys/none/undelete", n.Root(), nil), 400, "key_not_found")
 	wantText(t, wantError(t, n.Post(path+"/undelete", n.Root(), nil), 400, "bad_request"), "not deleted")
 
-	wantStatus(t, drop(n, path, deleter), 204) // seven days need no sudo
-	wantStatus(t, drop(n, path, deleter), 204) // and once more is no error
+	wantStatus(t, drop(n, path, deleter), 204) // the default of seven days needs no sudo
+	wantStatus(t, drop(n, path, deleter), 204) // deleting again is not an error
 	wantText(t, wantError(t, drop(n, path+"?grace=30d", n.Root()), 400, "bad_request"), "deleted already")
 	wantError(t, n.Post(path+"/undelete", deleter, nil), 403, "permission_denied")
 	n.Must(path+"/undelete", nil)
@@ -84,7 +85,7 @@ func TestRefusalsOfDeleteUndeleteAndTrim(t *testing.T) {
 	}
 }
 
-// Every verb on a key refuses one that is deleted, for a single item and a batch.
+// Every operation refuses a deleted key, for single items and batches.
 func TestADeletedKeyIsRefusedEverywhere(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -111,7 +112,7 @@ func TestADeletedKeyIsRefusedEverywhere(t *testing.T) {
 					wantError(t, n.Do(method, path, n.Root(), nil), 400, "export_refused")
 				case method == "GET":
 					wantText(t, wantError(t, n.Do(method, path, n.Root(), nil), 404, "not_found"), "undeleted")
-				case strings.HasSuffix(path, "/state"): // refuses members that it does not know
+				case strings.HasSuffix(path, "/state"): // rejects unknown fields
 					wantText(t, wantError(t, n.Do(method, path, n.Root(), object{"version": 1, "state": "suspended"}), 400, "key_deleted"), "undelete")
 					refused++
 				default:
@@ -129,8 +130,7 @@ func TestADeletedKeyIsRefusedEverywhere(t *testing.T) {
 	wantError(t, n.Do("LIST", "transit/keys", n.Root(), nil), 404, "not_found")
 }
 
-// What is deleted is deleted after a restart, until it is undeleted with all its
-// versions; and what was undeleted stays.
+// Both deletion and undeletion survive a restart, and undeleting restores all versions.
 func TestADeletedKeyComesBackWhole(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -161,8 +161,8 @@ func TestADeletedKeyComesBackWhole(t *testing.T) {
 	wantError(t, n.Do("LIST", "transit/keys?deleted=true", n.Root(), nil), 404, "not_found")
 }
 
-// I8: a key whose grace period is over is destroyed, also when the node is killed
-// around that moment, and stays so; one that was undeleted in time is not.
+// A key is permanently destroyed when its grace period ends, even if the node is killed around that
+// time. A key that was undeleted in time survives (invariant I8).
 func TestDestroyedStaysDestroyed(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys())
@@ -192,7 +192,7 @@ func TestDestroyedStaysDestroyed(t *testing.T) {
 	eventually(t, "before is destroyed", func() bool { return gone("before") })
 	wantStatus(t, drop(n, "transit/keys/after?grace=10ms", n.Root()), 204)
 	eventually(t, "after is destroyed", func() bool { return gone("after") })
-	kill() // right after
+	kill() // right after it is destroyed
 	for _, name := range []string{"before", "after", "now"} {
 		if !gone(name) {
 			t.Errorf("%s is there again", name)
@@ -217,8 +217,7 @@ func TestDestroyedStaysDestroyed(t *testing.T) {
 	if len(byItself) == 0 || byItself[0].DisplayName != "auto-destroy" || byItself[0].Key == "" {
 		t.Errorf("records of the destructions: %+v", byItself)
 	}
-	// No clear key in any file: what is left of a destroyed one in the log on disk is
-	// sealed.
+	// No file contains a plaintext key. Remnants of destroyed keys in the raft log are encrypted.
 	found, _, err := keyScanner(t, n).Files(n.DataDir(), n.AuditDir())
 	if err != nil || len(found) != 0 {
 		t.Errorf("%v, %v", found, err)
@@ -271,7 +270,7 @@ func TestAThousandVersions(t *testing.T) {
 		t.Errorf("one version: %s", one)
 	}
 	r := n.Must("transit/sign/web", object{"input": "aGk=", "key_version": 1})
-	if r.Text("data", "signature") != first { // ed25519 signs alike each time
+	if r.Text("data", "signature") != first { // ed25519 is deterministic
 		t.Errorf("version 1 signs %s, did sign %s", r, first)
 	}
 	if r := n.Must("transit/verify/web", object{"input": "aGk=", "signature": first}); r.At("data", "valid") != true {

@@ -29,7 +29,7 @@ func raw(t *testing.T, n *apitest.Node, text string) net.Conn {
 	return conn
 }
 
-// answer reads one answer from a connection.
+// answer reads one response from conn.
 func answer(t *testing.T, conn net.Conn) apitest.Reply {
 	t.Helper()
 	resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
@@ -48,8 +48,7 @@ func head(method, path, token string, length int64) string {
 
 const mebibyte = 1 << 20
 
-// The limits stand before the body: it is judged by its head alone, and a
-// stranger's is not read at all.
+// Size limits and authentication are checked from the headers, before the body is read.
 func TestBodiesAreJudgedByTheirHead(t *testing.T) {
 	t.Parallel()
 	n := nodeWithKeys(t)
@@ -69,7 +68,7 @@ func TestBodiesAreJudgedByTheirHead(t *testing.T) {
 		wantError(t, answer(t, raw(t, n, c.head)), c.status, c.code)
 	}
 	over := io.LimitReader(endless('x'), 33*mebibyte)
-	r, err := n.Send("POST", "transit/sign/web", n.Root(), over) // chunked: no length is stated
+	r, err := n.Send("POST", "transit/sign/web", n.Root(), over) // chunked, so no Content-Length
 	if err == nil {
 		wantError(t, r, 413, "body_too_large")
 	} else if !errors.Is(err, io.EOF) && !strings.Contains(err.Error(), "reset") && !strings.Contains(err.Error(), "broken pipe") {
@@ -92,8 +91,8 @@ func (e endless) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// A length that is stated and not sent costs nothing: neither strangers nor callers
-// can use up the memory for bodies by promises.
+// A declared Content-Length reserves no memory, so no client can exhaust the body budget without
+// sending data.
 func TestPromisedBodiesCostNothing(t *testing.T) {
 	t.Parallel()
 	n := nodeWithKeys(t)
@@ -109,9 +108,8 @@ func TestPromisedBodiesCostNothing(t *testing.T) {
 	}
 }
 
-// All bodies together have a budget. Who would go beyond it is refused, and served
-// when others are done; strangers have a small one of their own, so they refuse
-// nobody else.
+// Request bodies share a memory budget. Requests beyond it are refused until memory is released.
+// Unauthenticated clients have a separate, small budget, so they cannot starve authenticated ones.
 func TestBodiesShareABudget(t *testing.T) {
 	t.Parallel()
 	n := nodeWithKeys(t)
@@ -121,10 +119,10 @@ func TestBodiesShareABudget(t *testing.T) {
 			conn := raw(t, n, head("POST", path, token, int64(size*mebibyte)))
 			for range size - 1 {
 				if _, err := io.WriteString(conn, part); err != nil {
-					break // refused in the middle
+					break // refused partway through
 				}
 			}
-			_, _ = io.WriteString(conn, part[1:]) // the last byte is missing
+			_, _ = io.WriteString(conn, part[1:]) // withhold the last byte
 			held = append(held, conn)
 		}
 		for _, conn := range held {
@@ -161,8 +159,7 @@ func TestBodiesShareABudget(t *testing.T) {
 	})
 }
 
-// One large batch of nothing does not take memory out of proportion, whoever sends
-// it.
+// A huge batch of empty items does not use disproportionate memory, whichever token sends it.
 func TestABatchIsBoundedWhileItIsRead(t *testing.T) {
 	t.Parallel()
 	n := nodeWithKeys(t)
@@ -176,14 +173,14 @@ func TestABatchIsBoundedWhileItIsRead(t *testing.T) {
 		}
 	}
 	if os.Getenv("SIGNET_TEST_RACE") == "1" {
-		return // the race detector takes most of the memory
+		return // the race detector dominates memory use
 	}
 	if peak := peakMemory(t, n); peak > 300 {
 		t.Errorf("the node took %d MiB for a batch that it refused", peak)
 	}
 }
 
-// peakMemory is the largest resident size of a node so far, in MiB.
+// peakMemory returns the node's peak resident set size in MiB.
 func peakMemory(t *testing.T, n *apitest.Node) int {
 	t.Helper()
 	content, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.Pid()))
@@ -198,7 +195,7 @@ func peakMemory(t *testing.T, n *apitest.Node) int {
 	return 0
 }
 
-// JSON is measured before it is decoded.
+// JSON nesting depth is checked before decoding.
 func TestJSONDepth(t *testing.T) {
 	t.Parallel()
 	n := nodeWithKeys(t)
@@ -219,7 +216,7 @@ func TestJSONDepth(t *testing.T) {
 	}
 }
 
-// Heads that are too large, too slow or no HTTP.
+// Oversized, slow and malformed request headers are rejected.
 func TestHeads(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -228,8 +225,8 @@ func TestHeads(t *testing.T) {
 
 	t.Run("over 64 KiB", func(t *testing.T) {
 		big := raw(t, n, "GET /v1/sys/health HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Big: "+strings.Repeat("x", 80<<10)+"\r\n\r\n")
-		// The rest of the head may meet a closed connection before the answer is
-		// read; served it is not.
+		// The connection may be reset before the client reads the 431. Either way the request is
+		// not served.
 		resp, err := http.ReadResponse(bufio.NewReader(big), nil)
 		if err == nil && resp.StatusCode != 431 {
 			t.Errorf("a head of 80 KiB: status %d", resp.StatusCode)
@@ -271,8 +268,7 @@ func TestHeads(t *testing.T) {
 	})
 }
 
-// A page in a browser can reach a development node under a name that resolves to
-// loopback: only loopback names are answered.
+// A development node accepts only loopback Host headers, which protects it against DNS rebinding.
 func TestADevNodeAnswersLoopbackNamesOnly(t *testing.T) {
 	t.Parallel()
 	n := apitest.Dev(t)

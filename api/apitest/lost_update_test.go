@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// racer is one of two that are sent at the same time.
+// racer is one of two concurrent requests.
 type racer struct {
 	node   int
 	token  string
@@ -19,7 +19,7 @@ type racer struct {
 	body   object
 }
 
-// acknowledged sends a request until it is not refused as one that may be tried again.
+// acknowledged sends the request, retrying for as long as the node is overloaded.
 func (q racer) acknowledged(t *testing.T, c *apitest.Cluster) apitest.Reply {
 	for {
 		r, err := c.Nodes[q.node].Send(q.method, q.path, q.token, q.body)
@@ -33,8 +33,8 @@ func (q racer) acknowledged(t *testing.T, c *apitest.Cluster) apitest.Reply {
 	}
 }
 
-// Of two changes that are made at the same time, on one node or on two, none undoes the
-// other: both were acknowledged, so both hold. The third node is asked over HTTP/2.
+// Two concurrent, acknowledged changes both take effect, whether they go to one node or two.
+// Requests to the third node use HTTP/2.
 func TestNoAcknowledgedChangeIsUndone(t *testing.T) {
 	t.Parallel()
 	const tries = 12
@@ -53,10 +53,10 @@ path "jwt/*" { capabilities = ["create"] }`})
 	remove := func(node int, path string) racer { return racer{node, root, "DELETE", path, nil} }
 	type race struct {
 		name string
-		path string // with the number of the try, where each has a record of its own
+		path string // %d is the attempt number, if each attempt has its own record
 		at   func(i int) (before object, one, two racer)
-		want map[string]string // members of data afterwards, nested ones with dots
-		gone bool              // the record may be gone as well
+		want map[string]string // expected data fields; dots separate nested names
+		gone bool              // a deleted record is also acceptable
 	}
 	var races []race
 	for _, kind := range []struct{ name, path, policies, other, value, is string }{
@@ -139,8 +139,8 @@ path "jwt/*" { capabilities = ["create"] }`})
 	})
 }
 
-// Two requests that change the same record at two nodes at once are both carried out, as at
-// one node, where the second waits for the first: neither client is told to try again.
+// Concurrent changes to one record through two nodes both succeed, as they would on a single node.
+// Neither client has to retry.
 func TestTwoNodesChangeTheSameAtOnce(t *testing.T) {
 	t.Parallel()
 	const tries = 10
@@ -151,7 +151,7 @@ func TestTwoNodesChangeTheSameAtOnce(t *testing.T) {
 	leader.Must("jwt/issuers/acme", object{"issuer": "https://acme.example"})
 	nothing := [2]object{}
 	for _, change := range []struct {
-		method, path string // NAME is another one in each try
+		method, path string // NAME is replaced in each attempt
 		bodies       [2]object
 		before       func(name string)
 	}{

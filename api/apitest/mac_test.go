@@ -19,14 +19,13 @@ func encrypts(typ string) bool {
 	return slices.Contains([]string{"aes256-gcm96", "aes128-gcm96", "chacha20-poly1305", "xchacha20-poly1305"}, typ)
 }
 
-// macTypes are all types but the large RSA keys, which take seconds to make and
-// differ in nothing here.
+// macTypes returns all key types except the large RSA ones, which are slow to generate and compute
+// HMACs the same way.
 func macTypes() []string {
 	return []string{"ecdsa-p256", "ecdsa-p384", "ecdsa-p521", "ed25519", "rsa-2048", "aes256-gcm96", "aes128-gcm96", "chacha20-poly1305", "xchacha20-poly1305", "hmac"}
 }
 
-// recordedKeys reads what the node wrote down of its keys: "name/version form" →
-// bytes.
+// recordedKeys parses the node's key record into a map from "name/version form" to key bytes.
 func recordedKeys(t *testing.T, n *apitest.Node) map[string][]byte {
 	t.Helper()
 	content, err := os.ReadFile(n.KeyRecord())
@@ -40,14 +39,14 @@ func recordedKeys(t *testing.T, n *apitest.Node) map[string][]byte {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, name, _ := strings.Cut(fields[0], "/") // after the mount
+		_, name, _ := strings.Cut(fields[0], "/") // strip the mount
 		out[name+" "+fields[1]] = raw
 	}
 	return out
 }
 
-// Every HMAC, of every type and hash, single and in a batch, is the one that the
-// standard library makes of the key that the node wrote down.
+// For every key type and hash, single and batched HMACs match the standard library's result for the
+// recorded key.
 func TestEveryHMACIsTheStandardLibrarys(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys(), apitest.Durability("os"))
@@ -75,7 +74,7 @@ func TestEveryHMACIsTheStandardLibrarys(t *testing.T) {
 					body["algorithm"] = hash
 				}
 				if version == 1 {
-					body["key_version"] = "1" // as text
+					body["key_version"] = "1" // as a string
 				}
 				r := n.Must(path, body)
 				if got := r.Text("data", "hmac"); got != want || len(r.At("data").(map[string]any)) != 1 {
@@ -180,7 +179,7 @@ func TestHMACRefuses(t *testing.T) {
 	} {
 		wantText(t, wantError(t, n.Post("transit/"+c.path, n.Root(), c.body), 400, c.code), c.text)
 	}
-	// SHA-1 verifies what an older system made.
+	// SHA-1 is allowed for verifying legacy HMACs.
 	if r := n.Must("transit/verify/mac/sha1", object{"input": "aGk=", "hmac": mac}); r.At("data", "valid") != false {
 		t.Errorf("sha1: %s", r)
 	}
@@ -212,7 +211,7 @@ func TestHMACKeySizeAndMinima(t *testing.T) {
 	wantError(t, n.Post("transit/verify/mac", n.Root(), object{"input": "aGk=", "hmac": old}), 400, "version_too_old")
 }
 
-// A batch of sign takes the version of an item before that of the request.
+// In a sign batch, an item's key_version overrides the request's.
 func TestSignBatchTakesTheVersionOfAnItem(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// member is what a node says of another one.
+// member returns the entry for id in n's cluster configuration, or nil.
 func member(t *testing.T, n *apitest.Node, id string) map[string]any {
 	t.Helper()
 	servers, _ := wantStatus(t, n.Get("sys/storage/raft/configuration", n.Root()), 200).At("data", "config", "servers").([]any)
@@ -24,14 +24,14 @@ func member(t *testing.T, n *apitest.Node, id string) map[string]any {
 
 func asked(id string) object { return object{"server_id": id} }
 
-// Any node takes a change of the members and has the leader make it; both record it.
+// Any node accepts a membership change and forwards it to the leader. Both nodes audit it.
 func TestMembersAreChangedFromAnyNode(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	followers := c.Followers()
 	f1, f2, root := followers[0], followers[1], c.Nodes[0].Root()
 
-	weak := f1.Allow("members", "sys/storage/raft/*", "update", "read") // and no sudo
+	weak := f1.Allow("members", "sys/storage/raft/*", "update", "read") // no sudo
 	for _, path := range []string{"remove-peer", "promote", "demote"} {
 		wantError(t, f1.Post("sys/storage/raft/"+path, weak, asked(f2.ID())), 403, "permission_denied")
 		refused := wantError(t, f1.Post("sys/storage/raft/"+path, root, asked("nobody")), 404, "not_found")
@@ -61,8 +61,8 @@ func TestMembersAreChangedFromAnyNode(t *testing.T) {
 	wantTwoRecords(t, "sys/storage/raft/demote", f1, c.Leader())
 }
 
-// wantTwoRecords looks for the records of a change at the node that was asked and at
-// the leader, which names the other one.
+// wantTwoRecords checks that the receiving node and the leader both audited a change, and that the
+// leader's record names the receiving node.
 func wantTwoRecords(t *testing.T, operation string, asker, leader *apitest.Node) {
 	t.Helper()
 	find := func(n *apitest.Node, is func(audit.Parsed) bool) bool {
@@ -80,7 +80,7 @@ func wantTwoRecords(t *testing.T, operation string, asker, leader *apitest.Node)
 	}
 }
 
-// The lead goes where it was asked to go, and to nobody who could not use it.
+// Leadership is transferred to the requested node, and never to one that cannot serve.
 func TestTheLeadIsHandedOver(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -94,22 +94,21 @@ func TestTheLeadIsHandedOver(t *testing.T) {
 	if said := wantError(t, f[0].Post("sys/step-down", root, asked(f[1].ID())), 400, "bad_request"); !strings.Contains(said.String(), "is sealed") {
 		t.Errorf("a sealed node was asked to lead: %s", said)
 	}
-	// Of the two others one is sealed: the lead goes to the other one.
+	// One follower is sealed, so leadership goes to the other.
 	wantStatus(t, leader.Do(http.MethodPut, "sys/step-down", root, nil), 204)
 	if now := c.Leader(); now != f[0] {
 		t.Errorf("%s leads, want %s", now.ID(), f[0].ID())
 	}
 	c.Unseal(f[1])
 	c.Settle()
-	wantStatus(t, leader.Post("sys/step-down", root, asked(f[1].ID())), 204) // asked of a follower now
+	wantStatus(t, leader.Post("sys/step-down", root, asked(f[1].ID())), 204) // this node is now a follower
 	if now := c.Leader(); now != f[1] {
 		t.Errorf("%s leads, want %s", now.ID(), f[1].ID())
 	}
 	wantStatus(t, leader.Post("transit/keys/after", root, object{"type": "ed25519"}), 200)
 }
 
-// A node is removed for good: the leader too, dead ones too, but never so that those
-// who are left could not decide anything.
+// Any node, including the leader, can be removed permanently, as long as a quorum remains.
 func TestNodesAreRemoved(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -118,7 +117,7 @@ func TestNodesAreRemoved(t *testing.T) {
 	if !strings.Contains(said.String(), "ask another node") {
 		t.Errorf("a node was asked to remove itself: %s", said)
 	}
-	// The leader, through a follower: it hands over first.
+	// Remove the leader through a follower. The leader transfers leadership first.
 	wantStatus(t, f[0].Post("sys/storage/raft/remove-peer", root, asked(leader.ID())), 204)
 	if h := leader.Get("sys/health", ""); h.Status != 503 {
 		t.Errorf("a removed node says %s", h)
@@ -137,8 +136,7 @@ func TestNodesAreRemoved(t *testing.T) {
 	}
 	wantStatus(t, now.Post("transit/keys/two", root, object{"type": "ed25519"}), 200)
 
-	// Two voters: with one of them dead there is no majority to remove it, and with
-	// both alive one may go.
+	// One of two voters can be removed while both are running.
 	other := f[0]
 	if other == now {
 		other = f[1]
@@ -154,8 +152,8 @@ func TestNodesAreRemoved(t *testing.T) {
 	wantStatus(t, now.Post("transit/keys/one", root, object{"type": "ed25519"}), 200)
 }
 
-// A vote is not taken when too few of the others answer: the change itself could not
-// be decided any more.
+// A voter cannot be removed or demoted if too few of the remaining voters are reachable to commit
+// the change.
 func TestAVoteWithoutWhichThereIsNoMajorityIsNotTaken(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -167,9 +165,9 @@ func TestAVoteWithoutWhichThereIsNoMajorityIsNotTaken(t *testing.T) {
 			t.Errorf("%s of one of the last two that answer: %s", what, said)
 		}
 	}
-	wantStatus(t, f[0].Post("sys/storage/raft/remove-peer", root, asked(f[1].ID())), 204) // the dead one may go
+	wantStatus(t, f[0].Post("sys/storage/raft/remove-peer", root, asked(f[1].ID())), 204) // the dead node can be removed
 	wantStatus(t, f[0].Post("transit/keys/two", root, object{"type": "ed25519"}), 200)
-	f[1].Start() // it knows nothing of it, and hears nothing any more
+	f[1].Start() // it is unaware of its removal, and no peer contacts it
 	if r := f[1].Get("sys/health", ""); r.Status != 503 {
 		t.Errorf("a removed node says %s", r)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// migrated expects an answer that says who unseals the node now.
+// migrated checks the seal type, revision and wrappings in a migration response.
 func migrated(t *testing.T, r apitest.Reply, typ string, revision int, names ...string) {
 	t.Helper()
 	wantStatus(t, r, 200)
@@ -28,8 +28,8 @@ func migrated(t *testing.T, r apitest.Reply, typ string, revision int, names ...
 	}
 }
 
-// From shares to transit, to two other sides, to one of them, and back; each
-// while the node serves.
+// A serving node migrates from Shamir to transit, to two wrapping providers, to one of them, and
+// back to Shamir.
 func TestMigrations(t *testing.T) {
 	t.Parallel()
 	side := newTransitSide(t)
@@ -62,7 +62,7 @@ func TestMigrations(t *testing.T) {
 	n.Restart()
 	n.AwaitUnsealed()
 
-	// Another version of the key there; then the old one may go.
+	// Rewrap under a new version of the external key, after which the old version can be disabled.
 	side.Must("transit/keys/unseal/rotate", nil)
 	r := n.Post("sys/migrate-seal", n.Root(), nil)
 	migrated(t, r, "transit", 2, "transit transit/unseal")
@@ -83,7 +83,7 @@ func TestMigrations(t *testing.T) {
 	migrated(t, n.Post("sys/migrate-seal", n.Root(), nil), "transit", 3, "transit transit/unseal", "exec exec")
 	side.close()
 	n.Restart()
-	n.AwaitUnsealed() // by the second
+	n.AwaitUnsealed() // by the exec seal
 	if ok, _ := unsealedBy(t, n, "exec"); ok != 1 {
 		t.Errorf("%d unseals by exec", ok)
 	}
@@ -125,8 +125,8 @@ func migrationsAreRecorded(t *testing.T, n *apitest.Node) {
 	}
 }
 
-// Whatever leads back to this cluster by another name is found when it is asked
-// who it is.
+// A transit seal that points back at this cluster through a proxy is detected by its cluster
+// identity.
 func TestASealThatLeadsBackIsRefused(t *testing.T) {
 	t.Parallel()
 	side := newTransitSide(t)
@@ -145,8 +145,8 @@ func TestASealThatLeadsBackIsRefused(t *testing.T) {
 	wantText(t, wantError(t, r, 400, "bad_request"), "leads back to this cluster")
 }
 
-// A kill at any step of a migration leaves a node that the old way or the new way
-// unseals. Shares always do.
+// After a kill at any step of a migration, either the old or the new seal unseals the node. Shares
+// always work.
 func TestKillInAMigration(t *testing.T) {
 	t.Parallel()
 	side := newTransitSide(t)
@@ -180,7 +180,7 @@ func TestKillInAMigration(t *testing.T) {
 			n.AwaitUnsealed()
 			wantStatus(t, n.Do("PUT", "sys/seal", n.Root(), nil), 204)
 		}
-		n.Unseal() // with shares, in any case
+		n.Unseal() // shares work in either case
 		wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200)
 		st := n.Get("sys/seal-status", "")
 		if wrapped := st.Text("type") == "transit"; wrapped != byItself {

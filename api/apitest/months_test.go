@@ -10,8 +10,9 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Three nodes live through three months in leaps of 15 days. Each leap is followed by
-// eleven minutes, since nothing irreversible happens for ten after a clock was set.
+// Three nodes run through three simulated months in 15-day clock jumps. The test waits eleven
+// minutes after each jump, because nodes postpone irreversible work for ten minutes after a clock
+// change.
 func TestThreeMonths(t *testing.T) {
 	if os.Getenv("SIGNET_TEST_MONTHS") != "1" {
 		t.Skip("takes 70 minutes; SIGNET_TEST_MONTHS=1 runs it")
@@ -25,7 +26,7 @@ func TestThreeMonths(t *testing.T) {
 	n.Must("jwt/issuers/acme", object{"issuer": "https://acme.example", "jwks_max_age": "5s", "rotation": object{"period": "600h"}})
 	n.Must("jwt/issuers/acme/profiles/access", object{"typ": "JWT", "ttl": "480h", "max_ttl": "480h"})
 
-	var signatures []apitest.Reply // one a leap
+	var signatures []apitest.Reply // one per jump
 	var tokens []string
 	for leap := range 7 {
 		today := 15 * leap
@@ -55,13 +56,14 @@ func TestThreeMonths(t *testing.T) {
 			age := today - 15*i
 			check(fmt.Sprintf("JWT of %d days", age), c.Nodes[1].Must("jwt/verify/acme", object{"token": tokens[i], "audience": "api"}).At("data", "active"), age < 20)
 			check("signature", c.Nodes[2].Must("transit/verify/web", object{"input": "aGk=", "signature": signature.Text("data", "signature")}).At("data", "valid"), true)
-			if age != 45 { // its segment may end with a record from after the leap
+			if age != 45 { // its segment may end with a record from after the jump
 				check("its record", len(records(t, n, ofRequest(signature))) == 1, age < 40)
 			}
 		}
 		t.Logf("day %d: %s; rotations %v", today, strings.Join(seen, ", "), rotations(t, n))
 	}
-	// Everything starts again. CheckAll knows nothing of pruning, and gets new logs.
+	// Restart every node, then replace the audit logs because CheckAll does not support pruned
+	// logs.
 	for _, node := range c.Nodes {
 		node.Stop()
 		node.Start()

@@ -22,8 +22,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// Tokens for a recipient outside are decrypted with its private key by two libraries,
-// and what is inside verifies by the published keys of the issuer.
+// Two independent libraries decrypt nested tokens with the recipient's private key. The inner token
+// verifies against the issuer's published keys.
 func TestRecipientsDecryptTheirTokens(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -79,7 +79,7 @@ func TestRecipientsDecryptTheirTokens(t *testing.T) {
 			if err != nil || !bytes.Contains(payload, []byte(`"big":9007199254740993`)) || sig.Signatures[0].Header.ExtraHeaders["typ"] != "at+jwt" {
 				t.Errorf("%s: %v, %s", what, err, payload)
 			}
-			// The key is somebody else's: this server cannot read it again.
+			// Only the recipient has the private key, so the server cannot decrypt the token.
 			if v := n.Must("jwt/decrypt/acme", object{"token": token}); v.Text("data", "reason") != "unknown_key" {
 				t.Errorf("%s: %s", what, v)
 			}
@@ -100,7 +100,7 @@ func recipientOf(t *testing.T, public crypto.PublicKey, named bool) json.RawMess
 	return out
 }
 
-// thumbprint is that of RFC 7638, by a library that is not ours.
+// thumbprint returns the RFC 7638 thumbprint as computed by go-jose.
 func thumbprint(t *testing.T, public crypto.PublicKey) string {
 	t.Helper()
 	sum, err := (&gojose.JSONWebKey{Key: public}).Thumbprint(crypto.SHA256)
@@ -110,8 +110,8 @@ func thumbprint(t *testing.T, public crypto.PublicKey) string {
 	return base64.RawURLEncoding.EncodeToString(sum)
 }
 
-// What others encrypt around our tokens with the public half of a transit key is
-// decrypted and verified in one call.
+// A token that another library encrypted to a transit key's public key is decrypted and verified in
+// one call.
 func TestTokensThatOthersEncrypted(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -159,8 +159,8 @@ func TestTokensThatOthersEncrypted(t *testing.T) {
 	want("jwx", string(token))
 }
 
-// Whoever decrypts for an issuer needs nothing on the key, and whoever may encrypt
-// with the key gets no claim; nothing of a token is in a log.
+// jwt/decrypt needs no permission on the transit key, and permission to mint does not allow
+// decrypting. Neither the token nor its claims are logged.
 func TestNestedTokensByPolicy(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

@@ -22,9 +22,9 @@ const gatewayConfs = "testdata/gateway"
 // front is a real gateway in front of an application.
 type front struct {
 	t      *testing.T
-	listen string           // where it will be reached
-	app    string           // where the application is
-	seen   chan http.Header // what the application got
+	listen string           // the gateway's address
+	app    string           // the application's address
+	seen   chan http.Header // request headers received by the application
 }
 
 func newFront(t *testing.T) *front {
@@ -38,7 +38,7 @@ func newFront(t *testing.T) *front {
 	return x
 }
 
-// committed is a configuration of testdata/gateway, with its three addresses replaced.
+// committed returns a configuration from testdata/gateway with its three addresses replaced.
 func (x *front) committed(name string, n *apitest.Node) []byte {
 	x.t.Helper()
 	conf, err := os.ReadFile(filepath.Join(gatewayConfs, name))
@@ -48,7 +48,7 @@ func (x *front) committed(name string, n *apitest.Node) []byte {
 	return []byte(strings.NewReplacer("127.0.0.1:8200", n.Address(), "127.0.0.1:8080", x.listen, "127.0.0.1:9000", x.app).Replace(string(conf)))
 }
 
-// run starts the gateway, until the test ends.
+// run starts the gateway and stops it when the test ends.
 func (x *front) run(cmd *exec.Cmd) {
 	t := x.t
 	t.Helper()
@@ -93,7 +93,7 @@ func startNginx(t *testing.T, n *apitest.Node, gateway string) *front {
 	return x
 }
 
-// freeAddress is one that nobody listened on a moment ago.
+// freeAddress returns a loopback address that was unused a moment ago.
 func freeAddress(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -104,8 +104,8 @@ func freeAddress(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// ask sends a request through the gateway, and says what came back and what the application
-// saw: nil if it was not asked. headers are lines.
+// ask sends a request with the given header lines through the gateway. It returns the response and
+// the headers that the application received, or nil if the request did not reach it.
 func (x *front) ask(method, path string, headers ...string) (*http.Response, http.Header) {
 	x.t.Helper()
 	conn, err := net.DialTimeout("tcp", x.listen, 5*time.Second)
@@ -122,7 +122,7 @@ func (x *front) ask(method, path string, headers ...string) (*http.Response, htt
 	select {
 	case h := <-x.seen:
 		return r, h
-	default: // it is seen before it is answered
+	default: // the application records a request before it responds
 		return r, nil
 	}
 }
@@ -175,12 +175,13 @@ func TestNginxInFront(t *testing.T) {
 	x.refuses("no scope", 403, "", "/?scope=orders:write", bearer(minted(n, "access", object{"scope": "orders:write"})))
 	x.refuses("forged", 401, noToken, "/", "X-Signet-Subject: root", "X-Vault-Token: "+n.Root())
 	x.refuses("the question itself", 404, "", "/_signet", bearer(good))
-	// Of two headers nginx passes on none, the first, or both joined: never only the second.
+	// Given two Authorization headers, nginx forwards neither, the first, or both joined, but never
+	// only the second.
 	if r, seen := x.ask("GET", "/", bearer("x"), bearer(good)); r.StatusCode < 400 || seen != nil {
 		t.Errorf("two headers: status %d", r.StatusCode)
 	}
 
-	// What the operator has to look at is no 2xx, and not the user's fault.
+	// Operational failures return neither 2xx nor 401, which would blame the end user.
 	n.Must("sys/policies/acl/gateway", object{"policy": `path "jwt/authorize/acme" { capabilities = ["deny"] }`})
 	x.refuses("a gateway without its policy", 403, "", "/", bearer(good))
 	n.Must("sys/policies/acl/gateway", object{"policy": `path "jwt/authorize/acme" { capabilities = ["update"] }`})
@@ -193,7 +194,7 @@ func TestNginxInFront(t *testing.T) {
 	x.refuses("down", 500, "", "/", bearer(good))
 }
 
-// What the page about gateways shows of nginx is what runs here.
+// The nginx configuration in docs/gateways.md matches the tested one.
 func TestThePageShowsTheConfigurationOfNginx(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../docs/gateways.md")

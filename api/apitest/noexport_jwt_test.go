@@ -8,9 +8,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// No endpoint about issuers answers a private key or a shared secret: every route
-// of the table that names an issuer is called with every method, for issuers of
-// every sort of key, and so are their public documents.
+// No issuer endpoint returns a private key or shared secret. The test calls every issuer route with
+// every method and key type, and fetches the public documents.
 func TestNoIssuerEndpointAnswersAPrivateKey(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys(), apitest.Durability("os"))
@@ -45,14 +44,14 @@ func TestNoIssuerEndpointAnswersAPrivateKey(t *testing.T) {
 				if _, form := body.(string); form {
 					headers = []string{"Content-Type", formType}
 				}
-				if route.auth == "gateway" { // who asks about somebody else's token
+				if route.auth == "gateway" { // the end user's token goes in Authorization
 					headers = []string{"Authorization", "Bearer " + tokens[name]}
 				}
 				r := n.Do(method, path, n.Root(), body, headers...)
 				if look(method, path, r); r.Status < 300 {
 					answered[route.pattern+" "+method] = true
 				}
-				if method == "DELETE" { // what comes later needs it again
+				if method == "DELETE" { // restore the issuer for later routes
 					n.Post("jwt/issuers/"+name+"/undelete", n.Root(), nil)
 					n.Must("jwt/issuers/"+name+"/profiles/access", object{})
 				}
@@ -69,7 +68,7 @@ func TestNoIssuerEndpointAnswersAPrivateKey(t *testing.T) {
 	}
 }
 
-// issuerBody is a body that a route about an issuer can work with.
+// issuerBody returns a valid request body for an issuer route.
 func issuerBody(t *testing.T, n *apitest.Node, pattern, name, token string) any {
 	t.Helper()
 	switch pattern {
@@ -103,8 +102,8 @@ func issuerBody(t *testing.T, n *apitest.Node, pattern, name, token string) any 
 	return nil
 }
 
-// rotationBody is a body for the routes about the versions of an issuer's key,
-// which are brought to where the route has something to do.
+// rotationBody puts an issuer's key versions in the state that a rotation route needs, and returns
+// a valid request body.
 func rotationBody(n *apitest.Node, pattern, name string) (body any, known bool) {
 	issuer := n.Get("jwt/issuers/"+name, n.Root())
 	var active, last map[string]any
@@ -133,7 +132,7 @@ func rotationBody(n *apitest.Node, pattern, name string) (body any, known bool) 
 	return nil, false
 }
 
-// A JWK with any member of a private or symmetric key is found, whatever holds it.
+// The scanner finds every private JWK member, even in a nested object.
 func TestPrivateMembersOfAJWKAreFound(t *testing.T) {
 	t.Parallel()
 	for _, member := range privateMembers() {

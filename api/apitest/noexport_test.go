@@ -16,14 +16,13 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// No endpoint answers a private key: every route of the table is called with every
-// method, on a key of every kind, with a body that it can work with, and no answer
-// holds a private key in any form.
+// No endpoint returns a private key in any encoding. The test calls every route with every method,
+// every kind of key and a valid body.
 func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys(), apitest.Durability("os"))
 	types := []string{"ecdsa-p256", "ecdsa-p384", "ecdsa-p521", "ed25519", "rsa-2048", "aes256-gcm96", "aes128-gcm96", "chacha20-poly1305", "xchacha20-poly1305", "hmac"}
-	made := map[string]object{} // key → fields that its calls need
+	made := map[string]object{} // key → extra request fields
 	for _, typ := range types {
 		n.Must("transit/keys/"+typ, object{"type": typ})
 		n.Must("sys/quotas/rate-limit/"+typ, object{"rate": 1e9})
@@ -41,25 +40,25 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 	n.Must("auth/token/roles/ci", object{"allowed_policies": "default"})
 	n.Must("jwt/issuers/listed", object{"issuer": "https://listed.example"})
 	scanner := keyScanner(t, n)
-	answered := map[string]bool{} // route → it succeeded at least once
+	answered := map[string]bool{} // route → whether it succeeded at least once
 	imports := 0
 	call := func(route tableRoute, method, path string, key string) {
 		token := n.Root()
 		if strings.HasSuffix(path, "self") || strings.HasPrefix(path, "auth/token/") {
-			token = n.Must("auth/token/create", object{"policies": "root", "ttl": "1h"}).Text("auth", "client_token") // may be spent by the call
+			token = n.Must("auth/token/create", object{"policies": "root", "ttl": "1h"}).Text("auth", "client_token") // the call may revoke it
 		}
 		body := plausible(n, made[key])
 		if path == "sys/verify-share" {
-			body = object{"key": n.Shares()[0]} // a path of ours, which takes nothing that it does not know
+			body = object{"key": n.Shares()[0]} // Signet-specific routes reject unknown fields
 		}
 		if path == "sys/policies/check" {
-			body = object{"path": "transit/keys/x"} // and so is this
+			body = object{"path": "transit/keys/x"} // likewise
 		}
 		if own := applicable(t, n, path); own != nil {
 			body = own
 		}
 		switch path[strings.LastIndexByte(path, '/')+1:] {
-		case "state": // a path of ours; each call finds a version that is active
+		case "state": // rotate first, so that there is an active version to suspend
 			latest := n.Must("transit/keys/"+key+"/rotate", nil).At("data", "latest_version")
 			body = object{"version": latest, "state": "suspended"}
 		case "import", "import_version":
@@ -92,15 +91,15 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 	}
 	for _, route := range routeTable(t) {
 		if route.pattern == "sys/seal" {
-			continue // it ends the walk: TestSealDropsTheKeys
+			continue // would seal the node; see TestSealDropsTheKeys
 		}
 		if strings.Contains(route.pattern, "{issuer}") {
-			continue // TestNoIssuerEndpointAnswersAPrivateKey
+			continue // see TestNoIssuerEndpointAnswersAPrivateKey
 		}
 		for _, method := range route.methods {
 			for _, key := range types {
 				if strings.Contains(route.pattern, "/datakey/") && !encrypts(key) && key != "hmac" {
-					continue // the refusal is the same for all
+					continue // these key types all get the same error
 				}
 				for _, kind := range []string{"encryption-key", "signing-key", "hmac-key", "public-key"} {
 					call(route, method, route.fill("{name}", key, "{kind}", kind), key)
@@ -133,7 +132,7 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 	}
 }
 
-// plausible is one body that gives every route what it needs.
+// plausible returns a request body with the fields that most routes require.
 func plausible(n *apitest.Node, key object) object {
 	throwaway := n.Must("auth/token/create", object{"ttl": "1h", "policies": "default"})
 	body := object{
@@ -147,8 +146,8 @@ func plausible(n *apitest.Node, key object) object {
 	return body
 }
 
-// keyScanner looks for every private key that the node has made, in every form
-// that its record has.
+// keyScanner returns a scanner for every private key that the node generated, in all recorded
+// forms.
 func keyScanner(t *testing.T, n *apitest.Node) *apitest.Scanner {
 	t.Helper()
 	content, err := os.ReadFile(n.KeyRecord())
@@ -175,8 +174,7 @@ func keyScanner(t *testing.T, n *apitest.Node) *apitest.Scanner {
 	return s
 }
 
-// privateForms finds private keys that nobody recorded: PEM, JWK, and base64 that
-// parses as one.
+// privateForms detects unrecorded private keys by their format: PEM, JWK or base64-encoded DER.
 func privateForms(body []byte) []string {
 	var found []string
 	if strings.Contains(string(body), "PRIVATE KEY") {
@@ -220,7 +218,7 @@ func privateForms(body []byte) []string {
 	return found
 }
 
-// privateMembers are those of private and symmetric keys in a JWK (RFC 7518,
+// privateMembers returns the JWK members that hold private or symmetric key material (RFC 7518,
 // section 6; RFC 8037, section 2; RFC 9964, section 3).
 func privateMembers() []string {
 	return []string{"d", "p", "q", "dp", "dq", "qi", "oth", "k", "priv", "seed"}
@@ -237,7 +235,7 @@ func privateDER(der []byte) bool {
 	return err == nil
 }
 
-// The two scanners find what they are for.
+// keyScanner and privateForms both detect a planted private key.
 func TestThePrivateKeyScannersFindOne(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys())

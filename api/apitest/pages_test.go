@@ -15,10 +15,10 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// The commands of the pages do what the pages say. Those in blocks marked sh run in their
-// order, in one shell a page, on a development node unless the page starts a server itself.
-// A line that ends with "# refused" has to fail. A comment that begins with "test:" holds
-// what a person does beside them. Blocks marked console are not run.
+// The commands in the documentation work. Each page's sh blocks run in order in one shell, against
+// a development node unless the page starts its own server. A line ending in "# refused" must fail.
+// HTML comments that begin with "test:" hold extra steps that a reader would do by hand. Blocks
+// marked console are not run.
 func TestCommandsOfThePages(t *testing.T) {
 	t.Parallel()
 	pages, err := filepath.Glob("../../docs/*.md")
@@ -50,7 +50,7 @@ var (
 	refusedLine     = regexp.MustCompile(`(?m)^(.*\S)\s+# refused.*$`)
 )
 
-// commandsOf is the script of a page, "" if it has none.
+// commandsOf extracts a page's script. It returns "" if the page has no commands.
 func commandsOf(text string) string {
 	var script strings.Builder
 	for _, block := range commandBlock.FindAllStringSubmatch(text, -1) {
@@ -75,7 +75,7 @@ func runPage(t *testing.T, script string) {
 	env := []string{"PATH=" + filepath.Join(dir, "bin") + ":" + os.Getenv("PATH"), "HOME=" + dir, "NO_PROXY=*"}
 	if strings.Contains(script, "signet server") {
 		address := fmt.Sprintf("127.0.0.1:%d", freePort(t))
-		env = append(env, "SIGNET_ADDR=https://"+address) // in place of the default
+		env = append(env, "SIGNET_ADDR=https://"+address) // override the default address
 		script = strings.ReplaceAll(script, "127.0.0.1:8200", address)
 		script = developmentNode.ReplaceAllString(script, "$1 --listen "+address+" &\nuntil SIGNET_ADDR=http://"+address+" signet status; do sleep 0.1; done")
 	} else {

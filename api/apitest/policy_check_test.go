@@ -11,8 +11,8 @@ import (
 
 const checkPath = "sys/policies/check"
 
-// What a caller learns about itself: the verdict, the rule, who lost and why, and
-// what it may have overlooked. The verdict is what then happens.
+// Checking the caller's own token returns the decision, the winning rule, the overridden rules with
+// reasons, and hints. The decision matches the outcome of a real request.
 func TestPolicyCheckExplainsTheCallersOwnToken(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -51,8 +51,8 @@ path "transit/*" { capabilities = ["read"] }`)
 	}
 }
 
-// Who may ask about whom: each asker asks about a token in both its spellings, and
-// about its policies by name, at every path that takes such a question.
+// Checking another token's access requires permission. Each caller asks by token, by accessor and
+// by policy names, on every route that supports it.
 func TestPolicyCheckSaysNothingOfOthersWithoutTheRight(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -66,7 +66,7 @@ path "sys/capabilities-accessor" { capabilities = ["update", "sudo"] }`)
 path "sys/capabilities-accessor" { capabilities = ["update"] }
 `
 	n.Policy("reader", use+`path "sys/policies/acl/*" { capabilities = ["read"] }`)
-	n.Policy("half", use+`path "sys/policies/acl/secret" { capabilities = ["read"] }`) // and not default
+	n.Policy("half", use+`path "sys/policies/acl/secret" { capabilities = ["read"] }`) // cannot read the default policy
 	n.Policy("none", use)
 	for _, c := range []struct {
 		policy string
@@ -96,7 +96,7 @@ path "sys/capabilities-accessor" { capabilities = ["update"] }
 				t.Errorf("%s by %s: %s", what, c.policy, r)
 			}
 		}
-		// A token that is not there is told to whom every token may be told.
+		// Only a caller that may inspect any token learns that a token does not exist.
 		for _, q := range []object{{"token": "sgt.nonsense"}, {"accessor": "nonsense"}, {"accessor": ""}, {"token": ""}} {
 			status, want := 403, "permission_denied"
 			if c.policy == "sudo" {
@@ -106,7 +106,7 @@ path "sys/capabilities-accessor" { capabilities = ["update"] }
 			wantError(t, n.Post(checkPath, asker, q), status, want)
 		}
 	}
-	// By named policies alone, half is enough; and one may always ask about oneself.
+	// Checking named policies needs read access only to those. A token may always check itself.
 	half := n.NewToken("half")
 	wantStatus(t, n.Post(checkPath, half, object{"path": "a", "policies": "secret"}), 200)
 	wantError(t, n.Post(checkPath, half, object{"path": "a", "policies": "secret,root"}), 403, "permission_denied")
@@ -125,7 +125,7 @@ path "sys/capabilities-accessor" { capabilities = ["update"] }
 	wantError(t, n.Post(checkPath, n.Root(), object{"path": "a", "accessor": accessor}), 400, "token_not_found")
 }
 
-// Vault's answers for other tokens, in Vault's shape.
+// The capabilities endpoints respond in Vault's format.
 func TestCapabilitiesOfOtherTokens(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -157,7 +157,7 @@ func TestCapabilitiesOfOtherTokens(t *testing.T) {
 	}
 }
 
-// A text is checked before it is written, and a fault has its place.
+// Policy text can be checked without storing it. Errors include the line and column.
 func TestPolicyCheckOfAText(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -185,7 +185,7 @@ path "transit/*" { capabilities = ["deny"] }`
 	wantText(t, wantError(t, n.Post("sys/policies/acl/broken", n.Root(), object{"policy": `{"path": {"a": {"capabilities": 1}}}`}), 400, "bad_policy"), "broken:1:33: capabilities must be a list")
 }
 
-// Every refusal of a question that cannot be asked, and what its record has.
+// Invalid check requests are rejected, and tokens are redacted from responses and audit records.
 func TestPolicyCheckRefusals(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -219,7 +219,7 @@ func TestPolicyCheckRefusals(t *testing.T) {
 	wantError(t, n.Post(checkPath, "", object{"path": "a"}), 403, "invalid_token")
 	bare := newToken(t, n, n.Root(), object{"policies": "nothing", "no_default_policy": true}).Text("auth", "client_token")
 	wantError(t, n.Post(checkPath, bare, object{"path": "a"}), 403, "permission_denied")
-	wantError(t, n.Post(checkPath, bare, nil), 403, "permission_denied") // policy before everything else
+	wantError(t, n.Post(checkPath, bare, nil), 403, "permission_denied") // authorization precedes validation
 
 	r := wantStatus(t, n.Post(checkPath, n.Root(), object{"path": "transit/sign/" + n.Root(), "token": n.Root(), "capability": "update"}), 200)
 	if strings.Contains(string(r.Body), n.Root()) || r.Text("data", "path") != "transit/sign/[redacted]" {

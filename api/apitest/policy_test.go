@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Policies at sys/policy are those at sys/policies/acl, in the form that older clients read:
-// the data stands at the top level too.
+// The legacy sys/policy path serves the same policies as sys/policies/acl. For older clients it
+// repeats the data fields at the top level.
 func TestPoliciesAtVaultsOlderPath(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -42,7 +42,7 @@ func TestPoliciesAtVaultsOlderPath(t *testing.T) {
 	wantError(t, n.Get("sys/policy/web", n.Root()), 404, "not_found")
 }
 
-// The older path has rules of its own, but is no way around a deny on the other.
+// The legacy path needs its own rules, but cannot bypass a deny on sys/policies/acl.
 func TestRulesForVaultsOlderPathOfPolicies(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -74,7 +74,7 @@ path "sys/policies/acl/*" { capabilities = ["deny"] }`)
 	}
 }
 
-// A policy is found under every spelling of its name, and no spelling gets past a deny.
+// Policy names are case-insensitive, and no spelling bypasses a deny.
 func TestPolicyNamesWithCapitals(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -99,7 +99,7 @@ func TestPolicyInBase64(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
 	const text = "path \"transit/sign/web\"\n{\n  capabilities = [\"update\"]\n}\n"
-	utf16 := "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00" // PowerShell's Unicode
+	utf16 := "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00" // PowerShell's "Unicode" encoding
 	for name, raw := range map[string]string{"plain": text, "utf-16": utf16} {
 		sent := base64.StdEncoding.EncodeToString([]byte(raw))
 		wantStatus(t, n.Do("PUT", "sys/policies/acl/"+name, n.Root(), object{"policy": sent[:40] + "\n" + sent[40:]}), 204)
@@ -113,12 +113,12 @@ func TestPolicyInBase64(t *testing.T) {
 	wantError(t, n.Do("PUT", "sys/policies/acl/none", n.Root(), object{"policy": base64.StdEncoding.EncodeToString([]byte("pth"))}), 400, "bad_policy")
 }
 
-// Who writes a rule for a path that nothing serves is told so.
+// A rule whose path matches no route produces a warning.
 func TestPolicyWarnsOfPathsThatNothingServes(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
 	const text = `path "transit/sing/web" { capabilities = ["update"] } path "transit/sign/web" { capabilities = ["update"] } path "kv/data/x" { policy = "read" }`
-	// The answer of a write has no body: some of Vault's clients count on that.
+	// Some Vault clients require an empty response to a write, so its warnings are in a header.
 	warned := func(r apitest.Reply) []string {
 		if r.Status == 204 {
 			return r.Header[wire.HeaderWarning]

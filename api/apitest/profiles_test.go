@@ -43,12 +43,12 @@ func TestAProfileIsWhatWasWritten(t *testing.T) {
 	if !reflect.DeepEqual(lasting(read), lasting(made)) || made.Text("data", "issuer") != "acme" || made.Text("data", "name") != "full" {
 		t.Errorf("%s after %s", read, made)
 	}
-	// What was read can be written.
+	// A profile that was read can be written back unchanged.
 	if again := n.Must(path, read.At("data", "profile")); fmt.Sprint(again.At("data", "profile")) != want || again.Text("data", "creation_time") != made.Text("data", "creation_time") {
 		t.Errorf("%s after %s", again, made)
 	}
 
-	// Absent members have their defaults, and a PUT replaces the whole.
+	// A write replaces the whole profile, and omitted fields get their defaults.
 	bare := n.Must(path, object{})
 	for name, want := range map[string]string{
 		"typ": "at+jwt", "ttl": "900", "max_ttl": "3600", "audience": "[]", "subject": "", "max_nbf": "0", "max_token_bytes": "8192", "encrypt": "<nil>",
@@ -57,7 +57,7 @@ func TestAProfileIsWhatWasWritten(t *testing.T) {
 			t.Errorf("%s is %s by default, want %s", name, got, want)
 		}
 	}
-	// No allow-list and an empty one are opposites.
+	// A missing allow-list permits every claim, while an empty one permits none.
 	if bare.At("data", "profile", "claims", "allowed") != nil {
 		t.Errorf("%s", bare)
 	}
@@ -83,7 +83,7 @@ func TestAProfileIsWhatWasWritten(t *testing.T) {
 	wantError(t, n.Do("PUT", "jwt/issuers/none/profiles/p", n.Root(), object{}), 400, "issuer_not_found")
 }
 
-// many are n texts that differ.
+// many returns n distinct strings that start with text.
 func many(n int, text string) (out []string) {
 	for i := range n {
 		out = append(out, fmt.Sprint(text, i))
@@ -98,7 +98,7 @@ func TestProfilesThatAreRefused(t *testing.T) {
 	put := func(body any) apitest.Reply { return n.Do("PUT", "jwt/issuers/acme/profiles/p", n.Root(), body) }
 	for what, c := range map[string]struct {
 		body any
-		word string // in the text: what is wrong
+		word string // expected in the error message
 	}{
 		"a typ that is none":       {object{"typ": "a b"}, "typ"},
 		"no time":                  {object{"max_ttl": "-1"}, "max_ttl"},
@@ -136,7 +136,7 @@ func TestProfilesThatAreRefused(t *testing.T) {
 	wantError(t, n.Do("LIST", "jwt/issuers/acme/profiles", n.Root(), nil), 404, "not_found")
 }
 
-// A recipient's key is public, or it is refused, and never told, logged or kept.
+// A recipient key must be public. A private key is rejected and never echoed, logged or stored.
 func TestRecipientsOfEncryptedTokens(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -222,7 +222,7 @@ func TestAnIssuerHasUpTo256Profiles(t *testing.T) {
 		n.Must(fmt.Sprintf("jwt/issuers/acme/profiles/p%d", i), object{})
 	}
 	wantText(t, wantError(t, n.Post("jwt/issuers/acme/profiles/more", n.Root(), object{}), 400, "bad_request"), "limit")
-	n.Must("jwt/issuers/acme/profiles/p0", object{"ttl": 60}) // one that is there can be written
+	n.Must("jwt/issuers/acme/profiles/p0", object{"ttl": 60}) // an existing profile can still be updated
 	wantStatus(t, n.Do("DELETE", "jwt/issuers/acme/profiles/p0", n.Root(), nil), 204)
 	n.Must("jwt/issuers/acme/profiles/more", object{})
 }

@@ -21,7 +21,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Of the flood tests: who floods, how long, and how much at least.
+// Source address, minimum duration and minimum size of a flood.
 const (
 	flooder       = "127.0.0.2"
 	floodTime     = 3 * time.Second
@@ -36,8 +36,7 @@ func connectFrom(source, address string) (net.Conn, error) {
 	return d.Dial("tcp", address)
 }
 
-// pacedSigner signs at most 50 times a second through the SDK, without a second
-// attempt, each time within a deadline.
+// pacedSigner signs through the SDK at most 50 times a second, with a timeout and no retries.
 type pacedSigner struct {
 	signed  atomic.Int64
 	failure atomic.Pointer[error]
@@ -66,7 +65,7 @@ func startPacedSigner(t *testing.T, n *apitest.Node) *pacedSigner {
 	return s
 }
 
-// stop expects that every signature succeeded, and that there were some.
+// stop stops the signer and checks that it signed at least once and never failed.
 func (s *pacedSigner) stop(t *testing.T) {
 	t.Helper()
 	s.stopped.Store(true)
@@ -79,8 +78,8 @@ func (s *pacedSigner) stop(t *testing.T) {
 	}
 }
 
-// nonsense is what anybody can send, as it goes over the wire. The large body is
-// promised and begun.
+// nonsense returns invalid, unauthenticated raw requests. The last one sends only the start of its
+// declared body.
 func nonsense() []string {
 	return []string{
 		head("POST", "/v1/transit/sign/web", "sgt.nonsense", 16) + `{"input":"aGk="}`,
@@ -94,7 +93,7 @@ func nonsense() []string {
 	}
 }
 
-// answers counts the answers to a flood.
+// answers counts the responses to a flood.
 type answers struct {
 	mu       sync.Mutex
 	byStatus map[int]int
@@ -122,8 +121,8 @@ func (a *answers) total() (n int) {
 	return n
 }
 
-// flood sends nonsense over many connections until there was enough of it and the
-// time is over, and returns how long that took.
+// flood sends invalid requests over many connections until both floodTime and floodRequests are
+// reached. It returns the elapsed time.
 func flood(t *testing.T, n *apitest.Node, got *answers) time.Duration {
 	t.Helper()
 	address, requests, began := n.Address(), nonsense(), time.Now()
@@ -146,7 +145,7 @@ func flood(t *testing.T, n *apitest.Node, got *answers) time.Duration {
 					var err error
 					if conn, err = connectFrom(flooder, address); err != nil {
 						conn = nil
-						continue // the node may refuse so many connections
+						continue // the node may limit connections
 					}
 					_ = conn.SetDeadline(time.Now().Add(time.Minute))
 					in = bufio.NewReader(conn)
@@ -170,10 +169,9 @@ func flood(t *testing.T, n *apitest.Node, got *answers) time.Duration {
 	return time.Since(began)
 }
 
-// Strangers flood a node with everything that they can send, while a client at
-// another address signs. Every signature succeeds, the audit log grows by a bounded
-// amount, memory stays bounded, with a rate limit and without; with one the flood
-// gets nothing but 429 beyond it.
+// Unauthenticated clients flood a node while a client at another address signs. Every signature
+// succeeds, and audit log growth and memory stay bounded. With a rate limit, all excess requests
+// get 429.
 func TestAFloodFromOneAddress(t *testing.T) {
 	t.Parallel()
 	for name, limited := range map[string]bool{"without a rate limit": false, "with a rate limit": true} {
@@ -188,7 +186,7 @@ func TestAFloodFromOneAddress(t *testing.T) {
 			s.stop(t)
 			others := int64(got.total() - got.byStatus[429])
 			if limited {
-				// A full bucket, and what comes in while the flood goes on.
+				// Allow one full bucket plus its refill during the flood.
 				if most := int64(floodRate * (took.Seconds() + 2)); others > most {
 					t.Errorf("%d requests of the flood came through in %s, want at most %d: %v", others, took, most, got.byStatus)
 				}
@@ -219,9 +217,9 @@ func TestAFloodFromOneAddress(t *testing.T) {
 	}
 }
 
-// strangersLog waits until every request of the flood is recorded or counted, and
-// holds the part of strangers in the log to its bound: from one address ten records
-// at once and ten a second, one count a second, each of bounded length.
+// strangersLog waits until every flood request is recorded or counted, then checks the audit limits
+// for one address: a burst of ten records, then ten records and one summary per second, all of
+// bounded size.
 func strangersLog(t *testing.T, n *apitest.Node, sent int64) {
 	t.Helper()
 	var single, summaries, counted int64
@@ -255,7 +253,7 @@ func strangersLog(t *testing.T, n *apitest.Node, sent int64) {
 	}
 	content, err := os.ReadFile(n.AuditLog())
 	must(t, err)
-	const longest = 1 << 10 // of a record of this flood; every record has at most 32 KiB
+	const longest = 1 << 10 // bytes per record in this flood; the general limit is 32 KiB
 	size := 0
 	for line := range strings.Lines(string(content)) {
 		if strings.Contains(line, `"remote":"`+flooder+`"`) || strings.Contains(line, `"operation":"audit/refused"`) {
@@ -267,7 +265,7 @@ func strangersLog(t *testing.T, n *apitest.Node, sent int64) {
 	}
 }
 
-// Connections on which a byte comes or goes now and then hold up nobody else.
+// Connections that trickle data do not block other clients.
 func TestAFloodOfSlowConnections(t *testing.T) {
 	t.Parallel()
 	n := nodeWithKeys(t)
@@ -278,7 +276,7 @@ func TestAFloodOfSlowConnections(t *testing.T) {
 	dribble := func(begin string) {
 		conn, err := connectFrom(flooder, address)
 		if err != nil {
-			return // the node may refuse so many connections
+			return // the node may limit connections
 		}
 		defer conn.Close()
 		open.Add(1)
@@ -288,17 +286,17 @@ func TestAFloodOfSlowConnections(t *testing.T) {
 			case <-quit:
 				return
 			case <-time.After(100 * time.Millisecond):
-				_ = conn.SetWriteDeadline(time.Now().Add(100 * time.Millisecond)) // the peer may read nothing
+				_ = conn.SetWriteDeadline(time.Now().Add(100 * time.Millisecond)) // the server may have stopped reading
 				_, err = io.WriteString(conn, "x")
 			}
 		}
 	}
 	begun := []string{
-		"GET /v1/transit/keys/web HTTP/1.1\r\nHost: a\r\nX-Slow: ",               // a head that does not end
-		head("PUT", "/v1/sys/verify-share", "", mebibyte),                        // a body that does not end
-		head("POST", "/v1/transit/sign/web", "sgt.nonsense", 8<<10),              // one that is drained
-		head("POST", "/v1/transit/sign/web", n.Root(), 1<<20) + `{"input":"aGk=`, // a caller's
-		strings.Repeat(head("GET", "/v1/sys/seal-status", "", 0), 2000),          // answers that nobody reads
+		"GET /v1/transit/keys/web HTTP/1.1\r\nHost: a\r\nX-Slow: ",               // unfinished headers
+		head("PUT", "/v1/sys/verify-share", "", mebibyte),                        // unfinished body
+		head("POST", "/v1/transit/sign/web", "sgt.nonsense", 8<<10),              // body that the server drains
+		head("POST", "/v1/transit/sign/web", n.Root(), 1<<20) + `{"input":"aGk=`, // authenticated body
+		strings.Repeat(head("GET", "/v1/sys/seal-status", "", 0), 2000),          // responses that are never read
 	}
 	for i := range 200 {
 		wg.Go(func() { dribble(begun[i%len(begun)]) })
@@ -306,7 +304,7 @@ func TestAFloodOfSlowConnections(t *testing.T) {
 	eventually(t, "many slow connections are open", func() bool { return open.Load() >= 50 })
 	s := startPacedSigner(t, n)
 	eventually(t, "100 signatures beside slow connections", func() bool { return s.signed.Load() >= 100 || s.failure.Load() != nil })
-	// A limit can still be written, and holds for new requests.
+	// A rate limit can still be configured.
 	wantStatus(t, n.Post("sys/quotas/rate-limit/strangers", n.Root(), object{"rate": floodRate}), 204)
 	before := s.signed.Load()
 	eventually(t, "50 signatures more", func() bool { return s.signed.Load() >= before+50 || s.failure.Load() != nil })
@@ -321,8 +319,8 @@ func TestAFloodOfSlowConnections(t *testing.T) {
 	wantStatus(t, n.Do("DELETE", "sys/quotas/rate-limit/strangers", n.Root(), nil), 204)
 }
 
-// Two windows on one path, by token: the narrow one and the wide one both hold, the
-// other token is not held up, and the SDK waits as it is told.
+// A short and a long per-token rate limit both apply to one path. Other tokens are unaffected, and
+// the SDK honours Retry-After.
 func TestTwoWindowsOnOnePath(t *testing.T) {
 	t.Parallel()
 	n := nodeWithKeys(t)
@@ -351,16 +349,16 @@ func TestTwoWindowsOnOnePath(t *testing.T) {
 		wantText(t, last, "with this token: the rate limit burst has room again in 1 s")
 		time.Sleep(100 * time.Millisecond)
 	}
-	// 12 an hour: a thirteenth only for whom the test took five minutes.
+	// At 12 per hour, a thirteenth request passes only if the test takes five minutes.
 	if through != 12 && time.Since(began) < 5*time.Minute {
 		t.Errorf("%d signatures came through two windows, want 12: %s", through, last)
 	}
 	wantStatus(t, n.Post("transit/sign/web", two, object{"input": "aGk="}), 200)
 	wantStatus(t, n.Get("transit/keys/web", n.Root()), 200)
-	wantText(t, wantError(t, n.Get("transit/keys/web", one), 429, "rate_limited"), "hourly") // although policy denies it: counted first
+	wantText(t, wantError(t, n.Get("transit/keys/web", one), 429, "rate_limited"), "hourly") // rate limiting precedes the policy check
 	must(t, n.Client(n.Root()).Sys().DeleteQuota(t.Context(), "hourly"))
 
-	// The SDK comes back when it is told to, as often as it takes.
+	// The SDK retries after Retry-After until it succeeds.
 	c, err := client.New(client.Config{Addresses: []string{n.URL()}, Token: client.StaticToken(wire.SecretOf(one)), Retry: client.Retry{Attempts: 10}})
 	must(t, err)
 	defer c.Close()
@@ -384,16 +382,15 @@ func TestTwoWindowsOnOnePath(t *testing.T) {
 	}
 }
 
-// A quota that locks everybody out, this address and this token, is removed by
-// whoever may; the node can be sealed and opened meanwhile. What a limit refuses
-// is answered before its body comes.
+// An operator can remove a quota that locks out their own address and token, and can seal and
+// unseal in the meantime. Rate-limited requests are refused before the body is read.
 func TestALockoutCanBeRepaired(t *testing.T) {
 	t.Parallel()
 	n := nodeWithKeys(t)
 	for _, per := range []string{"source", "token"} {
 		wantStatus(t, n.Post("sys/quotas/rate-limit/"+per, n.Root(), object{"rate": 1, "interval": "24h", "block_interval": "24h", "per": per}), 204)
 	}
-	_ = n.Get("transit/keys/web", n.Root()) // the one of today
+	_ = n.Get("transit/keys/web", n.Root()) // uses up the daily allowance
 	r := wantError(t, n.Get("transit/keys/web", n.Root()), 429, "rate_limited")
 	if after, err := strconv.Atoi(r.Header.Get("Retry-After")); err != nil || after < 23*3600 || after > 24*3600 {
 		t.Errorf("Retry-After %q", r.Header.Get("Retry-After"))

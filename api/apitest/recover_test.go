@@ -15,7 +15,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// recoverNode runs the command on a node's files, with what the operator types.
+// recoverNode runs "signet operator recover" on a node's files, with typed as its stdin.
 func recoverNode(t *testing.T, n *apitest.Node, typed string, more ...string) (code int, out string) {
 	t.Helper()
 	args := append([]string{"operator", "recover", "--config", n.ConfigFile()}, more...)
@@ -23,12 +23,12 @@ func recoverNode(t *testing.T, n *apitest.Node, typed string, more ...string) (c
 	cmd.Stdin = strings.NewReader(typed)
 	var buf bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &buf, &buf
-	_ = cmd.Run() // the code tells
+	_ = cmd.Run() // the caller checks the exit code
 	return cmd.ProcessState.ExitCode(), buf.String()
 }
 
-// withoutPort starts a member without its cluster_addr: nothing of it is damaged, and
-// nothing is said to be.
+// withoutPort checks that starting a member without cluster_addr is reported as a configuration
+// error, not as data corruption.
 func withoutPort(t *testing.T, n *apitest.Node) {
 	t.Helper()
 	text, err := os.ReadFile(n.ConfigFile())
@@ -43,8 +43,8 @@ func withoutPort(t *testing.T, n *apitest.Node) {
 	}
 }
 
-// A majority is lost for good; the survivor goes on with all that it acknowledged,
-// takes new members, and refuses the lost ones when they come back.
+// After the permanent loss of a majority, the recovered survivor keeps its acknowledged writes,
+// accepts new members, and refuses the lost nodes if they return.
 func TestASurvivorRecoversTheCluster(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -102,12 +102,12 @@ func TestASurvivorRecoversTheCluster(t *testing.T) {
 	}
 	survivor.Must("transit/keys/after", object{"type": "ed25519"})
 
-	// The lost come back with their data: they are a minority of one epoch, and this
-	// one does not listen to them.
+	// The lost nodes return with their data. They belong to the old epoch, so the survivor ignores
+	// them.
 	for _, n := range lost {
 		n.Start()
 	}
-	time.Sleep(2 * time.Second) // elections of theirs would show
+	time.Sleep(2 * time.Second) // long enough for them to hold elections
 	if survivor.Get("sys/health", "").Status != 200 {
 		t.Error("those who were given up disturb the survivor")
 	}
@@ -118,7 +118,7 @@ func TestASurvivorRecoversTheCluster(t *testing.T) {
 		n.Stop()
 	}
 
-	// Somebody new is welcome, in the new epoch.
+	// A new node can join in the new epoch.
 	fresh := c.Add("fresh")
 	c.Join(fresh, false)
 	c.Eventually("the new node serves", func() bool { return fresh.Get("sys/health?standbyok=true", "").Status == 200 })
@@ -140,17 +140,15 @@ func TestAnEmptyDirectoryIsNotRecovered(t *testing.T) {
 	}
 }
 
-// Of five nodes three are lost for good, and two are left, one of which has more of
-// the log. Recovered on both, with the same ids, they are the cluster, and what the
-// one with the longer log had is not lost. On one alone it needs the other's vote; so
-// it is recovered with the other one given up, which is then refused until it is
-// wiped.
+// Three of five nodes are lost permanently, and one survivor has a longer log than the other.
+// Recovering both with the same list of lost nodes preserves the longer log. The test then recovers
+// one survivor alone, which refuses the other until that node is wiped.
 func TestTwoSurvivorsRecoverTheCluster(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 5)
 	behind := c.Followers()[0]
 	behind.Must("transit/keys/web", object{"type": "ed25519"})
-	behind.Kill() // what comes now it never sees
+	behind.Kill() // it misses the following writes
 	root := behind.Root()
 	leader := c.Leader()
 	leader.Must("transit/keys/late", object{"type": "ed25519"})
@@ -198,7 +196,7 @@ func TestTwoSurvivorsRecoverTheCluster(t *testing.T) {
 	}
 	c.Leader().Must("transit/keys/after", object{"type": "ed25519"})
 
-	// Only the one with the longer log goes on; the other is given up too, and wiped.
+	// Recover again, keeping only the node that had the longer log.
 	for _, n := range c.Nodes {
 		n.Kill()
 	}
@@ -212,7 +210,7 @@ func TestTwoSurvivorsRecoverTheCluster(t *testing.T) {
 	c.Settle()
 	behind.Start()
 	c.Unseal(behind)
-	time.Sleep(2 * time.Second) // elections of its own would show
+	time.Sleep(2 * time.Second) // long enough for it to start an election
 	if behind.Get("sys/health?standbyok=true", "").Status == 200 || ahead.Get("sys/health", "").Status != 200 {
 		t.Error("the one that was given up serves, or disturbs the other")
 	}

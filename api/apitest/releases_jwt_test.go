@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// issuance expects of each token of an issuer what it was, and that issuers and
-// applications go on.
+// issuance checks that the release's JWTs verify as before and that its issuers and applications
+// still work.
 func (m *left) issuance(t *testing.T, n *apitest.Node) {
 	t.Helper()
 	if (len(m.Issuers) > 0) != (m.Version >= "0.3.0") {
@@ -19,7 +19,7 @@ func (m *left) issuance(t *testing.T, n *apitest.Node) {
 		want := token.Reason
 		if left := time.Until(token.Expires); left < time.Minute && want != "key_compromised" {
 			if left.Abs() < time.Minute {
-				continue // it expires while the test runs
+				continue // it may expire during the test
 			}
 			want = "expired"
 		}

@@ -17,8 +17,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// left is the manifest of a data directory that a release left; scripts/releasedata
-// writes it and says what the members are.
+// left is the manifest of a data directory written by an earlier release. scripts/releasedata
+// generates it and documents the fields.
 type left struct {
 	Version   string    `json:"version"`
 	Made      time.Time `json:"made"`
@@ -64,7 +64,7 @@ type left struct {
 	} `json:"logins"`
 }
 
-// given is an answer that the release gave to its root token.
+// given is a request made with the root token and the earlier release's response.
 type given struct {
 	Method string          `json:"method"`
 	Path   string          `json:"path"`
@@ -74,7 +74,8 @@ type given struct {
 	Data   json.RawMessage `json:"data"`
 }
 
-// What an earlier release has written opens, says what it said, and goes on.
+// The current build opens data from earlier releases, returns the same responses and accepts new
+// writes.
 func TestDataOfEarlierReleases(t *testing.T) {
 	t.Parallel()
 	archives, err := filepath.Glob(filepath.Join("testdata", "releases", "v*", "*.tar.gz"))
@@ -98,7 +99,7 @@ func TestDataOfEarlierReleases(t *testing.T) {
 			m.saysTheSame(t, n)
 			m.tokens(t, n)
 			m.issuance(t, n)
-			// It is alone, and so at the level of this build; what only that knows works.
+			// A single node moves to the current feature level, so newer features work.
 			wantStatus(t, n.Post(autopilotConfig, n.Root(), object{"max_trailing_logs": 2000}), 204)
 			if level := number(t, n.Get("sys/health", ""), "feature_level"); level != 3 {
 				t.Errorf("feature level %d", level)
@@ -131,7 +132,8 @@ func readFile(t *testing.T, name string) []byte {
 	return content
 }
 
-// checkSnapshot holds the archive to what it is called.
+// checkSnapshot checks that the archive contains a raft snapshot if and only if its manifest says
+// so.
 func checkSnapshot(t *testing.T, m *left, dir string) {
 	t.Helper()
 	found, err := filepath.Glob(filepath.Join(dir, "data", "raft", "snapshots", "*", "state.bin"))
@@ -161,7 +163,7 @@ func (m *left) adopt(t *testing.T, dir string) *apitest.Node {
 	return n
 }
 
-// saysTheSame asks all questions, before and after a stop.
+// saysTheSame replays all recorded requests before and after a restart.
 func (m *left) saysTheSame(t *testing.T, n *apitest.Node) {
 	t.Helper()
 	for _, a := range m.Answers {
@@ -174,8 +176,8 @@ func (m *left) saysTheSame(t *testing.T, n *apitest.Node) {
 	}
 }
 
-// again expects the answer that the release gave. Members may be new, none may be
-// missing or another.
+// again replays the request and compares the response. Fields may be added, but not removed or
+// changed.
 func (a *given) again(t *testing.T, n *apitest.Node) {
 	t.Helper()
 	var body any
@@ -184,7 +186,7 @@ func (a *given) again(t *testing.T, n *apitest.Node) {
 	}
 	path := a.Path
 	if a.Method == "GET" && strings.HasPrefix(path, "transit/keys/") && !strings.Contains(path, "?") {
-		path += "?after=0" // a plain read showed the versions below min_decryption_version too
+		path += "?after=0" // earlier releases also listed versions below min_decryption_version
 	}
 	r := n.Do(a.Method, path, n.Root(), body)
 	if r.Status != a.Status || r.Code() != a.Code {
@@ -200,7 +202,8 @@ func (a *given) again(t *testing.T, n *apitest.Node) {
 	}
 }
 
-// missing is where have lacks something of want; "" if nowhere.
+// missing returns the path of a field of want that is absent or different in have, or "" if there
+// is none.
 func missing(want, have any) string {
 	object, ok := want.(map[string]any)
 	if !ok {
@@ -221,7 +224,8 @@ func missing(want, have any) string {
 	return ""
 }
 
-// tokens expects of each token what the clock makes of it.
+// tokens checks that each token is valid, expired or revoked, as the manifest and the current time
+// imply.
 func (m *left) tokens(t *testing.T, n *apitest.Node) {
 	t.Helper()
 	for _, token := range m.Revoked {
@@ -230,7 +234,7 @@ func (m *left) tokens(t *testing.T, n *apitest.Node) {
 	for _, token := range m.Tokens {
 		remaining := time.Until(token.Expires)
 		if remaining.Abs() < time.Minute {
-			continue // it expires while the test runs
+			continue // it may expire during the test
 		}
 		r := n.Get("auth/token/lookup-self", token.Token)
 		if remaining < 0 {
@@ -248,14 +252,14 @@ func (m *left) tokens(t *testing.T, n *apitest.Node) {
 	}
 }
 
-// goesOn writes to the node, kills it, and finds old and new.
+// goesOn writes to the node, kills it, and checks that old and new data survive.
 func (m *left) goesOn(t *testing.T, n *apitest.Node, log []byte) {
 	t.Helper()
 	for i := range m.Keys {
 		k := &m.Keys[i]
 		use(t, n, k.Name, k.Type, k.Latest)
 		if k.Type == "rsa-3072" || k.Type == "rsa-4096" {
-			continue // making one takes seconds; rsa-2048 shows that it works
+			continue // slow to generate, and rsa-2048 covers the same code
 		}
 		k.Latest++
 		n.Must("transit/keys/"+k.Name+"/rotate", nil)
@@ -287,7 +291,7 @@ func (m *left) goesOn(t *testing.T, n *apitest.Node, log []byte) {
 	m.auditContinues(t, n, log)
 }
 
-// use signs or encrypts with a key, and has the result checked.
+// use checks a sign or encrypt round trip, and the key version that it used.
 func use(t *testing.T, n *apitest.Node, name, typ string, version int64) {
 	t.Helper()
 	var r apitest.Reply
@@ -308,8 +312,8 @@ func use(t *testing.T, n *apitest.Node, name, typ string, version int64) {
 	}
 }
 
-// auditContinues expects the old records in front, byte for byte, and numbers
-// without a gap after them.
+// auditContinues checks that the old audit records are unchanged and that new ones follow without a
+// sequence gap.
 func (m *left) auditContinues(t *testing.T, n *apitest.Node, log []byte) {
 	t.Helper()
 	whole := log[:bytes.LastIndexByte(log, '\n')+1]

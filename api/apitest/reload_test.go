@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// TestHangupReloadsTheCertificate: SIGHUP brings the new certificate in without a
-// restart, and a broken one changes nothing.
+// SIGHUP loads a new certificate without a restart. An invalid certificate leaves the current one
+// in place.
 func TestHangupReloadsTheCertificate(t *testing.T) {
 	t.Parallel()
 	cert, key := certificate(t)
@@ -40,12 +40,12 @@ func TestHangupReloadsTheCertificate(t *testing.T) {
 	if !served(t, n).Equal(after) {
 		t.Error("a broken certificate replaced the one in use")
 	}
-	replace(t, cert, freshCert) // CheckAll talks to the node again
+	replace(t, cert, freshCert) // CheckAll connects to the node again
 }
 
 func served(t *testing.T, n *apitest.Node) *x509.Certificate {
 	t.Helper()
-	conn, err := tls.Dial("tcp", n.Address(), &tls.Config{InsecureSkipVerify: true}) // it is looked at, not trusted
+	conn, err := tls.Dial("tcp", n.Address(), &tls.Config{InsecureSkipVerify: true}) // only inspects the certificate
 	must(t, err)
 	defer conn.Close()
 	return conn.ConnectionState().PeerCertificates[0]
@@ -57,13 +57,13 @@ func replace(t *testing.T, file, with string) {
 	must(t, err, os.WriteFile(file, content, 0o600))
 }
 
-// TestHangupReloadsTheLogLevel: SIGHUP takes the level from the configuration file.
+// SIGHUP reloads the log level from the configuration file.
 func TestHangupReloadsTheLogLevel(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
 	n.Configure(`log_level = "error"`)
 	must(t, syscall.Kill(n.Pid(), syscall.SIGHUP))
-	// That it was reloaded is said at the new level, so it is not said.
+	// The reload message is itself suppressed at the new level.
 	eventually(t, "nothing is logged at level error", func() bool {
 		before := n.Log()
 		must(t, syscall.Kill(n.Pid(), syscall.SIGHUP))

@@ -13,7 +13,8 @@ import (
 	"github.com/signet-kms/signet/client"
 )
 
-// fillState makes a state of so many pieces and more: policies with long texts.
+// fillState writes large policies until the state spans at least the given number of restore
+// pieces.
 func fillState(n *apitest.Node, pieces int) {
 	text := `path "a" { capabilities = ["read"] }` + "\n#" + strings.Repeat("x", 60<<10)
 	for i := range pieces*256/60 + 1 {
@@ -21,7 +22,8 @@ func fillState(n *apitest.Node, pieces int) {
 	}
 }
 
-// prepared is how many pieces of a restore a node knows of; 0 when none is under way.
+// prepared returns the number of restore pieces staged on a node, or 0 if no restore is in
+// progress.
 func prepared(n *apitest.Node) int {
 	r, err := n.Send("GET", "sys/storage/raft/snapshot-status", n.Root(), nil)
 	if err != nil {
@@ -32,8 +34,8 @@ func prepared(n *apitest.Node) int {
 	return pieces
 }
 
-// The leader is killed while a restore is prepared, and around its commit: what comes
-// of it is all of it or nothing, the same on every node, and what the caller was told.
+// A node is killed while a restore is being staged or committed. The restore must be atomic,
+// identical on every node, and consistent with the response to the caller.
 func TestAKilledLeaderLeavesAWholeRestoreOrNone(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -42,8 +44,8 @@ func TestAKilledLeaderLeavesAWholeRestoreOrNone(t *testing.T) {
 	c.Leader().Must("sys/policies/acl/lost", object{"policy": `path "a" { capabilities = ["read"] }`})
 	raw := save(t, c.Leader())
 	for round, kill := range []struct {
-		when int  // so many pieces are there
-		here bool // the node that was asked goes, and not the leader
+		when int  // kill once this many pieces are staged
+		here bool // kill the node that received the request instead of the leader
 	}{{when: 4}, {when: 16}, {when: 3, here: true}} {
 		leader, from := c.Leader(), c.Followers()[0]
 		victim := leader
@@ -90,14 +92,14 @@ func TestAKilledLeaderLeavesAWholeRestoreOrNone(t *testing.T) {
 		c.Settle()
 		if prepared(c.Leader()) > 0 {
 			wantError(t, c.Leader().Post(restorePath+"-force", root, raw), 503, "overloaded")
-			time.Sleep(16 * time.Second) // what a dead node has prepared is in the way for so long
+			time.Sleep(16 * time.Second) // a dead node's staged pieces block other restores for this long
 			wantStatus(t, c.Leader().Post(restorePath+"-force", root, raw), 200)
 		}
 	}
 }
 
-// Of two restores at once one is done after the other, or refused as busy: never a
-// mixture, and no node is left in another state.
+// Concurrent restores either run in sequence or are refused as overloaded. All nodes end in the
+// same state.
 func TestTwoRestoresAtOnce(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -131,8 +133,7 @@ func TestTwoRestoresAtOnce(t *testing.T) {
 	c.Settle()
 }
 
-// A client that goes away before the body has ended, or while it is prepared, has
-// changed nothing.
+// A restore has no effect if the client disconnects before the upload completes.
 func TestAClientThatGoesAwayChangesNothing(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -150,7 +151,7 @@ func TestAClientThatGoesAwayChangesNothing(t *testing.T) {
 	wantStatus(t, restore(n, raw), 200)
 }
 
-// cutReader gives up after what it has.
+// cutReader returns raw, then calls end and fails.
 type cutReader struct {
 	raw []byte
 	end func()
@@ -167,8 +168,7 @@ func (c *cutReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// With a full disk a restore is refused while it is prepared, and done when there is
-// space again.
+// A restore is refused during staging if the disk is full, and succeeds once space is freed.
 func TestARestoreOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	mount := tmpfs(t, "160m")

@@ -20,7 +20,7 @@ func restore(n *apitest.Node, raw []byte) apitest.Reply {
 	return n.Post(restorePath, n.Root(), raw)
 }
 
-// namesOf are the names that an answer to a restore has of one sort of record.
+// namesOf returns the names that a restore response lists for one record type and kind of change.
 func namesOf(r apitest.Reply, what, which string) string {
 	changes, _ := r.At("data", "changes").([]any)
 	for _, c := range changes {
@@ -40,7 +40,7 @@ func generation(n *apitest.Node) string {
 	return fmt.Sprint(n.Get("sys/storage/raft/snapshot-status", n.Root()).At("data", "generation"))
 }
 
-// sameOnAll waits until all nodes have the same state, by digest at one index.
+// sameOnAll waits until all nodes report the same index and state digest.
 func sameOnAll(t *testing.T, c *apitest.Cluster) {
 	t.Helper()
 	c.Eventually("every node has the same state", func() bool {
@@ -58,8 +58,8 @@ func sameOnAll(t *testing.T, c *apitest.Cluster) {
 	})
 }
 
-// A restore of an old backup brings back what was lost, and nothing that was taken
-// away: on no node, and with force neither.
+// Restoring an old backup brings back lost definitions. It never undoes a revocation or destruction
+// on any node, even with force.
 func TestARestoreBringsNothingBackThatWasTakenAway(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -86,7 +86,7 @@ func TestARestoreBringsNothingBackThatWasTakenAway(t *testing.T) {
 	}
 	raw := save(t, n)
 
-	// What is taken away …
+	// Revoke and destroy credentials and keys.
 	wantStatus(t, n.Do("DELETE", "transit/keys/gone?grace=0s", root, nil), 204)
 	n.Must("transit/keys/over/state", object{"version": 1, "state": "compromised"})
 	n.Must("transit/keys/low/config", object{"min_decryption_version": 2})
@@ -96,12 +96,12 @@ func TestARestoreBringsNothingBackThatWasTakenAway(t *testing.T) {
 	n.Must("auth/approle/role/web/secret-id/destroy", object{"secret_id": secretID.Text("data", "secret_id")})
 	n.Must("identity/applications/app/block", object{"reason": "a test"})
 	n.Must("jwt/revoke/acme", object{"token": jwt})
-	// … what is lost …
+	// Delete and change definitions.
 	wantStatus(t, n.Do("DELETE", "sys/policies/acl/lost", root, nil), 204)
 	n.Must("sys/policies/acl/other", object{"policy": `path "c" { capabilities = ["read"] }`})
 	wantStatus(t, n.Do("DELETE", "auth/token/roles/ci", root, nil), 204)
 	wantStatus(t, n.Do("DELETE", "jwt/issuers/acme/profiles/access", root, nil), 204)
-	// … and what was made since.
+	// Create objects that the backup does not have.
 	n.Must("transit/keys/since", object{"type": "ed25519"})
 	n.Must("transit/keys/kept/rotate", nil)
 	since := n.NewToken("default")
@@ -109,7 +109,7 @@ func TestARestoreBringsNothingBackThatWasTakenAway(t *testing.T) {
 	sigSince := n.Must("transit/sign/kept", object{"input": "aGk="}).Text("data", "signature")
 
 	for round, path := range []string{"snapshot", "snapshot-force", "snapshot-force"} {
-		from := c.Followers()[round%2] // any node takes it
+		from := c.Followers()[round%2] // any node accepts a restore
 		r := wantStatus(t, from.Post("sys/storage/raft/"+path, root, raw), 200)
 		if got := fmt.Sprint(r.At("data", "generation")); got != fmt.Sprint(round+1) {
 			t.Errorf("the generation is %s", got)
@@ -124,7 +124,7 @@ func TestARestoreBringsNothingBackThatWasTakenAway(t *testing.T) {
 				}
 			}
 		}
-		for _, n := range c.Nodes { // no request that begins now is answered from before
+		for _, n := range c.Nodes { // every node must already serve the restored state
 			for _, key := range []string{"gone", "over"} {
 				if r := n.Post("transit/sign/"+key, root, object{"input": "aGk=", "key_version": 1}); r.Status == 200 {
 					t.Errorf("%s signs with %s again on %s", path, key, n.ID())
@@ -166,7 +166,7 @@ func TestARestoreBringsNothingBackThatWasTakenAway(t *testing.T) {
 	sameOnAll(t, c)
 }
 
-// The SDK, the status and the dry run: it says what would change and changes nothing.
+// A dry run through the SDK reports the same changes as the real restore, but applies none.
 func TestADryRunChangesNothing(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -219,7 +219,7 @@ func TestADryRunChangesNothing(t *testing.T) {
 	}
 }
 
-// What cannot be restored is refused by name, and nothing changes.
+// An invalid backup is refused with a reason and changes nothing.
 func TestWhatIsNotRestored(t *testing.T) {
 	t.Parallel()
 	n, other := apitest.New(t), apitest.New(t)
@@ -254,7 +254,7 @@ func TestWhatIsNotRestored(t *testing.T) {
 		t.Errorf("the generation is %s", got)
 	}
 	wantStatus(t, n.Get("auth/token/lookup-self", token), 200)
-	// Who may do it is asked before a byte is read.
+	// Authorization is checked before the body is read.
 	n.Must("sys/policies/acl/some", object{"policy": `
 path "sys/storage/raft/snapshot" { capabilities = ["update"] }
 path "sys/storage/raft/snapshot-force" { capabilities = ["sudo"] }`})
@@ -271,7 +271,8 @@ path "sys/storage/raft/snapshot-force" { capabilities = ["sudo"] }`})
 	wantError(t, restore(n, raw), 503, "sealed")
 }
 
-// A backup from before a restore needs force, and the caller is never locked out.
+// A backup taken before an earlier restore requires force. A restore never revokes the caller's
+// token.
 func TestABackupOfAnOlderGenerationNeedsForce(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -280,7 +281,7 @@ func TestABackupOfAnOlderGenerationNeedsForce(t *testing.T) {
 	parent := n.NewToken("root")
 	ops := wantStatus(t, n.Post("auth/token/create", parent, object{"policies": []string{"ops"}, "no_default_policy": true}), 200).Text("auth", "client_token")
 	wantStatus(t, n.Post(restorePath, ops, first), 200)
-	wantStatus(t, n.Get("sys/storage/raft/snapshot-status", ops), 200) // it and its parent stay
+	wantStatus(t, n.Get("sys/storage/raft/snapshot-status", ops), 200) // the caller's token and its parent survive
 	wantStatus(t, n.Get("auth/token/lookup-self", parent), 200)
 	for _, path := range []string{restorePath, restorePath + "?dry_run=true"} {
 		r := n.Post(path, ops, first)
@@ -306,7 +307,7 @@ func TestABackupOfAnOlderGenerationNeedsForce(t *testing.T) {
 	}
 }
 
-// The same restore under one idempotency key is done once.
+// A restore that is sent twice with the same idempotency key runs once.
 func TestARestoreSentTwiceIsDoneOnce(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -328,8 +329,8 @@ func TestARestoreSentTwiceIsDoneOnce(t *testing.T) {
 	}
 }
 
-// Whoever loses the right to restore while the backup is being sent does not restore,
-// whether the uses of the token are counted or not.
+// A restore is refused if the caller loses permission during the upload, with or without a use
+// limit on the token.
 func TestTheRightToRestoreIsAskedAgain(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -342,7 +343,7 @@ func TestTheRightToRestoreIsAskedAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		req.Header.Set(wire.HeaderToken, token)
-		req.Header.Set("Expect", "100-continue") // the body goes when the server reads it
+		req.Header.Set("Expect", "100-continue") // delay the body until the server reads it
 		go func() {
 			_, _ = w.Write(raw[:len(raw)/2])
 			if meanwhile != nil {
@@ -366,7 +367,7 @@ func TestTheRightToRestoreIsAskedAgain(t *testing.T) {
 		n.Must("sys/policies/acl/restorer", may)
 		raw = save(t, n)
 		token := make()
-		if uses != 1 { // a last use is spent by the request itself
+		if uses != 1 { // the request itself consumes a single-use token
 			if code := send(token, func() { n.Must("auth/token/revoke", object{"token": token}) }); code != 403 {
 				t.Errorf("%s, revoked meanwhile: %d", what, code)
 			}

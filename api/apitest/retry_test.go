@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// I2: clients repeat what they have no answer to, under one key, through one
-// kill -9 after the other. Everything they asked for happens exactly once.
+// Clients retry unanswered requests with the same idempotency key while the node is killed
+// repeatedly. Every request takes effect exactly once (invariant I2).
 func TestRetriesThroughKillsHaveOneEffect(t *testing.T) {
 	t.Parallel()
 	rounds := 5
@@ -44,7 +44,7 @@ func TestRetriesThroughKillsHaveOneEffect(t *testing.T) {
 		n.Unseal()
 	}
 	stop.Store(true)
-	wg.Wait() // each has an answer to all that it sent
+	wg.Wait() // every request now has a response
 	repeated := 0
 	for _, c := range clients {
 		if c.err != nil {
@@ -71,18 +71,18 @@ func TestRetriesThroughKillsHaveOneEffect(t *testing.T) {
 	}
 }
 
-// retrier is a client that repeats a request until it is answered.
+// retrier is a client that retries each request until it gets a definite result.
 type retrier struct {
 	n            *apitest.Node
 	name         string
 	acknowledged *atomic.Int64
 	err          error
 	repeated     int
-	versions     []int64           // latest_version of each answer
+	versions     []int64           // latest_version from each response
 	accessors    map[string]string // display name → accessor
 }
 
-// until sends one request under one key until its outcome is known.
+// until retries a request with the same idempotency key until its outcome is known.
 func (c *retrier) until(key, path string, body any) apitest.Reply {
 	for try := 0; ; try++ {
 		r, err := c.n.Send("POST", path, c.n.Root(), body, onceHeader, key)

@@ -20,8 +20,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Who asks for what another one has just taken away waits as that one does: a
-// revocation that finds the token gone must not return while a node still takes it.
+// Revoking an already revoked token also waits for the revocation barrier. It must not return while
+// any node still accepts the token.
 func TestARevocationThatFindsNothingWaitsToo(t *testing.T) {
 	t.Parallel()
 	net := apitest.NewNetwork(t)
@@ -29,14 +29,14 @@ func TestARevocationThatFindsNothingWaitsToo(t *testing.T) {
 	root, leader, cut, other := c.Nodes[0].Root(), c.Leader(), c.Followers()[0], c.Followers()[1]
 	token := leader.NewToken("default")
 	wantStatus(t, cut.Get("auth/token/lookup-self", token), 200)
-	time.Sleep(2300 * time.Millisecond) // what the leader of before granted is over
+	time.Sleep(2300 * time.Millisecond) // let any previous leader's leases expire
 	net.Isolate(cut, c.Nodes...)
 	first := make(chan apitest.Reply, 1)
 	go func() {
 		r, _ := leader.Send("POST", "auth/token/revoke", root, object{"token": token})
 		first <- r
 	}()
-	// The second one comes when the first is made, and waits.
+	// Send the second revocation once the first has committed and is waiting at the barrier.
 	for end := time.Now().Add(time.Second); time.Now().Before(end) && other.Get("auth/token/lookup-self", token).Status == 200; {
 		time.Sleep(5 * time.Millisecond)
 	}
@@ -53,7 +53,7 @@ func TestARevocationThatFindsNothingWaitsToo(t *testing.T) {
 	c.Settle()
 }
 
-// request is a certificate request of a node (RFC 2986, DER).
+// request returns a DER-encoded certificate request (RFC 2986) for a node.
 func request(t *testing.T, key *ecdsa.PrivateKey, id string) []byte {
 	t.Helper()
 	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: pkix.Name{CommonName: id}}, key)
@@ -61,7 +61,7 @@ func request(t *testing.T, key *ecdsa.PrivateKey, id string) []byte {
 	return csr
 }
 
-// joinProof is what a node shows of its join token, over all that it says of itself.
+// joinProof returns the HMAC over the join request's fields that proves possession of the token.
 func joinProof(t *testing.T, token string, said ...string) []byte {
 	t.Helper()
 	parts := strings.Split(token, ".")
@@ -76,8 +76,8 @@ func joinProof(t *testing.T, token string, said ...string) []byte {
 	return m.Sum(nil)
 }
 
-// A used join token gives its node nothing that was taken from it since, and nobody
-// else the node's place.
+// Replaying a used join token neither undoes a demotion nor lets another key take over the node's
+// identity.
 func TestAUsedJoinTokenChangesNothing(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 1)
@@ -112,17 +112,17 @@ func TestAUsedJoinTokenChangesNothing(t *testing.T) {
 	stranger, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
 	own, other := request(t, key.(*ecdsa.PrivateKey), "n2"), request(t, stranger, "n2")
-	wantError(t, ask(other, proof(other)), 400, "invalid_credentials") // with the token, and another key
-	wantError(t, ask(other, proof(own)), 400, "invalid_credentials")   // who saw the request of the node
+	wantError(t, ask(other, proof(other)), 400, "invalid_credentials") // has the token but a different key
+	wantError(t, ask(other, proof(own)), 400, "invalid_credentials")   // replays the node's proof
 	wantError(t, ask(own, nil), 400, "invalid_credentials")
-	wantStatus(t, ask(own, proof(own)), 200) // it may not have heard the answer
+	wantStatus(t, ask(own, proof(own)), 200) // the node itself may retry after a lost response
 	if m := member(t, first, "n2"); m["will_vote"] != false || m["voter"] != false {
 		t.Errorf("a demoted node asked again, and is to vote: %v", m)
 	}
 	wantStatus(t, n.Post("transit/keys/on", root, object{"type": "ed25519"}), 200)
 }
 
-// Whoever asks a member to join something leaves a bounded number of records.
+// Unauthenticated join requests produce a bounded number of audit records.
 func TestStrangersWhoAskForAJoinDoNotFillTheLog(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -134,7 +134,7 @@ func TestStrangersWhoAskForAJoinDoNotFillTheLog(t *testing.T) {
 			t.Fatalf("request %d joined: %s", i, r)
 		}
 	}
-	most := 20 + int(11*time.Since(began).Seconds()) // see audit's limits on strangers
+	most := 20 + int(11*time.Since(began).Seconds()) // the audit rate limit for unauthenticated clients
 	recs, err := n.Audit()
 	must(t, err)
 	wrote := 0

@@ -9,8 +9,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// A token in the place of a jti is refused, revokes nothing in silence, and is in no
-// record.
+// A whole token passed as a jti is rejected, not silently ignored, and does not reach the audit
+// log.
 func TestATokenInPlaceOfAJTI(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -34,8 +34,7 @@ func TestATokenInPlaceOfAJTI(t *testing.T) {
 	}
 }
 
-// The metadata of a forced claim is what the login gave, not what the bearer of it
-// writes into a child token.
+// Forced claims use metadata from the login. A caller cannot override it by creating a child token.
 func TestForcedClaimsAreNotOfTheCallersChoice(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -55,7 +54,8 @@ path "auth/token/create" { capabilities = ["update"] }`)
 	child := wantStatus(t, n.Post("auth/token/create", login, object{"meta": object{"tenant": "EVIL"}, "policies": []string{"app"}}), 200).Text("auth", "client_token")
 	wantError(t, n.Post("jwt/sign/acme/access", child, ask), 400, "claim_not_allowed")
 
-	// What the application had is not good while it is blocked, and is afterwards.
+	// An application's JWTs are inactive while it is blocked, and active again once it is
+	// unblocked.
 	n.Must("identity/applications/web/block", object{"reason": "test"})
 	if r := n.Must("jwt/verify/acme", object{"token": good}); r.Text("data", "reason") != "revoked" {
 		t.Errorf("a token of a blocked application: %s", r)
@@ -64,7 +64,7 @@ path "auth/token/create" { capabilities = ["update"] }`)
 	if r := n.Must("jwt/verify/acme", object{"token": good, "single_use": true}); r.At("data", "active") != true {
 		t.Errorf("after the block: %s", r)
 	}
-	// And what was spent is spent for everybody.
+	// A consumed single-use token is inactive for every verifier.
 	if r := n.Must("jwt/verify/acme", object{"token": good}); r.Text("data", "reason") != "replayed" {
 		t.Errorf("a spent token: %s", r)
 	}
@@ -73,7 +73,7 @@ path "auth/token/create" { capabilities = ["update"] }`)
 	}
 }
 
-// Who demands a profile gets tokens of it, and not of another with the same typ.
+// Verifying against a profile rejects tokens from another profile with the same typ.
 func TestAProfileIsMoreThanItsType(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -88,7 +88,7 @@ func TestAProfileIsMoreThanItsType(t *testing.T) {
 	}
 }
 
-// HTTP Basic goes by the addresses that a login's token would be bound to.
+// HTTP Basic authentication enforces the role's token_bound_cidrs.
 func TestBasicGoesByTheAddressesOfTokens(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -104,8 +104,8 @@ func TestBasicGoesByTheAddressesOfTokens(t *testing.T) {
 	}
 }
 
-// With little space left for the log HTTP Basic is a stranger's way in, like a login:
-// it is refused before the credentials are looked at, and spends nothing. Tokens work.
+// When audit log space is low, HTTP Basic is refused like a login: before the credentials are
+// checked, and without consuming a use. Token authentication still works.
 func TestBasicOnAnAlmostFullDisk(t *testing.T) {
 	mount := tmpfs(t, "48m")
 	n := apitest.New(t, apitest.AuditDir(filepath.Join(mount, "audit")))
@@ -131,9 +131,8 @@ path "jwt/revocation/acme" { capabilities = ["update"] }`)
 	}
 }
 
-// A token under a key that was given up is invalid already, which is a success for a
-// client that revokes it, whosever it is, and nothing is recorded in the state (RFC
-// 7009, section 2.2).
+// A token signed by a compromised key is already invalid, so revoking it succeeds for any client
+// and changes no state (RFC 7009, section 2.2).
 func TestAClientRevokesATokenOfACompromisedKey(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -159,7 +158,7 @@ path "jwt/sign/acme/access" { capabilities = ["update"] }`)
 			}
 		}
 	}
-	after := sign() // under the key that took over
+	after := sign() // signed by the replacement key
 	if r := posted(n, "jwt/revocation/acme", "", url.Values{"token": {after}}, basic(m.roleID, m.secretID)...); r.Status != 200 || reasonOf(t, n, after) != "revoked" {
 		t.Errorf("a token of the next key: %s", r)
 	}

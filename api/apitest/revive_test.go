@@ -29,8 +29,8 @@ func sign(n *apitest.Node, key string) apitest.Reply {
 	return n.Post("transit/sign/"+key, n.Root(), object{"input": b64("hi")})
 }
 
-// A cluster is lost and comes back out of a backup: what was destroyed, given up or
-// revoked since stays so, nothing works before it is enabled, and others join as ever.
+// A lost cluster is rebuilt from a backup. Keys and tokens destroyed, compromised or revoked since
+// the backup stay that way. Keys are unusable until re-enabled, and new nodes join normally.
 func TestALostClusterComesBack(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Shares(3, 2))
@@ -72,7 +72,8 @@ func TestALostClusterComesBack(t *testing.T) {
 	wantError(t, back.Post("transit/verify/bad", back.Root(), object{"input": b64("hi"), "signature": signedBad}), 400, "version_state")
 	wantError(t, setVersion(back, "web", 2, "active"), 400, "bad_transition")
 
-	// What is enabled works as it did; encryptions are not counted on from the backup.
+	// Re-enabled versions work again, but cannot encrypt because the backup's encryption count is
+	// stale.
 	wantStatus(t, setVersion(back, "web", 1, "active"), 200)
 	wantStatus(t, setVersion(back, "box", 1, "active"), 200)
 	if r := wantStatus(t, back.Post("transit/verify/web", back.Root(), object{"input": b64("hi"), "signature": signed}), 200); r.At("data", "valid") != true {
@@ -91,7 +92,7 @@ func TestALostClusterComesBack(t *testing.T) {
 		t.Errorf("a name that was destroyed signs as %s", got)
 	}
 
-	// Neither the former cluster nor the new one hears of the other.
+	// The old and the new cluster stay separate.
 	for _, id := range []string{"n4", "n5"} {
 		fresh.Join(fresh.Add(id, apitest.Shares(3, 2)), false)
 	}
@@ -125,8 +126,8 @@ func TestALostClusterComesBack(t *testing.T) {
 	}
 }
 
-// A node of the former cluster that has the new one's node for a peer, by its id and
-// address, gets nowhere, and nor does the new one.
+// A restored node and its former cluster reject each other, even if it reuses a member's ID and
+// address.
 func TestTheFormerClusterIsRefused(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -137,9 +138,9 @@ func TestTheFormerClusterIsRefused(t *testing.T) {
 	if err := os.RemoveAll(gone.DataDir()); err != nil {
 		t.Fatal(err)
 	}
-	// In the place, and with the name, of a member of the former cluster.
+	// Restore under the ID and address of a former member.
 	lone := gone.Revive(from, backup, "--accept-resurrection")
-	time.Sleep(2 * time.Second) // the others ask it for its vote, and send it the log
+	time.Sleep(2 * time.Second) // let the former peers send it votes and log entries
 	if r := gone.Get("sys/storage/raft/configuration", gone.Root()); gone.Get("sys/health", "").Status != 200 || strings.Count(string(r.Body), `"node_id"`) != 1 {
 		t.Errorf("the former cluster reached it: %s", r)
 	}
@@ -170,8 +171,8 @@ func TestTheFormerClusterIsRefused(t *testing.T) {
 	}
 }
 
-// Another side that holds the root key opens the backup by itself; when it is gone,
-// the recovery shares do.
+// The configured auto-unseal provider opens a backup without shares. If it is unavailable, recovery
+// shares do.
 func TestASealThatSomebodyHoldsComesBack(t *testing.T) {
 	t.Parallel()
 	dir, wrap, unwrap := safe(t)
@@ -211,7 +212,7 @@ func TestASealThatSomebodyHoldsComesBack(t *testing.T) {
 	n.AwaitUnsealed()
 }
 
-// Who may not have the tombstones gets nothing, and a sealed node has none.
+// The tombstone and re-enable endpoints require sudo. A sealed node serves no tombstones.
 func TestTombstonesAskForTheirRight(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -243,9 +244,8 @@ func TestTombstonesAskForTheirRight(t *testing.T) {
 	wantError(t, n.Get("sys/storage/raft/tombstones", n.Root()), 503, "sealed")
 }
 
-// What was taken away since the backup stays so, also where the backup does not know what it
-// was taken from: an application that is not in it, and tokens that live for longer than any
-// profile in it allows.
+// Revocations hold after a disaster-recovery restore even if the backup predates their target: an
+// application created later, or tokens that outlive every profile in the backup.
 func TestTombstonesTellWhatTheBackupDoesNotKnow(t *testing.T) {
 	t.Parallel()
 	old := apitest.New(t, apitest.Shares(3, 2), apitest.Durability("os"))
@@ -279,7 +279,7 @@ func TestTombstonesTellWhatTheBackupDoesNotKnow(t *testing.T) {
 	short := back.Must("auth/token/create", object{"ttl": "1h"}).Text("auth", "client_token")
 	back.SetClock(3 * time.Hour)
 	eventually(t, "three hours are over", func() bool { return back.Get("auth/token/lookup-self", short).Status == 403 })
-	back.Must("transit/keys/later", nil) // a write forgets what is over
+	back.Must("transit/keys/later", nil) // a write prunes expired revocations
 	if got := reason(long); got != "revoked" {
 		t.Errorf("a revoked token, hours later: %q", got)
 	}

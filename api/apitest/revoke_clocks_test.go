@@ -7,8 +7,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A revocation of a subject or an application refuses all that was issued before it, at any
-// node, and nothing that is issued after it, though clocks differ by what is tolerated.
+// Revoking a subject or client ID rejects all earlier tokens on every node and no later ones, as
+// long as clock skew is within tolerance.
 func TestRevocationsWhileClocksDiffer(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Clocked())
@@ -28,7 +28,7 @@ func TestRevocationsWhileClocksDiffer(t *testing.T) {
 		})
 		return token
 	}
-	// round issues at every node, lets between happen, and revokes through the leader.
+	// round issues a token on every node, calls between, and revokes through the leader.
 	round := func(what, by string, between func()) {
 		t.Helper()
 		var before []string

@@ -8,7 +8,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Revoking an unknown credential succeeds, so a known one must be recognised as files hold it.
+// Revoking an unknown credential succeeds, so a real one must be recognised even with the quotes,
+// prefixes or byte order mark that it has when copied from a file.
 func TestCredentialsAreRevokedAsFilesHoldThem(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

@@ -15,7 +15,7 @@ import (
 
 const formType = "application/x-www-form-urlencoded"
 
-// posted sends a form as a client of OAuth does.
+// posted sends a form-encoded POST, as an OAuth client does.
 func posted(n *apitest.Node, path, token string, form url.Values, headers ...string) apitest.Reply {
 	return n.Do("POST", path, token, form.Encode(), append([]string{"Content-Type", formType}, headers...)...)
 }
@@ -29,7 +29,7 @@ func issue(n *apitest.Node, sub string) string {
 	return n.Must("jwt/sign/acme/access", object{"sub": sub, "aud": "api://orders"}).Text("data", "token")
 }
 
-// reasonOf is why a token of acme is not active; "" if it is.
+// reasonOf returns the reason why a token from "acme" is inactive, or "" if it is active.
 func reasonOf(t *testing.T, n *apitest.Node, token string) string {
 	t.Helper()
 	r := n.Must("jwt/verify/acme", object{"token": token})
@@ -42,8 +42,8 @@ func reasonOf(t *testing.T, n *apitest.Node, token string) string {
 
 const inactive = `{"active":false}` + "\n"
 
-// REV-02, REV-03 and attack 21: what is revoked is refused from the next request on,
-// and after a restart, a kill at once after the answer, and from a snapshot.
+// A revoked token is rejected immediately, and still after a kill, a restart and loading a snapshot
+// (REV-02, REV-03, attack 21).
 func TestRevokedTokensStayRevoked(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -84,7 +84,7 @@ func TestRevokedTokensStayRevoked(t *testing.T) {
 	n.Unseal()
 	revoked = append(revoked, three)
 	check("after a restart")
-	for i := range 600 { // enough that the stop makes a snapshot
+	for i := range 600 { // enough entries to trigger a snapshot on shutdown
 		n.Must("jwt/revoke/acme", object{"jti": "j" + strings.Repeat("x", i)})
 	}
 	n.Restart()
@@ -96,8 +96,7 @@ func TestRevokedTokensStayRevoked(t *testing.T) {
 	}
 }
 
-// Attack 22: a revocation at one issuer is none at another, and not at a later one of
-// the same name.
+// A revocation does not affect other issuers, or a later issuer with the same name (attack 22).
 func TestRevocationsBelongToOneIssuer(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -126,8 +125,8 @@ func TestRevocationsBelongToOneIssuer(t *testing.T) {
 	}
 }
 
-// 64 at once on one token of one use, and the process killed under them, again and
-// again: nobody is told twice that a token is active.
+// A single-use token is reported active at most once, even when the node is killed during 64
+// concurrent verifications.
 func TestNoKillGivesASecondUse(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -164,7 +163,7 @@ func TestNoKillGivesASecondUse(t *testing.T) {
 			ask()
 		}
 		switch active.Load() {
-		case 0: // the first died with its answer
+		case 0: // the winning response was lost in the kill
 			unknown++
 		case 1:
 			first++
@@ -178,7 +177,7 @@ func TestNoKillGivesASecondUse(t *testing.T) {
 	t.Logf("%d tokens were used, of %d nobody knows", first, unknown)
 }
 
-// INT-01 to INT-05, line by line.
+// Introspection follows RFC 7662 (requirements INT-01 to INT-05).
 func TestIntrospectionByTheRFC(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -190,7 +189,8 @@ func TestIntrospectionByTheRFC(t *testing.T) {
 		return posted(n, path, n.Root(), form, headers...)
 	}
 
-	// INT-01: POST, a form, token required, hint ignored, never in the URL.
+	// INT-01: requests are POSTed forms. The token is required and never read from the URL. The
+	// hint is ignored.
 	for _, method := range []string{"GET", "PUT", "DELETE", "HEAD"} {
 		if r := n.Do(method, path+"?token="+token, n.Root(), nil); r.Status != 405 || r.Header.Get("Allow") != "POST" {
 			t.Errorf("%s: %s", method, r)
@@ -245,7 +245,7 @@ func TestIntrospectionByTheRFC(t *testing.T) {
 		t.Error(r)
 	}
 
-	// INT-03: inactive says nothing else, whatever the cause.
+	// INT-03: the response for an inactive token does not reveal the cause.
 	expired := n.Must("jwt/sign/acme/access", object{"sub": "user:1", "aud": "api://orders", "ttl": 1}).Text("data", "token")
 	foreign := n.Must("jwt/sign/other/access", object{"sub": "user:1", "aud": "api://orders"}).Text("data", "token")
 	revoked := issue(n, "user:9")
@@ -267,7 +267,8 @@ func TestIntrospectionByTheRFC(t *testing.T) {
 		t.Error(r)
 	}
 
-	// INT-04 and INT-05: the members of an active one, which nobody caches.
+	// INT-04 and INT-05: the response for an active token has the standard fields and is not
+	// cacheable.
 	r := ask(url.Values{"token": {token}})
 	for member, want := range map[string]any{
 		"active": true, "token_type": "Bearer", "sub": "user:1", "iss": "https://acme.example", "scope": "orders:read",
@@ -286,7 +287,7 @@ func TestIntrospectionByTheRFC(t *testing.T) {
 	}
 }
 
-// REV-01 to REV-03, line by line.
+// Revocation follows RFC 7009 (requirements REV-01 to REV-03).
 func TestRevocationByTheRFC(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

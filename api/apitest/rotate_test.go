@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// term is the barrier's active term as the node tells it.
+// term returns the barrier's active key version, which the API calls "term".
 func term(t *testing.T, n *apitest.Node) int64 {
 	t.Helper()
 	r := wantStatus(t, n.Get("sys/key-status", n.Root()), 200)
@@ -26,8 +26,8 @@ func term(t *testing.T, n *apitest.Node) int64 {
 	return number(t, r, "data", "term")
 }
 
-// rotator rotates the barrier until the node is gone. It counts what was
-// acknowledged, and what may have happened.
+// rotator rotates the barrier key until the node stops serving. It counts acknowledged rotations
+// and those with an unknown outcome.
 type rotator struct {
 	acknowledged, maybe atomic.Int64
 	err                 error
@@ -46,7 +46,7 @@ func (r *rotator) run(n *apitest.Node) {
 			r.maybe.Add(1)
 			return
 		case reply.Status == 503:
-			return // sealed or about to stop; certainly not done
+			return // sealed or stopping, so the rotation did not happen
 		default:
 			r.err = &refusal{reply}
 			return
@@ -55,10 +55,9 @@ func (r *rotator) run(n *apitest.Node) {
 	}
 }
 
-// I1 under rotation: the barrier's term changes all the time while clients write
-// and sign, and the process is killed in the middle of it, again and again. The
-// same shares open the node, every acknowledged rotation is there, and so is all
-// else, whatever term sealed it.
+// The node is killed repeatedly while the barrier key rotates and clients write and sign. The same
+// shares still unseal it, and every acknowledged rotation and write survives, whichever key version
+// encrypted it (invariant I1).
 func TestKillAmongRotationsLosesNothing(t *testing.T) {
 	t.Parallel()
 	rounds := 10
@@ -194,8 +193,7 @@ func TestRotationNeedsSudo(t *testing.T) {
 	n.Unseal()
 }
 
-// The term rotates by itself once it has sealed enough, long before anybody looks
-// at the clock.
+// The barrier key rotates automatically at max_operations, without waiting for the periodic check.
 func TestBarrierRotatesByUse(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

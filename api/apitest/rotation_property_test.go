@@ -16,8 +16,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// verifier is somebody else's: it keeps the JWKS as HTTP allows, fetches when it
-// has to, and judges signatures with a library that is not ours.
+// verifier models a third party that caches the JWKS for as long as HTTP allows and verifies with
+// go-jose.
 type verifier struct {
 	n      *apitest.Node
 	issuer string
@@ -25,9 +25,9 @@ type verifier struct {
 	until  time.Time
 }
 
-// get fetches the JWKS if what is kept is over. The age counts from the answer's
-// arrival (RFC 9111, section 4.2.3, without an Age or a slow answer), which keeps it
-// longer than from the request. false: the node did not answer.
+// get refreshes the JWKS if the cached copy has expired, and reports whether a fresh copy is
+// available. It measures age from the response's arrival, which caches for longest (RFC 9111,
+// section 4.2.3, ignoring Age and response delay).
 func (v *verifier) get() bool {
 	if time.Now().Before(v.until) {
 		return true
@@ -48,13 +48,13 @@ func (v *verifier) get() bool {
 	return true
 }
 
-// mint is a token and how long it lives.
+// mint is a token and its expiry time.
 type mint struct {
 	token   string
 	expires time.Time
 }
 
-// busy is one issuer with all that goes on about it.
+// busy holds the shared state of the clients that use one issuer.
 type busy struct {
 	n    *apitest.Node
 	name string
@@ -103,7 +103,7 @@ func (b *busy) verify(ctx context.Context) {
 			continue
 		}
 		if !time.Now().Before(m.expires) {
-			continue // it ended while the keys were fetched
+			continue // the token expired during the fetch
 		}
 		parsed, err := gojose.ParseSignedCompact(m.token, []gojose.SignatureAlgorithm{gojose.ES256})
 		if err != nil {
@@ -122,7 +122,7 @@ func (b *busy) verify(ctx context.Context) {
 	}
 }
 
-// change rotates, takes back and reconfigures.
+// change randomly starts rotations, cancels them and reconfigures the issuer.
 func (b *busy) change(ctx context.Context) {
 	for ctx.Err() == nil {
 		path, body := "jwt/rotate/"+b.name, any(nil)
@@ -142,8 +142,8 @@ func (b *busy) change(ctx context.Context) {
 	}
 }
 
-// Attack 26, I6, on a real node that is killed and started again: every token
-// verifies for its whole life, at everybody who keeps the JWKS as HTTP allows.
+// While keys rotate and the node is killed and restarted, every token verifies for its whole
+// lifetime at any verifier that follows HTTP caching rules (invariant I6, attack 26).
 func TestEveryTokenVerifiesWhileKeysRotate(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// brisk is an issuer that rotates in two seconds.
+// brisk creates an issuer with a rotation lead time of two seconds.
 func brisk(n *apitest.Node, name string) {
 	n.Must("jwt/issuers/"+name, object{
 		"issuer": "https://" + name + ".example", "jwks_max_age": 1, "leeway": 0, "rotation": object{"lead_time": 2}, "deletion_allowed": true,
@@ -20,7 +20,7 @@ func brisk(n *apitest.Node, name string) {
 	n.Must("jwt/issuers/"+name+"/profiles/access", object{"ttl": "2s", "max_ttl": "2s"})
 }
 
-// versionsOf are the states of an issuer's versions and their kids, by number.
+// versionsOf returns the states and kids of an issuer's key, by version number.
 func versionsOf(n *apitest.Node, name string) (states, kids map[int64]string) {
 	states, kids = map[int64]string{}, map[int64]string{}
 	r := n.Get("jwt/issuers/"+name, n.Root())
@@ -32,7 +32,7 @@ func versionsOf(n *apitest.Node, name string) (states, kids map[int64]string) {
 	return states, kids
 }
 
-// published are the kids of an issuer's JWKS, and for how long it may be kept.
+// published returns the kids in an issuer's JWKS and its max-age.
 func published(t *testing.T, n *apitest.Node, name string) (kids map[string]bool, maxAge int64) {
 	t.Helper()
 	r := wantStatus(t, n.Get("/issuers/"+name+"/jwks.json", ""), 200)
@@ -68,8 +68,8 @@ func signed(t *testing.T, n *apitest.Node, name string) (token, kid string) {
 	return r.Text("data", "token"), r.Text("data", "kid")
 }
 
-// A rotation from its publication to the removal: what is served, who signs, what
-// verifies, and every step in the log.
+// The test follows a rotation from publishing the new key to removing the old one, and checks the
+// JWKS, the signing key, verification and the audit log.
 func TestARotationFromPublicationToRemoval(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -127,7 +127,7 @@ func TestARotationFromPublicationToRemoval(t *testing.T) {
 	for _, operation := range []string{"jwt/rotate", "jwt/activate", "jwt/unpublish"} {
 		var types []string
 		for deadline := time.Now().Add(10 * time.Second); len(types) < 2 && time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-			types = nil // the outcome is written after the effect shows
+			types = nil // the outcome record is written after the change is visible
 			for _, rec := range records(t, n, func(r audit.Parsed) bool { return r.Operation == operation && r.Outcome != audit.OutcomeRefused }) {
 				types = append(types, rec.Type)
 			}
@@ -138,8 +138,8 @@ func TestARotationFromPublicationToRemoval(t *testing.T) {
 	}
 }
 
-// A node that was down, killed or sealed over an activation does it when it is
-// back: late, and never early.
+// A node that is down or sealed at activation time activates the version when it returns, and never
+// early.
 func TestAnActivationIsDoneWhenTheNodeIsBack(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -204,8 +204,8 @@ func TestAnIssuerRotatesByItself(t *testing.T) {
 	awaitState(t, n, "acme", 3, "active")
 }
 
-// Attack 27, I8: after the answer nothing is signed or accepted under the kid,
-// whatever iat says, and a dry run changes nothing and is recorded.
+// Once a kid is marked compromised, it neither signs nor verifies, regardless of iat. A dry run is
+// audited and changes nothing (invariant I8, attack 27).
 func TestACompromisedVersionIsOver(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -254,7 +254,7 @@ func TestACompromisedVersionIsOver(t *testing.T) {
 	n.Start()
 	n.Unseal()
 	check()
-	// With one pending, that one takes over.
+	// A pending version, if there is one, takes over.
 	n.Must("jwt/rotate/acme", nil)
 	_, kids := versionsOf(n, "acme")
 	if r := n.Must("jwt/compromise/acme", object{"kid": kids[2]}); r.Text("data", "next_kid") != kids[3] {

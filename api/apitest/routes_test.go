@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// tableRoute is one row of api's route table, as its source has it.
+// tableRoute is one row of package api's route table.
 type tableRoute struct {
 	methods []string
 	pattern string // below /v1/, with {mount}, {name}, {hash}, {policy}, {role}, {kind}, {version}, {source}, {bytes}
@@ -19,15 +19,15 @@ type tableRoute struct {
 	timeout string // the constant's name: "quick", "commit" or "making"
 }
 
-// routeTable reads the table from the source of package api, so that a route that
-// is added there is walked here.
+// routeTable parses the route table from the source of package api, so that tests cover new routes
+// automatically.
 func routeTable(t *testing.T) []tableRoute {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), "../routes.go", nil, parser.SkipObjectResolution)
 	if err != nil {
 		t.Fatal(err)
 	}
-	texts := map[string]string{} // constant → its text
+	texts := map[string]string{} // constant name → value
 	var rows []*ast.CompositeLit
 	ast.Inspect(file, func(n ast.Node) bool {
 		switch n := n.(type) {
@@ -95,7 +95,8 @@ func textOf(t *testing.T, e ast.Expr, texts map[string]string) string {
 	return ""
 }
 
-// fill puts names into a pattern.
+// fill returns a path for the route. names are placeholder and value pairs that override the
+// defaults.
 func (r tableRoute) fill(names ...string) string {
 	return strings.NewReplacer(append(names, "{mount}", "transit", "{hash}", "sha2-256", "{policy}", "default", "{role}", "ci", "{version}", "1", "{source}", "platform", "{bytes}", "16", "{issuer}", "acme", "{profile}", "access")...).Replace(r.pattern)
 }

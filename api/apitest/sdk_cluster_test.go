@@ -17,8 +17,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Programs with one client of three addresses notice nothing of a leader that is
-// killed and comes back sealed: what they were told is done is done, once.
+// An SDK client with three addresses sees no errors when the leader is killed and restarts sealed.
+// Every acknowledged write takes effect exactly once.
 func TestTheSDKThroughKillsOfTheLeader(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -36,8 +36,8 @@ func TestTheSDKThroughKillsOfTheLeader(t *testing.T) {
 	load.finish()
 }
 
-// Nor do they of nodes that are stopped in order, one after the other, the leader
-// among them.
+// An SDK client sees no errors while each node, including the leader, is restarted gracefully in
+// turn.
 func TestTheSDKThroughARollingRestart(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -58,9 +58,8 @@ func TestTheSDKThroughARollingRestart(t *testing.T) {
 	load.finish()
 }
 
-// untilToldToLeave signs at one node, with a client that repeats nothing, until an
-// answer ends its connection. It tells the error of the request that came to nothing
-// before, or nil.
+// untilToldToLeave signs on one node, without retries, until a response carries "Connection:
+// close". The channel receives nil then, or the error of a request that failed first.
 func untilToldToLeave(n *apitest.Node, key string) <-chan error {
 	url, root, told, begun := n.URL(), n.Root(), make(chan error, 1), make(chan struct{})
 	go func() {
@@ -93,7 +92,7 @@ func untilToldToLeave(n *apitest.Node, key string) <-chan error {
 	return told
 }
 
-// sdkLoad is programs at work through one client.
+// sdkLoad runs several workers through one SDK client.
 type sdkLoad struct {
 	t       *testing.T
 	c       *client.Client
@@ -103,16 +102,15 @@ type sdkLoad struct {
 	workers []*sdkWorker
 }
 
-// sdkWorker is a goroutine that alone changes its keys. Its fields are its own until
-// it has ended.
+// sdkWorker is the only writer of its keys. Its goroutine owns the fields until it exits.
 type sdkWorker struct {
 	load    *sdkLoad
 	name    string
-	version int           // of its key, as the last rotation was answered
-	created []string      // as answered
-	errs    []error       // that a program would see
-	wrong   []string      // answers that are not true
-	slowest time.Duration // call
+	version int           // key version returned by the last rotation
+	created []string      // keys whose creation was acknowledged
+	errs    []error       // errors returned by the SDK
+	wrong   []string      // incorrect responses
+	slowest time.Duration // duration of the slowest call
 	signed  []wire.VerifyRequest
 }
 
@@ -143,7 +141,7 @@ func newSDKLoad(t *testing.T, cluster *apitest.Cluster, workers int) *sdkLoad {
 	return load
 }
 
-// goesOn waits until every kind of call was acknowledged many times more.
+// goesOn waits for enough further successful calls to cover every operation many times.
 func (l *sdkLoad) goesOn() {
 	l.t.Helper()
 	l.goesOnFor(200)
@@ -155,7 +153,7 @@ func (l *sdkLoad) goesOnFor(calls int64) {
 	eventually(l.t, "the programs go on", func() bool { return l.acked.Load() > from+calls })
 }
 
-// call makes one call, and keeps how it went.
+// call runs do, records its duration and error, and reports whether it succeeded.
 func (w *sdkWorker) call(what string, do func(ctx context.Context, keys client.Transit) error) bool {
 	begin := time.Now()
 	err := do(context.Background(), w.load.c.Transit(""))
@@ -185,8 +183,7 @@ func (w *sdkWorker) step(i int) {
 	}
 }
 
-// rotate wants each rotation to give the next version: one that happened twice would
-// leave one out.
+// rotate checks that a rotation returns the next version. A duplicated rotation would skip one.
 func (w *sdkWorker) rotate() {
 	var got int64
 	if !w.call("rotate", func(ctx context.Context, keys client.Transit) error {
@@ -204,7 +201,7 @@ func (w *sdkWorker) rotate() {
 	w.version = int(got)
 }
 
-// sign signs with what the last rotation made, and verifies it.
+// sign signs with the latest version and verifies the signature.
 func (w *sdkWorker) sign(i int) {
 	input := fmt.Appendf(nil, "%s %d", w.name, i)
 	var signed wire.SignData
@@ -234,7 +231,7 @@ func (w *sdkWorker) verify(made wire.VerifyRequest) {
 	}
 }
 
-// finish stops the programs, and compares what they were told with what is there.
+// finish stops the workers and compares their acknowledged writes with the cluster's state.
 func (l *sdkLoad) finish() {
 	l.t.Helper()
 	l.stop.Store(true)

@@ -11,7 +11,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A second Signet issues the tokens: one as docs/auto-unseal.md says, and one with an end.
+// A node renews its transit seal token and warns if the token will expire. A second Signet issues
+// the tokens: a periodic one as in docs/auto-unseal.md, and one with a maximum TTL.
 func TestSealTokenLifetime(t *testing.T) {
 	t.Parallel()
 	side := newTransitSide(t)
@@ -55,7 +56,7 @@ func TestSealTokenLifetime(t *testing.T) {
 	before := side.called("auth/token/renew-self")
 	install(create(object{"period": "6s"}))
 	eventually(t, "a renewal by the timer", func() bool { return side.called("auth/token/renew-self") >= before+2 })
-	install(create(object{"period": "2h"})) // which outlasts any stall of the machine
+	install(create(object{"period": "2h"})) // long enough to outlast any stall
 	eventually(t, "the new token", func() bool { return number(t, n.Get("sys/health", ""), "seal_token_ttl") > 6 })
 	shows("", 6000, 7200, "warning 0\n", "renewal_failures_total ")
 

@@ -10,8 +10,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A sealed node follows the members of its cluster: it asks which of the rosters in its
-// log are in force.
+// A sealed node tracks membership changes by asking which configurations in its log are in effect.
 func TestASealedNodeFollowsTheMembers(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -35,8 +34,7 @@ func TestASealedNodeFollowsTheMembers(t *testing.T) {
 	c.Settle()
 }
 
-// A replica that was down when it was removed hears of that, though it never asks for a
-// vote.
+// A replica that was removed while down learns of its removal, although it never requests votes.
 func TestARemovedReplicaHearsOfIt(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 1)

@@ -19,9 +19,9 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A bit of everything is done, with every secret also put where it does not
-// belong. Afterwards no share, token or key is in any file, in the log, or in an
-// answer other than the one that issued it.
+// The test exercises most of the API and also sends each kind of secret in places where it does not
+// belong. No share, token or key may then appear in a file, in the log, or in any response except
+// the one that issued it.
 func TestNoSecretLeaks(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Shares(3, 2), apitest.RecordKeys(), apitest.Durability("os"))
@@ -37,7 +37,7 @@ func TestNoSecretLeaks(t *testing.T) {
 	}
 	w.badTokens()
 	w.wrongShares()
-	n.Stop() // what only a clean stop writes is looked at too
+	n.Stop() // also scan files that only a clean stop writes
 	n.Start()
 	n.Unseal()
 
@@ -58,7 +58,7 @@ func TestNoSecretLeaks(t *testing.T) {
 	if len(w.answers) < 300 {
 		t.Errorf("%d answers were looked at", len(w.answers))
 	}
-	told := map[string]bool{} // place → said already
+	told := map[string]bool{} // location → already reported
 	for _, a := range w.answers {
 		for _, what := range append(keys.Find(a.body), privateForms(a.body)...) {
 			t.Errorf("%s answers %s", a.what, what)
@@ -76,7 +76,8 @@ func TestNoSecretLeaks(t *testing.T) {
 	showThatTheScanFindsThem(t, n, keys, tokens)
 }
 
-// showThatTheScanFindsThem plants one secret of each kind in a file that the scan looks at.
+// showThatTheScanFindsThem plants each kind of secret in a file and checks that the scanners find
+// it.
 func showThatTheScanFindsThem(t *testing.T, n *apitest.Node, keys, tokens *apitest.Scanner) {
 	record, err := os.ReadFile(n.KeyRecord())
 	if err != nil {
@@ -111,18 +112,18 @@ func showThatTheScanFindsThem(t *testing.T, n *apitest.Node, keys, tokens *apite
 	}
 }
 
-// watcher keeps every answer.
+// watcher is a client that keeps every response for scanning.
 type watcher struct {
 	n       *apitest.Node
 	t       *testing.T
-	token   string // with no rights but its own
-	jwt     string // of an issuer
+	token   string // has only the default policy
+	jwt     string // a JWT signed by an issuer
 	answers []watched
 }
 
 type watched struct {
 	what   string
-	issues bool // it hands out, or by contract repeats, a token
+	issues bool // the response is meant to contain a token
 	body   []byte
 }
 
@@ -130,7 +131,7 @@ func (w *watcher) do(method, path, token string, body any, headers ...string) ap
 	w.t.Helper()
 	r, err := w.n.Send(method, path, token, body, headers...)
 	if err != nil {
-		return r // net/http does not send everything
+		return r // net/http refuses to send some malformed requests
 	}
 	w.keep(method+" "+path, r)
 	return r
@@ -144,7 +145,7 @@ func (w *watcher) keep(what string, r apitest.Reply) {
 	}
 }
 
-// lastBody is the latest answer's body.
+// lastBody returns the most recent JSON response body.
 func (w *watcher) lastBody() []byte {
 	for i := len(w.answers) - 1; i >= 0; i-- {
 		if !strings.Contains(w.answers[i].what, " header ") && len(w.answers[i].body) > 0 && w.answers[i].body[0] == '{' {
@@ -190,7 +191,7 @@ func (w *watcher) everydayWork() {
 		}
 		signature := ok(w.do("POST", "transit/sign/"+typ, root, object{"input": "aGk="})).Text("data", "signature")
 		ok(w.do("POST", "transit/verify/"+typ, root, object{"input": "aGk=", "signature": signature}))
-		if !strings.HasPrefix(typ, "rsa-3") && !strings.HasPrefix(typ, "rsa-4") { // seconds each
+		if !strings.HasPrefix(typ, "rsa-3") && !strings.HasPrefix(typ, "rsa-4") { // slow to generate
 			ok(w.do("POST", "transit/keys/"+typ+"/rotate", root, nil))
 		}
 	}
@@ -223,7 +224,7 @@ func (w *watcher) everydayWork() {
 	}
 }
 
-// logins uses applications and roles, and puts the credentials where they are wrong.
+// logins exercises applications and roles, and sends their credentials in the wrong places.
 func (w *watcher) logins(ok func(apitest.Reply) apitest.Reply) {
 	w.t.Helper()
 	root := w.n.Root()
@@ -248,7 +249,7 @@ func (w *watcher) logins(ok func(apitest.Reply) apitest.Reply) {
 		}
 		w.do("DELETE", roleAt+"web/secret-id/destroy?secret_id="+s+"x", root, nil)
 		if s == custom {
-			continue // where a name belongs nobody can tell it from one
+			continue // a custom secret ID is indistinguishable from a name
 		}
 		w.do("GET", roleAt+s, root, nil)
 		w.do("POST", roleAt+s, root, object{"role_id": s, "token_policies": s, "application": s})
@@ -268,8 +269,7 @@ func (w *watcher) logins(ok func(apitest.Reply) apitest.Reply) {
 	ok(w.do("DELETE", roleAt+"web/secret-id/destroy?secret_id="+secret, root, nil))
 }
 
-// misplace puts a secret where it does not belong: in paths, in fields of other
-// kinds, in bodies that do not parse, in headers.
+// misplace sends a secret in paths, unrelated fields, malformed bodies and headers.
 func (w *watcher) misplace(what, secret string) {
 	root := w.n.Root()
 	as := func(where string) string { return where + " with the " + what }
@@ -353,7 +353,7 @@ func (w *watcher) misplaceInFields(secret string, send func(where, method, path 
 			body[field] = secret
 			send(fmt.Sprintf("field %s of %s", field, path), "POST", path, body)
 			last := apitest.Reply{Body: w.lastBody()}
-			if token := last.Text("auth", "client_token"); token != "" { // its records name it
+			if token := last.Text("auth", "client_token"); token != "" { // use it, so that its attributes reach the audit log
 				w.do("GET", "auth/token/lookup-self", token, nil)
 			}
 		}
@@ -373,7 +373,7 @@ func (w *watcher) misplaceInFields(secret string, send func(where, method, path 
 	send("as a word of a policy", "POST", "sys/policies/acl/broken", object{"policy": secret})
 }
 
-// letters keeps what a method may be made of.
+// letters is a strings.Map function that keeps only characters valid in an HTTP method.
 func letters(r rune) rune {
 	if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '.' || r == '-' || r == '_' {
 		return r
@@ -412,9 +412,8 @@ func (w *watcher) wrongShares() {
 	w.do("PUT", "sys/unseal", "", object{"key": base64Of(w.t, w.n.Shares()[1])})
 }
 
-// Strangers are recorded within limits, so a flood of misplaced secrets shows few
-// of them in the log. Here each comes from an address of its own, and every one of
-// them is recorded.
+// Audit records of unauthenticated requests contain no secrets. Such records are rate limited per
+// address, so each request comes from its own address to make sure that it is recorded.
 func TestRecordsOfStrangersHoldNoSecret(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Shares(3, 2))
@@ -427,7 +426,7 @@ func TestRecordsOfStrangersHoldNoSecret(t *testing.T) {
 		client := &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext, DisableKeepAlives: true}}
 		req, err := http.NewRequest(method, n.URL()+path, strings.NewReader(body))
 		if err != nil {
-			return // not every secret makes a request
+			return // some secrets do not form a valid request
 		}
 		for i := 0; i+1 < len(headers); i += 2 {
 			req.Header.Set(headers[i], headers[i+1])
@@ -454,7 +453,7 @@ func TestRecordsOfStrangersHoldNoSecret(t *testing.T) {
 		send("GET", "/v1/sys/mounts", "", "X-Vault-Namespace", secret)
 		send("PUT", "/v1/sys/unseal", `{"migrate":true,"key":"`+secret+`"}`, "User-Agent", secret, "X-Forwarded-For", secret, "Referer", secret)
 		send("PUT", "/v1/sys/verify-share", `{"`+secret+`":1}`)
-		time.Sleep(200 * time.Millisecond) // a hundred a second are recorded singly
+		time.Sleep(200 * time.Millisecond) // stay below the global limit of 100 records per second
 	}
 	n.CheckAll(t)
 }

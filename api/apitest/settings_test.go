@@ -7,8 +7,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// What is written as "" has its default again, wherever settings are changed: an answer of
-// success that leaves a period or a permission in place would be believed.
+// Writing "" resets a setting to its default on every configuration route. Silently keeping a
+// period or a permission would mislead the operator.
 func TestASettingIsTakenBack(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -18,7 +18,7 @@ func TestASettingIsTakenBack(t *testing.T) {
 	n.Must("auth/token/roles/r", nil)
 	n.Must("auth/approle/role/r", nil)
 	for _, c := range []struct {
-		path, read string // "" the same
+		path, read string // read defaults to path
 		set        object
 	}{
 		{"auth/token/roles/r", "", object{
@@ -54,8 +54,8 @@ func TestASettingIsTakenBack(t *testing.T) {
 		}
 		n.Must(c.path, c.set)
 		set := read()
-		// Null is what programs write for a field that they do not mention.
-		if c.path == c.read { // others want their one setting
+		// Clients send null for unset fields, so null changes nothing.
+		if c.path == c.read { // per-setting paths require their field
 			n.Must(c.path, null)
 		}
 		for member, now := range c.set {
@@ -72,12 +72,12 @@ func TestASettingIsTakenBack(t *testing.T) {
 			}
 		}
 	}
-	// Beside a value under its older name "" takes nothing back.
+	// "" does not override a value given under the field's legacy name.
 	n.Must("auth/token/roles/r", object{"token_period": "", "period": "1h"})
 	if r := n.Get("auth/token/roles/r", n.Root()); number(t, r, "data", "token_period") != 3600 {
 		t.Errorf("the older name was passed over: %s", r)
 	}
-	// In a request that makes something it is an absent field.
+	// In a create request, "" is the same as omitting the field.
 	if r := newToken(t, n, n.Root(), object{"ttl": "", "period": "", "num_uses": "", "renewable": "", "policies": "default"}); r.At("auth", "renewable") != true {
 		t.Errorf(`a token of which everything is "": %s`, r)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// slowBody is a body that comes when it is released. The client begins to read it when
-// the server has looked at the headers, and asks for it: see Expect.
+// slowBody is a request body that blocks until released. With "Expect: 100-continue", its first
+// Read shows that the server has accepted the headers.
 type slowBody struct {
 	asked, released chan struct{}
 	rest            io.Reader
@@ -31,8 +31,8 @@ func (b *slowBody) Read(p []byte) (int, error) {
 	return b.rest.Read(p)
 }
 
-// A request whose body comes after something was taken away from its caller is refused like
-// any other: over HTTP/1.1 and HTTP/2, on the node that took it away and on others.
+// A request is refused if its caller loses access between the headers and the body. This holds for
+// HTTP/1.1 and HTTP/2, on the revoking node and on others.
 func TestABodyThatComesAfterTheRevocation(t *testing.T) {
 	t.Parallel()
 	t.Run("HTTP/1.1, three nodes", func(t *testing.T) {
@@ -45,7 +45,7 @@ func TestABodyThatComesAfterTheRevocation(t *testing.T) {
 		n := apitest.New(t, apitest.TLS(cert, key))
 		transport := n.Transport()
 		transport.Protocols = new(http.Protocols)
-		transport.Protocols.SetHTTP2(true) // and no fallback
+		transport.Protocols.SetHTTP2(true) // no fallback to HTTP/1.1
 		takeAwayWhileSending(t, n, n, transport)
 	})
 }

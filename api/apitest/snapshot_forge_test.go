@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// forge packs a snapshot again with one text in meta.json replaced, and checksums
-// that are right for it: all that somebody without the barrier can do.
+// forge repacks a snapshot with one string in meta.json replaced and the checksums recomputed,
+// which is possible without the barrier key.
 func forge(t *testing.T, raw []byte, old, replacement string) []byte {
 	t.Helper()
 	z, err := gzip.NewReader(bytes.NewReader(raw))
@@ -64,12 +64,12 @@ func forge(t *testing.T, raw []byte, old, replacement string) []byte {
 	return out.Bytes()
 }
 
-// A file whose checksums are right is still not the cluster's.
+// A modified snapshot is rejected even if its checksums are correct.
 func TestAForgedSnapshotIsRefused(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
 	raw := save(t, n)
-	wantStatus(t, verify(n, forge(t, raw, `"software"`, `"software"`)), 200) // packed again as it was
+	wantStatus(t, verify(n, forge(t, raw, `"software"`, `"software"`)), 200) // control: repacked without changes
 	for _, text := range []string{`"software": "0`, `"generation": 0`, `"roster_version": 0`} {
 		r := verify(n, forge(t, raw, text, text[:len(text)-1]+"9"))
 		wantError(t, r, 400, "bad_snapshot")

@@ -10,15 +10,14 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// shorter is a release that restores 512 KiB of state into a running cluster, in place of
-// 1 GiB.
+// shorter is a build that limits online restores to 512 KiB of state instead of 1 GiB.
 var shorter = apitest.Changed(
 	apitest.Edit{File: "kms/state/restore.go", Old: "MaxStagedPieces = 4096 ", New: "MaxStagedPieces = 2 "},
 	apitest.Edit{File: "kms/state/restore.go", Old: "piecesAtLevel1  = 1024 ", New: "piecesAtLevel1  = 1 "},
 )
 
-// A backup that is too long for a running cluster says so when it is made, when it is
-// verified and when it is to be restored; an empty directory takes it.
+// A backup that is too large for an online restore is flagged on save, verify and restore. It can
+// still be restored into an empty data directory.
 func TestABackupThatIsTooLong(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")

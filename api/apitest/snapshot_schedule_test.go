@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// scheduledIn lists what is in a directory of scheduled snapshots.
+// scheduledIn returns the complete snapshots in dir and the total number of files there.
 func scheduledIn(t *testing.T, dir string) (whole []string, all int) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -36,8 +36,8 @@ func scheduledNode(t *testing.T, dir string) *apitest.Node {
 	return n
 }
 
-// Scheduled snapshots come by themselves, are good, and the oldest of them go, and
-// nothing else in the directory does.
+// Scheduled snapshots are valid. Retention deletes the oldest ones and leaves unrelated files
+// alone.
 func TestScheduledSnapshotsAreKept(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
@@ -60,10 +60,10 @@ func TestScheduledSnapshotsAreKept(t *testing.T) {
 	n := scheduledNode(t, dir)
 	seen := map[string]bool{}
 	eventually(t, "four snapshots came", func() bool {
-		n.Must("transit/keys/web", object{"type": "ed25519"}) // each is of another index
+		n.Must("transit/keys/web", object{"type": "ed25519"}) // advance the index between snapshots
 		n.Must("sys/policies/acl/p", object{"policy": fmt.Sprintf(`path "p%d" { capabilities = ["read"] }`, len(seen))})
 		whole, all := scheduledIn(t, dir)
-		if all > 8 { // two strange ones, two that are kept with their tombstones, and those that come
+		if all > 8 { // two unrelated files, plus two retained snapshots and a new one with their tombstones
 			t.Fatalf("there are %d files: %v", all, whole)
 		}
 		for _, path := range whole {
@@ -94,13 +94,13 @@ func TestScheduledSnapshotsAreKept(t *testing.T) {
 		t.Errorf("the tombstones are %v, %v", beside, err)
 	}
 	raw, err := os.ReadFile(whole[len(whole)-1])
-	if err != nil { // it may have gone just now
+	if err != nil { // retention may have just deleted it
 		t.Skip(err)
 	}
 	wantStatus(t, verify(n, raw), 200)
 }
 
-// A node that is killed at any moment leaves whole snapshots under their names.
+// A kill never leaves a partial snapshot under a final file name.
 func TestAKillLeavesNoHalfSnapshot(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
@@ -131,13 +131,13 @@ func TestAKillLeavesNoHalfSnapshot(t *testing.T) {
 	}
 }
 
-// While nothing changes there is nothing to back up: what is there is of the same state.
+// No new snapshot is written while the state is unchanged.
 func TestNothingIsScheduledWithoutAChange(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
 	n := scheduledNode(t, dir)
 	eventually(t, "a snapshot comes", func() bool { whole, _ := scheduledIn(t, dir); return len(whole) > 0 })
-	time.Sleep(4 * time.Second) // some more are due
+	time.Sleep(4 * time.Second) // several snapshot intervals
 	files := map[string]int{}
 	for line := range strings.Lines(n.Log()) {
 		if _, file, found := strings.Cut(line, "a scheduled snapshot is on disk: file="); found {
@@ -159,8 +159,7 @@ func TestNothingIsScheduledWithoutAChange(t *testing.T) {
 	eventually(t, "a change is backed up", func() bool { whole, _ := scheduledIn(t, dir); return len(whole) > before || len(whole) == 2 })
 }
 
-// A clock that was ahead leaves names of times that are yet to come. The new backups stay,
-// and those go.
+// Snapshots with future timestamps, left by a fast clock, are pruned before newer backups.
 func TestScheduledSnapshotsAfterAClockWasAhead(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
@@ -180,7 +179,7 @@ func TestScheduledSnapshotsAfterAClockWasAhead(t *testing.T) {
 		}
 		return len(written) >= len(ahead)+3
 	})
-	// They go after the new one is on disk, so for a moment there is one too many.
+	// Pruning follows the write, so an extra file exists briefly.
 	for _, path := range ahead {
 		eventually(t, path+" is gone", func() bool { _, err := os.Stat(path); return os.IsNotExist(err) })
 	}

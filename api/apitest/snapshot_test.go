@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// save takes a backup with the SDK, which checks that it is whole.
+// save takes a backup through the SDK, which checks its integrity.
 func save(t *testing.T, n *apitest.Node) []byte {
 	t.Helper()
 	var buf bytes.Buffer
@@ -37,7 +37,7 @@ func TestASnapshotIsSavedAndVerified(t *testing.T) {
 	if report.Keys != 1 || report.Versions != 2 || report.Tokens != 1 || report.Threshold != 1 || !report.SameShares || report.ClusterID == "" || report.Index == 0 {
 		t.Errorf("the report is %+v", report)
 	}
-	// Who may do it is asked before a byte is read or sent.
+	// Authorization is checked before any snapshot data is transferred.
 	n.Must("sys/policies/acl/backup", object{"policy": `
 path "sys/storage/raft/snapshot" { capabilities = ["update"] }
 path "sys/storage/raft/snapshot-verify" { capabilities = ["update"] }`})
@@ -53,7 +53,7 @@ path "sys/storage/raft/snapshot-verify" { capabilities = ["update"] }`})
 	}
 }
 
-// A backup that was damaged anywhere is refused by the node that could open it.
+// Verification detects corruption anywhere in a backup.
 func TestADamagedSnapshotIsRefused(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -86,7 +86,7 @@ func TestASnapshotOfAnotherClusterIsRefused(t *testing.T) {
 	}
 }
 
-// Terms of before stay openable, and a later term than a node has does not come.
+// Backups encrypted under earlier barrier key versions remain readable.
 func TestASnapshotOutlivesARotationOfTheBarrier(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -105,7 +105,7 @@ func TestASnapshotOutlivesARotationOfTheBarrier(t *testing.T) {
 	wantStatus(t, verify(n, before), 200)
 }
 
-// Nothing secret stands in a backup in clear, and it leaves after its record.
+// A backup contains no plaintext secrets, and taking one is audited.
 func TestASnapshotIsSealedAndRecorded(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -129,7 +129,7 @@ func TestASnapshotIsSealedAndRecorded(t *testing.T) {
 	}
 }
 
-// Every node of a cluster gives backups that have all that was acknowledged before.
+// A backup from any node includes all previously acknowledged writes.
 func TestEveryNodeGivesSnapshots(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)

@@ -13,13 +13,13 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A long answer on its way to a slow reader is broken off when its token is revoked, and the
-// log takes that for no bug.
+// A large response to a slow reader is aborted when the token is revoked. The abort is not logged
+// as an internal error.
 func TestALongAnswerIsBrokenOffWithItsToken(t *testing.T) {
 	t.Parallel()
 	cert, key := certificate(t)
 	n := apitest.New(t, apitest.TLS(cert, key), apitest.Durability("os"))
-	for i := range 250 { // more than lies in buffers on its way
+	for i := range 250 { // more data than the network buffers hold
 		n.Must(fmt.Sprintf("sys/policies/acl/p%d", i), object{"policy": "#" + strings.Repeat("x", 63<<10)})
 	}
 	n.Must("transit/keys/box", object{"type": "aes256-gcm96"})
@@ -32,7 +32,7 @@ func TestALongAnswerIsBrokenOffWithItsToken(t *testing.T) {
 	for _, way := range []struct {
 		method, path string
 		body         []byte
-		version      int // of HTTP
+		version      int // HTTP major version
 	}{
 		{"GET", "sys/storage/raft/snapshot", nil, 1},
 		{"GET", "sys/storage/raft/snapshot", nil, 2},

@@ -18,9 +18,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// kill -9 loses nothing that is in the page cache, so it cannot show that anything
-// reached the disk. The order of the system calls can: what an answer rests on is
-// synced before the answer is written to the socket.
+// The node syncs its data before it writes the response to the socket. The test checks the order of
+// system calls, because kill -9 preserves the page cache and cannot reveal a missing sync.
 func TestDurabilityByTheOrderOfSystemCalls(t *testing.T) {
 	t.Parallel()
 	strace := tool(t, "strace")
@@ -63,7 +62,7 @@ func TestDurabilityByTheOrderOfSystemCalls(t *testing.T) {
 					step{"write", "TCP", r.RequestID()},
 				)
 			}
-			// Without the method: net/http reads its first letter ahead.
+			// Match without the method, because net/http reads its first byte separately.
 			tr.want(t, "sign", " /v1/transit/sign/web ", one(sign))
 			tr.want(t, "create", " /v1/transit/keys/traced ", two(create))
 			tr.want(t, "rotate", " /v1/transit/keys/traced/rotate ", two(rotate))
@@ -76,16 +75,16 @@ func TestDurabilityByTheOrderOfSystemCalls(t *testing.T) {
 	}
 }
 
-// step is a system call that must have ended before the next one begins.
+// step matches a system call that must finish before the next step begins.
 type step struct {
 	call, file string
-	data       string // parts of what strace prints, with & between
+	data       string // substrings of the strace output, separated by &
 }
 
-// traced is a system call as strace has seen it.
+// traced is a system call recorded by strace.
 type traced struct {
 	call, args string
-	begin, end int // lines of the trace; the call was under way between them
+	begin, end int // trace lines on which the call started and finished
 	ok         bool
 }
 
@@ -133,7 +132,7 @@ func (tr *trace) stop() {
 	if tr.cmd.ProcessState != nil {
 		return
 	}
-	time.Sleep(200 * time.Millisecond)        // the client may have an answer before strace has seen its write end
+	time.Sleep(200 * time.Millisecond)        // the response can arrive before strace logs the end of its write
 	_ = tr.cmd.Process.Signal(syscall.SIGINT) // detaches
 	_ = tr.cmd.Wait()
 	tr.read()
@@ -144,7 +143,7 @@ var (
 	resumedLine = regexp.MustCompile(`^(\d+) +<\.\.\. (\w+) resumed>(.*)$`)
 )
 
-// read joins the halves of calls during which strace saw another thread.
+// read parses the trace and joins calls that strace split around another thread's output.
 func (tr *trace) read() {
 	content, err := os.ReadFile(tr.file)
 	if err != nil {
@@ -189,8 +188,7 @@ func (c *traced) is(s step) bool {
 	return c.ok && c.call == s.call && strings.Contains(c.args, s.file)
 }
 
-// want expects the steps in order after a request, each begun only when the one
-// before had ended.
+// want checks that the steps for a request occurred in order and did not overlap.
 func (tr *trace) want(t *testing.T, what, request string, steps []step) {
 	t.Helper()
 	last := steps[len(steps)-1]
@@ -198,8 +196,7 @@ func (tr *trace) want(t *testing.T, what, request string, steps []step) {
 	if reply < 0 {
 		t.Fatalf("%s: no answer in a trace of %d calls", what, len(tr.calls))
 	}
-	// Searched from the answer backwards: of each step the latest that is early
-	// enough.
+	// Search backwards from the response, taking the latest possible match for each step.
 	before, seen := tr.calls[reply].begin, []string{}
 	for i := len(steps) - 2; i >= 0; i-- {
 		found := -1
@@ -217,8 +214,7 @@ func (tr *trace) want(t *testing.T, what, request string, steps []step) {
 	t.Logf("%s: answer ← %s", what, strings.Join(seen, " ← "))
 }
 
-// has says whether a call on a file happened between the record of a request and
-// its answer.
+// has reports whether a call on file occurred between a request's audit record and its response.
 func (tr *trace) has(call, file, request string) bool {
 	from, to := -1, -1
 	for i, c := range tr.calls {

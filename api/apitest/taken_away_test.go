@@ -7,28 +7,28 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// taken is one way to take something away, and the state that the thing is in. give makes
-// it, and returns how it is taken away, by any node, and how a node is asked whether it is
-// still there.
+// taken is one way to revoke a credential, key or permission in a particular state. give creates
+// the object and returns two functions: take revokes it through a node, and there reports whether a
+// node still accepts it.
 type taken struct {
 	way  string
 	give func(w *walk) (take func(n *apitest.Node), there func(n *apitest.Node) bool)
 
-	// comesBack marks definitions: a restore puts them back to what the backup has, and
-	// says so (kms/state/DESIGN.md). Credentials and keys are none.
+	// comesBack marks definitions, such as policies and roles, which a restore resets to their
+	// backed-up values (kms/state/DESIGN.md). Credentials and keys never come back.
 	comesBack bool
 }
 
-// walk is what a row has to work with: one cluster for all of them.
+// walk is the environment of one case. All cases share a cluster.
 type walk struct {
 	t    *testing.T
-	n    *apitest.Node // for what is made before
+	n    *apitest.Node // the node used for setup
 	root string
-	name string // no other row has it
+	name string // unique to this case
 }
 
-// What is taken away is gone when the answer is there: at every node, after a restart, and
-// after a restore of a backup from before; whatever state it was in.
+// Every kind of revocation is in effect on all nodes when the request returns. It stays in effect
+// after a restart and after restoring an older backup.
 func TestWhatIsTakenAwayStaysAway(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Durability("os"))

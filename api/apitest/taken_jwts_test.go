@@ -9,8 +9,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// takenJWTs are tokens of issuers, in every state that their key can be in. A suspended one
-// is put back when the token is revoked.
+// takenJWTs returns the cases for JWTs, with the signing key in each state. A suspended key is
+// reactivated after the revocation.
 func takenJWTs() (rows []taken) {
 	type given struct{ token, jti, client string }
 	ways := map[string]func(w *walk, n *apitest.Node, g given) apitest.Reply{
@@ -43,7 +43,7 @@ func takenJWTs() (rows []taken) {
 	for _, state := range []string{"active", "suspended", "pending", "retired", "encrypted"} {
 		for way, revoke := range ways {
 			if state == "encrypted" && way == "by itself" {
-				continue // refused, and says how
+				continue // the API refuses this and names the alternative
 			}
 			rows = append(rows, taken{way: "a JWT (" + state + ") revoked " + way, give: func(w *walk) (func(*apitest.Node), func(*apitest.Node) bool) {
 				w.n.Must("jwt/issuers/"+w.name, object{"issuer": "https://" + w.name + ".example", "jwks_max_age": 1, "rotation": object{"lead_time": 2}})

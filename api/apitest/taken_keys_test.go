@@ -6,7 +6,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// takenKeys are versions of transit keys, the latest and an older one, and whole keys.
+// takenKeys returns the cases for transit keys and for their latest and older versions.
 func takenKeys() (rows []taken) {
 	config := func(w *walk, n *apitest.Node, settings object) { n.Must("transit/keys/"+w.name+"/config", settings) }
 	state := func(to ...string) func(*walk, *apitest.Node, int) {
@@ -22,7 +22,7 @@ func takenKeys() (rows []taken) {
 	for _, r := range []struct {
 		way      string
 		take     func(w *walk, n *apitest.Node, version int)
-		versions []int // of two
+		versions []int // which of the key's two versions to test
 	}{
 		{"suspended", state("suspended"), []int{1, 2}},
 		{"compromised", state("compromised"), []int{1, 2}},

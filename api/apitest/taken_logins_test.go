@@ -2,7 +2,8 @@ package apitest_test
 
 import "github.com/signet-kms/signet/api/apitest"
 
-// takenLogins are applications, their roles and credentials, and what they got with them.
+// takenLogins returns the cases for applications, roles, secret IDs and the tokens obtained with
+// them.
 func takenLogins() (rows []taken) {
 	type given struct {
 		machine

@@ -2,12 +2,12 @@ package apitest_test
 
 import "github.com/signet-kms/signet/api/apitest"
 
-// lives asks for a token by using it.
+// lives returns a function that reports whether a node accepts token.
 func lives(token string) func(*apitest.Node) bool {
 	return func(n *apitest.Node) bool { return n.Get("auth/token/lookup-self", token).Status == 200 }
 }
 
-// takenTokens are tokens, and what they are allowed.
+// takenTokens returns the cases for tokens, policies and token roles.
 func takenTokens() (rows []taken) {
 	states := map[string]object{
 		"service": {}, "periodic": {"period": "1h"}, "orphan": {"no_parent": true}, "counted": {"num_uses": 1000}, "limited": {"explicit_max_ttl": "2h"},
@@ -26,7 +26,7 @@ func takenTokens() (rows []taken) {
 	for state, settings := range states {
 		for way, revoke := range ways {
 			if state == "orphan" && way == "by its parent" {
-				continue // it has none
+				continue // an orphan has no parent
 			}
 			rows = append(rows, taken{way: "a " + state + " token revoked " + way, give: func(w *walk) (func(*apitest.Node), func(*apitest.Node) bool) {
 				parent := w.n.NewToken("taken-may")

@@ -23,7 +23,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// certificate makes a self-signed one for 127.0.0.1 and returns its two files.
+// certificate creates a self-signed certificate for 127.0.0.1 and returns the certificate and key
+// paths.
 func certificate(t *testing.T) (cert, key string) {
 	t.Helper()
 	return certificateFor(t, time.Hour)
@@ -104,8 +105,7 @@ func TestATLSNode(t *testing.T) {
 	}
 }
 
-// A mistake in the configuration names the file, the line and the field, and the
-// node does not start.
+// An invalid configuration prevents startup, and the error names the file, line and field.
 func TestConfigurationErrorsNameThePlace(t *testing.T) {
 	t.Parallel()
 	cert, key := certificate(t)
@@ -117,7 +117,7 @@ func TestConfigurationErrorsNameThePlace(t *testing.T) {
 	loopback := listener(`address = "127.0.0.1:0"`, `tls_disable = true`)
 	for _, c := range []struct {
 		name, text string
-		line       string // of the mistake, counted from 1; "" where there is none
+		line       string // regexp for the expected line number, or "" for none
 		field      string
 	}{
 		{"an unknown attribute", loopback + "data_dirr = \"/x\"\n", "5", "data_dirr"},
@@ -157,7 +157,7 @@ func TestConfigurationErrorsNameThePlace(t *testing.T) {
 	wantExit(t, 2, "--dev", "server", "--config", "x", "--dev-root-token", "root")
 }
 
-// refusedConfig starts a node on a configuration and returns its complaint.
+// refusedConfig starts a node with an invalid configuration and returns its error output.
 func refusedConfig(t *testing.T, text string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -172,7 +172,7 @@ func refusedConfig(t *testing.T, text string) string {
 	return out
 }
 
-// What a node finds on its ports and in its directories when it starts.
+// Startup fails with a clear error if the port, data directory or audit directory is in use.
 func TestStartErrorsSayWhatToDo(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -185,7 +185,7 @@ func TestStartErrorsSayWhatToDo(t *testing.T) {
 	wantStatus(t, n.Get("sys/health", ""), 200)
 }
 
-// A data directory that everybody can write is tightened.
+// A world-writable data directory is changed to mode 0700.
 func TestAnOpenDataDirectoryIsTightened(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")

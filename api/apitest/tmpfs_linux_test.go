@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// tmpfs mounts a small file system, or skips the test by name.
+// tmpfs mounts a small file system, or skips the test if it cannot.
 func tmpfs(t *testing.T, size string) string {
 	t.Helper()
 	if os.Geteuid() != 0 {

@@ -10,8 +10,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// A token of n uses is good for n requests, whatever they ask for, and says how
-// many are left.
+// A token with n uses allows n requests, successful or not, and reports its remaining uses.
 func TestATokenOfCountedUses(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -32,7 +31,7 @@ func TestATokenOfCountedUses(t *testing.T) {
 		t.Errorf("after the first: %s", r)
 	}
 	wantError(t, n.Get("sys/mounts", token), 403, "permission_denied")
-	for _, path := range []string{"create", "create-orphan"} { // with the last use, too
+	for _, path := range []string{"create", "create-orphan"} { // these refusals consume uses too
 		r := wantError(t, n.Post("auth/token/"+path, token, object{"policies": "default"}), 400, "bad_request")
 		wantText(t, r, "restricted use token cannot generate child tokens")
 	}
@@ -53,8 +52,7 @@ func TestATokenOfCountedUses(t *testing.T) {
 	wantStatus(t, n.Do("PUT", "auth/token/revoke-self", again, nil), 204)
 }
 
-// However many requests come at once, and wherever the process is killed, no more
-// are served than there are uses.
+// Successful requests never exceed the token's use count, despite concurrency and kills.
 func TestNoKillGivesAUseBack(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -93,14 +91,14 @@ func TestNoKillGivesAUseBack(t *testing.T) {
 	}
 	before := served.Load()
 	stream(func() bool { return false }).Wait()
-	// A use that was spent when the process was killed may have served nobody.
+	// A request in flight during a kill may consume a use without getting a response.
 	if got := served.Load(); got > uses || got < uses-3*8 || before == 0 || refused.Load() == 0 {
 		t.Errorf("%d requests were served on %d uses, %d of them before the last start", got, uses, before)
 	}
 	wantError(t, n.Post("transit/sign/web", token, object{"input": "aGk="}), 403, "invalid_token")
 }
 
-// Period and explicit end, as Vault's clients see them.
+// period and explicit_max_ttl behave as Vault clients expect.
 func TestPeriodsAndExplicitEnds(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -108,7 +106,7 @@ func TestPeriodsAndExplicitEnds(t *testing.T) {
 	for _, c := range []struct {
 		body            object
 		lease, warnings int64
-		renewed, more   int64 // lease after a renewal by 1,000 hours, and its warnings
+		renewed, more   int64 // lease and warning count after renewing for 1,000 hours
 	}{
 		{object{"ttl": "1h"}, 3600, 0, longest, 1},
 		{object{"ttl": "500ms"}, 1, 0, longest, 1},
@@ -148,7 +146,7 @@ func TestPeriodsAndExplicitEnds(t *testing.T) {
 		}
 		r := n.Post("auth/token/renew", n.Root(), object{"token": token, "increment": "1000h"})
 		if r.Code() == "token_not_found" && c.lease == 1 {
-			continue // it took a second to get here
+			continue // the one-second token has already expired
 		}
 		if got := number(t, r, "auth", "lease_duration"); !near(got, c.renewed) && got != c.renewed || int64(len(strs(r, "warnings"))) != c.more || r.Text("auth", "client_token") != token {
 			t.Errorf("%v renewed: %s", c.body, r)
@@ -159,7 +157,7 @@ func TestPeriodsAndExplicitEnds(t *testing.T) {
 	}
 }
 
-// What needs sudo is refused without it, and nothing is made.
+// Token options that require sudo are refused without it, and no token is created.
 func TestWhatOnlySudoMayAskOfATOken(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -190,13 +188,13 @@ func TestWhatOnlySudoMayAskOfATOken(t *testing.T) {
 			t.Errorf("%s: %s", path, r)
 		}
 	}
-	// A role decides whether its tokens are orphans, whoever asks.
+	// The role decides whether its tokens are orphans, regardless of the caller.
 	for _, caller := range []string{maker, sudo} {
 		if r := wantStatus(t, n.Post("auth/token/create/plain", caller, object{"no_parent": true}), 200); r.At("auth", "orphan") != false {
 			t.Errorf("no_parent beats a role: %s", r)
 		}
 	}
-	// The role's period, and its orphans, are for everybody who may use it.
+	// A role's period and orphan settings do not require sudo.
 	r := wantStatus(t, n.Post("auth/token/create/periodic", maker, object{"period": "1h", "no_parent": true}), 200)
 	if number(t, r, "auth", "lease_duration") != 3600 || r.At("auth", "orphan") != true || len(strs(r, "warnings")) != 1 {
 		t.Errorf("the lesser of two periods: %s", r)
@@ -216,8 +214,8 @@ func TestWhatOnlySudoMayAskOfATOken(t *testing.T) {
 	}
 }
 
-// Accessors name tokens and are none; they show no token, and what they may be
-// used for is a right of its own (attack 50: of others' tokens by their ids).
+// An accessor cannot authenticate and does not reveal its token. Each accessor operation needs its
+// own permission (attack 50).
 func TestAccessorsAreNoWayIn(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -235,9 +233,9 @@ path "auth/token/revoke-accessor" { capabilities = ["update"] }`)
 	} {
 		wantError(t, n.Post("auth/token/"+path, other, body), 403, "permission_denied")
 	}
-	// What stands in the body of a request about oneself names nobody else.
+	// The -self routes ignore any token or accessor in the body.
 	self := n.Do("PUT", "auth/token/lookup-self", n.NewToken("janitor"), object{"token": token, "accessor": accessor})
-	wantError(t, self, 403, "permission_denied") // default gives read alone
+	wantError(t, self, 403, "permission_denied") // the default policy grants only read
 	r := wantStatus(t, n.Do("PUT", "auth/token/renew-self", other, object{"token": token, "accessor": accessor, "increment": "2h"}), 200)
 	if r.Text("auth", "accessor") == accessor {
 		t.Errorf("another's token was renewed: %s", r)

@@ -11,8 +11,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// A role is written, read with Vault's names, changed field by field, listed and
-// deleted; its tokens stay.
+// A token role can be created, read under Vault's field names, updated field by field, listed and
+// deleted. Its tokens outlive it.
 func TestTokenRoles(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -85,7 +85,7 @@ func TestTokenRoles(t *testing.T) {
 	wantError(t, n.Post("auth/token/renew-accessor", n.Root(), object{"accessor": renewable}), 400, "token_not_renewable")
 }
 
-// Every refusal of a role, by what it would mean to ignore it.
+// Invalid and unsupported role settings are rejected instead of ignored.
 func TestRolesThatAreRefused(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -106,7 +106,7 @@ func TestRolesThatAreRefused(t *testing.T) {
 	wantError(t, n.Post("auth/token/roles/"+n.Root(), n.Root(), nil), 400, "bad_request")
 	wantError(t, n.Post("auth/token/roles/a%2fb", n.Root(), nil), 400, "bad_path")
 	wantError(t, n.Post("auth/token/roles/.a", n.Root(), nil), 400, "bad_path")
-	// One that names a policy which is not written yet is none of them: hvac wants a 204.
+	// A role may name a missing policy. The warning goes in a header because hvac requires a 204.
 	if r := wantStatus(t, n.Post("auth/token/roles/early", n.Root(), object{"allowed_policies": "later"}), 204); !strings.Contains(r.Header.Get(wire.HeaderWarning), `"later"`) {
 		t.Errorf("a role before its policy: %v", r.Header)
 	}
@@ -119,8 +119,8 @@ func TestRolesThatAreRefused(t *testing.T) {
 	}
 }
 
-// A role gives what its writer wanted, and nobody gets more by it: not by a
-// pattern, not by a spelling, not from a path that policy does not allow.
+// A role grants only the intended policies. Globs, alternative spellings and other role paths do
+// not allow escalation.
 func TestWhoMayUseARole(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -163,19 +163,19 @@ path "auth/token/roles/ci" { capabilities = ["read"] }`)
 	}
 	wantStatus(t, n.Get("auth/token/roles/ci", maker), 200)
 	wantError(t, n.Do("LIST", "auth/token/roles", maker, nil), 403, "permission_denied")
-	for range 2 { // create makes,
+	for range 2 { // the create capability allows a new role, and a retry
 		wantStatus(t, n.Do("POST", "auth/token/roles/mine", creator, nil, "Idempotency-Key", "once"), 204)
 	}
 	wantError(t, n.Post("auth/token/roles/mine", creator, nil), 403, "permission_denied")
-	wantError(t, n.Post("auth/token/roles/ci", creator, object{"allowed_policies": "admin"}), 403, "permission_denied") // and changes nothing
+	wantError(t, n.Post("auth/token/roles/ci", creator, object{"allowed_policies": "admin"}), 403, "permission_denied") // but not an update
 	made := wantStatus(t, n.Post("auth/token/create/any", n.Root(), object{"policies": "root"}), 200)
 	if fmt.Sprint(strs(made, "auth", "policies")) != "[root]" {
 		t.Errorf("root by name from root: %s", made)
 	}
 }
 
-// A token is refused from where its role does not want it, as any bad token is,
-// and the record says whose it was.
+// A token used from outside its bound CIDRs is refused like an invalid token. The audit record
+// includes its accessor.
 func TestBoundTokensOverHTTP(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -203,7 +203,7 @@ func TestBoundTokensOverHTTP(t *testing.T) {
 	}
 }
 
-// The SDK's side of roles and accessors.
+// The SDK manages token roles and lists accessors.
 func TestTokenRolesThroughTheClient(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)

@@ -21,7 +21,7 @@ func alive(n *apitest.Node, token string) bool {
 	return n.Get("auth/token/lookup-self", token).Status == 200
 }
 
-// What lookup says of a token, by each of its three ways.
+// All three lookup endpoints describe a token consistently.
 func TestLookupDescribesAToken(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -60,7 +60,7 @@ func TestLookupDescribesAToken(t *testing.T) {
 		"lookup": {"token": "nonsense"}, "lookup-accessor": {"accessor": "nonsense"}, "renew": {"token": "nonsense"}, "renew-accessor": {"accessor": ""},
 		"revoke-accessor": {}, "revoke-orphan": {"token": "nonsense"},
 	} {
-		status := 400 // but for the one verb at which Vault's clients expect a 403
+		status := 400 // except for lookup, where Vault clients expect 403
 		if path == "lookup" {
 			status = 403
 		}
@@ -132,8 +132,7 @@ func TestAChildIsASubsetOfItsParent(t *testing.T) {
 	}
 }
 
-// Revoking a token takes its descendants with it, at once; revoke-orphan cuts them
-// loose.
+// Revoking a token immediately revokes its descendants. revoke-orphan leaves them valid.
 func TestRevocationTakesTheChildrenAtOnce(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -160,7 +159,7 @@ func TestRevocationTakesTheChildrenAtOnce(t *testing.T) {
 			t.Errorf("%s: parent %t, child %t, grandchild %t, orphan %t", how, alive(n, parent), alive(n, child), alive(n, grandchild), alive(n, orphan))
 		}
 		wantError(t, n.Post("auth/token/lookup", n.Root(), object{"token": child}), 403, "token_not_found")
-		wantStatus(t, n.Post("auth/token/revoke", n.Root(), object{"token": parent}), 204) // a second time is no error
+		wantStatus(t, n.Post("auth/token/revoke", n.Root(), object{"token": parent}), 204) // revoking again is not an error
 	}
 	parent, child, grandchild, _ := family()
 	wantStatus(t, n.Do("PUT", "auth/token/revoke-orphan", n.Root(), object{"token": parent}), 204)
@@ -176,7 +175,7 @@ func TestRevocationTakesTheChildrenAtOnce(t *testing.T) {
 	wantError(t, n.Get("sys/mounts", n.Root()), 403, "invalid_token")
 }
 
-// I7: no request that began after the revocation had returned is accepted.
+// A request that starts after a revocation has returned is never accepted (invariant I7).
 func TestNothingIsAcceptedAfterARevocation(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -218,8 +217,7 @@ func TestNothingIsAcceptedAfterARevocation(t *testing.T) {
 	}
 }
 
-// A token ends when its time is over, and with it its children; renewing moves the
-// end.
+// A token and its children expire at the end of its TTL. Renewal extends the TTL.
 func TestTokensExpire(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -250,7 +248,7 @@ func TestTokensExpire(t *testing.T) {
 	}
 }
 
-// What every token may do with itself, and nothing more.
+// The default policy lets a token manage itself and nothing else.
 func TestTheDefaultPolicy(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -268,7 +266,7 @@ func TestTheDefaultPolicy(t *testing.T) {
 			continue
 		}
 		for _, method := range route.methods {
-			if method == "HEAD" { // the answers of GET, without a body to look at
+			if method == "HEAD" { // same as GET, with no body to check
 				continue
 			}
 			r := n.Do(method, route.fill("{name}", "web", "{kind}", "signing-key"), token, nil)
@@ -288,8 +286,8 @@ func TestTheDefaultPolicy(t *testing.T) {
 	wantStatus(t, n.Do("PUT", "auth/token/revoke-self", token, nil), 204)
 }
 
-// Longest match, the two wildcards, deny, and a policy that changes under a live
-// token.
+// The test covers longest match, both wildcards, deny, and policy changes that affect existing
+// tokens.
 func TestPoliciesDecide(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -313,7 +311,7 @@ path "transit/keys" { capabilities = ["list"] }
 	}{
 		{"POST", "transit/sign/web", token, 200}, {"POST", "transit/sign/web-2", token, 200}, {"POST", "transit/sign/web/sha2-256", token, 200},
 		{"POST", "transit/sign/secret", token, 403}, {"POST", "transit/sign/secret", both, 403}, {"POST", "transit//sign//secret", token, 403},
-		{"POST", "transit/sign/secret/", token, 403}, {"POST", "transit/verify/web", token, 403}, {"POST", "transit/keys/web/rotate", token, 403}, // web* begins later to be a wildcard
+		{"POST", "transit/sign/secret/", token, 403}, {"POST", "transit/verify/web", token, 403}, {"POST", "transit/keys/web/rotate", token, 403}, // web* wins because its wildcard comes later
 		{"POST", "transit/keys/secret/rotate", token, 200}, {"POST", "transit/keys/web/config", token, 403}, {"GET", "transit/keys/web", token, 200},
 		{"GET", "transit/keys/web-2", token, 403}, {"GET", "transit/keys/secret", token, 403}, {"LIST", "transit/keys", token, 200},
 		{"GET", "transit/keys?list=true", token, 200}, {"POST", "transit/keys/fresh", token, 403}, {"POST", "transit/keys/web-3", token, 403}, {"DELETE", "transit/keys/web", token, 403},
@@ -337,10 +335,10 @@ path "transit/keys" { capabilities = ["list"] }
 	wantError(t, n.Post("transit/sign/web", token, sign), 403, "permission_denied")
 	creator := n.Allow("creator", "transit/keys/*", "create")
 	wantStatus(t, n.Post("transit/keys/made", creator, nil), 200)
-	wantError(t, n.Post("transit/keys/made", creator, nil), 403, "permission_denied") // exists: update
+	wantError(t, n.Post("transit/keys/made", creator, nil), 403, "permission_denied") // an existing key needs update
 }
 
-// No spelling of root is another policy, and none can be written or deleted.
+// The root policy cannot be written or deleted under any spelling.
 func TestTheRootPolicyIsProtected(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -360,8 +358,7 @@ func TestTheRootPolicyIsProtected(t *testing.T) {
 	}
 	wantError(t, n.Do("DELETE", "sys/policies/acl/default", n.Root(), nil), 400, "policy_protected")
 	wantError(t, n.Do("DELETE", "sys/policies/acl/Default", n.Root(), nil), 400, "policy_protected")
-	// A policy has one spelling, so that a rule for it cannot be walked around by
-	// another.
+	// Policy names are normalized, so another spelling cannot bypass a deny.
 	n.Policy("web", `path "a" { capabilities = ["read"] }`)
 	n.Policy("no-web", "path \"sys/policies/acl/*\" { capabilities = [\"read\", \"update\", \"delete\"] }\npath \"sys/policies/acl/web\" { capabilities = [\"deny\"] }\n")
 	walker := n.NewToken("no-web")

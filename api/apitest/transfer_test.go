@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A new leader drops the lease of its predecessor and gets its own one round trip later.
-// Requests wait for it.
+// A new leader drops the lease from its predecessor and gets its own one round trip later. Requests
+// wait for the new lease instead of failing.
 func TestANewLeaderRefusesNoRequest(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Durability("os"))
@@ -36,7 +36,7 @@ func TestANewLeaderRefusesNoRequest(t *testing.T) {
 			withRefusals++
 		}
 	}
-	if withRefusals >= transfers/2 { // a stall of the machine may cost a lease now and then
+	if withRefusals >= transfers/2 { // a stalled machine can occasionally lose a lease
 		t.Errorf("requests were refused in %d of %d transfers", withRefusals, transfers)
 	}
 	t.Logf("%d of %d transfers with refusals", withRefusals, transfers)

@@ -11,8 +11,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Each of these breaks a client that exists. They are named and numbered after
-// the traps of the HTTP contract.
+// Each subtest covers a detail of the HTTP API that an existing Vault client depends on. The
+// numbers follow the list of traps in the HTTP contract.
 func TestTraps(t *testing.T) {
 	t.Parallel()
 	n := apitest.Dev(t)
@@ -151,7 +151,7 @@ func trap04(t *testing.T, n *apitest.Node) {
 	r := wantError(t, n.Do("PUT", "sys/verify-share", "", object{"key": "00", "shard": "x"}), 400, "unknown_field")
 	wantText(t, r, "shard")
 	wantError(t, n.Do("PUT", "sys/verify-share", "", `{"key":"00","key":"01"}`), 400, "invalid_json")
-	// Names are matched exactly: "Input" is no input.
+	// Field names are case-sensitive.
 	wantError(t, n.Post("transit/sign/ec", n.Root(), object{"Input": "aGk="}), 400, "bad_request")
 }
 
@@ -178,7 +178,7 @@ func trap05(t *testing.T, n *apitest.Node) {
 func trap06(t *testing.T, n *apitest.Node) {
 	for _, path := range []string{"/v1//transit/sign//ec", "/v1/transit//sign/ec/", "/v1/transit/sign/ec//", "//v1/transit/sign/ec"} {
 		if strings.HasPrefix(path, "//") {
-			continue // net/http reads a host there; TestRawRequests sends it
+			continue // net/http would parse a host name; TestHeads sends this form
 		}
 		r := n.Do("POST", path, n.Root(), `{"input":"aGk="}`)
 		if r.Status != 200 || r.Header.Get("Location") != "" {
@@ -193,12 +193,12 @@ func trap06(t *testing.T, n *apitest.Node) {
 		if r.Status != 400 && r.Status != 404 {
 			t.Errorf("%s: %s", path, r)
 		}
-		// A trick with the spelling must be refused as such, before routing.
+		// Non-canonical paths are rejected before routing.
 		if !strings.Contains(path, "\\") {
 			wantError(t, r, 400, "bad_path")
 		}
 	}
-	// A policy for one spelling is not walked around by another.
+	// Extra slashes do not bypass policy.
 	token := n.Allow("only-ed", "transit/sign/ed", "update")
 	wantStatus(t, n.Do("POST", "/v1/transit//sign///ed", token, `{"input":"aGk="}`), 200)
 	wantError(t, n.Do("POST", "/v1/transit/sign//ec", token, `{"input":"aGk="}`), 403, "permission_denied")
@@ -286,8 +286,8 @@ func trap09(t *testing.T, n *apitest.Node) {
 }
 
 func trap10(t *testing.T, n *apitest.Node) {
-	for key, length := range map[string]int{"ec": 86, "ed": 86, "rsa": 342} { // of 64, 64 and 256 bytes without padding
-		for range 8 { // base64url shows in some signatures only
+	for key, length := range map[string]int{"ec": 86, "ed": 86, "rsa": 342} { // unpadded base64 of 64, 64 and 256 bytes
+		for range 8 { // only some signatures reveal the base64 alphabet
 			body := object{"input": "aGk=", "marshaling_algorithm": "jws"}
 			signature := n.Must("transit/sign/"+key, body).Text("data", "signature")
 			text := strings.TrimPrefix(signature, "vault:v1:")

@@ -23,14 +23,14 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// transitSide is a second daemon that holds root keys, and the road to it, which a
-// test may close. The road has one address, however often the daemon is started.
+// transitSide is a second daemon that serves as the external KMS of a transit seal. It sits behind
+// a proxy that tests can intercept, and whose address is stable across restarts.
 type transitSide struct {
 	*apitest.Node
 	t       *testing.T
 	road    *httptest.Server
 	token   string
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	block   func(w http.ResponseWriter, r *http.Request) bool
 	crossed []byte // the last root key that was wrapped, 48 bytes
 	calls   []string
@@ -46,7 +46,7 @@ func newTransitSide(t *testing.T) *transitSide {
 	return s
 }
 
-// seal makes a token that may use a key as a seal does.
+// seal returns a token that may encrypt and decrypt with key.
 func (s *transitSide) seal(key string) string {
 	s.t.Helper()
 	s.Policy("seal-"+key, fmt.Sprintf("path \"transit/encrypt/%[1]s\" { capabilities = [\"update\"] }\npath \"transit/decrypt/%[1]s\" { capabilities = [\"update\"] }\n", key))
@@ -81,11 +81,11 @@ func (s *transitSide) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	proxy := httputil.NewSingleHostReverseProxy(to)
-	proxy.ErrorLog = log.New(io.Discard, "", 0) // a node that is killed hangs up
+	proxy.ErrorLog = log.New(io.Discard, "", 0) // a killed node drops its connection
 	proxy.ServeHTTP(w, r)
 }
 
-// on sets what happens on the road; nil opens it.
+// on installs a request interceptor, which returns true if it handled the request. nil removes it.
 func (s *transitSide) on(block func(w http.ResponseWriter, r *http.Request) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -99,7 +99,7 @@ func (s *transitSide) close() {
 	})
 }
 
-// called counts the calls of one path.
+// called returns the number of requests made to path.
 func (s *transitSide) called(path string) (n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -111,8 +111,7 @@ func (s *transitSide) called(path string) (n int) {
 	return n
 }
 
-// refusesAD answers as a key that takes no associated data, such as an RSA key of
-// Vault.
+// refusesAD imitates a key that rejects associated data, such as a Vault RSA key.
 func refusesAD(w http.ResponseWriter, r *http.Request) bool {
 	body, err := io.ReadAll(r.Body)
 	r.Body = io.NopCloser(bytes.NewReader(body))
@@ -123,15 +122,14 @@ func refusesAD(w http.ResponseWriter, r *http.Request) bool {
 	return true
 }
 
-// lastKey is the last root key that crossed the road.
+// lastKey returns the last root key that passed through the proxy.
 func (s *transitSide) lastKey() []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return bytes.Clone(s.crossed)
 }
 
-// watch makes every check of n, and of this side, look for the root key that
-// crossed the road and for the token.
+// watch adds the wrapped root key to both nodes' leak checks, and the seal token to n's.
 func (s *transitSide) watch(n *apitest.Node) {
 	s.t.Helper()
 	raw := s.lastKey()
@@ -145,7 +143,7 @@ func (s *transitSide) watch(n *apitest.Node) {
 	n.HandedOut("the token of the other side", s.token)
 }
 
-// hcl is the seal block; fields come on top.
+// hcl returns the seal block for this KMS, with any extra fields.
 func (s *transitSide) hcl(fields ...string) string {
 	s.t.Helper()
 	file := filepath.Join(s.t.TempDir(), "token")
@@ -163,14 +161,14 @@ func (s *transitSide) hclOf(key, token string, fields ...string) string {
 func script(t *testing.T, name, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
-	must(t, os.Chmod(filepath.Dir(path), 0o700)) // whatever the umask
+	must(t, os.Chmod(filepath.Dir(path), 0o700)) // regardless of umask
 	if err := os.WriteFile(path, []byte("#!/bin/sh\n"+text+"\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	return path
 }
 
-// execHCL is a seal block of two commands.
+// execHCL returns an exec seal block.
 func execHCL(wrap, unwrap []string, fields ...string) string {
 	list := func(command []string) string {
 		var quoted []string
@@ -182,13 +180,14 @@ func execHCL(wrap, unwrap []string, fields ...string) string {
 	return fmt.Sprintf("seal \"exec\" {\n  wrap = [%s]\n  unwrap = [%s]\n  %s\n}\n", list(wrap), list(unwrap), strings.Join(fields, "\n  "))
 }
 
-// rot13 is a seal of two commands that wrap: not well, but not in clear either.
+// rot13 returns an exec seal block that wraps with ROT13, which is enough to pass the plaintext
+// check.
 func rot13() string {
 	tr := []string{"/usr/bin/tr", "A-Za-z", "N-ZA-Mn-za-m"}
 	return execHCL(tr, tr)
 }
 
-// waits waits until the node says why it does not unseal by itself.
+// waits waits until the node reports why as the reason that it cannot auto-unseal.
 func waits(t *testing.T, n *apitest.Node, why string) {
 	t.Helper()
 	var r apitest.Reply
@@ -207,8 +206,7 @@ func waits(t *testing.T, n *apitest.Node, why string) {
 	t.Fatalf("want it to wait for %q: %s", why, r)
 }
 
-// unsealedBy counts the audit records of unseals by a seal, and of those that
-// failed.
+// unsealedBy counts the audited auto-unseals by seal, and the failed attempts by any seal.
 func unsealedBy(t *testing.T, n *apitest.Node, seal string) (ok, failed int) {
 	t.Helper()
 	recs, err := n.Audit()
@@ -231,7 +229,7 @@ func unsealedBy(t *testing.T, n *apitest.Node, seal string) (ok, failed int) {
 	return ok, failed
 }
 
-// rawOf decodes what a wrapper was given.
+// rawOf decodes the root key that was passed to a wrap command.
 func rawOf(t *testing.T, text string) []byte {
 	t.Helper()
 	raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text))

@@ -22,7 +22,7 @@ func TestTransitSealUnsealsByItself(t *testing.T) {
 		again()
 		n.AwaitUnsealed()
 		wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200)
-		wantStatus(t, n.Post("sys/rotate", n.Root(), nil), 204) // the record changes, the wrapping stays
+		wantStatus(t, n.Post("sys/rotate", n.Root(), nil), 204) // changes the seal record but not the wrapped key
 		if ok, failed := unsealedBy(t, n, "transit"); ok != i+2 || failed != 0 {
 			t.Errorf("%d unseals are recorded and %d failures, want %d", ok, failed, i+2)
 		}
@@ -35,7 +35,8 @@ func TestTransitSealUnsealsByItself(t *testing.T) {
 	if r := n.Get("sys/init", ""); r.At("initialized") != true {
 		t.Errorf("%s", r)
 	}
-	// Two checks of the new wrapping, without and with associated data, and four unseals.
+	// Six decrypts: two to check the new wrapping, with and without associated data, and four to
+	// unseal.
 	if side.called("transit/encrypt/unseal") != 1 || side.called("transit/decrypt/unseal") != 6 {
 		t.Errorf("%d times wrapped, %d times unwrapped", side.called("transit/encrypt/unseal"), side.called("transit/decrypt/unseal"))
 	}
@@ -59,7 +60,7 @@ func TestInitOfASealedByNode(t *testing.T) {
 		t.Errorf("a cluster was made without its seal: %s", r)
 	}
 	side.on(nil)
-	n.Init() // as Vault's clients do it
+	n.Init() // as Vault clients do
 	n.AwaitUnsealed()
 	if len(n.Shares()) != 3 {
 		t.Errorf("%d recovery shares", len(n.Shares()))
@@ -86,7 +87,7 @@ func TestTheOtherSideIsDownAtTheStart(t *testing.T) {
 	if !strings.Contains(string(r.Body), "signet_seal_unwrap_failures_total ") || strings.Contains(string(r.Body), "signet_seal_unwrap_failures_total 0\n") {
 		t.Errorf("no failures are counted: %s", r.Body)
 	}
-	side.on(func(w http.ResponseWriter, r *http.Request) bool { // nobody there at all
+	side.on(func(w http.ResponseWriter, r *http.Request) bool { // drop the connection
 		if c, _, err := w.(http.Hijacker).Hijack(); err == nil {
 			_ = c.Close()
 		}
@@ -111,7 +112,7 @@ func TestTheOtherSideIsDownAtTheStart(t *testing.T) {
 	}
 }
 
-// Recovery shares unseal the node while the other side is away: attacks.md 37.
+// Recovery shares unseal the node while the external KMS is down (attack 37).
 func TestSharesUnsealWhileTheOtherSideIsDown(t *testing.T) {
 	t.Parallel()
 	side := newTransitSide(t)
@@ -131,7 +132,7 @@ func TestSharesUnsealWhileTheOtherSideIsDown(t *testing.T) {
 		t.Errorf("it waits still: %s", st)
 	}
 	side.on(nil)
-	// A node that an operator sealed stays so.
+	// A node that an operator sealed does not auto-unseal.
 	wantStatus(t, n.Do("PUT", "sys/seal", n.Root(), nil), 204)
 	waits(t, n, "an operator sealed this node")
 	time.Sleep(500 * time.Millisecond)
@@ -145,7 +146,7 @@ func TestSharesUnsealWhileTheOtherSideIsDown(t *testing.T) {
 	side.watch(n)
 }
 
-// What does not fit is named, and shares unseal the node all the same.
+// Each seal misconfiguration is reported specifically, and shares still unseal the node.
 func TestWrongKeyWrongTokenWrongCluster(t *testing.T) {
 	t.Parallel()
 	side := newTransitSide(t)
@@ -171,9 +172,8 @@ func TestWrongKeyWrongTokenWrongCluster(t *testing.T) {
 	again(side.hclOf("unseal", fmt.Sprintf("token_file = %q", loose)), "can be read by others (mode 0644)")
 	again(side.hclOf("unseal", `token_file = "/nonexistent"`), "no such file")
 
-	// The wrapping of another cluster, whose record somebody put in place of ours,
-	// opens nothing: the other side refuses it where it authenticates whose it is,
-	// and the node where it does not.
+	// Another cluster's wrapped root key must not unseal this one. A KMS that supports associated
+	// data rejects it; otherwise the node does.
 	plain := side.hclOf("plain", inline(side.seal("plain")))
 	side.on(refusesAD)
 	other := apitest.New(t, apitest.SealedBy(plain))

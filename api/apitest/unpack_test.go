@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// unpack writes a .tar.gz of files and directories below dir.
+// unpack extracts a .tar.gz archive into dir.
 func unpack(t *testing.T, archive, dir string) {
 	t.Helper()
 	f, err := os.Open(archive)

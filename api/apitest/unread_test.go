@@ -12,8 +12,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Clients that do not read what they asked for keep it in memory: that is bounded,
-// and given back when they go.
+// The memory held by unread responses is bounded, and is released when the clients disconnect.
 func TestUnreadAnswersAreBounded(t *testing.T) {
 	n := apitest.New(t, apitest.Durability("os"))
 	n.Must("transit/keys/box", object{"type": "xchacha20-poly1305"})
@@ -23,7 +22,7 @@ func TestUnreadAnswersAreBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	item := `{"plaintext":"` + strings.Repeat("QUFB", 5000) + `"}`
-	body := `{"batch_input":[` + strings.Repeat(item+",", 999) + item + `]}` // 20 MiB, answered with as much
+	body := `{"batch_input":[` + strings.Repeat(item+",", 999) + item + `]}` // 20 MiB, with a response of similar size
 	head := fmt.Sprintf("POST /v1/transit/encrypt/box HTTP/1.1\r\nHost: %s\r\nX-Vault-Token: %s\r\nContent-Length: %d\r\n\r\n", base.Host, n.Root(), len(body))
 	refused, waiting := 0, 0
 	var open []net.Conn
@@ -40,10 +39,10 @@ func TestUnreadAnswersAreBounded(t *testing.T) {
 		open = append(open, c)
 		_ = c.(*net.TCPConn).SetReadBuffer(4096)
 		_ = c.SetDeadline(time.Now().Add(50 * time.Second))
-		_, _ = c.Write([]byte(head + body)) // a refusal may come before its end
+		_, _ = c.Write([]byte(head + body)) // the server may refuse before the body is complete
 		line := make([]byte, 12)
 		if _, err := io.ReadFull(c, line); err != nil {
-			refused++ // refused, and closed while the body was on its way
+			refused++ // the server closed the connection during the upload
 			continue
 		}
 		switch string(line) {
@@ -58,7 +57,7 @@ func TestUnreadAnswersAreBounded(t *testing.T) {
 	if waiting == 0 || waiting > 14 || refused == 0 {
 		t.Errorf("%d answers wait to be read, %d were refused", waiting, refused)
 	}
-	wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200) // what is small goes on
+	wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200) // small requests still work
 	for _, c := range open {
 		_ = c.Close()
 	}

@@ -6,11 +6,11 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// released is the daemon of 0.4.0, which knows feature level 1.
+// released is the 0.4.0 daemon, which supports feature level 1.
 var released = apitest.Commit("f64d2e785be1109ea78ef70d40530a131fc6762a")
 
-// A cluster of the last release is upgraded to this one node by node, under load. Nodes of
-// both take every write that both know, while a node of either leads, and all have one state.
+// A cluster is upgraded from the last release node by node, under load. Old and new nodes accept
+// every write that both support, under an old or a new leader, and their states stay identical.
 func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Runs(released.Path(t)))
@@ -27,7 +27,7 @@ func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
 		c.Unseal(n)
 		c.Settle()
 		if i < 2 {
-			w.under(c.Nodes[i+1]) // of the last release
+			w.under(c.Nodes[i+1]) // still runs the last release
 			w.under(n)
 		}
 	}
@@ -35,7 +35,7 @@ func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
 	w.under(c.Nodes[2])
 	load.goesOnFor(30)
 	load.finish()
-	// What stands in the log by now is of both.
+	// Replay a log that contains entries from both releases.
 	again := c.Nodes[0]
 	again.Restart()
 	c.Unseal(again)
@@ -43,7 +43,7 @@ func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
 	sameDigest(t, c)
 }
 
-// everyWrite makes writes of every kind, each through another node than the last time.
+// everyWrite sends every kind of write, through a different node in each round.
 type everyWrite struct {
 	t      *testing.T
 	c      *apitest.Cluster
@@ -52,7 +52,7 @@ type everyWrite struct {
 	number int
 }
 
-// under makes each write once while a node leads, and compares the states.
+// under transfers leadership to leader, sends each write once, and compares the nodes' states.
 func (w *everyWrite) under(leader *apitest.Node) {
 	t, c := w.t, w.c
 	t.Helper()
@@ -60,7 +60,7 @@ func (w *everyWrite) under(leader *apitest.Node) {
 	w.round++
 	for i, route := range w.routes {
 		if route.pattern == "sys/migrate-seal" {
-			continue // to a seal that these nodes do not have
+			continue // these nodes have no other seal configured
 		}
 		n := c.Nodes[(i+w.round)%len(c.Nodes)]
 		for _, method := range route.methods {
@@ -80,8 +80,8 @@ func (w *everyWrite) under(leader *apitest.Node) {
 	sameDigest(t, c)
 }
 
-// login makes a token of three uses at one node, by AppRole, and uses it at each: the fourth
-// use is refused everywhere.
+// login gets a three-use token through AppRole on one node and uses it once on each node. Every
+// node must refuse a fourth use.
 func (w *everyWrite) login() {
 	t, nodes := w.t, w.c.Nodes
 	t.Helper()

@@ -13,7 +13,7 @@ import (
 
 var versionStates = []string{"pending", "active", "suspended", "retired", "compromised", "destroyed"}
 
-// The moves that are legal over the wire; the rest of the 6 × 6 is refused.
+// legalMoves lists the state transitions that the API allows. All others are refused.
 var legalMoves = map[string]map[string][]string{
 	"transit": {
 		"pending": {"compromised", "destroyed"}, "active": {"suspended", "retired", "compromised"},
@@ -22,8 +22,8 @@ var legalMoves = map[string]map[string][]string{
 	"issuer": {"active": {"suspended"}, "suspended": {"active"}, "retired": {"suspended", "destroyed"}, "compromised": {"destroyed"}},
 }
 
-// The full matrix of moves over HTTP, of transit keys and of issuers' keys. What is
-// refused says why, and leaves the version as it is.
+// The test tries every state transition for transit keys and issuer keys. A refused transition
+// gives a reason and leaves the version unchanged.
 func TestEveryMoveOverTheWire(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -70,8 +70,8 @@ func TestEveryMoveOverTheWire(t *testing.T) {
 	})
 }
 
-// makeVersion makes a key with a version in a state; an issuer's retired one is so
-// two seconds later.
+// makeVersion creates a key with a version in the given state and returns that version's number. An
+// issuer's version takes two seconds to become retired.
 func makeVersion(n *apitest.Node, kind, name, state string) (number int64) {
 	if kind == "issuer" {
 		lead := object{"lead_time": 2}
@@ -79,7 +79,7 @@ func makeVersion(n *apitest.Node, kind, name, state string) (number int64) {
 			lead = object{"lead_time": "1h"}
 		}
 		made := n.Must("jwt/issuers/"+name, object{"issuer": "https://" + name + ".example", "jwks_max_age": 1, "rotation": lead})
-		n.Must("jwt/issuers/"+name+"/profiles/access", object{}) // its tokens live long, so retired versions stay
+		n.Must("jwt/issuers/"+name+"/profiles/access", object{}) // long-lived tokens keep retired versions from being destroyed
 		set := func(s string) { n.Must("jwt/issuers/"+name+"/state", object{"version": 1, "state": s}) }
 		switch state {
 		case "pending":
@@ -114,8 +114,7 @@ func makeVersion(n *apitest.Node, kind, name, state string) (number int64) {
 	return 1
 }
 
-// Every verb of transit goes by the state of the version it uses: produce only
-// active, accept active and retired.
+// Only active versions sign and encrypt. Active and retired versions verify and decrypt.
 func TestEveryVerbRespectsTheState(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -169,7 +168,7 @@ func TestEveryVerbRespectsTheState(t *testing.T) {
 		n.Must("transit/keys/"+box+"/rotate", nil)
 		try(accepts, "transit/rewrap/"+box, object{"ciphertext": ct})
 		n.Must("transit/keys/"+sign+"/rotate", nil)
-		wantStatus(t, n.Post("transit/sign/"+sign, n.Root(), in), 200) // the way out
+		wantStatus(t, n.Post("transit/sign/"+sign, n.Root(), in), 200) // rotating makes the key usable again
 	}
 }
 
@@ -244,8 +243,8 @@ func TestStatesThatAreRefused(t *testing.T) {
 	wantStatus(t, n.Post("transit/keys/web/state", keeper, object{"version": 1, "state": "suspended"}), 200)
 }
 
-// Attack 27: once the answer says suspended, no signature leaves that was not
-// under way, however many sign meanwhile; and none at all once those are done.
+// No request that starts after a suspension has returned gets a signature, even under concurrent
+// load (attack 27).
 func TestNothingIsSignedAfterASuspension(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -260,7 +259,7 @@ func TestNothingIsSignedAfterASuspension(t *testing.T) {
 				for done := false; !done; {
 					select {
 					case <-suspended:
-						done = true // this request is begun after the answer
+						done = true // the next requests start after the suspension
 					default:
 					}
 					sign, err := n.Send("POST", "transit/sign/web", n.Root(), object{"input": "aGk="})
