@@ -10,7 +10,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"maps"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -122,6 +121,7 @@ func rsaCombinations(name string, body object, input []byte, h crypto.Hash, dige
 // The standard library verifies every kind of signature against the published public key. The
 // daemon then verifies each one too, and rejects tampered copies.
 func TestEverySignatureVerifiesElsewhere(t *testing.T) {
+	skipIfShort(t, needsRSA)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	message := []byte("a message that is longer than any digest, so that a missing hash shows: 0123456789")
@@ -360,124 +360,4 @@ func TestADestroyedKeyNeverComesBack(t *testing.T) {
 	if r := n.Post("transit/verify/web", n.Root(), object{"input": "aGk=", "signature": signature}); r.At("data", "valid") == true {
 		t.Errorf("a signature of the destroyed key verifies: %s", r)
 	}
-}
-
-func TestEncryption(t *testing.T) {
-	t.Parallel()
-	n := apitest.New(t, apitest.Durability("os"))
-	n.Must("transit/keys/box", object{"type": "aes256-gcm96"})
-	encrypt := func(body object) string {
-		t.Helper()
-		return n.Must("transit/encrypt/box", body).Text("data", "ciphertext")
-	}
-	t.Run("what goes in comes out", func(t *testing.T) {
-		for _, plain := range []string{"", "x", strings.Repeat("0123456789", 10_000), "\x00\xff"} {
-			for _, aad := range []string{"", "context of the call"} {
-				one, two := encrypt(object{"plaintext": b64(plain), "associated_data": b64(aad)}), encrypt(object{"plaintext": b64(plain), "associated_data": b64(aad)})
-				if one == two {
-					t.Error("the same nonce twice")
-				}
-				r := n.Must("transit/decrypt/box", object{"ciphertext": one, "associated_data": b64(aad)})
-				if got, ok := r.At("data", "plaintext").(string); !ok || got != b64(plain) {
-					t.Errorf("%d bytes came back as %s", len(plain), r)
-				}
-			}
-		}
-	})
-	t.Run("wrong associated data and tampered ciphertext", func(t *testing.T) {
-		ct := encrypt(object{"plaintext": "aGk=", "associated_data": "YQ=="})
-		for _, aad := range []any{nil, "", "Yg==", "YWE="} {
-			wantError(t, n.Post("transit/decrypt/box", n.Root(), object{"ciphertext": ct, "associated_data": aad}), 400, "bad_ciphertext")
-		}
-		raw := signatureBytes(t, ct, 1, base64.StdEncoding)
-		for i := range raw {
-			changed := slices.Clone(raw)
-			changed[i] ^= 0x20
-			wantError(t, n.Post("transit/decrypt/box", n.Root(), object{"ciphertext": "vault:v1:" + base64.StdEncoding.EncodeToString(changed), "associated_data": "YQ=="}), 400, "bad_ciphertext")
-		}
-		for _, cut := range []int{0, 11, 12, 27, len(raw) - 1} {
-			wantError(t, n.Post("transit/decrypt/box", n.Root(), object{"ciphertext": "vault:v1:" + base64.StdEncoding.EncodeToString(raw[:cut]), "associated_data": "YQ=="}), 400, "bad_ciphertext")
-		}
-		n.Must("transit/keys/other", object{"type": "aes256-gcm96"})
-		wantError(t, n.Post("transit/decrypt/other", n.Root(), object{"ciphertext": ct, "associated_data": "YQ=="}), 400, "bad_ciphertext")
-	})
-	t.Run("versions and minima", func(t *testing.T) {
-		n.Must("transit/keys/turn", nil)
-		old := n.Must("transit/encrypt/turn", object{"plaintext": "aGk="}).Text("data", "ciphertext")
-		n.Must("transit/keys/turn/rotate", nil)
-		fresh := n.Must("transit/encrypt/turn", object{"plaintext": "aGk="})
-		if number(t, fresh, "data", "key_version") != 2 {
-			t.Errorf("encrypted with %s", fresh)
-		}
-		if r := n.Must("transit/decrypt/turn", object{"ciphertext": old}); r.Text("data", "plaintext") != "aGk=" {
-			t.Errorf("an old ciphertext: %s", r)
-		}
-		if r := n.Must("transit/encrypt/turn", object{"plaintext": "aGk=", "key_version": "1"}); number(t, r, "data", "key_version") != 1 {
-			t.Errorf("an old version on request: %s", r)
-		}
-		n.Must("transit/keys/turn/config", object{"min_decryption_version": 2})
-		wantError(t, n.Post("transit/decrypt/turn", n.Root(), object{"ciphertext": old}), 400, "version_too_old")
-		wantError(t, n.Post("transit/encrypt/turn", n.Root(), object{"plaintext": "aGk=", "key_version": 1}), 400, "version_too_old") // the result could not be decrypted
-		n.Must("transit/keys/turn/config", object{"min_encryption_version": 2})
-		wantError(t, n.Post("transit/encrypt/turn", n.Root(), object{"plaintext": "aGk=", "key_version": 1}), 400, "version_too_old")
-		wantError(t, n.Post("transit/decrypt/turn", n.Root(), object{"ciphertext": strings.Replace(old, ":v1:", ":v3:", 1)}), 400, "version_too_new")
-	})
-	t.Run("batches", func(t *testing.T) { encryptionBatches(t, n) })
-}
-
-func encryptionBatches(t *testing.T, n *apitest.Node) {
-	var items []object
-	for i := range 1000 {
-		items = append(items, object{"plaintext": b64(strconv.Itoa(i)), "associated_data": b64(strconv.Itoa(i % 7)), "reference": strconv.Itoa(i)})
-	}
-	r := n.Must("transit/encrypt/box", object{"batch_input": items})
-	results, _ := r.At("data", "batch_results").([]any)
-	if len(results) != 1000 {
-		t.Fatalf("%d results", len(results))
-	}
-	var back []object
-	for i, v := range results {
-		one := v.(map[string]any)
-		if one["reference"] != strconv.Itoa(i) {
-			t.Fatalf("item %d: %v", i, one)
-		}
-		back = append(back, object{"ciphertext": one["ciphertext"], "associated_data": b64(strconv.Itoa(i % 7))})
-	}
-	r = n.Must("transit/decrypt/box", object{"batch_input": back})
-	results, _ = r.At("data", "batch_results").([]any)
-	for i, v := range results {
-		if v.(map[string]any)["plaintext"] != b64(strconv.Itoa(i)) {
-			t.Fatalf("item %d: %v", i, v)
-		}
-	}
-	if recs := records(t, n, ofRequest(r)); len(recs) != 11 || recs[0].Items != 1000 || len(recs[10].Hashes) != 100 || recs[10].Hashes[99].Index != 999 {
-		t.Errorf("%d records of a batch of 1000", len(recs))
-	}
-	for _, verb := range []string{"sign", "verify", "encrypt", "decrypt"} {
-		key := "box"
-		if verb == "sign" || verb == "verify" {
-			key = "ec"
-			n.Must("transit/keys/ec", object{"type": "ecdsa-p256"})
-		}
-		many := make([]object, 1001)
-		for i := range many {
-			many[i] = object{"input": "aGk=", "plaintext": "aGk=", "signature": "vault:v1:AAAA", "ciphertext": "vault:v1:AAAA"}
-		}
-		wantText(t, wantError(t, n.Post("transit/"+verb+"/"+key, n.Root(), object{"batch_input": many}), 400, "bad_request"), "1000")
-		for _, wrong := range []any{"x", 1, object{}, true, []any{"x"}, []any{}} {
-			if r := n.Post("transit/"+verb+"/"+key, n.Root(), object{"batch_input": wrong}); r.Status != 400 {
-				t.Errorf("%s with batch_input %v: %s", verb, wrong, r)
-			}
-		}
-	}
-	back[5]["associated_data"] = b64("wrong")
-	r = wantStatus(t, n.Post("transit/decrypt/box", n.Root(), object{"batch_input": back[:10]}), 400)
-	results, _ = r.At("data", "batch_results").([]any)
-	for i, v := range results {
-		one := v.(map[string]any)
-		if (one["error"] != nil) != (i == 5) || one["plaintext"] != b64(strconv.Itoa(i)) && i != 5 {
-			t.Errorf("item %d: %v", i, one)
-		}
-	}
-	wantStatus(t, n.Post("transit/decrypt/box", n.Root(), object{"batch_input": back[:10], "partial_failure_response_code": 200}), 200)
 }

@@ -32,7 +32,7 @@ func TestApplications(t *testing.T) {
 	wantStatus(t, n.Do("PUT", appAt+"web", root, object{"owner": "team-a", "policies": "b,A", "metadata": object{"tenant": "acme"}, "description": "the shop"}), 204)
 	n.Must(appAt+"web", object{"description": ""})
 	read := wantStatus(t, n.Get(appAt+"web", root), 200)
-	data(t, "written", read, map[string]string{
+	wantData(t, "written", read, map[string]string{
 		"name": "web", "state": "registered", "owner": "team-a", "policies": "[a b]", "metadata": "map[tenant:acme]", "description": "", "roles": "[]",
 		"activation_time": "<nil>", "block_time": "<nil>", "block_reason": "",
 	})
@@ -58,12 +58,12 @@ func TestApplications(t *testing.T) {
 		t.Errorf("login: %s", auth)
 	}
 	token := auth.Text("auth", "client_token")
-	data(t, "the token", n.Get("auth/token/lookup-self", token), map[string]string{"application": "web"})
-	data(t, "after a login", n.Get(appAt+"web", root), map[string]string{"state": "active", "roles": "[web]"})
+	wantData(t, "the token", n.Get("auth/token/lookup-self", token), map[string]string{"application": "web"})
+	wantData(t, "after a login", n.Get(appAt+"web", root), map[string]string{"state": "active", "roles": "[web]"})
 	wantText(t, wantError(t, n.Do("DELETE", appAt+"web", root, nil), 400, "bad_request"), "roles name this application")
 	n.Restart()
 	n.Unseal()
-	data(t, "after a restart", n.Get("auth/token/lookup-self", token), map[string]string{"application": "web"})
+	wantData(t, "after a restart", n.Get("auth/token/lookup-self", token), map[string]string{"application": "web"})
 	wantStatus(t, n.Do("DELETE", roleAt+"web", root, nil), 204)
 	wantStatus(t, n.Do("DELETE", appAt+"web", root, nil), 204)
 	wantError(t, n.Get("auth/token/lookup-self", token), 403, "invalid_token")
@@ -103,7 +103,7 @@ path "auth/token/create" { capabilities = ["update"] }`)
 	if len(blocked) == 0 {
 		t.Error("no refusal of a blocked token is in the log")
 	}
-	data(t, "blocked", n.Get(appAt+"web", n.Root()), map[string]string{"state": "blocked", "block_reason": "leaked"})
+	wantData(t, "blocked", n.Get(appAt+"web", n.Root()), map[string]string{"state": "blocked", "block_reason": "leaked"})
 	n.Kill()
 	n.Start()
 	n.Unseal()
@@ -126,7 +126,7 @@ func TestRateLimitsByApplication(t *testing.T) {
 	m := newMachine(t, n, "web", object{"application": "web"})
 	plain := newMachine(t, n, "plain", nil)
 	n.Must("sys/quotas/rate-limit/app", object{"per": "application", "rate": 3, "interval": "1h", "path": "auth/token/lookup-self"})
-	data(t, "the quota", n.Get("sys/quotas/rate-limit/app", n.Root()), map[string]string{"per": "application"})
+	wantData(t, "the quota", n.Get("sys/quotas/rate-limit/app", n.Root()), map[string]string{"per": "application"})
 	wantError(t, n.Post("sys/quotas/rate-limit/bad", n.Root(), object{"per": "applications", "rate": 3}), 400, "bad_request")
 	wantError(t, n.Post("sys/quotas/rate-limit/bad", n.Root(), object{"per": "application", "rate": 3, "group_by": "ip"}), 400, "unsupported")
 	tokens := []string{m.token(t, n), m.token(t, n)}
@@ -194,7 +194,7 @@ func TestApplicationsThroughTheSDK(t *testing.T) {
 	}
 	must(t, c.Application().Unblock(ctx, "web"))
 	must(t, c.AppRole().WriteRoleID(ctx, "web", "chosen"))
-	must(t, c.AppRole().DestroySecretID(ctx, "web", firstOf(t, n)))
+	must(t, c.AppRole().DestroySecretID(ctx, "web", newSecretIDAccessor(t, n)))
 	must(t, c.AppRole().DeleteRole(ctx, "web"))
 	must(t, c.Application().Delete(ctx, "web"))
 	if names, err := c.Application().List(ctx); err != nil || len(names) != 0 {
@@ -205,8 +205,8 @@ func TestApplicationsThroughTheSDK(t *testing.T) {
 	}
 }
 
-// firstOf creates a secret ID for the role "web" and returns its accessor.
-func firstOf(t *testing.T, n *apitest.Node) string {
+// newSecretIDAccessor creates a secret ID for the role "web" and returns its accessor.
+func newSecretIDAccessor(t *testing.T, n *apitest.Node) string {
 	t.Helper()
 	return n.Must(roleAt+"web/secret-id", nil).Text("data", "secret_id_accessor")
 }

@@ -41,9 +41,9 @@ func (m machine) token(t *testing.T, n *apitest.Node) string {
 	return wantStatus(t, m.login(n), 200).Text("auth", "client_token")
 }
 
-// applicable creates the prerequisites of an application, AppRole or seal migration route and
+// prepareAppRoleRoute creates the prerequisites of an application, AppRole or seal migration route and
 // returns a valid request body. It returns nil for other routes.
-func applicable(t *testing.T, n *apitest.Node, path string) object {
+func prepareAppRoleRoute(t *testing.T, n *apitest.Node, path string) object {
 	t.Helper()
 	switch last := path[strings.LastIndexByte(path, '/')+1:]; {
 	case path == "sys/migrate-seal":

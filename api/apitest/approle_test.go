@@ -12,16 +12,6 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// data checks fields of the response's data object, comparing them as strings.
-func data(t *testing.T, what string, r apitest.Reply, want map[string]string) {
-	t.Helper()
-	for member, value := range want {
-		if got := fmt.Sprint(r.At("data", member)); got != value {
-			t.Errorf("%s: %s is %s, want %s: %s", what, member, got, value, r)
-		}
-	}
-}
-
 // A role can be created, read under Vault's field names, updated field by field or through the
 // per-setting paths, listed and deleted.
 func TestAppRoles(t *testing.T) {
@@ -39,7 +29,7 @@ func TestAppRoles(t *testing.T) {
 	wantStatus(t, n.Do("DELETE", roleAt+"web/period", root, nil), 204)
 	wantStatus(t, n.Do("PUT", roleAt+"web", root, nil), 204)
 	fresh := wantStatus(t, n.Get(roleAt+"web", root), 200)
-	data(t, "a new role", fresh, map[string]string{
+	wantData(t, "a new role", fresh, map[string]string{
 		"bind_secret_id": "true", "secret_id_bound_cidrs": "[]", "secret_id_num_uses": "0", "secret_id_ttl": "0", "local_secret_ids": "false", "token_ttl": "0",
 		"token_max_ttl": "0", "token_policies": "[]", "token_bound_cidrs": "[]", "token_explicit_max_ttl": "0", "token_no_default_policy": "false",
 		"token_num_uses": "0", "token_period": "0", "token_type": "default", "application": "",
@@ -53,7 +43,7 @@ func TestAppRoles(t *testing.T) {
 		"token_num_uses": 10, "period": "0", "token_type": "default-service", "application": "web", "unknown": 1,
 	})
 	n.Must(roleAt+"web", object{"token_num_uses": 11})
-	data(t, "written", n.Get(roleAt+"web", root), map[string]string{
+	wantData(t, "written", n.Get(roleAt+"web", root), map[string]string{
 		"bind_secret_id": "true", "secret_id_bound_cidrs": "[127.0.0.1/8]", "secret_id_num_uses": "40", "secret_id_ttl": "600", "token_ttl": "1200", "token_max_ttl": "1800",
 		"token_policies": "[Dev dev test]", "policies": "[Dev dev test]", "token_type": "default-service", "token_bound_cidrs": "[127.0.0.1 ::1]", "token_explicit_max_ttl": "7200", "token_no_default_policy": "true",
 		"token_num_uses": "11", "application": "web",
@@ -71,11 +61,11 @@ func TestAppRoles(t *testing.T) {
 		path := roleAt + "web/" + s.path
 		wantText(t, wantError(t, n.Post(path, root, object{"another": 1}), 400, "bad_request"), "missing "+s.member)
 		wantStatus(t, n.Do("PUT", path, root, object{s.member: s.value}), 204)
-		data(t, s.path, wantStatus(t, n.Get(path, root), 200), map[string]string{s.member: s.set})
+		wantData(t, s.path, wantStatus(t, n.Get(path, root), 200), map[string]string{s.member: s.set})
 		wantStatus(t, n.Do("DELETE", path, root, nil), 204)
-		data(t, s.path+" cleared", n.Get(path, root), map[string]string{s.member: s.cleared})
+		wantData(t, s.path+" cleared", n.Get(path, root), map[string]string{s.member: s.cleared})
 	}
-	data(t, "local", n.Get(roleAt+"web/local-secret-ids", root), map[string]string{"local_secret_ids": "false"})
+	wantData(t, "local", n.Get(roleAt+"web/local-secret-ids", root), map[string]string{"local_secret_ids": "false"})
 	for what, body := range map[string]object{
 		"local secret ids": {"local_secret_ids": true}, "batch tokens": {"token_type": "batch"},
 	} {
@@ -93,7 +83,7 @@ func TestAppRoles(t *testing.T) {
 	wantStatus(t, n.Post(roleAt+"web/role-id", root, object{"role_id": "chosen"}), 204)
 	n.Must(roleAt+"other", nil)
 	wantText(t, wantError(t, n.Post(roleAt+"other/role-id", root, object{"role_id": "chosen"}), 400, "bad_request"), "role_id already in use")
-	data(t, "role-id", n.Get(roleAt+"web/role-id", root), map[string]string{"role_id": "chosen"})
+	wantData(t, "role-id", n.Get(roleAt+"web/role-id", root), map[string]string{"role_id": "chosen"})
 	n.Restart()
 	n.Unseal()
 	for _, r := range []apitest.Reply{n.Do("LIST", "auth/approle/role", root, nil), n.Get("auth/approle/role?list=true", root)} {
@@ -114,7 +104,7 @@ func TestSecretIDs(t *testing.T) {
 	made := wantStatus(t, n.Do("PUT", roleAt+"web/secret-id", root, object{
 		"metadata": `{"tag":"prod","n":7}`, "cidr_list": "127.0.0.1", "token_bound_cidrs": []string{"127.0.0.1"}, "ttl": "600", "num_uses": "2",
 	}), 200)
-	data(t, "made", made, map[string]string{"secret_id_num_uses": "2", "secret_id_ttl": "600"})
+	wantData(t, "made", made, map[string]string{"secret_id_num_uses": "2", "secret_id_ttl": "600"})
 	m.secretID, m.accessor = made.Text("data", "secret_id"), made.Text("data", "secret_id_accessor")
 	if !strings.HasPrefix(m.secretID, "sgs.") || len(m.accessor) != 36 {
 		t.Errorf("made: %s", made)
@@ -126,8 +116,8 @@ func TestSecretIDs(t *testing.T) {
 		return n.Post(roleAt+"web/secret-id/lookup", root, object{"secret_id": m.secretID}), n.Do("PUT", roleAt+"web/secret-id-accessor/lookup", root, object{"secret_id_accessor": m.accessor})
 	}
 	a, b := look()
-	data(t, "looked up", wantStatus(t, a, 200), looked)
-	data(t, "by accessor", wantStatus(t, b, 200), looked)
+	wantData(t, "looked up", wantStatus(t, a, 200), looked)
+	wantData(t, "by accessor", wantStatus(t, b, 200), looked)
 	if strings.Contains(string(a.Body)+string(b.Body), m.secretID) || !strings.Contains(a.Text("data", "expiration_time"), "T") {
 		t.Errorf("a look-up: %s", a)
 	}
@@ -137,10 +127,10 @@ func TestSecretIDs(t *testing.T) {
 		t.Errorf("login: %s", auth)
 	}
 	self := wantStatus(t, n.Get("auth/token/lookup-self", auth.Text("auth", "client_token")), 200)
-	data(t, "the token", self, map[string]string{"path": "auth/approle/login", "display_name": "approle", "bound_cidrs": "[127.0.0.1]", "orphan": "true", "meta": "map[n:7 role_name:web tag:prod]"})
+	wantData(t, "the token", self, map[string]string{"path": "auth/approle/login", "display_name": "approle", "bound_cidrs": "[127.0.0.1]", "orphan": "true", "meta": "map[n:7 role_name:web tag:prod]"})
 	looked["secret_id_num_uses"] = "1"
 	a, _ = look()
-	data(t, "after a login", a, looked)
+	wantData(t, "after a login", a, looked)
 	if got := strs(n.Do("LIST", roleAt+"web/secret-id", root, nil), "data", "keys"); len(got) != 2 {
 		t.Errorf("list: %q", got)
 	}
@@ -167,7 +157,7 @@ func TestSecretIDs(t *testing.T) {
 	wantStatus(t, n.Do("DELETE", roleAt+"web/secret-id-accessor/destroy?secret_id_accessor="+m.accessor, root, nil), 204)
 	wantError(t, m.login(n), 400, "invalid_credentials")
 	custom := n.Must(roleAt+"web/custom-secret-id", object{"secret_id": "chosen-by-somebody", "metadata": "a=b,c=d"})
-	data(t, "custom", custom, map[string]string{"secret_id": "chosen-by-somebody", "secret_id_num_uses": "9", "secret_id_ttl": "3600"})
+	wantData(t, "custom", custom, map[string]string{"secret_id": "chosen-by-somebody", "secret_id_num_uses": "9", "secret_id_ttl": "3600"})
 	m.secretID = "chosen-by-somebody"
 	if r := wantStatus(t, m.login(n), 200); r.At("auth", "metadata", "c") != "d" {
 		t.Errorf("login: %s", r)
@@ -254,7 +244,8 @@ func TestFailedLoginsTellNothing(t *testing.T) {
 func TestPoliciesOnRoles(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
-	web, db := newMachine(t, n, "web", nil), newMachine(t, n, "db", nil)
+	newMachine(t, n, "web", nil)
+	db := newMachine(t, n, "db", nil)
 	n.Policy("ci", `path "auth/approle/role/web/secret-id" { capabilities = ["update"] }
 path "auth/approle/role/+/secret-id-accessor/*" { capabilities = ["update", "delete"] }
 path "auth/approle/role/db/*" { capabilities = ["deny"] }
@@ -276,7 +267,7 @@ path "auth/approle/role/Web*" { capabilities = ["create", "update", "read", "lis
 	wantStatus(t, db.login(n), 200)
 	// Role names are case-sensitive: writing "Web" does not change "web".
 	wantStatus(t, n.Post(roleAt+"Web", token, object{"token_policies": "default"}), 204)
-	data(t, "web", n.Get(roleAt+"web", n.Root()), map[string]string{"token_policies": "[]"})
+	wantData(t, "web", n.Get(roleAt+"web", n.Root()), map[string]string{"token_policies": "[]"})
 	// As in Vault, a new role needs create and an existing role needs update.
 	for capability, want := range map[string][2]int{"create": {204, 403}, "update": {403, 204}} {
 		token := n.Allow("only-"+capability, roleAt+"*", capability)
@@ -286,7 +277,6 @@ path "auth/approle/role/Web*" { capabilities = ["create", "update", "read", "lis
 			}
 		}
 	}
-	_ = web
 }
 
 // No caller can attach the root policy to a role or an application under any spelling, so a login
@@ -315,6 +305,7 @@ func TestNoLoginGivesRoot(t *testing.T) {
 
 // Successful logins never exceed the secret ID's use count, despite concurrency and kills.
 func TestNoKillGivesALoginBack(t *testing.T) {
+	skipIfShort(t, needsProcesses)
 	t.Parallel()
 	n := apitest.New(t)
 	const uses = 90
@@ -373,7 +364,7 @@ func TestLittleSpaceForTheLogRefusesLogins(t *testing.T) {
 	m := newMachine(t, n, "web", object{"secret_id_num_uses": 1})
 	wantText(t, wantError(t, m.login(n), 503, "audit_unavailable"), "only requests with a token")
 	wantError(t, n.Do("PUT", "auth/approle/login", "", object{"role_id": "x"}), 503, "audit_unavailable") // same response for bad credentials
-	data(t, "the secret id", n.Post(roleAt+"web/secret-id/lookup", n.Root(), object{"secret_id": m.secretID}), map[string]string{"secret_id_num_uses": "1"})
+	wantData(t, "the secret id", n.Post(roleAt+"web/secret-id/lookup", n.Root(), object{"secret_id": m.secretID}), map[string]string{"secret_id_num_uses": "1"})
 	wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200)
 	limited := newToken(t, n, n.Root(), object{"policies": "default", "num_uses": 1}).Text("auth", "client_token")
 	wantStatus(t, n.Get("auth/token/lookup-self", limited), 200)

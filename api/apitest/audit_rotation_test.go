@@ -30,6 +30,7 @@ func rotations(t *testing.T, n *apitest.Node) map[string]int {
 // refused. CheckAll verifies that each signature has a record and that the segments and logrotate's
 // copies agree.
 func TestLogrotateUnderLoad(t *testing.T) {
+	skipIfShort(t, needsLoad)
 	t.Parallel()
 	if _, err := exec.LookPath("logrotate"); err != nil {
 		t.Skip("needs logrotate")
@@ -43,7 +44,7 @@ func TestLogrotateUnderLoad(t *testing.T) {
 			n := nodeWithKeys(t, apitest.AuditBlock(`rotate_size = "256KiB"`))
 			config := filepath.Join(t.TempDir(), "logrotate.conf")
 			writeFile(t, config, fmt.Appendf(nil, "%q {\nrotate 100\ncompress\n%s\n}\n", n.AuditLog(), strings.ReplaceAll(directives, "PID", fmt.Sprint(n.Pid()))))
-			s := startSigners(n, 8)
+			s := startSigners(n, 8, 0)
 			for i := range times {
 				next := s.signed.Load() + int64(20+i*97%450)
 				eventually(t, "the clients sign", func() bool { return s.signed.Load() > next })
@@ -68,6 +69,7 @@ func TestLogrotateUnderLoad(t *testing.T) {
 // The node is killed while it continuously signs and rotates its audit log. CheckAll verifies that
 // every returned signature has a record.
 func TestKillsAroundRotations(t *testing.T) {
+	skipIfShort(t, needsProcesses)
 	t.Parallel()
 	kills, interrupted := 3, 0
 	if long() {

@@ -16,11 +16,6 @@ const (
 	autopilotState  = "sys/storage/raft/autopilot/state"
 )
 
-// hasty is a build that accepts a dead-server threshold as low as one second.
-var hasty = apitest.Changed(
-	apitest.Edit{File: "kms/autopilot_tend.go", Old: "minDeadAfter  = time.Minute", New: "minDeadAfter  = time.Second"},
-)
-
 // An autopilot configuration update keeps omitted fields and rejects invalid values.
 func TestTheSettingsOfAutopilot(t *testing.T) {
 	t.Parallel()
@@ -78,8 +73,9 @@ func TestTheSettingsOfAutopilot(t *testing.T) {
 // Every node reports the leader's view of node health. With cleanup enabled, the leader removes a
 // dead node exactly once, but never goes below min_quorum.
 func TestDeadNodesAreCleanedUp(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
-	c := apitest.NewCluster(t, 4, apitest.Runs(hasty.Path(t)))
+	c := apitest.NewCluster(t, 4, apitest.Runs(smallLimits.Path(t)))
 	root := c.Nodes[0].Root()
 	c.Eventually("all nodes are healthy, as each of them says", func() bool {
 		for _, n := range c.Nodes {
@@ -159,51 +155,4 @@ func removals(t *testing.T, n *apitest.Node) []audit.Parsed {
 	return slices.DeleteFunc(recs, func(r audit.Parsed) bool {
 		return r.Operation != "sys/storage/raft/remove-peer" || r.Type != audit.TypeOutcome
 	})
-}
-
-// Any node can list join tokens, without their secrets, and revoke them.
-func TestJoinTokensAreListedAndRevoked(t *testing.T) {
-	t.Parallel()
-	c := apitest.NewCluster(t, 2)
-	leader, f, root := c.Leader(), c.Followers()[0], c.Nodes[0].Root()
-	const path = "sys/storage/raft/join-token"
-	list := func(n *apitest.Node) apitest.Reply { return n.Do("LIST", path, root, nil) }
-	maker := f.Allow("invites", path, "create", "update", "sudo", "list")
-	r := wantStatus(t, f.Post(path, maker, object{"node_id": "n3", "non_voter": true, "ttl": "10m"}), 200)
-	token, id := r.Text("data", "join_token"), r.Text("data", "id")
-	f.HandedOut("a join token", token)
-	leader.HandedOut("a join token", token)
-	for _, n := range c.Nodes {
-		got := wantStatus(t, list(n), 200)
-		info, _ := got.At("data", "key_info", id).(map[string]any)
-		if !slices.Contains(strs(got, "data", "keys"), id) || info["node_id"] != "n3" || info["non_voter"] != true || info["created_by"] == "" || info["expires_at"] == "" {
-			t.Errorf("on %s: %s", n.ID(), got)
-		}
-		secret := strings.Split(token, ".")[2]
-		if strings.Contains(string(got.Body), secret) {
-			t.Error("the list has the secret")
-		}
-	}
-	wantError(t, f.Do("DELETE", path+"/"+id, maker, nil), 403, "permission_denied")
-	wantError(t, f.Do("LIST", path, f.Allow("lists", path, "list"), nil), 403, "permission_denied") // without sudo
-	wantError(t, f.Do("DELETE", path+"/nothing", root, nil), 404, "not_found")
-	for range 2 { // a repeat with the same idempotency key also succeeds
-		wantStatus(t, f.Do("DELETE", path+"/"+id, root, nil, onceHeader, "revoke"), 204)
-	}
-	wantError(t, leader.Do("DELETE", path+"/"+id, root, nil), 404, "not_found")
-	n := c.Add("n3")
-	n.Start()
-	wantError(t, joins(n, leader, token), 400, "invalid_credentials")
-	n.Stop()
-	// A used token is listed as used. Revoking it does not remove the node that joined with it.
-	used := c.JoinToken("n3", true)
-	n.Start()
-	wantStatus(t, joins(n, leader, used), 200)
-	c.Admitted(n)
-	id = strings.Split(used, ".")[1]
-	c.Eventually("the token is used", func() bool { return list(f).Text("data", "key_info", id, "used_by") != "" })
-	wantStatus(t, f.Do("DELETE", path+"/"+id, root, nil), 204)
-	if m := member(t, f, "n3"); m == nil {
-		t.Error("the node went with its token")
-	}
 }

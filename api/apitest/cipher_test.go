@@ -3,10 +3,12 @@ package apitest_test
 import (
 	"crypto/aes"
 	"crypto/cipher"
+	_ "crypto/sha3" // registers the hashes that crypto.Hash names
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -21,8 +23,8 @@ func ciphers() []string {
 	return []string{"aes128-gcm96", "aes256-gcm96", "chacha20-poly1305", "xchacha20-poly1305"}
 }
 
-// elsewhere builds an independent AEAD from version 1 of a recorded key.
-func elsewhere(t *testing.T, typ string, keys map[string][]byte) cipher.AEAD {
+// referenceAEAD builds an independent AEAD from version 1 of a recorded key.
+func referenceAEAD(t *testing.T, typ string, keys map[string][]byte) cipher.AEAD {
 	t.Helper()
 	var aead cipher.AEAD
 	var err error
@@ -44,6 +46,7 @@ func elsewhere(t *testing.T, typ string, keys map[string][]byte) cipher.AEAD {
 }
 
 func TestEveryCipherAgreesWithAnother(t *testing.T) {
+	skipIfShort(t, needsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys(), apitest.Durability("os"))
 	for _, typ := range ciphers() {
@@ -55,7 +58,7 @@ func TestEveryCipherAgreesWithAnother(t *testing.T) {
 	keys := recordedKeys(t, n)
 	for _, typ := range ciphers() {
 		t.Run(typ, func(t *testing.T) {
-			aead := elsewhere(t, typ, keys)
+			aead := referenceAEAD(t, typ, keys)
 			size := aead.NonceSize()
 			for _, plain := range []string{"", "x", strings.Repeat("0123456789", 1000)} {
 				for _, aad := range []string{"", "context of the call"} {
@@ -82,14 +85,14 @@ func TestEveryCipherAgreesWithAnother(t *testing.T) {
 					}
 				}
 			}
-			rewraps(t, n, typ)
+			checkRewrap(t, n, typ)
 			dataKeys(t, n, typ)
 		})
 	}
 }
 
-// rewraps checks rewrapping to a new version, singly and in a batch.
-func rewraps(t *testing.T, n *apitest.Node, typ string) {
+// checkRewrap checks rewrapping to a new version, singly and in a batch.
+func checkRewrap(t *testing.T, n *apitest.Node, typ string) {
 	t.Helper()
 	var old []object
 	for i := range 3 {
@@ -102,7 +105,7 @@ func rewraps(t *testing.T, n *apitest.Node, typ string) {
 	if number(t, one, "data", "key_version") != 2 || !strings.HasPrefix(one.Text("data", "ciphertext"), "vault:v2:") || len(one.At("data").(map[string]any)) != 2 {
 		t.Errorf("rewrapped: %s", one)
 	}
-	if recs := verbsOf(t, n, one); len(recs) != 1 || recs[0].Operation != "transit/rewrap" || recs[0].Input == "" || recs[0].Output == "" || recs[0].Input == recs[0].Output || recs[0].KeyVersion != 2 {
+	if recs := operationRecords(t, n, one); len(recs) != 1 || recs[0].Operation != "transit/rewrap" || recs[0].Input == "" || recs[0].Output == "" || recs[0].Input == recs[0].Output || recs[0].KeyVersion != 2 {
 		t.Errorf("the record of a rewrap is %+v", recs)
 	}
 	if r := n.Must("transit/rewrap/"+typ, object{"ciphertext": one.Text("data", "ciphertext"), "associated_data": old[0]["associated_data"], "key_version": "1"}); number(t, r, "data", "key_version") != 1 {
@@ -140,8 +143,8 @@ func rewraps(t *testing.T, n *apitest.Node, typ string) {
 	n.Must("transit/keys/"+typ+"/config", object{"min_decryption_version": 1})
 }
 
-// verbsOf returns a request's audit records, excluding encryption reservations that it triggered.
-func verbsOf(t *testing.T, n *apitest.Node, r apitest.Reply) []audit.Parsed {
+// operationRecords returns a request's audit records, excluding encryption reservations that it triggered.
+func operationRecords(t *testing.T, n *apitest.Node, r apitest.Reply) []audit.Parsed {
 	t.Helper()
 	return records(t, n, func(rec audit.Parsed) bool {
 		return ofRequest(r)(rec) && rec.Operation != "transit/reserve-encryptions"
@@ -169,7 +172,7 @@ func dataKeys(t *testing.T, n *apitest.Node, typ string) {
 			if err != nil || len(raw) != size || shown && plain != back.Text("data", "plaintext") || strings.Trim(string(raw), "\x00") == "" {
 				t.Errorf("%s of %v bits holds %d bytes", kind, bits, len(raw))
 			}
-			if recs := verbsOf(t, n, r); len(recs) != 1 || recs[0].Operation != "transit/datakey" || recs[0].Output == "" {
+			if recs := operationRecords(t, n, r); len(recs) != 1 || recs[0].Operation != "transit/datakey" || recs[0].Output == "" {
 				t.Errorf("the record of a data key is %+v", recs)
 			}
 		}
@@ -338,4 +341,124 @@ func TestEachVerbNeedsItsOwnPath(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestEncryption(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t, apitest.Durability("os"))
+	n.Must("transit/keys/box", object{"type": "aes256-gcm96"})
+	encrypt := func(body object) string {
+		t.Helper()
+		return n.Must("transit/encrypt/box", body).Text("data", "ciphertext")
+	}
+	t.Run("what goes in comes out", func(t *testing.T) {
+		for _, plain := range []string{"", "x", strings.Repeat("0123456789", 10_000), "\x00\xff"} {
+			for _, aad := range []string{"", "context of the call"} {
+				one, two := encrypt(object{"plaintext": b64(plain), "associated_data": b64(aad)}), encrypt(object{"plaintext": b64(plain), "associated_data": b64(aad)})
+				if one == two {
+					t.Error("the same nonce twice")
+				}
+				r := n.Must("transit/decrypt/box", object{"ciphertext": one, "associated_data": b64(aad)})
+				if got, ok := r.At("data", "plaintext").(string); !ok || got != b64(plain) {
+					t.Errorf("%d bytes came back as %s", len(plain), r)
+				}
+			}
+		}
+	})
+	t.Run("wrong associated data and tampered ciphertext", func(t *testing.T) {
+		ct := encrypt(object{"plaintext": "aGk=", "associated_data": "YQ=="})
+		for _, aad := range []any{nil, "", "Yg==", "YWE="} {
+			wantError(t, n.Post("transit/decrypt/box", n.Root(), object{"ciphertext": ct, "associated_data": aad}), 400, "bad_ciphertext")
+		}
+		raw := signatureBytes(t, ct, 1, base64.StdEncoding)
+		for i := range raw {
+			changed := slices.Clone(raw)
+			changed[i] ^= 0x20
+			wantError(t, n.Post("transit/decrypt/box", n.Root(), object{"ciphertext": "vault:v1:" + base64.StdEncoding.EncodeToString(changed), "associated_data": "YQ=="}), 400, "bad_ciphertext")
+		}
+		for _, cut := range []int{0, 11, 12, 27, len(raw) - 1} {
+			wantError(t, n.Post("transit/decrypt/box", n.Root(), object{"ciphertext": "vault:v1:" + base64.StdEncoding.EncodeToString(raw[:cut]), "associated_data": "YQ=="}), 400, "bad_ciphertext")
+		}
+		n.Must("transit/keys/other", object{"type": "aes256-gcm96"})
+		wantError(t, n.Post("transit/decrypt/other", n.Root(), object{"ciphertext": ct, "associated_data": "YQ=="}), 400, "bad_ciphertext")
+	})
+	t.Run("versions and minima", func(t *testing.T) {
+		n.Must("transit/keys/turn", nil)
+		old := n.Must("transit/encrypt/turn", object{"plaintext": "aGk="}).Text("data", "ciphertext")
+		n.Must("transit/keys/turn/rotate", nil)
+		fresh := n.Must("transit/encrypt/turn", object{"plaintext": "aGk="})
+		if number(t, fresh, "data", "key_version") != 2 {
+			t.Errorf("encrypted with %s", fresh)
+		}
+		if r := n.Must("transit/decrypt/turn", object{"ciphertext": old}); r.Text("data", "plaintext") != "aGk=" {
+			t.Errorf("an old ciphertext: %s", r)
+		}
+		if r := n.Must("transit/encrypt/turn", object{"plaintext": "aGk=", "key_version": "1"}); number(t, r, "data", "key_version") != 1 {
+			t.Errorf("an old version on request: %s", r)
+		}
+		n.Must("transit/keys/turn/config", object{"min_decryption_version": 2})
+		wantError(t, n.Post("transit/decrypt/turn", n.Root(), object{"ciphertext": old}), 400, "version_too_old")
+		wantError(t, n.Post("transit/encrypt/turn", n.Root(), object{"plaintext": "aGk=", "key_version": 1}), 400, "version_too_old") // the result could not be decrypted
+		n.Must("transit/keys/turn/config", object{"min_encryption_version": 2})
+		wantError(t, n.Post("transit/encrypt/turn", n.Root(), object{"plaintext": "aGk=", "key_version": 1}), 400, "version_too_old")
+		wantError(t, n.Post("transit/decrypt/turn", n.Root(), object{"ciphertext": strings.Replace(old, ":v1:", ":v3:", 1)}), 400, "version_too_new")
+	})
+	t.Run("batches", func(t *testing.T) { encryptionBatches(t, n) })
+}
+
+func encryptionBatches(t *testing.T, n *apitest.Node) {
+	var items []object
+	for i := range 1000 {
+		items = append(items, object{"plaintext": b64(strconv.Itoa(i)), "associated_data": b64(strconv.Itoa(i % 7)), "reference": strconv.Itoa(i)})
+	}
+	r := n.Must("transit/encrypt/box", object{"batch_input": items})
+	results, _ := r.At("data", "batch_results").([]any)
+	if len(results) != 1000 {
+		t.Fatalf("%d results", len(results))
+	}
+	var back []object
+	for i, v := range results {
+		one := v.(map[string]any)
+		if one["reference"] != strconv.Itoa(i) {
+			t.Fatalf("item %d: %v", i, one)
+		}
+		back = append(back, object{"ciphertext": one["ciphertext"], "associated_data": b64(strconv.Itoa(i % 7))})
+	}
+	r = n.Must("transit/decrypt/box", object{"batch_input": back})
+	results, _ = r.At("data", "batch_results").([]any)
+	for i, v := range results {
+		if v.(map[string]any)["plaintext"] != b64(strconv.Itoa(i)) {
+			t.Fatalf("item %d: %v", i, v)
+		}
+	}
+	if recs := records(t, n, ofRequest(r)); len(recs) != 11 || recs[0].Items != 1000 || len(recs[10].Hashes) != 100 || recs[10].Hashes[99].Index != 999 {
+		t.Errorf("%d records of a batch of 1000", len(recs))
+	}
+	for _, verb := range []string{"sign", "verify", "encrypt", "decrypt"} {
+		key := "box"
+		if verb == "sign" || verb == "verify" {
+			key = "ec"
+			n.Must("transit/keys/ec", object{"type": "ecdsa-p256"})
+		}
+		many := make([]object, 1001)
+		for i := range many {
+			many[i] = object{"input": "aGk=", "plaintext": "aGk=", "signature": "vault:v1:AAAA", "ciphertext": "vault:v1:AAAA"}
+		}
+		wantText(t, wantError(t, n.Post("transit/"+verb+"/"+key, n.Root(), object{"batch_input": many}), 400, "bad_request"), "1000")
+		for _, wrong := range []any{"x", 1, object{}, true, []any{"x"}, []any{}} {
+			if r := n.Post("transit/"+verb+"/"+key, n.Root(), object{"batch_input": wrong}); r.Status != 400 {
+				t.Errorf("%s with batch_input %v: %s", verb, wrong, r)
+			}
+		}
+	}
+	back[5]["associated_data"] = b64("wrong")
+	r = wantStatus(t, n.Post("transit/decrypt/box", n.Root(), object{"batch_input": back[:10]}), 400)
+	results, _ = r.At("data", "batch_results").([]any)
+	for i, v := range results {
+		one := v.(map[string]any)
+		if (one["error"] != nil) != (i == 5) || one["plaintext"] != b64(strconv.Itoa(i)) && i != 5 {
+			t.Errorf("item %d: %v", i, one)
+		}
+	}
+	wantStatus(t, n.Post("transit/decrypt/box", n.Root(), object{"batch_input": back[:10], "partial_failure_response_code": 200}), 200)
 }

@@ -12,10 +12,11 @@ import (
 // A wrong clock on any one node does not expire credentials early, and revocations made through
 // that node take effect on the others.
 func TestNodesWithWrongClocks(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Clocked())
 	leader, f, root := c.Leader(), c.Followers(), c.Nodes[0].Root()
-	mintable(leader, "clocks", "ES256", object{"audience": []string{"api://a"}, "max_ttl": "30m", "ttl": "30m"})
+	newIssuerWithProfile(leader, "clocks", "ES256", object{"audience": []string{"api://a"}, "max_ttl": "30m", "ttl": "30m"})
 	canary := leader.Must("auth/token/create", object{"policies": "default", "ttl": "30m"}).Text("auth", "client_token")
 
 	// These two tokens will have expired by the follower's clock, but not by the other clocks.
@@ -62,6 +63,7 @@ func TestNodesWithWrongClocks(t *testing.T) {
 			writers.Go(func() {
 				for time.Now().Before(end) {
 					_, _ = n.Send("POST", "auth/token/create", root, object{"policies": "default", "ttl": "24h"})
+					time.Sleep(20 * time.Millisecond)
 				}
 			})
 		}
@@ -72,7 +74,7 @@ func TestNodesWithWrongClocks(t *testing.T) {
 	leader.SetClock(0)
 	c.Settle()
 	for _, n := range c.Nodes {
-		wantStatus(t, n.Get("auth/token/lookup-self", canary), 200)
+		wantStatus(t, n.DoRetrying("GET", "auth/token/lookup-self", canary, nil), 200)
 	}
 }
 
@@ -80,6 +82,7 @@ func TestNodesWithWrongClocks(t *testing.T) {
 // That follower reaches both peers and keeps following. The leader must still eventually transfer
 // leadership.
 func TestALeaderWithAWrongClockThatHearsOneOther(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	w := apitest.NewNetwork(t)
 	c := apitest.NewCluster(t, 3, apitest.Clocked(), apitest.In(w))

@@ -10,6 +10,7 @@ import (
 
 // A lagging node never reports that a token or key just created on another node does not exist.
 func TestNoNodeDeniesWhatAnotherMade(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	root := c.Nodes[0].Root()
@@ -31,6 +32,7 @@ func TestNoNodeDeniesWhatAnotherMade(t *testing.T) {
 
 // Concurrent rotations of one key through all nodes either succeed or return a retryable error.
 func TestChangesThroughAllNodesAtOnce(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	root := c.Nodes[0].Root()

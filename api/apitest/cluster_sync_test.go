@@ -11,6 +11,7 @@ import (
 // A follower syncs an entry before acknowledging it, so a committed entry is on a majority of
 // disks. The test uses strace because kill -9 cannot show this.
 func TestAFollowerSyncsBeforeItAcknowledges(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	strace := tool(t, "strace")
 	c := apitest.NewCluster(t, 3)
@@ -42,6 +43,7 @@ func TestAFollowerSyncsBeforeItAcknowledges(t *testing.T) {
 // A follower syncs the audit record before it responds, and syncs a write's intent record before it
 // forwards the write to the leader.
 func TestAFollowerRecordsBeforeItAnswers(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	strace := tool(t, "strace")
 	c := apitest.NewCluster(t, 3)

@@ -15,6 +15,7 @@ import (
 
 // These checks of a cluster's HTTP behaviour share one cluster.
 func TestWhatAClusterSaysOnTheWire(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Durability("os"))
 	noFalseNegative(t, c)
@@ -22,7 +23,7 @@ func TestWhatAClusterSaysOnTheWire(t *testing.T) {
 	effectiveEverywhere(t, c)
 	clusterMetrics(t, c)
 	countedThroughFollowers(t, c)
-	selfMadeWork(t, c)
+	checkBackgroundWork(t, c)
 }
 
 // noFalseNegative checks that an acknowledged write is immediately visible on followers, although
@@ -184,7 +185,7 @@ func countedThroughFollowers(t *testing.T, c *apitest.Cluster) {
 		return leader.Get("auth/approle/role/counted/role-id", root).Text("data", "role_id"), leader.Must("auth/approle/role/counted/secret-id", nil).Text("data", "secret_id")
 	}
 	roleID, secretID := secret()
-	mintable(leader, "counted", "ES256", object{"audience": []string{"api://a"}})
+	newIssuerWithProfile(leader, "counted", "ES256", object{"audience": []string{"api://a"}})
 	once := leader.Must("jwt/sign/counted/access", object{"sub": "u", "aud": "api://a"}).Text("data", "token")
 	var mu sync.Mutex
 	good := map[string]int{}
@@ -222,9 +223,9 @@ func countedThroughFollowers(t *testing.T, c *apitest.Cluster) {
 	}
 }
 
-// selfMadeWork checks that only the leader runs background work, while any node accepts operator
+// checkBackgroundWork checks that only the leader runs background work, while any node accepts operator
 // requests.
-func selfMadeWork(t *testing.T, c *apitest.Cluster) {
+func checkBackgroundWork(t *testing.T, c *apitest.Cluster) {
 	leader, root := c.Leader(), c.Nodes[0].Root()
 	f := c.Followers()[0]
 	before := f.Get("sys/key-status", root).At("data", "term")

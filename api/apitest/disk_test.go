@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// fill uses up all space on dir's file system and returns a function that frees it.
-func fill(t *testing.T, dir string) (free func()) {
+// fillDisk uses up all space on dir's file system and returns a function that frees it.
+func fillDisk(t *testing.T, dir string) (free func()) {
 	t.Helper()
 	name := filepath.Join(dir, "filler")
 	f, err := os.Create(name)
@@ -44,7 +44,8 @@ type signers struct {
 	other           atomic.Pointer[string]
 }
 
-func startSigners(n *apitest.Node, count int) *signers {
+// startSigners starts count clients that each wait for pause after every signature.
+func startSigners(n *apitest.Node, count int, pause time.Duration) *signers {
 	s := &signers{}
 	for range count {
 		s.wg.Go(func() {
@@ -53,6 +54,7 @@ func startSigners(n *apitest.Node, count int) *signers {
 				switch {
 				case err == nil && r.Status == 200:
 					s.signed.Add(1)
+					time.Sleep(pause)
 				case err == nil && r.Status == 503 && r.Code() == "audit_unavailable":
 					s.refused.Add(1)
 					time.Sleep(10 * time.Millisecond)
@@ -123,26 +125,19 @@ func versions(t *testing.T, n *apitest.Node) int64 {
 	return number(t, wantStatus(t, n.Get("transit/keys/web", n.Root()), 200), "data", "latest_version")
 }
 
-func nodeWithKeys(t *testing.T, opts ...apitest.Option) *apitest.Node {
-	t.Helper()
-	n := apitest.New(t, opts...)
-	n.Must("transit/keys/web", object{"type": "ecdsa-p256"})
-	n.Must("transit/keys/box", nil)
-	return n
-}
-
 // The audit log's disk fills up while clients sign. The node returns no signature without a record,
 // reports the problem, and recovers automatically once space is freed.
 func TestAFullDiskUnderTheAuditLog(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	for _, durability := range []string{"sync", "os"} {
 		t.Run(durability, func(t *testing.T) {
 			mount := tmpfs(t, "4m")
 			n := nodeWithKeys(t, apitest.AuditDir(filepath.Join(mount, "audit")), apitest.Durability(durability))
-			s := startSigners(n, 4)
+			s := startSigners(n, 4, 0)
 			eventually(t, "the clients sign", func() bool { return s.signed.Load() > 50 })
 			before := versions(t, n)
-			free := fill(t, mount)
+			free := fillDisk(t, mount)
 			wantUnavailable(t, n, "space")
 			eventually(t, "the clients are refused", func() bool { return s.refused.Load() > 4 })
 			signed := s.signed.Load()
@@ -169,12 +164,13 @@ func TestAFullDiskUnderTheAuditLog(t *testing.T) {
 
 // A node can be started, unsealed and sealed while the audit log's disk is full.
 func TestAFullDiskDoesNotStopTheOperator(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	mount := tmpfs(t, "4m")
 	n := nodeWithKeys(t, apitest.Shares(3, 2), apitest.AuditDir(filepath.Join(mount, "audit")))
 	weak := n.NewToken("default")
 	n.Stop()
-	free := fill(t, mount)
+	free := fillDisk(t, mount)
 	n.Start()
 	wantStatus(t, n.Get("sys/seal-status", ""), 200)
 	for range 20 { // these records fill the file's last block
@@ -215,9 +211,10 @@ func TestAFullDiskDoesNotStopTheOperator(t *testing.T) {
 // If the audit directory is moved away, the node notices before its next response. It resumes when
 // the directory is back.
 func TestTheAuditLogIsTakenAway(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	n := nodeWithKeys(t)
-	s := startSigners(n, 3)
+	s := startSigners(n, 3, 0)
 	eventually(t, "the clients sign", func() bool { return s.signed.Load() > 20 })
 	must(t, os.Rename(n.AuditDir(), n.AuditDir()+".away"))
 	wantUnavailable(t, n, "removed, renamed or replaced")
@@ -233,6 +230,7 @@ func TestTheAuditLogIsTakenAway(t *testing.T) {
 
 // If the audit directory is deleted permanently, the node starts a new log after a restart.
 func TestTheAuditLogIsDeletedForGood(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	n := nodeWithKeys(t)
 	must(t, os.RemoveAll(n.AuditDir()))
@@ -247,6 +245,7 @@ func TestTheAuditLogIsDeletedForGood(t *testing.T) {
 // If another process appends to or truncates the audit log, the running node refuses requests. It
 // then refuses to start and names the corrupt line.
 func TestTheAuditLogIsChangedByAnother(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	n := nodeWithKeys(t)
 	content, err := os.ReadFile(n.AuditLog())
@@ -290,22 +289,14 @@ func appendTo(t *testing.T, path, text string) {
 	must(t, err, f.Close())
 }
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	for _, err := range errs {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
 // The data disk fills up. Signing continues, writes are refused with a clear error, and
 // acknowledged writes survive a restart.
 func TestAFullDiskUnderTheData(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	mount := tmpfs(t, "40m") // the store keeps a reserve
 	n := nodeWithKeys(t, apitest.DataDir(filepath.Join(mount, "data")))
-	free := fill(t, mount)
+	free := fillDisk(t, mount)
 	made := []string{}
 	refusedAt := -1
 	for i := range 200 { // the store's file has some preallocated space

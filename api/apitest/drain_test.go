@@ -23,8 +23,8 @@ func TestAStopFinishesWhatIsUnderWay(t *testing.T) {
 	n := nodeWithKeys(t)
 	address := n.Address()
 	sign, create := `{"input":"aGk="}`, `{"type":"rsa-2048"}`
-	signing := begun(t, n, "transit/sign/web", sign)
-	creating := begun(t, n, "transit/keys/late", create)
+	signing := startRequest(t, n, "transit/sign/web", sign)
+	creating := startRequest(t, n, "transit/keys/late", create)
 	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
@@ -45,7 +45,7 @@ func TestAStopFinishesWhatIsUnderWay(t *testing.T) {
 	for conn, body := range map[net.Conn]string{signing: sign, creating: create} {
 		_, err := io.WriteString(conn, body[1:])
 		must(t, err)
-		wantStatus(t, answer(t, conn), 200)
+		wantStatus(t, readReply(t, conn), 200)
 	}
 	<-stopped
 
@@ -58,10 +58,10 @@ func TestAStopFinishesWhatIsUnderWay(t *testing.T) {
 	wantStatus(t, n.Get("transit/keys/late", n.Root()), 200)
 }
 
-// begun starts a request, waits until the handler asks for the body, and sends only its first byte.
-func begun(t *testing.T, n *apitest.Node, path, body string) net.Conn {
+// startRequest starts a request, waits until the handler asks for the body, and sends only its first byte.
+func startRequest(t *testing.T, n *apitest.Node, path, body string) net.Conn {
 	t.Helper()
-	conn := raw(t, n, fmt.Sprintf("POST /v1/%s HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Vault-Token: %s\r\nExpect: 100-continue\r\nContent-Length: %d\r\n\r\n", path, n.Root(), len(body)))
+	conn := dialRaw(t, n, fmt.Sprintf("POST /v1/%s HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Vault-Token: %s\r\nExpect: 100-continue\r\nContent-Length: %d\r\n\r\n", path, n.Root(), len(body)))
 	resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	must(t, err)
 	if resp.StatusCode != http.StatusContinue {
@@ -74,6 +74,7 @@ func begun(t *testing.T, n *apitest.Node, path, body string) net.Conn {
 
 // A node stops gracefully even when it is at its connection limit.
 func TestAStopOfANodeThatIsFull(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	n := apitest.New(t, apitest.Connections(20))
 	for i := range 30 {
@@ -85,6 +86,7 @@ func TestAStopOfANodeThatIsFull(t *testing.T) {
 // Two source addresses cannot lock out other clients with idle connections or unfinished requests.
 // Health checks work even at the connection limit.
 func TestConnectionsLeaveRoomForOthers(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	n := nodeWithKeys(t, apitest.Connections(40))
 	m := newMachine(t, n, "shop", object{"token_policies": "default"})
@@ -163,12 +165,12 @@ func TestSlowRequestsAreCutOff(t *testing.T) {
 		text  string
 		bound time.Duration
 	}{
-		"body": {head("POST", "/v1/transit/sign/web", n.Root(), 1000), 90 * time.Second},
+		"body": {requestHead("POST", "/v1/transit/sign/web", n.Root(), 1000), 90 * time.Second},
 		"head": {"POST /v1/transit/sign/web HTTP/1.1\r\nHost: ", 30 * time.Second},
 	} {
 		t.Run(what, func(t *testing.T) {
 			t.Parallel()
-			conn := raw(t, n, c.text)
+			conn := dialRaw(t, n, c.text)
 			must(t, conn.SetDeadline(time.Now().Add(c.bound)))
 			go func() {
 				for { // until the server or the test closes the connection

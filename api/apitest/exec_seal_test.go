@@ -12,9 +12,9 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// safe returns wrap and unwrap scripts that imitate a hardware module: wrap stores the key in dir
+// fakeHSM returns wrap and unwrap scripts that imitate a hardware module: wrap stores the key in dir
 // and prints a handle.
-func safe(t *testing.T) (dir, wrap, unwrap string) {
+func fakeHSM(t *testing.T) (dir, wrap, unwrap string) {
 	t.Helper()
 	dir = t.TempDir()
 	wrap = script(t, "wrap", fmt.Sprintf(`cat > %[1]s/1 && [ "$1" = "to wrap" ] && [ -z "$SIGNET_TOKEN$VAULT_TOKEN" ] && echo "safe 1"`, dir))
@@ -24,7 +24,7 @@ func safe(t *testing.T) (dir, wrap, unwrap string) {
 
 func TestExecSeal(t *testing.T) {
 	t.Parallel()
-	dir, wrap, unwrap := safe(t)
+	dir, wrap, unwrap := fakeHSM(t)
 	n := apitest.New(t, apitest.SealedBy(execHCL([]string{wrap, "to wrap"}, []string{unwrap}, `name = "module/1"`)), apitest.Shares(3, 2))
 	kept, err := os.ReadFile(filepath.Join(dir, "1"))
 	must(t, err)
@@ -42,7 +42,7 @@ func TestExecSeal(t *testing.T) {
 	}
 	must(t, os.Rename(filepath.Join(dir, "1"), filepath.Join(dir, "away")))
 	n.Restart()
-	waits(t, n, "the exec seal module/1: its unwrap command ended with status 1")
+	awaitUnsealError(t, n, "the exec seal module/1: its unwrap command ended with status 1")
 	if !strings.Contains(n.Log(), "No such file or directory") {
 		t.Error("what the command said is not in the log")
 	}
@@ -53,8 +53,9 @@ func TestExecSeal(t *testing.T) {
 // An unwrap command that hangs, floods its output, fails or returns the wrong data does not unseal
 // the node. Key material that it prints is never logged.
 func TestBadCommands(t *testing.T) {
+	skipIfShort(t, needsProcesses)
 	t.Parallel()
-	dir, wrap, unwrap := safe(t)
+	dir, wrap, unwrap := fakeHSM(t)
 	block := func(unwrap string) string {
 		return execHCL([]string{wrap, "to wrap"}, []string{unwrap}, `timeout = "1s"`)
 	}
@@ -80,11 +81,11 @@ func TestBadCommands(t *testing.T) {
 	} {
 		n.SealBy(block(script(t, "unwrap", c.text)))
 		n.Restart()
-		waits(t, n, c.why)
+		awaitUnsealError(t, n, c.why)
 		n.Unseal()
 		if strings.Contains(c.text, child) {
 			n.Stop() // so that the command is not run again
-			isGone(t, child)
+			awaitExit(t, child)
 			n.Start()
 			n.Unseal()
 		}
@@ -95,8 +96,8 @@ func TestBadCommands(t *testing.T) {
 	badWraps(t, n, wrap)
 }
 
-// isGone waits for the process whose PID is in file to exit.
-func isGone(t *testing.T, file string) {
+// awaitExit waits for the process whose PID is in file to exit.
+func awaitExit(t *testing.T, file string) {
 	t.Helper()
 	pid, err := os.ReadFile(file)
 	must(t, err)

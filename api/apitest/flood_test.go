@@ -17,8 +17,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// strangersDo describes a request that an unauthenticated client sends repeatedly.
-type strangersDo struct {
+// floodRequest describes a request that an unauthenticated client sends repeatedly.
+type floodRequest struct {
 	name               string
 	count              int
 	method, path, body string
@@ -30,8 +30,9 @@ type strangersDo struct {
 // Unauthenticated clients cannot disable a node by filling its audit log. The log grows at a
 // bounded rate, every request is still counted, and an authenticated client keeps signing.
 func TestAFloodOfStrangersDoesNotFillTheLog(t *testing.T) {
+	skipIfShort(t, needsLoad)
 	t.Parallel()
-	for name, floods := range map[string][]strangersDo{
+	for name, floods := range map[string][]floodRequest{
 		"bad tokens": {{"bad tokens", 20_000, "POST", "transit/sign/web", `{"input":"aGk="}`, "sgt.nonsense", 403, "invalid_token"}},
 		"everything else": {
 			{"no token", 300, "GET", "transit/keys/web", "", "", 403, "invalid_token"},
@@ -50,10 +51,10 @@ func TestAFloodOfStrangersDoesNotFillTheLog(t *testing.T) {
 	}
 }
 
-func floodWhileSigning(t *testing.T, floods []strangersDo) {
+func floodWhileSigning(t *testing.T, floods []floodRequest) {
 	n := nodeWithKeys(t)
 	before := len(records(t, n, func(audit.Parsed) bool { return true }))
-	s := startSigners(n, 1)
+	s := startSigners(n, 1, 10*time.Millisecond)
 	start := time.Now()
 	wanted := map[string]int64{} // code → requests that must be recorded or counted
 	for _, f := range floods {
@@ -102,6 +103,7 @@ func floodWhileSigning(t *testing.T, floods []strangersDo) {
 
 // Audit log growth is also bounded on sealed and uninitialized nodes.
 func TestAFloodBeforeTheNodeServes(t *testing.T) {
+	skipIfShort(t, needsLoad)
 	t.Parallel()
 	for _, flood := range []struct {
 		name, path, body string

@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// guarded creates the issuer "acme" and returns a token that may only call its authorize endpoint.
-func guarded(t *testing.T, n *apitest.Node) (gateway string) {
+// setUpGateway creates the issuer "acme" and returns a token that may only call its authorize endpoint.
+func setUpGateway(t *testing.T, n *apitest.Node) (gateway string) {
 	t.Helper()
 	n.Must("jwt/issuers/acme", object{"issuer": "https://acme.example", "leeway": 0})
 	n.Must("jwt/issuers/acme/profiles/access", object{"audience": []string{"api://orders", "api://other"}, "scopes": []string{"orders:read", "orders:write"}})
@@ -24,9 +24,9 @@ func guarded(t *testing.T, n *apitest.Node) (gateway string) {
 	return newToken(t, n, n.Root(), object{"policies": "gateway", "no_default_policy": true}).Text("auth", "client_token")
 }
 
-// minted returns a JWT from "acme" for api://orders with scope orders:read. Fields in more override
+// mintJWT returns a JWT from "acme" for api://orders with scope orders:read. Fields in more override
 // these defaults.
-func minted(n *apitest.Node, profile string, more object) string {
+func mintJWT(n *apitest.Node, profile string, more object) string {
 	body := object{"sub": "user:1", "aud": "api://orders"}
 	if profile == "access" {
 		body["scope"] = "orders:read"
@@ -37,8 +37,8 @@ func minted(n *apitest.Node, profile string, more object) string {
 	return n.Must("jwt/sign/acme/"+profile, body).Text("data", "token")
 }
 
-// denied checks that a request was denied and that the response reveals no details.
-func denied(t *testing.T, what string, r apitest.Reply, status int, challenge string) {
+// wantDenied checks that a request was denied and that the response reveals no details.
+func wantDenied(t *testing.T, what string, r apitest.Reply, status int, challenge string) {
 	t.Helper()
 	if r.Status != status || r.Header.Get("WWW-Authenticate") != challenge || len(r.Body) > 0 || r.Header.Get("Cache-Control") != "no-store" {
 		t.Errorf("%s: %d, %v: %s", what, r.Status, r.Header, r.Body)
@@ -58,8 +58,8 @@ const (
 func TestAGatewayIsToldWhoAsks(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
-	gateway := guarded(t, n)
-	token := minted(n, "access", nil)
+	gateway := setUpGateway(t, n)
+	token := mintJWT(n, "access", nil)
 	for _, method := range []string{"GET", "HEAD", "POST"} {
 		r := wantStatus(t, n.Do(method, "jwt/authorize/acme?audience=api%3A%2F%2Forders&scope=orders:read&profile=access&typ=application%2Fat%2Bjwt&max_age=1h", gateway, nil, "Authorization", "bearer "+token,
 			"X-Forwarded-Method", "DELETE", "X-Forwarded-Uri", "/..%2f", "X-Signet-Scope", "orders:write", "X-Signet-Type", "JWT", "X_Signet_Audience", "api://other"), 200)
@@ -78,7 +78,7 @@ func TestAGatewayIsToldWhoAsks(t *testing.T) {
 		}
 	}
 	// An empty header is still sent, so that it overwrites a forged one.
-	r := wantStatus(t, n.Do("GET", "jwt/authorize/acme", gateway, nil, "Authorization", "Bearer "+minted(n, "id", nil)), 200)
+	r := wantStatus(t, n.Do("GET", "jwt/authorize/acme", gateway, nil, "Authorization", "Bearer "+mintJWT(n, "id", nil)), 200)
 	if got, there := r.Header["X-Signet-Scope"]; !there || got[0] != "" {
 		t.Errorf("headers %v", r.Header)
 	}
@@ -93,7 +93,7 @@ func TestAGatewayIsToldWhoAsks(t *testing.T) {
 func TestClaimsThatNoHeaderCarries(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
-	gateway := guarded(t, n)
+	gateway := setUpGateway(t, n)
 	for _, sub := range []string{"a\r\nX-Signet-Scope: admin", "a\nb", "jürgen", "user:1 ", " user:1", "a\tb"} {
 		made := n.Post("jwt/sign/acme/access", n.Root(), object{"sub": sub, "aud": "api://orders"})
 		if made.Status != 200 {
@@ -111,11 +111,11 @@ func TestClaimsThatNoHeaderCarries(t *testing.T) {
 func TestAGatewayLetsNobodyElsePass(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
-	gateway := guarded(t, n)
-	good := minted(n, "access", nil)
-	short, revoked := minted(n, "access", object{"ttl": 1}), minted(n, "access", nil)
+	gateway := setUpGateway(t, n)
+	good := mintJWT(n, "access", nil)
+	short, revoked := mintJWT(n, "access", object{"ttl": 1}), mintJWT(n, "access", nil)
 	n.Must("jwt/revoke/acme", object{"token": revoked})
-	mintable(n, "other", "ES256", object{})
+	newIssuerWithProfile(n, "other", "ES256", object{})
 	foreign := n.Must("jwt/sign/other/access", object{"sub": "user:1", "aud": "api://orders"}).Text("data", "token")
 	parts := strings.Split(good, ".")
 	eventually(t, "a token of one second expires", func() bool {
@@ -143,7 +143,7 @@ func TestAGatewayLetsNobodyElsePass(t *testing.T) {
 		"revoked":               {demand, []string{"Bearer " + revoked}, 401, badToken},
 		"another audience":      {"?audience=api://other", []string{"Bearer " + good}, 401, badToken},
 		"another type":          {"?typ=JWT", []string{"Bearer " + good}, 401, badToken},
-		"an id token":           {demand, []string{"Bearer " + minted(n, "id", nil)}, 401, badToken},
+		"an id token":           {demand, []string{"Bearer " + mintJWT(n, "id", nil)}, 401, badToken},
 		"a scope is missing":    {demand + "&scope=orders:read+orders:write", []string{"Bearer " + good}, 403, `Bearer realm="acme", error="insufficient_scope", scope="orders:read orders:write"`},
 		"expired, and no scope": {demand + "&scope=orders:write", []string{"Bearer " + short}, 401, badToken},
 	} {
@@ -152,7 +152,7 @@ func TestAGatewayLetsNobodyElsePass(t *testing.T) {
 			headers = append(headers, "Authorization", h)
 		}
 		for _, method := range []string{"GET", "HEAD"} {
-			denied(t, what, n.Do(method, "jwt/authorize/acme"+c.query, gateway, nil, headers...), c.status, c.challenge)
+			wantDenied(t, what, n.Do(method, "jwt/authorize/acme"+c.query, gateway, nil, headers...), c.status, c.challenge)
 		}
 	}
 	reasons := map[string]bool{}
@@ -174,8 +174,8 @@ func TestAGatewayLetsNobodyElsePass(t *testing.T) {
 func TestAGatewayHasToBeOne(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
-	gateway := guarded(t, n)
-	token := "Bearer " + minted(n, "access", nil)
+	gateway := setUpGateway(t, n)
+	token := "Bearer " + mintJWT(n, "access", nil)
 	ask := func(path, as string, headers ...string) apitest.Reply {
 		return n.Do("GET", path, as, nil, append([]string{"Authorization", token}, headers...)...)
 	}
@@ -237,9 +237,9 @@ func readResponse(t *testing.T, conn net.Conn, method string) *http.Response {
 func TestTheWireOfEnvoy(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
-	gateway := guarded(t, n)
+	gateway := setUpGateway(t, n)
 	set := []string{"x-vault-token: " + gateway, "x-signet-audience: api://orders", "x-signet-scope: orders:read", "x-signet-type: at+jwt"}
-	user := append([]string{"authorization: Bearer " + minted(n, "access", nil)}, set...)
+	user := append([]string{"authorization: Bearer " + mintJWT(n, "access", nil)}, set...)
 	for _, method := range []string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "PROPFIND", "LIST", "CONNECT"} {
 		for _, asked := range []string{"/", "//", "/orders/1", "/?audience=api://other&scope=orders:write&typ=JWT", "/?list=true", "/a%2Bb(c)~;v=1/%20/%c3%a4", "/v1/sys/seal", "/..."} {
 			if r := envoy(t, n, method, asked, user...); r.StatusCode != 200 || r.Header.Get("X-Signet-Subject") != "user:1" {

@@ -12,11 +12,12 @@ import (
 )
 
 func TestHAProxyInFront(t *testing.T) {
+	skipIfShort(t, needsProcesses)
 	t.Parallel()
 	binary := tool(t, "haproxy")
 	n := apitest.New(t, apitest.Durability("os"))
-	gateway := guarded(t, n)
-	x, dir := newFront(t), t.TempDir()
+	gateway := setUpGateway(t, n)
+	x, dir := newGatewayFixture(t), t.TempDir()
 	for _, name := range []string{"haproxy.cfg", "signet.lua"} {
 		writeFile(t, filepath.Join(dir, name), x.committed(name, n))
 	}
@@ -24,7 +25,7 @@ func TestHAProxyInFront(t *testing.T) {
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "SIGNET_GATEWAY_TOKEN="+gateway)
 	x.run(cmd)
 
-	good, revoked := minted(n, "access", nil), minted(n, "access", nil)
+	good, revoked := mintJWT(n, "access", nil), mintJWT(n, "access", nil)
 	n.Must("jwt/revoke/acme", object{"token": revoked})
 	bearer := func(token string) string { return "Authorization: Bearer " + token }
 	for _, method := range []string{"GET", "POST", "HEAD"} {
@@ -45,8 +46,8 @@ func TestHAProxyInFront(t *testing.T) {
 	x.refuses("no token", 401, noToken, "/")
 	x.refuses("revoked", 401, badToken, "/", bearer(revoked))
 	x.refuses("two tokens", 401, badToken, "/", bearer("x"), bearer(good))
-	x.refuses("another audience", 401, badToken, "/?audience=api://other", bearer(minted(n, "access", object{"aud": "api://other"})))
-	x.refuses("no scope", 403, `Bearer realm="acme", error="insufficient_scope", scope="orders:read"`, "/", bearer(minted(n, "access", object{"scope": "orders:write"})))
+	x.refuses("another audience", 401, badToken, "/?audience=api://other", bearer(mintJWT(n, "access", object{"aud": "api://other"})))
+	x.refuses("no scope", 403, `Bearer realm="acme", error="insufficient_scope", scope="orders:read"`, "/", bearer(mintJWT(n, "access", object{"scope": "orders:write"})))
 	n.Must("sys/seal", nil)
 	x.refuses("sealed", 500, "", "/", bearer(good))
 	n.Unseal()

@@ -28,6 +28,25 @@ func b64(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) 
 // long reports whether tests should use their large iteration counts.
 func long() bool { return os.Getenv("SIGNET_TEST_LONG") == "1" }
 
+// Reasons for skipIfShort.
+const (
+	needsCluster   = "starts a cluster"
+	needsBuild     = "builds another variant of the daemon"
+	needsRSA       = "generates large RSA keys"
+	needsLoad      = "sends many or large requests"
+	needsTime      = "waits for timers"
+	needsProcesses = "starts many processes"
+)
+
+// skipIfShort skips a slow test under -short, which runs the quick single-node tests and two
+// cluster tests.
+func skipIfShort(t *testing.T, reason string) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("-short: " + reason)
+	}
+}
+
 // wantStatus checks the status and returns r.
 func wantStatus(t *testing.T, r apitest.Reply, status int) apitest.Reply {
 	t.Helper()
@@ -210,11 +229,56 @@ func eventually(t *testing.T, what string, cond func() bool) {
 	}
 }
 
-// lasting returns a response's data without the fields that describe the revocation barrier.
-func lasting(r apitest.Reply) any {
+// storedData returns a response's data without the fields that describe the revocation barrier.
+func storedData(r apitest.Reply) any {
 	data, _ := r.At("data").(map[string]any)
 	data = maps.Clone(data)
 	delete(data, "effective")
 	delete(data, "barrier_ms")
 	return data
+}
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	for _, err := range errs {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func nodeWithKeys(t *testing.T, opts ...apitest.Option) *apitest.Node {
+	t.Helper()
+	n := apitest.New(t, opts...)
+	n.Must("transit/keys/web", object{"type": "ecdsa-p256"})
+	n.Must("transit/keys/box", nil)
+	return n
+}
+
+func mustJSON(t *testing.T, v any) []byte {
+	t.Helper()
+	raw, err := json.Marshal(v)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return raw
+}
+
+func readFile(t *testing.T, name string) []byte {
+	t.Helper()
+	content, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return content
+}
+
+// wantData checks fields of the response's data object, comparing them as strings.
+func wantData(t *testing.T, what string, r apitest.Reply, want map[string]string) {
+	t.Helper()
+	for member, value := range want {
+		if got := fmt.Sprint(r.At("data", member)); got != value {
+			t.Errorf("%s: %s is %s, want %s: %s", what, member, got, value, r)
+		}
+	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-const onceHeader = "Idempotency-Key"
+const idempotencyHeader = "Idempotency-Key"
 
 // write is a request that changes state.
 type write struct {
@@ -22,9 +22,9 @@ type write struct {
 	ends        bool // revokes the caller's own token
 }
 
-// prepare creates the prerequisites of a write route and returns a valid request. Each number gets
+// prepareWrite creates the prerequisites of a write route and returns a valid request. Each number gets
 // its own objects.
-func prepare(t *testing.T, n *apitest.Node, r tableRoute, method string, number int) write {
+func prepareWrite(t *testing.T, n *apitest.Node, r tableRoute, method string, number int) write {
 	t.Helper()
 	name := fmt.Sprintf("once-%d", number)
 	w := write{path: r.fill("{name}", name, "{policy}", name, "{role}", name, "{issuer}", name, "{profile}", name), token: n.Root()}
@@ -97,10 +97,10 @@ func prepare(t *testing.T, n *apitest.Node, r tableRoute, method string, number 
 		key(object{"deletion_allowed": true})
 		wantStatus(t, n.Do("DELETE", "transit/keys/"+name, n.Root(), nil), 204)
 	case "keys/{name}/import":
-		w.body = object{"type": "ed25519", "ciphertext": outsider{t, n}.wrapped(newEd(t))}
+		w.body = object{"type": "ed25519", "ciphertext": importer{t, n}.wrapped(newEd(t))}
 	case "keys/{name}/import_version":
-		n.Must("transit/keys/"+name+"/import", object{"type": "ed25519", "ciphertext": outsider{t, n}.wrapped(newEd(t))})
-		w.body = object{"ciphertext": outsider{t, n}.wrapped(newEd(t))}
+		n.Must("transit/keys/"+name+"/import", object{"type": "ed25519", "ciphertext": importer{t, n}.wrapped(newEd(t))})
+		w.body = object{"ciphertext": importer{t, n}.wrapped(newEd(t))}
 	case "keys/{name}/trim":
 		key(object{"min_decryption_version": 2, "min_encryption_version": 2})
 		w.body = object{"min_available_version": 2}
@@ -177,6 +177,7 @@ func writeRoutes(t *testing.T) []tableRoute {
 // Every write is sent twice with the same idempotency key. The second request has no effect and
 // returns the first response (invariant I2).
 func TestEveryWriteSentTwiceHasOneEffect(t *testing.T) {
+	skipIfShort(t, needsRSA)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"), apitest.SealedBy(rot13()))
 	effects := func() int {
@@ -187,9 +188,9 @@ func TestEveryWriteSentTwiceHasOneEffect(t *testing.T) {
 		for _, method := range route.methods {
 			number++
 			what, key := method+" "+route.pattern, fmt.Sprintf("key %d", number)
-			w := prepare(t, n, route, method, number)
+			w := prepareWrite(t, n, route, method, number)
 			send := func(method, path string) apitest.Reply {
-				return n.Do(method, path, w.token, w.body, onceHeader, key)
+				return n.Do(method, path, w.token, w.body, idempotencyHeader, key)
 			}
 			before := effects()
 			first := send(method, w.path)
@@ -251,12 +252,12 @@ func TestAnIdempotencyKeyBelongsToOneRequestOfOneCaller(t *testing.T) {
 	}
 	latest := func() int64 { return number(t, n.Get("transit/keys/web", n.Root()), "data", "latest_version") }
 	for what, headers := range map[string][]string{
-		"two":         {onceHeader, "a", onceHeader, "a"},
-		"two names":   {onceHeader, "a", "idempotency-key", "b"},
-		"empty":       {onceHeader, ""},
-		"long":        {onceHeader, strings.Repeat("k", 256)},
-		"not ASCII":   {onceHeader, "käse"},
-		"a tab in it": {onceHeader, "a\tb"},
+		"two":         {idempotencyHeader, "a", idempotencyHeader, "a"},
+		"two names":   {idempotencyHeader, "a", "idempotency-key", "b"},
+		"empty":       {idempotencyHeader, ""},
+		"long":        {idempotencyHeader, strings.Repeat("k", 256)},
+		"not ASCII":   {idempotencyHeader, "käse"},
+		"a tab in it": {idempotencyHeader, "a\tb"},
 	} {
 		r := wantError(t, rotate(n.Root(), nil, headers...), 400, "bad_request")
 		if got := records(t, n, ofRequest(r)); len(got) != 1 || got[0].Accessor == "" || got[0].Outcome != audit.OutcomeRefused {
@@ -266,38 +267,40 @@ func TestAnIdempotencyKeyBelongsToOneRequestOfOneCaller(t *testing.T) {
 	if got := latest(); got != 1 {
 		t.Fatalf("a refused request rotated the key: version %d", got)
 	}
-	wantStatus(t, rotate(n.Root(), nil, onceHeader, strings.Repeat("k", 255)), 200)
-	wantStatus(t, rotate(n.Root(), nil, onceHeader, "k"), 200)
-	wantError(t, rotate(n.Root(), object{"x": 1}, onceHeader, "k"), 409, "idempotency_mismatch")
-	wantError(t, n.Do("POST", "transit/keys/other", n.Root(), nil, onceHeader, "k"), 409, "idempotency_mismatch")
-	wantError(t, n.Do("DELETE", "transit/keys/web", n.Root(), nil, onceHeader, "k"), 409, "idempotency_mismatch")
+	wantStatus(t, rotate(n.Root(), nil, idempotencyHeader, strings.Repeat("k", 255)), 200)
+	wantStatus(t, rotate(n.Root(), nil, idempotencyHeader, "k"), 200)
+	wantError(t, rotate(n.Root(), object{"x": 1}, idempotencyHeader, "k"), 409, "idempotency_mismatch")
+	wantError(t, n.Do("POST", "transit/keys/other", n.Root(), nil, idempotencyHeader, "k"), 409, "idempotency_mismatch")
+	wantError(t, n.Do("DELETE", "transit/keys/web", n.Root(), nil, idempotencyHeader, "k"), 409, "idempotency_mismatch")
 	if got := latest(); got != 3 {
 		t.Fatalf("version %d, want 3", got)
 	}
 
 	// Idempotency keys are scoped to the caller.
 	other := n.Allow("rotator", "transit/keys/web/rotate", "update")
-	r := wantStatus(t, rotate(other, nil, onceHeader, "k"), 200)
+	r := wantStatus(t, rotate(other, nil, idempotencyHeader, "k"), 200)
 	if got := number(t, r, "data", "latest_version"); got != 4 {
 		t.Errorf("another caller was answered with version %d", got)
 	}
 	// A response is not replayed to a caller that has since lost permission.
 	n.Policy("rotator", `path "transit/keys/web/rotate" { capabilities = ["read"] }`)
-	wantError(t, rotate(other, nil, onceHeader, "k"), 403, "permission_denied")
+	wantError(t, rotate(other, nil, idempotencyHeader, "k"), 403, "permission_denied")
 
 	// Requests that change no state ignore the key.
 	sign := func() string {
-		return wantStatus(t, n.Do("POST", "transit/sign/web", n.Root(), object{"input": "aGk="}, onceHeader, "s"), 200).Text("data", "signature")
+		return wantStatus(t, n.Do("POST", "transit/sign/web", n.Root(), object{"input": "aGk="}, idempotencyHeader, "s"), 200).Text("data", "signature")
 	}
 	if one, other := sign(), sign(); one == other {
 		t.Error("a signature was told again; ECDSA makes another one each time")
 	}
-	wantStatus(t, n.Do("POST", "transit/verify/web", n.Root(), object{"input": "aGk=", "signature": sign()}, onceHeader, "s"), 200)
-	wantStatus(t, n.Do("GET", "transit/keys/web", n.Root(), nil, onceHeader, "s"), 200)
-	wantStatus(t, rotate(n.Root(), nil, onceHeader, "s"), 200)
+	wantStatus(t, n.Do("POST", "transit/verify/web", n.Root(), object{"input": "aGk=", "signature": sign()}, idempotencyHeader, "s"), 200)
+	wantStatus(t, n.Do("GET", "transit/keys/web", n.Root(), nil, idempotencyHeader, "s"), 200)
+	wantStatus(t, rotate(n.Root(), nil, idempotencyHeader, "s"), 200)
 
 	// Refusals are not remembered, so a retry succeeds once the cause is fixed.
-	early := func() apitest.Reply { return n.Do("POST", "transit/keys/late/rotate", n.Root(), nil, onceHeader, "e") }
+	early := func() apitest.Reply {
+		return n.Do("POST", "transit/keys/late/rotate", n.Root(), nil, idempotencyHeader, "e")
+	}
 	wantError(t, early(), 400, "key_not_found")
 	n.Must("transit/keys/late", object{"type": "ed25519"})
 	wantStatus(t, early(), 200)
@@ -325,7 +328,7 @@ func TestARepeatOfWhatChangedNothingUndoesNothing(t *testing.T) {
 	} {
 		send := func() {
 			t.Helper()
-			if r := n.Do(c.method, c.path, n.Root(), c.body, onceHeader, fmt.Sprint(i)); r.Status > 299 {
+			if r := n.Do(c.method, c.path, n.Root(), c.body, idempotencyHeader, fmt.Sprint(i)); r.Status > 299 {
 				t.Errorf("%s %s: %s", c.method, c.path, r)
 			}
 		}
@@ -344,7 +347,7 @@ func TestAnIdempotencyKeyIsKnownAfterARestartAndAKill(t *testing.T) {
 	n.Must("transit/keys/web", object{"type": "ed25519"})
 	token := n.NewToken("root")
 	send := func() (rotated, made apitest.Reply) {
-		return n.Do("POST", "transit/keys/web/rotate", token, nil, onceHeader, "r"), n.Do("POST", "auth/token/create", token, object{"policies": "default"}, onceHeader, "c")
+		return n.Do("POST", "transit/keys/web/rotate", token, nil, idempotencyHeader, "r"), n.Do("POST", "auth/token/create", token, object{"policies": "default"}, idempotencyHeader, "c")
 	}
 	rotated, made := send()
 	wantStatus(t, rotated, 200)

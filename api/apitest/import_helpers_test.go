@@ -20,14 +20,14 @@ import (
 	"github.com/signet-kms/signet/client"
 )
 
-// outsider wraps externally generated keys for import into a node.
-type outsider struct {
+// importer wraps externally generated keys for import into a node.
+type importer struct {
 	t *testing.T
 	n *apitest.Node
 }
 
 // wrap returns the import ciphertext for key, which is a private key or a symmetric key's bytes.
-func (o outsider) wrap(key any) []byte {
+func (o importer) wrap(key any) []byte {
 	o.t.Helper()
 	raw, symmetric := key.([]byte)
 	if !symmetric {
@@ -43,7 +43,7 @@ func (o outsider) wrap(key any) []byte {
 }
 
 // wrapped returns the result of wrap in base64.
-func (o outsider) wrapped(key any) string {
+func (o importer) wrapped(key any) string {
 	o.t.Helper()
 	return base64.StdEncoding.EncodeToString(o.wrap(key))
 }
@@ -81,15 +81,15 @@ func randomBytes(n int) []byte {
 	return b
 }
 
-// signedElsewhere returns an at+jwt token signed outside Signet.
-func signedElsewhere(t *testing.T, alg, kid string, key crypto.PrivateKey, claims object) string {
+// signExternally returns an at+jwt token signed outside Signet.
+func signExternally(t *testing.T, alg, kid string, key crypto.PrivateKey, claims object) string {
 	t.Helper()
-	return signedWithType(t, "at+jwt", alg, kid, key, claims)
+	return signExternallyWithType(t, "at+jwt", alg, kid, key, claims)
 }
 
-// signedWithType is like signExternally with a custom typ. An empty kid or typ is omitted from the
+// signExternallyWithType is like signExternally with a custom typ. An empty kid or typ is omitted from the
 // header.
-func signedWithType(t *testing.T, typ, alg, kid string, key crypto.PrivateKey, claims object) string {
+func signExternallyWithType(t *testing.T, typ, alg, kid string, key crypto.PrivateKey, claims object) string {
 	t.Helper()
 	options := &gojose.SignerOptions{}
 	if kid != "" {
@@ -117,8 +117,8 @@ func signedWithType(t *testing.T, typ, alg, kid string, key crypto.PrivateKey, c
 	return token
 }
 
-// verifiedElsewhere verifies a token with go-jose, using only the issuer's published keys.
-func verifiedElsewhere(t *testing.T, n *apitest.Node, issuer, alg, kid, token string) {
+// verifyExternally verifies a token with go-jose, using only the issuer's published keys.
+func verifyExternally(t *testing.T, n *apitest.Node, issuer, alg, kid, token string) {
 	t.Helper()
 	var keys gojose.JSONWebKeySet
 	published := n.Get("/issuers/"+issuer+"/jwks.json", "")

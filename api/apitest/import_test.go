@@ -22,9 +22,10 @@ import (
 // The wrapping key is generated on first use. All callers get the same key for the life of the
 // cluster.
 func TestThereIsOneWrappingKey(t *testing.T) {
+	skipIfShort(t, needsRSA)
 	t.Parallel()
 	n := apitest.New(t)
-	o := outsider{t, n}
+	o := importer{t, n}
 	stranger := n.Allow("nothing", "transit/keys/x", "update")
 	wantError(t, n.Get("transit/wrapping_key", stranger), 403, "permission_denied")
 	wantError(t, n.Post("transit/keys/early/import", n.Root(), object{"type": "ed25519", "ciphertext": b64("x")}), 400, "bad_request")
@@ -67,9 +68,10 @@ func TestThereIsOneWrappingKey(t *testing.T) {
 
 // An imported key keeps its public key and verifies signatures made before the import.
 func TestAnImportedKeyGoesOn(t *testing.T) {
+	skipIfShort(t, needsRSA)
 	t.Parallel()
-	n := apitest.New(t, apitest.Durability("os"))
-	o := outsider{t, n}
+	n := newImportNode(t)
+	o := importer{t, n}
 	private := newEC(t, elliptic.P256())
 	digest := sha256.Sum256([]byte("signed before"))
 	before, err := private.Sign(rand.Reader, digest[:], crypto.SHA256)
@@ -130,9 +132,10 @@ func TestAnImportedKeyGoesOn(t *testing.T) {
 }
 
 func TestKeysThatAreNotImported(t *testing.T) {
+	skipIfShort(t, needsRSA)
 	t.Parallel()
-	n := apitest.New(t, apitest.Durability("os"))
-	o := outsider{t, n}
+	n := newImportNode(t)
+	o := importer{t, n}
 	ec := newEC(t, elliptic.P256())
 	good := o.wrap(ec)
 	flip := func(at int) string {
@@ -226,9 +229,11 @@ func TestKeysThatAreNotImported(t *testing.T) {
 // An issuer with an imported key verifies the previous signer's tokens, and its new tokens verify
 // against the same public key.
 func TestAnIssuerGoesOnWithAnImportedKey(t *testing.T) {
+	skipIfShort(t, needsRSA)
 	t.Parallel()
-	n := apitest.New(t, apitest.Durability("os"))
-	o := outsider{t, n}
+	n := newImportNode(t)
+	o := importer{t, n}
+	var afterActivation []func() // run last, so that the lead times overlap
 	for _, c := range []struct {
 		alg, kid string
 		key      any
@@ -255,19 +260,19 @@ func TestAnIssuerGoesOnWithAnImportedKey(t *testing.T) {
 			t.Errorf("%s: records %+v", c.alg, rec)
 		}
 		n.Must("jwt/issuers/"+name+"/profiles/access", object{})
-		old := signedElsewhere(t, c.alg, kid, c.key, object{
+		old := signExternally(t, c.alg, kid, c.key, object{
 			"iss": "https://" + name + ".example", "sub": "user:of-before", "aud": "api", "jti": "before", "client_id": "c",
 			"iat": time.Now().Unix() - 60, "exp": time.Now().Unix() + 600,
 		})
 		if r := n.Must("jwt/verify/"+name, object{"token": old, "audience": "api"}); r.At("data", "active") != true {
-			t.Errorf("%s: a token of before: %s", c.alg, r)
+			t.Errorf("%s: an earlier token: %s", c.alg, r)
 		}
 		now := n.Must("jwt/sign/"+name+"/access", object{"sub": "user:1", "aud": "api"})
 		if now.Text("data", "kid") != kid {
 			t.Errorf("%s: signed under %s", c.alg, now)
 		}
 		if c.alg != "HS512" {
-			verifiedElsewhere(t, n, name, c.alg, kid, now.Text("data", "token"))
+			verifyExternally(t, n, name, c.alg, kid, now.Text("data", "token"))
 		}
 		wantText(t, wantError(t, n.Post("jwt/rotate/"+name, n.Root(), object{"import": object{"ciphertext": o.wrapped(c.next), "kid": kid}}), 400, "bad_request"), "has, or had, this kid")
 		if c.alg != "HS512" { // HMAC keys have no public key to compare
@@ -277,19 +282,24 @@ func TestAnIssuerGoesOnWithAnImportedKey(t *testing.T) {
 		if !bytes.Contains(r.Body, []byte(`"imported":true`)) || number(t, r, "data", "pending_version") != 2 {
 			t.Errorf("%s: %s", c.alg, r)
 		}
-		eventually(t, "the imported version signs", func() bool {
-			r := n.Must("jwt/sign/"+name+"/access", object{"sub": "user:1", "aud": "api"})
-			return r.Text("data", "kid") == "next-of-"+name
-		})
-		for _, token := range []string{old, now.Text("data", "token")} {
-			if r := n.Must("jwt/verify/"+name, object{"token": token}); r.At("data", "active") != true {
-				t.Errorf("%s: after the rotation: %s", c.alg, r)
+		afterActivation = append(afterActivation, func() {
+			eventually(t, "the imported version signs", func() bool {
+				r := n.Must("jwt/sign/"+name+"/access", object{"sub": "user:1", "aud": "api"})
+				return r.Text("data", "kid") == "next-of-"+name
+			})
+			for _, token := range []string{old, now.Text("data", "token")} {
+				if r := n.Must("jwt/verify/"+name, object{"token": token}); r.At("data", "active") != true {
+					t.Errorf("%s: after the rotation: %s", c.alg, r)
+				}
 			}
-		}
-		n.Must("jwt/rotate/"+name, nil) // a generated version can follow an imported one
-		if r := n.Get("transit/keys/"+name, n.Root()); r.At("data", "imported_key") != false {
-			t.Errorf("%s: %s", c.alg, r)
-		}
+			n.Must("jwt/rotate/"+name, nil) // a generated version can follow an imported one
+			if r := n.Get("transit/keys/"+name, n.Root()); r.At("data", "imported_key") != false {
+				t.Errorf("%s: %s", c.alg, r)
+			}
+		})
+	}
+	for _, check := range afterActivation {
+		check()
 	}
 	for what, c := range map[string]struct {
 		body object

@@ -13,11 +13,12 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// The subtests share a node because generating its wrapping key is slow.
+// Revocation and compromise also cover tokens that an imported key signed outside Signet.
 func TestRevocationsUnderImportedKeys(t *testing.T) {
+	skipIfShort(t, needsRSA)
 	t.Parallel()
-	n := apitest.New(t, apitest.Durability("os"))
-	o := outsider{t, n}
+	n := newImportNode(t)
+	o := importer{t, n}
 	issuer := func(iss, alg, kid string, key crypto.PrivateKey) object {
 		return object{
 			"issuer": iss, "alg": alg, "deletion_allowed": true,
@@ -31,7 +32,7 @@ func TestRevocationsUnderImportedKeys(t *testing.T) {
 		n.Must("jwt/issuers/leaked", issuer("leaked", "HS256", "a", secret))
 		again := func(kid string) object { return object{"import": object{"ciphertext": o.wrapped(secret), "kid": kid}} }
 		n.Must("jwt/rotate/leaked", again("b"))
-		token := signedWithType(t, "", "HS256", "", secret, object{"iss": "leaked", "exp": year2100})
+		token := signExternallyWithType(t, "", "HS256", "", secret, object{"iss": "leaked", "exp": year2100})
 		wantWarning(t, n.Must("jwt/compromise/leaked", object{"kid": "a"}), "version 2 of the issuer leaked")
 		wantReasonAt(t, n, "leaked", token, "key_compromised")
 		n.Must("jwt/issuers/leaked/state", object{"kid": "a", "state": "destroyed"})
@@ -42,7 +43,7 @@ func TestRevocationsUnderImportedKeys(t *testing.T) {
 		fresh := []byte(rand.Text() + rand.Text())
 		wantStatus(t, n.Post("jwt/rotate/leaked", n.Root(), object{"import": object{"ciphertext": o.wrapped(fresh)}}), 200)
 		n.Must("jwt/compromise/leaked", object{"kid": "b"})
-		wantReasonAt(t, n, "leaked", signedWithType(t, "", "HS256", "", fresh, object{"iss": "leaked", "exp": year2100}), "")
+		wantReasonAt(t, n, "leaked", signExternallyWithType(t, "", "HS256", "", fresh, object{"iss": "leaked", "exp": year2100}), "")
 	})
 
 	t.Run("one key at two issuers", func(t *testing.T) {
@@ -50,9 +51,9 @@ func TestRevocationsUnderImportedKeys(t *testing.T) {
 		n.Must("jwt/issuers/blue", issuer("blue", "ES256", "a", key))
 		n.Must("jwt/issuers/green", issuer("green", "ES256", "a", key))
 		n.Must("transit/keys/raw/import", object{"type": "ecdsa-p256", "ciphertext": o.wrapped(key)})
-		token := signedWithType(t, "", "ES256", "", key, object{"iss": "green", "exp": year2100})
+		token := signExternallyWithType(t, "", "ES256", "", key, object{"iss": "green", "exp": year2100})
 		wantError(t, n.Post("jwt/revoke/blue", n.Root(), object{"token": token}), 400, "bad_request")
-		wantStatus(t, posted(n, "jwt/revocation/blue", n.Root(), url.Values{"token": {token}}), 400)
+		wantStatus(t, postForm(n, "jwt/revocation/blue", n.Root(), url.Values{"token": {token}}), 400)
 
 		n.Policy("blue", `path "jwt/compromise/blue" { capabilities = ["update", "sudo"] }`)
 		limited := newToken(t, n, n.Root(), object{"policies": "blue"}).Text("auth", "client_token")
@@ -78,8 +79,8 @@ func TestRevocationsUnderImportedKeys(t *testing.T) {
 		keptUntil(object{"sub": "user:1"}, nextYear)
 		keptUntil(object{"jti": "a", "exp": year2100}, year2100)
 		keptUntil(object{"jti": "b"}, nextYear)
-		token := signedWithType(t, "", "ES256", "", key, object{"iss": "long", "jti": "b", "exp": year2100})
-		wantStatus(t, posted(n, "jwt/revocation/long", n.Root(), url.Values{"token": {token}}), 200)
+		token := signExternallyWithType(t, "", "ES256", "", key, object{"iss": "long", "jti": "b", "exp": year2100})
+		wantStatus(t, postForm(n, "jwt/revocation/long", n.Root(), url.Values{"token": {token}}), 200)
 		keptUntil(object{"jti": "b"}, year2100)
 	})
 
@@ -93,7 +94,7 @@ func TestRevocationsUnderImportedKeys(t *testing.T) {
 		n.Must("jwt/issuers/after", issuer("moved", "ES256", "a", key))
 		for client, want := range map[string]string{"shop": "revoked", "web": ""} {
 			claims := object{"iss": "moved", "client_id": client, "iat": time.Now().Unix() - 600, "exp": year2100}
-			wantReasonAt(t, n, "after", signedWithType(t, "", "ES256", "a", key, claims), want)
+			wantReasonAt(t, n, "after", signExternallyWithType(t, "", "ES256", "a", key, claims), want)
 		}
 	})
 }

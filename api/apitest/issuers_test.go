@@ -62,6 +62,7 @@ func TestAnIssuerHasItsDefaults(t *testing.T) {
 }
 
 func TestEveryAlgMakesItsKey(t *testing.T) {
+	skipIfShort(t, needsRSA)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	for alg, typ := range map[string]string{
@@ -295,7 +296,7 @@ func TestIssuersSurviveARestartAndAKill(t *testing.T) {
 		if !reflect.DeepEqual(after.At("data", "versions"), made.At("data", "versions")) || number(t, after, "data", "revision") != 2 {
 			t.Errorf("%s after %s", after, made)
 		}
-		if r := n.Get("jwt/issuers/acme/profiles/access", n.Root()); !reflect.DeepEqual(lasting(r), lasting(profile)) {
+		if r := n.Get("jwt/issuers/acme/profiles/access", n.Root()); !reflect.DeepEqual(storedData(r), storedData(profile)) {
 			t.Errorf("%s after %s", r, profile)
 		}
 		if r := n.Get("/issuers/acme/jwks.json", ""); string(r.Body) != string(jwks.Body) || r.Header.Get("ETag") != jwks.Header.Get("ETag") {

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,13 +21,14 @@ func retryJoin(leader, tokenFile, caFile string) string {
 	return fmt.Sprintf("raft {\n  retry_join {\n    leader_api_addr = %q\n    join_token_file = %q\n%s  }\n}\n", leader, tokenFile, ca)
 }
 
-func joins(n *apitest.Node, leader *apitest.Node, token string) apitest.Reply {
+func requestJoin(n *apitest.Node, leader *apitest.Node, token string) apitest.Reply {
 	return n.Do(http.MethodPost, "sys/storage/raft/join", "", object{"leader_api_addr": leader.URL(), "join_token": token})
 }
 
 // A node with retry_join joins through any member, without a restart, as soon as its token file
 // exists and has private permissions.
 func TestRetryJoin(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 2)
 	follower := c.Followers()[0]
@@ -61,6 +63,7 @@ func TestRetryJoin(t *testing.T) {
 
 // Over TLS, a node joins only through a server whose certificate chains to the configured CA.
 func TestRetryJoinOverTLS(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	cert, key := certificate(t)
 	other, _ := certificate(t)
@@ -89,6 +92,7 @@ func TestRetryJoinOverTLS(t *testing.T) {
 // Joining requires an unused token that this cluster issued for this node. A node joins only the
 // cluster that issued its token.
 func TestJoinRefusals(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	a, b := apitest.NewCluster(t, 1), apitest.NewCluster(t, 1)
 	first := a.Nodes[0]
@@ -98,43 +102,44 @@ func TestJoinRefusals(t *testing.T) {
 	good, others := a.JoinToken("n2", false), b.JoinToken("n2", false)
 	again := a.JoinToken("n2", false) // issued before n2 is a member
 
-	wantText(t, wantError(t, joins(n, first, "nonsense"), 400, "bad_request"), "no join token")
-	wantText(t, wantError(t, joins(n, first, ""), 400, "bad_request"), "join_token is missing")
-	wantError(t, joins(n, first, others), 400, "invalid_credentials")                  // another cluster's token
-	wantError(t, joins(n, b.Nodes[0], good), 400, "invalid_credentials")               // sent to the wrong cluster
-	wantError(t, joins(n, first, good[:10]+"A"+good[11:]), 400, "invalid_credentials") // unknown token ID
-	wantError(t, joins(n, first, a.JoinToken("n7", false)), 400, "invalid_credentials")
+	wantText(t, wantError(t, requestJoin(n, first, "nonsense"), 400, "bad_request"), "no join token")
+	wantText(t, wantError(t, requestJoin(n, first, ""), 400, "bad_request"), "join_token is missing")
+	wantError(t, requestJoin(n, first, others), 400, "invalid_credentials")                  // another cluster's token
+	wantError(t, requestJoin(n, b.Nodes[0], good), 400, "invalid_credentials")               // sent to the wrong cluster
+	wantError(t, requestJoin(n, first, good[:10]+"A"+good[11:]), 400, "invalid_credentials") // unknown token ID
+	wantError(t, requestJoin(n, first, a.JoinToken("n7", false)), 400, "invalid_credentials")
 	forged := good[:strings.LastIndex(good, ".")] + others[strings.LastIndex(others, "."):]
-	wantText(t, wantError(t, joins(n, first, forged), 400, "invalid_credentials"), "not of the cluster that made the join token")
+	wantText(t, wantError(t, requestJoin(n, first, forged), 400, "invalid_credentials"), "not of the cluster that made the join token")
 	if h := n.Get("sys/health", ""); h.Status != 501 {
 		t.Errorf("a node that joined nothing: %s", h)
 	}
-	wantStatus(t, joins(n, first, good), 200)
-	wantError(t, joins(n, first, good), 400, "already_initialized")
+	wantStatus(t, requestJoin(n, first, good), 200)
+	wantError(t, requestJoin(n, first, good), 400, "already_initialized")
 	a.Admitted(n)
 
 	wantText(t, wantError(t, first.Post("sys/storage/raft/join-token", root, object{"node_id": "n2"}), 400, "bad_request"), "is a member already")
 	// A second node claims to be n2, first with the used token and then with an unused one.
 	twin := a.Add("n2")
 	twin.Start()
-	wantError(t, joins(twin, first, good), 400, "invalid_credentials")
-	wantText(t, wantError(t, joins(twin, first, again), 400, "bad_request"), "is a member already, with other data")
+	wantError(t, requestJoin(twin, first, good), 400, "invalid_credentials")
+	wantText(t, wantError(t, requestJoin(twin, first, again), 400, "bad_request"), "is a member already, with other data")
 	twin.Stop()
 	a.Settle()
 
 	// Removal is permanent: the node cannot rejoin with its old data.
-	wantStatus(t, first.Post("sys/storage/raft/remove-peer", root, asked("n2")), 204)
-	wantError(t, joins(n, first, good), 400, "already_initialized")
+	wantStatus(t, first.Post("sys/storage/raft/remove-peer", root, serverID("n2")), 204)
+	wantError(t, requestJoin(n, first, good), 400, "already_initialized")
 	n.Stop()
 	// A node without a cluster port cannot join.
 	alone := apitest.New(t, apitest.Uninitialized())
-	wantText(t, wantError(t, joins(alone, first, a.JoinToken("n9", false)), 400, "bad_request"), "cluster_addr")
+	wantText(t, wantError(t, requestJoin(alone, first, a.JoinToken("n9", false)), 400, "bad_request"), "cluster_addr")
 	wantStatus(t, first.Post("transit/keys/still", root, object{"type": "ed25519"}), 200)
 }
 
 // A removed node cannot rejoin with its original token, even after another node with the same ID
 // has joined and been removed.
 func TestAUsedJoinTokenBringsNobodyBack(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1, apitest.Durability("os"))
 	first := c.Nodes[0]
@@ -147,9 +152,9 @@ func TestAUsedJoinTokenBringsNobodyBack(t *testing.T) {
 	token := c.JoinToken("n2", true)
 	live := func(token string) {
 		t.Helper()
-		wantStatus(t, joins(n, first, token), 200)
+		wantStatus(t, requestJoin(n, first, token), 200)
 		c.Admitted(n)
-		wantStatus(t, first.Post("sys/storage/raft/remove-peer", first.Root(), asked("n2")), 204)
+		wantStatus(t, first.Post("sys/storage/raft/remove-peer", first.Root(), serverID("n2")), 204)
 		n.Stop()
 		must(t, os.RemoveAll(n.DataDir()))
 	}
@@ -157,7 +162,7 @@ func TestAUsedJoinTokenBringsNobodyBack(t *testing.T) {
 		t.Helper()
 		must(t, os.MkdirAll(n.DataDir(), 0o700), os.CopyFS(n.DataDir(), os.DirFS(identity)))
 		n.Start()
-		wantError(t, joins(n, first, token), 400, "invalid_credentials")
+		wantError(t, requestJoin(n, first, token), 400, "invalid_credentials")
 		n.Stop()
 		must(t, os.RemoveAll(n.DataDir()))
 	}
@@ -170,6 +175,7 @@ func TestAUsedJoinTokenBringsNobodyBack(t *testing.T) {
 
 // sys/ha-status and sys/leader name the leader on every node.
 func TestHAStatus(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 2)
 	leader := c.Leader()
@@ -204,6 +210,7 @@ func TestHAStatus(t *testing.T) {
 
 // A join token passed by mistake in place of its ID is not logged.
 func TestAJoinTokenInThePlaceOfItsID(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1)
 	n, token := c.Nodes[0], c.JoinToken("late", false)
@@ -213,5 +220,53 @@ func TestAJoinTokenInThePlaceOfItsID(t *testing.T) {
 		if strings.Contains(record.Path, token[:20]) {
 			t.Errorf("recorded: %s", record.Path)
 		}
+	}
+}
+
+// Any node can list join tokens, without their secrets, and revoke them.
+func TestJoinTokensAreListedAndRevoked(t *testing.T) {
+	skipIfShort(t, needsCluster)
+	t.Parallel()
+	c := apitest.NewCluster(t, 2)
+	leader, f, root := c.Leader(), c.Followers()[0], c.Nodes[0].Root()
+	const path = "sys/storage/raft/join-token"
+	list := func(n *apitest.Node) apitest.Reply { return n.Do("LIST", path, root, nil) }
+	maker := f.Allow("invites", path, "create", "update", "sudo", "list")
+	r := wantStatus(t, f.Post(path, maker, object{"node_id": "n3", "non_voter": true, "ttl": "10m"}), 200)
+	token, id := r.Text("data", "join_token"), r.Text("data", "id")
+	f.HandedOut("a join token", token)
+	leader.HandedOut("a join token", token)
+	for _, n := range c.Nodes {
+		got := wantStatus(t, list(n), 200)
+		info, _ := got.At("data", "key_info", id).(map[string]any)
+		if !slices.Contains(strs(got, "data", "keys"), id) || info["node_id"] != "n3" || info["non_voter"] != true || info["created_by"] == "" || info["expires_at"] == "" {
+			t.Errorf("on %s: %s", n.ID(), got)
+		}
+		secret := strings.Split(token, ".")[2]
+		if strings.Contains(string(got.Body), secret) {
+			t.Error("the list has the secret")
+		}
+	}
+	wantError(t, f.Do("DELETE", path+"/"+id, maker, nil), 403, "permission_denied")
+	wantError(t, f.Do("LIST", path, f.Allow("lists", path, "list"), nil), 403, "permission_denied") // without sudo
+	wantError(t, f.Do("DELETE", path+"/nothing", root, nil), 404, "not_found")
+	for range 2 { // a repeat with the same idempotency key also succeeds
+		wantStatus(t, f.Do("DELETE", path+"/"+id, root, nil, idempotencyHeader, "revoke"), 204)
+	}
+	wantError(t, leader.Do("DELETE", path+"/"+id, root, nil), 404, "not_found")
+	n := c.Add("n3")
+	n.Start()
+	wantError(t, requestJoin(n, leader, token), 400, "invalid_credentials")
+	n.Stop()
+	// A used token is listed as used. Revoking it does not remove the node that joined with it.
+	used := c.JoinToken("n3", true)
+	n.Start()
+	wantStatus(t, requestJoin(n, leader, used), 200)
+	c.Admitted(n)
+	id = strings.Split(used, ".")[1]
+	c.Eventually("the token is used", func() bool { return list(f).Text("data", "key_info", id, "used_by") != "" })
+	wantStatus(t, f.Do("DELETE", path+"/"+id, root, nil), 204)
+	if m := member(t, f, "n3"); m == nil {
+		t.Error("the node went with its token")
 	}
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// mintable creates an issuer with a profile named "access".
-func mintable(n *apitest.Node, name, alg string, profile object) {
+// newIssuerWithProfile creates an issuer with a profile named "access".
+func newIssuerWithProfile(n *apitest.Node, name, alg string, profile object) {
 	n.Must("jwt/issuers/"+name, object{"issuer": "https://" + name + ".example", "alg": alg})
 	n.Must("jwt/issuers/"+name+"/profiles/access", profile)
 }
@@ -43,7 +43,7 @@ func TestTokensVerifyByThePublishedKeys(t *testing.T) {
 	n := apitest.New(t, apitest.Durability("os"))
 	const numbers = `{"big":9007199254740993, "one":1.0,"huge":1e400,"neg":-0,"s":"\u00e9\/"}`
 	for _, alg := range []string{"ES256", "ES384", "ES512", "RS256", "PS384", "EdDSA"} {
-		mintable(n, "i-"+strings.ToLower(alg), alg, object{"audience": []string{"api://orders"}, "scopes": []string{"orders:read"}})
+		newIssuerWithProfile(n, "i-"+strings.ToLower(alg), alg, object{"audience": []string{"api://orders"}, "scopes": []string{"orders:read"}})
 		path := "i-" + strings.ToLower(alg)
 		before := time.Now()
 		r := wantStatus(t, n.Do("POST", "jwt/sign/"+path+"/access", n.Root(), `{"sub":"user:1","aud":"api://orders","scope":"orders:read","ttl":"10m","claims":`+numbers+`}`), 200)
@@ -84,7 +84,7 @@ func TestTokensVerifyByThePublishedKeys(t *testing.T) {
 func TestWhatAProfileRefuses(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
-	mintable(n, "acme", "ES256", object{
+	newIssuerWithProfile(n, "acme", "ES256", object{
 		"audience": []string{"api://orders"}, "subject": "^user:", "scopes": []string{"orders:read"}, "max_nbf": 0,
 		"claims": object{"forced": object{"tenant": "t-1"}, "allowed": []string{"role", "nested"}, "forbidden": []string{"admin"}},
 	})
@@ -150,9 +150,9 @@ func auditText(t *testing.T, n *apitest.Node) string {
 func TestATokenIsMintedByPolicy(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
-	mintable(n, "acme", "ES256", object{})
+	newIssuerWithProfile(n, "acme", "ES256", object{})
 	n.Must("jwt/issuers/acme/profiles/admin", object{})
-	mintable(n, "other", "ES256", object{})
+	newIssuerWithProfile(n, "other", "ES256", object{})
 	minter := n.Allow("minter", "jwt/sign/acme/access", "update")
 	checker := n.Allow("checker", "jwt/verify/acme", "update")
 	body := object{"sub": "user:1", "aud": "a"}
@@ -174,9 +174,9 @@ func TestATokenIsMintedByPolicy(t *testing.T) {
 func TestForgedTokensAreNotActive(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
-	mintable(n, "acme", "RS256", object{})
-	mintable(n, "other", "RS256", object{})
-	mintable(n, "shared", "HS256", object{})
+	newIssuerWithProfile(n, "acme", "RS256", object{})
+	newIssuerWithProfile(n, "other", "RS256", object{})
+	newIssuerWithProfile(n, "shared", "HS256", object{})
 	good := n.Must("jwt/sign/acme/access", object{"sub": "user:1", "aud": "a"}).Text("data", "token")
 	foreign := n.Must("jwt/sign/other/access", object{"sub": "user:1", "aud": "a"}).Text("data", "token")
 	shared := n.Must("jwt/sign/shared/access", object{"sub": "user:1", "aud": "a"}).Text("data", "token")
@@ -250,7 +250,7 @@ func TestForgedTokensAreNotActive(t *testing.T) {
 func TestABatchOfTokensOverTheWire(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
-	mintable(n, "acme", "ES256", object{"audit_claims": []string{"sub"}})
+	newIssuerWithProfile(n, "acme", "ES256", object{"audit_claims": []string{"sub"}})
 	var items []object
 	for i := range 1000 {
 		item := object{"sub": fmt.Sprint("user:", i), "aud": []string{"a"}, "reference": fmt.Sprint(i)}
@@ -319,9 +319,10 @@ func TestABatchOfTokensOverTheWire(t *testing.T) {
 
 // Tokens remain valid after a kill and restart, and appear in no file or log.
 func TestTokensOutliveTheNode(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	n := apitest.New(t)
-	mintable(n, "acme", "EdDSA", object{"audit_claims": []string{"sub"}})
+	newIssuerWithProfile(n, "acme", "EdDSA", object{"audit_claims": []string{"sub"}})
 	n.Must("jwt/issuers/acme", object{"leeway": 0})
 	body := object{"sub": "user:1", "aud": "a", "ttl": 2, "claims": object{"note": "a-private-note"}, "context": object{"agent": "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJ1c2VyOjEifQ.c2lnbmF0dXJl"}}
 	short := n.Must("jwt/sign/acme/access", body).Text("data", "token")

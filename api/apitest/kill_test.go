@@ -23,6 +23,7 @@ import (
 // acknowledged write must survive with the same public keys, in-flight writes must be atomic, and
 // every returned signature must have an audit record.
 func TestKillLosesNothingThatWasAcknowledged(t *testing.T) {
+	skipIfShort(t, needsProcesses)
 	t.Parallel()
 	rounds := 6
 	if long() {
@@ -39,7 +40,7 @@ func TestKillLosesNothingThatWasAcknowledged(t *testing.T) {
 	t.Logf("acknowledged in %d rounds: %v", rounds, done)
 	for _, kind := range []string{"create", "rotate", "config", "policy", "token", "revoke", "sign", "encrypt"} {
 		if done[kind] == 0 {
-			t.Errorf("no %s was acknowledged: the test shows nothing of it", kind)
+			t.Errorf("no %s was acknowledged: the test is vacuous", kind)
 		}
 	}
 }
@@ -47,6 +48,7 @@ func TestKillLosesNothingThatWasAcknowledged(t *testing.T) {
 // Stopping or sealing under the same load loses nothing either. Every intent record must also have
 // an outcome; CheckAll excuses a missing outcome only after a kill.
 func TestStopAndSealLoseNothingThatWasAcknowledged(t *testing.T) {
+	skipIfShort(t, needsProcesses)
 	t.Parallel()
 	n := apitest.New(t)
 	done := map[string]int{}
@@ -122,12 +124,12 @@ type worker struct {
 	maybe      string              // policy text in flight
 	tokens     map[string]bool     // token → whether it is still valid
 	maybeToken string              // token with a revocation in flight
-	signatures []made
-	boxes      []made // ciphertexts
+	signatures []cryptoOutput
+	boxes      []cryptoOutput // ciphertexts
 }
 
-// made is a signature or ciphertext of input.
-type made struct {
+// cryptoOutput is a signature or ciphertext of input.
+type cryptoOutput struct {
 	key, text string
 	version   int
 	input     string
@@ -286,7 +288,7 @@ func (w *worker) sign(i int) error {
 	}
 	version, _ := r.At("data", "key_version").(json.Number)
 	v, _ := strconv.Atoi(version.String())
-	w.signatures = append(w.signatures, made{name, r.Text("data", "signature"), v, input})
+	w.signatures = append(w.signatures, cryptoOutput{name, r.Text("data", "signature"), v, input})
 	w.n.Acked(apitest.Effect{What: "a signature of " + name, RequestID: r.RequestID(), Operation: "transit/sign", Output: true})
 	return nil
 }
@@ -298,7 +300,7 @@ func (w *worker) encrypt(i int) error {
 	}
 	r, err := w.post("encrypt", "transit/encrypt/"+name, object{"plaintext": b64(strconv.Itoa(i)), "key_version": len(w.keys[name])})
 	if err == nil {
-		w.boxes = append(w.boxes, made{name, r.Text("data", "ciphertext"), len(w.keys[name]), strconv.Itoa(i)})
+		w.boxes = append(w.boxes, cryptoOutput{name, r.Text("data", "ciphertext"), len(w.keys[name]), strconv.Itoa(i)})
 	}
 	return err
 }
@@ -372,7 +374,7 @@ func (w *worker) check() []error {
 }
 
 // verifies reports whether a signature matches the public key that the node returned earlier.
-func (w *worker) verifies(s made) bool {
+func (w *worker) verifies(s cryptoOutput) bool {
 	versions := w.keys[s.key]
 	if s.version < 1 || s.version > len(versions) {
 		return false

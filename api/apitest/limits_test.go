@@ -16,8 +16,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// raw opens a connection and writes text to it.
-func raw(t *testing.T, n *apitest.Node, text string) net.Conn {
+// dialRaw opens a connection and writes text to it.
+func dialRaw(t *testing.T, n *apitest.Node, text string) net.Conn {
 	t.Helper()
 	conn, err := net.Dial("tcp", n.Address())
 	must(t, err)
@@ -29,8 +29,8 @@ func raw(t *testing.T, n *apitest.Node, text string) net.Conn {
 	return conn
 }
 
-// answer reads one response from conn.
-func answer(t *testing.T, conn net.Conn) apitest.Reply {
+// readReply reads one response from conn.
+func readReply(t *testing.T, conn net.Conn) apitest.Reply {
 	t.Helper()
 	resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
@@ -42,7 +42,7 @@ func answer(t *testing.T, conn net.Conn) apitest.Reply {
 	return apitest.Reply{Status: resp.StatusCode, Header: resp.Header, Body: body}
 }
 
-func head(method, path, token string, length int64) string {
+func requestHead(method, path, token string, length int64) string {
 	return fmt.Sprintf("%s %s HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Vault-Token: %s\r\nContent-Length: %d\r\n\r\n", method, path, token, length)
 }
 
@@ -50,6 +50,7 @@ const mebibyte = 1 << 20
 
 // Size limits and authentication are checked from the headers, before the body is read.
 func TestBodiesAreJudgedByTheirHead(t *testing.T) {
+	skipIfShort(t, needsLoad)
 	t.Parallel()
 	n := nodeWithKeys(t)
 	for _, c := range []struct {
@@ -57,15 +58,15 @@ func TestBodiesAreJudgedByTheirHead(t *testing.T) {
 		status     int
 		code       string
 	}{
-		{"a stranger's body over 1 MiB", head("PUT", "/v1/sys/unseal", "", mebibyte+1), 413, "body_too_large"},
-		{"a stranger's body for verify-share", head("PUT", "/v1/sys/verify-share", "", mebibyte+1), 413, "body_too_large"},
-		{"a body without a token", head("POST", "/v1/transit/sign/web", "", 30*mebibyte), 403, "invalid_token"},
-		{"a body with a bad token", head("POST", "/v1/transit/sign/web", "sgt.bad", 30*mebibyte), 403, "invalid_token"},
-		{"a caller's body over 32 MiB", head("POST", "/v1/transit/sign/web", n.Root(), 32*mebibyte+1), 413, "body_too_large"},
-		{"a huge length", head("POST", "/v1/transit/sign/web", n.Root(), 1<<62), 413, "body_too_large"},
-		{"a body for no route", head("POST", "/v1/no/route", n.Root(), 30*mebibyte), 404, "unsupported_path"},
+		{"an unauthenticated body over 1 MiB", requestHead("PUT", "/v1/sys/unseal", "", mebibyte+1), 413, "body_too_large"},
+		{"an unauthenticated body for verify-share", requestHead("PUT", "/v1/sys/verify-share", "", mebibyte+1), 413, "body_too_large"},
+		{"a body without a token", requestHead("POST", "/v1/transit/sign/web", "", 30*mebibyte), 403, "invalid_token"},
+		{"a body with a bad token", requestHead("POST", "/v1/transit/sign/web", "sgt.bad", 30*mebibyte), 403, "invalid_token"},
+		{"a caller's body over 32 MiB", requestHead("POST", "/v1/transit/sign/web", n.Root(), 32*mebibyte+1), 413, "body_too_large"},
+		{"a huge length", requestHead("POST", "/v1/transit/sign/web", n.Root(), 1<<62), 413, "body_too_large"},
+		{"a body for no route", requestHead("POST", "/v1/no/route", n.Root(), 30*mebibyte), 404, "unsupported_path"},
 	} {
-		wantError(t, answer(t, raw(t, n, c.head)), c.status, c.code)
+		wantError(t, readReply(t, dialRaw(t, n, c.head)), c.status, c.code)
 	}
 	over := io.LimitReader(endless('x'), 33*mebibyte)
 	r, err := n.Send("POST", "transit/sign/web", n.Root(), over) // chunked, so no Content-Length
@@ -77,9 +78,9 @@ func TestBodiesAreJudgedByTheirHead(t *testing.T) {
 	for size, status := range map[int]int{mebibyte: 200, 12 * mebibyte: 200} {
 		wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": b64(strings.Repeat("x", size))}), status)
 	}
-	cut := raw(t, n, head("POST", "/v1/transit/sign/web", n.Root(), 100)+`{"input":"aGk="`)
+	cut := dialRaw(t, n, requestHead("POST", "/v1/transit/sign/web", n.Root(), 100)+`{"input":"aGk="`)
 	must(t, cut.(*net.TCPConn).CloseWrite())
-	wantStatus(t, answer(t, cut), 400)
+	wantStatus(t, readReply(t, cut), 400)
 }
 
 type endless byte
@@ -94,12 +95,13 @@ func (e endless) Read(p []byte) (int, error) {
 // A declared Content-Length reserves no memory, so no client can exhaust the body budget without
 // sending data.
 func TestPromisedBodiesCostNothing(t *testing.T) {
+	skipIfShort(t, needsLoad)
 	t.Parallel()
 	n := nodeWithKeys(t)
 	for range 300 {
-		raw(t, n, head("PUT", "/v1/sys/verify-share", "", mebibyte))
-		raw(t, n, head("POST", "/v1/transit/sign/web", n.Root(), 32*mebibyte))
-		raw(t, n, "PUT /v1/sys/unseal HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n{\r\n")
+		dialRaw(t, n, requestHead("PUT", "/v1/sys/verify-share", "", mebibyte))
+		dialRaw(t, n, requestHead("POST", "/v1/transit/sign/web", n.Root(), 32*mebibyte))
+		dialRaw(t, n, "PUT /v1/sys/unseal HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n{\r\n")
 	}
 	for range 20 {
 		wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200)
@@ -111,12 +113,13 @@ func TestPromisedBodiesCostNothing(t *testing.T) {
 // Request bodies share a memory budget. Requests beyond it are refused until memory is released.
 // Unauthenticated clients have a separate, small budget, so they cannot starve authenticated ones.
 func TestBodiesShareABudget(t *testing.T) {
+	skipIfShort(t, needsLoad)
 	t.Parallel()
 	n := nodeWithKeys(t)
 	part := strings.Repeat(" ", mebibyte)
-	hold := func(count, size int, path, token string) (refused int, held []net.Conn) {
+	hold := func(count, size int, path, token string) (refused bool, held []net.Conn) {
 		for range count {
-			conn := raw(t, n, head("POST", path, token, int64(size*mebibyte)))
+			conn := dialRaw(t, n, requestHead("POST", path, token, int64(size*mebibyte)))
 			for range size - 1 {
 				if _, err := io.WriteString(conn, part); err != nil {
 					break // refused partway through
@@ -125,13 +128,19 @@ func TestBodiesShareABudget(t *testing.T) {
 			_, _ = io.WriteString(conn, part[1:]) // withhold the last byte
 			held = append(held, conn)
 		}
+		overloaded := make(chan bool, len(held))
 		for _, conn := range held {
-			must(t, conn.SetReadDeadline(time.Now().Add(200*time.Millisecond)))
-			if resp, err := http.ReadResponse(bufio.NewReader(conn), nil); err == nil && resp.StatusCode == 503 {
-				refused++
+			go func() {
+				resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
+				overloaded <- err == nil && resp.StatusCode == 503
+			}()
+		}
+		for range held {
+			if <-overloaded {
+				return true, held
 			}
 		}
-		return refused, held
+		return false, held
 	}
 	release := func(held []net.Conn) {
 		for _, conn := range held {
@@ -140,7 +149,7 @@ func TestBodiesShareABudget(t *testing.T) {
 	}
 	sign := func() int { return n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}).Status }
 	refused, strangers := hold(60, 1, "/v1/sys/verify-share", "")
-	if refused == 0 {
+	if !refused {
 		t.Error("60 MiB of strangers' bodies are held in memory")
 	}
 	if got := sign(); got != 200 {
@@ -149,7 +158,7 @@ func TestBodiesShareABudget(t *testing.T) {
 	release(strangers)
 	if long() { // takes 256 MiB of memory
 		refused, callers := hold(11, 31, "/v1/transit/sign/web", n.Root())
-		if refused == 0 {
+		if !refused {
 			t.Error("340 MiB of callers' bodies are held in memory")
 		}
 		release(callers)
@@ -161,6 +170,7 @@ func TestBodiesShareABudget(t *testing.T) {
 
 // A huge batch of empty items does not use disproportionate memory, whichever token sends it.
 func TestABatchIsBoundedWhileItIsRead(t *testing.T) {
+	skipIfShort(t, needsLoad)
 	t.Parallel()
 	n := nodeWithKeys(t)
 	token := n.NewToken("default")
@@ -218,13 +228,19 @@ func TestJSONDepth(t *testing.T) {
 
 // Oversized, slow and malformed request headers are rejected.
 func TestHeads(t *testing.T) {
-	t.Parallel()
+	skipIfShort(t, needsTime)
+	// Start the ten-second header timeout before t.Parallel, so that it elapses while other tests run.
 	n := apitest.New(t)
-	slow := raw(t, n, "GET /v1/sys/health HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Slow: ")
-	began := time.Now()
+	slow := dialRaw(t, n, "GET /v1/sys/health HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Slow: ")
+	closed := make(chan error, 1)
+	go func() {
+		_, err := io.ReadAll(slow)
+		closed <- err
+	}()
+	t.Parallel()
 
 	t.Run("over 64 KiB", func(t *testing.T) {
-		big := raw(t, n, "GET /v1/sys/health HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Big: "+strings.Repeat("x", 80<<10)+"\r\n\r\n")
+		big := dialRaw(t, n, "GET /v1/sys/health HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Big: "+strings.Repeat("x", 80<<10)+"\r\n\r\n")
 		// The connection may be reset before the client reads the 431. Either way the request is
 		// not served.
 		resp, err := http.ReadResponse(bufio.NewReader(big), nil)
@@ -234,8 +250,8 @@ func TestHeads(t *testing.T) {
 		if err != nil && !errors.Is(err, syscall.ECONNRESET) {
 			t.Errorf("a head of 80 KiB: %v", err)
 		}
-		fits := raw(t, n, "GET /v1/sys/health HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Big: "+strings.Repeat("x", 60<<10)+"\r\n\r\n")
-		wantStatus(t, answer(t, fits), 200)
+		fits := dialRaw(t, n, "GET /v1/sys/health HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Big: "+strings.Repeat("x", 60<<10)+"\r\n\r\n")
+		wantStatus(t, readReply(t, fits), 200)
 	})
 	t.Run("strange requests", func(t *testing.T) {
 		for text, status := range map[string]int{
@@ -254,16 +270,15 @@ func TestHeads(t *testing.T) {
 			"CONNECT elsewhere.example:443 HTTP/1.1\r\nHost: a\r\n\r\n":                                   0,
 			"NONSENSE\r\n\r\n": 400,
 		} {
-			r := answer(t, raw(t, n, text))
+			r := readReply(t, dialRaw(t, n, text))
 			if status != 0 && r.Status != status || status == 0 && r.Status < 400 {
 				t.Errorf("%q: want %d, got %s", text, status, r)
 			}
 		}
 	})
 	t.Run("a client that does not finish its head is cut off", func(t *testing.T) {
-		_, err := io.ReadAll(slow)
-		if errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("still connected after %s", time.Since(began))
+		if errors.Is(<-closed, os.ErrDeadlineExceeded) {
+			t.Error("still connected after a minute")
 		}
 	})
 }

@@ -36,6 +36,7 @@ func (q racer) acknowledged(t *testing.T, c *apitest.Cluster) apitest.Reply {
 // Two concurrent, acknowledged changes both take effect, whether they go to one node or two.
 // Requests to the third node use HTTP/2.
 func TestNoAcknowledgedChangeIsUndone(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	const tries = 12
 	c := apitest.NewCluster(t, 3, apitest.Durability("os"), apitest.TLS(certificate(t)))
@@ -142,6 +143,7 @@ path "jwt/*" { capabilities = ["create"] }`})
 // Concurrent changes to one record through two nodes both succeed, as they would on a single node.
 // Neither client has to retry.
 func TestTwoNodesChangeTheSameAtOnce(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	const tries = 10
 	c := apitest.NewCluster(t, 3)

@@ -19,9 +19,8 @@ func encrypts(typ string) bool {
 	return slices.Contains([]string{"aes256-gcm96", "aes128-gcm96", "chacha20-poly1305", "xchacha20-poly1305"}, typ)
 }
 
-// macTypes returns all key types except the large RSA ones, which are slow to generate and compute
-// HMACs the same way.
-func macTypes() []string {
+// fastKeyTypes returns all key types except the large RSA ones, which are slow to generate.
+func fastKeyTypes() []string {
 	return []string{"ecdsa-p256", "ecdsa-p384", "ecdsa-p521", "ed25519", "rsa-2048", "aes256-gcm96", "aes128-gcm96", "chacha20-poly1305", "xchacha20-poly1305", "hmac"}
 }
 
@@ -48,15 +47,16 @@ func recordedKeys(t *testing.T, n *apitest.Node) map[string][]byte {
 // For every key type and hash, single and batched HMACs match the standard library's result for the
 // recorded key.
 func TestEveryHMACIsTheStandardLibrarys(t *testing.T) {
+	skipIfShort(t, needsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys(), apitest.Durability("os"))
 	message := "a message that is longer than any digest, so that a missing hash shows: 0123456789"
-	for _, typ := range macTypes() {
+	for _, typ := range fastKeyTypes() {
 		n.Must("transit/keys/"+typ, object{"type": typ})
 		n.Must("transit/keys/"+typ+"/rotate", nil)
 	}
 	keys := recordedKeys(t, n)
-	for _, typ := range macTypes() {
+	for _, typ := range fastKeyTypes() {
 		var items []object
 		var wanted []string
 		for i, hash := range slices.Sorted(maps.Keys(hashes())) {
@@ -186,6 +186,7 @@ func TestHMACRefuses(t *testing.T) {
 }
 
 func TestHMACKeySizeAndMinima(t *testing.T) {
+	skipIfShort(t, needsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys(), apitest.Durability("os"))
 	r := n.Must("transit/keys/mac", object{"type": "hmac", "key_size": "64"})

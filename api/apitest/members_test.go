@@ -13,7 +13,7 @@ import (
 // member returns the entry for id in n's cluster configuration, or nil.
 func member(t *testing.T, n *apitest.Node, id string) map[string]any {
 	t.Helper()
-	servers, _ := wantStatus(t, n.Get("sys/storage/raft/configuration", n.Root()), 200).At("data", "config", "servers").([]any)
+	servers, _ := wantStatus(t, n.DoRetrying("GET", "sys/storage/raft/configuration", n.Root(), nil), 200).At("data", "config", "servers").([]any)
 	for _, s := range servers {
 		if m, _ := s.(map[string]any); m["node_id"] == id {
 			return m
@@ -22,10 +22,11 @@ func member(t *testing.T, n *apitest.Node, id string) map[string]any {
 	return nil
 }
 
-func asked(id string) object { return object{"server_id": id} }
+func serverID(id string) object { return object{"server_id": id} }
 
 // Any node accepts a membership change and forwards it to the leader. Both nodes audit it.
 func TestMembersAreChangedFromAnyNode(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	followers := c.Followers()
@@ -33,8 +34,8 @@ func TestMembersAreChangedFromAnyNode(t *testing.T) {
 
 	weak := f1.Allow("members", "sys/storage/raft/*", "update", "read") // no sudo
 	for _, path := range []string{"remove-peer", "promote", "demote"} {
-		wantError(t, f1.Post("sys/storage/raft/"+path, weak, asked(f2.ID())), 403, "permission_denied")
-		refused := wantError(t, f1.Post("sys/storage/raft/"+path, root, asked("nobody")), 404, "not_found")
+		wantError(t, f1.Post("sys/storage/raft/"+path, weak, serverID(f2.ID())), 403, "permission_denied")
+		refused := wantError(t, f1.Post("sys/storage/raft/"+path, root, serverID("nobody")), 404, "not_found")
 		if !strings.Contains(refused.String(), "nobody") {
 			t.Errorf("%s of an unknown node: %s", path, refused)
 		}
@@ -44,16 +45,16 @@ func TestMembersAreChangedFromAnyNode(t *testing.T) {
 		t.Fatalf("a refused change changed something: %v", m)
 	}
 
-	wantStatus(t, f1.Post("sys/storage/raft/demote", root, asked(f2.ID())), 204)
+	wantStatus(t, f1.Post("sys/storage/raft/demote", root, serverID(f2.ID())), 204)
 	if m := member(t, f1, f2.ID()); m["voter"] != false || m["will_vote"] != false {
 		t.Errorf("a demoted node: %v", m)
 	}
 	wantStatus(t, f2.Post("transit/keys/replica", root, object{"type": "ed25519"}), 200)
-	refused := wantError(t, f1.Do(http.MethodPut, "sys/step-down", root, asked(f2.ID())), 400, "bad_request")
+	refused := wantError(t, f1.Do(http.MethodPut, "sys/step-down", root, serverID(f2.ID())), 400, "bad_request")
 	if !strings.Contains(refused.String(), "has no vote") {
 		t.Errorf("a replica was asked to lead: %s", refused)
 	}
-	wantStatus(t, f2.Post("sys/storage/raft/promote", root, asked(f2.ID())), 204)
+	wantStatus(t, f2.Post("sys/storage/raft/promote", root, serverID(f2.ID())), 204)
 	c.Settle()
 	if m := member(t, c.Leader(), f2.ID()); m["voter"] != true {
 		t.Errorf("a promoted node: %v", m)
@@ -85,40 +86,41 @@ func TestTheLeadIsHandedOver(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	leader, f, root := c.Leader(), c.Followers(), c.Nodes[0].Root()
-	wantError(t, f[0].Post("sys/step-down", root, asked("nobody")), 404, "not_found")
-	said := wantError(t, f[0].Post("sys/step-down", root, asked(leader.ID())), 400, "bad_request")
+	wantError(t, f[0].DoRetrying("POST", "sys/step-down", root, serverID("nobody")), 404, "not_found")
+	said := wantError(t, f[0].DoRetrying("POST", "sys/step-down", root, serverID(leader.ID())), 400, "bad_request")
 	if !strings.Contains(said.String(), "leads already") {
 		t.Errorf("the leader was asked to lead: %s", said)
 	}
-	wantStatus(t, f[1].Post("sys/seal", root, nil), 204)
-	if said := wantError(t, f[0].Post("sys/step-down", root, asked(f[1].ID())), 400, "bad_request"); !strings.Contains(said.String(), "is sealed") {
+	wantStatus(t, f[1].DoRetrying("POST", "sys/seal", root, nil), 204)
+	if said := wantError(t, f[0].DoRetrying("POST", "sys/step-down", root, serverID(f[1].ID())), 400, "bad_request"); !strings.Contains(said.String(), "is sealed") {
 		t.Errorf("a sealed node was asked to lead: %s", said)
 	}
 	// One follower is sealed, so leadership goes to the other.
-	wantStatus(t, leader.Do(http.MethodPut, "sys/step-down", root, nil), 204)
+	wantStatus(t, leader.DoRetrying(http.MethodPut, "sys/step-down", root, nil), 204)
 	if now := c.Leader(); now != f[0] {
 		t.Errorf("%s leads, want %s", now.ID(), f[0].ID())
 	}
 	c.Unseal(f[1])
 	c.Settle()
-	wantStatus(t, leader.Post("sys/step-down", root, asked(f[1].ID())), 204) // this node is now a follower
+	wantStatus(t, leader.DoRetrying("POST", "sys/step-down", root, serverID(f[1].ID())), 204) // this node is now a follower
 	if now := c.Leader(); now != f[1] {
 		t.Errorf("%s leads, want %s", now.ID(), f[1].ID())
 	}
-	wantStatus(t, leader.Post("transit/keys/after", root, object{"type": "ed25519"}), 200)
+	wantStatus(t, leader.DoRetrying("POST", "transit/keys/after", root, object{"type": "ed25519"}), 200)
 }
 
 // Any node, including the leader, can be removed permanently, as long as a quorum remains.
 func TestNodesAreRemoved(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	root, leader, f := c.Nodes[0].Root(), c.Leader(), c.Followers()
-	said := wantError(t, f[0].Post("sys/storage/raft/remove-peer", root, asked(f[0].ID())), 400, "bad_request")
+	said := wantError(t, f[0].DoRetrying("POST", "sys/storage/raft/remove-peer", root, serverID(f[0].ID())), 400, "bad_request")
 	if !strings.Contains(said.String(), "ask another node") {
 		t.Errorf("a node was asked to remove itself: %s", said)
 	}
 	// Remove the leader through a follower. The leader transfers leadership first.
-	wantStatus(t, f[0].Post("sys/storage/raft/remove-peer", root, asked(leader.ID())), 204)
+	wantStatus(t, f[0].DoRetrying("POST", "sys/storage/raft/remove-peer", root, serverID(leader.ID())), 204)
 	if h := leader.Get("sys/health", ""); h.Status != 503 {
 		t.Errorf("a removed node says %s", h)
 	}
@@ -134,38 +136,39 @@ func TestNodesAreRemoved(t *testing.T) {
 	if m := member(t, now, leader.ID()); m != nil {
 		t.Errorf("a removed node is listed: %v", m)
 	}
-	wantStatus(t, now.Post("transit/keys/two", root, object{"type": "ed25519"}), 200)
+	wantStatus(t, now.DoRetrying("POST", "transit/keys/two", root, object{"type": "ed25519"}), 200)
 
 	// One of two voters can be removed while both are running.
 	other := f[0]
 	if other == now {
 		other = f[1]
 	}
-	wantStatus(t, now.Post("sys/storage/raft/remove-peer", root, asked(other.ID())), 204)
+	wantStatus(t, now.DoRetrying("POST", "sys/storage/raft/remove-peer", root, serverID(other.ID())), 204)
 	other.Stop()
 	for _, what := range []string{"remove-peer", "demote"} {
-		said := wantError(t, now.Post("sys/storage/raft/"+what, root, asked(now.ID())), 400, "bad_request")
+		said := wantError(t, now.DoRetrying("POST", "sys/storage/raft/"+what, root, serverID(now.ID())), 400, "bad_request")
 		if what == "demote" && !strings.Contains(said.String(), "only voter") {
 			t.Errorf("the last voter: %s", said)
 		}
 	}
-	wantStatus(t, now.Post("transit/keys/one", root, object{"type": "ed25519"}), 200)
+	wantStatus(t, now.DoRetrying("POST", "transit/keys/one", root, object{"type": "ed25519"}), 200)
 }
 
 // A voter cannot be removed or demoted if too few of the remaining voters are reachable to commit
 // the change.
 func TestAVoteWithoutWhichThereIsNoMajorityIsNotTaken(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	root, leader, f := c.Nodes[0].Root(), c.Leader(), c.Followers()
 	f[1].Kill()
 	for _, what := range []string{"remove-peer", "demote"} {
-		said := wantError(t, leader.Post("sys/storage/raft/"+what, root, asked(f[0].ID())), 400, "bad_request")
+		said := wantError(t, leader.Post("sys/storage/raft/"+what, root, serverID(f[0].ID())), 400, "bad_request")
 		if !strings.Contains(said.String(), "no majority") || !strings.Contains(said.String(), f[1].ID()) {
 			t.Errorf("%s of one of the last two that answer: %s", what, said)
 		}
 	}
-	wantStatus(t, f[0].Post("sys/storage/raft/remove-peer", root, asked(f[1].ID())), 204) // the dead node can be removed
+	wantStatus(t, f[0].Post("sys/storage/raft/remove-peer", root, serverID(f[1].ID())), 204) // the dead node can be removed
 	wantStatus(t, f[0].Post("transit/keys/two", root, object{"type": "ed25519"}), 200)
 	f[1].Start() // it is unaware of its removal, and no peer contacts it
 	if r := f[1].Get("sys/health", ""); r.Status != 503 {

@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// migrated checks the seal type, revision and wrappings in a migration response.
-func migrated(t *testing.T, r apitest.Reply, typ string, revision int, names ...string) {
+// wantMigrated checks the seal type, revision and wrappings in a migration response.
+func wantMigrated(t *testing.T, r apitest.Reply, typ string, revision int, names ...string) {
 	t.Helper()
 	wantStatus(t, r, 200)
 	list, _ := r.At("data", "wrappings").([]any)
@@ -31,67 +31,68 @@ func migrated(t *testing.T, r apitest.Reply, typ string, revision int, names ...
 // A serving node migrates from Shamir to transit, to two wrapping providers, to one of them, and
 // back to Shamir.
 func TestMigrations(t *testing.T) {
+	skipIfShort(t, needsProcesses)
 	t.Parallel()
-	side := newTransitSide(t)
+	external := newExternalKMS(t)
 	n := apitest.New(t, apitest.Shares(3, 2))
 	n.Must("transit/keys/web", object{"type": "ecdsa-p256"})
 	signs := func() {
 		t.Helper()
 		wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200)
 	}
-	migrated(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "shamir"}), "shamir", 0) // nothing to do
+	wantMigrated(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "shamir"}), "shamir", 0) // nothing to do
 	wantText(t, wantError(t, n.Post("sys/migrate-seal", n.Root(), nil), 400, "bad_request"), "has no seal, and nothing was changed")
 	wantError(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "transit"}), 400, "bad_request")
 	wantError(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "transit", "key": "x"}), 400, "unknown_field")
 	wantError(t, n.Post("sys/migrate-seal", n.Allow("most", "sys/migrate-seal", "update"), nil), 403, "permission_denied")
 
-	n.SealBy(side.hcl())
+	n.SealBy(external.hcl())
 	n.Restart()
-	waits(t, n, "nobody but the shareholders can unseal this cluster")
+	awaitUnsealError(t, n, "nobody but the shareholders can unseal this cluster")
 	if st := n.Get("sys/seal-status", ""); st.Text("type") != "shamir" || st.At("migration") != true || st.At("recovery_seal") != false {
 		t.Errorf("%s", st)
 	}
 	n.Unseal()
-	side.close()
+	external.close()
 	wantText(t, wantError(t, n.Post("sys/migrate-seal", n.Root(), nil), 502, "seal_unavailable"), "answers 503")
-	side.on(nil)
+	external.on(nil)
 	signs()
-	migrated(t, n.Post("sys/migrate-seal", n.Root(), nil), "transit", 1, "transit transit/unseal")
-	side.watch(n)
+	wantMigrated(t, n.Post("sys/migrate-seal", n.Root(), nil), "transit", 1, "transit transit/unseal")
+	external.watch(n)
 	signs()
 	n.Restart()
 	n.AwaitUnsealed()
 
 	// Rewrap under a new version of the external key, after which the old version can be disabled.
-	side.Must("transit/keys/unseal/rotate", nil)
+	external.Must("transit/keys/unseal/rotate", nil)
 	r := n.Post("sys/migrate-seal", n.Root(), nil)
-	migrated(t, r, "transit", 2, "transit transit/unseal")
+	wantMigrated(t, r, "transit", 2, "transit transit/unseal")
 	list, _ := r.At("data", "wrappings").([]any)
 	if v := list[0].(map[string]any)["version"]; fmt.Sprint(v) != "2" {
 		t.Errorf("wrapped by version %v", v)
 	}
-	side.Must("transit/keys/unseal/config", object{"min_decryption_version": 2, "min_encryption_version": 2})
+	external.Must("transit/keys/unseal/config", object{"min_decryption_version": 2, "min_encryption_version": 2})
 	n.Restart()
 	n.AwaitUnsealed()
 
-	n.SealBy(side.hcl() + rot13())
+	n.SealBy(external.hcl() + rot13())
 	n.Restart()
 	n.AwaitUnsealed()
 	if st := n.Get("sys/seal-status", ""); st.At("migration") != true || !strings.Contains(n.Log(), "run 'signet operator migrate-seal'") {
 		t.Errorf("nobody is told that a migration is due: %s", st)
 	}
-	migrated(t, n.Post("sys/migrate-seal", n.Root(), nil), "transit", 3, "transit transit/unseal", "exec exec")
-	side.close()
+	wantMigrated(t, n.Post("sys/migrate-seal", n.Root(), nil), "transit", 3, "transit transit/unseal", "exec exec")
+	external.close()
 	n.Restart()
 	n.AwaitUnsealed() // by the exec seal
 	if ok, _ := unsealedBy(t, n, "exec"); ok != 1 {
 		t.Errorf("%d unseals by exec", ok)
 	}
-	migrated(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "exec"}), "exec", 4, "exec exec")
+	wantMigrated(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "exec"}), "exec", 4, "exec exec")
 	wantStatus(t, n.Post("sys/rotate", n.Root(), nil), 204)
 	n.Restart()
 	n.AwaitUnsealed()
-	migrated(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "shamir"}), "shamir", 5)
+	wantMigrated(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "shamir"}), "shamir", 5)
 	signs()
 	n.SealBy("")
 	n.Restart()
@@ -129,15 +130,15 @@ func migrationsAreRecorded(t *testing.T, n *apitest.Node) {
 // identity.
 func TestASealThatLeadsBackIsRefused(t *testing.T) {
 	t.Parallel()
-	side := newTransitSide(t)
+	external := newExternalKMS(t)
 	n := apitest.New(t)
 	n.Must("transit/keys/unseal", object{"type": "aes256-gcm96"})
-	n.SealBy(side.hclOf("unseal", fmt.Sprintf("token = %q", n.NewToken("root"))))
+	n.SealBy(external.hclOf("unseal", fmt.Sprintf("token = %q", n.NewToken("root"))))
 	n.Restart()
 	n.Unseal()
 	own, err := url.Parse(n.URL())
 	must(t, err)
-	side.on(func(w http.ResponseWriter, r *http.Request) bool {
+	external.on(func(w http.ResponseWriter, r *http.Request) bool {
 		httputil.NewSingleHostReverseProxy(own).ServeHTTP(w, r)
 		return true
 	})
@@ -148,11 +149,12 @@ func TestASealThatLeadsBackIsRefused(t *testing.T) {
 // After a kill at any step of a migration, either the old or the new seal unseals the node. Shares
 // always work.
 func TestKillInAMigration(t *testing.T) {
+	skipIfShort(t, needsProcesses)
 	t.Parallel()
-	side := newTransitSide(t)
+	external := newExternalKMS(t)
 	n := apitest.New(t, apitest.Shares(3, 2))
 	n.Must("transit/keys/web", object{"type": "ecdsa-p256"})
-	n.SealBy(side.hcl())
+	n.SealBy(external.hcl())
 	n.Restart()
 	n.Unseal()
 	outcomes := map[string]int{}
@@ -167,7 +169,7 @@ func TestKillInAMigration(t *testing.T) {
 	settle := func(step string) {
 		t.Helper()
 		n.Kill()
-		side.on(nil)
+		external.on(nil)
 		n.Start()
 		byItself := false
 		for end := time.Now().Add(60 * time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
@@ -190,7 +192,7 @@ func TestKillInAMigration(t *testing.T) {
 	}
 	for _, step := range []string{"sys/seal-status", "transit/encrypt/unseal", "transit/decrypt/unseal"} {
 		reached, release := make(chan struct{}), make(chan struct{})
-		side.on(func(_ http.ResponseWriter, r *http.Request) bool {
+		external.on(func(_ http.ResponseWriter, r *http.Request) bool {
 			if strings.TrimPrefix(r.URL.Path, "/v1/") == step {
 				close(reached)
 				<-release
@@ -213,7 +215,7 @@ func TestKillInAMigration(t *testing.T) {
 	}
 	for i := range rounds {
 		passed := make(chan struct{}, 1)
-		side.on(func(_ http.ResponseWriter, r *http.Request) bool {
+		external.on(func(_ http.ResponseWriter, r *http.Request) bool {
 			if strings.HasSuffix(r.URL.Path, "/decrypt/unseal") {
 				passed <- struct{}{}
 			}
@@ -232,6 +234,6 @@ func TestKillInAMigration(t *testing.T) {
 		<-done
 		wantStatus(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "shamir"}), 200)
 	}
-	side.watch(n)
+	external.watch(n)
 	t.Log(outcomes)
 }

@@ -27,7 +27,7 @@ import (
 func TestRecipientsDecryptTheirTokens(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
-	mintable(n, "acme", "ES256", object{})
+	newIssuerWithProfile(n, "acme", "ES256", object{})
 	var published gojose.JSONWebKeySet
 	if err := json.Unmarshal(n.Get("/issuers/acme/jwks.json", "").Body, &published); err != nil {
 		t.Fatal(err)
@@ -115,7 +115,7 @@ func thumbprint(t *testing.T, public crypto.PublicKey) string {
 func TestTokensThatOthersEncrypted(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
-	mintable(n, "acme", "ES256", object{})
+	newIssuerWithProfile(n, "acme", "ES256", object{})
 	n.Must("transit/keys/rsa", object{"type": "rsa-2048"})
 	n.Must("jwt/issuers/acme/profiles/nested", object{"encrypt": object{"transit_key": "rsa", "alg": "RSA-OAEP-256", "enc": "A256GCM"}})
 	public := publicKey(t, n.Get("transit/keys/rsa", n.Root()), 1)
@@ -164,7 +164,7 @@ func TestTokensThatOthersEncrypted(t *testing.T) {
 func TestNestedTokensByPolicy(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
-	mintable(n, "acme", "ES256", object{})
+	newIssuerWithProfile(n, "acme", "ES256", object{})
 	n.Must("transit/keys/box", object{"type": "aes256-gcm96"})
 	n.Must("jwt/issuers/acme/profiles/nested", object{"encrypt": object{"transit_key": "box", "alg": "dir", "enc": "A256GCM"}})
 	minter := n.Allow("minter", "jwt/sign/acme/nested", "update")

@@ -19,16 +19,16 @@ import (
 
 const gatewayConfs = "testdata/gateway"
 
-// front is a real gateway in front of an application.
-type front struct {
+// gatewayFixture is a real gateway in front of an application.
+type gatewayFixture struct {
 	t      *testing.T
 	listen string           // the gateway's address
 	app    string           // the application's address
 	seen   chan http.Header // request headers received by the application
 }
 
-func newFront(t *testing.T) *front {
-	x := &front{t: t, listen: freeAddress(t), seen: make(chan http.Header, 1)}
+func newGatewayFixture(t *testing.T) *gatewayFixture {
+	x := &gatewayFixture{t: t, listen: freeAddress(t), seen: make(chan http.Header, 1)}
 	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		x.seen <- r.Header
 		_, _ = io.WriteString(w, "the application")
@@ -39,7 +39,7 @@ func newFront(t *testing.T) *front {
 }
 
 // committed returns a configuration from testdata/gateway with its three addresses replaced.
-func (x *front) committed(name string, n *apitest.Node) []byte {
+func (x *gatewayFixture) committed(name string, n *apitest.Node) []byte {
 	x.t.Helper()
 	conf, err := os.ReadFile(filepath.Join(gatewayConfs, name))
 	if err != nil {
@@ -49,7 +49,7 @@ func (x *front) committed(name string, n *apitest.Node) []byte {
 }
 
 // run starts the gateway and stops it when the test ends.
-func (x *front) run(cmd *exec.Cmd) {
+func (x *gatewayFixture) run(cmd *exec.Cmd) {
 	t := x.t
 	t.Helper()
 	log := &strings.Builder{}
@@ -81,10 +81,10 @@ func (x *front) run(cmd *exec.Cmd) {
 	})
 }
 
-func startNginx(t *testing.T, n *apitest.Node, gateway string) *front {
+func startNginx(t *testing.T, n *apitest.Node, gateway string) *gatewayFixture {
 	t.Helper()
 	binary := tool(t, "nginx")
-	x, dir := newFront(t), t.TempDir()
+	x, dir := newGatewayFixture(t), t.TempDir()
 	writeFile(t, filepath.Join(dir, "signet-token.conf"), fmt.Appendf(nil, "proxy_set_header X-Vault-Token %q;\n", gateway))
 	writeFile(t, filepath.Join(dir, "site.conf"), x.committed("nginx.conf", n))
 	writeFile(t, filepath.Join(dir, "nginx.conf"), []byte("pid nginx.pid;\nerror_log stderr;\nevents {}\nhttp {\n  access_log off;\n"+
@@ -106,7 +106,7 @@ func freeAddress(t *testing.T) string {
 
 // ask sends a request with the given header lines through the gateway. It returns the response and
 // the headers that the application received, or nil if the request did not reach it.
-func (x *front) ask(method, path string, headers ...string) (*http.Response, http.Header) {
+func (x *gatewayFixture) ask(method, path string, headers ...string) (*http.Response, http.Header) {
 	x.t.Helper()
 	conn, err := net.DialTimeout("tcp", x.listen, 5*time.Second)
 	if err != nil {
@@ -127,7 +127,7 @@ func (x *front) ask(method, path string, headers ...string) (*http.Response, htt
 	}
 }
 
-func (x *front) refuses(what string, status int, challenge, path string, headers ...string) {
+func (x *gatewayFixture) refuses(what string, status int, challenge, path string, headers ...string) {
 	x.t.Helper()
 	r, seen := x.ask("GET", path, headers...)
 	if r.StatusCode != status || r.Header.Get("WWW-Authenticate") != challenge || seen != nil {
@@ -136,12 +136,13 @@ func (x *front) refuses(what string, status int, challenge, path string, headers
 }
 
 func TestNginxInFront(t *testing.T) {
+	skipIfShort(t, needsProcesses)
 	t.Parallel()
 	tool(t, "nginx")
 	n := apitest.New(t, apitest.Durability("os"))
-	gateway := guarded(t, n)
+	gateway := setUpGateway(t, n)
 	x := startNginx(t, n, gateway)
-	good, short, revoked := minted(n, "access", nil), minted(n, "access", object{"ttl": 1}), minted(n, "access", nil)
+	good, short, revoked := mintJWT(n, "access", nil), mintJWT(n, "access", object{"ttl": 1}), mintJWT(n, "access", nil)
 	n.Must("jwt/revoke/acme", object{"token": revoked})
 	eventually(t, "a token of one second expires", func() bool {
 		return n.Must("jwt/verify/acme", object{"token": short}).Text("data", "reason") == "expired"
@@ -170,9 +171,9 @@ func TestNginxInFront(t *testing.T) {
 	x.refuses("no token", 401, noToken, "/")
 	x.refuses("expired", 401, badToken, "/", bearer(short))
 	x.refuses("revoked", 401, badToken, "/", bearer(revoked))
-	x.refuses("another audience", 401, badToken, "/?audience=api://other", bearer(minted(n, "access", object{"aud": "api://other"})))
-	x.refuses("another type", 401, badToken, "/", bearer(minted(n, "id", nil)))
-	x.refuses("no scope", 403, "", "/?scope=orders:write", bearer(minted(n, "access", object{"scope": "orders:write"})))
+	x.refuses("another audience", 401, badToken, "/?audience=api://other", bearer(mintJWT(n, "access", object{"aud": "api://other"})))
+	x.refuses("another type", 401, badToken, "/", bearer(mintJWT(n, "id", nil)))
+	x.refuses("no scope", 403, "", "/?scope=orders:write", bearer(mintJWT(n, "access", object{"scope": "orders:write"})))
 	x.refuses("forged", 401, noToken, "/", "X-Signet-Subject: root", "X-Vault-Token: "+n.Root())
 	x.refuses("the question itself", 404, "", "/_signet", bearer(good))
 	// Given two Authorization headers, nginx forwards neither, the first, or both joined, but never

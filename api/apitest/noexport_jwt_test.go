@@ -11,6 +11,7 @@ import (
 // No issuer endpoint returns a private key or shared secret. The test calls every issuer route with
 // every method and key type, and fetches the public documents.
 func TestNoIssuerEndpointAnswersAPrivateKey(t *testing.T) {
+	skipIfShort(t, needsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys(), apitest.Durability("os"))
 	algs := []string{"ES256", "ES384", "ES512", "RS256", "PS256", "EdDSA", "Ed25519", "HS256", "HS384", "HS512"}

@@ -19,6 +19,7 @@ import (
 // No endpoint returns a private key in any encoding. The test calls every route with every method,
 // every kind of key and a valid body.
 func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
+	skipIfShort(t, needsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys(), apitest.Durability("os"))
 	types := []string{"ecdsa-p256", "ecdsa-p384", "ecdsa-p521", "ed25519", "rsa-2048", "aes256-gcm96", "aes128-gcm96", "chacha20-poly1305", "xchacha20-poly1305", "hmac"}
@@ -47,14 +48,14 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 		if strings.HasSuffix(path, "self") || strings.HasPrefix(path, "auth/token/") {
 			token = n.Must("auth/token/create", object{"policies": "root", "ttl": "1h"}).Text("auth", "client_token") // the call may revoke it
 		}
-		body := plausible(n, made[key])
+		body := genericBody(n, made[key])
 		if path == "sys/verify-share" {
 			body = object{"key": n.Shares()[0]} // Signet-specific routes reject unknown fields
 		}
 		if path == "sys/policies/check" {
 			body = object{"path": "transit/keys/x"} // likewise
 		}
-		if own := applicable(t, n, path); own != nil {
+		if own := prepareAppRoleRoute(t, n, path); own != nil {
 			body = own
 		}
 		switch path[strings.LastIndexByte(path, '/')+1:] {
@@ -64,10 +65,10 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 		case "import", "import_version":
 			imports++
 			name := fmt.Sprintf("imported-%d", imports)
-			body = object{"type": "ed25519", "ciphertext": outsider{t, n}.wrapped(newEd(t))}
+			body = object{"type": "ed25519", "ciphertext": importer{t, n}.wrapped(newEd(t))}
 			if strings.HasSuffix(path, "_version") {
 				n.Must("transit/keys/"+name+"/import", body)
-				body = object{"ciphertext": outsider{t, n}.wrapped(newEd(t))}
+				body = object{"ciphertext": importer{t, n}.wrapped(newEd(t))}
 			}
 			path = strings.Replace(path, "/"+key+"/", "/"+name+"/", 1)
 		case "undelete":
@@ -132,8 +133,8 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 	}
 }
 
-// plausible returns a request body with the fields that most routes require.
-func plausible(n *apitest.Node, key object) object {
+// genericBody returns a request body with the fields that most routes require.
+func genericBody(n *apitest.Node, key object) object {
 	throwaway := n.Must("auth/token/create", object{"ttl": "1h", "policies": "default"})
 	body := object{
 		"input": "aGk=", "plaintext": "aGk=", "policy": `path "a" { capabilities = ["read"] }`, "path": "transit/keys/x", "paths": []string{"a"},
@@ -237,6 +238,7 @@ func privateDER(der []byte) bool {
 
 // keyScanner and privateForms both detect a planted private key.
 func TestThePrivateKeyScannersFindOne(t *testing.T) {
+	skipIfShort(t, needsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys())
 	n.Must("transit/keys/web", object{"type": "ecdsa-p256"})
@@ -269,13 +271,4 @@ func TestThePrivateKeyScannersFindOne(t *testing.T) {
 	if forms != 2 || len(privateForms([]byte(`{"kty":"EC","d":"AAAA"}`))) == 0 {
 		t.Errorf("%d forms were tried", forms)
 	}
-}
-
-func mustJSON(t *testing.T, v any) []byte {
-	t.Helper()
-	raw, err := json.Marshal(v)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return raw
 }

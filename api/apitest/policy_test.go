@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -147,5 +148,150 @@ func TestPolicyWarnsOfPathsThatNothingServes(t *testing.T) {
 	r = n.Do("PUT", "sys/policies/acl/secret", n.Root(), object{"policy": `path "transit/` + n.Root() + `" {}`})
 	if got := fmt.Sprint(warned(r)); strings.Contains(got, n.Root()) || !strings.Contains(got, "[redacted]") {
 		t.Errorf("%s", got)
+	}
+}
+
+func TestADenyIsNotDroppedSilently(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t, apitest.Durability("os"))
+	const allow = `path "transit/*" { capabilities = ["update"] }`
+	commented := allow + ` # all\npath "transit/random" { capabilities = ["deny"] }`
+	wantWarning(t, n.Must("sys/policies/acl/web", object{"policy": commented}), "part of a comment")
+}
+
+// The default policy lets a token manage itself and nothing else.
+func TestTheDefaultPolicy(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t)
+	n.Must("transit/keys/web", object{"type": "ed25519"})
+	token := n.NewToken("default")
+	wantStatus(t, n.Get("auth/token/lookup-self", token), 200)
+	wantStatus(t, n.Do("PUT", "auth/token/renew-self", token, nil), 200)
+	r := wantStatus(t, n.Post("sys/capabilities-self", token, object{"paths": []string{"transit/sign/web", "auth/token/lookup-self"}}), 200)
+	if fmt.Sprint(strs(r, "data", "transit/sign/web"), strs(r, "data", "auth/token/lookup-self")) != "[deny] [read]" {
+		t.Errorf("capabilities: %s", r)
+	}
+	refused := 0
+	for _, route := range routeTable(t) {
+		if route.auth == "public" || strings.HasSuffix(route.pattern, "-self") || route.pattern == "sys/policies/check" {
+			continue
+		}
+		for _, method := range route.methods {
+			if method == "HEAD" { // same as GET, with no body to check
+				continue
+			}
+			r := n.Do(method, route.fill("{name}", "web", "{kind}", "signing-key"), token, nil)
+			wantError(t, r, 403, "permission_denied")
+			wantText(t, r, "permission denied")
+			refused++
+			if recs := records(t, n, ofRequest(r)); len(recs) != 1 || recs[0].Outcome != "refused" || recs[0].Code != "permission_denied" || recs[0].Accessor == "" {
+				t.Errorf("records of a refused %s %s: %+v", method, route.pattern, recs)
+			}
+		}
+	}
+	if refused < 30 {
+		t.Errorf("%d refusals: the walk is too short", refused)
+	}
+	none := newToken(t, n, n.Root(), object{"policies": "nonexistent", "no_default_policy": true}).Text("auth", "client_token")
+	wantError(t, n.Get("auth/token/lookup-self", none), 403, "permission_denied")
+	wantStatus(t, n.Do("PUT", "auth/token/revoke-self", token, nil), 204)
+}
+
+// The test covers longest match, both wildcards, deny, and policy changes that affect existing
+// tokens.
+func TestPoliciesDecide(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t)
+	n.Must("transit/keys/web", object{"type": "ed25519"})
+	n.Must("transit/keys/web-2", object{"type": "ed25519"})
+	n.Must("transit/keys/secret", object{"type": "ed25519"})
+	n.Policy("glob", `
+path "transit/sign/*" { capabilities = ["update"] }
+path "transit/sign/secret" { capabilities = ["deny"] }
+path "transit/keys/+/rotate" { capabilities = ["update"] }
+path "transit/keys/web*" { capabilities = ["read"] }
+path "transit/keys/web-2" { capabilities = ["list"] }
+path "transit/keys" { capabilities = ["list"] }
+`)
+	n.Policy("secrets", `path "transit/sign/secret" { capabilities = ["update"] }`)
+	token, both := n.NewToken("glob"), n.NewToken("glob", "secrets")
+	sign := object{"input": "aGk="}
+	for _, c := range []struct {
+		method, path, token string
+		status              int
+	}{
+		{"POST", "transit/sign/web", token, 200}, {"POST", "transit/sign/web-2", token, 200}, {"POST", "transit/sign/web/sha2-256", token, 200},
+		{"POST", "transit/sign/secret", token, 403}, {"POST", "transit/sign/secret", both, 403}, {"POST", "transit//sign//secret", token, 403},
+		{"POST", "transit/sign/secret/", token, 403}, {"POST", "transit/verify/web", token, 403}, {"POST", "transit/keys/web/rotate", token, 403}, // web* wins because its wildcard comes later
+		{"POST", "transit/keys/secret/rotate", token, 200}, {"POST", "transit/keys/web/config", token, 403}, {"GET", "transit/keys/web", token, 200},
+		{"GET", "transit/keys/web-2", token, 403}, {"GET", "transit/keys/secret", token, 403}, {"LIST", "transit/keys", token, 200},
+		{"GET", "transit/keys?list=true", token, 200}, {"POST", "transit/keys/fresh", token, 403}, {"POST", "transit/keys/web-3", token, 403}, {"DELETE", "transit/keys/web", token, 403},
+	} {
+		if r := n.Do(c.method, c.path, c.token, sign); r.Status != c.status {
+			t.Errorf("%s %s: want %d, got %s", c.method, c.path, c.status, r)
+		}
+	}
+	caps := wantStatus(t, n.Post("sys/capabilities-self", token, object{"paths": []string{"transit/sign/web", "transit/sign/secret", "transit/keys/web", "nothing"}}), 200)
+	if got := fmt.Sprint(strs(caps, "data", "transit/sign/web"), strs(caps, "data", "transit/sign/secret"), strs(caps, "data", "transit/keys/web"), strs(caps, "data", "nothing")); got != "[update] [deny] [read] [deny]" {
+		t.Errorf("capabilities: %s", got)
+	}
+	if one := n.Post("sys/capabilities-self", token, object{"path": "transit/sign/web"}); fmt.Sprint(strs(one, "data", "capabilities")) != "[update]" {
+		t.Errorf("capabilities of one path: %s", one)
+	}
+	n.Policy("glob", `path "transit/sign/web" { capabilities = ["deny"] }`)
+	wantError(t, n.Post("transit/sign/web", token, sign), 403, "permission_denied")
+	n.Policy("glob", `path "transit/sign/web" { capabilities = ["update"] }`)
+	wantStatus(t, n.Post("transit/sign/web", token, sign), 200)
+	wantStatus(t, n.Do("DELETE", "sys/policies/acl/glob", n.Root(), nil), 204)
+	wantError(t, n.Post("transit/sign/web", token, sign), 403, "permission_denied")
+	creator := n.Allow("creator", "transit/keys/*", "create")
+	wantStatus(t, n.Post("transit/keys/made", creator, nil), 200)
+	wantError(t, n.Post("transit/keys/made", creator, nil), 403, "permission_denied") // an existing key needs update
+}
+
+// The root policy cannot be written or deleted under any spelling.
+func TestTheRootPolicyIsProtected(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t)
+	text := object{"policy": `path "*" { capabilities = ["read"] }`}
+	for _, name := range []string{"root", "Root", "ROOT", "rOoT", "root%20", "%20root", "root%09"} {
+		for _, method := range []string{"PUT", "POST", "DELETE"} {
+			r := n.Do(method, "sys/policies/acl/"+name, n.Root(), text)
+			if r.Status != 400 {
+				t.Errorf("%s of %q: %s", method, name, r)
+			}
+		}
+	}
+	for _, name := range []string{"r%C3%B4ot", "r%EF%BD%8Fot", "ro%C2%ADot", "a%2Fb", "..", "a%00b", ".a", strings.Repeat("a", 129)} {
+		if r := n.Do("PUT", "sys/policies/acl/"+name, n.Root(), text); r.Status != 400 && r.Status != 404 {
+			t.Errorf("a policy named %q: %s", name, r)
+		}
+	}
+	wantError(t, n.Do("DELETE", "sys/policies/acl/default", n.Root(), nil), 400, "policy_protected")
+	wantError(t, n.Do("DELETE", "sys/policies/acl/Default", n.Root(), nil), 400, "policy_protected")
+	// Policy names are normalized, so another spelling cannot bypass a deny.
+	n.Policy("web", `path "a" { capabilities = ["read"] }`)
+	n.Policy("no-web", "path \"sys/policies/acl/*\" { capabilities = [\"read\", \"update\", \"delete\"] }\npath \"sys/policies/acl/web\" { capabilities = [\"deny\"] }\n")
+	walker := n.NewToken("no-web")
+	for _, name := range []string{"web", "WEB", "Web", "web%20", "%20web", "web%09"} {
+		for _, method := range []string{"GET", "PUT", "DELETE"} {
+			if r := n.Do(method, "sys/policies/acl/"+name, walker, text); r.Status < 400 {
+				t.Errorf("%s of %q passes a rule that denies web: %s", method, name, r)
+			}
+		}
+	}
+	if r := n.Get("sys/policies/acl/web", n.Root()); r.Text("data", "name") != "web" || !strings.Contains(r.Text("data", "policy"), `path "a"`) {
+		t.Errorf("the policy changed: %s", r)
+	}
+	wantStatus(t, n.Do("DELETE", "sys/policies/acl/no-web", n.Root(), nil), 204)
+	if got := strs(n.Do("LIST", "sys/policies/acl", n.Root(), nil), "data", "keys"); fmt.Sprint(got) != "[default web root]" {
+		t.Errorf("policies: %v", got)
+	}
+	for _, bad := range []string{`path "a" { capabilities = ["root"] }`, `path "a" {`, `path = 1`, `path "a" { capabilities = [upper("read")] }`, `path "a${1}" { capabilities = ["read"] }`, `unknown "a" {}`} {
+		r := wantError(t, n.Post("sys/policies/acl/bad", n.Root(), object{"policy": bad}), 400, "bad_policy")
+		wantText(t, r, "bad:1:")
+	}
+	if recs := records(t, n, func(r audit.Parsed) bool { return r.Operation == "sys/policy/write" && r.Outcome == "refused" }); len(recs) < 8 {
+		t.Errorf("%d refusals of root are recorded", len(recs))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"fmt"
+	"net/url"
 	"os"
 	"reflect"
 	"strings"
@@ -40,7 +41,7 @@ func TestAProfileIsWhatWasWritten(t *testing.T) {
 		t.Errorf("written as\n%s, answered as\n%s", want, got)
 	}
 	read := n.Get(path, n.Root())
-	if !reflect.DeepEqual(lasting(read), lasting(made)) || made.Text("data", "issuer") != "acme" || made.Text("data", "name") != "full" {
+	if !reflect.DeepEqual(storedData(read), storedData(made)) || made.Text("data", "issuer") != "acme" || made.Text("data", "name") != "full" {
 		t.Errorf("%s after %s", read, made)
 	}
 	// A profile that was read can be written back unchanged.
@@ -83,8 +84,8 @@ func TestAProfileIsWhatWasWritten(t *testing.T) {
 	wantError(t, n.Do("PUT", "jwt/issuers/none/profiles/p", n.Root(), object{}), 400, "issuer_not_found")
 }
 
-// many returns n distinct strings that start with text.
-func many(n int, text string) (out []string) {
+// distinctStrings returns n distinct strings that start with text.
+func distinctStrings(n int, text string) (out []string) {
 	for i := range n {
 		out = append(out, fmt.Sprint(text, i))
 	}
@@ -112,7 +113,7 @@ func TestProfilesThatAreRefused(t *testing.T) {
 		"a bad template":           {object{"claims": object{"forced": object{"a": "{{nothing}}"}}}, "forced"},
 		"few bytes":                {object{"max_token_bytes": 1}, "max_token_bytes"},
 		"a token of a megabyte":    {object{"max_token_bytes": 1 << 20}, "max_token_bytes"},
-		"long":                     {object{"audience": many(200, strings.Repeat("x", 900))}, "bytes"},
+		"long":                     {object{"audience": distinctStrings(200, strings.Repeat("x", 900))}, "bytes"},
 	} {
 		if r := put(c.body); r.Status != 400 || r.Code() != "bad_request" || !strings.Contains(r.Errors(), c.word) {
 			t.Errorf("%s: %s", what, r)
@@ -215,6 +216,7 @@ func TestRecipientsOfEncryptedTokens(t *testing.T) {
 }
 
 func TestAnIssuerHasUpTo256Profiles(t *testing.T) {
+	skipIfShort(t, needsLoad)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	newIssuer(t, n, "acme", nil)
@@ -225,4 +227,58 @@ func TestAnIssuerHasUpTo256Profiles(t *testing.T) {
 	n.Must("jwt/issuers/acme/profiles/p0", object{"ttl": 60}) // an existing profile can still be updated
 	wantStatus(t, n.Do("DELETE", "jwt/issuers/acme/profiles/p0", n.Root(), nil), 204)
 	n.Must("jwt/issuers/acme/profiles/more", object{})
+}
+
+// Forced claims use metadata from the login. A caller cannot override it by creating a child token.
+func TestForcedClaimsAreNotOfTheCallersChoice(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t, apitest.Durability("os"))
+	newIssuerWithProfile(n, "acme", "ES256", object{"claims": object{"forced": object{"tenant": "{{token.metadata.tenant}}"}}})
+	n.Policy("app", `path "jwt/sign/acme/access" { capabilities = ["update"] }
+path "auth/token/create" { capabilities = ["update"] }`)
+	n.Must("identity/applications/web", object{"policies": []string{"app"}})
+	n.Must("auth/approle/role/web", object{"application": "web"})
+	role := n.Get("auth/approle/role/web/role-id", n.Root()).Text("data", "role_id")
+	secret := n.Must("auth/approle/role/web/secret-id", object{"metadata": `{"tenant":"good"}`}).Text("data", "secret_id")
+	login := n.Post("auth/approle/login", "", object{"role_id": role, "secret_id": secret}).Text("auth", "client_token")
+	ask := object{"sub": "user:1", "aud": "a"}
+	good := wantStatus(t, n.Post("jwt/sign/acme/access", login, ask), 200).Text("data", "token")
+	if r := n.Must("jwt/verify/acme", object{"token": good}); r.Text("data", "claims", "tenant") != "good" {
+		t.Errorf("%s", r)
+	}
+	child := wantStatus(t, n.Post("auth/token/create", login, object{"meta": object{"tenant": "EVIL"}, "policies": []string{"app"}}), 200).Text("auth", "client_token")
+	wantError(t, n.Post("jwt/sign/acme/access", child, ask), 400, "claim_not_allowed")
+
+	// An application's JWTs are inactive while it is blocked, and active again once it is
+	// unblocked.
+	n.Must("identity/applications/web/block", object{"reason": "test"})
+	if r := n.Must("jwt/verify/acme", object{"token": good}); r.Text("data", "reason") != "revoked" {
+		t.Errorf("a token of a blocked application: %s", r)
+	}
+	n.Must("identity/applications/web/unblock", nil)
+	if r := n.Must("jwt/verify/acme", object{"token": good, "single_use": true}); r.At("data", "active") != true {
+		t.Errorf("after the block: %s", r)
+	}
+	// A consumed single-use token is inactive for every verifier.
+	if r := n.Must("jwt/verify/acme", object{"token": good}); r.Text("data", "reason") != "replayed" {
+		t.Errorf("a spent token: %s", r)
+	}
+	if r := postForm(n, "jwt/introspect/acme", n.Root(), url.Values{"token": {good}}); r.At("active") != false {
+		t.Errorf("introspection of a spent token: %s", r)
+	}
+}
+
+// Verifying against a profile rejects tokens from another profile with the same typ.
+func TestAProfileIsMoreThanItsType(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t, apitest.Durability("os"))
+	newIssuerWithProfile(n, "acme", "ES256", object{"audience": []string{"api://orders"}})
+	n.Must("jwt/issuers/acme/profiles/admin", object{"audience": []string{"api://orders"}, "claims": object{"forced": object{"admin": true}}})
+	plain := n.Must("jwt/sign/acme/access", object{"sub": "user:1"}).Text("data", "token")
+	admin := n.Must("jwt/sign/acme/admin", object{"sub": "user:1"}).Text("data", "token")
+	for _, c := range []struct{ token, profile, reason string }{{plain, "access", ""}, {plain, "admin", "wrong_type"}, {admin, "admin", ""}} {
+		if r := n.Must("jwt/verify/acme", object{"token": c.token, "profile": c.profile}); r.Text("data", "reason") != c.reason {
+			t.Errorf("profile %s: %s, want reason %q", c.profile, r, c.reason)
+		}
+	}
 }

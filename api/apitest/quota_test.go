@@ -23,11 +23,11 @@ import (
 
 // Source address, minimum duration and minimum size of a flood.
 const (
-	flooder       = "127.0.0.2"
-	floodTime     = 3 * time.Second
-	floodRequests = 3000
-	floodLines    = 24 // connections
-	floodRate     = 100
+	flooder          = "127.0.0.2"
+	floodTime        = 3 * time.Second
+	floodRequests    = 3000
+	floodConnections = 24 // connections
+	floodRate        = 100
 )
 
 // connectFrom opens a connection from another loopback address.
@@ -78,29 +78,29 @@ func (s *pacedSigner) stop(t *testing.T) {
 	}
 }
 
-// nonsense returns invalid, unauthenticated raw requests. The last one sends only the start of its
+// invalidRequests returns invalid, unauthenticated raw requests. The last one sends only the start of its
 // declared body.
-func nonsense() []string {
+func invalidRequests() []string {
 	return []string{
-		head("POST", "/v1/transit/sign/web", "sgt.nonsense", 16) + `{"input":"aGk="}`,
-		head("POST", "/v1/transit/sign/web", "sgt."+strings.Repeat("A", 43), 16) + `{"input":"aGk="}`,
-		head("GET", "/v1/transit/keys/web", "", 0),
-		head("GET", "/v1/no/such/path", "", 0),
-		head("GET", "/v1/transit/../sys/seal", "", 0),
-		head("PATCH", "/v1/transit/keys/web", "", 0),
-		head("POST", "/v1/transit/sign/web", "", 1) + "{",
-		head("POST", "/v1/transit/sign/web", "sgt.nonsense", mebibyte) + strings.Repeat("x", 4096),
+		requestHead("POST", "/v1/transit/sign/web", "sgt.nonsense", 16) + `{"input":"aGk="}`,
+		requestHead("POST", "/v1/transit/sign/web", "sgt."+strings.Repeat("A", 43), 16) + `{"input":"aGk="}`,
+		requestHead("GET", "/v1/transit/keys/web", "", 0),
+		requestHead("GET", "/v1/no/such/path", "", 0),
+		requestHead("GET", "/v1/transit/../sys/seal", "", 0),
+		requestHead("PATCH", "/v1/transit/keys/web", "", 0),
+		requestHead("POST", "/v1/transit/sign/web", "", 1) + "{",
+		requestHead("POST", "/v1/transit/sign/web", "sgt.nonsense", mebibyte) + strings.Repeat("x", 4096),
 	}
 }
 
-// answers counts the responses to a flood.
-type answers struct {
-	mu       sync.Mutex
-	byStatus map[int]int
-	hasty    int // 429 without a Retry-After of at least a second
+// floodResponses counts the responses to a flood.
+type floodResponses struct {
+	mu           sync.Mutex
+	byStatus     map[int]int
+	noRetryAfter int // 429 without a Retry-After of at least a second
 }
 
-func (a *answers) add(resp *http.Response) {
+func (a *floodResponses) add(resp *http.Response) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.byStatus == nil {
@@ -108,11 +108,11 @@ func (a *answers) add(resp *http.Response) {
 	}
 	a.byStatus[resp.StatusCode]++
 	if after, err := strconv.Atoi(resp.Header.Get("Retry-After")); resp.StatusCode == 429 && (err != nil || after < 1) {
-		a.hasty++
+		a.noRetryAfter++
 	}
 }
 
-func (a *answers) total() (n int) {
+func (a *floodResponses) total() (n int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, k := range a.byStatus {
@@ -123,11 +123,11 @@ func (a *answers) total() (n int) {
 
 // flood sends invalid requests over many connections until both floodTime and floodRequests are
 // reached. It returns the elapsed time.
-func flood(t *testing.T, n *apitest.Node, got *answers) time.Duration {
+func flood(t *testing.T, n *apitest.Node, got *floodResponses) time.Duration {
 	t.Helper()
-	address, requests, began := n.Address(), nonsense(), time.Now()
+	address, requests, began := n.Address(), invalidRequests(), time.Now()
 	var wg sync.WaitGroup
-	for line := range floodLines {
+	for line := range floodConnections {
 		wg.Go(func() {
 			var conn net.Conn
 			var in *bufio.Reader
@@ -140,6 +140,9 @@ func flood(t *testing.T, n *apitest.Node, got *answers) time.Duration {
 				if time.Since(began) > 2*time.Minute {
 					t.Error("the flood does not come to its end")
 					return
+				}
+				if !long() && got.total() >= floodRequests {
+					time.Sleep(20 * time.Millisecond) // still about ten times floodRate over all connections
 				}
 				if conn == nil {
 					var err error
@@ -173,6 +176,7 @@ func flood(t *testing.T, n *apitest.Node, got *answers) time.Duration {
 // succeeds, and audit log growth and memory stay bounded. With a rate limit, all excess requests
 // get 429.
 func TestAFloodFromOneAddress(t *testing.T) {
+	skipIfShort(t, needsLoad)
 	t.Parallel()
 	for name, limited := range map[string]bool{"without a rate limit": false, "with a rate limit": true} {
 		t.Run(name, func(t *testing.T) {
@@ -181,7 +185,7 @@ func TestAFloodFromOneAddress(t *testing.T) {
 				wantStatus(t, n.Post("sys/quotas/rate-limit/strangers", n.Root(), object{"rate": floodRate}), 204)
 			}
 			s := startPacedSigner(t, n)
-			var got answers
+			var got floodResponses
 			took := flood(t, n, &got)
 			s.stop(t)
 			others := int64(got.total() - got.byStatus[429])
@@ -190,8 +194,8 @@ func TestAFloodFromOneAddress(t *testing.T) {
 				if most := int64(floodRate * (took.Seconds() + 2)); others > most {
 					t.Errorf("%d requests of the flood came through in %s, want at most %d: %v", others, took, most, got.byStatus)
 				}
-				if got.hasty > 0 {
-					t.Errorf("%d refusals do not say when to come again", got.hasty)
+				if got.noRetryAfter > 0 {
+					t.Errorf("%d refusals do not say when to come again", got.noRetryAfter)
 				}
 			} else if got.byStatus[429] > 0 || got.byStatus[403] == 0 {
 				t.Errorf("without a rate limit: %v", got.byStatus)
@@ -201,7 +205,7 @@ func TestAFloodFromOneAddress(t *testing.T) {
 					t.Errorf("status %d to the flood: %v", status, got.byStatus)
 				}
 			}
-			strangersLog(t, n, int64(got.total()))
+			checkFloodAudit(t, n, int64(got.total()))
 			if os.Getenv("SIGNET_TEST_RACE") != "1" {
 				if peak := peakMemory(t, n); peak > 256 {
 					t.Errorf("the node took %d MiB in a flood", peak)
@@ -217,10 +221,10 @@ func TestAFloodFromOneAddress(t *testing.T) {
 	}
 }
 
-// strangersLog waits until every flood request is recorded or counted, then checks the audit limits
+// checkFloodAudit waits until every flood request is recorded or counted, then checks the audit limits
 // for one address: a burst of ten records, then ten records and one summary per second, all of
 // bounded size.
-func strangersLog(t *testing.T, n *apitest.Node, sent int64) {
+func checkFloodAudit(t *testing.T, n *apitest.Node, sent int64) {
 	t.Helper()
 	var single, summaries, counted int64
 	var first, last time.Time
@@ -267,6 +271,7 @@ func strangersLog(t *testing.T, n *apitest.Node, sent int64) {
 
 // Connections that trickle data do not block other clients.
 func TestAFloodOfSlowConnections(t *testing.T) {
+	skipIfShort(t, needsLoad)
 	t.Parallel()
 	n := nodeWithKeys(t)
 	address := n.Address()
@@ -292,11 +297,11 @@ func TestAFloodOfSlowConnections(t *testing.T) {
 		}
 	}
 	begun := []string{
-		"GET /v1/transit/keys/web HTTP/1.1\r\nHost: a\r\nX-Slow: ",               // unfinished headers
-		head("PUT", "/v1/sys/verify-share", "", mebibyte),                        // unfinished body
-		head("POST", "/v1/transit/sign/web", "sgt.nonsense", 8<<10),              // body that the server drains
-		head("POST", "/v1/transit/sign/web", n.Root(), 1<<20) + `{"input":"aGk=`, // authenticated body
-		strings.Repeat(head("GET", "/v1/sys/seal-status", "", 0), 2000),          // responses that are never read
+		"GET /v1/transit/keys/web HTTP/1.1\r\nHost: a\r\nX-Slow: ",                      // unfinished headers
+		requestHead("PUT", "/v1/sys/verify-share", "", mebibyte),                        // unfinished body
+		requestHead("POST", "/v1/transit/sign/web", "sgt.nonsense", 8<<10),              // body that the server drains
+		requestHead("POST", "/v1/transit/sign/web", n.Root(), 1<<20) + `{"input":"aGk=`, // authenticated body
+		strings.Repeat(requestHead("GET", "/v1/sys/seal-status", "", 0), 2000),          // responses that are never read
 	}
 	for i := range 200 {
 		wg.Go(func() { dribble(begun[i%len(begun)]) })
@@ -322,6 +327,7 @@ func TestAFloodOfSlowConnections(t *testing.T) {
 // A short and a long per-token rate limit both apply to one path. Other tokens are unaffected, and
 // the SDK honours Retry-After.
 func TestTwoWindowsOnOnePath(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	n := nodeWithKeys(t)
 	n.Must("sys/policies/acl/signer", object{"policy": `path "transit/sign/web" { capabilities = ["update"] }`})
@@ -396,8 +402,8 @@ func TestALockoutCanBeRepaired(t *testing.T) {
 		t.Errorf("Retry-After %q", r.Header.Get("Retry-After"))
 	}
 	for _, length := range []int64{30 * mebibyte, 1 << 40} {
-		conn := raw(t, n, head("POST", "/v1/transit/sign/web", n.Root(), length))
-		wantError(t, answer(t, conn), 429, "rate_limited")
+		conn := dialRaw(t, n, requestHead("POST", "/v1/transit/sign/web", n.Root(), length))
+		wantError(t, readReply(t, conn), 429, "rate_limited")
 		if _, err := conn.Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("the node waits for a promised body of %d bytes: %v", length, err)
 		}

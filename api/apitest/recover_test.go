@@ -46,11 +46,12 @@ func withoutPort(t *testing.T, n *apitest.Node) {
 // After the permanent loss of a majority, the recovered survivor keeps its acknowledged writes,
 // accepts new members, and refuses the lost nodes if they return.
 func TestASurvivorRecoversTheCluster(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	survivor, lost := c.Followers()[0], []*apitest.Node{}
 	survivor.Must("transit/keys/web", object{"type": "ed25519"})
-	signed := wantStatus(t, survivor.Post("transit/sign/web", survivor.Root(), object{"input": "aGk="}), 200).Text("data", "signature")
+	signed := wantStatus(t, survivor.DoRetrying("POST", "transit/sign/web", survivor.Root(), object{"input": "aGk="}), 200).Text("data", "signature")
 	for _, n := range c.Nodes {
 		if n != survivor {
 			lost = append(lost, n)
@@ -97,7 +98,7 @@ func TestASurvivorRecoversTheCluster(t *testing.T) {
 	survivor.Start()
 	c.Unseal(survivor)
 	c.Eventually("the survivor serves", func() bool { return survivor.Get("sys/health", "").Status == 200 })
-	if r := wantStatus(t, survivor.Post("transit/verify/web", survivor.Root(), object{"input": "aGk=", "signature": signed}), 200); r.At("data", "valid") != true {
+	if r := wantStatus(t, survivor.DoRetrying("POST", "transit/verify/web", survivor.Root(), object{"input": "aGk=", "signature": signed}), 200); r.At("data", "valid") != true {
 		t.Errorf("what was acknowledged is lost: %s", r)
 	}
 	survivor.Must("transit/keys/after", object{"type": "ed25519"})
@@ -109,10 +110,10 @@ func TestASurvivorRecoversTheCluster(t *testing.T) {
 	}
 	time.Sleep(2 * time.Second) // long enough for them to hold elections
 	if survivor.Get("sys/health", "").Status != 200 {
-		t.Error("those who were given up disturb the survivor")
+		t.Error("the lost nodes disturb the survivor")
 	}
-	if r := survivor.Get("sys/storage/raft/configuration", survivor.Root()); strings.Contains(string(r.Body), lost[0].ID()) {
-		t.Errorf("those who were given up are members still: %s", r)
+	if r := survivor.DoRetrying("GET", "sys/storage/raft/configuration", survivor.Root(), nil); strings.Contains(string(r.Body), lost[0].ID()) {
+		t.Errorf("the lost nodes are members still: %s", r)
 	}
 	for _, n := range lost {
 		n.Stop()
@@ -122,7 +123,7 @@ func TestASurvivorRecoversTheCluster(t *testing.T) {
 	fresh := c.Add("fresh")
 	c.Join(fresh, false)
 	c.Eventually("the new node serves", func() bool { return fresh.Get("sys/health?standbyok=true", "").Status == 200 })
-	wantStatus(t, fresh.Post("transit/sign/after", survivor.Root(), object{"input": "aGk="}), 200)
+	wantStatus(t, fresh.DoRetrying("POST", "transit/sign/after", survivor.Root(), object{"input": "aGk="}), 200)
 	if report := wantStatus(t, verify(fresh, save(t, survivor)), 200); report.At("data", "cluster_epoch").(interface{ String() string }).String() != "2" {
 		t.Errorf("the backup is of another epoch: %s", report)
 	}
@@ -144,6 +145,7 @@ func TestAnEmptyDirectoryIsNotRecovered(t *testing.T) {
 // Recovering both with the same list of lost nodes preserves the longer log. The test then recovers
 // one survivor alone, which refuses the other until that node is wiped.
 func TestTwoSurvivorsRecoverTheCluster(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 5)
 	behind := c.Followers()[0]
@@ -189,7 +191,7 @@ func TestTwoSurvivorsRecoverTheCluster(t *testing.T) {
 	c.Settle()
 	for _, n := range c.Nodes {
 		for _, key := range []string{"web", "late"} {
-			if r := n.Get("transit/keys/"+key, root); r.Status != 200 {
+			if r := n.DoRetrying("GET", "transit/keys/"+key, root, nil); r.Status != 200 {
 				t.Errorf("%s has no %s: %s", n.ID(), key, r)
 			}
 		}
@@ -221,7 +223,49 @@ func TestTwoSurvivorsRecoverTheCluster(t *testing.T) {
 	c.Join(behind, false)
 	c.Nodes = []*apitest.Node{ahead, behind}
 	c.Settle()
-	if r := behind.Get("transit/keys/after", root); r.Status != 200 {
-		t.Errorf("after it joined anew: %s", r)
+	if r := behind.DoRetrying("GET", "transit/keys/after", root, nil); r.Status != 200 {
+		t.Errorf("after it rejoined: %s", r)
+	}
+}
+
+// One voter is rolled back to an old copy of its data, so a majority loses an acknowledged write.
+// The node that still has the write must detect the conflict and exit.
+func TestAnOlderCopyOfAVoterIsNoticed(t *testing.T) {
+	skipIfShort(t, needsCluster)
+	t.Parallel()
+	c := apitest.NewCluster(t, 3)
+	keeps, old, absent := c.Leader(), c.Followers()[0], c.Followers()[1]
+	keeps.Must("transit/keys/before", object{"type": "ed25519"})
+	c.Settle()
+	old.Stop()
+	older := filepath.Join(t.TempDir(), "copy")
+	must(t, exec.Command("cp", "-a", old.DataDir(), older).Run())
+	old.Start()
+	c.Unseal(old)
+	c.Settle()
+	absent.Kill()
+	keeps.Must("transit/keys/lost", object{"type": "ed25519"})
+	keeps.Stop()
+	old.Stop()
+	must(t, os.RemoveAll(filepath.Join(old.DataDir(), "raft")))
+	must(t, os.Rename(filepath.Join(older, "raft"), filepath.Join(old.DataDir(), "raft")))
+	old.Start()
+	absent.Start()
+	c.Unseal(old)
+	c.Unseal(absent)
+	c.Eventually("the two are a majority", func() bool { return absent.Get("sys/health?standbyok=true", "").Status == 200 })
+	for range 3 { // grow the log past the index of the lost write
+		absent.Must("transit/keys/instead", object{"type": "ed25519"})
+		wantStatus(t, absent.DoRetrying("POST", "transit/keys/instead/rotate", absent.Root(), nil), 200)
+	}
+
+	keeps.Start()
+	const says = "the log of the cluster contradicts what this node has applied"
+	if code := keeps.Exit(); code != 1 || !strings.Contains(keeps.Log(), says) {
+		t.Errorf("it does not stop, or does not say why: %d, %s", code, keeps.Log())
+	}
+	keeps.Start()
+	if code := keeps.Exit(); code != 1 {
+		t.Errorf("started again: %d, %s", code, keeps.Log())
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 // issuance checks that the release's JWTs verify as before and that its issuers and applications
 // still work.
-func (m *left) issuance(t *testing.T, n *apitest.Node) {
+func (m *releaseManifest) issuance(t *testing.T, n *apitest.Node) {
 	t.Helper()
 	if (len(m.Issuers) > 0) != (m.Version >= "0.3.0") {
 		t.Fatalf("the manifest of %s has %d issuers", m.Version, len(m.Issuers))

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -17,9 +16,9 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// left is the manifest of a data directory written by an earlier release. scripts/releasedata
+// releaseManifest is the manifest of a data directory written by an earlier release. scripts/releasedata
 // generates it and documents the fields.
-type left struct {
+type releaseManifest struct {
 	Version   string    `json:"version"`
 	Made      time.Time `json:"made"`
 	Snapshot  bool      `json:"snapshot"`
@@ -43,7 +42,7 @@ type left struct {
 		Type string `json:"type"`
 		Last int64  `json:"last"`
 	} `json:"destroyed"`
-	Answers []given `json:"answers"`
+	Answers []recordedExchange `json:"answers"`
 
 	Issuers []string `json:"issuers"`
 	Issued  []struct {
@@ -64,8 +63,8 @@ type left struct {
 	} `json:"logins"`
 }
 
-// given is a request made with the root token and the earlier release's response.
-type given struct {
+// recordedExchange is a request made with the root token and the earlier release's response.
+type recordedExchange struct {
 	Method string          `json:"method"`
 	Path   string          `json:"path"`
 	Body   object          `json:"body"`
@@ -77,6 +76,7 @@ type given struct {
 // The current build opens data from earlier releases, returns the same responses and accepts new
 // writes.
 func TestDataOfEarlierReleases(t *testing.T) {
+	skipIfShort(t, needsProcesses)
 	t.Parallel()
 	archives, err := filepath.Glob(filepath.Join("testdata", "releases", "v*", "*.tar.gz"))
 	if err != nil || len(archives) == 0 {
@@ -96,7 +96,7 @@ func TestDataOfEarlierReleases(t *testing.T) {
 			n := m.adopt(t, dir)
 			wantStatus(t, n.Get("transit/keys/ecdsa-p256", n.Root()), 503)
 			n.Unseal()
-			m.saysTheSame(t, n)
+			m.replayAll(t, n)
 			m.tokens(t, n)
 			m.issuance(t, n)
 			// A single node moves to the current feature level, so newer features work.
@@ -104,16 +104,16 @@ func TestDataOfEarlierReleases(t *testing.T) {
 			if level := number(t, n.Get("sys/health", ""), "feature_level"); level != 3 {
 				t.Errorf("feature level %d", level)
 			}
-			m.goesOn(t, n, log)
+			m.checkNewWrites(t, n, log)
 		})
 	}
 }
 
-func readManifest(t *testing.T, dir string) *left {
+func readManifest(t *testing.T, dir string) *releaseManifest {
 	t.Helper()
 	dec := json.NewDecoder(bytes.NewReader(readFile(t, filepath.Join(dir, "manifest.json"))))
 	dec.DisallowUnknownFields()
-	m := &left{}
+	m := &releaseManifest{}
 	if err := dec.Decode(m); err != nil {
 		t.Fatalf("manifest: %v", err)
 	}
@@ -123,18 +123,9 @@ func readManifest(t *testing.T, dir string) *left {
 	return m
 }
 
-func readFile(t *testing.T, name string) []byte {
-	t.Helper()
-	content, err := os.ReadFile(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return content
-}
-
 // checkSnapshot checks that the archive contains a raft snapshot if and only if its manifest says
 // so.
-func checkSnapshot(t *testing.T, m *left, dir string) {
+func checkSnapshot(t *testing.T, m *releaseManifest, dir string) {
 	t.Helper()
 	found, err := filepath.Glob(filepath.Join(dir, "data", "raft", "snapshots", "*", "state.bin"))
 	if err != nil || (len(found) > 0) != m.Snapshot {
@@ -142,7 +133,7 @@ func checkSnapshot(t *testing.T, m *left, dir string) {
 	}
 }
 
-func (m *left) adopt(t *testing.T, dir string) *apitest.Node {
+func (m *releaseManifest) adopt(t *testing.T, dir string) *apitest.Node {
 	t.Helper()
 	old := apitest.Left{
 		DataDir: filepath.Join(dir, "data"), AuditDir: filepath.Join(dir, "audit"), RootToken: m.RootToken, Shares: m.Shares,
@@ -163,8 +154,8 @@ func (m *left) adopt(t *testing.T, dir string) *apitest.Node {
 	return n
 }
 
-// saysTheSame replays all recorded requests before and after a restart.
-func (m *left) saysTheSame(t *testing.T, n *apitest.Node) {
+// replayAll replays all recorded requests before and after a restart.
+func (m *releaseManifest) replayAll(t *testing.T, n *apitest.Node) {
 	t.Helper()
 	for _, a := range m.Answers {
 		a.again(t, n)
@@ -178,7 +169,7 @@ func (m *left) saysTheSame(t *testing.T, n *apitest.Node) {
 
 // again replays the request and compares the response. Fields may be added, but not removed or
 // changed.
-func (a *given) again(t *testing.T, n *apitest.Node) {
+func (a *recordedExchange) again(t *testing.T, n *apitest.Node) {
 	t.Helper()
 	var body any
 	if a.Body != nil {
@@ -226,7 +217,7 @@ func missing(want, have any) string {
 
 // tokens checks that each token is valid, expired or revoked, as the manifest and the current time
 // imply.
-func (m *left) tokens(t *testing.T, n *apitest.Node) {
+func (m *releaseManifest) tokens(t *testing.T, n *apitest.Node) {
 	t.Helper()
 	for _, token := range m.Revoked {
 		wantStatus(t, n.Get("auth/token/lookup-self", token), 403)
@@ -252,25 +243,25 @@ func (m *left) tokens(t *testing.T, n *apitest.Node) {
 	}
 }
 
-// goesOn writes to the node, kills it, and checks that old and new data survive.
-func (m *left) goesOn(t *testing.T, n *apitest.Node, log []byte) {
+// checkNewWrites writes to the node, kills it, and checks that old and new data survive.
+func (m *releaseManifest) checkNewWrites(t *testing.T, n *apitest.Node, log []byte) {
 	t.Helper()
 	for i := range m.Keys {
 		k := &m.Keys[i]
-		use(t, n, k.Name, k.Type, k.Latest)
+		checkRoundTrip(t, n, k.Name, k.Type, k.Latest)
 		if k.Type == "rsa-3072" || k.Type == "rsa-4096" {
 			continue // slow to generate, and rsa-2048 covers the same code
 		}
 		k.Latest++
 		n.Must("transit/keys/"+k.Name+"/rotate", nil)
-		use(t, n, k.Name, k.Type, k.Latest)
+		checkRoundTrip(t, n, k.Name, k.Type, k.Latest)
 	}
 	for _, k := range m.Destroyed {
 		r := n.Must("transit/keys/"+k.Name, object{"type": k.Type})
 		if got := number(t, r, "data", "latest_version"); got != k.Last+1 {
 			t.Errorf("%s was destroyed with version %d and goes on with %d", k.Name, k.Last, got)
 		}
-		use(t, n, k.Name, k.Type, k.Last+1)
+		checkRoundTrip(t, n, k.Name, k.Type, k.Last+1)
 	}
 	token := n.Allow("new", "transit/keys/*", "read")
 	n.Kill()
@@ -291,8 +282,8 @@ func (m *left) goesOn(t *testing.T, n *apitest.Node, log []byte) {
 	m.auditContinues(t, n, log)
 }
 
-// use checks a sign or encrypt round trip, and the key version that it used.
-func use(t *testing.T, n *apitest.Node, name, typ string, version int64) {
+// checkRoundTrip checks a sign or encrypt round trip, and the key version that it used.
+func checkRoundTrip(t *testing.T, n *apitest.Node, name, typ string, version int64) {
 	t.Helper()
 	var r apitest.Reply
 	if strings.Contains(typ, "gcm") || strings.Contains(typ, "poly1305") {
@@ -314,7 +305,7 @@ func use(t *testing.T, n *apitest.Node, name, typ string, version int64) {
 
 // auditContinues checks that the old audit records are unchanged and that new ones follow without a
 // sequence gap.
-func (m *left) auditContinues(t *testing.T, n *apitest.Node, log []byte) {
+func (m *releaseManifest) auditContinues(t *testing.T, n *apitest.Node, log []byte) {
 	t.Helper()
 	whole := log[:bytes.LastIndexByte(log, '\n')+1]
 	if got := bytes.Count(whole, []byte("\n")); got != m.Records {

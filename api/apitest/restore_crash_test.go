@@ -22,9 +22,9 @@ func fillState(n *apitest.Node, pieces int) {
 	}
 }
 
-// prepared returns the number of restore pieces staged on a node, or 0 if no restore is in
+// stagedPieces returns the number of restore pieces staged on a node, or 0 if no restore is in
 // progress.
-func prepared(n *apitest.Node) int {
+func stagedPieces(n *apitest.Node) int {
 	r, err := n.Send("GET", "sys/storage/raft/snapshot-status", n.Root(), nil)
 	if err != nil {
 		return 0
@@ -37,6 +37,7 @@ func prepared(n *apitest.Node) int {
 // A node is killed while a restore is being staged or committed. The restore must be atomic,
 // identical on every node, and consistent with the response to the caller.
 func TestAKilledLeaderLeavesAWholeRestoreOrNone(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	root := c.Nodes[0].Root()
@@ -52,7 +53,7 @@ func TestAKilledLeaderLeavesAWholeRestoreOrNone(t *testing.T) {
 		if kill.here {
 			victim = from
 		}
-		if r := leader.Do("DELETE", "sys/policies/acl/lost", root, nil); r.Status != 204 {
+		if r := leader.DoRetrying("DELETE", "sys/policies/acl/lost", root, nil); r.Status != 204 {
 			t.Fatal(r)
 		}
 		token := from.NewToken("default")
@@ -66,8 +67,8 @@ func TestAKilledLeaderLeavesAWholeRestoreOrNone(t *testing.T) {
 			outcome <- err
 		}()
 		end := time.Now().Add(10 * time.Second)
-		for most := 0; time.Now().Before(end); {
-			now := prepared(from)
+		for most := 0; time.Now().Before(end); time.Sleep(time.Millisecond) {
+			now := stagedPieces(from)
 			if most = max(most, now); now >= kill.when || most > 0 && now == 0 || len(outcome) > 0 {
 				break
 			}
@@ -83,14 +84,14 @@ func TestAKilledLeaderLeavesAWholeRestoreOrNone(t *testing.T) {
 		}
 		t.Logf("round %d: done: %t, told: %v", round, did, err)
 		for _, n := range c.Nodes {
-			policy, alive := n.Get("sys/policies/acl/lost", root).Status == 200, n.Get("auth/token/lookup-self", token).Status == 200
+			policy, alive := n.DoRetrying("GET", "sys/policies/acl/lost", root, nil).Status == 200, n.DoRetrying("GET", "auth/token/lookup-self", token, nil).Status == 200
 			if policy != did || alive == did || generation(n) != generation(c.Leader()) {
 				t.Errorf("round %d: on %s the policy is there: %t, and the token made since: %t; the restore was done: %t", round, n.ID(), policy, alive, did)
 			}
 		}
 		sameOnAll(t, c)
 		c.Settle()
-		if prepared(c.Leader()) > 0 {
+		if stagedPieces(c.Leader()) > 0 {
 			wantError(t, c.Leader().Post(restorePath+"-force", root, raw), 503, "overloaded")
 			time.Sleep(16 * time.Second) // a dead node's staged pieces block other restores for this long
 			wantStatus(t, c.Leader().Post(restorePath+"-force", root, raw), 200)
@@ -101,6 +102,7 @@ func TestAKilledLeaderLeavesAWholeRestoreOrNone(t *testing.T) {
 // Concurrent restores either run in sequence or are refused as overloaded. All nodes end in the
 // same state.
 func TestTwoRestoresAtOnce(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	root := c.Nodes[0].Root()
@@ -170,13 +172,14 @@ func (c *cutReader) Read(p []byte) (int, error) {
 
 // A restore is refused during staging if the disk is full, and succeeds once space is freed.
 func TestARestoreOnAFullDisk(t *testing.T) {
+	skipIfShort(t, needsLoad)
 	t.Parallel()
 	mount := tmpfs(t, "160m")
 	n := apitest.New(t, apitest.DataDir(filepath.Join(mount, "data")))
 	fillState(n, 4)
 	raw := save(t, n)
 	token := n.NewToken("default")
-	free := fill(t, mount)
+	free := fillDisk(t, mount)
 	for range 2 {
 		wantError(t, restore(n, raw), 503, "storage_full")
 	}

@@ -17,7 +17,7 @@ import (
 const restorePath = "sys/storage/raft/snapshot"
 
 func restore(n *apitest.Node, raw []byte) apitest.Reply {
-	return n.Post(restorePath, n.Root(), raw)
+	return n.DoRetrying("POST", restorePath, n.Root(), raw)
 }
 
 // namesOf returns the names that a restore response lists for one record type and kind of change.
@@ -37,7 +37,7 @@ func namesOf(r apitest.Reply, what, which string) string {
 func clusterID(n *apitest.Node) string { return n.Get("sys/health", "").Text("cluster_id") }
 
 func generation(n *apitest.Node) string {
-	return fmt.Sprint(n.Get("sys/storage/raft/snapshot-status", n.Root()).At("data", "generation"))
+	return fmt.Sprint(n.DoRetrying("GET", "sys/storage/raft/snapshot-status", n.Root(), nil).At("data", "generation"))
 }
 
 // sameOnAll waits until all nodes report the same index and state digest.
@@ -61,6 +61,7 @@ func sameOnAll(t *testing.T, c *apitest.Cluster) {
 // Restoring an old backup brings back lost definitions. It never undoes a revocation or destruction
 // on any node, even with force.
 func TestARestoreBringsNothingBackThatWasTakenAway(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	n, root := c.Leader(), c.Nodes[0].Root()

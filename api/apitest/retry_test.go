@@ -67,7 +67,7 @@ func TestRetriesThroughKillsHaveOneEffect(t *testing.T) {
 	}
 	t.Logf("%d requests acknowledged in %d rounds, %d of them after they had been sent before", acknowledged.Load(), rounds, repeated)
 	if repeated == 0 {
-		t.Error("nothing was ever repeated: the test shows nothing")
+		t.Error("nothing was ever repeated: the test is vacuous")
 	}
 }
 
@@ -85,7 +85,7 @@ type retrier struct {
 // until retries a request with the same idempotency key until its outcome is known.
 func (c *retrier) until(key, path string, body any) apitest.Reply {
 	for try := 0; ; try++ {
-		r, err := c.n.Send("POST", path, c.n.Root(), body, onceHeader, key)
+		r, err := c.n.Send("POST", path, c.n.Root(), body, idempotencyHeader, key)
 		if err == nil && r.Status != 503 && r.Code() != "outcome_unknown" {
 			if try > 0 {
 				c.repeated++

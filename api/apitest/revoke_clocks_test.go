@@ -10,10 +10,11 @@ import (
 // Revoking a subject or client ID rejects all earlier tokens on every node and no later ones, as
 // long as clock skew is within tolerance.
 func TestRevocationsWhileClocksDiffer(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Clocked())
 	root, leader := c.Nodes[0].Root(), c.Leader()
-	mintable(leader, "acme", "ES256", object{})
+	newIssuerWithProfile(leader, "acme", "ES256", object{})
 	verify := func(n *apitest.Node, token string) apitest.Reply {
 		return n.Must("jwt/verify/acme", object{"token": token})
 	}

@@ -13,7 +13,7 @@ import (
 func TestCredentialsAreRevokedAsFilesHoldThem(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
-	mintable(n, "acme", "ES256", object{})
+	newIssuerWithProfile(n, "acme", "ES256", object{})
 	n.Must("auth/approle/role/web", object{})
 	roleID := n.Get("auth/approle/role/web/role-id", n.Root()).Text("data", "role_id")
 	destroy := func(form, secret string) {
@@ -25,7 +25,7 @@ func TestCredentialsAreRevokedAsFilesHoldThem(t *testing.T) {
 	}
 	for _, form := range []string{"\ufeff%s\r\n", "%q\n", "Bearer %s", "CI_TOKEN=%s", `{"token": %q}`} {
 		byClient, byOperator := issue(n, "user:1"), issue(n, "user:1")
-		wantStatus(t, posted(n, "jwt/revocation/acme", n.Root(), url.Values{"token": {fmt.Sprintf(form, byClient)}}), 200)
+		wantStatus(t, postForm(n, "jwt/revocation/acme", n.Root(), url.Values{"token": {fmt.Sprintf(form, byClient)}}), 200)
 		wantReasonAt(t, n, "acme", byClient, "revoked")
 		n.Post("jwt/revoke/acme", n.Root(), object{"token": fmt.Sprintf(form, byOperator)})
 		wantReasonAt(t, n, "acme", byOperator, "revoked")
@@ -45,12 +45,4 @@ func TestCredentialsAreRevokedAsFilesHoldThem(t *testing.T) {
 	for _, field := range []string{"jti", "sub", "client_id"} {
 		wantWarning(t, n.Must("jwt/revoke/acme", object{field: "user:1\r"}), "white space")
 	}
-}
-
-func TestADenyIsNotDroppedSilently(t *testing.T) {
-	t.Parallel()
-	n := apitest.New(t, apitest.Durability("os"))
-	const allow = `path "transit/*" { capabilities = ["update"] }`
-	commented := allow + ` # all\npath "transit/random" { capabilities = ["deny"] }`
-	wantWarning(t, n.Must("sys/policies/acl/web", object{"policy": commented}), "part of a comment")
 }

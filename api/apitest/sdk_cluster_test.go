@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"strings"
 	"sync"
@@ -20,47 +21,49 @@ import (
 // An SDK client with three addresses sees no errors when the leader is killed and restarts sealed.
 // Every acknowledged write takes effect exactly once.
 func TestTheSDKThroughKillsOfTheLeader(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	load := newSDKLoad(t, c, 8)
 	for range 3 {
-		load.goesOn()
+		load.awaitProgress()
 		leader := c.Leader()
 		leader.Kill()
-		load.goesOn()
+		load.awaitProgress()
 		leader.Start()
 		c.Unseal(leader)
 		c.Settle()
 	}
-	load.goesOn()
+	load.awaitProgress()
 	load.finish()
 }
 
 // An SDK client sees no errors while each node, including the leader, is restarted gracefully in
 // turn.
 func TestTheSDKThroughARollingRestart(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	load := newSDKLoad(t, c, 8)
 	for _, n := range c.Nodes {
-		load.goesOn()
-		told := untilToldToLeave(n, load.workers[0].name)
+		load.awaitProgress()
+		told := signUntilDrained(n, load.workers[0].name)
 		n.Stop()
 		if err := <-told; err != nil {
 			t.Errorf("a plain client that was not told to leave %s: %v", n.ID(), err)
 		}
-		load.goesOn()
+		load.awaitProgress()
 		n.Start()
 		c.Unseal(n)
 		c.Settle()
 	}
-	load.goesOn()
+	load.awaitProgress()
 	load.finish()
 }
 
-// untilToldToLeave signs on one node, without retries, until a response carries "Connection:
+// signUntilDrained signs on one node, without retries, until a response carries "Connection:
 // close". The channel receives nil then, or the error of a request that failed first.
-func untilToldToLeave(n *apitest.Node, key string) <-chan error {
+func signUntilDrained(n *apitest.Node, key string) <-chan error {
 	url, root, told, begun := n.URL(), n.Root(), make(chan error, 1), make(chan struct{})
 	go func() {
 		plain := &http.Client{Transport: &http.Transport{}, Timeout: time.Minute}
@@ -100,6 +103,10 @@ type sdkLoad struct {
 	stop    atomic.Bool
 	running sync.WaitGroup
 	workers []*sdkWorker
+
+	// The workers run at full speed until acked reaches burstUntil. After that they pause between
+	// calls, so that they do not use up the CPU while the test waits for the cluster.
+	burstUntil atomic.Int64
 }
 
 // sdkWorker is the only writer of its keys. Its goroutine owns the fields until it exits.
@@ -135,22 +142,27 @@ func newSDKLoad(t *testing.T, cluster *apitest.Cluster, workers int) *sdkLoad {
 		load.running.Go(func() {
 			for i := 0; !load.stop.Load(); i++ {
 				w.step(i)
+				if !long() && load.acked.Load() >= load.burstUntil.Load() {
+					time.Sleep(25 * time.Millisecond)
+				}
 			}
 		})
 	}
 	return load
 }
 
-// goesOn waits for enough further successful calls to cover every operation many times.
-func (l *sdkLoad) goesOn() {
+// awaitProgress waits for enough further successful calls to cover every operation many times.
+func (l *sdkLoad) awaitProgress() {
 	l.t.Helper()
-	l.goesOnFor(200)
+	l.awaitCalls(200)
 }
 
-func (l *sdkLoad) goesOnFor(calls int64) {
+func (l *sdkLoad) awaitCalls(calls int64) {
 	l.t.Helper()
 	from := l.acked.Load()
-	eventually(l.t, "the programs go on", func() bool { return l.acked.Load() > from+calls })
+	l.burstUntil.Store(math.MaxInt64)
+	eventually(l.t, "the workers make progress", func() bool { return l.acked.Load() > from+calls })
+	l.burstUntil.Store(l.acked.Load() + calls) // so that a kill or stop that follows happens under full load
 }
 
 // call runs do, records its duration and error, and reports whether it succeeded.

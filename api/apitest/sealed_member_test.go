@@ -12,6 +12,7 @@ import (
 
 // A sealed node tracks membership changes by asking which configurations in its log are in effect.
 func TestASealedNodeFollowsTheMembers(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	f, root := c.Followers(), c.Nodes[0].Root()
@@ -36,6 +37,7 @@ func TestASealedNodeFollowsTheMembers(t *testing.T) {
 
 // A replica that was removed while down learns of its removal, although it never requests votes.
 func TestARemovedReplicaHearsOfIt(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 1)
 	first, root := c.Nodes[0], c.Nodes[0].Root()
@@ -44,7 +46,7 @@ func TestARemovedReplicaHearsOfIt(t *testing.T) {
 	c.Join(replica, true)
 	c.Settle()
 	replica.Stop()
-	wantStatus(t, first.Post("sys/storage/raft/remove-peer", root, asked("r1")), 204)
+	wantStatus(t, first.Post("sys/storage/raft/remove-peer", root, serverID("r1")), 204)
 	replica.Start()
 	c.Eventually("it says that the others refuse it", func() bool {
 		time.Sleep(100 * time.Millisecond)

@@ -23,6 +23,7 @@ import (
 // belong. No share, token or key may then appear in a file, in the log, or in any response except
 // the one that issued it.
 func TestNoSecretLeaks(t *testing.T) {
+	skipIfShort(t, needsBuild)
 	t.Parallel()
 	n := apitest.New(t, apitest.Shares(3, 2), apitest.RecordKeys(), apitest.Durability("os"))
 	w := &watcher{n: n, t: t}
@@ -73,12 +74,12 @@ func TestNoSecretLeaks(t *testing.T) {
 			}
 		}
 	}
-	showThatTheScanFindsThem(t, n, keys, tokens)
+	checkPlantedSecrets(t, n, keys, tokens)
 }
 
-// showThatTheScanFindsThem plants each kind of secret in a file and checks that the scanners find
+// checkPlantedSecrets plants each kind of secret in a file and checks that the scanners find
 // it.
-func showThatTheScanFindsThem(t *testing.T, n *apitest.Node, keys, tokens *apitest.Scanner) {
+func checkPlantedSecrets(t *testing.T, n *apitest.Node, keys, tokens *apitest.Scanner) {
 	record, err := os.ReadFile(n.KeyRecord())
 	if err != nil {
 		t.Fatal(err)
@@ -166,7 +167,11 @@ func (w *watcher) everydayWork() {
 		return r
 	}
 	root := w.n.Root()
-	for _, typ := range []string{"ecdsa-p256", "ecdsa-p384", "ecdsa-p521", "ed25519", "rsa-2048", "rsa-3072", "rsa-4096", "aes256-gcm96", "aes128-gcm96", "chacha20-poly1305", "xchacha20-poly1305", "hmac"} {
+	types := fastKeyTypes()
+	if long() {
+		types = append(types, "rsa-3072", "rsa-4096")
+	}
+	for _, typ := range types {
 		ok(w.do("POST", "transit/keys/"+typ, root, object{"type": typ}))
 		ok(w.do("POST", "transit/keys/"+typ+"/config", root, object{"deletion_allowed": true}))
 		ok(w.do("GET", "transit/keys/"+typ, root, nil))
@@ -195,7 +200,7 @@ func (w *watcher) everydayWork() {
 			ok(w.do("POST", "transit/keys/"+typ+"/rotate", root, nil))
 		}
 	}
-	o := outsider{w.t, w.n}
+	o := importer{w.t, w.n}
 	for name, key := range map[string]any{"imported-ed": newEd(w.t), "imported-mac": randomBytes(64), "imported-rsa": newRSA(w.t, 2048)} {
 		typ := map[string]string{"imported-ed": "ed25519", "imported-mac": "hmac", "imported-rsa": "rsa-2048"}[name]
 		ok(w.do("POST", "transit/keys/"+name+"/import", root, object{"type": typ, "ciphertext": o.wrapped(key)}))
@@ -415,6 +420,7 @@ func (w *watcher) wrongShares() {
 // Audit records of unauthenticated requests contain no secrets. Such records are rate limited per
 // address, so each request comes from its own address to make sure that it is recorded.
 func TestRecordsOfStrangersHoldNoSecret(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	n := apitest.New(t, apitest.Shares(3, 2))
 	n.HandedOut("a share in base64", base64Of(t, n.Shares()[1]))

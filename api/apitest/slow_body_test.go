@@ -34,11 +34,12 @@ func (b *slowBody) Read(p []byte) (int, error) {
 // A request is refused if its caller loses access between the headers and the body. This holds for
 // HTTP/1.1 and HTTP/2, on the revoking node and on others.
 func TestABodyThatComesAfterTheRevocation(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	t.Run("HTTP/1.1, three nodes", func(t *testing.T) {
 		c := apitest.NewCluster(t, 3)
-		takeAwayWhileSending(t, c.Leader(), c.Followers()[0], c.Followers()[0].Transport())
-		takeAwayWhileSending(t, c.Followers()[0], c.Leader(), c.Leader().Transport())
+		revokeWhileSending(t, c.Leader(), c.Followers()[0], c.Followers()[0].Transport())
+		revokeWhileSending(t, c.Followers()[0], c.Leader(), c.Leader().Transport())
 	})
 	t.Run("HTTP/2", func(t *testing.T) {
 		cert, key := certificate(t)
@@ -46,11 +47,11 @@ func TestABodyThatComesAfterTheRevocation(t *testing.T) {
 		transport := n.Transport()
 		transport.Protocols = new(http.Protocols)
 		transport.Protocols.SetHTTP2(true) // no fallback to HTTP/1.1
-		takeAwayWhileSending(t, n, n, transport)
+		revokeWhileSending(t, n, n, transport)
 	})
 }
 
-func takeAwayWhileSending(t *testing.T, at, other *apitest.Node, transport *http.Transport) {
+func revokeWhileSending(t *testing.T, at, other *apitest.Node, transport *http.Transport) {
 	const rules = `path "transit/*" { capabilities = ["create", "update"] }
 path "auth/token/create*" { capabilities = ["update", "sudo"] }`
 	client := &http.Client{Transport: transport}

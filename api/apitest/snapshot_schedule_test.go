@@ -39,6 +39,7 @@ func scheduledNode(t *testing.T, dir string) *apitest.Node {
 // Scheduled snapshots are valid. Retention deletes the oldest ones and leaves unrelated files
 // alone.
 func TestScheduledSnapshotsAreKept(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
 	other := save(t, apitest.New(t))
@@ -102,6 +103,7 @@ func TestScheduledSnapshotsAreKept(t *testing.T) {
 
 // A kill never leaves a partial snapshot under a final file name.
 func TestAKillLeavesNoHalfSnapshot(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
 	n := scheduledNode(t, dir)
@@ -133,6 +135,7 @@ func TestAKillLeavesNoHalfSnapshot(t *testing.T) {
 
 // No new snapshot is written while the state is unchanged.
 func TestNothingIsScheduledWithoutAChange(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
 	n := scheduledNode(t, dir)
@@ -161,6 +164,7 @@ func TestNothingIsScheduledWithoutAChange(t *testing.T) {
 
 // Snapshots with future timestamps, left by a fast clock, are pruned before newer backups.
 func TestScheduledSnapshotsAfterAClockWasAhead(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
 	n := scheduledNode(t, dir)

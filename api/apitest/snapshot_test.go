@@ -131,6 +131,7 @@ func TestASnapshotIsSealedAndRecorded(t *testing.T) {
 
 // A backup from any node includes all previously acknowledged writes.
 func TestEveryNodeGivesSnapshots(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	for i, n := range c.Followers() {

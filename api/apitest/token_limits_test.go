@@ -54,6 +54,7 @@ func TestATokenOfCountedUses(t *testing.T) {
 
 // Successful requests never exceed the token's use count, despite concurrency and kills.
 func TestNoKillGivesAUseBack(t *testing.T) {
+	skipIfShort(t, needsProcesses)
 	t.Parallel()
 	n := apitest.New(t)
 	n.Must("transit/keys/web", object{"type": "ed25519"})

@@ -12,6 +12,7 @@ var released = apitest.Commit("f64d2e785be1109ea78ef70d40530a131fc6762a")
 // A cluster is upgraded from the last release node by node, under load. Old and new nodes accept
 // every write that both support, under an old or a new leader, and their states stay identical.
 func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Runs(released.Path(t)))
 	load := newSDKLoad(t, c, 1)
@@ -33,7 +34,7 @@ func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
 	}
 	c.Eventually("the level rises", func() bool { return levels(t, c.Nodes[1])["cluster"] == 3 })
 	w.under(c.Nodes[2])
-	load.goesOnFor(30)
+	load.awaitCalls(30)
 	load.finish()
 	// Replay a log that contains entries from both releases.
 	again := c.Nodes[0]
@@ -69,7 +70,7 @@ func (w *everyWrite) under(leader *apitest.Node) {
 			}
 			w.number++
 			what := method + " " + route.pattern + " at " + n.ID() + " while " + leader.ID() + " leads"
-			request := prepare(t, n, route, method, w.number)
+			request := prepareWrite(t, n, route, method, w.number)
 			answer := n.DoRetrying(method, request.path, request.token, request.body)
 			if code := answer.Code(); answer.Status > 299 && code != "unsupported_path" && code != "cluster_level" { // new in this release
 				t.Errorf("%s: %s", what, answer)
@@ -90,11 +91,11 @@ func (w *everyWrite) login() {
 	first.Must(role, object{"token_policies": "default", "token_num_uses": len(nodes)})
 	id := first.Get(role+"/role-id", first.Root()).Text("data", "role_id")
 	secret := first.Must(role+"/secret-id", nil).Text("data", "secret_id")
-	token := wantStatus(t, first.Post("auth/approle/login", "", object{"role_id": id, "secret_id": secret}), 200).Text("auth", "client_token")
+	token := wantStatus(t, first.DoRetrying("POST", "auth/approle/login", "", object{"role_id": id, "secret_id": secret}), 200).Text("auth", "client_token")
 	for _, n := range nodes {
-		wantStatus(t, n.Get("auth/token/lookup-self", token), 200)
+		wantStatus(t, n.DoRetrying("GET", "auth/token/lookup-self", token, nil), 200)
 	}
 	for _, n := range nodes {
-		wantError(t, n.Get("auth/token/lookup-self", token), 403, "invalid_token")
+		wantError(t, n.DoRetrying("GET", "auth/token/lookup-self", token, nil), 403, "invalid_token")
 	}
 }

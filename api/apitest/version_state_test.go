@@ -13,8 +13,8 @@ import (
 
 var versionStates = []string{"pending", "active", "suspended", "retired", "compromised", "destroyed"}
 
-// legalMoves lists the state transitions that the API allows. All others are refused.
-var legalMoves = map[string]map[string][]string{
+// legalTransitions lists the state transitions that the API allows. All others are refused.
+var legalTransitions = map[string]map[string][]string{
 	"transit": {
 		"pending": {"compromised", "destroyed"}, "active": {"suspended", "retired", "compromised"},
 		"suspended": {"active", "retired", "compromised"}, "retired": {"suspended", "compromised", "destroyed"}, "compromised": {"destroyed"},
@@ -25,6 +25,7 @@ var legalMoves = map[string]map[string][]string{
 // The test tries every state transition for transit keys and issuer keys. A refused transition
 // gives a reason and leaves the version unchanged.
 func TestEveryMoveOverTheWire(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	name := func(kind, from, to string) string { return kind + "-" + from + "-" + to }
@@ -57,7 +58,7 @@ func TestEveryMoveOverTheWire(t *testing.T) {
 			return
 		}
 		r := n.Post(path+"/state", n.Root(), object{"version": number, "state": to, "reason": "a test"})
-		if slices.Contains(legalMoves[kind][from], to) {
+		if slices.Contains(legalTransitions[kind][from], to) {
 			if wantStatus(t, r, 200); read() != to {
 				t.Errorf("%s is %s", key, read())
 			}
@@ -173,6 +174,7 @@ func TestEveryVerbRespectsTheState(t *testing.T) {
 }
 
 func TestATransitKeyWaitsForItsLeadTime(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	n.Must("transit/keys/web", object{"type": "ed25519"})

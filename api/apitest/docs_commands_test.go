@@ -1,0 +1,110 @@
+package apitest_test
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/api/apitest"
+)
+
+// The commands in the documentation work. Each page's sh blocks run in order in one shell, against
+// a development node unless the page starts its own server. A line ending in "# refused" must fail.
+// HTML comments that begin with "test:" hold extra steps that a reader would do by hand. Blocks
+// marked console are not run.
+func TestCommandsOfThePages(t *testing.T) {
+	skipIfShort(t, needsProcesses)
+	t.Parallel()
+	pages, err := filepath.Glob("../../docs/*.md")
+	if err != nil || len(pages) == 0 {
+		t.Fatalf("no pages: %v", err)
+	}
+	ran := 0
+	for _, page := range append(pages, "../../README.md") {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if script := commandsOf(string(text)); script != "" {
+			ran++
+			t.Run(filepath.Base(page), func(t *testing.T) {
+				t.Parallel()
+				runPage(t, script)
+			})
+		}
+	}
+	if ran < 8 {
+		t.Errorf("%d pages have commands", ran)
+	}
+}
+
+var (
+	commandBlock    = regexp.MustCompile("(?s)<!-- test:\n(.*?)-->|```sh\n(.*?)```")
+	developmentNode = regexp.MustCompile(`(?m)^(signet server --dev .*) &$`)
+	refusedLine     = regexp.MustCompile(`(?m)^(.*\S)\s+# refused.*$`)
+)
+
+// commandsOf extracts a page's script. It returns "" if the page has no commands.
+func commandsOf(text string) string {
+	var script strings.Builder
+	for _, block := range commandBlock.FindAllStringSubmatch(text, -1) {
+		script.WriteString(block[1] + block[2])
+	}
+	return refusedLine.ReplaceAllString(script.String(), "refused $1")
+}
+
+const pageHead = `set -euo pipefail
+trap 'for job in $(jobs -p); do kill "$job"; done; wait' EXIT
+refused() { if "$@"; then echo "this was not refused: $*"; exit 1; fi; }
+`
+
+func runPage(t *testing.T, script string) {
+	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, "bin"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink(apitest.Binary(t), filepath.Join(dir, "bin", "signet")); err != nil {
+		t.Fatal(err)
+	}
+	env := []string{"PATH=" + filepath.Join(dir, "bin") + ":" + os.Getenv("PATH"), "HOME=" + dir, "NO_PROXY=*"}
+	if strings.Contains(script, "signet server") {
+		address := fmt.Sprintf("127.0.0.1:%d", freePort(t))
+		env = append(env, "SIGNET_ADDR=https://"+address) // override the default address
+		script = strings.ReplaceAll(script, "127.0.0.1:8200", address)
+		script = developmentNode.ReplaceAllString(script, "$1 --listen "+address+" &\nuntil SIGNET_ADDR=http://"+address+" signet status; do sleep 0.1; done")
+	} else {
+		n := apitest.Dev(t)
+		env = append(env, "SIGNET_ADDR="+n.URL(), "SIGNET_TOKEN="+n.Root())
+		script = strings.ReplaceAll(script, "VAULT_TOKEN=root", "VAULT_TOKEN="+n.Root())
+		script = strings.ReplaceAll(script, "http://127.0.0.1:8200", n.URL())
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	file := filepath.Join(dir, "commands")
+	if err := os.WriteFile(file, []byte(pageHead+script), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(ctx, "bash", file)
+	cmd.Dir, cmd.Env = dir, env
+	cmd.WaitDelay = 5 * time.Second
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+func freePort(t *testing.T) int {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = l.Close() }()
+	return l.Addr().(*net.TCPAddr).Port
+}

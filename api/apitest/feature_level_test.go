@@ -1,0 +1,166 @@
+package apitest_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/signet-kms/signet/api/apitest"
+)
+
+// nextRelease is a build one feature level ahead. It writes rate limits with a command that the
+// current build does not know.
+var nextRelease = apitest.Changed(
+	apitest.Edit{File: "kms/state/level.go", Old: "const Level uint64 = 3\n", New: "const Level uint64 = 4\n"},
+	apitest.Edit{File: "kms/state/level.go", Old: "\tcase k > KindCommitRestore:", New: "\tcase k == 250:\n\t\treturn 4\n\tcase k > KindCommitRestore:"},
+	apitest.Edit{File: "kms/state/command.go", Old: "func (*PutQuota) Kind()", New: nextCommand + "func (*PutQuota) Kind()"},
+	apitest.Edit{File: "kms/state/command.go", Old: "\tcase KindPutQuota:\n", New: "\tcase 250:\n\t\treturn &PutNextQuota{}, true\n\tcase KindPutQuota:\n"},
+	apitest.Edit{File: "kms/quota/quota.go", Old: "&state.PutQuota{", New: "&state.PutNextQuota{"},
+)
+
+const nextCommand = `// PutNextQuota is PutQuota.
+type PutNextQuota struct { Quota Quota "codec:\"q\"" }
+
+func (*PutNextQuota) Kind() Kind { return 250 }
+func (c *PutNextQuota) apply(tx *txn) error { return (&PutQuota{c.Quota}).apply(tx) }
+
+`
+
+const tooOld = "this build is too old for the cluster"
+
+// A cluster is upgraded node by node under load. A new feature is refused until the last node is
+// upgraded. After that, the old build is refused.
+func TestRollingUpgrade(t *testing.T) {
+	skipIfShort(t, needsCluster)
+	t.Parallel()
+	next := nextRelease.Path(t)
+	c := apitest.NewCluster(t, 3)
+	root := c.Nodes[0].Root()
+	load := newSDKLoad(t, c, 2)
+	limit := func(n *apitest.Node) apitest.Reply {
+		return n.DoRetrying("POST", "sys/quotas/rate-limit/all", root, object{"rate": 1e9})
+	}
+	if got := levels(t, c.Nodes[0]); got["cluster"] != 3 || got["n1"] != 3 || got["n3"] != 3 {
+		t.Errorf("levels at first: %v", got)
+	}
+	wantStatus(t, limit(c.Nodes[2]), 204)
+	upgrade := func(n *apitest.Node, to string) {
+		n.Stop()
+		n.RunWith(to)
+		n.Start()
+		c.Unseal(n)
+		c.Settle()
+		load.awaitCalls(30)
+	}
+	for i, n := range c.Nodes[:2] {
+		upgrade(n, next)
+		old := c.Nodes[i+1]
+		for _, upgraded := range c.Nodes[:i+1] {
+			r := wantError(t, limit(upgraded), 400, "cluster_level")
+			wantText(t, r, "feature level 4 of the cluster, which is at 3")
+			wantText(t, r, "node "+old.ID()+" (version ")
+		}
+		wantStatus(t, limit(old), 204) // the old command still works
+	}
+	// Try an old and a new leader. Each must learn the other nodes' levels from their reports.
+	for _, n := range []*apitest.Node{c.Nodes[2], c.Nodes[0]} {
+		c.TransferTo(n)
+		load.awaitCalls(30)
+		wantError(t, limit(c.Nodes[1]), 400, "cluster_level")
+	}
+	if got := levels(t, c.Nodes[2]); got["cluster"] != 3 || got["n1"] != 4 || got["n3"] != 3 {
+		t.Errorf("levels of a mixed cluster: %v", got)
+	}
+	upgrade(c.Nodes[2], next)
+	c.Eventually("the level rises", func() bool { return levels(t, c.Nodes[1])["cluster"] == 4 })
+	for _, n := range c.Nodes {
+		wantStatus(t, limit(n), 204)
+	}
+	load.awaitCalls(30)
+	load.finish()
+	sameDigest(t, c)
+
+	// Members cannot be downgraded, and nodes with the old build cannot join.
+	back := c.Nodes[2]
+	back.Stop()
+	back.RunWith("")
+	if said := back.StartRefused(); !strings.Contains(said, tooOld) || !strings.Contains(said, "feature level 4") {
+		t.Errorf("the older release, on data of the next: %s", said)
+	}
+	back.RunWith(next)
+	back.Start()
+	c.Unseal(back)
+	c.Settle()
+	stranger := c.Add("n4")
+	stranger.Start()
+	token := c.JoinToken("n4", true)
+	leader := c.Leader()
+	wantText(t, wantError(t, requestJoin(stranger, leader, token), 400, "cluster_level"), "node n4 knows levels up to 3")
+	stranger.Stop()
+	stranger.RunWith(next)
+	stranger.Start()
+	wantStatus(t, requestJoin(stranger, leader, token), 200) // the refusal did not consume the token
+	c.Admitted(stranger)
+	c.Settle()
+}
+
+// A single node raises its feature level immediately. It has no membership file, so an older build
+// detects the level from the raft log.
+func TestUpgradeOfANodeAlone(t *testing.T) {
+	skipIfShort(t, needsBuild)
+	t.Parallel()
+	next := nextRelease.Path(t)
+	n := apitest.New(t)
+	wantStatus(t, n.Post("sys/quotas/rate-limit/all", n.Root(), object{"rate": 1e9}), 204)
+	n.Stop()
+	n.RunWith(next)
+	n.Start()
+	n.Unseal()
+	wantStatus(t, n.Post("sys/quotas/rate-limit/all", n.Root(), object{"rate": 1e8}), 204) // the request waits for the level to rise
+	if h := n.Get("sys/health", ""); number(t, h, "feature_level") != 4 {
+		t.Errorf("health: %s", h)
+	}
+	n.Stop()
+	n.RunWith("")
+	if said := n.StartRefused(); !strings.Contains(said, tooOld) {
+		t.Errorf("the older release, on data of the next: %s", said)
+	}
+	n.RunWith(next)
+	n.Start()
+	n.Unseal()
+	if got := number(t, n.Get("sys/quotas/rate-limit/all", n.Root()), "data", "rate"); got != 1e8 {
+		t.Errorf("a rate of %d", got)
+	}
+}
+
+// levels returns the feature levels by node ID, and the cluster's level under "cluster".
+func levels(t *testing.T, n *apitest.Node) map[string]int64 {
+	t.Helper()
+	r := wantStatus(t, n.DoRetrying("GET", "sys/storage/raft/configuration", n.Root(), nil), 200)
+	out := map[string]int64{"cluster": number(t, r, "data", "config", "feature_level")}
+	servers, _ := r.At("data", "config", "servers").([]any)
+	for _, s := range servers {
+		m, _ := s.(map[string]any)
+		out[m["node_id"].(string)] = number(t, apitest.Reply{Body: mustJSON(t, m)}, "feature_level")
+	}
+	return out
+}
+
+// sameDigest waits until all nodes reach the same index and checks that their state digests match.
+func sameDigest(t *testing.T, c *apitest.Cluster) {
+	t.Helper()
+	c.Eventually("all nodes are at one index with one digest", func() bool {
+		seen := map[string]bool{}
+		servers, _ := c.Leader().Get("sys/storage/raft/configuration?digest=true", c.Nodes[0].Root()).At("data", "config", "servers").([]any)
+		index := map[any]bool{}
+		for _, s := range servers {
+			m, _ := s.(map[string]any)
+			index[m["state_index"].(interface{ String() string }).String()] = true
+			digest, _ := m["digest"].(string)
+			seen[digest] = true
+		}
+		if len(index) == 1 && len(seen) > 1 {
+			t.Fatalf("at one index the states differ: %v", servers)
+		}
+		return len(servers) == len(c.Nodes) && len(index) == 1 && len(seen) == 1 && !seen[""]
+	})
+}

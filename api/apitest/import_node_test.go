@@ -1,0 +1,72 @@
+package apitest_test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/signet-kms/signet/api/apitest"
+)
+
+// importTemplate holds the files and credentials of a stopped node that has a wrapping key.
+var importTemplate struct {
+	sync.Mutex
+	data, audit map[string][]byte
+	root        string
+	shares      []string
+}
+
+// newImportNode returns an unsealed node that already has a wrapping key. Generating that RSA-4096
+// key takes seconds, so all such nodes start from copies of one data directory.
+func newImportNode(t *testing.T) *apitest.Node {
+	t.Helper()
+	n := apitest.Adopt(t, copyImportTemplate(t))
+	n.Unseal()
+	return n
+}
+
+func copyImportTemplate(t *testing.T) apitest.Left {
+	t.Helper()
+	template := &importTemplate
+	template.Lock()
+	defer template.Unlock()
+	if template.root == "" {
+		n := apitest.New(t)
+		wantStatus(t, n.Get("transit/wrapping_key", n.Root()), 200)
+		n.Stop()
+		template.data, template.audit = readTree(t, n.DataDir()), readTree(t, n.AuditDir())
+		template.root, template.shares = n.Root(), n.Shares()
+	}
+	return apitest.Left{
+		DataDir: writeTree(t, template.data), AuditDir: writeTree(t, template.audit),
+		RootToken: template.root, Shares: template.shares, Killed: []bool{false},
+	}
+}
+
+// readTree returns the contents of the files under dir, by path within dir.
+func readTree(t *testing.T, dir string) map[string][]byte {
+	t.Helper()
+	files := map[string][]byte{}
+	must(t, filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		if err == nil && d.Type().IsRegular() {
+			files[strings.TrimPrefix(path, dir)], err = os.ReadFile(path)
+		}
+		return err
+	}))
+	return files
+}
+
+// writeTree writes files into a new private directory and returns its path.
+func writeTree(t *testing.T, files map[string][]byte) string {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "copy")
+	for name, content := range files {
+		path := filepath.Join(dir, name)
+		must(t, os.MkdirAll(filepath.Dir(path), 0o700))
+		writeFile(t, path, content)
+	}
+	return dir
+}

@@ -1,0 +1,210 @@
+package apitest_test
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/base64"
+	"encoding/binary"
+	"encoding/json"
+	"encoding/pem"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/api/apitest"
+)
+
+// joinProxy stands in for a cluster node at a trusted address and records all requests.
+type joinProxy struct {
+	mu    sync.Mutex
+	heard []byte
+	admit func(body []byte) []byte // builds the response to a join request
+}
+
+func (b *joinProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, _ := io.ReadAll(r.Body)
+	b.mu.Lock()
+	b.heard = append(append(b.heard, []byte(r.URL.String())...), body...)
+	for name, values := range r.Header {
+		b.heard = append(b.heard, name+": "+strings.Join(values, ",")...)
+	}
+	b.mu.Unlock()
+	w.Header().Set("Content-Type", "application/json")
+	if strings.HasSuffix(r.URL.Path, "/raft/admit") {
+		_, _ = w.Write(b.admit(body))
+		return
+	}
+	w.WriteHeader(http.StatusNotFound)
+}
+
+// A joining node never reveals its join token, either to an impostor or to a relaying proxy. It
+// rejects a response that was tampered with.
+func TestAJoinTokenIsGivenToNobody(t *testing.T) {
+	skipIfShort(t, needsCluster)
+	t.Parallel()
+	c := apitest.NewCluster(t, 1)
+	first := c.Nodes[0]
+	n := c.Add("n2")
+	n.Start()
+	token := c.JoinToken("n2", false)
+	answer := func(change func(map[string]any)) func([]byte) []byte {
+		return func(body []byte) []byte {
+			var sent map[string]any
+			must(t, json.Unmarshal(body, &sent))
+			r := first.Post("sys/storage/raft/admit", "", sent)
+			if r.Status != 200 {
+				t.Errorf("the cluster refused what was passed on: %s", r)
+			}
+			var out map[string]any
+			must(t, json.Unmarshal(r.Body, &out))
+			change(out["data"].(map[string]any))
+			b, err := json.Marshal(out)
+			must(t, err)
+			return b
+		}
+	}
+	stranger := &joinProxy{admit: func([]byte) []byte {
+		return []byte(`{"data":{"certificate":"AAAA","roster":"e30="}}`)
+	}}
+	server := httptest.NewServer(stranger)
+	defer server.Close()
+	join := func() apitest.Reply {
+		return n.Do(http.MethodPost, "sys/storage/raft/join", "", object{"leader_api_addr": server.URL, "join_token": token})
+	}
+	wantText(t, wantError(t, join(), 400, "invalid_credentials"), "not of the cluster")
+	// Relay the cluster's real response, but alter the membership in it.
+	stranger.admit = answer(func(data map[string]any) {
+		roster, err := base64.StdEncoding.DecodeString(data["roster"].(string))
+		must(t, err)
+		altered := strings.Replace(string(roster), `"suffrage":"voter"`, `"suffrage":"replica"`, 1)
+		if altered == string(roster) {
+			t.Fatal("nothing was altered")
+		}
+		data["roster"] = base64.StdEncoding.EncodeToString([]byte(altered))
+	})
+	wantText(t, wantError(t, join(), 400, "invalid_credentials"), "not of the cluster")
+	stranger.admit = answer(func(map[string]any) {})
+	wantStatus(t, join(), 200)
+	c.Admitted(n)
+	c.Settle()
+
+	secret, err := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[2])
+	must(t, err)
+	stranger.mu.Lock()
+	defer stranger.mu.Unlock()
+	for what, text := range map[string]string{
+		"the token": token, "its secret": strings.Split(token, ".")[2], "the secret in base64": base64.StdEncoding.EncodeToString(secret), "the secret's bytes": string(secret),
+	} {
+		if strings.Contains(string(stranger.heard), text) {
+			t.Errorf("the proxy saw %s", what)
+		}
+	}
+}
+
+// nodeCSR returns a DER-encoded certificate request (RFC 2986) for a node.
+func nodeCSR(t *testing.T, key *ecdsa.PrivateKey, id string) []byte {
+	t.Helper()
+	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: pkix.Name{CommonName: id}}, key)
+	must(t, err)
+	return csr
+}
+
+// joinProof returns the HMAC over the join request's fields that proves possession of the token.
+func joinProof(t *testing.T, token string, said ...string) []byte {
+	t.Helper()
+	parts := strings.Split(token, ".")
+	secret, err := base64.RawURLEncoding.DecodeString(parts[2])
+	must(t, err)
+	key := sha256.Sum256(append([]byte("signet join token v1\x00"+parts[1]+"\x00"), secret...))
+	m := hmac.New(sha256.New, key[:])
+	for _, p := range append([]string{"signet join request v1", parts[1]}, said...) {
+		m.Write(binary.AppendUvarint(nil, uint64(len(p))))
+		m.Write([]byte(p))
+	}
+	return m.Sum(nil)
+}
+
+// Replaying a used join token neither undoes a demotion nor lets another key take over the node's
+// identity.
+func TestAUsedJoinTokenChangesNothing(t *testing.T) {
+	skipIfShort(t, needsCluster)
+	t.Parallel()
+	c := apitest.NewCluster(t, 1)
+	first, root := c.Nodes[0], c.Nodes[0].Root()
+	n := c.Add("n2")
+	n.Start()
+	token := c.JoinToken("n2", false)
+	wantStatus(t, requestJoin(n, first, token), 200)
+	c.Admitted(n)
+	c.Settle()
+	wantStatus(t, first.Post("sys/storage/raft/demote", root, serverID("n2")), 204)
+
+	file := func(name string) []byte {
+		b, err := os.ReadFile(filepath.Join(n.DataDir(), "raft", name))
+		must(t, err)
+		return b
+	}
+	block, _ := pem.Decode(file("node.key"))
+	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
+	must(t, err)
+	incarnation := strings.TrimSpace(string(file("node-incarnation")))
+	address, _ := member(t, first, "n2")["address"].(string)
+	ask := func(csr, proof []byte) apitest.Reply {
+		return first.Post("sys/storage/raft/admit", "", object{
+			"token_id": strings.Split(token, ".")[1], "proof": proof, "node_id": "n2", "incarnation": incarnation, "csr": csr, "feature_level": 3,
+			"cluster_addr": address, "api_addr": n.URL(),
+		})
+	}
+	proof := func(csr []byte) []byte {
+		return joinProof(t, token, "n2", incarnation, string(csr), address, n.URL(), "\x00\x00\x00\x00\x00\x00\x00\x03")
+	}
+	stranger, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	must(t, err)
+	own, other := nodeCSR(t, key.(*ecdsa.PrivateKey), "n2"), nodeCSR(t, stranger, "n2")
+	wantError(t, ask(other, proof(other)), 400, "invalid_credentials") // has the token but a different key
+	wantError(t, ask(other, proof(own)), 400, "invalid_credentials")   // replays the node's proof
+	wantError(t, ask(own, nil), 400, "invalid_credentials")
+	wantStatus(t, ask(own, proof(own)), 200) // the node itself may retry after a lost response
+	if m := member(t, first, "n2"); m["will_vote"] != false || m["voter"] != false {
+		t.Errorf("a demoted node asked again, and is to vote: %v", m)
+	}
+	wantStatus(t, n.Post("transit/keys/on", root, object{"type": "ed25519"}), 200)
+}
+
+// Unauthenticated join requests produce a bounded number of audit records.
+func TestStrangersWhoAskForAJoinDoNotFillTheLog(t *testing.T) {
+	skipIfShort(t, needsLoad)
+	t.Parallel()
+	n := apitest.New(t)
+	token := "sgj1.abc." + strings.Repeat("A", 43) + "." + strings.Repeat("A", 43)
+	began := time.Now()
+	for i := range 400 {
+		r := n.Post("sys/storage/raft/join", "", object{"leader_api_addr": "https://127.0.0.1:1", "join_token": token})
+		if r.Status == 200 {
+			t.Fatalf("request %d joined: %s", i, r)
+		}
+	}
+	most := 20 + int(11*time.Since(began).Seconds()) // the audit rate limit for unauthenticated clients
+	recs, err := n.Audit()
+	must(t, err)
+	wrote := 0
+	for _, r := range recs {
+		if r.Path == "sys/storage/raft/join" {
+			wrote++
+		}
+	}
+	if wrote == 0 || wrote > most {
+		t.Errorf("400 requests of a stranger wrote %d records, at most %d are expected", wrote, most)
+	}
+}

@@ -1,0 +1,83 @@
+package apitest_test
+
+import (
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/api/apitest"
+)
+
+// A retry of an in-flight revocation waits for the revocation barrier too. It must not return while
+// a partitioned node still accepts the token under its lease.
+func TestARepeatedRevocationWaitsToo(t *testing.T) {
+	skipIfShort(t, needsCluster)
+	t.Parallel()
+	network := apitest.NewNetwork(t)
+	c := apitest.NewCluster(t, 3, apitest.In(network))
+	leader, f, root := c.Leader(), c.Followers(), c.Nodes[0].Root()
+	token := leader.NewToken("default")
+	for _, n := range c.Nodes {
+		wantStatus(t, n.Get("auth/token/lookup-self", token), 200)
+	}
+	revoke := func(n *apitest.Node) (apitest.Reply, error) {
+		return n.Send("POST", "auth/token/revoke", root, object{"token": token}, "Idempotency-Key", "once")
+	}
+	network.Isolate(f[0], leader, f[1])
+	served := f[0].Get("auth/token/lookup-self", token).Status == 200
+	var first sync.WaitGroup
+	first.Go(func() {
+		if r, err := revoke(leader); err != nil || r.Status != 204 {
+			t.Errorf("the first one: %v %s", err, r)
+		}
+	})
+	c.Eventually("the revocation is committed", func() bool { return f[1].Get("auth/token/lookup-self", token).Status == 403 })
+	r, err := revoke(f[1])
+	after := f[0].Get("auth/token/lookup-self", token)
+	if err != nil || r.Status != 204 {
+		t.Errorf("the repeated one: %v %s", err, r)
+	}
+	if after.Status == 200 {
+		t.Error("a repeated revocation returned while a node still accepted the token")
+	}
+	if !served {
+		t.Error("the node that was cut off had no lease to begin with: the test is vacuous")
+	}
+	first.Wait()
+	network.Heal(c.Nodes...)
+	c.Settle()
+}
+
+// Revoking an already revoked token also waits for the revocation barrier. It must not return while
+// any node still accepts the token.
+func TestARevocationThatFindsNothingWaitsToo(t *testing.T) {
+	skipIfShort(t, needsCluster)
+	t.Parallel()
+	net := apitest.NewNetwork(t)
+	c := apitest.NewCluster(t, 3, apitest.In(net))
+	root, leader, cut, other := c.Nodes[0].Root(), c.Leader(), c.Followers()[0], c.Followers()[1]
+	token := leader.NewToken("default")
+	wantStatus(t, cut.Get("auth/token/lookup-self", token), 200)
+	time.Sleep(2300 * time.Millisecond) // let any previous leader's leases expire
+	net.Isolate(cut, c.Nodes...)
+	first := make(chan apitest.Reply, 1)
+	go func() {
+		r, _ := leader.Send("POST", "auth/token/revoke", root, object{"token": token})
+		first <- r
+	}()
+	// Send the second revocation once the first has committed and is waiting at the barrier.
+	for end := time.Now().Add(time.Second); time.Now().Before(end) && other.Get("auth/token/lookup-self", token).Status == 200; {
+		time.Sleep(5 * time.Millisecond)
+	}
+	for _, n := range []*apitest.Node{other, leader} {
+		wantStatus(t, n.Post("auth/token/revoke", root, object{"token": token}), 204)
+		if r := cut.Get("auth/token/lookup-self", token); r.Status == 200 {
+			t.Errorf("%s said that the token is revoked, and %s takes it: %s", n.ID(), cut.ID(), r)
+		}
+	}
+	if r := <-first; r.Status != 204 {
+		t.Errorf("the first revocation: %s", r)
+	}
+	net.Heal(c.Nodes...)
+	c.Settle()
+}
