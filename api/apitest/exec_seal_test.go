@@ -126,6 +126,7 @@ func badWraps(t *testing.T, n *apitest.Node, wrap string) {
 }
 
 func TestSealConfigurationsThatAreRefused(t *testing.T) {
+	skipIfShort(t, needsProcesses)
 	t.Parallel()
 	dir := t.TempDir()
 	must(t, os.Chmod(dir, 0o700)) // regardless of umask

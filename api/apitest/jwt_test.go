@@ -248,6 +248,7 @@ func TestForgedTokensAreNotActive(t *testing.T) {
 }
 
 func TestABatchOfTokensOverTheWire(t *testing.T) {
+	skipIfShort(t, needsLoad)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	newIssuerWithProfile(n, "acme", "ES256", object{"audit_claims": []string{"sub"}})

@@ -391,6 +391,7 @@ func TestTwoWindowsOnOnePath(t *testing.T) {
 // An operator can remove a quota that locks out their own address and token, and can seal and
 // unseal in the meantime. Rate-limited requests are refused before the body is read.
 func TestALockoutCanBeRepaired(t *testing.T) {
+	skipIfShort(t, needsTime)
 	t.Parallel()
 	n := nodeWithKeys(t)
 	for _, per := range []string{"source", "token"} {

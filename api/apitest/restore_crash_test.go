@@ -3,6 +3,7 @@ package apitest_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -79,7 +80,7 @@ func TestAKilledLeaderLeavesAWholeRestoreOrNone(t *testing.T) {
 		c.Unseal(victim)
 		c.Settle()
 		did := generation(c.Leader()) != before
-		if err == nil && !did || err != nil && did && !strings.Contains(fmt.Sprint(err), "may or may not") && !strings.Contains(fmt.Sprint(err), "outcome") {
+		if err == nil && !did || err != nil && did && !errors.Is(err, client.ErrOutcomeUnknown) && !strings.Contains(fmt.Sprint(err), "may or may not") && !strings.Contains(fmt.Sprint(err), "outcome") {
 			t.Errorf("round %d: the restore was done: %t, and the caller was told %v", round, did, err)
 		}
 		t.Logf("round %d: done: %t, told: %v", round, did, err)
@@ -137,6 +138,7 @@ func TestTwoRestoresAtOnce(t *testing.T) {
 
 // A restore has no effect if the client disconnects before the upload completes.
 func TestAClientThatGoesAwayChangesNothing(t *testing.T) {
+	skipIfShort(t, needsLoad)
 	t.Parallel()
 	n := apitest.New(t)
 	fillState(n, 6)

@@ -15,6 +15,7 @@ import (
 // Clients retry unanswered requests with the same idempotency key while the node is killed
 // repeatedly. Every request takes effect exactly once (invariant I2).
 func TestRetriesThroughKillsHaveOneEffect(t *testing.T) {
+	skipIfShort(t, needsProcesses)
 	t.Parallel()
 	rounds := 5
 	if long() {

@@ -248,6 +248,7 @@ func TestStatesThatAreRefused(t *testing.T) {
 // No request that starts after a suspension has returned gets a signature, even under concurrent
 // load (attack 27).
 func TestNothingIsSignedAfterASuspension(t *testing.T) {
+	skipIfShort(t, needsLoad)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
 	n.Must("transit/keys/web", object{"type": "ed25519"})
