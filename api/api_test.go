@@ -114,7 +114,7 @@ func TestOnlyNamedRoutesArePublic(t *testing.T) {
 
 // concrete gives a pattern's variables values.
 func concrete(pattern string) string {
-	return "/v1/" + strings.NewReplacer(mountVar, "transit", keyVar, "k", hashVar, "sha2-256", policyVar, "p", roleVar, "r", "{kind}", "signing-key", "{version}", "1", bytesVar, "16", sourceVar, "platform", issuerVar, "acme", profileVar, "access").Replace(pattern)
+	return "/v1/" + strings.NewReplacer("{mount}", "transit", "{name}", "k", "{hash}", "sha2-256", "{policy}", "p", "{role}", "r", "{kind}", "signing-key", "{version}", "1", "{bytes}", "16", "{source}", "platform", "{issuer}", "acme", "{profile}", "access").Replace(pattern)
 }
 
 // TestEveryRouteNeedsItsToken walks the table without a token and with a bad one.

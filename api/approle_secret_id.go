@@ -7,23 +7,24 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
 )
 
 func createSecretID(rq *request, in *wire.SecretIDRequest) (*wire.SecretIDCreated, error) {
-	return rq.createSecretID(in, nil)
+	return issueSecretID(rq, in, nil)
 }
 
 func createCustomSecretID(rq *request, in *wire.SecretIDRequest) (*wire.SecretIDCreated, error) {
 	custom := kms.SecretIDFrom(in.SecretID.Reveal())
-	return rq.createSecretID(in, &custom)
+	return issueSecretID(rq, in, &custom)
 }
 
-func (rq *request) createSecretID(in *wire.SecretIDRequest, custom *kms.SecretIDText) (*wire.SecretIDCreated, error) {
+func issueSecretID(rq *request, in *wire.SecretIDRequest, custom *kms.SecretIDText) (*wire.SecretIDCreated, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	text, info, err := rq.s.kms.Auth.CreateSecretID(ctx, rq.call, rq.vars.get("role"), auth.SecretIDRequest{
+	text, info, err := rq.s.kms.Auth.CreateSecretID(ctx, rq.call, rq.vars["role"], auth.SecretIDRequest{
 		Custom: custom, Metadata: in.Metadata, CIDRs: in.CIDRList, TokenCIDRs: in.TokenBoundCIDRs,
-		TTL: duration(in.TTL), Uses: given(in.NumUses.Set, in.NumUses.Value),
+		TTL: given(in.TTL.Set, in.TTL.Value), Uses: given(in.NumUses.Set, in.NumUses.Value),
 	})
 	if err != nil {
 		return nil, err
@@ -33,75 +34,70 @@ func (rq *request) createSecretID(in *wire.SecretIDRequest, custom *kms.SecretID
 	}, nil
 }
 
-func listSecretIDs(rq *request, _ *nothing) (*wire.Keys, error) {
-	accessors, err := rq.s.kms.Auth.ListSecretIDs(rq.call, rq.vars.get("role"))
-	return &wire.Keys{Keys: accessors}, err
-}
-
 func lookupSecretID(rq *request, in *wire.SecretIDRef) (any, error) {
-	return rq.lookupSecretID(in, rq.bySecretID)
+	return lookupSecretIDBy(rq, in, bySecretID)
 }
 
 func lookupSecretIDAccessor(rq *request, in *wire.SecretIDRef) (any, error) {
-	return rq.lookupSecretID(in, rq.bySecretIDAccessor)
+	return lookupSecretIDBy(rq, in, bySecretIDAccessor)
 }
 
-// lookupSecretID answers 204 for a secret id that is none of the role's, as Vault
+// lookupSecretIDBy answers 204 for a secret id that is none of the role's, as Vault
 // does.
-func (rq *request) lookupSecretID(in *wire.SecretIDRef, by func(*wire.SecretIDRef) (auth.SecretIDRef, error)) (any, error) {
-	ref, err := by(in)
+func lookupSecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wire.SecretIDRef) (auth.SecretIDRef, error)) (any, error) {
+	ref, err := by(rq, in)
 	if err != nil {
 		return nil, err
 	}
-	info, err := rq.s.kms.Auth.LookupSecretID(rq.call, rq.vars.get("role"), ref)
+	info, err := rq.s.kms.Auth.LookupSecretID(rq.call, rq.vars["role"], ref)
 	if err != nil || info == nil {
 		return nothing{}, err
 	}
 	return &wire.SecretIDData{
 		Accessor: info.Accessor, NumUses: info.Uses, TTL: int64(info.TTL / time.Second), CreationTime: info.Created, ExpirationTime: info.Expires,
-		LastUpdatedTime: info.Updated, Metadata: texts(info.Metadata), CIDRList: list(info.CIDRs), TokenBoundCIDRs: list(info.TokenCIDRs),
+		LastUpdatedTime: info.Updated, Metadata: info.Metadata, CIDRList: info.CIDRs, TokenBoundCIDRs: info.TokenCIDRs,
 	}, nil
 }
 
 func destroySecretID(rq *request, in *wire.SecretIDRef) (nothing, error) {
-	return rq.destroySecretID(in, rq.bySecretID)
+	return destroySecretIDBy(rq, in, bySecretID)
 }
 
 func destroySecretIDAccessor(rq *request, in *wire.SecretIDRef) (nothing, error) {
-	return rq.destroySecretID(in, rq.bySecretIDAccessor)
+	return destroySecretIDBy(rq, in, bySecretIDAccessor)
 }
 
-func (rq *request) destroySecretID(in *wire.SecretIDRef, by func(*wire.SecretIDRef) (auth.SecretIDRef, error)) (nothing, error) {
-	ref, err := by(in)
+func destroySecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wire.SecretIDRef) (auth.SecretIDRef, error)) (nothing, error) {
+	ref, err := by(rq, in)
 	if err != nil {
 		return nothing{}, err
 	}
 	ref.Text = kms.SecretIDFrom(credentialToRevoke(ref.Text.Reveal()))
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.Auth.DestroySecretID(ctx, rq.call, rq.vars.get("role"), ref)
+	return nothing{}, rq.s.kms.Auth.DestroySecretID(ctx, rq.call, rq.vars["role"], ref)
 }
 
 // bySecretID and bySecretIDAccessor each take the one name that their paths have;
 // Vault's clients send that of a DELETE in the query.
-func (rq *request) bySecretID(in *wire.SecretIDRef) (auth.SecretIDRef, error) {
+func bySecretID(rq *request, in *wire.SecretIDRef) (auth.SecretIDRef, error) {
 	text := in.SecretID.Reveal()
 	if text == "" && rq.r.Method == http.MethodDelete {
 		text = rq.r.URL.Query().Get("secret_id")
 	}
 	if text == "" {
-		return auth.SecretIDRef{}, rq.s.kms.Auth.RefuseAppRole(rq.call, refuse(http.StatusBadRequest, wire.BadRequest, "missing secret_id"))
+		return auth.SecretIDRef{}, rq.s.kms.Auth.RefuseAppRole(rq.call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id"))
 	}
 	return auth.SecretIDRef{Text: kms.SecretIDFrom(text)}, nil
 }
 
-func (rq *request) bySecretIDAccessor(in *wire.SecretIDRef) (auth.SecretIDRef, error) {
+func bySecretIDAccessor(rq *request, in *wire.SecretIDRef) (auth.SecretIDRef, error) {
 	accessor := in.Accessor
 	if accessor == "" && rq.r.Method == http.MethodDelete {
 		accessor = rq.r.URL.Query().Get("secret_id_accessor")
 	}
 	if accessor == "" {
-		return auth.SecretIDRef{}, rq.s.kms.Auth.RefuseAppRole(rq.call, refuse(http.StatusBadRequest, wire.BadRequest, "missing secret_id_accessor"))
+		return auth.SecretIDRef{}, rq.s.kms.Auth.RefuseAppRole(rq.call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id_accessor"))
 	}
 	return auth.SecretIDRef{Accessor: accessor}, nil
 }
@@ -115,4 +111,11 @@ func tidySecretIDs(rq *request, _ *nothing) (nothing, error) {
 		rq.call.Warnings = append(rq.call.Warnings, "expired secret ids are removed all the time, by themselves")
 	}
 	return nothing{}, err
+}
+
+func given[T any](set bool, value T) *T {
+	if !set {
+		return nil
+	}
+	return &value
 }

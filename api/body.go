@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/errs"
 )
 
 // Limits on bodies, in bytes.
@@ -70,11 +71,11 @@ func notObject(body []byte) error {
 	text, err := savedtext.Decode(body)
 	switch {
 	case err == nil && len(text) != len(body):
-		return refuse(http.StatusBadRequest, wire.InvalidJSON, "the body is UTF-16: JSON is sent as UTF-8")
+		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is UTF-16: JSON is sent as UTF-8")
 	case err != nil || body[0] == '"' || body[0] == '[' || savedtext.JSONMistake(text) == "":
 		return errNotObject
 	}
-	return refuse(http.StatusBadRequest, wire.InvalidJSON, errNotObject.Error()+": "+savedtext.JSONMistake(text))
+	return errs.New(http.StatusBadRequest, wire.InvalidJSON, errNotObject.Error()+": "+savedtext.JSONMistake(text))
 }
 
 // badBody says which member is wrong and what was wanted, but not what was there:
@@ -82,13 +83,13 @@ func notObject(body []byte) error {
 func badBody(err error, body []byte) error {
 	// Before what is wrong with a field: the decoder may have met that first.
 	if mistake := savedtext.JSONMistake(body); mistake != "" {
-		return refuse(http.StatusBadRequest, wire.InvalidJSON, "the body is not valid JSON: "+mistake)
+		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not valid JSON: "+mistake)
 	}
 	var semantic *json.SemanticError
 	if errors.As(err, &semantic) {
 		where := string(semantic.JSONPointer)
 		if errors.Is(err, json.ErrUnknownName) {
-			return refuse(http.StatusBadRequest, wire.UnknownField, "unknown field "+kms.Quote(where)+"; this path refuses fields that it does not know")
+			return errs.New(http.StatusBadRequest, wire.UnknownField, "unknown field "+kms.Quote(where)+"; this path refuses fields that it does not know")
 		}
 		why := "wrong type"
 		for _, want := range wireErrors {
@@ -96,12 +97,12 @@ func badBody(err error, body []byte) error {
 				why = want.Error()
 			}
 		}
-		return refuse(http.StatusBadRequest, wire.BadRequest, "field "+kms.Quote(where)+": "+why)
+		return errs.New(http.StatusBadRequest, wire.BadRequest, "field "+kms.Quote(where)+": "+why)
 	}
 	if errors.Is(err, jsontext.ErrDuplicateName) {
-		return refuse(http.StatusBadRequest, wire.InvalidJSON, "the body names a field twice: "+savedtext.JSONRepetition(body))
+		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body names a field twice: "+savedtext.JSONRepetition(body))
 	}
-	return refuse(http.StatusBadRequest, wire.InvalidJSON, "the body is not valid JSON")
+	return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not valid JSON")
 }
 
 var wireErrors = []error{

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
 )
 
 type healthAlone struct{}
@@ -15,7 +16,7 @@ func ForHealthAlone(ctx context.Context) context.Context {
 	return context.WithValue(ctx, healthAlone{}, true)
 }
 
-var errCrowded = refuse(http.StatusServiceUnavailable, wire.Overloaded, "too many connections are open, here or from this address: close some, or try again shortly")
+var errCrowded = errs.New(http.StatusServiceUnavailable, wire.Overloaded, "too many connections are open, here or from this address: close some, or try again shortly")
 
 // crowded refuses what is not answered on such a connection, and ends it.
 func (rq *request) crowded() error {

@@ -16,19 +16,19 @@ import (
 )
 
 var (
-	errIndex       = refuse(http.StatusBadRequest, wire.BadRequest, wire.HeaderIndex+" is the decimal number of an earlier answer, once")
-	errConsistency = refuse(http.StatusBadRequest, wire.BadRequest, wire.HeaderConsistency+" knows one value, strict")
+	errIndex       = errs.New(http.StatusBadRequest, wire.BadRequest, wire.HeaderIndex+" is the decimal number of an earlier answer, once")
+	errConsistency = errs.New(http.StatusBadRequest, wire.BadRequest, wire.HeaderConsistency+" knows one value, strict")
 )
 
 // run has a request decided, and decided again where the node that it came to was
 // behind what another one had acknowledged: see kms.Doubted.
-func (s *Server) run(rq *request) {
+func (s *Server) run(rq *request, observe observeFunc) {
 	start, returned := time.Now(), false
 	defer func() {
 		if !returned && rq.outcome == "" { // a panic
 			rq.outcome = wire.Internal
 		}
-		rq.route.observe(time.Since(start), rq.outcome)
+		observe(time.Since(start), rq.outcome)
 	}()
 	defer rq.release()
 	err := rq.readDemand()
@@ -128,13 +128,13 @@ func (rq *request) begin(late bool) (*kms.Call, error) {
 	return rq.s.kms.Core.BeginAt(ctx, rq.origin, d)
 }
 
-// document is a public document of the issuer in the path.
-func (rq *request) document(kind jwt.DocumentKind) (jwt.Document, error) {
+// issuerDocument is a public document of the issuer in the path.
+func issuerDocument(rq *request, kind jwt.DocumentKind) (jwt.Document, error) {
 	call, err := rq.begin(true)
 	if err != nil {
 		return jwt.Document{}, err
 	}
-	d, err := rq.s.kms.JWT.IssuerDocument(call, rq.vars.get("issuer"), kind)
+	d, err := rq.s.kms.JWT.IssuerDocument(call, rq.vars["issuer"], kind)
 	rq.call = call
 	return d, err
 }

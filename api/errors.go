@@ -9,47 +9,29 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-// Error is a refusal of this package, before or around a verb.
-type Error struct {
-	status int
-	code   wire.Code
-	text   string
-}
-
-func (e *Error) Error() string { return e.text }
-
-// Code is the stable code.
-func (e *Error) Code() string { return string(e.code) }
-
-func refuse(status int, code wire.Code, text string) *Error { return &Error{status, code, text} }
-
 // The refusals that need no detail of the request.
 var (
-	errNoRoute     = refuse(http.StatusNotFound, wire.UnsupportedPath, "no handler for route: no such endpoint; the paths begin with /v1/, and not all that Vault has is here")
-	errBadPath     = refuse(http.StatusBadRequest, wire.BadPath, `the path is not canonical: encoded slashes, needless escapes, "." and ".." are refused`)
-	errName        = refuse(http.StatusBadRequest, wire.BadPath, "a name in the path is not one: 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit")
-	errMethod      = refuse(http.StatusMethodNotAllowed, wire.MethodNotAllowed, "the endpoint exists, but not with this method")
-	errNamespace   = refuse(http.StatusBadRequest, wire.NamespaceUnsupported, "there are no namespaces but root")
-	errWrapping    = refuse(http.StatusBadRequest, wire.WrappingUnsupported, "response wrapping is not supported, and a bare secret is not what was asked for")
-	errHost        = refuse(http.StatusForbidden, wire.BadRequest, "a development node answers only to a loopback host name, such as 127.0.0.1 or localhost")
-	errTooLarge    = refuse(http.StatusRequestEntityTooLarge, wire.BodyTooLarge, "the body is too large: 1 MiB without a token, 32 MiB with one")
-	errOverloaded  = refuse(http.StatusServiceUnavailable, wire.Overloaded, "too many large requests at once; try again shortly")
-	errNotObject   = refuse(http.StatusBadRequest, wire.InvalidJSON, "the body is not a JSON object")
-	errTooDeep     = refuse(http.StatusBadRequest, wire.InvalidJSON, "the body is nested too deep")
-	errBodyBroken  = refuse(http.StatusBadRequest, wire.BadRequest, "the body ended early or could not be read")
-	errLimit       = refuse(http.StatusBadRequest, wire.BadRequest, "limit is not a number")
-	errTwoKeys     = refuse(http.StatusBadRequest, wire.BadRequest, "a request has one Idempotency-Key")
-	errBesideBatch = refuse(http.StatusBadRequest, wire.BadRequest, "with batch_input each token is one of its items: what is asked for belongs there")
+	errNoRoute     = errs.New(http.StatusNotFound, wire.UnsupportedPath, "no handler for route: no such endpoint; the paths begin with /v1/, and not all that Vault has is here")
+	errBadPath     = errs.New(http.StatusBadRequest, wire.BadPath, `the path is not canonical: encoded slashes, needless escapes, "." and ".." are refused`)
+	errName        = errs.New(http.StatusBadRequest, wire.BadPath, "a name in the path is not one: 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit")
+	errMethod      = errs.New(http.StatusMethodNotAllowed, wire.MethodNotAllowed, "the endpoint exists, but not with this method")
+	errNamespace   = errs.New(http.StatusBadRequest, wire.NamespaceUnsupported, "there are no namespaces but root")
+	errWrapping    = errs.New(http.StatusBadRequest, wire.WrappingUnsupported, "response wrapping is not supported, and a bare secret is not what was asked for")
+	errHost        = errs.New(http.StatusForbidden, wire.BadRequest, "a development node answers only to a loopback host name, such as 127.0.0.1 or localhost")
+	errTooLarge    = errs.New(http.StatusRequestEntityTooLarge, wire.BodyTooLarge, "the body is too large: 1 MiB without a token, 32 MiB with one")
+	errOverloaded  = errs.New(http.StatusServiceUnavailable, wire.Overloaded, "too many large requests at once; try again shortly")
+	errNotObject   = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not a JSON object")
+	errTooDeep     = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is nested too deep")
+	errBodyBroken  = errs.New(http.StatusBadRequest, wire.BadRequest, "the body ended early or could not be read")
+	errLimit       = errs.New(http.StatusBadRequest, wire.BadRequest, "limit is not a number")
+	errTwoKeys     = errs.New(http.StatusBadRequest, wire.BadRequest, "a request has one Idempotency-Key")
+	errBesideBatch = errs.New(http.StatusBadRequest, wire.BadRequest, "with batch_input each token is one of its items: what is asked for belongs there")
 	errInternalMsg = "internal error"
 )
 
 // answerTo gives the status, code and sentences for an error. An error that is in
 // no table says nothing of itself; the log has it.
 func answerTo(err error) (status int, code wire.Code, texts []string) {
-	var own *Error
-	if errors.As(err, &own) {
-		return own.status, own.code, []string{own.text}
-	}
 	var known *errs.Error
 	if !errors.As(err, &known) {
 		return http.StatusInternalServerError, wire.Internal, []string{errInternalMsg}

@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
@@ -25,11 +26,11 @@ const (
 )
 
 var (
-	errFormType   = refuse(http.StatusUnsupportedMediaType, wire.BadRequest, "the body is a form: Content-Type: application/x-www-form-urlencoded")
-	errFormSyntax = refuse(http.StatusBadRequest, wire.BadRequest, "the body is not a form: name=value pairs in UTF-8 with & between them, escaped as %XX")
-	errFormTwice  = refuse(http.StatusBadRequest, wire.BadRequest, "a parameter is there more than once")
-	errFormLong   = refuse(http.StatusBadRequest, wire.BadRequest, "the form has too many parameters")
-	errBasic      = refuse(http.StatusUnauthorized, wire.InvalidCredentials, "the Authorization header is not HTTP Basic with a role id and a secret id, each form-encoded")
+	errFormType   = errs.New(http.StatusUnsupportedMediaType, wire.BadRequest, "the body is a form: Content-Type: application/x-www-form-urlencoded")
+	errFormSyntax = errs.New(http.StatusBadRequest, wire.BadRequest, "the body is not a form: name=value pairs in UTF-8 with & between them, escaped as %XX")
+	errFormTwice  = errs.New(http.StatusBadRequest, wire.BadRequest, "a parameter is there more than once")
+	errFormLong   = errs.New(http.StatusBadRequest, wire.BadRequest, "the form has too many parameters")
+	errBasic      = errs.New(http.StatusUnauthorized, wire.InvalidCredentials, "the Authorization header is not HTTP Basic with a role id and a secret id, each form-encoded")
 )
 
 // parseForm reads a form strictly: each name once, whole escapes, UTF-8. A parameter
@@ -120,7 +121,7 @@ func (rq *request) jwtForm() jwt.Form {
 // introspectJWT answers RFC 7662.
 func introspectJWT(rq *request) error {
 	form := rq.jwtForm()
-	answer, err := rq.s.kms.JWT.Introspect(rq.call, rq.vars.get("issuer"), form)
+	answer, err := rq.s.kms.JWT.Introspect(rq.call, rq.vars["issuer"], form)
 	if err != nil {
 		return err
 	}
@@ -135,7 +136,7 @@ func revocationJWT(rq *request) error {
 	form.Token = jwtToRevoke(form.Token)
 	ctx, cancel := rq.context()
 	defer cancel()
-	if err := rq.s.kms.JWT.RevokeByClient(ctx, rq.call, rq.vars.get("issuer"), form); err != nil {
+	if err := rq.s.kms.JWT.RevokeByClient(ctx, rq.call, rq.vars["issuer"], form); err != nil {
 		return err
 	}
 	delete(rq.w.Header(), "Content-Type")

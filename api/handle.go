@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // nothing is the request or the response of a route that has none.
@@ -24,7 +26,7 @@ type issued struct{ auth *wire.Auth }
 // handle is the one way from HTTP to a verb: read the body within the route's
 // limit, decode it, call do, write what it says. Every handler is the few lines
 // of its do.
-func handle[Req, Resp any](do func(rq *request, in *Req) (Resp, error)) func(rq *request) error {
+func handle[Req, Resp any](do func(rq *request, in *Req) (Resp, error)) handler {
 	return func(rq *request) error {
 		var in Req
 		rq.warned = nil // of an earlier decision of this request
@@ -122,6 +124,12 @@ func (rq *request) reply(out any) {
 			return
 		}
 		rq.head(http.StatusNoContent)
+	case transit.KeyInfo:
+		if rq.route.own { // withEffect may add fields
+			rq.write(status, rq.enveloped(jsontext.Value(v.AppendJSON(nil))))
+			return
+		}
+		rq.send(status, appendEnvelope(keyAnswer{v}, rq.origin.RequestID, rq.warnings()))
 	case selfWriting:
 		rq.send(status, appendEnvelope(v, rq.origin.RequestID, rq.warnings()))
 	case interface{ bareValue() any }:

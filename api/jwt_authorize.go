@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
@@ -31,12 +32,12 @@ const (
 )
 
 var (
-	errDemandName   = refuse(http.StatusBadRequest, wire.BadRequest, "the query has a parameter that is not one of audience, scope, typ, profile and max_age")
-	errDemandEmpty  = refuse(http.StatusBadRequest, wire.BadRequest, "a parameter of the query is empty: leave out what is not demanded")
-	errDemandTyp    = refuse(http.StatusBadRequest, wire.BadRequest, "typ holds a character that no media type has; in a query + is written %2B")
-	errDemandAge    = refuse(http.StatusBadRequest, wire.BadRequest, "max_age is whole seconds or a duration such as 1h")
-	errDemandTwice  = refuse(http.StatusBadRequest, wire.BadRequest, "the demands are the query here, and X-Signet-Audience is there too: it goes with a path behind the issuer's name")
-	errDemandHeader = refuse(http.StatusBadRequest, wire.BadRequest, "behind the issuer's name the path is the end user's: the gateway has to set the header X-Signet-Audience, and may set X-Signet-Scope and X-Signet-Type, each once")
+	errDemandName   = errs.New(http.StatusBadRequest, wire.BadRequest, "the query has a parameter that is not one of audience, scope, typ, profile and max_age")
+	errDemandEmpty  = errs.New(http.StatusBadRequest, wire.BadRequest, "a parameter of the query is empty: leave out what is not demanded")
+	errDemandTyp    = errs.New(http.StatusBadRequest, wire.BadRequest, "typ holds a character that no media type has; in a query + is written %2B")
+	errDemandAge    = errs.New(http.StatusBadRequest, wire.BadRequest, "max_age is whole seconds or a duration such as 1h")
+	errDemandTwice  = errs.New(http.StatusBadRequest, wire.BadRequest, "the demands are the query here, and X-Signet-Audience is there too: it goes with a path behind the issuer's name")
+	errDemandHeader = errs.New(http.StatusBadRequest, wire.BadRequest, "behind the issuer's name the path is the end user's: the gateway has to set the header X-Signet-Audience, and may set X-Signet-Scope and X-Signet-Type, each once")
 )
 
 // cutGatewayPath cuts what a gateway put behind its path off, and says whether there
@@ -162,7 +163,7 @@ func authorizeJWT(rq *request) error {
 		q.Demand, q.Err = queryDemands(rq.r.URL.RawQuery)
 	}
 	q.Token, q.Presented = bearerOf(rq.r.Header)
-	p, err := rq.s.kms.JWT.Authorize(rq.call, rq.vars.get("issuer"), &q)
+	p, err := rq.s.kms.JWT.Authorize(rq.call, rq.vars["issuer"], &q)
 	if err != nil {
 		return err
 	}
@@ -170,7 +171,7 @@ func authorizeJWT(rq *request) error {
 	delete(h, "Content-Type") // there is no body
 	// A challenge names no check that failed, but for scopes, as RFC 6750, section
 	// 3.1, has it: who is told of scopes has a token that is good.
-	challenge := `Bearer realm="` + rq.vars.get("issuer") + `"` // a name that needs no quoting
+	challenge := `Bearer realm="` + rq.vars["issuer"] + `"` // a name that needs no quoting
 	switch p.Access {
 	case jwt.Granted:
 		setClaims(h, &p)

@@ -16,9 +16,9 @@ func documentRoutes() []*route {
 		return &route{methods: "GET HEAD OPTIONS", pattern: pattern, timeout: quick, auth: public, action: action, doc: doc, serve: serveDocument(mediaType, kind)}
 	}
 	return []*route{
-		at("/issuers/"+issuerVar+"/jwks.json", "jwt/jwks", "The public keys of an issuer.", "application/jwk-set+json", jwt.DocumentJWKS),
-		at("/issuers/"+issuerVar+"/.well-known/openid-configuration", "jwt/discovery", "What a verifier needs to know of an issuer.", "application/json", jwt.DocumentOpenID),
-		at("/.well-known/oauth-authorization-server/issuers/"+issuerVar, "jwt/discovery", "The same, as RFC 8414 has it.", "application/json", jwt.DocumentOAuth),
+		at("/issuers/{issuer}/jwks.json", "jwt/jwks", "The public keys of an issuer.", "application/jwk-set+json", jwt.DocumentJWKS),
+		at("/issuers/{issuer}/.well-known/openid-configuration", "jwt/discovery", "What a verifier needs to know of an issuer.", "application/json", jwt.DocumentOpenID),
+		at("/.well-known/oauth-authorization-server/issuers/{issuer}", "jwt/discovery", "The same, as RFC 8414 has it.", "application/json", jwt.DocumentOAuth),
 	}
 }
 
@@ -39,7 +39,7 @@ func serveDocument(mediaType string, kind jwt.DocumentKind) func(rq *request) er
 			rq.head(http.StatusNoContent)
 			return nil
 		}
-		d, err := rq.document(kind)
+		d, err := issuerDocument(rq, kind)
 		if err != nil {
 			return err
 		}

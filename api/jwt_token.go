@@ -42,7 +42,7 @@ func signJWT(rq *request, in *wire.JWTSignRequest) (any, error) {
 	for i := range in.BatchInput {
 		reqs = append(reqs, requestOf(&in.BatchInput[i].JWTSignInput))
 	}
-	results, err := rq.s.kms.JWT.Sign(rq.call, rq.vars.get("issuer"), rq.vars.get("profile"), reqs, in.Context, batch)
+	results, err := rq.s.kms.JWT.Sign(rq.call, rq.vars["issuer"], rq.vars["profile"], reqs, in.Context, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func verifyJWT(rq *request, in *wire.JWTVerifyRequest) (any, error) {
 	for i := range in.BatchInput {
 		tokens = append(tokens, in.BatchInput[i].Token.Reveal())
 	}
-	results, err := rq.s.kms.JWT.Verify(rq.call, rq.vars.get("issuer"), jwt.Demand{
+	results, err := rq.s.kms.JWT.Verify(rq.call, rq.vars["issuer"], jwt.Demand{
 		Audience: in.Audience, Typ: in.Typ, Profile: in.Profile, Scope: in.Scope, MaxAge: in.MaxAge.Value, SingleUse: in.SingleUse,
 	}, tokens, batch)
 	if err != nil {

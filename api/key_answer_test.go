@@ -2,8 +2,10 @@ package api
 
 import (
 	"bytes"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -46,10 +48,7 @@ func TestAKeyIsWrittenAsTheWireTypeSays(t *testing.T) {
 			for bits := range uint(32) {
 				for _, name := range []string{"web", "a\"b\\c\n\u2028é"} {
 					k := anyKey(typ, versions, bits, name)
-					data, err := keyData(k, nil)
-					if err != nil {
-						t.Fatal(err)
-					}
+					data := keyData(k)
 					if k.Imported && data.ImportedKeyRotates.Value != k.ImportRotation {
 						t.Fatal("the wire type lacks what is compared")
 					}
@@ -102,10 +101,39 @@ func BenchmarkKeyAnswer(b *testing.B) {
 	b.Run("by reflection", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			data, _ := keyData(k, nil)
+			data := keyData(k)
 			if _, err := json.Marshal(&wire.Envelope[any]{Data: data}); err != nil {
 				b.Fatal(err)
 			}
 		}
 	})
+}
+
+// keyData builds the wire type that the hand-written encoding is compared with.
+func keyData(k transit.KeyInfo) *wire.KeyData {
+	d := &wire.KeyData{
+		Name: k.Name, Type: string(k.Type), Keys: make(wire.KeyVersions, len(k.Versions)),
+		LatestVersion: int(k.Latest), DefaultVersion: int(k.SignerNumber()), MinAvailableVersion: int(k.MinAvailable),
+		MinDecryptionVersion: int(k.MinDecryption), MinEncryptionVersion: int(k.MinEncryption),
+		AutoRotatePeriod: k.AutoRotate, DeletionAllowed: k.DeletionAllowed,
+		SupportsEncryption: k.Type.Encrypts(), SupportsDecryption: k.Type.Encrypts(), SupportsSigning: k.Type.Signs(),
+		ImportedKey: k.Imported, KeySize: int(k.KeySize), Issuer: k.Issuer, RotationLeadTime: k.Lead,
+	}
+	if k.Imported {
+		d.ImportedKeyRotates = wire.BoolOf(k.ImportRotation)
+	}
+	for i, v := range k.Versions {
+		out := wire.KeyVersion{CreationTime: time.Unix(0, v.Created).UTC(), KID: v.KID, State: string(v.State)}
+		if k.Type.Asymmetric() {
+			out.Name, out.PublicKey = strings.Replace(string(k.Type), "ecdsa-p", "P-", 1), publicText(string(k.Type), v.Public)
+		}
+		d.Keys[strconv.Itoa(int(v.Number))] = out
+		if said := k.SymmetricState(i); said != "" {
+			if d.VersionStates == nil {
+				d.VersionStates = map[string]string{}
+			}
+			d.VersionStates[strconv.Itoa(int(v.Number))] = said
+		}
+	}
+	return d
 }

@@ -92,8 +92,8 @@ func TestABackupThatIsBrokenOffIsCountedAndNoBug(t *testing.T) {
 		if end := recover(); end != http.ErrAbortHandler || log.Len() != 0 {
 			t.Errorf("it ended with %v: %s", end, &log)
 		}
-		methods, _ := s.router.find(r)
-		wantCounted(t, s, methods.find("GET").action, outcomeAborted)
+		p, _ := s.router.find(r)
+		wantCounted(t, s, p.methods["GET"].action, outcomeAborted)
 	}()
 	s.ServeHTTP(closedWriter{httptest.NewRecorder()}, r)
 }

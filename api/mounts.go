@@ -6,7 +6,6 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/sys"
-	"github.com/signet-kms/signet/kms/transit"
 )
 
 // mountKind is the list that a path below sys/ is about: mounts, auth or audit.
@@ -29,7 +28,7 @@ func mountData(m sys.MountInfo) *wire.Mount {
 }
 
 func readMount(rq *request, _ *nothing) (*wire.Mount, error) {
-	m, err := rq.s.kms.Sys.Mount(rq.call, rq.mountKind(), rq.vars.get("name"))
+	m, err := rq.s.kms.Sys.Mount(rq.call, rq.mountKind(), rq.vars["name"])
 	if err != nil {
 		return nil, err
 	}
@@ -37,15 +36,15 @@ func readMount(rq *request, _ *nothing) (*wire.Mount, error) {
 }
 
 func enableMount(rq *request, _ *wire.MountRequest) (nothing, error) {
-	return nothing{}, rq.s.kms.Sys.Enable(rq.call, rq.mountKind(), rq.vars.get("name"))
+	return nothing{}, rq.s.kms.Sys.Enable(rq.call, rq.mountKind(), rq.vars["name"])
 }
 
 func disableMount(rq *request, _ *nothing) (nothing, error) {
-	return nothing{}, rq.s.kms.Sys.Disable(rq.call, rq.mountKind(), rq.vars.get("name"))
+	return nothing{}, rq.s.kms.Sys.Disable(rq.call, rq.mountKind(), rq.vars["name"])
 }
 
 func readMountTune(rq *request, _ *nothing) (*wire.MountTune, error) {
-	m, err := rq.s.kms.Sys.Mount(rq.call, rq.mountKind(), rq.vars.get("name"))
+	m, err := rq.s.kms.Sys.Mount(rq.call, rq.mountKind(), rq.vars["name"])
 	if err != nil {
 		return nil, err
 	}
@@ -54,21 +53,5 @@ func readMountTune(rq *request, _ *nothing) (*wire.MountTune, error) {
 }
 
 func tuneMount(rq *request, in *wire.MountTuneRequest) (nothing, error) {
-	return nothing{}, rq.s.kms.Sys.Tune(rq.call, rq.mountKind(), rq.vars.get("name"), sys.TuneRequest{
-		Description: given(in.Description.Set, in.Description.Value), TTL: in.DefaultLeaseTTL.Value, MaxTTL: in.MaxLeaseTTL.Value,
-	})
-}
-
-func readKeysConfig(rq *request, _ *nothing) (*wire.KeysConfig, error) {
-	grace, err := rq.s.kms.Transit.KeysConfig(rq.call, rq.vars.get("mount"))
-	return &wire.KeysConfig{DisableUpsert: true, DeletionGracePeriod: int64(grace.Seconds())}, err
-}
-
-func writeKeysConfig(rq *request, in *wire.KeysConfigRequest) (*wire.KeysConfig, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	grace, err := rq.s.kms.Transit.ConfigKeys(ctx, rq.call, rq.vars.get("mount"), transit.KeysConfigRequest{
-		Upsert: in.DisableUpsert.Set && !in.DisableUpsert.Value, Grace: given(in.DeletionGracePeriod.Set, in.DeletionGracePeriod.Value),
-	})
-	return &wire.KeysConfig{DisableUpsert: true, DeletionGracePeriod: int64(grace.Seconds())}, err
+	return nothing{}, rq.s.kms.Sys.Tune(rq.call, rq.mountKind(), rq.vars["name"], *in)
 }

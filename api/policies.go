@@ -6,15 +6,11 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
 )
 
-func listPolicies(rq *request, _ *nothing) (*wire.Keys, error) {
-	names, err := rq.s.kms.Auth.ListPolicies(rq.call)
-	return &wire.Keys{Keys: names}, err
-}
-
 func readPolicy(rq *request, _ *nothing) (*wire.PolicyData, error) {
-	name := rq.vars.get("policy")
+	name := rq.vars["policy"]
 	text, err := rq.s.kms.Auth.ReadPolicy(rq.call, name)
 	return &wire.PolicyData{Name: name, Policy: text}, err
 }
@@ -23,7 +19,7 @@ func writePolicy(rq *request, in *wire.PolicyRequest) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
 	text := policyText(in.Policy.Value)
-	err := rq.s.kms.Auth.WritePolicy(ctx, rq.call, rq.vars.get("policy"), text)
+	err := rq.s.kms.Auth.WritePolicy(ctx, rq.call, rq.vars["policy"], text)
 	if err == nil {
 		auth.WarnOfRules(rq.call, &rq.call.Asides, text, rq.s.router.serves)
 		if escapedRule.MatchString(text) {
@@ -50,15 +46,9 @@ func writePolicyOlder(rq *request, in *wire.OlderPolicyRequest) (nothing, error)
 	case !in.Policy.Set:
 		in.Policy = in.Rules
 	case in.Rules.Set && in.Rules != in.Policy:
-		return nothing{}, refuse(http.StatusBadRequest, wire.BadRequest, "'rules' is the older name of 'policy', and they say different things: send one")
+		return nothing{}, errs.New(http.StatusBadRequest, wire.BadRequest, "'rules' is the older name of 'policy', and they say different things: send one")
 	}
 	return writePolicy(rq, &wire.PolicyRequest{Policy: in.Policy})
-}
-
-func deletePolicy(rq *request, _ *nothing) (nothing, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	return nothing{}, rq.s.kms.Auth.DeletePolicy(ctx, rq.call, rq.vars.get("policy"))
 }
 
 // checkPolicy answers with a PolicyCheckData, or with a PolicyTextData to a text
@@ -108,18 +98,18 @@ func checkPolicy(rq *request, in *wire.PolicyCheckRequest) (any, error) {
 }
 
 func capabilitiesSelf(rq *request, in *wire.CapabilitiesRequest) (wire.Capabilities, error) {
-	return rq.capabilities(auth.TokenRef{Self: true}, in.Path, in.Paths)
+	return capabilitiesOf(rq, auth.TokenRef{Self: true}, in.Path, in.Paths)
 }
 
 func capabilities(rq *request, in *wire.TokenCapabilitiesRequest) (wire.Capabilities, error) {
-	return rq.capabilities(auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, in.Path, in.Paths)
+	return capabilitiesOf(rq, auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, in.Path, in.Paths)
 }
 
 func capabilitiesAccessor(rq *request, in *wire.AccessorCapabilitiesRequest) (wire.Capabilities, error) {
-	return rq.capabilities(byAccessor(in.Accessor.Value), in.Path, in.Paths)
+	return capabilitiesOf(rq, byAccessor(in.Accessor.Value), in.Path, in.Paths)
 }
 
-func (rq *request) capabilities(ref auth.TokenRef, path, paths []string) (wire.Capabilities, error) {
+func capabilitiesOf(rq *request, ref auth.TokenRef, path, paths []string) (wire.Capabilities, error) {
 	paths = append(append([]string(nil), path...), paths...)
 	caps, err := rq.s.kms.Auth.Capabilities(rq.call, ref, paths)
 	if err != nil {

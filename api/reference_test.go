@@ -12,15 +12,17 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/client/wire"
 )
 
-var update = flag.Bool("update", false, "write docs/api.md and docs/errors.md")
+var updateDocs = flag.Bool("update", false, "write docs/api.md and docs/errors.md")
 
 // page compares a generated page with the one in docs, or writes it.
 func page(t *testing.T, name, want string) {
 	t.Helper()
 	path := "../docs/" + name
-	if *update {
+	if *updateDocs {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -47,7 +49,7 @@ func groups() []group {
 			{"POST", "jwt/issuers/acme/profiles/access", `{"audience":["api://orders"]}`},
 			{"POST", "jwt/sign/acme/access", `{"sub":"user:1"}`},
 		}},
-		{"Keys", mountVar + "/", []example{
+		{"Keys", "{mount}/", []example{
 			{"POST", "transit/keys/release", `{"type":"ecdsa-p256"}`},
 			{"POST", "transit/sign/release", `{"input":"aGVsbG8K"}`},
 		}},
@@ -136,7 +138,7 @@ func (s *source) route(out *strings.Builder, r *route, handler string) {
 	table("request", s.members(s.request(handler)))
 	for _, answer := range s.answers(handler) {
 		switch answer {
-		case "keyAnswer":
+		case "KeyInfo", "transit.KeyInfo":
 			answer = "wire.KeyData"
 		case "issued":
 			answer = "wire.Auth" // beside data, as in Vault
@@ -227,13 +229,34 @@ func TestReferenceOfErrors(t *testing.T) {
 			group = c.group
 			fmt.Fprintf(&out, "\n%s\n\n| code | status | |\n|---|---|---|\n", codeLink.ReplaceAllString(group, ""))
 		}
-		// "Name (status): what it means."
-		head, doc, _ := strings.Cut(c.doc, ": ")
-		_, status, found := strings.Cut(strings.TrimSuffix(head, ")"), "(")
-		if !found {
-			status = "400"
+		status, doc := c.documented()
+		if status == "" {
+			i := slices.IndexFunc(src.sentinels, func(e sentinel) bool { return e.code == c.constant })
+			if i < 0 {
+				t.Fatalf("%s has no status, neither in its comment nor in package errs", c.constant)
+			}
+			status = src.sentinels[i].status
 		}
 		fmt.Fprintf(&out, "| `%s` | %s | %s |\n", c.name, status, strings.ReplaceAll(doc, "|", "\\|"))
 	}
 	page(t, "errors.md", out.String())
+}
+
+// Every sentinel of package errs has a published code, and the status documented for that code.
+func TestSentinelsMatchTheirCodes(t *testing.T) {
+	t.Parallel()
+	src := readSource(t)
+	if len(src.sentinels) < 50 {
+		t.Fatalf("found only %d sentinels: has the form of their declarations changed?", len(src.sentinels))
+	}
+	for _, e := range src.sentinels {
+		i := slices.IndexFunc(src.codes, func(c code) bool { return c.constant == e.code })
+		if i < 0 || !slices.Contains(wire.Codes(), wire.Code(src.codes[i].name)) {
+			t.Errorf("errs.%s: %s is not in wire.Codes()", e.name, e.code)
+			continue
+		}
+		if status, _ := src.codes[i].documented(); e.status == "" || status != "" && !strings.Contains(status, e.status) {
+			t.Errorf("errs.%s has status %q, but %s documents %q", e.name, e.status, e.code, status)
+		}
+	}
 }

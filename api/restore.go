@@ -5,10 +5,11 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/snapshot"
 )
 
-var errDryRun = refuse(http.StatusBadRequest, wire.BadRequest, "the query knows dry_run=true and dry_run=false, once, and nothing else")
+var errDryRun = errs.New(http.StatusBadRequest, wire.BadRequest, "the query knows dry_run=true and dry_run=false, once, and nothing else")
 
 // restoreSnapshot restores the backup in the body. force is that of its path.
 func restoreSnapshot(force bool) func(rq *request) error {
@@ -16,7 +17,7 @@ func restoreSnapshot(force bool) func(rq *request) error {
 		// The answer may come long after the request began.
 		control := http.NewResponseController(rq.w)
 		_ = control.SetWriteDeadline(time.Now().Add(rq.route.timeout + streamPatience))
-		out, err := rq.restore(force)
+		out, err := restoreBackup(rq, force)
 		_ = control.SetWriteDeadline(time.Now().Add(streamPatience))
 		if err != nil {
 			rq.leaveBody()
@@ -27,8 +28,8 @@ func restoreSnapshot(force bool) func(rq *request) error {
 	}
 }
 
-func (rq *request) restore(force bool) (*wire.SnapshotRestore, error) {
-	o, wrong := rq.restoreOptions(force)
+func restoreBackup(rq *request, force bool) (*wire.SnapshotRestore, error) {
+	o, wrong := restoreOptions(rq, force)
 	o.Wrong = wrong
 	ctx, cancel := rq.context()
 	defer cancel()
@@ -36,23 +37,14 @@ func (rq *request) restore(force bool) (*wire.SnapshotRestore, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &wire.SnapshotRestore{DryRun: o.DryRun, Generation: r.Generation, SHA256: r.SHA256, Snapshot: *snapshotReport(r.Backup)}
-	names := func(n snapshot.RestoredNames) wire.SnapshotNames {
-		return wire.SnapshotNames{Count: n.Count, Names: n.First}
-	}
-	for _, c := range r.Changes {
-		out.Changes = append(out.Changes, wire.SnapshotChange{
-			What: c.What, Restored: names(c.Restored), Changed: names(c.Changed), Revoked: names(c.Revoked), Withheld: names(c.Withheld),
-		})
-	}
 	if r.Changes == nil {
 		rq.call.Warnings = append(rq.call.Warnings, "the restore was carried out by an earlier attempt; what changed is not known any more")
 	}
-	return out, nil
+	return r, nil
 }
 
 // restoreOptions reads how the backup is to be restored.
-func (rq *request) restoreOptions(force bool) (snapshot.Restore, error) {
+func restoreOptions(rq *request, force bool) (snapshot.Restore, error) {
 	o := snapshot.Restore{Force: force}
 	query := rq.r.URL.Query()
 	if given, ok := query["dry_run"]; ok {
@@ -69,21 +61,9 @@ func (rq *request) restoreOptions(force bool) (snapshot.Restore, error) {
 	case len(keys) > 1:
 		return o, errTwoKeys
 	case len(keys) == 1 && keys[0] == "":
-		return o, refuse(http.StatusBadRequest, wire.BadRequest, "an idempotency key has at least one character")
+		return o, errs.New(http.StatusBadRequest, wire.BadRequest, "an idempotency key has at least one character")
 	case len(keys) == 1:
 		o.IdempotencyKey = keys[0]
 	}
 	return o, nil
-}
-
-func snapshotStatus(rq *request, _ *nothing) (*wire.SnapshotStatus, error) {
-	s, err := rq.s.kms.Snapshot.RestoreStatus(rq.call)
-	if err != nil {
-		return nil, err
-	}
-	out := &wire.SnapshotStatus{Generation: s.Generation}
-	if s.Restoring {
-		out.Restoring = &wire.SnapshotStaging{Pieces: s.Pieces, Of: s.Of, Touched: s.Touched}
-	}
-	return out, nil
 }

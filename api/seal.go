@@ -8,18 +8,10 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-func migrateSeal(rq *request, in *wire.MigrateSealRequest) (*wire.SealMigration, error) {
+func migrateSeal(rq *request, in *wire.MigrateSealRequest) (wire.SealMigration, error) {
 	ctx, cancel := rq.wrappingContext(rq.r.Context())
 	defer cancel()
-	done, err := rq.s.kms.Sealing.MigrateSeal(ctx, rq.call, in.To)
-	if err != nil {
-		return nil, err
-	}
-	out := &wire.SealMigration{Type: done.Type, Revision: done.Revision, Wrappings: []wire.SealWrapping{}}
-	for _, w := range done.Wrapped {
-		out.Wrappings = append(out.Wrappings, wire.SealWrapping{Type: w.Type, Name: w.Name, Version: w.Version})
-	}
-	return out, nil
+	return rq.s.kms.Sealing.MigrateSeal(ctx, rq.call, in.To)
 }
 
 // wrappingContext is the context of a request that wraps the root key: it has the route's
@@ -28,4 +20,11 @@ func (rq *request) wrappingContext(client context.Context) (context.Context, con
 	limit := rq.route.timeout + rq.s.kms.Sealing.MaxWrapTime()
 	_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(limit + writeTimeout)) // without it, the server's own holds
 	return context.WithTimeout(client, limit)
+}
+
+func rotateTerm(rq *request, _ *nothing) (nothing, error) {
+	ctx, cancel := rq.context()
+	defer cancel()
+	_, err := rq.s.kms.Sealing.RotateTerm(ctx, rq.call)
+	return nothing{}, err
 }

@@ -30,8 +30,7 @@ func (t *router) serves(rule string) bool {
 	}
 	below := append(slices.Clone(place), "")
 	known := false
-	for i := range t.patterns {
-		p := &t.patterns[i]
+	for _, p := range t.byRoute {
 		if p.matchesRule(words, glob) {
 			return true
 		}
@@ -53,13 +52,13 @@ func (p *pattern) matchesRule(words []string, glob bool) bool {
 			return begins && word == "" // the listing of what the pattern names
 		}
 		segment := segments[i]
-		if i == 0 && segment == "" {
+		if i == 0 && isVariable(segment) {
 			segment = keyMount
 		}
 		switch {
 		case begins:
-			return segment == "" || strings.HasPrefix(segment, word)
-		case segment != "" && word != "+" && word != segment:
+			return isVariable(segment) || strings.HasPrefix(segment, word)
+		case !isVariable(segment) && word != "+" && word != segment:
 			return false
 		}
 	}

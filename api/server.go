@@ -90,7 +90,7 @@ type request struct {
 	w       http.ResponseWriter
 	r       *http.Request
 	route   *route
-	vars    vars
+	vars    map[string]string // variables of the pattern, by name
 	origin  kms.Origin
 	call    *kms.Call // nil on public routes
 	token   string    // of the headers; for lookup-self, which repeats it
@@ -129,25 +129,25 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		rq.refuse(err)
 		return
 	}
-	methods, vars := s.router.find(r)
-	if methods == nil {
+	pattern, vars := s.router.find(r)
+	if pattern == nil {
 		rq.refuse(errNoRoute)
 		return
 	}
-	route := methods.find(rq.origin.Method)
-	if route == nil {
-		h.Set("Allow", methods.allowed)
+	endpoint, ok := pattern.methods[rq.origin.Method]
+	if !ok {
+		h.Set("Allow", pattern.allowed)
 		rq.refuse(errMethod)
 		return
 	}
-	for i, name := range vars.names {
-		if name != "policy" && !validName(vars.values[i]) {
+	for name, value := range vars {
+		if name != "policy" && !validName(value) { // policy names have their own rules
 			rq.refuse(errName)
 			return
 		}
 	}
-	rq.route, rq.vars = route, vars
-	s.run(rq)
+	rq.route, rq.vars = endpoint.route, vars
+	s.run(rq, endpoint.observe)
 }
 
 // survive turns a bug that panics into a logged error and a broken connection:

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/snapshot"
 )
 
 // streamPatience is how long the other side of a stream may neither take nor send
@@ -100,14 +99,6 @@ func verifySnapshot(rq *request) error {
 		rq.leaveBody()
 		return err
 	}
-	rq.reply(snapshotReport(r))
+	rq.reply(r)
 	return nil
-}
-
-func snapshotReport(r *snapshot.BackupReport) *wire.SnapshotReport {
-	return &wire.SnapshotReport{
-		ClusterID: r.ClusterID, ClusterEpoch: r.ClusterEpoch, Generation: r.Generation, Index: r.Index, Term: r.Term, Time: r.Time.UTC(), Made: r.Made.UTC(), Node: r.Node, Software: r.Software,
-		Shares: r.Shares, Threshold: r.Threshold, ShareGeneration: r.ShareGeneration, SameShares: r.SameShares,
-		Keys: r.Keys, Versions: r.Versions, Tokens: r.Tokens, Policies: r.Policies, Issuers: r.Issuers,
-	}
 }

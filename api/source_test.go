@@ -4,8 +4,10 @@ import (
 	"go/ast"
 	"go/parser"
 	gotoken "go/token"
+	"net/http"
 	"path/filepath"
 	"reflect"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -13,19 +15,24 @@ import (
 // source is what the generated pages take from the code itself: handlers, and the fields
 // and comments of requests and responses.
 type source struct {
-	funcs map[string]*ast.FuncDecl
+	funcs map[string]*ast.FuncDecl // functions of this package, and methods such as "auth.ReadRoleID"
 	types map[string]*ast.TypeSpec // those of package wire with their package
 	codes []code
+
+	sentinels []sentinel // of package errs
 }
 
 // code is an error code with the doc comment of its constant, and that of its group.
-type code struct{ name, group, doc string }
+type code struct{ constant, name, group, doc string }
+
+// sentinel is a declaration such as Sealed = New(http.StatusServiceUnavailable, wire.Sealed, ...).
+type sentinel struct{ name, status, code string }
 
 func readSource(t *testing.T) *source {
 	t.Helper()
 	s := &source{funcs: map[string]*ast.FuncDecl{}, types: map[string]*ast.TypeSpec{}}
-	for _, dir := range []struct{ pattern, prefix string }{{"*.go", ""}, {"../client/wire/*.go", "wire."}} {
-		files, err := filepath.Glob(dir.pattern)
+	for _, pattern := range []string{"*.go", "../client/wire/*.go", "../kms/*/*.go"} {
+		files, err := filepath.Glob(pattern)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,7 +45,7 @@ func readSource(t *testing.T) *source {
 				t.Fatal(err)
 			}
 			for _, d := range f.Decls {
-				s.declare(dir.prefix, d)
+				s.declare(strings.TrimPrefix(f.Name.Name+".", "api."), d)
 			}
 		}
 	}
@@ -48,8 +55,8 @@ func readSource(t *testing.T) *source {
 func (s *source) declare(prefix string, d ast.Decl) {
 	switch d := d.(type) {
 	case *ast.FuncDecl:
-		if prefix == "" {
-			s.funcs[d.Name.Name] = d
+		if d.Recv == nil && prefix == "" || d.Recv != nil && (d.Name.Name == "routes" || exprName(d.Recv.List[0].Type) == "Service") {
+			s.funcs[prefix+d.Name.Name] = d
 		}
 	case *ast.GenDecl:
 		for _, spec := range d.Specs {
@@ -57,10 +64,40 @@ func (s *source) declare(prefix string, d ast.Decl) {
 			case *ast.TypeSpec:
 				s.types[prefix+spec.Name.Name] = spec
 			case *ast.ValueSpec:
-				s.addCode(d, spec)
+				switch prefix {
+				case "wire.":
+					s.addCode(d, spec)
+				case "errs.":
+					s.addSentinel(spec)
+				}
 			}
 		}
 	}
+}
+
+func (s *source) addSentinel(v *ast.ValueSpec) {
+	for i, value := range v.Values {
+		if call, ok := value.(*ast.CallExpr); ok && exprName(call.Fun) == "New" {
+			s.sentinels = append(s.sentinels, sentinel{v.Names[i].Name, statusNumber(exprName(call.Args[0])), exprName(call.Args[1])})
+		}
+	}
+}
+
+// statusNumber returns "404" for "http.StatusNotFound", and "" for an unknown constant.
+func statusNumber(constant string) string {
+	for n := 400; n < 600; n++ {
+		if constant == "http.Status"+strings.ReplaceAll(http.StatusText(n), " ", "") {
+			return strconv.Itoa(n)
+		}
+	}
+	return ""
+}
+
+// documented splits the comment of a code, "Name (status): meaning". The status is optional.
+func (c code) documented() (status, meaning string) {
+	head, meaning, _ := strings.Cut(c.doc, ": ")
+	_, status, _ = strings.Cut(strings.TrimSuffix(head, ")"), "(")
+	return status, meaning
 }
 
 func (s *source) addCode(d *ast.GenDecl, v *ast.ValueSpec) {
@@ -75,7 +112,7 @@ func (s *source) addCode(d *ast.GenDecl, v *ast.ValueSpec) {
 	if doc == "" { // a declaration of one constant
 		doc, group = group, ""
 	}
-	s.codes = append(s.codes, code{strings.Trim(text.Value, `"`), oneLine(group), oneLine(doc)})
+	s.codes = append(s.codes, code{"wire." + v.Names[0].Name, strings.Trim(text.Value, `"`), oneLine(group), oneLine(doc)})
 }
 
 // handlers are the functions behind the table of routes, in its order: "" where a route has
@@ -87,12 +124,13 @@ func (s *source) handlers(t *testing.T) (names []string) {
 		if !ok || row.Type != nil {
 			return true
 		}
-		serve, name := row.Elts[8], ""
-		if call, ok := serve.(*ast.CallExpr); ok && exprName(call.Fun) == "handle" {
+		serve := row.Elts[8]
+		if call, ok := serve.(*ast.CallExpr); ok {
 			serve = call.Args[0]
 		}
-		if id, ok := serve.(*ast.Ident); ok {
-			name = id.Name
+		name := exprName(serve)
+		if parts := strings.Split(name, "."); len(parts) == 3 { // k.Auth.ReadRoleID
+			name = strings.ToLower(parts[1]) + "." + parts[2]
 		}
 		names = append(names, name)
 		return false
@@ -106,6 +144,9 @@ func (s *source) answers(handler string) (out []string) {
 	f := s.funcs[handler]
 	if f == nil || f.Type.Results == nil || len(f.Type.Results.List) != 2 {
 		return nil
+	}
+	if _, names := f.Type.Results.List[0].Type.(*ast.ArrayType); names { // see list
+		return []string{"wire.Keys"}
 	}
 	if name := exprName(f.Type.Results.List[0].Type); name != "any" {
 		return []string{name}
@@ -122,10 +163,10 @@ func (s *source) answers(handler string) (out []string) {
 // request is the type of a handler's request, "" where it takes none.
 func (s *source) request(handler string) string {
 	f := s.funcs[handler]
-	if f == nil || len(f.Type.Params.List) != 2 {
+	if f == nil || len(f.Type.Params.List) < 2 {
 		return ""
 	}
-	if name := exprName(f.Type.Params.List[1].Type); name != "nothing" {
+	if name := exprName(f.Type.Params.List[len(f.Type.Params.List)-1].Type); strings.HasPrefix(name, "wire.") {
 		return name
 	}
 	return ""

@@ -6,6 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/sealing"
 )
 
@@ -18,7 +19,7 @@ func initCluster(rq *request, in *wire.InitRequest) (bare[*wire.InitResponse], e
 	var none bare[*wire.InitResponse]
 	if len(in.PGPKeys) > 0 || len(in.RecoveryPGPKeys) > 0 || in.RootTokenPGPKey != "" ||
 		in.StoredShares.Value != 0 {
-		err := refuse(http.StatusBadRequest, wire.Unsupported, "PGP keys and stored shares are not supported; shares come in clear, once")
+		err := errs.New(http.StatusBadRequest, wire.Unsupported, "PGP keys and stored shares are not supported; shares come in clear, once")
 		rq.s.kms.Core.Reject(rq.origin, nil, err)
 		return none, err
 	}
@@ -29,7 +30,7 @@ func initCluster(rq *request, in *wire.InitRequest) (bare[*wire.InitResponse], e
 	asked := sealing.InitRequest{Shares: int(in.SecretShares.Value), Threshold: int(in.SecretThreshold.Value)}
 	if recovery := (sealing.InitRequest{Shares: int(in.RecoveryShares.Value), Threshold: int(in.RecoveryThreshold.Value), Recovery: true}); recovery.Shares != 0 || recovery.Threshold != 0 {
 		if asked.Shares != 0 || asked.Threshold != 0 {
-			err := refuse(http.StatusBadRequest, wire.BadRequest, "give either secret_shares and secret_threshold, or recovery_shares and recovery_threshold")
+			err := errs.New(http.StatusBadRequest, wire.BadRequest, "give either secret_shares and secret_threshold, or recovery_shares and recovery_threshold")
 			rq.s.kms.Core.Reject(rq.origin, nil, err)
 			return none, err
 		}
@@ -57,10 +58,10 @@ func initCluster(rq *request, in *wire.InitRequest) (bare[*wire.InitResponse], e
 
 func sealStatus(rq *request, _ *nothing) (bare[*wire.SealStatus], error) {
 	rq.s.kms.Core.Count("sys/seal-status")
-	return rq.sealStatus(rq.s.kms.Sealing.SealStatus()), nil
+	return describeSeal(rq, rq.s.kms.Sealing.SealStatus()), nil
 }
 
-func (rq *request) sealStatus(st sealing.SealStatus) bare[*wire.SealStatus] {
+func describeSeal(rq *request, st sealing.SealStatus) bare[*wire.SealStatus] {
 	ttl, warning := rq.s.kms.Sealing.SealTokens()
 	return bare[*wire.SealStatus]{&wire.SealStatus{
 		Type: st.Type, Initialized: st.Initialized, Sealed: st.Sealed, T: st.Threshold, N: st.Shares, Progress: st.Progress,
@@ -72,14 +73,14 @@ func (rq *request) sealStatus(st sealing.SealStatus) bare[*wire.SealStatus] {
 func unseal(rq *request, in *wire.UnsealRequest) (bare[*wire.SealStatus], error) {
 	var none bare[*wire.SealStatus]
 	if in.Migrate.Value {
-		err := refuse(http.StatusBadRequest, wire.Unsupported, "an unseal does not migrate the seal: give the shares without migrate, then call sys/migrate-seal")
+		err := errs.New(http.StatusBadRequest, wire.Unsupported, "an unseal does not migrate the seal: give the shares without migrate, then call sys/migrate-seal")
 		rq.s.kms.Core.Reject(rq.origin, nil, err)
 		return none, err
 	}
 	if in.Reset.Value {
 		st, err := rq.s.kms.Sealing.ResetUnseal(rq.origin, in.Nonce, in.Key.Reveal())
 		if err != nil || in.Key.Reveal() == "" {
-			return rq.sealStatus(st), err
+			return describeSeal(rq, st), err
 		}
 	}
 	ctx, cancel := rq.context()
@@ -88,7 +89,7 @@ func unseal(rq *request, in *wire.UnsealRequest) (bare[*wire.SealStatus], error)
 	if err != nil {
 		return none, err
 	}
-	return rq.sealStatus(st), nil
+	return describeSeal(rq, st), nil
 }
 
 func verifyShare(rq *request, in *wire.VerifyShareRequest) (*wire.VerifyShareData, error) {
@@ -138,11 +139,7 @@ func health(rq *request, _ *nothing) (bare[*wire.Health], error) {
 	return bare[*wire.Health]{out}, nil
 }
 
-func leader(rq *request, _ *nothing) (bare[*wire.Leader], error) {
+func leader(rq *request, _ *nothing) (bare[wire.Leader], error) {
 	rq.s.kms.Core.Count("sys/leader")
-	l := rq.s.kms.Sys.Leader()
-	return bare[*wire.Leader]{&wire.Leader{
-		HAEnabled: true, IsSelf: l.Self, ActiveTime: l.ActiveSince.UTC(), LeaderAddress: l.APIAddress,
-		LeaderClusterAddress: l.ClusterAddress, RaftCommittedIndex: l.Committed, RaftAppliedIndex: l.Applied,
-	}}, nil
+	return bare[wire.Leader]{rq.s.kms.Sys.Leader()}, nil
 }

@@ -7,17 +7,22 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
 )
 
 func createToken(rq *request, in *wire.TokenCreateRequest) (issued, error) {
-	return rq.create(in, "", false)
+	return issueToken(rq, in, "", false)
+}
+
+func createWithRole(rq *request, in *wire.TokenCreateRequest) (issued, error) {
+	return issueToken(rq, in, rq.vars["role"], false)
 }
 
 func createOrphan(rq *request, in *wire.TokenCreateRequest) (issued, error) {
-	return rq.create(in, "", true)
+	return issueToken(rq, in, "", true)
 }
 
-func (rq *request) create(in *wire.TokenCreateRequest, role string, orphan bool) (issued, error) {
+func issueToken(rq *request, in *wire.TokenCreateRequest, role string, orphan bool) (issued, error) {
 	if err := creatable(in); err != nil {
 		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return issued{}, err
@@ -44,7 +49,7 @@ func (rq *request) create(in *wire.TokenCreateRequest, role string, orphan bool)
 // was asked for.
 func creatable(in *wire.TokenCreateRequest) error {
 	unsupported := func(what string) error {
-		return refuse(http.StatusBadRequest, wire.Unsupported, what+" is not supported for tokens")
+		return errs.New(http.StatusBadRequest, wire.Unsupported, what+" is not supported for tokens")
 	}
 	switch {
 	case in.ID.Reveal() != "":
@@ -70,15 +75,15 @@ func authOf(t auth.TokenInfo, token string) *wire.Auth {
 }
 
 func lookupSelf(rq *request, _ *nothing) (*wire.TokenData, error) {
-	return rq.lookup(auth.TokenRef{Self: true}, rq.token)
+	return lookupToken(rq, auth.TokenRef{Self: true}, rq.token)
 }
 
 func lookup(rq *request, in *wire.TokenRequest) (*wire.TokenData, error) {
-	return rq.lookup(auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, in.Token.Reveal())
+	return lookupToken(rq, auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, in.Token.Reveal())
 }
 
 func lookupAccessor(rq *request, in *wire.AccessorRequest) (*wire.TokenData, error) {
-	return rq.lookup(byAccessor(in.Accessor), "")
+	return lookupToken(rq, byAccessor(in.Accessor), "")
 }
 
 // byAccessor never falls back to another way of naming a token: an absent
@@ -90,7 +95,7 @@ func byAccessor(accessor string) auth.TokenRef {
 	return auth.TokenRef{Accessor: accessor}
 }
 
-func (rq *request) lookup(ref auth.TokenRef, token string) (*wire.TokenData, error) {
+func lookupToken(rq *request, ref auth.TokenRef, token string) (*wire.TokenData, error) {
 	t, err := rq.s.kms.Auth.LookupToken(rq.call, ref)
 	if err != nil {
 		return nil, err
@@ -112,18 +117,18 @@ func (rq *request) lookup(ref auth.TokenRef, token string) (*wire.TokenData, err
 }
 
 func renewSelf(rq *request, in *wire.RenewRequest) (issued, error) {
-	return rq.renew(auth.TokenRef{Self: true}, in, rq.token)
+	return renewToken(rq, auth.TokenRef{Self: true}, in, rq.token)
 }
 
 func renew(rq *request, in *wire.RenewRequest) (issued, error) {
-	return rq.renew(auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, in, in.Token.Reveal())
+	return renewToken(rq, auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, in, in.Token.Reveal())
 }
 
 func renewAccessor(rq *request, in *wire.RenewRequest) (issued, error) {
-	return rq.renew(byAccessor(in.Accessor), in, "")
+	return renewToken(rq, byAccessor(in.Accessor), in, "")
 }
 
-func (rq *request) renew(ref auth.TokenRef, in *wire.RenewRequest, token string) (issued, error) {
+func renewToken(rq *request, ref auth.TokenRef, in *wire.RenewRequest, token string) (issued, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
 	t, err := rq.s.kms.Auth.RenewToken(ctx, rq.call, ref, in.Increment.Value)
@@ -134,22 +139,22 @@ func (rq *request) renew(ref auth.TokenRef, in *wire.RenewRequest, token string)
 }
 
 func revokeSelf(rq *request, _ *nothing) (nothing, error) {
-	return rq.revoke(auth.TokenRef{Self: true}, false)
+	return revokeToken(rq, auth.TokenRef{Self: true}, false)
 }
 
 func revoke(rq *request, in *wire.TokenRequest) (nothing, error) {
-	return rq.revoke(auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, false)
+	return revokeToken(rq, auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, false)
 }
 
 func revokeAccessor(rq *request, in *wire.AccessorRequest) (nothing, error) {
-	return rq.revoke(byAccessor(in.Accessor), false)
+	return revokeToken(rq, byAccessor(in.Accessor), false)
 }
 
 func revokeOrphan(rq *request, in *wire.TokenRequest) (nothing, error) {
-	return rq.revoke(auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, true)
+	return revokeToken(rq, auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, true)
 }
 
-func (rq *request) revoke(ref auth.TokenRef, orphan bool) (nothing, error) {
+func revokeToken(rq *request, ref auth.TokenRef, orphan bool) (nothing, error) {
 	ref.Token = kms.TokenFrom(credentialToRevoke(ref.Token.Reveal()))
 	ctx, cancel := rq.context()
 	defer cancel()

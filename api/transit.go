@@ -9,7 +9,7 @@ import (
 )
 
 func (rq *request) key() transit.KeyRef {
-	return transit.KeyRef{Mount: rq.vars.get("mount"), Name: rq.vars.get("name")}
+	return transit.KeyRef{Mount: rq.vars["mount"], Name: rq.vars["name"]}
 }
 
 func fieldOf(b wire.Bytes) transit.Field {

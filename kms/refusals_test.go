@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
-	"github.com/signet-kms/signet/kms/quota"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -28,17 +28,17 @@ func TestRefusalsNameTheValue(t *testing.T) {
 	ctx, root := t.Context(), func() *node.Call { return n.RootCall("any") }
 	second := func(_ any, err error) error { return err }
 	third := func(_, _ any, err error) error { return err }
-	set := func(r jwt.IssuerRequest) error { return second(n.JWT.WriteIssuer(ctx, root(), "acme", r)) }
-	role := func(c auth.AppRoleChange) error { return n.Auth.WriteAppRole(ctx, root(), "r", c) }
-	if err := role(auth.AppRoleChange{SecretUses: number(3), SecretTTL: span(time.Minute)}); err != nil {
+	set := func(r wire.IssuerRequest) error { return second(n.JWT.WriteIssuer(ctx, root(), "acme", r)) }
+	role := func(c wire.AppRoleRequest) error { return n.Auth.WriteAppRole(ctx, root(), "r", c) }
+	if err := role(wire.AppRoleRequest{SecretIDNumUses: wire.IntOf(3), SecretIDTTL: wire.DurationOf(time.Minute)}); err != nil {
 		t.Fatal(err)
 	}
 	secretID := func(q auth.SecretIDRequest) error { return third(n.Auth.CreateSecretID(ctx, root(), "r", q)) }
-	tokenRole := func(c auth.TokenRoleChange) error { return n.Auth.WriteTokenRole(ctx, root(), "r", c) }
+	tokenRole := func(c wire.TokenRoleRequest) error { return n.Auth.WriteTokenRole(ctx, root(), "r", c) }
 	token := func(r auth.TokenRequest) error { return third(n.Auth.CreateToken(ctx, root(), r)) }
-	limit := func(q quota.Quota) error {
+	limit := func(q kmstest.Quota) error {
 		q.Name = "q"
-		return n.Quota.Write(ctx, root(), q)
+		return n.WriteQuota(q)
 	}
 	for want, err := range map[string]error{
 		`allows: "api://other"`:                                 sign(func(r *jwt.JWTRequest) { r.Audience = []string{"api://orders", "api://other"} }),
@@ -49,30 +49,30 @@ func TestRefusalsNameTheValue(t *testing.T) {
 		"whole seconds, not 1.5s":                               sign(func(r *jwt.JWTRequest) { r.TTL = span(1500 * time.Millisecond) }),
 		"whole seconds, not 250ms":                              sign(func(r *jwt.JWTRequest) { r.NotBefore = 250 * time.Millisecond }),
 		"seconds from now, not 1m0s":                            sign(func(r *jwt.JWTRequest) { r.NotBefore = time.Minute }),
-		"'leeway' is 0 to 60 s, not 2m0s":                       set(jwt.IssuerRequest{Leeway: span(2 * time.Minute)}),
-		"whole seconds and not negative, not 1":                 set(jwt.IssuerRequest{Leeway: span(time.Millisecond)}),
-		"'jwks_max_age' is 1 s to 24 h, not 0s":                 set(jwt.IssuerRequest{MaxAge: span(0)}),
-		"600 s, not 1m0s":                                       set(jwt.IssuerRequest{Lead: span(time.Minute)}),
-		"90 days, not 2400h":                                    set(jwt.IssuerRequest{Lead: span(2400 * time.Hour)}),
-		"900 s, not 10m0s":                                      set(jwt.IssuerRequest{Period: span(10 * time.Minute)}),
-		"10 years, not 876000h":                                 set(jwt.IssuerRequest{Period: span(876000 * time.Hour)}),
-		"token_ttl is between 0 and 876000h, not -1s":           role(auth.AppRoleChange{TTL: span(-time.Second)}),
-		"token_num_uses is between 0, which is no limit":        role(auth.AppRoleChange{Uses: number(-2)}),
-		"is more than":                                          role(auth.AppRoleChange{TTL: span(time.Hour), MaxTTL: span(time.Minute)}),
-		"token_period is at most 768h0m0s, not 800h":            role(auth.AppRoleChange{Period: span(800 * time.Hour)}),
+		"'leeway' is 0 to 60 s, not 2m0s":                       set(wire.IssuerRequest{Leeway: wire.DurationOf(2 * time.Minute)}),
+		"whole seconds and not negative, not 1":                 set(wire.IssuerRequest{Leeway: wire.DurationOf(time.Millisecond)}),
+		"'jwks_max_age' is 1 s to 24 h, not 0s":                 set(wire.IssuerRequest{JWKSMaxAge: wire.DurationOf(0)}),
+		"600 s, not 1m0s":                                       set(wire.IssuerRequest{Rotation: wire.IssuerRotation{LeadTime: wire.DurationOf(time.Minute)}}),
+		"90 days, not 2400h":                                    set(wire.IssuerRequest{Rotation: wire.IssuerRotation{LeadTime: wire.DurationOf(2400 * time.Hour)}}),
+		"900 s, not 10m0s":                                      set(wire.IssuerRequest{Rotation: wire.IssuerRotation{Period: wire.DurationOf(10 * time.Minute)}}),
+		"10 years, not 876000h":                                 set(wire.IssuerRequest{Rotation: wire.IssuerRotation{Period: wire.DurationOf(876000 * time.Hour)}}),
+		"token_ttl is between 0 and 876000h, not -1s":           role(wire.AppRoleRequest{TokenTTL: wire.DurationOf(-time.Second)}),
+		"token_num_uses is between 0, which is no limit":        role(wire.AppRoleRequest{TokenNumUses: wire.IntOf(-2)}),
+		"is more than":                                          role(wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Hour), TokenMaxTTL: wire.DurationOf(time.Minute)}),
+		"token_period is at most 768h0m0s, not 800h":            role(wire.AppRoleRequest{TokenPeriod: wire.DurationOf(800 * time.Hour)}),
 		"secret_id_num_uses, 3; 0 is no limit, and 4 was asked": secretID(auth.SecretIDRequest{Uses: number(4)}),
 		"secret_id_ttl, 1m0s; 0 does not end, and 2m0s was":     secretID(auth.SecretIDRequest{TTL: span(2 * time.Minute)}),
 		"876000h, not -3s":                                      secretID(auth.SecretIDRequest{TTL: span(-3 * time.Second)}),
 		"2147483648, not -4":                                    secretID(auth.SecretIDRequest{Uses: number(-4)}),
-		"token_period is between 0 and 876000h, not -5s":        tokenRole(auth.TokenRoleChange{Period: span(-5 * time.Second)}),
-		"not -6":                      tokenRole(auth.TokenRoleChange{Uses: number(-6)}),
+		"token_period is between 0 and 876000h, not -5s":        tokenRole(wire.TokenRoleRequest{TokenPeriod: wire.DurationOf(-5 * time.Second)}),
+		"not -6":                      tokenRole(wire.TokenRoleRequest{TokenNumUses: wire.IntOf(-6)}),
 		"not 4294967296":              token(auth.TokenRequest{Uses: 1 << 32}),
 		"not 876001h":                 token(auth.TokenRequest{ExplicitMax: 876001 * time.Hour}),
 		"not -7s, 0s and 0s":          token(auth.TokenRequest{TTL: -7 * time.Second}),
-		"at most 100 years, not 5m0s": second(n.Transit.CreateKey(ctx, root(), transit.KeyRef{Mount: "transit", Name: "k"}, transit.CreateKeyRequest{AutoRotate: 5 * time.Minute})),
-		"not 2e+15":                   limit(quota.Quota{Rate: 2e15, Interval: time.Second}),
-		"1 ms to 24 h, not 48h":       limit(quota.Quota{Rate: 1, Interval: 48 * time.Hour}),
-		"0 to 24 h, not 25h":          limit(quota.Quota{Rate: 1, Interval: time.Second, Block: 25 * time.Hour}),
+		"at most 100 years, not 5m0s": second(n.Transit.CreateKey(ctx, root(), transit.KeyRef{Mount: "transit", Name: "k"}, wire.KeyCreateRequest{AutoRotatePeriod: wire.DurationOf(5 * time.Minute)})),
+		"not 2e+15":                   limit(kmstest.Quota{Rate: 2e15, Interval: time.Second}),
+		"1 ms to 24 h, not 48h":       limit(kmstest.Quota{Rate: 1, Interval: 48 * time.Hour}),
+		"0 to 24 h, not 25h":          limit(kmstest.Quota{Rate: 1, Interval: time.Second, Block: 25 * time.Hour}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want one that says %s", err, want)

@@ -4,29 +4,15 @@ import (
 	"context"
 	"maps"
 	"strings"
+	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 )
-
-// Application is a machine that asks, with the names of the roles through which it
-// logs in. Its times are unix nanoseconds.
-type Application struct {
-	state.Application
-	Roles []string
-}
-
-// ApplicationChange sets what is not nil of an application; a new one has the zero
-// value of the rest.
-type ApplicationChange struct {
-	Owner       *string
-	Description *string
-	Policies    []string          // of its tokens, beside those of the role of each login
-	Metadata    map[string]string // replaces all that there was
-}
 
 // Limits of what is said about an application.
 const (
@@ -40,7 +26,7 @@ const (
 // for one that exists. Errors: errs.BadRequest.
 //
 // Whoever may write an application and log in as it has every policy but root.
-func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name string, change ApplicationChange) error {
+func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name string, req wire.ApplicationRequest) error {
 	const operation = "identity/applications/write"
 	unlock, err := s.node.LockToWrite(ctx, c, operation, "identity/applications/"+name, policy.Update, policy.Create)
 	if err != nil {
@@ -57,11 +43,11 @@ func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name strin
 		if old != nil {
 			next = *old
 		}
-		if err := change.apply(&next); err != nil {
+		if err := applyApplication(&req, &next); err != nil {
 			return nil, err
 		}
 		a.Record.Fields["application_policies"] = strings.Join(next.Policies, ", ")
-		if change.Policies != nil {
+		if req.Policies != nil {
 			warnOfPolicies(c, &c.Warnings, next.Policies)
 		}
 		return &state.PutApplication{Application: next, Basis: state.BasedOn(old)}, nil
@@ -81,20 +67,20 @@ func writing(c *node.Call, exists bool) policy.Capability {
 	return policy.Update
 }
 
-func (r *ApplicationChange) apply(a *state.Application) error {
+func applyApplication(r *wire.ApplicationRequest, a *state.Application) error {
 	for _, text := range []struct {
 		field string
-		from  *string
+		from  wire.String
 		to    *string
 		most  int
 	}{{"owner", r.Owner, &a.Owner, maxOwner}, {"description", r.Description, &a.Description, maxDescription}} {
-		if text.from == nil {
+		if !text.from.Set {
 			continue
 		}
-		if err := checkText(text.field, *text.from, text.most); err != nil {
+		if err := checkText(text.field, text.from.Value, text.most); err != nil {
 			return err
 		}
-		*text.to = *text.from
+		*text.to = text.from.Value
 	}
 	if r.Policies != nil {
 		policies, err := loginPolicies("policies", r.Policies)
@@ -163,8 +149,8 @@ func loginPolicies(field string, names []string) ([]string, error) {
 // its credentials, from the next request on, until UnblockApplication. One that is
 // blocked already gets the new reason. It needs update. Errors: errs.NotFound,
 // errs.BadRequest without a reason.
-func (s *Service) BlockApplication(ctx context.Context, c *node.Call, name, reason string) error {
-	return s.setBlocked(ctx, c, "identity/applications/block", &state.SetApplicationState{Name: name, Blocked: true, Reason: reason})
+func (s *Service) BlockApplication(ctx context.Context, c *node.Call, name string, req wire.BlockRequest) error {
+	return s.setBlocked(ctx, c, "identity/applications/block", &state.SetApplicationState{Name: name, Blocked: true, Reason: req.Reason})
 }
 
 // UnblockApplication ends a block: tokens that did not expire meanwhile are good
@@ -195,17 +181,31 @@ func (s *Service) setBlocked(ctx context.Context, c *node.Call, operation string
 }
 
 // ReadApplication describes an application. It needs read. Errors: errs.NotFound.
-func (s *Service) ReadApplication(c *node.Call, name string) (Application, error) {
-	var out Application
+func (s *Service) ReadApplication(c *node.Call, name string) (wire.ApplicationData, error) {
+	var out wire.ApplicationData
 	err := s.node.Read(c, node.Verb{Operation: "identity/applications/read", Need: policy.Read}, func(*gate.Admission) error {
 		a := c.View.Application(name)
 		if a == nil {
 			return errs.NotFound
 		}
-		out = Application{*a, c.View.AppRolesOf(name)}
+		out = wire.ApplicationData{
+			Name: a.Name, State: a.State(), Owner: a.Owner, Description: a.Description,
+			Policies: a.Policies, Metadata: a.Metadata, Roles: c.View.AppRolesOf(name), Reason: a.Reason,
+			Created: time.Unix(0, a.Created).UTC(), Updated: time.Unix(0, a.Updated).UTC(),
+			Activated: optionalTime(a.Activated), Blocked: optionalTime(a.Blocked),
+		}
 		return nil
 	})
 	return out, err
+}
+
+// optionalTime converts Unix nanoseconds to UTC, and 0 to nil.
+func optionalTime(nanos int64) *time.Time {
+	if nanos == 0 {
+		return nil
+	}
+	at := time.Unix(0, nanos).UTC()
+	return &at
 }
 
 // ListApplications returns the names of the applications, sorted; errs.NotFound if

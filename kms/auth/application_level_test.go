@@ -3,6 +3,7 @@ package auth_test
 import (
 	"testing"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 )
@@ -11,7 +12,7 @@ func TestDeletingAnApplicationDuringAnUpgradeWarnsOfItsJWTs(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	for level, want := range map[uint64]int{1: 1, 2: 0} {
-		n.Application("web", auth.ApplicationChange{})
+		n.Application("web", wire.ApplicationRequest{})
 		c := n.RootCall("identity/applications/web")
 		at := *c.View.State
 		at.Membership.Level = level

@@ -1,8 +1,10 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -10,21 +12,32 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// AppRole says what a login gives that shows its role id, and a secret id of it.
-// Its lifetimes are in seconds.
-type AppRole struct{ state.AppRole }
+// ReadAppRole describes a role. It needs read. Error: errs.NotFound.
+func (s *Service) ReadAppRole(c *node.Call, name string) (wire.AppRoleData, error) {
+	r, err := s.readAppRole(c, name)
+	return wire.AppRoleData{
+		Application: r.Application, BindSecretID: !r.NoSecretID, SecretIDBoundCIDRs: r.SecretCIDRs, SecretIDNumUses: r.SecretUses, SecretIDTTL: r.SecretTTL,
+		TokenTTL: r.TTL, TokenMaxTTL: r.MaxTTL, TokenPolicies: r.Policies, Policies: r.Policies, TokenBoundCIDRs: r.TokenCIDRs,
+		TokenExplicitMaxTTL: r.ExplicitMax, TokenNoDefaultPolicy: r.NoDefault, TokenNumUses: r.Uses, TokenPeriod: r.Period, Period: r.Period,
+		TokenType: cmp.Or(r.TokenType, "default"),
+	}, err
+}
 
-// ReadAppRole describes a role, its role id included. It needs read. errs.NotFound if
-// there is none.
-func (s *Service) ReadAppRole(c *node.Call, name string) (AppRole, error) {
-	var role AppRole
+// ReadRoleID returns a role's id. It needs read. Error: errs.NotFound.
+func (s *Service) ReadRoleID(c *node.Call, name string) (wire.RoleIDData, error) {
+	r, err := s.readAppRole(c, name)
+	return wire.RoleIDData{RoleID: r.RoleID}, err
+}
+
+func (s *Service) readAppRole(c *node.Call, name string) (state.AppRole, error) {
+	var role state.AppRole
 	err := s.node.Read(c, node.Verb{Operation: "auth/approle/role/read", Need: policy.Read}, func(a *gate.Admission) error {
 		a.Record.Fields = map[string]string{"role": name}
 		r := c.View.AppRole(name)
 		if r == nil {
 			return errs.NotFound
 		}
-		role = AppRole{*r}
+		role = *r
 		return nil
 	})
 	return role, err

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 )
@@ -19,11 +20,11 @@ func TestASecretIDOfOnesOwnRoleKeepsItsMetadata(t *testing.T) {
 	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/admin"), "admin", `path "auth/*" { capabilities = ["update", "sudo"] }`); err != nil {
 		t.Fatal(err)
 	}
-	maker, admin := auth.AppRoleChange{Policies: []string{"maker"}}, auth.AppRoleChange{Policies: []string{"admin"}}
-	n.Application("shop", auth.ApplicationChange{})
-	maker.Application = kmstest.Ptr("shop")
+	maker, admin := wire.AppRoleRequest{TokenPolicies: []string{"maker"}}, wire.AppRoleRequest{TokenPolicies: []string{"admin"}}
+	n.Application("shop", wire.ApplicationRequest{})
+	maker.Application = wire.StringOf("shop")
 	ids := map[string]string{"shop": n.Role("shop", maker), "shop2": n.Role("shop2", maker)}
-	maker.Application = nil
+	maker.Application = wire.String{}
 	for _, name := range []string{"alone", "other"} {
 		ids[name] = n.Role(name, maker)
 	}

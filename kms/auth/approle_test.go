@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
@@ -20,16 +21,15 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/quota"
 	"github.com/signet-kms/signet/kms/state"
 )
 
 func TestLoginGivesWhatRoleAndApplicationSay(t *testing.T) {
 	n := kmstest.NewNode(t)
-	n.Application("web", auth.ApplicationChange{Policies: []string{"App", "both"}})
-	id := n.Role("role", auth.AppRoleChange{
-		Application: kmstest.Ptr("web"), Policies: []string{"role", "BOTH"}, TTL: kmstest.Ptr(time.Hour), MaxTTL: kmstest.Ptr(2 * time.Hour), Uses: kmstest.Ptr(int64(7)),
-		TokenCIDRs: []string{"127.0.0.0/8"}, ExplicitMax: kmstest.Ptr(3 * time.Hour),
+	n.Application("web", wire.ApplicationRequest{Policies: []string{"App", "both"}})
+	id := n.Role("role", wire.AppRoleRequest{
+		Application: wire.StringOf("web"), TokenPolicies: []string{"role", "BOTH"}, TokenTTL: wire.DurationOf(time.Hour), TokenMaxTTL: wire.DurationOf(2 * time.Hour), TokenNumUses: wire.IntOf(7),
+		TokenBoundCIDRs: []string{"127.0.0.0/8"}, TokenExplicitMaxTTL: wire.DurationOf(3 * time.Hour),
 	})
 	secret, _ := n.SecretID("role", auth.SecretIDRequest{Metadata: map[string]string{"k": "v", "role_name": "another"}, TokenCIDRs: []string{"127.0.0.1"}})
 	if n.Core.Replica.View().Application("web").State() != state.ApplicationRegistered {
@@ -54,7 +54,7 @@ func TestLoginGivesWhatRoleAndApplicationSay(t *testing.T) {
 	if c := n.Call(token, "GET", "x"); c.Caller.Application != "web" {
 		t.Error("the application is lost at a restart")
 	}
-	_ = n.Role("bare", auth.AppRoleChange{NoDefault: kmstest.Ptr(true), BindSecretID: kmstest.Ptr(false), SecretCIDRs: []string{"127.0.0.1"}})
+	_ = n.Role("bare", wire.AppRoleRequest{TokenNoDefaultPolicy: wire.BoolOf(true), BindSecretID: wire.BoolOf(false), SecretIDBoundCIDRs: []string{"127.0.0.1"}})
 	_, info, err = n.Login(n.Core.Replica.View().AppRole("bare").RoleID, "")
 	if err != nil || len(info.Policies) != 0 || info.Application != "" || info.Left != auth.DefaultTTL {
 		t.Errorf("%+v, %v", info, err)
@@ -65,11 +65,11 @@ func TestLoginGivesWhatRoleAndApplicationSay(t *testing.T) {
 // state: attack 52, and 18 for what is cut short.
 func TestRefusedLoginsLookTheSame(t *testing.T) {
 	n := kmstest.NewNode(t)
-	id := n.Role("role", auth.AppRoleChange{})
-	other := n.Role("other", auth.AppRoleChange{})
-	away := n.Role("away", auth.AppRoleChange{SecretCIDRs: []string{"192.0.2.0/24"}})
-	open := n.Role("open", auth.AppRoleChange{BindSecretID: kmstest.Ptr(false), SecretCIDRs: []string{"192.0.2.0/24"}})
-	narrowed := n.Role("narrowed", auth.AppRoleChange{})
+	id := n.Role("role", wire.AppRoleRequest{})
+	other := n.Role("other", wire.AppRoleRequest{})
+	away := n.Role("away", wire.AppRoleRequest{SecretIDBoundCIDRs: []string{"192.0.2.0/24"}})
+	open := n.Role("open", wire.AppRoleRequest{BindSecretID: wire.BoolOf(false), SecretIDBoundCIDRs: []string{"192.0.2.0/24"}})
+	narrowed := n.Role("narrowed", wire.AppRoleRequest{})
 	secret, _ := n.SecretID("role", auth.SecretIDRequest{})
 	custom := credential.SecretIDFrom("0123456789abcdef")
 	n.SecretID("role", auth.SecretIDRequest{Custom: &custom})
@@ -78,7 +78,7 @@ func TestRefusedLoginsLookTheSame(t *testing.T) {
 	spent, _ := n.SecretID("role", auth.SecretIDRequest{Uses: kmstest.Ptr(int64(1))})
 	destroyed, info := n.SecretID("role", auth.SecretIDRequest{})
 	wide, _ := n.SecretID("narrowed", auth.SecretIDRequest{TokenCIDRs: []string{"192.0.2.0/24"}})
-	_ = n.Role("narrowed", auth.AppRoleChange{TokenCIDRs: []string{"192.0.2.1"}})
+	_ = n.Role("narrowed", wire.AppRoleRequest{TokenBoundCIDRs: []string{"192.0.2.1"}})
 	if _, _, err := n.Login(id, spent); err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func TestRefusedLoginsLookTheSame(t *testing.T) {
 // how far a stranger got.
 func TestAnUnknownRoleIDIsAsMuchWork(t *testing.T) {
 	n := kmstest.NewNode(t)
-	id := n.Role("role", auth.AppRoleChange{})
+	id := n.Role("role", wire.AppRoleRequest{})
 	secret := credential.NewSecretID(n.Core.Replica.View().Cluster.TokenKey).Reveal()
 	steps := func(id string) float64 {
 		c := n.Stranger("127.0.0.1")
@@ -153,8 +153,8 @@ func TestAnUnknownRoleIDIsAsMuchWork(t *testing.T) {
 
 func TestNUsesAreNLogins(t *testing.T) {
 	n := kmstest.NewNode(t)
-	n.Application("web", auth.ApplicationChange{})
-	id := n.Role("role", auth.AppRoleChange{Application: kmstest.Ptr("web"), SecretUses: kmstest.Ptr(int64(5))})
+	n.Application("web", wire.ApplicationRequest{})
+	id := n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web"), SecretIDNumUses: wire.IntOf(5)})
 	secret, info := n.SecretID("role", auth.SecretIDRequest{})
 	if info.Uses != 5 {
 		t.Fatalf("%+v", info)
@@ -201,15 +201,15 @@ func TestNUsesAreNLogins(t *testing.T) {
 // nothing, and says that it may be tried again.
 func TestALoginWhileItsRoleIsNarrowed(t *testing.T) {
 	n := kmstest.NewNode(t)
-	n.Application("web", auth.ApplicationChange{Policies: []string{"app"}})
-	id := n.Role("role", auth.AppRoleChange{Application: kmstest.Ptr("web"), Policies: []string{"a", "b"}, SecretUses: kmstest.Ptr(int64(2))})
+	n.Application("web", wire.ApplicationRequest{Policies: []string{"app"}})
+	id := n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web"), TokenPolicies: []string{"a", "b"}, SecretIDNumUses: wire.IntOf(2)})
 	secret, info := n.SecretID("role", auth.SecretIDRequest{})
 	for name, narrow := range map[string]func(){
-		"policies":  func() { n.Role("role", auth.AppRoleChange{Policies: []string{"a"}}) },
-		"addresses": func() { n.Role("role", auth.AppRoleChange{TokenCIDRs: []string{"127.0.0.0/8"}}) },
-		"lifetime":  func() { n.Role("role", auth.AppRoleChange{TTL: kmstest.Ptr(time.Minute)}) },
+		"policies":  func() { n.Role("role", wire.AppRoleRequest{TokenPolicies: []string{"a"}}) },
+		"addresses": func() { n.Role("role", wire.AppRoleRequest{TokenBoundCIDRs: []string{"127.0.0.0/8"}}) },
+		"lifetime":  func() { n.Role("role", wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Minute)}) },
 		"application": func() {
-			n.Application("web", auth.ApplicationChange{Policies: []string{}})
+			n.Application("web", wire.ApplicationRequest{Policies: []string{}})
 		},
 	} {
 		early := n.Stranger("127.0.0.1")
@@ -232,7 +232,7 @@ func TestALoginWhileItsRoleIsNarrowed(t *testing.T) {
 // not guessed: the log says unknown.
 func TestALoginThatWasNotRecordedDoesNothing(t *testing.T) {
 	n := kmstest.NewNode(t)
-	id := n.Role("role", auth.AppRoleChange{})
+	id := n.Role("role", wire.AppRoleRequest{})
 	secret, _ := n.SecretID("role", auth.SecretIDRequest{Uses: kmstest.Ptr(int64(2))})
 	c := n.Stranger("127.0.0.1")
 	if err := n.Core.Audit.Close(); err != nil {
@@ -253,13 +253,13 @@ func TestALoginThatWasNotRecordedDoesNothing(t *testing.T) {
 
 func TestBlockedApplication(t *testing.T) {
 	n := kmstest.NewNode(t)
-	n.Application("web", auth.ApplicationChange{Policies: []string{"maker"}})
-	n.Application("neighbour", auth.ApplicationChange{})
+	n.Application("web", wire.ApplicationRequest{Policies: []string{"maker"}})
+	n.Application("neighbour", wire.ApplicationRequest{})
 	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/maker"), "maker", `path "auth/token/create*" { capabilities = ["update", "sudo"] }`); err != nil {
 		t.Fatal(err)
 	}
-	id := n.Role("role", auth.AppRoleChange{Application: kmstest.Ptr("web")})
-	other := n.Role("other", auth.AppRoleChange{Application: kmstest.Ptr("neighbour")})
+	id := n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web")})
+	other := n.Role("other", wire.AppRoleRequest{Application: wire.StringOf("neighbour")})
 	secret, _ := n.SecretID("role", auth.SecretIDRequest{Uses: kmstest.Ptr(int64(9))})
 	otherSecret, _ := n.SecretID("other", auth.SecretIDRequest{})
 	token, _, err := n.Login(id, secret)
@@ -328,15 +328,15 @@ func TestApplicationVerbs(t *testing.T) {
 	if _, err := list(); !errors.Is(err, errs.NotFound) {
 		t.Fatal(err)
 	}
-	n.Application("web", auth.ApplicationChange{Owner: kmstest.Ptr("team"), Description: kmstest.Ptr("d"), Policies: []string{"b", "A"}, Metadata: map[string]string{"tenant": "acme"}})
-	n.Application("web", auth.ApplicationChange{Description: kmstest.Ptr("")})
-	n.Role("r2", auth.AppRoleChange{Application: kmstest.Ptr("web")})
-	n.Role("r1", auth.AppRoleChange{Application: kmstest.Ptr("web")})
+	n.Application("web", wire.ApplicationRequest{Owner: wire.StringOf("team"), Description: wire.StringOf("d"), Policies: []string{"b", "A"}, Metadata: map[string]string{"tenant": "acme"}})
+	n.Application("web", wire.ApplicationRequest{Description: wire.StringOf("")})
+	n.Role("r2", wire.AppRoleRequest{Application: wire.StringOf("web")})
+	n.Role("r1", wire.AppRoleRequest{Application: wire.StringOf("web")})
 	a, err := n.Auth.ReadApplication(n.Call(n.Root, "GET", "identity/applications/web"), "web")
 	if err != nil || a.Owner != "team" || a.Description != "" || fmt.Sprint(a.Policies) != "[a b]" || a.Metadata["tenant"] != "acme" || fmt.Sprint(a.Roles) != "[r1 r2]" {
 		t.Fatalf("%+v, %v", a, err)
 	}
-	n.Application("web", auth.ApplicationChange{Metadata: map[string]string{}, Policies: []string{}})
+	n.Application("web", wire.ApplicationRequest{Metadata: map[string]string{}, Policies: []string{}})
 	if a := n.Core.Replica.View().Application("web"); len(a.Metadata)+len(a.Policies) != 0 || a.Owner != "team" {
 		t.Errorf("%+v", a)
 	}
@@ -345,10 +345,10 @@ func TestApplicationVerbs(t *testing.T) {
 		many[fmt.Sprint(i)] = ""
 	}
 	secret := credential.NewSecretID(n.Core.Replica.View().Cluster.TokenKey).Reveal()
-	for what, change := range map[string]auth.ApplicationChange{
+	for what, change := range map[string]wire.ApplicationRequest{
 		"root": {Policies: []string{"root"}}, "root in disguise": {Policies: []string{" ROOT\t"}}, "no policy's name": {Policies: []string{"a b"}},
-		"long owner": {Owner: kmstest.Ptr(strings.Repeat("x", auth.MaxOwner+1))}, "long description": {Description: kmstest.Ptr(strings.Repeat("x", auth.MaxDescription+1))},
-		"secret owner": {Owner: kmstest.Ptr(n.Root)}, "secret metadata": {Metadata: map[string]string{"a": secret}}, "secret policy": {Policies: []string{secret}},
+		"long owner": {Owner: wire.StringOf(strings.Repeat("x", auth.MaxOwner+1))}, "long description": {Description: wire.StringOf(strings.Repeat("x", auth.MaxDescription+1))},
+		"secret owner": {Owner: wire.StringOf(n.Root)}, "secret metadata": {Metadata: map[string]string{"a": secret}}, "secret policy": {Policies: []string{secret}},
 		"metadata that no template can name": {Metadata: map[string]string{"a b": "c"}}, "metadata without a name": {Metadata: map[string]string{"": "c"}},
 		"much metadata": {Metadata: map[string]string{"a": strings.Repeat("x", auth.MaxMetaBytes)}}, "many metadata": {Metadata: many},
 	} {
@@ -356,17 +356,17 @@ func TestApplicationVerbs(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	if err := n.Auth.WriteApplication(t.Context(), n.RootCall("identity/applications/x"), secret, auth.ApplicationChange{}); !errors.Is(err, errs.BadRequest) {
+	if err := n.Auth.WriteApplication(t.Context(), n.RootCall("identity/applications/x"), secret, wire.ApplicationRequest{}); !errors.Is(err, errs.BadRequest) {
 		t.Errorf("a secret as a name: %v", err)
 	}
 	if err := n.Auth.UnblockApplication(t.Context(), n.RootCall("x"), "web"); !errors.Is(err, errs.BadTransition) {
 		t.Error(err)
 	}
-	if err := n.Auth.BlockApplication(t.Context(), n.RootCall("x"), "none", "r"); !errors.Is(err, errs.NotFound) {
+	if err := n.Auth.BlockApplication(t.Context(), n.RootCall("x"), "none", wire.BlockRequest{Reason: "r"}); !errors.Is(err, errs.NotFound) {
 		t.Error(err)
 	}
 	for _, reason := range []string{"", " ", strings.Repeat("x", auth.MaxReason+1), secret} {
-		if err := n.Auth.BlockApplication(t.Context(), n.RootCall("x"), "web", reason); !errors.Is(err, errs.BadRequest) {
+		if err := n.Auth.BlockApplication(t.Context(), n.RootCall("x"), "web", wire.BlockRequest{Reason: reason}); !errors.Is(err, errs.BadRequest) {
 			t.Errorf("reason %q: %v", reason, err)
 		}
 	}
@@ -396,7 +396,7 @@ func TestApplicationVerbs(t *testing.T) {
 	if err := n.Core.Authenticate(c, token); !errors.Is(err, errs.InvalidToken) {
 		t.Errorf("a token outlived its application: %v", err)
 	}
-	n.Application("web", auth.ApplicationChange{})
+	n.Application("web", wire.ApplicationRequest{})
 	if c, _ := n.Core.Begin(node.Origin{Remote: "127.0.0.1"}); !errors.Is(n.Core.Authenticate(c, token), errs.InvalidToken) {
 		t.Error("a new application of the name found it alive")
 	}
@@ -404,16 +404,16 @@ func TestApplicationVerbs(t *testing.T) {
 
 func TestRolesAreChecked(t *testing.T) {
 	n := kmstest.NewNode(t)
-	n.Application("web", auth.ApplicationChange{})
-	id := n.Role("role", auth.AppRoleChange{})
-	n.Role("other", auth.AppRoleChange{RoleID: kmstest.Ptr("chosen")})
-	for what, change := range map[string]auth.AppRoleChange{
-		"root": {Policies: []string{"root"}}, "root in disguise": {Policies: []string{"ROOT "}}, "no name": {Policies: []string{""}},
-		"no application": {Application: kmstest.Ptr("none")}, "a taken role id": {RoleID: kmstest.Ptr("chosen")}, "an empty role id": {RoleID: kmstest.Ptr("")}, "a role id with a space": {RoleID: kmstest.Ptr("a b")},
-		"a long role id": {RoleID: kmstest.Ptr(strings.Repeat("x", credential.MaxRoleID+1))}, "a secret role id": {RoleID: kmstest.Ptr(n.Root)},
-		"no address": {SecretCIDRs: []string{"x"}}, "IPv4 in IPv6": {TokenCIDRs: []string{"::ffff:10.0.0.1"}}, "no constraint": {BindSecretID: kmstest.Ptr(false)},
-		"negative uses": {SecretUses: kmstest.Ptr(int64(-1))}, "many uses": {Uses: kmstest.Ptr(int64(auth.MaxUses + 1))}, "negative ttl": {TTL: kmstest.Ptr(-time.Second)}, "long ttl": {SecretTTL: kmstest.Ptr(auth.MaxExplicit + time.Second)},
-		"ttl over max": {TTL: kmstest.Ptr(2 * time.Hour), MaxTTL: kmstest.Ptr(time.Hour)}, "long period": {Period: kmstest.Ptr(auth.MaxTTL + time.Second)},
+	n.Application("web", wire.ApplicationRequest{})
+	id := n.Role("role", wire.AppRoleRequest{})
+	n.Role("other", wire.AppRoleRequest{RoleID: wire.StringOf("chosen")})
+	for what, change := range map[string]wire.AppRoleRequest{
+		"root": {TokenPolicies: []string{"root"}}, "root in disguise": {TokenPolicies: []string{"ROOT "}}, "no name": {TokenPolicies: []string{""}},
+		"no application": {Application: wire.StringOf("none")}, "a taken role id": {RoleID: wire.StringOf("chosen")}, "an empty role id": {RoleID: wire.StringOf("")}, "a role id with a space": {RoleID: wire.StringOf("a b")},
+		"a long role id": {RoleID: wire.StringOf(strings.Repeat("x", credential.MaxRoleID+1))}, "a secret role id": {RoleID: wire.StringOf(n.Root)},
+		"no address": {SecretIDBoundCIDRs: []string{"x"}}, "IPv4 in IPv6": {TokenBoundCIDRs: []string{"::ffff:10.0.0.1"}}, "no constraint": {BindSecretID: wire.BoolOf(false)},
+		"negative uses": {SecretIDNumUses: wire.IntOf(-1)}, "many uses": {TokenNumUses: wire.Int{Value: auth.MaxUses + 1, Set: true}}, "negative ttl": {TokenTTL: wire.DurationOf(-time.Second)}, "long ttl": {SecretIDTTL: wire.DurationOf(auth.MaxExplicit + time.Second)},
+		"ttl over max": {TokenTTL: wire.DurationOf(2 * time.Hour), TokenMaxTTL: wire.DurationOf(time.Hour)}, "long period": {TokenPeriod: wire.DurationOf(auth.MaxTTL + time.Second)},
 	} {
 		if err := n.WriteRole("role", change); !errors.Is(err, errs.BadRequest) {
 			t.Errorf("%s: %v", what, err)
@@ -422,28 +422,29 @@ func TestRolesAreChecked(t *testing.T) {
 	if got := n.Core.Replica.View().AppRole("role"); got.RoleID != id || got.Policies != nil {
 		t.Errorf("a refusal changed the role: %+v", got)
 	}
-	set := func(role string, change auth.AppRoleChange) error {
-		return n.Auth.SetAppRole(t.Context(), n.RootCall(kmstest.RoleAt+role+"/x"), role, change)
+	set := func(role, setting string, change wire.AppRoleRequest) error {
+		return n.Auth.SetAppRoleSetting(t.Context(), n.RootCall(kmstest.RoleAt+role+"/x"), role, setting, change)
 	}
-	clear := func(role string, change auth.AppRoleChange) error {
-		return n.Auth.ClearAppRole(t.Context(), n.Call(n.Root, "DELETE", kmstest.RoleAt+role+"/x"), role, change)
+	clear := func(role, setting string) error {
+		return n.Auth.ClearAppRoleSetting(t.Context(), n.Call(n.Root, "DELETE", kmstest.RoleAt+role+"/x"), role, setting)
 	}
-	if err := set("none", auth.AppRoleChange{}); !errors.Is(err, errs.NotFound) {
+	if err := set("none", "token_ttl", wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Hour)}); !errors.Is(err, errs.NotFound) {
 		t.Error(err)
 	}
-	if err := clear("none", auth.AppRoleChange{}); err != nil || n.Core.Replica.View().AppRole("none") != nil {
+	if err := clear("none", "token_ttl"); err != nil || n.Core.Replica.View().AppRole("none") != nil {
 		t.Error(err)
 	}
-	if err := set("role", auth.AppRoleChange{TTL: kmstest.Ptr(time.Hour), SecretCIDRs: []string{"127.0.0.1"}}); err != nil || n.Core.Replica.View().AppRole("role").TTL != 3600 {
+	n.Succeeds(set("role", "secret_id_bound_cidrs", wire.AppRoleRequest{SecretIDBoundCIDRs: []string{"127.0.0.1"}}))
+	if err := set("role", "token_ttl", wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Hour)}); err != nil || n.Core.Replica.View().AppRole("role").TTL != 3600 {
 		t.Error(err)
 	}
-	if err := clear("role", auth.AppRoleChange{TTL: kmstest.Ptr(time.Duration(0))}); err != nil || n.Core.Replica.View().AppRole("role").TTL != 0 {
+	if err := clear("role", "token_ttl"); err != nil || n.Core.Replica.View().AppRole("role").TTL != 0 {
 		t.Error(err)
 	}
-	if err := set("role", auth.AppRoleChange{BindSecretID: kmstest.Ptr(false)}); err != nil {
+	if err := set("role", "bind_secret_id", wire.AppRoleRequest{BindSecretID: wire.BoolOf(false)}); err != nil {
 		t.Error(err)
 	}
-	if err := clear("role", auth.AppRoleChange{SecretCIDRs: []string{}}); !errors.Is(err, errs.BadRequest) {
+	if err := clear("role", "secret_id_bound_cidrs"); !errors.Is(err, errs.BadRequest) {
 		t.Errorf("a role that everybody may use: %v", err)
 	}
 	if _, _, err := n.Auth.CreateSecretID(t.Context(), n.RootCall("x"), "role", auth.SecretIDRequest{}); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "bind_secret_id") {
@@ -453,8 +454,8 @@ func TestRolesAreChecked(t *testing.T) {
 
 func TestSecretIDsKeepWithinTheirRole(t *testing.T) {
 	n := kmstest.NewNode(t)
-	n.Role("role", auth.AppRoleChange{SecretUses: kmstest.Ptr(int64(3)), SecretTTL: kmstest.Ptr(time.Hour), SecretCIDRs: []string{"10.0.0.0/8", "::1"}, TokenCIDRs: []string{"10.1.0.0/16"}})
-	n.Role("free", auth.AppRoleChange{})
+	n.Role("role", wire.AppRoleRequest{SecretIDNumUses: wire.IntOf(3), SecretIDTTL: wire.DurationOf(time.Hour), SecretIDBoundCIDRs: []string{"10.0.0.0/8", "::1"}, TokenBoundCIDRs: []string{"10.1.0.0/16"}})
+	n.Role("free", wire.AppRoleRequest{})
 	custom := func(text string) *credential.SecretIDText { return kmstest.Ptr(credential.SecretIDFrom(text)) }
 	for what, req := range map[string]auth.SecretIDRequest{
 		"more uses": {Uses: kmstest.Ptr(int64(4))}, "no limit": {Uses: kmstest.Ptr(int64(0))}, "negative": {Uses: kmstest.Ptr(int64(-1))},
@@ -493,8 +494,8 @@ func TestSecretIDsKeepWithinTheirRole(t *testing.T) {
 // An accessor leads to a secret id of its own role alone: attack 50.
 func TestSecretIDsOfAnotherRoleAreOutOfReach(t *testing.T) {
 	n := kmstest.NewNode(t)
-	n.Role("mine", auth.AppRoleChange{})
-	id := n.Role("theirs", auth.AppRoleChange{})
+	n.Role("mine", wire.AppRoleRequest{})
+	id := n.Role("theirs", wire.AppRoleRequest{})
 	secret, info := n.SecretID("theirs", auth.SecretIDRequest{})
 	for what, ref := range map[string]auth.SecretIDRef{"by itself": {Text: credential.SecretIDFrom(secret)}, "by its accessor": {Accessor: info.Accessor}} {
 		if found, err := n.Auth.LookupSecretID(n.RootCall("x"), "mine", ref); found != nil || err != nil && !errors.Is(err, errs.NotFound) {
@@ -533,7 +534,7 @@ func TestSecretIDsOfAnotherRoleAreOutOfReach(t *testing.T) {
 // not without the role: attack 55.
 func TestRenewalOfALogin(t *testing.T) {
 	n := kmstest.NewNode(t)
-	id := n.Role("role", auth.AppRoleChange{TTL: kmstest.Ptr(time.Hour), MaxTTL: kmstest.Ptr(2 * time.Hour)})
+	id := n.Role("role", wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Hour), TokenMaxTTL: wire.DurationOf(2 * time.Hour)})
 	secret, _ := n.SecretID("role", auth.SecretIDRequest{})
 	token, _, err := n.Login(id, secret)
 	if err != nil {
@@ -552,12 +553,12 @@ func TestRenewalOfALogin(t *testing.T) {
 	within(info, err, time.Hour, time.Hour)
 	info, err = renew(50 * time.Hour)
 	within(info, err, 2*time.Hour, 2*time.Hour)
-	n.Role("role", auth.AppRoleChange{TTL: kmstest.Ptr(time.Minute), MaxTTL: kmstest.Ptr(30 * time.Minute)})
+	n.Role("role", wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Minute), TokenMaxTTL: wire.DurationOf(30 * time.Minute)})
 	info, err = renew(50 * time.Hour)
 	within(info, err, 30*time.Minute, 30*time.Minute)
 	info, err = renew(0)
 	within(info, err, time.Minute, time.Minute)
-	n.Role("role", auth.AppRoleChange{Period: kmstest.Ptr(10 * time.Minute)})
+	n.Role("role", wire.AppRoleRequest{TokenPeriod: wire.DurationOf(10 * time.Minute)})
 	info, err = renew(0)
 	within(info, err, 10*time.Minute, 10*time.Minute)
 	if err := n.Auth.DeleteAppRole(t.Context(), n.Call(n.Root, "DELETE", kmstest.RoleAt+"role"), "role"); err != nil {
@@ -567,8 +568,8 @@ func TestRenewalOfALogin(t *testing.T) {
 		t.Errorf("without its role: %v", err)
 	}
 	// A role of the name with another application is another role.
-	n.Application("web", auth.ApplicationChange{})
-	n.Role("role", auth.AppRoleChange{Application: kmstest.Ptr("web")})
+	n.Application("web", wire.ApplicationRequest{})
+	n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web")})
 	if _, err := renew(0); !errors.Is(err, errs.TokenNotRenewable) {
 		t.Errorf("with another's role: %v", err)
 	}
@@ -584,11 +585,11 @@ func TestRenewalOfALogin(t *testing.T) {
 
 func TestAuthenticateApplication(t *testing.T) {
 	n := kmstest.NewNode(t)
-	n.Application("web", auth.ApplicationChange{Policies: []string{"signer"}})
+	n.Application("web", wire.ApplicationRequest{Policies: []string{"signer"}})
 	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("x"), "signer", `path "jwt/introspect/*" { capabilities = ["update"] }`); err != nil {
 		t.Fatal(err)
 	}
-	id := n.Role("role", auth.AppRoleChange{Application: kmstest.Ptr("web"), Policies: []string{"more"}})
+	id := n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web"), TokenPolicies: []string{"more"}})
 	unlimited, info := n.SecretID("role", auth.SecretIDRequest{})
 	limited, limitedInfo := n.SecretID("role", auth.SecretIDRequest{Uses: kmstest.Ptr(int64(2))})
 	before := n.Core.Replica.View().Index
@@ -641,18 +642,18 @@ func TestAuthenticateApplication(t *testing.T) {
 
 func TestQuotasByApplication(t *testing.T) {
 	n := kmstest.NewNode(t)
-	n.WantQuota(quota.Quota{Name: "app", PerApplication: true, Path: "transit", Rate: 2, Interval: time.Hour})
-	n.WantQuota(quota.Quota{Name: "logins", PerApplication: true, Path: "auth/approle/login", Rate: 3, Interval: time.Hour})
-	if q, err := n.Quota.Read(n.RootCall("x"), "app"); err != nil || !q.PerApplication || q.PerToken {
+	n.WantQuota(kmstest.Quota{Name: "app", Per: wire.QuotaPerApplication, Path: "transit", Rate: 2, Interval: time.Hour})
+	n.WantQuota(kmstest.Quota{Name: "logins", Per: wire.QuotaPerApplication, Path: "auth/approle/login", Rate: 3, Interval: time.Hour})
+	if q, err := n.Quota.Read(n.RootCall("x"), "app"); err != nil || q.Per != wire.QuotaPerApplication {
 		t.Fatalf("%+v, %v", q, err)
 	}
-	if err := n.WriteQuota(quota.Quota{Name: "both", PerApplication: true, PerToken: true, Rate: 1, Interval: time.Hour}); !errors.Is(err, errs.BadRequest) {
+	if err := n.WriteQuota(kmstest.Quota{Name: "both", Per: "token,application", Rate: 1, Interval: time.Hour}); !errors.Is(err, errs.BadRequest) {
 		t.Error(err)
 	}
 	secrets, ids, tokens := map[string]string{}, map[string]string{}, map[string][]string{}
 	for _, app := range []string{"a", "b"} {
-		n.Application(app, auth.ApplicationChange{})
-		ids[app] = n.Role(app, auth.AppRoleChange{Application: kmstest.Ptr(app)})
+		n.Application(app, wire.ApplicationRequest{})
+		ids[app] = n.Role(app, wire.AppRoleRequest{Application: wire.StringOf(app)})
 		secrets[app], _ = n.SecretID(app, auth.SecretIDRequest{})
 		for range 2 {
 			token, _, err := n.Login(ids[app], secrets[app])
@@ -680,7 +681,7 @@ func TestQuotasByApplication(t *testing.T) {
 		}
 	}
 	// What the limit by application refuses does not use up the one by token.
-	n.WantQuota(quota.Quota{Name: "token", PerToken: true, Path: "transit", Rate: 1, Interval: time.Hour})
+	n.WantQuota(kmstest.Quota{Name: "token", Per: wire.QuotaPerToken, Path: "transit", Rate: 1, Interval: time.Hour})
 	for range 3 {
 		if err := ask(tokens["a"][0]); !errors.Is(err, errs.RateLimited) {
 			t.Fatal(err)
@@ -728,8 +729,8 @@ func TestQuotasByApplication(t *testing.T) {
 // The bounds on records of strangers hold for logins.
 func TestRefusedLoginsAreBoundedInTheLog(t *testing.T) {
 	n := kmstest.NewNode(t)
-	n.Application("web", auth.ApplicationChange{})
-	id := n.Role("role", auth.AppRoleChange{Application: kmstest.Ptr("web")})
+	n.Application("web", wire.ApplicationRequest{})
+	id := n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web")})
 	secret, _ := n.SecretID("role", auth.SecretIDRequest{})
 	token, _, err := n.Login(id, secret)
 	if err != nil {
@@ -758,8 +759,8 @@ func TestRefusedLoginsAreBoundedInTheLog(t *testing.T) {
 
 func TestLoginIsRecordedBeforeAndAfter(t *testing.T) {
 	n := kmstest.NewNode(t)
-	n.Application("web", auth.ApplicationChange{})
-	id := n.Role("role", auth.AppRoleChange{Application: kmstest.Ptr("web")})
+	n.Application("web", wire.ApplicationRequest{})
+	id := n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web")})
 	secret, info := n.SecretID("role", auth.SecretIDRequest{Uses: kmstest.Ptr(int64(2))})
 	c := n.Stranger("127.0.0.1")
 	token, made, err := n.Auth.LoginAppRole(t.Context(), c, id, secret)

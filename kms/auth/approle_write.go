@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
@@ -16,41 +17,26 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// AppRoleChange sets what is not nil of a role. A new role has the zero value of the
-// rest, a random role id, and wants secret ids.
-type AppRoleChange struct {
-	RoleID       *string
-	Application  *string // "": none
-	BindSecretID *bool
-	SecretCIDRs  []string // addresses and prefixes
-	SecretUses   *int64
-	SecretTTL    *time.Duration
-	Policies     []string
-	NoDefault    *bool
-	TTL          *time.Duration
-	MaxTTL       *time.Duration
-	ExplicitMax  *time.Duration
-	Period       *time.Duration
-	Uses         *int64
-	TokenCIDRs   []string
-	TokenType    *string // see setTokenType
-}
-
 // WriteAppRole makes a role or changes it. Secret ids and tokens that it gave stay
 // as they are, but the address and lifetime limits of the role hold for later logins
 // and renewals. It needs create for a new role and update for one that exists.
 //
 // Whoever may write a role and make secret ids of it gives itself every policy but
 // root, and passes for any application.
-func (s *Service) WriteAppRole(ctx context.Context, c *node.Call, name string, change AppRoleChange) error {
+func (s *Service) WriteAppRole(ctx context.Context, c *node.Call, name string, req wire.AppRoleRequest) error {
 	const operation = "auth/approle/role/write"
+	if err := checkAppRoleSupported(&req); err != nil {
+		s.node.Reject(c.Origin, c, err)
+		return err
+	}
+	resolveOlderNames(c, &req)
 	unlock, err := s.node.LockToWrite(ctx, c, operation, "auth/approle/role/"+name, policy.Update, policy.Create)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 	old := c.View.AppRole(name)
-	return s.putAppRole(ctx, c, node.Verb{Operation: operation, Need: writing(c, old != nil)}, name, old, change, func() (*state.AppRole, error) {
+	return s.putAppRole(ctx, c, node.Verb{Operation: operation, Need: writing(c, old != nil)}, name, old, req, func() (*state.AppRole, error) {
 		if gate.LooksSecret(name) {
 			return nil, errSecretName
 		}
@@ -58,34 +44,20 @@ func (s *Service) WriteAppRole(ctx context.Context, c *node.Call, name string, c
 	})
 }
 
-// SetAppRole changes a role that exists, through the path of one of its settings. It
-// needs update. errs.NotFound if there is none.
-func (s *Service) SetAppRole(ctx context.Context, c *node.Call, name string, change AppRoleChange) error {
-	v := node.Verb{Operation: "auth/approle/role/set", Need: policy.Update}
-	return s.changeAppRole(ctx, c, v, name, change, noRole(name))
-}
-
-// ClearAppRole gives settings of a role that change sets their defaults again. A
-// role that does not exist is no error. It needs delete.
-func (s *Service) ClearAppRole(ctx context.Context, c *node.Call, name string, change AppRoleChange) error {
-	v := node.Verb{Operation: "auth/approle/role/clear", Need: policy.Delete}
-	return s.changeAppRole(ctx, c, v, name, change, nil)
-}
-
 // changeAppRole changes a role that exists. Error: missing if there is none, which may be
 // nil.
-func (s *Service) changeAppRole(ctx context.Context, c *node.Call, v node.Verb, name string, change AppRoleChange, missing error) error {
+func (s *Service) changeAppRole(ctx context.Context, c *node.Call, v node.Verb, name string, req wire.AppRoleRequest, missing error) error {
 	unlock, err := s.node.LockToWrite(ctx, c, v.Operation, "auth/approle/role/"+name, v.Need)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	return s.putAppRole(ctx, c, v, name, c.View.AppRole(name), change, func() (*state.AppRole, error) { return nil, missing })
+	return s.putAppRole(ctx, c, v, name, c.View.AppRole(name), req, func() (*state.AppRole, error) { return nil, missing })
 }
 
-// putAppRole writes a role as change makes it of old, or where that is nil of what fresh
+// putAppRole writes a role as req makes it of old, or where that is nil of what fresh
 // returns; nothing if that is nil too.
-func (s *Service) putAppRole(ctx context.Context, c *node.Call, v node.Verb, name string, old *state.AppRole, change AppRoleChange, fresh func() (*state.AppRole, error)) error {
+func (s *Service) putAppRole(ctx context.Context, c *node.Call, v node.Verb, name string, old *state.AppRole, req wire.AppRoleRequest, fresh func() (*state.AppRole, error)) error {
 	_, err := s.node.Write(ctx, c, v, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": name}
 		from := old
@@ -96,7 +68,7 @@ func (s *Service) putAppRole(ctx context.Context, c *node.Call, v node.Verb, nam
 			}
 		}
 		role := *from
-		if err := change.apply(c, &role); err != nil {
+		if err := applyAppRole(&req, c, &role); err != nil {
 			return nil, err
 		}
 		a.Record.Fields["role_policies"], a.Record.Fields["application"] = strings.Join(role.Policies, ", "), role.Application
@@ -113,15 +85,15 @@ func noRole(name string) error {
 	return errs.Errorf(errs.NotFound, "role %s does not exist", state.Quote(name))
 }
 
-func (r *AppRoleChange) apply(c *node.Call, role *state.AppRole) error {
-	if err := r.applyIdentity(c, role); err != nil {
+func applyAppRole(r *wire.AppRoleRequest, c *node.Call, role *state.AppRole) error {
+	if err := applyAppRoleIdentity(r, c, role); err != nil {
 		return err
 	}
 	for _, list := range []struct {
 		field string
 		from  []string
 		to    *[]string
-	}{{"secret_id_bound_cidrs", r.SecretCIDRs, &role.SecretCIDRs}, {"token_bound_cidrs", r.TokenCIDRs, &role.TokenCIDRs}} {
+	}{{"secret_id_bound_cidrs", r.SecretIDBoundCIDRs, &role.SecretCIDRs}, {"token_bound_cidrs", r.TokenBoundCIDRs, &role.TokenCIDRs}} {
 		if list.from == nil {
 			continue
 		}
@@ -132,8 +104,8 @@ func (r *AppRoleChange) apply(c *node.Call, role *state.AppRole) error {
 		*list.to = out
 	}
 	setBool(&role.NoSecretID, r.BindSecretID, false)
-	setBool(&role.NoDefault, r.NoDefault, true)
-	if err := r.applyLimits(role); err != nil {
+	setBool(&role.NoDefault, r.TokenNoDefaultPolicy, true)
+	if err := applyAppRoleLimits(r, role); err != nil {
 		return err
 	}
 	if role.NoSecretID && len(role.SecretCIDRs) == 0 && len(role.TokenCIDRs) == 0 {
@@ -142,28 +114,28 @@ func (r *AppRoleChange) apply(c *node.Call, role *state.AppRole) error {
 	return nil
 }
 
-func (r *AppRoleChange) applyIdentity(c *node.Call, role *state.AppRole) error {
-	if r.RoleID != nil {
-		if !visible(*r.RoleID, credential.MaxRoleID) || gate.LooksSecret(*r.RoleID) {
+func applyAppRoleIdentity(r *wire.AppRoleRequest, c *node.Call, role *state.AppRole) error {
+	if r.RoleID.Set {
+		if !visible(r.RoleID.Value, credential.MaxRoleID) || gate.LooksSecret(r.RoleID.Value) {
 			return errs.Errorf(errs.BadRequest, "role_id is 1 to %d printable ASCII characters without spaces, and does not look like a token, a secret id or a share: it is no secret", credential.MaxRoleID)
 		}
-		role.RoleID = *r.RoleID
+		role.RoleID = r.RoleID.Value
 	}
-	if r.Application != nil {
-		if *r.Application != "" && c.View.Application(*r.Application) == nil {
-			return errs.Errorf(errs.BadRequest, "application: there is none of the name %s; write it first", state.Quote(*r.Application))
+	if r.Application.Set {
+		if r.Application.Value != "" && c.View.Application(r.Application.Value) == nil {
+			return errs.Errorf(errs.BadRequest, "application: there is none of the name %s; write it first", state.Quote(r.Application.Value))
 		}
-		role.Application = *r.Application
+		role.Application = r.Application.Value
 	}
-	if r.Policies != nil {
-		policies, err := loginPolicies("token_policies", r.Policies)
+	if r.TokenPolicies != nil {
+		policies, err := loginPolicies("token_policies", r.TokenPolicies)
 		if err != nil {
 			return err
 		}
 		warnOfPolicies(c, &c.Asides, policies)
 		// Kept and shown as they were written, as Vault does, since Terraform compares. A
 		// login has them in lower case.
-		role.Policies, err = canonicalList(r.Policies, func(name string) (string, error) { return strings.TrimSpace(name), nil })
+		role.Policies, err = canonicalList(r.TokenPolicies, func(name string) (string, error) { return strings.TrimSpace(name), nil })
 		if err != nil {
 			return errs.Errorf(errs.BadRequest, "token_policies: %v", err)
 		}
@@ -171,35 +143,35 @@ func (r *AppRoleChange) applyIdentity(c *node.Call, role *state.AppRole) error {
 	return setTokenType(&role.TokenType, r.TokenType)
 }
 
-func (r *AppRoleChange) applyLimits(role *state.AppRole) error {
+func applyAppRoleLimits(r *wire.AppRoleRequest, role *state.AppRole) error {
 	for _, d := range []struct {
 		field string
-		from  *time.Duration
+		from  wire.Duration
 		to    *int64
 	}{
-		{"secret_id_ttl", r.SecretTTL, &role.SecretTTL}, {"token_ttl", r.TTL, &role.TTL}, {"token_max_ttl", r.MaxTTL, &role.MaxTTL},
-		{"token_explicit_max_ttl", r.ExplicitMax, &role.ExplicitMax}, {"token_period", r.Period, &role.Period},
+		{"secret_id_ttl", r.SecretIDTTL, &role.SecretTTL}, {"token_ttl", r.TokenTTL, &role.TTL}, {"token_max_ttl", r.TokenMaxTTL, &role.MaxTTL},
+		{"token_explicit_max_ttl", r.TokenExplicitMaxTTL, &role.ExplicitMax}, {"token_period", r.TokenPeriod, &role.Period},
 	} {
-		if d.from == nil {
+		if !d.from.Set {
 			continue
 		}
-		if *d.from < 0 || *d.from > maxExplicit {
-			return errs.Errorf(errs.BadRequest, "%s is between 0 and 876000h, not %s", d.field, *d.from)
+		if d.from.Value < 0 || d.from.Value > maxExplicit {
+			return errs.Errorf(errs.BadRequest, "%s is between 0 and 876000h, not %s", d.field, d.from.Value)
 		}
-		*d.to = int64(wholeSeconds(*d.from) / time.Second)
+		*d.to = int64(wholeSeconds(d.from.Value) / time.Second)
 	}
 	for _, n := range []struct {
 		field string
-		from  *int64
+		from  wire.Int
 		to    *int64
-	}{{"secret_id_num_uses", r.SecretUses, &role.SecretUses}, {"token_num_uses", r.Uses, &role.Uses}} {
-		if n.from == nil {
+	}{{"secret_id_num_uses", r.SecretIDNumUses, &role.SecretUses}, {"token_num_uses", r.TokenNumUses, &role.Uses}} {
+		if !n.from.Set {
 			continue
 		}
-		if *n.from < 0 || *n.from > maxUses {
-			return errs.Errorf(errs.BadRequest, "%s is between 0, which is no limit, and %d, not %d", n.field, int64(maxUses), *n.from)
+		if n.from.Value < 0 || n.from.Value > maxUses {
+			return errs.Errorf(errs.BadRequest, "%s is between 0, which is no limit, and %d, not %d", n.field, int64(maxUses), n.from.Value)
 		}
-		*n.to = *n.from
+		*n.to = n.from.Value
 	}
 	switch {
 	case role.MaxTTL != 0 && role.TTL > role.MaxTTL:
@@ -216,4 +188,13 @@ func visible(s string, most int) bool {
 		return false
 	}
 	return strings.IndexFunc(s, func(r rune) bool { return r <= ' ' || r > '~' }) < 0
+}
+
+// checkAppRoleSupported refuses what Vault's clients may ask of a role and this server
+// does not do.
+func checkAppRoleSupported(req *wire.AppRoleRequest) error {
+	if req.LocalSecretIDs.Value {
+		return errs.Rephrase(errs.Unsupported, "local_secret_ids is not supported: secret ids are the cluster's")
+	}
+	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -17,7 +18,7 @@ import (
 // grant the former lifetime.
 func TestARenewalWhileItsRoleIsNarrowed(t *testing.T) {
 	n := kmstest.NewNode(t)
-	id := n.Role("role", auth.AppRoleChange{TTL: kmstest.Ptr(time.Minute)})
+	id := n.Role("role", wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Minute)})
 	secret, _ := n.SecretID("role", auth.SecretIDRequest{})
 	token, _, err := n.Login(id, secret)
 	if err != nil {
@@ -27,7 +28,7 @@ func TestARenewalWhileItsRoleIsNarrowed(t *testing.T) {
 	before := c.Token
 	_, err = n.Core.Write(t.Context(), c, node.Verb{Operation: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
 		cmd, err := auth.Renewal(c, before, time.Hour)
-		n.Role("role", auth.AppRoleChange{MaxTTL: kmstest.Ptr(time.Minute)})
+		n.Role("role", wire.AppRoleRequest{TokenMaxTTL: wire.DurationOf(time.Minute)})
 		return cmd, err
 	})
 	if gained := time.Duration(n.Core.Replica.View().Token(before.Hash).Expire - before.Expire); !errs.IsStale(err) || gained != 0 {

@@ -1,12 +1,14 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -15,35 +17,17 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// TokenRole is a template and a limit for the tokens made through it. Its
-// lifetimes are in seconds.
-type TokenRole struct{ state.TokenRole }
-
-// TokenRoleChange sets what is not nil of a role; a new role has the zero value
-// of the rest, and makes renewable tokens.
-type TokenRoleChange struct {
-	Allowed         []string // policies; empty, and AllowedGlobs too: those of the caller
-	Disallowed      []string
-	AllowedGlobs    []string // with '*' for any text
-	DisallowedGlobs []string
-	Orphan          *bool
-	Renewable       *bool
-	NoDefault       *bool // no default policy unless it is asked for by name, and allowed
-	PathSuffix      *string
-	TTL             *time.Duration // of tokens that ask for none
-	ExplicitMax     *time.Duration
-	Period          *time.Duration
-	Uses            *int64
-	BoundCIDRs      []string // addresses and prefixes
-	TokenType       *string  // see setTokenType
-}
-
 // WriteTokenRole makes a role or changes it; tokens that were made through it
 // stay as they are. It needs create for a new role and update for one that exists.
 //
 // Whoever may write a role and use it gives itself every policy but root.
-func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string, change TokenRoleChange) error {
+func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string, req wire.TokenRoleRequest) error {
 	const operation = "auth/token/roles/write"
+	if err := checkTokenRoleSupported(&req); err != nil {
+		s.node.Reject(c.Origin, c, err)
+		return err
+	}
+	resolveOlderNames(c, &req)
 	unlock, err := s.node.LockToWrite(ctx, c, operation, "auth/token/roles/"+name, policy.Update, policy.Create)
 	if err != nil {
 		return err
@@ -59,12 +43,12 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 		if old != nil {
 			role = *old
 		}
-		if err := change.apply(&role); err != nil {
+		if err := applyTokenRole(&req, &role); err != nil {
 			return nil, err
 		}
 		a.Record.Fields["allowed_policies"] = strings.Join(append(slices.Clone(role.Allowed), role.AllowedGlobs...), ", ")
 		c.Warnings = append(c.Warnings, roleWarnings(&role)...)
-		if change.Allowed != nil {
+		if req.AllowedPolicies != nil {
 			warnOfPolicies(c, &c.Asides, role.Allowed)
 		}
 		warnOfTokenType(c, role.TokenType)
@@ -73,18 +57,35 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 	return err
 }
 
-func (r *TokenRoleChange) apply(role *state.TokenRole) error {
+// checkTokenRoleSupported refuses what Vault's clients may ask of a role and this server does
+// not do.
+func checkTokenRoleSupported(req *wire.TokenRoleRequest) error {
+	unsupported := func(what string) error {
+		return errs.Rephrase(errs.Unsupported, what)
+	}
+	switch {
+	case len(req.AllowedEntityAliases) != 0:
+		return unsupported("allowed_entity_aliases is not supported: there are no entities")
+	case req.TokenMaxTTL.Value != 0:
+		return unsupported("token_max_ttl is not supported for token roles; use token_explicit_max_ttl")
+	case len(req.TokenPolicies) != 0:
+		return unsupported("token_policies is not supported for token roles; use allowed_policies")
+	}
+	return nil
+}
+
+func applyTokenRole(r *wire.TokenRoleRequest, role *state.TokenRole) error {
 	for _, list := range []struct {
 		field string
 		from  []string
 		to    *[]string
 		canon func(string) (string, error)
 	}{
-		{"allowed_policies", r.Allowed, &role.Allowed, policy.CanonicalName},
-		{"disallowed_policies", r.Disallowed, &role.Disallowed, policy.CanonicalName},
-		{"allowed_policies_glob", r.AllowedGlobs, &role.AllowedGlobs, canonicalGlob},
-		{"disallowed_policies_glob", r.DisallowedGlobs, &role.DisallowedGlobs, canonicalGlob},
-		{"token_bound_cidrs", r.BoundCIDRs, &role.BoundCIDRs, canonicalBound},
+		{"allowed_policies", r.AllowedPolicies, &role.Allowed, policy.CanonicalName},
+		{"disallowed_policies", r.DisallowedPolicies, &role.Disallowed, policy.CanonicalName},
+		{"allowed_policies_glob", r.AllowedPoliciesGlob, &role.AllowedGlobs, canonicalGlob},
+		{"disallowed_policies_glob", r.DisallowedPoliciesGlob, &role.DisallowedGlobs, canonicalGlob},
+		{"token_bound_cidrs", r.TokenBoundCIDRs, &role.BoundCIDRs, canonicalBound},
 	} {
 		if list.from == nil {
 			continue
@@ -95,53 +96,53 @@ func (r *TokenRoleChange) apply(role *state.TokenRole) error {
 		}
 		*list.to = out
 	}
-	if r.PathSuffix != nil {
-		if *r.PathSuffix != "" && (!validSuffix(*r.PathSuffix) || gate.LooksSecret(*r.PathSuffix)) {
+	if r.PathSuffix.Set {
+		if r.PathSuffix.Value != "" && (!validSuffix(r.PathSuffix.Value) || gate.LooksSecret(r.PathSuffix.Value)) {
 			return fmt.Errorf("%w: path_suffix is 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit", errs.BadRequest)
 		}
-		role.PathSuffix = *r.PathSuffix
+		role.PathSuffix = r.PathSuffix.Value
 	}
 	if err := setTokenType(&role.TokenType, r.TokenType); err != nil {
 		return err
 	}
 	setBool(&role.Orphan, r.Orphan, true)
 	setBool(&role.NotRenewable, r.Renewable, false)
-	setBool(&role.NoDefault, r.NoDefault, true)
-	return r.applyLimits(role)
+	setBool(&role.NoDefault, r.TokenNoDefaultPolicy, true)
+	return applyTokenRoleLimits(r, role)
 }
 
-func (r *TokenRoleChange) applyLimits(role *state.TokenRole) error {
+func applyTokenRoleLimits(r *wire.TokenRoleRequest, role *state.TokenRole) error {
 	for _, d := range []struct {
 		field string
-		from  *time.Duration
+		from  wire.Duration
 		to    *int64
-	}{{"token_ttl", r.TTL, &role.TTL}, {"token_explicit_max_ttl", r.ExplicitMax, &role.ExplicitMax}, {"token_period", r.Period, &role.Period}} {
-		if d.from == nil {
+	}{{"token_ttl", r.TokenTTL, &role.TTL}, {"token_explicit_max_ttl", r.TokenExplicitMaxTTL, &role.ExplicitMax}, {"token_period", r.TokenPeriod, &role.Period}} {
+		if !d.from.Set {
 			continue
 		}
-		if *d.from < 0 || *d.from > maxExplicit {
-			return fmt.Errorf("%w: %s is between 0 and 876000h, not %s", errs.BadRequest, d.field, *d.from)
+		if d.from.Value < 0 || d.from.Value > maxExplicit {
+			return fmt.Errorf("%w: %s is between 0 and 876000h, not %s", errs.BadRequest, d.field, d.from.Value)
 		}
-		*d.to = int64(wholeSeconds(*d.from) / time.Second)
+		*d.to = int64(wholeSeconds(d.from.Value) / time.Second)
 	}
-	if r.Uses != nil {
-		if *r.Uses < 0 || *r.Uses > maxUses {
-			return fmt.Errorf("%w: token_num_uses is between 0, which is no limit, and %d, not %d", errs.BadRequest, maxUses, *r.Uses)
+	if r.TokenNumUses.Set {
+		if r.TokenNumUses.Value < 0 || r.TokenNumUses.Value > maxUses {
+			return fmt.Errorf("%w: token_num_uses is between 0, which is no limit, and %d, not %d", errs.BadRequest, maxUses, r.TokenNumUses.Value)
 		}
-		role.Uses = *r.Uses
+		role.Uses = r.TokenNumUses.Value
 	}
 	return nil
 }
 
 // setTokenType keeps what a role was written with, for who reads it back. There is one type
 // of tokens, which Vault calls service; a role of any other would promise what it does not give.
-func setTokenType(to *string, from *string) error {
+func setTokenType(to *string, from wire.String) error {
 	switch {
-	case from == nil:
-	case *from == "" || *from == "default":
+	case !from.Set:
+	case from.Value == "" || from.Value == "default":
 		*to = ""
-	case *from == "service" || *from == "default-service":
-		*to = *from
+	case from.Value == "service" || from.Value == "default-service":
+		*to = from.Value
 	default:
 		return errs.Errorf(errs.Unsupported, "this token_type is not supported: tokens are of the type service")
 	}
@@ -155,9 +156,9 @@ func warnOfTokenType(c *node.Call, typ string) {
 	}
 }
 
-func setBool(to *bool, from *bool, when bool) {
-	if from != nil {
-		*to = *from == when
+func setBool(to *bool, from wire.Bool, when bool) {
+	if from.Set {
+		*to = from.Value == when
 	}
 }
 
@@ -228,14 +229,20 @@ func roleWarnings(r *state.TokenRole) (out []string) {
 }
 
 // ReadTokenRole describes a role. It needs read. errs.NotFound if there is none.
-func (s *Service) ReadTokenRole(c *node.Call, name string) (TokenRole, error) {
-	var role TokenRole
+func (s *Service) ReadTokenRole(c *node.Call, name string) (wire.TokenRoleData, error) {
+	var role wire.TokenRoleData
 	err := s.node.Read(c, node.Verb{Operation: "auth/token/roles/read", Need: policy.Read}, func(*gate.Admission) error {
 		r := c.View.TokenRole(name)
 		if r == nil {
 			return errs.NotFound
 		}
-		role = TokenRole{*r}
+		role = wire.TokenRoleData{
+			Name: r.Name, AllowedPolicies: r.Allowed, DisallowedPolicies: r.Disallowed,
+			AllowedPoliciesGlob: r.AllowedGlobs, DisallowedPoliciesGlob: r.DisallowedGlobs,
+			Orphan: r.Orphan, Renewable: !r.NotRenewable, PathSuffix: r.PathSuffix, TokenType: cmp.Or(r.TokenType, "default-service"),
+			TokenTTL: r.TTL, TokenExplicitMaxTTL: r.ExplicitMax, ExplicitMaxTTL: r.ExplicitMax, TokenPeriod: r.Period, Period: r.Period,
+			TokenNumUses: r.Uses, TokenBoundCIDRs: r.BoundCIDRs, BoundCIDRs: r.BoundCIDRs, TokenNoDefaultPolicy: r.NoDefault,
+		}
 		return nil
 	})
 	return role, err

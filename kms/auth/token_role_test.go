@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
@@ -29,7 +30,7 @@ func TestWhatATokenRoleNeeds(t *testing.T) {
 		want error
 	}{{"update", errs.PermissionDenied}, {"create", nil}, {"create", errs.PermissionDenied}, {"update", nil}} {
 		c := n.Call(tokens[step.by], "POST", "auth/token/roles/r")
-		if err := n.Auth.WriteTokenRole(t.Context(), c, "r", auth.TokenRoleChange{}); !errors.Is(err, step.want) {
+		if err := n.Auth.WriteTokenRole(t.Context(), c, "r", wire.TokenRoleRequest{}); !errors.Is(err, step.want) {
 			t.Errorf("%s: %v, want %v", step.by, err, step.want)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
@@ -29,11 +30,11 @@ type attacker struct {
 	texts []string
 	mine  map[string]bool // accessor → made by it
 	by    map[string]int  // role → tokens made through it
-	roles map[string]auth.TokenRoleChange
+	roles map[string]wire.TokenRoleRequest
 }
 
 func newAttacker(t *testing.T) *attacker {
-	a := &attacker{Node: kmstest.NewNode(t), r: rand.New(rand.NewPCG(5, 6)), mine: map[string]bool{}, by: map[string]int{}, roles: map[string]auth.TokenRoleChange{}}
+	a := &attacker{Node: kmstest.NewNode(t), r: rand.New(rand.NewPCG(5, 6)), mine: map[string]bool{}, by: map[string]int{}, roles: map[string]wire.TokenRoleRequest{}}
 	for name, text := range map[string]string{
 		"maker": `path "auth/token/*" { capabilities = ["create", "read", "update", "list"] }`,
 		"boss":  `path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }`,
@@ -46,13 +47,13 @@ func newAttacker(t *testing.T) *attacker {
 		}
 	}
 	hour, twoHours, uses, yes := time.Hour, 2*time.Hour, int64(3), true
-	a.roles = map[string]auth.TokenRoleChange{
+	a.roles = map[string]wire.TokenRoleRequest{
 		"plain":    {},
-		"lists":    {Allowed: []string{"y"}, Disallowed: []string{"boss"}, ExplicitMax: &twoHours},
-		"globs":    {AllowedGlobs: []string{"t*", "mak*", "*oo*"}, DisallowedGlobs: []string{"b*"}, Period: &hour, Orphan: &yes},
-		"deny":     {Disallowed: []string{"x"}},
-		"periodic": {Period: &hour, ExplicitMax: &twoHours, NoDefault: &yes},
-		"few":      {Allowed: []string{"maker", "x"}, Uses: &uses},
+		"lists":    {AllowedPolicies: []string{"y"}, DisallowedPolicies: []string{"boss"}, TokenExplicitMaxTTL: wire.DurationOf(twoHours)},
+		"globs":    {AllowedPoliciesGlob: []string{"t*", "mak*", "*oo*"}, DisallowedPoliciesGlob: []string{"b*"}, TokenPeriod: wire.DurationOf(hour), Orphan: wire.BoolOf(yes)},
+		"deny":     {DisallowedPolicies: []string{"x"}},
+		"periodic": {TokenPeriod: wire.DurationOf(hour), TokenExplicitMaxTTL: wire.DurationOf(twoHours), TokenNoDefaultPolicy: wire.BoolOf(yes)},
+		"few":      {AllowedPolicies: []string{"maker", "x"}, TokenNumUses: wire.IntOf(int(uses))},
 	}
 	for name, change := range a.roles {
 		if err := a.Auth.WriteTokenRole(t.Context(), a.RootCall("auth/token/roles/"+name), name, change); err != nil {
@@ -131,13 +132,13 @@ func (a *attacker) create() {
 func (a *attacker) checkPolicies(c *node.Call, req *auth.TokenRequest, info auth.TokenInfo) {
 	role := a.roles[req.Role]
 	for _, name := range info.Policies {
-		byRole := slices.Contains(role.Allowed, name)
-		for _, g := range role.AllowedGlobs {
+		byRole := slices.Contains(role.AllowedPolicies, name)
+		for _, g := range role.AllowedPoliciesGlob {
 			byRole = byRole || globRegexp(g).MatchString(name)
 		}
-		listed := len(role.Allowed)+len(role.AllowedGlobs) != 0
+		listed := len(role.AllowedPolicies)+len(role.AllowedPoliciesGlob) != 0
 		byRole = byRole || listed && name == "default"
-		if name == "root" || name == "boss" || slices.Contains(role.Disallowed, name) || !byRole && !slices.Contains(c.Caller.Policies, name) {
+		if name == "root" || name == "boss" || slices.Contains(role.DisallowedPolicies, name) || !byRole && !slices.Contains(c.Caller.Policies, name) {
 			a.T.Fatalf("a caller with %q got %q by the role %q, asking for %q", c.Caller.Policies, info.Policies, req.Role, req.Policies)
 		}
 	}
@@ -175,7 +176,7 @@ func (a *attacker) check() {
 		if t.Expire == 0 || t.Expire-t.Created > longest || t.Expire-max(v.Time, time.Now().UnixNano()) > int64(auth.MaxTTL) {
 			a.T.Fatalf("a token outlives its end: %+v", t)
 		}
-		if r := a.roles[t.Role]; r.ExplicitMax != nil && (t.ExplicitMax == 0 || clock.Seconds(t.ExplicitMax) > *r.ExplicitMax) {
+		if r := a.roles[t.Role]; r.TokenExplicitMaxTTL.Set && (t.ExplicitMax == 0 || clock.Seconds(t.ExplicitMax) > r.TokenExplicitMaxTTL.Value) {
 			a.T.Fatalf("a token outlives what its role allows: %+v", t)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -23,7 +24,7 @@ func TestWarnsOfPoliciesThatAreNotThere(t *testing.T) {
 		"login": func(c *node.Call, policies []string) error {
 			id, no := "web", false
 			write := n.RootCall("x")
-			err := n.Auth.WriteAppRole(t.Context(), write, "r", auth.AppRoleChange{RoleID: &id, BindSecretID: &no, SecretCIDRs: []string{"127.0.0.1"}, Policies: policies})
+			err := n.Auth.WriteAppRole(t.Context(), write, "r", wire.AppRoleRequest{RoleID: wire.StringOf(id), BindSecretID: wire.BoolOf(no), SecretIDBoundCIDRs: []string{"127.0.0.1"}, TokenPolicies: policies})
 			if err != nil || len(write.Warnings) != 0 || len(write.Asides) != len(policies)/3 {
 				t.Errorf("a role before its policies: %v, %q, %q", err, write.Warnings, write.Asides)
 			}
@@ -33,11 +34,11 @@ func TestWarnsOfPoliciesThatAreNotThere(t *testing.T) {
 			return err
 		},
 		"application": func(c *node.Call, policies []string) error {
-			return n.Auth.WriteApplication(t.Context(), c, "a", auth.ApplicationChange{Policies: policies})
+			return n.Auth.WriteApplication(t.Context(), c, "a", wire.ApplicationRequest{Policies: policies})
 		},
 		"token of a role": func(c *node.Call, policies []string) error {
 			write := n.RootCall("x")
-			if err := n.Auth.WriteTokenRole(t.Context(), write, "r", auth.TokenRoleChange{Allowed: policies}); err != nil || len(write.Warnings) != 0 || len(write.Asides) != len(policies)/3 {
+			if err := n.Auth.WriteTokenRole(t.Context(), write, "r", wire.TokenRoleRequest{AllowedPolicies: policies}); err != nil || len(write.Warnings) != 0 || len(write.Asides) != len(policies)/3 {
 				t.Errorf("a role before its policies: %v, %q, %q", err, write.Warnings, write.Asides)
 			}
 			create := n.RootCall("x")
@@ -66,13 +67,13 @@ func TestWarnsOfPoliciesThatAreNotThere(t *testing.T) {
 		many[i] = fmt.Sprintf("p%02d", i)
 	}
 	c := n.RootCall("x")
-	if err := n.Auth.WriteApplication(t.Context(), c, "many", auth.ApplicationChange{Policies: many}); err != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], `"p07" and 12 more;`) {
+	if err := n.Auth.WriteApplication(t.Context(), c, "many", wire.ApplicationRequest{Policies: many}); err != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], `"p07" and 12 more;`) {
 		t.Errorf("%v, warnings %q", err, c.Warnings)
 	}
 	// What is changed beside the policies is no reason to speak of them.
 	owner := "team"
 	c = n.RootCall("x")
-	if err := n.Auth.WriteApplication(t.Context(), c, "many", auth.ApplicationChange{Owner: &owner}); err != nil || len(c.Warnings) != 0 {
+	if err := n.Auth.WriteApplication(t.Context(), c, "many", wire.ApplicationRequest{Owner: wire.StringOf(owner)}); err != nil || len(c.Warnings) != 0 {
 		t.Errorf("%v, warnings %q", err, c.Warnings)
 	}
 }
@@ -82,7 +83,7 @@ func TestNoWarningBeforePolicy(t *testing.T) {
 	n := kmstest.NewNode(t)
 	token, _ := n.Token(auth.TokenRequest{Policies: []string{"default"}})
 	c := n.Call(token, "POST", "auth/approle/role/r")
-	if err := n.Auth.WriteAppRole(t.Context(), c, "r", auth.AppRoleChange{Policies: []string{"gone"}}); err == nil || len(c.Warnings) != 0 {
+	if err := n.Auth.WriteAppRole(t.Context(), c, "r", wire.AppRoleRequest{TokenPolicies: []string{"gone"}}); err == nil || len(c.Warnings) != 0 {
 		t.Errorf("%v, warnings %q", err, c.Warnings)
 	}
 	c = n.Call(token, "POST", "auth/token/create")
@@ -95,7 +96,7 @@ func TestNoWarningBeforePolicy(t *testing.T) {
 func TestWarnsOfClientsThatAreNotThere(t *testing.T) {
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
-	if err := n.Auth.WriteApplication(t.Context(), n.RootCall("x"), "web", auth.ApplicationChange{}); err != nil {
+	if err := n.Auth.WriteApplication(t.Context(), n.RootCall("x"), "web", wire.ApplicationRequest{}); err != nil {
 		t.Fatal(err)
 	}
 	text := "path \"jwt/revoke/acme\" { capabilities = [\"update\"] }\n" + `path "identity/applications/seen*" { capabilities = ["read"] }`

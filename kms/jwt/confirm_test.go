@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
@@ -58,7 +59,7 @@ func TestAVerdictIsWithheldWhenItsTokenStopsBeingActive(t *testing.T) {
 			n.Key("aes", "aes256-gcm96")
 			n.Issuer("acme", "", `{}`)
 			n.Profile("acme", "nested", `{"encrypt":{"transit_key":"aes","alg":"dir","enc":"A256GCM"}}`)
-			shop := n.BasicCall("jwt/sign/acme/access", auth.AppRoleChange{})
+			shop := n.BasicCall("jwt/sign/acme/access", wire.AppRoleRequest{})
 			issue := func(profile string) string {
 				out, err := n.JWT.Sign(shop, "acme", profile, []jwt.JWTRequest{{Subject: kmstest.Ptr("u"), Audience: []string{"a"}}}, nil, false)
 				n.Succeeds(err)
@@ -100,8 +101,8 @@ func TestARevocationTellsNothingToAnotherAudience(t *testing.T) {
 	n.Issuer("acme", "", `{}`)
 	out, err := n.JWT.Sign(n.RootCall("jwt/sign/acme/access"), "acme", "access", []jwt.JWTRequest{{Subject: kmstest.Ptr("u"), Audience: []string{"a"}}}, nil, false)
 	n.Succeeds(err)
-	c := n.BasicCall("jwt/introspect/acme", auth.AppRoleChange{})
-	n.Application("shop", auth.ApplicationChange{Metadata: map[string]string{jwt.AudienceMetadata: "b"}})
+	c := n.BasicCall("jwt/introspect/acme", wire.AppRoleRequest{})
+	n.Application("shop", wire.ApplicationRequest{Metadata: map[string]string{jwt.AudienceMetadata: "b"}})
 	if answer := n.Introspect(c, string(out[0].Token), ""); answer != `{"active":false}` {
 		t.Fatal(answer)
 	}

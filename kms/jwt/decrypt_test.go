@@ -12,6 +12,7 @@ import (
 
 	gojose "github.com/go-jose/go-jose/v4"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/jose"
@@ -341,7 +342,7 @@ func TestTheTransitKeysVersions(t *testing.T) {
 		}
 		move := func(version int64, to state.VersionState) {
 			t.Helper()
-			if _, err := n.Transit.SetKeyState(t.Context(), n.RootCall("transit/keys/"+name+"/state"), ref, transit.StateRequest{Version: version, State: string(to)}); err != nil {
+			if _, err := n.Transit.SetKeyState(t.Context(), n.RootCall("transit/keys/"+name+"/state"), ref, wire.VersionStateRequest{Version: wire.IntOf(int(version)), State: wire.StringOf(string(to))}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -356,14 +357,14 @@ func TestTheTransitKeysVersions(t *testing.T) {
 		move(2, state.Active)
 		want(second, "")
 		minimum := int64(2)
-		if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/"+name+"/config"), ref, transit.ConfigKeyRequest{MinDecryption: &minimum}); err != nil {
+		if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/"+name+"/config"), ref, wire.KeyConfigRequest{MinDecryptionVersion: wire.IntOf(int(minimum))}); err != nil {
 			t.Fatal(err)
 		}
 		want(first, "unknown_key")
 		move(2, state.Compromised)
 		want(second, "unknown_key")
 		deletable := true
-		if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/"+name+"/config"), ref, transit.ConfigKeyRequest{DeletionAllowed: &deletable}); err != nil {
+		if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/"+name+"/config"), ref, wire.KeyConfigRequest{DeletionAllowed: wire.BoolOf(deletable)}); err != nil {
 			t.Fatal(err)
 		}
 		if err := n.Delete(ref, nil); err != nil {

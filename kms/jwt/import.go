@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
@@ -36,12 +37,12 @@ func checkKID(kid string) error {
 
 // issuerVersion makes version at of an issuer's key: of i, or a new one of size
 // bytes if i is nil. Of an imported one it returns the size that it has.
-func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, typ state.KeyType, alg jose.Alg, size int, i *transit.KeyImport) (*state.KeyVersion, int, error) {
+func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, typ state.KeyType, alg jose.Alg, size int, i *wire.IssuerImport) (*state.KeyVersion, int, error) {
 	if i == nil {
 		v, err := s.transit.Generate(ctx, a, at.Mount, at.Name, at.Number, typ, size)
 		return v, size, err
 	}
-	if err := checkKID(i.KID); err != nil {
+	if err := checkKID(i.KID.Value); err != nil {
 		return nil, 0, err
 	}
 	v, size, err := s.transit.ImportVersion(ctx, c, a, at, typ, alg.MinKeySize(), i)
@@ -52,7 +53,7 @@ func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admis
 		err = errs.Errorf(errs.BadRequest, "a key of the issuer %s has, or had, this kid; tokens name their key by nothing else", at.Name)
 	}
 	if err == nil {
-		v.FormerTTL = int64(i.TokenTTL / time.Second)
+		v.FormerTTL = int64(i.TokenTTL.Value / time.Second)
 		a.Note("token_ttl", fmt.Sprint(v.FormerTTL))
 	}
 	return v, size, err

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
-	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
@@ -21,53 +21,15 @@ const (
 	maxIssuers  = 1000
 )
 
-// IssuerRequest makes an issuer, or changes what is not nil of one. URL, Alg and
-// KeyType are for life.
-type IssuerRequest struct {
-	URL     *string // required for a new issuer
-	Alg     *string // nil or "": ES256
-	KeyType *string // nil or "": what Alg has by default
-
-	JWKSURI         *string        // "" for the issuer URL with /jwks.json
-	MaxAge          *time.Duration // of the JWKS; of a new issuer 5 minutes
-	Leeway          *time.Duration // of a new issuer 30 s
-	Lead            *time.Duration // of a new issuer, and with DefaultLead, twice MaxAge
-	Period          *time.Duration // 0: no rotation by itself
-	DeletionAllowed *bool
-
-	Import *transit.KeyImport // of a new issuer: the key that it is made with; nil: one that is made here
-}
-
-// IssuerInfo describes an issuer. It holds no private half.
-type IssuerInfo struct {
-	*state.Issuer
-	Key      *state.Key
-	Versions []*state.KeyVersion // those on record, in order
-	Signer   uint32              // the version that signs; 0 none
-	JWKS     string              // the URL where verifiers find the keys; "" of a shared secret, which nobody finds, and where nothing says it
-}
-
-func issuerInfo(v *replica.View, i *state.Issuer) IssuerInfo {
-	found := viewOf(v, i)
-	out := IssuerInfo{Issuer: i, Key: found.key, Versions: found.versions}
-	if !jose.Alg(i.Alg).Symmetric() {
-		out.JWKS = found.jwksURI()
-	}
-	if found.signer != nil {
-		out.Signer = found.signer.Number
-	}
-	return out
-}
-
 // writtenIssuer describes an issuer as a write of this request left it.
-func writtenIssuer(c *node.Call, name string, result any) (IssuerInfo, error) {
+func writtenIssuer(c *node.Call, name string, result any) (wire.IssuerData, error) {
 	i, ok := result.(*state.Issuer)
 	if !ok {
 		if i = c.View.Issuer(name); i == nil {
-			return IssuerInfo{}, errs.IssuerNotFound
+			return wire.IssuerData{}, errs.IssuerNotFound
 		}
 	}
-	return issuerInfo(c.View, i), nil
+	return describeIssuer(viewOf(c.View, i)), nil
 }
 
 // claimIssuer takes the lock of an issuer and its key, and moves the call to the
@@ -80,23 +42,23 @@ func (s *Service) claimIssuer(ctx context.Context, c *node.Call, name, operation
 // needs update, or create if the issuer does not exist.
 //
 // Errors: errs.BadRequest, errs.UnknownKeyType, errs.KeyDeleted for a deleted issuer.
-func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, req IssuerRequest) (IssuerInfo, error) {
+func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, req wire.IssuerRequest) (wire.IssuerData, error) {
 	const operation = "jwt/issuers/write"
 	// One at a time, so that all of them together keep the limit on their number.
 	unlockAll, err := s.node.LockToWrite(ctx, c, operation, "jwt/issuers", policy.Update, policy.Create)
 	if err != nil {
-		return IssuerInfo{}, err
+		return wire.IssuerData{}, err
 	}
 	defer unlockAll()
 	mount, unlock, err := s.claimIssuer(ctx, c, name, operation)
 	if err != nil {
-		return IssuerInfo{}, err
+		return wire.IssuerData{}, err
 	}
 	defer unlock()
 	old := c.View.Issuer(name)
 	v := node.Verb{Operation: operation, Need: policy.Update}
 	if old == nil {
-		v.Action, v.Key = req.Import.Action(), mount+"/"+name
+		v.Action, v.Key = transit.VersionAction(req.Import), mount+"/"+name
 	}
 	// Whoever made it with create alone may hear of it again.
 	if (old == nil || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
@@ -107,14 +69,14 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 		if old == nil {
 			return s.newIssuer(ctx, c, a, mount, name, &req)
 		}
-		return req.change(c, old, a)
+		return changeIssuer(&req, c, old, a)
 	})
 	if err != nil {
-		return IssuerInfo{}, err
+		return wire.IssuerData{}, err
 	}
 	info, err := writtenIssuer(c, name, result)
 	if first := c.EarlierResult(); err == nil && c.Replayed && first != nil && !maySeeIssuer(c) {
-		if info, err = req.asCreated(info, first.Time); err != nil {
+		if info, err = asCreated(&req, info, first.Time); err != nil {
 			s.node.Withhold(c, err)
 		}
 	}
@@ -122,33 +84,33 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 }
 
 // initialSettings are those of an issuer that r creates. Error: errs.BadRequest.
-func (r *IssuerRequest) initialSettings() (settings, error) {
+func initialSettings(r *wire.IssuerRequest) (settings, error) {
 	set := settings{maxAge: int64(DefaultMaxAge / time.Second), lead: 2 * int64(DefaultMaxAge/time.Second), leeway: int64(DefaultLeeway / time.Second)}
-	if r.MaxAge != nil {
-		set.lead = 2 * int64(*r.MaxAge/time.Second)
+	if r.JWKSMaxAge.Set {
+		set.lead = 2 * int64(r.JWKSMaxAge.Value/time.Second)
 		set.maxAge = set.lead / 2
 	}
 	err := set.apply(r)
 	return set, err
 }
 
-func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission, mount, name string, r *IssuerRequest) (state.Command, error) {
-	set, err := r.initialSettings()
+func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission, mount, name string, r *wire.IssuerRequest) (state.Command, error) {
+	set, err := initialSettings(r)
 	if err != nil {
 		return nil, err
 	}
 	alg := defaultAlg
-	if r.Alg != nil && *r.Alg != "" {
-		alg = jose.Alg(*r.Alg)
+	if r.Alg.Value != "" {
+		alg = jose.Alg(r.Alg.Value)
 	}
-	typ, size, err := keyOf(alg, text(r.KeyType))
+	typ, size, err := keyOf(alg, r.KeyType.Value)
 	if err != nil {
 		return nil, err
 	}
 	switch {
 	case gate.LooksSecret(name):
 		return nil, errs.Errorf(errs.BadRequest, "the issuer's name looks like a token or a share, and names are shown to everybody")
-	case text(r.URL) == "":
+	case r.Issuer.Value == "":
 		return nil, errs.Errorf(errs.BadRequest, "'issuer' is missing: the URL that tokens name as their iss, such as https://%s.example", name)
 	case c.View.Key(mount, name) != nil:
 		return nil, errs.Errorf(errs.BadRequest, "a transit key named %s exists, and an issuer makes its own key of its name; choose another name", name)
@@ -156,18 +118,18 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 		return nil, errs.Errorf(errs.BadRequest, "there are %d issuers already, deleted ones included; that is the limit", maxIssuers)
 	}
 	if r.Import == nil {
-		err = checkWebURL("issuer", *r.URL, false)
+		err = checkWebURL("issuer", r.Issuer.Value, false)
 	} else {
-		err = checkFormerIssuer(*r.URL)
+		err = checkFormerIssuer(r.Issuer.Value)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if c.View.IssuerURLTaken(*r.URL) {
+	if c.View.IssuerURLTaken(r.Issuer.Value) {
 		return nil, errs.Errorf(errs.BadRequest, "another issuer has this issuer URL, or one that differs in a slash at its end: verifiers could not tell their tokens apart")
 	}
 	a.Record.Alg = string(alg)
-	a.Record.Fields = map[string]string{"issuer": *r.URL, "key_type": string(typ)}
+	a.Record.Fields = map[string]string{"issuer": r.Issuer.Value, "key_type": string(typ)}
 	set.note(a)
 	v, size, err := s.issuerVersion(ctx, c, a, transit.VersionID{Mount: mount, Name: name, Number: c.View.FirstVersion(mount, name)}, typ, alg, size, r.Import)
 	if err != nil {
@@ -175,20 +137,13 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 	}
 	return &state.CreateIssuer{
 		Issuer: state.Issuer{
-			Name: name, UUID: random.UUID(), Mount: mount, URL: *r.URL, Alg: string(alg), JWKSURI: set.jwksURI,
+			Name: name, UUID: random.UUID(), Mount: mount, URL: r.Issuer.Value, Alg: string(alg), JWKSURI: set.jwksURI,
 			MaxAge: set.maxAge, Leeway: set.leeway, Lead: set.lead, Period: set.period,
-			DeletionAllowed: r.DeletionAllowed != nil && *r.DeletionAllowed,
+			DeletionAllowed: r.DeletionAllowed.Value,
 		},
 		Key:     state.Key{Mount: mount, Name: name, Type: typ, Issuer: name, KeySize: uint32(size), Imported: v.Imported, ImportRotation: true},
 		Version: *v,
 	}, nil
-}
-
-func text(s *string) string {
-	if s == nil {
-		return ""
-	}
-	return *s
 }
 
 // note puts the settings into the record.
@@ -202,9 +157,9 @@ func (s *settings) note(a *gate.Admission) {
 	}
 }
 
-// change makes the command that changes what r says of an issuer, or nil when
+// changeIssuer makes the command that changes what r says of an issuer, or nil when
 // nothing would change.
-func (r *IssuerRequest) change(c *node.Call, old *state.Issuer, a *gate.Admission) (state.Command, error) {
+func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *state.Issuer, a *gate.Admission) (state.Command, error) {
 	if old.Deleted != 0 {
 		return nil, deletedIssuer(c.View, old)
 	}
@@ -217,9 +172,9 @@ func (r *IssuerRequest) change(c *node.Call, old *state.Issuer, a *gate.Admissio
 	}
 	for _, f := range []struct {
 		name, is string
-		asked    *string
-	}{{"issuer", old.URL, r.URL}, {"alg", old.Alg, r.Alg}, {"key_type", typ, r.KeyType}} {
-		if f.asked != nil && *f.asked != "" && *f.asked != f.is {
+		asked    wire.String
+	}{{"issuer", old.URL, r.Issuer}, {"alg", old.Alg, r.Alg}, {"key_type", typ, r.KeyType}} {
+		if f.asked.Value != "" && f.asked.Value != f.is {
 			return nil, errs.Errorf(errs.BadRequest, "'%s' is for life, and of the issuer %s it is %s; make another issuer", f.name, old.Name, f.is)
 		}
 	}
@@ -232,9 +187,9 @@ func (r *IssuerRequest) change(c *node.Call, old *state.Issuer, a *gate.Admissio
 		Name: old.Name, MaxAge: differs(was.maxAge, set.maxAge), Leeway: differs(was.leeway, set.leeway),
 		Lead: differs(was.lead, set.lead), Period: differs(was.period, set.period), JWKSURI: differs(was.jwksURI, set.jwksURI),
 	}
-	if r.DeletionAllowed != nil {
-		cmd.DeletionAllowed = differs(old.DeletionAllowed, *r.DeletionAllowed)
-		a.Note("deletion_allowed", fmt.Sprint(*r.DeletionAllowed))
+	if r.DeletionAllowed.Set {
+		cmd.DeletionAllowed = differs(old.DeletionAllowed, r.DeletionAllowed.Value)
+		a.Note("deletion_allowed", fmt.Sprint(r.DeletionAllowed.Value))
 	}
 	set.note(a)
 	if set == was && cmd.DeletionAllowed == nil {
@@ -253,8 +208,8 @@ func differs[T comparable](old, now T) *T {
 }
 
 // ReadIssuer describes an issuer. It needs read. Error: errs.NotFound.
-func (s *Service) ReadIssuer(c *node.Call, name string) (IssuerInfo, error) {
-	var out IssuerInfo
+func (s *Service) ReadIssuer(c *node.Call, name string) (wire.IssuerData, error) {
+	var out wire.IssuerData
 	err := s.node.Read(c, node.Verb{Operation: "jwt/issuers/read", Need: policy.Read}, func(a *gate.Admission) error {
 		a.Record.Key = name
 		i := c.View.Issuer(name)
@@ -264,7 +219,7 @@ func (s *Service) ReadIssuer(c *node.Call, name string) (IssuerInfo, error) {
 		case i.Deleted != 0:
 			return errs.Errorf(errs.NotFound, "%s", deletedIssuer(c.View, i).Error())
 		}
-		out = issuerInfo(c.View, i)
+		out = describeIssuer(viewOf(c.View, i))
 		return nil
 	})
 	return out, err

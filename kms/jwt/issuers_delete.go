@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -64,7 +65,7 @@ func (s *Service) DeleteIssuer(ctx context.Context, c *node.Call, name string, g
 
 // UndeleteIssuer puts a deleted issuer back to use, with its key and profiles. It
 // needs update. Errors: errs.IssuerNotFound, errs.BadRequest when it is not deleted.
-func (s *Service) UndeleteIssuer(ctx context.Context, c *node.Call, name string) (IssuerInfo, error) {
+func (s *Service) UndeleteIssuer(ctx context.Context, c *node.Call, name string) (wire.IssuerData, error) {
 	result, err := s.node.Write(ctx, c, node.Verb{Operation: "jwt/issuers/undelete", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
 		i := c.View.Issuer(name)
@@ -77,23 +78,24 @@ func (s *Service) UndeleteIssuer(ctx context.Context, c *node.Call, name string)
 		return &state.UndeleteIssuer{Name: name}, nil
 	})
 	if err != nil {
-		return IssuerInfo{}, err
+		return wire.IssuerData{}, err
 	}
 	return writtenIssuer(c, name, result)
 }
 
 // DeletedIssuers lists the issuers that are deleted and not destroyed yet, in the
-// order of their names, with their keys. It needs list. Error: errs.NotFound when
+// order of their names. It needs list. Error: errs.NotFound when
 // there are none.
-func (s *Service) DeletedIssuers(c *node.Call) ([]IssuerInfo, error) {
-	var out []IssuerInfo
+func (s *Service) DeletedIssuers(c *node.Call) (wire.DeletedIssuers, error) {
+	out := wire.DeletedIssuers{KeyInfo: map[string]wire.DeletedKey{}}
 	err := s.node.Read(c, node.Verb{Operation: "jwt/issuers/list", Need: policy.List}, func(*gate.Admission) error {
 		c.View.Issuers(func(i *state.Issuer) {
 			if i.Deleted != 0 {
-				out = append(out, issuerInfo(c.View, i))
+				out.Keys = append(out.Keys, i.Name)
+				out.KeyInfo[i.Name] = wire.DeletedKey{DeletionTime: timeOf(i.Deleted), DestroyTime: timeOf(viewOf(c.View, i).key.DestroyAt)}
 			}
 		})
-		if out == nil {
+		if out.Keys == nil {
 			return errs.NotFound
 		}
 		return nil

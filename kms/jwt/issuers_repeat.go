@@ -1,9 +1,9 @@
 package jwt
 
 import (
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 )
@@ -17,26 +17,23 @@ func maySeeIssuer(c *node.Call) bool {
 // asCreated answers a repeated request with the issuer that it created at the given time. It
 // takes only immutable fields from the present one. Error: errs.IdempotencySpent if the request did
 // not create that issuer.
-func (r *IssuerRequest) asCreated(present IssuerInfo, created int64) (IssuerInfo, error) {
-	set, err := r.initialSettings()
-	if err != nil || present.Created != created {
-		return IssuerInfo{}, errs.Errorf(errs.IdempotencySpent, "this request was carried out before; to see the present issuer %s needs read", present.Name)
+func asCreated(r *wire.IssuerRequest, present wire.IssuerData, created int64) (wire.IssuerData, error) {
+	set, err := initialSettings(r)
+	if err != nil || !present.CreationTime.Equal(timeOf(created)) {
+		return wire.IssuerData{}, errs.Errorf(errs.IdempotencySpent, "this request was carried out before; to see the present issuer %s needs read", present.Name)
 	}
-	out := IssuerInfo{
+	out := &issuerView{
 		Issuer: &state.Issuer{
-			Name: present.Name, URL: present.URL, Alg: present.Alg, Created: created, Revision: 1,
+			Name: present.Name, URL: present.Issuer, Alg: present.Alg, Created: created, Revision: 1,
 			JWKSURI: set.jwksURI, MaxAge: set.maxAge, Leeway: set.leeway, Lead: set.lead, Period: set.period,
-			DeletionAllowed: r.DeletionAllowed != nil && *r.DeletionAllowed,
+			DeletionAllowed: r.DeletionAllowed.Value,
 		},
-		Key: &state.Key{Type: present.Key.Type},
+		key: &state.Key{Type: state.KeyType(present.KeyType)},
 	}
-	if !jose.Alg(out.Alg).Symmetric() {
-		out.JWKS = (&issuerView{Issuer: out.Issuer}).jwksURI()
-	}
-	if len(present.Versions) > 0 && present.Versions[0].Created == created { // the first version is still on record
+	if len(present.Versions) > 0 && present.Versions[0].CreationTime.Equal(present.CreationTime) { // the first version is still on record
 		v := present.Versions[0]
-		out.Versions = []*state.KeyVersion{{Number: v.Number, KID: v.KID, Imported: v.Imported, State: state.Active, Created: created, Activated: created}}
-		out.Signer, out.Key.Latest = v.Number, v.Number
+		out.versions = []*state.KeyVersion{{Number: uint32(v.Version), KID: v.KID, Imported: v.Imported, State: state.Active, Created: created, Activated: created}}
+		out.signer, out.key.Latest = out.versions[0], uint32(v.Version)
 	}
-	return out, nil
+	return describeIssuer(out), nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -16,10 +17,10 @@ import (
 // rotation and CompromiseVersion do. It needs update, and for destroyed sudo too.
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, errs.BadTransition.
-func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string, req transit.StateRequest) (IssuerInfo, error) {
-	result, err := s.node.Write(ctx, c, node.Verb{Operation: "jwt/issuers/state", Need: req.Need()}, func(a *gate.Admission) (state.Command, error) {
+func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string, req wire.VersionStateRequest) (wire.IssuerData, error) {
+	result, err := s.node.Write(ctx, c, node.Verb{Operation: "jwt/issuers/state", Need: transit.StateCapability(&req)}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
-		if err := req.Check(a); err != nil {
+		if err := transit.CheckStateRequest(&req, a); err != nil {
 			return nil, err
 		}
 		iv, err := findIssuer(c.View, name)
@@ -30,15 +31,15 @@ func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string,
 		if err != nil {
 			return nil, err
 		}
-		cmd, err := req.Command(a, iv.key, v)
+		cmd, err := transit.StateCommand(&req, a, iv.key, v)
 		return cmd, s.transit.AwaitRefusedMove(ctx, c, err)
 	})
 	if err != nil {
-		return IssuerInfo{}, err
+		return wire.IssuerData{}, err
 	}
 	s.transit.EvictGone()
 	s.node.WakeScheduler()
-	if req.State == string(state.Active) && !c.Replayed {
+	if req.State.Value == string(state.Active) && !c.Replayed {
 		c.Warnings = append(c.Warnings, fmt.Sprintf(
 			"whoever fetched the JWKS while the version was suspended does not know it until jwks_max_age is over, %d s; to rotate instead breaks nobody", c.View.Issuer(name).MaxAge))
 	}
@@ -46,22 +47,22 @@ func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string,
 }
 
 // requestedVersion is the version that the request is about.
-func requestedVersion(r *transit.StateRequest, iv *issuerView) (*state.KeyVersion, error) {
+func requestedVersion(r *wire.VersionStateRequest, iv *issuerView) (*state.KeyVersion, error) {
 	switch {
-	case r.KID != "" && r.Version != 0:
+	case r.KID.Value != "" && r.Version.Value != 0:
 		return nil, errs.Errorf(errs.BadRequest, "send one of 'kid' and 'version', not both")
-	case r.KID != "":
-		if v := iv.byKID[r.KID]; v != nil {
+	case r.KID.Value != "":
+		if v := iv.byKID[r.KID.Value]; v != nil {
 			return v, nil
 		}
-		return nil, errs.Errorf(errs.BadRequest, "the issuer %s has no version with the kid %s", iv.Name, gate.Scrub(r.KID))
-	case r.Version <= 0:
+		return nil, errs.Errorf(errs.BadRequest, "the issuer %s has no version with the kid %s", iv.Name, gate.Scrub(r.KID.Value))
+	case r.Version.Value <= 0:
 		return nil, errs.Errorf(errs.BadRequest, "'kid' or 'version' is missing, or the version is not positive")
 	}
 	for _, v := range iv.versions {
-		if int64(v.Number) == r.Version {
+		if int64(v.Number) == r.Version.Value {
 			return v, nil
 		}
 	}
-	return nil, errs.Errorf(errs.BadRequest, "the issuer %s has no version %d", iv.Name, r.Version)
+	return nil, errs.Errorf(errs.BadRequest, "the issuer %s has no version %d", iv.Name, r.Version.Value)
 }

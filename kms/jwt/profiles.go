@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
@@ -20,11 +21,6 @@ const (
 	maxProfile  = 128 << 10 // bytes of a definition
 )
 
-// ProfileInfo describes a profile. Definition is its canonical JSON.
-type ProfileInfo struct {
-	*state.Profile
-}
-
 // compileProfile reads a definition and makes its rules. Errors: *jose.ProfileError.
 func compileProfile(definition []byte) (*jose.Rules, error) {
 	p, err := jose.ParseProfile(definition)
@@ -40,11 +36,11 @@ func compileProfile(definition []byte) (*jose.Rules, error) {
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest with the member that is
 // wrong.
-func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name string, definition []byte) (ProfileInfo, error) {
+func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name string, definition []byte) (wire.ProfileData, error) {
 	const operation = "jwt/profiles/write"
 	mount, unlock, err := s.claimIssuer(ctx, c, issuer, operation)
 	if err != nil {
-		return ProfileInfo{}, err
+		return wire.ProfileData{}, err
 	}
 	defer unlock()
 	old, need := c.View.Profile(issuer, name), policy.Update
@@ -72,27 +68,27 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 		return &state.PutProfile{Profile: *p, Basis: state.BasedOn(old)}, nil
 	})
 	if err != nil {
-		return ProfileInfo{}, err
+		return wire.ProfileData{}, err
 	}
 	p := c.View.Profile(issuer, name)
 	if p == nil { // told again, and gone since
-		return ProfileInfo{}, errs.ProfileNotFound
+		return wire.ProfileData{}, errs.ProfileNotFound
 	}
 	if first := c.EarlierResult(); c.Replayed && first != nil {
 		return repeatedProfile(p, definition, first.Time)
 	}
-	return ProfileInfo{p}, nil
+	return describeProfile(p)
 }
 
 // repeatedProfile answers a repeated write with the definition that it stored at the time written.
 // The present one may be somebody else's, which the caller has no right to read.
-func repeatedProfile(present *state.Profile, definition []byte, written int64) (ProfileInfo, error) {
+func repeatedProfile(present *state.Profile, definition []byte, written int64) (wire.ProfileData, error) {
 	p, err := newProfile(definition, func(*jose.Encrypt) error { return nil }) // checked the first time
 	if err != nil {
-		return ProfileInfo{}, err
+		return wire.ProfileData{}, err
 	}
 	p.Issuer, p.Name, p.Created, p.Updated = present.Issuer, present.Name, min(present.Created, written), written
-	return ProfileInfo{p}, nil
+	return describeProfile(p)
 }
 
 func noteProfile(a *gate.Admission, issuer, name string) {
@@ -178,18 +174,21 @@ func checkTransitKey(c *node.Call, mount string, e *jose.Encrypt) error {
 
 // ReadProfile describes a profile. It needs read. Error: errs.NotFound, also when
 // the issuer is not there or deleted.
-func (s *Service) ReadProfile(c *node.Call, issuer, name string) (ProfileInfo, error) {
-	var out ProfileInfo
+func (s *Service) ReadProfile(c *node.Call, issuer, name string) (wire.ProfileData, error) {
+	var out *state.Profile
 	err := s.node.Read(c, node.Verb{Operation: "jwt/profiles/read", Need: policy.Read}, func(a *gate.Admission) error {
 		noteProfile(a, issuer, name)
 		i, p := c.View.Issuer(issuer), c.View.Profile(issuer, name)
 		if i == nil || i.Deleted != 0 || p == nil {
 			return errs.NotFound
 		}
-		out.Profile = p
+		out = p
 		return nil
 	})
-	return out, err
+	if err != nil {
+		return wire.ProfileData{}, err
+	}
+	return describeProfile(out)
 }
 
 // ListProfiles returns the names of an issuer's profiles, sorted. It needs list.

@@ -4,9 +4,9 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
-	"github.com/signet-kms/signet/kms/jwt"
 )
 
 func TestARepeatedProfileWriteShowsNoLaterDefinition(t *testing.T) {
@@ -15,7 +15,7 @@ func TestARepeatedProfileWriteShowsNoLaterDefinition(t *testing.T) {
 	n.Issuer("acme", "", `{}`)
 	n.Grant(`path "jwt/issuers/*" { capabilities = ["create"] }`)
 	token, _ := n.Token(auth.TokenRequest{Policies: []string{"p"}})
-	write := func() jwt.ProfileInfo {
+	write := func() wire.ProfileData {
 		c := n.Call(token, "POST", "jwt/issuers/acme/profiles/web")
 		n.Succeeds(c.Idempotent("key"))
 		p, err := n.JWT.WriteProfile(t.Context(), c, "acme", "web", []byte(`{"audience":["a"]}`))
@@ -25,6 +25,6 @@ func TestARepeatedProfileWriteShowsNoLaterDefinition(t *testing.T) {
 	first := write()
 	n.Profile("acme", "web", `{"claims":{"forced":{"tenant":"private"}}}`)
 	if again := write(); !reflect.DeepEqual(again, first) {
-		t.Errorf("the repeat is answered with %s of %d, want %s of %d", again.Definition, again.Updated, first.Definition, first.Updated)
+		t.Errorf("the repeat is answered with %+v, want %+v", again, first)
 	}
 }

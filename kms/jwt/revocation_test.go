@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/transit"
 )
 
 // revokedByClient revokes a token of acme as its client does.
@@ -28,7 +28,7 @@ func TestAClientRevokesUnderASuspendedKey(t *testing.T) {
 	kid := v.Signer().KID
 	set := func(s state.VersionState) {
 		t.Helper()
-		if _, err := n.JWT.SetIssuerState(t.Context(), n.RootCall("jwt/issuers/acme/state"), "acme", transit.StateRequest{KID: kid, State: string(s)}); err != nil {
+		if _, err := n.JWT.SetIssuerState(t.Context(), n.RootCall("jwt/issuers/acme/state"), "acme", wire.VersionStateRequest{KID: wire.StringOf(kid), State: wire.StringOf(string(s))}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -3,6 +3,7 @@ package jwt
 import (
 	"context"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -18,21 +19,21 @@ import (
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadTransition while another
 // rotation is under way.
-// With from not nil that version was made elsewhere, and then also: errs.BadRequest,
+// With req.Import that version was made elsewhere, and then also: errs.BadRequest,
 // errs.UnwrapFailed, errs.KeyRejected.
-func (s *Service) RotateIssuer(ctx context.Context, c *node.Call, name string, from *transit.KeyImport) (Schedule, error) {
-	return s.RotateFrom(ctx, c, name, 0, from)
+func (s *Service) RotateIssuer(ctx context.Context, c *node.Call, name string, req wire.RotateIssuerRequest) (wire.RotationData, error) {
+	return s.RotateFrom(ctx, c, name, 0, req.Import)
 }
 
 // RotateFrom rotates an issuer; if from is not 0, only while that version signs.
-func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, from uint32, i *transit.KeyImport) (Schedule, error) {
+func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, from uint32, i *wire.IssuerImport) (wire.RotationData, error) {
 	const operation = "jwt/rotate"
 	mount, unlock, err := s.claimIssuer(ctx, c, name, operation)
 	if err != nil {
-		return Schedule{}, err
+		return wire.RotationData{}, err
 	}
 	defer unlock()
-	_, err = s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Update, Action: i.Action(), Key: mount + "/" + name}, func(a *gate.Admission) (state.Command, error) {
+	_, err = s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Update, Action: transit.VersionAction(i), Key: mount + "/" + name}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
 		iv, err := findIssuer(c.View, name)
 		switch {
@@ -60,7 +61,7 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 // CancelRotation takes the pending version of an issuer's key back, out of the
 // JWKS too, and erases it. Nothing was signed with it. It needs update. Errors:
 // errs.IssuerNotFound, errs.KeyDeleted, errs.BadTransition when no version is pending.
-func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string) (Schedule, error) {
+func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string) (wire.RotationData, error) {
 	_, err := s.node.Write(ctx, c, node.Verb{Operation: "jwt/rotation/cancel", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
 		iv, err := findIssuer(c.View, name)
@@ -78,15 +79,15 @@ func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string)
 }
 
 // rescheduled ends a verb that changed the schedule of an issuer.
-func (s *Service) rescheduled(c *node.Call, name string, err error) (Schedule, error) {
+func (s *Service) rescheduled(c *node.Call, name string, err error) (wire.RotationData, error) {
 	if err != nil {
-		return Schedule{}, err
+		return wire.RotationData{}, err
 	}
 	s.transit.EvictGone() // the clear half of a version that is over
 	s.node.WakeScheduler()
 	iv, err := findIssuer(c.View, name)
 	if err != nil {
-		return Schedule{}, err
+		return wire.RotationData{}, err
 	}
 	return scheduleOf(c.View, iv), nil
 }

@@ -10,6 +10,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -72,30 +73,30 @@ type settings struct {
 }
 
 // apply changes what r says, and checks the whole.
-func (s *settings) apply(r *IssuerRequest) error {
+func (s *settings) apply(r *wire.IssuerRequest) error {
 	led := s.lead == 2*s.maxAge // nobody chose the lead, or they chose what nobody would have to
-	lead := r.Lead
-	if lead != nil && *lead == DefaultLead {
-		lead, led, s.lead = nil, true, 0
+	lead := r.Rotation.LeadTime
+	if lead.Set && lead.Value == DefaultLead {
+		lead, led, s.lead = wire.Duration{}, true, 0
 	}
 	for _, f := range []struct {
 		name string
-		from *time.Duration
+		from wire.Duration
 		to   *int64
-	}{{"jwks_max_age", r.MaxAge, &s.maxAge}, {"leeway", r.Leeway, &s.leeway}, {"rotation.lead_time", lead, &s.lead}, {"rotation.period", r.Period, &s.period}} {
-		if f.from == nil {
+	}{{"jwks_max_age", r.JWKSMaxAge, &s.maxAge}, {"leeway", r.Leeway, &s.leeway}, {"rotation.lead_time", lead, &s.lead}, {"rotation.period", r.Rotation.Period, &s.period}} {
+		if !f.from.Set {
 			continue
 		}
-		if *f.from < 0 || *f.from%time.Second != 0 {
-			return errs.Errorf(errs.BadRequest, "'%s' is in whole seconds and not negative, not %s", f.name, *f.from)
+		if f.from.Value < 0 || f.from.Value%time.Second != 0 {
+			return errs.Errorf(errs.BadRequest, "'%s' is in whole seconds and not negative, not %s", f.name, f.from.Value)
 		}
-		*f.to = int64(*f.from / time.Second)
+		*f.to = int64(f.from.Value / time.Second)
 	}
-	if lead == nil && led {
+	if !lead.Set && led {
 		s.lead = max(s.lead, 2*s.maxAge)
 	}
-	if r.JWKSURI != nil {
-		s.jwksURI = *r.JWKSURI
+	if r.JWKSURI.Set {
+		s.jwksURI = r.JWKSURI.Value
 	}
 	return s.check()
 }

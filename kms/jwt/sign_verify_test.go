@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
@@ -299,12 +300,12 @@ func TestTokensOfAnApplication(t *testing.T) {
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{"claims":{"forced":{"tenant":"{{application.metadata.tenant}}","by":"{{application.name}} of {{application.owner}}"}}}`)
 	owner, meta := "team-orders", map[string]string{"tenant": "t-1"}
-	n.Application("web", auth.ApplicationChange{Owner: &owner, Metadata: meta, Policies: []string{"minter"}})
+	n.Application("web", wire.ApplicationRequest{Owner: wire.StringOf(owner), Metadata: meta, Policies: []string{"minter"}})
 	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/minter"), "minter", `path "jwt/*" { capabilities = ["update"] }`); err != nil {
 		t.Fatal(err)
 	}
 	app := "web"
-	id := n.Role("web", auth.AppRoleChange{Application: &app})
+	id := n.Role("web", wire.AppRoleRequest{Application: wire.StringOf(app)})
 	secret, _ := n.SecretID("web", auth.SecretIDRequest{})
 	token, _, err := n.Login(id, secret)
 	if err != nil {
@@ -343,11 +344,11 @@ func TestTokensOfAProfileThatChangesMeanwhile(t *testing.T) {
 	reqs := []jwt.JWTRequest{{Subject: &sub, Audience: []string{"a"}}, {Subject: &sub, Audience: []string{"a"}}}
 	const before = `{"claims":{"forced":{"tenant":"{{application.metadata.tenant}}"}}}`
 	n.Issuer("acme", "ES256", before)
-	n.Application("shop", auth.ApplicationChange{Policies: []string{"p"}, Metadata: map[string]string{"tenant": "blue"}})
+	n.Application("shop", wire.ApplicationRequest{Policies: []string{"p"}, Metadata: map[string]string{"tenant": "blue"}})
 	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", `path "jwt/*" { capabilities = ["update"] }`); err != nil {
 		t.Fatal(err)
 	}
-	id := n.Role("shop", auth.AppRoleChange{Application: kmstest.Ptr("shop")})
+	id := n.Role("shop", wire.AppRoleRequest{Application: wire.StringOf("shop")})
 	secret, _ := n.SecretID("shop", auth.SecretIDRequest{})
 	token, _, err := n.Login(id, secret)
 	if err != nil {
@@ -359,9 +360,9 @@ func TestTokensOfAProfileThatChangesMeanwhile(t *testing.T) {
 		slow   error // of a request that was authenticated before the change, and issues after it
 		late   error // of one whose answer is being made
 	}{
-		{"another application", func() { n.Application("other", auth.ApplicationChange{Metadata: map[string]string{"a": "b"}}) }, nil, nil},
+		{"another application", func() { n.Application("other", wire.ApplicationRequest{Metadata: map[string]string{"a": "b"}}) }, nil, nil},
 		{"the same profile", func() { n.Profile("acme", "access", before) }, nil, nil},
-		{"the metadata", func() { n.Application("shop", auth.ApplicationChange{Metadata: map[string]string{"tenant": "red"}}) }, nil, errs.Busy},
+		{"the metadata", func() { n.Application("shop", wire.ApplicationRequest{Metadata: map[string]string{"tenant": "red"}}) }, nil, errs.Busy},
 		{"the profile", func() { n.Profile("acme", "access", `{"audience":["b"]}`) }, errs.ClaimNotAllowed, errs.Busy},
 		{"no profile", func() {
 			if err := n.JWT.DeleteProfile(t.Context(), n.Call(n.Root, "DELETE", "jwt/issuers/acme/profiles/access"), "acme", "access"); err != nil {
@@ -370,14 +371,14 @@ func TestTokensOfAProfileThatChangesMeanwhile(t *testing.T) {
 		}, errs.ProfileNotFound, errs.Busy},
 	} {
 		n.Profile("acme", "access", before)
-		n.Application("shop", auth.ApplicationChange{Metadata: map[string]string{"tenant": "blue"}})
+		n.Application("shop", wire.ApplicationRequest{Metadata: map[string]string{"tenant": "blue"}})
 		c := n.Call(token, "POST", "jwt/sign/acme/access")
 		way.change()
 		if _, err := n.JWT.Sign(c, "acme", "access", reqs[:1], nil, false); !errors.Is(err, way.slow) {
 			t.Errorf("%s, before anything was issued: %v", way.name, err)
 		}
 		n.Profile("acme", "access", before)
-		n.Application("shop", auth.ApplicationChange{Metadata: map[string]string{"tenant": "blue"}})
+		n.Application("shop", wire.ApplicationRequest{Metadata: map[string]string{"tenant": "blue"}})
 		c = n.Call(token, "POST", "jwt/sign/acme/access")
 		items := 0
 		c.Client = &kmstest.Hook{Context: t.Context(), Before: func() {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore"
@@ -88,7 +89,8 @@ func decide(members []memberHealth, cfg state.Autopilot, now time.Time) (promote
 	return promote, remove
 }
 
-// AutopilotState is how a leader finds the members of the cluster.
+// AutopilotState is how a leader finds the members of the cluster. Its JSON is part of the
+// protocol between nodes; clients get a wire.AutopilotState.
 type AutopilotState struct {
 	Leader           string         `json:"leader"`
 	Healthy          bool           `json:"healthy"`           // each of them is
@@ -133,6 +135,31 @@ func stateOf(members []memberHealth) *AutopilotState {
 		out.Members = append(out.Members, h)
 	}
 	out.FailureTolerance = max(0, healthy-(voters/2+1))
+	return out
+}
+
+// describeHealth converts the leader's findings to Vault's format.
+func describeHealth(st *AutopilotState) *wire.AutopilotState {
+	out := &wire.AutopilotState{Healthy: st.Healthy, FailureTolerance: st.FailureTolerance, Leader: st.Leader, Voters: []string{}, Servers: map[string]wire.AutopilotServer{}}
+	for _, m := range st.Members {
+		s := wire.AutopilotServer{
+			ID: m.NodeID, Name: m.NodeID, Address: m.Address, NodeStatus: "failed", NodeType: "non-voter", LastContact: m.LastContact.String(),
+			LastTerm: m.Term, LastIndex: m.LastIndex, Healthy: m.Healthy, StableSince: m.Since.UTC(), Version: m.Version,
+		}
+		if m.Alive {
+			s.NodeStatus = "alive"
+		}
+		if m.Voter {
+			s.NodeType = "voter"
+			out.Voters = append(out.Voters, m.NodeID)
+		} else {
+			out.NonVoters = append(out.NonVoters, m.NodeID)
+		}
+		if s.Status = s.NodeType; m.Leader {
+			s.Status = "leader"
+		}
+		out.Servers[m.NodeID] = s
+	}
 	return out
 }
 

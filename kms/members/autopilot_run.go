@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/signet-kms/signet/audit"
@@ -27,90 +28,105 @@ const (
 	removeAgain = time.Minute      // after a removal that came to nothing
 )
 
+// autopilot runs on the leader. It checks the health of the members, promotes those that have
+// caught up and removes dead ones.
+type autopilot struct {
+	node    *node.Node
+	service *Service // changes the membership
+
+	published atomic.Pointer[[]memberHealth] // the last health check, for requests
+
+	// Only the goroutine of Service.Run uses these.
+	looked  time.Time      // time of the last health check
+	members []memberHealth // its result; nil before the first one
+	waits   bool           // a member is waiting for promotion
+	removed time.Time      // time of the last failed removal
+}
+
 // tendVotes looks at the members, gives those that are ready their votes, and removes
 // one that is dead, if the settings say so. See decide. It is called by lead alone.
-func (s *Service) tendVotes(ctx context.Context, v *replica.View) {
+func (p *autopilot) tendVotes(ctx context.Context, v *replica.View) {
 	now := time.Now()
 	wait := tendEvery
-	if s.promotion.waits {
+	if p.waits {
 		wait = tendSoon
 	}
-	since := now.Sub(s.promotion.looked)
+	since := now.Sub(p.looked)
 	if since < wait {
 		return
 	}
 	if since > tendGap { // this node was stopped, or sealed
-		s.forgetMembers()
+		p.forgetMembers()
 	}
-	s.promotion.looked = now
-	members, err := s.lookAtMembers(ctx, v, s.promotion.members, now)
+	p.looked = now
+	members, err := p.lookAtMembers(ctx, v, p.members, now)
 	if err != nil || ctx.Err() != nil {
 		return
 	}
-	s.promotion.members, s.promotion.waits = members, false
-	s.autopilot.Store(&members)
+	p.members, p.waits = members, false
+	p.published.Store(&members)
 	for _, m := range members {
-		s.promotion.waits = s.promotion.waits || m.WillVote && !m.Voter && m.Status != nil
+		p.waits = p.waits || m.WillVote && !m.Voter && m.Status != nil
 	}
 	promote, remove := decide(members, v.AutopilotNow(), now)
 	for _, id := range promote {
-		s.promote(ctx, id)
+		p.promote(ctx, id)
 	}
-	if remove != nil && now.Sub(s.promotion.removed) >= removeAgain {
-		s.promotion.removed = now
-		if s.removeDead(ctx, remove) == nil {
-			s.promotion.removed = time.Time{}
+	if remove != nil && now.Sub(p.removed) >= removeAgain {
+		p.removed = now
+		if p.removeDead(ctx, remove) == nil {
+			p.removed = time.Time{}
 		}
 	}
 }
 
 // lookAtMembers asks all members how they are.
-func (s *Service) lookAtMembers(ctx context.Context, v *replica.View, before []memberHealth, now time.Time) ([]memberHealth, error) {
-	servers, err := s.store.Servers()
+func (p *autopilot) lookAtMembers(ctx context.Context, v *replica.View, before []memberHealth, now time.Time) ([]memberHealth, error) {
+	servers, err := p.node.Store.Servers()
 	if err != nil {
 		return nil, translate.Error(err)
 	}
-	roster, err := s.machine.Membership()
+	roster, err := p.node.Machine.Membership()
 	if err != nil {
 		return nil, err
 	}
-	list := rolesOf(servers, roster, s.store.Identity().NodeID)
+	list := rolesOf(servers, roster, p.node.Store.Identity().NodeID)
 	ids := make([]string, len(list))
 	for i := range list {
 		ids[i] = list[i].NodeID
 	}
-	for i, st := range s.replica.Statuses(ctx, ids) {
+	for i, st := range p.node.Replica.Statuses(ctx, ids) {
 		list[i].Status = st
 	}
-	return judge(before, list, s.replica.OwnStatus(false), v.AutopilotNow(), now), nil
+	return judge(before, list, p.node.Replica.OwnStatus(false), v.AutopilotNow(), now), nil
 }
 
 // promote gives a replica its vote, unless it was demoted or removed since the leader
 // looked: raft would add a node that it does not have.
-func (s *Service) promote(ctx context.Context, id string) {
-	if !s.changing.TryLock() { // a change of members is under way, which may wait for this leader
+func (p *autopilot) promote(ctx context.Context, id string) {
+	if !p.service.changing.TryLock() { // a change of members is under way, which may wait for this leader
 		return
 	}
-	defer s.changing.Unlock()
-	if m := s.memberNow(id); m == nil || m.Suffrage != raftstore.Voter {
+	defer p.service.changing.Unlock()
+	if m := p.service.memberNow(id); m == nil || m.Suffrage != raftstore.Voter {
 		return
 	}
-	if err := s.store.Promote(ctx, id); err != nil {
-		s.log.Warn("could not give a node its vote, trying again", "node", id, "error", err)
+	if err := p.node.Store.Promote(ctx, id); err != nil {
+		p.node.Log.Warn("could not give a node its vote, trying again", "node", id, "error", err)
 		return
 	}
-	s.log.Info("a node has caught up and votes now", "node", id)
+	p.node.Log.Info("a node has caught up and votes now", "node", id)
 	rec := &audit.Record{Type: audit.TypeNode, Operation: "cluster/promote", Outcome: audit.OutcomeOK, Fields: map[string]string{"node_id": id}}
-	s.audit.AppendLate(rec)
+	p.node.Audit.AppendLate(rec)
 }
 
 // removeDead removes a member as RemoveMember does, in the name of autopilot.
-func (s *Service) removeDead(ctx context.Context, m *memberHealth) error {
-	c, err := s.node.BeginAsNode("autopilot", "PUT", "sys/storage/raft/remove-peer")
+func (p *autopilot) removeDead(ctx context.Context, m *memberHealth) error {
+	c, err := p.node.BeginAsNode("autopilot", "PUT", "sys/storage/raft/remove-peer")
 	if err != nil {
 		return err
 	}
-	a, err := s.node.Admit(c, node.Verb{Operation: "sys/storage/raft/remove-peer", Need: policy.Update | policy.Sudo})
+	a, err := p.node.Admit(c, node.Verb{Operation: "sys/storage/raft/remove-peer", Need: policy.Update | policy.Sudo})
 	if err != nil {
 		return err
 	}
@@ -124,22 +140,22 @@ func (s *Service) removeDead(ctx context.Context, m *memberHealth) error {
 	ctx, cancel := context.WithTimeout(ctx, replica.WriteTimeout)
 	defer cancel()
 	// Somebody may have removed another node since this one was found dead.
-	_, err = s.changeHere(ctx, &memberChange{What: memberRemove, NodeID: m.NodeID, Proposal: id, minVoters: int(c.View.AutopilotNow().MinQuorum)})
+	_, err = p.service.changeHere(ctx, &memberChange{What: memberRemove, NodeID: m.NodeID, Proposal: id, minVoters: int(c.View.AutopilotNow().MinQuorum)})
 	err = translate.Error(err)
-	_ = s.node.Record(a, err) // what is done is done: a record that cannot be written now follows
+	_ = p.node.Record(a, err) // what is done is done: a record that cannot be written now follows
 	if err != nil {
-		s.log.Warn("could not remove a dead node, trying again in a while", "node", m.NodeID, "silent_for", silent, "error", err)
+		p.node.Log.Warn("could not remove a dead node, trying again in a while", "node", m.NodeID, "silent_for", silent, "error", err)
 	} else {
-		s.log.Warn("a dead node was removed from the cluster", "node", m.NodeID, "silent_for", silent)
+		p.node.Log.Warn("a dead node was removed from the cluster", "node", m.NodeID, "silent_for", silent)
 	}
 	return err
 }
 
-// autopilotState is the state as the leader has it. A leader that has not looked yet
+// health is the state as the leader has it. A leader that has not looked yet
 // looks now.
-func (s *Service) autopilotState(ctx context.Context, v *replica.View) (*AutopilotState, error) {
-	if leader := s.replica.RemoteLeader(); leader != "" {
-		b, err := s.store.Ask(ctx, leader, opAutopilot, nil)
+func (p *autopilot) health(ctx context.Context, v *replica.View) (*AutopilotState, error) {
+	if leader := p.node.Replica.RemoteLeader(); leader != "" {
+		b, err := p.node.Store.Ask(ctx, leader, opAutopilot, nil)
 		out := &AutopilotState{}
 		if err == nil {
 			err = json.Unmarshal(b, out)
@@ -149,26 +165,26 @@ func (s *Service) autopilotState(ctx context.Context, v *replica.View) (*Autopil
 		}
 		return out, nil
 	}
-	if !s.proposer.Leading() {
+	if !p.node.Proposer.Leading() {
 		return nil, errs.NoLeader
 	}
-	if members := s.autopilot.Load(); members != nil {
+	if members := p.published.Load(); members != nil {
 		return stateOf(*members), nil
 	}
-	members, err := s.lookAtMembers(ctx, v, nil, time.Now())
+	members, err := p.lookAtMembers(ctx, v, nil, time.Now())
 	if err != nil {
 		return nil, err
 	}
 	return stateOf(members), nil
 }
 
-// answerAutopilot is autopilotState for another member.
-func (s *Service) answerAutopilot(ctx context.Context, _ string, _ []byte) ([]byte, error) {
-	v := s.replica.View()
-	if v == nil || !s.proposer.Leading() {
+// answerPeer is health for another member.
+func (p *autopilot) answerPeer(ctx context.Context, _ string, _ []byte) ([]byte, error) {
+	v := p.node.Replica.View()
+	if v == nil || !p.node.Proposer.Leading() {
 		return nil, replica.ErrNotTheLeader
 	}
-	out, err := s.autopilotState(ctx, v)
+	out, err := p.health(ctx, v)
 	if err != nil {
 		return nil, &raftstore.PeerError{Code: errs.Code(err), Text: err.Error()}
 	}
@@ -177,9 +193,9 @@ func (s *Service) answerAutopilot(ctx context.Context, _ string, _ []byte) ([]by
 
 // forgetMembers forgets what this node saw of the members while it led: the next
 // leader counts anew, and so does this one when it leads again.
-func (s *Service) forgetMembers() {
-	s.promotion.members, s.promotion.waits = nil, false
-	s.autopilot.Store(nil)
+func (p *autopilot) forgetMembers() {
+	p.members, p.waits = nil, false
+	p.published.Store(nil)
 }
 
 // autopilotLimits are what settings may be.

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
@@ -49,11 +50,11 @@ func TestAWriteOfARevokedToken(t *testing.T) {
 	if _, err := n.Transit.RotateKey(t.Context(), rotate, ref); !errors.Is(err, errs.InvalidToken) {
 		t.Errorf("a rotation: %v", err)
 	}
-	if err := n.Members.DemoteMember(t.Context(), demote, n.Core.Store.Identity().NodeID); !errors.Is(err, errs.InvalidToken) {
+	if err := n.Members.DemoteMember(t.Context(), demote, wire.MemberRequest{ServerID: n.Core.Store.Identity().NodeID}); !errors.Is(err, errs.InvalidToken) {
 		t.Errorf("a change of a member: %v", err)
 	}
 	change := members.NewMemberChange(stepDown, members.MemberLead, "")
-	if err := n.Members.Transfer(t.Context(), stepDown, ""); !errors.Is(err, errs.InvalidToken) {
+	if err := n.Members.Transfer(t.Context(), stepDown, wire.StepDownRequest{}); !errors.Is(err, errs.InvalidToken) {
 		t.Errorf("a change of the leader: %v", err)
 	}
 	if body, err := json.Marshal(change); err != nil {

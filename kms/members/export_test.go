@@ -1,5 +1,7 @@
 package members
 
+import "context"
+
 // Internals for the tests that run on a whole node.
 
 const JoinTokenPrefix = joinTokenPrefix
@@ -18,7 +20,7 @@ var CheckAdmit = (*Service).checkAdmit
 var LeadFor = (*Service).leadFor
 var MemberName = memberName
 var NewMemberChange = newMemberChange
-var Promote = (*Service).promote
+var Promote = func(s *Service, ctx context.Context, id string) { s.autopilot.promote(ctx, id) }
 var Proof = (*AdmitRequest).proof
 
 func (m *memberChange) SetMinVoters(n int) { m.minVoters = n }

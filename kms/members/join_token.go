@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/clusterca"
@@ -19,23 +20,6 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore"
 )
-
-// JoinTokenRequest asks for a join token.
-type JoinTokenRequest struct {
-	NodeID  string
-	Replica bool          // the node is to have no vote
-	TTL     time.Duration // 0: an hour; at most a day
-}
-
-// JoinToken is a token that lets one node join, once.
-type JoinToken struct {
-	_       [0]func()
-	Token   string
-	ID      string
-	NodeID  string
-	Replica bool
-	Expires time.Time
-}
 
 const (
 	joinTokenTTL    = time.Hour
@@ -48,11 +32,11 @@ var memberID = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
 // CreateJoinToken makes a join token: bound to a node id, whether that node is to
 // vote, the cluster's CA, and a time. It needs update and sudo on
 // sys/storage/raft/join-token. Errors: errs.BadRequest.
-func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req JoinTokenRequest) (*JoinToken, error) {
+func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req wire.JoinTokenRequest) (*wire.JoinTokenData, error) {
 	s.awaitCA(ctx)
-	var out *JoinToken
+	var out *wire.JoinTokenData
 	_, err := s.node.Write(ctx, c, node.Verb{Operation: "sys/storage/raft/join-token", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
-		ttl := req.TTL
+		ttl := req.TTL.Value
 		if ttl == 0 {
 			ttl = joinTokenTTL
 		}
@@ -72,7 +56,7 @@ func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req JoinTok
 		if m := roster.Member(req.NodeID); m != nil && !m.Removed {
 			return nil, fmt.Errorf("%w: node %s is a member already; remove it first, or choose another id", errs.BadRequest, req.NodeID)
 		}
-		if !req.Replica {
+		if !req.NonVoter.Value {
 			if err := roomToVote(roster, req.NodeID); err != nil {
 				return nil, err
 			}
@@ -84,10 +68,10 @@ func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req JoinTok
 		secret, id := random.Bytes(32), random.Text(12)
 		defer clear(secret)
 		now := clock.Now()
-		t := state.JoinToken{ID: id, Hash: joinHash(id, secret), NodeID: req.NodeID, Suffrage: suffrageOf(req.Replica), Created: now.UnixNano(), Expire: now.Add(ttl).UnixNano(), Maker: c.Caller.DisplayName}
-		out = &JoinToken{
-			Token: strings.Join([]string{joinTokenPrefix, id, base64.RawURLEncoding.EncodeToString(secret), base64.RawURLEncoding.EncodeToString(pin[:])}, "."),
-			ID:    id, NodeID: req.NodeID, Replica: req.Replica, Expires: now.Add(ttl),
+		t := state.JoinToken{ID: id, Hash: joinHash(id, secret), NodeID: req.NodeID, Suffrage: suffrageOf(req.NonVoter.Value), Created: now.UnixNano(), Expire: now.Add(ttl).UnixNano(), Maker: c.Caller.DisplayName}
+		out = &wire.JoinTokenData{
+			JoinToken: wire.SecretOf(strings.Join([]string{joinTokenPrefix, id, base64.RawURLEncoding.EncodeToString(secret), base64.RawURLEncoding.EncodeToString(pin[:])}, ".")),
+			ID:        id, NodeID: req.NodeID, NonVoter: req.NonVoter.Value, ExpiresAt: now.Add(ttl).UTC(),
 		}
 		a.Note("node_id", req.NodeID)
 		a.Note("join_token", id)
@@ -149,32 +133,23 @@ func parseJoinToken(token string) (id string, secret []byte, pin [32]byte, err e
 	return parts[1], secret, [32]byte(pinned), nil
 }
 
-// JoinTokenInfo is what may be known of a join token.
-type JoinTokenInfo struct {
-	ID      string
-	NodeID  string
-	Replica bool
-	Created time.Time
-	Expires time.Time
-	Maker   string // display name of the token that made it
-	UsedBy  string // incarnation of the node that joined with it; "" for none
-}
-
 // JoinTokens lists the join tokens that have not expired, the oldest first. It needs
 // list and sudo on sys/storage/raft/join-token. Error: errs.NotFound when there is none.
-func (s *Service) JoinTokens(c *node.Call) (out []JoinTokenInfo, err error) {
+func (s *Service) JoinTokens(c *node.Call) (out wire.JoinTokenList, err error) {
+	out.KeyInfo = map[string]wire.JoinTokenInfo{}
 	err = s.node.Read(c, node.Verb{Operation: "sys/storage/raft/join-token/list", Need: policy.List | policy.Sudo}, func(*gate.Admission) error {
 		now := max(clock.Now().UnixNano(), c.View.Time)
 		for _, t := range c.View.Membership.JoinTokens {
 			if t.Expire <= now {
 				continue
 			}
-			out = append(out, JoinTokenInfo{
-				ID: t.ID, NodeID: t.NodeID, Replica: t.Suffrage == raftstore.Replica, Created: time.Unix(0, t.Created), Expires: time.Unix(0, t.Expire),
-				Maker: t.Maker, UsedBy: t.Used,
-			})
+			out.Keys = append(out.Keys, t.ID)
+			out.KeyInfo[t.ID] = wire.JoinTokenInfo{
+				NodeID: t.NodeID, NonVoter: t.Suffrage == raftstore.Replica, CreatedBy: t.Maker, UsedBy: t.Used,
+				CreatedAt: time.Unix(0, t.Created).UTC(), ExpiresAt: time.Unix(0, t.Expire).UTC(),
+			}
 		}
-		if out == nil {
+		if out.Keys == nil {
 			return errs.NotFound
 		}
 		return nil

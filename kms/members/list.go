@@ -3,6 +3,8 @@ package members
 import (
 	"context"
 
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -24,32 +26,49 @@ type MemberInfo struct {
 	Status      *replica.MemberStatus // nil: it did not answer
 }
 
-// MemberList is the nodes of the cluster.
-type MemberList struct {
-	List    []MemberInfo
-	Version uint64 // of the roster
-	Level   uint64 // the cluster's feature level
-}
-
 // List lists the nodes of the cluster. It needs read on
 // sys/storage/raft/configuration. With digest each unsealed node says the SHA-256 of
 // its state too: nodes at the same index must have the same.
-func (s *Service) List(ctx context.Context, c *node.Call, digest bool) (out MemberList, err error) {
+func (s *Service) List(ctx context.Context, c *node.Call, digest bool) (out wire.RaftConfiguration, err error) {
 	err = s.node.Read(c, node.Verb{Operation: "sys/storage/raft/configuration", Need: policy.Read}, func(*gate.Admission) error {
-		out.List, err = s.listMembers(ctx, digest)
-		out.Version, out.Level = c.View.Membership.Version, c.View.Membership.Level
+		list, err := s.listMembers(ctx, digest)
+		for _, m := range list {
+			server := wire.RaftServer{
+				NodeID: m.NodeID, Address: m.Address, Leader: m.Leader, ProtocolVersion: "3", Voter: m.Voter, APIAddress: m.APIAddress, WillVote: m.WillVote,
+			}
+			if st := m.Status; st != nil {
+				server.Reachable, server.Sealed, server.Serving, server.Healthy = true, st.Sealed, st.Serving, st.Healthy
+				server.Version, server.LastIndex, server.StateIndex, server.Digest = st.Version, st.LastIndex, st.State, st.Digest
+				server.FeatureLevel = st.Level
+			}
+			out.Config.Servers = append(out.Config.Servers, server)
+		}
+		out.Config.Index, out.Config.FeatureLevel = c.View.Membership.Version, c.View.Membership.Level
 		return err
 	})
 	return out, err
 }
 
-// HAStatus is Members for sys/ha-status, where it needs read.
-func (s *Service) HAStatus(ctx context.Context, c *node.Call) (list []MemberInfo, err error) {
+// HAStatus is List for sys/ha-status, where it needs read.
+func (s *Service) HAStatus(ctx context.Context, c *node.Call) (nodes []wire.HANode, err error) {
 	err = s.node.Read(c, node.Verb{Operation: "sys/ha-status", Need: policy.Read}, func(*gate.Admission) error {
-		list, err = s.listMembers(ctx, false)
+		list, err := s.listMembers(ctx, false)
+		for _, m := range list {
+			n := wire.HANode{Hostname: m.NodeID, APIAddress: m.APIAddress, ClusterAddress: m.Address, ActiveNode: m.Leader}
+			if m.Address != "" {
+				n.ClusterAddress = "https://" + m.Address
+			}
+			if m.Status != nil {
+				n.Version, n.FeatureLevel = m.Status.Version, m.Status.Level
+				if now := clock.Now().UTC(); !m.Leader {
+					n.LastEcho = &now
+				}
+			}
+			nodes = append(nodes, n)
+		}
 		return err
 	})
-	return list, err
+	return nodes, err
 }
 
 func (s *Service) listMembers(ctx context.Context, digest bool) ([]MemberInfo, error) {

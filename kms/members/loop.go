@@ -12,17 +12,13 @@ import (
 
 // promotion is what a node keeps in mind of its tending and following. It is lead's alone.
 type promotion struct {
-	looked, announced, handed time.Time
-	settled                   time.Time // when a sealed node last asked for the roster in force and was not told
-	slowed                    time.Time // when it last tried to give the lead away for its disk
-	doubting                  time.Time // since when it leads with a wrong clock and knows of no right one; zero: it does not
-	doubted                   time.Time // when it last said so
-	heir                      string    // who last had the lead from it
-	told                      int       // members whom this one told or asked something, see whomToTell
-
-	members []memberHealth // as this leader saw them last; nil: it has not looked yet
-	waits   bool           // one of them is to get its vote
-	removed time.Time      // when a removal was last tried and failed
+	announced, handed time.Time
+	settled           time.Time // when a sealed node last asked for the roster in force and was not told
+	slowed            time.Time // when it last tried to give the lead away for its disk
+	doubting          time.Time // since when it leads with a wrong clock and knows of no right one; zero: it does not
+	doubted           time.Time // when it last said so
+	heir              string    // who last had the lead from it
+	told              int       // members whom this one told or asked something, see whomToTell
 
 	leveled  time.Time // when the members were last asked for their feature levels
 	heldBack string    // who keeps the level down, as it was logged
@@ -37,7 +33,7 @@ func (s *Service) Run(ctx context.Context) {
 		}
 		if !s.store.Leading() || !s.proposer.Unsealed() {
 			s.proposer.EndEpoch()
-			s.forgetMembers()
+			s.autopilot.forgetMembers()
 			s.handOver(ctx)
 			s.follow(ctx)
 			s.settleRosters(ctx)
@@ -51,7 +47,7 @@ func (s *Service) Run(ctx context.Context) {
 			continue
 		}
 		s.proposer.EndEpoch() // one of an earlier term, if the lead was away in between
-		s.forgetMembers()
+		s.autopilot.forgetMembers()
 		if err := s.proposer.OpenEpoch(ctx); err == nil {
 			s.node.WakeScheduler() // work may have become due while there was no leader
 		} else if ctx.Err() == nil {

@@ -62,7 +62,7 @@ func (s *Service) tendMembers(ctx context.Context) {
 		}
 		return
 	}
-	s.tendVotes(ctx, v)
+	s.autopilot.tendVotes(ctx, v)
 }
 
 // tendTime is longer than any change of a member waits until it is in force everywhere.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -27,22 +28,22 @@ import (
 // sys/storage/raft/remove-peer. Errors: errs.NotFound, errs.BadRequest for the last voter,
 // for a vote without which there is no majority, and for the node that is asked;
 // errs.NoLeader.
-func (s *Service) RemoveMember(ctx context.Context, c *node.Call, nodeID string) error {
-	return s.changeMember(ctx, c, "sys/storage/raft/remove-peer", memberRemove, nodeID)
+func (s *Service) RemoveMember(ctx context.Context, c *node.Call, req wire.MemberRequest) error {
+	return s.changeMember(ctx, c, "sys/storage/raft/remove-peer", memberRemove, req.ServerID)
 }
 
 // PromoteMember gives a replica a vote, as soon as it has caught up. Any node takes
 // the call. It needs update and sudo on sys/storage/raft/promote. Errors: errs.NotFound,
 // errs.NoLeader.
-func (s *Service) PromoteMember(ctx context.Context, c *node.Call, nodeID string) error {
-	return s.changeMember(ctx, c, "sys/storage/raft/promote", memberPromote, nodeID)
+func (s *Service) PromoteMember(ctx context.Context, c *node.Call, req wire.MemberRequest) error {
+	return s.changeMember(ctx, c, "sys/storage/raft/promote", memberPromote, req.ServerID)
 }
 
 // DemoteMember takes a voter's vote; it serves on as a replica. Any node takes the
 // call. It needs update and sudo on sys/storage/raft/demote. Errors: errs.NotFound,
 // errs.BadRequest as for RemoveMember, errs.NoLeader.
-func (s *Service) DemoteMember(ctx context.Context, c *node.Call, nodeID string) error {
-	return s.changeMember(ctx, c, "sys/storage/raft/demote", memberDemote, nodeID)
+func (s *Service) DemoteMember(ctx context.Context, c *node.Call, req wire.MemberRequest) error {
+	return s.changeMember(ctx, c, "sys/storage/raft/demote", memberDemote, req.ServerID)
 }
 
 // changeMember decides and records a change of a member here, and has the leader make
@@ -87,18 +88,18 @@ func (s *Service) changeMember(ctx context.Context, c *node.Call, operation, wha
 	return err
 }
 
-// Transfer hands the lead to another voter; to the one that is furthest when nodeID
+// Transfer hands the lead to another voter; to the one that is furthest when req.ServerID
 // is empty. Requests under way finish. Any node takes the call. It needs update and
 // sudo on sys/step-down. Errors: errs.NotFound, errs.BadRequest, errs.Busy, errs.NoLeader.
-func (s *Service) Transfer(ctx context.Context, c *node.Call, nodeID string) error {
+func (s *Service) Transfer(ctx context.Context, c *node.Call, req wire.StepDownRequest) error {
 	a, err := s.node.Admit(c, node.Verb{Operation: "sys/step-down", Need: policy.Update | policy.Sudo, Late: true})
 	if err != nil {
 		return err
 	}
-	a.Note("to", nodeID)
+	a.Note("to", req.ServerID)
 	ctx, cancel := replica.Detach(ctx)
 	defer cancel()
-	err = s.atLeader(ctx, newMemberChange(c, memberLead, nodeID), func(m *memberChange) error {
+	err = s.atLeader(ctx, newMemberChange(c, memberLead, req.ServerID), func(m *memberChange) error {
 		return s.leadFor(ctx, m)
 	})
 	err = translate.Error(err)

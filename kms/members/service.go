@@ -2,7 +2,6 @@ package members
 
 import (
 	"sync"
-	"sync/atomic"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -27,8 +26,8 @@ type Service struct {
 
 	promotion promotion
 	joins     joinRoom
-	changing  sync.Mutex                     // held while the leader changes a member
-	autopilot atomic.Pointer[[]memberHealth] // the last health check, for requests
+	changing  sync.Mutex // held while the leader changes a member
+	autopilot *autopilot
 }
 
 // New returns the service of a node that has not been unsealed yet.
@@ -43,10 +42,11 @@ func New(n *node.Node) *Service {
 		log:      n.Log,
 		cfg:      n.Config,
 	}
+	s.autopilot = &autopilot{node: n, service: s}
 	n.Replica.HandlePeer(opAdmit, s.answerAdmit)
 	n.Replica.HandlePeer(opAnnounce, s.answerAnnounce)
 	n.Replica.HandlePeer(opMember, s.answerMember)
-	n.Replica.HandlePeer(opAutopilot, s.answerAutopilot)
+	n.Replica.HandlePeer(opAutopilot, s.autopilot.answerPeer)
 	n.Replica.HandlePeer(opRoster, s.answerRoster)
 	return s
 }

@@ -1,29 +1,20 @@
 package quota
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"strconv"
+	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 )
-
-// Quota is a rate limit. A request must have room at every quota that covers its
-// path, so two on one path make two windows.
-type Quota struct {
-	Name           string
-	Path           string        // see quotaPath: "" everything, "transit/" and "transit" a mount, "transit/sign/*" a beginning
-	PerToken       bool          // each token after authentication; otherwise each source address before it
-	PerApplication bool          // each application, all its tokens together; who has none is not limited. Not with PerToken
-	Rate           float64       // requests in an interval; as many, rounded up, may come at once
-	Interval       time.Duration // 1 ms to 24 h
-	Block          time.Duration // how long whoever goes over is refused everything; 0 to 24 h
-}
 
 // Limits of quotas.
 const (
@@ -32,9 +23,18 @@ const (
 	maxQuotaTime = 24 * time.Hour // of an interval, a block, and from one request to the next
 )
 
-// Write makes a rate limit or replaces it, from the next request on. It needs
+// Write makes a rate limit or replaces it, from the next request on. A request must pass every
+// quota that covers its path, so two quotas on one path make two windows. Write needs
 // update and sudo. Errors: errs.BadRequest.
-func (s *Service) Write(ctx context.Context, c *node.Call, q Quota) error {
+func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire.QuotaRequest) error {
+	if err := checkSupported(name, &req); err != nil {
+		s.node.Reject(c.Origin, c, err)
+		return err
+	}
+	q := state.Quota{
+		Name: name, Path: req.Path.Value, Per: cmp.Or(req.Per.Value, state.QuotaPerSource), Rate: req.Rate.Value,
+		Interval: int64(cmp.Or(req.Interval.Value, time.Second)), Block: int64(req.BlockInterval.Value),
+	}
 	v := node.Verb{Operation: "sys/quotas/write", Need: policy.Update | policy.Sudo}
 	// One at a time, so that all of them together keep the limit on their number.
 	unlock, err := s.node.LockToWrite(ctx, c, v.Operation, "sys/quotas", v.Need)
@@ -44,26 +44,24 @@ func (s *Service) Write(ctx context.Context, c *node.Call, q Quota) error {
 	defer unlock()
 	_, err = s.node.Write(ctx, c, v, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"quota": q.Name}
-		if err := q.check(); err != nil {
+		if err := checkQuota(&q); err != nil {
 			return nil, err
 		}
 		if c.View.Quota(q.Name) == nil && quotaCount(c.View.State) >= maxQuotas {
 			return nil, errs.Errorf(errs.BadRequest, "there are %d quotas already, and every request passes all of them; delete one first", maxQuotas)
 		}
-		put := q.state()
 		a.Record.Fields = map[string]string{
-			"quota": put.Name, "quota_path": put.Path, "per": put.Per, "rate": strconv.FormatFloat(put.Rate, 'g', -1, 64),
-			"interval": q.Interval.String(), "block_interval": q.Block.String(),
+			"quota": q.Name, "quota_path": q.Path, "per": q.Per, "rate": strconv.FormatFloat(q.Rate, 'g', -1, 64),
+			"interval": time.Duration(q.Interval).String(), "block_interval": time.Duration(q.Block).String(),
 		}
-		return &state.PutQuota{Quota: put}, nil
+		return &state.PutQuota{Quota: q}, nil
 	})
 	return err
 }
 
-func (q *Quota) check() error {
+func checkQuota(q *state.Quota) error {
+	interval, block := time.Duration(q.Interval), time.Duration(q.Block)
 	switch {
-	case q.PerToken && q.PerApplication:
-		return errs.Errorf(errs.BadRequest, "a quota is per token or per application")
 	case q.Name == "":
 		return errs.Errorf(errs.BadRequest, "a quota needs a name")
 	case gate.LooksSecret(q.Name) || gate.LooksSecret(q.Path):
@@ -72,25 +70,37 @@ func (q *Quota) check() error {
 		return errs.Errorf(errs.BadRequest, "'rate' is missing: a number of requests over 0, such as 100 or 0.5")
 	case q.Rate > maxQuotaBurst:
 		return errs.Errorf(errs.BadRequest, "'rate' is at most %d, which is as good as no limit, not %v", int64(maxQuotaBurst), q.Rate)
-	case q.Interval < minInterval || q.Interval > maxQuotaTime:
-		return errs.Errorf(errs.BadRequest, "'interval' is 1 ms to 24 h, not %s", q.Interval)
-	case float64(q.Interval)/q.Rate > float64(maxQuotaTime):
+	case interval < minInterval || interval > maxQuotaTime:
+		return errs.Errorf(errs.BadRequest, "'interval' is 1 ms to 24 h, not %s", interval)
+	case float64(interval)/q.Rate > float64(maxQuotaTime):
 		return errs.Errorf(errs.BadRequest, "'rate' and 'interval' let less than one request a day through; to close a path, deny it with a policy")
-	case q.Block < 0 || q.Block > maxQuotaTime:
-		return errs.Errorf(errs.BadRequest, "'block_interval' is 0 to 24 h, not %s", q.Block)
+	case block < 0 || block > maxQuotaTime:
+		return errs.Errorf(errs.BadRequest, "'block_interval' is 0 to 24 h, not %s", block)
 	}
 	return checkQuotaPath(q.Path)
 }
 
-func (q *Quota) state() state.Quota {
-	per := state.QuotaPerSource
+// checkSupported refuses what Vault's clients may ask for and this server does not
+// do, unless it is what happens anyway.
+func checkSupported(name string, req *wire.QuotaRequest) error {
+	unsupported := func(text string) error { return errs.Rephrase(errs.Unsupported, text) }
 	switch {
-	case q.PerToken:
-		per = state.QuotaPerToken
-	case q.PerApplication:
-		per = state.QuotaPerApplication
+	case req.Name.Value != "" && req.Name.Value != name:
+		return errs.Rephrase(errs.BadRequest, "'name' is another one than in the path")
+	case req.Type.Value != "" && req.Type.Value != wire.QuotaType:
+		return unsupported("the only type of quota is " + wire.QuotaType)
+	case req.Per.Value != "" && req.Per.Value != wire.QuotaPerSource && req.Per.Value != wire.QuotaPerToken && req.Per.Value != wire.QuotaPerApplication:
+		return errs.Rephrase(errs.BadRequest, "'per' is source (each address, before authentication), token (each token, after it) or application (each application)")
+	case req.Role.Value != "":
+		return unsupported("quotas by role are not supported")
+	case req.Inheritable.Value && strings.TrimSuffix(req.Path.Value, "*") != "":
+		return unsupported("inheritable means all namespaces, and there is one; leave it out")
+	case req.GroupBy.Value != "" && (req.GroupBy.Value != "ip" || req.Per.Value == wire.QuotaPerToken || req.Per.Value == wire.QuotaPerApplication):
+		return unsupported("group_by is ip, or absent with per=token or per=application")
+	case req.SecondaryRate.Value != 0:
+		return unsupported("secondary_rate is not supported; write a second quota")
 	}
-	return state.Quota{Name: q.Name, Path: q.Path, Per: per, Rate: q.Rate, Interval: int64(q.Interval), Block: int64(q.Block)}
+	return nil
 }
 
 func quotaCount(st *state.State) (n int) {
@@ -99,16 +109,16 @@ func quotaCount(st *state.State) (n int) {
 }
 
 // Read returns a rate limit. It needs read and sudo. Errors: errs.NotFound.
-func (s *Service) Read(c *node.Call, name string) (Quota, error) {
-	var out Quota
+func (s *Service) Read(c *node.Call, name string) (wire.QuotaData, error) {
+	var out wire.QuotaData
 	err := s.node.Read(c, node.Verb{Operation: "sys/quotas/read", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error {
 		q := c.View.Quota(name)
 		if q == nil {
 			return errs.NotFound
 		}
-		out = Quota{
-			Name: q.Name, Path: q.Path, PerToken: q.Per == state.QuotaPerToken, PerApplication: q.Per == state.QuotaPerApplication, Rate: q.Rate,
-			Interval: time.Duration(q.Interval), Block: time.Duration(q.Block),
+		out = wire.QuotaData{
+			Type: wire.QuotaType, Name: q.Name, Path: q.Path, Per: q.Per, Rate: q.Rate, Inheritable: q.Path == "",
+			Interval: wire.DurationOf(time.Duration(q.Interval)), BlockInterval: wire.DurationOf(time.Duration(q.Block)),
 		}
 		return nil
 	})
@@ -139,27 +149,20 @@ func (s *Service) Delete(ctx context.Context, c *node.Call, name string) error {
 	return err
 }
 
-// QuotaConfig asks for what all rate limits share. The zero value is how it is.
-type QuotaConfig struct {
-	RecordAll bool     // every refusal is recorded
-	Headers   bool     // answers say how many requests are left
-	Exempt    []string // paths without limits
-}
-
 // ReadQuotaConfig lets whoever may read rate limits know what they share.
-func (s *Service) ReadQuotaConfig(c *node.Call) error {
-	return s.node.Read(c, node.Verb{Operation: "sys/quotas/read", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error { return nil })
+func (s *Service) ReadQuotaConfig(c *node.Call) (wire.QuotaConfig, error) {
+	return wire.QuotaConfig{ExemptPaths: []string{}}, s.node.Read(c, node.Verb{Operation: "sys/quotas/read", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error { return nil })
 }
 
 // WriteQuotaConfig takes what is so already. It needs update and sudo. Error: errs.Unsupported.
-func (s *Service) WriteQuotaConfig(c *node.Call, q QuotaConfig) error {
+func (s *Service) WriteQuotaConfig(_ context.Context, c *node.Call, req wire.QuotaConfigRequest) error {
 	return s.node.Read(c, node.Verb{Operation: "sys/quotas/write", Need: policy.Update | policy.Sudo}, func(*gate.Admission) error {
 		switch {
-		case q.RecordAll:
+		case req.AuditLogging.Value:
 			return errs.Errorf(errs.Unsupported, "refusals by rate limits are recorded within limits, so that a flood cannot fill the disk, and not each of them")
-		case q.Headers:
+		case req.ResponseHeaders.Value:
 			return errs.Errorf(errs.Unsupported, "refusals by rate limits have the Retry-After header, and no others are supported")
-		case len(q.Exempt) > 0:
+		case len(req.ExemptPaths) > 0:
 			return errs.Errorf(errs.Unsupported, "no path can be exempt from all rate limits; write them for the paths that they are for")
 		}
 		return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
@@ -28,11 +29,12 @@ func TestQuotaLifeCycle(t *testing.T) {
 	if names, err := list(); !errors.Is(err, errs.NotFound) {
 		t.Fatalf("an empty list: %v, %v", names, err)
 	}
-	q := quota.Quota{Name: "api", Path: "transit/", PerToken: true, Rate: 2.5, Interval: 90 * time.Second, Block: time.Minute}
+	q := kmstest.Quota{Name: "api", Path: "transit/", Per: wire.QuotaPerToken, Rate: 2.5, Interval: 90 * time.Second, Block: time.Minute}
 	n.WantQuota(q)
-	n.WantQuota(quota.Quota{Name: "all", Rate: 1e9, Interval: time.Millisecond})
+	n.WantQuota(kmstest.Quota{Name: "all", Rate: 1e9, Interval: time.Millisecond})
 	n.Restart()
-	if got, err := n.Quota.Read(n.RootCall("sys/quotas/rate-limit/api"), "api"); err != nil || got != q {
+	want := wire.QuotaData{Type: wire.QuotaType, Name: q.Name, Path: q.Path, Per: q.Per, Rate: q.Rate, Interval: wire.DurationOf(q.Interval), BlockInterval: wire.DurationOf(q.Block)}
+	if got, err := n.Quota.Read(n.RootCall("sys/quotas/rate-limit/api"), "api"); err != nil || got != want {
 		t.Fatalf("after a restart: %+v, %v", got, err)
 	}
 	if names, err := list(); err != nil || fmt.Sprint(names) != "[all api]" {
@@ -56,34 +58,34 @@ func TestQuotaLifeCycle(t *testing.T) {
 
 func TestQuotasThatAreRefused(t *testing.T) {
 	n := kmstest.NewNode(t)
-	good := quota.Quota{Name: "q", Rate: 1, Interval: time.Second}
+	good := kmstest.Quota{Name: "q", Rate: 1, Interval: time.Second}
 	secret := strings.Repeat("a", 43)
-	for what, change := range map[string]func(q *quota.Quota){
-		"no name":           func(q *quota.Quota) { q.Name = "" },
-		"a token as name":   func(q *quota.Quota) { q.Name = "sgt." + secret },
-		"a token as path":   func(q *quota.Quota) { q.Path = "transit/sgt." + secret },
-		"no rate":           func(q *quota.Quota) { q.Rate = 0 },
-		"a negative rate":   func(q *quota.Quota) { q.Rate = -1 },
-		"not a number":      func(q *quota.Quota) { q.Rate = math.NaN() },
-		"endless":           func(q *quota.Quota) { q.Rate = math.Inf(1) },
-		"far too many":      func(q *quota.Quota) { q.Rate = 1.1e9 },
-		"almost nothing":    func(q *quota.Quota) { q.Rate = 1e-300 },
-		"one in two days":   func(q *quota.Quota) { q.Rate, q.Interval = 0.5, 24*time.Hour },
-		"a short interval":  func(q *quota.Quota) { q.Interval = time.Millisecond - 1 },
-		"a long interval":   func(q *quota.Quota) { q.Interval = 24*time.Hour + 1 },
-		"no interval":       func(q *quota.Quota) { q.Interval = 0 },
-		"a negative block":  func(q *quota.Quota) { q.Block = -1 },
-		"a long block":      func(q *quota.Quota) { q.Block = 24*time.Hour + 1 },
-		"v1":                func(q *quota.Quota) { q.Path = "v1/transit" },
-		"a leading slash":   func(q *quota.Quota) { q.Path = "/transit" },
-		"a star inside":     func(q *quota.Quota) { q.Path = "transit/*/web" },
-		"a plus":            func(q *quota.Quota) { q.Path = "transit/+/web" },
-		"dots":              func(q *quota.Quota) { q.Path = "transit/../sys" },
-		"a space":           func(q *quota.Quota) { q.Path = "transit /x" },
-		"an empty segment":  func(q *quota.Quota) { q.Path = "transit//" },
-		"a long path":       func(q *quota.Quota) { q.Path = strings.Repeat("b", 513) },
-		"what is unlimited": func(q *quota.Quota) { q.Path = "sys/seal" },
-		"that with slash":   func(q *quota.Quota) { q.Path = "sys/unseal/" },
+	for what, change := range map[string]func(q *kmstest.Quota){
+		"no name":           func(q *kmstest.Quota) { q.Name = "" },
+		"a token as name":   func(q *kmstest.Quota) { q.Name = "sgt." + secret },
+		"a token as path":   func(q *kmstest.Quota) { q.Path = "transit/sgt." + secret },
+		"no rate":           func(q *kmstest.Quota) { q.Rate = 0 },
+		"a negative rate":   func(q *kmstest.Quota) { q.Rate = -1 },
+		"not a number":      func(q *kmstest.Quota) { q.Rate = math.NaN() },
+		"endless":           func(q *kmstest.Quota) { q.Rate = math.Inf(1) },
+		"far too many":      func(q *kmstest.Quota) { q.Rate = 1.1e9 },
+		"almost nothing":    func(q *kmstest.Quota) { q.Rate = 1e-300 },
+		"one in two days":   func(q *kmstest.Quota) { q.Rate, q.Interval = -1.5, 24*time.Hour },
+		"a short interval":  func(q *kmstest.Quota) { q.Interval = time.Millisecond - 1 },
+		"a long interval":   func(q *kmstest.Quota) { q.Interval = 24*time.Hour + 1 },
+		"negative interval": func(q *kmstest.Quota) { q.Interval = -1 },
+		"a negative block":  func(q *kmstest.Quota) { q.Block = -1 },
+		"a long block":      func(q *kmstest.Quota) { q.Block = 24*time.Hour + 1 },
+		"v1":                func(q *kmstest.Quota) { q.Path = "v1/transit" },
+		"a leading slash":   func(q *kmstest.Quota) { q.Path = "/transit" },
+		"a star inside":     func(q *kmstest.Quota) { q.Path = "transit/*/web" },
+		"a plus":            func(q *kmstest.Quota) { q.Path = "transit/+/web" },
+		"dots":              func(q *kmstest.Quota) { q.Path = "transit/../sys" },
+		"a space":           func(q *kmstest.Quota) { q.Path = "transit /x" },
+		"an empty segment":  func(q *kmstest.Quota) { q.Path = "transit//" },
+		"a long path":       func(q *kmstest.Quota) { q.Path = strings.Repeat("b", 513) },
+		"what is unlimited": func(q *kmstest.Quota) { q.Path = "sys/seal" },
+		"that with slash":   func(q *kmstest.Quota) { q.Path = "sys/unseal/" },
 	} {
 		q := good
 		change(&q)
@@ -100,16 +102,16 @@ func TestQuotasThatAreRefused(t *testing.T) {
 		t.Error("what looks like a token is in the audit log")
 	}
 	n.WantQuota(good)
-	n.WantQuota(quota.Quota{Name: "least", Rate: 1, Interval: 24 * time.Hour, Block: 24 * time.Hour, Path: "transit/sign/*"})
+	n.WantQuota(kmstest.Quota{Name: "least", Rate: 1, Interval: 24 * time.Hour, Block: 24 * time.Hour, Path: "transit/sign/*"})
 }
 
 // There are at most so many, and replacing one is possible when they are.
 func TestTheNumberOfQuotasIsBounded(t *testing.T) {
 	n := kmstest.NewNode(t)
 	for i := range quota.MaxQuotas {
-		n.WantQuota(quota.Quota{Name: fmt.Sprint("q", i), Rate: 1e9, Interval: time.Second})
+		n.WantQuota(kmstest.Quota{Name: fmt.Sprint("q", i), Rate: 1e9, Interval: time.Second})
 	}
-	one := quota.Quota{Name: "more", Rate: 1e9, Interval: time.Second}
+	one := kmstest.Quota{Name: "more", Rate: 1e9, Interval: time.Second}
 	if err := n.WriteQuota(one); !errors.Is(err, errs.BadRequest) {
 		t.Fatalf("quota %d: %v", quota.MaxQuotas+1, err)
 	}
@@ -135,7 +137,7 @@ func TestQuotasNeedSudo(t *testing.T) {
 			t.Fatal(err)
 		}
 		at := func(method string) *node.Call { return n.Call(token.Reveal(), method, "sys/quotas/rate-limit/q") }
-		err = n.Quota.Write(t.Context(), at("PUT"), quota.Quota{Name: "q", Rate: 1, Interval: time.Second})
+		err = n.Quota.Write(t.Context(), at("PUT"), "q", wire.QuotaRequest{Rate: wire.FloatOf(1)})
 		_, read := n.Quota.Read(at("GET"), "q")
 		_, list := n.Quota.List(n.Call(token.Reveal(), "LIST", "sys/quotas/rate-limit"))
 		remove := n.Quota.Delete(t.Context(), at("DELETE"), "q")
@@ -151,7 +153,7 @@ func TestQuotasNeedSudo(t *testing.T) {
 // change a quota, or to seal the node, does.
 func TestCountsOutliveOtherWrites(t *testing.T) {
 	n := kmstest.NewNode(t)
-	q := quota.Quota{Name: "q", Path: "transit", Rate: 1, Interval: time.Hour}
+	q := kmstest.Quota{Name: "q", Path: "transit", Rate: 1, Interval: time.Hour}
 	n.WantQuota(q)
 	if err := ask(n, "transit/sign/web", "192.0.2.1"); err != nil {
 		t.Fatal(err)
@@ -162,7 +164,7 @@ func TestCountsOutliveOtherWrites(t *testing.T) {
 		t.Fatalf("the second within an hour: %v", err)
 	}
 	for what, do := range map[string]func(){
-		"another":    func() { n.WantQuota(quota.Quota{Name: "other", Rate: 1e6, Interval: time.Second}) },
+		"another":    func() { n.WantQuota(kmstest.Quota{Name: "other", Rate: 1e6, Interval: time.Second}) },
 		"the same":   func() { n.WantQuota(q) },
 		"a policy":   func() { _ = n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", `path "a" {}`) },
 		"one remove": func() { _ = n.Quota.Delete(t.Context(), n.RootCall("sys/quotas/rate-limit/x"), "x") },
@@ -205,8 +207,8 @@ func TestWhatIsNeverLimited(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.WantQuota(quota.Quota{Name: "source", Rate: 1, Interval: 24 * time.Hour})
-	n.WantQuota(quota.Quota{Name: "token", Rate: 1, Interval: 24 * time.Hour, PerToken: true})
+	n.WantQuota(kmstest.Quota{Name: "source", Rate: 1, Interval: 24 * time.Hour})
+	n.WantQuota(kmstest.Quota{Name: "token", Rate: 1, Interval: 24 * time.Hour, Per: wire.QuotaPerToken})
 	const repair = "sys/quotas/rate-limit/source"
 	for _, path := range []string{"sys/health", "sys/seal-status", "sys/leader", "sys/init", "sys/unseal", "sys/verify-share", "sys/seal", repair} {
 		for range 3 {
@@ -235,7 +237,7 @@ func TestWhatIsNeverLimited(t *testing.T) {
 
 func TestTokensAreCountedApart(t *testing.T) {
 	n := kmstest.NewNode(t)
-	n.WantQuota(quota.Quota{Name: "t", Path: "transit", Rate: 2, Interval: time.Hour, PerToken: true})
+	n.WantQuota(kmstest.Quota{Name: "t", Path: "transit", Rate: 2, Interval: time.Hour, Per: wire.QuotaPerToken})
 	tokens := []string{n.Root}
 	for range 2 {
 		token, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{Policies: []string{"default"}})

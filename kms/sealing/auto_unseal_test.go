@@ -159,7 +159,7 @@ func TestNoSealNoMigration(t *testing.T) {
 		}
 	}
 	done, err := n.Sealing.MigrateSeal(t.Context(), n.RootCall("sys/migrate-seal"), seal.TypeShamir)
-	if err != nil || done.Type != seal.TypeShamir || done.Revision != 0 || len(done.Wrapped) != 0 {
+	if err != nil || done.Type != seal.TypeShamir || done.Revision != 0 || len(done.Wrappings) != 0 {
 		t.Errorf("%+v, %v", done, err)
 	}
 	n.Sealing.UnsealUnattended(t.Context()) // nothing to do

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -15,27 +16,6 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// TermStatus describes the barrier's active term.
-type TermStatus struct {
-	Term     uint64 // from 1
-	Since    time.Time
-	Commands uint64 // sealed under it so far
-}
-
-// RotationConfig says when the barrier's term rotates by itself.
-type RotationConfig struct {
-	Enabled  bool
-	Commands uint64        // sealed under one term
-	Interval time.Duration // its age; 0: never by age
-}
-
-// RotationRequest changes what is not nil.
-type RotationRequest struct {
-	Enabled  *bool
-	Commands *int64         // at least 1,000
-	Interval *time.Duration // 0, or at least a day
-}
-
 const (
 	minRotationCommands = 1000
 	minRotationInterval = 24 * time.Hour
@@ -45,18 +25,18 @@ const (
 	// one entry of the log, which raft bounds: 6,000 are 384 KiB of its 512.
 	maxTerms = 6000
 	// termsInHand is how many rotations by itself a cluster may make at once; over
-	// its life they are one a day. A small Commands and much to do would use up
+	// its life they are one a day. A small max_operations and much to do would use up
 	// maxTerms within days otherwise.
 	termsInHand = 64
 )
 
-func termStatus(st *state.State) TermStatus {
-	return TermStatus{Term: st.Term, Since: time.Unix(0, st.TermSince).UTC(), Commands: st.TermUses}
+func termStatus(st *state.State) wire.BarrierStatus {
+	return wire.BarrierStatus{Term: st.Term, InstallTime: time.Unix(0, st.TermSince).UTC(), Encryptions: st.TermUses}
 }
 
 // KeyStatus describes the barrier's active term. It needs read on sys/key-status.
-func (s *Service) KeyStatus(c *node.Call) (TermStatus, error) {
-	var out TermStatus
+func (s *Service) KeyStatus(c *node.Call) (wire.BarrierStatus, error) {
+	var out wire.BarrierStatus
 	err := s.node.Read(c, node.Verb{Operation: "sys/key-status", Need: policy.Read}, func(*gate.Admission) error {
 		out = termStatus(c.View.State)
 		return nil
@@ -67,7 +47,7 @@ func (s *Service) KeyStatus(c *node.Call) (TermStatus, error) {
 // RotateTerm makes a new term of the barrier the active one. What older terms
 // sealed stays readable, and the shares stay what they are. It needs update and
 // sudo on sys/rotate. Errors: errs.Busy, errs.BadRequest when there are maxTerms.
-func (s *Service) RotateTerm(ctx context.Context, c *node.Call) (TermStatus, error) {
+func (s *Service) RotateTerm(ctx context.Context, c *node.Call) (wire.BarrierStatus, error) {
 	return s.rotateTerm(ctx, c, nil)
 }
 
@@ -78,7 +58,7 @@ func (s *Service) RotateTerm(ctx context.Context, c *node.Call) (TermStatus, err
 // it. So two different successors with the same number are not in the log, unless
 // a leadership was lost in between; then the state refuses the second by its
 // number, and with it its record.
-func (s *Service) rotateTerm(ctx context.Context, c *node.Call, due func(*state.State) bool) (TermStatus, error) {
+func (s *Service) rotateTerm(ctx context.Context, c *node.Call, due func(*state.State) bool) (wire.BarrierStatus, error) {
 	release := func() {}
 	defer func() { release() }()
 	_, err := s.node.Write(ctx, c, node.Verb{Operation: "sys/rotate", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
@@ -101,7 +81,7 @@ func (s *Service) rotateTerm(ctx context.Context, c *node.Call, due func(*state.
 		return cmd, nil
 	})
 	if err != nil {
-		return TermStatus{}, err
+		return wire.BarrierStatus{}, err
 	}
 	return termStatus(c.View.State), nil
 }
@@ -135,11 +115,11 @@ func (s *Service) settleSeal(ctx context.Context) (release func(), err error) {
 
 // ReadRotation says when the barrier's term rotates by itself. It needs read on
 // sys/rotate/config.
-func (s *Service) ReadRotation(c *node.Call) (RotationConfig, error) {
-	var out RotationConfig
+func (s *Service) ReadRotation(c *node.Call) (wire.RotationConfig, error) {
+	var out wire.RotationConfig
 	err := s.node.Read(c, node.Verb{Operation: "sys/rotate/config", Need: policy.Read}, func(*gate.Admission) error {
 		r := c.View.RotationNow()
-		out = RotationConfig{Enabled: !r.Disabled, Commands: r.Commands, Interval: time.Duration(r.Interval)}
+		out = wire.RotationConfig{Enabled: !r.Disabled, MaxOperations: r.Commands, Interval: r.Interval / int64(time.Second)}
 		return nil
 	})
 	return out, err
@@ -147,7 +127,7 @@ func (s *Service) ReadRotation(c *node.Call) (RotationConfig, error) {
 
 // ConfigRotation sets when the barrier's term rotates by itself. It needs update
 // and sudo on sys/rotate/config, since it can end rotation. Errors: errs.BadRequest.
-func (s *Service) ConfigRotation(ctx context.Context, c *node.Call, req RotationRequest) error {
+func (s *Service) ConfigRotation(ctx context.Context, c *node.Call, req wire.RotationRequest) error {
 	v := node.Verb{Operation: "sys/rotate/config", Need: policy.Update | policy.Sudo}
 	unlock, err := s.node.LockToWrite(ctx, c, v.Operation, v.Operation, v.Need)
 	if err != nil {
@@ -156,20 +136,20 @@ func (s *Service) ConfigRotation(ctx context.Context, c *node.Call, req Rotation
 	defer unlock()
 	_, err = s.node.Write(ctx, c, v, func(a *gate.Admission) (state.Command, error) {
 		r := c.View.RotationNow()
-		if req.Enabled != nil {
-			r.Disabled = !*req.Enabled
+		if req.Enabled.Set {
+			r.Disabled = !req.Enabled.Value
 		}
-		if n := req.Commands; n != nil {
-			if *n < minRotationCommands {
-				return nil, errs.Errorf(errs.BadRequest, "max_operations must be at least %d, not %d", minRotationCommands, *n)
+		if n := req.MaxOperations.Value; req.MaxOperations.Set {
+			if n < minRotationCommands {
+				return nil, errs.Errorf(errs.BadRequest, "max_operations must be at least %d, not %d", minRotationCommands, n)
 			}
-			r.Commands = uint64(*n)
+			r.Commands = uint64(n)
 		}
-		if d := req.Interval; d != nil {
-			if *d != 0 && (*d < minRotationInterval || *d > maxRotationInterval) {
-				return nil, errs.Errorf(errs.BadRequest, "interval must be 0 to rotate by use alone, or at least 24h and at most a hundred years, not %s", *d)
+		if d := req.Interval.Value; req.Interval.Set {
+			if d != 0 && (d < minRotationInterval || d > maxRotationInterval) {
+				return nil, errs.Errorf(errs.BadRequest, "interval must be 0 to rotate by use alone, or at least 24h and at most a hundred years, not %s", d)
 			}
-			r.Interval = int64(*d)
+			r.Interval = int64(d)
 		}
 		if r == c.View.RotationNow() {
 			return nil, nil

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
@@ -28,7 +29,7 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-func rotateTerm(n *kmstest.Node) sealing.TermStatus {
+func rotateTerm(n *kmstest.Node) wire.BarrierStatus {
 	n.T.Helper()
 	st, err := n.Sealing.RotateTerm(n.T.Context(), n.RootCall("sys/rotate"))
 	if err != nil {
@@ -37,7 +38,7 @@ func rotateTerm(n *kmstest.Node) sealing.TermStatus {
 	return st
 }
 
-func term(n *kmstest.Node) sealing.TermStatus {
+func term(n *kmstest.Node) wire.BarrierStatus {
 	n.T.Helper()
 	st, err := n.Sealing.KeyStatus(n.Call(n.Root, "GET", "sys/key-status"))
 	if err != nil {
@@ -80,7 +81,7 @@ func TestTermsRotateAndOldOnesOpen(t *testing.T) {
 			}
 		}
 	}
-	if st := term(n); st.Term != 1 || st.Commands == 0 || st.Since.IsZero() {
+	if st := term(n); st.Term != 1 || st.Encryptions == 0 || st.InstallTime.IsZero() {
 		t.Fatalf("at the start: %+v", st)
 	}
 	for i := range 4 {
@@ -92,7 +93,7 @@ func TestTermsRotateAndOldOnesOpen(t *testing.T) {
 		sealed[ref], refs, texts = text, append(refs, ref), append(texts, encrypt())
 		before := term(n)
 		st := rotateTerm(n)
-		if st.Term != before.Term+1 || st.Commands != 0 || st.Since.Before(before.Since) {
+		if st.Term != before.Term+1 || st.Encryptions != 0 || st.InstallTime.Before(before.InstallTime) {
 			t.Fatalf("rotation: %+v after %+v", st, before)
 		}
 		check("rotated")
@@ -208,7 +209,7 @@ func TestRotationRefusals(t *testing.T) {
 			_, err := n.Sealing.RotateTerm(t.Context(), n.Call(weak, "POST", "sys/rotate"))
 			return err
 		}(),
-		"config without sudo": n.Sealing.ConfigRotation(t.Context(), n.Call(weak, "POST", "sys/rotate/config"), sealing.RotationRequest{Enabled: &on, Interval: &interval}),
+		"config without sudo": n.Sealing.ConfigRotation(t.Context(), n.Call(weak, "POST", "sys/rotate/config"), wire.RotationRequest{Enabled: wire.BoolOf(on), Interval: wire.DurationOf(interval)}),
 	} {
 		if !errors.Is(err, errs.PermissionDenied) {
 			t.Errorf("%s: %v", what, err)
@@ -217,15 +218,15 @@ func TestRotationRefusals(t *testing.T) {
 	if _, err := n.Sealing.KeyStatus(n.Call(weak, "GET", "sys/key-status")); err != nil {
 		t.Error(err)
 	}
-	for _, bad := range []sealing.RotationRequest{
-		{Commands: new(int64)}, {Commands: kmstest.Ptr(int64(999))}, {Commands: kmstest.Ptr(int64(-1))},
-		{Interval: kmstest.Ptr(time.Nanosecond)}, {Interval: kmstest.Ptr(24*time.Hour - 1)}, {Interval: kmstest.Ptr(-time.Hour)}, {Interval: kmstest.Ptr(sealing.MaxRotationInterval + 1)},
+	for _, bad := range []wire.RotationRequest{
+		{MaxOperations: wire.IntOf(0)}, {MaxOperations: wire.IntOf(999)}, {MaxOperations: wire.IntOf(-1)},
+		{Interval: wire.DurationOf(time.Nanosecond)}, {Interval: wire.DurationOf(24*time.Hour - 1)}, {Interval: wire.DurationOf(-time.Hour)}, {Interval: wire.DurationOf(sealing.MaxRotationInterval + 1)},
 	} {
 		if err := n.Sealing.ConfigRotation(t.Context(), n.RootCall("sys/rotate/config"), bad); !errors.Is(err, errs.BadRequest) {
 			t.Errorf("%+v: %v", bad, err)
 		}
 	}
-	if r, err := n.Sealing.ReadRotation(n.Call(weak, "GET", "sys/rotate/config")); err != nil || r != (sealing.RotationConfig{true, state.DefaultRotationCommands, state.DefaultRotationInterval}) {
+	if r, err := n.Sealing.ReadRotation(n.Call(weak, "GET", "sys/rotate/config")); err != nil || r != (wire.RotationConfig{Enabled: true, MaxOperations: state.DefaultRotationCommands, Interval: int64(state.DefaultRotationInterval / time.Second)}) {
 		t.Errorf("%+v, %v", r, err)
 	}
 	if st := term(n); st.Term != 1 {
@@ -241,7 +242,7 @@ func TestRotationRefusals(t *testing.T) {
 
 func TestConfigRotation(t *testing.T) {
 	n := kmstest.NewNode(t)
-	set := func(req sealing.RotationRequest) sealing.RotationConfig {
+	set := func(req wire.RotationRequest) wire.RotationConfig {
 		t.Helper()
 		if err := n.Sealing.ConfigRotation(t.Context(), n.RootCall("sys/rotate/config"), req); err != nil {
 			t.Fatal(err)
@@ -252,31 +253,31 @@ func TestConfigRotation(t *testing.T) {
 		}
 		return r
 	}
-	want := sealing.RotationConfig{true, state.DefaultRotationCommands, state.DefaultRotationInterval}
-	if got := set(sealing.RotationRequest{}); got != want {
+	want := wire.RotationConfig{Enabled: true, MaxOperations: state.DefaultRotationCommands, Interval: int64(state.DefaultRotationInterval / time.Second)}
+	if got := set(wire.RotationRequest{}); got != want {
 		t.Errorf("nothing asked for: %+v", got)
 	}
 	want.Interval = 0
-	if got := set(sealing.RotationRequest{Interval: kmstest.Ptr(time.Duration(0))}); got != want {
+	if got := set(wire.RotationRequest{Interval: wire.DurationOf(0)}); got != want {
 		t.Errorf("without age: %+v", got)
 	}
 	want.Enabled = false
-	if got := set(sealing.RotationRequest{Enabled: kmstest.Ptr(false)}); got != want {
+	if got := set(wire.RotationRequest{Enabled: wire.BoolOf(false)}); got != want {
 		t.Errorf("off: %+v", got)
 	}
-	want = sealing.RotationConfig{true, 5000, 24 * time.Hour}
-	if got := set(sealing.RotationRequest{kmstest.Ptr(true), kmstest.Ptr(int64(5000)), kmstest.Ptr(24 * time.Hour)}); got != want {
+	want = wire.RotationConfig{Enabled: true, MaxOperations: 5000, Interval: 24 * 3600}
+	if got := set(wire.RotationRequest{Enabled: wire.BoolOf(true), MaxOperations: wire.IntOf(5000), Interval: wire.DurationOf(24 * time.Hour)}); got != want {
 		t.Errorf("all: %+v", got)
 	}
 	n.Restart()
-	if got := set(sealing.RotationRequest{}); got != want {
+	if got := set(wire.RotationRequest{}); got != want {
 		t.Errorf("after a restart: %+v", got)
 	}
 }
 
 func TestTermRotatesByUse(t *testing.T) {
 	n := kmstest.NewNode(t)
-	if err := n.Sealing.ConfigRotation(t.Context(), n.RootCall("sys/rotate/config"), sealing.RotationRequest{Commands: kmstest.Ptr(int64(1000))}); err != nil {
+	if err := n.Sealing.ConfigRotation(t.Context(), n.RootCall("sys/rotate/config"), wire.RotationRequest{MaxOperations: wire.IntOf(1000)}); err != nil {
 		t.Fatal(err)
 	}
 	for range 1000 {
@@ -289,7 +290,7 @@ func TestTermRotatesByUse(t *testing.T) {
 			t.Fatalf("not rotated: %+v", term(n))
 		}
 	}
-	if st := term(n); st.Term != 2 || st.Commands >= 1000 {
+	if st := term(n); st.Term != 2 || st.Encryptions >= 1000 {
 		t.Errorf("%+v", st)
 	}
 	if log := string(n.AuditLog()); !strings.Contains(log, `"auto-rotate"`) {

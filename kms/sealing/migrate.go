@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -15,24 +16,10 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-// SealMigration is what holds the root key beside the shares now.
-type SealMigration struct {
-	Type     string // seal.TypeShamir, or of the first of Wrapped
-	Revision uint64 // grows by one with each change
-	Wrapped  []WrappedBy
-}
-
-// WrappedBy names one wrapping of the root key.
-type WrappedBy struct {
-	Type    string
-	Name    string
-	Version uint32 // of the other side's key; 0 where it did not say
-}
-
-func wrappedBy(r *seal.Record) []WrappedBy {
-	out := make([]WrappedBy, 0, len(r.Wrappings))
+func wrappedBy(r *seal.Record) []wire.SealWrapping {
+	out := make([]wire.SealWrapping, 0, len(r.Wrappings))
 	for _, w := range r.Wrappings {
-		out = append(out, WrappedBy{w.Type, w.Name, w.Version})
+		out = append(out, wire.SealWrapping{Type: w.Type, Name: w.Name, Version: w.Version})
 	}
 	return out
 }
@@ -105,7 +92,7 @@ func sealNames(wrappers []seal.Wrapper) string {
 // It needs update and sudo on sys/migrate-seal. Errors: errs.BadRequest,
 // errs.SealUnavailable when another side does not do its part; nothing was changed
 // then. errs.Busy.
-func (s *Service) MigrateSeal(ctx context.Context, c *node.Call, to string) (SealMigration, error) {
+func (s *Service) MigrateSeal(ctx context.Context, c *node.Call, to string) (wire.SealMigration, error) {
 	release := func() {}
 	defer func() { release() }()
 	_, err := s.node.Write(ctx, c, node.Verb{Operation: "sys/migrate-seal", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
@@ -140,10 +127,10 @@ func (s *Service) MigrateSeal(ctx context.Context, c *node.Call, to string) (Sea
 		return s.machine.NextSeal(wrappings)
 	})
 	if err != nil {
-		return SealMigration{}, err
+		return wire.SealMigration{}, err
 	}
 	record := s.machine.SealRecord()
-	return SealMigration{Type: record.Type, Revision: record.Revision, Wrapped: wrappedBy(record)}, nil
+	return wire.SealMigration{Type: record.Type, Revision: record.Revision, Wrappings: wrappedBy(record)}, nil
 }
 
 // sealsFor are the configured wrappers of a type, or all.

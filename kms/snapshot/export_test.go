@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 )
@@ -13,7 +14,7 @@ import (
 var NewBackup = (*Service).newBackup
 
 // ReadRestore runs a restore up to its first proposal, and returns the rest of it.
-func (s *Service) ReadRestore(ctx context.Context, c *node.Call, r io.Reader) (func(context.Context) (*RestoreReport, error), error) {
+func (s *Service) ReadRestore(ctx context.Context, c *node.Call, r io.Reader) (func(context.Context) (*wire.SnapshotRestore, error), error) {
 	a, err := s.node.Admit(c, node.Verb{Operation: restoreOperation, Need: policy.Update | policy.Sudo})
 	if err != nil {
 		return nil, err

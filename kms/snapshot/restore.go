@@ -11,6 +11,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/machine"
@@ -33,19 +34,6 @@ type Restore struct {
 	Wrong error
 }
 
-// RestoreReport says what a restore did, or would do.
-type RestoreReport struct {
-	Backup     *BackupReport
-	SHA256     string // of the file, hex
-	Generation uint64 // of the cluster, after it
-	// Changes is nil where an earlier request did it under the same idempotency key, or
-	// an earlier attempt of this one did.
-	Changes []state.Change
-}
-
-// RestoredNames counts records that a restore changes, and has the names of the first.
-type RestoredNames = state.Names
-
 const restoreOperation = "sys/storage/raft/restore"
 
 // RestoreBackup merges a backup of this cluster into what it has now: see state.Merge
@@ -55,7 +43,7 @@ const restoreOperation = "sys/storage/raft/restore"
 // of it. It ends when ctx does, while nothing has changed yet. Errors: errs.BadSnapshot,
 // errs.Busy while another backup is read or restored, errs.OutcomeUnknown, and others of a
 // write.
-func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, o Restore) (*RestoreReport, error) {
+func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, o Restore) (*wire.SnapshotRestore, error) {
 	c.Streams = true
 	if err := s.node.Fence(ctx, c); err != nil {
 		s.node.Reject(c.Origin, c, err)
@@ -79,7 +67,8 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 		return nil, s.node.Finish(c, a, err)
 	}
 	if o.DryRun {
-		_, job.out.Changes = state.Merge(c.View.State, job.b.state, job.caller())
+		_, changes := state.Merge(c.View.State, job.b.state, job.caller())
+		job.out.Changes = describeChanges(changes)
 		return job.out, s.node.Finish(c, a, nil)
 	}
 	if _, again, err := c.Repeated(a); again {
@@ -92,6 +81,21 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 	return job.run(ctx)
 }
 
+// describeChanges converts the result of a merge. Nil, which means "not known", stays nil.
+func describeChanges(changes []state.Change) []wire.SnapshotChange {
+	if changes == nil {
+		return nil
+	}
+	names := func(n state.Names) wire.SnapshotNames { return wire.SnapshotNames{Count: n.Count, Names: n.First} }
+	out := make([]wire.SnapshotChange, len(changes))
+	for i, c := range changes {
+		out[i] = wire.SnapshotChange{
+			What: c.What, Restored: names(c.Restored), Changed: names(c.Changed), Revoked: names(c.Revoked), Withheld: names(c.Withheld),
+		}
+	}
+	return out
+}
+
 // restoring is one restore at work.
 type restoring struct {
 	s      *Service
@@ -101,7 +105,7 @@ type restoring struct {
 	b      *openedBackup
 	pieces [][]byte // of the state, as it is staged
 	sum    []byte   // SHA-256 of the pieces together
-	out    *RestoreReport
+	out    *wire.SnapshotRestore
 }
 
 // read reads the backup to its end, and finds out all that can be known before
@@ -113,7 +117,7 @@ func (j *restoring) read(ctx context.Context, r io.Reader) error {
 		return err
 	}
 	sum := file.Sum(nil)
-	j.out = &RestoreReport{Backup: j.b.report(j.s.machine.SealRecord()), SHA256: hex.EncodeToString(sum)}
+	j.out = &wire.SnapshotRestore{DryRun: j.o.DryRun, Snapshot: *j.b.report(j.s.machine.SealRecord()), SHA256: hex.EncodeToString(sum)}
 	j.a.Note("index", fmt.Sprint(j.b.meta.Index))
 	j.a.Note("generation", fmt.Sprint(j.b.meta.Generation))
 	j.a.Note("sha256", j.out.SHA256)
@@ -203,7 +207,7 @@ func (j *restoring) caller() []byte {
 }
 
 // run stages the pieces and commits them.
-func (j *restoring) run(ctx context.Context) (*RestoreReport, error) {
+func (j *restoring) run(ctx context.Context) (*wire.SnapshotRestore, error) {
 	s, c, a := j.s, j.c, j.a
 	proposal := random.ProposalID()
 	if err := translate.Error(a.Intent(hex.EncodeToString(proposal))); err != nil {
@@ -232,7 +236,7 @@ func (j *restoring) run(ctx context.Context) (*RestoreReport, error) {
 		c.Committed(done)
 		j.out.Generation = done.State.Generation
 		if did, ok := done.Result.(*state.Restored); ok {
-			j.out.Generation, j.out.Changes = did.Generation, did.Changes
+			j.out.Generation, j.out.Changes = did.Generation, describeChanges(did.Changes)
 		}
 	}
 	if closeErr := s.node.Record(a, err); closeErr != nil && err == nil {
@@ -285,21 +289,13 @@ func (j *restoring) abort(ctx context.Context, id []byte) {
 	}
 }
 
-// RestoreStatus says where a cluster stands with restores.
-type RestoreStatus struct {
-	Generation uint64 // how many it has been through
-	Restoring  bool   // one is being prepared: so far
-	Pieces, Of uint32
-	Touched    time.Time // when its last piece came
-}
-
 // RestoreStatus needs read on sys/storage/raft/snapshot-status.
-func (s *Service) RestoreStatus(c *node.Call) (*RestoreStatus, error) {
-	var out *RestoreStatus
+func (s *Service) RestoreStatus(c *node.Call) (*wire.SnapshotStatus, error) {
+	var out *wire.SnapshotStatus
 	err := s.node.Read(c, node.Verb{Operation: "sys/storage/raft/snapshot-status", Need: policy.Read}, func(*gate.Admission) error {
-		out = &RestoreStatus{Generation: c.View.Generation}
+		out = &wire.SnapshotStatus{Generation: c.View.Generation}
 		if g := c.View.Staging(); g != nil {
-			out.Restoring, out.Pieces, out.Of, out.Touched = true, g.Pieces, g.Of, time.Unix(0, g.Touched).UTC()
+			out.Restoring = &wire.SnapshotStaging{Pieces: g.Pieces, Of: g.Of, Touched: time.Unix(0, g.Touched).UTC()}
 		}
 		return nil
 	})

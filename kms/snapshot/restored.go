@@ -1,9 +1,11 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -12,21 +14,13 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// RestoredKey is a key that a restore into an empty directory took out of use.
-type RestoredKey struct {
-	Mount    string // without the slash
-	Name     string
-	Issuer   string // "" of a transit key
-	Versions int    // that wait to be enabled
-}
-
 // RestoredKeys lists the keys that wait to be enabled after a restore into an empty
 // directory. It needs read and sudo on sys/storage/raft/restored.
-func (s *Service) RestoredKeys(c *node.Call) ([]RestoredKey, error) {
-	out := []RestoredKey{}
+func (s *Service) RestoredKeys(c *node.Call) (*wire.RestoredKeys, error) {
+	out := &wire.RestoredKeys{Keys: []wire.RestoredKey{}}
 	err := s.node.Read(c, node.Verb{Operation: "sys/storage/raft/restored", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error {
 		c.View.Restored(func(k *state.Key, versions int) {
-			out = append(out, RestoredKey{transit.MountPath(c.View, k), k.Name, k.Issuer, versions})
+			out.Keys = append(out.Keys, wire.RestoredKey{Mount: transit.MountPath(c.View, k), Name: k.Name, Issuer: k.Issuer, Versions: versions})
 		})
 		return nil
 	})
@@ -41,7 +35,11 @@ func (s *Service) RestoredKeys(c *node.Call) ([]RestoredKey, error) {
 // suspended before stay so. It needs update and sudo on
 // sys/storage/raft/restored/enable. Errors: errs.KeyNotFound, errs.KeyDeleted,
 // errs.BadTransition when none waits.
-func (s *Service) EnableRestored(ctx context.Context, c *node.Call, ref transit.KeyRef) (int, error) {
+func (s *Service) EnableRestored(ctx context.Context, c *node.Call, req wire.RestoredKey) (*wire.RestoredKey, error) {
+	if req.Issuer != "" || req.Versions != 0 {
+		return nil, errs.Errorf(errs.BadRequest, "send mount and name alone: all versions of the key that the restore suspended are enabled")
+	}
+	ref := transit.KeyRef{Mount: cmp.Or(req.Mount, "transit"), Name: req.Name}
 	result, err := s.node.Write(ctx, c, node.Verb{Operation: "sys/storage/raft/restored/enable", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		k, err := transit.FindKey(c, ref, errs.KeyNotFound)
@@ -64,9 +62,9 @@ func (s *Service) EnableRestored(ctx context.Context, c *node.Call, ref transit.
 		return &state.EnableRestored{Mount: k.Mount, Name: k.Name}, nil
 	})
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	s.node.WakeScheduler()
 	n, _ := result.(int)
-	return n, nil
+	return &wire.RestoredKey{Mount: ref.Mount, Name: ref.Name, Versions: n}, nil
 }

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"io"
 	"regexp"
-	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/backup"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -19,34 +19,13 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// BackupReport says what a sound backup of this cluster is of.
-type BackupReport struct {
-	ClusterID    string
-	ClusterEpoch uint64
-	Generation   uint64 // how many restores the cluster had been through
-	Index        uint64 // of the last log entry in the state
-	Term         uint64 // of the barrier
-	Time         time.Time
-	Made         time.Time // when it was begun, by the clock of Node
-	Node         string    // that wrote it
-	Software     string
-	Shares       int // that its seal record knows …
-	Threshold    int // … and how many of them open it
-	// ShareGeneration is the generation of those shares; SameShares says that they
-	// are the ones that unseal this cluster now.
-	ShareGeneration uint32
-	SameShares      bool
-
-	Keys, Versions, Tokens, Policies, Issuers int
-}
-
 // VerifyBackup opens a backup of this cluster as a restore would, and checks every
 // byte of it. It changes nothing. It needs update and sudo on
 // sys/storage/raft/snapshot-verify, and asks for that before it reads anything.
 // Errors: errs.BadSnapshot, errs.Busy while another backup is read.
-func (s *Service) VerifyBackup(c *node.Call, r io.Reader) (*BackupReport, error) {
+func (s *Service) VerifyBackup(c *node.Call, r io.Reader) (*wire.SnapshotReport, error) {
 	c.Streams = true
-	var out *BackupReport
+	var out *wire.SnapshotReport
 	err := s.node.Read(c, node.Verb{Operation: "sys/storage/raft/snapshot-verify", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) error {
 		// One at a time: a whole state is in memory meanwhile.
 		if !s.readingBackup.TryLock() {
@@ -70,10 +49,10 @@ func (s *Service) VerifyBackup(c *node.Call, r io.Reader) (*BackupReport, error)
 	return out, nil
 }
 
-func (b *openedBackup) report(now *seal.Record) *BackupReport {
+func (b *openedBackup) report(now *seal.Record) *wire.SnapshotReport {
 	m := b.meta
-	out := &BackupReport{
-		ClusterID: m.ClusterID, ClusterEpoch: m.ClusterEpoch, Generation: m.Generation, Index: m.Index, Term: m.Term, Time: m.Time, Made: m.Made, Node: m.Node, Software: m.Software,
+	out := &wire.SnapshotReport{
+		ClusterID: m.ClusterID, ClusterEpoch: m.ClusterEpoch, Generation: m.Generation, Index: m.Index, Term: m.Term, Time: m.Time.UTC(), Made: m.Made.UTC(), Node: m.Node, Software: m.Software,
 		Shares: b.record.Shares, Threshold: b.record.Threshold, ShareGeneration: b.record.Generation,
 		SameShares: now != nil && b.record.Generation == now.Generation,
 	}

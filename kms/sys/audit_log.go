@@ -4,6 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
@@ -12,12 +13,13 @@ import (
 // RotateAuditLog closes the active segment of this node's audit log. It returns the
 // node's id and the first seq of the new segment. It needs update and sudo.
 // Error: errs.AuditUnavailable, with the reason.
-func (s *Service) RotateAuditLog(c *node.Call) (nodeID string, first uint64, err error) {
+func (s *Service) RotateAuditLog(c *node.Call) (out wire.AuditRotation, err error) {
+	out.Node = s.store.Identity().NodeID
 	err = s.node.Read(c, node.Verb{Operation: "sys/audit-rotate", Need: policy.Update | policy.Sudo}, func(*gate.Admission) (err error) {
-		first, err = s.audit.Rotate(audit.ReasonCommand)
+		out.FirstSeq, err = s.audit.Rotate(audit.ReasonCommand)
 		return err
 	})
-	return s.store.Identity().NodeID, first, err
+	return out, err
 }
 
 // RotateAuditLogOnSignal does the same for SIGHUP, on a sealed node too. The audit

@@ -3,6 +3,7 @@ package sys
 import (
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -47,27 +48,17 @@ func (s *Service) Health() Health {
 	return h
 }
 
-// Leader is what is known of the cluster's leader.
-type Leader struct {
-	Self           bool
-	ActiveSince    time.Time // zero unless Self
-	APIAddress     string
-	ClusterAddress string
-	Committed      uint64 // raft's own indexes
-	Applied        uint64
-}
-
 // Leader reports the leader; it needs no token.
-func (s *Service) Leader() Leader {
+func (s *Service) Leader() wire.Leader {
 	idx := s.store.Indexes()
-	l := Leader{Self: s.store.Leading(), Committed: idx.Commit, Applied: idx.Applied}
-	if l.Self {
-		l.ActiveSince, l.APIAddress, l.ClusterAddress = s.store.LeaderSince(), s.cfg.APIAddr, s.cfg.Store.Address
+	l := wire.Leader{HAEnabled: true, IsSelf: s.store.Leading(), RaftCommittedIndex: idx.Commit, RaftAppliedIndex: idx.Applied}
+	if l.IsSelf {
+		l.ActiveTime, l.LeaderAddress, l.LeaderClusterAddress = s.store.LeaderSince().UTC(), s.cfg.APIAddr, s.cfg.Store.Address
 		return l
 	}
 	id, _ := s.store.Leader()
 	if m := s.store.Roster().Member(id); m != nil {
-		l.APIAddress, l.ClusterAddress = m.APIAddress, m.Address
+		l.LeaderAddress, l.LeaderClusterAddress = m.APIAddress, m.Address
 	}
 	return l
 }

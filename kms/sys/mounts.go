@@ -3,8 +3,8 @@ package sys
 import (
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -114,20 +114,14 @@ func (s *Service) Disable(c *node.Call, kind MountKind, path string) error {
 	})
 }
 
-// TuneRequest asks for settings of a mount.
-type TuneRequest struct {
-	Description *string
-	TTL, MaxTTL time.Duration // 0 is the default
-}
-
 // Tune takes what is so already, and refuses to change a mount. It needs update. Errors:
 // errs.NoMount, errs.Unsupported.
-func (s *Service) Tune(c *node.Call, kind MountKind, path string, req TuneRequest) error {
+func (s *Service) Tune(c *node.Call, kind MountKind, path string, req wire.MountTuneRequest) error {
 	return s.node.Read(c, node.Verb{Operation: "sys/mounts/write", Need: policy.Update}, func(*gate.Admission) error {
 		switch m, there := mountAt(c, kind, path); {
 		case !there:
 			return noMount(kind, path)
-		case req.Description != nil && *req.Description != m.Description, req.TTL != 0 && req.TTL != auth.MaxTTL, req.MaxTTL != 0 && req.MaxTTL != auth.MaxTTL:
+		case req.Description.Set && req.Description.Value != m.Description, req.DefaultLeaseTTL.Value != 0 && req.DefaultLeaseTTL.Value != auth.MaxTTL, req.MaxLeaseTTL.Value != 0 && req.MaxLeaseTTL.Value != auth.MaxTTL:
 			return errs.Errorf(errs.Unsupported, "mounts cannot be tuned yet; lifetimes of tokens are settings of roles")
 		}
 		return nil

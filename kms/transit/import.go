@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
@@ -16,57 +17,31 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// KeyImport is a private key that was made elsewhere, wrapped for the wrapping key
-// of the mount. Whoever has the ciphertext and may import has the use of the key.
-type KeyImport struct {
-	Ciphertext Field
-	Hash       string // of OAEP: SHA1, SHA224, SHA256 (or ""), SHA384, SHA512
-	KID        string // of an issuer's key: the kid that tokens name; "" for the thumbprint
-
-	// TokenTTL is how long the tokens live at most that an issuer's key signed elsewhere.
-	// The key is accepted for as long after its retirement. 0 where that is not known:
-	// jose.MaxTTL.
-	TokenTTL time.Duration
+// withoutIssuer converts the import of a transit key for ImportVersion: it has no kid and no
+// token lifetime.
+func withoutIssuer(i wire.KeyImport) *wire.IssuerImport {
+	return &wire.IssuerImport{Ciphertext: i.Ciphertext, HashFunction: i.HashFunction}
 }
 
-// ImportKeyRequest asks for a key of a private key that was made elsewhere.
-type ImportKeyRequest struct {
-	KeyImport
-	Type          string // "": aes256-gcm96
-	AllowRotation bool   // later versions may be made here
-	PublicKey     bool   // a public key alone was given
-	Derived       bool
-	Exportable    bool
-	Backup        bool          // allow_plaintext_backup
-	AutoRotate    time.Duration // 0, or at least an hour, and with AllowRotation
-}
-
-// ImportVersionRequest asks for the next version of an imported key.
-type ImportVersionRequest struct {
-	KeyImport
-	PublicKey bool // a public key alone was given
-	Version   bool // a version was named
-}
-
-// Action is what the Pass of a verb is for that makes a version, or imports i.
-func (i *KeyImport) Action() pass.Action {
+// VersionAction returns the action that creates a key version: an import, unless i is nil.
+func VersionAction(i *wire.IssuerImport) pass.Action {
 	if i == nil {
 		return pass.Generate
 	}
 	return pass.Import
 }
 
-// check refuses what is wrong before anything is unwrapped. Error: errs.BadRequest.
-func (i *KeyImport) check() error {
-	switch {
-	case !i.Ciphertext.Set:
+// checkWrappedKey refuses what is wrong before anything is unwrapped. Error: errs.BadRequest.
+func checkWrappedKey(i *wire.IssuerImport) error {
+	switch _, err := i.Ciphertext.Value(); {
+	case !i.Ciphertext.IsSet():
 		return errs.Errorf(errs.BadRequest, "'ciphertext' is missing: the key, wrapped for what transit/wrapping_key answers")
-	case i.Ciphertext.Err != nil:
+	case err != nil:
 		return errs.Errorf(errs.BadRequest, "unable to decode 'ciphertext' as base64")
-	case keyring.CheckWrapHash(i.Hash) != nil:
+	case keyring.CheckWrapHash(i.HashFunction.Value) != nil:
 		return errs.Errorf(errs.BadRequest, "'hash_function' is one of %v", keyring.WrapHashes())
-	case i.TokenTTL < 0 || i.TokenTTL%time.Second != 0 || i.TokenTTL > jose.MaxTTL*time.Second:
-		return errs.Errorf(errs.BadRequest, "'token_ttl' is in whole seconds, at most ten years, and 0 where it is not known, not %s", i.TokenTTL)
+	case i.TokenTTL.Value < 0 || i.TokenTTL.Value%time.Second != 0 || i.TokenTTL.Value > jose.MaxTTL*time.Second:
+		return errs.Errorf(errs.BadRequest, "'token_ttl' is in whole seconds, at most ten years, and 0 where it is not known, not %s", i.TokenTTL.Value)
 	}
 	return nil
 }
@@ -74,10 +49,11 @@ func (i *KeyImport) check() error {
 // ImportVersion makes version at of an imported key. shortest is the bytes that an
 // hmac key has at least, 0 for any. size is how many it has.
 // Errors: errs.BadRequest, errs.UnwrapFailed, errs.KeyRejected.
-func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admission, at VersionID, typ state.KeyType, shortest int, i *KeyImport) (v *state.KeyVersion, size int, err error) {
-	a.Record.Input = s.node.Hash(gate.HashWrappedKey, at.Mount+"/"+at.Name, i.Ciphertext.Bytes)
+func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admission, at VersionID, typ state.KeyType, shortest int, i *wire.IssuerImport) (v *state.KeyVersion, size int, err error) {
+	ciphertext, _ := i.Ciphertext.Value() // checkWrappedKey reports bad base64
+	a.Record.Input = s.node.Hash(gate.HashWrappedKey, at.Mount+"/"+at.Name, ciphertext)
 	a.Note("imported", "true")
-	if err := i.check(); err != nil {
+	if err := checkWrappedKey(i); err != nil {
 		return nil, 0, err
 	}
 	wrapping := c.View.WrappingKey(at.Mount)
@@ -90,7 +66,7 @@ func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admis
 	}
 	defer leave()
 	g, size, err := s.keys.Import(a.Pass(), at.Mount, at.Name, at.Number, typ, &keyring.Imported{
-		Wrapping: wrapping, Ciphertext: i.Ciphertext.Bytes, Hash: i.Hash, MinSize: shortest, KID: i.KID,
+		Wrapping: wrapping, Ciphertext: ciphertext, Hash: i.HashFunction.Value, MinSize: shortest, KID: i.KID.Value,
 		Fingerprint: shortest != 0, // the shared secret of an issuer
 	})
 	if err != nil {
@@ -129,7 +105,7 @@ func notKnown(c *node.Call, at VersionID, public []byte) (err error) {
 //
 // Errors: errs.UnknownKeyType, errs.ExportRefused, errs.Unsupported, errs.BadRequest for a
 // name that is in use too, errs.KeyBound, errs.KeyDeleted, errs.UnwrapFailed, errs.KeyRejected.
-func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req ImportKeyRequest) (KeyInfo, error) {
+func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyImportRequest) (KeyInfo, error) {
 	const operation = "transit/keys/import"
 	mount, unlock, err := s.LockKey(ctx, c, ref, operation)
 	if err != nil {
@@ -138,7 +114,7 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req I
 	defer unlock()
 	result, err := s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Update, Action: pass.Import, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
-		if err := req.check(ref.Name); err != nil {
+		if err := checkImport(&req, ref.Name); err != nil {
 			return nil, err
 		}
 		if old := c.View.Key(mount, ref.Name); old != nil {
@@ -149,13 +125,13 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req I
 			typ = state.AES256GCM
 		}
 		a.Note("key_type", string(typ))
-		v, size, err := s.ImportVersion(ctx, c, a, VersionID{mount, ref.Name, c.View.FirstVersion(mount, ref.Name)}, typ, 0, &req.KeyImport)
+		v, size, err := s.ImportVersion(ctx, c, a, VersionID{mount, ref.Name, c.View.FirstVersion(mount, ref.Name)}, typ, 0, withoutIssuer(req.KeyImport))
 		if err != nil {
 			return nil, err
 		}
 		return &state.CreateKey{
-			Key: state.Key{Mount: mount, Name: ref.Name, Type: typ, AutoRotate: int64(req.AutoRotate / time.Second), KeySize: uint32(size),
-				Imported: true, ImportRotation: req.AllowRotation},
+			Key: state.Key{Mount: mount, Name: ref.Name, Type: typ, AutoRotate: int64(req.AutoRotatePeriod.Value / time.Second), KeySize: uint32(size),
+				Imported: true, ImportRotation: req.AllowRotation.Value},
 			Version: *v,
 		}, nil
 	})
@@ -165,22 +141,22 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req I
 	return s.written(c, ref, result)
 }
 
-func (r *ImportKeyRequest) check(name string) error {
-	create := CreateKeyRequest{Type: r.Type, Derived: r.Derived, Exportable: r.Exportable, Backup: r.Backup, AutoRotate: r.AutoRotate}
-	if err := errs.First(publicAlone(r.PublicKey), create.check()); err != nil {
+func checkImport(r *wire.KeyImportRequest, name string) error {
+	create := wire.KeyCreateRequest{Type: r.Type, Derived: r.Derived, Exportable: r.Exportable, AllowPlaintextBackup: r.AllowPlaintextBackup, AutoRotatePeriod: r.AutoRotatePeriod}
+	if err := errs.First(publicAlone(r.PublicKey), checkCreate(&create)); err != nil {
 		return err
 	}
 	switch {
 	case gate.LooksSecret(name):
 		return errs.Errorf(errs.BadRequest, "the key's name looks like a token or a share, and names are shown to everybody who may list them")
-	case r.AutoRotate != 0 && !r.AllowRotation:
+	case r.AutoRotatePeriod.Value != 0 && !r.AllowRotation.Value:
 		return errs.Errorf(errs.BadRequest, "allow_rotation must be set to true if auto-rotation is enabled")
 	}
 	return nil
 }
 
-func publicAlone(given bool) error {
-	if !given {
+func publicAlone(publicKey wire.String) error {
+	if publicKey.Value == "" {
 		return nil
 	}
 	return errs.Errorf(errs.Unsupported, "a public key alone is not imported: verify with it where it is, or import the private key as 'ciphertext'")
@@ -191,7 +167,7 @@ func publicAlone(given bool) error {
 //
 // Errors: errs.KeyNotFound, errs.KeyDeleted, errs.KeyBound, errs.BadRequest for a key that was
 // not imported too, errs.BadTransition, errs.UnwrapFailed, errs.KeyRejected.
-func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef, req ImportVersionRequest) (KeyInfo, error) {
+func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyImportVersionRequest) (KeyInfo, error) {
 	const operation = "transit/keys/import-version"
 	mount, unlock, err := s.LockKey(ctx, c, ref, operation)
 	if err != nil {
@@ -207,12 +183,12 @@ func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef
 		switch {
 		case err != nil:
 			return nil, err
-		case req.Version:
+		case req.Version.Set:
 			return nil, errs.Errorf(errs.Unsupported, "'version' is for versions that have a public key alone, and there are none; leave it out to add a version")
 		case !k.Imported:
 			return nil, errs.Errorf(errs.BadRequest, "the import_version endpoint can only be used with an imported key, which was not rotated here since")
 		}
-		v, size, err := s.ImportVersion(ctx, c, a, VersionID{k.Mount, k.Name, k.Latest + 1}, k.Type, 0, &req.KeyImport)
+		v, size, err := s.ImportVersion(ctx, c, a, VersionID{k.Mount, k.Name, k.Latest + 1}, k.Type, 0, withoutIssuer(req.KeyImport))
 		if err != nil {
 			return nil, err
 		}

@@ -3,7 +3,9 @@ package transit
 import (
 	"context"
 	"errors"
+	"net/http"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -12,53 +14,51 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// StateRequest puts one version into another state.
-type StateRequest struct {
-	Version int64  // or, of an issuer's key, KID
-	KID     string // "" of a transit key
-	State   string
-	Reason  string // for the audit log, at most MaxReason bytes
-}
-
 // MaxReason is how long a reason may be, in bytes.
 const MaxReason = 256
 
-// Need is what it takes: a destroyed version does not come back.
-func (r *StateRequest) Need() policy.Capability {
-	if r.State == string(state.Destroyed) {
+// StateCapability returns the capabilities that r needs: a destroyed version does not come back.
+func StateCapability(r *wire.VersionStateRequest) policy.Capability {
+	if r.State.Value == string(state.Destroyed) {
 		return policy.Update | policy.Sudo
 	}
 	return policy.Update
 }
 
-// Check refuses what is wrong whatever the version, and notes what is asked for.
-func (r *StateRequest) Check(a *gate.Admission) error {
-	if state.VersionState(r.State).Known() {
-		a.Note("state", r.State)
+// CheckStateRequest refuses what is wrong whatever the version, and notes what is asked for.
+func CheckStateRequest(r *wire.VersionStateRequest, a *gate.Admission) error {
+	if state.VersionState(r.State.Value).Known() {
+		a.Note("state", r.State.Value)
 	}
-	if r.Reason != "" && len(r.Reason) <= MaxReason {
-		a.Note("reason", r.Reason)
+	if r.Reason.Value != "" && len(r.Reason.Value) <= MaxReason {
+		a.Note("reason", r.Reason.Value)
 	}
 	switch {
-	case r.State == "":
+	case r.State.Value == "":
 		return errs.Errorf(errs.BadRequest, "'state' is missing; use one of %v", state.VersionStates())
-	case !state.VersionState(r.State).Known():
-		return errs.Errorf(errs.BadRequest, "%s is no state; use one of %v", state.Quote(r.State), state.VersionStates())
-	case len(r.Reason) > MaxReason:
+	case !state.VersionState(r.State.Value).Known():
+		return errs.Errorf(errs.BadRequest, "%s is no state; use one of %v", state.Quote(r.State.Value), state.VersionStates())
+	case len(r.Reason.Value) > MaxReason:
 		return errs.Errorf(errs.BadRequest, "'reason' has at most %d bytes", MaxReason)
 	}
 	return nil
 }
+
+var errVersionByKID = errs.New(http.StatusBadRequest, wire.UnknownField, "a version of a transit key is named by 'version'")
 
 // SetKeyState puts a version of a transit key into another state. It needs update,
 // and for destroyed sudo too: that one is for good.
 //
 // Errors: errs.KeyNotFound, errs.KeyDeleted, errs.KeyBound, errs.BadRequest,
 // errs.VersionTooNew, errs.VersionTooOld, errs.BadTransition.
-func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req StateRequest) (KeyInfo, error) {
-	result, err := s.node.Write(ctx, c, node.Verb{Operation: "transit/keys/state", Need: req.Need()}, func(a *gate.Admission) (state.Command, error) {
+func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req wire.VersionStateRequest) (KeyInfo, error) {
+	if req.KID.Set {
+		s.node.Reject(c.Origin, c, errVersionByKID)
+		return KeyInfo{}, errVersionByKID
+	}
+	result, err := s.node.Write(ctx, c, node.Verb{Operation: "transit/keys/state", Need: StateCapability(&req)}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
-		if err := req.Check(a); err != nil {
+		if err := CheckStateRequest(&req, a); err != nil {
 			return nil, err
 		}
 		k, err := FindKey(c, ref, errs.KeyNotFound)
@@ -68,7 +68,7 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 		if err != nil {
 			return nil, err
 		}
-		switch n := req.Version; {
+		switch n := req.Version.Value; {
 		case n <= 0:
 			return nil, errs.Errorf(errs.BadRequest, "'version' is missing or not positive")
 		case n > int64(k.Latest):
@@ -76,19 +76,19 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 		case n < int64(k.MinAvailable):
 			return nil, errs.Errorf(errs.VersionTooOld, "version %d of the key %s was trimmed; the oldest is %d", n, k.Name, k.MinAvailable)
 		}
-		v, err := findVersion(c, k, uint32(req.Version))
+		v, err := findVersion(c, k, uint32(req.Version.Value))
 		if err != nil {
 			return nil, err
 		}
-		cmd, err := req.Command(a, k, v)
+		cmd, err := StateCommand(&req, a, k, v)
 		return cmd, s.AwaitRefusedMove(ctx, c, err)
 	})
 	if err != nil {
 		return KeyInfo{}, err
 	}
 	s.EvictGone()
-	if k, ok := result.(*state.Key); ok && req.State == string(state.Compromised) {
-		WarnOfCopies(c, c.View.Version(k.Mount, k.Name, uint32(req.Version)))
+	if k, ok := result.(*state.Key); ok && req.State.Value == string(state.Compromised) {
+		WarnOfCopies(c, c.View.Version(k.Mount, k.Name, uint32(req.Version.Value)))
 	}
 	return s.written(c, ref, result)
 }
@@ -102,12 +102,12 @@ func (s *Service) AwaitRefusedMove(ctx context.Context, c *node.Call, err error)
 	return err
 }
 
-// Command makes the command, if v may go that way. Error: errs.BadTransition.
-func (r *StateRequest) Command(a *gate.Admission, k *state.Key, v *state.KeyVersion) (state.Command, error) {
+// StateCommand makes the command, if v may go that way. Error: errs.BadTransition.
+func StateCommand(r *wire.VersionStateRequest, a *gate.Admission, k *state.Key, v *state.KeyVersion) (state.Command, error) {
 	a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
 	a.Note("from", string(v.State))
-	if err := k.CheckMove(v, state.VersionState(r.State)); err != nil {
+	if err := k.CheckMove(v, state.VersionState(r.State.Value)); err != nil {
 		return nil, err
 	}
-	return &state.SetVersionState{Mount: k.Mount, Name: k.Name, Issuer: k.Issuer, Number: v.Number, State: state.VersionState(r.State)}, nil
+	return &state.SetVersionState{Mount: k.Mount, Name: k.Name, Issuer: k.Issuer, Number: v.Number, State: state.VersionState(r.State.Value)}, nil
 }

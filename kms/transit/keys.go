@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -23,14 +24,11 @@ type KeyRef struct {
 	Name  string
 }
 
-// KeyInfo describes a key. It holds no private half.
+// KeyInfo describes a key. It holds no private half. AppendJSON encodes it as a wire.KeyData.
 type KeyInfo struct {
 	*state.Key
 	Versions []*state.KeyVersion // in order, those that were asked for
 }
-
-// versionSpent is wire.VersionSpent.
-const versionSpent = "spent"
 
 // SymmetricState is what is to be said of Versions[i] of a symmetric key: its state
 // where it is not active, "spent" for an active one that encrypts no more, else "".
@@ -41,7 +39,7 @@ func (k KeyInfo) SymmetricState(i int) string {
 	case v.State != state.Active:
 		return string(v.State)
 	case v.Encryptions >= state.MaxEncryptions && v.Spent():
-		return versionSpent
+		return wire.VersionSpent
 	}
 	return ""
 }
@@ -66,17 +64,6 @@ const (
 	MaxVersions    = 100 // a key with more is not shown whole
 	NewestVersions = 2   // which it shows instead
 )
-
-// CreateKeyRequest asks for a new key.
-type CreateKeyRequest struct {
-	Type       string // "": aes256-gcm96
-	Derived    bool
-	Convergent bool
-	Exportable bool
-	Backup     bool          // allow_plaintext_backup
-	AutoRotate time.Duration // 0, or at least an hour
-	KeySize    int           // bytes of an hmac key, 0 for 32; 0 for other types
-}
 
 // FindMount finds the mount of ref. errs.NoMount if there is none.
 func FindMount(c *node.Call, ref KeyRef) (*state.Mount, error) {
@@ -161,7 +148,7 @@ func noteOmitted(c *node.Call, i KeyInfo, first uint32) {
 // if the key does not exist. If it exists nothing changes and a warning says so.
 //
 // Errors: errs.UnknownKeyType, errs.ExportRefused, errs.Unsupported, errs.BadRequest.
-func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req CreateKeyRequest) (KeyInfo, error) {
+func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyCreateRequest) (KeyInfo, error) {
 	mount, unlock, err := s.LockKey(ctx, c, ref, "transit/keys/create")
 	if err != nil {
 		return KeyInfo{}, err
@@ -176,7 +163,7 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req C
 	}
 	result, err := s.node.Write(ctx, c, node.Verb{Operation: "transit/keys/create", Need: need, Action: pass.Generate, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
-		if err := req.check(); err != nil {
+		if err := checkCreate(&req); err != nil {
 			return nil, err
 		}
 		if gate.LooksSecret(ref.Name) {
@@ -189,7 +176,7 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req C
 		if typ == "" {
 			typ = state.AES256GCM
 		}
-		size, err := keyring.CheckKeySize(typ, req.KeySize)
+		size, err := keyring.CheckKeySize(typ, int(req.KeySize.Value))
 		if err != nil {
 			return nil, err
 		}
@@ -198,7 +185,7 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req C
 			return nil, err
 		}
 		return &state.CreateKey{
-			Key:     state.Key{Mount: mount, Name: ref.Name, Type: typ, AutoRotate: int64(req.AutoRotate / time.Second), KeySize: uint32(size)},
+			Key:     state.Key{Mount: mount, Name: ref.Name, Type: typ, AutoRotate: int64(req.AutoRotatePeriod.Value / time.Second), KeySize: uint32(size)},
 			Version: *v,
 		}, nil
 	})
@@ -208,27 +195,27 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req C
 	switch {
 	case exists && !c.Replayed:
 		c.Warnings = append(c.Warnings, fmt.Sprintf("key %s already existed", ref.Name))
-	case req.Type == string(state.HMAC) && req.KeySize == 0:
+	case req.Type == string(state.HMAC) && req.KeySize.Value == 0:
 		c.Warnings = append(c.Warnings, fmt.Sprintf("no key_size was given: the key has %d bytes", keyring.DefaultKeySize))
 	}
 	return s.written(c, ref, result)
 }
 
-func (r *CreateKeyRequest) check() error {
+func checkCreate(r *wire.KeyCreateRequest) error {
 	switch typ := state.KeyType(r.Type); {
 	case r.Type != "" && !typ.Known():
 		return errs.Errorf(errs.UnknownKeyType, "unknown key type %s; use one of %v", state.Quote(r.Type), state.KeyTypes())
-	case r.Exportable:
+	case r.Exportable.Value:
 		return errs.Errorf(errs.ExportRefused, "exportable keys do not exist: private keys leave by no path")
-	case r.Backup:
+	case r.AllowPlaintextBackup.Value:
 		return errs.Errorf(errs.ExportRefused, "plaintext backup does not exist: private keys leave by no path")
-	case r.Derived || r.Convergent:
+	case r.Derived.Value || r.ConvergentEncryption.Value:
 		return errs.Errorf(errs.Unsupported, "derived and convergent keys are not supported")
 	}
-	if _, err := keyring.CheckKeySize(state.KeyType(r.Type), r.KeySize); err != nil {
+	if _, err := keyring.CheckKeySize(state.KeyType(r.Type), int(r.KeySize.Value)); err != nil {
 		return err
 	}
-	return checkAutoRotate(r.AutoRotate)
+	return checkAutoRotate(r.AutoRotatePeriod.Value)
 }
 
 func checkAutoRotate(d time.Duration) error {

@@ -6,7 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -27,13 +29,13 @@ func TestALongerGracePeriodIsNotUndone(t *testing.T) {
 		var wg sync.WaitGroup
 		for c, grace := range map[*node.Call]time.Duration{n.RootCall(path): longer, n.Call(token, "POST", path): present} {
 			wg.Go(func() {
-				if _, err := n.Transit.ConfigKeys(t.Context(), c, "transit", transit.KeysConfigRequest{Grace: &grace}); err != nil && !errors.Is(err, errs.PermissionDenied) {
+				if _, err := n.Transit.ConfigKeys(t.Context(), c, "transit", wire.KeysConfigRequest{DeletionGracePeriod: wire.DurationOf(grace)}); err != nil && !errors.Is(err, errs.PermissionDenied) {
 					t.Error(err)
 				}
 			})
 		}
 		wg.Wait()
-		if got, err := n.Transit.KeysConfig(n.RootCall(path), "transit"); err != nil || got != longer {
+		if got, err := n.Transit.KeysConfig(n.RootCall(path), "transit"); err != nil || clock.Seconds(got.DeletionGracePeriod) != longer {
 			t.Fatalf("the grace period is %s, want %s: %v", got, longer, err)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -154,10 +155,11 @@ func (s *Service) DeletedKeys(c *node.Call, mount string) ([]*state.Key, error) 
 	return keys, err
 }
 
-// TrimKey erases the versions before minAvailable for good. It is at most
+// TrimKey erases the versions before min_available_version for good. It is at most
 // min_decryption_version and min_encryption_version, which have to be raised
 // first, and never falls. It needs update. Errors: errs.KeyNotFound, errs.BadRequest.
-func (s *Service) TrimKey(ctx context.Context, c *node.Call, ref KeyRef, minAvailable int64) (KeyInfo, error) {
+func (s *Service) TrimKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyTrimRequest) (KeyInfo, error) {
+	minAvailable := req.MinAvailableVersion.Value
 	var mount string
 	result, err := s.node.Write(ctx, c, node.Verb{Operation: "transit/keys/trim", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
-	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -33,10 +33,10 @@ func TestALongerGracePeriodOvertakesADeletion(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Deletable("web")
-	_, err := n.JWT.WriteIssuer(t.Context(), n.RootCall("jwt/issuers/acme"), "acme", jwt.IssuerRequest{URL: kmstest.Ptr("https://acme.example"), DeletionAllowed: kmstest.Ptr(true)})
+	_, err := n.JWT.WriteIssuer(t.Context(), n.RootCall("jwt/issuers/acme"), "acme", wire.IssuerRequest{Issuer: wire.StringOf("https://acme.example"), DeletionAllowed: wire.BoolOf(true)})
 	n.Succeeds(err)
 	setGrace := func(ctx context.Context, grace time.Duration) error {
-		_, err := n.Transit.ConfigKeys(ctx, n.RootCall("transit/config/keys"), "transit", transit.KeysConfigRequest{Grace: &grace})
+		_, err := n.Transit.ConfigKeys(ctx, n.RootCall("transit/config/keys"), "transit", wire.KeysConfigRequest{DeletionGracePeriod: wire.DurationOf(grace)})
 		return err
 	}
 	for name, write := range map[string]func(context.Context) error{
@@ -81,9 +81,9 @@ func TestADeletedKeyDoesNothingUntilItIsUndeleted(t *testing.T) {
 	_, refusals["sign"] = n.Sign(ref)
 	_, refusals["verify"] = n.Transit.Verify(n.RootCall("transit/verify/web"), ref, transit.SignOptions{}, []transit.Item{{Input: kmstest.Field("hello"), Signature: signature}}, false)
 	_, refusals["rotate"] = n.Transit.RotateKey(ctx, n.RootCall(path+"/rotate"), ref)
-	_, refusals["config"] = n.Transit.ConfigKey(ctx, n.RootCall(path+"/config"), ref, transit.ConfigKeyRequest{})
-	_, refusals["trim"] = n.Transit.TrimKey(ctx, n.RootCall(path+"/trim"), ref, 1)
-	_, refusals["create"] = n.Transit.CreateKey(ctx, n.RootCall(path), ref, transit.CreateKeyRequest{Type: "ed25519"})
+	_, refusals["config"] = n.Transit.ConfigKey(ctx, n.RootCall(path+"/config"), ref, wire.KeyConfigRequest{})
+	_, refusals["trim"] = n.Transit.TrimKey(ctx, n.RootCall(path+"/trim"), ref, wire.KeyTrimRequest{MinAvailableVersion: wire.IntOf(1)})
+	_, refusals["create"] = n.Transit.CreateKey(ctx, n.RootCall(path), ref, wire.KeyCreateRequest{Type: "ed25519"})
 	for what, err := range refusals {
 		if !errors.Is(err, errs.KeyDeleted) || !strings.Contains(err.Error(), "undelete") {
 			t.Errorf("%s: %v", what, err)
@@ -129,7 +129,7 @@ func TestAKeyIsDestroyedWhenItsGracePeriodIsOver(t *testing.T) {
 	if !destroyed() || n.Core.Replica.View().Key(n.MountUUID(), "web") != nil {
 		t.Fatal("the key is still there")
 	}
-	info, err := n.Transit.CreateKey(t.Context(), n.RootCall("transit/keys/web"), ref, transit.CreateKeyRequest{Type: "ed25519"})
+	info, err := n.Transit.CreateKey(t.Context(), n.RootCall("transit/keys/web"), ref, wire.KeyCreateRequest{Type: "ed25519"})
 	if err != nil || info.Latest != 2 {
 		t.Fatalf("the name again: %+v, %v", info.Key, err)
 	}
@@ -191,12 +191,12 @@ func TestTrimErasesOldVersions(t *testing.T) {
 		}
 	}
 	trim := func(to int64) error {
-		_, err := n.Transit.TrimKey(t.Context(), n.RootCall("transit/keys/web/trim"), ref, to)
+		_, err := n.Transit.TrimKey(t.Context(), n.RootCall("transit/keys/web/trim"), ref, wire.KeyTrimRequest{MinAvailableVersion: wire.IntOf(int(to))})
 		return err
 	}
 	config := func(dec, enc int64) {
 		t.Helper()
-		if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/web/config"), ref, transit.ConfigKeyRequest{MinDecryption: &dec, MinEncryption: &enc}); err != nil {
+		if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/web/config"), ref, wire.KeyConfigRequest{MinDecryptionVersion: wire.IntOf(int(dec)), MinEncryptionVersion: wire.IntOf(int(enc))}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -279,7 +279,7 @@ func TestADeletedKeyIsNotEnabled(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := n.RootCall("sys/storage/raft/restored/enable")
-	if _, err := n.Snapshot.EnableRestored(t.Context(), c, ref); !errors.Is(err, errs.KeyDeleted) || errs.IsStale(err) {
+	if _, err := n.Snapshot.EnableRestored(t.Context(), c, wire.RestoredKey{Name: ref.Name}); !errors.Is(err, errs.KeyDeleted) || errs.IsStale(err) {
 		t.Errorf("a deleted key: %v", err)
 	}
 	if records := n.RecordsOf(c); len(records) != 1 {

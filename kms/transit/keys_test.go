@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/random"
@@ -24,7 +25,7 @@ func TestNothingIsKeptOfADeletedKey(t *testing.T) {
 		t.Fatal("nothing was booked")
 	}
 	yes := true
-	if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/box/config"), ref, transit.ConfigKeyRequest{DeletionAllowed: &yes}); err != nil {
+	if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/box/config"), ref, wire.KeyConfigRequest{DeletionAllowed: wire.BoolOf(yes)}); err != nil {
 		t.Fatal(err)
 	}
 	if err := n.Delete(ref, nil); err != nil {
@@ -95,7 +96,7 @@ func TestCreateOfAnExistingKeyChangesNothing(t *testing.T) {
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
 	c := n.RootCall("transit/keys/web")
-	info, err := n.Transit.CreateKey(t.Context(), c, ref, transit.CreateKeyRequest{Type: "rsa-2048"})
+	info, err := n.Transit.CreateKey(t.Context(), c, ref, wire.KeyCreateRequest{Type: "rsa-2048"})
 	if err != nil || info.Type != state.Ed25519 || info.Latest != 1 || len(c.Warnings) != 1 {
 		t.Fatalf("second create: %+v, %v, warnings %q", info.Key, err, c.Warnings)
 	}
@@ -154,7 +155,7 @@ func TestEncryptionIsBookedBeforeItIsMade(t *testing.T) {
 func TestKeysRotateByThemselvesWhenTheirPeriodIsOver(t *testing.T) {
 	n := kmstest.NewNode(t)
 	ref := transit.KeyRef{Mount: "transit", Name: "web"}
-	if _, err := n.Transit.CreateKey(t.Context(), n.RootCall("transit/keys/web"), ref, transit.CreateKeyRequest{Type: "ed25519", AutoRotate: time.Hour}); err != nil {
+	if _, err := n.Transit.CreateKey(t.Context(), n.RootCall("transit/keys/web"), ref, wire.KeyCreateRequest{Type: "ed25519", AutoRotatePeriod: wire.DurationOf(time.Hour)}); err != nil {
 		t.Fatal(err)
 	}
 	n.Transit.AutoRotate(t.Context(), n.Core.Replica.View(), time.Now().UnixNano())
@@ -176,7 +177,7 @@ func TestNothingIsEncryptedThatNobodyCouldDecrypt(t *testing.T) {
 		}
 	}
 	three := int64(3)
-	if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/box/config"), ref, transit.ConfigKeyRequest{MinDecryption: &three}); err != nil {
+	if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/box/config"), ref, wire.KeyConfigRequest{MinDecryptionVersion: wire.IntOf(int(three))}); err != nil {
 		t.Fatal(err)
 	}
 	_, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/box"), ref, []transit.Item{{Input: kmstest.Field("x"), Version: 1}}, false)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/machine"
@@ -14,19 +15,19 @@ import (
 
 const RoleAt = "auth/approle/role/"
 
-func (n *Node) Application(name string, change auth.ApplicationChange) {
+func (n *Node) Application(name string, change wire.ApplicationRequest) {
 	n.T.Helper()
 	if err := n.Auth.WriteApplication(n.T.Context(), n.RootCall("identity/applications/"+name), name, change); err != nil {
 		n.T.Fatal(err)
 	}
 }
 
-func (n *Node) WriteRole(name string, change auth.AppRoleChange) error {
+func (n *Node) WriteRole(name string, change wire.AppRoleRequest) error {
 	return n.Auth.WriteAppRole(n.T.Context(), n.RootCall(RoleAt+name), name, change)
 }
 
 // Role makes a role and returns its role id.
-func (n *Node) Role(name string, change auth.AppRoleChange) string {
+func (n *Node) Role(name string, change wire.AppRoleRequest) string {
 	n.T.Helper()
 	if err := n.WriteRole(name, change); err != nil {
 		n.T.Fatal(err)
@@ -63,7 +64,7 @@ func (n *Node) Block(name string, blocked bool) {
 	n.T.Helper()
 	var err error
 	if path := "identity/applications/" + name; blocked {
-		err = n.Auth.BlockApplication(n.T.Context(), n.RootCall(path+"/block"), name, "a test")
+		err = n.Auth.BlockApplication(n.T.Context(), n.RootCall(path+"/block"), name, wire.BlockRequest{Reason: "a test"})
 	} else {
 		err = n.Auth.UnblockApplication(n.T.Context(), n.RootCall(path+"/unblock"), name)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/jose"
@@ -76,7 +77,7 @@ func (n *Node) Introspect(c *node.Call, token, audience string) string {
 func (n *Node) Issuer(name, alg, profile string) {
 	n.T.Helper()
 	url := "https://" + name + ".example"
-	if _, err := n.JWT.WriteIssuer(n.T.Context(), n.RootCall("jwt/issuers/"+name), name, jwt.IssuerRequest{URL: &url, Alg: &alg}); err != nil {
+	if _, err := n.JWT.WriteIssuer(n.T.Context(), n.RootCall("jwt/issuers/"+name), name, wire.IssuerRequest{Issuer: wire.StringOf(url), Alg: wire.StringOf(alg)}); err != nil {
 		n.T.Fatal(err)
 	}
 	n.Profile(name, "access", profile)

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/internal/config"
@@ -43,11 +44,11 @@ func (n *Node) WantConfirm(c *node.Call, after string, want error) {
 }
 
 // BasicCall authenticates with a new secret id of the application shop, which has the policy p.
-func (n *Node) BasicCall(path string, role auth.AppRoleChange) *node.Call {
+func (n *Node) BasicCall(path string, role wire.AppRoleRequest) *node.Call {
 	n.T.Helper()
 	n.Grant(`path "jwt/*" { capabilities = ["update"] }`)
-	n.Application("shop", auth.ApplicationChange{Policies: []string{"p"}})
-	role.Application = Ptr("shop")
+	n.Application("shop", wire.ApplicationRequest{Policies: []string{"p"}})
+	role.Application = wire.StringOf("shop")
 	id := n.Role("shop", role)
 	secret, _ := n.SecretID("shop", auth.SecretIDRequest{})
 	c := n.Begin("POST", path, "127.0.0.1")
@@ -129,7 +130,7 @@ func (n *Node) RootCall(path string) *node.Call { return n.Call(n.Root, "POST", 
 func (n *Node) Key(name, typ string) transit.KeyRef {
 	n.T.Helper()
 	ref := transit.KeyRef{Mount: "transit", Name: name}
-	if _, err := n.Transit.CreateKey(n.T.Context(), n.RootCall("transit/keys/"+name), ref, transit.CreateKeyRequest{Type: typ}); err != nil {
+	if _, err := n.Transit.CreateKey(n.T.Context(), n.RootCall("transit/keys/"+name), ref, wire.KeyCreateRequest{Type: typ}); err != nil {
 		n.T.Fatal(err)
 	}
 	return ref

@@ -1,15 +1,27 @@
 package kmstest
 
 import (
-	"github.com/signet-kms/signet/kms/quota"
+	"time"
+
+	"github.com/signet-kms/signet/client/wire"
 )
 
-func (n *Node) WriteQuota(q quota.Quota) error {
-	n.T.Helper()
-	return n.Quota.Write(n.T.Context(), n.RootCall("sys/quotas/rate-limit/"+q.Name), q)
+// Quota is shorthand for a name and a wire.QuotaRequest.
+type Quota struct {
+	Name, Path, Per string
+	Rate            float64
+	Interval, Block time.Duration
 }
 
-func (n *Node) WantQuota(q quota.Quota) {
+func (n *Node) WriteQuota(q Quota) error {
+	n.T.Helper()
+	return n.Quota.Write(n.T.Context(), n.RootCall("sys/quotas/rate-limit/"+q.Name), q.Name, wire.QuotaRequest{
+		Path: wire.StringOf(q.Path), Per: wire.StringOf(q.Per), Rate: wire.FloatOf(q.Rate),
+		Interval: wire.DurationOf(q.Interval), BlockInterval: wire.DurationOf(q.Block),
+	})
+}
+
+func (n *Node) WantQuota(q Quota) {
 	n.T.Helper()
 	if err := n.WriteQuota(q); err != nil {
 		n.T.Fatal(err)

@@ -3,17 +3,18 @@ package kmstest
 import (
 	"context"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/state"
 )
 
 // Rotated begins a rotation of an issuer and returns the pending version.
 func (n *Node) Rotated(issuer string) *state.KeyVersion {
 	n.T.Helper()
-	plan, err := n.JWT.RotateIssuer(n.T.Context(), n.RootCall("jwt/rotate/"+issuer), issuer, nil)
-	if err != nil || plan.Pending == nil {
+	plan, err := n.JWT.RotateIssuer(n.T.Context(), n.RootCall("jwt/rotate/"+issuer), issuer, wire.RotateIssuerRequest{})
+	if err != nil || plan.PendingVersion == 0 {
 		n.T.Fatal(plan, err)
 	}
-	return plan.Pending
+	return n.Core.Replica.View().Version(n.MountUUID(), issuer, uint32(plan.PendingVersion))
 }
 
 // Hook is the context of a client that does something each time it is asked whether it hung up.

@@ -3,6 +3,7 @@ package kmstest
 import (
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -10,7 +11,7 @@ func (n *Node) Deletable(name string) transit.KeyRef {
 	n.T.Helper()
 	ref := n.Key(name, "ed25519")
 	yes := true
-	if _, err := n.Transit.ConfigKey(n.T.Context(), n.RootCall("transit/keys/"+name+"/config"), ref, transit.ConfigKeyRequest{DeletionAllowed: &yes}); err != nil {
+	if _, err := n.Transit.ConfigKey(n.T.Context(), n.RootCall("transit/keys/"+name+"/config"), ref, wire.KeyConfigRequest{DeletionAllowed: wire.BoolOf(yes)}); err != nil {
 		n.T.Fatal(err)
 	}
 	return ref

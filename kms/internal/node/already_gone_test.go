@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
@@ -19,7 +20,7 @@ import (
 // told no sooner than the one who took it away is told that: not while this node cannot know.
 func TestNotFoundIsToldWhenItIsSoEverywhere(t *testing.T) {
 	n := kmstest.NewNode(t)
-	n.Role("r", auth.AppRoleChange{})
+	n.Role("r", wire.AppRoleRequest{})
 	grace := time.Duration(0)
 	verbs := map[string]func(c *node.Call) error{
 		"token by accessor": func(c *node.Call) error {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
@@ -87,8 +88,8 @@ func TestWhatIsTakenAwayMeanwhile(t *testing.T) {
 // What was taken away while an answer was made keeps that answer back, and the log says so.
 func TestAnAnswerThatIsReadyTooLate(t *testing.T) {
 	n := kmstest.NewNode(t)
-	n.Application("shop", auth.ApplicationChange{Policies: []string{"p"}})
-	id := n.Role("shop", auth.AppRoleChange{Application: kmstest.Ptr("shop")})
+	n.Application("shop", wire.ApplicationRequest{Policies: []string{"p"}})
+	id := n.Role("shop", wire.AppRoleRequest{Application: wire.StringOf("shop")})
 	secret, _ := n.SecretID("shop", auth.SecretIDRequest{})
 	for name, way := range map[string]struct {
 		take func(accessor string) error
@@ -196,7 +197,7 @@ func TestACallerThatExpiresMeanwhile(t *testing.T) {
 	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", `path "transit/sign/web" { capabilities = ["update"] }`); err != nil {
 		t.Fatal(err)
 	}
-	role := n.Role("shop", auth.AppRoleChange{Policies: []string{"p"}})
+	role := n.Role("shop", wire.AppRoleRequest{TokenPolicies: []string{"p"}})
 	const life = 2 * time.Second
 	secret, _ := n.SecretID("shop", auth.SecretIDRequest{TTL: kmstest.Ptr(life)})
 	token, _ := n.Token(auth.TokenRequest{Policies: []string{"p"}, TTL: life})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
@@ -38,7 +39,7 @@ func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 	}
 	signing, minting := n.RootCall("transit/sign/web"), n.RootCall("jwt/sign/acme/access")
 	early := n.RootCall("jwt/sign/acme/access")
-	if _, err := n.Transit.SetKeyState(t.Context(), n.RootCall("transit/keys/web/state"), ref, transit.StateRequest{Version: 1, State: "suspended"}); err != nil {
+	if _, err := n.Transit.SetKeyState(t.Context(), n.RootCall("transit/keys/web/state"), ref, wire.VersionStateRequest{Version: wire.IntOf(1), State: wire.StringOf("suspended")}); err != nil {
 		t.Fatal(err)
 	}
 	if err := sign(signing); !errors.Is(err, errs.VersionState) {
@@ -47,7 +48,7 @@ func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 	if err := mint(early); err != nil {
 		t.Errorf("a change of another key withheld a token: %v", err)
 	}
-	if _, err := n.JWT.CompromiseVersion(t.Context(), n.RootCall("jwt/compromise/acme"), "acme", jwt.CompromiseRequest{KID: n.Core.Replica.View().Version(n.MountUUID(), "acme", 1).KID}); err != nil {
+	if _, err := n.JWT.CompromiseVersion(t.Context(), n.RootCall("jwt/compromise/acme"), "acme", wire.CompromiseRequest{KID: wire.StringOf(n.Core.Replica.View().Version(n.MountUUID(), "acme", 1).KID)}); err != nil {
 		t.Fatal(err)
 	}
 	if err := mint(minting); err != nil { // by the version after it
@@ -58,7 +59,7 @@ func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 	late := n.RootCall("transit/sign/second")
 	err := n.Core.Read(late, node.Verb{Operation: "transit/sign", Need: policy.Update}, func(*gate.Admission) error {
 		late.ProducesWith(n.Core.Replica.View().Version(n.MountUUID(), "second", 1))
-		_, err := n.Transit.SetKeyState(t.Context(), n.RootCall("transit/keys/second/state"), second, transit.StateRequest{Version: 1, State: "suspended"})
+		_, err := n.Transit.SetKeyState(t.Context(), n.RootCall("transit/keys/second/state"), second, wire.VersionStateRequest{Version: wire.IntOf(1), State: wire.StringOf("suspended")})
 		return err
 	})
 	if !errors.Is(err, errs.VersionState) {
@@ -84,7 +85,7 @@ func TestNothingLeavesUnderAVersionThatIsOver(t *testing.T) {
 	ctx := t.Context()
 	state := func(to string) func(transit.KeyRef) error {
 		return func(ref transit.KeyRef) error {
-			_, err := n.Transit.SetKeyState(ctx, n.RootCall("transit/keys/"+ref.Name+"/state"), ref, transit.StateRequest{Version: 1, State: to})
+			_, err := n.Transit.SetKeyState(ctx, n.RootCall("transit/keys/"+ref.Name+"/state"), ref, wire.VersionStateRequest{Version: wire.IntOf(1), State: wire.StringOf(to)})
 			return err
 		}
 	}
@@ -96,13 +97,13 @@ func TestNothingLeavesUnderAVersionThatIsOver(t *testing.T) {
 		"compromised": {state("compromised"), errs.VersionState},
 		"deleted":     {func(ref transit.KeyRef) error { return n.Delete(ref, nil) }, errs.KeyDeleted},
 		"below the minimum": {func(ref transit.KeyRef) error {
-			_, err := n.Transit.ConfigKey(ctx, n.RootCall("transit/keys/"+ref.Name+"/config"), ref, transit.ConfigKeyRequest{MinDecryption: kmstest.Ptr(int64(2)), MinEncryption: kmstest.Ptr(int64(2))})
+			_, err := n.Transit.ConfigKey(ctx, n.RootCall("transit/keys/"+ref.Name+"/config"), ref, wire.KeyConfigRequest{MinDecryptionVersion: wire.IntOf(2), MinEncryptionVersion: wire.IntOf(2)})
 			return err
 		}, errs.VersionTooOld},
 	} {
 		for _, verb := range []string{"decrypt", "encrypt"} {
 			ref := n.Key(strings.ReplaceAll(name, " ", "-")+"-"+verb, "aes256-gcm96")
-			if _, err := n.Transit.ConfigKey(ctx, n.RootCall("transit/keys/"+ref.Name+"/config"), ref, transit.ConfigKeyRequest{DeletionAllowed: kmstest.Ptr(true)}); err != nil {
+			if _, err := n.Transit.ConfigKey(ctx, n.RootCall("transit/keys/"+ref.Name+"/config"), ref, wire.KeyConfigRequest{DeletionAllowed: wire.BoolOf(true)}); err != nil {
 				t.Fatal(err)
 			}
 			sealed, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/"+ref.Name), ref, []transit.Item{{Input: kmstest.Field("x")}}, false)
@@ -150,11 +151,11 @@ func TestNoVerdictLeavesUnderAVersionThatIsOver(t *testing.T) {
 		want error
 	}{
 		"suspended": {func(issuer, kid string) error {
-			_, err := n.JWT.SetIssuerState(ctx, n.RootCall("jwt/issuers/"+issuer+"/state"), issuer, transit.StateRequest{KID: kid, State: "suspended"})
+			_, err := n.JWT.SetIssuerState(ctx, n.RootCall("jwt/issuers/"+issuer+"/state"), issuer, wire.VersionStateRequest{KID: wire.StringOf(kid), State: wire.StringOf("suspended")})
 			return err
 		}, errs.VersionState},
 		"compromised": {func(issuer, kid string) error {
-			_, err := n.JWT.CompromiseVersion(ctx, n.RootCall("jwt/compromise/"+issuer), issuer, jwt.CompromiseRequest{KID: kid})
+			_, err := n.JWT.CompromiseVersion(ctx, n.RootCall("jwt/compromise/"+issuer), issuer, wire.CompromiseRequest{KID: wire.StringOf(kid)})
 			return err
 		}, errs.VersionState},
 		"older": {func(issuer, _ string) error { n.Rotated(issuer); return nil }, nil},

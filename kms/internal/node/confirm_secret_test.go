@@ -6,13 +6,13 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/members"
 )
 
 func TestANewSecretIsWithheldFromARevokedCaller(t *testing.T) {
@@ -25,7 +25,7 @@ func TestANewSecretIsWithheldFromARevokedCaller(t *testing.T) {
 	n.Succeeds(err)
 	n.Service = s
 	n.Unseal()
-	n.Role("shop", auth.AppRoleChange{})
+	n.Role("shop", wire.AppRoleRequest{})
 	const orphan = "auth/token/create-orphan"
 	for path, create := range map[string]func(*node.Call) error{
 		orphan: func(c *node.Call) error {
@@ -37,7 +37,7 @@ func TestANewSecretIsWithheldFromARevokedCaller(t *testing.T) {
 			return err
 		},
 		"sys/storage/raft/join-token": func(c *node.Call) error {
-			_, err := n.Members.CreateJoinToken(t.Context(), c, members.JoinTokenRequest{NodeID: "other"})
+			_, err := n.Members.CreateJoinToken(t.Context(), c, wire.JoinTokenRequest{NodeID: "other"})
 			return err
 		},
 	} {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
@@ -47,10 +48,10 @@ func TestIntrospectionIsWithheldWithItsAudience(t *testing.T) {
 	n.Issuer("acme", "", `{}`)
 	issued, err := n.Jwt("acme", jwt.JWTRequest{Subject: kmstest.Ptr("u"), Audience: []string{"a"}})
 	n.Succeeds(err)
-	c := n.BasicCall("jwt/introspect/acme", auth.AppRoleChange{})
+	c := n.BasicCall("jwt/introspect/acme", wire.AppRoleRequest{})
 	n.Introspect(c, string(issued.Token), "")
 	for audiences, want := range map[string]error{"a b": nil, "b": errs.Busy} {
-		n.Application("shop", auth.ApplicationChange{Metadata: map[string]string{jwt.AudienceMetadata: audiences}})
+		n.Application("shop", wire.ApplicationRequest{Metadata: map[string]string{jwt.AudienceMetadata: audiences}})
 		n.WantConfirm(c, "a limit to "+audiences, want)
 	}
 }
@@ -76,7 +77,7 @@ func TestAWithdrawnPublicKeyIsNotExported(t *testing.T) {
 	ctx := t.Context()
 	setState := func(to string) func(transit.KeyRef) error {
 		return func(ref transit.KeyRef) error {
-			_, err := n.Transit.SetKeyState(ctx, n.RootCall("transit/keys/"+ref.Name+"/state"), ref, transit.StateRequest{Version: 1, State: to})
+			_, err := n.Transit.SetKeyState(ctx, n.RootCall("transit/keys/"+ref.Name+"/state"), ref, wire.VersionStateRequest{Version: wire.IntOf(1), State: wire.StringOf(to)})
 			return err
 		}
 	}
@@ -89,7 +90,7 @@ func TestAWithdrawnPublicKeyIsNotExported(t *testing.T) {
 		"compromised": {setState("compromised"), errs.Busy},
 		"deleted":     {func(ref transit.KeyRef) error { return n.Delete(ref, nil) }, errs.Busy},
 		"minimum": {func(ref transit.KeyRef) error {
-			_, err := n.Transit.ConfigKey(ctx, n.RootCall("transit/keys/"+ref.Name+"/config"), ref, transit.ConfigKeyRequest{MinDecryption: kmstest.Ptr(int64(2))})
+			_, err := n.Transit.ConfigKey(ctx, n.RootCall("transit/keys/"+ref.Name+"/config"), ref, wire.KeyConfigRequest{MinDecryptionVersion: wire.IntOf(2)})
 			return err
 		}, errs.Busy},
 	} {
@@ -137,7 +138,7 @@ func TestAWriteWithoutATokenNeedsItsCredentials(t *testing.T) {
 		{func() { n.Succeeds(n.Auth.DeleteAppRole(t.Context(), n.RootCall("auth/approle/role/shop"), "shop")) }, errs.InvalidCredentials},
 		{func() { n.Block("shop", true) }, errs.ApplicationBlocked},
 	} {
-		c := n.BasicCall("jwt/revocation/acme", auth.AppRoleChange{})
+		c := n.BasicCall("jwt/revocation/acme", wire.AppRoleRequest{})
 		_, err := n.Core.Write(t.Context(), c, node.Verb{Operation: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
 			way.take()
 			return &state.PutPolicy{Policy: state.Policy{Name: "q", Text: "# q"}}, nil
@@ -152,7 +153,7 @@ func TestRevokingAnotherClientsTokenKeepsNeedingItsRight(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
-	c := n.BasicCall("jwt/revocation/acme", auth.AppRoleChange{})
+	c := n.BasicCall("jwt/revocation/acme", wire.AppRoleRequest{})
 	n.Succeeds(n.JWT.RevokeByClient(t.Context(), c, "acme", jwt.Form{Token: n.MustIssue("acme", "u")}))
 	n.Grant(`path "jwt/revocation/acme" { capabilities = ["update"] }`)
 	n.WantConfirm(c, "losing jwt/revoke", errs.WrongClient)
@@ -161,14 +162,14 @@ func TestRevokingAnotherClientsTokenKeepsNeedingItsRight(t *testing.T) {
 func TestTheLastUseOfASecretIDKeepsItsLimits(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	c := n.BasicCall("jwt/introspect/acme", auth.AppRoleChange{SecretUses: kmstest.Ptr(int64(1)), SecretTTL: kmstest.Ptr(time.Minute)})
+	c := n.BasicCall("jwt/introspect/acme", wire.AppRoleRequest{SecretIDNumUses: wire.IntOf(1), SecretIDTTL: wire.DurationOf(time.Minute)})
 	n.Succeeds(n.Core.Read(c, node.Verb{Operation: "test", Need: policy.Update}, func(*gate.Admission) error { return nil }))
 	here, elsewhere := []string{"127.0.0.1/32"}, []string{"127.0.0.9/32"}
 	for _, way := range []struct {
 		secret, token []string
 		want          error
 	}{{elsewhere, here, errs.InvalidCredentials}, {here, elsewhere, errs.InvalidCredentials}, {here, here, nil}} {
-		n.Role("shop", auth.AppRoleChange{SecretCIDRs: way.secret, TokenCIDRs: way.token})
+		n.Role("shop", wire.AppRoleRequest{SecretIDBoundCIDRs: way.secret, TokenBoundCIDRs: way.token})
 		n.WantConfirm(c, fmt.Sprint("binding to ", way.secret, way.token), way.want)
 	}
 	n.PushTime(2 * time.Minute)
@@ -178,10 +179,10 @@ func TestTheLastUseOfASecretIDKeepsItsLimits(t *testing.T) {
 func TestALoginFromAnAddressThatIsExcludedMeanwhile(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	id := n.Role("shop", auth.AppRoleChange{})
+	id := n.Role("shop", wire.AppRoleRequest{})
 	secret, _ := n.SecretID("shop", auth.SecretIDRequest{})
 	c := n.Stranger("127.0.0.1")
-	n.Role("shop", auth.AppRoleChange{SecretCIDRs: []string{"127.0.0.9/32"}})
+	n.Role("shop", wire.AppRoleRequest{SecretIDBoundCIDRs: []string{"127.0.0.9/32"}})
 	if _, _, err := n.Auth.LoginAppRole(t.Context(), c, id, secret); !errors.Is(err, errs.InvalidCredentials) {
 		t.Errorf("the login: %v", err)
 	}

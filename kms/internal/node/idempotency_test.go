@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
@@ -67,7 +68,7 @@ func TestRepeatsAtOnceMakeOneKey(t *testing.T) {
 	for range 16 {
 		c := keyed(n, "transit/keys/web", "k", `{"type":"ed25519"}`)
 		wg.Go(func() {
-			info, err := n.Transit.CreateKey(t.Context(), c, ref, transit.CreateKeyRequest{Type: "ed25519"})
+			info, err := n.Transit.CreateKey(t.Context(), c, ref, wire.KeyCreateRequest{Type: "ed25519"})
 			if err != nil {
 				t.Error(err)
 				return
@@ -171,7 +172,7 @@ func TestARepeatIsAskedOfPolicyAgain(t *testing.T) {
 		if err := c.Idempotent("k", []byte("body")); err != nil {
 			t.Fatal(err)
 		}
-		return n.Transit.CreateKey(t.Context(), c, ref, transit.CreateKeyRequest{Type: "ed25519"})
+		return n.Transit.CreateKey(t.Context(), c, ref, wire.KeyCreateRequest{Type: "ed25519"})
 	}
 	first, err := create()
 	if err != nil {
@@ -180,7 +181,7 @@ func TestARepeatIsAskedOfPolicyAgain(t *testing.T) {
 	if again, err := create(); err != nil || again.Versions[0].KID != first.Versions[0].KID {
 		t.Fatalf("%+v, %v", again, err)
 	}
-	if _, err := n.Transit.CreateKey(t.Context(), n.Call(token.Reveal(), "POST", "transit/keys/web"), ref, transit.CreateKeyRequest{}); !errors.Is(err, errs.PermissionDenied) {
+	if _, err := n.Transit.CreateKey(t.Context(), n.Call(token.Reveal(), "POST", "transit/keys/web"), ref, wire.KeyCreateRequest{}); !errors.Is(err, errs.PermissionDenied) {
 		t.Errorf("another request for a key that exists needs update: %v", err)
 	}
 	allow(`path "transit/keys/*" { capabilities = ["read"] }`)
@@ -204,7 +205,7 @@ func TestARepeatIsWithheldWhenTheNodeSealsMeanwhile(t *testing.T) {
 	if err := rotate(same); !errors.Is(err, errs.NoLease) {
 		t.Errorf("told again without the right to answer: %v", err)
 	}
-	if _, err := n.Transit.ConfigKey(t.Context(), unchanged, ref, transit.ConfigKeyRequest{}); !errors.Is(err, errs.NoLease) {
+	if _, err := n.Transit.ConfigKey(t.Context(), unchanged, ref, wire.KeyConfigRequest{}); !errors.Is(err, errs.NoLease) {
 		t.Errorf("nothing to change, answered without the right to: %v", err)
 	}
 	if told := bytes.Count(n.AuditLog(), []byte(`"code":"no_lease"`)); told != 2 {

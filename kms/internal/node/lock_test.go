@@ -6,13 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/members"
-	"github.com/signet-kms/signet/kms/quota"
-	"github.com/signet-kms/signet/kms/sealing"
 )
 
 // Below feature level 2 nothing else keeps a change from undoing another one on the same
@@ -24,25 +22,25 @@ func TestWhoeverChangesARecordWaitsForTheOthers(t *testing.T) {
 		do         func(ctx context.Context, c *node.Call) error
 	}{
 		{"write AppRole role", "auth/approle/role/r", func(ctx context.Context, c *node.Call) error {
-			return n.Auth.WriteAppRole(ctx, c, "r", auth.AppRoleChange{})
+			return n.Auth.WriteAppRole(ctx, c, "r", wire.AppRoleRequest{})
 		}},
 		{"clear AppRole role", "auth/approle/role/r", func(ctx context.Context, c *node.Call) error {
-			return n.Auth.ClearAppRole(ctx, c, "r", auth.AppRoleChange{})
+			return n.Auth.ClearAppRoleSetting(ctx, c, "r", "token_ttl")
 		}},
 		{"delete AppRole role", "auth/approle/role/r", func(ctx context.Context, c *node.Call) error { return n.Auth.DeleteAppRole(ctx, c, "r") }},
 		{"write token role", "auth/token/roles/r", func(ctx context.Context, c *node.Call) error {
-			return n.Auth.WriteTokenRole(ctx, c, "r", auth.TokenRoleChange{})
+			return n.Auth.WriteTokenRole(ctx, c, "r", wire.TokenRoleRequest{})
 		}},
 		{"delete token role", "auth/token/roles/r", func(ctx context.Context, c *node.Call) error { return n.Auth.DeleteTokenRole(ctx, c, "r") }},
 		{"write application", "identity/applications/a", func(ctx context.Context, c *node.Call) error {
-			return n.Auth.WriteApplication(ctx, c, "a", auth.ApplicationChange{})
+			return n.Auth.WriteApplication(ctx, c, "a", wire.ApplicationRequest{})
 		}},
 		{"delete application", "identity/applications/a", func(ctx context.Context, c *node.Call) error { return n.Auth.DeleteApplication(ctx, c, "a") }},
 		{"rotation", "sys/rotate/config", func(ctx context.Context, c *node.Call) error {
-			return n.Sealing.ConfigRotation(ctx, c, sealing.RotationRequest{Commands: kmstest.Ptr(int64(5000))})
+			return n.Sealing.ConfigRotation(ctx, c, wire.RotationRequest{MaxOperations: wire.IntOf(5000)})
 		}},
 		{"autopilot", "sys/storage/raft/autopilot/configuration", func(ctx context.Context, c *node.Call) error {
-			return n.Members.ConfigAutopilot(ctx, c, members.AutopilotRequest{MinQuorum: kmstest.Ptr(int64(3))})
+			return n.Members.ConfigAutopilot(ctx, c, wire.AutopilotConfigRequest{MinQuorum: wire.IntOf(3)})
 		}},
 	} {
 		unlock, err := n.Core.LockRecord(t.Context(), verb.lock)
@@ -79,8 +77,8 @@ func TestWhoMayNotWriteDoesNotWaitForALock(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	_, rotate := n.Transit.RotateKey(ctx, n.Call(token.Reveal(), "POST", "transit/keys/web/rotate"), ref)
-	role := n.Auth.WriteTokenRole(ctx, n.Call(token.Reveal(), "POST", "auth/token/roles/ci"), "ci", auth.TokenRoleChange{})
-	quota := n.Quota.Write(ctx, n.Call(token.Reveal(), "POST", "sys/quotas/rate-limit/q"), quota.Quota{})
+	role := n.Auth.WriteTokenRole(ctx, n.Call(token.Reveal(), "POST", "auth/token/roles/ci"), "ci", wire.TokenRoleRequest{})
+	quota := n.Quota.Write(ctx, n.Call(token.Reveal(), "POST", "sys/quotas/rate-limit/q"), "q", wire.QuotaRequest{})
 	for what, err := range map[string]error{"rotate": rotate, "role": role, "quota": quota} {
 		if !errors.Is(err, errs.PermissionDenied) {
 			t.Errorf("%s: %v", what, err)

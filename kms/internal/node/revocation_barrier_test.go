@@ -7,13 +7,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -48,15 +48,15 @@ func TestAlreadyOutOfUseIsToldWhenItIsSoEverywhere(t *testing.T) {
 	n.Issuer("suspended", "", `{}`)
 	n.Issuer("leaked", "", `{}`)
 	leaked := signingVersion(n, "leaked")
-	ref, suspend := transit.KeyRef{Mount: "transit", Name: "web"}, transit.StateRequest{Version: 1, State: "suspended"}
-	if _, err := n.Transit.CreateKey(t.Context(), n.RootCall("x"), ref, transit.CreateKeyRequest{}); err != nil {
+	ref, suspend := transit.KeyRef{Mount: "transit", Name: "web"}, wire.VersionStateRequest{Version: wire.IntOf(1), State: wire.StringOf("suspended")}
+	if _, err := n.Transit.CreateKey(t.Context(), n.RootCall("x"), ref, wire.KeyCreateRequest{}); err != nil {
 		t.Fatal(err)
 	}
 	verbs := map[string]func(c *node.Call) (any, error){
 		"key":    func(c *node.Call) (any, error) { return n.Transit.SetKeyState(t.Context(), c, ref, suspend) },
 		"issuer": func(c *node.Call) (any, error) { return n.JWT.SetIssuerState(t.Context(), c, "suspended", suspend) },
 		"compromise": func(c *node.Call) (any, error) {
-			return n.JWT.CompromiseVersion(t.Context(), c, "leaked", jwt.CompromiseRequest{KID: leaked.KID})
+			return n.JWT.CompromiseVersion(t.Context(), c, "leaked", wire.CompromiseRequest{KID: wire.StringOf(leaked.KID)})
 		},
 	}
 	for name, verb := range verbs {
@@ -75,7 +75,7 @@ func TestAlreadyOutOfUseIsToldWhenItIsSoEverywhere(t *testing.T) {
 // A secret id that has expired by this node's clock may still log in at another node.
 func TestASecretIDThatExpiredHereAloneIsDestroyed(t *testing.T) {
 	n := kmstest.NewNode(t)
-	roleID, ttl := n.Role("r", auth.AppRoleChange{}), time.Hour
+	roleID, ttl := n.Role("r", wire.AppRoleRequest{}), time.Hour
 	for _, byAccessor := range []bool{false, true} {
 		secret, info := n.SecretID("r", auth.SecretIDRequest{TTL: &ttl})
 		ref := auth.SecretIDRef{Text: credential.SecretIDFrom(secret)}

@@ -12,13 +12,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
-	"github.com/signet-kms/signet/kms/quota"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -211,8 +211,8 @@ func TestNoUseWithoutItsRecord(t *testing.T) {
 // record says whose it was.
 func TestTokensAreBoundToAddresses(t *testing.T) {
 	n := kmstest.NewNode(t)
-	err := n.Auth.WriteTokenRole(t.Context(), n.RootCall("auth/token/roles/near"), "near", auth.TokenRoleChange{
-		Allowed: []string{"default", "p"}, BoundCIDRs: []string{"10.1.2.3/8", "192.0.2.7", "2001:db8::/32"},
+	err := n.Auth.WriteTokenRole(t.Context(), n.RootCall("auth/token/roles/near"), "near", wire.TokenRoleRequest{
+		AllowedPolicies: []string{"default", "p"}, TokenBoundCIDRs: []string{"10.1.2.3/8", "192.0.2.7", "2001:db8::/32"},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -262,7 +262,7 @@ func TestTokensAreBoundToAddresses(t *testing.T) {
 // once, though it is asked about before the use and after.
 func TestARateLimitSpendsNoUse(t *testing.T) {
 	n := kmstest.NewNode(t)
-	n.WantQuota(quota.Quota{Name: "slow", PerToken: true, Path: "auth/token/lookup-self", Rate: 2, Interval: time.Hour})
+	n.WantQuota(kmstest.Quota{Name: "slow", Per: wire.QuotaPerToken, Path: "auth/token/lookup-self", Rate: 2, Interval: time.Hour})
 	text, info := n.Token(auth.TokenRequest{Policies: []string{"default"}, Uses: 5})
 	for i := range 4 {
 		c := n.Begin("GET", "auth/token/lookup-self", "127.0.0.1")

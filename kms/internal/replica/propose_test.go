@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/transit"
 )
 
 // impatient is alive when a proposal is handed over and over when it is waited
@@ -57,7 +57,7 @@ func TestTheSameProposalIsNoRepeatedRequest(t *testing.T) {
 		t.Fatalf("%+v, %v", done.Result, err)
 	}
 	yes, none := true, time.Duration(0)
-	if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/box/config"), ref, transit.ConfigKeyRequest{DeletionAllowed: &yes}); err != nil {
+	if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/box/config"), ref, wire.KeyConfigRequest{DeletionAllowed: wire.BoolOf(yes)}); err != nil {
 		t.Fatal(err)
 	}
 	if err := n.Delete(ref, &none); err != nil {

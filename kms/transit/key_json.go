@@ -1,22 +1,17 @@
-package api
+package transit
 
 import (
 	"encoding/base64"
 	"strconv"
 	"time"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/transit"
 )
 
-// keyAnswer is a key in the form of wire.KeyData, written by hand: every rotation
-// and every read answers with one, and by reflection over its map of versions
-// that took as long as making the key.
-type keyAnswer struct{ transit.KeyInfo }
-
-func describeKey(k transit.KeyInfo, err error) (keyAnswer, error) { return keyAnswer{k}, err }
-
-func (k keyAnswer) space() int {
+// JSONSize estimates how many bytes AppendJSON appends.
+func (k KeyInfo) JSONSize() int {
 	each := 24 // a number and its creation time
 	if k.Type.Asymmetric() {
 		each = 256
@@ -27,7 +22,10 @@ func (k keyAnswer) space() int {
 	return 512 + len(k.Name) + each*len(k.Versions)
 }
 
-func (k keyAnswer) appendData(b []byte) []byte {
+// AppendJSON appends the key encoded as a wire.KeyData. It is written by hand because every
+// rotation and read returns one, and encoding the map of versions by reflection took as long as
+// generating the key. A test in package api compares the two encodings.
+func (k KeyInfo) AppendJSON(b []byte) []byte {
 	encrypts := k.Type.Encrypts()
 	b = appendQuoted(append(b, `{"name":`...), k.Name)
 	b = appendQuoted(append(b, `,"type":`...), string(k.Type))
@@ -67,7 +65,7 @@ func (k keyAnswer) appendData(b []byte) []byte {
 
 // appendVersions appends the members of "keys". said: of a symmetric key there is
 // something to be said beside them, which most keys are spared to be asked for.
-func (k keyAnswer) appendVersions(b []byte) (_ []byte, said bool) {
+func (k KeyInfo) appendVersions(b []byte) (_ []byte, said bool) {
 	asymmetric, name := k.Type.Asymmetric(), ""
 	if asymmetric {
 		name = versionName(string(k.Type))
@@ -94,7 +92,7 @@ func (k keyAnswer) appendVersions(b []byte) (_ []byte, said bool) {
 	return b, said
 }
 
-func (k keyAnswer) appendStates(b []byte) []byte {
+func (k KeyInfo) appendStates(b []byte) []byte {
 	b = append(b, `,"version_states":{`...)
 	first := true
 	for i, v := range k.Versions {
@@ -112,7 +110,8 @@ func (k keyAnswer) appendStates(b []byte) []byte {
 	return append(b, '}')
 }
 
-// appendPublic is publicText, as a JSON text.
+// appendPublic appends a public key as a JSON string in Vault's format: SPKI in PEM, or for
+// Ed25519 the bare 32 bytes in base64.
 func appendPublic(b []byte, typ string, spki []byte) []byte {
 	b = append(b, '"')
 	if typ == wire.KeyEd25519 && len(spki) > 32 {
@@ -126,4 +125,21 @@ func appendPublic(b []byte, typ string, spki []byte) []byte {
 		b = append(b, `\n`...)
 	}
 	return append(b, `-----END PUBLIC KEY-----\n"`...)
+}
+
+func versionName(typ string) string {
+	switch typ {
+	case wire.KeyECDSAP256:
+		return "P-256"
+	case wire.KeyECDSAP384:
+		return "P-384"
+	case wire.KeyECDSAP521:
+		return "P-521"
+	}
+	return typ
+}
+
+func appendQuoted(b []byte, text string) []byte {
+	b, _ = jsontext.AppendQuote(b, text) // the only error is invalid UTF-8, which it replaces
+	return b
 }

@@ -1,12 +1,13 @@
 package api
 
 import (
-	"cmp"
 	"maps"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,51 +25,52 @@ func benchMatch(b *testing.B, path string) {
 	r := httptest.NewRequest("POST", path, nil)
 	b.ReportAllocs()
 	for b.Loop() {
-		if methods, _ := s.router.find(r); methods == nil || methods.find("POST") == nil {
+		if p, _ := s.router.find(r); p == nil || p.methods["POST"].route == nil {
 			b.Fatal("no match")
 		}
 	}
 }
 
-// muxFinds is what mux alone finds, pattern by pattern in the order of the table.
-func muxFinds(t *router, path string) (*methodTable, map[string]string) {
-	r := &http.Request{Method: "POST", URL: &url.URL{Path: path}}
-	for _, p := range t.patterns {
-		var match mux.RouteMatch
-		if p.mux.Match(r, &match) {
-			return p.methods, match.Vars
-		}
+// templates returns all path templates in table order.
+func templates(s *Server) []string {
+	all := []string{"/metrics"}
+	for _, r := range s.routes() {
+		all = append(all, "/v1/"+r.pattern)
 	}
-	return nil, nil
+	for _, r := range documentRoutes() {
+		all = append(all, r.pattern)
+	}
+	return slices.Compact(all)
 }
 
-// compareMatch holds the router, and its tree alone, to mux. It says whether there is
-// a route.
-func compareMatch(t *testing.T, table *router, path string) bool {
+// ungroupedRouter returns a single mux router with every pattern.
+func ungroupedRouter(s *Server) *mux.Router {
+	r := mux.NewRouter()
+	for _, template := range templates(s) {
+		r.Path(template).Name(template)
+	}
+	return r
+}
+
+// compareMatch checks that grouping does not change the match, and reports whether there is one.
+func compareMatch(t *testing.T, s *Server, ungrouped *mux.Router, path string) bool {
 	t.Helper()
-	want, vars := muxFinds(table, path)
-	got, has := table.find(&http.Request{Method: "POST", URL: &url.URL{Path: path}})
-	all := map[string]string{}
-	for _, name := range has.names {
-		all[name] = has.get(name)
+	r := &http.Request{Method: "POST", URL: &url.URL{Path: path}}
+	var want mux.RouteMatch
+	found := ungrouped.Match(r, &want)
+	got, vars := s.router.find(r)
+	if found != (got != nil) || found && want.Route.GetName() != "/"+strings.Join(got.segments, "/") || !maps.Equal(vars, want.Vars) {
+		t.Errorf("%q: got %v %v, want %+v", path, got, vars, want)
 	}
-	if got != want || !maps.Equal(all, vars) || len(all) != len(has.names) {
-		t.Errorf("%q: %v %v, and mux finds %v %v", path, got, all, want, vars)
-	}
-	if i := table.tree.find(path, none); (i == none) != (want == nil) || i != none && table.patterns[i].methods != want {
-		t.Errorf("%q: the tree finds pattern %d, and mux %v", path, i, want)
-	}
-	return want != nil
+	return found
 }
 
 // everyPath is a path for each pattern, and some that are nearly one.
-func everyPath(table *router) []string {
+func everyPath(s *Server) []string {
 	paths := []string{"", "*", "/", "/metrics", "/metrics/", "//metrics", "metrics", "/issuers/i/jwks.json", "/v1", "/v1/", "/v1/sys/health/"}
-	for _, p := range table.patterns {
-		path := ""
-		for _, w := range p.segments {
-			path += "/" + cmp.Or(w, "web")
-		}
+	variable := regexp.MustCompile(`\{\w+\}`)
+	for _, template := range templates(s) {
+		path := variable.ReplaceAllString(template, "web")
 		paths = append(paths, path, path+"/", path+"/x", path[:len(path)-1], path[1:], "x"+path[1:], strings.Replace(path, "/web", "/", 1), "/"+path,
 			strings.Replace(path, "web", "\xff", 1), strings.ReplaceAll(path, "web", "a\nb c%2F\u00e9\x00"), path+"\n", "\n"+path, strings.ToUpper(path))
 	}
@@ -80,8 +82,8 @@ func TestTheRouterFindsWhatMuxFinds(t *testing.T) {
 	s := newServer(t)
 	words := []string{"", "a.b", "{name}", "\xff\xfe", "%2F", "\n"}
 	seen := map[string]bool{}
-	for _, p := range s.router.patterns {
-		for _, w := range p.segments {
+	for _, template := range templates(s) {
+		for w := range strings.SplitSeq(template, "/") {
 			if !seen[w] {
 				seen[w] = true
 				words = append(words, w)
@@ -89,7 +91,7 @@ func TestTheRouterFindsWhatMuxFinds(t *testing.T) {
 		}
 	}
 	random := rand.New(rand.NewPCG(1, 2))
-	paths := everyPath(&s.router)
+	paths := everyPath(s)
 	for range 20000 { // parts of two patterns
 		segments := strings.Split(paths[random.IntN(len(paths))], "/")
 		others := strings.Split(paths[random.IntN(len(paths))], "/")
@@ -100,9 +102,9 @@ func TestTheRouterFindsWhatMuxFinds(t *testing.T) {
 		}
 		paths = append(paths, strings.Join(segments, "/"))
 	}
-	found := 0
+	found, ungrouped := 0, ungroupedRouter(s)
 	for _, path := range paths {
-		if compareMatch(t, &s.router, path) {
+		if compareMatch(t, s, ungrouped, path) {
 			found++
 		}
 	}
@@ -114,23 +116,21 @@ func TestTheRouterFindsWhatMuxFinds(t *testing.T) {
 // FuzzRouter compares the router with mux over any path.
 func FuzzRouter(f *testing.F) {
 	s := newServer(f)
-	for _, path := range everyPath(&s.router) {
+	for _, path := range everyPath(s) {
 		f.Add(path)
 	}
-	f.Fuzz(func(t *testing.T, path string) { compareMatch(t, &s.router, path) })
+	ungrouped := ungroupedRouter(s)
+	f.Fuzz(func(t *testing.T, path string) { compareMatch(t, s, ungrouped, path) })
 }
 
-// Of patterns that match one path the first one counts, wherever they have words.
+// If several patterns match a path, the first in the table wins.
 func TestTheFirstPatternCounts(t *testing.T) {
-	var n node
-	for i, p := range []string{"a//c", "/b/c", "a/b/c", "a/b", "/b", "//d", "/b"} {
-		n.put(strings.Split(p, "/"), i)
-	}
-	for path, want := range map[string]int{
-		"/a/b/c": 0, "/a/x/c": 0, "/x/b/c": 1, "/a/b": 3, "/x/b": 4, "/a/b/d": 5, "/a": none, "/a/b/c/": none, "/a//c": none, "/x/y/z": none,
+	s := newServer(t)
+	for path, want := range map[string]string{
+		"/v1/jwt/verify/a": "jwt/verify", "/v1/other/verify/a": "transit/verify", "/v1/jwt/sign/a/b": "jwt/sign", "/v1/jwt/sign/a": "transit/sign",
 	} {
-		if got := n.find(path, none); got != want {
-			t.Errorf("%s: %d, want %d", path, got, want)
+		if p, _ := s.router.find(httptest.NewRequest("POST", path, nil)); p == nil || p.methods["POST"].action != want {
+			t.Errorf("%s: got %v, want %s", path, p, want)
 		}
 	}
 }

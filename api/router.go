@@ -1,0 +1,91 @@
+package api
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/gorilla/mux"
+)
+
+// router finds the routes for a path with gorilla/mux. mux tries one regular expression per
+// pattern, in order, so the patterns are split into small groups with a mux.Router each.
+type router struct {
+	groups  map[routeGroup]*mux.Router
+	byRoute map[*mux.Route]*pattern
+}
+
+// routeGroup is shared by a pattern and all the paths that match it.
+type routeGroup struct {
+	word     string // the third segment, such as "sign" in /v1/{mount}/sign/{name}; never a variable
+	segments int
+}
+
+func routeGroupOf(path string) (g routeGroup) {
+	for segment := range strings.SplitSeq(strings.TrimPrefix(path, "/"), "/") {
+		if g.segments++; g.segments == 3 {
+			g.word = segment
+		}
+	}
+	return g
+}
+
+// pattern is one path pattern with the routes of all its methods.
+type pattern struct {
+	segments []string            // of the whole path
+	methods  map[string]endpoint // by HTTP method
+	allowed  string              // for the Allow header
+}
+
+// endpoint is a route with its metrics.
+type endpoint struct {
+	*route
+	observe observeFunc
+}
+
+func isVariable(segment string) bool { return strings.HasPrefix(segment, "{") }
+
+// newRouter builds the router from the route table and the few paths outside /v1/.
+func (s *Server) newRouter() router {
+	t := router{groups: map[routeGroup]*mux.Router{}, byRoute: map[*mux.Route]*pattern{}}
+	add := func(prefix string, routes ...*route) {
+		for _, r := range routes {
+			p := t.patternFor(prefix + r.pattern)
+			for method := range strings.FieldsSeq(r.methods) {
+				p.methods[method] = endpoint{r, s.metrics.observer(r.action)}
+				p.allowed = strings.TrimPrefix(p.allowed+", "+method, ", ")
+			}
+		}
+	}
+	add("/v1/", s.routes()...)
+	add("", documentRoutes()...)
+	add("", &route{methods: "GET", pattern: "/metrics", timeout: quick, auth: public, action: "sys/metrics", serve: serveMetrics})
+	return t
+}
+
+// patternFor returns the pattern for a path template, and registers it on first use.
+func (t *router) patternFor(template string) *pattern {
+	g := routeGroupOf(template)
+	if isVariable(g.word) {
+		panic("api: the third segment must not be a variable in " + template)
+	}
+	if t.groups[g] == nil {
+		t.groups[g] = mux.NewRouter()
+	}
+	r := t.groups[g].Get(template)
+	if r == nil {
+		r = t.groups[g].Path(template).Name(template)
+		t.byRoute[r] = &pattern{segments: strings.Split(template[1:], "/"), methods: map[string]endpoint{}}
+	}
+	return t.byRoute[r]
+}
+
+// find returns the first pattern that matches the request's path, or nil, and the values of its
+// variables. The caller checks them with validName, which is far cheaper than a regular expression
+// that counts to 128.
+func (t *router) find(r *http.Request) (*pattern, map[string]string) {
+	var match mux.RouteMatch
+	if group := t.groups[routeGroupOf(r.URL.Path)]; group == nil || !group.Match(r, &match) {
+		return nil, nil
+	}
+	return t.byRoute[match.Route], match.Vars
+}

@@ -1,0 +1,63 @@
+package auth
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
+)
+
+// Most settings of a role also have a path of their own, where GET reads the setting, POST sets it
+// and DELETE resets it. A setting is identified by its JSON name, such as "token_ttl".
+
+// ReadAppRoleSetting returns one setting of a role, under each name that ReadAppRole returns it.
+// It needs read. Error: errs.NotFound.
+func (s *Service) ReadAppRoleSetting(c *node.Call, name, setting string) (map[string]any, error) {
+	role, err := s.ReadAppRole(c, name)
+	if err != nil {
+		return nil, err
+	}
+	fields := fieldsOf(&role)
+	out := map[string]any{setting: fields[setting].Interface()}
+	for _, pair := range olderNames {
+		if pair.name == setting && fields[pair.older].IsValid() {
+			out[pair.older] = out[setting]
+		}
+	}
+	return out, nil
+}
+
+// SetAppRoleSetting changes one setting of an existing role, and warns about any others in req.
+// It needs update. Errors: errs.NotFound; a bad request if req lacks the setting.
+func (s *Service) SetAppRoleSetting(ctx context.Context, c *node.Call, name, setting string, req wire.AppRoleRequest) error {
+	resolved := req
+	resolveOlderNames(c, &resolved)
+	value := fieldsOf(&resolved)[setting]
+	if value.IsZero() || setting == "role_id" && req.RoleID.Value == "" || setting == "secret_id_bound_cidrs" && value.Len() == 0 {
+		return s.RefuseAppRole(c, errs.New(http.StatusBadRequest, wire.BadRequest, "missing "+setting))
+	}
+	warnOfOtherSettings(c, &req, setting)
+	v := node.Verb{Operation: "auth/approle/role/set", Need: policy.Update}
+	return s.changeAppRole(ctx, c, v, name, onlySetting(resolved, setting), noRole(name))
+}
+
+// ClearAppRoleSetting resets one setting of a role to its default. A missing role is not an error.
+// It needs delete.
+func (s *Service) ClearAppRoleSetting(ctx context.Context, c *node.Call, name, setting string) error {
+	empty, unlimited, unset := wire.StringList{}, wire.IntOf(0), wire.DurationOf(0)
+	defaults := wire.AppRoleRequest{
+		BindSecretID: wire.BoolOf(true), SecretIDBoundCIDRs: empty, SecretIDNumUses: unlimited, SecretIDTTL: unset,
+		TokenPolicies: empty, TokenBoundCIDRs: empty, TokenNumUses: unlimited, TokenTTL: unset, TokenMaxTTL: unset, TokenPeriod: unset,
+	}
+	v := node.Verb{Operation: "auth/approle/role/clear", Need: policy.Delete}
+	return s.changeAppRole(ctx, c, v, name, onlySetting(defaults, setting), nil)
+}
+
+// onlySetting returns req with every other setting absent.
+func onlySetting(req wire.AppRoleRequest, setting string) (out wire.AppRoleRequest) {
+	fieldsOf(&out)[setting].Set(fieldsOf(&req)[setting])
+	return out
+}
