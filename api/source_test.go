@@ -152,6 +152,11 @@ func (s *source) answers(handler string) (out []string) {
 		return []string{name}
 	}
 	ast.Inspect(f.Body, func(n ast.Node) bool {
+		if ret, ok := n.(*ast.ReturnStmt); ok && len(ret.Results) == 1 { // the handler may delegate
+			if call, ok := ret.Results[0].(*ast.CallExpr); ok {
+				out = append(out, s.answers(exprName(call.Fun))...)
+			}
+		}
 		if lit, ok := n.(*ast.CompositeLit); ok && strings.HasSuffix(exprName(lit.Type), "Data") {
 			out = append(out, exprName(lit.Type))
 		}
