@@ -1,0 +1,98 @@
+package archtest
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"path"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+const module = "github.com/signet-kms/signet/"
+
+// file summarizes one Go file. Paths within the module are relative to its root.
+type file struct {
+	path, pkg string
+	lines     int
+	imports   []string // packages of this module
+	uses      []string // "import/path.Name" for each imported identifier, "go" for a go statement
+	receivers []string // the receiver type of each method
+}
+
+// load parses the module's Go files, without tests and nested modules.
+func load(t *testing.T, root fs.FS) (files []file) {
+	t.Helper()
+	err := fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || name == "." {
+			return err
+		}
+		if entry.IsDir() {
+			if _, err := fs.Stat(root, name+"/go.mod"); err == nil || entry.Name() == "testdata" || entry.Name()[0] == '.' {
+				return fs.SkipDir
+			}
+		}
+		if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
+			return nil
+		}
+		source, err := fs.ReadFile(root, name)
+		if err != nil {
+			return err
+		}
+		syntax, err := parser.ParseFile(token.NewFileSet(), name, source, parser.SkipObjectResolution)
+		if err == nil {
+			files = append(files, summarize(name, strings.Count(string(source), "\n"), syntax))
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+// packageName finds a package's name in its import path, such as "hclog" in ".../go-hclog/v2".
+var packageName = regexp.MustCompile(`(\w+?)(/v\d+)?$`)
+
+func summarize(name string, lines int, syntax *ast.File) file {
+	f := file{path: name, pkg: path.Dir(name), lines: lines}
+	imported := map[string]string{} // name in this file → import path
+	for _, spec := range syntax.Imports {
+		target, own := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), module)
+		if own {
+			f.imports = append(f.imports, target)
+		}
+		if spec.Name != nil {
+			imported[spec.Name.Name] = target
+		} else {
+			imported[packageName.FindStringSubmatch(target)[1]] = target
+		}
+		f.uses = append(f.uses, target+".")
+	}
+	for node := range ast.Preorder(syntax) {
+		switch node := node.(type) {
+		case *ast.SelectorExpr:
+			if x, ok := node.X.(*ast.Ident); ok && imported[x.Name] != "" {
+				f.uses = append(f.uses, imported[x.Name]+"."+node.Sel.Name)
+			}
+		case *ast.GoStmt:
+			f.uses = append(f.uses, "go")
+		case *ast.FuncDecl:
+			if node.Recv != nil {
+				f.receivers = append(f.receivers, firstName(node.Recv.List[0].Type))
+			}
+		}
+	}
+	return f
+}
+
+func firstName(expr ast.Expr) string {
+	for node := range ast.Preorder(expr) {
+		if name, ok := node.(*ast.Ident); ok {
+			return name.Name
+		}
+	}
+	return ""
+}
