@@ -72,17 +72,17 @@ func notObject(body []byte) error {
 	switch {
 	case err == nil && len(text) != len(body):
 		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is UTF-16: JSON is sent as UTF-8")
-	case err != nil || body[0] == '"' || body[0] == '[' || savedtext.JSONMistake(text) == "":
+	case err != nil || body[0] == '"' || body[0] == '[' || savedtext.DescribeJSONError(text) == "":
 		return errNotObject
 	}
-	return errs.New(http.StatusBadRequest, wire.InvalidJSON, errNotObject.Error()+": "+savedtext.JSONMistake(text))
+	return errs.New(http.StatusBadRequest, wire.InvalidJSON, errNotObject.Error()+": "+savedtext.DescribeJSONError(text))
 }
 
 // badBody says which member is wrong and what was wanted, but not what was there:
 // it may be a secret in the wrong place.
 func badBody(err error, body []byte) error {
 	// Before what is wrong with a field: the decoder may have met that first.
-	if mistake := savedtext.JSONMistake(body); mistake != "" {
+	if mistake := savedtext.DescribeJSONError(body); mistake != "" {
 		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not valid JSON: "+mistake)
 	}
 	var semantic *json.SemanticError
@@ -100,7 +100,7 @@ func badBody(err error, body []byte) error {
 		return errs.New(http.StatusBadRequest, wire.BadRequest, "field "+kms.Quote(where)+": "+why)
 	}
 	if errors.Is(err, jsontext.ErrDuplicateName) {
-		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body names a field twice: "+savedtext.JSONRepetition(body))
+		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body names a field twice: "+savedtext.DescribeDuplicateName(body))
 	}
 	return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not valid JSON")
 }

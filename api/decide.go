@@ -118,7 +118,7 @@ func (s *Server) authenticate(rq *request) error {
 // begin takes a view that is as new as is asked for. late: see kms.BeginUnaudited.
 func (rq *request) begin(late bool) (*kms.Call, error) {
 	d := rq.demand
-	d.Late, d.After = late, rq.call
+	d.DeferAudit, d.Previous = late, rq.call
 	ctx := rq.r.Context()
 	if d.Latest || d.Index > 0 { // only that is waited for
 		var cancel context.CancelFunc

@@ -115,7 +115,7 @@ func (rq *request) reply(out any) {
 	switch v := out.(type) {
 	case nothing:
 		if rq.call != nil {
-			for _, aside := range rq.call.Asides {
+			for _, aside := range rq.call.MinorWarnings {
 				rq.w.Header().Add(wire.HeaderWarning, aside)
 			}
 		}
@@ -234,7 +234,7 @@ func (rq *request) sendMost(out []byte) (end []byte) {
 	for {
 		if rq.withholds() {
 			began := time.Now()
-			if err := rq.s.kms.Core.ConfirmRest(rq.call); err != nil {
+			if err := rq.s.kms.Core.ConfirmWaiting(rq.call); err != nil {
 				rq.s.kms.Core.Withhold(rq.call, err)
 				rq.abort()
 			}

@@ -114,7 +114,7 @@ func TestMistakesInClaimsHaveTheirPlace(t *testing.T) {
 		for body, want := range map[string]string{
 			"{\"claims\": {\"forced\": {\n  \"canary\": 1,\n}}}":            "line 3, column 1: the comma before } is one too many",
 			"{\"claims\": {\"forced\": {\n  \"canary\": “x”}}}":             "line 2, column 13: a curly quote",
-			"{\"claims\": {\"forced\": {\"canary\": 1,\n  \"canary\": 2}}}": "line 2, column 3: this name stands in its object a second time",
+			"{\"claims\": {\"forced\": {\"canary\": 1,\n  \"canary\": 2}}}": "line 2, column 3: duplicate name in this object",
 		} {
 			if w := do(s, "POST", path, rootToken, body); w.Code != 400 || !strings.Contains(w.Body.String(), want) || strings.Contains(w.Body.String(), "canary") {
 				t.Errorf("%s %q: %d %s, want %q", path, body, w.Code, w.Body, want)

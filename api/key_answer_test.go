@@ -11,14 +11,14 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
 // anyKey is a key with few or many of its members set.
-func anyKey(typ state.KeyType, versions int, bits uint, name string) transit.KeyInfo {
+func anyKey(typ stored.KeyType, versions int, bits uint, name string) transit.KeyInfo {
 	has := func(i int) bool { return bits>>i&1 == 1 }
-	k := &state.Key{Name: name, Type: typ, Latest: uint32(versions), MinAvailable: 1, Imported: has(0), ImportRotation: has(1), DeletionAllowed: has(2)}
+	k := &stored.Key{Name: name, Type: typ, Latest: uint32(versions), MinAvailable: 1, Imported: has(0), ImportRotation: has(1), DeletionAllowed: has(2)}
 	if has(3) {
 		k.Issuer, k.Lead, k.AutoRotate, k.MinDecryption, k.MinEncryption = name, 60, 3600, 2, 3
 	}
@@ -27,13 +27,13 @@ func anyKey(typ state.KeyType, versions int, bits uint, name string) transit.Key
 	}
 	out := transit.KeyInfo{Key: k}
 	for i := range versions {
-		v := &state.KeyVersion{Number: uint32(i + 1), Type: typ, Created: int64(i) * 1234567890123, KID: name + "\"<é", State: state.Active}
+		v := &stored.KeyVersion{Number: uint32(i + 1), Type: typ, Created: int64(i) * 1234567890123, KID: name + "\"<é", State: stored.Active}
 		if typ.Asymmetric() {
 			v.Public = bytes.Repeat([]byte{byte(i)}, 91)
 		}
 		if has(3) { // of a restore: 1 active, 2 suspended, 3 retired, 4 spent
-			v.State = []state.VersionState{state.Active, state.Suspended, state.Retired, state.Active}[i%4]
-			v.Encryptions = uint64(i%4/3) * state.MaxEncryptions
+			v.State = []stored.VersionState{stored.Active, stored.Suspended, stored.Retired, stored.Active}[i%4]
+			v.Encryptions = uint64(i%4/3) * stored.MaxEncryptions
 		}
 		out.Versions = append(out.Versions, v)
 	}
@@ -43,7 +43,7 @@ func anyKey(typ state.KeyType, versions int, bits uint, name string) transit.Key
 // A key written by hand is what the wire type says, byte for byte but for the order
 // of the versions, which is theirs here.
 func TestAKeyIsWrittenAsTheWireTypeSays(t *testing.T) {
-	for _, typ := range state.KeyTypes() {
+	for _, typ := range stored.KeyTypes() {
 		for _, versions := range []int{0, 1, 2, 3, 12} {
 			for bits := range uint(32) {
 				for _, name := range []string{"web", "a\"b\\c\n\u2028é"} {
@@ -76,22 +76,22 @@ func TestAKeyIsWrittenAsTheWireTypeSays(t *testing.T) {
 
 // Where Vault's shape has no room for the state of a version, it stands beside.
 func TestStatesOfSymmetricVersions(t *testing.T) {
-	for typ, want := range map[state.KeyType]string{
-		state.AES256GCM: `"version_states":{"2":"suspended","3":"retired","4":"spent"}`, state.XChaCha20: `"version_states":{"2":"suspended","3":"retired"}`,
-		state.HMAC: `"version_states":{"2":"suspended","3":"retired"}`, state.Ed25519: "",
+	for typ, want := range map[stored.KeyType]string{
+		stored.AES256GCM: `"version_states":{"2":"suspended","3":"retired","4":"spent"}`, stored.XChaCha20: `"version_states":{"2":"suspended","3":"retired"}`,
+		stored.HMAC: `"version_states":{"2":"suspended","3":"retired"}`, stored.Ed25519: "",
 	} {
 		got := string(appendEnvelope(keyAnswer{anyKey(typ, 4, 1<<3, "web")}, "r-1", nil))
 		if want == "" && strings.Contains(got, "version_states") || !strings.Contains(got, want) {
 			t.Errorf("%s: %s", typ, got)
 		}
 	}
-	if got := string(appendEnvelope(keyAnswer{anyKey(state.AES256GCM, 4, 0, "web")}, "r-1", nil)); strings.Contains(got, "version_states") {
+	if got := string(appendEnvelope(keyAnswer{anyKey(stored.AES256GCM, 4, 0, "web")}, "r-1", nil)); strings.Contains(got, "version_states") {
 		t.Errorf("all are active: %s", got)
 	}
 }
 
 func BenchmarkKeyAnswer(b *testing.B) {
-	k := anyKey(state.AES256GCM, 4, 0, "rotated-1-117")
+	k := anyKey(stored.AES256GCM, 4, 0, "rotated-1-117")
 	b.Run("by hand", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {

@@ -21,9 +21,9 @@ func writePolicy(rq *request, in *wire.PolicyRequest) (nothing, error) {
 	text := policyText(in.Policy.Value)
 	err := rq.s.kms.Auth.WritePolicy(ctx, rq.call, rq.vars["policy"], text)
 	if err == nil {
-		auth.WarnOfRules(rq.call, &rq.call.Asides, text, rq.s.router.serves)
+		auth.WarnOfRules(rq.call, &rq.call.MinorWarnings, text, rq.s.router.serves)
 		if escapedRule.MatchString(text) {
-			rq.call.Asides = append(rq.call.Asides, `a rule behind \n is part of a comment and does nothing: send a line break in its place`)
+			rq.call.MinorWarnings = append(rq.call.MinorWarnings, `a rule behind \n is part of a comment and does nothing: send a line break in its place`)
 		}
 	}
 	return nothing{}, err

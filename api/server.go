@@ -97,7 +97,7 @@ type request struct {
 	status  int       // of a success, 0 for 200
 	outcome wire.Code // for the metrics; "" for a success
 	behind  bool      // a gateway put the end user's path behind its own, which was cut off
-	demand  kms.Demand
+	demand  kms.BeginOptions
 	held    *body     // kept while the request may have to be decided again
 	index   [1]string // of the state that it was decided on, for the header
 	warned  []string  // warnings about the request itself

@@ -19,7 +19,7 @@ func (rq *request) beforeBody() error {
 		}
 	case rq.route.body == 0: // net/http reads a little of it before the answer, which may not wait for it for ever
 	case rq.call != nil && rq.held == nil:
-		return rq.s.kms.Core.MayAsk(rq.call, rq.route.action)
+		return rq.s.kms.Core.CheckPath(rq.call, rq.route.action)
 	}
 	return nil
 }

@@ -4,7 +4,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/config"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
 // Types of internal packages that the server and the API need.
@@ -12,7 +12,7 @@ type (
 	Config       = config.Config
 	BackupPlan   = config.BackupPlan
 	Call         = node.Call
-	Demand       = node.Demand
+	BeginOptions = node.BeginOptions
 	Origin       = node.Origin
 	Token        = credential.Token
 	SecretIDText = credential.SecretIDText
@@ -28,4 +28,4 @@ func TokenFrom(text string) Token { return credential.TokenFrom(text) }
 func SecretIDFrom(text string) SecretIDText { return credential.SecretIDFrom(text) }
 
 // Quote formats a word of the caller for an error message, unless it may be a misplaced secret.
-func Quote(word string) string { return state.Quote(word) }
+func Quote(word string) string { return stateerr.Quote(word) }

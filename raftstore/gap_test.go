@@ -17,8 +17,8 @@ func (c *mesh) catchUpBySnapshot(i int) {
 	c.options.TrailingLogs = 512
 	c.open(i)
 	c.admit(i)
-	must(c.t, c.stores[i].SetRoster(c.roster))
-	must(c.t, c.stores[0].SetRoster(c.roster))
+	must(c.t, c.stores[i].SetMemberList(c.roster))
+	must(c.t, c.stores[0].SetMemberList(c.roster))
 	waitFor(c.t, "it has the snapshot", func() bool { return slices.Equal(c.machines[i].read(), c.machines[0].read()) })
 }
 
@@ -63,7 +63,7 @@ func TestASurvivorThatCaughtUpBySnapshot(t *testing.T) {
 			if servers := r.Survivor().Servers; !slices.Contains(servers, Server{NodeID: "node2"}) {
 				t.Errorf("the configuration is from before the demotion: %v", servers)
 			}
-			_, err = r.Give([]string{"node0", "node1"})
+			_, err = r.RemoveDead([]string{"node0", "node1"})
 			must(t, err)
 			if got := b.read(); !slices.Equal(got, want) {
 				t.Errorf("recovered %q", got)
@@ -88,7 +88,7 @@ func TestALeaderSendsNothingFromBeforeAGap(t *testing.T) {
 	c.publishRoster()
 	propose(t, c.stores[0], "after")
 	c.waitApplied(c.machines[0].read()...)
-	must(t, c.stores[0].Transfer(testContext(t), "node2"))
+	must(t, c.stores[0].TransferLeadership(testContext(t), "node2"))
 	waitFor(t, "node2 leads", c.stores[2].Leading)
 
 	b := &onlyCommitted{newRecorder(), t}
@@ -112,9 +112,9 @@ func TestALaterSnapshotFreesAFollowerWithLongLeftovers(t *testing.T) {
 	c.waitApplied("one")
 	must(t, c.stores[2].Close())
 	c.leaveUncommitted(2, 40)
-	must(t, c.stores[0].Transfer(testContext(t), "node1")) // to advance the term
+	must(t, c.stores[0].TransferLeadership(testContext(t), "node1")) // to advance the term
 	waitFor(t, "node1 leads", c.stores[1].Leading)
-	must(t, c.stores[1].Transfer(testContext(t), "node0"))
+	must(t, c.stores[1].TransferLeadership(testContext(t), "node0"))
 	waitFor(t, "node0 leads", c.stores[0].Leading)
 	propose(t, c.stores[0], "two")
 	c.catchUpBySnapshot(2)

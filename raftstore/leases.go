@@ -68,9 +68,9 @@ func (l *Leases) Serve(index func() uint64, reach func(context.Context, uint64) 
 	l.renewSoon()
 }
 
-// Rest drops the lease and stops requesting new ones until Serve is called. A leader also stops
+// StopServing drops the lease and stops requesting new ones until Serve is called. A leader also stops
 // granting them.
-func (l *Leases) Rest() {
+func (l *Leases) StopServing() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.life = 0
@@ -112,8 +112,8 @@ func (l *Leases) Valid(index uint64) error {
 // the state index: any revocation since then was concurrent with the request.
 func (l *Leases) Held() bool { return l.Valid(^uint64(0)) == nil }
 
-// Left returns the time until the lease expires.
-func (l *Leases) Left() time.Duration {
+// Remaining returns the time until the lease expires.
+func (l *Leases) Remaining() time.Duration {
 	return max(0, time.Duration(l.cell.Load().Until()-bootTime()))
 }
 
@@ -264,7 +264,7 @@ func (l *Leases) callPeer(ctx context.Context, id, op string, in, out any) error
 	if err != nil {
 		return err
 	}
-	b, err := l.store.Ask(ctx, id, op, body)
+	b, err := l.store.CallPeer(ctx, id, op, body)
 	if err != nil {
 		return err
 	}

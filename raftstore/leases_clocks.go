@@ -37,9 +37,9 @@ func (g *leaseLeader) knowsClocks(voters []string, now lease.Instant) bool {
 	return lease.Agree(known, len(voters), 2*MaxClockOffset)
 }
 
-// RightClocks returns the voters whose wall clocks this leader considers correct, or nil if it
+// CorrectClocks returns the voters whose wall clocks this leader considers correct, or nil if it
 // cannot decide yet (see KnowsClocks). all is true if every voter has reported its clock.
-func (l *Leases) RightClocks() (right []string, all bool) {
+func (l *Leases) CorrectClocks() (right []string, all bool) {
 	g := l.currentLeader()
 	if g == nil {
 		return nil, false
@@ -54,7 +54,7 @@ func (l *Leases) RightClocks() (right []string, all bool) {
 	return g.rightClocks(voters, now), len(g.grantor.Offsets(voters, now)) == len(voters)
 }
 
-// rightClocks implements RightClocks for the given voters. mu must be held.
+// rightClocks implements CorrectClocks for the given voters. mu must be held.
 func (g *leaseLeader) rightClocks(voters []string, now lease.Instant) []string {
 	if !g.knowsClocks(voters, now) {
 		return nil

@@ -33,13 +33,13 @@ type barrierWait struct {
 	err   error
 }
 
-// Grant starts granting leases. Call it once the leader has applied the first command of its term,
+// StartGranting starts granting leases. Call it once the leader has applied the first command of its term,
 // at index epoch. term must come from a LeadingTerm call made before that command was proposed: if
 // leadership was lost and regained since, another leader may have committed later entries.
 //
 // alone means that no other node was ever a member before that command. No other node can then have
 // changed the state, so this node needs no lease until a member is added. Error: ErrNotLeader.
-func (l *Leases) Grant(term, epoch uint64, alone bool) error {
+func (l *Leases) StartGranting(term, epoch uint64, alone bool) error {
 	gained := bootTime() // later than the election, which is safe
 	if now, leads := l.store.LeadingTerm(); !leads || now != term {
 		return ErrNotLeader
@@ -71,8 +71,8 @@ func (l *Leases) Grant(term, epoch uint64, alone bool) error {
 	return nil
 }
 
-// Cease stops granting leases. Pending barriers finish normally.
-func (l *Leases) Cease() {
+// StopGranting stops granting leases. Pending barriers finish normally.
+func (l *Leases) StopGranting() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.leader = nil

@@ -59,7 +59,7 @@ func leased(t *testing.T, n int) (*mesh, []*fakeState) {
 		states[i].set(10)
 		s.Leases().Serve(states[i].at, states[i].reach)
 	}
-	must(t, c.stores[0].Leases().Grant(term(t, c.stores[0]), 10, n == 1))
+	must(t, c.stores[0].Leases().StartGranting(term(t, c.stores[0]), 10, n == 1))
 	for i, s := range c.stores {
 		waitFor(t, fmt.Sprintf("node%d has a lease", i), func() bool { return s.Leases().Valid(states[i].at()) == nil })
 	}
@@ -128,14 +128,14 @@ func TestLeasesEndWithoutAMajority(t *testing.T) {
 func TestANewLeaderOutwaitsTheOldLeases(t *testing.T) {
 	t.Parallel()
 	c, states := leased(t, 3)
-	must(t, c.stores[0].Transfer(testContext(t), "node1"))
+	must(t, c.stores[0].TransferLeadership(testContext(t), "node1"))
 	waitFor(t, "node1 leads", c.stores[1].Leading)
-	c.stores[0].Leases().Cease()
+	c.stores[0].Leases().StopGranting()
 	for _, s := range states {
 		s.set(20)
 	}
 	granted := time.Now()
-	must(t, c.stores[1].Leases().Grant(term(t, c.stores[1]), 20, false))
+	must(t, c.stores[1].Leases().StartGranting(term(t, c.stores[1]), 20, false))
 	_, err := c.stores[1].Leases().Barrier(testContext(t), 20)
 	if took := time.Since(granted); err != nil || took < 2*time.Second {
 		t.Errorf("the barrier took %v, %v", took, err)
@@ -155,7 +155,7 @@ func TestALoneNodeNeedsNobody(t *testing.T) {
 	if err != nil || took > time.Second {
 		t.Errorf("%v, %v", took, err)
 	}
-	c.stores[0].Leases().Rest()
+	c.stores[0].Leases().StopServing()
 	if c.stores[0].Leases().Valid(11) == nil || c.stores[0].Leases().Held() {
 		t.Error("the node still serves after Rest")
 	}
@@ -194,7 +194,7 @@ func TestALeaseNeedsTheWordOfAMajority(t *testing.T) {
 		t.Error("Fence succeeded without a majority of echoes")
 	}
 	l := leader.Leases()
-	l.Rest()
+	l.StopServing()
 	waitFor(t, "no request is under way any more", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()

@@ -30,9 +30,9 @@ func (s *Store) Joined() (bool, error) {
 	return roster.Member(s.identity.NodeID) != nil, nil
 }
 
-// Roster returns the current member list, or nil if there is none yet. The caller must not modify
+// MemberList returns the current member list, or nil if there is none yet. The caller must not modify
 // it.
-func (s *Store) Roster() *Roster {
+func (s *Store) MemberList() *MemberList {
 	if s.port == nil {
 		return nil
 	}
@@ -40,11 +40,11 @@ func (s *Store) Roster() *Roster {
 	return roster
 }
 
-// SetRoster stores a member list durably and starts enforcing it. A list with an older epoch or
+// SetMembership stores a member list durably and starts enforcing it. A list with an older epoch or
 // version is ignored. A list with the same version replaces the current one, because the committed
-// list may differ from the one that a recovery wrote. SetRoster does nothing without a cluster
+// list may differ from the one that a recovery wrote. SetMembership does nothing without a cluster
 // port.
-func (s *Store) SetRoster(r *Roster) error {
+func (s *Store) SetMemberList(r *MemberList) error {
 	if s.port == nil {
 		return nil
 	}
@@ -104,7 +104,7 @@ func (s *Store) CertificateRequest() ([]byte, error) {
 // Join makes this node a member of the cluster described by r, which must list it. It does not wait
 // for the leader to send the log. Errors: ErrBootstrapped, ErrNoPort, ErrNoMember, ErrLevel,
 // ErrClosed, the store's fatal error, file system errors.
-func (s *Store) Join(r *Roster, certificate []byte) error {
+func (s *Store) Join(r *MemberList, certificate []byte) error {
 	s.bootstrap.Lock()
 	defer s.bootstrap.Unlock()
 	s.mu.Lock()
@@ -129,7 +129,7 @@ func (s *Store) Join(r *Roster, certificate []byte) error {
 	if err := s.SetCertificate(certificate, r.CA); err != nil {
 		return err
 	}
-	if err := s.SetRoster(r); err != nil { // last, because this write commits the join
+	if err := s.SetMemberList(r); err != nil { // last, because this write commits the join
 		return err
 	}
 	return s.start()
@@ -218,9 +218,9 @@ func (s *Store) reconfigure(ctx context.Context, change func(*raft.Raft) raft.In
 	return err
 }
 
-// Transfer transfers leadership to the given voter, or to the most up-to-date one if nodeID is
+// TransferLeadership transfers leadership to the given voter, or to the most up-to-date one if nodeID is
 // empty. It returns ErrNotLeader on a follower.
-func (s *Store) Transfer(ctx context.Context, nodeID string) error {
+func (s *Store) TransferLeadership(ctx context.Context, nodeID string) error {
 	r, err := s.beginOperation()
 	if err != nil {
 		return err

@@ -43,7 +43,7 @@ func (ca *testCA) sign(t *testing.T, nodeID string, spki []byte) []byte {
 type mesh struct {
 	t        *testing.T
 	ca       *testCA
-	roster   *Roster
+	roster   *MemberList
 	options  Options
 	dirs     []string
 	stores   []*Store
@@ -59,7 +59,7 @@ func newMesh(t *testing.T, n int) *mesh {
 func newMeshWith(t *testing.T, n int, o Options) *mesh {
 	t.Helper()
 	c := &mesh{t: t, ca: newTestCA(t), options: o}
-	c.roster = &Roster{ClusterID: "11111111-2222-4333-8444-555555555555", Epoch: 1, CA: c.ca.cert.Raw}
+	c.roster = &MemberList{ClusterID: "11111111-2222-4333-8444-555555555555", Epoch: 1, CA: c.ca.cert.Raw}
 	for i := range n {
 		c.dirs = append(c.dirs, t.TempDir())
 		c.stores, c.machines = append(c.stores, nil), append(c.machines, nil)
@@ -100,7 +100,7 @@ func (c *mesh) admit(i int) {
 func (c *mesh) publishRoster() {
 	c.t.Helper()
 	for _, s := range c.stores {
-		must(c.t, s.SetRoster(c.roster))
+		must(c.t, s.SetMemberList(c.roster))
 	}
 }
 

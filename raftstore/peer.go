@@ -182,9 +182,9 @@ func (s *Store) HandlePeers(h PeerHandler) {
 	}
 }
 
-// Ask sends a request to another member and returns the response. Each is limited to MaxMessage
+// CallPeer sends a request to another member and returns the response. Each is limited to MaxMessage
 // bytes. Errors: ErrNotDelivered, ErrNoAnswer, *PeerError.
-func (s *Store) Ask(ctx context.Context, nodeID, op string, body []byte) ([]byte, error) {
+func (s *Store) CallPeer(ctx context.Context, nodeID, op string, body []byte) ([]byte, error) {
 	if s.peers == nil {
 		return nil, fmt.Errorf("%w: this node has no cluster port", ErrNotDelivered)
 	}

@@ -24,11 +24,11 @@ func TestARequestThatTimedOutIsNotDelivered(t *testing.T) {
 	network := newStallingProxy(t, c.stores[0].port.listener.Addr().String())
 	there := *c.roster.Member("node0")
 	there.Address = network.address
-	must(t, c.stores[1].SetRoster(c.roster.With(there)))
+	must(t, c.stores[1].SetMemberList(c.roster.With(there)))
 	ask := func(timeout time.Duration) error {
 		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		defer cancel()
-		_, err := c.stores[1].Ask(ctx, "node0", "write", make([]byte, 24<<10))
+		_, err := c.stores[1].CallPeer(ctx, "node0", "write", make([]byte, 24<<10))
 		return err
 	}
 	must(t, ask(testTimeout))

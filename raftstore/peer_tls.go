@@ -16,7 +16,7 @@ const (
 	alpnPeer = "signet-peer/1" // peer requests: see Ask
 )
 
-func (r *Roster) serverName() string {
+func (r *MemberList) serverName() string {
 	return fmt.Sprintf("e%d.%s.signet", r.Epoch, r.ClusterID)
 }
 
@@ -59,7 +59,7 @@ func (p *port) tlsConfig(wanted string, protocols ...string) (*tls.Config, error
 // verify returns the id of the member that cert belongs to. The certificate must be signed by the
 // cluster's CA and hold the key listed for that member. Validity dates are ignored: a wrong clock
 // must not partition the cluster, and access is revoked through the member list.
-func (r *Roster) verify(cert *x509.Certificate) (id string, err error) {
+func (r *MemberList) verify(cert *x509.Certificate) (id string, err error) {
 	id = cert.Subject.CommonName
 	m := r.Member(id)
 	switch {
@@ -93,7 +93,7 @@ func (i Identity) CheckCertificate(der, ca []byte) error {
 		return fmt.Errorf("the certificate of this node: %w", err)
 	}
 	m := Member{NodeID: i.NodeID, TLSKey: i.Public, Suffrage: Voter}
-	_, err = (&Roster{CA: ca, Members: []Member{m}}).verify(cert)
+	_, err = (&MemberList{CA: ca, Members: []Member{m}}).verify(cert)
 	return err
 }
 

@@ -36,7 +36,7 @@ type port struct {
 	done    sync.WaitGroup
 
 	mu     sync.Mutex // guards the fields below
-	roster *Roster
+	roster *MemberList
 	cert   *tls.Certificate
 	conns  map[net.Conn]*Member // connection → member, as listed at handshake time
 }
@@ -82,7 +82,7 @@ func (p *port) load(level uint64) error {
 
 // readRoster returns the stored member list, or nil if there is none. Errors: ErrLevel if its
 // feature level exceeds level, ErrIdentity, file system errors.
-func readRoster(d *dataDir, level uint64) (*Roster, error) {
+func readRoster(d *dataDir, level uint64) (*MemberList, error) {
 	b, err := os.ReadFile(d.file(rosterFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -93,21 +93,21 @@ func readRoster(d *dataDir, level uint64) (*Roster, error) {
 	if err := CheckLevel(b, level); err != nil {
 		return nil, fmt.Errorf("%s: %w", d.file(rosterFile), err)
 	}
-	roster, err := ParseRoster(b)
+	roster, err := ParseMemberList(b)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", ErrIdentity, d.file(rosterFile), err)
 	}
 	return roster, nil
 }
 
-func (p *port) credentials() (*Roster, *tls.Certificate) {
+func (p *port) credentials() (*MemberList, *tls.Certificate) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.roster, p.cert
 }
 
 // setRoster installs a new member list and disconnects nodes that are no longer in it.
-func (p *port) setRoster(r *Roster) {
+func (p *port) setRoster(r *MemberList) {
 	p.mu.Lock()
 	p.roster = r
 	var gone []net.Conn

@@ -68,8 +68,8 @@ func TestANodeRemovedWhileDeadIsRefused(t *testing.T) {
 	gone := *c.roster.Member("node2")
 	gone.Removed = true
 	c.roster = c.roster.With(gone)
-	must(t, c.stores[0].SetRoster(c.roster))
-	must(t, c.stores[1].SetRoster(c.roster))
+	must(t, c.stores[0].SetMemberList(c.roster))
+	must(t, c.stores[1].SetMemberList(c.roster))
 	c.open(2)
 	waitFor(t, "it knows that it is refused", c.stores[2].RefusedByPeers)
 	if c.stores[0].RefusedByPeers() || c.stores[1].RefusedByPeers() {

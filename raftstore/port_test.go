@@ -31,7 +31,7 @@ func TestNodesJoinOverTheClusterPort(t *testing.T) {
 	// A restarted node remembers its peers and may have a new address.
 	must(t, c.stores[2].Close())
 	c.open(2)
-	if err := c.stores[2].SetRoster(c.roster); err != nil || !c.stores[2].Bootstrapped() {
+	if err := c.stores[2].SetMemberList(c.roster); err != nil || !c.stores[2].Bootstrapped() {
 		t.Errorf("%v, bootstrapped %t", err, c.stores[2].Bootstrapped())
 	}
 	c.admit(2)
@@ -39,7 +39,7 @@ func TestNodesJoinOverTheClusterPort(t *testing.T) {
 	propose(t, c.stores[0], "moved")
 	c.waitApplied("over sockets", "moved")
 
-	must(t, c.stores[0].Transfer(testContext(t), "node2"))
+	must(t, c.stores[0].TransferLeadership(testContext(t), "node2"))
 	waitFor(t, "node2 leads", c.stores[2].Leading)
 	propose(t, c.stores[2], "by another")
 	c.waitApplied("over sockets", "moved", "by another")
@@ -49,7 +49,7 @@ func TestPeersAskEachOther(t *testing.T) {
 	t.Parallel()
 	c := newMesh(t, 2)
 	ctx := testContext(t)
-	_, err := c.stores[0].Ask(ctx, "node1", "x", nil)
+	_, err := c.stores[0].CallPeer(ctx, "node1", "x", nil)
 	var refused *PeerError
 	if !errors.As(err, &refused) || refused.Code != "not_ready" {
 		t.Errorf("nobody answers yet: %v", err)
@@ -72,33 +72,33 @@ func TestPeersAskEachOther(t *testing.T) {
 		return append([]byte(from+" "+op+" "), body...), nil
 	})
 	big := bytes.Repeat([]byte("x"), MaxEntry)
-	out, err := c.stores[0].Ask(ctx, "node1", "repeat", big)
+	out, err := c.stores[0].CallPeer(ctx, "node1", "repeat", big)
 	if err != nil || !bytes.Equal(out, append([]byte("node0 repeat "), big...)) {
 		t.Errorf("%d bytes, %v", len(out), err)
 	}
-	if _, err = c.stores[0].Ask(ctx, "node1", "refuse", nil); !errors.As(err, &refused) || *refused != (PeerError{"because", "I do not"}) {
+	if _, err = c.stores[0].CallPeer(ctx, "node1", "refuse", nil); !errors.As(err, &refused) || *refused != (PeerError{"because", "I do not"}) {
 		t.Error(err)
 	}
-	if _, err = c.stores[0].Ask(ctx, "node1", "fail", nil); !errors.As(err, &refused) || strings.Contains(err.Error(), "secret") {
+	if _, err = c.stores[0].CallPeer(ctx, "node1", "fail", nil); !errors.As(err, &refused) || strings.Contains(err.Error(), "secret") {
 		t.Error(err)
 	}
-	if _, err = c.stores[0].Ask(ctx, "node1", "repeat", bytes.Repeat(big, 2)); !errors.As(err, &refused) || refused.Code != "bad_message" {
+	if _, err = c.stores[0].CallPeer(ctx, "node1", "repeat", bytes.Repeat(big, 2)); !errors.As(err, &refused) || refused.Code != "bad_message" {
 		t.Error(err)
 	}
 	short, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	if _, err = c.stores[0].Ask(short, "node1", "hang", nil); !errors.Is(err, ErrNoAnswer) {
+	if _, err = c.stores[0].CallPeer(short, "node1", "hang", nil); !errors.Is(err, ErrNoAnswer) {
 		t.Error(err)
 	}
 	close(callerGaveUp)
-	if _, err = c.stores[0].Ask(ctx, "unknown", "repeat", nil); !errors.Is(err, ErrNotDelivered) {
+	if _, err = c.stores[0].CallPeer(ctx, "unknown", "repeat", nil); !errors.Is(err, ErrNotDelivered) {
 		t.Error(err)
 	}
 	must(t, c.stores[1].Close())
-	if _, err = c.stores[0].Ask(ctx, "node1", "repeat", nil); err == nil {
+	if _, err = c.stores[0].CallPeer(ctx, "node1", "repeat", nil); err == nil {
 		t.Error("a closed node answers")
 	}
-	if _, err = c.stores[0].Ask(ctx, "node1", "repeat", nil); !errors.Is(err, ErrNotDelivered) {
+	if _, err = c.stores[0].CallPeer(ctx, "node1", "repeat", nil); !errors.Is(err, ErrNotDelivered) {
 		t.Error(err)
 	}
 }
@@ -158,8 +158,8 @@ func TestStrangersAreRefusedOnTheClusterPort(t *testing.T) {
 	impostor.Members = slices.Clone(roster.Members)
 	impostor.Member("node0").Address = c.stores[1].port.listener.Addr().String()
 	impostor.Version += 5
-	must(t, c.stores[1].SetRoster(&impostor))
-	if _, err := c.stores[1].Ask(testContext(t), "node0", "x", nil); !errors.Is(err, ErrNotDelivered) {
+	must(t, c.stores[1].SetMemberList(&impostor))
+	if _, err := c.stores[1].CallPeer(testContext(t), "node0", "x", nil); !errors.Is(err, ErrNotDelivered) {
 		t.Errorf("node1 takes itself for node0: %v", err)
 	}
 }
@@ -194,8 +194,8 @@ func TestARemovedNodeIsHungUpOn(t *testing.T) {
 	gone := *c.roster.Member("node2")
 	gone.Removed = true
 	c.roster = c.roster.With(gone)
-	must(t, c.stores[0].SetRoster(c.roster))
-	must(t, c.stores[1].SetRoster(c.roster))
+	must(t, c.stores[0].SetMemberList(c.roster))
+	must(t, c.stores[1].SetMemberList(c.roster))
 	waitFor(t, "its connections are closed", func() bool {
 		for _, s := range c.stores[:2] {
 			s.port.mu.Lock()
@@ -213,7 +213,7 @@ func TestARemovedNodeIsHungUpOn(t *testing.T) {
 		}
 		return true
 	})
-	if _, err := c.stores[2].Ask(testContext(t), "node0", "x", nil); err == nil {
+	if _, err := c.stores[2].CallPeer(testContext(t), "node0", "x", nil); err == nil {
 		t.Error("a removed node is answered")
 	}
 	time.Sleep(3 * time.Second) // long enough for it to attempt an election

@@ -14,27 +14,27 @@ import (
 
 // Recovery errors.
 var (
-	ErrMajorityLives = errors.New("a majority of the voters survives: start them and remove the dead nodes through the cluster")
-	ErrNothingGiven  = errors.New("no node was declared dead")
+	ErrMajoritySurvives = errors.New("a majority of the voters survives: start them and remove the dead nodes through the cluster")
+	ErrNoDeadNodes      = errors.New("no node was declared dead")
 )
 
 // Recovery is the data directory of a stopped node, opened to remove members that are permanently
 // lost. The caller must close it.
 type Recovery struct {
 	store    *Store
-	roster   *Roster // as stored; nil if the node never had peers
+	roster   *MemberList // as stored; nil if the node never had peers
 	config   raft.Configuration
 	survivor Survivor
 }
 
 // Survivor describes the data directory of a surviving node.
 type Survivor struct {
-	NodeID    string
-	Roster    *Roster  // the node's latest member list
-	Servers   []Server // the node's latest raft configuration
-	LastIndex uint64   // last log index, possibly uncommitted
-	LastTerm  uint64
-	Snapshot  uint64 // the index of the newest snapshot
+	NodeID     string
+	MemberList *MemberList // the node's latest member list
+	Servers    []Server    // the node's latest raft configuration
+	LastIndex  uint64      // last log index, possibly uncommitted
+	LastTerm   uint64
+	Snapshot   uint64 // the index of the newest snapshot
 }
 
 // OpenRecovery locks and verifies a data directory like Open, but opens no port. Give replays the
@@ -82,7 +82,7 @@ func (r *Recovery) open() (err error) {
 	if r.roster, err = readRoster(s.dir, s.opts.Level); err != nil {
 		return err
 	}
-	r.survivor = Survivor{NodeID: s.identity.NodeID, Roster: r.roster, Snapshot: index}
+	r.survivor = Survivor{NodeID: s.identity.NodeID, MemberList: r.roster, Snapshot: index}
 	return r.scan()
 }
 
@@ -121,8 +121,8 @@ func (r *Recovery) Survivor() Survivor { return r.survivor }
 
 // Plan is a dry run of Give. It returns the new raft configuration and the member list of the next
 // epoch, whose nodes reject those of the previous epoch. If no voter is left, this node becomes
-// one. dead must not include this node. Errors: ErrNothingGiven, ErrNoMember, ErrMajorityLives.
-func (r *Recovery) Plan(dead []string) ([]Server, *Roster, error) {
+// one. dead must not include this node. Errors: ErrNoDeadNodes, ErrNoMember, ErrMajoritySurvives.
+func (r *Recovery) Plan(dead []string) ([]Server, *MemberList, error) {
 	config, roster, err := r.plan(dead)
 	if err != nil {
 		return nil, nil, err
@@ -134,12 +134,12 @@ func (r *Recovery) Plan(dead []string) ([]Server, *Roster, error) {
 	return servers, roster, nil
 }
 
-func (r *Recovery) plan(dead []string) (raft.Configuration, *Roster, error) {
+func (r *Recovery) plan(dead []string) (raft.Configuration, *MemberList, error) {
 	var none raft.Configuration
 	self := raft.ServerID(r.survivor.NodeID)
 	switch {
 	case len(dead) == 0:
-		return none, nil, ErrNothingGiven
+		return none, nil, ErrNoDeadNodes
 	case r.roster == nil:
 		return none, nil, fmt.Errorf("%w: this node never had any peers", ErrNoMember)
 	case slices.Contains(dead, string(self)):
@@ -174,7 +174,7 @@ func (r *Recovery) plan(dead []string) (raft.Configuration, *Roster, error) {
 		config.Servers = append(config.Servers, server)
 	}
 	if 2*left > voters {
-		return none, nil, ErrMajorityLives
+		return none, nil, ErrMajoritySurvives
 	}
 	return r.withVote(config, left), r.nextRoster(dead, left), nil
 }
@@ -192,7 +192,7 @@ func (r *Recovery) withVote(config raft.Configuration, voters int) raft.Configur
 
 // nextRoster returns the member list with the dead nodes removed. It advances the epoch, unless an
 // interrupted recovery already did.
-func (r *Recovery) nextRoster(dead []string, voters int) *Roster {
+func (r *Recovery) nextRoster(dead []string, voters int) *MemberList {
 	next := *r.roster
 	next.Members = slices.Clone(next.Members)
 	changed := false
@@ -212,11 +212,11 @@ func (r *Recovery) nextRoster(dead []string, voters int) *Roster {
 	return &next
 }
 
-// Give permanently removes the dead nodes. It writes the member list, then replaces the log with
+// RemoveDead permanently removes the dead nodes. It writes the member list, then replaces the log with
 // one snapshot under the new configuration. Uncommitted entries in the log take effect. It can be
 // rerun after a crash at any step. Errors: those of Plan, a *Fatal from the state machine, file
 // system errors.
-func (r *Recovery) Give(dead []string) (*Roster, error) {
+func (r *Recovery) RemoveDead(dead []string) (*MemberList, error) {
 	config, roster, err := r.plan(dead)
 	if err != nil {
 		return nil, err

@@ -40,16 +40,16 @@ func TestASurvivorGoesOnAlone(t *testing.T) {
 	r, err := OpenRecovery(o, newRecorder())
 	must(t, err)
 	before := r.Survivor()
-	if before.Roster.Epoch != 1 || before.LastIndex == 0 || before.LastTerm == 0 || len(before.Servers) != 3 {
+	if before.MemberList.Epoch != 1 || before.LastIndex == 0 || before.LastTerm == 0 || len(before.Servers) != 3 {
 		t.Errorf("the survivor has %+v", before)
 	}
 	for _, bad := range []struct {
 		dead []string
 		want error
 	}{
-		{nil, ErrNothingGiven}, {dead[:1], ErrMajorityLives}, {[]string{"unknown"}, ErrNoMember}, {[]string{self}, nil},
+		{nil, ErrNoDeadNodes}, {dead[:1], ErrMajoritySurvives}, {[]string{"unknown"}, ErrNoMember}, {[]string{self}, nil},
 	} {
-		_, err := r.Give(bad.dead)
+		_, err := r.RemoveDead(bad.dead)
 		if err == nil || bad.want != nil && !errors.Is(err, bad.want) {
 			t.Errorf("giving up %v: %v", bad.dead, err)
 		}
@@ -65,7 +65,7 @@ func TestASurvivorGoesOnAlone(t *testing.T) {
 	if r, err = OpenRecovery(o, newRecorder()); err != nil {
 		t.Fatal(err)
 	}
-	roster, err = r.Give(dead)
+	roster, err = r.RemoveDead(dead)
 	must(t, err)
 	if roster.Epoch != 2 || !roster.Member(dead[0]).Removed || !roster.Member(dead[1]).Removed || roster.Member(self).Removed {
 		t.Errorf("the roster is %+v", roster)
@@ -83,13 +83,13 @@ func TestASurvivorGoesOnAlone(t *testing.T) {
 	if got := strings.Join(machine.entries, " "); got != "one two three four" {
 		t.Errorf("it has %q", got)
 	}
-	if s.Roster().Epoch != 2 {
-		t.Errorf("it is of epoch %d", s.Roster().Epoch)
+	if s.MemberList().Epoch != 2 {
+		t.Errorf("it is of epoch %d", s.MemberList().Epoch)
 	}
 	old := *roster
 	old.Epoch, old.Version = 1, 100
-	must(t, s.SetRoster(&old))
-	if s.Roster().Epoch != 2 {
+	must(t, s.SetMemberList(&old))
+	if s.MemberList().Epoch != 2 {
 		t.Error("a member list from the previous epoch was accepted")
 	}
 }
@@ -111,7 +111,7 @@ func TestARecoveryThatFailsLeavesTheLog(t *testing.T) {
 	r, err := OpenRecovery(o, failing{newRecorder()})
 	must(t, err)
 	var fatal *Fatal
-	if _, err := r.Give(dead); !errors.As(err, &fatal) {
+	if _, err := r.RemoveDead(dead); !errors.As(err, &fatal) {
 		t.Errorf("it ended with %v", err)
 	}
 	must(t, r.Close())

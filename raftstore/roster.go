@@ -31,10 +31,10 @@ type Member struct {
 	Removed     bool   `json:"removed"`  // may not connect; a new incarnation may reuse the id
 }
 
-// Roster is the cluster's member list. It is committed to the log and also stored in a file,
+// MemberList is the cluster's member list. It is committed to the log and also stored in a file,
 // because a starting node must know its peers before it can replicate from them. The caller
 // authenticates it; this package only enforces it.
-type Roster struct {
+type MemberList struct {
 	ClusterID string   `json:"cluster_id"`
 	Epoch     uint64   `json:"epoch"`   // incremented by each quorum recovery: see Recovery
 	Version   uint64   `json:"version"` // incremented by every change
@@ -44,10 +44,10 @@ type Roster struct {
 	Level uint64 `json:"level,omitempty"` // feature level that every member must support
 }
 
-// ParseRoster decodes and validates the output of Marshal. It also accepts the bare member array
+// ParseMemberList decodes and validates the output of Marshal. It also accepts the bare member array
 // written before 0.4.0, as version 0.
-func ParseRoster(b []byte) (*Roster, error) {
-	r := &Roster{}
+func ParseMemberList(b []byte) (*MemberList, error) {
+	r := &MemberList{}
 	var err error
 	if bytes.HasPrefix(b, []byte("[")) {
 		err = strictJSON(b, &r.Members)
@@ -73,14 +73,14 @@ func strictJSON(b []byte, into any) error {
 }
 
 // Marshal validates r and encodes it deterministically.
-func (r *Roster) Marshal() ([]byte, error) {
+func (r *MemberList) Marshal() ([]byte, error) {
 	if err := r.check(); err != nil {
 		return nil, err
 	}
 	return json.Marshal(r)
 }
 
-func (r *Roster) check() error {
+func (r *MemberList) check() error {
 	if len(r.Members) > MaxMembers {
 		return fmt.Errorf("member list: %d members exceed the limit of %d", len(r.Members), MaxMembers)
 	}
@@ -107,12 +107,12 @@ func (r *Roster) check() error {
 }
 
 // CheckLevel returns ErrLevel if an encoded Roster has a feature level above known. It ignores all
-// other fields, because a newer build may write some that ParseRoster rejects.
+// other fields, because a newer build may write some that ParseMemberList rejects.
 func CheckLevel(roster []byte, known uint64) error {
 	var r struct {
 		Level uint64 `json:"level"`
 	}
-	_ = json.Unmarshal(roster, &r) // ParseRoster reports malformed input
+	_ = json.Unmarshal(roster, &r) // ParseMemberList reports malformed input
 	return checkLevel(r.Level, known)
 }
 
@@ -124,7 +124,7 @@ func checkLevel(level, known uint64) error {
 }
 
 // Member returns the member with the given id, even a removed one, or nil.
-func (r *Roster) Member(id string) *Member {
+func (r *MemberList) Member(id string) *Member {
 	if r == nil {
 		return nil
 	}
@@ -135,7 +135,7 @@ func (r *Roster) Member(id string) *Member {
 }
 
 // With returns the next version of r, in which m is added or replaces the member with the same id.
-func (r *Roster) With(m Member) *Roster {
+func (r *MemberList) With(m Member) *MemberList {
 	next := *r
 	next.Version++
 	next.Members = slices.Clone(r.Members)

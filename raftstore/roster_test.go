@@ -12,28 +12,28 @@ func TestOldRostersAreIgnored(t *testing.T) {
 	c := newMesh(t, 1)
 	old := *c.roster
 	old.Version--
-	must(t, c.stores[0].SetRoster(&old))
-	if got := c.stores[0].Roster().Version; got != c.roster.Version {
+	must(t, c.stores[0].SetMemberList(&old))
+	if got := c.stores[0].MemberList().Version; got != c.roster.Version {
 		t.Errorf("version %d, want %d", got, c.roster.Version)
 	}
 	// A different list with the same version is the committed one, and replaces the stored list.
 	same := *c.roster
 	same.Members = slices.Clone(same.Members)
 	same.Members[0].APIAddress = "https://elsewhere:1"
-	must(t, c.stores[0].SetRoster(&same))
-	if got := c.stores[0].Roster().Members[0].APIAddress; got != "https://elsewhere:1" {
+	must(t, c.stores[0].SetMemberList(&same))
+	if got := c.stores[0].MemberList().Members[0].APIAddress; got != "https://elsewhere:1" {
 		t.Errorf("the committed list did not replace the stored one: %q", got)
 	}
 	later := old
 	later.Epoch++
-	must(t, c.stores[0].SetRoster(&later))
-	must(t, c.stores[0].SetRoster(c.roster))
-	if got := c.stores[0].Roster(); got.Epoch != 2 || got.Version != old.Version {
+	must(t, c.stores[0].SetMemberList(&later))
+	must(t, c.stores[0].SetMemberList(c.roster))
+	if got := c.stores[0].MemberList(); got.Epoch != 2 || got.Version != old.Version {
 		t.Errorf("epoch %d, version %d", got.Epoch, got.Version)
 	}
 	must(t, c.stores[0].Close())
 	c.open(0)
-	if got := c.stores[0].Roster(); got.Epoch != 2 {
+	if got := c.stores[0].MemberList(); got.Epoch != 2 {
 		t.Errorf("after a restart: epoch %d", got.Epoch)
 	}
 }
@@ -41,14 +41,14 @@ func TestOldRostersAreIgnored(t *testing.T) {
 func TestBadRostersAreRefused(t *testing.T) {
 	t.Parallel()
 	good := `{"cluster_id":"c","epoch":1,"version":2,"ca":"","members":[{"node_id":"a","incarnation":"i","tls_key":"AA==","address":"h:1","suffrage":"voter","removed":false}]}`
-	r, err := ParseRoster([]byte(good))
+	r, err := ParseMemberList([]byte(good))
 	must(t, err)
 	again, err := r.Marshal()
 	must(t, err)
-	if _, err := ParseRoster(again); err != nil {
+	if _, err := ParseMemberList(again); err != nil {
 		t.Error(err)
 	}
-	if _, err := ParseRoster([]byte(`[{"node_id":"a","incarnation":"i","tls_key":"AA==","address":"","suffrage":"voter","removed":false}]`)); err != nil {
+	if _, err := ParseMemberList([]byte(`[{"node_id":"a","incarnation":"i","tls_key":"AA==","address":"","suffrage":"voter","removed":false}]`)); err != nil {
 		t.Errorf("of a cluster before 0.4.0: %v", err)
 	}
 	for name, change := range map[string][2]string{
@@ -61,7 +61,7 @@ func TestBadRostersAreRefused(t *testing.T) {
 		"cut short":        {`]}`, `]`},
 		"data after it":    {`]}`, `]}{}`},
 	} {
-		if _, err := ParseRoster([]byte(strings.Replace(good, change[0], change[1], 1))); err == nil {
+		if _, err := ParseMemberList([]byte(strings.Replace(good, change[0], change[1], 1))); err == nil {
 			t.Errorf("%s: taken", name)
 		}
 	}
@@ -71,7 +71,7 @@ func FuzzParseRoster(f *testing.F) {
 	f.Add([]byte(`[]`))
 	f.Add([]byte(`{"cluster_id":"c","epoch":1,"version":2,"ca":"","members":[]}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		r, err := ParseRoster(b)
+		r, err := ParseMemberList(b)
 		if err != nil {
 			return
 		}
@@ -79,7 +79,7 @@ func FuzzParseRoster(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := ParseRoster(out); err != nil {
+		if _, err := ParseMemberList(out); err != nil {
 			t.Fatal(err)
 		}
 	})

@@ -34,7 +34,7 @@ func Create(p Params) (*Record, []Share, *Opened, error) {
 	if !validClusterID(p.ClusterID) {
 		return nil, nil, nil, fmt.Errorf("%w: a cluster id is 1 to %d letters, digits, dots, hyphens or underscores", ErrParams, maxClusterID)
 	}
-	ts, err := barrier.NewTermStore(p.Now)
+	ts, err := barrier.NewKeyStore(p.Now)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -53,7 +53,7 @@ func Create(p Params) (*Record, []Share, *Opened, error) {
 	return r, shares, opened, nil
 }
 
-func buildRecord(p Params, ts *barrier.TermStore) (*Record, []Share, error) {
+func buildRecord(p Params, ts *barrier.KeyStore) (*Record, []Share, error) {
 	secret, values, err := shamir.Split(p.Shares, p.Threshold)
 	if err != nil {
 		return nil, nil, err
@@ -86,7 +86,7 @@ func buildRecord(p Params, ts *barrier.TermStore) (*Record, []Share, error) {
 
 // readBack rehearses an unseal using only the serialized record and shares. It checks every share
 // in both encodings, then unseals with the first k and with the last k. The result must match ts.
-func readBack(r *Record, shares []Share, ts *barrier.TermStore) (*Opened, error) {
+func readBack(r *Record, shares []Share, ts *barrier.KeyStore) (*Opened, error) {
 	stored, err := r.Marshal()
 	if err != nil {
 		return nil, err

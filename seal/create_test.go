@@ -81,24 +81,24 @@ func TestCreateIsFresh(t *testing.T) {
 func TestReadBackFindsWhatIsBroken(t *testing.T) {
 	t.Parallel()
 	p := Params{ClusterID: testCluster, Shares: 5, Threshold: 2, Now: 1}
-	ts, err := barrier.NewTermStore(1)
+	ts, err := barrier.NewKeyStore(1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	other, err := barrier.NewTermStore(1)
+	other, err := barrier.NewKeyStore(1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for desc, spoil := range map[string]func(*Record, []Share) *barrier.TermStore{
-		"a share's value":        func(_ *Record, s []Share) *barrier.TermStore { s[1].raw()[offValue] ^= 1; return ts },
-		"a share in the middle":  func(_ *Record, s []Share) *barrier.TermStore { s[2].raw()[offSum] ^= 1; return ts },
-		"two shares swapped":     func(_ *Record, s []Share) *barrier.TermStore { s[0], s[1] = s[1], s[0]; s[0] = s[1]; return ts },
-		"a share off the line":   func(r *Record, s []Share) *barrier.TermStore { corruptLastShare(t, r, s, ts); return ts },
-		"the wrapped terms":      func(r *Record, _ []Share) *barrier.TermStore { r.Wrapped[30] ^= 1; return ts },
-		"a commitment":           func(r *Record, _ []Share) *barrier.TermStore { r.Commitments[3][0] ^= 1; return ts },
-		"the threshold":          func(r *Record, _ []Share) *barrier.TermStore { r.Threshold = 3; return ts },
-		"another store came out": func(*Record, []Share) *barrier.TermStore { return other },
-		"an invalid record":      func(r *Record, _ []Share) *barrier.TermStore { r.Type = ""; return ts },
+	for desc, spoil := range map[string]func(*Record, []Share) *barrier.KeyStore{
+		"a share's value":        func(_ *Record, s []Share) *barrier.KeyStore { s[1].raw()[offValue] ^= 1; return ts },
+		"a share in the middle":  func(_ *Record, s []Share) *barrier.KeyStore { s[2].raw()[offSum] ^= 1; return ts },
+		"two shares swapped":     func(_ *Record, s []Share) *barrier.KeyStore { s[0], s[1] = s[1], s[0]; s[0] = s[1]; return ts },
+		"a share off the line":   func(r *Record, s []Share) *barrier.KeyStore { corruptLastShare(t, r, s, ts); return ts },
+		"the wrapped terms":      func(r *Record, _ []Share) *barrier.KeyStore { r.Wrapped[30] ^= 1; return ts },
+		"a commitment":           func(r *Record, _ []Share) *barrier.KeyStore { r.Commitments[3][0] ^= 1; return ts },
+		"the threshold":          func(r *Record, _ []Share) *barrier.KeyStore { r.Threshold = 3; return ts },
+		"another store came out": func(*Record, []Share) *barrier.KeyStore { return other },
+		"an invalid record":      func(r *Record, _ []Share) *barrier.KeyStore { r.Type = ""; return ts },
 	} {
 		r, shares, err := buildRecord(p, ts)
 		if err != nil {
@@ -116,7 +116,7 @@ func TestReadBackFindsWhatIsBroken(t *testing.T) {
 
 // corruptLastShare replaces the last share with one that matches its commitment but cannot unseal,
 // and rewraps the key store for the changed record.
-func corruptLastShare(t *testing.T, r *Record, shares []Share, ts *barrier.TermStore) {
+func corruptLastShare(t *testing.T, r *Record, shares []Share, ts *barrier.KeyStore) {
 	t.Helper()
 	secret, err := shamir.Recover(r.Threshold, []int{1, 2}, [][]byte{shares[0].raw()[offValue:offSum], shares[1].raw()[offValue:offSum]})
 	if err != nil {

@@ -12,6 +12,6 @@
 // specific error and changes nothing. k valid shares open only their own record and its successors,
 // because every field is bound to the wrapped key store.
 //
-// Start reading at Create, then Unsealing.Submit, Record.verify and Opened.NextTerm. For
+// Start reading at Create, then Unsealing.Submit, Record.verify and Opened.NextKeyVersion. For
 // auto-unseal, see Opened.Wrap and Record.Unwrap.
 package seal

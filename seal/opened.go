@@ -50,11 +50,11 @@ func openRecord(r *Record, root []byte) (*Opened, error) {
 // Barrier returns the barrier. The pointer never changes, because rotations extend it in place.
 func (o *Opened) Barrier() *barrier.Barrier { return o.opened().bar }
 
-// NextTerm returns a copy of the current record with one more random key version. Only Wrapped
+// NextKeyVersion returns a copy of the current record with one more random key version. Only Wrapped
 // differs, so the shares stay valid. The record is read back as a check, and takes effect only when
 // passed to Adopt. now is in Unix nanoseconds.
-// Errors means that barrier.ErrWiped, ErrReadBack, or barrier.ErrTerms if the key store is full.
-func (o *Opened) NextTerm(now int64) (*Record, error) {
+// Errors means that barrier.ErrWiped, ErrReadBack, or barrier.ErrKeyStore if the key store is full.
+func (o *Opened) NextKeyVersion(now int64) (*Record, error) {
 	s := o.opened()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -63,7 +63,7 @@ func (o *Opened) NextTerm(now int64) (*Record, error) {
 		return nil, err
 	}
 	defer ts.Wipe()
-	if err := ts.AddTerm(now); err != nil {
+	if err := ts.AddVersion(now); err != nil {
 		return nil, err
 	}
 	next := s.record.clone()
@@ -111,7 +111,7 @@ func (o *Opened) Adopt(r *Record) error {
 
 // check verifies that r adds exactly one key version and returns its key store. The caller must
 // hold mu and wipe the result.
-func (s *opened) check(r *Record) (*barrier.TermStore, error) {
+func (s *opened) check(r *Record) (*barrier.KeyStore, error) {
 	if s.root == nil {
 		return nil, barrier.ErrWiped
 	}
@@ -137,10 +137,10 @@ func (s *opened) check(r *Record) (*barrier.TermStore, error) {
 	return next, nil
 }
 
-// Beside opens r, which must have the same shares and root key as o, as an independent Opened with
+// OpenSeparately opens r, which must have the same shares and root key as o, as an independent Opened with
 // its own Barrier.
 // Errors means that ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
-func (o *Opened) Beside(r *Record) (*Opened, error) {
+func (o *Opened) OpenSeparately(r *Record) (*Opened, error) {
 	s := o.opened()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -158,10 +158,10 @@ func (o *Opened) Beside(r *Record) (*Opened, error) {
 	return out, err
 }
 
-// Reach makes r the current record. Unlike Adopt, it accepts a record that is any number of
+// AdvanceTo makes r the current record. Unlike Adopt, it accepts a record that is any number of
 // rotations and migrations ahead, including none, as a snapshot's may be. On error, o is unchanged.
 // Errors means that ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
-func (o *Opened) Reach(r *Record) error {
+func (o *Opened) AdvanceTo(r *Record) error {
 	s := o.opened()
 	s.mu.Lock()
 	defer s.mu.Unlock()

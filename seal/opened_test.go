@@ -27,7 +27,7 @@ func createOpened(t testing.TB, n, k int) (*Record, []Share, *Opened) {
 
 func nextTerm(t testing.TB, o *Opened) *Record {
 	t.Helper()
-	r, err := o.NextTerm(1_700_000_001_000_000_000)
+	r, err := o.NextKeyVersion(1_700_000_001_000_000_000)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,14 +54,14 @@ func TestTermsRotateUnderTheSameShares(t *testing.T) {
 		}
 		sealed, macs = append(sealed, out), append(macs, mac)
 		next := nextTerm(t, opened)
-		if b.Term() != uint64(i+1) {
-			t.Fatalf("term %d before the record is adopted", b.Term())
+		if b.KeyVersion() != uint64(i+1) {
+			t.Fatalf("term %d before the record is adopted", b.KeyVersion())
 		}
 		if err := opened.Adopt(next); err != nil {
 			t.Fatal(err)
 		}
-		if b.Term() != uint64(i+2) || opened.Barrier() != b {
-			t.Fatalf("term %d after %d rotations", b.Term(), i+1)
+		if b.KeyVersion() != uint64(i+2) || opened.Barrier() != b {
+			t.Fatalf("term %d after %d rotations", b.KeyVersion(), i+1)
 		}
 		same := next.clone()
 		same.Wrapped = first.Wrapped
@@ -80,12 +80,12 @@ func TestTermsRotateUnderTheSameShares(t *testing.T) {
 			}
 			again = o
 		}
-		if again.Barrier().Term() != uint64(i+1) {
-			t.Errorf("record %d opens to term %d", i, again.Barrier().Term())
+		if again.Barrier().KeyVersion() != uint64(i+1) {
+			t.Errorf("record %d opens to term %d", i, again.Barrier().KeyVersion())
 		}
 		for j := range sealed {
 			got, err := again.Barrier().Open(n, sealed[j])
-			if j <= i && (err != nil || string(got) != fmt.Sprint(j)) || j > i && !errors.Is(err, barrier.ErrUnknownTerm) {
+			if j <= i && (err != nil || string(got) != fmt.Sprint(j)) || j > i && !errors.Is(err, barrier.ErrUnknownKeyVersion) {
 				t.Errorf("value of term %d under record %d: %q, %v", j+1, i, got, err)
 			}
 			if err := chain[j].VerifyMAC(again.Barrier(), macs[j]); j <= i && err != nil {
@@ -109,7 +109,7 @@ func TestAdoptRefuses(t *testing.T) {
 		f(r)
 		return r
 	}
-	wrap := func(f func(ts *barrier.TermStore)) *Record {
+	wrap := func(f func(ts *barrier.KeyStore)) *Record {
 		return change(func(r *Record) {
 			s := opened.opened()
 			ts, err := s.record.unwrap(s.root)
@@ -126,11 +126,11 @@ func TestAdoptRefuses(t *testing.T) {
 			}
 		})
 	}
-	fresh, err := barrier.NewTermStore(5)
+	fresh, err := barrier.NewKeyStore(5)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := fresh.AddTerm(6); err != nil {
+	if err := fresh.AddVersion(6); err != nil {
 		t.Fatal(err)
 	}
 	for desc, c := range map[string]struct {
@@ -151,15 +151,15 @@ func TestAdoptRefuses(t *testing.T) {
 		"another type":        {change(func(r *Record) { r.Type = "pkcs11" }), ErrRecord, "seal type"},
 		"flipped bit":         {change(func(r *Record) { r.Wrapped[40] ^= 1 }), ErrRecordDamaged, ""},
 		"cut":                 {change(func(r *Record) { r.Wrapped = r.Wrapped[:20] }), ErrRecordDamaged, ""},
-		"no new term":         {wrap(func(*barrier.TermStore) {}), ErrNotSuccessor, "missing, changed or skipped"},
-		"two new terms":       {wrap(func(ts *barrier.TermStore) { _ = ts.AddTerm(1); _ = ts.AddTerm(2) }), ErrNotSuccessor, "missing, changed or skipped"},
-		"terms exchanged":     {wrap(func(ts *barrier.TermStore) { *ts = *fresh }), ErrNotSuccessor, "missing, changed or skipped"},
+		"no new term":         {wrap(func(*barrier.KeyStore) {}), ErrNotSuccessor, "missing, changed or skipped"},
+		"two new terms":       {wrap(func(ts *barrier.KeyStore) { _ = ts.AddVersion(1); _ = ts.AddVersion(2) }), ErrNotSuccessor, "missing, changed or skipped"},
+		"terms exchanged":     {wrap(func(ts *barrier.KeyStore) { *ts = *fresh }), ErrNotSuccessor, "missing, changed or skipped"},
 	} {
 		err := opened.Adopt(c.r)
 		if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: %v", desc, err)
 		}
-		if opened.Barrier().Term() != 1 || opened.opened().record.Wrapped == nil || !bytes.Equal(opened.opened().record.Wrapped, first.Wrapped) {
+		if opened.Barrier().KeyVersion() != 1 || opened.opened().record.Wrapped == nil || !bytes.Equal(opened.opened().record.Wrapped, first.Wrapped) {
 			t.Fatalf("%s changed the Opened", desc)
 		}
 	}
@@ -167,10 +167,10 @@ func TestAdoptRefuses(t *testing.T) {
 	if err := opened.Adopt(good); err != nil {
 		t.Fatal(err)
 	}
-	if err := opened.Adopt(other); !errors.Is(err, ErrNotSuccessor) || opened.Barrier().Term() != 2 {
+	if err := opened.Adopt(other); !errors.Is(err, ErrNotSuccessor) || opened.Barrier().KeyVersion() != 2 {
 		t.Errorf("a second record with the number of the first: %v", err)
 	}
-	if err := opened.Adopt(first); !errors.Is(err, ErrNotSuccessor) || opened.Barrier().Term() != 2 {
+	if err := opened.Adopt(first); !errors.Is(err, ErrNotSuccessor) || opened.Barrier().KeyVersion() != 2 {
 		t.Errorf("back to the first record: %v", err)
 	}
 }
@@ -190,8 +190,8 @@ func TestReachAndBeside(t *testing.T) {
 		}
 	}
 	newest := opened.opened().record
-	beside, err := late.Beside(newest)
-	if err != nil || beside.Barrier().Term() != 4 || late.Barrier().Term() != 1 {
+	beside, err := late.OpenSeparately(newest)
+	if err != nil || beside.Barrier().KeyVersion() != 4 || late.Barrier().KeyVersion() != 1 {
 		t.Fatalf("beside: %v", err)
 	}
 	if !same(t, beside.Barrier(), opened.Barrier()) {
@@ -199,20 +199,20 @@ func TestReachAndBeside(t *testing.T) {
 	}
 	beside.Wipe()
 	for range 2 { // the second call is a no-op
-		if err := late.Reach(newest); err != nil || late.Barrier().Term() != 4 {
-			t.Fatalf("reach: term %d, %v", late.Barrier().Term(), err)
+		if err := late.AdvanceTo(newest); err != nil || late.Barrier().KeyVersion() != 4 {
+			t.Fatalf("reach: term %d, %v", late.Barrier().KeyVersion(), err)
 		}
 	}
 	if !same(t, late.Barrier(), opened.Barrier()) {
 		t.Error("after reaching it has other keys")
 	}
-	if err := late.Reach(first); !errors.Is(err, ErrNotSuccessor) || late.Barrier().Term() != 4 {
+	if err := late.AdvanceTo(first); !errors.Is(err, ErrNotSuccessor) || late.Barrier().KeyVersion() != 4 {
 		t.Errorf("back: %v", err)
 	}
 	_, _, foreign := createOpened(t, 3, 2)
 	for desc, err := range map[string]error{
-		"reach":  late.Reach(nextTerm(t, foreign)),
-		"beside": func() error { _, err := late.Beside(nextTerm(t, foreign)); return err }(),
+		"reach":  late.AdvanceTo(nextTerm(t, foreign)),
+		"beside": func() error { _, err := late.OpenSeparately(nextTerm(t, foreign)); return err }(),
 	} {
 		if !errors.Is(err, ErrNotSuccessor) {
 			t.Errorf("%s a record of another seal: %v", desc, err)
@@ -234,10 +234,10 @@ func TestWipedOpened(t *testing.T) {
 		t.Error("the root key is still in memory")
 	}
 	for desc, o := range map[string]*Opened{"wiped": opened, "zero": {}, "nil": nil} {
-		_, nextErr := o.NextTerm(1)
-		_, besideErr := o.Beside(first)
+		_, nextErr := o.NextKeyVersion(1)
+		_, besideErr := o.OpenSeparately(first)
 		_, sealErr := o.Barrier().Seal(barrier.Name{Kind: "k"}, nil)
-		for i, err := range []error{nextErr, besideErr, sealErr, o.Adopt(next), o.Reach(next)} {
+		for i, err := range []error{nextErr, besideErr, sealErr, o.Adopt(next), o.AdvanceTo(next)} {
 			if !errors.Is(err, barrier.ErrWiped) {
 				t.Errorf("%s, call %d: %v", desc, i, err)
 			}
@@ -255,7 +255,7 @@ func TestFailedOpenLeavesNoRoot(t *testing.T) {
 	if _, err := openRecord(r, root); !errors.Is(err, ErrRecordDamaged) {
 		t.Fatal(err)
 	}
-	if o, err := opened.Beside(r); !errors.Is(err, ErrRecordDamaged) || o != nil {
+	if o, err := opened.OpenSeparately(r); !errors.Is(err, ErrRecordDamaged) || o != nil {
 		t.Fatal(err)
 	}
 }
@@ -267,7 +267,7 @@ func TestRotationsAmongEachOther(t *testing.T) {
 	for range 4 {
 		wg.Go(func() {
 			for range 10 {
-				next, err := opened.NextTerm(1)
+				next, err := opened.NextKeyVersion(1)
 				if err == nil {
 					err = opened.Adopt(next)
 				}
@@ -281,7 +281,7 @@ func TestRotationsAmongEachOther(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if term := opened.Barrier().Term(); term < 2 || term > 41 {
+	if term := opened.Barrier().KeyVersion(); term < 2 || term > 41 {
 		t.Errorf("term %d", term)
 	}
 }

@@ -50,7 +50,7 @@ func (r *Record) open(values map[int]*shareBytes) (*Opened, error) {
 
 // unwrap decrypts the key store, which the caller must wipe. It returns ErrRecordDamaged, or
 // barrier.ErrWiped if root is empty.
-func (r *Record) unwrap(root []byte) (*barrier.TermStore, error) {
+func (r *Record) unwrap(root []byte) (*barrier.KeyStore, error) {
 	if len(root) == 0 {
 		return nil, barrier.ErrWiped
 	}
@@ -58,7 +58,7 @@ func (r *Record) unwrap(root []byte) (*barrier.TermStore, error) {
 	if err != nil {
 		return nil, damaged(err)
 	}
-	ts, err := barrier.UnwrapTermStore(root, binding, r.Wrapped)
+	ts, err := barrier.UnwrapKeyStore(root, binding, r.Wrapped)
 	if err != nil {
 		return nil, damaged(err)
 	}

@@ -56,8 +56,8 @@ func plain(s, also string) bool {
 	})
 }
 
-// Unattended reports whether the record supports auto-unseal.
-func (r *Record) Unattended() bool { return r != nil && len(r.Wrappings) > 0 }
+// AutoUnseal reports whether the record supports auto-unseal.
+func (r *Record) AutoUnseal() bool { return r != nil && len(r.Wrappings) > 0 }
 
 // WrappedBy returns the wrapping created by w, if there is one.
 func (r *Record) WrappedBy(w Wrapper) (Wrapping, bool) {

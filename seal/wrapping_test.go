@@ -90,7 +90,7 @@ func TestMigrations(t *testing.T) {
 	}
 	toA := adopt(wrapped(t, opened, a))
 	if toA.Type != "transit" || toA.Format != 2 || toA.Revision != 1 || len(toA.Wrappings) != 1 ||
-		toA.Wrappings[0].Type != "transit" || toA.Wrappings[0].Name != "a" || toA.Wrappings[0].Version != 7 || !toA.Unattended() {
+		toA.Wrappings[0].Type != "transit" || toA.Wrappings[0].Name != "a" || toA.Wrappings[0].Version != 7 || !toA.AutoUnseal() {
 		t.Errorf("migrated to a: %+v", toA)
 	}
 	rotated := nextTerm(t, opened)
@@ -100,11 +100,11 @@ func TestMigrations(t *testing.T) {
 	chain = append(chain, rotated)
 	both := adopt(wrapped(t, opened, a, b))
 	back := adopt(wrapped(t, opened))
-	if back.Type != TypeShamir || back.Unattended() || back.Revision != 3 {
+	if back.Type != TypeShamir || back.AutoUnseal() || back.Revision != 3 {
 		t.Errorf("back to shares: %+v", back)
 	}
-	if opened.Barrier().Term() != 2 {
-		t.Errorf("term %d", opened.Barrier().Term())
+	if opened.Barrier().KeyVersion() != 2 {
+		t.Errorf("term %d", opened.Barrier().KeyVersion())
 	}
 	// The root key never changes, so the shares and every wrapping open all records, earlier and
 	// later.
@@ -132,7 +132,7 @@ func TestMigrations(t *testing.T) {
 			if !same(t, by.Barrier(), byShares.Barrier()) {
 				t.Errorf("record %d: %s opens other terms than the shares", i, side.Name())
 			}
-			if err := by.Reach(back); err != nil {
+			if err := by.AdvanceTo(back); err != nil {
 				t.Errorf("record %d: to the last: %v", i, err)
 			}
 		}
@@ -305,7 +305,7 @@ func TestAdoptSealRefuses(t *testing.T) {
 		f(r)
 		return r
 	}
-	rebound := func(f func(r *Record), terms func(ts *barrier.TermStore)) *Record {
+	rebound := func(f func(r *Record), terms func(ts *barrier.KeyStore)) *Record {
 		return change(func(r *Record) {
 			s := opened.opened()
 			ts, err := s.record.unwrap(s.root)
@@ -336,9 +336,9 @@ func TestAdoptSealRefuses(t *testing.T) {
 		"unbound":                 {change(func(r *Record) { r.Wrappings[0].Bound = false }), ErrRecordDamaged},
 		"another version":         {change(func(r *Record) { r.Wrappings[0].Version = 8 }), ErrRecordDamaged},
 		"a revision skipped":      {change(func(r *Record) { r.Revision = 2 }), ErrNotSuccessor},
-		"a revision skipped well": {rebound(func(r *Record) { r.Revision = 2 }, func(*barrier.TermStore) {}), ErrNotSuccessor},
-		"with a new term":         {rebound(keep, func(ts *barrier.TermStore) { _ = ts.AddTerm(9) }), ErrNotSuccessor},
-		"other terms":             {rebound(keep, func(ts *barrier.TermStore) { fresh, _ := barrier.NewTermStore(3); *ts = *fresh }), ErrNotSuccessor},
+		"a revision skipped well": {rebound(func(r *Record) { r.Revision = 2 }, func(*barrier.KeyStore) {}), ErrNotSuccessor},
+		"with a new term":         {rebound(keep, func(ts *barrier.KeyStore) { _ = ts.AddVersion(9) }), ErrNotSuccessor},
+		"other terms":             {rebound(keep, func(ts *barrier.KeyStore) { fresh, _ := barrier.NewKeyStore(3); *ts = *fresh }), ErrNotSuccessor},
 		"none":                    {nil, ErrRecord},
 	} {
 		if err := opened.AdoptSeal(c.r); !errors.Is(err, c.want) {
@@ -354,7 +354,7 @@ func TestAdoptSealRefuses(t *testing.T) {
 	if err := opened.AdoptSeal(good); err != nil {
 		t.Fatal(err)
 	}
-	if err := opened.Reach(first); !errors.Is(err, ErrNotSuccessor) {
+	if err := opened.AdvanceTo(first); !errors.Is(err, ErrNotSuccessor) {
 		t.Errorf("back to the first: %v", err)
 	}
 	if err := opened.AdoptSeal(good); !errors.Is(err, ErrNotSuccessor) {

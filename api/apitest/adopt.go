@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Left describes the directories and secrets of an earlier node, possibly from an older release.
-type Left struct {
+// ExistingData describes the directories and secrets of an earlier node, possibly from an older release.
+type ExistingData struct {
 	DataDir, AuditDir string
 	RootToken         string
 	Shares            []string // hex; exactly enough to unseal
@@ -15,13 +15,13 @@ type Left struct {
 
 // Adopt starts a sealed node on existing directories. The end-of-test checks also cover the earlier
 // node's audit records and secrets.
-func Adopt(t testing.TB, left Left) *Node {
+func Adopt(t testing.TB, left ExistingData) *Node {
 	t.Helper()
 	n := newNode(t, []Option{DataDir(left.DataDir), AuditDir(left.AuditDir), Shares(len(left.Shares), len(left.Shares))})
 	n.root, n.keys, n.lives = left.RootToken, left.Shares, append([]bool(nil), left.Killed...)
-	n.HandedOut("the root token", n.root)
+	n.TrackSecret("the root token", n.root)
 	for i, share := range left.Shares {
-		n.HandedOut(fmt.Sprintf("share %d", i+1), share)
+		n.TrackSecret(fmt.Sprintf("share %d", i+1), share)
 	}
 	n.Configure()
 	n.Start()

@@ -164,7 +164,7 @@ func TestApplicationsThroughTheSDK(t *testing.T) {
 	must(t, err)
 	made, err := c.AppRole().CreateSecretID(ctx, "web", wire.SecretIDRequest{Metadata: wire.KeyValues{"a": "b"}, NumUses: wire.IntOf(1)})
 	must(t, err)
-	n.HandedOut("a secret id", made.SecretID.Reveal())
+	n.TrackSecret("a secret id", made.SecretID.Reveal())
 	accessors, err := c.AppRole().ListSecretIDs(ctx, "web")
 	if err != nil || len(accessors) != 1 || accessors[0] != made.Accessor {
 		t.Fatal(accessors, err)
@@ -175,7 +175,7 @@ func TestApplicationsThroughTheSDK(t *testing.T) {
 	}
 	auth, err := n.Client("").AppRole().Login(ctx, id, made.SecretID)
 	must(t, err)
-	n.HandedOut("a token", auth.ClientToken.Reveal())
+	n.TrackSecret("a token", auth.ClientToken.Reveal())
 	if auth.Metadata["a"] != "b" || len(auth.Policies) != 2 {
 		t.Errorf("%+v", auth)
 	}

@@ -137,10 +137,10 @@ func (s *externalKMS) watch(n *apitest.Node) {
 		s.t.Fatalf("the proxy saw %d bytes that are not a root key", len(raw))
 	}
 	for _, node := range []*apitest.Node{n, s.Node} {
-		node.HandedOut("the root key", hex.EncodeToString(raw))
-		node.HandedOut("the root key as text", base64.StdEncoding.EncodeToString(raw))
+		node.TrackSecret("the root key", hex.EncodeToString(raw))
+		node.TrackSecret("the root key as text", base64.StdEncoding.EncodeToString(raw))
 	}
-	n.HandedOut("the seal token", s.token)
+	n.TrackSecret("the seal token", s.token)
 }
 
 // hcl returns the seal block for this KMS, with any extra fields.

@@ -102,7 +102,7 @@ func TestTheOtherSideIsDownAtTheStart(t *testing.T) {
 	})
 	awaitUnsealError(t, n, "it redirects, which is not followed")
 	external.on(func(w http.ResponseWriter, _ *http.Request) bool { fmt.Fprint(w, "<html>hello"); return true })
-	awaitUnsealError(t, n, "something else than the JSON")
+	awaitUnsealError(t, n, "is not the JSON")
 	external.on(nil)
 	n.AwaitUnsealed()
 	if _, failed := unsealedBy(t, n, "transit"); failed < 4 {
@@ -164,7 +164,7 @@ func TestWrongKeyWrongTokenWrongCluster(t *testing.T) {
 		n.Unseal()
 	}
 	inline := func(token string) string { return fmt.Sprintf("token = %q", token) }
-	again(external.hclOf("other", inline(external.seal("other"))), "the seal record holds nothing that this seal wrapped")
+	again(external.hclOf("other", inline(external.seal("other"))), "the seal record has no wrapping from this seal")
 	again(external.hclOf("other", inline(external.seal("other")), `name = "transit/unseal"`), "answers 400: the key does not decrypt")
 	again(external.hclOf("unseal", inline(external.NewToken("default"))), "answers 403: the token has expired, or its policies do not allow update on transit/decrypt/unseal")
 	again(external.hclOf("unseal", inline("nonsense")), "answers 403")
@@ -183,7 +183,7 @@ func TestWrongKeyWrongTokenWrongCluster(t *testing.T) {
 	foreign := external.lastKey()
 	n.SealBy(plain)
 	n.Restart()
-	awaitUnsealError(t, n, "nothing that this seal wrapped")
+	awaitUnsealError(t, n, "no wrapping from this seal")
 	n.Unseal()
 	wantStatus(t, n.Post("sys/migrate-seal", n.Root(), nil), 200)
 	external.watch(n)

@@ -50,11 +50,11 @@ func (n *Node) lostEffects() []string {
 	n.mu.Unlock()
 	var out []string
 	for _, e := range effects {
-		if e.Still == nil {
+		if e.Verify == nil {
 			continue
 		}
-		if err := e.Still(n); err != nil {
-			out = append(out, fmt.Sprintf("%s was acknowledged and is lost: %v", e.What, err))
+		if err := e.Verify(n); err != nil {
+			out = append(out, fmt.Sprintf("%s was acknowledged and is lost: %v", e.Description, err))
 		}
 	}
 	return out

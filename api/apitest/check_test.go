@@ -129,14 +129,14 @@ func TestCheckAllFindsWhatIsWrong(t *testing.T) {
 	})
 	t.Run("an effect without record", func(t *testing.T) {
 		defer func() { n.effects = nil }()
-		n.Acked(Effect{What: "a rotation", RequestID: signed.RequestID(), Operation: "transit/keys/rotate"})
+		n.Acked(Effect{Description: "a rotation", RequestID: signed.RequestID(), Operation: "transit/keys/rotate"})
 		expect("a rotation was acknowledged")
 	})
 	t.Run("a lost effect", func(t *testing.T) {
 		n.Start()
 		n.Unseal()
 		defer func() { n.effects = nil }()
-		n.Acked(Effect{What: "the key", Still: func(*Node) error { return errors.New("gone") }})
+		n.Acked(Effect{Description: "the key", Verify: func(*Node) error { return errors.New("gone") }})
 		expect("the key was acknowledged and is lost: gone")
 	})
 }

@@ -86,7 +86,7 @@ func (c *Cluster) JoinToken(id string, replica bool) string {
 	})
 	token := r.Text("data", "join_token")
 	for _, n := range c.Nodes {
-		n.HandedOut("a join token", token)
+		n.TrackSecret("a join token", token)
 	}
 	return token
 }
@@ -127,7 +127,7 @@ func (n *Node) adoptSecrets(from *Node) {
 	from.mu.Lock()
 	defer from.mu.Unlock()
 	for form, label := range from.secrets {
-		n.HandedOut(label, form)
+		n.TrackSecret(label, form)
 	}
 }
 

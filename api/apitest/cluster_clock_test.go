@@ -48,9 +48,9 @@ func TestNodesWithWrongClocks(t *testing.T) {
 		f[0].SetClock(off)
 		c.Eventually("it does not answer by a wrong clock", func() bool {
 			h := f[0].Get("sys/health?standbyok=true", "")
-			return h.Status == 503 && strings.Contains(string(h.Body), "put its clock right")
+			return h.Status == 503 && strings.Contains(string(h.Body), "correct its clock")
 		})
-		wantText(t, wantError(t, f[0].Post("jwt/sign/clocks/access", root, object{"sub": "u", "aud": "api://a"}), 503, "no_lease"), "put its clock right")
+		wantText(t, wantError(t, f[0].Post("jwt/sign/clocks/access", root, object{"sub": "u", "aud": "api://a"}), 503, "no_lease"), "correct its clock")
 		f[0].SetClock(0)
 		c.Eventually("it serves again", func() bool { return f[0].Get("sys/health?standbyok=true", "").Status == 200 })
 	}

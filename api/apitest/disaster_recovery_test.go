@@ -57,7 +57,7 @@ func TestALostClusterComesBack(t *testing.T) {
 
 	back := c.Add("back")
 	c.Nodes = c.Nodes[:3]
-	fresh := back.Revive(old, backup, "--tombstones", tombs)
+	fresh := back.RestoreFrom(old, backup, "--tombstones", tombs)
 
 	for _, token := range []string{user, old.Root()} {
 		wantError(t, back.Get("auth/token/lookup-self", token), 403, "invalid_token")
@@ -141,7 +141,7 @@ func TestTheFormerClusterIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Restore under the ID and address of a former member.
-	lone := gone.Revive(from, backup, "--accept-resurrection")
+	lone := gone.RestoreFrom(from, backup, "--accept-resurrection")
 	time.Sleep(2 * time.Second) // let the former peers send it votes and log entries
 	if r := gone.Get("sys/storage/raft/configuration", gone.Root()); gone.Get("sys/health", "").Status != 200 || strings.Count(string(r.Body), `"node_id"`) != 1 {
 		t.Errorf("the former cluster reached it: %s", r)
@@ -189,7 +189,7 @@ func TestASealThatSomebodyHoldsComesBack(t *testing.T) {
 		n = apitest.New(t, apitest.Uninitialized(), apitest.SealedBy(block), apitest.Shares(3, 2))
 		n.Stop()
 		must(t, os.RemoveAll(n.DataDir()))
-		n.HandedOut("the root key as text", string(kept))
+		n.TrackSecret("the root key as text", string(kept))
 		code, _, said = n.Command(stdin, "operator", "snapshot", "restore", backup, "--config", n.ConfigFile(), "--accept-resurrection")
 		return n, code, said
 	}
@@ -268,7 +268,7 @@ func TestTombstonesTellWhatTheBackupDoesNotKnow(t *testing.T) {
 	c := apitest.NewCluster(t, 1, apitest.Shares(3, 2), apitest.Durability("os"))
 	back := c.Add("back", apitest.Shares(3, 2), apitest.Durability("os"), apitest.Clocked())
 	c.Nodes = c.Nodes[:1]
-	back.Revive(old, backup, "--tombstones", tombs)
+	back.RestoreFrom(old, backup, "--tombstones", tombs)
 	back.Must("sys/storage/raft/restored/enable", object{"name": "acme"})
 	reason := func(token string) string {
 		return back.Must("jwt/verify/acme", object{"token": token}).Text("data", "reason")

@@ -9,11 +9,11 @@ import (
 
 // Effect is an operation that the server has acknowledged.
 type Effect struct {
-	What      string            // description for failure messages
-	RequestID string            // from the response; may be empty
-	Operation string            // operation name in the audit log; "" matches any
-	Output    bool              // the record must hold the keyed hash of a result
-	Still     func(*Node) error // checks on an unsealed node that the effect persists; optional
+	Description string            // description for failure messages
+	RequestID   string            // from the response; may be empty
+	Operation   string            // operation name in the audit log; "" matches any
+	Output      bool              // the record must hold the keyed hash of a result
+	Verify      func(*Node) error // checks on an unsealed node that the effect persists; optional
 }
 
 // Acked registers an effect. CheckAll then requires its audit record, and that Still returns nil.
@@ -112,7 +112,7 @@ func missingRecords(recs []audit.Parsed, effects []Effect, replies []replied, fa
 	}
 	for _, e := range effects {
 		if e.RequestID != "" && !e.recordedIn(byID[e.RequestID]) {
-			out = append(out, fmt.Sprintf("%s was acknowledged (request %s) and has no such record", e.What, e.RequestID))
+			out = append(out, fmt.Sprintf("%s was acknowledged (request %s) and has no such record", e.Description, e.RequestID))
 		}
 	}
 	return out

@@ -31,8 +31,8 @@ func TestExecSeal(t *testing.T) {
 	if len(kept) != 64 {
 		t.Errorf("the command got %d bytes", len(kept))
 	}
-	n.HandedOut("the root key as text", string(kept))
-	n.HandedOut("the root key", hex.EncodeToString(rawOf(t, string(kept))))
+	n.TrackSecret("the root key as text", string(kept))
+	n.TrackSecret("the root key", hex.EncodeToString(rawOf(t, string(kept))))
 	for range 3 {
 		n.Restart()
 		n.AwaitUnsealed()
@@ -62,17 +62,17 @@ func TestBadCommands(t *testing.T) {
 	n := apitest.New(t, apitest.SealedBy(block(unwrap)), apitest.Shares(3, 2))
 	kept, err := os.ReadFile(filepath.Join(dir, "1"))
 	must(t, err)
-	n.HandedOut("the root key as text", string(kept))
-	n.HandedOut("the root key", hex.EncodeToString(rawOf(t, string(kept))))
+	n.TrackSecret("the root key as text", string(kept))
+	n.TrackSecret("the root key", hex.EncodeToString(rawOf(t, string(kept))))
 	child := filepath.Join(dir, "child")
 	for _, c := range []struct{ name, text, why string }{
 		{"hangs", fmt.Sprintf("sleep 600 & echo $! > %s; wait", child), "did not end within 1s and was stopped"},
 		{"floods", "exec yes", "gave more than 16384 bytes and was stopped"},
-		{"is silent", "exit 0", "said nothing"},
+		{"is silent", "exit 0", "produced no output"},
 		{"fails", "exit 7", "ended with status 7"},
 		{"dies", "kill -9 $$", "was killed by a signal"},
-		{"gives something else", "echo hello", "no root key of Signet"},
-		{"gives another key", `head -c 48 /dev/urandom | base64`, "no root key of Signet"},
+		{"gives something else", "echo hello", "not a Signet root key"},
+		{"gives another key", `head -c 48 /dev/urandom | base64`, "not a Signet root key"},
 		{"tells", fmt.Sprintf("cat %[1]s/1; cat %[1]s/1 >&2; exit 3", dir), "ended with status 3"},
 		{"tells in hex", fmt.Sprintf("base64 -d %[1]s/1 | od -An -tx1 >&2; exit 4", dir), "ended with status 4"},
 		{"traces", fmt.Sprintf("set -x; x=$(cat %[1]s/1); echo $x; exit 5", dir), "ended with status 5"},
@@ -122,7 +122,7 @@ func badWraps(t *testing.T, n *apitest.Node, wrap string) {
 	n.SealBy(execHCL([]string{wrap, "to wrap"}, []string{"/bin/cat"}))
 	n.Restart()
 	n.Unseal()
-	wantText(t, wantError(t, n.Post("sys/migrate-seal", n.Root(), nil), 502, "seal_unavailable"), "unwraps something else")
+	wantText(t, wantError(t, n.Post("sys/migrate-seal", n.Root(), nil), 502, "seal_unavailable"), "unwrapped a different value")
 }
 
 func TestSealConfigurationsThatAreRefused(t *testing.T) {
@@ -162,15 +162,15 @@ func TestSealConfigurationsThatAreRefused(t *testing.T) {
 		"two of one name":     {transit(`address = "https://a"`, key, token) + transit(`address = "https://b"`, key, token), "give one of them another name"},
 		"four": {transit(`address = "https://a"`, key, token, `name="a"`) + transit(`address = "https://a"`, key, token, `name="b"`) +
 			transit(`address = "https://a"`, key, token, `name="c"`) + transit(`address = "https://a"`, key, token, `name="d"`), "at most 3"},
-		"beside shamir":       {transit(`address = "https://a"`, key, token) + "seal \"shamir\" {}\n", "shamir stands beside no other"},
+		"beside shamir":       {transit(`address = "https://a"`, key, token) + "seal \"shamir\" {}\n", "shamir cannot be combined with other seals"},
 		"shamir with a field": {"seal \"shamir\" {\n  name = \"x\"\n}\n", "shamir has no fields"},
 		"no commands":         {"seal \"exec\" {}\n", "wrap: want a list"},
 		"a relative command":  {execHCL([]string{"cat"}, []string{"/bin/cat"}), "absolute path"},
 		"a missing command":   {execHCL([]string{"/bin/cat"}, []string{"/nonexistent"}), "unwrap: stat /nonexistent"},
 		"a loose command":     {execHCL([]string{loose}, []string{"/bin/cat"}), "can be written by others"},
-		"a directory":         {execHCL([]string{dir}, []string{"/bin/cat"}), "no file that can be executed"},
+		"a directory":         {execHCL([]string{dir}, []string{"/bin/cat"}), "not an executable file"},
 		"in an open place":    {execHCL([]string{open}, []string{"/bin/cat"}), "anybody can put another command into"},
-		"exec with a token":   {execHCL([]string{"/bin/cat"}, []string{"/bin/cat"}, token), "alone"},
+		"exec with a token":   {execHCL([]string{"/bin/cat"}, []string{"/bin/cat"}, token), "only has the fields"},
 	} {
 		out := refusedConfig(t, begin+c.text)
 		if c.says == "signet.hcl:10: configuration" {

@@ -11,14 +11,14 @@ import (
 // current build does not know.
 var nextRelease = apitest.Changed(
 	apitest.Edit{File: "kms/state/level.go", Old: "const Level uint64 = 3\n", New: "const Level uint64 = 4\n"},
-	apitest.Edit{File: "kms/state/level.go", Old: "\tcase k > KindCommitRestore:", New: "\tcase k == 250:\n\t\treturn 4\n\tcase k > KindCommitRestore:"},
+	apitest.Edit{File: "kms/state/command.go", Old: "\tKindPutQuota ", New: "\tKindPutNextQuota Kind = 250\n\tKindPutQuota "},
 	apitest.Edit{File: "kms/state/command.go", Old: "func (*PutQuota) Kind()", New: nextCommand + "func (*PutQuota) Kind()"},
-	apitest.Edit{File: "kms/state/command.go", Old: "\tcase KindPutQuota:\n", New: "\tcase 250:\n\t\treturn &PutNextQuota{}, true\n\tcase KindPutQuota:\n"},
+	apitest.Edit{File: "kms/state/command.go", Old: "\tKindPutQuota:", New: "\tKindPutNextQuota: {empty[PutNextQuota], 4, noBarrier},\n\tKindPutQuota:"},
 	apitest.Edit{File: "kms/quota/quota.go", Old: "&state.PutQuota{", New: "&state.PutNextQuota{"},
 )
 
 const nextCommand = `// PutNextQuota is PutQuota.
-type PutNextQuota struct { Quota Quota "codec:\"q\"" }
+type PutNextQuota PutQuota
 
 func (*PutNextQuota) Kind() Kind { return 250 }
 func (c *PutNextQuota) apply(tx *txn) error { return (&PutQuota{c.Quota}).apply(tx) }

@@ -28,7 +28,7 @@ func newImportNode(t *testing.T) *apitest.Node {
 	return n
 }
 
-func copyImportTemplate(t *testing.T) apitest.Left {
+func copyImportTemplate(t *testing.T) apitest.ExistingData {
 	t.Helper()
 	template := &importTemplate
 	template.Lock()
@@ -40,7 +40,7 @@ func copyImportTemplate(t *testing.T) apitest.Left {
 		template.data, template.audit = readTree(t, n.DataDir()), readTree(t, n.AuditDir())
 		template.root, template.shares = n.Root(), n.Shares()
 	}
-	return apitest.Left{
+	return apitest.ExistingData{
 		DataDir: writeTree(t, template.data), AuditDir: writeTree(t, template.audit),
 		RootToken: template.root, Shares: template.shares, Killed: []bool{false},
 	}

@@ -234,8 +234,8 @@ func TestJoinTokensAreListedAndRevoked(t *testing.T) {
 	maker := f.Allow("invites", path, "create", "update", "sudo", "list")
 	r := wantStatus(t, f.Post(path, maker, object{"node_id": "n3", "non_voter": true, "ttl": "10m"}), 200)
 	token, id := r.Text("data", "join_token"), r.Text("data", "id")
-	f.HandedOut("a join token", token)
-	leader.HandedOut("a join token", token)
+	f.TrackSecret("a join token", token)
+	leader.TrackSecret("a join token", token)
 	for _, n := range c.Nodes {
 		got := wantStatus(t, list(n), 200)
 		info, _ := got.At("data", "key_info", id).(map[string]any)

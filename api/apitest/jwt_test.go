@@ -330,7 +330,7 @@ func TestTokensOutliveTheNode(t *testing.T) {
 	delete(body, "ttl")
 	r := n.Must("jwt/sign/acme/access", body)
 	token := r.Text("data", "token")
-	n.HandedOut("a token of an issuer", token)
+	n.TrackSecret("a token of an issuer", token)
 	n.Kill()
 	n.Start()
 	n.Unseal()

@@ -97,7 +97,7 @@ func interrupt(t *testing.T, n *apitest.Node, round int, done map[string]int, ac
 		for kind, count := range w.done {
 			done[kind] += count
 		}
-		n.Acked(apitest.Effect{What: "all of " + w.name, Still: func(*apitest.Node) error { return errors.Join(w.check()...) }})
+		n.Acked(apitest.Effect{Description: "all of " + w.name, Verify: func(*apitest.Node) error { return errors.Join(w.check()...) }})
 	}
 	if t.Failed() {
 		t.Fatalf("stopped in round %d", round)
@@ -289,7 +289,7 @@ func (w *worker) sign(i int) error {
 	version, _ := r.At("data", "key_version").(json.Number)
 	v, _ := strconv.Atoi(version.String())
 	w.signatures = append(w.signatures, cryptoOutput{name, r.Text("data", "signature"), v, input})
-	w.n.Acked(apitest.Effect{What: "a signature of " + name, RequestID: r.RequestID(), Operation: "transit/sign", Output: true})
+	w.n.Acked(apitest.Effect{Description: "a signature of " + name, RequestID: r.RequestID(), Operation: "transit/sign", Output: true})
 	return nil
 }
 

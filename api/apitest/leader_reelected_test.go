@@ -25,7 +25,7 @@ func wantStillServing(t *testing.T, c *apitest.Cluster, n *apitest.Node, key str
 	t.Helper()
 	alive := func() {
 		for _, n := range c.Nodes {
-			if n.Ended() {
+			if n.Exited() {
 				t.Fatalf("%s has stopped\n%s", n.ID(), n.Log())
 			}
 		}

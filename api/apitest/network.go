@@ -90,8 +90,8 @@ func (w *Network) ip(ns *os.File, args string) {
 // Cut drops all packets in one direction between two nodes.
 func (w *Network) Cut(from, to *Node) { w.set(from, to, true) }
 
-// Mend undoes Cut.
-func (w *Network) Mend(from, to *Node) { w.set(from, to, false) }
+// Reconnect undoes Cut.
+func (w *Network) Reconnect(from, to *Node) { w.set(from, to, false) }
 
 // Isolate cuts a node from all others, both ways.
 func (w *Network) Isolate(n *Node, others ...*Node) {
@@ -107,7 +107,7 @@ func (w *Network) Isolate(n *Node, others ...*Node) {
 func (w *Network) Heal(nodes ...*Node) {
 	for _, a := range nodes {
 		for _, b := range nodes {
-			w.Mend(a, b)
+			w.Reconnect(a, b)
 		}
 	}
 }
@@ -175,10 +175,10 @@ func (n *Node) apiFrom(other *Node) string {
 	return "http://" + l.Addr().String()
 }
 
-// Through proxies one node's connections to another's cluster port. carry must copy between the two
+// Proxy proxies one node's connections to another's cluster port. carry must copy between the two
 // ends and return when both are closed. Open connections break when Through is called, and again
 // when stop is called.
-func (w *Network) Through(from, to *Node, carry func(in, out net.Conn)) (stop func()) {
+func (w *Network) Proxy(from, to *Node, carry func(in, out net.Conn)) (stop func()) {
 	w.t.Helper()
 	host := networkHost(to.place)
 	// Assign the peer's address to the sender's loopback, where the proxy listens.

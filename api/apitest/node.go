@@ -76,7 +76,7 @@ func Dev(t testing.TB) *Node {
 	t.Helper()
 	n := newNode(t, []Option{func(o *options) { o.dev = true }})
 	n.root = "dev-root-" + randomHex(24)
-	n.HandedOut("the dev root token", n.root)
+	n.TrackSecret("the dev root token", n.root)
 	n.Start()
 	return n
 }
@@ -159,8 +159,8 @@ func (n *Node) DataDir() string { return n.o.dataDir }
 // KeyRecord returns the file to which a node with the RecordKeys option writes its keys.
 func (n *Node) KeyRecord() string { return filepath.Join(n.dir, "key-record") }
 
-// LoggedBesides tells the harness that an offline command opened the audit log and exited cleanly.
-func (n *Node) LoggedBesides() { n.lives = append(n.lives, false) }
+// NoteOfflineCommand tells the harness that an offline command opened the audit log and exited cleanly.
+func (n *Node) NoteOfflineCommand() { n.lives = append(n.lives, false) }
 
 // ConfigFile returns the path of the configuration file.
 func (n *Node) ConfigFile() string { return filepath.Join(n.dir, "signet.hcl") }

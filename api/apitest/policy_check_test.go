@@ -27,7 +27,7 @@ path "transit/*" { capabilities = ["read"] }`)
 		t.Errorf("allowed: %s", r)
 	}
 	others, _ := r.At("data", "others").([]any)
-	if len(others) != 2 || fmt.Sprint(others[0]) != "map[capabilities:[sudo update] path:transit/sign/+ policy:wide why:less specific: it has a wildcard, and a rule without one is this path]" {
+	if len(others) != 2 || fmt.Sprint(others[0]) != "map[capabilities:[sudo update] path:transit/sign/+ policy:wide why:less specific: it has a wildcard, and an exact rule matches this path]" {
 		t.Errorf("others: %v", others)
 	}
 	if !strings.Contains(fmt.Sprint(strs(r, "data", "hints")), "the policy ghost does not exist and grants nothing") {

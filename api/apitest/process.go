@@ -174,8 +174,8 @@ func (n *Node) Stop() {
 // Expect allows one alarm in the log, for a test that provokes it, for example with a failing disk.
 func (n *Node) Expect(alarm string) { n.expected = alarm }
 
-// Ended reports whether the process has exited on its own. Exit returns its status.
-func (n *Node) Ended() bool {
+// Exited reports whether the process has exited on its own. Exit returns its status.
+func (n *Node) Exited() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.proc != nil && n.proc.State() != nil

@@ -38,7 +38,7 @@ func withoutPort(t *testing.T, n *apitest.Node) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	out, _ := exec.CommandContext(ctx, apitest.Binary(t), "server", "--config", config).CombinedOutput()
-	if !strings.Contains(string(out), "cluster_addr: this node is one of a cluster and was started without its cluster port") {
+	if !strings.Contains(string(out), "cluster_addr: this node belongs to a cluster but was started without its cluster port") {
 		t.Errorf("a member without its port: %s", out)
 	}
 }
@@ -75,12 +75,12 @@ func TestASurvivorRecoversTheCluster(t *testing.T) {
 		t.Errorf("the preview: %d, %s", code, out)
 	}
 	for typed, want := range map[string]string{
-		"\n":                       "no node was given up",
-		lost[0].ID() + "\n":        "a majority of the voters is not given up",
+		"\n":                       "no node was declared dead",
+		lost[0].ID() + "\n":        "a majority of the voters survives",
 		"nobody\n":                 "no such node",
-		survivor.ID() + "\n":       "is this one",
+		survivor.ID() + "\n":       "is this node",
 		lost[0].ID() + " nobody\n": "no such node",
-		lost[0].ID() + "\nn8,n9":   `no such node in the cluster: "n8", "n9" (they are n`,
+		lost[0].ID() + "\nn8,n9":   `no such node in the cluster: "n8", "n9" (the members are n`,
 	} {
 		if code, out := recoverNode(t, survivor, typed); code != 1 || !strings.Contains(out, want) || !strings.Contains(out, "nothing was changed") {
 			t.Errorf("typed %q: %d, %s", typed, code, out)
@@ -90,8 +90,8 @@ func TestASurvivorRecoversTheCluster(t *testing.T) {
 	if code != 0 || !strings.Contains(out, "cluster epoch  2") || !strings.Contains(out, "wipe the data of") {
 		t.Fatalf("recover: %d, %s", code, out)
 	}
-	survivor.LoggedBesides()
-	if code, out := recoverNode(t, survivor, lost[0].ID()+"\n"); code != 1 || !strings.Contains(out, "a majority of the voters is not given up") {
+	survivor.NoteOfflineCommand()
+	if code, out := recoverNode(t, survivor, lost[0].ID()+"\n"); code != 1 || !strings.Contains(out, "a majority of the voters survives") {
 		t.Errorf("once more: %d, %s", code, out)
 	}
 
@@ -183,7 +183,7 @@ func TestTwoSurvivorsRecoverTheCluster(t *testing.T) {
 		if code, out := recoverNode(t, n, ids+"\n"); code != 0 {
 			t.Fatalf("recover on %s: %d, %s", n.ID(), code, out)
 		}
-		n.LoggedBesides()
+		n.NoteOfflineCommand()
 		n.Start()
 		c.Unseal(n)
 	}
@@ -205,7 +205,7 @@ func TestTwoSurvivorsRecoverTheCluster(t *testing.T) {
 	if code, out := recoverNode(t, ahead, behind.ID()+"\n"); code != 0 || !strings.Contains(out, "cluster epoch  3") {
 		t.Fatalf("recover alone: %d, %s", code, out)
 	}
-	ahead.LoggedBesides()
+	ahead.NoteOfflineCommand()
 	ahead.Start()
 	c.Unseal(ahead)
 	c.Nodes = []*apitest.Node{ahead}

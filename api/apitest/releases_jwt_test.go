@@ -51,7 +51,7 @@ func (m *releaseManifest) issuance(t *testing.T, n *apitest.Node) {
 		}
 		if login.Code == "" {
 			token := r.Text("auth", "client_token")
-			n.HandedOut("a token of "+login.Application, token)
+			n.TrackSecret("a token of "+login.Application, token)
 			wantStatus(t, n.Post("transit/sign/ed25519", token, object{"input": "aGk="}), 200)
 		}
 	}

@@ -135,7 +135,7 @@ func checkSnapshot(t *testing.T, m *releaseManifest, dir string) {
 
 func (m *releaseManifest) adopt(t *testing.T, dir string) *apitest.Node {
 	t.Helper()
-	old := apitest.Left{
+	old := apitest.ExistingData{
 		DataDir: filepath.Join(dir, "data"), AuditDir: filepath.Join(dir, "audit"), RootToken: m.RootToken, Shares: m.Shares,
 	}
 	for _, end := range m.Processes {
@@ -143,13 +143,13 @@ func (m *releaseManifest) adopt(t *testing.T, dir string) *apitest.Node {
 	}
 	n := apitest.Adopt(t, old)
 	for i, token := range m.Tokens {
-		n.HandedOut(fmt.Sprintf("token %d", i+1), token.Token)
+		n.TrackSecret(fmt.Sprintf("token %d", i+1), token.Token)
 	}
 	for i, token := range m.Revoked {
-		n.HandedOut(fmt.Sprintf("revoked token %d", i+1), token)
+		n.TrackSecret(fmt.Sprintf("revoked token %d", i+1), token)
 	}
 	for i, login := range m.Logins {
-		n.HandedOut(fmt.Sprintf("secret id %d", i+1), login.SecretID)
+		n.TrackSecret(fmt.Sprintf("secret id %d", i+1), login.SecretID)
 	}
 	return n
 }

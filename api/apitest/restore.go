@@ -22,10 +22,10 @@ func (n *Node) Command(stdin string, args ...string) (code int, stdout, stderr s
 	return cmd.ProcessState.ExitCode(), out.String(), err.String()
 }
 
-// Revive restores a backup into n's empty data directory, using the shares of the node from. It
+// RestoreFrom restores a backup into n's empty data directory, using the shares of the node from. It
 // starts and unseals n and returns the new one-node cluster. more holds additional flags for the
 // restore command.
-func (n *Node) Revive(from *Node, backup string, more ...string) *Cluster {
+func (n *Node) RestoreFrom(from *Node, backup string, more ...string) *Cluster {
 	n.t.Helper()
 	n.adoptSecrets(from)
 	args := append([]string{"operator", "snapshot", "restore", backup, "--config", n.ConfigFile(), "-o", "json"}, more...)
@@ -39,7 +39,7 @@ func (n *Node) Revive(from *Node, backup string, more ...string) *Cluster {
 		n.t.Fatalf("restore: %d, %s%s", code, out, err)
 	}
 	n.root = done.Cluster.RootToken
-	n.HandedOut("the root token", n.root)
+	n.TrackSecret("the root token", n.root)
 	c := &Cluster{t: n.t, Nodes: []*Node{n}}
 	n.Start()
 	c.Unseal(n)

@@ -238,7 +238,7 @@ func TestWhatIsNotRestored(t *testing.T) {
 		"half":                  {raw[:len(raw)/2], ""},
 		"a flipped bit":         {flipped, ""},
 		"of another cluster":    {save(t, other), "of the cluster " + clusterID(other) + ", and this is " + clusterID(n) + ";"},
-		"no backup":             {bytes.Repeat([]byte("no"), 999), "no gzip file"},
+		"no backup":             {bytes.Repeat([]byte("no"), 999), "not a gzip file"},
 		"JSON":                  {object{"a": 1}, ""},
 		"something behind it":   {append(bytes.Clone(raw), 0), ""},
 		"nothing":               {[]byte{}, ""},

@@ -31,7 +31,7 @@ func TestSealTokenLifetime(t *testing.T) {
 	capped := create(object{"period": "1h", "explicit_max_ttl": "1h"})
 	install(external.token)
 	n := apitest.New(t, apitest.SealedBy(external.hclOf("unseal", fmt.Sprintf("token_file = %q", file))))
-	n.HandedOut("the token of the seal", capped)
+	n.TrackSecret("the token of the seal", capped)
 	eventually(t, "a warning about an ordinary token", func() bool { return n.Get("sys/health", "").Text("seal_warning") != "" })
 
 	var before int

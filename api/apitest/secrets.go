@@ -143,9 +143,9 @@ func (s *Scanner) Files(dirs ...string) (found []string, files int, err error) {
 	return found, files, nil
 }
 
-// HandedOut registers a share, token or secret ID issued by the node. It must not appear in any
+// TrackSecret registers a share, token or secret ID issued by the node. It must not appear in any
 // file or in the log.
-func (n *Node) HandedOut(label, secret string) {
+func (n *Node) TrackSecret(label, secret string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.handedOut(label, secret)

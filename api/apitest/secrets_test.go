@@ -33,7 +33,7 @@ func TestNoSecretLeaks(t *testing.T) {
 		"root token": n.Root(), "token": w.token, "token of an issuer": w.jwt, "share": n.Shares()[1], "share in base64": base64Of(t, n.Shares()[1]),
 		"another cluster's token": strangers.Root(), "another cluster's share": strangers.Shares()[0],
 	} {
-		n.HandedOut("the "+what, secret)
+		n.TrackSecret("the "+what, secret)
 		w.misplace(what, secret)
 	}
 	w.badTokens()
@@ -239,7 +239,7 @@ func (w *watcher) logins(ok func(apitest.Reply) apitest.Reply) {
 	made := ok(w.do("POST", roleAt+"web/secret-id", root, object{"metadata": `{"a":"b"}`}))
 	secret, accessor := made.Text("data", "secret_id"), made.Text("data", "secret_id_accessor")
 	const custom = "a-secret-id-that-somebody-chose"
-	w.n.HandedOut("a chosen secret id", custom)
+	w.n.TrackSecret("a chosen secret id", custom)
 	ok(w.do("POST", roleAt+"web/custom-secret-id", root, object{"secret_id": custom}))
 	for _, s := range []string{secret, custom} {
 		ok(w.do("POST", roleAt+"web/secret-id/lookup", root, object{"secret_id": s}))
@@ -389,7 +389,7 @@ func letters(r rune) rune {
 func (w *watcher) badTokens() {
 	valid := w.token
 	for _, bad := range []string{"", "x", valid + "x", valid[:len(valid)-1], strings.ToUpper(valid), "Bearer " + valid, strings.Repeat("a", 5000)} {
-		w.n.HandedOut("a bad token", bad)
+		w.n.TrackSecret("a bad token", bad)
 		for _, path := range []string{"transit/keys/ed25519", "auth/token/lookup-self", "sys/mounts", "sys/metrics"} {
 			w.do("GET", path, bad, nil)
 		}
@@ -408,7 +408,7 @@ func (w *watcher) wrongShares() {
 	}
 	good := w.n.Shares()[0]
 	for _, share := range []string{swapped(good), good[:95], good + "0", "!" + good, w.token, w.n.Root()} {
-		w.n.HandedOut("a wrong share", share)
+		w.n.TrackSecret("a wrong share", share)
 		w.do("PUT", "sys/unseal", "", object{"key": share})
 	}
 	w.do("PUT", "sys/unseal", "", object{"key": good})
@@ -423,7 +423,7 @@ func TestRecordsOfStrangersHoldNoSecret(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()
 	n := apitest.New(t, apitest.Shares(3, 2))
-	n.HandedOut("a share in base64", base64Of(t, n.Shares()[1]))
+	n.TrackSecret("a share in base64", base64Of(t, n.Shares()[1]))
 	from := 1
 	send := func(method, path, body string, headers ...string) {
 		t.Helper()

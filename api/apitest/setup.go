@@ -24,12 +24,12 @@ func (n *Node) Init() {
 	list, _ := r.At(keys).([]any)
 	for i, s := range list {
 		n.keys = append(n.keys, fmt.Sprint(s))
-		n.HandedOut(fmt.Sprintf("share %d", i+1), n.keys[i])
+		n.TrackSecret(fmt.Sprintf("share %d", i+1), n.keys[i])
 	}
 	if n.root == "" || len(n.keys) != n.o.shares {
 		n.t.Fatalf("init: %d shares and a root token of %d characters", len(n.keys), len(n.root))
 	}
-	n.HandedOut("the root token", n.root)
+	n.TrackSecret("the root token", n.root)
 }
 
 // AwaitUnsealed waits until the node has auto-unsealed and is serving.

@@ -18,8 +18,8 @@ const (
 // limits are unrelated, but share a build because each build takes seconds.
 var smallLimits = apitest.Changed(
 	apitest.Edit{File: "kms/members/autopilot_run.go", Old: "minDeadAfter  = time.Minute", New: "minDeadAfter  = time.Second"},
-	apitest.Edit{File: "kms/state/key.go", Old: "MaxEncryptions    = 1 << 32", New: fmt.Sprint("MaxEncryptions    = ", encryptionLimit)},
-	apitest.Edit{File: "kms/state/key.go", Old: "RotateEncryptions = 1 << 31", New: fmt.Sprint("RotateEncryptions = ", rotateThreshold)},
+	apitest.Edit{File: "kms/state/stored/key.go", Old: "MaxEncryptions    = 1 << 32", New: fmt.Sprint("MaxEncryptions    = ", encryptionLimit)},
+	apitest.Edit{File: "kms/state/stored/key.go", Old: "RotateEncryptions = 1 << 31", New: fmt.Sprint("RotateEncryptions = ", rotateThreshold)},
 	apitest.Edit{File: "kms/transit/budget.go", Old: "firstBlock = 1 << 12", New: "firstBlock = 64"},
 	apitest.Edit{File: "kms/transit/budget.go", Old: "maxBlock   = 1 << 20", New: fmt.Sprint("maxBlock   = ", encryptionBlock)},
 	apitest.Edit{File: "kms/state/restore.go", Old: "MaxStagedPieces = 4096 ", New: "MaxStagedPieces = 2 "},

@@ -54,6 +54,6 @@ func TestABackupThatIsTooLong(t *testing.T) {
 	})
 
 	back := c.Add("back")
-	back.Revive(n, writeFile(t, filepath.Join(t.TempDir(), "b.snapshot"), long.Body), "--accept-resurrection")
+	back.RestoreFrom(n, writeFile(t, filepath.Join(t.TempDir(), "b.snapshot"), long.Body), "--accept-resurrection")
 	wantStatus(t, back.Get("sys/policies/acl/p8", back.Root()), 200)
 }

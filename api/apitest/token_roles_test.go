@@ -224,7 +224,7 @@ func TestTokenRolesThroughTheClient(t *testing.T) {
 	if err != nil || auth.NumUses != 1 || auth.LeaseDuration != 3600 {
 		t.Fatalf("%+v, %v", auth, err)
 	}
-	n.HandedOut("a token", auth.ClientToken.Reveal())
+	n.TrackSecret("a token", auth.ClientToken.Reveal())
 	accessors, err := token.Accessors(ctx)
 	if err != nil || !strings.Contains(strings.Join(accessors, " "), auth.Accessor) {
 		t.Errorf("%q, %v", accessors, err)

@@ -27,7 +27,7 @@ func Decode(raw []byte) ([]byte, error) {
 		return nil, ErrBinary
 	}
 	if at := firstInvalidUTF8(text); at >= 0 {
-		line, column := Place(text, at)
+		line, column := Position(text, at)
 		return nil, fmt.Errorf("line %d, column %d: a character is not in UTF-8: save the file as UTF-8", line, column)
 	}
 	return text, nil
@@ -89,8 +89,8 @@ func firstInvalidUTF8(text []byte) int {
 	return -1
 }
 
-// Place converts a byte offset to a 1-based line and column. Columns count characters.
-func Place(text []byte, at int) (line, column int) {
+// Position converts a byte offset to a 1-based line and column. Columns count characters.
+func Position(text []byte, at int) (line, column int) {
 	before := text[:min(max(at, 0), len(text))]
 	begins := bytes.LastIndexByte(before, '\n') + 1
 	return bytes.Count(before, []byte("\n")) + 1, utf8.RuneCount(before[begins:]) + 1

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// Home expands a leading "~" in path to the home directory, which a shell does not do in quotes,
+// ExpandHome expands a leading "~" in path to the home directory, which a shell does not do in quotes,
 // after "=" or inside files. An existing directory named "~" takes precedence.
-func Home(path string) string {
+func ExpandHome(path string) string {
 	rest, ok := strings.CutPrefix(path, "~")
 	if !ok || rest != "" && !os.IsPathSeparator(rest[0]) {
 		return path
@@ -26,7 +26,7 @@ func Home(path string) string {
 
 // ReadPEM reads a file and normalises it with [PEM]. It returns only errors from os.ReadFile.
 func ReadPEM(path string) ([]byte, error) {
-	raw, err := os.ReadFile(Home(path))
+	raw, err := os.ReadFile(ExpandHome(path))
 	if err != nil {
 		return nil, err
 	}

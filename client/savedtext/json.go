@@ -12,10 +12,10 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// JSONMistake explains, with line and column, why text is not a single JSON value. It returns ""
+// DescribeJSONError explains, with line and column, why text is not a single JSON value. It returns ""
 // for valid JSON; duplicate names are allowed. The message quotes nothing from text except
 // brackets, so it cannot leak a secret.
-func JSONMistake(text []byte) string {
+func DescribeJSONError(text []byte) string {
 	dec := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true))
 	err := dec.SkipValue()
 	at := int(dec.InputOffset())
@@ -47,9 +47,9 @@ func JSONMistake(text []byte) string {
 	return withPosition(text, at, describeSyntaxError(text, at))
 }
 
-// JSONRepetition returns a message that locates the first duplicate name in an object, or "" if
+// DescribeDuplicateName returns a message that locates the first duplicate name in an object, or "" if
 // there is none. text must be valid JSON. The message omits the name, which may be a secret.
-func JSONRepetition(text []byte) string {
+func DescribeDuplicateName(text []byte) string {
 	err := jsontext.NewDecoder(bytes.NewReader(text)).SkipValue()
 	syntax := (*jsontext.SyntacticError)(nil)
 	if !errors.Is(err, jsontext.ErrDuplicateName) || !errors.As(err, &syntax) {
@@ -65,7 +65,7 @@ func nextMember(text []byte, at int) int {
 }
 
 func withPosition(text []byte, at int, msg string) string {
-	line, column := Place(text, at)
+	line, column := Position(text, at)
 	return fmt.Sprintf("line %d, column %d: %s", line, column, msg)
 }
 

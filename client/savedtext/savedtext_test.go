@@ -111,7 +111,7 @@ func TestPlace(t *testing.T) {
 	t.Parallel()
 	text := []byte("äb\ncd")
 	for at, want := range map[int][2]int{0: {1, 1}, 2: {1, 2}, 4: {2, 1}, 5: {2, 2}, 99: {2, 3}, -1: {1, 1}} {
-		if line, column := Place(text, at); line != want[0] || column != want[1] {
+		if line, column := Position(text, at); line != want[0] || column != want[1] {
 			t.Errorf("%d: line %d, column %d, want %v", at, line, column, want)
 		}
 	}
@@ -140,7 +140,7 @@ func TestJSONMistake(t *testing.T) {
 		"{\"a\": \"M\xfcller\"}":         "line 1, column 9: a character is not in UTF-8",
 		"{\"a\": canary}":                "line 1, column 7: names and strings",
 	} {
-		got := JSONMistake([]byte(text))
+		got := DescribeJSONError([]byte(text))
 		if (want == "") != (got == "") || !strings.Contains(got, want) || strings.Contains(got, "canary") {
 			t.Errorf("%q: %q, want %q", text, got, want)
 		}
@@ -156,7 +156,7 @@ func TestJSONRepetition(t *testing.T) {
 		`{"a":{"canary":1, "c\u0061nary":2}}`:       "line 1, column 19: ",
 		"{\"a\":1,\n\"b\":[{\"c\":1\n,\n\"c\":1}]}": "line 4, column 1: ",
 	} {
-		got := JSONRepetition([]byte(text))
+		got := DescribeDuplicateName([]byte(text))
 		if (want == "") != (got == "") || !strings.HasPrefix(got, want) || strings.Contains(got, "canary") {
 			t.Errorf("%q: %q, want %q", text, got, want)
 		}

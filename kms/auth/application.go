@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Limits of what is said about an application.
@@ -34,12 +35,12 @@ func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name strin
 	}
 	defer unlock()
 	old := c.View.Application(name)
-	_, err = s.node.Write(ctx, c, node.Verb{Operation: operation, Need: writing(c, old != nil)}, func(a *gate.Admission) (state.Command, error) {
+	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: writing(c, old != nil)}, func(a *gate.Admission) (state.Command, error) {
 		if gate.LooksSecret(name) {
 			return nil, errSecretName
 		}
 		a.Record.Fields = map[string]string{"application": name}
-		next := state.Application{Name: name}
+		next := stored.Application{Name: name}
 		if old != nil {
 			next = *old
 		}
@@ -67,7 +68,7 @@ func writing(c *node.Call, exists bool) policy.Capability {
 	return policy.Update
 }
 
-func applyApplication(r *wire.ApplicationRequest, a *state.Application) error {
+func applyApplication(r *wire.ApplicationRequest, a *stored.Application) error {
 	for _, text := range []struct {
 		field string
 		from  wire.String
@@ -161,7 +162,7 @@ func (s *Service) UnblockApplication(ctx context.Context, c *node.Call, name str
 }
 
 func (s *Service) setBlocked(ctx context.Context, c *node.Call, operation string, cmd *state.SetApplicationState) error {
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"application": cmd.Name}
 		if cmd.Blocked {
 			if strings.TrimSpace(cmd.Reason) == "" {
@@ -183,7 +184,7 @@ func (s *Service) setBlocked(ctx context.Context, c *node.Call, operation string
 // ReadApplication describes an application. It needs read. Errors: errs.NotFound.
 func (s *Service) ReadApplication(c *node.Call, name string) (wire.ApplicationData, error) {
 	var out wire.ApplicationData
-	err := s.node.Read(c, node.Verb{Operation: "identity/applications/read", Need: policy.Read}, func(*gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "identity/applications/read", Need: policy.Read}, func(*gate.Admission) error {
 		a := c.View.Application(name)
 		if a == nil {
 			return errs.NotFound
@@ -212,7 +213,7 @@ func optionalTime(nanos int64) *time.Time {
 // there are none. It needs list.
 func (s *Service) ListApplications(c *node.Call) ([]string, error) {
 	var names []string
-	err := s.node.Read(c, node.Verb{Operation: "identity/applications/list", Need: policy.List}, func(*gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "identity/applications/list", Need: policy.List}, func(*gate.Admission) error {
 		if names = c.View.ApplicationNames(); len(names) == 0 {
 			return errs.NotFound
 		}
@@ -232,7 +233,7 @@ func (s *Service) DeleteApplication(ctx context.Context, c *node.Call, name stri
 		return err
 	}
 	defer unlock()
-	_, err = s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
+	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"application": name}
 		warnOfUnrevokedJWTs(c, name)
 		return &state.DeleteApplication{Name: name}, nil
@@ -246,6 +247,6 @@ const revokesJWTsLevel = 2
 // warnOfUnrevokedJWTs warns that the deletion of an application leaves its JWTs active.
 func warnOfUnrevokedJWTs(c *node.Call, name string) {
 	if c.View.Membership.Level < revokesJWTsLevel && c.View.Application(name) != nil {
-		c.Asides = append(c.Asides, "the JWTs of the application are not revoked, since not every node is upgraded: revoke them by client_id at each issuer")
+		c.MinorWarnings = append(c.MinorWarnings, "the JWTs of the application are not revoked, since not every node is upgraded: revoke them by client_id at each issuer")
 	}
 }

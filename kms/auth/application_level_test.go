@@ -17,8 +17,8 @@ func TestDeletingAnApplicationDuringAnUpgradeWarnsOfItsJWTs(t *testing.T) {
 		at := *c.View.State
 		at.Membership.Level = level
 		c.View = c.View.WithState(&at)
-		if auth.WarnOfUnrevokedJWTs(c, "web"); len(c.Asides) != want {
-			t.Errorf("at level %d: %q", level, c.Asides)
+		if auth.WarnOfUnrevokedJWTs(c, "web"); len(c.MinorWarnings) != want {
+			t.Errorf("at level %d: %q", level, c.MinorWarnings)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // ReadAppRole describes a role. It needs read. Error: errs.NotFound.
@@ -29,9 +30,9 @@ func (s *Service) ReadRoleID(c *node.Call, name string) (wire.RoleIDData, error)
 	return wire.RoleIDData{RoleID: r.RoleID}, err
 }
 
-func (s *Service) readAppRole(c *node.Call, name string) (state.AppRole, error) {
-	var role state.AppRole
-	err := s.node.Read(c, node.Verb{Operation: "auth/approle/role/read", Need: policy.Read}, func(a *gate.Admission) error {
+func (s *Service) readAppRole(c *node.Call, name string) (stored.AppRole, error) {
+	var role stored.AppRole
+	err := s.node.Read(c, node.Operation{Name: "auth/approle/role/read", Need: policy.Read}, func(a *gate.Admission) error {
 		a.Record.Fields = map[string]string{"role": name}
 		r := c.View.AppRole(name)
 		if r == nil {
@@ -47,7 +48,7 @@ func (s *Service) readAppRole(c *node.Call, name string) (state.AppRole, error) 
 // none. It needs list.
 func (s *Service) ListAppRoles(c *node.Call) ([]string, error) {
 	var names []string
-	err := s.node.Read(c, node.Verb{Operation: "auth/approle/role/list", Need: policy.List}, func(*gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "auth/approle/role/list", Need: policy.List}, func(*gate.Admission) error {
 		if names = c.View.AppRoleNames(); len(names) == 0 {
 			return errs.NotFound
 		}
@@ -66,7 +67,7 @@ func (s *Service) DeleteAppRole(ctx context.Context, c *node.Call, name string) 
 		return err
 	}
 	defer unlock()
-	_, err = s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
+	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": name}
 		return &state.DeleteAppRole{Name: name}, nil
 	})
@@ -80,5 +81,5 @@ func (s *Service) RefuseAppRole(c *node.Call, err error) error {
 	if c.Method == "DELETE" {
 		need = policy.Delete
 	}
-	return s.node.Refuse(c, node.Verb{Operation: "auth/approle/role/refuse", Need: need}, err)
+	return s.node.Refuse(c, node.Operation{Name: "auth/approle/role/refuse", Need: need}, err)
 }

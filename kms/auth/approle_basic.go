@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // login is what a request showed instead of a token: see AuthenticateApplication.
@@ -18,7 +19,7 @@ type login struct {
 	service *Service
 	roleID  string
 	secret  credential.SecretIDText
-	removed *state.SecretID // that went with its last use, which this request made; nil otherwise
+	removed *stored.SecretID // that went with its last use, which this request made; nil otherwise
 }
 
 // SpendUse spends a use of the secret id that a request showed, if they are limited.
@@ -44,7 +45,7 @@ func (l *login) SpendUse(c *node.Call) error {
 
 // CallerIn implements node.Login. Errors: errs.InvalidCredentials,
 // errs.ApplicationBlocked.
-func (l *login) CallerIn(v *replica.View, c *node.Call) (*state.Token, policy.Caller, error) {
+func (l *login) CallerIn(v *replica.View, c *node.Call) (*stored.Token, policy.Caller, error) {
 	at := *c
 	at.View = v
 	if secret := l.removed; secret != nil {
@@ -68,7 +69,7 @@ func (l *login) CallerIn(v *replica.View, c *node.Call) (*state.Token, policy.Ca
 
 // loginCaller is who shows credentials that were found to be good. The token is nobody's,
 // and nothing can be made with it: see Call.spent. Error: errs.InvalidCredentials.
-func loginCaller(c *node.Call, found *credentials) (*state.Token, policy.Caller, error) {
+func loginCaller(c *node.Call, found *credentials) (*stored.Token, policy.Caller, error) {
 	role := found.role
 	// What a token of the login would be bound to holds for the request.
 	bound, accessor, expire := role.TokenCIDRs, "approle:"+role.Name, int64(0)
@@ -86,5 +87,5 @@ func loginCaller(c *node.Call, found *credentials) (*state.Token, policy.Caller,
 		Accessor: accessor, DisplayName: "approle", Application: role.Application, Policies: policies, Remote: c.Remote,
 		ACL: access.PoliciesACL(c.View, policies),
 	}
-	return &state.Token{Accessor: accessor, DisplayName: "approle", Policies: policies, Application: role.Application, Expire: expire}, caller, nil
+	return &stored.Token{Accessor: accessor, DisplayName: "approle", Policies: policies, Application: role.Application, Expire: expire}, caller, nil
 }

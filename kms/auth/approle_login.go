@@ -21,12 +21,13 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // credentials are a role id and a secret id that were found to be good.
 type credentials struct {
-	role   *state.AppRole
-	secret *state.SecretID // nil: the role wants none
+	role   *stored.AppRole
+	secret *stored.SecretID // nil: the role wants none
 }
 
 // checkCredentials checks what a stranger shows. The same steps are done whatever is
@@ -42,7 +43,7 @@ func checkCredentials(c *node.Call, roleID, secretID string) (*credentials, stri
 	role := c.View.AppRoleByID(roleID)
 	known := role != nil
 	if !known {
-		role = &state.AppRole{} // nobody's, for the same work
+		role = &stored.AppRole{} // nobody's, for the same work
 	}
 	secret := c.View.SecretID(role.Name, text.Hash(key, role.Name))
 	formed := credential.WellFormed(key, text.Reveal())
@@ -68,18 +69,18 @@ func checkCredentials(c *node.Call, roleID, secretID string) (*credentials, stri
 }
 
 // mayLogInTo reports whether a role takes logins from the caller's address.
-func mayLogInTo(c *node.Call, role *state.AppRole) bool {
+func mayLogInTo(c *node.Call, role *stored.AppRole) bool {
 	return len(role.SecretCIDRs) == 0 || access.AddressIn(role.SecretCIDRs, c.Remote)
 }
 
 // outsideLimits names the limit in time or address that refuses a secret id; "" if none does.
-func outsideLimits(c *node.Call, role *state.AppRole, secret *state.SecretID) string {
+func outsideLimits(c *node.Call, role *stored.AppRole, secret *stored.SecretID) string {
 	switch {
 	case secret.Expired(c.Now()):
 		return "expired"
 	case !mayLogInTo(c, role) || len(secret.CIDRs) != 0 && !access.AddressIn(secret.CIDRs, c.Remote):
 		return "address"
-	case !state.BoundsInside(secret.TokenCIDRs, role.TokenCIDRs):
+	case !stored.BoundsInside(secret.TokenCIDRs, role.TokenCIDRs):
 		return "token_bound_cidrs" // the role was narrowed since
 	}
 	return ""
@@ -188,7 +189,7 @@ func (s *Service) spendCredentials(ctx context.Context, c *node.Call, rec *audit
 		err = errs.InvalidCredentials // spent, expired or destroyed since the view was taken: the usual words
 	}
 	rec.Type, rec.Outcome, rec.Code, rec.Duration = audit.TypeOutcome, translate.Outcome(err), errs.Code(err), time.Since(began)
-	if after, ok := done.Result.(*state.SecretID); err == nil && ok && found.secret.Uses != 0 {
+	if after, ok := done.Result.(*stored.SecretID); err == nil && ok && found.secret.Uses != 0 {
 		rec.Fields["uses_left"] = fmt.Sprint(after.Uses)
 	}
 	if auditErr := s.audit.Append(rec); auditErr != nil {
@@ -222,7 +223,7 @@ func (s *Service) confirmAddress(c *node.Call, role string) error {
 
 // loginToken is the token that a login gives: an orphan with the policies of role
 // and application.
-func loginToken(c *node.Call, found *credentials, token credential.Token) state.Token {
+func loginToken(c *node.Call, found *credentials, token credential.Token) stored.Token {
 	r, now := found.role, c.Now()
 	asked := clock.Seconds(r.TTL)
 	if asked == 0 {
@@ -235,9 +236,9 @@ func loginToken(c *node.Call, found *credentials, token credential.Token) state.
 	}
 	ttl, warnings := grantedWithin(clock.Seconds(r.MaxTTL), asked, clock.Seconds(r.Period), clock.Seconds(r.ExplicitMax), 0)
 	c.Warnings = append(c.Warnings, warnings...)
-	t := state.Token{
-		Hash: token.Hash(), Accessor: state.AccessorFor(token.Hash(), random.Text(8)), Policies: r.LoginPolicies(c.View.Application(r.Application)), Meta: map[string]string{},
-		DisplayName: "approle", Path: state.LoginPath, Created: now, TTL: int64(ttl / time.Second), Expire: now + int64(ttl), Renewable: true,
+	t := stored.Token{
+		Hash: token.Hash(), Accessor: stored.AccessorFor(token.Hash(), random.Text(8)), Policies: r.LoginPolicies(c.View.Application(r.Application)), Meta: map[string]string{},
+		DisplayName: "approle", Path: stored.LoginPath, Created: now, TTL: int64(ttl / time.Second), Expire: now + int64(ttl), Renewable: true,
 		Period: r.Period, ExplicitMax: r.ExplicitMax, Uses: r.Uses, BoundCIDRs: r.TokenCIDRs, Application: r.Application,
 	}
 	if found.secret != nil {
@@ -246,7 +247,7 @@ func loginToken(c *node.Call, found *credentials, token credential.Token) state.
 			t.BoundCIDRs = found.secret.TokenCIDRs
 		}
 	}
-	t.Meta[state.LoginRole] = r.Name
+	t.Meta[stored.LoginRole] = r.Name
 	return t
 }
 

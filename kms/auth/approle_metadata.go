@@ -5,16 +5,16 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // secretIDMetadata is the metadata of a secret id of r that asks for asked. Forced claims
 // of profiles may stand on it, so who logs in with a role, or with one of the same
 // application, passes on what the login has, and chooses nothing without sudo. An orphan
 // of the application has no login to go by, and gets none.
-func secretIDMetadata(c *node.Call, r *state.AppRole, asked map[string]string) map[string]string {
+func secretIDMetadata(c *node.Call, r *stored.AppRole, asked map[string]string) map[string]string {
 	login := c.Token
-	for login != nil && login.Path != state.LoginPath {
+	for login != nil && login.Path != stored.LoginPath {
 		login = c.View.Token(login.Parent)
 	}
 	own := r.Application != "" && r.Application == c.Token.Application || login != nil && login.Meta["role_name"] == r.Name

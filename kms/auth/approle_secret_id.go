@@ -13,6 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // SecretIDInfo is a secret id without the secret id.
@@ -28,7 +30,7 @@ type SecretIDInfo struct {
 	TokenCIDRs []string          // instead of the role's
 }
 
-func secretInfo(s *state.SecretID) SecretIDInfo {
+func secretInfo(s *stored.SecretID) SecretIDInfo {
 	info := SecretIDInfo{
 		Accessor: s.Accessor, Created: time.Unix(0, s.Created).UTC(), Updated: time.Unix(0, s.Updated).UTC(), TTL: clock.Seconds(s.TTL), Uses: s.Uses,
 		Metadata: s.Metadata, CIDRs: s.CIDRs, TokenCIDRs: s.TokenCIDRs,
@@ -56,8 +58,8 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 	if req.Custom != nil {
 		text = *req.Custom
 	}
-	var record state.SecretID
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "auth/approle/secret-id/create", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+	var record stored.SecretID
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/approle/secret-id/create", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": role}
 		r := c.View.AppRole(role)
 		switch {
@@ -71,8 +73,8 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 		}
 		hash := text.Hash(c.View.Cluster.TokenKey, role)
 		now := c.Now()
-		record = state.SecretID{
-			Role: role, Hash: hash, Accessor: state.SecretIDAccessor(hash, random.Bytes(8)), Created: now, Updated: now,
+		record = stored.SecretID{
+			Role: role, Hash: hash, Accessor: stored.SecretIDAccessor(hash, random.Bytes(8)), Created: now, Updated: now,
 			TTL: r.SecretTTL, Uses: r.SecretUses, Metadata: secretIDMetadata(c, r, req.Metadata), CIDRs: req.CIDRs, TokenCIDRs: req.TokenCIDRs,
 		}
 		if req.TTL != nil {
@@ -98,7 +100,7 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 
 // check holds what is asked to what the role allows, and brings the lists to their
 // form.
-func (q *SecretIDRequest) check(r *state.AppRole) error {
+func (q *SecretIDRequest) check(r *stored.AppRole) error {
 	if err := q.checkCustom(); err != nil {
 		return err
 	}
@@ -124,7 +126,7 @@ func (q *SecretIDRequest) check(r *state.AppRole) error {
 		if err != nil {
 			return errs.Errorf(errs.BadRequest, "%s: %v", list.field, err)
 		}
-		if !state.BoundsInside(out, list.role) {
+		if !stored.BoundsInside(out, list.role) {
 			return errs.Errorf(errs.BadRequest, "%s is not within what the role allows", list.field)
 		}
 		*list.asked = out
@@ -152,13 +154,13 @@ func (q *SecretIDRequest) checkCustom() error {
 // none. It needs list.
 func (s *Service) ListSecretIDs(c *node.Call, role string) ([]string, error) {
 	var accessors []string
-	err := s.node.Read(c, node.Verb{Operation: "auth/approle/secret-id/list", Need: policy.List}, func(a *gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "auth/approle/secret-id/list", Need: policy.List}, func(a *gate.Admission) error {
 		a.Record.Fields = map[string]string{"role": role}
 		if c.View.AppRole(role) == nil {
 			return noRole(role)
 		}
 		now := c.Now()
-		c.View.SecretIDs(role, func(id *state.SecretID) {
+		c.View.SecretIDs(role, func(id *stored.SecretID) {
 			if !id.Expired(now) {
 				accessors = append(accessors, id.Accessor)
 			}
@@ -179,11 +181,11 @@ type SecretIDRef struct {
 
 // findSecretID returns what ref names, or nil. Errors: errs.NotFound, in words, without the
 // role, or without what an accessor stands for. With now 0 it finds expired ones too.
-func findSecretID(c *node.Call, role string, ref SecretIDRef, now int64) (*state.SecretID, error) {
+func findSecretID(c *node.Call, role string, ref SecretIDRef, now int64) (*stored.SecretID, error) {
 	if c.View.AppRole(role) == nil {
 		return nil, noRole(role)
 	}
-	var id *state.SecretID
+	var id *stored.SecretID
 	if ref.Accessor != "" {
 		id = c.View.SecretIDByAccessor(role, ref.Accessor)
 	} else {
@@ -193,7 +195,7 @@ func findSecretID(c *node.Call, role string, ref SecretIDRef, now int64) (*state
 		id = nil
 	}
 	if id == nil && ref.Accessor != "" {
-		return nil, errs.Errorf(errs.NotFound, "failed to find accessor entry for secret_id_accessor: %s", state.Quote(ref.Accessor))
+		return nil, errs.Errorf(errs.NotFound, "failed to find accessor entry for secret_id_accessor: %s", stateerr.Quote(ref.Accessor))
 	}
 	return id, nil
 }
@@ -202,7 +204,7 @@ func findSecretID(c *node.Call, role string, ref SecretIDRef, now int64) (*state
 // update. Errors: errs.NotFound for an accessor that stands for none.
 func (s *Service) LookupSecretID(c *node.Call, role string, ref SecretIDRef) (*SecretIDInfo, error) {
 	var info *SecretIDInfo
-	err := s.node.Read(c, node.Verb{Operation: "auth/approle/secret-id/lookup", Need: policy.Update}, func(a *gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "auth/approle/secret-id/lookup", Need: policy.Update}, func(a *gate.Admission) error {
 		a.Record.Fields = map[string]string{"role": role}
 		id, err := findSecretID(c, role, ref, c.Now())
 		if err != nil || id == nil {
@@ -225,14 +227,14 @@ func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string
 	if c.Method == "DELETE" {
 		need = policy.Delete
 	}
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "auth/approle/secret-id/destroy", Need: need}, func(a *gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/approle/secret-id/destroy", Need: need}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": role}
 		id, err := findSecretID(c, role, ref, 0) // this clock may be ahead of the others
 		if err != nil {
 			return nil, s.node.AfterBarrier(ctx, c, err)
 		}
 		if id == nil {
-			c.Asides = append(c.Asides, "nothing was destroyed: the role does not have this secret id, or not any more")
+			c.MinorWarnings = append(c.MinorWarnings, "nothing was destroyed: the role does not have this secret id, or not any more")
 			return nil, nil
 		}
 		a.Record.Fields["secret_id_accessor"] = id.Accessor
@@ -245,7 +247,7 @@ func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string
 // ids are refused anyway; the verb is there for those who call Vault's. It needs
 // update.
 func (s *Service) TidySecretIDs(ctx context.Context, c *node.Call) error {
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "auth/approle/tidy", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/approle/tidy", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
 		return &state.Tick{}, nil
 	})
 	return err

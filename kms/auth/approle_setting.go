@@ -40,7 +40,7 @@ func (s *Service) SetAppRoleSetting(ctx context.Context, c *node.Call, name, set
 		return s.RefuseAppRole(c, errs.New(http.StatusBadRequest, wire.BadRequest, "missing "+setting))
 	}
 	warnOfOtherSettings(c, &req, setting)
-	v := node.Verb{Operation: "auth/approle/role/set", Need: policy.Update}
+	v := node.Operation{Name: "auth/approle/role/set", Need: policy.Update}
 	return s.changeAppRole(ctx, c, v, name, onlySetting(resolved, setting), noRole(name))
 }
 
@@ -52,7 +52,7 @@ func (s *Service) ClearAppRoleSetting(ctx context.Context, c *node.Call, name, s
 		BindSecretID: wire.BoolOf(true), SecretIDBoundCIDRs: empty, SecretIDNumUses: unlimited, SecretIDTTL: unset,
 		TokenPolicies: empty, TokenBoundCIDRs: empty, TokenNumUses: unlimited, TokenTTL: unset, TokenMaxTTL: unset, TokenPeriod: unset,
 	}
-	v := node.Verb{Operation: "auth/approle/role/clear", Need: policy.Delete}
+	v := node.Operation{Name: "auth/approle/role/clear", Need: policy.Delete}
 	return s.changeAppRole(ctx, c, v, name, onlySetting(defaults, setting), nil)
 }
 

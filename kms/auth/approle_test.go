@@ -21,7 +21,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func TestLoginGivesWhatRoleAndApplicationSay(t *testing.T) {
@@ -32,7 +32,7 @@ func TestLoginGivesWhatRoleAndApplicationSay(t *testing.T) {
 		TokenBoundCIDRs: []string{"127.0.0.0/8"}, TokenExplicitMaxTTL: wire.DurationOf(3 * time.Hour),
 	})
 	secret, _ := n.SecretID("role", auth.SecretIDRequest{Metadata: map[string]string{"k": "v", "role_name": "another"}, TokenCIDRs: []string{"127.0.0.1"}})
-	if n.Core.Replica.View().Application("web").State() != state.ApplicationRegistered {
+	if n.Core.Replica.View().Application("web").State() != stored.ApplicationRegistered {
 		t.Fatal("active before a login")
 	}
 	token, info, err := n.Login(" "+id+"\n", secret+"\n") // as Vault, which trims what files end with
@@ -44,7 +44,7 @@ func TestLoginGivesWhatRoleAndApplicationSay(t *testing.T) {
 		fmt.Sprint(info.BoundCIDRs) != "[127.0.0.1]" || info.ExplicitMax != 3*time.Hour {
 		t.Errorf("%+v", info)
 	}
-	if n.Core.Replica.View().Application("web").State() != state.ApplicationActive {
+	if n.Core.Replica.View().Application("web").State() != stored.ApplicationActive {
 		t.Error("not active after a login")
 	}
 	if c := n.Call(token, "GET", "x"); c.Caller.Application != "web" || c.Caller.Accessor != info.Accessor {
@@ -244,7 +244,7 @@ func TestALoginThatWasNotRecordedDoesNothing(t *testing.T) {
 	if err := n.Auth.AuthenticateApplication(c, id, secret); !errors.Is(err, errs.AuditUnavailable) || c.Caller.Accessor != "" {
 		t.Fatalf("a use without its intent: %v", err)
 	}
-	n.Core.Replica.View().SecretIDs("role", func(s *state.SecretID) {
+	n.Core.Replica.View().SecretIDs("role", func(s *stored.SecretID) {
 		if s.Uses != 2 {
 			t.Errorf("%d uses are left", s.Uses)
 		}
@@ -604,7 +604,7 @@ func TestAuthenticateApplication(t *testing.T) {
 		t.Error("the policies are not what they say")
 	}
 	tokens := func() (count int) { _, _, count, _ = n.Core.Replica.View().Counts(); return count }
-	if n.Core.Replica.View().Index != before || n.Core.Replica.View().Application("web").State() != state.ApplicationRegistered {
+	if n.Core.Replica.View().Index != before || n.Core.Replica.View().Application("web").State() != stored.ApplicationRegistered {
 		t.Error("something was written")
 	}
 	made := tokens()
@@ -711,7 +711,7 @@ func TestQuotasByApplication(t *testing.T) {
 	// So does Basic authentication, and only once a request.
 	basic := func() error {
 		c := n.Stranger("127.0.0.1")
-		c.Path = state.LoginPath
+		c.Path = stored.LoginPath
 		err := n.Auth.AuthenticateApplication(c, ids["b"], secrets["b"])
 		if err == nil {
 			err = n.Core.LimitToken(c)

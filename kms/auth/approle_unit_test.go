@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func TestSecretIDTextRedacts(t *testing.T) {
@@ -25,7 +26,7 @@ func TestSecretIDTextRedacts(t *testing.T) {
 	if _, err := json.Marshal(text); err == nil {
 		t.Error("a secret id was written as JSON")
 	}
-	key := state.Secret(strings.Repeat("k", 32))
+	key := stored.Secret(strings.Repeat("k", 32))
 	token, secret := credential.NewToken(key).Reveal(), credential.NewSecretID(key).Reveal()
 	if credential.ValidToken(key, secret) || credential.WellFormed(key, "sgs."+token[4:]) || !credential.WellFormed(key, secret) || credential.ValidToken(key, "sgt."+secret[4:]) {
 		t.Error("a token passes for a secret id, or the other way round")
@@ -38,12 +39,12 @@ func TestSecretIDTextRedacts(t *testing.T) {
 }
 
 func FuzzCredentials(f *testing.F) {
-	key := state.Secret(strings.Repeat("k", 32))
+	key := stored.Secret(strings.Repeat("k", 32))
 	f.Add("id", credential.NewSecretID(key).Reveal())
 	f.Add("id", "0123456789abcdef")
 	f.Add(" id\n", " sgs.")
 	f.Add("", "")
-	role := state.AppRole{Name: "role", RoleID: "id"}
+	role := stored.AppRole{Name: "role", RoleID: "id"}
 	text := credential.SecretIDFrom("the one good secret id")
 	apply := func(s *state.State, seq uint64, c state.Command) *state.State {
 		next, _, err := state.Apply(s, seq+1, &state.Numbered{Seq: seq + 1, Command: c})
@@ -53,12 +54,12 @@ func FuzzCredentials(f *testing.F) {
 		return next
 	}
 	s := apply(state.New(), 0, &state.Genesis{
-		Cluster: state.Cluster{ID: "c", TokenKey: key, AuditKey: key}, Mount: state.Mount{UUID: "m", Path: "transit/"}, Default: state.Policy{Name: "default"},
-		Root: state.Token{Hash: []byte(strings.Repeat("h", 32)), Accessor: "a", Policies: []string{"root"}},
+		Cluster: stored.Cluster{ID: "c", TokenKey: key, AuditKey: key}, Mount: stored.Mount{UUID: "m", Path: "transit/"}, Default: stored.Policy{Name: "default"},
+		Root: stored.Token{Hash: []byte(strings.Repeat("h", 32)), Accessor: "a", Policies: []string{"root"}},
 	})
 	s = apply(s, 1, &state.PutAppRole{Role: role})
 	hash := text.Hash(key, "role")
-	s = apply(s, 2, &state.CreateSecretID{SecretID: state.SecretID{Role: "role", Hash: hash, Accessor: state.SecretIDAccessor(hash, hash[:8])}})
+	s = apply(s, 2, &state.CreateSecretID{SecretID: stored.SecretID{Role: "role", Hash: hash, Accessor: stored.SecretIDAccessor(hash, hash[:8])}})
 	f.Add("id", text.Reveal())
 	f.Fuzz(func(t *testing.T, id, secret string) {
 		c := &node.Call{View: &replica.View{State: s}}

@@ -15,6 +15,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // WriteAppRole makes a role or changes it. Secret ids and tokens that it gave stay
@@ -36,28 +38,28 @@ func (s *Service) WriteAppRole(ctx context.Context, c *node.Call, name string, r
 	}
 	defer unlock()
 	old := c.View.AppRole(name)
-	return s.putAppRole(ctx, c, node.Verb{Operation: operation, Need: writing(c, old != nil)}, name, old, req, func() (*state.AppRole, error) {
+	return s.putAppRole(ctx, c, node.Operation{Name: operation, Need: writing(c, old != nil)}, name, old, req, func() (*stored.AppRole, error) {
 		if gate.LooksSecret(name) {
 			return nil, errSecretName
 		}
-		return &state.AppRole{Name: name, RoleID: random.UUID()}, nil
+		return &stored.AppRole{Name: name, RoleID: random.UUID()}, nil
 	})
 }
 
 // changeAppRole changes a role that exists. Error: missing if there is none, which may be
 // nil.
-func (s *Service) changeAppRole(ctx context.Context, c *node.Call, v node.Verb, name string, req wire.AppRoleRequest, missing error) error {
-	unlock, err := s.node.LockToWrite(ctx, c, v.Operation, "auth/approle/role/"+name, v.Need)
+func (s *Service) changeAppRole(ctx context.Context, c *node.Call, v node.Operation, name string, req wire.AppRoleRequest, missing error) error {
+	unlock, err := s.node.LockToWrite(ctx, c, v.Name, "auth/approle/role/"+name, v.Need)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	return s.putAppRole(ctx, c, v, name, c.View.AppRole(name), req, func() (*state.AppRole, error) { return nil, missing })
+	return s.putAppRole(ctx, c, v, name, c.View.AppRole(name), req, func() (*stored.AppRole, error) { return nil, missing })
 }
 
 // putAppRole writes a role as req makes it of old, or where that is nil of what fresh
 // returns; nothing if that is nil too.
-func (s *Service) putAppRole(ctx context.Context, c *node.Call, v node.Verb, name string, old *state.AppRole, req wire.AppRoleRequest, fresh func() (*state.AppRole, error)) error {
+func (s *Service) putAppRole(ctx context.Context, c *node.Call, v node.Operation, name string, old *stored.AppRole, req wire.AppRoleRequest, fresh func() (*stored.AppRole, error)) error {
 	_, err := s.node.Write(ctx, c, v, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": name}
 		from := old
@@ -82,10 +84,10 @@ func (s *Service) putAppRole(ctx context.Context, c *node.Call, v node.Verb, nam
 }
 
 func noRole(name string) error {
-	return errs.Errorf(errs.NotFound, "role %s does not exist", state.Quote(name))
+	return errs.Errorf(errs.NotFound, "role %s does not exist", stateerr.Quote(name))
 }
 
-func applyAppRole(r *wire.AppRoleRequest, c *node.Call, role *state.AppRole) error {
+func applyAppRole(r *wire.AppRoleRequest, c *node.Call, role *stored.AppRole) error {
 	if err := applyAppRoleIdentity(r, c, role); err != nil {
 		return err
 	}
@@ -114,7 +116,7 @@ func applyAppRole(r *wire.AppRoleRequest, c *node.Call, role *state.AppRole) err
 	return nil
 }
 
-func applyAppRoleIdentity(r *wire.AppRoleRequest, c *node.Call, role *state.AppRole) error {
+func applyAppRoleIdentity(r *wire.AppRoleRequest, c *node.Call, role *stored.AppRole) error {
 	if r.RoleID.Set {
 		if !visible(r.RoleID.Value, credential.MaxRoleID) || gate.LooksSecret(r.RoleID.Value) {
 			return errs.Errorf(errs.BadRequest, "role_id is 1 to %d printable ASCII characters without spaces, and does not look like a token, a secret id or a share: it is no secret", credential.MaxRoleID)
@@ -123,7 +125,7 @@ func applyAppRoleIdentity(r *wire.AppRoleRequest, c *node.Call, role *state.AppR
 	}
 	if r.Application.Set {
 		if r.Application.Value != "" && c.View.Application(r.Application.Value) == nil {
-			return errs.Errorf(errs.BadRequest, "application: there is none of the name %s; write it first", state.Quote(r.Application.Value))
+			return errs.Errorf(errs.BadRequest, "application: there is none of the name %s; write it first", stateerr.Quote(r.Application.Value))
 		}
 		role.Application = r.Application.Value
 	}
@@ -132,7 +134,7 @@ func applyAppRoleIdentity(r *wire.AppRoleRequest, c *node.Call, role *state.AppR
 		if err != nil {
 			return err
 		}
-		warnOfPolicies(c, &c.Asides, policies)
+		warnOfPolicies(c, &c.MinorWarnings, policies)
 		// Kept and shown as they were written, as Vault does, since Terraform compares. A
 		// login has them in lower case.
 		role.Policies, err = canonicalList(r.TokenPolicies, func(name string) (string, error) { return strings.TrimSpace(name), nil })
@@ -143,7 +145,7 @@ func applyAppRoleIdentity(r *wire.AppRoleRequest, c *node.Call, role *state.AppR
 	return setTokenType(&role.TokenType, r.TokenType)
 }
 
-func applyAppRoleLimits(r *wire.AppRoleRequest, role *state.AppRole) error {
+func applyAppRoleLimits(r *wire.AppRoleRequest, role *stored.AppRole) error {
 	for _, d := range []struct {
 		field string
 		from  wire.Duration

@@ -12,6 +12,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // olderPolicies is where Vault had the policies before sys/policies/acl. Its rules are its
@@ -24,7 +26,7 @@ func (s *Service) WritePolicy(ctx context.Context, c *node.Call, name, text stri
 	if err := s.canonicalPolicy(c, name); err != nil {
 		return err
 	}
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "sys/policy/write", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/policy/write", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		if err := policy.ValidName(name); err != nil {
 			return nil, err
 		}
@@ -44,7 +46,7 @@ func (s *Service) WritePolicy(ctx context.Context, c *node.Call, name, text stri
 				return nil, err
 			}
 		}
-		return &state.PutPolicy{Policy: state.Policy{Name: name, Text: text}}, nil
+		return &state.PutPolicy{Policy: stored.Policy{Name: name, Text: text}}, nil
 	})
 	return err
 }
@@ -61,7 +63,7 @@ func policyForOlderNodes(c *node.Call, p *policy.Policy, written string) (string
 		return "", errs.Errorf(errs.ClusterLevel, "in the form that nodes of the previous release read, this policy is longer than %d bytes; write it at such a node, split it, or upgrade every node first", policy.MaxText)
 	}
 	if plain != written {
-		c.Asides = append(c.Asides, "the rules are stored without comments and layout; to keep those, write the policy again when every node is upgraded")
+		c.MinorWarnings = append(c.MinorWarnings, "the rules are stored without comments and layout; to keep those, write the policy again when every node is upgraded")
 	}
 	return plain, nil
 }
@@ -95,7 +97,7 @@ func PolicyPath(path string) string {
 func (s *Service) canonicalPolicy(c *node.Call, name string) error {
 	canonical, err := policy.CanonicalName(name)
 	if err == nil && canonical != name {
-		err = errs.Errorf(errs.BadPolicy, "policy names are lower case and without spaces: use %s", state.Quote(canonical))
+		err = errs.Errorf(errs.BadPolicy, "policy names are lower case and without spaces: use %s", stateerr.Quote(canonical))
 	}
 	if err = translate.Error(err); err != nil {
 		s.node.Reject(c.Origin, c, err)
@@ -108,7 +110,7 @@ func (s *Service) ReadPolicy(c *node.Call, name string) (text string, err error)
 	if err := s.canonicalPolicy(c, name); err != nil {
 		return "", err
 	}
-	err = s.node.Read(c, node.Verb{Operation: "sys/policy/read", Need: policy.Read}, func(*gate.Admission) error {
+	err = s.node.Read(c, node.Operation{Name: "sys/policy/read", Need: policy.Read}, func(*gate.Admission) error {
 		if name == policy.RootName {
 			text = "# The root policy is built in: it allows everything.\n"
 			return nil
@@ -131,7 +133,7 @@ func (s *Service) ListPolicies(c *node.Call) ([]string, error) {
 		need = policy.Read
 	}
 	var names []string
-	err := s.node.Read(c, node.Verb{Operation: "sys/policy/list", Need: need}, func(*gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "sys/policy/list", Need: need}, func(*gate.Admission) error {
 		names = append(c.View.PolicyNames(), policy.RootName)
 		return nil
 	})
@@ -144,7 +146,7 @@ func (s *Service) DeletePolicy(ctx context.Context, c *node.Call, name string) e
 	if err := s.canonicalPolicy(c, name); err != nil {
 		return err
 	}
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "sys/policy/delete", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/policy/delete", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		if err := policy.Deletable(name); err != nil {
 			return nil, err
 		}

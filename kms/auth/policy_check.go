@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // maxCheckedPath is more than any path of a request has.
@@ -47,7 +48,7 @@ type PolicyQuestion struct {
 // Errors: errs.BadRequest, errs.BadPolicy with the place in Text, errs.TokenNotFound.
 func (s *Service) CheckPolicy(c *node.Call, q PolicyQuestion) (policy.Explanation, error) {
 	var out policy.Explanation
-	err := s.node.Read(c, node.Verb{Operation: "sys/policy/check", Need: policy.Update}, func(a *gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "sys/policy/check", Need: policy.Update}, func(a *gate.Admission) error {
 		need, err := q.check()
 		if err != nil {
 			return err
@@ -75,7 +76,7 @@ func (s *Service) CheckPolicy(c *node.Call, q PolicyQuestion) (policy.Explanatio
 // CheckPolicyText says how many rules the text of a policy holds that need not be
 // written. It needs update. Errors: errs.BadPolicy with the place.
 func (s *Service) CheckPolicyText(c *node.Call, text string) (rules int, err error) {
-	err = s.node.Read(c, node.Verb{Operation: "sys/policy/check", Need: policy.Update}, func(*gate.Admission) error {
+	err = s.node.Read(c, node.Operation{Name: "sys/policy/check", Need: policy.Update}, func(*gate.Admission) error {
 		p, err := parseUnwritten(c, text)
 		if err == nil {
 			rules = p.Rules()
@@ -117,7 +118,7 @@ func (q *PolicyQuestion) check() (policy.Capability, error) {
 	case q.Policies != nil && (len(q.Policies) == 0 || len(q.Policies) > maxPolicies):
 		return 0, fmt.Errorf("%w: 'policies' names 1 to %d policies", errs.BadRequest, maxPolicies)
 	}
-	need, err := policy.Needed(q.Capabilities)
+	need, err := policy.ParseCapabilities(q.Capabilities)
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", errs.BadRequest, err)
 	}
@@ -158,7 +159,7 @@ func (s *Service) askedAbout(c *node.Call, a *gate.Admission, q PolicyQuestion) 
 // tokenAskedAbout finds a token that the caller may ask about: its own, or one
 // whose policies it may learn. Without sudo, one that does not exist is refused
 // like one that does.
-func (s *Service) tokenAskedAbout(c *node.Call, ref TokenRef) (*state.Token, error) {
+func (s *Service) tokenAskedAbout(c *node.Call, ref TokenRef) (*stored.Token, error) {
 	t, err := s.resolve(c, ref)
 	switch {
 	case err == nil && (bytes.Equal(t.Hash, c.Token.Hash) || learns(c, t.Policies)):
@@ -244,7 +245,7 @@ func (s *Service) Capabilities(c *node.Call, ref TokenRef, paths []string) (map[
 		operation = "sys/capabilities-accessor"
 	}
 	out := make(map[string][]string, len(paths))
-	err := s.node.Read(c, node.Verb{Operation: operation, Need: policy.Update}, func(a *gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: operation, Need: policy.Update}, func(a *gate.Admission) error {
 		if len(paths) == 0 {
 			return fmt.Errorf("%w: 'paths' is missing", errs.BadRequest)
 		}

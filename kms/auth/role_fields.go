@@ -66,7 +66,7 @@ func warnOfOtherSettings(c *node.Call, in *wire.AppRoleRequest, setting string) 
 // answer stays a 204: some clients send those for every field that they do not mention.
 func warnOfValue(c *node.Call, v reflect.Value, warning string) {
 	if v.Kind() == reflect.Slice && v.Len() == 0 || v.Kind() == reflect.Struct && v.FieldByName("Value").IsZero() {
-		c.Asides = append(c.Asides, warning)
+		c.MinorWarnings = append(c.MinorWarnings, warning)
 		return
 	}
 	c.Warnings = append(c.Warnings, warning)

@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // TokenInfo is a token without the token.
@@ -35,7 +35,7 @@ type TokenInfo struct {
 	Application string        // that it belongs to
 }
 
-func infoOf(t *state.Token, now int64) TokenInfo {
+func infoOf(t *stored.Token, now int64) TokenInfo {
 	i := TokenInfo{
 		Accessor: t.Accessor, Policies: t.Policies, Meta: t.Meta, DisplayName: t.DisplayName, Path: t.Path,
 		Orphan: len(t.Parent) == 0, Renewable: t.Renewable, Created: time.Unix(0, t.Created).UTC(), TTL: clock.Seconds(t.TTL),
@@ -53,7 +53,7 @@ func infoOf(t *state.Token, now int64) TokenInfo {
 
 // describe is infoOf, and knows that a caller whose last use this request spent
 // has none left, where 0 would mean that there is no limit.
-func describe(c *node.Call, t *state.Token) TokenInfo {
+func describe(c *node.Call, t *stored.Token) TokenInfo {
 	info := infoOf(t, c.Now())
 	if c.LastUse() && t.ID() == c.Token.ID() {
 		info.Uses = -1
@@ -68,14 +68,14 @@ type TokenRef struct {
 	Accessor string
 }
 
-func (s *Service) resolve(c *node.Call, ref TokenRef) (*state.Token, error) {
+func (s *Service) resolve(c *node.Call, ref TokenRef) (*stored.Token, error) {
 	return s.resolveAt(c, ref, c.Now())
 }
 
 // resolveAt is resolve at a time, unix nanoseconds; at 0 it finds expired tokens too, and
 // those whose last use was spent, since the request that spent it may not be over.
-func (s *Service) resolveAt(c *node.Call, ref TokenRef, now int64) (*state.Token, error) {
-	var t *state.Token
+func (s *Service) resolveAt(c *node.Call, ref TokenRef, now int64) (*stored.Token, error) {
+	var t *stored.Token
 	switch {
 	case ref.Self:
 		t = c.Token
@@ -104,7 +104,7 @@ func (s *Service) LookupToken(c *node.Call, ref TokenRef) (TokenInfo, error) {
 		need = policy.Read
 	}
 	var info TokenInfo
-	err := s.node.Read(c, node.Verb{Operation: "auth/token/lookup", Need: need}, func(a *gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "auth/token/lookup", Need: need}, func(a *gate.Admission) error {
 		t, err := s.resolve(c, ref)
 		if err != nil && ref.Accessor == "" {
 			return errs.TokenNotFound // in these words alone it is a 403, as Vault answers this verb
@@ -123,7 +123,7 @@ func (s *Service) LookupToken(c *node.Call, ref TokenRef) (TokenInfo, error) {
 // needs list and sudo: with them every token can be revoked.
 func (s *Service) ListAccessors(c *node.Call) ([]string, error) {
 	var accessors []string
-	err := s.node.Read(c, node.Verb{Operation: "auth/token/accessors", Need: policy.List | policy.Sudo}, func(*gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "auth/token/accessors", Need: policy.List | policy.Sudo}, func(*gate.Admission) error {
 		accessors = c.View.Accessors()
 		return nil
 	})

@@ -15,6 +15,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // TokenRequest asks for a new token.
@@ -42,7 +44,7 @@ const maxUses = 1 << 31
 // that the role allows. A caller whose uses are counted makes no tokens: they
 // would not be counted.
 func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenRequest) (credential.Token, TokenInfo, error) {
-	var role *state.TokenRole
+	var role *stored.TokenRole
 	if req.Role != "" {
 		if err := s.node.Fence(ctx, c); err != nil {
 			s.node.Reject(c.Origin, c, err)
@@ -51,13 +53,13 @@ func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenReques
 		role = c.View.TokenRole(req.Role)
 	}
 	token := credential.NewToken(c.View.Cluster.TokenKey)
-	var record state.Token
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "auth/token/create", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
-		if c.Counted {
+	var record stored.Token
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/token/create", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+		if c.UseConsumed {
 			return nil, errs.Errorf(errs.BadRequest, "restricted use token cannot generate child tokens")
 		}
 		if req.Role != "" && role == nil {
-			return nil, errs.Errorf(errs.BadRequest, "unknown role %s", state.Quote(req.Role))
+			return nil, errs.Errorf(errs.BadRequest, "unknown role %s", stateerr.Quote(req.Role))
 		}
 		policies, err := grantable(c, &req, role)
 		if err != nil {
@@ -89,7 +91,7 @@ func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenReques
 
 // privileged refuses what only a caller with sudo on the path may ask for. It is a bad
 // request and no missing permission, as in Vault: without it the same caller makes a token.
-func (r *TokenRequest) privileged(c *node.Call, role *state.TokenRole) error {
+func (r *TokenRequest) privileged(c *node.Call, role *stored.TokenRole) error {
 	switch {
 	case maySudo(c):
 	case r.Orphan && !r.OrphanPath && role == nil:
@@ -102,7 +104,7 @@ func (r *TokenRequest) privileged(c *node.Call, role *state.TokenRole) error {
 
 // through applies what a role says: whether the token is an orphan, and of two limits the
 // lesser.
-func (r *TokenRequest) through(role *state.TokenRole) (warnings []string) {
+func (r *TokenRequest) through(role *stored.TokenRole) (warnings []string) {
 	if role == nil {
 		return nil
 	}
@@ -163,17 +165,17 @@ func (r *TokenRequest) check(policies []string) error {
 	return nil
 }
 
-func newTokenRecord(c *node.Call, req *TokenRequest, role *state.TokenRole, policies []string, token credential.Token) (state.Token, error) {
+func newTokenRecord(c *node.Call, req *TokenRequest, role *stored.TokenRole, policies []string, token credential.Token) (stored.Token, error) {
 	if err := req.check(policies); err != nil {
-		return state.Token{}, err
+		return stored.Token{}, err
 	}
 	ttl, period, explicit, err := lifetime(c, req, slices.Contains(policies, policy.RootName))
 	if err != nil {
-		return state.Token{}, err
+		return stored.Token{}, err
 	}
 	now := c.Now()
-	t := state.Token{
-		Hash: token.Hash(), Accessor: state.AccessorFor(token.Hash(), random.Text(8)), Policies: policies, Meta: req.Meta, Path: "auth/token/create",
+	t := stored.Token{
+		Hash: token.Hash(), Accessor: stored.AccessorFor(token.Hash(), random.Text(8)), Policies: policies, Meta: req.Meta, Path: "auth/token/create",
 		DisplayName: displayName(req.DisplayName), Created: now, TTL: int64(ttl / time.Second), Renewable: !req.NotRenewable && ttl != 0,
 		Period: int64(period / time.Second), ExplicitMax: int64(explicit / time.Second), Uses: req.Uses,
 		// Where the caller may not be, a token that it makes may not be either.
@@ -199,7 +201,7 @@ func newTokenRecord(c *node.Call, req *TokenRequest, role *state.TokenRole, poli
 	if !req.Orphan {
 		t.Parent = c.Token.Hash
 		if generation(c) >= maxGenerations {
-			return state.Token{}, errs.Errorf(errs.BadRequest, "the caller's token is the child of %d others, one below the other, and each request looks at all of them: make an orphan, or use a token further up", maxGenerations-1)
+			return stored.Token{}, errs.Errorf(errs.BadRequest, "the caller's token is the child of %d others, one below the other, and each request looks at all of them: make an orphan, or use a token further up", maxGenerations-1)
 		}
 	}
 	return t, nil

@@ -9,7 +9,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // grantable returns the sorted policies of the token to be made, or an error if
@@ -19,9 +20,9 @@ import (
 // that is what roles are for. Without such a list the caller gives what it has,
 // or anything if it has sudo on the path. What the role disallows is refused in
 // both cases. Root is given by root alone, and by no pattern.
-func grantable(c *node.Call, req *TokenRequest, role *state.TokenRole) ([]string, error) {
+func grantable(c *node.Call, req *TokenRequest, role *stored.TokenRole) ([]string, error) {
 	if role == nil {
-		role = &state.TokenRole{}
+		role = &stored.TokenRole{}
 	}
 	listed := len(role.Allowed)+len(role.AllowedGlobs) != 0
 	asked := req.Policies
@@ -61,7 +62,7 @@ func grantable(c *node.Call, req *TokenRequest, role *state.TokenRole) ([]string
 // withDefault adds the default policy, or takes it out, before anything is
 // checked. It is added where nobody declines it, except that a caller that went
 // without gives it to no child, unless it has sudo and names the child's policies.
-func withDefault(c *node.Call, req *TokenRequest, role *state.TokenRole, set map[string]bool) {
+func withDefault(c *node.Call, req *TokenRequest, role *stored.TokenRole, set map[string]bool) {
 	listed := len(role.Allowed)+len(role.AllowedGlobs) != 0
 	has := listed || req.Policies != nil && maySudo(c) || slices.Contains(c.Caller.Policies, policy.DefaultName)
 	switch {
@@ -75,23 +76,23 @@ func withDefault(c *node.Call, req *TokenRequest, role *state.TokenRole, set map
 
 func maySudo(c *node.Call) bool { return c.Caller.Capabilities(c.Path).Has(policy.Sudo) }
 
-func mayGive(c *node.Call, role *state.TokenRole, listed bool, name string) error {
+func mayGive(c *node.Call, role *stored.TokenRole, listed bool, name string) error {
 	switch {
 	case name == policy.RootName && !c.Caller.Root:
 		return errs.Errorf(errs.BadRequest, "root tokens may not be created without parent token being root")
 	case disallows(role, name):
-		return errs.Errorf(errs.BadRequest, "token policy %s is disallowed by this role", state.Quote(name))
+		return errs.Errorf(errs.BadRequest, "token policy %s is disallowed by this role", stateerr.Quote(name))
 	case listed && !allows(role, name):
-		return errs.Errorf(errs.BadRequest, "token policies must be a subset of those that the role allows, and %s is not", state.Quote(name))
+		return errs.Errorf(errs.BadRequest, "token policies must be a subset of those that the role allows, and %s is not", stateerr.Quote(name))
 	case !listed && !maySudo(c) && !slices.Contains(c.Caller.Policies, name):
-		return errs.Errorf(errs.BadRequest, "child policies must be subset of parent, and %s is not; a role gives others if it lists them in allowed_policies or allowed_policies_glob", state.Quote(name))
+		return errs.Errorf(errs.BadRequest, "child policies must be subset of parent, and %s is not; a role gives others if it lists them in allowed_policies or allowed_policies_glob", stateerr.Quote(name))
 	}
 	return nil
 }
 
 // allows is asked only where a role has lists. Default is allowed unless the role
 // declines it.
-func allows(role *state.TokenRole, name string) bool {
+func allows(role *stored.TokenRole, name string) bool {
 	switch {
 	case slices.Contains(role.Allowed, name):
 		return true
@@ -103,7 +104,7 @@ func allows(role *state.TokenRole, name string) bool {
 	return anyGlob(role.AllowedGlobs, name)
 }
 
-func disallows(role *state.TokenRole, name string) bool {
+func disallows(role *stored.TokenRole, name string) bool {
 	return slices.Contains(role.Disallowed, name) || anyGlob(role.DisallowedGlobs, name)
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // globRegexp is the meaning of a glob, said another way.
@@ -68,45 +68,45 @@ func callerOf(t *testing.T, sudo bool, policies ...string) *node.Call {
 func TestWhatARoleGives(t *testing.T) {
 	for _, c := range []struct {
 		name   string
-		role   state.TokenRole
+		role   stored.TokenRole
 		caller string // its policies; "sudo" is the capability
 		asked  any    // nil, or the policies
 		want   string // "" for refused
 	}{
-		{"no lists, what the caller has", state.TokenRole{}, "a b", "a", "a"},
-		{"no lists, not what it lacks", state.TokenRole{}, "a", "b", ""},
-		{"no lists, all with sudo", state.TokenRole{}, "a sudo", "b", "b default"},
-		{"no lists, nothing asked", state.TokenRole{}, "a default", nil, "a default"},
-		{"no lists, nothing asked, of a caller without default", state.TokenRole{}, "a sudo", nil, "a"},
-		{"allowed beyond the caller", state.TokenRole{Allowed: []string{"x", "y"}}, "a", "x", "default x"},
-		{"all allowed when nothing is asked", state.TokenRole{Allowed: []string{"x", "y"}}, "a", nil, "default x y"},
-		{"not what the caller has and the role does not list", state.TokenRole{Allowed: []string{"x"}}, "a", "a", ""},
-		{"nor with sudo", state.TokenRole{Allowed: []string{"x"}}, "a sudo", "a", ""},
-		{"glob", state.TokenRole{AllowedGlobs: []string{"team-*"}}, "a", "team-x", "default team-x"},
-		{"glob, outside", state.TokenRole{AllowedGlobs: []string{"team-*"}}, "a", "teamx", ""},
-		{"glob alone gives nothing by itself", state.TokenRole{AllowedGlobs: []string{"*"}}, "a", nil, "default"},
-		{"disallowed wins over allowed", state.TokenRole{Allowed: []string{"x"}, Disallowed: []string{"x"}}, "x", "x", ""},
-		{"disallowed wins over sudo", state.TokenRole{Disallowed: []string{"x"}}, "a sudo", "x", ""},
-		{"disallowed alone gives nothing more", state.TokenRole{Disallowed: []string{"x"}}, "a", "b", ""},
-		{"disallowed glob wins over glob", state.TokenRole{AllowedGlobs: []string{"*"}, DisallowedGlobs: []string{"*-admin"}}, "a", "web-admin", ""},
-		{"disallowed hits what is inherited", state.TokenRole{Disallowed: []string{"b"}}, "a b", nil, ""},
-		{"one bad spoils all", state.TokenRole{Allowed: []string{"x"}}, "a", "x z", ""},
-		{"other spellings are the same", state.TokenRole{Disallowed: []string{"x"}, AllowedGlobs: []string{"*"}}, "a", "X", ""},
-		{"root by glob", state.TokenRole{AllowedGlobs: []string{"*"}}, "a sudo", "root", ""},
-		{"root by name", state.TokenRole{Allowed: []string{"root"}}, "a sudo", "root", ""},
-		{"root by name, inherited", state.TokenRole{Allowed: []string{"root"}}, "a", nil, ""},
-		{"root in another spelling", state.TokenRole{AllowedGlobs: []string{"*"}}, "a", " ROOT", ""},
-		{"root gives root by name", state.TokenRole{Allowed: []string{"root"}}, "root", "root", "root"},
-		{"root gives no root by glob", state.TokenRole{AllowedGlobs: []string{"*"}}, "root", "root", ""},
-		{"root is disallowed to root", state.TokenRole{Disallowed: []string{"root"}}, "root", nil, ""},
-		{"default disallowed is not added", state.TokenRole{Allowed: []string{"x"}, Disallowed: []string{"default"}}, "a", "x", "x"},
-		{"nor by a glob", state.TokenRole{Allowed: []string{"x"}, DisallowedGlobs: []string{"def*"}}, "a", "x", "x"},
-		{"default disallowed and asked for", state.TokenRole{Disallowed: []string{"default"}}, "default", "default", ""},
-		{"role without default", state.TokenRole{Allowed: []string{"x"}, NoDefault: true}, "default", nil, "x"},
-		{"role without default, asked for", state.TokenRole{Allowed: []string{"x"}, NoDefault: true}, "default", "default x", ""},
-		{"role without default, inherited", state.TokenRole{NoDefault: true}, "a default", nil, "a"},
-		{"role without default, but it lists it", state.TokenRole{Allowed: []string{"default", "x"}, NoDefault: true}, "a", nil, "default x"},
-		{"nothing left", state.TokenRole{Allowed: []string{"x"}, NoDefault: true}, "a", []string{}, ""},
+		{"no lists, what the caller has", stored.TokenRole{}, "a b", "a", "a"},
+		{"no lists, not what it lacks", stored.TokenRole{}, "a", "b", ""},
+		{"no lists, all with sudo", stored.TokenRole{}, "a sudo", "b", "b default"},
+		{"no lists, nothing asked", stored.TokenRole{}, "a default", nil, "a default"},
+		{"no lists, nothing asked, of a caller without default", stored.TokenRole{}, "a sudo", nil, "a"},
+		{"allowed beyond the caller", stored.TokenRole{Allowed: []string{"x", "y"}}, "a", "x", "default x"},
+		{"all allowed when nothing is asked", stored.TokenRole{Allowed: []string{"x", "y"}}, "a", nil, "default x y"},
+		{"not what the caller has and the role does not list", stored.TokenRole{Allowed: []string{"x"}}, "a", "a", ""},
+		{"nor with sudo", stored.TokenRole{Allowed: []string{"x"}}, "a sudo", "a", ""},
+		{"glob", stored.TokenRole{AllowedGlobs: []string{"team-*"}}, "a", "team-x", "default team-x"},
+		{"glob, outside", stored.TokenRole{AllowedGlobs: []string{"team-*"}}, "a", "teamx", ""},
+		{"glob alone gives nothing by itself", stored.TokenRole{AllowedGlobs: []string{"*"}}, "a", nil, "default"},
+		{"disallowed wins over allowed", stored.TokenRole{Allowed: []string{"x"}, Disallowed: []string{"x"}}, "x", "x", ""},
+		{"disallowed wins over sudo", stored.TokenRole{Disallowed: []string{"x"}}, "a sudo", "x", ""},
+		{"disallowed alone gives nothing more", stored.TokenRole{Disallowed: []string{"x"}}, "a", "b", ""},
+		{"disallowed glob wins over glob", stored.TokenRole{AllowedGlobs: []string{"*"}, DisallowedGlobs: []string{"*-admin"}}, "a", "web-admin", ""},
+		{"disallowed hits what is inherited", stored.TokenRole{Disallowed: []string{"b"}}, "a b", nil, ""},
+		{"one bad spoils all", stored.TokenRole{Allowed: []string{"x"}}, "a", "x z", ""},
+		{"other spellings are the same", stored.TokenRole{Disallowed: []string{"x"}, AllowedGlobs: []string{"*"}}, "a", "X", ""},
+		{"root by glob", stored.TokenRole{AllowedGlobs: []string{"*"}}, "a sudo", "root", ""},
+		{"root by name", stored.TokenRole{Allowed: []string{"root"}}, "a sudo", "root", ""},
+		{"root by name, inherited", stored.TokenRole{Allowed: []string{"root"}}, "a", nil, ""},
+		{"root in another spelling", stored.TokenRole{AllowedGlobs: []string{"*"}}, "a", " ROOT", ""},
+		{"root gives root by name", stored.TokenRole{Allowed: []string{"root"}}, "root", "root", "root"},
+		{"root gives no root by glob", stored.TokenRole{AllowedGlobs: []string{"*"}}, "root", "root", ""},
+		{"root is disallowed to root", stored.TokenRole{Disallowed: []string{"root"}}, "root", nil, ""},
+		{"default disallowed is not added", stored.TokenRole{Allowed: []string{"x"}, Disallowed: []string{"default"}}, "a", "x", "x"},
+		{"nor by a glob", stored.TokenRole{Allowed: []string{"x"}, DisallowedGlobs: []string{"def*"}}, "a", "x", "x"},
+		{"default disallowed and asked for", stored.TokenRole{Disallowed: []string{"default"}}, "default", "default", ""},
+		{"role without default", stored.TokenRole{Allowed: []string{"x"}, NoDefault: true}, "default", nil, "x"},
+		{"role without default, asked for", stored.TokenRole{Allowed: []string{"x"}, NoDefault: true}, "default", "default x", ""},
+		{"role without default, inherited", stored.TokenRole{NoDefault: true}, "a default", nil, "a"},
+		{"role without default, but it lists it", stored.TokenRole{Allowed: []string{"default", "x"}, NoDefault: true}, "a", nil, "default x"},
+		{"nothing left", stored.TokenRole{Allowed: []string{"x"}, NoDefault: true}, "a", []string{}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var req TokenRequest
@@ -155,7 +155,7 @@ func TestNoPolicyFromNowhere(t *testing.T) {
 	}
 	given := 0
 	for range 50_000 {
-		role := state.TokenRole{Allowed: pick(names, 4), Disallowed: pick(names, 8), NoDefault: r.IntN(3) == 0}
+		role := stored.TokenRole{Allowed: pick(names, 4), Disallowed: pick(names, 8), NoDefault: r.IntN(3) == 0}
 		if r.IntN(2) == 0 {
 			role.AllowedGlobs, role.DisallowedGlobs = pick(globs, 5), pick(globs, 12)
 		}
@@ -166,7 +166,7 @@ func TestNoPolicyFromNowhere(t *testing.T) {
 		req := TokenRequest{Policies: pick(spelled, 5), NoDefaultPolicy: r.IntN(3) == 0}
 		through := &role
 		if r.IntN(4) == 0 {
-			through, role = nil, state.TokenRole{}
+			through, role = nil, stored.TokenRole{}
 		}
 		c := callerOf(t, sudo, has...)
 		got, err := grantable(c, &req, through)

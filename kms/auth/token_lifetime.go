@@ -11,6 +11,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Lifetimes of tokens.
@@ -77,7 +79,7 @@ func wholeSeconds(d time.Duration) time.Duration {
 // creation. A periodic token gets its period, whatever the increment. It needs
 // update.
 func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, increment time.Duration) (TokenInfo, error) {
-	result, err := s.node.Write(ctx, c, node.Verb{Operation: "auth/token/renew", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+	result, err := s.node.Write(ctx, c, node.Operation{Name: "auth/token/renew", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		t, err := s.resolve(c, ref)
 		if err != nil {
 			return nil, err
@@ -88,19 +90,19 @@ func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, in
 	if err != nil {
 		return TokenInfo{}, err
 	}
-	t, ok := result.(*state.Token)
+	t, ok := result.(*stored.Token)
 	if !ok { // renewed before, under the same idempotency key, and gone since
 		return TokenInfo{}, errs.Errorf(errs.TokenNotFound, "token not found")
 	}
 	return describe(c, t), nil
 }
 
-func renewal(c *node.Call, t *state.Token, increment time.Duration) (state.Command, error) {
+func renewal(c *node.Call, t *stored.Token, increment time.Duration) (state.Command, error) {
 	switch {
-	case !t.Renewable && t.Path == state.LoginPath:
+	case !t.Renewable && t.Path == stored.LoginPath:
 		return nil, errs.Errorf(errs.TokenNotRenewable, "the role of the login was deleted; log in by another one")
 	case t.Role != "" && c.View.TokenRole(t.Role) == nil:
-		return nil, errs.Errorf(errs.TokenNotRenewable, "original token role %s could not be found, not renewing", state.Quote(t.Role))
+		return nil, errs.Errorf(errs.TokenNotRenewable, "original token role %s could not be found, not renewing", stateerr.Quote(t.Role))
 	case !t.Renewable || t.Expire == 0 || increment < 0:
 		return nil, errs.Errorf(errs.TokenNotRenewable, "lease is not renewable")
 	case c.LastUse() && t.ID() == c.Token.ID():
@@ -129,18 +131,18 @@ func renewal(c *node.Call, t *state.Token, increment time.Duration) (state.Comma
 // renewalTerms are what a renewal of a token goes by, in seconds.
 type renewalTerms struct {
 	ttl, most, period int64
-	role              *state.AppRole // that they are from; nil for a token that no login gave
+	role              *stored.AppRole // that they are from; nil for a token that no login gave
 }
 
 // renewalTermsOf goes by what the token carries, except that one of a login also needs
 // its role, and gets what the role gives now: whoever narrows a role, or deletes it,
 // means those who are logged in too. It is Vault's rule, as is that their policies stay.
-func renewalTermsOf(c *node.Call, t *state.Token) (renewalTerms, error) {
+func renewalTermsOf(c *node.Call, t *stored.Token) (renewalTerms, error) {
 	terms := renewalTerms{ttl: t.TTL, period: t.Period}
-	if t.Path != state.LoginPath {
+	if t.Path != stored.LoginPath {
 		return terms, nil
 	}
-	r := c.View.AppRole(t.Meta[state.LoginRole])
+	r := c.View.AppRole(t.Meta[stored.LoginRole])
 	if r == nil || r.Application != t.Application {
 		return terms, errs.Errorf(errs.TokenNotRenewable, "the role of the login does not exist any more; the token cannot be renewed")
 	}

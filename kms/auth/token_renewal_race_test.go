@@ -26,7 +26,7 @@ func TestARenewalWhileItsRoleIsNarrowed(t *testing.T) {
 	}
 	c := n.Call(token, "POST", "auth/token/renew-self")
 	before := c.Token
-	_, err = n.Core.Write(t.Context(), c, node.Verb{Operation: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
+	_, err = n.Core.Write(t.Context(), c, node.Operation{Name: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
 		cmd, err := auth.Renewal(c, before, time.Hour)
 		n.Role("role", wire.AppRoleRequest{TokenMaxTTL: wire.DurationOf(time.Minute)})
 		return cmd, err

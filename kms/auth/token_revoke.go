@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // RevokeToken removes a token and its descendants, however many, in one command,
@@ -23,7 +24,7 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 		need |= policy.Sudo
 	}
 	proposed := false
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "auth/token/revoke", Need: need}, func(a *gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/token/revoke", Need: need}, func(a *gate.Admission) (state.Command, error) {
 		t, err := s.resolve(c, ref)
 		if errors.Is(err, errs.TokenNotFound) {
 			t, err = s.resolveExpired(ctx, c, ref)
@@ -61,7 +62,7 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 // resolveExpired finds a token that has expired by this node's clock, which may be ahead,
 // and not by that of the cluster: other nodes accept it still, and when its revocation
 // returns they must not.
-func (s *Service) resolveExpired(ctx context.Context, c *node.Call, ref TokenRef) (*state.Token, error) {
+func (s *Service) resolveExpired(ctx context.Context, c *node.Call, ref TokenRef) (*stored.Token, error) {
 	t, err := s.resolveAt(c, ref, 0)
 	if err != nil {
 		return t, err

@@ -15,6 +15,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // WriteTokenRole makes a role or changes it; tokens that were made through it
@@ -34,12 +36,12 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 	}
 	defer unlock()
 	old := c.View.TokenRole(name)
-	_, err = s.node.Write(ctx, c, node.Verb{Operation: operation, Need: writing(c, old != nil)}, func(a *gate.Admission) (state.Command, error) {
+	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: writing(c, old != nil)}, func(a *gate.Admission) (state.Command, error) {
 		if gate.LooksSecret(name) {
 			return nil, errs.Errorf(errs.BadRequest, "the role's name looks like a token or a share, and names are shown to everybody who may list them")
 		}
 		a.Record.Fields = map[string]string{"role": name}
-		role := state.TokenRole{Name: name}
+		role := stored.TokenRole{Name: name}
 		if old != nil {
 			role = *old
 		}
@@ -49,7 +51,7 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 		a.Record.Fields["allowed_policies"] = strings.Join(append(slices.Clone(role.Allowed), role.AllowedGlobs...), ", ")
 		c.Warnings = append(c.Warnings, roleWarnings(&role)...)
 		if req.AllowedPolicies != nil {
-			warnOfPolicies(c, &c.Asides, role.Allowed)
+			warnOfPolicies(c, &c.MinorWarnings, role.Allowed)
 		}
 		warnOfTokenType(c, role.TokenType)
 		return &state.PutTokenRole{Role: role, Basis: state.BasedOn(old)}, nil
@@ -74,7 +76,7 @@ func checkTokenRoleSupported(req *wire.TokenRoleRequest) error {
 	return nil
 }
 
-func applyTokenRole(r *wire.TokenRoleRequest, role *state.TokenRole) error {
+func applyTokenRole(r *wire.TokenRoleRequest, role *stored.TokenRole) error {
 	for _, list := range []struct {
 		field string
 		from  []string
@@ -111,7 +113,7 @@ func applyTokenRole(r *wire.TokenRoleRequest, role *state.TokenRole) error {
 	return applyTokenRoleLimits(r, role)
 }
 
-func applyTokenRoleLimits(r *wire.TokenRoleRequest, role *state.TokenRole) error {
+func applyTokenRoleLimits(r *wire.TokenRoleRequest, role *stored.TokenRole) error {
 	for _, d := range []struct {
 		field string
 		from  wire.Duration
@@ -152,7 +154,7 @@ func setTokenType(to *string, from wire.String) error {
 // warnOfTokenType warns of a token type that the cluster cannot store yet: see state.At.
 func warnOfTokenType(c *node.Call, typ string) {
 	if typ != "" && c.View.Membership.Level < asWrittenLevel {
-		c.Asides = append(c.Asides, "token_type is not stored until every node is upgraded; tokens are of the type service all the same")
+		c.MinorWarnings = append(c.MinorWarnings, "token_type is not stored until every node is upgraded; tokens are of the type service all the same")
 	}
 }
 
@@ -196,9 +198,9 @@ func canonicalGlob(glob string) (string, error) {
 // prefix keeps the bits that do not count: Terraform compares what it reads with what it wrote.
 func canonicalBound(text string) (string, error) {
 	text = strings.TrimSpace(text)
-	p, err := state.ParseBound(text)
+	p, err := stored.ParseBound(text)
 	if err != nil {
-		return "", fmt.Errorf("%s is no IP address or prefix, such as 10.0.0.0/8; IPv4 in its own form", state.Quote(text))
+		return "", fmt.Errorf("%s is no IP address or prefix, such as 10.0.0.0/8; IPv4 in its own form", stateerr.Quote(text))
 	}
 	if !strings.Contains(text, "/") {
 		return p.Addr().String(), nil
@@ -217,7 +219,7 @@ func validSuffix(s string) bool {
 }
 
 // roleWarnings says what a role does that its writer may not expect.
-func roleWarnings(r *state.TokenRole) (out []string) {
+func roleWarnings(r *stored.TokenRole) (out []string) {
 	listed := len(r.Allowed)+len(r.AllowedGlobs) != 0
 	if !listed && len(r.Disallowed)+len(r.DisallowedGlobs) != 0 {
 		out = append(out, `without allowed policies the role's tokens have at most those of whoever makes them; to allow all but the disallowed ones set allowed_policies_glob to "*"`)
@@ -231,7 +233,7 @@ func roleWarnings(r *state.TokenRole) (out []string) {
 // ReadTokenRole describes a role. It needs read. errs.NotFound if there is none.
 func (s *Service) ReadTokenRole(c *node.Call, name string) (wire.TokenRoleData, error) {
 	var role wire.TokenRoleData
-	err := s.node.Read(c, node.Verb{Operation: "auth/token/roles/read", Need: policy.Read}, func(*gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "auth/token/roles/read", Need: policy.Read}, func(*gate.Admission) error {
 		r := c.View.TokenRole(name)
 		if r == nil {
 			return errs.NotFound
@@ -252,7 +254,7 @@ func (s *Service) ReadTokenRole(c *node.Call, name string) (wire.TokenRoleData, 
 // none. It needs list.
 func (s *Service) ListTokenRoles(c *node.Call) ([]string, error) {
 	var names []string
-	err := s.node.Read(c, node.Verb{Operation: "auth/token/roles/list", Need: policy.List}, func(*gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "auth/token/roles/list", Need: policy.List}, func(*gate.Admission) error {
 		if names = c.View.TokenRoleNames(); len(names) == 0 {
 			return errs.NotFound
 		}
@@ -270,7 +272,7 @@ func (s *Service) DeleteTokenRole(ctx context.Context, c *node.Call, name string
 		return err
 	}
 	defer unlock()
-	_, err = s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
+	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": name}
 		return &state.DeleteTokenRole{Name: name}, nil
 	})

@@ -122,7 +122,7 @@ func (a *attacker) create() {
 	if req.Role == "" && (info.Period != 0 || info.Orphan != req.OrphanPath) {
 		a.T.Fatalf("a period, or an orphan, without sudo: %+v for %+v", info, req)
 	}
-	if c.Counted || len(c.Token.BoundCIDRs) != 0 {
+	if c.UseConsumed || len(c.Token.BoundCIDRs) != 0 {
 		a.T.Fatalf("a token with limited uses made another: %+v", info)
 	}
 	a.texts, a.mine[info.Accessor] = append(a.texts, tok.Reveal()), true

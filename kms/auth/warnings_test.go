@@ -25,8 +25,8 @@ func TestWarnsOfPoliciesThatAreNotThere(t *testing.T) {
 			id, no := "web", false
 			write := n.RootCall("x")
 			err := n.Auth.WriteAppRole(t.Context(), write, "r", wire.AppRoleRequest{RoleID: wire.StringOf(id), BindSecretID: wire.BoolOf(no), SecretIDBoundCIDRs: []string{"127.0.0.1"}, TokenPolicies: policies})
-			if err != nil || len(write.Warnings) != 0 || len(write.Asides) != len(policies)/3 {
-				t.Errorf("a role before its policies: %v, %q, %q", err, write.Warnings, write.Asides)
+			if err != nil || len(write.Warnings) != 0 || len(write.MinorWarnings) != len(policies)/3 {
+				t.Errorf("a role before its policies: %v, %q, %q", err, write.Warnings, write.MinorWarnings)
 			}
 			login := n.RootCall("x")
 			_, _, err = n.Auth.LoginAppRole(t.Context(), login, id, "")
@@ -38,8 +38,8 @@ func TestWarnsOfPoliciesThatAreNotThere(t *testing.T) {
 		},
 		"token of a role": func(c *node.Call, policies []string) error {
 			write := n.RootCall("x")
-			if err := n.Auth.WriteTokenRole(t.Context(), write, "r", wire.TokenRoleRequest{AllowedPolicies: policies}); err != nil || len(write.Warnings) != 0 || len(write.Asides) != len(policies)/3 {
-				t.Errorf("a role before its policies: %v, %q, %q", err, write.Warnings, write.Asides)
+			if err := n.Auth.WriteTokenRole(t.Context(), write, "r", wire.TokenRoleRequest{AllowedPolicies: policies}); err != nil || len(write.Warnings) != 0 || len(write.MinorWarnings) != len(policies)/3 {
+				t.Errorf("a role before its policies: %v, %q, %q", err, write.Warnings, write.MinorWarnings)
 			}
 			create := n.RootCall("x")
 			_, _, err := n.Auth.CreateToken(t.Context(), create, auth.TokenRequest{Role: "r"})

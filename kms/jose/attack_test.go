@@ -35,7 +35,7 @@ func attackType(t *testing.T) {
 }
 
 func attackAudience(t *testing.T) {
-	demand := &Demand{Issuer: "i", Audience: "api", Now: 1}
+	demand := &Requirements{Issuer: "i", Audience: "api", Now: 1}
 	for name, c := range map[string]struct {
 		aud  string
 		want Reason
@@ -76,7 +76,7 @@ func attackAudience(t *testing.T) {
 	})
 }
 
-func verdict(payload string, d *Demand) Reason {
+func verdict(payload string, d *Requirements) Reason {
 	c, err := ParseClaims([]byte(payload))
 	if err != nil {
 		return ReasonMalformed
@@ -86,7 +86,7 @@ func verdict(payload string, d *Demand) Reason {
 
 func attackDates(t *testing.T) {
 	const now = 1790000000
-	d := &Demand{Issuer: "i", Now: now, Leeway: 1 << 60}
+	d := &Requirements{Issuer: "i", Now: now, Leeway: 1 << 60}
 	for name, c := range map[string]struct {
 		claims string
 		want   Reason

@@ -92,7 +92,7 @@ func TestBuild(t *testing.T) {
 			if claims.Expires.Unix() != got.Expires {
 				t.Errorf("expires %d", got.Expires)
 			}
-			if r := claims.Check(&Demand{Issuer: "https://acme.example", Now: claims.NotBefore.Unix()}); r != ReasonNone {
+			if r := claims.Check(&Requirements{Issuer: "https://acme.example", Now: claims.NotBefore.Unix()}); r != ReasonNone {
 				t.Errorf("its own verifier says %q", r)
 			}
 		})

@@ -5,8 +5,8 @@ import "slices"
 // MaxLeeway is the maximum tolerated clock skew, in seconds.
 const MaxLeeway = 60
 
-// Demand holds a verifier's requirements for a token's claims.
-type Demand struct {
+// Requirements holds a verifier's requirements for a token's claims.
+type Requirements struct {
 	Issuer   string // must equal iss exactly; empty matches no token
 	Audience string // must appear in aud exactly; empty skips the check
 	Scope    string // required scopes, space-separated; may be empty
@@ -18,8 +18,8 @@ type Demand struct {
 // Check returns the first reason, in the order of Reasons, why the claims do not satisfy d, or
 // ReasonNone. It does not check the signature, token type or revocation. To report revocation in
 // the right order, call Standing, check revocation, and then call HasScope.
-func (c *Claims) Check(d *Demand) Reason {
-	if r := c.Standing(d); r != ReasonNone {
+func (c *Claims) Check(d *Requirements) Reason {
+	if r := c.CheckValidity(d); r != ReasonNone {
 		return r
 	}
 	if !c.HasScope(d.Scope) {
@@ -28,10 +28,10 @@ func (c *Claims) Check(d *Demand) Reason {
 	return ReasonNone
 }
 
-// Standing checks the issuer, audience and times. A token is valid from nbf inclusive to exp
+// CheckValidity checks the issuer, audience and times. A token is valid from nbf inclusive to exp
 // exclusive (RFC 7519, sections 4.1.4 and 4.1.5). A token with iat in the future is not yet valid,
 // because its issuer's clock is off by more than the leeway.
-func (c *Claims) Standing(d *Demand) Reason {
+func (c *Claims) CheckValidity(d *Requirements) Reason {
 	if d.Issuer == "" || c.Issuer != d.Issuer {
 		return ReasonWrongIssuer
 	}

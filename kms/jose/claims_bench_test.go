@@ -34,7 +34,7 @@ func BenchmarkParseClaims(b *testing.B) {
 
 func BenchmarkCheck(b *testing.B) {
 	c := parsed(b, head+`,"scope":"orders:read"`+tail+`}`)
-	d := &Demand{Issuer: "https://acme.example", Audience: "api://orders", Scope: "orders:read", MaxAge: 600, Leeway: 30, Now: 1790000100}
+	d := &Requirements{Issuer: "https://acme.example", Audience: "api://orders", Scope: "orders:read", MaxAge: 600, Leeway: 30, Now: 1790000100}
 	b.ReportAllocs()
 	for b.Loop() {
 		if c.Check(d) != ReasonNone {

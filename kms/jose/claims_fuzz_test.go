@@ -86,7 +86,7 @@ func FuzzParseClaims(f *testing.F) {
 		if !c.Expires.Set() || c.Expires.Unix() < 0 || c.Expires.Unix() > MaxDate || c.Audience != nil && len(c.Audience) == 0 {
 			t.Fatalf("%+v", c)
 		}
-		c.Check(&Demand{Issuer: c.Issuer, Scope: c.Scope})
+		c.Check(&Requirements{Issuer: c.Issuer, Scope: c.Scope})
 	})
 }
 

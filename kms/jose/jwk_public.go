@@ -83,16 +83,16 @@ func (m *members) rsa() (any, error) {
 		return nil, badJWK("n is not an odd number of 2048 to 8192 bits")
 	case len(m.e) == 0 || len(m.e) > 4 || m.e[0] == 0 || e.Bit(0) == 0 || e.BitLen() < 17 || e.BitLen() > 31:
 		return nil, badJWK("e is not an odd number from 65537 to 2147483647")
-	case Factorable(n):
+	case HasROCAFingerprint(n):
 		return nil, badJWK("n comes from a generator whose keys can be factored (CVE-2017-15361): replace the key")
 	}
 	return &rsa.PublicKey{N: n, E: int(e.Int64())}, nil
 }
 
-// Factorable reports whether the modulus n has the ROCA fingerprint (CVE-2017-15361). The flawed
+// HasROCAFingerprint reports whether the modulus n has the ROCA fingerprint (CVE-2017-15361). The flawed
 // generator chose primes k*M + (65537^a mod M), where M is a product of small primes, so n is a
 // power of 65537 modulo each of them. The false positive rate is about 1 in 2^27.
-func Factorable(n *big.Int) bool {
+func HasROCAFingerprint(n *big.Int) bool {
 	rest := new(big.Int)
 	for _, p := range [...]int64{3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37, 41, 43, 47, 53, 59, 61, 67, 71, 73, 79, 83,
 		89, 97, 101, 103, 107, 109, 113, 127, 131, 137, 139, 149, 151, 157, 163, 167} {

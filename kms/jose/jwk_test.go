@@ -182,7 +182,7 @@ func TestROCA(t *testing.T) {
 		return p.Add(p, new(big.Int).Mul(new(big.Int).Lsh(big.NewInt(k), 800), m))
 	}
 	n := new(big.Int).Mul(prime(123456, 987654321), prime(654321, 123456789))
-	if !Factorable(n) {
+	if !HasROCAFingerprint(n) {
 		t.Error("ROCA fingerprint not detected")
 	}
 	if n.BitLen() < 2048 {
@@ -191,7 +191,7 @@ func TestROCA(t *testing.T) {
 	if _, err := ParseJWK([]byte(jwkOf(t, "RSA", map[string]any{"n": enc(n)}))); !errors.Is(err, ErrJWK) {
 		t.Errorf("%v", err)
 	}
-	if Factorable(num(t, rsaN)) || Factorable(new(big.Int).Add(n, big.NewInt(2))) {
+	if HasROCAFingerprint(num(t, rsaN)) || HasROCAFingerprint(new(big.Int).Add(n, big.NewInt(2))) {
 		t.Error("false ROCA detection")
 	}
 }

@@ -182,10 +182,10 @@ func acceptsItself(got *Issued, f *Facts) error {
 	if err != nil {
 		return err
 	}
-	if r := c.Check(&Demand{Issuer: f.Issuer, Scope: c.Scope, Now: c.NotBefore.Unix(), MaxAge: 60}); r != ReasonNone {
+	if r := c.Check(&Requirements{Issuer: f.Issuer, Scope: c.Scope, Now: c.NotBefore.Unix(), MaxAge: 60}); r != ReasonNone {
 		return fmt.Errorf("its own verifier says %q", r)
 	}
-	if r := c.Check(&Demand{Issuer: f.Issuer, Now: got.Expires}); r != ReasonExpired {
+	if r := c.Check(&Requirements{Issuer: f.Issuer, Now: got.Expires}); r != ReasonExpired {
 		return fmt.Errorf("at exp its own verifier says %q", r)
 	}
 	return nil

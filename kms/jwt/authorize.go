@@ -45,7 +45,7 @@ type Decision struct {
 // q.Err.
 func (s *Service) Authorize(c *node.Call, issuer string, q *Question) (Decision, error) {
 	var out Decision
-	err := s.useIssuer(c, node.Verb{Operation: "jwt/authorize", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
+	err := s.useIssuer(c, node.Operation{Name: "jwt/authorize", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
 		if q.Err != nil {
 			return q.Err
 		}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // callerFacts are what the server knows of whoever asks for a token of an issuer. The time,
@@ -16,7 +16,7 @@ func callerFacts(c *node.Call, i *issuerView) *jose.Facts {
 	f := &jose.Facts{
 		Issuer: i.URL, Backdate: i.Leeway, ClientID: c.Caller.Application, Application: c.Caller.Application,
 	}
-	if c.Token.Path == state.LoginPath {
+	if c.Token.Path == stored.LoginPath {
 		// The role's, or the secret id's: whoever makes a token for himself chooses its
 		// metadata, and a forced claim would be his.
 		f.TokenMetadata = c.Token.Meta

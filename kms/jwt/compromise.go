@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -28,7 +29,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 	const operation = "jwt/compromise"
 	var out wire.CompromiseData
 	if req.DryRun.Value {
-		err := s.node.Read(c, node.Verb{Operation: operation, Need: policy.Update | policy.Sudo}, func(a *gate.Admission) error {
+		err := s.node.Read(c, node.Operation{Name: operation, Need: policy.Update | policy.Sudo}, func(a *gate.Admission) error {
 			a.Note("dry_run", "true")
 			iv, v, err := findCompromised(c, a, name, req.KID.Value)
 			if err != nil {
@@ -46,7 +47,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 		return out, err
 	}
 	defer unlock()
-	_, err = s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Update | policy.Sudo, Action: pass.Generate, Key: mount + "/" + name}, func(a *gate.Admission) (state.Command, error) {
+	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update | policy.Sudo, Action: pass.Generate, Key: mount + "/" + name}, func(a *gate.Admission) (state.Command, error) {
 		iv, v, err := findCompromised(c, a, name, req.KID.Value)
 		if err != nil {
 			return nil, s.transit.AwaitRefusedMove(ctx, c, err)
@@ -79,7 +80,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 }
 
 // findCompromised returns the version with kid and its issuer, if it can be marked compromised.
-func findCompromised(c *node.Call, a *gate.Admission, name, kid string) (*issuerView, *state.KeyVersion, error) {
+func findCompromised(c *node.Call, a *gate.Admission, name, kid string) (*issuerView, *stored.KeyVersion, error) {
 	a.Record.Key = name
 	if kid == "" {
 		return nil, nil, errs.Errorf(errs.BadRequest, "'kid' is missing: of the version that is given up")
@@ -94,7 +95,7 @@ func findCompromised(c *node.Call, a *gate.Admission, name, kid string) (*issuer
 	}
 	a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
 	a.Note("state", string(v.State))
-	if !v.State.MayBecome(state.Compromised) {
+	if !v.State.MayBecome(stored.Compromised) {
 		return nil, nil, errs.Errorf(errs.BadTransition, "version %d of the issuer %s is %s already", v.Number, name, v.State)
 	}
 	return iv, v, nil
@@ -102,7 +103,7 @@ func findCompromised(c *node.Call, a *gate.Admission, name, kid string) (*issuer
 
 // affected lists what giving v up, a version of iv, concerns, before or after it
 // is done.
-func affected(c *node.Call, iv *issuerView, v *state.KeyVersion) wire.CompromiseData {
+func affected(c *node.Call, iv *issuerView, v *stored.KeyVersion) wire.CompromiseData {
 	at := v.Compromised
 	if at == 0 {
 		at = max(clock.Now().UnixNano(), c.View.Time)
@@ -111,7 +112,7 @@ func affected(c *node.Call, iv *issuerView, v *state.KeyVersion) wire.Compromise
 		Version: int(v.Number), KID: v.KID, State: string(v.State), SignedSince: timeOf(v.Activated),
 		CachedUntil: timeOf(max(at+iv.MaxAge*int64(time.Second), iv.MaxAgeUntil)), Profiles: []string{}, Rotation: scheduleOf(c.View, iv),
 	}
-	c.View.Profiles(iv.Name, func(p *state.Profile) { out.Profiles = append(out.Profiles, p.Name) })
+	c.View.Profiles(iv.Name, func(p *stored.Profile) { out.Profiles = append(out.Profiles, p.Name) })
 	if v.Activated != 0 {
 		out.SignedUntil = timeOf(cmp.Or(v.Retired, at))
 		out.TokensEnd = timeOf(cmp.Or(v.RemoveAt, at+c.View.Lifetime(iv.Issuer, v)))

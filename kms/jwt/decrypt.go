@@ -15,7 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -31,7 +31,7 @@ import (
 // Errors: those of VerifyJWT.
 func (s *Service) Decrypt(c *node.Call, issuer string, d Demand, token string) (Verdict, error) {
 	var out Verdict
-	v := node.Verb{Operation: "jwt/decrypt", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decrypts(c, issuer) }}
+	v := node.Operation{Name: "jwt/decrypt", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decrypts(c, issuer) }}
 	err := s.useIssuer(c, v, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
 		if token == "" {
 			return errs.Errorf(errs.BadRequest, "missing token to decrypt")
@@ -178,7 +178,7 @@ func stillDecrypts(v *replica.View, issuer string, with decrypting) error {
 
 // opener is a version that decrypts, and by which alg.
 type opener struct {
-	version *state.KeyVersion
+	version *stored.KeyVersion
 	alg     jose.KeyAlg
 }
 
@@ -208,18 +208,18 @@ func (i *issuerView) findOpener(v *replica.View, kid string) (*opener, error) {
 // kidIndex are the versions of a transit key by their kid. It belongs to one record
 // of the key, which is replaced when a version comes or goes.
 type kidIndex struct {
-	key   *state.Key
+	key   *stored.Key
 	byKID map[string]uint32 // kid → number
 }
 
 // numberOf finds a version by its kid: a key may have ten thousand.
-func (i *issuerView) numberOf(v *replica.View, k *state.Key, kid string) (uint32, bool) {
+func (i *issuerView) numberOf(v *replica.View, k *stored.Key, kid string) (uint32, bool) {
 	if found, ok := i.kids.Load(k.Name); ok && found.(*kidIndex).key == k {
 		number, ok := found.(*kidIndex).byKID[kid]
 		return number, ok
 	}
 	index := &kidIndex{key: k, byKID: map[string]uint32{}}
-	v.EachVersion(k, func(version *state.KeyVersion) { index.byKID[version.KID] = version.Number })
+	v.EachVersion(k, func(version *stored.KeyVersion) { index.byKID[version.KID] = version.Number })
 	i.kids.Store(k.Name, index)
 	number, ok := index.byKID[kid]
 	return number, ok

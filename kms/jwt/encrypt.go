@@ -9,7 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -63,9 +63,9 @@ type sealer struct {
 	s       *Service
 	c       *node.Call
 	to      *recipient
-	jwk     *jose.JWK         // nil: version encrypts
-	use     *keyring.Use      // of version
-	version *state.KeyVersion // of a transit key; nil of a recipient
+	jwk     *jose.JWK          // nil: version encrypts
+	use     *keyring.Use       // of version
+	version *stored.KeyVersion // of a transit key; nil of a recipient
 }
 
 // newSealer finds the key, and records which it is. A transit key encrypts with its

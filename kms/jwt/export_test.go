@@ -7,7 +7,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Internals for the tests that run on a whole node.
@@ -22,14 +23,14 @@ var SignedBy = (*issuerView).signedBy
 var Spend = (*Service).spend
 
 // OverrideFirstVersion gives c a view in which the issuer has its first version alone, in state s.
-func OverrideFirstVersion(c *node.Call, i *issuerView, s state.VersionState) {
+func OverrideFirstVersion(c *node.Call, i *issuerView, s stored.VersionState) {
 	v := *i.versions[0]
 	v.State = s
-	if s == state.Destroyed {
+	if s == stored.Destroyed {
 		v.Sealed = nil
 	}
 	mine := *i
-	mine.versions, mine.byKID, mine.signer = []*state.KeyVersion{&v}, map[string]*state.KeyVersion{v.KID: &v}, nil
+	mine.versions, mine.byKID, mine.signer = []*stored.KeyVersion{&v}, map[string]*stored.KeyVersion{v.KID: &v}, nil
 	if s.Produces() {
 		mine.signer = &v
 	}
@@ -45,7 +46,7 @@ func OverrideFirstVersion(c *node.Call, i *issuerView, s state.VersionState) {
 
 // SignPayload signs any payload with the key of the issuer acme.
 func (s *Service) SignPayload(c *node.Call, payload []byte) (token string, err error) {
-	err = s.useIssuer(c, node.Verb{Operation: "jwt/sign", Need: policy.Update, Action: pass.Sign}, "acme", func(_ *gate.Admission, i *issuerView, u *keyring.Use) error {
+	err = s.useIssuer(c, node.Operation{Name: "jwt/sign", Need: policy.Update, Action: pass.Sign}, "acme", func(_ *gate.Admission, i *issuerView, u *keyring.Use) error {
 		p, err := i.profile("access")
 		if err != nil {
 			return err
@@ -62,10 +63,10 @@ func (s *Service) SignPayload(c *node.Call, payload []byte) (token string, err e
 	return token, err
 }
 
-func (i *issuerView) Signer() *state.KeyVersion { return i.signer }
+func (i *issuerView) Signer() *stored.KeyVersion { return i.signer }
 
-func (i *issuerView) EntryOfJTI(jti string) state.IssuedID { return i.issued.Token(jti) }
+func (i *issuerView) EntryOfJTI(jti string) issued.ID { return i.issued.Token(jti) }
 
-func (i *issuerView) SetOnlyVersion(v *state.KeyVersion) {
-	i.byKID = map[string]*state.KeyVersion{v.KID: v}
+func (i *issuerView) SetOnlyVersion(v *stored.KeyVersion) {
+	i.byKID = map[string]*stored.KeyVersion{v.KID: v}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -37,7 +37,7 @@ func checkKID(kid string) error {
 
 // issuerVersion makes version at of an issuer's key: of i, or a new one of size
 // bytes if i is nil. Of an imported one it returns the size that it has.
-func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, typ state.KeyType, alg jose.Alg, size int, i *wire.IssuerImport) (*state.KeyVersion, int, error) {
+func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, typ stored.KeyType, alg jose.Alg, size int, i *wire.IssuerImport) (*stored.KeyVersion, int, error) {
 	if i == nil {
 		v, err := s.transit.Generate(ctx, a, at.Mount, at.Name, at.Number, typ, size)
 		return v, size, err

@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Form is what a client sends to the endpoints of RFC 7662 and RFC 7009.
@@ -51,7 +52,7 @@ const AudienceMetadata = "introspect_audience"
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, and f.Err.
 func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error) {
 	answer := []byte(`{"active":false}`)
-	err := s.useIssuer(c, node.Verb{Operation: "jwt/introspect", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
+	err := s.useIssuer(c, node.Operation{Name: "jwt/introspect", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
 		if err := f.check(); err != nil {
 			return err
 		}
@@ -151,10 +152,10 @@ func introspection(claims *jose.Claims) []byte {
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, f.Err, errs.WrongClient,
 // errs.Unsupported for an encrypted one that cannot be decrypted here; those of a write.
 func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer string, f Form) error {
-	v := node.Verb{Operation: "jwt/revocation", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decrypts(c, issuer) }}
+	v := node.Operation{Name: "jwt/revocation", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decrypts(c, issuer) }}
 	var i *issuerView
 	var missing error
-	v.Find = func() string {
+	v.FindKey = func() string {
 		if i, missing = findIssuer(c.View, issuer); missing != nil || i.key == nil {
 			return ""
 		}
@@ -183,7 +184,7 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 			err = notOfAnotherIssuer(c, i, t.claims)
 		}
 		// Without a kid it may be accepted under another import of the same secret.
-		if err != nil || t == nil || t.version.State == state.Compromised && t.token.Header.KID != "" {
+		if err != nil || t == nil || t.version.State == stored.Compromised && t.token.Header.KID != "" {
 			return nil, err // invalid for ever, which is a success (RFC 7009, section 2.2)
 		}
 		a.Record.JTI, a.Record.KeyVersion = t.jti(), t.number()

@@ -9,20 +9,22 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // issuerView is one revision of an issuer with all that requests look up in it,
 // found once. It is immutable but for what it makes when it is first asked.
 type issuerView struct {
-	*state.Issuer
-	key      *state.Key
-	signer   *state.KeyVersion            // the version that signs; nil while none is active
-	versions []*state.KeyVersion          // those on record, in order
-	byKID    map[string]*state.KeyVersion // kid → version, those that are given up too
-	imported []*state.KeyVersion          // those whose keys were made elsewhere, the latest first
-	pending  *state.KeyVersion            // the version that is published and waits; nil: none
-	profiles map[string]*profileView      // name → profile
-	issued   state.IssuedKey              // of what is remembered about its tokens
+	*stored.Issuer
+	key      *stored.Key
+	signer   *stored.KeyVersion            // the version that signs; nil while none is active
+	versions []*stored.KeyVersion          // those on record, in order
+	byKID    map[string]*stored.KeyVersion // kid → version, those that are given up too
+	imported []*stored.KeyVersion          // those whose keys were made elsewhere, the latest first
+	pending  *stored.KeyVersion            // the version that is published and waits; nil: none
+	profiles map[string]*profileView       // name → profile
+	issued   issued.Key                    // of what is remembered about its tokens
 
 	documents  func() *documents            // made at the first call
 	decrypting func() ([]decrypting, error) // made at the first call
@@ -31,7 +33,7 @@ type issuerView struct {
 
 // profileView is a profile as its issuer's revision has it.
 type profileView struct {
-	*state.Profile
+	*stored.Profile
 	rules func() (*jose.Rules, error) // compiled at the first call
 	ready func() (*minting, error)    // made at the first call
 }
@@ -85,7 +87,7 @@ func findIssuer(v *replica.View, name string) (*issuerView, error) {
 }
 
 // viewOf is the view of i, which is a record of v and may be deleted.
-func viewOf(v *replica.View, i *state.Issuer) *issuerView {
+func viewOf(v *replica.View, i *stored.Issuer) *issuerView {
 	cache, ok := v.IssuerCache.(*issuerCache)
 	if !ok {
 		return newIssuerView(v.State, i)
@@ -98,12 +100,12 @@ func viewOf(v *replica.View, i *state.Issuer) *issuerView {
 	return made
 }
 
-func newIssuerView(st *state.State, i *state.Issuer) *issuerView {
-	out := &issuerView{Issuer: i, byKID: map[string]*state.KeyVersion{}, profiles: map[string]*profileView{}, issued: st.IssuedKey(i), kids: &sync.Map{}}
+func newIssuerView(st *state.State, i *stored.Issuer) *issuerView {
+	out := &issuerView{Issuer: i, byKID: map[string]*stored.KeyVersion{}, profiles: map[string]*profileView{}, issued: st.IssuedKey(i), kids: &sync.Map{}}
 	if out.key = st.Key(i.Mount, i.Name); out.key != nil {
-		st.EachVersion(out.key, func(v *state.KeyVersion) {
+		st.EachVersion(out.key, func(v *stored.KeyVersion) {
 			out.versions, out.byKID[v.KID] = append(out.versions, v), v
-			if v.State == state.Pending {
+			if v.State == stored.Pending {
 				out.pending = v
 			}
 			if v.Imported {
@@ -115,7 +117,7 @@ func newIssuerView(st *state.State, i *state.Issuer) *issuerView {
 			out.signer = v
 		}
 	}
-	st.Profiles(i.Name, func(p *state.Profile) {
+	st.Profiles(i.Name, func(p *stored.Profile) {
 		view := &profileView{Profile: p, rules: sync.OnceValues(func() (*jose.Rules, error) { return compileProfile(p.Definition) })}
 		view.ready = sync.OnceValues(func() (*minting, error) { return newMinting(out, view) })
 		out.profiles[p.Name] = view
@@ -129,7 +131,7 @@ func newIssuerView(st *state.State, i *state.Issuer) *issuerView {
 // now. The tokens of a former signer may have any exp.
 func (i *issuerView) longestLife() int64 {
 	for _, v := range i.versions {
-		if v.Imported && v.State != state.Compromised && v.State != state.Destroyed {
+		if v.Imported && v.State != stored.Compromised && v.State != stored.Destroyed {
 			return state.MaxCutOff
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // issuerState is the view of a state with one issuer, and what applies a command to
@@ -30,13 +31,13 @@ func issuerState(t *testing.T, age int64) (*replica.View, func(state.Command)) {
 		st = next
 	}
 	do(&state.Genesis{
-		Cluster: state.Cluster{ID: "c", TokenKey: random.Bytes(32), AuditKey: random.Bytes(32)},
-		Mount:   state.Mount{UUID: "m", Path: "transit/", Type: "transit"}, Default: state.Policy{Name: "default"},
-		Root: state.Token{Hash: random.Bytes(32), Accessor: "a", Policies: []string{"root"}},
+		Cluster: stored.Cluster{ID: "c", TokenKey: random.Bytes(32), AuditKey: random.Bytes(32)},
+		Mount:   stored.Mount{UUID: "m", Path: "transit/", Type: "transit"}, Default: stored.Policy{Name: "default"},
+		Root: stored.Token{Hash: random.Bytes(32), Accessor: "a", Policies: []string{"root"}},
 	})
 	do(&state.CreateIssuer{
-		Issuer:  state.Issuer{Name: "acme", UUID: "u", Mount: "m", URL: "https://acme.example", Alg: "HS256", MaxAge: age, Lead: 2 * age},
-		Key:     state.Key{Mount: "m", Name: "acme", Type: state.HMAC, Issuer: "acme"},
+		Issuer:  stored.Issuer{Name: "acme", UUID: "u", Mount: "m", URL: "https://acme.example", Alg: "HS256", MaxAge: age, Lead: 2 * age},
+		Key:     stored.Key{Mount: "m", Name: "acme", Type: stored.HMAC, Issuer: "acme"},
 		Version: hmacVersion(1),
 	})
 	out := &replica.View{State: st, IssuerCache: &issuerCache{}}
@@ -46,8 +47,8 @@ func issuerState(t *testing.T, age int64) (*replica.View, func(state.Command)) {
 	}
 }
 
-func hmacVersion(n uint32) state.KeyVersion {
-	return state.KeyVersion{Mount: "m", Name: "acme", Number: n, Type: state.HMAC, State: state.Active, KID: fmt.Sprint("k", n)}
+func hmacVersion(n uint32) stored.KeyVersion {
+	return stored.KeyVersion{Mount: "m", Name: "acme", Number: n, Type: stored.HMAC, State: stored.Active, KID: fmt.Sprint("k", n)}
 }
 
 // A view of an issuer lives as long as its record, and no longer.
@@ -60,7 +61,7 @@ func TestViewsOfIssuersFollowTheirRecords(t *testing.T) {
 	if again, _ := findIssuer(v, "acme"); again != first {
 		t.Error("found anew within one revision")
 	}
-	do(&state.PutPolicy{Policy: state.Policy{Name: "p", Text: "t"}})
+	do(&state.PutPolicy{Policy: stored.Policy{Name: "p", Text: "t"}})
 	if again, _ := findIssuer(v, "acme"); again != first {
 		t.Error("a policy makes another issuer")
 	}
@@ -77,7 +78,7 @@ func TestViewsOfIssuersFollowTheirRecords(t *testing.T) {
 	if i, _ := findIssuer((&replica.View{State: v.State, IssuerCache: before.IssuerCache}), "acme"); i.Revision != next.Revision || i.pending == nil {
 		t.Error("a later state sees an earlier record")
 	}
-	do(&state.PutProfile{Profile: state.Profile{Issuer: "acme", Name: "p", Definition: []byte(`{"ttl":60}`)}})
+	do(&state.PutProfile{Profile: stored.Profile{Issuer: "acme", Name: "p", Definition: []byte(`{"ttl":60}`)}})
 	if i, _ := findIssuer(v, "acme"); i.profiles["p"] == nil || next.profiles["p"] != nil {
 		t.Error("profiles are not those of the revision")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -23,7 +24,7 @@ const (
 
 // writtenIssuer describes an issuer as a write of this request left it.
 func writtenIssuer(c *node.Call, name string, result any) (wire.IssuerData, error) {
-	i, ok := result.(*state.Issuer)
+	i, ok := result.(*stored.Issuer)
 	if !ok {
 		if i = c.View.Issuer(name); i == nil {
 			return wire.IssuerData{}, errs.IssuerNotFound
@@ -56,7 +57,7 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 	}
 	defer unlock()
 	old := c.View.Issuer(name)
-	v := node.Verb{Operation: operation, Need: policy.Update}
+	v := node.Operation{Name: operation, Need: policy.Update}
 	if old == nil {
 		v.Action, v.Key = transit.VersionAction(req.Import), mount+"/"+name
 	}
@@ -136,12 +137,12 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 		return nil, err
 	}
 	return &state.CreateIssuer{
-		Issuer: state.Issuer{
+		Issuer: stored.Issuer{
 			Name: name, UUID: random.UUID(), Mount: mount, URL: r.Issuer.Value, Alg: string(alg), JWKSURI: set.jwksURI,
 			MaxAge: set.maxAge, Leeway: set.leeway, Lead: set.lead, Period: set.period,
 			DeletionAllowed: r.DeletionAllowed.Value,
 		},
-		Key:     state.Key{Mount: mount, Name: name, Type: typ, Issuer: name, KeySize: uint32(size), Imported: v.Imported, ImportRotation: true},
+		Key:     stored.Key{Mount: mount, Name: name, Type: typ, Issuer: name, KeySize: uint32(size), Imported: v.Imported, ImportRotation: true},
 		Version: *v,
 	}, nil
 }
@@ -159,7 +160,7 @@ func (s *settings) note(a *gate.Admission) {
 
 // changeIssuer makes the command that changes what r says of an issuer, or nil when
 // nothing would change.
-func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *state.Issuer, a *gate.Admission) (state.Command, error) {
+func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *stored.Issuer, a *gate.Admission) (state.Command, error) {
 	if old.Deleted != 0 {
 		return nil, deletedIssuer(c.View, old)
 	}
@@ -210,7 +211,7 @@ func differs[T comparable](old, now T) *T {
 // ReadIssuer describes an issuer. It needs read. Error: errs.NotFound.
 func (s *Service) ReadIssuer(c *node.Call, name string) (wire.IssuerData, error) {
 	var out wire.IssuerData
-	err := s.node.Read(c, node.Verb{Operation: "jwt/issuers/read", Need: policy.Read}, func(a *gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "jwt/issuers/read", Need: policy.Read}, func(a *gate.Admission) error {
 		a.Record.Key = name
 		i := c.View.Issuer(name)
 		switch {
@@ -229,8 +230,8 @@ func (s *Service) ReadIssuer(c *node.Call, name string) (wire.IssuerData, error)
 // Error: errs.NotFound when there are none.
 func (s *Service) ListIssuers(c *node.Call) ([]string, error) {
 	var names []string
-	err := s.node.Read(c, node.Verb{Operation: "jwt/issuers/list", Need: policy.List}, func(*gate.Admission) error {
-		c.View.Issuers(func(i *state.Issuer) {
+	err := s.node.Read(c, node.Operation{Name: "jwt/issuers/list", Need: policy.List}, func(*gate.Admission) error {
+		c.View.Issuers(func(i *stored.Issuer) {
 			if i.Deleted == 0 {
 				names = append(names, i.Name)
 			}

@@ -12,11 +12,12 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
 // deletedIssuer refuses an issuer that is deleted. Its key has the time of its end.
-func deletedIssuer(v *replica.View, i *state.Issuer) error {
+func deletedIssuer(v *replica.View, i *stored.Issuer) error {
 	after := "its grace period"
 	if k := v.Key(i.Mount, i.Name); k != nil {
 		after = clock.Format(k.DestroyAt)
@@ -36,7 +37,7 @@ func (s *Service) DeleteIssuer(ctx context.Context, c *node.Call, name string, g
 		need |= policy.Sudo
 	}
 	mount := ""
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "jwt/issuers/delete", Need: need}, func(a *gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/issuers/delete", Need: need}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
 		wait, err := transit.DeletionGrace(c, a, transit.KeyRef{Mount: issuerMount}, grace, transit.DefaultGrace)
 		if err != nil {
@@ -66,7 +67,7 @@ func (s *Service) DeleteIssuer(ctx context.Context, c *node.Call, name string, g
 // UndeleteIssuer puts a deleted issuer back to use, with its key and profiles. It
 // needs update. Errors: errs.IssuerNotFound, errs.BadRequest when it is not deleted.
 func (s *Service) UndeleteIssuer(ctx context.Context, c *node.Call, name string) (wire.IssuerData, error) {
-	result, err := s.node.Write(ctx, c, node.Verb{Operation: "jwt/issuers/undelete", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+	result, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/issuers/undelete", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
 		i := c.View.Issuer(name)
 		switch {
@@ -88,8 +89,8 @@ func (s *Service) UndeleteIssuer(ctx context.Context, c *node.Call, name string)
 // there are none.
 func (s *Service) DeletedIssuers(c *node.Call) (wire.DeletedIssuers, error) {
 	out := wire.DeletedIssuers{KeyInfo: map[string]wire.DeletedKey{}}
-	err := s.node.Read(c, node.Verb{Operation: "jwt/issuers/list", Need: policy.List}, func(*gate.Admission) error {
-		c.View.Issuers(func(i *state.Issuer) {
+	err := s.node.Read(c, node.Operation{Name: "jwt/issuers/list", Need: policy.List}, func(*gate.Admission) error {
+		c.View.Issuers(func(i *stored.Issuer) {
 			if i.Deleted != 0 {
 				out.Keys = append(out.Keys, i.Name)
 				out.KeyInfo[i.Name] = wire.DeletedKey{DeletionTime: timeOf(i.Deleted), DestroyTime: timeOf(viewOf(c.View, i).key.DestroyAt)}

@@ -5,7 +5,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // maySeeIssuer reports whether the caller may see the present settings of the issuer at the
@@ -23,16 +23,16 @@ func asCreated(r *wire.IssuerRequest, present wire.IssuerData, created int64) (w
 		return wire.IssuerData{}, errs.Errorf(errs.IdempotencySpent, "this request was carried out before; to see the present issuer %s needs read", present.Name)
 	}
 	out := &issuerView{
-		Issuer: &state.Issuer{
+		Issuer: &stored.Issuer{
 			Name: present.Name, URL: present.Issuer, Alg: present.Alg, Created: created, Revision: 1,
 			JWKSURI: set.jwksURI, MaxAge: set.maxAge, Leeway: set.leeway, Lead: set.lead, Period: set.period,
 			DeletionAllowed: r.DeletionAllowed.Value,
 		},
-		key: &state.Key{Type: state.KeyType(present.KeyType)},
+		key: &stored.Key{Type: stored.KeyType(present.KeyType)},
 	}
 	if len(present.Versions) > 0 && present.Versions[0].CreationTime.Equal(present.CreationTime) { // the first version is still on record
 		v := present.Versions[0]
-		out.versions = []*state.KeyVersion{{Number: uint32(v.Version), KID: v.KID, Imported: v.Imported, State: state.Active, Created: created, Activated: created}}
+		out.versions = []*stored.KeyVersion{{Number: uint32(v.Version), KID: v.KID, Imported: v.Imported, State: stored.Active, Created: created, Activated: created}}
 		out.signer, out.key.Latest = out.versions[0], uint32(v.Version)
 	}
 	return describeIssuer(out), nil

@@ -9,6 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -18,7 +19,7 @@ import (
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, errs.BadTransition.
 func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string, req wire.VersionStateRequest) (wire.IssuerData, error) {
-	result, err := s.node.Write(ctx, c, node.Verb{Operation: "jwt/issuers/state", Need: transit.StateCapability(&req)}, func(a *gate.Admission) (state.Command, error) {
+	result, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/issuers/state", Need: transit.StateCapability(&req)}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
 		if err := transit.CheckStateRequest(&req, a); err != nil {
 			return nil, err
@@ -39,7 +40,7 @@ func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string,
 	}
 	s.transit.EvictGone()
 	s.node.WakeScheduler()
-	if req.State.Value == string(state.Active) && !c.Replayed {
+	if req.State.Value == string(stored.Active) && !c.Replayed {
 		c.Warnings = append(c.Warnings, fmt.Sprintf(
 			"whoever fetched the JWKS while the version was suspended does not know it until jwks_max_age is over, %d s; to rotate instead breaks nobody", c.View.Issuer(name).MaxAge))
 	}
@@ -47,7 +48,7 @@ func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string,
 }
 
 // requestedVersion is the version that the request is about.
-func requestedVersion(r *wire.VersionStateRequest, iv *issuerView) (*state.KeyVersion, error) {
+func requestedVersion(r *wire.VersionStateRequest, iv *issuerView) (*stored.KeyVersion, error) {
 	switch {
 	case r.KID.Value != "" && r.Version.Value != 0:
 		return nil, errs.Errorf(errs.BadRequest, "send one of 'kid' and 'version', not both")

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // minting is a profile made ready to issue tokens under the version that signs,
@@ -36,19 +36,19 @@ func newMinting(i *issuerView, p *profileView) (*minting, error) {
 }
 
 // signatureSize is how many bytes the signatures of a key have.
-func signatureSize(alg jose.Alg, t state.KeyType) int {
+func signatureSize(alg jose.Alg, t stored.KeyType) int {
 	switch t {
-	case state.ECDSAP256, state.Ed25519:
+	case stored.ECDSAP256, stored.Ed25519:
 		return 64
-	case state.ECDSAP384:
+	case stored.ECDSAP384:
 		return 96
-	case state.ECDSAP521:
+	case stored.ECDSAP521:
 		return 132
-	case state.RSA2048:
+	case stored.RSA2048:
 		return 256
-	case state.RSA3072:
+	case stored.RSA3072:
 		return 384
-	case state.RSA4096:
+	case stored.RSA4096:
 		return 512
 	}
 	return alg.Hash().Size() // an HMAC

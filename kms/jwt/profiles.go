@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -47,7 +48,7 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 	if (old == nil || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
 		need = policy.Create
 	}
-	_, err = s.node.Write(ctx, c, node.Verb{Operation: operation, Need: need}, func(a *gate.Admission) (state.Command, error) {
+	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: need}, func(a *gate.Admission) (state.Command, error) {
 		noteProfile(a, issuer, name)
 		i, err := findIssuer(c.View, issuer)
 		if err != nil {
@@ -82,7 +83,7 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 
 // repeatedProfile answers a repeated write with the definition that it stored at the time written.
 // The present one may be somebody else's, which the caller has no right to read.
-func repeatedProfile(present *state.Profile, definition []byte, written int64) (wire.ProfileData, error) {
+func repeatedProfile(present *stored.Profile, definition []byte, written int64) (wire.ProfileData, error) {
 	p, err := newProfile(definition, func(*jose.Encrypt) error { return nil }) // checked the first time
 	if err != nil {
 		return wire.ProfileData{}, err
@@ -98,7 +99,7 @@ func noteProfile(a *gate.Admission, issuer, name string) {
 
 // newProfile checks a definition and makes the record of it. checkEncrypt checks the
 // key that it encrypts with.
-func newProfile(definition []byte, checkEncrypt func(*jose.Encrypt) error) (*state.Profile, error) {
+func newProfile(definition []byte, checkEncrypt func(*jose.Encrypt) error) (*stored.Profile, error) {
 	p, err := jose.ParseProfile(definition)
 	if err != nil {
 		return nil, badProfile(err)
@@ -120,7 +121,7 @@ func newProfile(definition []byte, checkEncrypt func(*jose.Encrypt) error) (*sta
 	if len(canonical) > maxProfile {
 		return nil, errs.Errorf(errs.BadRequest, "the profile has %d bytes; at most %d are kept", len(canonical), maxProfile)
 	}
-	return &state.Profile{Definition: canonical, MaxTTL: p.MaxTTL, MaxNBF: p.MaxNBF}, nil
+	return &stored.Profile{Definition: canonical, MaxTTL: p.MaxTTL, MaxNBF: p.MaxNBF}, nil
 }
 
 // badProfile gives an error of a profile's rules the sentinel it has here.
@@ -175,8 +176,8 @@ func checkTransitKey(c *node.Call, mount string, e *jose.Encrypt) error {
 // ReadProfile describes a profile. It needs read. Error: errs.NotFound, also when
 // the issuer is not there or deleted.
 func (s *Service) ReadProfile(c *node.Call, issuer, name string) (wire.ProfileData, error) {
-	var out *state.Profile
-	err := s.node.Read(c, node.Verb{Operation: "jwt/profiles/read", Need: policy.Read}, func(a *gate.Admission) error {
+	var out *stored.Profile
+	err := s.node.Read(c, node.Operation{Name: "jwt/profiles/read", Need: policy.Read}, func(a *gate.Admission) error {
 		noteProfile(a, issuer, name)
 		i, p := c.View.Issuer(issuer), c.View.Profile(issuer, name)
 		if i == nil || i.Deleted != 0 || p == nil {
@@ -195,12 +196,12 @@ func (s *Service) ReadProfile(c *node.Call, issuer, name string) (wire.ProfileDa
 // Error: errs.NotFound when there are none, or no such issuer.
 func (s *Service) ListProfiles(c *node.Call, issuer string) ([]string, error) {
 	var names []string
-	err := s.node.Read(c, node.Verb{Operation: "jwt/profiles/list", Need: policy.List}, func(a *gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "jwt/profiles/list", Need: policy.List}, func(a *gate.Admission) error {
 		a.Record.Key = issuer
 		if i := c.View.Issuer(issuer); i == nil || i.Deleted != 0 {
 			return errs.NotFound
 		}
-		c.View.Profiles(issuer, func(p *state.Profile) { names = append(names, p.Name) })
+		c.View.Profiles(issuer, func(p *stored.Profile) { names = append(names, p.Name) })
 		if names == nil {
 			return errs.NotFound
 		}
@@ -212,7 +213,7 @@ func (s *Service) ListProfiles(c *node.Call, issuer string) ([]string, error) {
 // DeleteProfile removes a profile; one that does not exist is no error. Tokens of
 // it stay valid. It needs delete. Errors: errs.IssuerNotFound, errs.KeyDeleted.
 func (s *Service) DeleteProfile(ctx context.Context, c *node.Call, issuer, name string) error {
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "jwt/profiles/delete", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/profiles/delete", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		noteProfile(a, issuer, name)
 		if _, err := findIssuer(c.View, issuer); err != nil {
 			return nil, err

@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/jwt"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // revokedByClient revokes a token of acme as its client does.
@@ -26,17 +26,17 @@ func TestAClientRevokesUnderASuspendedKey(t *testing.T) {
 	token := n.MustIssue("acme", "user:1")
 	v, _ := jwt.FindIssuer(n.RootCall("x").View, "acme")
 	kid := v.Signer().KID
-	set := func(s state.VersionState) {
+	set := func(s stored.VersionState) {
 		t.Helper()
 		if _, err := n.JWT.SetIssuerState(t.Context(), n.RootCall("jwt/issuers/acme/state"), "acme", wire.VersionStateRequest{KID: wire.StringOf(kid), State: wire.StringOf(string(s))}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	set(state.Suspended)
+	set(stored.Suspended)
 	if err := revokedByClient(n, token); err != nil {
 		t.Fatal(err)
 	}
-	set(state.Active)
+	set(stored.Active)
 	if r := reason(n, "acme", token); r != "revoked" {
 		t.Fatalf("a token that its client revoked under a suspended key is %q afterwards", r)
 	}

@@ -18,6 +18,9 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // JWTRevocation names what to revoke: one of Token, JTI, Subject and ClientID.
@@ -50,7 +53,7 @@ type RevokedJWT struct {
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest; those of a write.
 func (s *Service) RevokeJWT(ctx context.Context, c *node.Call, issuer string, items []JWTRevocation, batch bool) ([]RevokedJWT, error) {
-	v := node.Verb{Operation: "jwt/revoke", Need: policy.Update, Action: pass.Verify, Find: func() string {
+	v := node.Operation{Name: "jwt/revoke", Need: policy.Update, Action: pass.Verify, FindKey: func() string {
 		if i, err := findIssuer(c.View, issuer); err == nil && i.key != nil {
 			return i.key.ID()
 		}
@@ -85,7 +88,7 @@ type revoker struct {
 
 // revocation is one item, found.
 type revocation struct {
-	id    state.IssuedID
+	id    issued.ID
 	entry state.Revocation // without an id where there is nothing to revoke
 	exp   int64            // of what is revoked, seconds since 1970; 0 where that is not known
 	out   RevokedJWT
@@ -265,7 +268,7 @@ func notOfAnotherIssuer(c *node.Call, i *issuerView, claims *jose.Claims) error 
 // of the version and of the token since; nil for any other. Without u the signature
 // is taken for right.
 func (i *issuerView) signedBy(u *keyring.Use, text string) (*checkedToken, error) {
-	t, reason, err := i.signed(u, text, func(v *state.KeyVersion) bool { return v.State != state.Destroyed })
+	t, reason, err := i.signed(u, text, func(v *stored.KeyVersion) bool { return v.State != stored.Destroyed })
 	if err != nil || reason != jose.ReasonNone {
 		return nil, err
 	}
@@ -305,7 +308,7 @@ func (r *revoker) answer() []RevokedJWT {
 			out[n].Expired = true
 			continue
 		}
-		out[n].IssuedBefore = r.c.View.CutOff(f.id)
+		out[n].IssuedBefore = r.c.View.RevokedBefore(f.id)
 		until := r.c.View.KeptUntil(f.id)
 		if until == 0 { // told again, and refused or over since
 			out[n] = RevokedJWT{Err: errs.Errorf(errs.BadRequest, "nothing is recorded under this; ask again under another idempotency key")}
@@ -324,7 +327,7 @@ func warnOfClients(c *node.Call, ids []string) {
 	var missing []string
 	for _, id := range ids {
 		if !strings.Contains(id, ":") && c.View.Application(id) == nil && c.Caller.Allow("identity/applications/"+id, policy.Read) {
-			missing = append(missing, state.Quote(id))
+			missing = append(missing, stateerr.Quote(id))
 		}
 	}
 	errs.WarnMissing(&c.Warnings, "application", missing, "is revoked all the same, if it was ever the client_id of a token")

@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func revoke(n *kmstest.Node, issuer string, items ...jwt.JWTRevocation) ([]jwt.RevokedJWT, error) {
@@ -310,13 +311,13 @@ func TestTokensOfASuspendedVersionAreRevoked(t *testing.T) {
 	token := n.MustIssue("acme", "user:1")
 	v, _ := jwt.FindIssuer(n.RootCall("x").View, "acme")
 	suspended := *v.Signer()
-	suspended.State = state.Suspended
+	suspended.State = stored.Suspended
 	view := *v
 	view.SetOnlyVersion(&suspended)
 	if got, err := jwt.SignedBy(&view, nil, token); err != nil || got == nil {
 		t.Fatal("a token of a suspended version is none of the issuer's", err)
 	}
-	suspended.State = state.Destroyed
+	suspended.State = stored.Destroyed
 	if got, _ := jwt.SignedBy(&view, nil, token); got != nil {
 		t.Fatal("a token of a destroyed version is one of the issuer's")
 	}
@@ -343,7 +344,7 @@ func TestIntrospectionOfTokens(t *testing.T) {
 	}
 	// An application that sees the tokens of its own audiences alone.
 	for list, want := range map[string]bool{"api://orders": true, "api://a api://orders": true, "api://a": false, "": false} {
-		app := &state.PutApplication{Application: state.Application{Name: "rs", Metadata: map[string]string{jwt.AudienceMetadata: list}}}
+		app := &state.PutApplication{Application: stored.Application{Name: "rs", Metadata: map[string]string{jwt.AudienceMetadata: list}}}
 		if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), app); err != nil {
 			t.Fatal(err)
 		}
@@ -387,12 +388,12 @@ func TestRevocationByAClient(t *testing.T) {
 	}
 	call := func(application, rules string) *node.Call {
 		c := n.RootCall("jwt/revocation/acme")
-		if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.PutPolicy{Policy: state.Policy{Name: "client", Text: rules}}); err != nil {
+		if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.PutPolicy{Policy: stored.Policy{Name: "client", Text: rules}}); err != nil {
 			t.Fatal(err)
 		}
 		n.Core.Refresh(c)
 		c.Caller = policy.Caller{Application: application, Policies: []string{"client"}, ACL: access.PoliciesACL(c.View, []string{"client"})}
-		c.SetLogin(c.Login, &state.Token{}, c.Caller)
+		c.SetLogin(c.Login, &stored.Token{}, c.Caller)
 		return c
 	}
 	const may, mayAll = `path "jwt/revocation/acme" { capabilities = ["update"] }`, `path "jwt/rev*" { capabilities = ["update"] }`

@@ -15,11 +15,13 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
 // entryOf is the id under which something is remembered about a token: by its jti,
 // or by what it says where it has none, as a token of an imported key may.
-func (i *issuerView) entryOf(claims *jose.Claims) state.IssuedID {
+func (i *issuerView) entryOf(claims *jose.Claims) issued.ID {
 	if claims.JTI != "" {
 		return i.issued.Token(claims.JTI)
 	}
@@ -35,7 +37,7 @@ func (s *Service) revoked(c *node.Call, i *issuerView, claims *jose.Claims) jose
 			return jose.ReasonRevoked // for as long as it is blocked
 		}
 	}
-	found := i.remembered(c.View, &state.IssuedClaims{
+	found := i.remembered(c.View, &issued.Claims{
 		JTI: claims.JTI, Payload: claims.Raw, Subject: claims.Subject, Application: claims.ClientID,
 	})
 	switch {
@@ -43,7 +45,7 @@ func (s *Service) revoked(c *node.Call, i *issuerView, claims *jose.Claims) jose
 		return jose.ReasonRevoked
 	case found.Spent: // good for one use, which was made, whoever asks now
 		return jose.ReasonReplayed
-	case issuedBefore(claims, found.CutOff):
+	case issuedBefore(claims, found.RevokedBefore):
 		return jose.ReasonRevoked
 	}
 	return jose.ReasonNone
@@ -55,10 +57,10 @@ func issuedBefore(claims *jose.Claims, cutOff int64) bool {
 }
 
 // remembered looks up the revocations that concern a token of the issuer.
-func (i *issuerView) remembered(v *replica.View, claims *state.IssuedClaims) state.Remembered {
-	found := v.Remembered(&i.issued, claims)
+func (i *issuerView) remembered(v *replica.View, claims *issued.Claims) issued.Status {
+	found := v.RevocationStatus(&i.issued, claims)
 	if len(i.imported) != 0 { // its tokens may be older than the issuer
-		found.CutOff = max(found.CutOff, v.ApplicationDeleted(claims.Application))
+		found.RevokedBefore = max(found.RevokedBefore, v.ApplicationDeleted(claims.Application))
 	}
 	return found
 }
@@ -66,7 +68,7 @@ func (i *issuerView) remembered(v *replica.View, claims *state.IssuedClaims) sta
 // cutOff is when tokens for a subject and an application have to be issued at the
 // earliest, in seconds since 1970; 0 for no matter when.
 func (i *issuerView) cutOff(v *replica.View, subject, clientID string) int64 {
-	return i.remembered(v, &state.IssuedClaims{Subject: subject, Application: clientID}).CutOff
+	return i.remembered(v, &issued.Claims{Subject: subject, Application: clientID}).RevokedBefore
 }
 
 // dateNow is the date of a token that is issued now, in nanoseconds since 1970: never
@@ -132,11 +134,11 @@ func (s *Service) spend(c *node.Call, i *issuerView, t *checkedToken) (jose.Reas
 	}})
 	reason := jose.ReasonNone
 	switch {
-	case errors.Is(err, state.ErrIssuedSpent):
+	case errors.Is(err, stateerr.ErrIssuedSpent):
 		reason, err = jose.ReasonReplayed, nil
-	case errors.Is(err, state.ErrIssuedRevoked):
+	case errors.Is(err, stateerr.ErrIssuedRevoked):
 		reason, err = jose.ReasonRevoked, nil // since the view was taken
-	case errors.Is(err, state.ErrIssuedOver):
+	case errors.Is(err, stateerr.ErrIssuedOver):
 		reason, err = jose.ReasonExpired, nil // likewise
 	case err == nil && done.Result != true:
 		err = errs.Errorf(errs.OutcomeUnknown, "the token was used, and whether this was the first use is not known")

@@ -33,7 +33,7 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 		return wire.RotationData{}, err
 	}
 	defer unlock()
-	_, err = s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Update, Action: transit.VersionAction(i), Key: mount + "/" + name}, func(a *gate.Admission) (state.Command, error) {
+	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update, Action: transit.VersionAction(i), Key: mount + "/" + name}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
 		iv, err := findIssuer(c.View, name)
 		switch {
@@ -62,7 +62,7 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 // JWKS too, and erases it. Nothing was signed with it. It needs update. Errors:
 // errs.IssuerNotFound, errs.KeyDeleted, errs.BadTransition when no version is pending.
 func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string) (wire.RotationData, error) {
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "jwt/rotation/cancel", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/rotation/cancel", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
 		iv, err := findIssuer(c.View, name)
 		if err != nil {

@@ -9,14 +9,14 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Rotation describes the schedule of an issuer. It needs read. Errors:
 // errs.IssuerNotFound, errs.KeyDeleted.
 func (s *Service) Rotation(c *node.Call, name string) (wire.RotationData, error) {
 	var out wire.RotationData
-	err := s.node.Read(c, node.Verb{Operation: "jwt/rotation/read", Need: policy.Read}, func(a *gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "jwt/rotation/read", Need: policy.Read}, func(a *gate.Admission) error {
 		a.Record.Key = name
 		iv, err := findIssuer(c.View, name)
 		if err != nil {
@@ -37,7 +37,7 @@ func scheduleOf(v *replica.View, iv *issuerView) wire.RotationData {
 	if p := iv.pending; p != nil {
 		out.PendingVersion, out.ActiveAt = int(p.Number), timeOf(p.ActiveAt)
 	}
-	add := func(at int64, event string, k *state.KeyVersion, expected bool) {
+	add := func(at int64, event string, k *stored.KeyVersion, expected bool) {
 		if at != 0 {
 			out.Timeline = append(out.Timeline, wire.RotationEvent{
 				Time: timeOf(at), Event: event, Version: int(k.Number), KID: k.KID, Expected: expected, Imported: k.Imported,
@@ -45,7 +45,7 @@ func scheduleOf(v *replica.View, iv *issuerView) wire.RotationData {
 		}
 	}
 	for _, k := range iv.versions {
-		if k.State == state.Destroyed {
+		if k.State == stored.Destroyed {
 			continue
 		}
 		add(k.Created, wire.EventPublished, k, false)
@@ -54,7 +54,7 @@ func scheduleOf(v *replica.View, iv *issuerView) wire.RotationData {
 		add(k.Retired, wire.EventRetired, k, false)
 		add(k.Compromised, wire.EventCompromised, k, false)
 		add(k.RemoveAt, wire.EventRemoved, k, true)
-		if k.State == state.Pending {
+		if k.State == stored.Pending {
 			add(k.ActiveAt, wire.EventActive, k, true)
 		}
 	}
@@ -65,7 +65,7 @@ func scheduleOf(v *replica.View, iv *issuerView) wire.RotationData {
 	}
 	if publish, activate := v.NextRotation(iv.Issuer); publish != 0 {
 		out.NextRotation = timeOf(publish)
-		next := &state.KeyVersion{Number: iv.key.Latest + 1}
+		next := &stored.KeyVersion{Number: iv.key.Latest + 1}
 		add(publish, wire.EventPublished, next, true)
 		add(activate, wire.EventActive, next, true)
 	}

@@ -16,7 +16,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -43,25 +44,25 @@ const (
 
 // keyOf is the type and size of the key for an algorithm; asked "" is the default.
 // Errors: errs.BadRequest, errs.UnknownKeyType.
-func keyOf(alg jose.Alg, asked string) (typ state.KeyType, size int, err error) {
+func keyOf(alg jose.Alg, asked string) (typ stored.KeyType, size int, err error) {
 	if !alg.Known() {
 		return "", 0, errs.Errorf(errs.BadRequest, "'alg' is one of %v", jose.Algs())
 	}
 	switch alg.Kty() {
 	case jose.KtyRSA:
-		typ = state.RSA2048
+		typ = stored.RSA2048
 	case jose.KtyOKP:
-		typ = state.Ed25519
+		typ = stored.Ed25519
 	case jose.KtyOct:
-		typ = state.HMAC
+		typ = stored.HMAC
 	default:
-		typ = map[jose.Alg]state.KeyType{jose.ES256: state.ECDSAP256, jose.ES384: state.ECDSAP384, jose.ES512: state.ECDSAP521}[alg]
+		typ = map[jose.Alg]stored.KeyType{jose.ES256: stored.ECDSAP256, jose.ES384: stored.ECDSAP384, jose.ES512: stored.ECDSAP521}[alg]
 	}
 	if asked != "" {
-		typ = state.KeyType(asked)
+		typ = stored.KeyType(asked)
 	}
 	if keyring.CheckAlg(typ, alg) != nil {
-		return "", 0, errs.Errorf(errs.UnknownKeyType, "'key_type' %s does not fit the alg %s; leave it out, or for RSA say rsa-2048, rsa-3072 or rsa-4096", state.Quote(asked), alg)
+		return "", 0, errs.Errorf(errs.UnknownKeyType, "'key_type' %s does not fit the alg %s; leave it out, or for RSA say rsa-2048, rsa-3072 or rsa-4096", stateerr.Quote(asked), alg)
 	}
 	return typ, alg.MinKeySize(), nil // an HMAC key is as long as its hash (RFC 7518, section 3.2)
 }

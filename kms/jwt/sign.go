@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
 // JWTRequest is one token that is asked for.
@@ -48,7 +48,7 @@ type IssuedJWT struct {
 // those of Encrypt too.
 func (s *Service) Sign(c *node.Call, issuer, profile string, reqs []JWTRequest, context map[string]string, batch bool) ([]IssuedJWT, error) {
 	out := make([]IssuedJWT, len(reqs))
-	v := node.Verb{Operation: "jwt/sign", Need: policy.Update, Action: pass.Sign, Further: func() []gate.Right { return encrypts(c, issuer, profile) }}
+	v := node.Operation{Name: "jwt/sign", Need: policy.Update, Action: pass.Sign, Further: func() []gate.Right { return encrypts(c, issuer, profile) }}
 	err := s.useIssuer(c, v, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
 		a.Record.Profile = profile
 		if err := checkJWTBatch(len(reqs), batch); err != nil {
@@ -182,7 +182,7 @@ func notAllowed(err error, req *JWTRequest) error {
 // one with a user or a query may carry a secret.
 func quoteTarget(value string) string {
 	if len(value) > 128 || !strings.Contains(value, "://") || strings.ContainsAny(value, "@?#") || gate.LooksSecret(value) {
-		return state.Quote(value)
+		return stateerr.Quote(value)
 	}
 	return strconv.QuoteToASCII(value)
 }

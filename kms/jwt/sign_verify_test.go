@@ -18,7 +18,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/jwt"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -133,18 +133,18 @@ func TestVersionStatesOfTokens(t *testing.T) {
 		t.Fatal(err)
 	}
 	forged := string(made.Token[:len(made.Token)-4]) + "AAAA"
-	want := map[state.VersionState]struct {
+	want := map[stored.VersionState]struct {
 		signs          bool
 		reason, forged string
 	}{
-		state.Pending:     {false, "unknown_key", "unknown_key"},
-		state.Active:      {true, "", "bad_signature"},
-		state.Suspended:   {false, "unknown_key", "unknown_key"},
-		state.Retired:     {false, "", "bad_signature"},
-		state.Compromised: {false, "key_compromised", "bad_signature"},
-		state.Destroyed:   {false, "unknown_key", "unknown_key"},
+		stored.Pending:     {false, "unknown_key", "unknown_key"},
+		stored.Active:      {true, "", "bad_signature"},
+		stored.Suspended:   {false, "unknown_key", "unknown_key"},
+		stored.Retired:     {false, "", "bad_signature"},
+		stored.Compromised: {false, "key_compromised", "bad_signature"},
+		stored.Destroyed:   {false, "unknown_key", "unknown_key"},
 	}
-	for _, s := range state.VersionStates() {
+	for _, s := range stored.VersionStates() {
 		t.Run(string(s), func(t *testing.T) {
 			as := func(path string) *node.Call { return callWith(n, "acme", path, s) }
 			_, err := n.JWT.Sign(as("jwt/sign/acme/access"), "acme", "access", []jwt.JWTRequest{kmstest.Subject("user:1")}, nil, false)
@@ -163,7 +163,7 @@ func TestVersionStatesOfTokens(t *testing.T) {
 }
 
 // callWith is a call whose view has the first version of an issuer in a state.
-func callWith(n *kmstest.Node, issuer, path string, s state.VersionState) *node.Call {
+func callWith(n *kmstest.Node, issuer, path string, s stored.VersionState) *node.Call {
 	n.T.Helper()
 	c := n.RootCall(path)
 	i, err := jwt.FindIssuer(c.View, issuer)

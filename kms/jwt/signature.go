@@ -3,14 +3,14 @@ package jwt
 import (
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // checkedToken is a token with the verdict. Claims are there only if the signature
 // is right.
 type checkedToken struct {
 	token   *jose.Token
-	version *state.KeyVersion // which the kid names, or which signed a token without one; nil: none that counts
+	version *stored.KeyVersion // which the kid names, or which signed a token without one; nil: none that counts
 	claims  *jose.Claims
 	reason  jose.Reason
 }
@@ -47,7 +47,7 @@ func (t *checkedToken) jti() string {
 // says which of them it was. That confuses nothing. Each of them is a key of this issuer,
 // whose tokens are taken under its kid as well; all have the issuer's one algorithm, which
 // the header has to name; and the kid is part of what is signed, so none can be taken off.
-func (i *issuerView) signed(u *keyring.Use, text string, counts func(*state.KeyVersion) bool) (t checkedToken, reason jose.Reason, err error) {
+func (i *issuerView) signed(u *keyring.Use, text string, counts func(*stored.KeyVersion) bool) (t checkedToken, reason jose.Reason, err error) {
 	if t.token, err = jose.Parse(text); err != nil {
 		return t, jose.ReasonMalformed, nil
 	}
@@ -55,7 +55,7 @@ func (i *issuerView) signed(u *keyring.Use, text string, counts func(*state.KeyV
 	if kid := t.token.Header.KID; kid != "" {
 		candidates = nil
 		if v := i.byKID[kid]; v != nil && counts(v) {
-			t.version, candidates = v, []*state.KeyVersion{v}
+			t.version, candidates = v, []*stored.KeyVersion{v}
 		}
 	}
 	alg, reason := jose.Alg(i.Alg), jose.ReasonUnknownKey

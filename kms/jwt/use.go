@@ -13,10 +13,10 @@ import (
 // useIssuer runs a verb that uses the key of an issuer and changes nothing in the
 // cluster. Policy comes before anything is told of the issuer. do has the key
 // opened for the action of v, once.
-func (s *Service) useIssuer(c *node.Call, v node.Verb, name string, do func(a *gate.Admission, i *issuerView, u *keyring.Use) error) error {
+func (s *Service) useIssuer(c *node.Call, v node.Operation, name string, do func(a *gate.Admission, i *issuerView, u *keyring.Use) error) error {
 	var i *issuerView
 	var missing error
-	v.Find = func() string {
+	v.FindKey = func() string {
 		if i, missing = findIssuer(c.View, name); missing != nil || i.key == nil {
 			return ""
 		}

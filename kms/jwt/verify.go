@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Demand is what is asked of tokens. The zero value asks for one of any type.
@@ -45,7 +45,7 @@ type Verdict struct {
 // too, and then nobody knows whether the token was used.
 func (s *Service) Verify(c *node.Call, issuer string, d Demand, tokens []string, batch bool) ([]Verdict, error) {
 	out := make([]Verdict, len(tokens))
-	err := s.useIssuer(c, node.Verb{Operation: "jwt/verify", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
+	err := s.useIssuer(c, node.Operation{Name: "jwt/verify", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
 		if err := checkJWTBatch(len(tokens), batch); err != nil {
 			return err
 		}
@@ -83,7 +83,7 @@ type verifier struct {
 	issuer *issuerView
 	use    *keyring.Use
 	typs   []string // the token has all of them; nil: any
-	demand jose.Demand
+	demand jose.Requirements
 	once   bool        // an active token is used with that
 	rules  *jose.Rules // of the profile that is demanded; nil of none
 
@@ -94,7 +94,7 @@ type verifier struct {
 // newVerifier checks what is asked for. u is open for pass.Verify. Errors:
 // errs.ProfileNotFound, errs.Unsupported, errs.BadRequest.
 func (s *Service) newVerifier(c *node.Call, i *issuerView, u *keyring.Use, d *Demand) (*verifier, error) {
-	w := &verifier{s: s, c: c, issuer: i, use: u, demand: jose.Demand{
+	w := &verifier{s: s, c: c, issuer: i, use: u, demand: jose.Requirements{
 		Issuer: i.URL, Audience: d.Audience, Scope: d.Scope, MaxAge: int64(d.MaxAge / time.Second), Leeway: i.Leeway, Now: nowSeconds(c),
 	}, once: d.SingleUse, profile: d.Profile}
 	switch {
@@ -145,7 +145,7 @@ func (w *verifier) verifyAnd(text string, more func(t *checkedToken) jose.Reason
 func (w *verifier) signed(text string) (checkedToken, jose.Reason, error) {
 	// A compromised version is looked at to say so. A pending one has signed nothing,
 	// and what a suspended one signed is not told apart from that.
-	t, reason, err := w.issuer.signed(w.use, text, func(v *state.KeyVersion) bool { return v.State.Accepts() || v.State == state.Compromised })
+	t, reason, err := w.issuer.signed(w.use, text, func(v *stored.KeyVersion) bool { return v.State.Accepts() || v.State == stored.Compromised })
 	if reason == jose.ReasonUnknownKey && w.issuer.byKID[t.token.Header.KID] == nil {
 		w.c.NoteMissing()
 	}
@@ -160,7 +160,7 @@ func (w *verifier) standing(t *checkedToken) (jose.Reason, error) {
 	if !w.typed(t.token.Header.Typ) {
 		return jose.ReasonWrongType, nil
 	}
-	if reason := t.claims.Standing(&w.demand); reason != jose.ReasonNone {
+	if reason := t.claims.CheckValidity(&w.demand); reason != jose.ReasonNone {
 		return reason, nil
 	}
 	if w.rules != nil && !w.rules.Fits(t.claims) {
@@ -170,7 +170,7 @@ func (w *verifier) standing(t *checkedToken) (jose.Reason, error) {
 		return reason, nil
 	}
 	switch {
-	case t.version.State == state.Compromised:
+	case t.version.State == stored.Compromised:
 		return jose.ReasonKeyCompromised, nil
 	case !t.claims.HasScope(w.demand.Scope):
 		return jose.ReasonInsufficientScope, nil

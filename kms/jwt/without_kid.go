@@ -2,7 +2,7 @@ package jwt
 
 import (
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // checkOtherImports refuses a token without a kid if another import of its key was taken
@@ -17,11 +17,11 @@ func (w *verifier) checkOtherImports(t *checkedToken) (jose.Reason, error) {
 		return jose.ReasonNone, nil
 	}
 	for _, v := range w.issuer.imported {
-		if v == t.version || v.Compromised == 0 && v.State != state.Suspended {
+		if v == t.version || v.Compromised == 0 && v.State != stored.Suspended {
 			continue
 		}
 		same := v.SameKey(t.version)
-		if !same && v.State != state.Destroyed { // imports below feature level 3 have no fingerprint
+		if !same && v.State != stored.Destroyed { // imports below feature level 3 have no fingerprint
 			var err error
 			if same, err = w.use.VerifyJOSE(v, alg, t.token.SigningInput, t.token.Signature); err != nil {
 				return jose.ReasonNone, err

@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/members"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // What a member says of its API goes to all, so it is looked at.
@@ -30,7 +31,7 @@ func TestTheAPIAddressOfAMemberIsOne(t *testing.T) {
 // The API address of a node that joins is checked too.
 func TestTheAPIAddressOfAJoiningNodeIsOne(t *testing.T) {
 	n := kmstest.NewNode(t)
-	token := state.JoinToken{ID: "j", Hash: random.Bytes(32), NodeID: "n2", Suffrage: "voter", Expire: time.Now().Add(time.Hour).UnixNano()}
+	token := stored.JoinToken{ID: "j", Hash: random.Bytes(32), NodeID: "n2", Suffrage: "voter", Expire: time.Now().Add(time.Hour).UnixNano()}
 	if _, err := n.Core.Proposer.Propose(t.Context(), random.Bytes(16), &state.CreateJoinToken{Token: token}); err != nil {
 		t.Fatal(err)
 	}

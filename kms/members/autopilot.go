@@ -7,7 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/replica"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -28,7 +28,7 @@ type memberHealth struct {
 
 // judge tells from one look at the members how each is. before is what the look before
 // gave; leader is the leader's word on itself. It reads no clock.
-func judge(before []memberHealth, seen []MemberInfo, leader replica.MemberStatus, cfg state.Autopilot, now time.Time) []memberHealth {
+func judge(before []memberHealth, seen []MemberInfo, leader replica.MemberStatus, cfg stored.Autopilot, now time.Time) []memberHealth {
 	out := make([]memberHealth, len(seen))
 	for i, m := range seen {
 		h := memberHealth{NodeID: m.NodeID, Incarnation: m.Incarnation, Voter: m.Voter, WillVote: m.WillVote, Leader: m.Leader, Address: m.Address, Status: m.Status, Since: now, heard: now}
@@ -60,7 +60,7 @@ func judge(before []memberHealth, seen []MemberInfo, leader replica.MemberStatus
 // removed because it is dead: one at a time, so that each removal is decided on what
 // the one before has left. A voter goes only while most of those that vote answer, and
 // as many voters as are wanted stay. It reads no clock.
-func decide(members []memberHealth, cfg state.Autopilot, now time.Time) (promote []string, remove *memberHealth) {
+func decide(members []memberHealth, cfg stored.Autopilot, now time.Time) (promote []string, remove *memberHealth) {
 	voters, alive := 0, 0
 	for i := range members {
 		m := &members[i]
@@ -164,7 +164,7 @@ func describeHealth(st *AutopilotState) *wire.AutopilotState {
 }
 
 // rolesOf completes what raft's configuration says of the members with the roster.
-func rolesOf(servers []raftstore.Server, roster *raftstore.Roster, leader string) []MemberInfo {
+func rolesOf(servers []raftstore.Server, roster *raftstore.MemberList, leader string) []MemberInfo {
 	list := make([]MemberInfo, len(servers))
 	for i, server := range servers {
 		m := MemberInfo{NodeID: server.NodeID, Voter: server.Voter, Leader: server.NodeID == leader}

@@ -16,7 +16,7 @@ import (
 // AutopilotState says how the leader finds the members of the cluster. Any node takes
 // the call. It needs read on sys/storage/raft/autopilot/state. Error: errs.NoLeader.
 func (s *Service) AutopilotState(ctx context.Context, c *node.Call) (out *wire.AutopilotState, err error) {
-	err = s.node.Read(c, node.Verb{Operation: "sys/storage/raft/autopilot/state", Need: policy.Read}, func(*gate.Admission) error {
+	err = s.node.Read(c, node.Operation{Name: "sys/storage/raft/autopilot/state", Need: policy.Read}, func(*gate.Admission) error {
 		health, err := s.autopilot.health(ctx, c.View)
 		if err == nil {
 			out = describeHealth(health)
@@ -29,7 +29,7 @@ func (s *Service) AutopilotState(ctx context.Context, c *node.Call) (out *wire.A
 // ReadAutopilot returns the settings in force. It needs read on
 // sys/storage/raft/autopilot/configuration.
 func (s *Service) ReadAutopilot(c *node.Call) (out wire.AutopilotConfig, err error) {
-	err = s.node.Read(c, node.Verb{Operation: "sys/storage/raft/autopilot/configuration", Need: policy.Read}, func(*gate.Admission) error {
+	err = s.node.Read(c, node.Operation{Name: "sys/storage/raft/autopilot/configuration", Need: policy.Read}, func(*gate.Admission) error {
 		a := c.View.AutopilotNow()
 		out = wire.AutopilotConfig{
 			CleanupDeadServers:             a.Cleanup,
@@ -48,8 +48,8 @@ func (s *Service) ReadAutopilot(c *node.Call) (out wire.AutopilotConfig, err err
 // sys/storage/raft/autopilot/configuration, since it can have nodes removed. Error:
 // errs.BadRequest.
 func (s *Service) ConfigAutopilot(ctx context.Context, c *node.Call, req wire.AutopilotConfigRequest) error {
-	v := node.Verb{Operation: "sys/storage/raft/autopilot/configuration", Need: policy.Update | policy.Sudo}
-	unlock, err := s.node.LockToWrite(ctx, c, v.Operation, v.Operation, v.Need)
+	v := node.Operation{Name: "sys/storage/raft/autopilot/configuration", Need: policy.Update | policy.Sudo}
+	unlock, err := s.node.LockToWrite(ctx, c, v.Name, v.Name, v.Need)
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -126,7 +126,7 @@ func (p *autopilot) removeDead(ctx context.Context, m *memberHealth) error {
 	if err != nil {
 		return err
 	}
-	a, err := p.node.Admit(c, node.Verb{Operation: "sys/storage/raft/remove-peer", Need: policy.Update | policy.Sudo})
+	a, err := p.node.Admit(c, node.Operation{Name: "sys/storage/raft/remove-peer", Need: policy.Update | policy.Sudo})
 	if err != nil {
 		return err
 	}
@@ -155,7 +155,7 @@ func (p *autopilot) removeDead(ctx context.Context, m *memberHealth) error {
 // looks now.
 func (p *autopilot) health(ctx context.Context, v *replica.View) (*AutopilotState, error) {
 	if leader := p.node.Replica.RemoteLeader(); leader != "" {
-		b, err := p.node.Store.Ask(ctx, leader, opAutopilot, nil)
+		b, err := p.node.Store.CallPeer(ctx, leader, opAutopilot, nil)
 		out := &AutopilotState{}
 		if err == nil {
 			err = json.Unmarshal(b, out)
@@ -207,7 +207,7 @@ const (
 	minStatusTime = time.Millisecond
 )
 
-func checkAutopilot(a state.Autopilot) error {
+func checkAutopilot(a stored.Autopilot) error {
 	bad := func(text string, args ...any) error {
 		return fmt.Errorf("%w: "+text, append([]any{errs.BadRequest}, args...)...)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 var autopilotNow = time.Unix(1_800_000_000, 0)
@@ -23,7 +23,7 @@ func answering(id string, voter bool, change func(*replica.MemberStatus)) Member
 }
 
 func TestWhoIsHealthy(t *testing.T) {
-	cfg := state.DefaultAutopilot()
+	cfg := stored.DefaultAutopilot()
 	leader := replica.MemberStatus{Healthy: true, LastIndex: 6000, Term: 7}
 	for name, c := range map[string]struct {
 		seen MemberInfo
@@ -48,7 +48,7 @@ func TestWhoIsHealthy(t *testing.T) {
 }
 
 func TestHealthIsCountedFromItsChange(t *testing.T) {
-	cfg := state.DefaultAutopilot()
+	cfg := stored.DefaultAutopilot()
 	leader := replica.MemberStatus{LastIndex: 5000, Term: 7}
 	up, down := answering("a", true, nil), MemberInfo{NodeID: "a", Voter: true}
 	at := func(seconds int) time.Time { return autopilotNow.Add(time.Duration(seconds) * time.Second) }
@@ -81,7 +81,7 @@ func TestHealthIsCountedFromItsChange(t *testing.T) {
 
 // Who takes the place of a dead node, under its id, is not dead because of it.
 func TestAReplacementIsCountedAnew(t *testing.T) {
-	cfg := state.DefaultAutopilot()
+	cfg := stored.DefaultAutopilot()
 	cfg.Cleanup, cfg.MinQuorum = true, 3
 	look := func(before []memberHealth, incarnation string, at time.Duration) []memberHealth {
 		dead := MemberInfo{NodeID: "a", Incarnation: incarnation}
@@ -101,7 +101,7 @@ func TestAReplacementIsCountedAnew(t *testing.T) {
 // that is dead, "s" one that is silent for a moment; "P" is to get its vote and is
 // healthy for long, "p" likewise for a moment; "R" a replica, "r" a dead one; "A" and "a"
 // a voter and a replica that answer now, after long.
-func membersOf(text string, cfg state.Autopilot) []memberHealth {
+func membersOf(text string, cfg stored.Autopilot) []memberHealth {
 	out := []memberHealth{{NodeID: "leader", Voter: true, WillVote: true, Leader: true, Status: &replica.MemberStatus{}, Healthy: true}}
 	for i, c := range text {
 		m := memberHealth{NodeID: fmt.Sprintf("n%d%c", i, c), heard: autopilotNow, Since: autopilotNow.Add(-time.Hour)}
@@ -124,14 +124,14 @@ func membersOf(text string, cfg state.Autopilot) []memberHealth {
 }
 
 func TestWhatAutopilotDecides(t *testing.T) {
-	off := state.DefaultAutopilot()
-	on := func(quorum uint64) state.Autopilot {
+	off := stored.DefaultAutopilot()
+	on := func(quorum uint64) stored.Autopilot {
 		cfg := off
 		cfg.Cleanup, cfg.MinQuorum = true, quorum
 		return cfg
 	}
 	for name, c := range map[string]struct {
-		cfg     state.Autopilot
+		cfg     stored.Autopilot
 		members string
 		promote []string
 		remove  string
@@ -175,7 +175,7 @@ func TestTheCleanUpKeepsTheQuorum(t *testing.T) {
 	for voters := 2; voters <= 7; voters++ {
 		for dead := range voters {
 			for quorum := uint64(3); quorum <= 7; quorum++ {
-				cfg := state.DefaultAutopilot()
+				cfg := stored.DefaultAutopilot()
 				cfg.Cleanup, cfg.MinQuorum = true, quorum
 				members := membersOf(strings.Repeat("V", voters-1-min(dead, voters-1))+strings.Repeat("v", min(dead, voters-1)), cfg)
 				removed := 0
@@ -200,7 +200,7 @@ func TestTheToleranceOfFailures(t *testing.T) {
 		tolerance int
 		healthy   bool
 	}{"": {0, true}, "V": {0, true}, "VV": {1, true}, "Vv": {0, false}, "VVV": {1, true}, "VVVV": {2, true}, "VVVv": {1, false}, "vv": {0, false}, "VVR": {1, true}, "VVr": {1, false}} {
-		st := stateOf(membersOf(members, state.DefaultAutopilot()))
+		st := stateOf(membersOf(members, stored.DefaultAutopilot()))
 		if st.FailureTolerance != want.tolerance || st.Healthy != want.healthy || st.Leader != "leader" {
 			t.Errorf("%q: %+v", members, st)
 		}
@@ -208,26 +208,26 @@ func TestTheToleranceOfFailures(t *testing.T) {
 }
 
 func TestSettingsOfAutopilotAreChecked(t *testing.T) {
-	for name, change := range map[string]func(*state.Autopilot){
-		"dead at once":        func(a *state.Autopilot) { a.DeadAfter = int64(time.Minute) - 1 },
-		"a year":              func(a *state.Autopilot) { a.DeadAfter = int64(366 * 24 * time.Hour) },
-		"no contact":          func(a *state.Autopilot) { a.LastContact = 0 },
-		"negative":            func(a *state.Autopilot) { a.Stabilization = -1 },
-		"nothing behind":      func(a *state.Autopilot) { a.MaxTrailing = 0 },
-		"too many behind":     func(a *state.Autopilot) { a.MaxTrailing = 1 << 40 },
-		"cleanup of the last": func(a *state.Autopilot) { a.Cleanup = true },
-		"cleanup down to two": func(a *state.Autopilot) { a.Cleanup, a.MinQuorum = true, 2 },
-		"more than there are": func(a *state.Autopilot) { a.MinQuorum = maxVoters + 1 },
+	for name, change := range map[string]func(*stored.Autopilot){
+		"dead at once":        func(a *stored.Autopilot) { a.DeadAfter = int64(time.Minute) - 1 },
+		"a year":              func(a *stored.Autopilot) { a.DeadAfter = int64(366 * 24 * time.Hour) },
+		"no contact":          func(a *stored.Autopilot) { a.LastContact = 0 },
+		"negative":            func(a *stored.Autopilot) { a.Stabilization = -1 },
+		"nothing behind":      func(a *stored.Autopilot) { a.MaxTrailing = 0 },
+		"too many behind":     func(a *stored.Autopilot) { a.MaxTrailing = 1 << 40 },
+		"cleanup of the last": func(a *stored.Autopilot) { a.Cleanup = true },
+		"cleanup down to two": func(a *stored.Autopilot) { a.Cleanup, a.MinQuorum = true, 2 },
+		"more than there are": func(a *stored.Autopilot) { a.MinQuorum = maxVoters + 1 },
 	} {
-		set := state.DefaultAutopilot()
+		set := stored.DefaultAutopilot()
 		change(&set)
 		if err := checkAutopilot(set); err == nil || errs.Code(err) != "bad_request" {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	good := state.DefaultAutopilot()
+	good := stored.DefaultAutopilot()
 	good.Cleanup, good.MinQuorum, good.DeadAfter, good.Stabilization = true, 3, int64(time.Minute), 0
-	if err := checkAutopilot(good); err != nil || checkAutopilot(state.DefaultAutopilot()) != nil {
+	if err := checkAutopilot(good); err != nil || checkAutopilot(stored.DefaultAutopilot()) != nil {
 		t.Error(err)
 	}
 }

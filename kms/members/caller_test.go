@@ -15,7 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/members"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
 // A write that was authenticated before its token was revoked does not take effect after
@@ -84,7 +84,7 @@ func TestAPolicyOvertakesAMembershipChange(t *testing.T) {
 	token, _ := n.Token(auth.TokenRequest{Policies: []string{"p"}})
 	member := members.NewMemberChange(n.Call(token, "POST", "sys/storage/raft/demote"), members.MemberDemote, n.Core.Store.Identity().NodeID)
 	put(`# nothing`)
-	if _, err := members.ChangeHere(n.Members, t.Context(), member); !errors.Is(err, state.ErrStale) {
+	if _, err := members.ChangeHere(n.Members, t.Context(), member); !errors.Is(err, stateerr.ErrStale) {
 		t.Errorf("a change of a member: %v", err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -53,7 +54,7 @@ func (s *Service) votersBut(nodeID string) (others []string, member, votes bool,
 const maxVoters = 7
 
 // roomToVote refuses another voter where there are enough. Error: errs.BadRequest.
-func roomToVote(roster *raftstore.Roster, nodeID string) error {
+func roomToVote(roster *raftstore.MemberList, nodeID string) error {
 	voters := 0
 	for _, m := range roster.Members {
 		if m.Suffrage == raftstore.Voter && !m.Removed && m.NodeID != nodeID {
@@ -99,15 +100,15 @@ func (s *Service) stillAuthorised(m *memberChange) error {
 	}
 	// The state's time is that of its last command, and no command is made when a token expires.
 	if len(m.Caller) != 0 && !access.TokenAlive(v, v.Token(m.Caller), max(clock.Now().UnixNano(), v.Time)) {
-		return state.ErrCallerGone
+		return stateerr.ErrCallerGone
 	}
-	return v.Authorises(m.Caller, m.Rights)
+	return v.CheckCaller(m.Caller, m.Rights)
 }
 
 // rosterTries is how often a change is made anew when another one came first.
 const rosterTries = 5
 
-var errMembersChanged = errs.Errorf(errs.Busy, "%s", state.ErrRosterChanged.Error())
+var errMembersChanged = errs.Errorf(errs.Busy, "%s", stateerr.ErrMembershipChanged.Error())
 
 func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Applied, error) {
 	s.changing.Lock() // what is found out here about the voters must be so when the vote is taken
@@ -126,7 +127,7 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 	}
 	known := roster.Member(nodeID)
 	if known != nil && known.Removed && !member || known == nil {
-		return machine.Applied{}, fmt.Errorf("%w: no node %s in the cluster", errs.NotFound, state.Quote(nodeID))
+		return machine.Applied{}, fmt.Errorf("%w: no node %s in the cluster", errs.NotFound, stateerr.Quote(nodeID))
 	}
 	if votes && len(others) < m.minVoters {
 		return machine.Applied{}, fmt.Errorf("%w: without node %s there would be %d voters, and min_quorum is %d", errs.BadRequest, nodeID, len(others), m.minVoters)
@@ -161,7 +162,7 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 		return machine.Applied{}, translate.Error(err)
 	}
 	m.begun = true
-	cmd, err := s.setRoster(roster.With(next), state.SetRoster{})
+	cmd, err := s.setRoster(roster.With(next), state.SetMembership{})
 	if err != nil {
 		return machine.Applied{}, err
 	}

@@ -12,7 +12,7 @@ import (
 // There are seven voters at the most; who votes already, replicas and those that were
 // removed take no room.
 func TestSevenVotersAreEnough(t *testing.T) {
-	roster := &raftstore.Roster{}
+	roster := &raftstore.MemberList{}
 	add := func(suffrage string, removed bool) {
 		roster = roster.With(raftstore.Member{NodeID: fmt.Sprintf("n%d", len(roster.Members)), Suffrage: suffrage, Removed: removed})
 	}

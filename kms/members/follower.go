@@ -20,7 +20,7 @@ const leaderMissed = 2 * time.Second
 // replica calls nobody for a vote, and would not hear that the others refuse it. See
 // refusedByPeers.
 func (s *Service) follow(ctx context.Context) {
-	roster := s.store.Roster()
+	roster := s.store.MemberList()
 	if roster == nil || s.store.Leading() {
 		return
 	}
@@ -50,7 +50,7 @@ func (s *Service) follow(ctx context.Context) {
 	if err == nil {
 		ctx, cancel := context.WithTimeout(ctx, replica.StatusTimeout)
 		defer cancel()
-		_, err = s.store.Ask(ctx, leader, opAnnounce, body)
+		_, err = s.store.CallPeer(ctx, leader, opAnnounce, body)
 	}
 	if err != nil {
 		s.log.Debug("could not tell the leader this node's addresses yet", "error", err)
@@ -60,7 +60,7 @@ func (s *Service) follow(ctx context.Context) {
 // whomToTell is the leader, or each other member in turn while this node knows none:
 // the leader may be looking for it under the old address, so that nothing of it ever
 // arrives here.
-func (s *Service) whomToTell(roster *raftstore.Roster, own string) string {
+func (s *Service) whomToTell(roster *raftstore.MemberList, own string) string {
 	if leader := s.replica.RemoteLeader(); leader != "" {
 		return leader
 	}
@@ -100,5 +100,5 @@ func (s *Service) answerAnnounce(ctx context.Context, from string, body []byte) 
 	}
 	moved := *m
 	moved.Address, moved.APIAddress = in.Address, in.APIAddress
-	return nil, s.changeRoster(ctx, "cluster/address", roster.With(moved), state.SetRoster{})
+	return nil, s.changeRoster(ctx, "cluster/address", roster.With(moved), state.SetMembership{})
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -120,8 +121,8 @@ func (s *Service) admitHere(ctx context.Context, o node.Origin, req *AdmitReques
 		return nil, err
 	}
 	c.Caller = policy.Caller{Root: true, DisplayName: "join-token-" + t.ID}
-	var next *raftstore.Roster
-	_, err = s.node.Write(ctx, c, node.Verb{Operation: "sys/storage/raft/admit", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+	var next *raftstore.MemberList
+	_, err = s.node.Write(ctx, c, node.Operation{Name: "sys/storage/raft/admit", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Note("node_id", req.NodeID)
 		a.Note("cluster_addr", req.Address)
 		roster, err := s.machine.Membership()
@@ -142,7 +143,7 @@ func (s *Service) admitHere(ctx context.Context, o node.Origin, req *AdmitReques
 			}
 		}
 		next = roster.With(m)
-		return s.setRoster(next, state.SetRoster{JoinToken: t.ID, Incarnation: req.Incarnation})
+		return s.setRoster(next, state.SetMembership{JoinToken: t.ID, Incarnation: req.Incarnation})
 	})
 	if err != nil {
 		return nil, err
@@ -177,7 +178,7 @@ func (s *Service) addReplica(ctx context.Context, req *AdmitRequest) error {
 
 // checkAdmit says whether a request to join is good. Whoever has no good token
 // learns nothing else.
-func (s *Service) checkAdmit(c *node.Call, req *AdmitRequest) (*state.JoinToken, []byte, error) {
+func (s *Service) checkAdmit(c *node.Call, req *AdmitRequest) (*stored.JoinToken, []byte, error) {
 	refused := errs.Errorf(errs.InvalidCredentials, "the join token is not good for this: unknown, expired, used, or for another node id")
 	t := c.View.JoinToken(req.TokenID)
 	if t == nil || !hmac.Equal(req.Proof, req.proof(t.Hash)) || t.NodeID != req.NodeID || t.Expire <= max(clock.Now().UnixNano(), c.View.Time) ||
@@ -280,11 +281,11 @@ func (s *Service) join(ctx context.Context, source, token string, send func(cont
 	if err := raftstore.CheckLevel(answer.Roster, state.Level); err != nil {
 		return translate.Error(err)
 	}
-	roster, err := raftstore.ParseRoster(answer.Roster)
+	roster, err := raftstore.ParseMemberList(answer.Roster)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errs.BadRequest, err)
 	}
-	if got, err := clusterca.SpkiHash(roster.CA); err != nil || subtle.ConstantTimeCompare(got[:], pin[:]) != 1 {
+	if got, err := clusterca.SPKIHash(roster.CA); err != nil || subtle.ConstantTimeCompare(got[:], pin[:]) != 1 {
 		return stranger
 	}
 	s.node.Lifecycle.Lock()

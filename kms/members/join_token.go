@@ -18,6 +18,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -35,7 +37,7 @@ var memberID = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
 func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req wire.JoinTokenRequest) (*wire.JoinTokenData, error) {
 	s.awaitCA(ctx)
 	var out *wire.JoinTokenData
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "sys/storage/raft/join-token", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/storage/raft/join-token", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		ttl := req.TTL.Value
 		if ttl == 0 {
 			ttl = joinTokenTTL
@@ -61,14 +63,14 @@ func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req wire.Jo
 				return nil, err
 			}
 		}
-		pin, err := clusterca.SpkiHash(roster.CA)
+		pin, err := clusterca.SPKIHash(roster.CA)
 		if err != nil {
 			return nil, err
 		}
 		secret, id := random.Bytes(32), random.Text(12)
 		defer clear(secret)
 		now := clock.Now()
-		t := state.JoinToken{ID: id, Hash: joinHash(id, secret), NodeID: req.NodeID, Suffrage: suffrageOf(req.NonVoter.Value), Created: now.UnixNano(), Expire: now.Add(ttl).UnixNano(), Maker: c.Caller.DisplayName}
+		t := stored.JoinToken{ID: id, Hash: joinHash(id, secret), NodeID: req.NodeID, Suffrage: suffrageOf(req.NonVoter.Value), Created: now.UnixNano(), Expire: now.Add(ttl).UnixNano(), Maker: c.Caller.DisplayName}
 		out = &wire.JoinTokenData{
 			JoinToken: wire.SecretOf(strings.Join([]string{joinTokenPrefix, id, base64.RawURLEncoding.EncodeToString(secret), base64.RawURLEncoding.EncodeToString(pin[:])}, ".")),
 			ID:        id, NodeID: req.NodeID, NonVoter: req.NonVoter.Value, ExpiresAt: now.Add(ttl).UTC(),
@@ -137,7 +139,7 @@ func parseJoinToken(token string) (id string, secret []byte, pin [32]byte, err e
 // list and sudo on sys/storage/raft/join-token. Error: errs.NotFound when there is none.
 func (s *Service) JoinTokens(c *node.Call) (out wire.JoinTokenList, err error) {
 	out.KeyInfo = map[string]wire.JoinTokenInfo{}
-	err = s.node.Read(c, node.Verb{Operation: "sys/storage/raft/join-token/list", Need: policy.List | policy.Sudo}, func(*gate.Admission) error {
+	err = s.node.Read(c, node.Operation{Name: "sys/storage/raft/join-token/list", Need: policy.List | policy.Sudo}, func(*gate.Admission) error {
 		now := max(clock.Now().UnixNano(), c.View.Time)
 		for _, t := range c.View.Membership.JoinTokens {
 			if t.Expire <= now {
@@ -160,11 +162,11 @@ func (s *Service) JoinTokens(c *node.Call) (out wire.JoinTokenList, err error) {
 // DeleteJoinToken makes a join token worth nothing. A node that joined with it stays.
 // It needs delete and sudo on sys/storage/raft/join-token/ID. Error: errs.NotFound.
 func (s *Service) DeleteJoinToken(ctx context.Context, c *node.Call, id string) error {
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "sys/storage/raft/join-token/delete", Need: policy.Delete | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/storage/raft/join-token/delete", Need: policy.Delete | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		a.Note("join_token", id)
 		t := c.View.JoinToken(id)
 		if t == nil {
-			return nil, fmt.Errorf("%w: no join token %s", errs.NotFound, state.Quote(id))
+			return nil, fmt.Errorf("%w: no join token %s", errs.NotFound, stateerr.Quote(id))
 		}
 		a.Note("node_id", t.NodeID)
 		return &state.DeleteJoinToken{ID: id}, nil

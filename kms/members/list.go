@@ -30,7 +30,7 @@ type MemberInfo struct {
 // sys/storage/raft/configuration. With digest each unsealed node says the SHA-256 of
 // its state too: nodes at the same index must have the same.
 func (s *Service) List(ctx context.Context, c *node.Call, digest bool) (out wire.RaftConfiguration, err error) {
-	err = s.node.Read(c, node.Verb{Operation: "sys/storage/raft/configuration", Need: policy.Read}, func(*gate.Admission) error {
+	err = s.node.Read(c, node.Operation{Name: "sys/storage/raft/configuration", Need: policy.Read}, func(*gate.Admission) error {
 		list, err := s.listMembers(ctx, digest)
 		for _, m := range list {
 			server := wire.RaftServer{
@@ -51,7 +51,7 @@ func (s *Service) List(ctx context.Context, c *node.Call, digest bool) (out wire
 
 // HAStatus is List for sys/ha-status, where it needs read.
 func (s *Service) HAStatus(ctx context.Context, c *node.Call) (nodes []wire.HANode, err error) {
-	err = s.node.Read(c, node.Verb{Operation: "sys/ha-status", Need: policy.Read}, func(*gate.Admission) error {
+	err = s.node.Read(c, node.Operation{Name: "sys/ha-status", Need: policy.Read}, func(*gate.Admission) error {
 		list, err := s.listMembers(ctx, false)
 		for _, m := range list {
 			n := wire.HANode{Hostname: m.NodeID, APIAddress: m.APIAddress, ClusterAddress: m.Address, ActiveNode: m.Leader}

@@ -17,13 +17,13 @@ import (
 )
 
 // setRoster makes the command that puts another roster in force.
-func (s *Service) setRoster(next *raftstore.Roster, change state.SetRoster) (*machine.WithMembership, error) {
+func (s *Service) setRoster(next *raftstore.MemberList, change state.SetMembership) (*machine.WithMembership, error) {
 	change.Version = next.Version
 	return s.beside(next, &change)
 }
 
 // beside puts the next roster beside the command that puts it in force.
-func (s *Service) beside(next *raftstore.Roster, cmd state.Command) (*machine.WithMembership, error) {
+func (s *Service) beside(next *raftstore.MemberList, cmd state.Command) (*machine.WithMembership, error) {
 	body, err := next.Marshal()
 	if err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func (s *Service) ensureCA(ctx context.Context) error {
 		defer clear(key)
 		next := roster.With(want)
 		next.ClusterID, next.CA, next.Epoch = v.Cluster.ID, cert, max(1, roster.Epoch)
-		return s.changeRoster(ctx, "cluster/ca", next, state.SetRoster{CAKey: key})
+		return s.changeRoster(ctx, "cluster/ca", next, state.SetMembership{CAKey: key})
 	}
 	if !s.store.HasCertificate() {
 		cert, err := clusterca.SignMember(roster.CA, v.Membership.CAKey, want.NodeID, want.TLSKey)
@@ -101,23 +101,23 @@ func (s *Service) ensureCA(ctx context.Context) error {
 	if own != nil && (own.Address != want.Address || own.APIAddress != want.APIAddress) {
 		moved := *own
 		moved.Address, moved.APIAddress = want.Address, want.APIAddress
-		return s.changeRoster(ctx, "cluster/address", roster.With(moved), state.SetRoster{})
+		return s.changeRoster(ctx, "cluster/address", roster.With(moved), state.SetMembership{})
 	}
 	return nil
 }
 
 // changeRoster is a change of the roster that the node makes by itself, with its
 // records.
-func (s *Service) changeRoster(ctx context.Context, operation string, next *raftstore.Roster, change state.SetRoster) error {
+func (s *Service) changeRoster(ctx context.Context, operation string, next *raftstore.MemberList, change state.SetMembership) error {
 	return s.putRoster(ctx, operation, next, func() (*machine.WithMembership, error) { return s.setRoster(next, change) })
 }
 
-func (s *Service) putRoster(ctx context.Context, operation string, next *raftstore.Roster, build func() (*machine.WithMembership, error)) error {
+func (s *Service) putRoster(ctx context.Context, operation string, next *raftstore.MemberList, build func() (*machine.WithMembership, error)) error {
 	c, err := s.node.BeginAsNode("cluster", "PUT", "sys/storage/raft/configuration")
 	if err != nil {
 		return err
 	}
-	_, err = s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
+	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		a.Note("roster_version", fmt.Sprint(next.Version))
 		if next.Level != c.View.Membership.Level {
 			a.Note("feature_level", fmt.Sprint(next.Level))

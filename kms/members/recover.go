@@ -38,13 +38,13 @@ func OpenRecovery(cfg config.Config) (*Recovery, error) {
 func (r *Recovery) Survivor() raftstore.Survivor { return r.store.Survivor() }
 
 // Plan says what Give would make of the cluster: see raftstore.Recovery.
-func (r *Recovery) Plan(dead []string) ([]raftstore.Server, *raftstore.Roster, error) {
+func (r *Recovery) Plan(dead []string) ([]raftstore.Server, *raftstore.MemberList, error) {
 	return r.store.Plan(dead)
 }
 
 // Give gives up the dead, with a record before it and one with its outcome in the
 // node's audit log, which is opened for it alone.
-func (r *Recovery) Give(dead []string) (_ *raftstore.Roster, err error) {
+func (r *Recovery) Give(dead []string) (_ *raftstore.MemberList, err error) {
 	_, roster, err := r.store.Plan(dead)
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func (r *Recovery) Give(dead []string) (_ *raftstore.Roster, err error) {
 	if err := log.Append(record("begun")); err != nil {
 		return nil, translate.Error(err)
 	}
-	roster, err = r.store.Give(dead)
+	roster, err = r.store.RemoveDead(dead)
 	if err != nil {
 		return nil, errors.Join(err, log.Append(record(audit.OutcomeFailed)))
 	}
@@ -76,7 +76,7 @@ func (r *Recovery) Close() error { return r.store.Close() }
 // files: the next epoch, and who is gone. Whoever can write those files could have
 // put anything there; what is taken from them only takes members away.
 func (s *Service) ensureRecovered(ctx context.Context) error {
-	kept := s.store.Roster()
+	kept := s.store.MemberList()
 	committed, err := s.machine.Membership()
 	if err != nil || kept == nil || kept.Epoch <= committed.Epoch {
 		return err
@@ -93,5 +93,5 @@ func (s *Service) ensureRecovered(ctx context.Context) error {
 			m.Suffrage = raftstore.Voter // it leads
 		}
 	}
-	return s.changeRoster(ctx, "cluster/recovered", &next, state.SetRoster{})
+	return s.changeRoster(ctx, "cluster/recovered", &next, state.SetMembership{})
 }

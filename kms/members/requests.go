@@ -17,7 +17,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal/barrier"
 )
@@ -53,7 +54,7 @@ func (s *Service) changeMember(ctx context.Context, c *node.Call, operation, wha
 		s.node.Reject(c.Origin, c, err)
 		return err
 	}
-	a, err := s.node.Admit(c, node.Verb{Operation: operation, Need: policy.Update | policy.Sudo})
+	a, err := s.node.Admit(c, node.Operation{Name: operation, Need: policy.Update | policy.Sudo})
 	if err != nil {
 		return err
 	}
@@ -92,7 +93,7 @@ func (s *Service) changeMember(ctx context.Context, c *node.Call, operation, wha
 // is empty. Requests under way finish. Any node takes the call. It needs update and
 // sudo on sys/step-down. Errors: errs.NotFound, errs.BadRequest, errs.Busy, errs.NoLeader.
 func (s *Service) Transfer(ctx context.Context, c *node.Call, req wire.StepDownRequest) error {
-	a, err := s.node.Admit(c, node.Verb{Operation: "sys/step-down", Need: policy.Update | policy.Sudo, Late: true})
+	a, err := s.node.Admit(c, node.Operation{Name: "sys/step-down", Need: policy.Update | policy.Sudo, DeferAudit: true})
 	if err != nil {
 		return err
 	}
@@ -108,15 +109,15 @@ func (s *Service) Transfer(ctx context.Context, c *node.Call, req wire.StepDownR
 
 // memberChange is what a member asks the leader to do for one of its callers.
 type memberChange struct {
-	What     string      `json:"what"`
-	NodeID   string      `json:"node_id"`
-	Proposal []byte      `json:"proposal,omitempty"`
-	Once     *state.Once `json:"once,omitempty"`
-	Origin   node.Origin `json:"origin"`
-	Name     string      `json:"name"`             // the caller's, for the leader's record
-	Accessor string      `json:"accessor"`         // the caller's
-	Caller   []byte      `json:"caller"`           // see Call.authority
-	Rights   uint64      `json:"rights,omitempty"` // see Call.rights; 0 from a node of feature level 1
+	What     string       `json:"what"`
+	NodeID   string       `json:"node_id"`
+	Proposal []byte       `json:"proposal,omitempty"`
+	Once     *stored.Once `json:"once,omitempty"`
+	Origin   node.Origin  `json:"origin"`
+	Name     string       `json:"name"`             // the caller's, for the leader's record
+	Accessor string       `json:"accessor"`         // the caller's
+	Caller   []byte       `json:"caller"`           // see Call.authority
+	Rights   uint64       `json:"rights,omitempty"` // see Call.rights; 0 from a node of feature level 1
 
 	minVoters int  // of those that are left when a vote is taken; 0 for any majority
 	begun     bool // raft's configuration has the change, so it is completed whatever becomes of the caller
@@ -205,7 +206,7 @@ func (s *Service) answerMember(ctx context.Context, from string, sealed []byte) 
 	}[m.What]
 	switch {
 	case operation == "":
-		return nil, &raftstore.PeerError{Code: errs.BadRequest.Code(), Text: "this node does not know the change " + state.Quote(m.What) + "; it may be of another version"}
+		return nil, &raftstore.PeerError{Code: errs.BadRequest.Code(), Text: "this node does not know the change " + stateerr.Quote(m.What) + "; it may be of another version"}
 	case !s.store.Leading():
 		return nil, &raftstore.PeerError{Code: replica.CodeNotProposed, Text: "this node does not lead"}
 	}
@@ -216,7 +217,7 @@ func (s *Service) answerMember(ctx context.Context, from string, sealed []byte) 
 	c.Caller = policy.Caller{Root: true, DisplayName: m.Name, Accessor: m.Accessor}
 	ctx, cancel := replica.Detach(ctx)
 	defer cancel()
-	a, err := s.node.Admit(c, node.Verb{Operation: operation, Need: policy.Update | policy.Sudo, Late: m.What == memberLead})
+	a, err := s.node.Admit(c, node.Operation{Name: operation, Need: policy.Update | policy.Sudo, DeferAudit: m.What == memberLead})
 	if err != nil {
 		return nil, replica.PeerError(err)
 	}

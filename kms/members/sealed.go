@@ -34,11 +34,11 @@ const settleAgain = time.Second
 // settleRosters asks, on a sealed node, which of the rosters in its log is in force: the
 // leader, or another member in turn while it knows none or leads itself.
 func (s *Service) settleRosters(ctx context.Context) {
-	last := s.machine.Unsettled.Load()
+	last := s.machine.UnconfirmedIndex.Load()
 	if last == 0 || s.proposer.Unsealed() || time.Since(s.promotion.settled) < settleAgain {
 		return
 	}
-	roster := s.store.Roster()
+	roster := s.store.MemberList()
 	if roster == nil {
 		return
 	}
@@ -59,7 +59,7 @@ func (s *Service) askRoster(ctx context.Context, member string, last uint64) err
 	}
 	ctx, cancel := context.WithTimeout(ctx, replica.StatusTimeout)
 	defer cancel()
-	b, err := s.store.Ask(ctx, member, opRoster, body)
+	b, err := s.store.CallPeer(ctx, member, opRoster, body)
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -56,7 +56,7 @@ func (s *Service) leadTo(ctx context.Context, nodeID string) error {
 	if err != nil {
 		return err
 	}
-	switch err := s.store.Transfer(ctx, to); {
+	switch err := s.store.TransferLeadership(ctx, to); {
 	case errors.Is(err, raftstore.ErrNotLeader):
 		return errs.NoLeader
 	case err != nil:
@@ -98,7 +98,7 @@ func (s *Service) successor(ctx context.Context, voters []string, wanted string)
 			return "", fmt.Errorf("%w: node %s has no vote: it gets one when it has caught up, unless it is a replica, which must be promoted first", errs.BadRequest, wanted)
 		}
 	}
-	return "", fmt.Errorf("%w: no node %s in the cluster", errs.NotFound, state.Quote(wanted))
+	return "", fmt.Errorf("%w: no node %s in the cluster", errs.NotFound, stateerr.Quote(wanted))
 }
 
 // StepDown hands the lead over before this node stops, if it leads and can: those who
@@ -129,7 +129,7 @@ type handing struct {
 // whom it does not hear, somebody else may hear more, so it gives it to one after the other.
 func (s *Service) whyHandOver() handing {
 	p := &s.promotion
-	right, all := s.store.Leases().RightClocks()
+	right, all := s.store.Leases().CorrectClocks()
 	if err := s.unfit(); err != nil {
 		return handing{why: err, right: right}
 	}
@@ -192,7 +192,7 @@ func (s *Service) handOver(ctx context.Context) {
 			continue
 		}
 		giving, cancel := context.WithTimeout(ctx, 5*time.Second)
-		err := s.store.Transfer(giving, server.NodeID)
+		err := s.store.TransferLeadership(giving, server.NodeID)
 		cancel()
 		if err == nil {
 			s.promotion.heir = server.NodeID

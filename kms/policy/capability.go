@@ -82,9 +82,9 @@ func capabilityOf(word string) (Capability, bool) {
 	return 0, false
 }
 
-// Needed parses the names of the capabilities that a request needs; the list may be empty. It
+// ParseCapabilities parses the names of the capabilities that a request needs; the list may be empty. It
 // rejects "deny" and unknown names.
-func Needed(words []string) (Capability, error) {
+func ParseCapabilities(words []string) (Capability, error) {
 	var need Capability
 	for _, word := range words {
 		c, ok := capabilityOf(word)

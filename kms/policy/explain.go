@@ -23,8 +23,8 @@ type Rule struct {
 	Capabilities Capability
 }
 
-// Other is a rule that matches a path but is overridden by the deciding rule.
-type Other struct {
+// OverriddenRule is a rule that matches a path but is overridden by the deciding rule.
+type OverriddenRule struct {
 	Rule
 	Why string // why it lost, in terms of the priority order documented on ACL
 }
@@ -46,7 +46,7 @@ type Explanation struct {
 	Reason string
 	// Others lists up to 32 other matching rules in priority order, separately for each policy.
 	// More is the number omitted.
-	Others []Other
+	Others []OverriddenRule
 	More   int
 	// Hints describes up to 8 near misses: rules that would match after a small change to the path
 	// or the rule.
@@ -165,7 +165,7 @@ func (x *explainer) findOthers() (runnerUp *grant) {
 			continue
 		}
 		by := decidedBy(winner, g)
-		x.Others = append(x.Others, Other{Rule{g.policy, g.pattern, g.caps}, criteria[by].lost})
+		x.Others = append(x.Others, OverriddenRule{Rule{g.policy, g.pattern, g.caps}, criteria[by].lost})
 	}
 	return runnerUp
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // quotaSet is the quotas of one state, ready to count. Views with the same quotas
@@ -53,15 +54,15 @@ func compileQuotas(st *state.State, old *quotaSet) *quotaSet {
 		}
 	}
 	var set quotaSet
-	st.Quotas(func(q *state.Quota) {
+	st.Quotas(func(q *stored.Quota) {
 		l := known[q.Name]
 		if l == nil || l.quota != *q {
 			l = newLimiter(*q, maxBuckets)
 		}
 		switch q.Per {
-		case state.QuotaPerToken:
+		case stored.QuotaPerToken:
 			set.token = append(set.token, l)
-		case state.QuotaPerApplication:
+		case stored.QuotaPerApplication:
 			set.application = append(set.application, l)
 		default:
 			set.source = append(set.source, l)

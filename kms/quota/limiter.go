@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // limiter counts for one quota: a bucket for each source or token. Its times are
@@ -17,7 +17,7 @@ import (
 // cost. So what one caller gets through in any window of length w is at most
 // burst + w/cost.
 type limiter struct {
-	quota state.Quota
+	quota stored.Quota
 	path  quotaPath
 	cost  int64 // what one request takes from a bucket
 	full  int64 // what a bucket holds
@@ -47,7 +47,7 @@ const sweepEvery = int64(time.Second)
 // maxQuotaBurst is far above what a node can serve, so that the sums below fit.
 const maxQuotaBurst = 1e9
 
-func newLimiter(q state.Quota, most int) *limiter {
+func newLimiter(q stored.Quota, most int) *limiter {
 	// Rounded up: a limit may be a nanosecond a request stricter, never laxer.
 	cost := int64(math.Ceil(min(float64(q.Interval)/q.Rate, float64(maxQuotaTime))))
 	burst := int64(math.Ceil(min(q.Rate, maxQuotaBurst)))

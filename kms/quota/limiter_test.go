@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 const (
@@ -21,11 +22,11 @@ const (
 	sec = int64(time.Second)
 )
 
-func quotaOf(name string, rate float64, interval int64) state.Quota {
-	return state.Quota{Name: name, Per: state.QuotaPerSource, Rate: rate, Interval: interval}
+func quotaOf(name string, rate float64, interval int64) stored.Quota {
+	return stored.Quota{Name: name, Per: stored.QuotaPerSource, Rate: rate, Interval: interval}
 }
 
-func limiters(quotas ...state.Quota) []*limiter {
+func limiters(quotas ...stored.Quota) []*limiter {
 	var out []*limiter
 	for _, q := range quotas {
 		out = append(out, newLimiter(q, maxBuckets))
@@ -58,7 +59,7 @@ func retry(t testing.TB, list []*limiter, path, key string, now int64) int64 {
 func TestNoWindowHoldsMoreThanItsQuota(t *testing.T) {
 	for seed := range uint64(24) {
 		rng := rand.New(rand.NewPCG(seed, 1))
-		quotas := []state.Quota{
+		quotas := []stored.Quota{
 			quotaOf("a", 0.3+20*rng.Float64(), ms*(1+rng.Int64N(3000))),
 			quotaOf("b", 1+200*rng.Float64(), ms*(1000+rng.Int64N(60_000))),
 		}
@@ -105,7 +106,7 @@ func TestNoWindowHoldsMoreThanItsQuota(t *testing.T) {
 
 // holdsInEveryWindow looks at every window that begins and ends with a request:
 // others hold no more for their length.
-func holdsInEveryWindow(t *testing.T, what string, q state.Quota, passed []int64) {
+func holdsInEveryWindow(t *testing.T, what string, q stored.Quota, passed []int64) {
 	t.Helper()
 	burst := math.Ceil(q.Rate)
 	for i := range passed {
@@ -121,7 +122,7 @@ func holdsInEveryWindow(t *testing.T, what string, q state.Quota, passed []int64
 // Who keeps to what a refusal says is let through; and a caller who asks at the
 // allowed pace is never refused.
 func TestWhoKeepsToTheLimitIsNeverRefused(t *testing.T) {
-	for _, q := range []state.Quota{quotaOf("a", 10, sec), quotaOf("b", 0.5, sec), quotaOf("c", 1, 24*3600*sec), quotaOf("d", 7, 3*ms), quotaOf("e", maxQuotaBurst, ms)} {
+	for _, q := range []stored.Quota{quotaOf("a", 10, sec), quotaOf("b", 0.5, sec), quotaOf("c", 1, 24*3600*sec), quotaOf("d", 7, 3*ms), quotaOf("e", maxQuotaBurst, ms)} {
 		list := limiters(q)
 		now := int64(0)
 		for range int64(min(math.Ceil(q.Rate), 1000)) {
@@ -325,14 +326,14 @@ func TestLimiterUnderRace(t *testing.T) {
 }
 
 // stateWith is a state with quotas, as the log makes one.
-func stateWith(tb testing.TB, quotas ...state.Quota) *state.State {
+func stateWith(tb testing.TB, quotas ...stored.Quota) *state.State {
 	tb.Helper()
-	key := state.Secret(make([]byte, 32))
+	key := stored.Secret(make([]byte, 32))
 	commands := []state.Command{&state.Genesis{
-		Cluster: state.Cluster{ID: random.UUID(), Name: "test", Created: 1, TokenKey: key, AuditKey: key},
-		Mount:   state.Mount{UUID: random.UUID(), Path: "transit/", Type: "transit"},
-		Default: state.Policy{Name: "default", Text: "# none"},
-		Root:    state.Token{Hash: make([]byte, 32), Accessor: "a", Policies: []string{"root"}},
+		Cluster: stored.Cluster{ID: random.UUID(), Name: "test", Created: 1, TokenKey: key, AuditKey: key},
+		Mount:   stored.Mount{UUID: random.UUID(), Path: "transit/", Type: "transit"},
+		Default: stored.Policy{Name: "default", Text: "# none"},
+		Root:    stored.Token{Hash: make([]byte, 32), Accessor: "a", Policies: []string{"root"}},
 	}}
 	for _, q := range quotas {
 		commands = append(commands, &state.PutQuota{Quota: q})
@@ -352,7 +353,7 @@ func stateWith(tb testing.TB, quotas ...state.Quota) *state.State {
 // 10 cover its path.
 func BenchmarkQuotas(b *testing.B) {
 	for _, n := range []int{2, 20} {
-		var quotas []state.Quota
+		var quotas []stored.Quota
 		for i := range n {
 			q := quotaOf(fmt.Sprint("q", i), maxQuotaBurst, ms)
 			q.Path = []string{"transit", "transit/sign/web", "transit/sign/other", "auth"}[i%4]
@@ -385,7 +386,7 @@ func BenchmarkQuotas(b *testing.B) {
 
 // One of those who share a bucket must not shut the others out.
 func TestTheSharedBucketIsNeverBlocked(t *testing.T) {
-	l := newLimiter(state.Quota{Name: "q", Per: state.QuotaPerSource, Rate: 1, Interval: int64(time.Second), Block: int64(time.Hour)}, 1)
+	l := newLimiter(stored.Quota{Name: "q", Per: stored.QuotaPerSource, Rate: 1, Interval: int64(time.Second), Block: int64(time.Hour)}, 1)
 	now := int64(time.Hour)
 	own := l.bucket("first", now)
 	l.take(own, now)

@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Limits of quotas.
@@ -31,13 +32,13 @@ func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire
 		s.node.Reject(c.Origin, c, err)
 		return err
 	}
-	q := state.Quota{
-		Name: name, Path: req.Path.Value, Per: cmp.Or(req.Per.Value, state.QuotaPerSource), Rate: req.Rate.Value,
+	q := stored.Quota{
+		Name: name, Path: req.Path.Value, Per: cmp.Or(req.Per.Value, stored.QuotaPerSource), Rate: req.Rate.Value,
 		Interval: int64(cmp.Or(req.Interval.Value, time.Second)), Block: int64(req.BlockInterval.Value),
 	}
-	v := node.Verb{Operation: "sys/quotas/write", Need: policy.Update | policy.Sudo}
+	v := node.Operation{Name: "sys/quotas/write", Need: policy.Update | policy.Sudo}
 	// One at a time, so that all of them together keep the limit on their number.
-	unlock, err := s.node.LockToWrite(ctx, c, v.Operation, "sys/quotas", v.Need)
+	unlock, err := s.node.LockToWrite(ctx, c, v.Name, "sys/quotas", v.Need)
 	if err != nil {
 		return err
 	}
@@ -59,7 +60,7 @@ func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire
 	return err
 }
 
-func checkQuota(q *state.Quota) error {
+func checkQuota(q *stored.Quota) error {
 	interval, block := time.Duration(q.Interval), time.Duration(q.Block)
 	switch {
 	case q.Name == "":
@@ -104,14 +105,14 @@ func checkSupported(name string, req *wire.QuotaRequest) error {
 }
 
 func quotaCount(st *state.State) (n int) {
-	st.Quotas(func(*state.Quota) { n++ })
+	st.Quotas(func(*stored.Quota) { n++ })
 	return n
 }
 
 // Read returns a rate limit. It needs read and sudo. Errors: errs.NotFound.
 func (s *Service) Read(c *node.Call, name string) (wire.QuotaData, error) {
 	var out wire.QuotaData
-	err := s.node.Read(c, node.Verb{Operation: "sys/quotas/read", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "sys/quotas/read", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error {
 		q := c.View.Quota(name)
 		if q == nil {
 			return errs.NotFound
@@ -129,8 +130,8 @@ func (s *Service) Read(c *node.Call, name string) (wire.QuotaData, error) {
 // sudo. Errors: errs.NotFound when there are none.
 func (s *Service) List(c *node.Call) ([]string, error) {
 	var names []string
-	err := s.node.Read(c, node.Verb{Operation: "sys/quotas/list", Need: policy.List | policy.Sudo}, func(*gate.Admission) error {
-		c.View.Quotas(func(q *state.Quota) { names = append(names, q.Name) })
+	err := s.node.Read(c, node.Operation{Name: "sys/quotas/list", Need: policy.List | policy.Sudo}, func(*gate.Admission) error {
+		c.View.Quotas(func(q *stored.Quota) { names = append(names, q.Name) })
 		if names == nil {
 			return errs.NotFound
 		}
@@ -142,7 +143,7 @@ func (s *Service) List(c *node.Call) ([]string, error) {
 // Delete removes a rate limit; one that does not exist is no error. It needs
 // delete and sudo.
 func (s *Service) Delete(ctx context.Context, c *node.Call, name string) error {
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "sys/quotas/delete", Need: policy.Delete | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/quotas/delete", Need: policy.Delete | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"quota": name}
 		return &state.DeleteQuota{Name: name}, nil
 	})
@@ -151,12 +152,12 @@ func (s *Service) Delete(ctx context.Context, c *node.Call, name string) error {
 
 // ReadQuotaConfig lets whoever may read rate limits know what they share.
 func (s *Service) ReadQuotaConfig(c *node.Call) (wire.QuotaConfig, error) {
-	return wire.QuotaConfig{ExemptPaths: []string{}}, s.node.Read(c, node.Verb{Operation: "sys/quotas/read", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error { return nil })
+	return wire.QuotaConfig{ExemptPaths: []string{}}, s.node.Read(c, node.Operation{Name: "sys/quotas/read", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error { return nil })
 }
 
 // WriteQuotaConfig takes what is so already. It needs update and sudo. Error: errs.Unsupported.
 func (s *Service) WriteQuotaConfig(_ context.Context, c *node.Call, req wire.QuotaConfigRequest) error {
-	return s.node.Read(c, node.Verb{Operation: "sys/quotas/write", Need: policy.Update | policy.Sudo}, func(*gate.Admission) error {
+	return s.node.Read(c, node.Operation{Name: "sys/quotas/write", Need: policy.Update | policy.Sudo}, func(*gate.Admission) error {
 		switch {
 		case req.AuditLogging.Value:
 			return errs.Errorf(errs.Unsupported, "refusals by rate limits are recorded within limits, so that a flood cannot fill the disk, and not each of them")

@@ -3,12 +3,12 @@ package quota
 import (
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func TestStatesShareTheirQuotas(t *testing.T) {
 	a, b := quotaOf("a", 1, sec), quotaOf("b", 1, sec)
-	b.Per = state.QuotaPerToken
+	b.Per = stored.QuotaPerToken
 	one := compileQuotas(stateWith(t, a, b), nil)
 	two := compileQuotas(stateWith(t, b, a), one)
 	if len(one.source) != 1 || len(one.token) != 1 || one.source[0] != two.source[0] || one.token[0] != two.token[0] {

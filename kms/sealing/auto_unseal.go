@@ -96,7 +96,7 @@ func (s *Service) awaitRecord(ctx context.Context, record *seal.Record, wait tim
 // unsealByItself asks each configured seal in turn.
 func (s *Service) unsealByItself(ctx context.Context) error {
 	base, newest := s.machine.SealRecord(), s.machine.NewestRecord()
-	if !newest.Unattended() {
+	if !newest.AutoUnseal() {
 		return errs.Errorf(errs.SealUnavailable, "as far as the log of this node goes, nobody but the shareholders can unseal this cluster: unseal with shares, then run 'signet operator migrate-seal'")
 	}
 	var why []error

@@ -37,7 +37,7 @@ func termStatus(st *state.State) wire.BarrierStatus {
 // KeyStatus describes the barrier's active term. It needs read on sys/key-status.
 func (s *Service) KeyStatus(c *node.Call) (wire.BarrierStatus, error) {
 	var out wire.BarrierStatus
-	err := s.node.Read(c, node.Verb{Operation: "sys/key-status", Need: policy.Read}, func(*gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "sys/key-status", Need: policy.Read}, func(*gate.Admission) error {
 		out = termStatus(c.View.State)
 		return nil
 	})
@@ -61,7 +61,7 @@ func (s *Service) RotateTerm(ctx context.Context, c *node.Call) (wire.BarrierSta
 func (s *Service) rotateTerm(ctx context.Context, c *node.Call, due func(*state.State) bool) (wire.BarrierStatus, error) {
 	release := func() {}
 	defer func() { release() }()
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "sys/rotate", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/rotate", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		var err error
 		if release, err = s.settleSeal(ctx); err != nil {
 			return nil, err
@@ -117,7 +117,7 @@ func (s *Service) settleSeal(ctx context.Context) (release func(), err error) {
 // sys/rotate/config.
 func (s *Service) ReadRotation(c *node.Call) (wire.RotationConfig, error) {
 	var out wire.RotationConfig
-	err := s.node.Read(c, node.Verb{Operation: "sys/rotate/config", Need: policy.Read}, func(*gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "sys/rotate/config", Need: policy.Read}, func(*gate.Admission) error {
 		r := c.View.RotationNow()
 		out = wire.RotationConfig{Enabled: !r.Disabled, MaxOperations: r.Commands, Interval: r.Interval / int64(time.Second)}
 		return nil
@@ -128,8 +128,8 @@ func (s *Service) ReadRotation(c *node.Call) (wire.RotationConfig, error) {
 // ConfigRotation sets when the barrier's term rotates by itself. It needs update
 // and sudo on sys/rotate/config, since it can end rotation. Errors: errs.BadRequest.
 func (s *Service) ConfigRotation(ctx context.Context, c *node.Call, req wire.RotationRequest) error {
-	v := node.Verb{Operation: "sys/rotate/config", Need: policy.Update | policy.Sudo}
-	unlock, err := s.node.LockToWrite(ctx, c, v.Operation, v.Operation, v.Need)
+	v := node.Operation{Name: "sys/rotate/config", Need: policy.Update | policy.Sudo}
+	unlock, err := s.node.LockToWrite(ctx, c, v.Name, v.Name, v.Need)
 	if err != nil {
 		return err
 	}

@@ -44,7 +44,7 @@ func term(n *kmstest.Node) wire.BarrierStatus {
 	if err != nil {
 		n.T.Fatal(err)
 	}
-	if bar := n.Core.Proposer.Barrier().Term(); bar != st.Term {
+	if bar := n.Core.Proposer.Barrier().KeyVersion(); bar != st.Term {
 		n.T.Fatalf("the state has term %d, the barrier %d", st.Term, bar)
 	}
 	return st
@@ -307,13 +307,13 @@ func TestSealWipesTheRootKey(t *testing.T) {
 	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := opened.NextTerm(1); !errors.Is(err, barrier.ErrWiped) {
+	if _, err := opened.NextKeyVersion(1); !errors.Is(err, barrier.ErrWiped) {
 		t.Errorf("the root key is still there: %v", err)
 	}
 	if _, err := opened.Barrier().Seal(machine.CommandName, nil); !errors.Is(err, barrier.ErrWiped) {
 		t.Errorf("the barrier is still there: %v", err)
 	}
-	if err := opened.Reach(record); !errors.Is(err, barrier.ErrWiped) {
+	if err := opened.AdvanceTo(record); !errors.Is(err, barrier.ErrWiped) {
 		t.Errorf("the record still opens: %v", err)
 	}
 }
@@ -346,7 +346,7 @@ func TestRootKeyIsInNoFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ts, err := barrier.UnwrapTermStore(root, append([]byte("signet seal record v1\x00"), head...), wrapped)
+	ts, err := barrier.UnwrapKeyStore(root, append([]byte("signet seal record v1\x00"), head...), wrapped)
 	if err != nil || ts.Active() != 3 {
 		t.Fatalf("this is not the root key: %v", err)
 	}

@@ -16,6 +16,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/logentry"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/barrier"
@@ -104,7 +106,7 @@ func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitReques
 		ctx = context.WithoutCancel(ctx) // the caller is this process, which stores the share even if it is stopping
 	}
 	now := clock.Now().UnixNano()
-	cluster := state.Cluster{
+	cluster := stored.Cluster{
 		ID: random.UUID(), Name: s.cfg.ClusterName, Created: now,
 		TokenKey: random.Bytes(32), AuditKey: random.Bytes(32), Dev: s.cfg.Dev,
 	}
@@ -130,9 +132,9 @@ func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitReques
 	}
 	entry, err := s.genesisEntry(record, opened.Barrier(), &state.Genesis{
 		Cluster: cluster, Level: state.Level,
-		Mount:   state.Mount{UUID: random.UUID(), Path: "transit/", Type: "transit", Description: "keys that sign and encrypt", Accessor: "transit_" + random.Text(8)},
-		Default: state.Policy{Name: "default", Text: policy.DefaultPolicy, Updated: now},
-		Root: state.Token{
+		Mount:   stored.Mount{UUID: random.UUID(), Path: "transit/", Type: "transit", Description: "keys that sign and encrypt", Accessor: "transit_" + random.Text(8)},
+		Default: stored.Policy{Name: "default", Text: policy.DefaultPolicy, Updated: now},
+		Root: stored.Token{
 			Hash: root.Hash(), Accessor: random.Text(24), Policies: []string{"root"}, DisplayName: "root",
 			Path: "auth/token/root", Created: now,
 		},
@@ -143,7 +145,7 @@ func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitReques
 	if err := s.commitGenesis(ctx, entry); err != nil {
 		return nil, err
 	}
-	return &InitResult{Shares: shares, Recovery: record.Unattended(), RootToken: root}, nil
+	return &InitResult{Shares: shares, Recovery: record.AutoUnseal(), RootToken: root}, nil
 }
 
 // commitGenesis writes the first entry, unless the request has ended: its answer is the only
@@ -199,7 +201,7 @@ func (s *Service) firstSeal(ctx context.Context, o node.Origin, made *seal.Recor
 }
 
 func (s *Service) genesisEntry(record *seal.Record, bar *barrier.Barrier, genesis *state.Genesis, now int64) ([]byte, error) {
-	first := &raftstore.Roster{ClusterID: genesis.Cluster.ID, Epoch: 1, Level: state.Level, Members: []raftstore.Member{s.replica.SelfMember(raftstore.Voter)}}
+	first := &raftstore.MemberList{ClusterID: genesis.Cluster.ID, Epoch: 1, Level: state.Level, Members: []raftstore.Member{s.replica.SelfMember(raftstore.Voter)}}
 	roster, err := first.Marshal()
 	if err != nil {
 		return nil, err
@@ -208,17 +210,17 @@ func (s *Service) genesisEntry(record *seal.Record, bar *barrier.Barrier, genesi
 	if err != nil {
 		return nil, err
 	}
-	var parts []state.Part
+	var parts []logentry.Part
 	for _, clear := range []struct {
-		kind    state.PartKind
+		kind    logentry.PartKind
 		purpose string
 		body    []byte
-	}{{state.PartSeal, machine.MACSeal, recordBytes}, {state.PartRoster, machine.MACMembership, roster}} {
+	}{{logentry.PartSeal, machine.MACSeal, recordBytes}, {logentry.PartMembership, machine.MACMembership, roster}} {
 		mac, err := bar.MAC(clear.purpose, clear.body)
 		if err != nil {
 			return nil, err
 		}
-		parts = append(parts, state.Part{Kind: clear.kind, Data: machine.ClearRecord{Body: clear.body, MAC: mac}.Encode()})
+		parts = append(parts, logentry.Part{Kind: clear.kind, Data: machine.ClearRecord{Body: clear.body, MAC: mac}.Encode()})
 	}
 	command, err := state.Encode(&state.Numbered{Epoch: 1, At: now, Proposal: random.ProposalID(), Command: genesis})
 	if err != nil {
@@ -228,5 +230,5 @@ func (s *Service) genesisEntry(record *seal.Record, bar *barrier.Barrier, genesi
 	if err != nil {
 		return nil, err
 	}
-	return state.EncodeEntry(append(parts, state.Part{Kind: state.PartCommand, Data: sealed})...), nil
+	return logentry.EncodeEntry(append(parts, logentry.Part{Kind: logentry.PartCommand, Data: sealed})...), nil
 }

@@ -95,7 +95,7 @@ func sealNames(wrappers []seal.Wrapper) string {
 func (s *Service) MigrateSeal(ctx context.Context, c *node.Call, to string) (wire.SealMigration, error) {
 	release := func() {}
 	defer func() { release() }()
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "sys/migrate-seal", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/migrate-seal", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		wrappers, err := s.sealsFor(to)
 		if err != nil {
 			return nil, err
@@ -110,7 +110,7 @@ func (s *Service) MigrateSeal(ctx context.Context, c *node.Call, to string) (wir
 		s.node.Refresh(c)
 		record := s.machine.SealRecord()
 		a.Note("from", record.Type)
-		if len(wrappers) == 0 && !record.Unattended() {
+		if len(wrappers) == 0 && !record.AutoUnseal() {
 			return nil, nil
 		}
 		opened, err := s.machine.Opened()

@@ -34,7 +34,7 @@ func (s *Service) snapshotAtStop() {
 // Seal drops every key and stops serving. It needs update and sudo on sys/seal.
 // Requests under way finish or are withheld.
 func (s *Service) Seal(c *node.Call) error {
-	a, err := s.node.Admit(c, node.Verb{Operation: "sys/seal", Need: policy.Update | policy.Sudo, Late: true})
+	a, err := s.node.Admit(c, node.Operation{Name: "sys/seal", Need: policy.Update | policy.Sudo, DeferAudit: true})
 	if err != nil {
 		return err
 	}

@@ -140,7 +140,7 @@ func (s *Service) VerifyShare(o node.Origin, share string) (seal.ShareInfo, erro
 // unseal: nothing was applied before it, and nothing is numbered before this is
 // written or waits for the log.
 func (s *Service) recordRevival(st *state.State) {
-	r := st.Revival
+	r := st.DisasterRecovery
 	if r == nil || st.Index != r.At {
 		return
 	}

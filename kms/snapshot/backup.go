@@ -47,7 +47,7 @@ func (s *Service) Backup(ctx context.Context, c *node.Call) (*Backup, error) {
 		return nil, err
 	}
 	var b *Backup
-	err := s.node.Read(c, node.Verb{Operation: "sys/storage/raft/snapshot", Need: policy.Read}, func(a *gate.Admission) (err error) {
+	err := s.node.Read(c, node.Operation{Name: "sys/storage/raft/snapshot", Need: policy.Read}, func(a *gate.Admission) (err error) {
 		if b, err = s.newBackup(); err == nil {
 			b.c = c
 			a.Note("index", fmt.Sprint(b.meta.Index))
@@ -70,14 +70,14 @@ func (s *Service) newBackup() (*Backup, error) {
 	if at.State == nil {
 		return nil, errs.Sealed
 	}
-	roster, err := raftstore.ParseRoster(at.Roster.Body)
+	roster, err := raftstore.ParseMemberList(at.Membership.Body)
 	if err != nil {
 		return nil, err
 	}
 	st := at.State
 	return &Backup{s: s, at: at, meta: backup.Meta{
 		ClusterID: st.Cluster.ID, ClusterEpoch: roster.Epoch, RosterVersion: roster.Version, Generation: st.Generation,
-		Index: st.Index, CommandEpoch: st.Epoch, CommandSeq: st.Seq, Term: at.Term, Time: time.Unix(0, st.Time).UTC(),
+		Index: st.Index, CommandEpoch: st.Epoch, CommandSeq: st.Seq, Term: at.KeyVersion, Time: time.Unix(0, st.Time).UTC(),
 		Made: clock.Now().UTC().Truncate(time.Second), Node: s.store.Identity().NodeID, Software: s.cfg.Version,
 	}}, nil
 }
@@ -98,7 +98,7 @@ func (b *Backup) write(w io.Writer) error {
 		return err
 	}
 	content := &backup.Content{
-		Meta: b.meta, Seal: b.at.Record.Body, Roster: b.at.Roster.Body,
+		Meta: b.meta, Seal: b.at.Record.Body, Roster: b.at.Membership.Body,
 		State: func(w io.Writer) error {
 			return b.sealed(w, stateName(&b.meta), b.at.State.Write)
 		},
@@ -118,7 +118,7 @@ func (b *Backup) write(w io.Writer) error {
 // sealed seals what write writes, under the term that the backup's own seal record
 // makes the active one.
 func (b *Backup) sealed(w io.Writer, name barrier.Name, write func(io.Writer) error) error {
-	stream, err := b.at.Bar.SealStreamUnder(b.at.Term, w, name)
+	stream, err := b.at.Barrier.SealStreamUnder(b.at.KeyVersion, w, name)
 	if err != nil {
 		return err
 	}

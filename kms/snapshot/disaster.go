@@ -17,6 +17,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 )
@@ -36,7 +38,7 @@ type DisasterRestore struct {
 	meta  *backup.Meta
 
 	record     *seal.Record
-	roster     *raftstore.Roster
+	roster     *raftstore.MemberList
 	tombstones *readTombstones // nil for none
 	unsealing  *seal.Unsealing
 	opened     *seal.Opened // nil until there were enough shares
@@ -111,7 +113,7 @@ func (r *DisasterRestore) inspect(from io.Reader) error {
 	if r.record.ClusterID != b.Meta.ClusterID {
 		return errs.Errorf(errs.BadSnapshot, "its seal record is of another cluster")
 	}
-	if r.roster, err = raftstore.ParseRoster(b.Roster); err != nil {
+	if r.roster, err = raftstore.ParseMemberList(b.Roster); err != nil {
 		return errs.Errorf(errs.BadSnapshot, "its list of members is damaged")
 	}
 	r.meta = b.Meta
@@ -168,7 +170,7 @@ func (r *DisasterRestore) Unwrap(ctx context.Context) error {
 }
 
 // Unattended says whether Unwrap can do anything.
-func (r *DisasterRestore) Unattended() bool { return len(r.cfg.Seals) > 0 && r.record.Unattended() }
+func (r *DisasterRestore) Unattended() bool { return len(r.cfg.Seals) > 0 && r.record.AutoUnseal() }
 
 // Prepare opens the backup, checks all of it and has the barrier vouch for the
 // tombstones, and says what would become of it. It writes nothing. accept is that
@@ -204,12 +206,12 @@ func (r *DisasterRestore) Prepare(accept bool) (*Changes, error) {
 		}
 	}
 	// A dry run: what depends on the new directory is made up.
-	_, report, err := state.Resurrect(r.state, r.resurrection(state.Token{Hash: make([]byte, 32), Accessor: "none"}))
+	_, report, err := state.DisasterRestore(r.state, r.resurrection(stored.Token{Hash: make([]byte, 32), Accessor: "none"}))
 	return report, r.judged(err)
 }
 
 func (r *DisasterRestore) judged(err error) error {
-	if errors.Is(err, state.ErrOlderTombstones) {
+	if errors.Is(err, stateerr.ErrOlderTombstones) {
 		return errs.Errorf(errs.BadSnapshot, "%v", err)
 	}
 	return err
@@ -217,8 +219,8 @@ func (r *DisasterRestore) judged(err error) error {
 
 // resurrection is what the new state is made with, as far as it does not depend on
 // the new directory.
-func (r *DisasterRestore) resurrection(root state.Token) *state.Resurrection {
-	out := &state.Resurrection{Now: r.now.UnixNano(), Root: root, Revival: state.Revival{Backup: r.facts.SHA256, Epoch: r.epoch()}}
+func (r *DisasterRestore) resurrection(root stored.Token) *state.DisasterRestoreParams {
+	out := &state.DisasterRestoreParams{Now: r.now.UnixNano(), Root: root, DisasterRecovery: stored.DisasterRecovery{Backup: r.facts.SHA256, Epoch: r.epoch()}}
 	if r.tombstones != nil {
 		out.Tombstones, out.Known = r.tombstones.what, r.tombstones.known()
 	}
@@ -255,7 +257,7 @@ func (r *DisasterRestore) Commit() (*RestoredCluster, error) {
 	}
 	// A term of its own: nothing that is sealed from here on opens in the former
 	// cluster, and nothing that was sealed there since its last known term opens here.
-	record, err := r.opened.NextTerm(r.now.UnixNano())
+	record, err := r.opened.NextKeyVersion(r.now.UnixNano())
 	if err != nil {
 		return nil, err
 	}
@@ -277,7 +279,7 @@ func (r *DisasterRestore) Commit() (*RestoredCluster, error) {
 		return nil, err
 	}
 	return &RestoredCluster{
-		NodeID: seed.Identity().NodeID, ClusterID: st.Cluster.ID, Epoch: st.Revival.Epoch, Index: st.Index,
+		NodeID: seed.Identity().NodeID, ClusterID: st.Cluster.ID, Epoch: st.DisasterRecovery.Epoch, Index: st.Index,
 		Generation: st.Generation, Term: st.Term, RootToken: root,
 	}, nil
 }
@@ -286,18 +288,18 @@ func (r *DisasterRestore) Commit() (*RestoredCluster, error) {
 func (r *DisasterRestore) snapshot(record *seal.Record, id raftstore.Identity) (*machine.Snapshot, credential.Token, error) {
 	bar := r.opened.Barrier()
 	root := credential.NewToken(r.state.Cluster.TokenKey)
-	in := r.resurrection(state.Token{
+	in := r.resurrection(stored.Token{
 		Hash: root.Hash(), Accessor: random.Text(24), Policies: []string{"root"}, DisplayName: "root", Path: "auth/token/root", Created: r.now.UnixNano(),
 	})
 	cert, key, err := clusterca.New(r.meta.ClusterID)
 	if err != nil {
 		return nil, credential.Token{}, err
 	}
-	roster := &raftstore.Roster{ClusterID: r.meta.ClusterID, Epoch: r.epoch(), Version: r.meta.RosterVersion + 1, Level: r.state.Membership.Level, CA: cert, Members: []raftstore.Member{{
+	roster := &raftstore.MemberList{ClusterID: r.meta.ClusterID, Epoch: r.epoch(), Version: r.meta.RosterVersion + 1, Level: r.state.Membership.Level, CA: cert, Members: []raftstore.Member{{
 		NodeID: id.NodeID, Incarnation: id.Incarnation, TLSKey: id.Public, Address: r.cfg.Store.Address, APIAddress: r.cfg.APIAddr, Suffrage: raftstore.Voter,
 	}}}
-	in.CAKey, in.RosterVersion, in.Term, in.SealRevision = key, roster.Version, bar.Term(), record.Revision
-	st, _, err := state.Resurrect(r.state, in)
+	in.CAKey, in.MembershipVersion, in.Term, in.SealRevision = key, roster.Version, bar.KeyVersion(), record.Revision
+	st, _, err := state.DisasterRestore(r.state, in)
 	if err != nil {
 		return nil, credential.Token{}, r.judged(err)
 	}
@@ -309,14 +311,14 @@ func (r *DisasterRestore) snapshot(record *seal.Record, id raftstore.Identity) (
 	if err != nil {
 		return nil, credential.Token{}, err
 	}
-	s := &machine.Snapshot{State: st, Bar: bar, Term: bar.Term()}
+	s := &machine.Snapshot{State: st, Barrier: bar, KeyVersion: bar.KeyVersion()}
 	if s.Record.MAC, err = bar.MAC(machine.MACSeal, recordBody); err != nil {
 		return nil, credential.Token{}, err
 	}
-	if s.Roster.MAC, err = bar.MAC(machine.MACMembership, rosterBody); err != nil {
+	if s.Membership.MAC, err = bar.MAC(machine.MACMembership, rosterBody); err != nil {
 		return nil, credential.Token{}, err
 	}
-	s.Record.Body, s.Roster.Body = recordBody, rosterBody
+	s.Record.Body, s.Membership.Body = recordBody, rosterBody
 	return s, root, s.ReadBack(r.opened)
 }
 
@@ -327,4 +329,4 @@ func (r *DisasterRestore) Wipe() {
 }
 
 // Changes is what a restore into an empty directory changes.
-type Changes = state.Resurrected
+type Changes = state.DisasterRestoreReport

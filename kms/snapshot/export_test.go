@@ -15,7 +15,7 @@ var NewBackup = (*Service).newBackup
 
 // ReadRestore runs a restore up to its first proposal, and returns the rest of it.
 func (s *Service) ReadRestore(ctx context.Context, c *node.Call, r io.Reader) (func(context.Context) (*wire.SnapshotRestore, error), error) {
-	a, err := s.node.Admit(c, node.Verb{Operation: restoreOperation, Need: policy.Update | policy.Sudo})
+	a, err := s.node.Admit(c, node.Operation{Name: restoreOperation, Need: policy.Update | policy.Sudo})
 	if err != nil {
 		return nil, err
 	}

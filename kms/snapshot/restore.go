@@ -20,6 +20,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
 // Restore says how a backup is to be restored.
@@ -49,7 +50,7 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 		s.node.Reject(c.Origin, c, err)
 		return nil, err
 	}
-	a, err := s.node.Admit(c, node.Verb{Operation: restoreOperation, Need: policy.Update | policy.Sudo})
+	a, err := s.node.Admit(c, node.Operation{Name: restoreOperation, Need: policy.Update | policy.Sudo})
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +91,7 @@ func describeChanges(changes []state.Change) []wire.SnapshotChange {
 	out := make([]wire.SnapshotChange, len(changes))
 	for i, c := range changes {
 		out[i] = wire.SnapshotChange{
-			What: c.What, Restored: names(c.Restored), Changed: names(c.Changed), Revoked: names(c.Revoked), Withheld: names(c.Withheld),
+			What: c.RecordType, Restored: names(c.Restored), Changed: names(c.Changed), Revoked: names(c.Revoked), Withheld: names(c.Withheld),
 		}
 	}
 	return out
@@ -168,7 +169,7 @@ func (j *restoring) refresh(ctx context.Context) error {
 
 // explain says of a refusal what can be done.
 func (j *restoring) explain(err error) error {
-	if errors.Is(err, state.ErrOldGeneration) {
+	if errors.Is(err, stateerr.ErrOldGeneration) {
 		return errs.Errorf(errs.BadSnapshot, "it is of generation %d, and the cluster is of generation %d: it was restored since; force it if that is what you want",
 			j.b.state.Generation, j.c.View.Generation)
 	}
@@ -292,7 +293,7 @@ func (j *restoring) abort(ctx context.Context, id []byte) {
 // RestoreStatus needs read on sys/storage/raft/snapshot-status.
 func (s *Service) RestoreStatus(c *node.Call) (*wire.SnapshotStatus, error) {
 	var out *wire.SnapshotStatus
-	err := s.node.Read(c, node.Verb{Operation: "sys/storage/raft/snapshot-status", Need: policy.Read}, func(*gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "sys/storage/raft/snapshot-status", Need: policy.Read}, func(*gate.Admission) error {
 		out = &wire.SnapshotStatus{Generation: c.View.Generation}
 		if g := c.View.Staging(); g != nil {
 			out.Restoring = &wire.SnapshotStaging{Pieces: g.Pieces, Of: g.Of, Touched: time.Unix(0, g.Touched).UTC()}

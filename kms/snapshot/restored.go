@@ -11,6 +11,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -18,8 +20,8 @@ import (
 // directory. It needs read and sudo on sys/storage/raft/restored.
 func (s *Service) RestoredKeys(c *node.Call) (*wire.RestoredKeys, error) {
 	out := &wire.RestoredKeys{Keys: []wire.RestoredKey{}}
-	err := s.node.Read(c, node.Verb{Operation: "sys/storage/raft/restored", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error {
-		c.View.Restored(func(k *state.Key, versions int) {
+	err := s.node.Read(c, node.Operation{Name: "sys/storage/raft/restored", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error {
+		c.View.Restored(func(k *stored.Key, versions int) {
 			out.Keys = append(out.Keys, wire.RestoredKey{Mount: transit.MountPath(c.View, k), Name: k.Name, Issuer: k.Issuer, Versions: versions})
 		})
 		return nil
@@ -40,7 +42,7 @@ func (s *Service) EnableRestored(ctx context.Context, c *node.Call, req wire.Res
 		return nil, errs.Errorf(errs.BadRequest, "send mount and name alone: all versions of the key that the restore suspended are enabled")
 	}
 	ref := transit.KeyRef{Mount: cmp.Or(req.Mount, "transit"), Name: req.Name}
-	result, err := s.node.Write(ctx, c, node.Verb{Operation: "sys/storage/raft/restored/enable", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
+	result, err := s.node.Write(ctx, c, node.Operation{Name: "sys/storage/raft/restored/enable", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		k, err := transit.FindKey(c, ref, errs.KeyNotFound)
 		if err != nil {
@@ -50,13 +52,13 @@ func (s *Service) EnableRestored(ctx context.Context, c *node.Call, req wire.Res
 			return nil, errs.KeyDeleted
 		}
 		waiting := 0
-		c.View.Restored(func(o *state.Key, versions int) {
+		c.View.Restored(func(o *stored.Key, versions int) {
 			if o.ID() == k.ID() {
 				waiting = versions
 			}
 		})
 		if waiting == 0 {
-			return nil, errs.Errorf(errs.BadTransition, "%s", state.ErrNotRestored.Error())
+			return nil, errs.Errorf(errs.BadTransition, "%s", stateerr.ErrNotRestored.Error())
 		}
 		a.Note("versions", fmt.Sprint(waiting))
 		return &state.EnableRestored{Mount: k.Mount, Name: k.Name}, nil

@@ -21,7 +21,7 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
 // scheduleRetry is how soon a backup that failed is tried again at the latest.
@@ -173,7 +173,7 @@ func readBack(r io.Reader) error {
 }
 
 func readTombstonesBack(r io.Reader) error {
-	what := state.NewTombstones()
+	what := tombstone.NewSet()
 	if _, err := backup.ReadTombstones(r, what.Add); err != nil {
 		return err
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/tombstone"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/barrier"
 )
@@ -30,7 +32,7 @@ func tombstonesName(m *backup.TombstonesMeta) barrier.Name {
 // down, once. Nothing in it is secret: it is names, numbers, times and keyed hashes.
 type Tombstones struct {
 	b    *Backup
-	what *state.Tombstones
+	what *tombstone.Set
 }
 
 // Tombstones prepares the tombstones of all that was acknowledged before, on any
@@ -43,7 +45,7 @@ func (s *Service) Tombstones(ctx context.Context, c *node.Call) (*Tombstones, er
 		return nil, err
 	}
 	var t *Tombstones
-	err := s.node.Read(c, node.Verb{Operation: "sys/storage/raft/tombstones", Need: policy.Read | policy.Sudo}, func(a *gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "sys/storage/raft/tombstones", Need: policy.Read | policy.Sudo}, func(a *gate.Admission) error {
 		b, err := s.newBackup()
 		if err != nil {
 			return err
@@ -102,13 +104,13 @@ func (t *Tombstones) write(w io.Writer) error {
 type readTombstones struct {
 	file   *backup.Tombstones
 	record *seal.Record
-	what   *state.Tombstones
+	what   *tombstone.Set
 }
 
 // parseTombstones reads such a file. Errors: errs.BadSnapshot, which says what is wrong;
 // those of r.
 func parseTombstones(r io.Reader, clusterID string) (*readTombstones, error) {
-	what := state.NewTombstones()
+	what := tombstone.NewSet()
 	file, err := backup.ReadTombstones(r, what.Add)
 	if err == nil {
 		err = what.Done()
@@ -129,7 +131,7 @@ func parseTombstones(r io.Reader, clusterID string) (*readTombstones, error) {
 	case file.Meta.ClusterID != record.ClusterID:
 		return nil, errs.Errorf(errs.BadSnapshot, "the tombstones cannot be used: their seal record is of another cluster")
 	case file.Meta.ClusterID != clusterID:
-		return nil, errs.Errorf(errs.BadSnapshot, "the tombstones are of the cluster %s, and the backup is of %s", state.Quote(file.Meta.ClusterID), clusterID)
+		return nil, errs.Errorf(errs.BadSnapshot, "the tombstones are of the cluster %s, and the backup is of %s", stateerr.Quote(file.Meta.ClusterID), clusterID)
 	}
 	return &readTombstones{file, record, what}, nil
 }
@@ -143,7 +145,7 @@ func (t *readTombstones) older(m *backup.Meta) bool {
 // vouch has the barrier say whether the cluster wrote them. opened is of the same
 // seal, and moves on to the terms that the tombstones know. Errors: errs.BadSnapshot.
 func (t *readTombstones) vouch(opened *seal.Opened) error {
-	if err := opened.Reach(t.record); err != nil {
+	if err := opened.AdvanceTo(t.record); err != nil {
 		if t.record.Generation != 0 && errors.Is(err, seal.ErrNotSuccessor) {
 			return errs.Errorf(errs.BadSnapshot, "the tombstones cannot be used: other shares open them than the backup (%v)", err)
 		}
@@ -163,9 +165,9 @@ func (t *readTombstones) vouch(opened *seal.Opened) error {
 var errForgedTombstones = errs.Errorf(errs.BadSnapshot, "the tombstones were changed, or another cluster wrote them: the barrier does not vouch for them")
 
 // known is how far the tombstones know the former cluster.
-func (t *readTombstones) known() state.Known {
+func (t *readTombstones) known() state.Position {
 	m := t.file.Meta
-	return state.Known{Generation: m.Generation, Index: m.Index, Epoch: m.CommandEpoch, Time: m.Time.UnixNano()}
+	return state.Position{Generation: m.Generation, Index: m.Index, Epoch: m.CommandEpoch, Time: m.Time.UnixNano()}
 }
 
 // TombstonesFile is what a tombstones file says of itself.
@@ -173,5 +175,5 @@ type TombstonesFile struct {
 	Index  uint64
 	Time   time.Time
 	Node   string
-	Counts state.TombstoneCounts
+	Counts tombstone.Counts
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/barrier"
@@ -26,7 +27,7 @@ import (
 func (s *Service) VerifyBackup(c *node.Call, r io.Reader) (*wire.SnapshotReport, error) {
 	c.Streams = true
 	var out *wire.SnapshotReport
-	err := s.node.Read(c, node.Verb{Operation: "sys/storage/raft/snapshot-verify", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "sys/storage/raft/snapshot-verify", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) error {
 		// One at a time: a whole state is in memory meanwhile.
 		if !s.readingBackup.TryLock() {
 			return errs.Errorf(errs.Busy, "another snapshot is being read on this node; try again when that is done")
@@ -86,7 +87,7 @@ func quoteID(id string) string {
 	if uuidForm.MatchString(id) {
 		return id
 	}
-	return state.Quote(id)
+	return stateerr.Quote(id)
 }
 
 var uuidForm = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
@@ -136,7 +137,7 @@ func agrees(b *backup.Reader, st *state.State) (*seal.Record, error) {
 	if err != nil {
 		return nil, errs.Errorf(errs.BadSnapshot, "its seal record is damaged")
 	}
-	roster, err := raftstore.ParseRoster(b.Roster)
+	roster, err := raftstore.ParseMemberList(b.Roster)
 	if err != nil {
 		return nil, errs.Errorf(errs.BadSnapshot, "its list of members is damaged")
 	}
@@ -164,7 +165,7 @@ func (w *watched) Read(p []byte) (int, error) {
 }
 
 func (w *watched) judge(err error) error {
-	corrupt := (*state.Corruption)(nil)
+	corrupt := (*stateerr.Corruption)(nil)
 	known := (*errs.Error)(nil)
 	switch {
 	case err == nil:
@@ -175,7 +176,7 @@ func (w *watched) judge(err error) error {
 		return err
 	case errors.Is(err, barrier.ErrWiped):
 		return errs.Sealed
-	case errors.Is(err, barrier.ErrUnknownTerm):
+	case errors.Is(err, barrier.ErrUnknownKeyVersion):
 		return errs.Errorf(errs.BadSnapshot, "it is sealed under a term that this cluster does not have")
 	case errors.Is(err, backup.ErrFormat):
 		return errs.Errorf(errs.BadSnapshot, "%v", err)

@@ -315,7 +315,7 @@ func TestADeletedApplicationHasNoTokensOfIssuers(t *testing.T) {
 	m.ok(&ConfigIssuer{Name: "gone", DeletionAllowed: &allow})
 	m.ok(&DeleteIssuer{Name: "gone", Grace: 600 * 1e9})
 	cutOffs := func(name string) [2]int64 {
-		return [2]int64{m.s.CutOff(m.key(acme).Application(name)), m.s.CutOff(m.key(gone).Application(name))}
+		return [2]int64{m.s.RevokedBefore(m.key(acme).Application(name)), m.s.RevokedBefore(m.key(gone).Application(name))}
 	}
 	m.ok(application("web"))
 	m.ok(application("web2"))
@@ -349,11 +349,11 @@ func TestACutOffIsBehindEveryToken(t *testing.T) {
 	c := revoking(i, Revocation{ID: id[:], CutOff: true})
 	now := m.now / 1e9
 	m.ok(c.DatedUntil(now - 5))
-	if got := m.s.CutOff(id); got != now+1 {
+	if got := m.s.RevokedBefore(id); got != now+1 {
 		t.Errorf("cut off at %d, %d from now", got, got-now)
 	}
 	m.ok(c.DatedUntil(now + 5))
-	if got := m.s.CutOff(id); got != now+6 {
+	if got := m.s.RevokedBefore(id); got != now+6 {
 		t.Errorf("cut off at %d, %d from now", got, got-now)
 	}
 	if older := At(c.DatedUntil(now+5), 1); LevelOf(older) != 0 || older.(*RevokeIssued).Dated != 0 || len(older.(*RevokeIssued).Entries) != 1 {

@@ -70,8 +70,8 @@ func (a *Applier) Apply(index uint64, n *Numbered) (any, error) {
 // Term returns the barrier's active key version.
 func (a *Applier) Term() uint64 { return a.tx.next.Term }
 
-// RosterVersion returns the version of the current membership record.
-func (a *Applier) RosterVersion() uint64 { return a.tx.next.Membership.Version }
+// MembershipVersion returns the version of the current membership record.
+func (a *Applier) MembershipVersion() uint64 { return a.tx.next.Membership.Version }
 
 // Level returns the cluster's feature level.
 func (a *Applier) Level() uint64 { return a.tx.next.Membership.Level }

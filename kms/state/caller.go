@@ -38,9 +38,9 @@ func (tx *txn) checkCaller(n *Numbered) error {
 	return nil
 }
 
-// Authorises runs Apply's caller check against s for a token hash and policy revision; see
+// CheckCaller runs Apply's caller check against s for a token hash and policy revision; see
 // Numbered. It is used for changes that start outside the state machine.
-func (s *State) Authorises(caller []byte, rights uint64) error {
+func (s *State) CheckCaller(caller []byte, rights uint64) error {
 	return newTxn(s).checkCaller(&Numbered{Caller: caller, Rights: rights})
 }
 

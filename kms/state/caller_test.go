@@ -79,7 +79,7 @@ func TestACallersTimeAndApplication(t *testing.T) {
 		t.Errorf("of an expired token: %v", err)
 	}
 	m.ok(token("b", "root", 1900))
-	if m.s.Authorises(hash("b"), 0) != nil || m.s.Authorises(nil, 0) != nil || m.s.Authorises(hash("a"), 0) == nil {
+	if m.s.CheckCaller(hash("b"), 0) != nil || m.s.CheckCaller(nil, 0) != nil || m.s.CheckCaller(hash("a"), 0) == nil {
 		t.Error("Authorises disagrees with Apply")
 	}
 }

@@ -73,7 +73,7 @@ const (
 	KindActivateVersion     Kind = 46
 	KindUndeleteIssuer      Kind = 47
 	KindPutWrappingKey      Kind = 48
-	KindSetRoster           Kind = 51
+	KindSetMembership       Kind = 51
 	KindCreateJoinToken     Kind = 52
 	KindDeleteJoinToken     Kind = 53
 	KindSetAutopilot        Kind = 56
@@ -145,7 +145,7 @@ var kinds = [...]kindInfo{
 	KindActivateVersion:     {empty[ActivateVersion], 0, withBarrier},
 	KindUndeleteIssuer:      {empty[UndeleteIssuer], 0, noBarrier},
 	KindPutWrappingKey:      {empty[PutWrappingKey], 0, noBarrier},
-	KindSetRoster:           {empty[SetRoster], 1, withBarrier},
+	KindSetMembership:       {empty[SetMembership], 1, withBarrier},
 	KindCreateJoinToken:     {empty[CreateJoinToken], 1, noBarrier},
 	KindDeleteJoinToken:     {empty[DeleteJoinToken], 1, withBarrier},
 	KindSetAutopilot:        {empty[SetAutopilot], 1, noBarrier},
@@ -206,7 +206,7 @@ func (*SetVersionState) Kind() Kind     { return KindSetVersionState }
 func (*ActivateVersion) Kind() Kind     { return KindActivateVersion }
 func (*UndeleteIssuer) Kind() Kind      { return KindUndeleteIssuer }
 func (*PutWrappingKey) Kind() Kind      { return KindPutWrappingKey }
-func (*SetRoster) Kind() Kind           { return KindSetRoster }
+func (*SetMembership) Kind() Kind       { return KindSetMembership }
 func (*CreateJoinToken) Kind() Kind     { return KindCreateJoinToken }
 func (*DeleteJoinToken) Kind() Kind     { return KindDeleteJoinToken }
 func (*SetAutopilot) Kind() Kind        { return KindSetAutopilot }
@@ -221,7 +221,9 @@ func (*ConfigMount) Kind() Kind         { return KindConfigMount }
 func empty[T any, P interface {
 	*T
 	Command
-}]() Command { return P(new(T)) }
+}]() Command {
+	return P(new(T))
+}
 
 // newCommand returns an empty command of kind k, and whether this build knows k.
 func newCommand(k Kind) (Command, bool) {
@@ -236,10 +238,10 @@ func newCommand(k Kind) (Command, bool) {
 // from an earlier state.
 func BarrierClass(k Kind) bool { return int(k) < len(kinds) && kinds[k].barrier }
 
-// AboutOneKey returns the ID of the key that c operates on, if both its effect and its response
+// SingleKeyID returns the ID of the key that c operates on, if both its effect and its response
 // depend on that key alone. Otherwise it returns "". Such commands can be applied in one batch when
 // their keys differ, since neither can observe the other.
-func AboutOneKey(c Command) string {
+func SingleKeyID(c Command) string {
 	switch c := c.(type) {
 	case *RotateKey:
 		return c.Version.ID()

@@ -64,20 +64,20 @@ func (c *SetAutopilot) downgrade(uint64) Command { d := *c; d.Basis = Basis{}; r
 // MaxJoinTokens limits the number of stored join tokens.
 const MaxJoinTokens = 64
 
-// SetRoster activates the membership record in the same log entry. Version must be the current
+// SetMembership activates the membership record in the same log entry. Version must be the current
 // version plus one. If JoinToken is set, the token is marked as used by Incarnation, and only that
 // node may use it again. Result: nil.
-type SetRoster struct {
+type SetMembership struct {
 	Version     uint64        `codec:"v"`
 	CAKey       stored.Secret `codec:"k,omitempty"` // set only if the cluster has no CA key yet
 	JoinToken   string        `codec:"j,omitempty"` // ID of the join token
 	Incarnation string        `codec:"i,omitempty"`
 }
 
-func (c *SetRoster) apply(tx *txn) error {
+func (c *SetMembership) apply(tx *txn) error {
 	m := &tx.next.Membership
 	if c.Version != m.Version+1 {
-		return stateerr.ErrRosterChanged
+		return stateerr.ErrMembershipChanged
 	}
 	tokens := m.JoinTokens
 	if c.JoinToken != "" {
@@ -89,7 +89,7 @@ func (c *SetRoster) apply(tx *txn) error {
 		tokens[i].Used = c.Incarnation
 	}
 	if len(c.CAKey) != 0 && len(m.CAKey) != 0 {
-		return stateerr.ErrRosterChanged // another leader created a CA key first; earlier builds stopped here
+		return stateerr.ErrMembershipChanged // another leader created a CA key first; earlier builds stopped here
 	}
 	m.Version, m.JoinTokens = c.Version, tokens
 	if len(c.CAKey) != 0 {
@@ -141,7 +141,7 @@ func (c *SetClusterLevel) apply(tx *txn) error {
 	m := &tx.next.Membership
 	switch {
 	case c.Version != m.Version+1: // a member whose level was not checked may have joined
-		return stateerr.ErrRosterChanged
+		return stateerr.ErrMembershipChanged
 	case c.Level <= m.Level:
 		return stateerr.ErrLevelFalls
 	case c.Level > Level:

@@ -5,9 +5,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Waits reports whether v is waiting for EnableRestored. Automatic rotation is paused meanwhile, so
+// AwaitsEnable reports whether v is waiting for EnableRestored. Automatic rotation is paused meanwhile, so
 // that a disabled key does not gain a usable version.
-func (s *State) Waits(v *stored.KeyVersion) bool { return s.Revival.Suspended(v) }
+func (s *State) AwaitsEnable(v *stored.KeyVersion) bool { return s.DisasterRecovery.Suspended(v) }
 
 // EnableRestored re-enables the versions of a key that a disaster-recovery restore suspended,
 // making them active or retired again. Versions suspended by an operator, before or after the
@@ -27,7 +27,7 @@ func (c *EnableRestored) apply(tx *txn) error {
 	}
 	n := 0
 	for _, v := range tx.versionsOf(k.Mount, k.Name) {
-		if !tx.next.Revival.Suspended(v) {
+		if !tx.next.DisasterRecovery.Suspended(v) {
 			continue
 		}
 		tx.setVersionState(v, v.StateWhenEnabled())
@@ -50,13 +50,13 @@ func (*EnableRestored) replayResult(*txn) any { return 0 }
 // Restored calls fn for each key that has versions waiting for EnableRestored, passing their count.
 // Deleted keys are skipped.
 func (s *State) Restored(fn func(k *stored.Key, versions int)) {
-	if s.Revival == nil {
+	if s.DisasterRecovery == nil {
 		return
 	}
 	s.Keys(func(k *stored.Key) {
 		n := 0
 		s.EachVersion(k, func(v *stored.KeyVersion) {
-			if s.Revival.Suspended(v) {
+			if s.DisasterRecovery.Suspended(v) {
 				n++
 			}
 		})

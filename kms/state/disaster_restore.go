@@ -9,23 +9,23 @@ import (
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
-// Resurrection holds the inputs to Resurrect other than the backup, including the time and all
+// DisasterRestoreParams holds the inputs to Resurrect other than the backup, including the time and all
 // random values.
-type Resurrection struct {
+type DisasterRestoreParams struct {
 	Now        int64          // unix nanoseconds
 	Tombstones *tombstone.Set // if nil, keys destroyed and JWTs revoked after the backup come back
-	Known      Known          // position at which Tombstones was taken
+	Known      Position       // position at which Tombstones was taken
 
-	Term          uint64        // new barrier key version
-	SealRevision  uint64        // revision of the new seal record
-	RosterVersion uint64        // version of the new membership record
-	CAKey         stored.Secret // private key of the new cluster CA
-	Root          stored.Token  // the only token in the restored state
-	Revival       stored.Revival
+	Term              uint64        // new barrier key version
+	SealRevision      uint64        // revision of the new seal record
+	MembershipVersion uint64        // version of the new membership record
+	CAKey             stored.Secret // private key of the new cluster CA
+	Root              stored.Token  // the only token in the restored state
+	DisasterRecovery  stored.DisasterRecovery
 }
 
-// Known is a position in the former cluster's history.
-type Known struct {
+// Position is a position in the former cluster's history.
+type Position struct {
 	Generation uint64
 	Index      uint64
 	Epoch      uint64 // command epoch
@@ -40,8 +40,8 @@ const indexStep = 1_000_000_000
 // without tombstones.
 const restoredGrace = 7 * 24 * 60 * 60 * 1e9
 
-// Resurrected reports the effects of Resurrect. Each list holds at most MaxNames key names.
-type Resurrected struct {
+// DisasterRestoreReport reports the effects of Resurrect. Each list holds at most MaxNames key names.
+type DisasterRestoreReport struct {
 	Keys      int      `json:"disabled_keys"`     // keys with versions that the restore suspended
 	Suspended int      `json:"disabled_versions"` // versions that now wait for EnableRestored
 	Names     []string `json:"disabled_key_names"`
@@ -72,19 +72,19 @@ func appendName(names []string, name string) []string {
 	return append(names, name)
 }
 
-// Resurrect performs a disaster-recovery restore: it builds the initial state for an empty data
+// DisasterRestore performs a disaster-recovery restore: it builds the initial state for an empty data
 // directory from a backup. It applies the tombstones, suspends every usable key version, and
 // replaces all credentials with r.Root. It does not modify backup. Errors: ErrOlderTombstones,
 // *stateerr.Corruption.
-func Resurrect(backup *State, r *Resurrection) (*State, *Resurrected, error) {
-	known := Known{Generation: backup.Generation, Index: backup.Index, Epoch: backup.Epoch, Time: backup.Time}
+func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *DisasterRestoreReport, error) {
+	known := Position{Generation: backup.Generation, Index: backup.Index, Epoch: backup.Epoch, Time: backup.Time}
 	if r.Tombstones != nil {
 		if k := r.Known; k.Generation < known.Generation || k.Generation == known.Generation && k.Index < known.Index {
 			return nil, nil, stateerr.ErrOlderTombstones
 		}
 		known = r.Known
 	}
-	b := &restorer{tx: newTxn(backup), params: r, earlier: backup.Revival, report: &Resurrected{Names: []string{}, DestroyedKeys: []string{}, EndedKeys: []string{}, LostKeys: []string{}}}
+	b := &restorer{tx: newTxn(backup), params: r, earlier: backup.DisasterRecovery, report: &DisasterRestoreReport{Names: []string{}, DestroyedKeys: []string{}, EndedKeys: []string{}, LostKeys: []string{}}}
 	b.begin(backup, known)
 	b.dropCredentials(backup)
 	if r.Tombstones != nil {
@@ -101,14 +101,14 @@ func Resurrect(backup *State, r *Resurrection) (*State, *Resurrected, error) {
 // restorer holds the working state of a disaster-recovery restore.
 type restorer struct {
 	tx      *txn
-	params  *Resurrection
-	earlier *stored.Revival // the previous such restore recorded in the backup, or nil
-	report  *Resurrected
+	params  *DisasterRestoreParams
+	earlier *stored.DisasterRecovery // the previous such restore recorded in the backup, or nil
+	report  *DisasterRestoreReport
 }
 
 // begin advances the index, epoch, generation and time past any value the former cluster may have
 // used.
-func (b *restorer) begin(backup *State, known Known) {
+func (b *restorer) begin(backup *State, known Position) {
 	s := &b.tx.next
 	suspended := max(backup.Time+1, known.Time+1, b.params.Now) // later than every past suspension
 	s.Time = suspended + 1                                      // future suspensions are later still, even with a slow clock
@@ -119,15 +119,15 @@ func (b *restorer) begin(backup *State, known Known) {
 	s.staging = nil
 	s.Cluster.Dev = false
 	b.report.JoinTokens = len(s.Membership.JoinTokens)
-	s.Membership.Version, s.Membership.CAKey, s.Membership.JoinTokens = b.params.RosterVersion, b.params.CAKey, nil
+	s.Membership.Version, s.Membership.CAKey, s.Membership.JoinTokens = b.params.MembershipVersion, b.params.CAKey, nil
 	s.Term, s.TermSince, s.TermUses, s.SealRevision = b.params.Term, s.Time, 0, b.params.SealRevision
-	revival := b.params.Revival
+	revival := b.params.DisasterRecovery
 	revival.At, revival.Time = s.Index, suspended
 	revival.Index, revival.Taken, revival.Accepted = backup.Index, backup.Time, b.params.Tombstones == nil
 	if b.params.Tombstones != nil {
 		revival.TombstonesIndex, revival.TombstonesTime = known.Index, known.Time
 	}
-	s.Revival = &revival
+	s.DisasterRecovery = &revival
 }
 
 // dropCredentials removes all credentials, and the records used to deduplicate their requests.
@@ -163,7 +163,7 @@ func (b *restorer) suspendAll() {
 			b.tx.erase(v)
 			continue
 		case v.State.Accepts(), b.earlier.Suspended(v):
-			next.State, next.Suspended = stored.Suspended, b.tx.next.Revival.Time
+			next.State, next.Suspended = stored.Suspended, b.tx.next.DisasterRecovery.Time
 			b.report.Suspended++
 			b.report.Names = appendName(b.report.Names, v.Name)
 			if id := v.ID(); id != last {

@@ -16,21 +16,21 @@ import (
 
 // disasterRestore calls Resurrect with standard parameters, using the tombstones of the state of
 // unless it is nil.
-func disasterRestore(t testing.TB, backup *State, of *State) (*State, *Resurrected) {
+func disasterRestore(t testing.TB, backup *State, of *State) (*State, *DisasterRestoreReport) {
 	t.Helper()
-	r := &Resurrection{
-		Now: backup.Time + 5, Term: 7, SealRevision: 3, RosterVersion: 9, CAKey: secret(9),
-		Root: stored.Token{Hash: hash("new-root"), Accessor: "acc-new", Policies: []string{"root"}}, Revival: stored.Revival{Backup: hash("sum"), Epoch: 2},
+	r := &DisasterRestoreParams{
+		Now: backup.Time + 5, Term: 7, SealRevision: 3, MembershipVersion: 9, CAKey: secret(9),
+		Root: stored.Token{Hash: hash("new-root"), Accessor: "acc-new", Policies: []string{"root"}}, DisasterRecovery: stored.DisasterRecovery{Backup: hash("sum"), Epoch: 2},
 	}
 	if of != nil {
 		r.Tombstones = throughText(t, of.Tombstones())
-		r.Known = Known{of.Generation, of.Index, of.Epoch, of.Time}
+		r.Known = Position{of.Generation, of.Index, of.Epoch, of.Time}
 	}
 	before, err := backup.Digest()
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, report, err := Resurrect(backup, r)
+	s, report, err := DisasterRestore(backup, r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,7 +123,7 @@ func TestARestoredClusterDoesNothingByItself(t *testing.T) {
 	if got := fmt.Sprint(states(s, "web"), states(s, "lead"), states(s, "acme")); got != "[suspended suspended] [suspended destroyed] [suspended]" {
 		t.Error(got)
 	}
-	if s.Version(testMount, "quiet", 1).Suspended != quiet || s.Version(testMount, "web", 1).Suspended != s.Revival.Time {
+	if s.Version(testMount, "quiet", 1).Suspended != quiet || s.Version(testMount, "web", 1).Suspended != s.DisasterRecovery.Time {
 		t.Error("earlier suspensions are indistinguishable from the restore's")
 	}
 	if v := s.Version(testMount, "gcm", 1); v.Encryptions != stored.MaxEncryptions {
@@ -138,9 +138,9 @@ func TestARestoredClusterDoesNothingByItself(t *testing.T) {
 	if s.AppRole("closed").NoSecretID || s.AppRole("open") == nil {
 		t.Error("a role takes logins without a secret id")
 	}
-	if s.Index <= m.s.Index || s.Epoch <= m.s.Epoch || s.Generation != 1 || s.Time < m.s.Time || s.Leapt != s.Time || s.Revival.At != s.Index ||
-		!s.Revival.Accepted || s.Term != 7 || s.SealRevision != 3 || s.Membership.Version != 9 || !bytes.Equal(s.Membership.CAKey, secret(9)) {
-		t.Errorf("%+v %+v", s, s.Revival)
+	if s.Index <= m.s.Index || s.Epoch <= m.s.Epoch || s.Generation != 1 || s.Time < m.s.Time || s.Leapt != s.Time || s.DisasterRecovery.At != s.Index ||
+		!s.DisasterRecovery.Accepted || s.Term != 7 || s.SealRevision != 3 || s.Membership.Version != 9 || !bytes.Equal(s.Membership.CAKey, secret(9)) {
+		t.Errorf("%+v %+v", s, s.DisasterRecovery)
 	}
 	if s.Issuer("acme").Revision <= i.Revision {
 		t.Error("the issuer is of the same revision")
@@ -225,7 +225,7 @@ func TestTombstonesKeepTheDeadDead(t *testing.T) {
 	if v := s.Version(testMount, "retired", 1); v.Retired == 0 || s.Key(testMount, "retired").CheckMove(v, stored.Active) == nil {
 		t.Error("a retired version comes back as an active one")
 	}
-	if v := s.Version(testMount, "held", 2); v.Suspended == s.Revival.Time {
+	if v := s.Version(testMount, "held", 2); v.Suspended == s.DisasterRecovery.Time {
 		t.Error("an operator's suspension has the restore's timestamp")
 	}
 	k := s.Key(testMount, "rotated")
@@ -241,11 +241,11 @@ func TestTombstonesKeepTheDeadDead(t *testing.T) {
 	if a := s.Application("left"); a.Blocked == 0 || a.Reason != restoredBlock || s.Application("served").Blocked != 0 {
 		t.Errorf("a deleted application is served again, or one that is there is not: %+v", a)
 	}
-	if revoked, _ := s.Issued(id); !revoked || s.CutOff(sub) == 0 {
+	if revoked, _ := s.Issued(id); !revoked || s.RevokedBefore(sub) == 0 {
 		t.Error("a revoked token, or a cut-off, came back")
 	}
-	if s.Revival.Accepted || s.Revival.TombstonesIndex != m.s.Index || s.Generation != 1 {
-		t.Errorf("%+v", s.Revival)
+	if s.DisasterRecovery.Accepted || s.DisasterRecovery.TombstonesIndex != m.s.Index || s.Generation != 1 {
+		t.Errorf("%+v", s.DisasterRecovery)
 	}
 	if report.Destroyed != 2 || report.Lost != 2 || report.LostVersions != 4 || report.Blocked != 2 || report.Issued != 2 || report.Ended == 0 ||
 		!slices.Contains(report.EndedKeys, "erased version 1") || !slices.Equal(report.DestroyedKeys, []string{"again", "destroyed"}) {
@@ -283,14 +283,14 @@ func TestTombstonesFromBeforeTheBackupAreRefused(t *testing.T) {
 	m := newMachine(t)
 	old := m.s
 	m.ok(createKey("web", 1))
-	r := &Resurrection{Now: 1, Tombstones: old.Tombstones(), Known: Known{Index: old.Index}, Root: stored.Token{Hash: hash("r"), Accessor: "a"}}
-	if _, _, err := Resurrect(m.s, r); !errors.Is(err, stateerr.ErrOlderTombstones) {
+	r := &DisasterRestoreParams{Now: 1, Tombstones: old.Tombstones(), Known: Position{Index: old.Index}, Root: stored.Token{Hash: hash("r"), Accessor: "a"}}
+	if _, _, err := DisasterRestore(m.s, r); !errors.Is(err, stateerr.ErrOlderTombstones) {
 		t.Errorf("%v", err)
 	}
-	r.Known = Known{Index: 1 << 40}
+	r.Known = Position{Index: 1 << 40}
 	back := *m.s
 	back.Generation = 1
-	if _, _, err := Resurrect(&back, r); !errors.Is(err, stateerr.ErrOlderTombstones) {
+	if _, _, err := DisasterRestore(&back, r); !errors.Is(err, stateerr.ErrOlderTombstones) {
 		t.Errorf("those of before another restore: %v", err)
 	}
 }
@@ -391,10 +391,10 @@ func TestWhatWaitsIsEnabledAfterTwoRestores(t *testing.T) {
 	m.ok(setState("quiet", 1, stored.Suspended))
 	original := m.s
 	first, _ := disasterRestore(t, m.s, nil)
-	for desc, again := range map[string]func() (*State, *Resurrected){
-		"a backup of the restored cluster":                  func() (*State, *Resurrected) { return disasterRestore(t, first, nil) },
-		"the first backup, with tombstones of that":         func() (*State, *Resurrected) { return disasterRestore(t, original, first) },
-		"a backup of the restored cluster, with tombstones": func() (*State, *Resurrected) { return disasterRestore(t, first, first) },
+	for desc, again := range map[string]func() (*State, *DisasterRestoreReport){
+		"a backup of the restored cluster":                  func() (*State, *DisasterRestoreReport) { return disasterRestore(t, first, nil) },
+		"the first backup, with tombstones of that":         func() (*State, *DisasterRestoreReport) { return disasterRestore(t, original, first) },
+		"a backup of the restored cluster, with tombstones": func() (*State, *DisasterRestoreReport) { return disasterRestore(t, first, first) },
 	} {
 		s, report := again()
 		if report.Suspended != 2 || report.Keys != 1 || report.Kept != 1 || report.Ended != 0 {

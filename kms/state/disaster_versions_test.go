@@ -91,7 +91,7 @@ func TestAVersionActivatedAfterTheBackupIsKept(t *testing.T) {
 	for how, s := range map[string]*State{"with tombstones": with, "without": without, "after an older backup": merged} {
 		next := &machine{t: t, s: s, index: s.Index, now: s.Time}
 		for _, name := range []string{"web", "retired", "acme"} {
-			if v := s.Version(testMount, name, 2); !s.Waits(v) {
+			if v := s.Version(testMount, name, 2); !s.AwaitsEnable(v) {
 				t.Errorf("%s, %s: %s, want it to wait", how, name, v.State)
 			}
 			next.ok(&EnableRestored{Mount: testMount, Name: name})

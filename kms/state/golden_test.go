@@ -33,7 +33,7 @@ func goldenCommands() map[string]Command {
 	leveled.Level = 1
 	return map[string]Command{
 		"genesis": g, "epoch": &Epoch{}, "tick": &Tick{},
-		"set-roster": &SetRoster{Version: 7, CAKey: stored.Secret("ca"), JoinToken: "j1", Incarnation: "inc"}, "delete-join-token": &DeleteJoinToken{ID: "j1"},
+		"set-roster": &SetMembership{Version: 7, CAKey: stored.Secret("ca"), JoinToken: "j1", Incarnation: "inc"}, "delete-join-token": &DeleteJoinToken{ID: "j1"},
 		"create-join-token": &CreateJoinToken{stored.JoinToken{ID: "j1", Hash: hash("h"), NodeID: "b", Suffrage: "voter", Created: 1, Expire: 2}},
 		"set-cluster-level": &SetClusterLevel{Level: 2, Version: 8}, "genesis-level": leveled,
 		"set-autopilot":          &SetAutopilot{Config: stored.Autopilot{Cleanup: true, DeadAfter: 1, LastContact: 2, MaxTrailing: 3, MinQuorum: 4, Stabilization: 5}},

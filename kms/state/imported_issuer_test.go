@@ -112,7 +112,7 @@ func TestAnIssuerThatIsRenamedKeepsItsRevocations(t *testing.T) {
 	if revoked, _ := m.s.Issued(m.key(two).Token("jti")); !revoked {
 		t.Error("a revoked token is active again")
 	}
-	if m.s.CutOff(m.key(two).Subject("user:1")) == 0 {
+	if m.s.RevokedBefore(m.key(two).Subject("user:1")) == 0 {
 		t.Error("the tokens of a subject are active again")
 	}
 	other := m.importIssuer("one", "https://b.example", "new", 3600)
@@ -295,7 +295,7 @@ func TestACutOffOutlivesTheTokensOfALaterKey(t *testing.T) {
 	m.ok(&Tick{})
 	m.ok(&Tick{})
 	for desc, claims := range map[string]issued.Claims{"subject": {Subject: "user:1"}, "application": {Application: "web"}} {
-		if m.s.Remembered(m.key(i), &claims).CutOff == 0 {
+		if m.s.RevocationStatus(m.key(i), &claims).RevokedBefore == 0 {
 			t.Errorf("the cut-off of the %s is forgotten", desc)
 		}
 	}

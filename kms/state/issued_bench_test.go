@@ -116,10 +116,10 @@ func revocationCheck(b *testing.B, m *machine, key *issued.Key, sub int, cut boo
 		client.WriteString(clientID(n))
 	}
 	for n := 0; b.Loop(); n = (n + 1) & (asked - 1) {
-		found := m.s.Remembered(key, &issued.Claims{
+		found := m.s.RevocationStatus(key, &issued.Claims{
 			JTI: jti.String()[n*22 : n*22+22], Subject: subject.String()[n*12 : n*12+12], Application: client.String()[n*22 : n*22+22],
 		})
-		if found.Revoked || (found.CutOff != 0) != cut {
+		if found.Revoked || (found.RevokedBefore != 0) != cut {
 			b.Fatal("the check finds something else")
 		}
 	}

@@ -25,13 +25,13 @@ func TestWhatIsRememberedOfAToken(t *testing.T) {
 		"by the jti first": {func(k *issued.Key) []Revocation { return []Revocation{{ID: bytesOf(k.Payload(web.Payload))}} }, web, issued.Status{}},
 		"the subject": {func(k *issued.Key) []Revocation {
 			return []Revocation{{ID: bytesOf(k.Subject("user:1")), CutOff: true, Before: before}}
-		}, web, issued.Status{CutOff: before}},
+		}, web, issued.Status{RevokedBefore: before}},
 		"the application": {func(k *issued.Key) []Revocation {
 			return []Revocation{{ID: bytesOf(k.Application("web")), CutOff: true, Before: before}}
-		}, web, issued.Status{CutOff: before}},
+		}, web, issued.Status{RevokedBefore: before}},
 		"the later of both": {func(k *issued.Key) []Revocation {
 			return []Revocation{{ID: bytesOf(k.Application("web")), CutOff: true, Before: before}, {ID: bytesOf(k.Subject("user:1")), CutOff: true, Before: before + 1}, {ID: bytesOf(k.Token("j"))}}
-		}, web, issued.Status{Revoked: true, CutOff: before + 1}},
+		}, web, issued.Status{Revoked: true, RevokedBefore: before + 1}},
 		"others": {func(k *issued.Key) []Revocation {
 			return []Revocation{
 				{ID: bytesOf(k.Token("user:1"))}, {ID: bytesOf(k.Token(""))}, {ID: bytesOf(k.Subject("web")), CutOff: true}, {ID: bytesOf(k.Subject("")), CutOff: true},
@@ -50,14 +50,14 @@ func TestWhatIsRememberedOfAToken(t *testing.T) {
 				slices.Reverse(all)
 			}
 		}
-		if got := m.s.Remembered(m.key(i), &c.asked); got != c.want {
+		if got := m.s.RevocationStatus(m.key(i), &c.asked); got != c.want {
 			t.Errorf("%s: %+v, not %+v", name, got, c.want)
 		}
 		checkIssued(t, m.s.issued)
 	}
 	m, i := issuing(t, "acme")
 	m.ok(&SpendIssued{Issuer: i.Name, UUID: i.UUID, ID: bytesOf(m.key(i).Token("j")), Exp: m.now/1e9 + 60})
-	if got := m.s.Remembered(m.key(i), &web); got != (issued.Status{Spent: true}) {
+	if got := m.s.RevocationStatus(m.key(i), &web); got != (issued.Status{Spent: true}) {
 		t.Errorf("a token that was used: %+v", got)
 	}
 }

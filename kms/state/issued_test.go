@@ -53,7 +53,7 @@ func TestRevokedTokenIsKeptUntilItIsOver(t *testing.T) {
 	if revoked, _ := m.s.Issued(m.key(i).Token("jti-2")); revoked {
 		t.Fatal("another token is revoked")
 	}
-	if m.s.CutOff(m.key(i).Subject("jti-1")) != 0 {
+	if m.s.RevokedBefore(m.key(i).Subject("jti-1")) != 0 {
 		t.Fatal("a subject called like the token is cut off")
 	}
 	if m.s.NextExpiry() != kept[0].Until {
@@ -106,17 +106,17 @@ func TestCutOffsRefuseWhatWasIssuedUntilNow(t *testing.T) {
 		t.Fatalf("cut off at %d: a token of this second, %d, would be accepted", kept[0].CutOff, now)
 	}
 	m.ok(revoking(i, Revocation{ID: id[:], CutOff: true, Before: now - 50}))
-	if m.s.CutOff(id) != now+1 {
+	if m.s.RevokedBefore(id) != now+1 {
 		t.Fatal("a cut-off went back")
 	}
 	other := m.key(i).Subject("user:2")
 	m.refusedNow(revoking(i, Revocation{ID: id[:], CutOff: true}, Revocation{ID: other[:], CutOff: true, Before: now + 2}), stateerr.ErrCutOffAhead)
-	if m.s.CutOff(other) != 0 {
+	if m.s.RevokedBefore(other) != 0 {
 		t.Fatal("a refused command cut somebody off")
 	}
 	m.now++ // the next second begins
-	if m.ok(revoking(i, Revocation{ID: id[:], CutOff: true})); m.s.CutOff(id) != now+2 {
-		t.Fatalf("a second later the cut-off is at %d", m.s.CutOff(id)-now)
+	if m.ok(revoking(i, Revocation{ID: id[:], CutOff: true})); m.s.RevokedBefore(id) != now+2 {
+		t.Fatalf("a second later the cut-off is at %d", m.s.RevokedBefore(id)-now)
 	}
 	if n := m.s.CountIssued(); n != (issued.Counts{Subjects: 1}) {
 		t.Fatalf("entries: %+v", n)

@@ -16,13 +16,13 @@ func TestTheLevelOnlyRises(t *testing.T) {
 	if got := m.s.Membership.Level; got != 0 {
 		t.Fatalf("a cluster of an earlier release is at level %d", got)
 	}
-	m.refused(&SetClusterLevel{Level: 1, Version: 2}, stateerr.ErrRosterChanged)
+	m.refused(&SetClusterLevel{Level: 1, Version: 2}, stateerr.ErrMembershipChanged)
 	m.ok(&SetClusterLevel{Level: 1, Version: 1})
 	m.refused(&SetClusterLevel{Level: 1, Version: 2}, stateerr.ErrLevelFalls)
 	m.refused(&SetClusterLevel{Level: 0, Version: 2}, stateerr.ErrLevelFalls)
 	// A membership change invalidates the command: the new member's level was not checked.
-	m.ok(&SetRoster{Version: 2})
-	m.refused(&SetClusterLevel{Level: 2, Version: 2}, stateerr.ErrRosterChanged)
+	m.ok(&SetMembership{Version: 2})
+	m.refused(&SetClusterLevel{Level: 2, Version: 2}, stateerr.ErrMembershipChanged)
 	if got := m.s.Membership; got.Level != 1 || got.Version != 2 {
 		t.Errorf("level %d, roster %d", got.Level, got.Version)
 	}

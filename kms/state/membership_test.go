@@ -11,16 +11,16 @@ import (
 func TestRostersFollowEachOther(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
-	m.ok(&SetRoster{Version: 1, CAKey: stored.Secret("ca")})
-	m.refused(&SetRoster{Version: 1}, stateerr.ErrRosterChanged)
-	m.refused(&SetRoster{Version: 3}, stateerr.ErrRosterChanged)
-	m.ok(&SetRoster{Version: 2})
+	m.ok(&SetMembership{Version: 1, CAKey: stored.Secret("ca")})
+	m.refused(&SetMembership{Version: 1}, stateerr.ErrMembershipChanged)
+	m.refused(&SetMembership{Version: 3}, stateerr.ErrMembershipChanged)
+	m.ok(&SetMembership{Version: 2})
 	if got := m.s.Membership; got.Version != 2 || string(got.CAKey) != "ca" {
 		t.Errorf("version %d, CA key of %d bytes", got.Version, len(got.CAKey))
 	}
 	// A second CA key, proposed while the first outcome was unknown, is refused without stopping
 	// the nodes.
-	m.refused(&SetRoster{Version: 3, CAKey: stored.Secret("another")}, stateerr.ErrRosterChanged)
+	m.refused(&SetMembership{Version: 3, CAKey: stored.Secret("another")}, stateerr.ErrMembershipChanged)
 }
 
 func TestAJoinTokenAdmitsOneNode(t *testing.T) {
@@ -30,13 +30,13 @@ func TestAJoinTokenAdmitsOneNode(t *testing.T) {
 		return stored.JoinToken{ID: id, Hash: hash(id), NodeID: "b", Suffrage: "voter", Created: m.now, Expire: m.now + 100}
 	}
 	m.ok(&CreateJoinToken{token("one")})
-	m.refused(&SetRoster{Version: 1, JoinToken: "none", Incarnation: "b1"}, stateerr.ErrJoinToken)
-	m.ok(&SetRoster{Version: 1, JoinToken: "one", Incarnation: "b1"})
-	m.refused(&SetRoster{Version: 2, JoinToken: "one", Incarnation: "b2"}, stateerr.ErrJoinToken)
-	m.ok(&SetRoster{Version: 2, JoinToken: "one", Incarnation: "b1"}) // a retry after a lost response
+	m.refused(&SetMembership{Version: 1, JoinToken: "none", Incarnation: "b1"}, stateerr.ErrJoinToken)
+	m.ok(&SetMembership{Version: 1, JoinToken: "one", Incarnation: "b1"})
+	m.refused(&SetMembership{Version: 2, JoinToken: "one", Incarnation: "b2"}, stateerr.ErrJoinToken)
+	m.ok(&SetMembership{Version: 2, JoinToken: "one", Incarnation: "b1"}) // a retry after a lost response
 	m.ok(&CreateJoinToken{token("two")})
 	m.now += 100
-	m.refused(&SetRoster{Version: 3, JoinToken: "two", Incarnation: "b1"}, stateerr.ErrJoinToken)
+	m.refused(&SetMembership{Version: 3, JoinToken: "two", Incarnation: "b1"}, stateerr.ErrJoinToken)
 	m.ok(&CreateJoinToken{token("three")})
 	if n := len(m.s.Membership.JoinTokens); n != 1 {
 		t.Errorf("%d join tokens, those that expired included", n)

@@ -10,11 +10,11 @@ import (
 
 // Change summarises a merge's effect on one record type.
 type Change struct {
-	What     string
-	Restored Names // missing records that were brought back
-	Changed  Names // records reverted to the backup's version
-	Revoked  Names // credentials created after the backup, now removed
-	Withheld Names // not fully restored, because they were since destroyed, revoked or restricted
+	RecordType string
+	Restored   Names // missing records that were brought back
+	Changed    Names // records reverted to the backup's version
+	Revoked    Names // credentials created after the backup, now removed
+	Withheld   Names // not fully restored, because they were since destroyed, revoked or restricted
 }
 
 // MaxNames limits the length of Names.First.
@@ -101,7 +101,7 @@ func merge(tx *txn, b *State, caller []byte) []Change {
 func (m *merger) report(recordType string) *Change {
 	c := m.changes[recordType]
 	if c == nil {
-		c = &Change{What: recordType}
+		c = &Change{RecordType: recordType}
 		m.changes[recordType] = c
 	}
 	return c

@@ -52,8 +52,8 @@ func (m *merger) restoreVersion(o *stored.KeyVersion) {
 	if v.Type.ShortNonce() {
 		v.Encryptions = max(v.Encryptions, stored.RotateEncryptions)
 	}
-	if r := m.next.Revival; r != nil && m.backup.Index < r.At {
-		if m.atLevel(2) && m.backup.Waits(o) { // suspended by an earlier disaster-recovery restore
+	if r := m.next.DisasterRecovery; r != nil && m.backup.Index < r.At {
+		if m.atLevel(2) && m.backup.AwaitsEnable(o) { // suspended by an earlier disaster-recovery restore
 			v.State = o.StateWhenEnabled()
 		}
 		if m.atLevel(3) {
@@ -67,7 +67,7 @@ func (m *merger) restoreVersion(o *stored.KeyVersion) {
 
 // disableAsRestored disables a version that predates the disaster-recovery restore r, as r itself
 // would have done. Its later history in the former cluster is unknown.
-func disableAsRestored(v *stored.KeyVersion, r *stored.Revival, now int64) {
+func disableAsRestored(v *stored.KeyVersion, r *stored.DisasterRecovery, now int64) {
 	switch v.State {
 	case stored.Active, stored.Retired:
 		v.State, v.Suspended = stored.Suspended, r.Time

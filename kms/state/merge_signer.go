@@ -14,7 +14,7 @@ func (m *merger) mergeSigner(k *stored.Key, own *stored.KeyVersion, o *stored.Ke
 	if theirs != nil && v != nil && v.KID == theirs.KID {
 		ended := lifecycleRank(own.State) == lifecycleRank(stored.Active) && lifecycleRank(m.version(k, signer).State) > lifecycleRank(stored.Active)
 		switch usable := lifecycleRank(v.State) == lifecycleRank(stored.Active); {
-		case usable && n > signer && !ended && own.State.Produces() && (m.next.Revival.Suspended(v) || v.Spent()):
+		case usable && n > signer && !ended && own.State.Produces() && (m.next.DisasterRecovery.Suspended(v) || v.Exhausted()):
 			m.keepInactive(k, v)
 		case usable && n > signer:
 			m.retireSigner(k, signer, o)

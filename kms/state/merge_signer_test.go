@@ -53,7 +53,7 @@ func TestALaterBackupOfTheFormerClusterStopsNoKey(t *testing.T) {
 	waiting, _ := disasterRestore(t, m.s, nil)
 	for desc, later := range map[string]*State{"in use": m.s, "waiting": waiting} {
 		s, _ := disasterRestore(t, first, nil)
-		s.Index, s.Revival.At = later.Index+indexStep, later.Index+indexStep
+		s.Index, s.DisasterRecovery.At = later.Index+indexStep, later.Index+indexStep
 		next := &machine{t: t, s: s, index: s.Index, now: s.Time}
 		next.ok(&EnableRestored{Mount: testMount, Name: "web"})
 		next.ok(&EnableRestored{Mount: testMount, Name: "acme"})

@@ -175,7 +175,7 @@ func TestALongRestoreNeedsALevel(t *testing.T) {
 // changeOf returns the Change for one record type.
 func changeOf(changes []Change, recordType string) Change {
 	for _, c := range changes {
-		if c.What == recordType {
+		if c.RecordType == recordType {
 			return c
 		}
 	}
@@ -270,7 +270,7 @@ func TestARestoreRevokesJoinTokensMadeSince(t *testing.T) {
 	m.ok(&DeleteJoinToken{ID: "withdrawn"})
 	make("since")
 	make("used")
-	m.ok(&SetRoster{Version: m.s.Membership.Version + 1, JoinToken: "used", Incarnation: "x"})
+	m.ok(&SetMembership{Version: m.s.Membership.Version + 1, JoinToken: "used", Incarnation: "x"})
 	s, changes := Merge(m.s, backup, hash("root"))
 	if s.JoinToken("since") != nil || s.JoinToken("withdrawn") != nil || s.JoinToken("old") == nil || s.JoinToken("used") == nil {
 		t.Errorf("%+v", s.Membership.JoinTokens)

@@ -127,7 +127,7 @@ func (l *simulation) rotate() {
 // tick runs the steps that are due. Like a node's scheduler, it may be late but is never early.
 func (l *simulation) tick() {
 	var due []Due
-	l.m.s.Dues(func(d Due) {
+	l.m.s.EachDue(func(d Due) {
 		if d.At <= l.m.now {
 			due = append(due, d)
 		}
@@ -219,7 +219,7 @@ func (l *simulation) revoke() {
 func (l *simulation) checkRevocations() {
 	key := l.m.s.IssuedKey(l.issuer())
 	for _, t := range l.tokens {
-		if found := l.m.s.Remembered(&key, &issued.Claims{JTI: t.jti, Subject: t.subject}); t.revoked && !found.Revoked && t.iat >= found.CutOff {
+		if found := l.m.s.RevocationStatus(&key, &issued.Claims{JTI: t.jti, Subject: t.subject}); t.revoked && !found.Revoked && t.iat >= found.RevokedBefore {
 			l.rt.Fatalf("a token under %s, of %d to %d, was revoked and is active at %d", t.kid, t.iat, t.exp, l.m.now/second)
 		}
 	}

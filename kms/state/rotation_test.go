@@ -220,7 +220,7 @@ func TestADeletedIssuerDoesNotRotate(t *testing.T) {
 	v := m.rotated("acme")
 	m.ok(&DeleteIssuer{Name: "acme", Grace: 1000 * second})
 	m.now = v.ActiveAt
-	m.s.Dues(func(d Due) { t.Errorf("due: %+v", d) })
+	m.s.EachDue(func(d Due) { t.Errorf("due: %+v", d) })
 	for _, c := range []Command{
 		&RotateIssuer{Issuer: "acme", Version: version("acme", 3)}, &ActivateIssuer{Issuer: "acme", Number: 2}, &CancelRotation{Issuer: "acme"},
 		&UnpublishVersion{Issuer: "acme", Number: 1}, &CompromiseVersion{Issuer: "acme", Number: 1},
@@ -237,7 +237,7 @@ func TestWhatTimeBrings(t *testing.T) {
 	m.rotIssuer("acme")
 	next := func() (d Due) {
 		t.Helper()
-		m.s.Dues(func(one Due) {
+		m.s.EachDue(func(one Due) {
 			if d.Step == "" || one.At < d.At {
 				d = one
 			}
@@ -267,7 +267,7 @@ func TestWhatTimeBrings(t *testing.T) {
 	m.now = v.ActiveAt
 	m.ok(&ActivateIssuer{Issuer: "acme", Number: v.Number})
 	seen := map[Step]int64{}
-	m.s.Dues(func(d Due) {
+	m.s.EachDue(func(d Due) {
 		if seen[d.Step] = d.At - m.now; d.Step == StepUnpublish && (d.Since != m.now || d.Lasts != 78*second) {
 			t.Errorf("%+v", d)
 		}
@@ -349,7 +349,7 @@ func TestARaisedMaxAgeHoldsNoActivationUp(t *testing.T) {
 	m.rotIssuer("acme") // max-age 10 s, lead time 20 s
 	v := m.rotated("acme")
 	m.ok(&ConfigIssuer{Name: "acme", MaxAge: ptr(int64(3600)), Lead: ptr(int64(7200))})
-	m.s.Dues(func(d Due) {
+	m.s.EachDue(func(d Due) {
 		if d.Step == StepActivate && (d.Lasts < 10*second || v.Created+d.Lasts > v.ActiveAt-10*second) {
 			t.Errorf("an old JWKS is good for %d s, and was for 10", d.Lasts/second)
 		}

@@ -28,8 +28,8 @@ type Due struct {
 	Since, Lasts int64
 }
 
-// Dues calls fn for each upcoming step, key by key. Deleted keys are skipped.
-func (s *State) Dues(fn func(Due)) {
+// EachDue calls fn for each upcoming step, key by key. Deleted keys are skipped.
+func (s *State) EachDue(fn func(Due)) {
 	s.Keys(func(k *stored.Key) {
 		switch {
 		case k.Deleted != 0:
@@ -71,7 +71,7 @@ func (s *State) RotationDue(k *stored.Key, now int64) bool {
 	if k.AutoRotate == 0 || k.Deleted != 0 || k.Issuer != "" {
 		return false
 	}
-	if signer := s.Version(k.Mount, k.Name, k.SignerNumber()); signer != nil && s.Waits(signer) {
+	if signer := s.Version(k.Mount, k.Name, k.SignerNumber()); signer != nil && s.AwaitsEnable(signer) {
 		return false
 	}
 	latest := s.Version(k.Mount, k.Name, k.Latest)
@@ -88,7 +88,7 @@ func (s *State) NextRotation(i *stored.Issuer) (publish, activate int64) {
 		return 0, 0
 	}
 	signer := s.Version(k.Mount, k.Name, k.SignerNumber())
-	if signer == nil || s.Waits(signer) {
+	if signer == nil || s.AwaitsEnable(signer) {
 		return 0, 0
 	}
 	since := max(signer.Activated, signer.Created)

@@ -64,9 +64,9 @@ type header struct {
 	Membership   stored.Membership `codec:"M,omitempty"`
 	SealRevision uint64            `codec:"Z,omitempty"`
 
-	Generation uint64          `codec:"G,omitempty"`
-	Revival    *stored.Revival `codec:"Y,omitempty"`
-	Staging    *Staging        `codec:"g,omitempty"`
+	Generation       uint64                   `codec:"G,omitempty"`
+	DisasterRecovery *stored.DisasterRecovery `codec:"Y,omitempty"`
+	Staging          *Staging                 `codec:"g,omitempty"`
 }
 
 // Write writes a plaintext snapshot of s; the caller must seal the stream. Equal states produce
@@ -83,7 +83,7 @@ func (s *State) Write(w io.Writer) error {
 		Issuers: s.issuers.Len(), Profiles: s.profiles.Len(), Issued: s.issued.Blocks(),
 		Applications: s.applications.Len(), AppRoles: s.approles.Len(), SecretIDs: s.secretIDs.Len(),
 		Wrapping: s.wrapping.Len(), Membership: s.Membership, SealRevision: s.SealRevision,
-		Generation: s.Generation, Staging: s.staging, Revival: s.Revival,
+		Generation: s.Generation, Staging: s.staging, DisasterRecovery: s.DisasterRecovery,
 	})
 	for _, write := range []func() error{
 		func() error { return writeTree(enc, s.mounts) },
@@ -150,7 +150,7 @@ func Read(r io.Reader, run Runner) (*State, error) {
 	s := New()
 	s.Index, s.Epoch, s.Seq, s.Time, s.Cluster = h.Index, h.Epoch, h.Seq, h.Time, h.Cluster
 	s.Leapt, s.Membership, s.SealRevision, s.Generation = h.Leapt, h.Membership, h.SealRevision, h.Generation
-	s.Revival = h.Revival
+	s.DisasterRecovery = h.DisasterRecovery
 	s.Term, s.TermSince, s.TermUses, s.Rotation = h.Term, h.TermSince, h.TermUses, h.Rotation
 	if h.Format == oldestSnapshot { // format 1 predates barrier key rotation
 		s.Term, s.TermSince = 1, h.Cluster.Created

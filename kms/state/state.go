@@ -29,9 +29,9 @@ type State struct {
 
 	SealRevision uint64 // number of seal migrations
 
-	Generation uint64          // number of restores
-	Revival    *stored.Revival // the latest disaster-recovery restore, or nil
-	staging    *Staging        // the backup upload in progress, or nil
+	Generation       uint64                   // number of restores
+	DisasterRecovery *stored.DisasterRecovery // the latest disaster-recovery restore, or nil
+	staging          *Staging                 // the backup upload in progress, or nil
 
 	keyTables
 	applicationTables

@@ -5,8 +5,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Remembered returns the revocation status of a JWT from the issuer with key k.
-func (s *State) Remembered(k *issued.Key, c *issued.Claims) issued.Status {
+// RevocationStatus returns the revocation status of a JWT from the issuer with key k.
+func (s *State) RevocationStatus(k *issued.Key, c *issued.Claims) issued.Status {
 	return s.issued.Lookup(k, c)
 }
 
@@ -21,7 +21,7 @@ func (s *State) ApplicationDeleted(name string) int64 {
 	if name == "" || s.issued.Counts().Applications == 0 {
 		return 0
 	}
-	return s.CutOff(s.deletedApplicationID(name))
+	return s.RevokedBefore(s.deletedApplicationID(name))
 }
 
 // NeedsKID reports whether tokens signed by v must carry a kid. They must if an earlier issuer with
@@ -37,8 +37,8 @@ func (s *State) Issued(id issued.ID) (revoked, spent bool) {
 	return mark&issued.MarkRevoked != 0, mark&issued.MarkUsed != 0
 }
 
-// CutOff returns the revoked-before time for id in Unix seconds, or 0.
-func (s *State) CutOff(id issued.ID) int64 {
+// RevokedBefore returns the revoked-before time for id in Unix seconds, or 0.
+func (s *State) RevokedBefore(id issued.ID) int64 {
 	_, mark, _ := s.issued.Get(&id)
 	return mark.RevokedBefore()
 }

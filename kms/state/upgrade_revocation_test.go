@@ -71,7 +71,7 @@ func TestTheUpgradeKeepsRevocationsForAFormerSignersTokens(t *testing.T) {
 	m.raise()
 	m.after(365 * 24 * 3600)
 	m.ok(&Tick{})
-	if m.s.CutOff(id) == 0 {
+	if m.s.RevokedBefore(id) == 0 {
 		t.Error("the subject's tokens are active again")
 	}
 }

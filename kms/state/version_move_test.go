@@ -184,7 +184,7 @@ func TestASuspendedVersionThatRetiredComesBackRetired(t *testing.T) {
 	// A suspended version is not removed automatically, since the operator may re-enable it.
 	m.now = m.s.Version(testMount, "acme", 1).RemoveAt
 	m.refused(&UnpublishVersion{Issuer: "acme", Number: 1}, stateerr.ErrBadMove)
-	m.s.Dues(func(d Due) { t.Errorf("due: %+v", d) })
+	m.s.EachDue(func(d Due) { t.Errorf("due: %+v", d) })
 	m.ok(set(1, stored.Retired))
 	m.ok(&UnpublishVersion{Issuer: "acme", Number: 1})
 }

@@ -15,7 +15,7 @@ import (
 // Error: errs.AuditUnavailable, with the reason.
 func (s *Service) RotateAuditLog(c *node.Call) (out wire.AuditRotation, err error) {
 	out.Node = s.store.Identity().NodeID
-	err = s.node.Read(c, node.Verb{Operation: "sys/audit-rotate", Need: policy.Update | policy.Sudo}, func(*gate.Admission) (err error) {
+	err = s.node.Read(c, node.Operation{Name: "sys/audit-rotate", Need: policy.Update | policy.Sudo}, func(*gate.Admission) (err error) {
 		out.FirstSeq, err = s.audit.Rotate(audit.ReasonCommand)
 		return err
 	})

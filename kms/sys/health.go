@@ -57,7 +57,7 @@ func (s *Service) Leader() wire.Leader {
 		return l
 	}
 	id, _ := s.store.Leader()
-	if m := s.store.Roster().Member(id); m != nil {
+	if m := s.store.MemberList().Member(id); m != nil {
 		l.LeaderAddress, l.LeaderClusterAddress = m.APIAddress, m.Address
 	}
 	return l

@@ -12,7 +12,7 @@ import (
 
 // MayReadMetrics asks for read on sys/metrics.
 func (s *Service) MayReadMetrics(c *node.Call) error {
-	return s.node.Read(c, node.Verb{Operation: "sys/metrics", Need: policy.Read, Late: true}, func(*gate.Admission) error { return nil })
+	return s.node.Read(c, node.Operation{Name: "sys/metrics", Need: policy.Read, DeferAudit: true}, func(*gate.Admission) error { return nil })
 }
 
 // Collectors are this service's metrics: what everybody may see of a sealed

@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // MountKind is one of Vault's lists of what is mounted, by its path below sys/.
@@ -24,7 +24,7 @@ const (
 )
 
 // MountInfo describes a mount.
-type MountInfo struct{ *state.Mount }
+type MountInfo struct{ *stored.Mount }
 
 // mountsOf are those that every cluster has, and the engines in the state. Nobody can add or
 // remove any yet.
@@ -32,14 +32,14 @@ func mountsOf(c *node.Call, kind MountKind) []MountInfo {
 	switch kind {
 	case AuthMethods:
 		return []MountInfo{
-			{&state.Mount{Path: "approle/", Type: "approle", Description: "logins of machines", Accessor: "auth_approle_0"}},
-			{&state.Mount{Path: "token/", Type: "token", Description: "tokens", Accessor: "auth_token_0"}},
+			{&stored.Mount{Path: "approle/", Type: "approle", Description: "logins of machines", Accessor: "auth_approle_0"}},
+			{&stored.Mount{Path: "token/", Type: "token", Description: "tokens", Accessor: "auth_token_0"}},
 		}
 	case AuditDevices:
-		return []MountInfo{{&state.Mount{Path: "file/", Type: "file", Description: "the audit log, which the configuration places"}}}
+		return []MountInfo{{&stored.Mount{Path: "file/", Type: "file", Description: "the audit log, which the configuration places"}}}
 	}
-	mounts := []MountInfo{{&state.Mount{Path: "sys/", Type: "system", Description: "the server itself", Accessor: "system_0"}}}
-	c.View.Mounts(func(m *state.Mount) { mounts = append(mounts, MountInfo{m}) })
+	mounts := []MountInfo{{&stored.Mount{Path: "sys/", Type: "system", Description: "the server itself", Accessor: "system_0"}}}
+	c.View.Mounts(func(m *stored.Mount) { mounts = append(mounts, MountInfo{m}) })
 	return mounts
 }
 
@@ -50,7 +50,7 @@ func (s *Service) Mounts(c *node.Call, kind MountKind) ([]MountInfo, error) {
 	if kind == AuditDevices {
 		need |= policy.Sudo
 	}
-	err := s.node.Read(c, node.Verb{Operation: "sys/mounts", Need: need}, func(*gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "sys/mounts", Need: need}, func(*gate.Admission) error {
 		mounts = mountsOf(c, kind)
 		return nil
 	})
@@ -60,7 +60,7 @@ func (s *Service) Mounts(c *node.Call, kind MountKind) ([]MountInfo, error) {
 // Mount describes the mount at a path such as "transit". It needs read. Error: errs.NoMount.
 func (s *Service) Mount(c *node.Call, kind MountKind, path string) (MountInfo, error) {
 	var found MountInfo
-	err := s.node.Read(c, node.Verb{Operation: "sys/mounts", Need: policy.Read}, func(*gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "sys/mounts", Need: policy.Read}, func(*gate.Admission) error {
 		m, there := mountAt(c, kind, path)
 		if found = m; !there {
 			return noMount(kind, path)
@@ -87,7 +87,7 @@ func mountAt(c *node.Call, kind MountKind, path string) (m MountInfo, there bool
 // Enable refuses to mount anything. Set-up scripts mount first, and take from the words that
 // it was done before. It needs update. Errors: errs.BadRequest, errs.Unsupported.
 func (s *Service) Enable(c *node.Call, kind MountKind, path string) error {
-	return s.node.Read(c, node.Verb{Operation: "sys/mounts/write", Need: policy.Update}, func(*gate.Admission) error {
+	return s.node.Read(c, node.Operation{Name: "sys/mounts/write", Need: policy.Update}, func(*gate.Admission) error {
 		switch _, there := mountAt(c, kind, path); {
 		case there && kind == AuditDevices:
 			return errs.Errorf(errs.BadRequest, "path already in use: %s/ is the audit log, which is always on", path)
@@ -105,7 +105,7 @@ func (s *Service) Enable(c *node.Call, kind MountKind, path string) error {
 // Disable refuses to remove what is mounted, and is done where nothing is. It needs delete.
 // Error: errs.Unsupported.
 func (s *Service) Disable(c *node.Call, kind MountKind, path string) error {
-	return s.node.Read(c, node.Verb{Operation: "sys/mounts/delete", Need: policy.Delete}, func(*gate.Admission) error {
+	return s.node.Read(c, node.Operation{Name: "sys/mounts/delete", Need: policy.Delete}, func(*gate.Admission) error {
 		builtIn := kind == Engines && (path == "jwt" || path == "identity" || path == "auth") // served, and not listed
 		if _, there := mountAt(c, kind, path); there || builtIn {
 			return errs.Errorf(errs.Unsupported, "%s/ is always there and cannot be disabled", path)
@@ -117,7 +117,7 @@ func (s *Service) Disable(c *node.Call, kind MountKind, path string) error {
 // Tune takes what is so already, and refuses to change a mount. It needs update. Errors:
 // errs.NoMount, errs.Unsupported.
 func (s *Service) Tune(c *node.Call, kind MountKind, path string, req wire.MountTuneRequest) error {
-	return s.node.Read(c, node.Verb{Operation: "sys/mounts/write", Need: policy.Update}, func(*gate.Admission) error {
+	return s.node.Read(c, node.Operation{Name: "sys/mounts/write", Need: policy.Update}, func(*gate.Admission) error {
 		switch m, there := mountAt(c, kind, path); {
 		case !there:
 			return noMount(kind, path)

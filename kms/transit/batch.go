@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Field is binary input that may be absent, or may not have decoded.
@@ -46,14 +46,14 @@ const MaxBatch = 1000
 
 // keyOperation is one verb on one key with its items, on its way through act.
 type keyOperation struct {
-	verb    node.Verb
+	verb    node.Operation
 	ref     KeyRef
 	items   []Item
 	batch   bool
 	missing string    // what is said when there is no such key
 	kinds   [2]string // of the two hashes in the record of an item
-	check   func(k *state.Key) error
-	each    func(u *keyring.Use, k *state.Key, it *Item) (Result, [2][]byte, error) // with the bytes to hash for the log
+	check   func(k *stored.Key) error
+	each    func(u *keyring.Use, k *stored.Key, it *Item) (Result, [2][]byte, error) // with the bytes to hash for the log
 }
 
 // run does a verb for all its items under one Pass and one audit commit. For a
@@ -62,7 +62,7 @@ type keyOperation struct {
 func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 	m, err := FindMount(c, t.ref)
 	if err != nil {
-		return nil, s.node.Refuse(c, node.Verb{Operation: t.verb.Operation, Need: t.verb.Need}, err)
+		return nil, s.node.Refuse(c, node.Operation{Name: t.verb.Name, Need: t.verb.Need}, err)
 	}
 	t.verb.Key = m.UUID + "/" + t.ref.Name
 	results := make([]Result, len(t.items))

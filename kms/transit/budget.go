@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Encryptions with random 96-bit nonces (state.KeyType.ShortNonce) are counted over the whole cluster and
@@ -53,7 +54,7 @@ func (b *budget) take() bool {
 
 // BookEncryption allows one encryption under v. Errors: errs.EncryptionsSpent, and
 // those of a write: where nothing can be booked nothing is encrypted.
-func (s *Service) BookEncryption(c *node.Call, v *state.KeyVersion) error {
+func (s *Service) BookEncryption(c *node.Call, v *stored.KeyVersion) error {
 	if !v.Type.ShortNonce() {
 		return nil // random nonces of 192 bits may be as many as anybody makes
 	}
@@ -79,7 +80,7 @@ func (s *Service) BookEncryption(c *node.Call, v *state.KeyVersion) error {
 	return nil
 }
 
-func (s *Service) bookBlock(c *node.Call, v *state.KeyVersion, count uint64) error {
+func (s *Service) bookBlock(c *node.Call, v *stored.KeyVersion, count uint64) error {
 	ctx, cancel := context.WithTimeout(context.Background(), replica.WriteTimeout)
 	defer cancel()
 	id := random.ProposalID()
@@ -102,7 +103,7 @@ func (s *Service) noticeBooking(n *state.Numbered, result any) {
 	if n.Command.Kind() != state.KindReserveEncryptions || s.replica.Closing.Load() {
 		return
 	}
-	if booked, ok := result.(*state.KeyVersion); ok && booked.Encryptions >= state.RotateEncryptions {
+	if booked, ok := result.(*stored.KeyVersion); ok && booked.Encryptions >= stored.RotateEncryptions {
 		s.node.Go(func() {
 			if s.proposer.Leading() {
 				s.rotateFull(booked)
@@ -125,7 +126,7 @@ func (s *Service) Evict(mount, name string) {
 
 // rotateFull gives a key whose latest version is half used up the next one, in
 // the background: the request that noticed it goes on.
-func (s *Service) rotateFull(full *state.KeyVersion) {
+func (s *Service) rotateFull(full *stored.KeyVersion) {
 	v := s.replica.View()
 	if v == nil {
 		return
@@ -134,7 +135,7 @@ func (s *Service) rotateFull(full *state.KeyVersion) {
 	if k == nil || k.SignerNumber() != full.Number || mayRotate(k) != nil || s.replica.Closing.Load() {
 		return
 	}
-	if latest := v.Version(k.Mount, k.Name, k.Latest); latest == nil || latest.State != state.Pending {
+	if latest := v.Version(k.Mount, k.Name, k.Latest); latest == nil || latest.State != stored.Pending {
 		s.node.Go(func() { s.rotateByItself(context.Background(), v, k) })
 	}
 }

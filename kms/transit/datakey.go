@@ -9,7 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // DataKeyRequest asks for a key of the caller's own, encrypted under one of ours.
@@ -29,17 +29,17 @@ func (s *Service) DataKey(c *node.Call, ref KeyRef, req DataKeyRequest) (Result,
 	}
 	var plain []byte
 	results, err := s.run(c, &keyOperation{
-		verb: node.Verb{Operation: "transit/datakey", Need: policy.Update, Action: pass.Encrypt}, ref: ref, items: []Item{req.Item},
+		verb: node.Operation{Name: "transit/datakey", Need: policy.Update, Action: pass.Encrypt}, ref: ref, items: []Item{req.Item},
 		missing: "encryption key not found",
 		kinds:   [2]string{"", gate.HashCiphertext},
-		check: func(k *state.Key) error {
+		check: func(k *stored.Key) error {
 			switch bits {
 			case 128, 256, 512:
 				return encrypts("encryption")(k)
 			}
 			return errs.Errorf(errs.BadRequest, "invalid bit length %d; use 128, 256 or 512", req.Bits)
 		},
-		each: func(u *keyring.Use, k *state.Key, it *Item) (r Result, seen [2][]byte, err error) {
+		each: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, seen [2][]byte, err error) {
 			plain = make([]byte, bits/8)
 			_, _ = rand.Read(plain) // does not fail: crypto/rand ends the process instead
 			it.Input = Field{Bytes: plain, Set: true}

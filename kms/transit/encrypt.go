@@ -7,24 +7,24 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Encrypt encrypts each item's input. It needs update, and never makes a key.
 // Errors: errs.KeyNotFound, errs.KeyTypeUnsupported, errs.BadRequest, ErrVersion….
 func (s *Service) Encrypt(c *node.Call, ref KeyRef, items []Item, batch bool) ([]Result, error) {
 	return s.run(c, &keyOperation{
-		verb: node.Verb{Operation: "transit/encrypt", Need: policy.Update, Action: pass.Encrypt}, ref: ref, items: items, batch: batch,
+		verb: node.Operation{Name: "transit/encrypt", Need: policy.Update, Action: pass.Encrypt}, ref: ref, items: items, batch: batch,
 		missing: "encryption key not found",
 		kinds:   [2]string{gate.HashEncrypted, gate.HashCiphertext},
 		check:   encrypts("encryption"),
-		each: func(u *keyring.Use, k *state.Key, it *Item) (Result, [2][]byte, error) {
+		each: func(u *keyring.Use, k *stored.Key, it *Item) (Result, [2][]byte, error) {
 			return s.encryptItem(c, u, k, it)
 		},
 	})
 }
 
-func (s *Service) encryptItem(c *node.Call, u *keyring.Use, k *state.Key, it *Item) (r Result, seen [2][]byte, err error) {
+func (s *Service) encryptItem(c *node.Call, u *keyring.Use, k *stored.Key, it *Item) (r Result, seen [2][]byte, err error) {
 	plain, err := it.take("missing plaintext to encrypt")
 	if err != nil {
 		return r, seen, err
@@ -49,11 +49,11 @@ func (s *Service) encryptItem(c *node.Call, u *keyring.Use, k *state.Key, it *It
 // and errs.BadCiphertext.
 func (s *Service) Decrypt(c *node.Call, ref KeyRef, items []Item, batch bool) ([]Result, error) {
 	return s.run(c, &keyOperation{
-		verb: node.Verb{Operation: "transit/decrypt", Need: policy.Update, Action: pass.Decrypt}, ref: ref, items: items, batch: batch,
+		verb: node.Operation{Name: "transit/decrypt", Need: policy.Update, Action: pass.Decrypt}, ref: ref, items: items, batch: batch,
 		missing: "encryption key not found",
 		kinds:   [2]string{gate.HashCiphertext, gate.HashDecrypted},
 		check:   encrypts("decryption"),
-		each: func(u *keyring.Use, k *state.Key, it *Item) (r Result, seen [2][]byte, err error) {
+		each: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, seen [2][]byte, err error) {
 			v, ct, err := parseCiphertext(c, k, it, "missing ciphertext to decrypt")
 			seen[0] = ct
 			if err != nil {
@@ -69,8 +69,8 @@ func (s *Service) Decrypt(c *node.Call, ref KeyRef, items []Item, batch bool) ([
 	})
 }
 
-func encrypts(what string) func(k *state.Key) error {
-	return func(k *state.Key) error {
+func encrypts(what string) func(k *stored.Key) error {
+	return func(k *stored.Key) error {
 		if !k.Type.Encrypts() {
 			return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support %s", k.Type, what)
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // HMAC authenticates each item's input with the HMAC key that keys of every type
@@ -18,16 +18,16 @@ import (
 func (s *Service) HMAC(c *node.Call, ref KeyRef, hash string, items []Item, batch bool) ([]Result, error) {
 	var h keyring.Hash
 	return s.run(c, &keyOperation{
-		verb: node.Verb{Operation: "transit/hmac", Need: policy.Update, Action: pass.HMAC}, ref: ref, items: items, batch: batch,
+		verb: node.Operation{Name: "transit/hmac", Need: policy.Update, Action: pass.HMAC}, ref: ref, items: items, batch: batch,
 		missing: "hmac key not found",
 		kinds:   [2]string{gate.HashMACed, gate.HashMAC},
-		check: func(*state.Key) (err error) {
+		check: func(*stored.Key) (err error) {
 			if h, err = keyring.ParseHash(hash); err != nil {
 				return err
 			}
 			return h.CheckMAC()
 		},
-		each: func(u *keyring.Use, k *state.Key, it *Item) (r Result, seen [2][]byte, err error) {
+		each: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, seen [2][]byte, err error) {
 			input, err := it.take("missing input to hmac")
 			if err != nil {
 				return r, seen, err
@@ -52,10 +52,10 @@ func (s *Service) HMAC(c *node.Call, ref KeyRef, hash string, items []Item, batc
 func (s *Service) verifyHMAC(c *node.Call, ref KeyRef, hash string, items []Item, batch, mixed bool) ([]Result, error) {
 	var h keyring.Hash
 	return s.run(c, &keyOperation{
-		verb: node.Verb{Operation: "transit/verify", Need: policy.Update, Action: pass.VerifyHMAC}, ref: ref, items: items, batch: batch,
+		verb: node.Operation{Name: "transit/verify", Need: policy.Update, Action: pass.VerifyHMAC}, ref: ref, items: items, batch: batch,
 		missing: "hmac verification key not found",
 		kinds:   [2]string{gate.HashVerified, gate.HashMAC},
-		check: func(*state.Key) (err error) {
+		check: func(*stored.Key) (err error) {
 			if mixed {
 				return errs.Errorf(errs.BadRequest, "elements of batch_input must all provide either 'signature' or 'hmac'")
 			}
@@ -64,7 +64,7 @@ func (s *Service) verifyHMAC(c *node.Call, ref KeyRef, hash string, items []Item
 			}
 			return h.CheckVerifyMAC()
 		},
-		each: func(u *keyring.Use, k *state.Key, it *Item) (r Result, seen [2][]byte, err error) {
+		each: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, seen [2][]byte, err error) {
 			input, err := it.take("missing input to verify")
 			if err != nil {
 				return r, seen, err

@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // withoutIssuer converts the import of a transit key for ImportVersion: it has no kid and no
@@ -49,7 +50,7 @@ func checkWrappedKey(i *wire.IssuerImport) error {
 // ImportVersion makes version at of an imported key. shortest is the bytes that an
 // hmac key has at least, 0 for any. size is how many it has.
 // Errors: errs.BadRequest, errs.UnwrapFailed, errs.KeyRejected.
-func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admission, at VersionID, typ state.KeyType, shortest int, i *wire.IssuerImport) (v *state.KeyVersion, size int, err error) {
+func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admission, at VersionID, typ stored.KeyType, shortest int, i *wire.IssuerImport) (v *stored.KeyVersion, size int, err error) {
 	ciphertext, _ := i.Ciphertext.Value() // checkWrappedKey reports bad base64
 	a.Record.Input = s.node.Hash(gate.HashWrappedKey, at.Mount+"/"+at.Name, ciphertext)
 	a.Note("imported", "true")
@@ -80,8 +81,8 @@ func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admis
 	if err := notKnown(c, at, g.Public); err != nil {
 		return nil, 0, err
 	}
-	return &state.KeyVersion{
-		Mount: at.Mount, Name: at.Name, Number: at.Number, Type: typ, State: state.Active,
+	return &stored.KeyVersion{
+		Mount: at.Mount, Name: at.Name, Number: at.Number, Type: typ, State: stored.Active,
 		KID: g.KID, Public: g.Public, Sealed: g.Sealed, Imported: true, Fingerprint: g.Fingerprint,
 	}, size, nil
 }
@@ -93,7 +94,7 @@ func notKnown(c *node.Call, at VersionID, public []byte) (err error) {
 	if k == nil || len(public) == 0 {
 		return nil
 	}
-	c.View.EachVersion(k, func(v *state.KeyVersion) {
+	c.View.EachVersion(k, func(v *stored.KeyVersion) {
 		if string(v.Public) == string(public) {
 			err = errs.Errorf(errs.BadRequest, "this key is version %d of %s already, which is %s", v.Number, k.Name, v.State)
 		}
@@ -112,7 +113,7 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 		return KeyInfo{}, err
 	}
 	defer unlock()
-	result, err := s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Update, Action: pass.Import, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
+	result, err := s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update, Action: pass.Import, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		if err := checkImport(&req, ref.Name); err != nil {
 			return nil, err
@@ -120,9 +121,9 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 		if old := c.View.Key(mount, ref.Name); old != nil {
 			return nil, errs.First(CheckUsable(old), errs.Errorf(errs.BadRequest, "the import path cannot be used with an existing key; use import_version to add a version to an imported key"))
 		}
-		typ := state.KeyType(req.Type)
+		typ := stored.KeyType(req.Type)
 		if typ == "" {
-			typ = state.AES256GCM
+			typ = stored.AES256GCM
 		}
 		a.Note("key_type", string(typ))
 		v, size, err := s.ImportVersion(ctx, c, a, VersionID{mount, ref.Name, c.View.FirstVersion(mount, ref.Name)}, typ, 0, withoutIssuer(req.KeyImport))
@@ -130,7 +131,7 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 			return nil, err
 		}
 		return &state.CreateKey{
-			Key: state.Key{Mount: mount, Name: ref.Name, Type: typ, AutoRotate: int64(req.AutoRotatePeriod.Value / time.Second), KeySize: uint32(size),
+			Key: stored.Key{Mount: mount, Name: ref.Name, Type: typ, AutoRotate: int64(req.AutoRotatePeriod.Value / time.Second), KeySize: uint32(size),
 				Imported: true, ImportRotation: req.AllowRotation.Value},
 			Version: *v,
 		}, nil
@@ -174,7 +175,7 @@ func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef
 		return KeyInfo{}, err
 	}
 	defer unlock()
-	result, err := s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Update, Action: pass.Import, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
+	result, err := s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update, Action: pass.Import, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		k, err := FindKey(c, ref, errs.Errorf(errs.KeyNotFound, "no key found with name %s; to import a new key, use the import/ endpoint", gate.Scrub(ref.Name)))
 		if err == nil {
@@ -203,7 +204,7 @@ func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef
 
 // mayRotate refuses a version made here to a key that was imported without that.
 // Error: errs.RotationNotAllowed.
-func mayRotate(k *state.Key) error {
+func mayRotate(k *stored.Key) error {
 	if !k.Imported || k.ImportRotation || k.Issuer != "" {
 		return nil
 	}

@@ -7,20 +7,20 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // WarnOfCopies names the other imports of a compromised key. They stay in use, because
 // the caller may have no right to end them. Only those that the caller may read are named.
-func WarnOfCopies(c *node.Call, compromised *state.KeyVersion) {
+func WarnOfCopies(c *node.Call, compromised *stored.KeyVersion) {
 	if compromised == nil || !compromised.Imported {
 		return
 	}
 	var copies []string
 	unnamed := 0
-	c.View.Keys(func(k *state.Key) {
-		c.View.EachVersion(k, func(v *state.KeyVersion) {
-			if v == compromised || !v.SameKey(compromised) || !v.State.MayBecome(state.Compromised) {
+	c.View.Keys(func(k *stored.Key) {
+		c.View.EachVersion(k, func(v *stored.KeyVersion) {
+			if v == compromised || !v.SameKey(compromised) || !v.State.MayBecome(stored.Compromised) {
 				return
 			}
 			kind, path := "key", "transit/keys/"

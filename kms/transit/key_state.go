@@ -12,6 +12,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // MaxReason is how long a reason may be, in bytes.
@@ -19,7 +21,7 @@ const MaxReason = 256
 
 // StateCapability returns the capabilities that r needs: a destroyed version does not come back.
 func StateCapability(r *wire.VersionStateRequest) policy.Capability {
-	if r.State.Value == string(state.Destroyed) {
+	if r.State.Value == string(stored.Destroyed) {
 		return policy.Update | policy.Sudo
 	}
 	return policy.Update
@@ -27,7 +29,7 @@ func StateCapability(r *wire.VersionStateRequest) policy.Capability {
 
 // CheckStateRequest refuses what is wrong whatever the version, and notes what is asked for.
 func CheckStateRequest(r *wire.VersionStateRequest, a *gate.Admission) error {
-	if state.VersionState(r.State.Value).Known() {
+	if stored.VersionState(r.State.Value).Known() {
 		a.Note("state", r.State.Value)
 	}
 	if r.Reason.Value != "" && len(r.Reason.Value) <= MaxReason {
@@ -35,9 +37,9 @@ func CheckStateRequest(r *wire.VersionStateRequest, a *gate.Admission) error {
 	}
 	switch {
 	case r.State.Value == "":
-		return errs.Errorf(errs.BadRequest, "'state' is missing; use one of %v", state.VersionStates())
-	case !state.VersionState(r.State.Value).Known():
-		return errs.Errorf(errs.BadRequest, "%s is no state; use one of %v", state.Quote(r.State.Value), state.VersionStates())
+		return errs.Errorf(errs.BadRequest, "'state' is missing; use one of %v", stored.VersionStates())
+	case !stored.VersionState(r.State.Value).Known():
+		return errs.Errorf(errs.BadRequest, "%s is no state; use one of %v", stateerr.Quote(r.State.Value), stored.VersionStates())
 	case len(r.Reason.Value) > MaxReason:
 		return errs.Errorf(errs.BadRequest, "'reason' has at most %d bytes", MaxReason)
 	}
@@ -56,7 +58,7 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 		s.node.Reject(c.Origin, c, errVersionByKID)
 		return KeyInfo{}, errVersionByKID
 	}
-	result, err := s.node.Write(ctx, c, node.Verb{Operation: "transit/keys/state", Need: StateCapability(&req)}, func(a *gate.Admission) (state.Command, error) {
+	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/state", Need: StateCapability(&req)}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		if err := CheckStateRequest(&req, a); err != nil {
 			return nil, err
@@ -87,7 +89,7 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 		return KeyInfo{}, err
 	}
 	s.EvictGone()
-	if k, ok := result.(*state.Key); ok && req.State.Value == string(state.Compromised) {
+	if k, ok := result.(*stored.Key); ok && req.State.Value == string(stored.Compromised) {
 		WarnOfCopies(c, c.View.Version(k.Mount, k.Name, uint32(req.Version.Value)))
 	}
 	return s.written(c, ref, result)
@@ -103,11 +105,11 @@ func (s *Service) AwaitRefusedMove(ctx context.Context, c *node.Call, err error)
 }
 
 // StateCommand makes the command, if v may go that way. Error: errs.BadTransition.
-func StateCommand(r *wire.VersionStateRequest, a *gate.Admission, k *state.Key, v *state.KeyVersion) (state.Command, error) {
+func StateCommand(r *wire.VersionStateRequest, a *gate.Admission, k *stored.Key, v *stored.KeyVersion) (state.Command, error) {
 	a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
 	a.Note("from", string(v.State))
-	if err := k.CheckMove(v, state.VersionState(r.State.Value)); err != nil {
+	if err := k.CheckMove(v, stored.VersionState(r.State.Value)); err != nil {
 		return nil, err
 	}
-	return &state.SetVersionState{Mount: k.Mount, Name: k.Name, Issuer: k.Issuer, Number: v.Number, State: state.VersionState(r.State.Value)}, nil
+	return &state.SetVersionState{Mount: k.Mount, Name: k.Name, Issuer: k.Issuer, Number: v.Number, State: stored.VersionState(r.State.Value)}, nil
 }

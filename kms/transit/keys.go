@@ -15,6 +15,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // KeyRef names a key: the mount's path without its slash ("transit") and the
@@ -26,8 +28,8 @@ type KeyRef struct {
 
 // KeyInfo describes a key. It holds no private half. AppendJSON encodes it as a wire.KeyData.
 type KeyInfo struct {
-	*state.Key
-	Versions []*state.KeyVersion // in order, those that were asked for
+	*stored.Key
+	Versions []*stored.KeyVersion // in order, those that were asked for
 }
 
 // SymmetricState is what is to be said of Versions[i] of a symmetric key: its state
@@ -36,9 +38,9 @@ func (k KeyInfo) SymmetricState(i int) string {
 	switch v := k.Versions[i]; {
 	case k.Type.Asymmetric():
 		return ""
-	case v.State != state.Active:
+	case v.State != stored.Active:
 		return string(v.State)
-	case v.Encryptions >= state.MaxEncryptions && v.Spent():
+	case v.Encryptions >= stored.MaxEncryptions && v.Exhausted():
 		return wire.VersionSpent
 	}
 	return ""
@@ -66,7 +68,7 @@ const (
 )
 
 // FindMount finds the mount of ref. errs.NoMount if there is none.
-func FindMount(c *node.Call, ref KeyRef) (*state.Mount, error) {
+func FindMount(c *node.Call, ref KeyRef) (*stored.Mount, error) {
 	if m := c.View.Mount(ref.Mount + "/"); m != nil {
 		return m, nil
 	}
@@ -74,7 +76,7 @@ func FindMount(c *node.Call, ref KeyRef) (*state.Mount, error) {
 }
 
 // FindKey finds the key of ref; missing is what to say when there is none.
-func FindKey(c *node.Call, ref KeyRef, missing error) (*state.Key, error) {
+func FindKey(c *node.Call, ref KeyRef, missing error) (*stored.Key, error) {
 	m, err := FindMount(c, ref)
 	if err != nil {
 		return nil, err
@@ -86,7 +88,7 @@ func FindKey(c *node.Call, ref KeyRef, missing error) (*state.Key, error) {
 }
 
 // info describes k, which is st's record of the key or an earlier one.
-func info(st *state.State, k *state.Key, r VersionRange) KeyInfo {
+func info(st *state.State, k *stored.Key, r VersionRange) KeyInfo {
 	limit := uint32(MaxVersions)
 	if r.Limit > 0 {
 		limit = uint32(r.Limit)
@@ -107,16 +109,16 @@ func info(st *state.State, k *state.Key, r VersionRange) KeyInfo {
 	}
 	out := KeyInfo{Key: k}
 	if first <= last {
-		out.Versions = make([]*state.KeyVersion, 0, last-first+1)
+		out.Versions = make([]*stored.KeyVersion, 0, last-first+1)
 	}
-	st.Versions(k.Mount, k.Name, first, last, func(v *state.KeyVersion) { out.Versions = append(out.Versions, v) })
+	st.Versions(k.Mount, k.Name, first, last, func(v *stored.KeyVersion) { out.Versions = append(out.Versions, v) })
 	return out
 }
 
 // written describes a key as a write of this request left it: result is the state
 // machine's, or nil when there was nothing to change.
 func (s *Service) written(c *node.Call, ref KeyRef, result any) (KeyInfo, error) {
-	k, ok := result.(*state.Key)
+	k, ok := result.(*stored.Key)
 	if !ok {
 		var err error
 		if k, err = FindKey(c, ref, errs.KeyNotFound); err != nil {
@@ -129,7 +131,7 @@ func (s *Service) written(c *node.Call, ref KeyRef, result any) (KeyInfo, error)
 }
 
 // first is the oldest version of a key that is in the range.
-func (r VersionRange) first(k *state.Key) uint32 {
+func (r VersionRange) first(k *stored.Key) uint32 {
 	if r.InUse {
 		return max(k.MinAvailable, k.MinDecryption)
 	}
@@ -161,7 +163,7 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	if (!exists || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
 		need = policy.Create
 	}
-	result, err := s.node.Write(ctx, c, node.Verb{Operation: "transit/keys/create", Need: need, Action: pass.Generate, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
+	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/create", Need: need, Action: pass.Generate, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		if err := checkCreate(&req); err != nil {
 			return nil, err
@@ -172,9 +174,9 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 		if exists {
 			return nil, CheckUsable(old)
 		}
-		typ := state.KeyType(req.Type)
+		typ := stored.KeyType(req.Type)
 		if typ == "" {
-			typ = state.AES256GCM
+			typ = stored.AES256GCM
 		}
 		size, err := keyring.CheckKeySize(typ, int(req.KeySize.Value))
 		if err != nil {
@@ -185,7 +187,7 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 			return nil, err
 		}
 		return &state.CreateKey{
-			Key:     state.Key{Mount: mount, Name: ref.Name, Type: typ, AutoRotate: int64(req.AutoRotatePeriod.Value / time.Second), KeySize: uint32(size)},
+			Key:     stored.Key{Mount: mount, Name: ref.Name, Type: typ, AutoRotate: int64(req.AutoRotatePeriod.Value / time.Second), KeySize: uint32(size)},
 			Version: *v,
 		}, nil
 	})
@@ -195,16 +197,16 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	switch {
 	case exists && !c.Replayed:
 		c.Warnings = append(c.Warnings, fmt.Sprintf("key %s already existed", ref.Name))
-	case req.Type == string(state.HMAC) && req.KeySize.Value == 0:
+	case req.Type == string(stored.HMAC) && req.KeySize.Value == 0:
 		c.Warnings = append(c.Warnings, fmt.Sprintf("no key_size was given: the key has %d bytes", keyring.DefaultKeySize))
 	}
 	return s.written(c, ref, result)
 }
 
 func checkCreate(r *wire.KeyCreateRequest) error {
-	switch typ := state.KeyType(r.Type); {
+	switch typ := stored.KeyType(r.Type); {
 	case r.Type != "" && !typ.Known():
-		return errs.Errorf(errs.UnknownKeyType, "unknown key type %s; use one of %v", state.Quote(r.Type), state.KeyTypes())
+		return errs.Errorf(errs.UnknownKeyType, "unknown key type %s; use one of %v", stateerr.Quote(r.Type), stored.KeyTypes())
 	case r.Exportable.Value:
 		return errs.Errorf(errs.ExportRefused, "exportable keys do not exist: private keys leave by no path")
 	case r.AllowPlaintextBackup.Value:
@@ -212,7 +214,7 @@ func checkCreate(r *wire.KeyCreateRequest) error {
 	case r.Derived.Value || r.ConvergentEncryption.Value:
 		return errs.Errorf(errs.Unsupported, "derived and convergent keys are not supported")
 	}
-	if _, err := keyring.CheckKeySize(state.KeyType(r.Type), int(r.KeySize.Value)); err != nil {
+	if _, err := keyring.CheckKeySize(stored.KeyType(r.Type), int(r.KeySize.Value)); err != nil {
 		return err
 	}
 	return checkAutoRotate(r.AutoRotatePeriod.Value)
@@ -230,13 +232,13 @@ func checkAutoRotate(d time.Duration) error {
 func (s *Service) LockKey(ctx context.Context, c *node.Call, ref KeyRef, operation string) (mount string, unlock func(), err error) {
 	m, err := FindMount(c, ref)
 	if err != nil {
-		return "", nil, s.node.Refuse(c, node.Verb{Operation: operation, Need: policy.Update}, err)
+		return "", nil, s.node.Refuse(c, node.Operation{Name: operation, Need: policy.Update}, err)
 	}
 	unlock, err = s.node.LockToWrite(ctx, c, operation, m.UUID+"/"+ref.Name, policy.Update, policy.Create)
 	return m.UUID, unlock, err
 }
 
-func (s *Service) Generate(ctx context.Context, a *gate.Admission, mount, name string, number uint32, typ state.KeyType, size int) (*state.KeyVersion, error) {
+func (s *Service) Generate(ctx context.Context, a *gate.Admission, mount, name string, number uint32, typ stored.KeyType, size int) (*stored.KeyVersion, error) {
 	if typ.RSA() {
 		leave, err := s.maker(ctx)
 		if err != nil {
@@ -249,8 +251,8 @@ func (s *Service) Generate(ctx context.Context, a *gate.Admission, mount, name s
 		return nil, err
 	}
 	a.Record.KeyVersion, a.Record.KID = number, g.KID
-	return &state.KeyVersion{
-		Mount: mount, Name: name, Number: number, Type: typ, State: state.Active,
+	return &stored.KeyVersion{
+		Mount: mount, Name: name, Number: number, Type: typ, State: stored.Active,
 		KID: g.KID, Public: g.Public, Sealed: g.Sealed,
 	}, nil
 }
@@ -283,7 +285,7 @@ func (s *Service) ExportPublicKey(c *node.Call, ref KeyRef, r VersionRange) (Key
 // published leaves the versions of a key that are published, and has Confirm check that they
 // still are.
 func published(c *node.Call, key KeyInfo, r VersionRange) KeyInfo {
-	key.Versions = slices.DeleteFunc(key.Versions, func(v *state.KeyVersion) bool { return !v.State.Published() })
+	key.Versions = slices.DeleteFunc(key.Versions, func(v *stored.KeyVersion) bool { return !v.State.Published() })
 	c.Require(func(now *node.Call) error {
 		k := now.View.Key(key.Mount, key.Name)
 		for _, shown := range key.Versions {
@@ -300,7 +302,7 @@ func published(c *node.Call, key KeyInfo, r VersionRange) KeyInfo {
 // readKey describes a key; with export, its published public keys alone.
 func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionRange, export bool) (KeyInfo, error) {
 	var out KeyInfo
-	err := s.node.Read(c, node.Verb{Operation: operation, Need: policy.Read}, func(a *gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: operation, Need: policy.Read}, func(a *gate.Admission) error {
 		a.Record.Key = ref.Name
 		k, err := FindKey(c, ref, errs.NotFound)
 		if err == nil {
@@ -341,7 +343,7 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 // errs.NotFound when there are none.
 func (s *Service) ListKeys(c *node.Call, mount string) ([]string, error) {
 	var names []string
-	err := s.node.Read(c, node.Verb{Operation: "transit/keys/list", Need: policy.List}, func(*gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: "transit/keys/list", Need: policy.List}, func(*gate.Admission) error {
 		m, err := FindMount(c, KeyRef{Mount: mount})
 		if err != nil {
 			return err
@@ -368,7 +370,7 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, from uin
 		return KeyInfo{}, err
 	}
 	defer unlock()
-	result, err := s.node.Write(ctx, c, node.Verb{Operation: "transit/keys/rotate", Need: policy.Update, Action: pass.Generate, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
+	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/rotate", Need: policy.Update, Action: pass.Generate, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		k, err := FindKey(c, ref, errs.KeyNotFound)
 		if err == nil {
@@ -394,15 +396,15 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, from uin
 		return KeyInfo{}, err
 	}
 	out, err := s.written(c, ref, result)
-	if n := len(out.Versions); n == 0 || out.Versions[n-1].State == state.Pending {
+	if n := len(out.Versions); n == 0 || out.Versions[n-1].State == stored.Pending {
 		s.node.WakeScheduler() // which looks at every key, so not after each rotation
 	}
 	return out, err
 }
 
 // notPending refuses a version after one that waits. Error: errs.BadTransition.
-func notPending(c *node.Call, k *state.Key) error {
-	if latest := c.View.Version(k.Mount, k.Name, k.Latest); latest != nil && latest.State == state.Pending {
+func notPending(c *node.Call, k *stored.Key) error {
+	if latest := c.View.Version(k.Mount, k.Name, k.Latest); latest != nil && latest.State == stored.Pending {
 		return errs.Errorf(errs.BadTransition, "a rotation of the key %s is under way: version %d becomes active after %s", k.Name, latest.Number, clock.Format(latest.ActiveAt))
 	}
 	return nil
@@ -411,7 +413,7 @@ func notPending(c *node.Call, k *state.Key) error {
 // ExportKey refuses: there is no way to get a private key out. The caller needs
 // read, so that the refusal tells strangers nothing.
 func (s *Service) ExportKey(c *node.Call, ref KeyRef) error {
-	return s.node.Read(c, node.Verb{Operation: "transit/export", Need: policy.Read}, func(a *gate.Admission) error {
+	return s.node.Read(c, node.Operation{Name: "transit/export", Need: policy.Read}, func(a *gate.Admission) error {
 		a.Record.Key = ref.Name
 		return errs.ExportRefused
 	})

@@ -11,12 +11,13 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // ConfigKey changes a key's settings. It needs update. Errors: errs.KeyNotFound,
 // errs.BadRequest, errs.ExportRefused.
 func (s *Service) ConfigKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyConfigRequest) (KeyInfo, error) {
-	result, err := s.node.Write(ctx, c, node.Verb{Operation: "transit/keys/config", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/config", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		k, err := FindKey(c, ref, errs.Errorf(errs.KeyNotFound, "no existing key named %s could be found", gate.Scrub(ref.Name)))
 		if err == nil {
@@ -43,14 +44,14 @@ func (s *Service) ConfigKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 // notTrimmed refuses a minimum below the versions that are left of a key, which would not be
 // taken. The versions of a key that was made again do not begin with 1; of those none is
 // missing, and clients that always send 1 have to find it again. Error: errs.BadRequest.
-func notTrimmed(c *node.Call, k *state.Key, minimum int64) error {
+func notTrimmed(c *node.Call, k *stored.Key, minimum int64) error {
 	if minimum <= 0 || minimum >= int64(k.MinAvailable) || k.MinAvailable == c.View.FirstVersion(k.Mount, k.Name) {
 		return nil
 	}
 	return errs.Errorf(errs.BadRequest, "min_decryption_version is at least %d: the versions before it were trimmed", k.MinAvailable)
 }
 
-func configCommand(r *wire.KeyConfigRequest, k *state.Key, a *gate.Admission) (state.Command, error) {
+func configCommand(r *wire.KeyConfigRequest, k *stored.Key, a *gate.Admission) (state.Command, error) {
 	if r.Exportable.Value || r.AllowPlaintextBackup.Value {
 		return nil, errs.Errorf(errs.ExportRefused, "exportable and allow_plaintext_backup cannot be set: private keys leave by no path")
 	}
@@ -103,7 +104,7 @@ func graceOf(c *node.Call, ref KeyRef) time.Duration {
 	switch {
 	case err != nil || m.Grace == 0:
 		return DefaultGrace
-	case m.Grace == state.NoGrace:
+	case m.Grace == stored.NoGrace:
 		return 0
 	}
 	return time.Duration(m.Grace)
@@ -129,7 +130,7 @@ func DeletionGrace(c *node.Call, a *gate.Admission, ref KeyRef, asked *time.Dura
 
 // KeysConfig returns for how long the deleted keys of a mount can be undeleted. It needs read.
 func (s *Service) KeysConfig(c *node.Call, mount string) (out wire.KeysConfig, err error) {
-	err = s.node.Read(c, node.Verb{Operation: "transit/config/read", Need: policy.Read}, func(*gate.Admission) error {
+	err = s.node.Read(c, node.Operation{Name: "transit/config/read", Need: policy.Read}, func(*gate.Admission) error {
 		_, err := FindMount(c, KeyRef{Mount: mount})
 		out = keysConfig(graceOf(c, KeyRef{Mount: mount}))
 		return err
@@ -148,8 +149,8 @@ func (s *Service) ConfigKeys(ctx context.Context, c *node.Call, mount string, re
 	if req.DeletionGracePeriod.Set && req.DeletionGracePeriod.Value < DefaultGrace {
 		need |= policy.Sudo
 	}
-	v := node.Verb{Operation: "transit/config/write", Need: need}
-	unlock, err := s.node.LockToWrite(ctx, c, v.Operation, mount+"/config/keys", need)
+	v := node.Operation{Name: "transit/config/write", Need: need}
+	unlock, err := s.node.LockToWrite(ctx, c, v.Name, mount+"/config/keys", need)
 	if err != nil {
 		return wire.KeysConfig{}, err
 	}
@@ -171,7 +172,7 @@ func (s *Service) ConfigKeys(ctx context.Context, c *node.Call, mount string, re
 		a.Note("deletion_grace_period", req.DeletionGracePeriod.Value.String())
 		cmd := &state.ConfigMount{UUID: m.UUID, Grace: int64(req.DeletionGracePeriod.Value), Basis: state.BasedOn(m)}
 		if req.DeletionGracePeriod.Value == 0 {
-			cmd.Grace = state.NoGrace
+			cmd.Grace = stored.NoGrace
 		}
 		return cmd, nil
 	})

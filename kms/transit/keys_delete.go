@@ -12,17 +12,18 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // How long a deleted key can be undeleted.
 const (
-	DefaultGrace = state.DefaultGrace
+	DefaultGrace = stored.DefaultGrace
 	MaxGrace     = 365 * 24 * time.Hour
 )
 
 // CheckUsable refuses a key that transit does nothing with: one that is deleted, or
 // serves an issuer. Errors: errs.KeyDeleted, errs.KeyBound.
-func CheckUsable(k *state.Key) error {
+func CheckUsable(k *stored.Key) error {
 	if err := unbound(k); err != nil {
 		return err
 	}
@@ -34,7 +35,7 @@ func CheckUsable(k *state.Key) error {
 
 // unbound refuses an issuer's key to everybody, root included: whoever could sign
 // bytes with it could mint any claims. Error: errs.KeyBound.
-func unbound(k *state.Key) error {
+func unbound(k *stored.Key) error {
 	if k.Issuer == "" {
 		return nil
 	}
@@ -42,7 +43,7 @@ func unbound(k *state.Key) error {
 }
 
 // found is inUse for those who only look: a deleted key is not there.
-func found(k *state.Key) error {
+func found(k *stored.Key) error {
 	if k.Deleted == 0 {
 		return nil
 	}
@@ -61,7 +62,7 @@ func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace
 		need |= policy.Sudo
 	}
 	var mount string
-	_, err := s.node.Write(ctx, c, node.Verb{Operation: "transit/keys/delete", Need: need}, func(a *gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/delete", Need: need}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		wait, err := DeletionGrace(c, a, ref, grace, least)
 		if err != nil {
@@ -111,14 +112,14 @@ func (s *Service) EvictGone() {
 			return false
 		}
 		version := v.Version(mount, name, number)
-		return version != nil && version.State != state.Destroyed && version.State != state.Compromised
+		return version != nil && version.State != stored.Destroyed && version.State != stored.Compromised
 	})
 }
 
 // UndeleteKey puts a deleted key back to use, with all its versions. It needs
 // update. Errors: errs.KeyNotFound, errs.BadRequest when it is not deleted.
 func (s *Service) UndeleteKey(ctx context.Context, c *node.Call, ref KeyRef) (KeyInfo, error) {
-	result, err := s.node.Write(ctx, c, node.Verb{Operation: "transit/keys/undelete", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/undelete", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		k, err := FindKey(c, ref, errs.KeyNotFound)
 		if err == nil {
@@ -140,9 +141,9 @@ func (s *Service) UndeleteKey(ctx context.Context, c *node.Call, ref KeyRef) (Ke
 
 // DeletedKeys lists the keys of a mount that are deleted and not destroyed yet, in
 // the order of their names. It needs list. Error: errs.NotFound when there are none.
-func (s *Service) DeletedKeys(c *node.Call, mount string) ([]*state.Key, error) {
-	var keys []*state.Key
-	err := s.node.Read(c, node.Verb{Operation: "transit/keys/list", Need: policy.List}, func(*gate.Admission) error {
+func (s *Service) DeletedKeys(c *node.Call, mount string) ([]*stored.Key, error) {
+	var keys []*stored.Key
+	err := s.node.Read(c, node.Operation{Name: "transit/keys/list", Need: policy.List}, func(*gate.Admission) error {
 		m, err := FindMount(c, KeyRef{Mount: mount})
 		if err != nil {
 			return err
@@ -161,7 +162,7 @@ func (s *Service) DeletedKeys(c *node.Call, mount string) ([]*state.Key, error) 
 func (s *Service) TrimKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyTrimRequest) (KeyInfo, error) {
 	minAvailable := req.MinAvailableVersion.Value
 	var mount string
-	result, err := s.node.Write(ctx, c, node.Verb{Operation: "transit/keys/trim", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/trim", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		a.Note("min_available_version", fmt.Sprint(minAvailable))
 		k, err := FindKey(c, ref, errs.Errorf(errs.KeyNotFound, "no existing key named %s could be found", gate.Scrub(ref.Name)))
@@ -186,7 +187,7 @@ func (s *Service) TrimKey(ctx context.Context, c *node.Call, ref KeyRef, req wir
 	return s.written(c, ref, result)
 }
 
-func trimmable(k *state.Key, to int64) error {
+func trimmable(k *stored.Key, to int64) error {
 	switch {
 	case to <= 0:
 		return errs.Errorf(errs.BadRequest, "min_available_version is missing or not positive")

@@ -8,11 +8,12 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // AutoRotate rotates the keys whose period is over, as the node itself.
 func (s *Service) AutoRotate(ctx context.Context, v *replica.View, now int64) {
-	v.Keys(func(k *state.Key) {
+	v.Keys(func(k *stored.Key) {
 		if v.RotationDue(k, now) && mayRotate(k) == nil && ctx.Err() == nil {
 			s.rotateByItself(ctx, v, k)
 		}
@@ -21,7 +22,7 @@ func (s *Service) AutoRotate(ctx context.Context, v *replica.View, now int64) {
 
 // rotateByItself rotates a key as the node: its period is over, or its version
 // has made half of the encryptions that are safe.
-func (s *Service) rotateByItself(ctx context.Context, v *replica.View, k *state.Key) {
+func (s *Service) rotateByItself(ctx context.Context, v *replica.View, k *stored.Key) {
 	mount := MountPath(v, k)
 	c, err := s.node.BeginAsNode("auto-rotate", "POST", mount+"/keys/"+k.Name+"/rotate")
 	if err == nil {
@@ -33,8 +34,8 @@ func (s *Service) rotateByItself(ctx context.Context, v *replica.View, k *state.
 }
 
 // MountPath is where a key's engine is mounted, without the slash.
-func MountPath(v *replica.View, k *state.Key) (path string) {
-	v.Mounts(func(m *state.Mount) {
+func MountPath(v *replica.View, k *stored.Key) (path string) {
+	v.Mounts(func(m *stored.Mount) {
 		if m.UUID == k.Mount {
 			path = m.Path[:len(m.Path)-1]
 		}
@@ -58,7 +59,7 @@ func (s *Service) DestroyDue(ctx context.Context, now int64) {
 		mount := MountPath(v, k)
 		c, err := s.node.BeginAsNode("auto-destroy", "DELETE", mount+"/keys/"+k.Name)
 		if err == nil {
-			_, err = s.node.Write(ctx, c, node.Verb{Operation: "transit/keys/destroy", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
+			_, err = s.node.Write(ctx, c, node.Operation{Name: "transit/keys/destroy", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 				a.Record.Key = k.Name
 				return &state.DestroyKey{Mount: k.Mount, Name: k.Name}, nil
 			})

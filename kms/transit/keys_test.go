@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -97,7 +98,7 @@ func TestCreateOfAnExistingKeyChangesNothing(t *testing.T) {
 	ref := n.Key("web", "ed25519")
 	c := n.RootCall("transit/keys/web")
 	info, err := n.Transit.CreateKey(t.Context(), c, ref, wire.KeyCreateRequest{Type: "rsa-2048"})
-	if err != nil || info.Type != state.Ed25519 || info.Latest != 1 || len(c.Warnings) != 1 {
+	if err != nil || info.Type != stored.Ed25519 || info.Latest != 1 || len(c.Warnings) != 1 {
 		t.Fatalf("second create: %+v, %v, warnings %q", info.Key, err, c.Warnings)
 	}
 }
@@ -125,13 +126,13 @@ func TestEncryptionIsBookedBeforeItIsMade(t *testing.T) {
 	}
 	// Near the end: half of what is safe rotates the key, all of it stops it.
 	fill := func(left uint64) {
-		count := state.MaxEncryptions - left - booked()
+		count := stored.MaxEncryptions - left - booked()
 		if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.ReserveEncryptions{Mount: n.MountUUID(), Name: "box", Number: 1, Count: count}); err != nil {
 			t.Fatal(err)
 		}
 		n.Transit.Budgets().Clear()
 	}
-	fill(state.MaxEncryptions - state.RotateEncryptions)
+	fill(stored.MaxEncryptions - stored.RotateEncryptions)
 	if err := encrypt(); err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
 // Bounds on random, in bytes.
@@ -35,7 +35,7 @@ type keyless struct {
 // inputs were equal to whoever may ask here, which is often everybody.
 func (s *Service) runKeyless(c *node.Call, t *keyless) ([]Result, error) {
 	results := make([]Result, len(t.items))
-	err := s.node.Read(c, node.Verb{Operation: t.operation, Need: policy.Update}, func(a *gate.Admission) error {
+	err := s.node.Read(c, node.Operation{Name: t.operation, Need: policy.Update}, func(a *gate.Admission) error {
 		if _, err := FindMount(c, KeyRef{Mount: t.mount}); err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func (s *Service) Random(c *node.Call, mount, source string, items []Item, batch
 			case "seal":
 				return errs.Errorf(errs.Unsupported, "the seal is no source of random bytes; use platform or all")
 			default:
-				return errs.Errorf(errs.BadRequest, "unsupported source of random bytes %s; use platform or all", state.Quote(source))
+				return errs.Errorf(errs.BadRequest, "unsupported source of random bytes %s; use platform or all", stateerr.Quote(source))
 			}
 			var total int64
 			for i := range items {
@@ -137,5 +137,5 @@ func encodeAs(format, usual string, b []byte) (string, error) {
 	case "base64":
 		return base64.StdEncoding.EncodeToString(b), nil
 	}
-	return "", errs.Errorf(errs.BadRequest, "unsupported encoding format %s; use base64 or hex", state.Quote(format))
+	return "", errs.Errorf(errs.BadRequest, "unsupported encoding format %s; use base64 or hex", stateerr.Quote(format))
 }

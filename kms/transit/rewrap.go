@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Rewrap encrypts each item's ciphertext anew, with the latest version or the one
@@ -15,11 +15,11 @@ import (
 // nobody read it. Errors: as Decrypt.
 func (s *Service) Rewrap(c *node.Call, ref KeyRef, items []Item, batch bool) ([]Result, error) {
 	return s.run(c, &keyOperation{
-		verb: node.Verb{Operation: "transit/rewrap", Need: policy.Update, Action: pass.Rewrap}, ref: ref, items: items, batch: batch,
+		verb: node.Operation{Name: "transit/rewrap", Need: policy.Update, Action: pass.Rewrap}, ref: ref, items: items, batch: batch,
 		missing: "encryption key not found",
 		kinds:   [2]string{gate.HashCiphertext, gate.HashCiphertext},
 		check:   encrypts("rewrapping"),
-		each: func(u *keyring.Use, k *state.Key, it *Item) (r Result, seen [2][]byte, err error) {
+		each: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, seen [2][]byte, err error) {
 			from, old, err := parseCiphertext(c, k, it, "missing ciphertext to rewrap")
 			seen[0] = old
 			if err != nil {
@@ -44,7 +44,7 @@ func (s *Service) Rewrap(c *node.Call, ref KeyRef, items []Item, batch bool) ([]
 
 // parseCiphertext takes the ciphertext of an item apart and finds the version that made it.
 // The bytes are nil if there are none.
-func parseCiphertext(c *node.Call, k *state.Key, it *Item, missing string) (*state.KeyVersion, []byte, error) {
+func parseCiphertext(c *node.Call, k *stored.Key, it *Item, missing string) (*stored.KeyVersion, []byte, error) {
 	it.Input = Field{Set: true} // there is none
 	if _, err := it.take(""); err != nil {
 		return nil, nil, err

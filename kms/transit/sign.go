@@ -7,7 +7,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // SignOptions are the options of sign and verify as a request spells them.
@@ -35,14 +36,14 @@ func (o *SignOptions) options() (keyring.Options, error) {
 	case "pkcs1v15":
 		out.PKCS1v15 = true
 	default:
-		return out, errs.Errorf(errs.BadRequest, "unsupported signature algorithm %s; use pss or pkcs1v15", state.Quote(o.Padding))
+		return out, errs.Errorf(errs.BadRequest, "unsupported signature algorithm %s; use pss or pkcs1v15", stateerr.Quote(o.Padding))
 	}
 	switch o.Marshaling {
 	case "", "asn1":
 	case "jws":
 		out.JWS = true
 	default:
-		return out, errs.Errorf(errs.BadRequest, "invalid marshaling type %s; use asn1 or jws", state.Quote(o.Marshaling))
+		return out, errs.Errorf(errs.BadRequest, "invalid marshaling type %s; use asn1 or jws", stateerr.Quote(o.Marshaling))
 	}
 	return out, nil
 }
@@ -55,10 +56,10 @@ func (o *SignOptions) options() (keyring.Options, error) {
 func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item, batch bool) ([]Result, error) {
 	var o keyring.Options
 	return s.run(c, &keyOperation{
-		verb: node.Verb{Operation: "transit/sign", Need: policy.Update, Action: pass.Sign}, ref: ref, items: items, batch: batch,
+		verb: node.Operation{Name: "transit/sign", Need: policy.Update, Action: pass.Sign}, ref: ref, items: items, batch: batch,
 		missing: "signing key not found",
 		kinds:   [2]string{gate.HashSigned, gate.HashSignature},
-		check: func(k *state.Key) (err error) {
+		check: func(k *stored.Key) (err error) {
 			if !k.Type.Signs() {
 				return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support signing", k.Type)
 			}
@@ -67,7 +68,7 @@ func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item,
 			}
 			return o.CheckSign(k.Type)
 		},
-		each: func(u *keyring.Use, k *state.Key, it *Item) (r Result, seen [2][]byte, err error) {
+		each: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, seen [2][]byte, err error) {
 			input, err := it.take("missing input to sign")
 			if err != nil {
 				return r, seen, err

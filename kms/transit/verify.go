@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Verify checks each item's signature, or each item's HMAC if that is what they
@@ -32,10 +32,10 @@ func (s *Service) Verify(c *node.Call, ref KeyRef, opts SignOptions, items []Ite
 func (s *Service) verifySignature(c *node.Call, ref KeyRef, opts SignOptions, items []Item, batch bool) ([]Result, error) {
 	var o keyring.Options
 	return s.run(c, &keyOperation{
-		verb: node.Verb{Operation: "transit/verify", Need: policy.Update, Action: pass.Verify}, ref: ref, items: items, batch: batch,
+		verb: node.Operation{Name: "transit/verify", Need: policy.Update, Action: pass.Verify}, ref: ref, items: items, batch: batch,
 		missing: "signature verification key not found",
 		kinds:   [2]string{gate.HashVerified, gate.HashSignature},
-		check: func(k *state.Key) (err error) {
+		check: func(k *stored.Key) (err error) {
 			if !k.Type.Signs() {
 				return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support verification of a signature", k.Type)
 			}
@@ -44,7 +44,7 @@ func (s *Service) verifySignature(c *node.Call, ref KeyRef, opts SignOptions, it
 			}
 			return o.Check(k.Type)
 		},
-		each: func(u *keyring.Use, k *state.Key, it *Item) (r Result, seen [2][]byte, err error) {
+		each: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, seen [2][]byte, err error) {
 			input, err := it.take("missing input to verify")
 			if err != nil {
 				return r, seen, err

@@ -6,7 +6,7 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // take checks the fields that all items share and returns the input.
@@ -33,7 +33,7 @@ func (it *Item) take(missing string) ([]byte, error) {
 // that is not pending. That one is not passed over if it is suspended, retired or
 // given up: what would be made instead under an older version is what nobody
 // expects any more.
-func ProducingVersion(c *node.Call, k *state.Key, asked int64, doing string) (*state.KeyVersion, error) {
+func ProducingVersion(c *node.Call, k *stored.Key, asked int64, doing string) (*stored.KeyVersion, error) {
 	switch {
 	case asked < 0:
 		return nil, errs.Errorf(errs.BadRequest, "requested version for %s is negative", doing)
@@ -59,7 +59,7 @@ func ProducingVersion(c *node.Call, k *state.Key, asked int64, doing string) (*s
 }
 
 // acceptingVersion is the version that verifies or decrypts what it once made.
-func acceptingVersion(c *node.Call, k *state.Key, number uint32, kind *errs.Error) (*state.KeyVersion, error) {
+func acceptingVersion(c *node.Call, k *stored.Key, number uint32, kind *errs.Error) (*stored.KeyVersion, error) {
 	switch {
 	case number > k.Latest:
 		return nil, errs.Errorf(errs.VersionTooNew, "%s: version is too new", kind.Error())
@@ -76,7 +76,7 @@ func acceptingVersion(c *node.Call, k *state.Key, number uint32, kind *errs.Erro
 	return v, err
 }
 
-func findVersion(c *node.Call, k *state.Key, number uint32) (*state.KeyVersion, error) {
+func findVersion(c *node.Call, k *stored.Key, number uint32) (*stored.KeyVersion, error) {
 	if v := c.View.Version(k.Mount, k.Name, number); v != nil {
 		return v, nil
 	}
@@ -84,21 +84,21 @@ func findVersion(c *node.Call, k *state.Key, number uint32) (*state.KeyVersion, 
 }
 
 // stateRefusal says why a version does not do what it is asked for, and what to do.
-func stateRefusal(c *node.Call, v *state.KeyVersion, doing string) error {
+func stateRefusal(c *node.Call, v *stored.KeyVersion, doing string) error {
 	why := ""
 	switch v.State {
-	case state.Pending:
+	case stored.Pending:
 		why = "it becomes active after " + clock.Format(v.ActiveAt)
-	case state.Suspended:
+	case stored.Suspended:
 		why = "put it back with the key's state endpoint, or rotate the key"
-		if c.View.Waits(v) {
+		if c.View.AwaitsEnable(v) {
 			why = "a restore took it out of use; enable it with 'signet operator snapshot enable', or rotate the key"
 		}
-	case state.Retired:
+	case stored.Retired:
 		why = "it verifies and decrypts what it made; rotate the key for a new one"
-	case state.Compromised:
+	case stored.Compromised:
 		why = "nothing under it is accepted any more; rotate the key for a new one"
-	case state.Destroyed:
+	case stored.Destroyed:
 		why = "its private half is erased; rotate the key for a new one"
 	}
 	return errs.Errorf(errs.VersionState, "version %d of the key %s is %s and not for %s: %s", v.Number, v.Name, v.State, doing, why)

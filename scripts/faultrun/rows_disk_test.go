@@ -82,7 +82,7 @@ func (r *run) full(n *apitest.Node, kind string) {
 func (r *run) restartIfExited(n *apitest.Node) {
 	r.t.Helper()
 	time.Sleep(500 * time.Millisecond)
-	if !n.Ended() {
+	if !n.Exited() {
 		return
 	}
 	r.res.notes = "the node ended with status " + strconv.Itoa(n.Exit())

@@ -55,7 +55,7 @@ func recoverCluster(r *run, opts []apitest.Option) *apitest.Cluster {
 	for range 6 {
 		cut += b.interruptRestore(first, n, backup, tombstoneFile)
 	}
-	fresh := first.Revive(n, backup, "--tombstones", tombstoneFile)
+	fresh := first.RestoreFrom(n, backup, "--tombstones", tombstoneFile)
 	r.root = first.Root()
 	for _, id := range []string{"r2", "r3"} {
 		fresh.Join(fresh.Add(id, opts...), false)

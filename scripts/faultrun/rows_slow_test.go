@@ -25,7 +25,7 @@ func slowNetwork(r *run) {
 	var stops []func()
 	for _, from := range r.members() {
 		for _, to := range r.others(from) {
-			stops = append(stops, r.net.Through(from, to, delayingProxy(rand.New(rand.NewPCG(r.seed, uint64(len(stops)))))))
+			stops = append(stops, r.net.Proxy(from, to, delayingProxy(rand.New(rand.NewPCG(r.seed, uint64(len(stops)))))))
 		}
 	}
 	time.Sleep(20 * time.Second)
@@ -169,8 +169,8 @@ func lagCut(r *run) {
 	}
 	cuts := &atomic.Int64{}
 	// The reverse direction must be proxied too; see Through.
-	stopBack := r.net.Through(n, leader, func(in, out net.Conn) { forward(in, out) })
-	stop := r.net.Through(leader, n, func(in, out net.Conn) {
+	stopBack := r.net.Proxy(n, leader, func(in, out net.Conn) { forward(in, out) })
+	stop := r.net.Proxy(leader, n, func(in, out net.Conn) {
 		if cuts.Load() >= 4 {
 			forward(in, out)
 			return

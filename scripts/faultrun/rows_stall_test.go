@@ -42,7 +42,7 @@ func returningLeader(r *run) {
 		old := r.leader()
 		others := r.others(old)
 		r.setDiskFault(old, "dies")
-		r.eventually("the leader dies with its next entry", old.Ended)
+		r.eventually("the leader dies with its next entry", old.Exited)
 		at := time.Now()
 		for _, n := range others {
 			r.setDiskFault(n, "stalls")
@@ -68,8 +68,8 @@ func returningLeader(r *run) {
 		r.clearDiskFault(next, "stalls")
 		r.clearDiskFault(next, "waits")
 		r.measureRecovery(at, others)
-		r.eventually("the old leader serves, or stops", func() bool { return old.Ended() || r.serves(old) })
-		if old.Ended() {
+		r.eventually("the old leader serves, or stops", func() bool { return old.Exited() || r.serves(old) })
+		if old.Exited() {
 			stopped++
 			r.h.violated("the old leader %s stopped: %s", old.ID(), lastLine(old.Log()))
 			old.Kill()

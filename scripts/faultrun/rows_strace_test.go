@@ -89,11 +89,11 @@ func syncFails(r *run, n *apitest.Node, file string) {
 	at := time.Now()
 	detach := r.strace(n, "-P", file, "-e", "trace=fdatasync,fsync", "-e", "inject=fdatasync,fsync:error=EIO:when=1")
 	r.eventually("the node ends after a sync that failed, or gives up its lease", func() bool {
-		return n.Ended() || r.get(n, "sys/health").Status == 503
+		return n.Exited() || r.get(n, "sys/health").Status == 503
 	})
 	detach()
 	r.measureRecovery(at, r.others(n))
-	if !n.Ended() { // it stays unavailable until restarted or repaired
+	if !n.Exited() { // it stays unavailable until restarted or repaired
 		n.Kill()
 		r.res.notes = "the node gave up its lease"
 		r.restart(n)

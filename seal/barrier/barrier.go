@@ -54,7 +54,7 @@ type versionKeys struct {
 
 // New makes a barrier with its own copy of the keys; the caller may wipe ts.
 // Errors means that ErrClusterID, ErrWiped.
-func New(clusterID string, ts *TermStore) (*Barrier, error) {
+func New(clusterID string, ts *KeyStore) (*Barrier, error) {
 	if clusterID == "" {
 		return nil, ErrClusterID
 	}
@@ -105,7 +105,7 @@ func (b *Barrier) Seal(n Name, plaintext []byte) ([]byte, error) {
 
 // Open decrypts a value sealed under the same name by any node of the cluster. On success it
 // returns a new, non-nil slice.
-// Errors means that ErrFormat, ErrUnknownTerm, ErrOpen, ErrUnnamed, ErrWiped.
+// Errors means that ErrFormat, ErrUnknownKeyVersion, ErrOpen, ErrUnnamed, ErrWiped.
 func (b *Barrier) Open(n Name, sealed []byte) ([]byte, error) {
 	if n.Kind == "" {
 		return nil, ErrUnnamed
@@ -124,9 +124,9 @@ func (b *Barrier) Open(n Name, sealed []byte) ([]byte, error) {
 	return appendOpened(out, &k.sealing, sealed[headerSize:], s.bindValue(number, n))
 }
 
-// Term returns the active key version, or 0 for the zero Barrier. Extend may increase it at any
+// KeyVersion returns the active key version, or 0 for the zero Barrier. Extend may increase it at any
 // time.
-func (b *Barrier) Term() uint64 {
+func (b *Barrier) KeyVersion() uint64 {
 	s := b.state()
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -170,7 +170,7 @@ func (s *state) acquireLocked(number uint64) (k *versionKeys, err error) {
 	k, ok := s.versions[number]
 	if !ok {
 		s.mu.RUnlock()
-		return nil, ErrUnknownTerm
+		return nil, ErrUnknownKeyVersion
 	}
 	return k, nil
 }

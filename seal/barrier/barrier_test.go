@@ -102,7 +102,7 @@ func TestAlteredBytesAreRefused(t *testing.T) {
 	refused := func(desc string, bad []byte) {
 		t.Helper()
 		out, err := b.Open(n, bad)
-		if !errors.Is(err, ErrOpen) && !errors.Is(err, ErrFormat) && !errors.Is(err, ErrUnknownTerm) {
+		if !errors.Is(err, ErrOpen) && !errors.Is(err, ErrFormat) && !errors.Is(err, ErrUnknownKeyVersion) {
 			t.Errorf("%s: %v", desc, err)
 		}
 		if out != nil {
@@ -127,7 +127,7 @@ func TestAlteredBytesAreRefused(t *testing.T) {
 	}
 	bad = bytes.Clone(sealed)
 	bad[8] = 9
-	if _, err := b.Open(n, bad); !errors.Is(err, ErrUnknownTerm) {
+	if _, err := b.Open(n, bad); !errors.Is(err, ErrUnknownKeyVersion) {
 		t.Errorf("unknown term: %v", err)
 	}
 }
@@ -195,25 +195,25 @@ func TestNoncesDoNotRepeat(t *testing.T) {
 
 func TestOldTermStillOpens(t *testing.T) {
 	t.Parallel()
-	ts, err := NewTermStore(1)
+	ts, err := NewKeyStore(1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	before := newBarrier(t, testCluster, ts)
 	n := Name{Kind: "command"}
 	old := seal(t, before, n, []byte("old"))
-	if err := ts.AddTerm(2); err != nil {
+	if err := ts.AddVersion(2); err != nil {
 		t.Fatal(err)
 	}
 	after := newBarrier(t, testCluster, ts)
-	if before.Term() != 1 || after.Term() != 2 || ts.Active() != 2 {
-		t.Fatalf("terms: %d, %d, %d", before.Term(), after.Term(), ts.Active())
+	if before.KeyVersion() != 1 || after.KeyVersion() != 2 || ts.Active() != 2 {
+		t.Fatalf("terms: %d, %d, %d", before.KeyVersion(), after.KeyVersion(), ts.Active())
 	}
 	if got, err := after.Open(n, old); err != nil || string(got) != "old" {
 		t.Fatalf("old bytes under the new store: %q, %v", got, err)
 	}
 	fresh := seal(t, after, n, []byte("new"))
-	if _, err := before.Open(n, fresh); !errors.Is(err, ErrUnknownTerm) {
+	if _, err := before.Open(n, fresh); !errors.Is(err, ErrUnknownKeyVersion) {
 		t.Fatalf("new bytes under the old store: %v", err)
 	}
 }
@@ -250,7 +250,7 @@ func TestWipe(t *testing.T) {
 	_, wrapErr := ts.Wrap(bytes.Repeat([]byte{1}, keySize), nil)
 	for i, err := range []error{
 		sealErr, openErr, macErr, b.VerifyMAC("p", nil, mac), deriveErr,
-		sealStreamErr, openStreamErr, newErr, wrapErr, ts.AddTerm(3),
+		sealStreamErr, openStreamErr, newErr, wrapErr, ts.AddVersion(3),
 	} {
 		if !errors.Is(err, ErrWiped) {
 			t.Errorf("call %d after wipe: %v", i, err)

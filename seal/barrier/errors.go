@@ -7,8 +7,8 @@ var (
 	// cluster. The cases are indistinguishable, which also denies attackers any hint.
 	ErrOpen = errors.New("barrier: sealed bytes do not open: they were altered, or they belong to another place or cluster")
 
-	// ErrUnknownTerm means that the data uses a key version this barrier does not have.
-	ErrUnknownTerm = errors.New("barrier: unknown key version: the data was sealed after a later rotation or by another cluster")
+	// ErrUnknownKeyVersion means that the data uses a key version this barrier does not have.
+	ErrUnknownKeyVersion = errors.New("barrier: unknown key version: the data was sealed after a later rotation or by another cluster")
 
 	// ErrWiped means that the keys were wiped because the node is sealed.
 	ErrWiped = errors.New("barrier: the keys are wiped: unseal the node first")
@@ -28,8 +28,8 @@ var (
 	// ErrKeyLength means that a wrapping key is not 32 bytes, or is all zero.
 	ErrKeyLength = errors.New("barrier: a wrapping key must be 32 bytes and not all zero")
 
-	// ErrTerms means that a key store is empty, full or not canonically encoded.
-	ErrTerms = errors.New("barrier: invalid key store: it is empty, damaged or written by a newer release")
+	// ErrKeyStore means that a key store is empty, full or not canonically encoded.
+	ErrKeyStore = errors.New("barrier: invalid key store: it is empty, damaged or written by a newer release")
 
 	// ErrExtension means that a newer key store drops, changes or skips a key version.
 	ErrExtension = errors.New("barrier: the key store does not continue the current one: a key version is missing, changed or skipped")

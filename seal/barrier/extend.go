@@ -7,7 +7,7 @@ package barrier
 // A version's key never changes, so ts must contain all of b's versions with the same keys and
 // continue their numbering without gaps. Otherwise b is left unchanged.
 // Errors means that ErrExtension, ErrWiped.
-func (b *Barrier) Extend(ts *TermStore) error {
+func (b *Barrier) Extend(ts *KeyStore) error {
 	from := ts.versions()
 	if from == nil {
 		return ErrWiped

@@ -9,11 +9,11 @@ import (
 )
 
 // extended returns a test key store with n additional versions.
-func extended(t testing.TB, n int) *TermStore {
+func extended(t testing.TB, n int) *KeyStore {
 	t.Helper()
 	ts := fixedStore(2)
 	for i := range n {
-		if err := ts.AddTerm(int64(i)); err != nil {
+		if err := ts.AddVersion(int64(i)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -48,8 +48,8 @@ func TestExtendKeepsTheOldAndSealsUnderTheNew(t *testing.T) {
 	}
 	reference := newBarrier(t, testCluster, ts)
 	ts.Wipe()
-	if b.Term() != 3 {
-		t.Fatalf("active term %d", b.Term())
+	if b.KeyVersion() != 3 {
+		t.Fatalf("active term %d", b.KeyVersion())
 	}
 	if got, err := b.Open(n, old); err != nil || string(got) != "old" {
 		t.Errorf("old bytes: %q, %v", got, err)
@@ -71,7 +71,7 @@ func TestExtendKeepsTheOldAndSealsUnderTheNew(t *testing.T) {
 		}
 	}
 	fresh := seal(t, b, n, []byte("new"))
-	if _, err := before.Open(n, fresh); !errors.Is(err, ErrUnknownTerm) {
+	if _, err := before.Open(n, fresh); !errors.Is(err, ErrUnknownKeyVersion) {
 		t.Errorf("new bytes without the new term: %v", err)
 	}
 	if got, err := reference.Open(n, fresh); err != nil || string(got) != "new" {
@@ -92,17 +92,17 @@ func TestExtendKeepsTheOldAndSealsUnderTheNew(t *testing.T) {
 func TestExtendByNothingAndBySeveral(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t, testCluster, fixedStore(2))
-	if err := b.Extend(fixedStore(2)); err != nil || b.Term() != 2 {
-		t.Errorf("the same store: term %d, %v", b.Term(), err)
+	if err := b.Extend(fixedStore(2)); err != nil || b.KeyVersion() != 2 {
+		t.Errorf("the same store: term %d, %v", b.KeyVersion(), err)
 	}
-	if err := b.Extend(extended(t, 3)); err != nil || b.Term() != 5 {
-		t.Errorf("three more: term %d, %v", b.Term(), err)
+	if err := b.Extend(extended(t, 3)); err != nil || b.KeyVersion() != 5 {
+		t.Errorf("three more: term %d, %v", b.KeyVersion(), err)
 	}
 }
 
 func TestExtendRefuses(t *testing.T) {
 	t.Parallel()
-	other := func(change func(s *versions)) *TermStore {
+	other := func(change func(s *versions)) *KeyStore {
 		ts := extended(t, 1)
 		change(ts.versions())
 		return ts
@@ -111,7 +111,7 @@ func TestExtendRefuses(t *testing.T) {
 	wiped.Wipe()
 	b := newBarrier(t, testCluster, fixedStore(2))
 	for desc, c := range map[string]struct {
-		ts   *TermStore
+		ts   *KeyStore
 		want error
 	}{
 		"term exchanged":       {other(func(s *versions) { s.list[0].key[0] ^= 1 }), ErrExtension},
@@ -120,15 +120,15 @@ func TestExtendRefuses(t *testing.T) {
 		"active missing":       {other(func(s *versions) { s.list = append(s.list[:1:1], s.list[2]) }), ErrExtension},
 		"number skipped":       {other(func(s *versions) { s.list[2].number, s.active = 4, 4 }), ErrExtension},
 		"fewer":                {fixedStore(1), ErrExtension},
-		"of another cluster":   {must(NewTermStore(1)), ErrExtension},
+		"of another cluster":   {must(NewKeyStore(1)), ErrExtension},
 		"wiped":                {wiped, ErrWiped},
-		"zero":                 {&TermStore{}, ErrWiped},
+		"zero":                 {&KeyStore{}, ErrWiped},
 		"second of two is bad": {other(func(s *versions) { s.list = append(s.list, keyVersion{number: 9, key: s.list[2].key}) }), ErrExtension},
 	} {
 		if err := b.Extend(c.ts); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v", desc, err)
 		}
-		if b.Term() != 2 || len(b.state().versions) != 2 {
+		if b.KeyVersion() != 2 || len(b.state().versions) != 2 {
 			t.Fatalf("%s changed the barrier", desc)
 		}
 	}
@@ -202,7 +202,7 @@ func TestExtendAmongUsers(t *testing.T) {
 		})
 	}
 	for i := range 50 {
-		if err := ts.AddTerm(int64(i)); err != nil {
+		if err := ts.AddVersion(int64(i)); err != nil {
 			t.Fatal(err)
 		}
 		if err := b.Extend(ts); err != nil {
@@ -212,8 +212,8 @@ func TestExtendAmongUsers(t *testing.T) {
 	}
 	close(stop)
 	wg.Wait()
-	if b.Term() != 52 {
-		t.Errorf("term %d", b.Term())
+	if b.KeyVersion() != 52 {
+		t.Errorf("term %d", b.KeyVersion())
 	}
 	after := newBarrier(t, testCluster, ts)
 	for sealed, plain := range made {
@@ -242,7 +242,7 @@ func TestStreamUnderAnOlderTerm(t *testing.T) {
 		t.Errorf("%q, %v", got, err)
 	}
 	for _, unknown := range []uint64{0, 3} {
-		if _, err := b.SealStreamUnder(unknown, &out, streamName); !errors.Is(err, ErrUnknownTerm) {
+		if _, err := b.SealStreamUnder(unknown, &out, streamName); !errors.Is(err, ErrUnknownKeyVersion) {
 			t.Errorf("term %d: %v", unknown, err)
 		}
 	}
@@ -250,7 +250,7 @@ func TestStreamUnderAnOlderTerm(t *testing.T) {
 
 func TestFollows(t *testing.T) {
 	t.Parallel()
-	next := func(change func(s *versions)) *TermStore {
+	next := func(change func(s *versions)) *KeyStore {
 		ts := extended(t, 1)
 		change(ts.versions())
 		return ts
@@ -259,7 +259,7 @@ func TestFollows(t *testing.T) {
 	if err := next(func(*versions) {}).Follows(prev); err != nil {
 		t.Fatal(err)
 	}
-	for desc, ts := range map[string]*TermStore{
+	for desc, ts := range map[string]*KeyStore{
 		"the same":        fixedStore(2),
 		"an older one":    fixedStore(1),
 		"two more":        extended(t, 2),
@@ -267,7 +267,7 @@ func TestFollows(t *testing.T) {
 		"term removed":    next(func(s *versions) { s.list = s.list[1:] }),
 		"term exchanged":  next(func(s *versions) { s.list[0].key[5] ^= 1 }),
 		"time exchanged":  next(func(s *versions) { s.list[0].created++ }),
-		"another cluster": func() *TermStore { ts := must(NewTermStore(1)); _ = ts.AddTerm(2); _ = ts.AddTerm(3); return ts }(),
+		"another cluster": func() *KeyStore { ts := must(NewKeyStore(1)); _ = ts.AddVersion(2); _ = ts.AddVersion(3); return ts }(),
 	} {
 		if err := ts.Follows(prev); !errors.Is(err, ErrExtension) {
 			t.Errorf("%s: %v", desc, err)
@@ -283,7 +283,7 @@ func TestFollows(t *testing.T) {
 	}
 }
 
-func must(ts *TermStore, err error) *TermStore {
+func must(ts *KeyStore, err error) *KeyStore {
 	if err != nil {
 		panic(err)
 	}

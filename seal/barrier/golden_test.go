@@ -13,7 +13,7 @@ import (
 func TestGolden(t *testing.T) {
 	t.Parallel()
 	golden := readGolden(t, "testdata/v1.txt")
-	store, err := UnwrapTermStore([]byte(strings.Repeat("R", keySize)), []byte("seal record"), golden["terms"])
+	store, err := UnwrapKeyStore([]byte(strings.Repeat("R", keySize)), []byte("seal record"), golden["terms"])
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,17 +8,17 @@ import (
 const testCluster = "7d9e7c1e-5a52-4c1b-9a3e-0c6f3f6f8a11"
 
 // fixedStore returns versions 1 to n with the fixed keys used by the golden file.
-func fixedStore(n int) *TermStore {
+func fixedStore(n int) *KeyStore {
 	s := &versions{active: uint64(n)}
 	for i := 1; i <= n; i++ {
 		t := keyVersion{number: uint64(i), created: int64(i) * 1000}
 		copy(t.key[:], bytes.Repeat([]byte{byte(0x40 + i)}, keySize))
 		s.list = append(s.list, t)
 	}
-	return &TermStore{hidden: hide(s)}
+	return &KeyStore{hidden: hide(s)}
 }
 
-func newBarrier(t testing.TB, cluster string, ts *TermStore) *Barrier {
+func newBarrier(t testing.TB, cluster string, ts *KeyStore) *Barrier {
 	t.Helper()
 	b, err := New(cluster, ts)
 	if err != nil {
@@ -29,7 +29,7 @@ func newBarrier(t testing.TB, cluster string, ts *TermStore) *Barrier {
 
 func randomBarrier(t testing.TB) *Barrier {
 	t.Helper()
-	ts, err := NewTermStore(1)
+	ts, err := NewKeyStore(1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,16 +16,16 @@ const (
 	storeLimit  = maxVersions * versionSize // bytes
 )
 
-// TermStore is the key store: a cluster's barrier key versions, one of which is active. It is
+// KeyStore is the key store: a cluster's barrier key versions, one of which is active. It is
 // redacted when printed, and Wrap is the only way to export it. It is not safe for concurrent use.
 // Typically one goroutine creates it, wraps it, passes it to New and wipes it.
-type TermStore struct {
+type KeyStore struct {
 	redact.Secret
 	hidden func() *versions // nil once wiped
 }
 
 // versions returns the store's contents, or nil for a wiped or zero store.
-func (ts *TermStore) versions() *versions {
+func (ts *KeyStore) versions() *versions {
 	if ts == nil || ts.hidden == nil {
 		return nil
 	}
@@ -43,25 +43,25 @@ type keyVersion struct {
 	key     key
 }
 
-// NewTermStore returns a store with one random key, version 1. now is in Unix nanoseconds.
-func NewTermStore(now int64) (*TermStore, error) {
-	ts := &TermStore{hidden: hide(&versions{})}
-	if err := ts.AddTerm(now); err != nil {
+// NewKeyStore returns a store with one random key, version 1. now is in Unix nanoseconds.
+func NewKeyStore(now int64) (*KeyStore, error) {
+	ts := &KeyStore{hidden: hide(&versions{})}
+	if err := ts.AddVersion(now); err != nil {
 		return nil, err
 	}
 	return ts, nil
 }
 
-// AddTerm adds a random key as the next version and activates it. Older versions are kept for
+// AddVersion adds a random key as the next version and activates it. Older versions are kept for
 // decryption. Use Extend to update an existing Barrier. now is in Unix nanoseconds. It returns
-// ErrWiped, or ErrTerms if the store is full.
-func (ts *TermStore) AddTerm(now int64) error {
+// ErrWiped, or ErrKeyStore if the store is full.
+func (ts *KeyStore) AddVersion(now int64) error {
 	s := ts.versions()
 	if s == nil {
 		return ErrWiped
 	}
 	if len(s.list) >= maxVersions {
-		return ErrTerms
+		return ErrKeyStore
 	}
 	t := keyVersion{number: s.active + 1, created: now}
 	_, _ = rand.Read(t.key[:]) // never fails; crypto/rand crashes the process instead
@@ -74,7 +74,7 @@ func (ts *TermStore) AddTerm(now int64) error {
 }
 
 // Active returns the active key version, or 0 after Wipe.
-func (ts *TermStore) Active() uint64 {
+func (ts *KeyStore) Active() uint64 {
 	if s := ts.versions(); s != nil {
 		return s.active
 	}
@@ -84,7 +84,7 @@ func (ts *TermStore) Active() uint64 {
 // Follows checks that ts equals prev plus exactly one version with the next number. It compares
 // numbers, creation times and keys.
 // Errors means that ErrExtension, ErrWiped.
-func (ts *TermStore) Follows(prev *TermStore) error {
+func (ts *KeyStore) Follows(prev *KeyStore) error {
 	a, b := prev.versions(), ts.versions()
 	if a == nil || b == nil {
 		return ErrWiped
@@ -97,7 +97,7 @@ func (ts *TermStore) Follows(prev *TermStore) error {
 
 // Same checks that ts and o have identical version numbers, creation times and keys.
 // Errors means that ErrExtension, ErrWiped.
-func (ts *TermStore) Same(o *TermStore) error {
+func (ts *KeyStore) Same(o *KeyStore) error {
 	a, b := o.versions(), ts.versions()
 	if a == nil || b == nil {
 		return ErrWiped
@@ -122,7 +122,7 @@ func sameKey(a, b *key) bool { return subtle.ConstantTimeCompare(a[:], b[:]) == 
 
 // Wipe overwrites the keys and makes the store unusable. A Barrier created from it has its own copy
 // and is unaffected.
-func (ts *TermStore) Wipe() {
+func (ts *KeyStore) Wipe() {
 	if s := ts.versions(); s != nil {
 		clear(s.list)
 		ts.hidden = nil
@@ -131,7 +131,7 @@ func (ts *TermStore) Wipe() {
 
 // Wrap seals the store under a 32-byte key with the caller's associated data.
 // Errors means that ErrKeyLength, ErrWiped.
-func (ts *TermStore) Wrap(wrapping, ad []byte) ([]byte, error) {
+func (ts *KeyStore) Wrap(wrapping, ad []byte) ([]byte, error) {
 	k, err := wrappingKey(wrapping)
 	if err != nil {
 		return nil, err
@@ -146,9 +146,9 @@ func (ts *TermStore) Wrap(wrapping, ad []byte) ([]byte, error) {
 	return appendSealed(nil, k, plain, bind(domainStore).text(string(ad))), nil
 }
 
-// UnwrapTermStore reverses Wrap, given the same key and associated data.
-// Errors means that ErrKeyLength, ErrOpen, ErrTerms.
-func UnwrapTermStore(wrapping, ad, wrapped []byte) (*TermStore, error) {
+// UnwrapKeyStore reverses Wrap, given the same key and associated data.
+// Errors means that ErrKeyLength, ErrOpen, ErrKeyStore.
+func UnwrapKeyStore(wrapping, ad, wrapped []byte) (*KeyStore, error) {
 	k, err := wrappingKey(wrapping)
 	if err != nil {
 		return nil, err
@@ -163,7 +163,7 @@ func UnwrapTermStore(wrapping, ad, wrapped []byte) (*TermStore, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &TermStore{hidden: hide(s)}, nil
+	return &KeyStore{hidden: hide(s)}, nil
 }
 
 func wrappingKey(b []byte) (*key, error) {
@@ -194,13 +194,13 @@ func (s *versions) marshal() []byte {
 // parseVersions accepts only the canonical encoding, so its result marshals back to b.
 func parseVersions(b []byte) (*versions, error) {
 	if len(b) < storeHeader || len(b) > storeHeader+storeLimit || b[0] != storeFormat {
-		return nil, ErrTerms
+		return nil, ErrKeyStore
 	}
 	s := &versions{active: binary.BigEndian.Uint64(b[1:])}
 	count := int(binary.BigEndian.Uint32(b[9:]))
 	b = b[storeHeader:]
 	if count == 0 || count > maxVersions || len(b) != count*versionSize {
-		return nil, ErrTerms
+		return nil, ErrKeyStore
 	}
 	s.list = make([]keyVersion, count)
 	last := uint64(0)
@@ -212,13 +212,13 @@ func parseVersions(b []byte) (*versions, error) {
 		b = b[versionSize:]
 		if t.number <= last || t.key == (key{}) {
 			clear(s.list)
-			return nil, ErrTerms
+			return nil, ErrKeyStore
 		}
 		last = t.number
 	}
 	if s.active != last { // the newest version must be the active one
 		clear(s.list)
-		return nil, ErrTerms
+		return nil, ErrKeyStore
 	}
 	return s, nil
 }

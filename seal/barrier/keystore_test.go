@@ -9,18 +9,18 @@ import (
 func TestWrapUnwrap(t *testing.T) {
 	t.Parallel()
 	root := bytes.Repeat([]byte{7}, keySize)
-	ts, err := NewTermStore(123)
+	ts, err := NewKeyStore(123)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := ts.AddTerm(456); err != nil {
+	if err := ts.AddVersion(456); err != nil {
 		t.Fatal(err)
 	}
 	wrapped, err := ts.Wrap(root, []byte("record"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := UnwrapTermStore(root, []byte("record"), wrapped)
+	got, err := UnwrapKeyStore(root, []byte("record"), wrapped)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,17 +33,17 @@ func TestWrapUnwrap(t *testing.T) {
 	for i := range wrapped {
 		bad := bytes.Clone(wrapped)
 		bad[i] ^= 1
-		if _, err := UnwrapTermStore(root, []byte("record"), bad); !errors.Is(err, ErrOpen) {
+		if _, err := UnwrapKeyStore(root, []byte("record"), bad); !errors.Is(err, ErrOpen) {
 			t.Fatalf("flipped byte %d: %v", i, err)
 		}
-		if _, err := UnwrapTermStore(root, []byte("record"), wrapped[:i]); !errors.Is(err, ErrOpen) {
+		if _, err := UnwrapKeyStore(root, []byte("record"), wrapped[:i]); !errors.Is(err, ErrOpen) {
 			t.Fatalf("cut to %d: %v", i, err)
 		}
 	}
-	if _, err := UnwrapTermStore(root, []byte("recorD"), wrapped); !errors.Is(err, ErrOpen) {
+	if _, err := UnwrapKeyStore(root, []byte("recorD"), wrapped); !errors.Is(err, ErrOpen) {
 		t.Errorf("other associated data: %v", err)
 	}
-	if _, err := UnwrapTermStore(bytes.Repeat([]byte{8}, keySize), []byte("record"), wrapped); !errors.Is(err, ErrOpen) {
+	if _, err := UnwrapKeyStore(bytes.Repeat([]byte{8}, keySize), []byte("record"), wrapped); !errors.Is(err, ErrOpen) {
 		t.Errorf("other key: %v", err)
 	}
 }
@@ -55,7 +55,7 @@ func TestWrappingKeyIsChecked(t *testing.T) {
 		if _, err := ts.Wrap(bad, nil); !errors.Is(err, ErrKeyLength) {
 			t.Errorf("wrap with %d bytes: %v", len(bad), err)
 		}
-		if _, err := UnwrapTermStore(bad, nil, make([]byte, 200)); !errors.Is(err, ErrKeyLength) {
+		if _, err := UnwrapKeyStore(bad, nil, make([]byte, 200)); !errors.Is(err, ErrKeyLength) {
 			t.Errorf("unwrap with %d bytes: %v", len(bad), err)
 		}
 	}
@@ -85,7 +85,7 @@ func TestParseTermsIsStrict(t *testing.T) {
 		"falling":        change(func(b []byte) []byte { b[storeHeader+7] = 3; return b }),
 		"zero key":       change(func(b []byte) []byte { clear(b[second+16:]); return b }),
 	} {
-		if _, err := parseVersions(bad); !errors.Is(err, ErrTerms) {
+		if _, err := parseVersions(bad); !errors.Is(err, ErrKeyStore) {
 			t.Errorf("%s: %v", desc, err)
 		}
 	}
@@ -95,7 +95,7 @@ func TestAddTermLeavesNoKeyBehind(t *testing.T) {
 	t.Parallel()
 	ts := fixedStore(1)
 	old := ts.versions().list
-	if err := ts.AddTerm(2); err != nil {
+	if err := ts.AddVersion(2); err != nil {
 		t.Fatal(err)
 	}
 	if old[0].key != (key{}) {
@@ -121,7 +121,7 @@ func FuzzParseTerms(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		s, err := parseVersions(b)
 		if err != nil {
-			if !errors.Is(err, ErrTerms) {
+			if !errors.Is(err, ErrKeyStore) {
 				t.Fatalf("unnamed error: %v", err)
 			}
 			return

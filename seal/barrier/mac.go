@@ -17,11 +17,11 @@ const (
 // result includes the version, so it still verifies after a rotation.
 // Errors means that ErrUnnamed, ErrWiped.
 func (b *Barrier) MAC(purpose string, msg []byte) ([]byte, error) {
-	return b.state().mac(b.Term(), purpose, msg)
+	return b.state().mac(b.KeyVersion(), purpose, msg)
 }
 
 // VerifyMAC checks mac in constant time, using the key version recorded in it.
-// Errors means that ErrFormat, ErrMAC, ErrUnknownTerm, ErrUnnamed, ErrWiped.
+// Errors means that ErrFormat, ErrMAC, ErrUnknownKeyVersion, ErrUnnamed, ErrWiped.
 func (b *Barrier) VerifyMAC(purpose string, msg, mac []byte) error {
 	if len(mac) != MACSize || mac[0] != layoutMAC {
 		return ErrFormat
@@ -41,7 +41,7 @@ func (b *Barrier) VerifyMAC(purpose string, msg, mac []byte) error {
 // when the node seals.
 // Errors means that ErrUnnamed, ErrWiped.
 func (b *Barrier) Derive(purpose string) ([]byte, error) {
-	return b.state().subkey(domainDerive, b.Term(), purpose)
+	return b.state().subkey(domainDerive, b.KeyVersion(), purpose)
 }
 
 func (s *state) mac(number uint64, purpose string, msg []byte) ([]byte, error) {

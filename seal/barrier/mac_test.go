@@ -40,7 +40,7 @@ func TestMACBindsPurposeMessageTermAndCluster(t *testing.T) {
 			t.Errorf("%s: %v", desc, err)
 		}
 	}
-	if err := b.VerifyMAC("roster", msg, fresh); !errors.Is(err, ErrUnknownTerm) {
+	if err := b.VerifyMAC("roster", msg, fresh); !errors.Is(err, ErrUnknownKeyVersion) {
 		t.Errorf("unknown term: %v", err)
 	}
 	for i := range mac {

@@ -36,9 +36,9 @@ func TestKeysAreNotPrinted(t *testing.T) {
 		t.Fatal(err)
 	}
 	type nested struct { // fmt skips methods on unexported fields
-		ts TermStore
+		ts KeyStore
 		b  Barrier
-		p  *TermStore
+		p  *KeyStore
 		w  io.WriteCloser
 		r  io.Reader
 	}
@@ -49,8 +49,8 @@ func TestKeysAreNotPrinted(t *testing.T) {
 		"*Barrier":    b,
 		"writer":      w,
 		"reader":      r,
-		"slice":       []*TermStore{ts},
-		"map":         map[string]TermStore{"x": *ts},
+		"slice":       []*KeyStore{ts},
+		"map":         map[string]KeyStore{"x": *ts},
 		"nested":      nested{*ts, *b, ts, w, r},
 		"nested by *": &nested{*ts, *b, ts, w, r},
 	}

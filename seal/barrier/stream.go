@@ -48,12 +48,12 @@ func (st *stream) binding(last bool) []byte {
 // truncated.
 // Errors means that ErrUnnamed, ErrWiped (also mid-stream), ErrStreamClosed, or an error from w.
 func (b *Barrier) SealStream(w io.Writer, n Name) (io.WriteCloser, error) {
-	return b.SealStreamUnder(b.Term(), w, n)
+	return b.SealStreamUnder(b.KeyVersion(), w, n)
 }
 
 // SealStreamUnder is like SealStream with an explicit key version. A snapshot of earlier state
 // needs this, because it must use the version that is active in the key store saved with it. It can
-// also return ErrUnknownTerm.
+// also return ErrUnknownKeyVersion.
 func (b *Barrier) SealStreamUnder(keyVersion uint64, w io.Writer, n Name) (io.WriteCloser, error) {
 	s, err := b.newSealer(keyVersion, w, n)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 
 func TestStreamSizeIsTheSizeOfAStream(t *testing.T) {
 	t.Parallel()
-	ts, err := NewTermStore(1)
+	ts, err := NewKeyStore(1)
 	if err != nil {
 		t.Fatal(err)
 	}

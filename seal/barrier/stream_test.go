@@ -136,7 +136,7 @@ func TestStreamAlteredOrCutAnywhere(t *testing.T) {
 		bad := bytes.Clone(sealed)
 		bad[i] ^= 0x10
 		got, err := openStream(b, streamName, bad)
-		if len(got) > 0 || !(errors.Is(err, ErrOpen) || i < headerSize && (errors.Is(err, ErrFormat) || errors.Is(err, ErrUnknownTerm))) {
+		if len(got) > 0 || !(errors.Is(err, ErrOpen) || i < headerSize && (errors.Is(err, ErrFormat) || errors.Is(err, ErrUnknownKeyVersion))) {
 			t.Errorf("flipped byte %d: %q, %v", i, got, err)
 		}
 		if got, err := openStream(b, streamName, sealed[:i]); len(got) > 0 || !errors.Is(err, ErrOpen) {
@@ -164,7 +164,7 @@ func TestStreamHasOneForm(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t, testCluster, fixedStore(1))
 	var out bytes.Buffer
-	s, err := b.newSealer(b.Term(), &out, streamName)
+	s, err := b.newSealer(b.KeyVersion(), &out, streamName)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -286,7 +286,7 @@ func FuzzOpen(f *testing.F) {
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, in []byte) {
 		named := func(err error) {
-			if !errors.Is(err, ErrOpen) && !errors.Is(err, ErrFormat) && !errors.Is(err, ErrUnknownTerm) {
+			if !errors.Is(err, ErrOpen) && !errors.Is(err, ErrFormat) && !errors.Is(err, ErrUnknownKeyVersion) {
 				t.Fatalf("unnamed error: %v", err)
 			}
 		}

@@ -27,5 +27,5 @@ func TestSnapshotAndRestore(t *testing.T) {
 	err = c.Sys().RaftSnapshotRestore(bytes.NewReader(file.Bytes()), false)
 	wantStatus(t, err, http.StatusBadRequest, "was restored since")
 	err = c.Sys().RaftSnapshotRestore(bytes.NewReader([]byte("no snapshot")), true)
-	wantStatus(t, err, http.StatusBadRequest, "no gzip file")
+	wantStatus(t, err, http.StatusBadRequest, "not a gzip file")
 }

@@ -41,7 +41,7 @@ func InputName(name string) string {
 func (c *Env) ReadInput(name string, limit int64) ([]byte, error) {
 	from, shown := c.Stdin, InputName(name)
 	if name != "-" {
-		f, err := os.Open(savedtext.Home(name))
+		f, err := os.Open(savedtext.ExpandHome(name))
 		if err != nil {
 			return nil, UsageError(err.Error(), "the input is a file, or - for stdin")
 		}
@@ -71,13 +71,13 @@ func OpenToOthers(info os.FileInfo) bool {
 
 // IsFile reports whether text names an existing file. A token or signature never does.
 func IsFile(text string) bool {
-	info, err := os.Stat(savedtext.Home(text))
+	info, err := os.Stat(savedtext.ExpandHome(text))
 	return err == nil && !info.IsDir()
 }
 
 // ReadSecretFile returns the secret in a file. It fails if other users can access the file.
 func ReadSecretFile(name string) (string, error) {
-	name = savedtext.Home(name)
+	name = savedtext.ExpandHome(name)
 	info, err := os.Stat(name)
 	if err != nil {
 		return "", err

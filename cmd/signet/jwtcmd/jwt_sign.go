@@ -90,7 +90,7 @@ func (f *jwtSignFlags) claimsJSON(c *cli.Env) (jsontext.Value, error) {
 			return nil, err
 		}
 		raw = bytes.TrimSpace(raw)
-		if mistake := cmp.Or(savedtext.JSONMistake(raw), savedtext.JSONRepetition(raw)); mistake != "" {
+		if mistake := cmp.Or(savedtext.DescribeJSONError(raw), savedtext.DescribeDuplicateName(raw)); mistake != "" {
 			return nil, cli.UsageError(cli.InputName(f.file)+", "+mistake, "the claims are one JSON object")
 		}
 		if raw[0] != '{' {

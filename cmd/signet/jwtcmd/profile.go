@@ -114,7 +114,7 @@ func readProfile(c *cli.Env, name string, into *wire.Profile) error {
 		return err
 	}
 	const hint = "see one with: signet profile read ISSUER NAME -o json"
-	if mistake := cmp.Or(savedtext.JSONMistake(content), savedtext.JSONRepetition(content)); mistake != "" {
+	if mistake := cmp.Or(savedtext.DescribeJSONError(content), savedtext.DescribeDuplicateName(content)); mistake != "" {
 		return cli.UsageError(cli.InputName(name)+", "+mistake, hint)
 	}
 	// Also accept the output of "profile read -o json", which nests the profile.

@@ -171,7 +171,7 @@ func readJWK(text []byte) (key jose.JSONWebKey, err error) {
 
 // SingleJWK returns text if it is a JWK, or the only key if it is a JWK set (RFC 7517, section 5).
 func SingleJWK(text []byte) ([]byte, error) {
-	if mistake := savedtext.JSONMistake(text); mistake != "" {
+	if mistake := savedtext.DescribeJSONError(text); mistake != "" {
 		return nil, cli.UsageError("the file looks like a JWK but is not valid JSON: "+mistake, "")
 	}
 	var set struct {
@@ -207,7 +207,7 @@ func parseSecret(content []byte) (secret []byte, exact bool, err error) {
 		return content, false, nil
 	case bytes.Contains(text, []byte("-----BEGIN ")):
 		return nil, false, cli.UsageError("a symmetric key must be raw bytes, but this is PEM", "set --type or --alg to match the key")
-	case strings.HasPrefix(line, "{") && savedtext.JSONMistake(text) == "":
+	case strings.HasPrefix(line, "{") && savedtext.DescribeJSONError(text) == "":
 		key, err := readJWK(text)
 		if err != nil {
 			return nil, false, err

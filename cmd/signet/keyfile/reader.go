@@ -42,7 +42,7 @@ func NewReader(c *cli.Env, cmd *cobra.Command) *Reader {
 // DER. The caller must clear it. kid is set if the file is a JWK that has one. Errors never quote
 // the file's content.
 func (r *Reader) readKeyFile(ctx context.Context, name string, raw bool) (key []byte, kid string, err error) {
-	if info, err := os.Stat(savedtext.Home(name)); name != "-" && err == nil && info.Mode().IsRegular() && cli.OpenToOthers(info) {
+	if info, err := os.Stat(savedtext.ExpandHome(name)); name != "-" && err == nil && info.Mode().IsRegular() && cli.OpenToOthers(info) {
 		r.env.Note("warning: others on this machine may read " + cli.Printable(name) + "; chmod 600 it, and consider whether the key is still a secret")
 	}
 	content, err := r.env.ReadInput(name, maxKeyFile)

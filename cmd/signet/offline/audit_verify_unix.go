@@ -34,9 +34,9 @@ type auditGap struct {
 }
 
 func verifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string) error {
-	dir = savedtext.Home(dir)
+	dir = savedtext.ExpandHome(dir)
 	for i := range copies {
-		copies[i] = savedtext.Home(copies[i])
+		copies[i] = savedtext.ExpandHome(copies[i])
 	}
 	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
 		return cli.UsageError(dir+" is not a directory", "name the directory first: signet audit verify "+filepath.Dir(dir))

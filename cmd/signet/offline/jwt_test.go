@@ -37,7 +37,7 @@ func TestDecodeTellsEachBrokenRule(t *testing.T) {
 		h + "." + c + ".c2ln=":     {"the signature is not base64url"},
 		h + "." + c + ".c2lo_h":    nil,
 		h + "=." + c + ".c2ln":     {"the header is not base64url"},
-		encode(`{"alg":"none","crit":["x"],"b64":false,"zip":"DEF","kid":1}`) + "." + c + ".c2ln":              {"alg is none that is used here", "crit", "b64", "compressed", "kid is not a string"},
+		encode(`{"alg":"none","crit":["x"],"b64":false,"zip":"DEF","kid":1}`) + "." + c + ".c2ln":              {"alg is not supported", "crit", "b64", "compressed", "kid is not a string"},
 		encode(`{"typ":"JWT"}`) + "." + c + ".c2ln":                                                            {"no alg"},
 		encode(`{"alg":"ES256","alg":"ES256"}`) + "." + c + ".c2ln":                                            {"distinct names"},
 		encode(`not json`) + "." + c + ".c2ln":                                                                 {"header"},

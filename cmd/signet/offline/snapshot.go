@@ -46,7 +46,7 @@ func InspectSnapshot(r io.Reader) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	roster, err := raftstore.ParseRoster(b.Roster)
+	roster, err := raftstore.ParseMemberList(b.Roster)
 	if err != nil {
 		return nil, err
 	}

@@ -20,7 +20,7 @@ contacting a server. This detects damage but not forgery; for that, use 'signet
 operator snapshot verify'.`,
 	}
 	return c.Action(cmd, func(_ context.Context, args []string) error {
-		f, err := os.Open(savedtext.Home(args[0]))
+		f, err := os.Open(savedtext.ExpandHome(args[0]))
 		if err != nil {
 			return err
 		}

@@ -18,7 +18,7 @@ func saveFile(path string, write func(io.Writer) error) (size int64, err error) 
 	if path == "-" {
 		return 0, cli.UsageError("this goes into a file, not to stdout", "name a FILE: it appears only once complete and synced, which a pipe cannot guarantee")
 	}
-	path = savedtext.Home(path)
+	path = savedtext.ExpandHome(path)
 	if _, err := os.Lstat(path); err == nil {
 		return 0, fileExists(path)
 	} else if !errors.Is(err, os.ErrNotExist) {

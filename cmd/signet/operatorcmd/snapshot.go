@@ -57,7 +57,7 @@ anything. Exits with 4 if it is damaged, forged or from another cluster. Require
 update and sudo on sys/storage/raft/snapshot-verify.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
-		f, err := os.Open(savedtext.Home(args[0]))
+		f, err := os.Open(savedtext.ExpandHome(args[0]))
 		if err != nil {
 			return err
 		}

@@ -58,7 +58,7 @@ revocations made after the backup. Without it, --accept-resurrection is required
 		if *dry && *yes {
 			return cli.Usage(cmd, "either --dry-run or --yes")
 		}
-		f, err := os.Open(savedtext.Home(args[0]))
+		f, err := os.Open(savedtext.ExpandHome(args[0]))
 		if err != nil {
 			return err
 		}

@@ -21,7 +21,7 @@ func TestAShareIsGivenAgainToANodeThatHasJustStarted(t *testing.T) {
 		good  bool
 		most  int // maximum number of requests
 	}{
-		{"the node has just started and does not know its log yet; try again shortly", 5, true, 6},
+		{"the node has just started and has not replayed its log yet; try again shortly", 5, true, 6},
 		{"the cluster has had no leader for 20s", 5, false, 4},
 	} {
 		asked := 0

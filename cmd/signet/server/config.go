@@ -89,7 +89,7 @@ func loadServerConfig(f serverFlags) (*serverConfig, error) {
 	case f.dev:
 		return devConfig(f)
 	}
-	c := &serverConfig{file: savedtext.Home(f.config)}
+	c := &serverConfig{file: savedtext.ExpandHome(f.config)}
 	if err := c.read(); err != nil {
 		return nil, err
 	}
@@ -179,7 +179,7 @@ func (c *serverConfig) expandHome() {
 		}
 	}
 	for _, path := range paths {
-		*path = savedtext.Home(*path)
+		*path = savedtext.ExpandHome(*path)
 	}
 }
 

@@ -24,7 +24,7 @@ func checkConfig(f serverFlags, stdout io.Writer) error {
 	if f.dev || f.config == "" {
 		return cli.UsageError("--check needs a configuration", "pass --config FILE")
 	}
-	c := &serverConfig{file: savedtext.Home(f.config)}
+	c := &serverConfig{file: savedtext.ExpandHome(f.config)}
 	found := c.read()
 	if c.body == nil || c.incomplete {
 		return found // the file names may be incomplete

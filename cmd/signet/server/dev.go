@@ -29,7 +29,7 @@ const (
 
 // devConfig returns the configuration of a development node.
 func devConfig(f serverFlags) (*serverConfig, error) {
-	c := &serverConfig{dev: true, rootToken: f.rootToken, DataDir: savedtext.Home(f.dataDir), LogLevel: "warn", ClusterName: "signet-dev"}
+	c := &serverConfig{dev: true, rootToken: f.rootToken, DataDir: savedtext.ExpandHome(f.dataDir), LogLevel: "warn", ClusterName: "signet-dev"}
 	address := f.listen
 	setDefault(&address, defaultListen)
 	if !isLoopback(address) {

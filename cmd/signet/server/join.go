@@ -97,7 +97,7 @@ func (c *serverConfig) retryJoin(ctx context.Context, service *kms.Service, logg
 				logger.Info("joined the cluster", "through", at.LeaderAPIAddr)
 				return
 			}
-			service.Core.Replica.NotAdmitted(err)
+			service.Core.Replica.SetJoinError(err)
 			if text := err.Error(); text != last && ctx.Err() == nil {
 				last = text
 				logger.Warn("could not join the cluster, trying again", "through", at.LeaderAPIAddr, "error", err)

@@ -84,7 +84,7 @@ type recoveredServer struct {
 
 func recoverCluster(c *cli.Env, r *members.Recovery, preview bool) error {
 	found := r.Survivor()
-	out := describeSurvivor(found, found.Servers, found.Roster)
+	out := describeSurvivor(found, found.Servers, found.MemberList)
 	if preview {
 		return c.Print(out, recoveredTable(out))
 	}
@@ -137,7 +137,7 @@ func readNodeIDs(c *cli.Env) ([]string, error) {
 	return slices.Compact(ids), nil
 }
 
-func describeSurvivor(found raftstore.Survivor, servers []raftstore.Server, roster *raftstore.Roster) recoveryReport {
+func describeSurvivor(found raftstore.Survivor, servers []raftstore.Server, roster *raftstore.MemberList) recoveryReport {
 	out := recoveryReport{NodeID: found.NodeID, LastIndex: found.LastIndex, LastTerm: found.LastTerm, Servers: []recoveredServer{}, GivenUp: []string{}}
 	if roster != nil {
 		out.ClusterID, out.Epoch = roster.ClusterID, roster.Epoch

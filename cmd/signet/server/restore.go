@@ -45,7 +45,7 @@ func Restore(ctx context.Context, c *cli.Env, cmd *cobra.Command, f *operatorcmd
 			c.Note("warning: " + err.Error())
 		}
 	}
-	file, err := os.Open(savedtext.Home(path))
+	file, err := os.Open(savedtext.ExpandHome(path))
 	if err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func readTombstones(f *operatorcmd.RestoreFlags, r *snapshot.DisasterRestore, ou
 	if f.Tombstones == "" {
 		return nil
 	}
-	file, err := os.Open(savedtext.Home(f.Tombstones))
+	file, err := os.Open(savedtext.ExpandHome(f.Tombstones))
 	if err != nil {
 		return err
 	}

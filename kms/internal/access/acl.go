@@ -7,6 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // aclCache holds compiled ACLs by set of policy names. It is replaced whenever a policy changes, so
@@ -25,7 +26,7 @@ func Carry(prev, next *replica.View) {
 }
 
 // TokenACL returns the compiled policies of a token.
-func TokenACL(v *replica.View, t *state.Token) *policy.ACL {
+func TokenACL(v *replica.View, t *stored.Token) *policy.ACL {
 	return v.ACLCache.(*aclCache).bySetOf(v.State, t.PolicySet(), t.Policies)
 }
 

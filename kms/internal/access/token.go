@@ -6,7 +6,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/replica"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // CheckApplication returns an error if the application is blocked or deleted.
@@ -24,7 +24,7 @@ func CheckApplication(v *replica.View, name string) error {
 // LookupToken returns the record of a live token, or nil. A forged token fails the MAC check and
 // costs no lookup, except on a development cluster, which allows custom tokens. If now is 0,
 // expired and exhausted tokens are returned too.
-func LookupToken(v *replica.View, token string, now int64) *state.Token {
+func LookupToken(v *replica.View, token string, now int64) *stored.Token {
 	if !credential.ValidToken(v.Cluster.TokenKey, token) && !v.Cluster.Dev {
 		return nil
 	}
@@ -38,7 +38,7 @@ func LookupToken(v *replica.View, token string, now int64) *state.Token {
 
 // TokenAlive reports whether t and all its ancestors exist and are unexpired. An expired ancestor
 // may not have been removed yet.
-func TokenAlive(v *replica.View, t *state.Token, now int64) bool {
+func TokenAlive(v *replica.View, t *stored.Token, now int64) bool {
 	for ; t != nil; t = v.Token(t.Parent) {
 		if t.Expire != 0 && now >= t.Expire {
 			return false
@@ -59,7 +59,7 @@ func AddressIn(bound []string, remote string) bool {
 	}
 	addr = addr.Unmap().WithZone("")
 	for _, text := range bound {
-		if p, err := state.ParseBound(text); err == nil && p.Contains(addr) {
+		if p, err := stored.ParseBound(text); err == nil && p.Contains(addr) {
 			return true
 		}
 	}

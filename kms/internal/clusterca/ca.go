@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms/internal/random"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // notAfter means "no expiry" (RFC 5280, section 4.1.2.5). Access ends through removal from the
@@ -25,7 +25,7 @@ var notAfter = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
 var notBefore = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // New creates a cluster CA and returns its DER certificate and PKCS #8 key.
-func New(clusterID string) (cert []byte, key state.Secret, err error) {
+func New(clusterID string) (cert []byte, key stored.Secret, err error) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, nil, err
@@ -42,7 +42,7 @@ func New(clusterID string) (cert []byte, key state.Secret, err error) {
 }
 
 // SignMember issues a member certificate for spki, a DER SubjectPublicKeyInfo.
-func SignMember(caCert []byte, caKey state.Secret, nodeID string, spki []byte) ([]byte, error) {
+func SignMember(caCert []byte, caKey stored.Secret, nodeID string, spki []byte) ([]byte, error) {
 	parent, err := x509.ParseCertificate(caCert)
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func ReadRequest(csr []byte, nodeID string) ([]byte, error) {
 }
 
 // SPKIHash returns the SHA-256 of a certificate's public key. Join tokens pin the CA with it.
-func SpkiHash(cert []byte) ([32]byte, error) {
+func SPKIHash(cert []byte) ([32]byte, error) {
 	parsed, err := x509.ParseCertificate(cert)
 	if err != nil {
 		return [32]byte{}, err

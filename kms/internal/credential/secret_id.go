@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"strings"
 
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // SecretIDText is an AppRole secret id in clear. It is never stored, and is redacted everywhere
@@ -24,7 +24,7 @@ const (
 )
 
 // NewSecretID generates a secret id with a MAC under key.
-func NewSecretID(key state.Secret) SecretIDText {
+func NewSecretID(key stored.Secret) SecretIDText {
 	return SecretIDText{newText(key, SecretIDPrefix, secretIDDomain)}
 }
 
@@ -32,7 +32,7 @@ func NewSecretID(key state.Secret) SecretIDText {
 func SecretIDFrom(text string) SecretIDText { return SecretIDText{TokenOf(strings.TrimSpace(text))} }
 
 // WellFormed reports whether text could be a secret id. A generated one must have a valid MAC.
-func WellFormed(key state.Secret, text string) bool {
+func WellFormed(key stored.Secret, text string) bool {
 	if strings.HasPrefix(text, SecretIDPrefix) {
 		return validText(key, text, SecretIDPrefix, secretIDDomain)
 	}
@@ -41,7 +41,7 @@ func WellFormed(key state.Secret, text string) bool {
 
 // Hash returns the stored form of a role's secret id. It is keyed, because a custom secret id may
 // be guessable and its accessor reveals half of the hash.
-func (t SecretIDText) Hash(key state.Secret, role string) []byte {
+func (t SecretIDText) Hash(key stored.Secret, role string) []byte {
 	m := hmac.New(sha256.New, key)
 	m.Write([]byte("signet secret id v1\x00" + role + "\x00"))
 	m.Write([]byte(t.Reveal()))

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/signet-kms/signet/client/redact"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Token is a service token in clear. It is never stored, and is redacted everywhere except in
@@ -29,11 +29,11 @@ const (
 )
 
 // NewToken generates a token with a MAC under key.
-func NewToken(key state.Secret) Token { return newText(key, tokenPrefix, tokenDomain) }
+func NewToken(key stored.Secret) Token { return newText(key, tokenPrefix, tokenDomain) }
 
 // newText generates a random credential with a MAC. Each kind has its own domain, so that one kind
 // cannot pass for another.
-func newText(key state.Secret, prefix, domain string) Token {
+func newText(key stored.Secret, prefix, domain string) Token {
 	raw := make([]byte, tokenRandom, tokenRandom+tokenMAC)
 	_, _ = rand.Read(raw) // never fails; crypto/rand crashes the process instead
 	raw = append(raw, macOf(key, domain, raw)...)
@@ -47,7 +47,7 @@ func TokenFrom(text string) Token { return TokenOf(strings.TrimSpace(text)) }
 // TokenOf wraps text unchanged.
 func TokenOf(text string) Token { return Token{text: &text} }
 
-func macOf(key state.Secret, domain string, random []byte) []byte {
+func macOf(key stored.Secret, domain string, random []byte) []byte {
 	m := hmac.New(sha256.New, key)
 	m.Write([]byte(domain))
 	m.Write(random)
@@ -55,11 +55,11 @@ func macOf(key state.Secret, domain string, random []byte) []byte {
 }
 
 // ValidToken reports whether text is a token with a valid MAC under key.
-func ValidToken(key state.Secret, text string) bool {
+func ValidToken(key stored.Secret, text string) bool {
 	return validText(key, text, tokenPrefix, tokenDomain)
 }
 
-func validText(key state.Secret, text, prefix, domain string) bool {
+func validText(key stored.Secret, text, prefix, domain string) bool {
 	encoded, ok := strings.CutPrefix(text, prefix)
 	if !ok || len(encoded) != base64.RawURLEncoding.EncodedLen(tokenRandom+tokenMAC) {
 		return false

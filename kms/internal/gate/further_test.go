@@ -22,7 +22,7 @@ func TestFurtherRights(t *testing.T) {
 	if err := a.FurtherPass(box).Redeem(pass.Encrypt, "m/box"); err != nil {
 		t.Fatal(err)
 	}
-	if err := a.FurtherPass(box).Redeem(pass.Encrypt, "m/box"); !errors.Is(err, pass.ErrSpent) {
+	if err := a.FurtherPass(box).Redeem(pass.Encrypt, "m/box"); !errors.Is(err, pass.ErrRedeemed) {
 		t.Errorf("a right was redeemed twice: %v", err)
 	}
 	for _, other := range []Right{{pass.Decrypt, "m/box"}, {pass.Encrypt, "m/web"}, {pass.Sign, "m/web"}, {}} {

@@ -24,17 +24,17 @@ func New(log *audit.Log) *Gate { return &Gate{log: log} }
 
 // Request is the input of Admit.
 type Request struct {
-	Caller    *policy.Caller
-	RequestID string
-	Operation string            // name in the audit record, such as "transit/sign"
-	Method    string            // HTTP method
-	Path      string            // the policy path, without /v1/
-	Need      policy.Capability // the caller must have all of these
-	Action    pass.Action       // "" if no key is used
-	Key       string            // "<mount uuid>/<name>" for Action
-	Further   []Right           // additional key uses covered by the same permission
-	Remote    string
-	Late      bool // proceed even if the log is unwritable; the record follows, marked late
+	Caller     *policy.Caller
+	RequestID  string
+	Operation  string            // name in the audit record, such as "transit/sign"
+	Method     string            // HTTP method
+	Path       string            // the policy path, without /v1/
+	Need       policy.Capability // the caller must have all of these
+	Action     pass.Action       // "" if no key is used
+	Key        string            // "<mount uuid>/<name>" for Action
+	Further    []Right           // additional key uses covered by the same permission
+	Remote     string
+	DeferAudit bool // proceed even if the log is unwritable; the record follows, marked late
 }
 
 // Right is one action on one key, "<mount uuid>/<name>".
@@ -46,24 +46,24 @@ type Right struct {
 // Admission is an admitted request. It holds single-use rights to keys, and the audit record that
 // must be durable before the response is sent. Fill in Record, then call Close.
 type Admission struct {
-	Record  audit.Record
-	Chunks  []*audit.Record // further records of a batch, appended with Record
-	gate    *Gate
-	pass    *pass.Pass
-	further map[Right]*pass.Pass // nil if none were requested
-	started time.Time
-	intent  bool
-	late    bool
+	Record     audit.Record
+	Chunks     []*audit.Record // further records of a batch, appended with Record
+	gate       *Gate
+	pass       *pass.Pass
+	further    map[Right]*pass.Pass // nil if none were requested
+	started    time.Time
+	intent     bool
+	deferAudit bool
 }
 
 // Admit checks policy and returns an Admission with a Pass for each requested key use. Errors:
 // ErrDenied and audit log errors.
 func (g *Gate) Admit(r *Request) (*Admission, error) {
-	if err := g.log.Err(); err != nil && !r.Late {
+	if err := g.log.Err(); err != nil && !r.DeferAudit {
 		// Fail early, so that no key is used for a result that could not be sent.
 		return nil, err
 	}
-	a := &Admission{gate: g, started: time.Now(), late: r.Late}
+	a := &Admission{gate: g, started: time.Now(), deferAudit: r.DeferAudit}
 	a.Record = audit.Record{
 		Type: audit.TypeRequest, RequestID: r.RequestID, Operation: r.Operation, Method: r.Method, Path: r.Path,
 		Accessor: r.Caller.Accessor, DisplayName: r.Caller.DisplayName, Application: r.Caller.Application,
@@ -137,7 +137,7 @@ func (a *Admission) Close(outcome, code string) error {
 }
 
 func (a *Admission) append() error {
-	if a.late {
+	if a.deferAudit {
 		a.gate.log.AppendLate(&a.Record)
 		return nil
 	}

@@ -43,7 +43,7 @@ func TestAdmitMintsAPassForWhatPolicyAllowed(t *testing.T) {
 	if err := a.Pass().Redeem(pass.Sign, "m/web"); err != nil {
 		t.Fatal(err)
 	}
-	if err := a.Pass().Redeem(pass.Sign, "m/web"); !errors.Is(err, pass.ErrSpent) {
+	if err := a.Pass().Redeem(pass.Sign, "m/web"); !errors.Is(err, pass.ErrRedeemed) {
 		t.Fatalf("a pass was redeemed twice: %v", err)
 	}
 }

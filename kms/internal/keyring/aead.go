@@ -2,7 +2,7 @@ package keyring
 
 import (
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Encrypt encrypts plaintext, which may be empty, with aad as associated data. It returns nonce ||
@@ -10,7 +10,7 @@ import (
 // ChaCha20-Poly1305 (RFC 8439), 24 for XChaCha20-Poly1305 (draft-irtf-cfrg-xchacha-03). With
 // 12-byte nonces, the caller must limit each version to 2^32 encryptions across all nodes.
 // Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrUnsupported, ErrDamaged.
-func (u *Use) Encrypt(v *state.KeyVersion, plaintext, aad []byte) ([]byte, error) {
+func (u *Use) Encrypt(v *stored.KeyVersion, plaintext, aad []byte) ([]byte, error) {
 	x, err := u.cipher(pass.Encrypt, v, "encryption")
 	if err != nil {
 		return nil, err
@@ -20,7 +20,7 @@ func (u *Use) Encrypt(v *state.KeyVersion, plaintext, aad []byte) ([]byte, error
 
 // Decrypt reverses Encrypt, given the same aad. The plaintext is never nil on success. It returns
 // ErrCiphertext or the same errors as Encrypt.
-func (u *Use) Decrypt(v *state.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
+func (u *Use) Decrypt(v *stored.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
 	x, err := u.cipher(pass.Decrypt, v, "decryption")
 	if err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func (u *Use) Decrypt(v *state.KeyVersion, ciphertext, aad []byte) ([]byte, erro
 // Rewrap decrypts ciphertext with version from and re-encrypts it with version to, using the same
 // aad. Both must belong to one key and may be equal. The plaintext is never exposed. Errors are the
 // same as for Decrypt.
-func (u *Use) Rewrap(from, to *state.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
+func (u *Use) Rewrap(from, to *stored.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
 	old, err := u.cipher(pass.Rewrap, from, "rewrapping")
 	if err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func (x *secret) decrypt(ciphertext, aad []byte) ([]byte, error) {
 	return plaintext, nil
 }
 
-func (u *Use) cipher(action pass.Action, v *state.KeyVersion, operation string) (*secret, error) {
+func (u *Use) cipher(action pass.Action, v *stored.KeyVersion, operation string) (*secret, error) {
 	s, err := u.admit(action, v)
 	if err != nil {
 		return nil, err
@@ -70,7 +70,7 @@ func (u *Use) cipher(action pass.Action, v *state.KeyVersion, operation string) 
 	return u.secret(s, v)
 }
 
-func checkCipher(t state.KeyType, operation string) error {
+func checkCipher(t stored.KeyType, operation string) error {
 	if !t.Known() {
 		return unknownType(t)
 	}

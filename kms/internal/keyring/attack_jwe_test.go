@@ -8,7 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func unhex(t testing.TB, s string) []byte {
@@ -24,7 +24,7 @@ func unhex(t testing.TB, s string) []byte {
 func TestAttacksOnEncryptedTokens(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	v := w.versionFor(t, state.RSA2048)
+	v := w.versionFor(t, stored.RSA2048)
 	good, err := EncryptTo(recipient(t, v, jose.RSAOAEP256), jose.RSAOAEP256, jose.A128GCM, "JWT", []byte("x"))
 	if err != nil {
 		t.Fatal(err)
@@ -113,7 +113,7 @@ func TestAttackEncryptedIsNotSigned(t *testing.T) {
 func TestAttackAnotherCurveInTheEPK(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	for _, c := range []struct{ key, sender state.KeyType }{{state.ECDSAP256, state.ECDSAP384}, {state.ECDSAP384, state.ECDSAP256}, {state.ECDSAP521, state.ECDSAP256}} {
+	for _, c := range []struct{ key, sender stored.KeyType }{{stored.ECDSAP256, stored.ECDSAP384}, {stored.ECDSAP384, stored.ECDSAP256}, {stored.ECDSAP521, stored.ECDSAP256}} {
 		x, err := w.session.Load().secret(w.versionFor(t, c.key))
 		if err != nil {
 			t.Fatal(err)
@@ -149,7 +149,7 @@ func TestAttackKeyWrapConfusion(t *testing.T) {
 func TestAttackAnotherAlgOverDir(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	v := generated(t, w.Keyring, "aes", 1, state.AES256GCM)
+	v := generated(t, w.Keyring, "aes", 1, stored.AES256GCM)
 	const point = `"epk":{"kty":"EC","crv":"P-256","x":"MKBCTNIcKUSDii11ySs3526iDZ8AiTo7Tu6KPAqv7D4","y":"4Etl6SRW2YiLUrN5vfvVHuhp7x8PxltmWWlbbM4IFyM"}`
 	for header, want := range map[string]error{
 		`{"alg":"dir","enc":"A256GCM"}`:                   nil,

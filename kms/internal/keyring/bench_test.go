@@ -7,14 +7,14 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // BenchmarkSign compares the bare primitive, with and without hashing, to signing through Sign,
 // through a Use, and with R || S output.
 func BenchmarkSign(b *testing.B) {
 	k := unsealed(b)
-	v := generated(b, k, "web", 1, state.ECDSAP256)
+	v := generated(b, k, "web", 1, stored.ECDSAP256)
 	x, err := k.session.Load().secret(v)
 	if err != nil {
 		b.Fatal(err)
@@ -63,7 +63,7 @@ func BenchmarkSign(b *testing.B) {
 // || S.
 func BenchmarkOverhead(b *testing.B) {
 	k := unsealed(b)
-	v := generated(b, k, "web", 1, state.ECDSAP256)
+	v := generated(b, k, "web", 1, stored.ECDSAP256)
 	der := signed(b, k, v, Options{}, []byte("x"))
 	input := make([]byte, 64)
 	id := v.ID()
@@ -99,7 +99,7 @@ func BenchmarkFirstUse(b *testing.B) {
 	barrier := newBarrier(b)
 	k := New()
 	k.Unseal(barrier)
-	for _, typ := range []state.KeyType{state.ECDSAP256, state.ECDSAP384, state.Ed25519, state.RSA2048, state.RSA4096, state.AES256GCM} {
+	for _, typ := range []stored.KeyType{stored.ECDSAP256, stored.ECDSAP384, stored.Ed25519, stored.RSA2048, stored.RSA4096, stored.AES256GCM} {
 		v := generated(b, k, string(typ), 1, typ)
 		b.Run(string(typ), func(b *testing.B) {
 			for b.Loop() {
@@ -115,7 +115,7 @@ func BenchmarkFirstUse(b *testing.B) {
 func BenchmarkUse(b *testing.B) {
 	k := unsealed(b)
 	input := make([]byte, 256)
-	for _, typ := range []state.KeyType{state.AES256GCM, state.ChaCha20, state.XChaCha20} {
+	for _, typ := range []stored.KeyType{stored.AES256GCM, stored.ChaCha20, stored.XChaCha20} {
 		v := generated(b, k, string(typ), 1, typ)
 		x, err := k.session.Load().secret(v)
 		if err != nil {
@@ -154,12 +154,12 @@ func BenchmarkUse(b *testing.B) {
 // sealing and reading back.
 func BenchmarkGenerate(b *testing.B) {
 	barrier := newBarrier(b)
-	for _, typ := range []state.KeyType{state.AES256GCM, state.ChaCha20, state.HMAC, state.Ed25519, state.ECDSAP256} {
+	for _, typ := range []stored.KeyType{stored.AES256GCM, stored.ChaCha20, stored.HMAC, stored.Ed25519, stored.ECDSAP256} {
 		size, err := CheckKeySize(typ, 0)
 		if err != nil {
 			b.Fatal(err)
 		}
-		v := &state.KeyVersion{Mount: "transit", Name: "web", Number: 1, Type: typ}
+		v := &stored.KeyVersion{Mount: "transit", Name: "web", Number: 1, Type: typ}
 		h, err := newKeyset(typ, size)
 		if err != nil {
 			b.Fatal(err)
@@ -172,7 +172,7 @@ func BenchmarkGenerate(b *testing.B) {
 			{"seal", func() (err error) { v.Sealed, err = sealKeyset(barrier, v, h); return err }},
 			{"open", func() error { _, err := openSecret(barrier, v); return err }},
 			{"all", func() error {
-				_, err := generate(barrier, &state.KeyVersion{Mount: "transit", Name: "web", Number: 1, Type: typ}, size)
+				_, err := generate(barrier, &stored.KeyVersion{Mount: "transit", Name: "web", Number: 1, Type: typ}, size)
 				return err
 			}},
 		} {

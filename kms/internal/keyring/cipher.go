@@ -12,7 +12,7 @@ import (
 	chacha "golang.org/x/crypto/chacha20poly1305"
 
 	"github.com/signet-kms/signet/client/redact"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // fromTinkCipher builds the AEAD for k, or returns ErrDamaged. Tink exports only its AES-GCM
@@ -82,20 +82,20 @@ func symmetricKey(p key.Parameters, raw secretdata.Bytes) (key.Key, error) {
 }
 
 // symmetricBytes returns the key length for t, or 0 for HMAC keys (which vary) and asymmetric keys.
-func symmetricBytes(t state.KeyType) int {
+func symmetricBytes(t stored.KeyType) int {
 	switch t {
-	case state.ChaCha20, state.XChaCha20:
+	case stored.ChaCha20, stored.XChaCha20:
 		return chacha.KeySize
 	}
 	return aesBytes(t)
 }
 
 // aesBytes is the length of an AES key; 0 for other types.
-func aesBytes(t state.KeyType) int {
+func aesBytes(t stored.KeyType) int {
 	switch t {
-	case state.AES128GCM:
+	case stored.AES128GCM:
 		return 16
-	case state.AES256GCM:
+	case stored.AES256GCM:
 		return 32
 	}
 	return 0

@@ -10,7 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // cookbookRefusals are the examples that are refused, and why.
@@ -127,7 +127,7 @@ func (w *vectorKeyring) reproduce(t *testing.T, c *cookbook) {
 	if err := json.Unmarshal(c.Input.Alg, &alg); err != nil {
 		t.Fatal(err)
 	}
-	var v *state.KeyVersion
+	var v *stored.KeyVersion
 	var err error
 	switch {
 	case alg.Symmetric():

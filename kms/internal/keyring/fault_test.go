@@ -7,7 +7,7 @@ import (
 	"testing"
 	"unsafe"
 
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // A single-bit fault in one half of the CRT yields a signature that reveals a factor of the modulus
@@ -17,7 +17,7 @@ func TestAFaultInRSAYieldsNoSignature(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
 	b := w.session.Load().b
-	v := w.version(state.RSA2048)
+	v := w.version(stored.RSA2048)
 	for _, part := range []string{"dP", "dQ"} {
 		x, err := openSecret(b, v)
 		if err != nil {

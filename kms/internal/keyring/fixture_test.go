@@ -9,20 +9,20 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
 const mount = "0d7c3a1e-5b0f-4f0e-9a55-3f1f6a2f7c11"
 
 // signing lists the types that sign.
-func signing() []state.KeyType {
-	return slices.DeleteFunc(state.KeyTypes(), func(t state.KeyType) bool { return !t.Signs() })
+func signing() []stored.KeyType {
+	return slices.DeleteFunc(stored.KeyTypes(), func(t stored.KeyType) bool { return !t.Signs() })
 }
 
 func newBarrier(t testing.TB) *barrier.Barrier {
 	t.Helper()
-	ts, err := barrier.NewTermStore(1)
+	ts, err := barrier.NewKeyStore(1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,13 +42,13 @@ func unsealed(t testing.TB) *Keyring {
 }
 
 // generated makes a version and fails the test if it cannot.
-func generated(t testing.TB, k *Keyring, name string, number uint32, typ state.KeyType) *state.KeyVersion {
+func generated(t testing.TB, k *Keyring, name string, number uint32, typ stored.KeyType) *stored.KeyVersion {
 	t.Helper()
 	g, err := k.Generate(pass.Mint(pass.Generate, mount+"/"+name), mount, name, number, typ, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &state.KeyVersion{Mount: mount, Name: name, Number: number, Type: typ, State: state.Active,
+	return &stored.KeyVersion{Mount: mount, Name: name, Number: number, Type: typ, State: stored.Active,
 		KID: g.KID, Public: g.Public, Sealed: g.Sealed}
 }
 
@@ -56,7 +56,7 @@ func generated(t testing.TB, k *Keyring, name string, number uint32, typ state.K
 // slow to generate, and must not modify it.
 type fixture struct {
 	*Keyring
-	versions map[state.KeyType]*state.KeyVersion // type → its version 1
+	versions map[stored.KeyType]*stored.KeyVersion // type → its version 1
 }
 
 var sharedFixture struct {
@@ -70,8 +70,8 @@ func shared(t testing.TB) *fixture {
 	sharedFixture.Lock()
 	defer sharedFixture.Unlock()
 	if sharedFixture.fixture == nil {
-		w := &fixture{unsealed(t), make(map[state.KeyType]*state.KeyVersion)}
-		for _, typ := range state.KeyTypes() {
+		w := &fixture{unsealed(t), make(map[stored.KeyType]*stored.KeyVersion)}
+		for _, typ := range stored.KeyTypes() {
 			w.versions[typ] = generated(t, w.Keyring, string(typ), 1, typ)
 		}
 		sharedFixture.fixture = w
@@ -82,7 +82,7 @@ func shared(t testing.TB) *fixture {
 }
 
 // sharedRSAKey returns a private copy of the fixture's RSA key of type typ.
-func sharedRSAKey(t testing.TB, typ state.KeyType) *rsa.PrivateKey {
+func sharedRSAKey(t testing.TB, typ stored.KeyType) *rsa.PrivateKey {
 	t.Helper()
 	w := shared(t)
 	x, err := openSecret(w.session.Load().b, w.versions[typ])
@@ -93,13 +93,13 @@ func sharedRSAKey(t testing.TB, typ state.KeyType) *rsa.PrivateKey {
 }
 
 // version returns a copy that a test may change.
-func (w *fixture) version(typ state.KeyType) *state.KeyVersion {
+func (w *fixture) version(typ stored.KeyType) *stored.KeyVersion {
 	v := *w.versions[typ]
 	v.Public, v.Sealed = slices.Clone(v.Public), slices.Clone(v.Sealed)
 	return &v
 }
 
-func (w *fixture) public(t testing.TB, typ state.KeyType) any {
+func (w *fixture) public(t testing.TB, typ stored.KeyType) any {
 	t.Helper()
 	k, err := x509.ParsePKIXPublicKey(w.versions[typ].Public)
 	if err != nil {
@@ -108,7 +108,7 @@ func (w *fixture) public(t testing.TB, typ state.KeyType) any {
 	return k
 }
 
-func signed(t testing.TB, k *Keyring, v *state.KeyVersion, o Options, input []byte) []byte {
+func signed(t testing.TB, k *Keyring, v *stored.KeyVersion, o Options, input []byte) []byte {
 	t.Helper()
 	sig, err := k.Sign(pass.Mint(pass.Sign, v.ID()), v, o, input)
 	if err != nil {
@@ -117,7 +117,7 @@ func signed(t testing.TB, k *Keyring, v *state.KeyVersion, o Options, input []by
 	return sig
 }
 
-func verified(t testing.TB, k *Keyring, v *state.KeyVersion, o Options, input, sig []byte) bool {
+func verified(t testing.TB, k *Keyring, v *stored.KeyVersion, o Options, input, sig []byte) bool {
 	t.Helper()
 	ok, err := k.Verify(pass.Mint(pass.Verify, v.ID()), v, o, input, sig)
 	if err != nil {
@@ -138,9 +138,9 @@ func hashes() map[Hash]int {
 }
 
 // combinations are all options that make distinct signatures with keys of typ.
-func combinations(typ state.KeyType) []Options {
+func combinations(typ stored.KeyType) []Options {
 	var all []Options
-	if typ == state.Ed25519 {
+	if typ == stored.Ed25519 {
 		return []Options{{}, {Hash: SHA512, Prehashed: true}}
 	}
 	for _, h := range slices.Sorted(maps.Keys(hashes())) {

@@ -7,7 +7,7 @@ import (
 	"math/big"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -16,8 +16,8 @@ import (
 func FuzzVerify(f *testing.F) {
 	k := unsealed(f)
 	input := []byte("signed message")
-	types := []state.KeyType{state.ECDSAP256, state.ECDSAP384, state.ECDSAP521, state.Ed25519, state.RSA2048}
-	versions := make([]*state.KeyVersion, len(types))
+	types := []stored.KeyType{stored.ECDSAP256, stored.ECDSAP384, stored.ECDSAP521, stored.Ed25519, stored.RSA2048}
+	versions := make([]*stored.KeyVersion, len(types))
 	for i, typ := range types {
 		v := generated(f, k, string(typ), 1, typ)
 		versions[i] = v
@@ -81,7 +81,7 @@ func FuzzKeyset(f *testing.F) {
 	b := newBarrier(f)
 	k := New()
 	k.Unseal(b)
-	types := []state.KeyType{state.ECDSAP256, state.Ed25519, state.AES128GCM, state.AES256GCM, state.ChaCha20, state.XChaCha20, state.HMAC}
+	types := []stored.KeyType{stored.ECDSAP256, stored.Ed25519, stored.AES128GCM, stored.AES256GCM, stored.ChaCha20, stored.XChaCha20, stored.HMAC}
 	for i, typ := range types {
 		v := generated(f, k, "k", 1, typ)
 		plaintext, err := b.Open(barrier.Name{Kind: "key-version", Name: v.ID(), Version: 1}, v.Sealed)
@@ -93,7 +93,7 @@ func FuzzKeyset(f *testing.F) {
 		f.Add(uint8(i), append(bytes.Clone(plaintext), plaintext...))
 	}
 	f.Fuzz(func(t *testing.T, which uint8, plaintext []byte) {
-		v := &state.KeyVersion{Mount: mount, Name: "k", Number: 1, Type: types[int(which)%len(types)]}
+		v := &stored.KeyVersion{Mount: mount, Name: "k", Number: 1, Type: types[int(which)%len(types)]}
 		var err error
 		if v.Sealed, err = b.Seal(barrier.Name{Kind: "key-version", Name: v.ID(), Version: 1}, bytes.Clone(plaintext)); err != nil {
 			t.Fatal(err)
@@ -105,12 +105,12 @@ func FuzzKeyset(f *testing.F) {
 			}
 			return
 		}
-		if (x.ec != nil) != v.Type.ECDSA() || (x.ed != nil) != (v.Type == state.Ed25519) || (x.aead != nil) != v.Type.Encrypts() || x.rsa != nil {
+		if (x.ec != nil) != v.Type.ECDSA() || (x.ed != nil) != (v.Type == stored.Ed25519) || (x.aead != nil) != v.Type.Encrypts() || x.rsa != nil {
 			t.Errorf("%s opened as another type", v.Type)
 		}
 		switch {
-		case v.Type == state.HMAC && (x.mac == nil || len(x.mac.bytes) < MinKeySize || len(x.mac.bytes) > MaxKeySize),
-			v.Type != state.HMAC && x.mac != nil && len(x.mac.bytes) != sideKeySize:
+		case v.Type == stored.HMAC && (x.mac == nil || len(x.mac.bytes) < MinKeySize || len(x.mac.bytes) > MaxKeySize),
+			v.Type != stored.HMAC && x.mac != nil && len(x.mac.bytes) != sideKeySize:
 			t.Errorf("%s with an hmac key of another length", v.Type)
 		}
 	})

@@ -10,7 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -29,9 +29,9 @@ type Generated struct {
 //
 // An RSA-4096 key takes seconds of CPU but blocks no other operation. The key is not cached, so a
 // version that is never committed leaves no trace.
-// Errors means that pass.ErrSpent, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrKeySize, ErrSealed,
+// Errors means that pass.ErrRedeemed, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrKeySize, ErrSealed,
 // ErrDamaged.
-func (k *Keyring) Generate(p *pass.Pass, mount, name string, number uint32, typ state.KeyType, size int) (*Generated, error) {
+func (k *Keyring) Generate(p *pass.Pass, mount, name string, number uint32, typ stored.KeyType, size int) (*Generated, error) {
 	if err := p.Redeem(pass.Generate, mount+"/"+name); err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func (k *Keyring) Generate(p *pass.Pass, mount, name string, number uint32, typ 
 	if s == nil {
 		return nil, ErrSealed
 	}
-	g, err := generate(s.b, &state.KeyVersion{Mount: mount, Name: name, Number: number, Type: typ}, size)
+	g, err := generate(s.b, &stored.KeyVersion{Mount: mount, Name: name, Number: number, Type: typ}, size)
 	if errors.Is(err, barrier.ErrWiped) {
 		return nil, ErrSealed // the node was sealed meanwhile
 	}
@@ -54,7 +54,7 @@ func (k *Keyring) Generate(p *pass.Pass, mount, name string, number uint32, typ 
 }
 
 // checkNew validates the identity and type of a new version. It returns ErrVersion or ErrKeyType.
-func checkNew(mount, name string, number uint32, typ state.KeyType) error {
+func checkNew(mount, name string, number uint32, typ stored.KeyType) error {
 	// A slash in the mount would let two keys have one identity.
 	if mount == "" || strings.Contains(mount, "/") || name == "" || number == 0 {
 		return ErrVersion
@@ -66,7 +66,7 @@ func checkNew(mount, name string, number uint32, typ state.KeyType) error {
 }
 
 // generate creates key material for the identity and type in v.
-func generate(b *barrier.Barrier, v *state.KeyVersion, size int) (*Generated, error) {
+func generate(b *barrier.Barrier, v *stored.KeyVersion, size int) (*Generated, error) {
 	h, err := newKeyset(v.Type, size)
 	if err != nil {
 		return nil, fmt.Errorf("making a %s key failed", v.Type)
@@ -77,7 +77,7 @@ func generate(b *barrier.Barrier, v *state.KeyVersion, size int) (*Generated, er
 // sealVersion seals keyset h as version v, keeping v.KID if it is set. sealKeyset checks that the
 // result decrypts. The public key is derived from the sealed bytes, so it is known to match before
 // it is published.
-func sealVersion(b *barrier.Barrier, v *state.KeyVersion, h *keyset.Handle) (*Generated, error) {
+func sealVersion(b *barrier.Barrier, v *stored.KeyVersion, h *keyset.Handle) (*Generated, error) {
 	var err error
 	if v.Sealed, err = sealKeyset(b, v, h); err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func sealVersion(b *barrier.Barrier, v *state.KeyVersion, h *keyset.Handle) (*Ge
 }
 
 // kid returns the key ID for a new version, or ErrDamaged.
-func kid(v *state.KeyVersion) (string, error) {
+func kid(v *stored.KeyVersion) (string, error) {
 	public, err := parsePublic(v.Type, v.Public)
 	if err != nil {
 		return "", err

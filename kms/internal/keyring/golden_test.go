@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -23,14 +23,14 @@ func TestVersionsSealedByAnEarlierBuildOpen(t *testing.T) {
 	var golden struct {
 		Terms    []byte
 		Versions []struct {
-			Type                 state.KeyType
+			Type                 stored.KeyType
 			Public, Sealed, Made []byte
 		}
 	}
 	if err := json.Unmarshal(text, &golden); err != nil {
 		t.Fatal(err)
 	}
-	ts, err := barrier.UnwrapTermStore(bytes.Repeat([]byte{1}, 32), []byte("golden"), golden.Terms)
+	ts, err := barrier.UnwrapKeyStore(bytes.Repeat([]byte{1}, 32), []byte("golden"), golden.Terms)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestVersionsSealedByAnEarlierBuildOpen(t *testing.T) {
 	k := New()
 	k.Unseal(b)
 	for _, g := range golden.Versions {
-		v := &state.KeyVersion{Mount: "golden-mount", Name: string(g.Type), Number: 1, Type: g.Type, Public: g.Public, Sealed: g.Sealed}
+		v := &stored.KeyVersion{Mount: "golden-mount", Name: string(g.Type), Number: 1, Type: g.Type, Public: g.Public, Sealed: g.Sealed}
 		if g.Type.Signs() {
 			if !verified(t, k, v, Options{}, []byte("golden"), g.Made) {
 				t.Errorf("%s: the stored signature does not verify", g.Type)

@@ -8,7 +8,7 @@ import (
 	"crypto/sha512"
 	"fmt"
 
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
 // Hash is the API name of a hash algorithm. The zero value means SHA256.
@@ -33,7 +33,7 @@ const (
 func ParseHash(s string) (Hash, error) {
 	h := Hash(s).orDefault()
 	if !h.known() {
-		return "", fmt.Errorf("%w %s", ErrHash, state.Quote(s))
+		return "", fmt.Errorf("%w %s", ErrHash, stateerr.Quote(s))
 	}
 	return h, nil
 }
@@ -76,7 +76,7 @@ func (h Hash) std() crypto.Hash {
 // CheckSum returns ErrHash unless h may be used for plain hashing.
 func (h Hash) CheckSum() error {
 	if h.std() == 0 || h == SHA1 {
-		return fmt.Errorf("%w %s; use sha2-256 or stronger", ErrHash, state.Quote(string(h)))
+		return fmt.Errorf("%w %s; use sha2-256 or stronger", ErrHash, stateerr.Quote(string(h)))
 	}
 	return nil
 }

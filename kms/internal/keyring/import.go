@@ -10,7 +10,7 @@ import (
 	"github.com/tink-crypto/tink-go/v2/kwp/subtle"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -19,7 +19,7 @@ import (
 // under it with AES-KWP (RFC 5649). The key material is PKCS #8 DER (RFC 5958), or raw bytes for
 // symmetric types.
 type Imported struct {
-	Wrapping   *state.KeyVersion // the wrapping key
+	Wrapping   *stored.KeyVersion // the wrapping key
 	Ciphertext []byte
 	Hash       string // OAEP hash: SHA1, SHA224, SHA256 (default), SHA384 or SHA512
 	MinSize    int    // minimum HMAC key length in bytes; default MinKeySize
@@ -63,9 +63,9 @@ func CheckWrapHash(name string) error {
 // Import redeems p, unwraps a key of type typ and seals it under the given mount, name and version
 // number. The public key is derived from the private key. size is an HMAC key's length in bytes,
 // and 0 for other types. The key is not cached.
-// Errors means that pass.ErrSpent, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrHash, ErrSealed, ErrDamaged
+// Errors means that pass.ErrRedeemed, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrHash, ErrSealed, ErrDamaged
 // (for the wrapping key), ErrUnwrap, ErrImport.
-func (k *Keyring) Import(p *pass.Pass, mount, name string, number uint32, typ state.KeyType, i *Imported) (g *Generated, size int, err error) {
+func (k *Keyring) Import(p *pass.Pass, mount, name string, number uint32, typ stored.KeyType, i *Imported) (g *Generated, size int, err error) {
 	if err := p.Redeem(pass.Import, mount+"/"+name); err != nil {
 		return nil, 0, err
 	}
@@ -79,14 +79,14 @@ func (k *Keyring) Import(p *pass.Pass, mount, name string, number uint32, typ st
 	if s == nil {
 		return nil, 0, ErrSealed
 	}
-	g, size, err = s.adoptImported(&state.KeyVersion{Mount: mount, Name: name, Number: number, Type: typ, KID: i.KID}, i)
+	g, size, err = s.adoptImported(&stored.KeyVersion{Mount: mount, Name: name, Number: number, Type: typ, KID: i.KID}, i)
 	if errors.Is(err, barrier.ErrWiped) {
 		return nil, 0, ErrSealed // the node was sealed meanwhile
 	}
 	return g, size, err
 }
 
-func (s *session) adoptImported(v *state.KeyVersion, i *Imported) (*Generated, int, error) {
+func (s *session) adoptImported(v *stored.KeyVersion, i *Imported) (*Generated, int, error) {
 	x, err := s.secret(i.Wrapping)
 	if err != nil {
 		return nil, 0, err
@@ -104,7 +104,7 @@ func (s *session) adoptImported(v *state.KeyVersion, i *Imported) (*Generated, i
 		return nil, 0, err
 	}
 	g, err := sealVersion(s.b, v, h)
-	if err != nil || v.Type != state.HMAC {
+	if err != nil || v.Type != stored.HMAC {
 		return g, 0, err
 	}
 	if i.Fingerprint {

@@ -19,7 +19,7 @@ import (
 	"golang.org/x/crypto/cryptobyte/asn1"
 
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // importError wraps ErrImport with a reason, which must not contain key material.
@@ -30,7 +30,7 @@ func importError(format string, args ...any) error {
 // importedKeyset builds a keyset like newKeyset's, with plain as the primary key and a fresh
 // companion HMAC key. shortest is the minimum length for type hmac. It does not retain plain.
 // Errors wrap ErrImport.
-func importedKeyset(t state.KeyType, plain []byte, shortest int) (*keyset.Handle, error) {
+func importedKeyset(t stored.KeyType, plain []byte, shortest int) (*keyset.Handle, error) {
 	var k key.Key
 	var err error
 	if t.Asymmetric() {
@@ -46,7 +46,7 @@ func importedKeyset(t state.KeyType, plain []byte, shortest int) (*keyset.Handle
 	if err != nil || m.SetPrimary(id) != nil {
 		return nil, importError("it is not a key of type %s", t)
 	}
-	if t == state.HMAC {
+	if t == stored.HMAC {
 		return m.Handle()
 	}
 	return withSideKey(m)
@@ -54,7 +54,7 @@ func importedKeyset(t state.KeyType, plain []byte, shortest int) (*keyset.Handle
 
 // importPrivate parses a PKCS #8 key. crypto/x509 range-checks EC scalars and recomputes public
 // keys.
-func importPrivate(t state.KeyType, der []byte) (key.Key, error) {
+func importPrivate(t stored.KeyType, der []byte) (key.Key, error) {
 	if !wholePKCS8(der) {
 		return nil, importError("it is not a PKCS #8 private key in DER (see 'openssl pkcs8 -topk8 -nocrypt -outform DER'), or it has trailing data")
 	}
@@ -81,7 +81,7 @@ func importPrivate(t state.KeyType, der []byte) (key.Key, error) {
 		return k, maskTinkError(err)
 	case ed25519.PrivateKey:
 		defer clear(x)
-		if t != state.Ed25519 {
+		if t != stored.Ed25519 {
 			return nil, importError("it is an ed25519 key, and type is %s", t)
 		}
 		seed := x.Seed()
@@ -94,7 +94,7 @@ func importPrivate(t state.KeyType, der []byte) (key.Key, error) {
 	return nil, importError("it uses another algorithm, and type is %s", t)
 }
 
-func importRSA(t state.KeyType, x *rsa.PrivateKey, p key.Parameters) (key.Key, error) {
+func importRSA(t stored.KeyType, x *rsa.PrivateKey, p key.Parameters) (key.Key, error) {
 	switch {
 	case !t.RSA():
 		return nil, importError("it is an RSA key, and type is %s", t)
@@ -104,7 +104,7 @@ func importRSA(t state.KeyType, x *rsa.PrivateKey, p key.Parameters) (key.Key, e
 		return nil, importError("the RSA public exponent must be 65537")
 	case len(x.Primes) != 2:
 		return nil, importError("it is an RSA key of %d primes; it must have two", len(x.Primes))
-	case jose.Factorable(x.N):
+	case jose.HasROCAFingerprint(x.N):
 		return nil, importError("the RSA key comes from a flawed generator and can be factored (CVE-2017-15361): replace it")
 	case x.Validate() != nil:
 		return nil, importError("the parts of the RSA key do not belong together")
@@ -119,17 +119,17 @@ func importRSA(t state.KeyType, x *rsa.PrivateKey, p key.Parameters) (key.Key, e
 	return k, maskTinkError(err)
 }
 
-func importSymmetric(t state.KeyType, raw []byte, shortest int) (key.Key, error) {
+func importSymmetric(t stored.KeyType, raw []byte, shortest int) (key.Key, error) {
 	size := symmetricBytes(t)
 	switch {
-	case t == state.HMAC && (len(raw) < shortest || len(raw) > MaxKeySize):
+	case t == stored.HMAC && (len(raw) < shortest || len(raw) > MaxKeySize):
 		return nil, importError("it has %d bytes, and an hmac key must have %d to %d", len(raw), shortest, MaxKeySize)
-	case t != state.HMAC && len(raw) != size:
+	case t != stored.HMAC && len(raw) != size:
 		return nil, importError("it has %d bytes, and a key of type %s has %d", len(raw), t, size)
 	case bytes.Count(raw, raw[:1]) == len(raw):
 		return nil, importError("all its bytes are the same")
 	}
-	if t == state.HMAC {
+	if t == stored.HMAC {
 		k, err := tinkHMAC(secretOf(raw))
 		return k, maskTinkError(err)
 	}

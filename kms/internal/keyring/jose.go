@@ -5,13 +5,13 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // CheckAlg checks that alg is valid for key type t. Each curve has one algorithm (RFC 7518, section
 // 3.4), RSA has six, HMAC has three, and Ed25519 has one with two names. It returns ErrKeyType or
 // ErrAlg.
-func CheckAlg(t state.KeyType, alg jose.Alg) error {
+func CheckAlg(t stored.KeyType, alg jose.Alg) error {
 	if !t.Known() {
 		return unknownType(t)
 	}
@@ -22,15 +22,15 @@ func CheckAlg(t state.KeyType, alg jose.Alg) error {
 }
 
 // algKty returns the JWK key type for t, or "none" if t cannot sign.
-func algKty(t state.KeyType) string {
+func algKty(t stored.KeyType) string {
 	switch {
 	case t.ECDSA():
 		return jose.KtyEC
 	case t.RSA():
 		return jose.KtyRSA
-	case t == state.Ed25519:
+	case t == stored.Ed25519:
 		return jose.KtyOKP
-	case t == state.HMAC:
+	case t == stored.HMAC:
 		return jose.KtyOct
 	}
 	return "none"
@@ -43,7 +43,7 @@ func algKty(t state.KeyType) string {
 // (section 3.5). HS algorithms need a key of type hmac that is at least as long as the hash
 // (section 3.2).
 // Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrAlg, ErrShortKey, ErrDamaged.
-func (u *Use) SignJOSE(v *state.KeyVersion, alg jose.Alg, input []byte) ([]byte, error) {
+func (u *Use) SignJOSE(v *stored.KeyVersion, alg jose.Alg, input []byte) ([]byte, error) {
 	s, err := u.admit(pass.Sign, v)
 	if err != nil {
 		return nil, err
@@ -69,7 +69,7 @@ func (u *Use) SignJOSE(v *state.KeyVersion, alg jose.Alg, input []byte) ([]byte,
 // VerifyJOSE reports whether sig is v's signature of input under alg, encoded exactly as by
 // SignJOSE. Asymmetric private keys are not decrypted, and HMACs are compared in constant time.
 // Errors are the same as for SignJOSE.
-func (u *Use) VerifyJOSE(v *state.KeyVersion, alg jose.Alg, input, sig []byte) (bool, error) {
+func (u *Use) VerifyJOSE(v *stored.KeyVersion, alg jose.Alg, input, sig []byte) (bool, error) {
 	s, err := u.admit(pass.Verify, v)
 	if err != nil {
 		return false, err

@@ -13,34 +13,34 @@ import (
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // CheckJWE checks that alg and enc are valid for key type t. RSA keys use RSA-OAEP-256 with any
 // supported enc. AES keys use dir with AES-GCM of the same key length. It returns ErrKeyType or
 // ErrAlg.
-func CheckJWE(t state.KeyType, alg jose.KeyAlg, enc jose.Enc) error {
+func CheckJWE(t stored.KeyType, alg jose.KeyAlg, enc jose.Enc) error {
 	switch {
 	case !t.Known():
 		return unknownType(t)
 	case t.RSA() && alg == jose.RSAOAEP256 && enc.Known():
 		return nil
-	case t == state.AES128GCM && alg == jose.Dir && enc == jose.A128GCM:
+	case t == stored.AES128GCM && alg == jose.Dir && enc == jose.A128GCM:
 		return nil
-	case t == state.AES256GCM && alg == jose.Dir && enc == jose.A256GCM:
+	case t == stored.AES256GCM && alg == jose.Dir && enc == jose.A256GCM:
 		return nil
 	}
 	return ErrAlg
 }
 
 // FitsJWE reports whether key type t supports alg with at least one enc.
-func FitsJWE(t state.KeyType, alg jose.KeyAlg) bool { return CheckJWE(t, alg, defaultEnc(t)) == nil }
+func FitsJWE(t stored.KeyType, alg jose.KeyAlg) bool { return CheckJWE(t, alg, defaultEnc(t)) == nil }
 
 // DecryptJWE decrypts e with v. alg must come from the key's configuration, not from the token.
 // Decryption authenticates the sender only with dir.
 // Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrDamaged, ErrAlg if alg does not
 // match v's type, and ErrJWE for any problem with e.
-func (u *Use) DecryptJWE(v *state.KeyVersion, alg jose.KeyAlg, e *jose.Encrypted) ([]byte, error) {
+func (u *Use) DecryptJWE(v *stored.KeyVersion, alg jose.KeyAlg, e *jose.Encrypted) ([]byte, error) {
 	s, err := u.admit(pass.Decrypt, v)
 	if err != nil {
 		return nil, err
@@ -62,8 +62,8 @@ func (u *Use) DecryptJWE(v *state.KeyVersion, alg jose.KeyAlg, e *jose.Encrypted
 }
 
 // defaultEnc returns an enc that key type t supports.
-func defaultEnc(t state.KeyType) jose.Enc {
-	if t == state.AES128GCM {
+func defaultEnc(t stored.KeyType) jose.Enc {
+	if t == stored.AES128GCM {
 		return jose.A128GCM
 	}
 	return jose.A256GCM

@@ -7,7 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // EncryptTo encrypts plaintext to a recipient's public key with ECDH-ES, ECDH-ES+A256KW or
@@ -46,7 +46,7 @@ func EncryptTo(recipient *jose.JWK, alg jose.KeyAlg, enc jose.Enc, cty string, p
 // EncryptJWE encrypts plaintext with the AES key v, using alg dir, and returns the compact JWE. The
 // nonce is random, so the caller must count this against the same limit as Encrypt.
 // Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrAlg, ErrDamaged.
-func (u *Use) EncryptJWE(v *state.KeyVersion, enc jose.Enc, cty string, plaintext []byte) (string, error) {
+func (u *Use) EncryptJWE(v *stored.KeyVersion, enc jose.Enc, cty string, plaintext []byte) (string, error) {
 	s, err := u.admit(pass.Encrypt, v)
 	if err != nil {
 		return "", err

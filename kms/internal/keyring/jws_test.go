@@ -10,23 +10,23 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // joseTypes maps key types to their JWS algorithms.
-func joseTypes() map[state.KeyType][]jose.Alg {
+func joseTypes() map[stored.KeyType][]jose.Alg {
 	rs := []jose.Alg{jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512}
-	return map[state.KeyType][]jose.Alg{
-		state.ECDSAP256: {jose.ES256}, state.ECDSAP384: {jose.ES384}, state.ECDSAP521: {jose.ES512},
-		state.Ed25519: {jose.EdDSA, jose.Ed25519}, state.RSA2048: rs, state.RSA3072: rs, state.RSA4096: rs,
-		state.HMAC: {jose.HS256, jose.HS384, jose.HS512},
+	return map[stored.KeyType][]jose.Alg{
+		stored.ECDSAP256: {jose.ES256}, stored.ECDSAP384: {jose.ES384}, stored.ECDSAP521: {jose.ES512},
+		stored.Ed25519: {jose.EdDSA, jose.Ed25519}, stored.RSA2048: rs, stored.RSA3072: rs, stored.RSA4096: rs,
+		stored.HMAC: {jose.HS256, jose.HS384, jose.HS512},
 	}
 }
 
 // versionFor is a version of typ, with a key that is long enough for every HMAC.
-func (w *vectorKeyring) versionFor(t testing.TB, typ state.KeyType) *state.KeyVersion {
+func (w *vectorKeyring) versionFor(t testing.TB, typ stored.KeyType) *stored.KeyVersion {
 	t.Helper()
-	if typ != state.HMAC {
+	if typ != stored.HMAC {
 		return generated(t, w.Keyring, "jose-"+string(typ), 1, typ)
 	}
 	v, err := w.hmacVersion(bytes.Repeat([]byte{7}, 64))
@@ -36,7 +36,7 @@ func (w *vectorKeyring) versionFor(t testing.TB, typ state.KeyType) *state.KeyVe
 	return v
 }
 
-func (w *vectorKeyring) use(t testing.TB, action pass.Action, v *state.KeyVersion) *Use {
+func (w *vectorKeyring) use(t testing.TB, action pass.Action, v *stored.KeyVersion) *Use {
 	t.Helper()
 	u, err := w.Open(pass.Mint(action, v.ID()), action, v.ID())
 	if err != nil {
@@ -46,7 +46,7 @@ func (w *vectorKeyring) use(t testing.TB, action pass.Action, v *state.KeyVersio
 	return u
 }
 
-func (w *vectorKeyring) signJOSE(t testing.TB, v *state.KeyVersion, alg jose.Alg, input string) []byte {
+func (w *vectorKeyring) signJOSE(t testing.TB, v *stored.KeyVersion, alg jose.Alg, input string) []byte {
 	t.Helper()
 	sig, err := w.use(t, pass.Sign, v).SignJOSE(v, alg, []byte(input))
 	if err != nil {
@@ -55,7 +55,7 @@ func (w *vectorKeyring) signJOSE(t testing.TB, v *state.KeyVersion, alg jose.Alg
 	return sig
 }
 
-func (w *vectorKeyring) verifiesJOSE(t testing.TB, v *state.KeyVersion, alg jose.Alg, input string, sig []byte) bool {
+func (w *vectorKeyring) verifiesJOSE(t testing.TB, v *stored.KeyVersion, alg jose.Alg, input string, sig []byte) bool {
 	t.Helper()
 	ok, err := w.use(t, pass.Verify, v).VerifyJOSE(v, alg, []byte(input), sig)
 	if err != nil {
@@ -65,7 +65,7 @@ func (w *vectorKeyring) verifiesJOSE(t testing.TB, v *state.KeyVersion, alg jose
 }
 
 // token signs a payload as an issuer does.
-func (w *vectorKeyring) token(t testing.TB, v *state.KeyVersion, alg jose.Alg, payload string) string {
+func (w *vectorKeyring) token(t testing.TB, v *stored.KeyVersion, alg jose.Alg, payload string) string {
 	t.Helper()
 	input := jose.NewProtected(alg, v.KID, "at+jwt", "").AppendSigningInput(nil, []byte(payload))
 	return string(jose.AppendSignature(input, w.signJOSE(t, v, alg, string(input))))
@@ -78,14 +78,14 @@ func TestJOSESignatures(t *testing.T) {
 	for typ, algs := range joseTypes() {
 		w := &vectorKeyring{Keyring: shared(t).Keyring}
 		v := shared(t).versions[typ]
-		if typ == state.HMAC { // the shared key is too short for HS384 and HS512
+		if typ == stored.HMAC { // the shared key is too short for HS384 and HS512
 			w = newVectorKeyring(t)
 			v = w.versionFor(t, typ)
 		}
 		for _, alg := range algs {
 			t.Run(string(typ)+" "+string(alg), func(t *testing.T) {
 				sig := w.signJOSE(t, v, alg, "input")
-				if want, fixed := map[state.KeyType]int{state.ECDSAP256: 64, state.ECDSAP384: 96, state.ECDSAP521: 132, state.Ed25519: 64}[typ]; fixed && len(sig) != want {
+				if want, fixed := map[stored.KeyType]int{stored.ECDSAP256: 64, stored.ECDSAP384: 96, stored.ECDSAP521: 132, stored.Ed25519: 64}[typ]; fixed && len(sig) != want {
 					t.Errorf("%d bytes", len(sig))
 				}
 				if !w.verifiesJOSE(t, v, alg, "input", sig) || w.verifiesJOSE(t, v, alg, "other", sig) {
@@ -97,7 +97,7 @@ func TestJOSESignatures(t *testing.T) {
 					}
 				}
 				for _, other := range algs {
-					if other != alg && typ != state.Ed25519 && w.verifiesJOSE(t, v, other, "input", sig) {
+					if other != alg && typ != stored.Ed25519 && w.verifiesJOSE(t, v, other, "input", sig) {
 						t.Errorf("verifies under %s", other)
 					}
 				}
@@ -107,7 +107,7 @@ func TestJOSESignatures(t *testing.T) {
 	}
 }
 
-func (w *vectorKeyring) readByGoJose(t *testing.T, v *state.KeyVersion, alg jose.Alg) {
+func (w *vectorKeyring) readByGoJose(t *testing.T, v *stored.KeyVersion, alg jose.Alg) {
 	if alg == jose.Ed25519 { // go-jose knows only the older name, EdDSA
 		return
 	}
@@ -116,7 +116,7 @@ func (w *vectorKeyring) readByGoJose(t *testing.T, v *state.KeyVersion, alg jose
 		t.Fatal(err)
 	}
 	var key any = bytes.Repeat([]byte{7}, 64)
-	if v.Type != state.HMAC {
+	if v.Type != stored.HMAC {
 		raw, err := jose.PublicJWK(v.Public, alg, v.KID)
 		if err != nil {
 			t.Fatal(err)
@@ -134,7 +134,7 @@ func (w *vectorKeyring) readByGoJose(t *testing.T, v *state.KeyVersion, alg jose
 
 func TestEveryTypeHasItsAlgsAlone(t *testing.T) {
 	t.Parallel()
-	for _, typ := range append(state.KeyTypes(), "aes256-siv", "") {
+	for _, typ := range append(stored.KeyTypes(), "aes256-siv", "") {
 		for _, alg := range append(jose.Algs(), "none", "NONE", "", "es256", "ES256K", "RSA1_5") {
 			suits := false
 			for _, a := range joseTypes()[typ] {
@@ -152,7 +152,7 @@ func TestEveryTypeHasItsAlgsAlone(t *testing.T) {
 func TestJOSERefuses(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	v := w.versionFor(t, state.ECDSAP256)
+	v := w.versionFor(t, stored.ECDSAP256)
 	for _, alg := range []jose.Alg{jose.ES384, jose.RS256, jose.HS256, jose.EdDSA, "none", ""} {
 		if _, err := w.use(t, pass.Sign, v).SignJOSE(v, alg, nil); !errors.Is(err, ErrAlg) {
 			t.Errorf("sign with %q: %v", alg, err)
@@ -188,18 +188,18 @@ func TestJOSERefuses(t *testing.T) {
 func TestJOSEUsesAreUses(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	ec, aes := w.versionFor(t, state.ECDSAP256), generated(t, w.Keyring, "aes", 1, state.AES256GCM)
+	ec, aes := w.versionFor(t, stored.ECDSAP256), generated(t, w.Keyring, "aes", 1, stored.AES256GCM)
 	e, err := jose.ParseEncrypted(w.encrypted(t, aes, "x"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	do := map[pass.Action]func(u *Use, v *state.KeyVersion) error{
-		pass.Sign:    func(u *Use, v *state.KeyVersion) error { _, err := u.SignJOSE(v, jose.ES256, nil); return err },
-		pass.Verify:  func(u *Use, v *state.KeyVersion) error { _, err := u.VerifyJOSE(v, jose.ES256, nil, nil); return err },
-		pass.Encrypt: func(u *Use, v *state.KeyVersion) error { _, err := u.EncryptJWE(v, jose.A256GCM, "", nil); return err },
-		pass.Decrypt: func(u *Use, v *state.KeyVersion) error { _, err := u.DecryptJWE(v, jose.Dir, e); return err },
+	do := map[pass.Action]func(u *Use, v *stored.KeyVersion) error{
+		pass.Sign:    func(u *Use, v *stored.KeyVersion) error { _, err := u.SignJOSE(v, jose.ES256, nil); return err },
+		pass.Verify:  func(u *Use, v *stored.KeyVersion) error { _, err := u.VerifyJOSE(v, jose.ES256, nil, nil); return err },
+		pass.Encrypt: func(u *Use, v *stored.KeyVersion) error { _, err := u.EncryptJWE(v, jose.A256GCM, "", nil); return err },
+		pass.Decrypt: func(u *Use, v *stored.KeyVersion) error { _, err := u.DecryptJWE(v, jose.Dir, e); return err },
 	}
-	suited := func(a pass.Action) *state.KeyVersion {
+	suited := func(a pass.Action) *stored.KeyVersion {
 		if a == pass.Sign || a == pass.Verify {
 			return ec
 		}
@@ -251,7 +251,7 @@ func TestJOSEUsesAreUses(t *testing.T) {
 func TestPSSSaltIsAsLongAsTheHash(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	v := w.versionFor(t, state.RSA2048)
+	v := w.versionFor(t, stored.RSA2048)
 	x, err := w.session.Load().secret(v)
 	if err != nil {
 		t.Fatal(err)
@@ -271,7 +271,7 @@ func TestPSSSaltIsAsLongAsTheHash(t *testing.T) {
 func TestECDSARange(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	for typ, alg := range map[state.KeyType]jose.Alg{state.ECDSAP256: jose.ES256, state.ECDSAP384: jose.ES384, state.ECDSAP521: jose.ES512} {
+	for typ, alg := range map[stored.KeyType]jose.Alg{stored.ECDSAP256: jose.ES256, stored.ECDSAP384: jose.ES384, stored.ECDSAP521: jose.ES512} {
 		v := w.versionFor(t, typ)
 		sig := w.signJOSE(t, v, alg, "input")
 		half := len(sig) / 2

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/signet-kms/signet/client/redact"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -90,7 +90,7 @@ type versionKey struct {
 // entry caches the parsed keys of one version.
 type entry struct {
 	redact.Secret
-	typ    state.KeyType
+	typ    stored.KeyType
 	spki   []byte     // public key from the record; read-only
 	public *publicKey // nil for symmetric keys
 
@@ -101,13 +101,13 @@ type entry struct {
 // describes reports whether e, which may be nil, was built from v. A restored snapshot can hold a
 // different key under the same identity. Records are immutable, so this usually compares a slice
 // with itself, which is fast.
-func (e *entry) describes(v *state.KeyVersion) bool {
+func (e *entry) describes(v *stored.KeyVersion) bool {
 	return e != nil && e.typ == v.Type && bytes.Equal(e.spki, v.Public)
 }
 
 // lookup returns the cache entry for v, creating it if necessary, or ErrDamaged. It does not
 // decrypt the private key.
-func (s *session) lookup(v *state.KeyVersion) (*entry, error) {
+func (s *session) lookup(v *stored.KeyVersion) (*entry, error) {
 	id := versionKey{v.Mount, v.Name, v.Number}
 	s.mu.RLock()
 	e := s.entries[id]
@@ -131,7 +131,7 @@ func (s *session) lookup(v *state.KeyVersion) (*entry, error) {
 
 // secret returns v's private key, decrypting it on first use. It returns ErrDamaged or a barrier
 // error.
-func (s *session) secret(v *state.KeyVersion) (*secret, error) {
+func (s *session) secret(v *stored.KeyVersion) (*secret, error) {
 	e, err := s.lookup(v)
 	if err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"weak"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -19,7 +19,7 @@ func TestSealedRefusesEverything(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	ec, aes := generated(t, k, "web", 1, state.ECDSAP256), generated(t, k, "box", 1, state.AES256GCM)
+	ec, aes := generated(t, k, "web", 1, stored.ECDSAP256), generated(t, k, "box", 1, stored.AES256GCM)
 	sig := signed(t, k, ec, Options{}, []byte("x"))
 	open, err := k.Open(pass.Mint(pass.Sign, ec.ID()), pass.Sign, ec.ID())
 	if err != nil {
@@ -27,12 +27,12 @@ func TestSealedRefusesEverything(t *testing.T) {
 	}
 	refuses := func(k *Keyring) {
 		t.Helper()
-		for action, v := range map[pass.Action]*state.KeyVersion{pass.Sign: ec, pass.Verify: ec, pass.Encrypt: aes, pass.Decrypt: aes, pass.Rewrap: aes, pass.HMAC: ec, pass.VerifyHMAC: aes} {
+		for action, v := range map[pass.Action]*stored.KeyVersion{pass.Sign: ec, pass.Verify: ec, pass.Encrypt: aes, pass.Decrypt: aes, pass.Rewrap: aes, pass.HMAC: ec, pass.VerifyHMAC: aes} {
 			if err := operations(k, v, pass.Mint(action, v.ID()))[action](); !errors.Is(err, ErrSealed) {
 				t.Errorf("%s: %v", action, err)
 			}
 		}
-		if _, err := k.Generate(pass.Mint(pass.Generate, mount+"/n"), mount, "n", 1, state.Ed25519, 0); !errors.Is(err, ErrSealed) {
+		if _, err := k.Generate(pass.Mint(pass.Generate, mount+"/n"), mount, "n", 1, stored.Ed25519, 0); !errors.Is(err, ErrSealed) {
 			t.Errorf("generate: %v", err)
 		}
 		if _, err := k.Open(pass.Mint(pass.Sign, ec.ID()), pass.Sign, ec.ID()); !errors.Is(err, ErrSealed) {
@@ -59,12 +59,12 @@ func TestAWipedBarrierIsASealedNode(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	v := generated(t, k, "web", 1, state.ECDSAP256)
+	v := generated(t, k, "web", 1, stored.ECDSAP256)
 	b.Wipe()
 	if _, err := k.Sign(pass.Mint(pass.Sign, v.ID()), v, Options{}, []byte("x")); !errors.Is(err, ErrSealed) {
 		t.Errorf("sign: %v", err)
 	}
-	if _, err := k.Generate(pass.Mint(pass.Generate, mount+"/n"), mount, "n", 1, state.Ed25519, 0); !errors.Is(err, ErrSealed) {
+	if _, err := k.Generate(pass.Mint(pass.Generate, mount+"/n"), mount, "n", 1, stored.Ed25519, 0); !errors.Is(err, ErrSealed) {
 		t.Errorf("generate: %v", err)
 	}
 }
@@ -72,7 +72,7 @@ func TestAWipedBarrierIsASealedNode(t *testing.T) {
 // Only the cache references plaintext keys, and Seal and Forget clear it.
 func TestSealAndForgetLetGoOfClearKeys(t *testing.T) {
 	k := unsealed(t)
-	held := func(name string, typ state.KeyType) weak.Pointer[secret] {
+	held := func(name string, typ stored.KeyType) weak.Pointer[secret] {
 		v := generated(t, k, name, 1, typ)
 		if typ.Signs() {
 			signed(t, k, v, Options{}, []byte("x"))
@@ -81,7 +81,7 @@ func TestSealAndForgetLetGoOfClearKeys(t *testing.T) {
 		}
 		return weak.Make(k.session.Load().entries[versionKey{mount, name, 1}].private.Load())
 	}
-	forgotten, ec, ed, aes := held("f", state.ECDSAP256), held("ec", state.ECDSAP384), held("ed", state.Ed25519), held("aes", state.AES256GCM)
+	forgotten, ec, ed, aes := held("f", stored.ECDSAP256), held("ec", stored.ECDSAP384), held("ed", stored.Ed25519), held("aes", stored.AES256GCM)
 	k.Forget(mount, "f")
 	k.Forget("another-mount", "ec")
 	if n := len(k.session.Load().entries); n != 3 {
@@ -100,8 +100,8 @@ func TestSealUnderLoad(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	ec, ed := generated(t, k, "web", 1, state.ECDSAP256), generated(t, k, "web", 2, state.Ed25519)
-	box := generated(t, k, "box", 1, state.AES256GCM)
+	ec, ed := generated(t, k, "web", 1, stored.ECDSAP256), generated(t, k, "web", 2, stored.Ed25519)
+	box := generated(t, k, "box", 1, stored.AES256GCM)
 	k.Seal()
 	k.Unseal(b)
 
@@ -127,7 +127,7 @@ func TestSealUnderLoad(t *testing.T) {
 			}
 		})
 	}
-	for _, v := range []*state.KeyVersion{ec, ed, ec} {
+	for _, v := range []*stored.KeyVersion{ec, ed, ec} {
 		work(func() error {
 			sig, err := k.Sign(pass.Mint(pass.Sign, v.ID()), v, Options{}, []byte("x"))
 			if err != nil {
@@ -149,7 +149,7 @@ func TestSealUnderLoad(t *testing.T) {
 		return err
 	})
 	work(func() error {
-		_, err := k.Generate(pass.Mint(pass.Generate, mount+"/n"), mount, "n", 1, state.ECDSAP256, 0)
+		_, err := k.Generate(pass.Mint(pass.Generate, mount+"/n"), mount, "n", 1, stored.ECDSAP256, 0)
 		return err
 	})
 	for range 10 {
@@ -175,11 +175,11 @@ func TestGenerateHoldsUpNobody(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	v := generated(t, k, "web", 1, state.ECDSAP256)
+	v := generated(t, k, "web", 1, stored.ECDSAP256)
 	began := k.session.Load() // Generate has been admitted
 	done := make(chan error, 1)
 	go func() {
-		_, err := generate(began.b, &state.KeyVersion{Mount: mount, Name: "slow", Number: 1, Type: state.RSA4096}, 0)
+		_, err := generate(began.b, &stored.KeyVersion{Mount: mount, Name: "slow", Number: 1, Type: stored.RSA4096}, 0)
 		done <- err
 	}()
 	var n int
@@ -203,7 +203,7 @@ func TestVerifyDoesNotOpenThePrivateHalf(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	for _, typ := range []state.KeyType{state.ECDSAP256, state.Ed25519, state.RSA2048} {
+	for _, typ := range []stored.KeyType{stored.ECDSAP256, stored.Ed25519, stored.RSA2048} {
 		v := generated(t, k, string(typ), 1, typ)
 		sig := signed(t, k, v, Options{}, []byte("x"))
 		k.Seal()
@@ -228,7 +228,7 @@ func TestTheCacheDoesNotOutliveTheRecord(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	v := generated(t, k, "web", 1, state.ECDSAP256)
+	v := generated(t, k, "web", 1, stored.ECDSAP256)
 	signed(t, k, v, Options{}, []byte("x")) // cached by now
 
 	erased := *v
@@ -238,14 +238,14 @@ func TestTheCacheDoesNotOutliveTheRecord(t *testing.T) {
 	}
 
 	// A restored snapshot can hold a different key under the same identity.
-	for _, typ := range []state.KeyType{state.ECDSAP256, state.Ed25519} {
+	for _, typ := range []stored.KeyType{stored.ECDSAP256, stored.Ed25519} {
 		replaced := generated(t, k, "web", 1, typ)
 		sig := signed(t, k, replaced, Options{}, []byte("x"))
 		if !verified(t, k, replaced, Options{}, []byte("x"), sig) {
 			t.Errorf("%s: the replaced record verifies with the old key", typ)
 		}
 	}
-	one, two := generated(t, k, "box", 1, state.AES256GCM), generated(t, k, "box", 1, state.AES256GCM)
+	one, two := generated(t, k, "box", 1, stored.AES256GCM), generated(t, k, "box", 1, stored.AES256GCM)
 	ct, err := k.Encrypt(pass.Mint(pass.Encrypt, one.ID()), one, []byte("x"), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -278,7 +278,7 @@ func TestOneOpeningServesAll(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	v := generated(t, k, "web", 1, state.ECDSAP256)
+	v := generated(t, k, "web", 1, stored.ECDSAP256)
 	s := k.session.Load()
 	var mu sync.Mutex
 	var all []*secret

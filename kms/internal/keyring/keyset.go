@@ -12,14 +12,14 @@ import (
 	tinkpb "github.com/tink-crypto/tink-go/v2/proto/tink_go_proto"
 
 	"github.com/signet-kms/signet/client/redact"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
 // sealKeyset encrypts h as version v and checks that the result decrypts to the same bytes. It
 // returns only the barrier's ciphertext, omitting Tink's unauthenticated keyset metadata. On
 // failure it returns ErrDamaged or a barrier error.
-func sealKeyset(b *barrier.Barrier, v *state.KeyVersion, h *keyset.Handle) ([]byte, error) {
+func sealKeyset(b *barrier.Barrier, v *stored.KeyVersion, h *keyset.Handle) ([]byte, error) {
 	a, w := newVersionAEAD(b, v), &keysetIO{}
 	if err := h.WriteWithAssociatedData(w, a, a.label); err != nil {
 		return nil, a.explain()
@@ -30,7 +30,7 @@ func sealKeyset(b *barrier.Barrier, v *state.KeyVersion, h *keyset.Handle) ([]by
 // openKeyset decrypts v's keyset and returns its main key and companion HMAC key. side is nil for
 // type hmac and for versions that predate companion keys. The caller must validate both keys. On
 // failure it returns ErrDamaged or a barrier error.
-func openKeyset(b *barrier.Barrier, v *state.KeyVersion) (main, side key.Key, err error) {
+func openKeyset(b *barrier.Barrier, v *stored.KeyVersion) (main, side key.Key, err error) {
 	a := newVersionAEAD(b, v)
 	defer a.wipe()
 	h, err := keyset.ReadWithAssociatedData(&keysetIO{sealed: v.Sealed}, a, a.label)
@@ -67,7 +67,7 @@ type versionAEAD struct {
 	opened *[]byte // plaintext keyset returned to Tink
 }
 
-func newVersionAEAD(b *barrier.Barrier, v *state.KeyVersion) *versionAEAD {
+func newVersionAEAD(b *barrier.Barrier, v *stored.KeyVersion) *versionAEAD {
 	const kind = "key-version"
 	id := v.ID()
 	label := make([]byte, 0, len(kind)+1+len(id)+1+10) // a uint32 has ten digits

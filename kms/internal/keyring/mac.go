@@ -10,7 +10,8 @@ import (
 
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // HMAC key sizes in bytes. The minimum is the output size of SHA-256 (RFC 2104, section 3).
@@ -25,11 +26,11 @@ const sideKeySize = 32
 
 // CheckKeySize validates a requested key size in bytes and returns the size to use, or ErrKeySize.
 // A size of 0 selects the default. The result is 0 for types with a fixed size.
-func CheckKeySize(t state.KeyType, size int) (int, error) {
+func CheckKeySize(t stored.KeyType, size int) (int, error) {
 	switch {
-	case size == 0 && t == state.HMAC:
+	case size == 0 && t == stored.HMAC:
 		return DefaultKeySize, nil
-	case size != 0 && (t != state.HMAC || size < MinKeySize || size > MaxKeySize):
+	case size != 0 && (t != stored.HMAC || size < MinKeySize || size > MaxKeySize):
 		return 0, ErrKeySize
 	}
 	return size, nil
@@ -88,7 +89,7 @@ func (h Hash) CheckMAC() error {
 // CheckVerifyMAC returns ErrHash unless h may be used to verify HMACs.
 func (h Hash) CheckVerifyMAC() error {
 	if h.std() == 0 {
-		return fmt.Errorf("%w %s for an hmac", ErrHash, state.Quote(string(h)))
+		return fmt.Errorf("%w %s for an hmac", ErrHash, stateerr.Quote(string(h)))
 	}
 	return nil
 }
@@ -96,7 +97,7 @@ func (h Hash) CheckVerifyMAC() error {
 // HMAC returns the untruncated HMAC (RFC 2104) of input under v's HMAC key. Every key type has one.
 // Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrNoHMACKey, ErrHash, ErrSHA1,
 // ErrDamaged.
-func (u *Use) HMAC(v *state.KeyVersion, h Hash, input []byte) ([]byte, error) {
+func (u *Use) HMAC(v *stored.KeyVersion, h Hash, input []byte) ([]byte, error) {
 	k, err := u.macKey(pass.HMAC, v, h.CheckMAC())
 	if err != nil {
 		return nil, err
@@ -106,7 +107,7 @@ func (u *Use) HMAC(v *state.KeyVersion, h Hash, input []byte) ([]byte, error) {
 
 // VerifyHMAC reports, in constant time, whether mac is the untruncated HMAC of input under v.
 // Errors are the same as for HMAC, except that SHA-1 is allowed.
-func (u *Use) VerifyHMAC(v *state.KeyVersion, h Hash, input, mac []byte) (bool, error) {
+func (u *Use) VerifyHMAC(v *stored.KeyVersion, h Hash, input, mac []byte) (bool, error) {
 	k, err := u.macKey(pass.VerifyHMAC, v, h.CheckVerifyMAC())
 	if err != nil {
 		return false, err
@@ -116,7 +117,7 @@ func (u *Use) VerifyHMAC(v *state.KeyVersion, h Hash, input, mac []byte) (bool, 
 
 // macKey returns v's HMAC key. A non-nil hashErr is returned after the pass and key type are
 // checked.
-func (u *Use) macKey(action pass.Action, v *state.KeyVersion, hashErr error) (*macKey, error) {
+func (u *Use) macKey(action pass.Action, v *stored.KeyVersion, hashErr error) (*macKey, error) {
 	s, err := u.admit(action, v)
 	if err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // OpenSSL has no Ed25519ph before 3.2; TestEd25519phAgreesWithTwoImplementations
@@ -39,7 +39,7 @@ func TestEveryCombinationVerifiesInOpenSSL(t *testing.T) {
 			}
 			public := file("public.pem", pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: v.Public}))
 			for _, o := range combinations(typ) {
-				if typ == state.Ed25519 && o.Prehashed {
+				if typ == stored.Ed25519 && o.Prehashed {
 					continue
 				}
 				t.Run(fmt.Sprintf("%+v", o), func(t *testing.T) {
@@ -63,13 +63,13 @@ func TestEveryCombinationVerifiesInOpenSSL(t *testing.T) {
 
 // opensslVerify returns the openssl arguments to verify a signature. dgst hashes the input itself;
 // pkeyutl takes a digest or, for Ed25519, the message.
-func opensslVerify(typ state.KeyType, o Options, k any, public, sig, input string) []string {
+func opensslVerify(typ stored.KeyType, o Options, k any, public, sig, input string) []string {
 	digest := strings.Replace(string(o.Hash), "sha2-", "sha", 1)
 	opt, args := "-sigopt", []string{"dgst", "-" + digest, "-verify", public, "-signature", sig}
-	if o.Prehashed || typ == state.Ed25519 {
+	if o.Prehashed || typ == stored.Ed25519 {
 		opt, args = "-pkeyopt", []string{"pkeyutl", "-verify", "-pubin", "-inkey", public, "-sigfile", sig, "-in"}
 		args = append(args, input)
-		if typ == state.Ed25519 {
+		if typ == stored.Ed25519 {
 			return append(args, "-rawin")
 		}
 		if o.Hash != HashNone {

@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Salt is an RSASSA-PSS salt length in bytes (RFC 8017, section 9.1) or one of the constants below.
@@ -29,7 +30,7 @@ func ParseSalt(s string) (Salt, error) {
 	}
 	n, err := strconv.Atoi(s)
 	if err != nil || n < int(SaltHash) {
-		return 0, fmt.Errorf("%w %s: use auto, hash or a number of bytes", ErrSalt, state.Quote(s))
+		return 0, fmt.Errorf("%w %s: use auto, hash or a number of bytes", ErrSalt, stateerr.Quote(s))
 	}
 	return Salt(n), nil
 }
@@ -48,19 +49,19 @@ type Options struct {
 
 // Check validates the options for verification with key type t.
 // Errors means that ErrKeyType, ErrUnsupported, ErrHash, ErrHashNone, ErrPrehashedEd25519, ErrSalt.
-func (o Options) Check(t state.KeyType) error {
+func (o Options) Check(t stored.KeyType) error {
 	switch {
 	case !t.Known():
 		return unknownType(t)
 	case !t.Signs():
 		return unsupported(t, "signing")
-	case t == state.Ed25519:
+	case t == stored.Ed25519:
 		if o.Prehashed && o.Hash.orDefault() != SHA512 {
 			return ErrPrehashedEd25519
 		}
 		return nil
 	case !o.Hash.known():
-		return fmt.Errorf("%w %s", ErrHash, state.Quote(string(o.Hash)))
+		return fmt.Errorf("%w %s", ErrHash, stateerr.Quote(string(o.Hash)))
 	case o.Hash == HashNone && (!o.Prehashed || t.RSA() && !o.PKCS1v15):
 		return ErrHashNone
 	case t.RSA() && !o.PKCS1v15:
@@ -70,11 +71,11 @@ func (o Options) Check(t state.KeyType) error {
 }
 
 // CheckSign is like Check but also rejects SHA-1, with ErrSHA1.
-func (o Options) CheckSign(t state.KeyType) error {
+func (o Options) CheckSign(t stored.KeyType) error {
 	if err := o.Check(t); err != nil {
 		return err
 	}
-	if o.Hash == SHA1 && t != state.Ed25519 {
+	if o.Hash == SHA1 && t != stored.Ed25519 {
 		return ErrSHA1
 	}
 	return nil
@@ -82,7 +83,7 @@ func (o Options) CheckSign(t state.KeyType) error {
 
 // checkSalt checks that the salt and hash fit in the encoded message (RFC 8017, section 9.1.1, step
 // 3). All supported moduli are a whole number of bytes, so the message is as long as the modulus.
-func (o Options) checkSalt(t state.KeyType) error {
+func (o Options) checkSalt(t stored.KeyType) error {
 	longest := rsaBits(t)/8 - o.Hash.std().Size() - 2
 	if o.Salt < SaltHash || int(o.Salt) > longest {
 		return fmt.Errorf("%w %d: %s with %s takes auto, hash or 1 to %d", ErrSalt, int(o.Salt), t, o.Hash.orDefault(), longest)
@@ -92,9 +93,9 @@ func (o Options) checkSalt(t state.KeyType) error {
 
 // digest returns the bytes to pass to the signature primitive, or ErrDigestLength. The options must
 // have passed Check.
-func (o Options) digest(t state.KeyType, input []byte) ([]byte, error) {
+func (o Options) digest(t stored.KeyType, input []byte) ([]byte, error) {
 	switch {
-	case t == state.Ed25519 && !o.Prehashed:
+	case t == stored.Ed25519 && !o.Prehashed:
 		return input, nil
 	case !o.Prehashed:
 		return o.Hash.Sum(input), nil
@@ -120,20 +121,20 @@ func (o Options) digest(t state.KeyType, input []byte) ([]byte, error) {
 	return nil, fmt.Errorf("%w: %d bytes, a digest for %s has 28, 32, 48 or 64", ErrDigestLength, len(input), t)
 }
 
-func unknownType(t state.KeyType) error { return fmt.Errorf("%w %s", ErrKeyType, t) }
+func unknownType(t stored.KeyType) error { return fmt.Errorf("%w %s", ErrKeyType, t) }
 
-func unsupported(t state.KeyType, operation string) error {
+func unsupported(t stored.KeyType, operation string) error {
 	return fmt.Errorf("key type %s %w %s", t, ErrUnsupported, operation)
 }
 
 // rsaBits is the length of the modulus; 0 for other types.
-func rsaBits(t state.KeyType) int {
+func rsaBits(t stored.KeyType) int {
 	switch t {
-	case state.RSA2048:
+	case stored.RSA2048:
 		return 2048
-	case state.RSA3072:
+	case stored.RSA3072:
 		return 3072
-	case state.RSA4096:
+	case stored.RSA4096:
 		return 4096
 	}
 	return 0

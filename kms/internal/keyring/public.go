@@ -9,7 +9,7 @@ import (
 	"encoding/base64"
 
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // publicKey is a parsed public key. Exactly one field is set.
@@ -22,7 +22,7 @@ type publicKey struct {
 // parsePublic parses an SPKI (RFC 5280, section 4.1). It returns ErrDamaged unless the key has type
 // t, is encoded exactly as by crypto/x509, and lies on its curve. For symmetric types, spki must be
 // empty and the result is nil.
-func parsePublic(t state.KeyType, spki []byte) (*publicKey, error) {
+func parsePublic(t stored.KeyType, spki []byte) (*publicKey, error) {
 	if !t.Asymmetric() {
 		if len(spki) != 0 {
 			return nil, ErrDamaged
@@ -46,7 +46,7 @@ func parsePublic(t state.KeyType, spki []byte) (*publicKey, error) {
 			return &publicKey{rsa: k}, nil
 		}
 	case ed25519.PublicKey:
-		if t == state.Ed25519 && !jose.SmallOrder(k) {
+		if t == stored.Ed25519 && !jose.SmallOrder(k) {
 			return &publicKey{ed: k}, nil
 		}
 	}

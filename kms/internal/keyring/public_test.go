@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func spkiOf(t testing.TB, public any) []byte {
@@ -49,27 +49,27 @@ func TestPublicHalfMustBeOfTheTypeAndInOneForm(t *testing.T) {
 		}
 	}
 	// Shift the point's BIT STRING by one bit, which crypto/x509 undoes.
-	p256 := w.version(state.ECDSAP256).Public
+	p256 := w.version(stored.ECDSAP256).Public
 	point := p256[len(p256)-65:]
 	copy(point, new(big.Int).Lsh(new(big.Int).SetBytes(point), 1).FillBytes(make([]byte, 65)))
 	p256[len(p256)-66] = 1 // one bit unused
 	if _, err := x509.ParsePKIXPublicKey(p256); err != nil {
 		t.Fatal("x509 no longer accepts this encoding: find another", err)
 	}
-	if _, err := parsePublic(state.ECDSAP256, p256); !errors.Is(err, ErrDamaged) {
+	if _, err := parsePublic(stored.ECDSAP256, p256); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a second form of the same key: %v", err)
 	}
 	p224, err := ecdsa.GenerateKey(elliptic.P224(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := w.public(t, state.RSA2048).(*rsa.PublicKey).N
+	n := w.public(t, stored.RSA2048).(*rsa.PublicKey).N
 	for name, public := range map[string]any{
 		"p224":                &p224.PublicKey,
 		"rsa e=3":             &rsa.PublicKey{N: n, E: 3},
 		"rsa of another size": &rsa.PublicKey{N: new(big.Int).Rsh(n, 1), E: 65537},
 	} {
-		for _, typ := range state.KeyTypes() {
+		for _, typ := range stored.KeyTypes() {
 			if _, err := parsePublic(typ, spkiOf(t, public)); !errors.Is(err, ErrDamaged) {
 				t.Errorf("%s as %s: %v", name, typ, err)
 			}
@@ -112,7 +112,7 @@ func TestSmallOrderEd25519KeysAreRefused(t *testing.T) {
 		t.Error("the standard library refuses small keys by now: jose.SmallOrder may go")
 	}
 	for _, p := range smallPoints(t) {
-		if _, err := parsePublic(state.Ed25519, spkiOf(t, ed25519.PublicKey(p))); !errors.Is(err, ErrDamaged) {
+		if _, err := parsePublic(stored.Ed25519, spkiOf(t, ed25519.PublicKey(p))); !errors.Is(err, ErrDamaged) {
 			t.Errorf("%x: %v", p, err)
 		}
 	}
@@ -127,4 +127,6 @@ func TestSmallOrderEd25519KeysAreRefused(t *testing.T) {
 	}
 }
 
-func publicN(t testing.TB, w *fixture) *big.Int { return w.public(t, state.RSA2048).(*rsa.PublicKey).N }
+func publicN(t testing.TB, w *fixture) *big.Int {
+	return w.public(t, stored.RSA2048).(*rsa.PublicKey).N
+}

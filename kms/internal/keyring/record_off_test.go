@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // recordVariable builds the name at run time, because a literal would appear in the binary that the
@@ -22,7 +22,7 @@ func recordVariable() string {
 func TestRecorderIsNotInOrdinaryBinaries(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "record")
 	t.Setenv(recordVariable(), path)
-	generated(t, unsealed(t), "web", 1, state.ECDSAP256)
+	generated(t, unsealed(t), "web", 1, stored.ECDSAP256)
 	if _, err := os.Stat(path); !os.IsNotExist(err) {
 		t.Errorf("keys were recorded: %v", err)
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func TestNothingThatReachesAKeyPrintsOrMarshals(t *testing.T) {
@@ -23,7 +23,7 @@ func TestNothingThatReachesAKeyPrintsOrMarshals(t *testing.T) {
 	k, b := w.Keyring, w.session.Load().b
 	values := map[string]any{"Keyring": k, "session": k.session.Load()}
 	var traces []string // each private key as fmt and encodings would show it
-	for _, typ := range state.KeyTypes() {
+	for _, typ := range stored.KeyTypes() {
 		v := w.version(typ)
 		s := k.session.Load()
 		x, err := s.secret(v)
@@ -50,7 +50,7 @@ func TestNothingThatReachesAKeyPrintsOrMarshals(t *testing.T) {
 		values["versionAEAD "+string(typ)], values["Use "+string(typ)] = a, u
 		values["macKey "+string(typ)] = x.mac
 		values["oaep "+string(typ)] = &oaep{key: x.rsa}
-		if typ == state.ChaCha20 || typ == state.XChaCha20 {
+		if typ == stored.ChaCha20 || typ == stored.XChaCha20 {
 			values["cipher "+string(typ)] = x.aead
 		}
 		values["foreign "+string(typ)] = struct {
@@ -60,7 +60,7 @@ func TestNothingThatReachesAKeyPrintsOrMarshals(t *testing.T) {
 		}{x, x, []*entry{e}}
 		traces = append(traces, privateTraces(t, x)...)
 		// Tink's key types print their key material, so our types must not hold them.
-		if typ == state.Ed25519 && !strings.Contains(fmt.Sprintf("%+v", opened), fmt.Sprint(x.ed[:32])[1:90]) {
+		if typ == stored.Ed25519 && !strings.Contains(fmt.Sprintf("%+v", opened), fmt.Sprint(x.ed[:32])[1:90]) {
 			t.Error("Tink's key does not print itself any more: revisit this test")
 		}
 	}

@@ -11,17 +11,17 @@ import (
 	"github.com/tink-crypto/tink-go/v2/keyset"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
 // attempt runs an operation that needs v's private key.
-func attempt(k *Keyring, v *state.KeyVersion) error {
+func attempt(k *Keyring, v *stored.KeyVersion) error {
 	if v.Type.Signs() {
 		_, err := k.Sign(pass.Mint(pass.Sign, v.ID()), v, Options{}, []byte("x"))
 		return err
 	}
-	if v.Type == state.HMAC {
+	if v.Type == stored.HMAC {
 		return operations(k, v, pass.Mint(pass.HMAC, v.ID()))[pass.HMAC]()
 	}
 	_, err := k.Encrypt(pass.Mint(pass.Encrypt, v.ID()), v, nil, nil)
@@ -31,23 +31,23 @@ func attempt(k *Keyring, v *state.KeyVersion) error {
 func TestASealedHalfOpensOnlyWhereItBelongs(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
-	other := generated(t, w.Keyring, "other", 1, state.ECDSAP256)
-	for _, typ := range state.KeyTypes() {
+	other := generated(t, w.Keyring, "other", 1, stored.ECDSAP256)
+	for _, typ := range stored.KeyTypes() {
 		if err := attempt(w.Keyring, w.version(typ)); err != nil {
 			t.Fatalf("%s: %v", typ, err)
 		}
-		changes := map[string]func(v *state.KeyVersion){
-			"name":           func(v *state.KeyVersion) { v.Name = "moved" },
-			"mount":          func(v *state.KeyVersion) { v.Mount = "another-mount" },
-			"number":         func(v *state.KeyVersion) { v.Number = 2 },
-			"first bit":      func(v *state.KeyVersion) { v.Sealed[0] ^= 1 },
-			"last bit":       func(v *state.KeyVersion) { v.Sealed[len(v.Sealed)-1] ^= 1 },
-			"cut":            func(v *state.KeyVersion) { v.Sealed = v.Sealed[:len(v.Sealed)-1] },
-			"longer":         func(v *state.KeyVersion) { v.Sealed = append(v.Sealed, 0) },
-			"empty":          func(v *state.KeyVersion) { v.Sealed = nil },
-			"another's half": func(v *state.KeyVersion) { v.Sealed = other.Sealed },
-			"another public": func(v *state.KeyVersion) { v.Public = other.Public },
-			"cut public": func(v *state.KeyVersion) {
+		changes := map[string]func(v *stored.KeyVersion){
+			"name":           func(v *stored.KeyVersion) { v.Name = "moved" },
+			"mount":          func(v *stored.KeyVersion) { v.Mount = "another-mount" },
+			"number":         func(v *stored.KeyVersion) { v.Number = 2 },
+			"first bit":      func(v *stored.KeyVersion) { v.Sealed[0] ^= 1 },
+			"last bit":       func(v *stored.KeyVersion) { v.Sealed[len(v.Sealed)-1] ^= 1 },
+			"cut":            func(v *stored.KeyVersion) { v.Sealed = v.Sealed[:len(v.Sealed)-1] },
+			"longer":         func(v *stored.KeyVersion) { v.Sealed = append(v.Sealed, 0) },
+			"empty":          func(v *stored.KeyVersion) { v.Sealed = nil },
+			"another's half": func(v *stored.KeyVersion) { v.Sealed = other.Sealed },
+			"another public": func(v *stored.KeyVersion) { v.Public = other.Public },
+			"cut public": func(v *stored.KeyVersion) {
 				if len(v.Public) == 0 {
 					v.Public = []byte{0}
 				}
@@ -55,11 +55,11 @@ func TestASealedHalfOpensOnlyWhereItBelongs(t *testing.T) {
 				v.Sealed = v.Sealed[:len(v.Sealed)-1]
 			},
 		}
-		for _, t2 := range state.KeyTypes() {
+		for _, t2 := range stored.KeyTypes() {
 			if t2 != typ {
-				changes["type "+string(t2)] = func(v *state.KeyVersion) { v.Type = t2 }
+				changes["type "+string(t2)] = func(v *stored.KeyVersion) { v.Type = t2 }
 				// Change the public key to match, so that only the sealed key is inconsistent.
-				changes["type and public "+string(t2)] = func(v *state.KeyVersion) { v.Type, v.Public = t2, w.versions[t2].Public }
+				changes["type and public "+string(t2)] = func(v *stored.KeyVersion) { v.Type, v.Public = t2, w.versions[t2].Public }
 			}
 		}
 		for desc, change := range changes {
@@ -78,9 +78,9 @@ func TestOtherKeysetsAreRefused(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	v := generated(t, k, "web", 1, state.ECDSAP256)
+	v := generated(t, k, "web", 1, stored.ECDSAP256)
 	two := keyset.NewManager()
-	p, err := parameters(state.ECDSAP256)
+	p, err := parameters(stored.ECDSAP256)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +106,7 @@ func TestOtherKeysetsAreRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	x, err := fromTink(state.ECDSAP256, primary.Key())
+	x, err := fromTink(stored.ECDSAP256, primary.Key())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,7 +137,7 @@ func TestOtherKeysetsAreRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		box := &state.KeyVersion{Mount: mount, Name: "box", Number: 1, Type: state.AES256GCM}
+		box := &stored.KeyVersion{Mount: mount, Name: "box", Number: 1, Type: stored.AES256GCM}
 		if box.Sealed, err = sealKeyset(b, box, h); err != nil {
 			t.Fatal(err)
 		}
@@ -162,7 +162,7 @@ func TestSealedIsTheBarriersCiphertextAlone(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	for _, typ := range []state.KeyType{state.ECDSAP256, state.Ed25519, state.AES256GCM, state.XChaCha20, state.HMAC} {
+	for _, typ := range []stored.KeyType{stored.ECDSAP256, stored.Ed25519, stored.AES256GCM, stored.XChaCha20, stored.HMAC} {
 		v := generated(t, k, "web", 1, typ)
 		plaintext, err := b.Open(barrier.Name{Kind: "key-version", Name: mount + "/web", Version: 1}, v.Sealed)
 		if err != nil {
@@ -180,7 +180,7 @@ func TestSealedIsTheBarriersCiphertextAlone(t *testing.T) {
 func TestTheAdapterTakesItsOwnLabelAlone(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t)
-	a := newVersionAEAD(b, &state.KeyVersion{Mount: "m", Name: "k", Number: 1})
+	a := newVersionAEAD(b, &stored.KeyVersion{Mount: "m", Name: "k", Number: 1})
 	sealed, err := a.Encrypt([]byte("x"), a.label)
 	if err != nil {
 		t.Fatal(err)
@@ -206,7 +206,7 @@ func TestTheAdapterTakesItsOwnLabelAlone(t *testing.T) {
 func TestSerializedKeysetsAreOverwritten(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t)
-	v := &state.KeyVersion{Mount: "m", Name: "k", Number: 1}
+	v := &stored.KeyVersion{Mount: "m", Name: "k", Number: 1}
 	a := newVersionAEAD(b, v)
 	plaintext := []byte("serialized keyset")
 	sealed, err := a.Encrypt(plaintext, a.label)
@@ -230,8 +230,8 @@ func TestSerializedKeysetsAreOverwritten(t *testing.T) {
 func TestSealedBytesMustOpenToWhatWasSealed(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t)
-	a := newVersionAEAD(b, &state.KeyVersion{Mount: "m", Name: "k", Number: 1})
-	other := newVersionAEAD(b, &state.KeyVersion{Mount: "m", Name: "k", Number: 2})
+	a := newVersionAEAD(b, &stored.KeyVersion{Mount: "m", Name: "k", Number: 1})
+	other := newVersionAEAD(b, &stored.KeyVersion{Mount: "m", Name: "k", Number: 2})
 	plaintext := []byte("serialized keyset")
 	sealed, err := a.b.Seal(a.name, plaintext)
 	if err != nil {
@@ -258,17 +258,17 @@ func TestSealedBytesMustOpenToWhatWasSealed(t *testing.T) {
 func TestEveryNewKeysetParses(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t)
-	for _, typ := range state.KeyTypes() {
+	for _, typ := range stored.KeyTypes() {
 		sizes := []int{0}
 		switch {
-		case typ == state.HMAC:
+		case typ == stored.HMAC:
 			sizes = []int{MinKeySize, MinKeySize + 1, 127, 128, 255, 256, MaxKeySize - 1, MaxKeySize}
 		case typ.Asymmetric():
 			continue // Generate already parses these
 		}
 		for _, size := range sizes {
 			for range 200 {
-				v := &state.KeyVersion{Mount: "m", Name: "k", Number: 1, Type: typ}
+				v := &stored.KeyVersion{Mount: "m", Name: "k", Number: 1, Type: typ}
 				if _, err := generate(b, v, size); err != nil {
 					t.Fatal(typ, size, err)
 				}
@@ -276,7 +276,7 @@ func TestEveryNewKeysetParses(t *testing.T) {
 				if err != nil || v.Public != nil || v.KID == "" {
 					t.Fatal(typ, size, v.Public, v.KID, err)
 				}
-				if want := max(size, sideKeySize); typ == state.HMAC && len(x.mac.bytes) != want || typ != state.HMAC && (x.aead == nil || len(x.mac.bytes) != sideKeySize) {
+				if want := max(size, sideKeySize); typ == stored.HMAC && len(x.mac.bytes) != want || typ != stored.HMAC && (x.aead == nil || len(x.mac.bytes) != sideKeySize) {
 					t.Fatalf("%s of %d bytes: an HMAC key of %d", typ, size, len(x.mac.bytes))
 				}
 			}
@@ -290,21 +290,21 @@ func TestGenerateRefuses(t *testing.T) {
 	for _, c := range []struct {
 		mount, name string
 		number      uint32
-		typ         state.KeyType
+		typ         stored.KeyType
 		size        int
 		want        error
 	}{
-		{"", "k", 1, state.Ed25519, 0, ErrVersion},
-		{"a/b", "c", 1, state.Ed25519, 0, ErrVersion},
-		{"m", "", 1, state.Ed25519, 0, ErrVersion},
-		{"m", "k", 0, state.Ed25519, 0, ErrVersion},
+		{"", "k", 1, stored.Ed25519, 0, ErrVersion},
+		{"a/b", "c", 1, stored.Ed25519, 0, ErrVersion},
+		{"m", "", 1, stored.Ed25519, 0, ErrVersion},
+		{"m", "k", 0, stored.Ed25519, 0, ErrVersion},
 		{"m", "k", 1, "", 0, ErrKeyType},
 		{"m", "k", 1, "ed448", 0, ErrKeyType},
-		{"m", "k", 1, state.Ed25519, 32, ErrKeySize},
-		{"m", "k", 1, state.AES256GCM, 32, ErrKeySize},
-		{"m", "k", 1, state.HMAC, 31, ErrKeySize},
-		{"m", "k", 1, state.HMAC, 513, ErrKeySize},
-		{"m", "k", 1, state.HMAC, -1, ErrKeySize},
+		{"m", "k", 1, stored.Ed25519, 32, ErrKeySize},
+		{"m", "k", 1, stored.AES256GCM, 32, ErrKeySize},
+		{"m", "k", 1, stored.HMAC, 31, ErrKeySize},
+		{"m", "k", 1, stored.HMAC, 513, ErrKeySize},
+		{"m", "k", 1, stored.HMAC, -1, ErrKeySize},
 	} {
 		g, err := k.Generate(pass.Mint(pass.Generate, c.mount+"/"+c.name), c.mount, c.name, c.number, c.typ, c.size)
 		if !errors.Is(err, c.want) || g != nil {
@@ -317,10 +317,10 @@ func TestGeneratedKeysDiffer(t *testing.T) {
 	t.Parallel()
 	k := unsealed(t)
 	seen := make(map[string]bool)
-	for _, typ := range []state.KeyType{state.AES256GCM, state.ECDSAP256, state.Ed25519} {
+	for _, typ := range []stored.KeyType{stored.AES256GCM, stored.ECDSAP256, stored.Ed25519} {
 		for range 3 {
 			v := generated(t, k, "web", 1, typ)
-			if (typ == state.AES256GCM) != (v.Public == nil) {
+			if (typ == stored.AES256GCM) != (v.Public == nil) {
 				t.Errorf("%s: public key %x", typ, v.Public)
 			}
 			for _, s := range []string{v.KID, fmt.Sprintf("%x", v.Sealed)} {
@@ -331,7 +331,7 @@ func TestGeneratedKeysDiffer(t *testing.T) {
 			}
 		}
 	}
-	if v := generated(t, k, "web", 1, state.AES256GCM); len(v.KID) != 22 {
+	if v := generated(t, k, "web", 1, stored.AES256GCM); len(v.KID) != 22 {
 		t.Errorf("kid %q is not 16 bytes", v.KID)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/tink-crypto/tink-go/v2/tink"
 
 	"github.com/signet-kms/signet/client/redact"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -32,13 +32,13 @@ type secret struct {
 
 // openedFrom reports whether x, which may be nil, was decrypted from v.Sealed. Erasing or replacing
 // the sealed key therefore invalidates the cache.
-func (x *secret) openedFrom(v *state.KeyVersion) bool {
+func (x *secret) openedFrom(v *stored.KeyVersion) bool {
 	return x != nil && bytes.Equal(x.sealed, v.Sealed)
 }
 
 // openSecret decrypts v's private key and checks it against v.Type. It returns ErrDamaged or a
 // barrier error.
-func openSecret(b *barrier.Barrier, v *state.KeyVersion) (*secret, error) {
+func openSecret(b *barrier.Barrier, v *stored.KeyVersion) (*secret, error) {
 	main, side, err := openKeyset(b, v)
 	if err != nil {
 		return nil, err
@@ -53,8 +53,8 @@ func openSecret(b *barrier.Barrier, v *state.KeyVersion) (*secret, error) {
 
 // fromKeyset converts a keyset's keys, of which side may be nil. It returns ErrDamaged unless they
 // have the form that newKeyset creates for t.
-func fromKeyset(t state.KeyType, main, side key.Key) (*secret, error) {
-	if t == state.HMAC {
+func fromKeyset(t stored.KeyType, main, side key.Key) (*secret, error) {
+	if t == stored.HMAC {
 		if side != nil {
 			return nil, ErrDamaged
 		}

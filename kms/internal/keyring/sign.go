@@ -8,7 +8,7 @@ import (
 	"crypto/rsa"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Sign signs input with v and returns the raw signature. ECDSA signatures are ASN.1 DER, or R || S
@@ -16,7 +16,7 @@ import (
 // modulus.
 // Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrDigestLength, ErrDamaged, or an error from
 // Options.CheckSign.
-func (u *Use) Sign(v *state.KeyVersion, o Options, input []byte) ([]byte, error) {
+func (u *Use) Sign(v *stored.KeyVersion, o Options, input []byte) ([]byte, error) {
 	s, err := u.admit(pass.Sign, v)
 	if err != nil {
 		return nil, err

@@ -18,23 +18,23 @@ import (
 	tinked25519 "github.com/tink-crypto/tink-go/v2/signature/ed25519"
 	"github.com/tink-crypto/tink-go/v2/signature/rsassapss"
 
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // parameters returns Tink's parameters for t, always without an output prefix. Their hash and
 // padding are unused, because each request chooses its own and the standard library signs.
-func parameters(t state.KeyType) (key.Parameters, error) {
+func parameters(t stored.KeyType) (key.Parameters, error) {
 	switch t {
-	case state.ECDSAP256:
+	case stored.ECDSAP256:
 		return tinkecdsa.NewParameters(tinkecdsa.NistP256, tinkecdsa.SHA256, tinkecdsa.DER, tinkecdsa.VariantNoPrefix)
-	case state.ECDSAP384:
+	case stored.ECDSAP384:
 		return tinkecdsa.NewParameters(tinkecdsa.NistP384, tinkecdsa.SHA384, tinkecdsa.DER, tinkecdsa.VariantNoPrefix)
-	case state.ECDSAP521:
+	case stored.ECDSAP521:
 		return tinkecdsa.NewParameters(tinkecdsa.NistP521, tinkecdsa.SHA512, tinkecdsa.DER, tinkecdsa.VariantNoPrefix)
-	case state.Ed25519:
+	case stored.Ed25519:
 		p, err := tinked25519.NewParameters(tinked25519.VariantNoPrefix)
 		return &p, err
-	case state.RSA2048, state.RSA3072, state.RSA4096:
+	case stored.RSA2048, stored.RSA3072, stored.RSA4096:
 		return rsassapss.NewParameters(rsassapss.ParametersValues{
 			ModulusSizeBits: rsaBits(t),
 			SigHashType:     rsassapss.SHA256,
@@ -42,16 +42,16 @@ func parameters(t state.KeyType) (key.Parameters, error) {
 			PublicExponent:  65537, // FIPS 186-5, section A.1.1: above 2^16
 			SaltLengthBytes: 32,
 		}, rsassapss.VariantNoPrefix)
-	case state.AES128GCM, state.AES256GCM:
+	case stored.AES128GCM, stored.AES256GCM:
 		return aesgcm.NewParameters(aesgcm.ParametersOpts{
 			KeySizeInBytes: aesBytes(t),
 			IVSizeInBytes:  12,
 			TagSizeInBytes: 16,
 			Variant:        aesgcm.VariantNoPrefix,
 		})
-	case state.ChaCha20:
+	case stored.ChaCha20:
 		return chacha20poly1305.NewParameters(chacha20poly1305.VariantNoPrefix)
-	case state.XChaCha20:
+	case stored.XChaCha20:
 		return xchacha20poly1305.NewParameters(xchacha20poly1305.VariantNoPrefix)
 	}
 	return nil, ErrKeyType
@@ -59,7 +59,7 @@ func parameters(t state.KeyType) (key.Parameters, error) {
 
 // newKeyset generates a keyset with a primary key of type t and a companion HMAC key. For type hmac
 // it generates a single key of size bytes. An RSA-4096 key takes seconds.
-func newKeyset(t state.KeyType, size int) (*keyset.Handle, error) {
+func newKeyset(t stored.KeyType, size int) (*keyset.Handle, error) {
 	m := keyset.NewManager() // not safe for concurrent use, so never shared
 	id, err := addFresh(m, t, size)
 	if err != nil {
@@ -68,7 +68,7 @@ func newKeyset(t state.KeyType, size int) (*keyset.Handle, error) {
 	if err := m.SetPrimary(id); err != nil {
 		return nil, err
 	}
-	if t == state.HMAC {
+	if t == stored.HMAC {
 		return m.Handle()
 	}
 	return withSideKey(m)
@@ -76,8 +76,8 @@ func newKeyset(t state.KeyType, size int) (*keyset.Handle, error) {
 
 // addFresh adds a new key of type t. Symmetric keys are built directly from random bytes, because
 // Tink would marshal and reparse the parameters, which costs as much as sealing the key.
-func addFresh(m *keyset.Manager, t state.KeyType, size int) (id uint32, err error) {
-	if t == state.HMAC {
+func addFresh(m *keyset.Manager, t stored.KeyType, size int) (id uint32, err error) {
+	if t == stored.HMAC {
 		return addFreshMAC(m, size)
 	}
 	p, err := parameters(t)
@@ -121,7 +121,7 @@ func withSideKey(m *keyset.Manager) (*keyset.Handle, error) {
 
 // fromTink converts a keyset's main key to a usable secret. It returns ErrDamaged unless the key
 // has the parameters of t, which must not be hmac.
-func fromTink(t state.KeyType, k key.Key) (*secret, error) {
+func fromTink(t stored.KeyType, k key.Key) (*secret, error) {
 	want, err := parameters(t)
 	if err != nil || !want.Equal(k.Parameters()) {
 		return nil, ErrDamaged
@@ -180,13 +180,13 @@ func toBigInt(b secretdata.Bytes) *big.Int {
 func clearBytes(b secretdata.Bytes) []byte { return b.Data(insecuresecretdataaccess.Token{}) }
 
 // curve is the curve of t; nil for other types.
-func curve(t state.KeyType) elliptic.Curve {
+func curve(t stored.KeyType) elliptic.Curve {
 	switch t {
-	case state.ECDSAP256:
+	case stored.ECDSAP256:
 		return elliptic.P256()
-	case state.ECDSAP384:
+	case stored.ECDSAP384:
 		return elliptic.P384()
-	case state.ECDSAP521:
+	case stored.ECDSAP521:
 		return elliptic.P521()
 	}
 	return nil

@@ -13,26 +13,26 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
 // oldSample is the format exchanged with scripts/tinkold: a throwaway keyset and a signature,
 // ciphertext or MAC made with it.
 type oldSample struct {
-	Type           state.KeyType `json:"type"`
-	Keyset         []byte        `json:"keyset"`
-	Input          []byte        `json:"input"`
-	AssociatedData []byte        `json:"associated_data"`
-	Output         []byte        `json:"output"`
+	Type           stored.KeyType `json:"type"`
+	Keyset         []byte         `json:"keyset"`
+	Input          []byte         `json:"input"`
+	AssociatedData []byte         `json:"associated_data"`
+	Output         []byte         `json:"output"`
 }
 
 // oldOptions sign as the old library does, which binds the hash to the curve.
-func oldOptions(t state.KeyType) Options {
+func oldOptions(t stored.KeyType) Options {
 	switch t {
-	case state.ECDSAP384:
+	case stored.ECDSAP384:
 		return Options{Hash: SHA384}
-	case state.ECDSAP521:
+	case stored.ECDSAP521:
 		return Options{Hash: SHA512}
 	}
 	return Options{}
@@ -40,7 +40,7 @@ func oldOptions(t state.KeyType) Options {
 
 // opens reports whether the keyring accepts the old library's keysets of type t. RSA keys must be
 // PSS keysets, which the old library lacks.
-func opens(t state.KeyType) bool {
+func opens(t stored.KeyType) bool {
 	return !t.RSA()
 }
 
@@ -73,7 +73,7 @@ func TestTheOldTinkAcceptsWhatIsMadeHere(t *testing.T) {
 		t.Fatalf("tinkold make: %v", err)
 	}
 	fresh := oldKeysets(t, k, b, out)
-	for _, typ := range state.KeyTypes() {
+	for _, typ := range stored.KeyTypes() {
 		if !opens(typ) {
 			continue
 		}
@@ -107,7 +107,7 @@ func oldKeysets(t *testing.T, k *Keyring, b *barrier.Barrier, samples []byte) []
 		t.Fatal(err)
 	}
 	var fresh []oldSample
-	var seen []state.KeyType
+	var seen []stored.KeyType
 	for _, s := range all {
 		if !opens(s.Type) {
 			continue
@@ -124,7 +124,7 @@ func oldKeysets(t *testing.T, k *Keyring, b *barrier.Barrier, samples []byte) []
 		}
 		fresh = append(fresh, newSample(t, k, v, s.Keyset))
 	}
-	for _, typ := range state.KeyTypes() {
+	for _, typ := range stored.KeyTypes() {
 		if opens(typ) && !slices.Contains(seen, typ) {
 			t.Errorf("the old library made no %s", typ)
 		}
@@ -133,9 +133,9 @@ func oldKeysets(t *testing.T, k *Keyring, b *barrier.Barrier, samples []byte) []
 }
 
 // adopt seals a sample's keyset as a version, using the keyring's own adapter.
-func adopt(t *testing.T, b *barrier.Barrier, s oldSample) *state.KeyVersion {
+func adopt(t *testing.T, b *barrier.Barrier, s oldSample) *stored.KeyVersion {
 	t.Helper()
-	v := &state.KeyVersion{Mount: mount, Name: "old-" + string(s.Type), Number: 1, Type: s.Type, State: state.Active}
+	v := &stored.KeyVersion{Mount: mount, Name: "old-" + string(s.Type), Number: 1, Type: s.Type, State: stored.Active}
 	a := newVersionAEAD(b, v)
 	var err error
 	if v.Sealed, err = a.Encrypt(slices.Clone(s.Keyset), a.label); err != nil {
@@ -152,12 +152,12 @@ func adopt(t *testing.T, b *barrier.Barrier, s oldSample) *state.KeyVersion {
 }
 
 // accepted checks the output of s with v.
-func (s oldSample) accepted(t *testing.T, k *Keyring, v *state.KeyVersion) bool {
+func (s oldSample) accepted(t *testing.T, k *Keyring, v *stored.KeyVersion) bool {
 	t.Helper()
 	if v.Type.Signs() {
 		return verified(t, k, v, oldOptions(v.Type), s.Input, s.Output)
 	}
-	if v.Type == state.HMAC {
+	if v.Type == stored.HMAC {
 		var ok bool
 		if err := using(k, v, pass.Mint(pass.VerifyHMAC, v.ID()), pass.VerifyHMAC, func(u *Use) (err error) {
 			ok, err = u.VerifyHMAC(v, SHA256, s.Input, s.Output)
@@ -175,14 +175,14 @@ func (s oldSample) accepted(t *testing.T, k *Keyring, v *state.KeyVersion) bool 
 }
 
 // newSample creates a sample with v. serialized is v's plaintext keyset.
-func newSample(t *testing.T, k *Keyring, v *state.KeyVersion, serialized []byte) oldSample {
+func newSample(t *testing.T, k *Keyring, v *stored.KeyVersion, serialized []byte) oldSample {
 	t.Helper()
 	s := oldSample{Type: v.Type, Keyset: serialized, Input: fmt.Appendf(nil, "made here with %s", v.Type)}
 	if v.Type.Signs() {
 		s.Output = signed(t, k, v, oldOptions(v.Type), s.Input)
 		return s
 	}
-	if v.Type == state.HMAC {
+	if v.Type == stored.HMAC {
 		if err := using(k, v, pass.Mint(pass.HMAC, v.ID()), pass.HMAC, func(u *Use) (err error) {
 			s.Output, err = u.HMAC(v, SHA256, s.Input)
 			return err

@@ -6,7 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -21,7 +21,7 @@ type Use struct {
 }
 
 // Open redeems p for action on the key identified by id (see state.KeyVersion.ID).
-// Errors means that pass.ErrSpent, pass.ErrWrongUse, ErrSealed.
+// Errors means that pass.ErrRedeemed, pass.ErrWrongUse, ErrSealed.
 func (k *Keyring) Open(p *pass.Pass, action pass.Action, id string) (*Use, error) {
 	if err := p.Redeem(action, id); err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func (u *Use) Close() { u.closed.Store(true) }
 
 // admit checks that u permits action on v and returns the current session.
 // Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed.
-func (u *Use) admit(action pass.Action, v *state.KeyVersion) (*session, error) {
+func (u *Use) admit(action pass.Action, v *stored.KeyVersion) (*session, error) {
 	if u.closed.Load() {
 		return nil, ErrClosed
 	}
@@ -52,13 +52,13 @@ func (u *Use) admit(action pass.Action, v *state.KeyVersion) (*session, error) {
 }
 
 // matchesID reports whether id == v.ID(), without allocating.
-func matchesID(id string, v *state.KeyVersion) bool {
+func matchesID(id string, v *stored.KeyVersion) bool {
 	m := len(v.Mount)
 	return len(id) == m+1+len(v.Name) && id[:m] == v.Mount && id[m] == '/' && id[m+1:] == v.Name
 }
 
 // secret returns v's private key, ErrSealed or ErrDamaged.
-func (u *Use) secret(s *session, v *state.KeyVersion) (*secret, error) {
+func (u *Use) secret(s *session, v *stored.KeyVersion) (*secret, error) {
 	x, err := s.secret(v)
 	if err != nil && (errors.Is(err, barrier.ErrWiped) || u.k.session.Load() == nil) {
 		return nil, ErrSealed // the node was sealed since admit
@@ -67,7 +67,7 @@ func (u *Use) secret(s *session, v *state.KeyVersion) (*secret, error) {
 }
 
 // Sign redeems p and signs one input; see Use.Sign.
-func (k *Keyring) Sign(p *pass.Pass, v *state.KeyVersion, o Options, input []byte) ([]byte, error) {
+func (k *Keyring) Sign(p *pass.Pass, v *stored.KeyVersion, o Options, input []byte) ([]byte, error) {
 	u, err := k.Open(p, pass.Sign, v.ID())
 	if err != nil {
 		return nil, err
@@ -77,7 +77,7 @@ func (k *Keyring) Sign(p *pass.Pass, v *state.KeyVersion, o Options, input []byt
 }
 
 // Verify redeems p and verifies one signature; see Use.Verify.
-func (k *Keyring) Verify(p *pass.Pass, v *state.KeyVersion, o Options, input, sig []byte) (bool, error) {
+func (k *Keyring) Verify(p *pass.Pass, v *stored.KeyVersion, o Options, input, sig []byte) (bool, error) {
 	u, err := k.Open(p, pass.Verify, v.ID())
 	if err != nil {
 		return false, err
@@ -87,7 +87,7 @@ func (k *Keyring) Verify(p *pass.Pass, v *state.KeyVersion, o Options, input, si
 }
 
 // Encrypt redeems p and encrypts one plaintext; see Use.Encrypt.
-func (k *Keyring) Encrypt(p *pass.Pass, v *state.KeyVersion, plaintext, aad []byte) ([]byte, error) {
+func (k *Keyring) Encrypt(p *pass.Pass, v *stored.KeyVersion, plaintext, aad []byte) ([]byte, error) {
 	u, err := k.Open(p, pass.Encrypt, v.ID())
 	if err != nil {
 		return nil, err
@@ -97,7 +97,7 @@ func (k *Keyring) Encrypt(p *pass.Pass, v *state.KeyVersion, plaintext, aad []by
 }
 
 // Decrypt redeems p and decrypts one ciphertext; see Use.Decrypt.
-func (k *Keyring) Decrypt(p *pass.Pass, v *state.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
+func (k *Keyring) Decrypt(p *pass.Pass, v *stored.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
 	u, err := k.Open(p, pass.Decrypt, v.ID())
 	if err != nil {
 		return nil, err

@@ -6,14 +6,14 @@ import (
 	"crypto/rsa"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Verify reports whether sig is v's signature of input, in exactly the encoding that o selects. A
 // malformed signature yields false, not an error. The private key is not decrypted.
 // Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrDigestLength, ErrDamaged, or an error from
 // Options.Check.
-func (u *Use) Verify(v *state.KeyVersion, o Options, input, sig []byte) (bool, error) {
+func (u *Use) Verify(v *stored.KeyVersion, o Options, input, sig []byte) (bool, error) {
 	s, err := u.admit(pass.Verify, v)
 	if err != nil {
 		return false, err

@@ -11,6 +11,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/logentry"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 const RoleAt = "auth/approle/role/"
@@ -47,7 +49,7 @@ func (n *Node) SecretID(role string, req auth.SecretIDRequest) (string, auth.Sec
 // Stranger is a request without a token.
 func (n *Node) Stranger(remote string) *node.Call {
 	n.T.Helper()
-	c, err := n.Core.Begin(node.Origin{RequestID: random.UUID(), Method: "POST", Path: state.LoginPath, Remote: remote})
+	c, err := n.Core.Begin(node.Origin{RequestID: random.UUID(), Method: "POST", Path: stored.LoginPath, Remote: remote})
 	if err != nil {
 		n.T.Fatal(err)
 	}
@@ -85,7 +87,7 @@ func (n *Node) PushTime(d time.Duration) {
 	if err != nil {
 		n.T.Fatal(err)
 	}
-	_, err = n.Core.Store.Propose(n.T.Context(), state.EncodeEntry(state.Part{Kind: state.PartCommand, Data: sealed}))
+	_, err = n.Core.Store.Propose(n.T.Context(), logentry.EncodeEntry(logentry.Part{Kind: logentry.PartCommand, Data: sealed}))
 	if err := errs.First(err, n.Core.Proposer.OpenEpoch(n.T.Context())); err != nil {
 		n.T.Fatal(err)
 	}

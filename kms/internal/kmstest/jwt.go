@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // RecordsOf are the records of one request.
@@ -49,7 +50,7 @@ func (n *Node) MustNest(issuer, profile string) string {
 }
 
 // Latest is the latest version of a transit key.
-func (n *Node) Latest(key string) *state.KeyVersion {
+func (n *Node) Latest(key string) *stored.KeyVersion {
 	st := n.Core.Replica.View()
 	k := st.Key(n.MountUUID(), key)
 	return st.Version(k.Mount, k.Name, k.Latest)
@@ -98,7 +99,7 @@ func (n *Node) Profile(issuer, name, definition string) {
 		n.T.Fatal(err)
 	}
 	_, most := r.TTL()
-	cmd := &state.PutProfile{Profile: state.Profile{Issuer: issuer, Name: name, Definition: canonical, MaxTTL: most, MaxNBF: r.MaxNBF()}}
+	cmd := &state.PutProfile{Profile: stored.Profile{Issuer: issuer, Name: name, Definition: canonical, MaxTTL: most, MaxNBF: r.MaxNBF()}}
 	if _, err := n.Core.Proposer.Propose(n.T.Context(), random.ProposalID(), cmd); err != nil {
 		n.T.Fatal(err)
 	}

@@ -4,11 +4,11 @@ import (
 	"context"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Rotated begins a rotation of an issuer and returns the pending version.
-func (n *Node) Rotated(issuer string) *state.KeyVersion {
+func (n *Node) Rotated(issuer string) *stored.KeyVersion {
 	n.T.Helper()
 	plan, err := n.JWT.RotateIssuer(n.T.Context(), n.RootCall("jwt/rotate/"+issuer), issuer, wire.RotateIssuerRequest{})
 	if err != nil || plan.PendingVersion == 0 {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/logentry"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -35,7 +37,7 @@ type BarrierWait struct {
 }
 
 // deferredEntry is the result of an entry on a sealed node. Its outcome is unknown until unseal.
-type kept struct{}
+type deferredEntry struct{}
 
 var _ raftstore.BatchMachine = (*Machine)(nil)
 
@@ -48,14 +50,14 @@ func (m *Machine) Apply(index uint64, data []byte) any {
 func (m *Machine) ApplyBatch(entries []raftstore.Entry) []any {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	r := run{m: m, results: make([]any, 0, len(entries))}
+	r := entryGroup{m: m, results: make([]any, 0, len(entries))}
 	for _, e := range entries {
-		if err := r.entry(e); err != nil {
-			r.end()
+		if err := r.apply(e); err != nil {
+			r.flush()
 			return append(r.results, &raftstore.Fatal{Err: fmt.Errorf("log entry %d: %w", e.Index, err)})
 		}
 	}
-	r.end()
+	r.flush()
 	return r.results
 }
 
@@ -65,17 +67,17 @@ func (m *Machine) ApplyBatch(entries []raftstore.Entry) []any {
 // Entries are independent if each touches exactly one key and no two touch the same key. Each
 // entry's result is then as valid in the final state as directly after the entry. A revocation
 // barrier waits for the index of the final state, which is at least that of the entry.
-type run struct {
+type entryGroup struct {
 	m       *Machine
 	results []any // of all finished entries, in log order
 
 	at      position
 	keys    map[string]bool // keys touched by the open group; nil if no group is open
-	waiting []outcomeThere
+	waiting []pendingOutcome
 }
 
 // pendingOutcome is the outcome of an entry whose state has not been published yet.
-type outcomeThere struct {
+type pendingOutcome struct {
 	index   uint64
 	last    *state.Numbered // the entry's last command; nil if it had none
 	result  any
@@ -83,25 +85,25 @@ type outcomeThere struct {
 }
 
 // apply applies one entry, alone or as part of the open group. Any error is fatal.
-func (r *run) entry(e raftstore.Entry) error {
-	parts, err := state.DecodeEntry(e.Data)
+func (r *entryGroup) apply(e raftstore.Entry) error {
+	parts, err := logentry.DecodeEntry(e.Data)
 	if err != nil {
 		return err
 	}
-	if len(parts) != 1 || parts[0].Kind != state.PartCommand {
-		r.end() // clear records take effect immediately, so earlier entries must be finished first
+	if len(parts) != 1 || parts[0].Kind != logentry.PartCommand {
+		r.flush() // clear records take effect immediately, so earlier entries must be finished first
 	}
 	for _, p := range parts {
-		if err := r.m.takeClear(p); err != nil {
+		if err := r.m.readClearPart(p); err != nil {
 			return err
 		}
 	}
 	if r.m.opened == nil {
-		if err := r.m.noteRosters(e.Index, parts); err != nil {
+		if err := r.m.noteUnconfirmed(e.Index, parts); err != nil {
 			return err
 		}
 		r.m.tail = append(r.m.tail, tailEntry{e.Index, e.Data})
-		r.results = append(r.results, kept{})
+		r.results = append(r.results, deferredEntry{})
 		return nil
 	}
 	commands, err := openCommands(r.m.opened.Barrier(), parts)
@@ -110,18 +112,18 @@ func (r *run) entry(e raftstore.Entry) error {
 	}
 	key := ""
 	if len(parts) == 1 && len(commands) == 1 {
-		key = state.AboutOneKey(commands[0].Command)
+		key = state.SingleKeyID(commands[0].Command)
 	}
 	if key == "" || r.keys[key] {
-		r.end()
+		r.flush()
 	}
 	if r.keys == nil {
-		r.at = position{run: state.NewApplier(r.m.state), record: r.m.record, roster: r.m.roster, parsed: r.m.SealRecord()}
+		r.at = position{applier: state.NewApplier(r.m.state), record: r.m.record, membership: r.m.membership, parsed: r.m.SealRecord()}
 		r.keys = map[string]bool{}
 	}
 	r.keys[key] = true
 	result, err := r.at.apply(r.m.opened, e.Index, parts, commands)
-	if refusal := state.Refusal(""); err != nil && !errors.As(err, &refusal) {
+	if refusal := stateerr.Refusal(""); err != nil && !errors.As(err, &refusal) {
 		// The earlier entries of the group are committed, but the transaction may contain part of
 		// this failed entry and must not be published.
 		r.keys, r.waiting = nil, nil
@@ -131,15 +133,15 @@ func (r *run) entry(e raftstore.Entry) error {
 	if len(commands) > 0 {
 		last = commands[len(commands)-1]
 	}
-	r.waiting = append(r.waiting, outcomeThere{e.Index, last, result, err})
+	r.waiting = append(r.waiting, pendingOutcome{e.Index, last, result, err})
 	if key == "" {
-		r.end()
+		r.flush()
 	}
 	return nil
 }
 
 // flush publishes the state of the open group, then reports the outcomes of its entries.
-func (r *run) end() {
+func (r *entryGroup) flush() {
 	if r.keys == nil {
 		return
 	}
@@ -147,8 +149,8 @@ func (r *run) end() {
 	r.m.publish(r.m.state)
 	for _, o := range r.waiting {
 		done := Applied{Result: o.result, State: r.m.state}
-		if r.m.noticed != nil && o.last != nil {
-			r.m.noticed(o.index, o.last, done, o.refusal)
+		if r.m.onApplied != nil && o.last != nil {
+			r.m.onApplied(o.index, o.last, done, o.refusal)
 		}
 		if o.refusal != nil {
 			r.results = append(r.results, o.refusal)

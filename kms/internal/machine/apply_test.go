@@ -25,18 +25,18 @@ func TestAnIndexThatIsNotAppliedYetIsKnown(t *testing.T) {
 	for n.Core.Store.LastIndex() == at {
 		time.Sleep(time.Millisecond)
 	}
-	_, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.Demand{Index: at + 1})
+	_, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: at + 1})
 	if !errors.Is(err, errs.NoLease) {
 		t.Errorf("in the log and not applied: %v", err)
 	}
-	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.Demand{Index: n.Core.Store.LastIndex() + 1}); !errors.Is(err, errs.IndexUnknown) {
+	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: n.Core.Store.LastIndex() + 1}); !errors.Is(err, errs.IndexUnknown) {
 		t.Errorf("not in the log: %v", err)
 	}
 	n.Core.Machine.Mutex().Unlock()
 	if err := <-made; err != nil {
 		t.Error(err)
 	}
-	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.Demand{Index: at + 1}); err != nil {
+	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: at + 1}); err != nil {
 		t.Errorf("when it is applied: %v", err)
 	}
 }

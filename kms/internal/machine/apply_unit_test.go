@@ -10,13 +10,15 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/logentry"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 )
 
 // sealed is the bytes of an entry with commands, each numbered in turn.
 func (b *bench) sealed(at int64, again []byte, commands ...state.Command) []byte {
 	b.t.Helper()
-	var parts []state.Part
+	var parts []logentry.Part
 	for _, cmd := range commands {
 		b.seq++
 		n := &state.Numbered{Epoch: 1, Seq: b.seq, At: at, Proposal: random.ProposalID(), Command: cmd}
@@ -31,26 +33,26 @@ func (b *bench) sealed(at int64, again []byte, commands ...state.Command) []byte
 		if err != nil {
 			b.t.Fatal(err)
 		}
-		parts = append(parts, state.Part{Kind: state.PartCommand, Data: sealed})
+		parts = append(parts, logentry.Part{Kind: logentry.PartCommand, Data: sealed})
 	}
-	return state.EncodeEntry(parts...)
+	return logentry.EncodeEntry(parts...)
 }
 
-func version(mount, name string, number uint32) state.KeyVersion {
-	return state.KeyVersion{Mount: mount, Name: name, Number: number, Type: state.AES256GCM, State: state.Active, KID: fmt.Sprint(name, number), Sealed: []byte{byte(number)}}
+func version(mount, name string, number uint32) stored.KeyVersion {
+	return stored.KeyVersion{Mount: mount, Name: name, Number: number, Type: stored.AES256GCM, State: stored.Active, KID: fmt.Sprint(name, number), Sealed: []byte{byte(number)}}
 }
 
 // randomEntries is rotations mostly, some of which are refused, and among them
 // commands that end a run, entries of two commands and proposals that come twice.
 func (b *bench) randomEntries(rng *rand.Rand, n int) (entries []raftstore.Entry) {
 	mount := ""
-	b.live.state.Mounts(func(m *state.Mount) { mount = m.UUID })
+	b.live.state.Mounts(func(m *stored.Mount) { mount = m.UUID })
 	latest := map[string]uint32{}
 	rotate := func() state.Command {
 		name := fmt.Sprint("k", rng.IntN(6))
 		if latest[name] == 0 {
 			latest[name] = 1
-			return &state.CreateKey{Key: state.Key{Mount: mount, Name: name, Type: state.AES256GCM}, Version: version(mount, name, 1)}
+			return &state.CreateKey{Key: stored.Key{Mount: mount, Name: name, Type: stored.AES256GCM}, Version: version(mount, name, 1)}
 		}
 		latest[name]++
 		return &state.RotateKey{Version: version(mount, name, latest[name])}
@@ -94,7 +96,7 @@ func TestBatchesAreWhatTheirEntriesAre(t *testing.T) {
 	entries := b.randomEntries(rng, 600)
 	var published, told int
 	other.publish = func(*state.State) { published++ }
-	other.noticed = func(index uint64, _ *state.Numbered, done Applied, _ error) {
+	other.onApplied = func(index uint64, _ *state.Numbered, done Applied, _ error) {
 		told++
 		if done.State != other.state || index > other.state.Index {
 			t.Fatal("told before the state that has it is the machine's")
@@ -138,9 +140,9 @@ func checkOutcome(t *testing.T, index uint64, got, want any) {
 	if !reflect.DeepEqual(many.Result, one.Result) {
 		t.Fatalf("entry %d: %+v, and alone %+v", index, many.Result, one.Result)
 	}
-	k, ok := one.Result.(*state.Key)
+	k, ok := one.Result.(*stored.Key)
 	if replay, is := one.Result.(state.Replay); is {
-		k, ok = replay.Result.(*state.Key)
+		k, ok = replay.Result.(*stored.Key)
 	}
 	if ok && !reflect.DeepEqual(versionsOf(many.State, k), versionsOf(one.State, k)) {
 		t.Fatalf("entry %d is answered with other versions", index)
@@ -173,9 +175,9 @@ func newBenchBeside(b *bench) *Machine {
 func TestABatchEndsAtWhatIsFatal(t *testing.T) {
 	b := newBench(t)
 	mount := ""
-	b.live.state.Mounts(func(m *state.Mount) { mount = m.UUID })
+	b.live.state.Mounts(func(m *stored.Mount) { mount = m.UUID })
 	create := func(name string) []byte {
-		return b.sealed(1000, nil, &state.CreateKey{Key: state.Key{Mount: mount, Name: name, Type: state.AES256GCM}, Version: version(mount, name, 1)})
+		return b.sealed(1000, nil, &state.CreateKey{Key: stored.Key{Mount: mount, Name: name, Type: stored.AES256GCM}, Version: version(mount, name, 1)})
 	}
 	bad := create("b")
 	bad[len(bad)-1] ^= 1
@@ -190,7 +192,7 @@ func TestABatchEndsAtWhatIsFatal(t *testing.T) {
 	}
 }
 
-func versionsOf(st *state.State, k *state.Key) (out []*state.KeyVersion) {
-	st.Versions(k.Mount, k.Name, k.MinAvailable, k.Latest, func(v *state.KeyVersion) { out = append(out, v) })
+func versionsOf(st *state.State, k *stored.Key) (out []*stored.KeyVersion) {
+	st.Versions(k.Mount, k.Name, k.MinAvailable, k.Latest, func(v *stored.KeyVersion) { out = append(out, v) })
 	return out
 }

@@ -8,6 +8,9 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/logentry"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 )
@@ -37,25 +40,25 @@ func newBench(t *testing.T) *bench {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var parts []state.Part
-	for kind, c := range map[state.PartKind]ClearRecord{state.PartSeal: {Body: body}, state.PartRoster: {Body: []byte("[]")}} {
-		purpose := map[state.PartKind]string{state.PartSeal: MACSeal, state.PartRoster: MACMembership}[kind]
+	var parts []logentry.Part
+	for kind, c := range map[logentry.PartKind]ClearRecord{logentry.PartSeal: {Body: body}, logentry.PartMembership: {Body: []byte("[]")}} {
+		purpose := map[logentry.PartKind]string{logentry.PartSeal: MACSeal, logentry.PartMembership: MACMembership}[kind]
 		if c.MAC, err = opened.Barrier().MAC(purpose, c.Body); err != nil {
 			t.Fatal(err)
 		}
-		parts = append(parts, state.Part{Kind: kind, Data: c.Encode()})
+		parts = append(parts, logentry.Part{Kind: kind, Data: c.Encode()})
 	}
 	b.sealedBy(opened, &state.Genesis{
-		Cluster: state.Cluster{ID: "cluster", Created: 1, TokenKey: bytes.Repeat([]byte{1}, 32), AuditKey: bytes.Repeat([]byte{2}, 32)},
-		Mount:   state.Mount{UUID: random.UUID(), Path: "transit/"},
-		Root:    state.Token{Hash: bytes.Repeat([]byte{3}, 32), Accessor: "a", Policies: []string{"root"}},
+		Cluster: stored.Cluster{ID: "cluster", Created: 1, TokenKey: bytes.Repeat([]byte{1}, 32), AuditKey: bytes.Repeat([]byte{2}, 32)},
+		Mount:   stored.Mount{UUID: random.UUID(), Path: "transit/"},
+		Root:    stored.Token{Hash: bytes.Repeat([]byte{3}, 32), Accessor: "a", Policies: []string{"root"}},
 	}, random.ProposalID(), parts...)
 	b.unseal(b.live)
 	return b
 }
 
 // sealedBy gives both machines one entry, and returns what the live one said.
-func (b *bench) sealedBy(opened *seal.Opened, cmd state.Command, id []byte, beside ...state.Part) any {
+func (b *bench) sealedBy(opened *seal.Opened, cmd state.Command, id []byte, beside ...logentry.Part) any {
 	b.t.Helper()
 	parts := beside
 	if cmd != nil {
@@ -68,17 +71,17 @@ func (b *bench) sealedBy(opened *seal.Opened, cmd state.Command, id []byte, besi
 		if err != nil {
 			b.t.Fatal(err)
 		}
-		parts = append(parts, state.Part{Kind: state.PartCommand, Data: sealed})
+		parts = append(parts, logentry.Part{Kind: logentry.PartCommand, Data: sealed})
 	}
 	b.index++
-	entry := state.EncodeEntry(parts...)
-	if got, ok := b.late.Apply(b.index, entry).(kept); !ok && b.late.opened == nil {
+	entry := logentry.EncodeEntry(parts...)
+	if got, ok := b.late.Apply(b.index, entry).(deferredEntry); !ok && b.late.opened == nil {
 		b.t.Logf("the sealed machine refused, as %T", got)
 	}
 	return b.live.Apply(b.index, entry)
 }
 
-func (b *bench) entry(cmd state.Command, beside ...state.Part) any {
+func (b *bench) entry(cmd state.Command, beside ...logentry.Part) any {
 	b.t.Helper()
 	return b.sealedBy(b.live.opened, cmd, random.ProposalID(), beside...)
 }
@@ -100,7 +103,7 @@ func (b *bench) unseal(m *Machine) {
 }
 
 // next is the parts of a rotation that is to come.
-func (b *bench) next() (state.Command, state.Part) {
+func (b *bench) next() (state.Command, logentry.Part) {
 	b.t.Helper()
 	cmd, _, err := b.live.NextBarrierKey(5)
 	if err != nil {
@@ -131,7 +134,7 @@ func (b *bench) agree() {
 		b.t.Error("the two have other seal records in force")
 	}
 	for _, m := range []*Machine{b.live, b.late} {
-		if bar := m.opened.Barrier().Term(); bar != m.state.Term {
+		if bar := m.opened.Barrier().KeyVersion(); bar != m.state.Term {
 			b.t.Errorf("the barrier has term %d, the state %d", bar, m.state.Term)
 		}
 	}
@@ -176,14 +179,14 @@ func TestRefusedRotationHasNoEffectAtAll(t *testing.T) {
 	} {
 		b := newBench(t)
 		b.rotate()
-		if got, ok := try(b).(error); !ok || !errors.Is(got, state.ErrBadTerm) {
+		if got, ok := try(b).(error); !ok || !errors.Is(got, stateerr.ErrBadTerm) {
 			t.Errorf("%s: %v", what, got)
 		}
 		b.entry(&state.Tick{})
 		b.agree()
 		b.late.publish(nil)
 		b.rotate() // builds on what is in force
-		if b.live.state.Term != b.live.opened.Barrier().Term() {
+		if b.live.state.Term != b.live.opened.Barrier().KeyVersion() {
 			t.Errorf("%s: a later rotation goes astray", what)
 		}
 	}
@@ -199,7 +202,7 @@ func TestRecordWithoutRotationHasNoEffect(t *testing.T) {
 	if err, bad := b.entry(nil, record).(error); bad {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(before.Body, b.live.record.Body) || b.live.opened.Barrier().Term() != 1 {
+	if !bytes.Equal(before.Body, b.live.record.Body) || b.live.opened.Barrier().KeyVersion() != 1 {
 		t.Error("it came into force")
 	}
 	b.agree()
@@ -232,12 +235,12 @@ func TestCorruptRotationsStopTheNode(t *testing.T) {
 		"without a record": {func(b *bench) any {
 			cmd, _ := b.next()
 			return b.entry(cmd)
-		}, "no seal record came with it"},
+		}, "the entry has no seal record"},
 		"two records": {func(b *bench) any {
 			cmd, record := b.next()
 			_, other := b.next()
 			return b.entry(cmd, record, other)
-		}, "two seal records came with it"},
+		}, "the entry has two seal records"},
 		"MAC altered": {func(b *bench) any {
 			cmd, record := b.next()
 			record.Data[len(record.Data)-1] ^= 1
@@ -250,13 +253,13 @@ func TestCorruptRotationsStopTheNode(t *testing.T) {
 		}, "changed outside of the cluster"},
 		"the record in force": {func(b *bench) any {
 			cmd, _ := b.next()
-			return b.entry(cmd, state.Part{Kind: state.PartSeal, Data: b.live.record.Encode()})
+			return b.entry(cmd, logentry.Part{Kind: logentry.PartSeal, Data: b.live.record.Encode()})
 		}, "the same record"},
 		"an older record": {func(b *bench) any {
 			old := b.live.record
 			b.rotate()
 			cmd, _ := b.next()
-			return b.entry(cmd, state.Part{Kind: state.PartSeal, Data: old.Encode()})
+			return b.entry(cmd, logentry.Part{Kind: logentry.PartSeal, Data: old.Encode()})
 		}, "does not continue"},
 		"another seal": {func(b *bench) any {
 			record, _, _, err := seal.Create(seal.Params{ClusterID: "cluster", Shares: 1, Threshold: 1, Now: 1})
@@ -268,11 +271,11 @@ func TestCorruptRotationsStopTheNode(t *testing.T) {
 				b.t.Fatal(err)
 			}
 			cmd, _ := b.next()
-			return b.entry(cmd, state.Part{Kind: state.PartSeal, Data: ClearRecord{Body: body, MAC: []byte("m")}.Encode()})
+			return b.entry(cmd, logentry.Part{Kind: logentry.PartSeal, Data: ClearRecord{Body: body, MAC: []byte("m")}.Encode()})
 		}, "a second seal record"},
 	} {
 		b := newBench(t)
-		term, record := b.live.opened.Barrier().Term(), b.live.record
+		term, record := b.live.opened.Barrier().KeyVersion(), b.live.record
 		got := c.try(b)
 		var fatal *raftstore.Fatal
 		err, _ := got.(error)
@@ -280,7 +283,7 @@ func TestCorruptRotationsStopTheNode(t *testing.T) {
 			t.Errorf("%s: %v", what, got)
 			continue
 		}
-		if what != "an older record" && (b.live.opened.Barrier().Term() != term || !bytes.Equal(b.live.record.Body, record.Body)) {
+		if what != "an older record" && (b.live.opened.Barrier().KeyVersion() != term || !bytes.Equal(b.live.record.Body, record.Body)) {
 			t.Errorf("%s came into force", what)
 		}
 		if b.late.SealRecord() == nil || what == "another seal" {
@@ -308,7 +311,7 @@ func TestSnapshotOpensWithItsOwnRecord(t *testing.T) {
 	b.rotate()
 	fresh := b.restored(taken)
 	b.unseal(fresh)
-	if fresh.state.Term != 2 || fresh.opened.Barrier().Term() != 2 {
+	if fresh.state.Term != 2 || fresh.opened.Barrier().KeyVersion() != 2 {
 		t.Errorf("term %d", fresh.state.Term)
 	}
 }
@@ -360,23 +363,23 @@ func TestRestoreAcrossRotations(t *testing.T) {
 		content := b.bytes(s)
 		m := b.restored(s)
 		b.unseal(m)
-		if m.state.Term != 4 || m.opened.Barrier().Term() != 4 {
+		if m.state.Term != 4 || m.opened.Barrier().KeyVersion() != 4 {
 			t.Errorf("%s: term %d", what, m.state.Term)
 		}
 		if err := behind.Restore(bytes.NewReader(content)); err != nil {
 			t.Fatalf("%s, by an unsealed machine: %v", what, err)
 		}
-		if behind.opened.Barrier() != bar || bar.Term() != 4 || behind.state.Term != 4 {
-			t.Errorf("%s: the live barrier has term %d", what, bar.Term())
+		if behind.opened.Barrier() != bar || bar.KeyVersion() != 4 || behind.state.Term != 4 {
+			t.Errorf("%s: the live barrier has term %d", what, bar.KeyVersion())
 		}
 	}
 	if err := sealedBehind.Restore(bytes.NewReader(b.bytes(fromLive))); err != nil {
 		t.Fatal(err)
 	}
-	if err := sealedBehind.Unseal(openedEarly); err != nil || openedEarly.Barrier().Term() != 4 {
+	if err := sealedBehind.Unseal(openedEarly); err != nil || openedEarly.Barrier().KeyVersion() != 4 {
 		t.Errorf("with shares given before the snapshot came: %v", err)
 	}
-	if err := behind.Restore(bytes.NewReader(earlyBytes)); err == nil || bar.Term() != 4 || behind.state.Term != 4 {
+	if err := behind.Restore(bytes.NewReader(earlyBytes)); err == nil || bar.KeyVersion() != 4 || behind.state.Term != 4 {
 		t.Errorf("a snapshot from before the terms in use: %v", err)
 	}
 	other := newBench(t)
@@ -384,7 +387,7 @@ func TestRestoreAcrossRotations(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := behind.Restore(bytes.NewReader(other.bytes(foreign))); !errors.Is(err, seal.ErrNotSuccessor) || bar.Term() != 4 {
+	if err := behind.Restore(bytes.NewReader(other.bytes(foreign))); !errors.Is(err, seal.ErrNotSuccessor) || bar.KeyVersion() != 4 {
 		t.Errorf("another cluster's snapshot: %v", err)
 	}
 	var none bytes.Buffer

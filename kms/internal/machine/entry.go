@@ -6,6 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/barrier"
 )
@@ -56,18 +57,18 @@ type WithMembership struct {
 }
 
 // SplitClear separates the command, which will be encrypted, from any attached clear record.
-func SplitClear(cmd state.Command) (state.Command, []state.Part) {
+func SplitClear(cmd state.Command) (state.Command, []logentry.Part) {
 	switch w := cmd.(type) {
 	case *WithSealRecord:
-		return w.Command, []state.Part{{Kind: state.PartSeal, Data: w.record.Encode()}}
+		return w.Command, []logentry.Part{{Kind: logentry.PartSeal, Data: w.record.Encode()}}
 	case *WithMembership:
-		return w.Command, []state.Part{{Kind: state.PartRoster, Data: w.Record.Encode()}}
+		return w.Command, []logentry.Part{{Kind: logentry.PartMembership, Data: w.Record.Encode()}}
 	}
 	return cmd, nil
 }
 
 // AttachClear is the inverse of SplitClear: it attaches an entry's clear record to its command.
-func AttachClear(n *state.Numbered, clearParts []state.Part) error {
+func AttachClear(n *state.Numbered, clearParts []logentry.Part) error {
 	if len(clearParts) == 0 {
 		return nil
 	}
@@ -78,7 +79,7 @@ func AttachClear(n *state.Numbered, clearParts []state.Part) error {
 	switch cmd := n.Command.(type) {
 	case *state.RotateTerm, *state.MigrateSeal:
 		n.Command = &WithSealRecord{cmd, c}
-	case *state.SetRoster, *state.SetClusterLevel:
+	case *state.SetMembership, *state.SetClusterLevel:
 		n.Command = &WithMembership{cmd, c}
 	default:
 		return errors.New("this command takes no clear record")
@@ -98,7 +99,7 @@ func (m *Machine) NextSeal(wrappings []seal.Wrapping) (*WithSealRecord, error) {
 	if err != nil {
 		return nil, err
 	}
-	return m.beside(next, &state.MigrateSeal{Revision: next.Revision, Term: m.state.Term})
+	return m.attachSealRecord(next, &state.MigrateSeal{Revision: next.Revision, Term: m.state.Term})
 }
 
 // NextBarrierKey returns the command and seal record that add a barrier key version, and the number
@@ -109,19 +110,19 @@ func (m *Machine) NextBarrierKey(now int64) (cmd *WithSealRecord, keyVersion uin
 	if m.opened == nil {
 		return nil, 0, errs.Sealed
 	}
-	next, err := m.opened.NextTerm(now)
+	next, err := m.opened.NextKeyVersion(now)
 	if err != nil {
 		return nil, 0, err
 	}
 	keyVersion = m.state.Term + 1
-	cmd, err = m.beside(next, &state.RotateTerm{Term: keyVersion, Seal: m.state.SealRevision})
+	cmd, err = m.attachSealRecord(next, &state.RotateTerm{Term: keyVersion, Seal: m.state.SealRevision})
 	return cmd, keyVersion, err
 }
 
 // attachSealRecord pairs cmd with the seal record that it activates. The MAC uses the current
 // barrier key version, because no node has the next one until the record is active. The caller
 // holds mu.
-func (m *Machine) beside(next *seal.Record, cmd state.Command) (*WithSealRecord, error) {
+func (m *Machine) attachSealRecord(next *seal.Record, cmd state.Command) (*WithSealRecord, error) {
 	body, err := next.Marshal()
 	if err != nil {
 		return nil, err

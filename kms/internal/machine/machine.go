@@ -9,6 +9,8 @@ import (
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/logentry"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/barrier"
@@ -22,38 +24,38 @@ type Machine struct {
 
 	// onMembership, if set, receives each membership that takes effect, in order and possibly more
 	// than once. While sealed, changes are reported only after ConfirmMembership.
-	members func(*raftstore.Roster)
+	onMembership func(*raftstore.MemberList)
 
 	// onApplied, if set, receives the log index and outcome of each command applied while unsealed.
-	noticed func(index uint64, n *state.Numbered, done Applied, refusal error)
+	onApplied func(index uint64, n *state.Numbered, done Applied, refusal error)
 
 	// parsed is the active seal record. It is readable without mu, which is held for as long as a
 	// large state takes to encrypt or decrypt.
 	parsed atomic.Pointer[seal.Record]
 	// newest is the last seal record in the log. A sealed node cannot tell whether it took effect,
 	// so it is used only to find wrappings for auto-unseal.
-	seen atomic.Pointer[seal.Record]
+	newest atomic.Pointer[seal.Record]
 
 	// UnconfirmedIndex is the log index of the last unconfirmed membership, or 0.
-	Unsettled atomic.Uint64
+	UnconfirmedIndex atomic.Uint64
 
 	// closed is set under mu once the state is discarded. See Close.
 	closed atomic.Bool
 
-	mu      sync.Mutex        // held for one batch of entries, Restore, unseal or seal
-	record  ClearRecord       // active seal record; while sealed, as of base
-	roster  ClearRecord       // active membership; while sealed, as of base
-	base    sealedState       // the state at the last seal or restore
-	tail    []tailEntry       // committed after base, not yet applied
-	rosters []rosterSeen      // memberships found in tail; see noteUnconfirmed
-	settled [sha256.Size]byte // hash of the last membership adopted by ConfirmMembership
-	opened  *seal.Opened      // nil while sealed
-	state   *state.State      // nil while sealed
+	mu          sync.Mutex              // held for one batch of entries, Restore, unseal or seal
+	record      ClearRecord             // active seal record; while sealed, as of base
+	membership  ClearRecord             // active membership; while sealed, as of base
+	base        sealedState             // the state at the last seal or restore
+	tail        []tailEntry             // committed after base, not yet applied
+	unconfirmed []unconfirmedMembership // memberships found in tail; see noteUnconfirmed
+	confirmed   [sha256.Size]byte       // hash of the last membership adopted by ConfirmMembership
+	opened      *seal.Opened            // nil while sealed
+	state       *state.State            // nil while sealed
 }
 
 // New returns a sealed, empty machine. The fields of Machine describe the callbacks.
-func New(publish func(*state.State), members func(*raftstore.Roster), noticed func(uint64, *state.Numbered, Applied, error)) *Machine {
-	return &Machine{publish: publish, members: members, noticed: noticed}
+func New(publish func(*state.State), members func(*raftstore.MemberList), noticed func(uint64, *state.Numbered, Applied, error)) *Machine {
+	return &Machine{publish: publish, onMembership: members, onApplied: noticed}
 }
 
 // NewDetached returns a machine without callbacks, for offline work.
@@ -83,9 +85,9 @@ func (m *Machine) AwaitCallbacks() {
 }
 
 // readClearPart validates a clear record, and adopts it if it is the first of its kind.
-func (m *Machine) takeClear(p state.Part) error {
+func (m *Machine) readClearPart(p logentry.Part) error {
 	switch p.Kind {
-	case state.PartSeal:
+	case logentry.PartSeal:
 		c, err := parseClear(p.Data)
 		if err != nil {
 			return err
@@ -100,18 +102,18 @@ func (m *Machine) takeClear(p state.Part) error {
 			if err := parsed.SameShares(m.SealRecord()); err != nil {
 				return fmt.Errorf("a second seal record: %w", err)
 			}
-			m.seen.Store(parsed)
+			m.newest.Store(parsed)
 			return nil
 		}
 		m.record = c
 		m.parsed.Store(parsed)
-		m.seen.Store(parsed)
-	case state.PartRoster:
+		m.newest.Store(parsed)
+	case logentry.PartMembership:
 		c, err := parseClear(p.Data)
 		if err != nil {
 			return err
 		}
-		return m.takeRoster(c)
+		return m.initMembership(c)
 	}
 	return nil
 }
@@ -125,13 +127,13 @@ func (m *Machine) Unseal(opened *seal.Opened) error {
 	if m.closed.Load() {
 		return raftstore.ErrClosed
 	}
-	at := position{record: m.record, roster: m.roster, parsed: m.SealRecord()}
+	at := position{record: m.record, membership: m.membership, parsed: m.SealRecord()}
 	// The shares may have opened the record of an earlier snapshot.
-	if err := opened.Reach(at.parsed); err != nil {
+	if err := opened.AdvanceTo(at.parsed); err != nil {
 		return err
 	}
 	bar := opened.Barrier()
-	for purpose, c := range map[string]ClearRecord{MACSeal: m.record, MACMembership: m.roster} {
+	for purpose, c := range map[string]ClearRecord{MACSeal: m.record, MACMembership: m.membership} {
 		if err := bar.VerifyMAC(purpose, c.Body, c.MAC); err != nil {
 			return fmt.Errorf("the %s was changed outside of the cluster: %w", purpose, err)
 		}
@@ -140,34 +142,34 @@ func (m *Machine) Unseal(opened *seal.Opened) error {
 	if err != nil {
 		return err
 	}
-	at.run = state.NewApplier(base)
+	at.applier = state.NewApplier(base)
 	for _, e := range m.tail {
-		parts, err := state.DecodeEntry(e.data)
+		parts, err := logentry.DecodeEntry(e.data)
 		if err == nil {
 			var commands []*state.Numbered
 			if commands, err = openCommands(bar, parts); err == nil {
 				_, err = at.apply(opened, e.index, parts, commands)
 			}
 		}
-		if refusal := state.Refusal(""); err != nil && !errors.As(err, &refusal) {
+		if refusal := stateerr.Refusal(""); err != nil && !errors.As(err, &refusal) {
 			return &raftstore.Fatal{Err: fmt.Errorf("log entry %d: %w", e.index, err)}
 		}
 	}
-	s := at.run.State()
+	s := at.applier.State()
 	if s.Cluster.ID == "" {
 		return &raftstore.Fatal{Err: errors.New("the log holds a seal record but no genesis")}
 	}
-	if bar.Term() != s.Term {
-		return &raftstore.Fatal{Err: fmt.Errorf("the active barrier key version is %d in the seal record but %d in the state", bar.Term(), s.Term)}
+	if bar.KeyVersion() != s.Term {
+		return &raftstore.Fatal{Err: fmt.Errorf("the active barrier key version is %d in the seal record but %d in the state", bar.KeyVersion(), s.Term)}
 	}
 	if at.parsed.Revision != s.SealRevision {
 		return &raftstore.Fatal{Err: fmt.Errorf("the seal record holds wrappings of revision %d, the state has revision %d", at.parsed.Revision, s.SealRevision)}
 	}
-	if at.members, err = raftstore.ParseRoster(at.roster.Body); err != nil { // report it even if unchanged since base
+	if at.unreported, err = raftstore.ParseMemberList(at.membership.Body); err != nil { // report it even if unchanged since base
 		return &raftstore.Fatal{Err: err}
 	}
 	m.opened, m.base, m.tail = opened, sealedState{}, nil
-	m.setRosters(nil)
+	m.setUnconfirmed(nil)
 	m.moveTo(at)
 	m.publish(m.state)
 	return nil
@@ -201,7 +203,7 @@ func (m *Machine) Seal() (*seal.Opened, error) {
 		return nil, nil
 	}
 	bar := opened.Barrier()
-	base, err := sealState(bar, bar.Term(), m.state)
+	base, err := sealState(bar, bar.KeyVersion(), m.state)
 	// Drop the state even if encryption failed: the keys will be wiped, so the node must not look
 	// unsealed. The caller stops the node, and the log on disk is complete.
 	m.closed.Store(err != nil)
@@ -245,7 +247,7 @@ func sealState(bar *barrier.Barrier, keyVersion uint64, s *state.State) (sealedS
 func (m *Machine) SealRecord() *seal.Record { return m.parsed.Load() }
 
 // NewestRecord returns the last seal record of the log, or nil before init.
-func (m *Machine) NewestRecord() *seal.Record { return m.seen.Load() }
+func (m *Machine) NewestRecord() *seal.Record { return m.newest.Load() }
 
 // Parallel runs tasks concurrently and waits for all of them.
 func Parallel(tasks ...func()) {

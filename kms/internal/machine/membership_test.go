@@ -9,13 +9,15 @@ import (
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/logentry"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 )
 
 // rosterOf makes the parts of a change: the roster of a version, with one member.
-func (b *bench) rosterPart(version uint64, member string) state.Part {
+func (b *bench) rosterPart(version uint64, member string) logentry.Part {
 	b.t.Helper()
-	r := &raftstore.Roster{ClusterID: "cluster", Epoch: 1, Version: version, Members: []raftstore.Member{{NodeID: member, Incarnation: "i", TLSKey: []byte{1}, Suffrage: raftstore.Voter}}}
+	r := &raftstore.MemberList{ClusterID: "cluster", Epoch: 1, Version: version, Members: []raftstore.Member{{NodeID: member, Incarnation: "i", TLSKey: []byte{1}, Suffrage: raftstore.Voter}}}
 	body, err := r.Marshal()
 	if err != nil {
 		b.t.Fatal(err)
@@ -24,13 +26,13 @@ func (b *bench) rosterPart(version uint64, member string) state.Part {
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	return state.Part{Kind: state.PartRoster, Data: ClearRecord{body, mac}.Encode()}
+	return logentry.Part{Kind: logentry.PartMembership, Data: ClearRecord{body, mac}.Encode()}
 }
 
 // obeyed notes whose rosters a machine has others obey.
 func obeyed(m *Machine) *[]string {
 	var list []string
-	m.members = func(r *raftstore.Roster) {
+	m.onMembership = func(r *raftstore.MemberList) {
 		names := []string{}
 		for _, m := range r.Members {
 			names = append(names, m.NodeID)
@@ -56,15 +58,15 @@ func (b *bench) settle(sealed, by *Machine) {
 // join token was used. The next version goes to another one.
 func refusedRoster(b *bench) {
 	b.t.Helper()
-	got := b.entry(&state.SetRoster{Version: 1, JoinToken: "used", Incarnation: "i"}, b.rosterPart(1, "stranger"))
-	if refusal, _ := got.(error); !errors.Is(refusal, state.ErrJoinToken) {
+	got := b.entry(&state.SetMembership{Version: 1, JoinToken: "used", Incarnation: "i"}, b.rosterPart(1, "stranger"))
+	if refusal, _ := got.(error); !errors.Is(refusal, stateerr.ErrJoinToken) {
 		b.t.Fatalf("the log took it: %v", got)
 	}
 }
 
 func (b *bench) admit(version uint64, member string) {
 	b.t.Helper()
-	if got, ok := b.entry(&state.SetRoster{Version: version}, b.rosterPart(version, member)).(Applied); !ok {
+	if got, ok := b.entry(&state.SetMembership{Version: version}, b.rosterPart(version, member)).(Applied); !ok {
 		b.t.Fatalf("version %d: %v", version, got)
 	}
 }
@@ -80,8 +82,8 @@ func TestASealedMachineObeysNoRefusedRoster(t *testing.T) {
 		t.Fatalf("obeyed %v, of which it cannot know", *list)
 	}
 	b.settle(b.late, b.live)
-	if len(*list) != 0 || b.late.Unsettled.Load() != 0 {
-		t.Fatalf("obeyed %v, waits for %d", *list, b.late.Unsettled.Load())
+	if len(*list) != 0 || b.late.UnconfirmedIndex.Load() != 0 {
+		t.Fatalf("obeyed %v, waits for %d", *list, b.late.UnconfirmedIndex.Load())
 	}
 	b.admit(1, "member")
 	b.admit(2, "another")
@@ -100,8 +102,8 @@ func TestASealedMachineObeysNoRefusedRoster(t *testing.T) {
 	if err := again.Restore(bytes.NewReader(b.bytes(taken))); err != nil {
 		t.Fatal(err)
 	}
-	if len(*list) != 1 || (*list)[0] != "" || again.Unsettled.Load() == 0 {
-		t.Errorf("after a restart: obeyed %q, waits for %d", *list, again.Unsettled.Load())
+	if len(*list) != 1 || (*list)[0] != "" || again.UnconfirmedIndex.Load() == 0 {
+		t.Errorf("after a restart: obeyed %q, waits for %d", *list, again.UnconfirmedIndex.Load())
 	}
 	b.settle(again, b.live)
 	if len(*list) != 2 || (*list)[1] != "another" {
@@ -112,7 +114,7 @@ func TestASealedMachineObeysNoRefusedRoster(t *testing.T) {
 	b.agree()
 	list = obeyed(again)
 	b.unseal(again)
-	if len(*list) != 1 || (*list)[0] != "another" || !bytes.Equal(again.roster.Body, b.live.roster.Body) {
+	if len(*list) != 1 || (*list)[0] != "another" || !bytes.Equal(again.membership.Body, b.live.membership.Body) {
 		t.Errorf("at unseal: obeyed %v", *list)
 	}
 }
@@ -123,14 +125,14 @@ func TestASealedMachineObeysItsOwnLog(t *testing.T) {
 	b := newBench(t)
 	list := obeyed(b.late)
 	b.admit(1, "member")
-	at := b.late.Unsettled.Load()
+	at := b.late.UnconfirmedIndex.Load()
 	b.admit(2, "another")
 	for _, upTo := range []uint64{at, 1 << 60} {
-		if err := b.late.ConfirmMembership(sha256.Sum256([]byte("made up, or later than this log")), upTo); !errors.Is(err, errRosterAhead) || len(*list) != 0 {
+		if err := b.late.ConfirmMembership(sha256.Sum256([]byte("made up, or later than this log")), upTo); !errors.Is(err, errMembershipAhead) || len(*list) != 0 {
 			t.Errorf("obeyed %v: %v", *list, err)
 		}
 	}
-	if len(b.late.rosters) != 2 || b.late.Unsettled.Load() == 0 {
+	if len(b.late.unconfirmed) != 2 || b.late.UnconfirmedIndex.Load() == 0 {
 		t.Error("what may be in force yet is forgotten")
 	}
 	if _, _, err := b.late.MembershipHash(); !errors.Is(err, errs.Sealed) {
@@ -142,7 +144,7 @@ func TestASealedMachineObeysItsOwnLog(t *testing.T) {
 	}
 	// A roster without a command is nobody's decision.
 	b.entry(nil, b.rosterPart(3, "stranger"))
-	if b.late.Unsettled.Load() != 0 {
+	if b.late.UnconfirmedIndex.Load() != 0 {
 		t.Error("it waits for a roster that nothing puts in force")
 	}
 	// What an unseal finds is told, though it is the one of before: a file may say else.

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/logentry"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/barrier"
@@ -15,20 +17,20 @@ import (
 // advances it as entries arrive; a sealed one advances it through all buffered entries at unseal,
 // with the same result.
 type position struct {
-	run    *state.Applier
-	record ClearRecord
-	parsed *seal.Record // record, parsed
-	roster ClearRecord
+	applier    *state.Applier
+	record     ClearRecord
+	parsed     *seal.Record // record, parsed
+	membership ClearRecord
 
-	members *raftstore.Roster // a newly active membership still to be reported, or nil
+	unreported *raftstore.MemberList // a newly active membership still to be reported, or nil
 }
 
 func (m *Machine) moveTo(at position) {
-	m.state, m.record, m.roster = at.run.State(), at.record, at.roster
+	m.state, m.record, m.membership = at.applier.State(), at.record, at.membership
 	m.parsed.Store(at.parsed)
-	m.seen.Store(at.parsed)
-	if at.members != nil {
-		m.tellMembers(at.members)
+	m.newest.Store(at.parsed)
+	if at.unreported != nil {
+		m.notifyMembership(at.unreported)
 	}
 }
 
@@ -37,35 +39,35 @@ func (m *Machine) moveTo(at position) {
 // record of a refused or replayed command is ignored.
 //
 // A state.Refusal is an ordinary result. After any other error the node must stop.
-func (at *position) apply(opened *seal.Opened, index uint64, parts []state.Part, commands []*state.Numbered) (any, error) {
-	keyVersion, revision, members := at.run.Term(), at.run.SealRevision(), at.run.RosterVersion()
+func (at *position) apply(opened *seal.Opened, index uint64, parts []logentry.Part, commands []*state.Numbered) (any, error) {
+	keyVersion, revision, members := at.applier.Term(), at.applier.SealRevision(), at.applier.MembershipVersion()
 	var result any
 	var err error
 	for _, n := range commands {
-		if result, err = at.run.Apply(index, n); err != nil {
+		if result, err = at.applier.Apply(index, n); err != nil {
 			break
 		}
 	}
-	if refusal := state.Refusal(""); err != nil && !errors.As(err, &refusal) {
+	if refusal := stateerr.Refusal(""); err != nil && !errors.As(err, &refusal) {
 		return nil, err
 	}
-	rotated, migrated := at.run.Term() != keyVersion, at.run.SealRevision() != revision
+	rotated, migrated := at.applier.Term() != keyVersion, at.applier.SealRevision() != revision
 	if rotated && migrated {
-		return nil, &state.Corruption{Err: errors.New("one entry rotates the barrier and migrates the seal")}
+		return nil, &stateerr.Corruption{Err: errors.New("one entry rotates the barrier and migrates the seal")}
 	}
 	if rotated {
-		if err := at.adopt(opened.Adopt, opened.Barrier(), parts); err != nil {
-			return nil, &state.Corruption{Err: fmt.Errorf("barrier key version %d: %w", at.run.Term(), err)}
+		if err := at.adoptSealRecord(opened.Adopt, opened.Barrier(), parts); err != nil {
+			return nil, &stateerr.Corruption{Err: fmt.Errorf("barrier key version %d: %w", at.applier.Term(), err)}
 		}
 	}
 	if migrated {
-		if err := at.adopt(opened.AdoptSeal, opened.Barrier(), parts); err != nil {
-			return nil, &state.Corruption{Err: fmt.Errorf("revision %d of the seal: %w", at.run.SealRevision(), err)}
+		if err := at.adoptSealRecord(opened.AdoptSeal, opened.Barrier(), parts); err != nil {
+			return nil, &stateerr.Corruption{Err: fmt.Errorf("revision %d of the seal: %w", at.applier.SealRevision(), err)}
 		}
 	}
-	if v := at.run.RosterVersion(); v != members {
-		if err := at.adoptRoster(opened.Barrier(), v, parts); err != nil {
-			return nil, &state.Corruption{Err: fmt.Errorf("membership version %d: %w", v, err)}
+	if v := at.applier.MembershipVersion(); v != members {
+		if err := at.adoptMembership(opened.Barrier(), v, parts); err != nil {
+			return nil, &stateerr.Corruption{Err: fmt.Errorf("membership version %d: %w", v, err)}
 		}
 	}
 	return result, err
@@ -73,9 +75,9 @@ func (at *position) apply(opened *seal.Opened, index uint64, parts []state.Part,
 
 // adoptMembership verifies and activates an entry's membership record, which must have the version
 // that the state now expects.
-func (at *position) adoptRoster(bar *barrier.Barrier, version uint64, parts []state.Part) error {
-	i := slices.IndexFunc(parts, func(p state.Part) bool { return p.Kind == state.PartRoster })
-	if i < 0 || slices.IndexFunc(parts[i+1:], func(p state.Part) bool { return p.Kind == state.PartRoster }) >= 0 {
+func (at *position) adoptMembership(bar *barrier.Barrier, version uint64, parts []logentry.Part) error {
+	i := slices.IndexFunc(parts, func(p logentry.Part) bool { return p.Kind == logentry.PartMembership })
+	if i < 0 || slices.IndexFunc(parts[i+1:], func(p logentry.Part) bool { return p.Kind == logentry.PartMembership }) >= 0 {
 		return errors.New("the entry must have exactly one membership record")
 	}
 	c, err := parseClear(parts[i].Data)
@@ -85,7 +87,7 @@ func (at *position) adoptRoster(bar *barrier.Barrier, version uint64, parts []st
 	if err := raftstore.CheckLevel(c.Body, state.Level); err != nil {
 		return err
 	}
-	parsed, err := raftstore.ParseRoster(c.Body)
+	parsed, err := raftstore.ParseMemberList(c.Body)
 	if err != nil {
 		return err
 	}
@@ -95,23 +97,23 @@ func (at *position) adoptRoster(bar *barrier.Barrier, version uint64, parts []st
 	if parsed.Version != version {
 		return fmt.Errorf("the record has version %d", parsed.Version)
 	}
-	if parsed.Level != at.run.Level() {
-		return fmt.Errorf("the record has feature level %d, but the cluster is at %d", parsed.Level, at.run.Level())
+	if parsed.Level != at.applier.Level() {
+		return fmt.Errorf("the record has feature level %d, but the cluster is at %d", parsed.Level, at.applier.Level())
 	}
-	at.roster, at.members = c, parsed
+	at.membership, at.unreported = c, parsed
 	return nil
 }
 
 // openCommands decrypts and decodes the commands of one entry.
-func openCommands(bar *barrier.Barrier, parts []state.Part) ([]*state.Numbered, error) {
+func openCommands(bar *barrier.Barrier, parts []logentry.Part) ([]*state.Numbered, error) {
 	commands := make([]*state.Numbered, 0, 1)
 	for _, p := range parts {
-		if p.Kind != state.PartCommand {
+		if p.Kind != logentry.PartCommand {
 			continue
 		}
 		opened, err := bar.Open(CommandName, p.Data)
 		if err != nil {
-			return nil, &state.Corruption{Err: err}
+			return nil, &stateerr.Corruption{Err: err}
 		}
 		n, err := state.Decode(opened)
 		if err != nil {
@@ -124,10 +126,10 @@ func openCommands(bar *barrier.Barrier, parts []state.Part) ([]*state.Numbered, 
 
 // adoptSealRecord verifies and activates an entry's seal record, which must match the state.
 // install is the Adopt or AdoptSeal method of seal.Opened.
-func (at *position) adopt(install func(*seal.Record) error, bar *barrier.Barrier, parts []state.Part) error {
+func (at *position) adoptSealRecord(install func(*seal.Record) error, bar *barrier.Barrier, parts []logentry.Part) error {
 	var record ClearRecord
 	for _, p := range parts {
-		if p.Kind != state.PartSeal {
+		if p.Kind != logentry.PartSeal {
 			continue
 		}
 		if record.Body != nil {
@@ -151,10 +153,10 @@ func (at *position) adopt(install func(*seal.Record) error, bar *barrier.Barrier
 	if err := install(parsed); err != nil {
 		return err
 	}
-	if keyVersion := bar.Term(); keyVersion != at.run.Term() {
+	if keyVersion := bar.KeyVersion(); keyVersion != at.applier.Term() {
 		return fmt.Errorf("the seal record activates barrier key version %d", keyVersion)
 	}
-	if parsed.Revision != at.run.SealRevision() {
+	if parsed.Revision != at.applier.SealRevision() {
 		return fmt.Errorf("the seal record is of revision %d", parsed.Revision)
 	}
 	at.record, at.parsed = record, parsed

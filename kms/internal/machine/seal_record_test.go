@@ -10,6 +10,8 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/logentry"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 )
@@ -35,7 +37,7 @@ func (mirror) Unwrap(_ context.Context, w seal.Wrapping, _ []byte) ([]byte, erro
 
 // nextSeal is the parts of a migration that is to come; no names take all
 // wrappings away.
-func (b *bench) nextSeal(names ...string) (state.Command, state.Part) {
+func (b *bench) nextSeal(names ...string) (state.Command, logentry.Part) {
 	b.t.Helper()
 	var wrappers []seal.Wrapper
 	for _, name := range names {
@@ -90,7 +92,7 @@ func TestSealedAndUnsealedMachinesAgreeOnMigrations(t *testing.T) {
 	}
 	b.entry(&state.Tick{})
 	b.agree()
-	if r := b.late.SealRecord(); r.Revision != 3 || r.Unattended() || b.late.state.SealRevision != 3 || b.late.NewestRecord() != r {
+	if r := b.late.SealRecord(); r.Revision != 3 || r.AutoUnseal() || b.late.state.SealRevision != 3 || b.late.NewestRecord() != r {
 		t.Errorf("revision %d", r.Revision)
 	}
 }
@@ -122,17 +124,17 @@ func TestRefusedMigrationHasNoEffectAtAll(t *testing.T) {
 			cmd, record := b.nextSeal("x")
 			b.rotate()
 			return b.entry(cmd, record)
-		}, state.ErrBadSeal},
+		}, stateerr.ErrBadSeal},
 		"made before a migration": {func(b *bench) any {
 			cmd, record := b.nextSeal("x")
 			b.migrate("y")
 			return b.entry(cmd, record)
-		}, state.ErrBadSeal},
+		}, stateerr.ErrBadSeal},
 		"a rotation made before a migration": {func(b *bench) any {
 			cmd, record := b.next()
 			b.migrate("y")
 			return b.entry(cmd, record)
-		}, state.ErrBadSeal},
+		}, stateerr.ErrBadSeal},
 	} {
 		b := newBench(t)
 		b.migrate("a")
@@ -141,7 +143,7 @@ func TestRefusedMigrationHasNoEffectAtAll(t *testing.T) {
 		}
 		// A sealed machine cannot know that it was refused; the wrapping is good
 		// for the same root key all the same.
-		if newest := b.late.NewestRecord(); newest.Unattended() && !b.unwraps(b.late, newest.Wrappings[0].Name) {
+		if newest := b.late.NewestRecord(); newest.AutoUnseal() && !b.unwraps(b.late, newest.Wrappings[0].Name) {
 			t.Errorf("%s: the newest wrapping does not unwrap", what)
 		}
 		b.agree()
@@ -156,7 +158,7 @@ func TestCorruptMigrationsStopTheNode(t *testing.T) {
 		try  func(b *bench) any
 		says string
 	}{
-		"without a record": {func(b *bench) any { cmd, _ := b.nextSeal("x"); return b.entry(cmd) }, "no seal record came with it"},
+		"without a record": {func(b *bench) any { cmd, _ := b.nextSeal("x"); return b.entry(cmd) }, "the entry has no seal record"},
 		"MAC altered": {func(b *bench) any {
 			cmd, record := b.nextSeal("x")
 			record.Data[len(record.Data)-1] ^= 1
@@ -166,7 +168,7 @@ func TestCorruptMigrationsStopTheNode(t *testing.T) {
 			cmd, _ := b.nextSeal("x")
 			_, record := b.next()
 			return b.entry(cmd, record)
-		}, "of revision 0, wanted is 1"},
+		}, "its revision is 0, want 1"},
 		"a migration's record": {func(b *bench) any {
 			cmd, _ := b.next()
 			_, record := b.nextSeal("x")
@@ -175,7 +177,7 @@ func TestCorruptMigrationsStopTheNode(t *testing.T) {
 		"both at once": {func(b *bench) any {
 			rotation, _ := b.next()
 			migration, record := b.nextSeal("x")
-			sealed := func(cmd state.Command) state.Part {
+			sealed := func(cmd state.Command) logentry.Part {
 				b.seq++
 				clear, err := state.Encode(&state.Numbered{Epoch: 1, Seq: b.seq, At: int64(b.seq), Proposal: random.ProposalID(), Command: cmd})
 				if err != nil {
@@ -185,7 +187,7 @@ func TestCorruptMigrationsStopTheNode(t *testing.T) {
 				if err != nil {
 					b.t.Fatal(err)
 				}
-				return state.Part{Kind: state.PartCommand, Data: out}
+				return logentry.Part{Kind: logentry.PartCommand, Data: out}
 			}
 			return b.entry(nil, record, sealed(migration), sealed(rotation))
 		}, ""},
@@ -197,7 +199,7 @@ func TestCorruptMigrationsStopTheNode(t *testing.T) {
 		err, _ := got.(error)
 		if what == "both at once" {
 			// The second was made at a revision that the first has ended.
-			if !errors.Is(err, state.ErrBadSeal) && !errors.As(err, &fatal) {
+			if !errors.Is(err, stateerr.ErrBadSeal) && !errors.As(err, &fatal) {
 				t.Errorf("%s: %v", what, got)
 			}
 			continue
@@ -232,7 +234,7 @@ func TestASnapshotsTailHoldsTheWrapping(t *testing.T) {
 		t.Fatal(err)
 	}
 	fresh := b.restored(taken)
-	if fresh.SealRecord().Unattended() || !b.unwraps(fresh, "a") {
+	if fresh.SealRecord().AutoUnseal() || !b.unwraps(fresh, "a") {
 		t.Fatal("the wrapping is not found")
 	}
 	opened, err := fresh.SealRecord().Unwrap(t.Context(), mirror{"a"}, fresh.NewestRecord())
@@ -248,7 +250,7 @@ func TestASnapshotsTailHoldsTheWrapping(t *testing.T) {
 	if err := behind.Restore(bytes.NewReader(b.bytes(taken))); err != nil {
 		t.Fatal(err)
 	}
-	if behind.state.SealRevision != 1 || behind.SealRecord().Type != "exec" || behind.opened.Barrier().Term() != 2 {
+	if behind.state.SealRevision != 1 || behind.SealRecord().Type != "exec" || behind.opened.Barrier().KeyVersion() != 2 {
 		t.Errorf("after the snapshot: revision %d, %s", behind.state.SealRevision, behind.SealRecord().Type)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/barrier"
@@ -21,12 +22,12 @@ import (
 const (
 	snapshotMagic = "SIGNETS1"
 
-	fieldSeal   = 1
-	fieldRoster = 2
-	fieldNumber = 3 // epoch, seq, index as unsigned varints
-	fieldState  = 4
-	fieldEntry  = 5 // index as an unsigned varint, then the entry
-	fieldEnd    = 6
+	fieldSeal       = 1
+	fieldMembership = 2
+	fieldNumber     = 3 // epoch, seq, index as unsigned varints
+	fieldState      = 4
+	fieldEntry      = 5 // index as an unsigned varint, then the entry
+	fieldEnd        = 6
 )
 
 // maxSnapshotField rejects absurd lengths. It is not a memory limit: buffers grow only with the
@@ -36,13 +37,13 @@ const maxSnapshotField = 1 << 40
 // Snapshot is the machine at one index. Its values are shared with the
 // machine and never changed.
 type Snapshot struct {
-	Record, Roster ClearRecord
-	base           sealedState // when sealed
-	tail           []tailEntry // when sealed
-	State          *state.State
-	Bar            *barrier.Barrier
-	Term           uint64       // the barrier key version that is active in Record
-	closed         *atomic.Bool // Machine.closed; nil if not taken from a machine
+	Record, Membership ClearRecord
+	base               sealedState // when sealed
+	tail               []tailEntry // when sealed
+	State              *state.State
+	Barrier            *barrier.Barrier
+	KeyVersion         uint64       // the barrier key version that is active in Record
+	closed             *atomic.Bool // Machine.closed; nil if not taken from a machine
 }
 
 // Snapshot implements raftstore.Machine. It copies pointers only; the state is
@@ -54,14 +55,14 @@ func (m *Machine) Snapshot() (raftstore.Snapshot, error) {
 		return nil, raftstore.ErrClosed
 	}
 	s := &Snapshot{
-		Record: m.record, Roster: m.roster, base: m.base, tail: append([]tailEntry(nil), m.tail...),
+		Record: m.record, Membership: m.membership, base: m.base, tail: append([]tailEntry(nil), m.tail...),
 		State: m.state, closed: &m.closed,
 	}
 	if m.opened != nil {
 		// The barrier may rotate while the snapshot is written, so pin the version that matches
 		// Record.
-		s.Bar = m.opened.Barrier()
-		s.Term = s.Bar.Term()
+		s.Barrier = m.opened.Barrier()
+		s.KeyVersion = s.Barrier.KeyVersion()
 	}
 	return s, nil
 }
@@ -76,7 +77,7 @@ func (s *Snapshot) WriteTo(w io.Writer) (int64, error) {
 	base := s.base
 	if s.State != nil {
 		var err error
-		if base, err = sealState(s.Bar, s.Term, s.State); err != nil {
+		if base, err = sealState(s.Barrier, s.KeyVersion, s.State); err != nil {
 			return 0, err
 		}
 	}
@@ -84,7 +85,7 @@ func (s *Snapshot) WriteTo(w io.Writer) (int64, error) {
 	fw.raw([]byte(snapshotMagic))
 	if s.Record.Body != nil {
 		fw.field(fieldSeal, s.Record.Encode())
-		fw.field(fieldRoster, s.Roster.Encode())
+		fw.field(fieldMembership, s.Membership.Encode())
 	}
 	if base.stream != nil {
 		number := binary.AppendUvarint(nil, base.epoch)
@@ -143,7 +144,7 @@ func (m *Machine) Restore(r io.Reader) error {
 	if m.opened != nil {
 		// Use a separate copy of the keys, so that a failed restore cannot add a key version to the
 		// live barrier.
-		separate, err := m.opened.Beside(fresh.SealRecord())
+		separate, err := m.opened.OpenSeparately(fresh.SealRecord())
 		if err != nil {
 			return fmt.Errorf("snapshot: %w", err)
 		}
@@ -151,22 +152,22 @@ func (m *Machine) Restore(r io.Reader) error {
 		if err := fresh.Unseal(separate); err != nil {
 			return err
 		}
-		if err := m.opened.Reach(fresh.SealRecord()); err != nil {
+		if err := m.opened.AdvanceTo(fresh.SealRecord()); err != nil {
 			return fmt.Errorf("snapshot: %w", err)
 		}
 		m.state = fresh.state
 		m.publish(m.state)
 	}
-	m.record, m.roster, m.base, m.tail = fresh.record, fresh.roster, fresh.base, fresh.tail
+	m.record, m.membership, m.base, m.tail = fresh.record, fresh.membership, fresh.base, fresh.tail
 	m.parsed.Store(fresh.parsed.Load())
-	m.seen.Store(fresh.seen.Load())
-	m.setRosters(fresh.rosters)
-	if m.roster.Body != nil {
-		roster, err := raftstore.ParseRoster(m.roster.Body)
+	m.newest.Store(fresh.newest.Load())
+	m.setUnconfirmed(fresh.unconfirmed)
+	if m.membership.Body != nil {
+		roster, err := raftstore.ParseMemberList(m.membership.Body)
 		if err != nil {
 			return fmt.Errorf("snapshot: %w", err)
 		}
-		m.tellMembers(roster)
+		m.notifyMembership(roster)
 	}
 	return nil
 }
@@ -191,9 +192,9 @@ func (m *Machine) readSnapshot(r *bufio.Reader) error {
 			if m.record.Body != nil {
 				return errors.New("two seal records")
 			}
-			err = m.takeClear(state.Part{Kind: state.PartSeal, Data: data})
-		case fieldRoster:
-			err = m.takeClear(state.Part{Kind: state.PartRoster, Data: data})
+			err = m.readClearPart(logentry.Part{Kind: logentry.PartSeal, Data: data})
+		case fieldMembership:
+			err = m.readClearPart(logentry.Part{Kind: logentry.PartMembership, Data: data})
 		case fieldNumber:
 			err = m.base.parseNumber(data)
 		case fieldEntry:
@@ -202,7 +203,7 @@ func (m *Machine) readSnapshot(r *bufio.Reader) error {
 				return errors.New("entry without an index")
 			}
 			m.tail = append(m.tail, tailEntry{index, data[width:]})
-			err = m.look(index, data[width:])
+			err = m.scanEntry(index, data[width:])
 		case fieldEnd:
 			if _, err := r.ReadByte(); err != io.EOF {
 				return errors.New("data after the end")
@@ -218,20 +219,20 @@ func (m *Machine) readSnapshot(r *bufio.Reader) error {
 }
 
 // scanEntry notes the clear records of a buffered entry read from a snapshot.
-func (m *Machine) look(index uint64, entry []byte) error {
-	parts, err := state.DecodeEntry(entry)
+func (m *Machine) scanEntry(index uint64, entry []byte) error {
+	parts, err := logentry.DecodeEntry(entry)
 	if err != nil {
 		return err
 	}
 	for _, p := range parts {
-		if p.Kind != state.PartSeal || m.record.Body == nil {
+		if p.Kind != logentry.PartSeal || m.record.Body == nil {
 			continue // not a seal record, or the log still starts at genesis, which Unseal reads
 		}
-		if err := m.takeClear(p); err != nil {
+		if err := m.readClearPart(p); err != nil {
 			return err
 		}
 	}
-	return m.noteRosters(index, parts)
+	return m.noteUnconfirmed(index, parts)
 }
 
 func readField(r *bufio.Reader) (byte, *blockBuffer, error) {
@@ -274,7 +275,7 @@ func (s *Snapshot) ReadBack(opened *seal.Opened) error {
 	if err := m.Restore(&buf); err != nil {
 		return fmt.Errorf("the new snapshot cannot be read back: %w", err)
 	}
-	separate, err := opened.Beside(m.SealRecord())
+	separate, err := opened.OpenSeparately(m.SealRecord())
 	if err != nil {
 		return fmt.Errorf("the new snapshot cannot be unsealed: %w", err)
 	}

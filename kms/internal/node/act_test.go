@@ -18,6 +18,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -37,10 +38,10 @@ func TestResultIsWithheldWhenTheNodeSealsMeanwhile(t *testing.T) {
 	if err := n.Core.Confirm(c); err == nil {
 		t.Fatal("a request from before the seal may answer after the next unseal")
 	}
-	if err := n.Core.Read(c, node.Verb{Operation: "transit/sign", Need: policy.Update}, noop); err == nil {
+	if err := n.Core.Read(c, node.Operation{Name: "transit/sign", Need: policy.Update}, noop); err == nil {
 		t.Fatal("act took up a request of another serving period")
 	}
-	err := n.Core.Read(n.RootCall("transit/sign/web"), node.Verb{Operation: "transit/sign", Need: policy.Update}, func(*gate.Admission) error {
+	err := n.Core.Read(n.RootCall("transit/sign/web"), node.Operation{Name: "transit/sign", Need: policy.Update}, func(*gate.Admission) error {
 		if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil {
 			t.Fatal(err)
 		}
@@ -111,7 +112,7 @@ func TestAWriteThatMeetsASealIsUnknown(t *testing.T) {
 	if err != nil { // the machine alone: the proposal is under way
 		t.Fatal(err)
 	}
-	_, err = n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.PutPolicy{Policy: state.Policy{Name: "late", Text: "x"}})
+	_, err = n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.PutPolicy{Policy: stored.Policy{Name: "late", Text: "x"}})
 	if !errors.Is(err, errs.OutcomeUnknown) {
 		t.Fatalf("got %v", err)
 	}
@@ -142,12 +143,12 @@ func TestAWriteWhoseClientGaveUpIsNotBegun(t *testing.T) {
 	for _, gone := range []bool{true, false} {
 		ctx, hangUp := context.WithCancel(t.Context())
 		defer hangUp()
-		_, err := n.Core.Write(ctx, n.RootCall("sys/policies/acl/p"), node.Verb{Operation: "sys/policy/write", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
+		_, err := n.Core.Write(ctx, n.RootCall("sys/policies/acl/p"), node.Operation{Name: "sys/policy/write", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
 			time.Sleep(node.Impatience) // the node is paused
 			if gone {
 				hangUp()
 			}
-			return &state.PutPolicy{Policy: state.Policy{Name: "p", Text: "# late"}}, nil
+			return &state.PutPolicy{Policy: stored.Policy{Name: "p", Text: "# late"}}, nil
 		})
 		if written := n.Core.Replica.View().Policy("p") != nil; errors.Is(err, errs.Busy) != gone || written == gone {
 			t.Errorf("the client is gone: %v; written: %v, %v", gone, written, err)

@@ -8,39 +8,39 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// Operation describes a request to policy and to the audit log.
-type Verb struct {
-	Operation string            // for the audit record, such as "transit/sign"
-	Need      policy.Capability // required on the path of the call
-	Action    pass.Action       // use of Key; "" if no key is used
-	Key       string            // "<mount uuid>/<name>"
-	Late      bool              // proceed even if the audit log is unwritable, and record later
+// Name describes a request to policy and to the audit log.
+type Operation struct {
+	Name       string            // for the audit record, such as "transit/sign"
+	Need       policy.Capability // required on the path of the call
+	Action     pass.Action       // use of Key; "" if no key is used
+	Key        string            // "<mount uuid>/<name>"
+	DeferAudit bool              // proceed even if the audit log is unwritable, and record later
 
 	// These optional lookups run after Admit has moved the call to the latest view.
-	Find    func() string       // overrides Key; returns "" if no key is used
+	FindKey func() string       // overrides Key; returns "" if no key is used
 	Further func() []gate.Right // additional uses of other keys
 }
 
 // CheckPath refuses a caller that has no capability at all on the request path. It runs before the
 // body is read; the operation checks its exact capabilities later. operation is the name for the
 // audit record of a refusal. Errors: errs.PermissionDenied and audit log errors.
-func (n *Node) MayAsk(c *Call, operation string) error {
+func (n *Node) CheckPath(c *Call, operation string) error {
 	if caps := c.Caller.Capabilities(c.Path); caps != 0 && caps&policy.Deny == 0 {
 		return nil
 	}
-	_, err := n.Admit(c, Verb{Operation: operation, Need: policy.Update})
+	_, err := n.Admit(c, Operation{Name: operation, Need: policy.Update})
 	return err
 }
 
 // Admit reauthenticates the caller and checks policy. Refusals are recorded. After a success, end
 // the admission with Finish or Record.
-func (n *Node) Admit(c *Call, op Verb) (*gate.Admission, error) {
+func (n *Node) Admit(c *Call, op Operation) (*gate.Admission, error) {
 	if err := n.Reauthenticate(c); err != nil {
 		n.Reject(c.Origin, c, err)
 		return nil, err
 	}
-	if op.Find != nil {
-		if op.Key = op.Find(); op.Key == "" {
+	if op.FindKey != nil {
+		if op.Key = op.FindKey(); op.Key == "" {
 			op.Action = ""
 		}
 	}
@@ -49,8 +49,8 @@ func (n *Node) Admit(c *Call, op Verb) (*gate.Admission, error) {
 		further = op.Further()
 	}
 	a, err := n.Gate.Admit(&gate.Request{
-		Caller: &c.Caller, RequestID: c.RequestID, Operation: op.Operation, Method: c.Method, Path: c.Path,
-		Need: op.Need, Action: op.Action, Key: op.Key, Further: further, Remote: c.Remote, Late: op.Late,
+		Caller: &c.Caller, RequestID: c.RequestID, Operation: op.Name, Method: c.Method, Path: c.Path,
+		Need: op.Need, Action: op.Action, Key: op.Key, Further: further, Remote: c.Remote, DeferAudit: op.DeferAudit,
 	})
 	if err == gate.ErrDenied {
 		return nil, errs.PermissionDenied
@@ -61,6 +61,6 @@ func (n *Node) Admit(c *Call, op Verb) (*gate.Admission, error) {
 
 // Refuse ends an operation with err. It checks policy first, so that an unauthorized caller learns
 // nothing about the resource.
-func (n *Node) Refuse(c *Call, op Verb, err error) error {
+func (n *Node) Refuse(c *Call, op Operation, err error) error {
 	return n.Read(c, op, func(*gate.Admission) error { return err })
 }

@@ -48,7 +48,7 @@ func TestNotFoundIsToldWhenItIsSoEverywhere(t *testing.T) {
 		}
 		late[what] = n.RootCall("x")
 	}
-	n.Core.Store.Leases().Rest() // as without a leader: nothing is known to be current
+	n.Core.Store.Leases().StopServing() // as without a leader: nothing is known to be current
 	for what, take := range verbs {
 		if err := take(late[what]); !errors.Is(err, errs.NoLease) {
 			t.Errorf("%s, without the right to answer: %v", what, err)

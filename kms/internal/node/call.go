@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Origin describes a request before authentication.
@@ -31,40 +32,40 @@ type Call struct {
 	// Set by the transport.
 	Client  context.Context // canceled when the client disconnects; may be nil
 	Streams bool            // the request may take up to maxStream
-	Once    *state.Once     // set through Idempotent; nil without an idempotency key
+	Once    *stored.Once    // set through Idempotent; nil without an idempotency key
 
 	// The state on which the request is decided.
-	View    *replica.View
-	Fenced  bool   // View includes every write acknowledged before the call; see Fence
-	missed  bool   // the response reports a missing record; see NeedsLatest
-	serving uint64 // the replica's serving period at Begin
-	late    bool   // proceed even if the audit log is unwritable
+	View          *replica.View
+	Fenced        bool   // View includes every write acknowledged before the call; see Fence
+	missed        bool   // the response reports a missing record; see NeedsLatest
+	servingPeriod uint64 // the replica's serving period at Begin
+	deferAudit    bool   // proceed even if the audit log is unwritable
 
 	// Authentication.
 	Caller      policy.Caller
-	Token       *state.Token  // nil if unauthenticated, and for the node's own calls
+	Token       *stored.Token // nil if unauthenticated, and for the node's own calls
 	Login       Login         // credentials sent in place of a token, or nil
-	Counted     bool          // the request consumed one use of a limited token or secret id
+	UseConsumed bool          // the request consumed one use of a limited token or secret id
 	RateChecked bool          // the request was counted against the caller's quotas
-	known       *replica.View // where the caller was last looked up; nil if not yet in this attempt
+	authView    *replica.View // where the caller was last looked up; nil if not yet in this attempt
 	useErr      error         // why consuming a use failed; see Reauthenticate
 
 	// Details of a failed authentication, for the audit record.
 	RefusalFields map[string]string // describes refused credentials
-	seen          *state.Token      // a known token that was refused, for example for its address
+	refusedToken  *stored.Token     // a known token that was refused, for example for its address
 
 	// Preconditions of the response, which Confirm checks again.
-	Profile    *state.Profile      // under which tokens were issued, or nil
-	Accepted   []*state.KeyVersion // see AcceptsWith
-	used       []*state.KeyVersion // see ProducesWith
-	needs      policy.Capability   // capabilities required on Path
-	conditions []condition         // see Require
+	Profile    *stored.Profile      // under which tokens were issued, or nil
+	Accepted   []*stored.KeyVersion // see AcceptsWith
+	produced   []*stored.KeyVersion // see ProducesWith
+	needs      policy.Capability    // capabilities required on Path
+	conditions []condition          // see Require
 
 	// Output for the response.
-	Warnings []string
-	Asides   []string            // warnings that are sent only if the response has a body anyway
-	Replayed bool                // the result is that of an earlier request with the same idempotency key
-	barrier  machine.BarrierWait // see Everywhere
+	Warnings      []string
+	MinorWarnings []string            // warnings that are sent only if the response has a body anyway
+	Replayed      bool                // the result is that of an earlier request with the same idempotency key
+	barrier       machine.BarrierWait // see Everywhere
 }
 
 // Begin starts an unauthenticated call on the current view. The node must hold a lease, and its
@@ -79,7 +80,7 @@ func (n *Node) Begin(o Origin) (*Call, error) {
 	if err := n.Audit.Err(); err != nil {
 		return nil, translate.Error(err)
 	}
-	c.late = false
+	c.deferAudit = false
 	return c, nil
 }
 
@@ -100,7 +101,7 @@ func (n *Node) BeginUnaudited(o Origin) (*Call, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Call{Origin: o, View: v, serving: serving, late: true}, nil
+	return &Call{Origin: o, View: v, servingPeriod: serving, deferAudit: true}, nil
 }
 
 // BeginAsNode starts a call with root rights for the node's own background work. name is the
@@ -124,7 +125,7 @@ func (c *Call) Now() int64 { return max(clock.Now().UnixNano(), c.View.Time) }
 func (c *Call) ReleaseState() {
 	empty := &replica.View{State: state.New()}
 	empty.Index = c.View.Index
-	c.View, c.known = empty, empty
+	c.View, c.authView = empty, empty
 }
 
 // Source returns the address or network by which per-client limits count the request.

@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // exhaustedLevel is the first feature level at which a token stays in the state for a while after
@@ -17,7 +17,7 @@ const exhaustedLevel = 2
 // Login holds credentials that a request sent in place of a token.
 type Login interface {
 	// CallerIn checks the credentials in v. The returned token is synthetic and never stored.
-	CallerIn(v *replica.View, c *Call) (*state.Token, policy.Caller, error)
+	CallerIn(v *replica.View, c *Call) (*stored.Token, policy.Caller, error)
 	// SpendUse commits one use of the credentials, if their uses are limited.
 	SpendUse(c *Call) error
 }
@@ -44,10 +44,10 @@ func (n *Node) Identify(c *Call, token string) error {
 		return errs.InvalidToken
 	}
 	if len(t.BoundCIDRs) != 0 && !access.AddressIn(t.BoundCIDRs, c.Remote) {
-		c.seen = t
+		c.refusedToken = t
 		return errs.InvalidToken
 	}
-	c.Token, c.known, c.Caller = t, c.View, callerWith(c.View, t, c.Remote)
+	c.Token, c.authView, c.Caller = t, c.View, callerWith(c.View, t, c.Remote)
 	if t.Application != "" {
 		return access.CheckApplication(c.View, t.Application)
 	}
@@ -72,8 +72,8 @@ func (n *Node) Reauthenticate(c *Call) error {
 	if c.Token == nil { // the node itself, or unauthenticated
 		return c.useErr
 	}
-	if c.known == nil || n.Replica.View() != c.known || c.expired() {
-		v, err := n.newest(c)
+	if c.authView == nil || n.Replica.View() != c.authView || c.expired() {
+		v, err := n.servingView(c)
 		if err != nil {
 			return err
 		}
@@ -81,10 +81,10 @@ func (n *Node) Reauthenticate(c *Call) error {
 		if err != nil {
 			return err
 		}
-		c.View, c.known, c.Token, c.Caller = v, v, t, caller
+		c.View, c.authView, c.Token, c.Caller = v, v, t, caller
 	}
 	switch {
-	case c.Counted:
+	case c.UseConsumed:
 		return nil
 	case c.Login != nil:
 		c.useErr = c.spendLogin()
@@ -96,9 +96,9 @@ func (n *Node) Reauthenticate(c *Call) error {
 
 // servingView returns the latest view that this node may serve from. Errors: errs.NoLease,
 // errs.NoLeader, and errs.Sealed if the node was sealed at any time since the request began.
-func (n *Node) newest(c *Call) (*replica.View, error) {
+func (n *Node) servingView(c *Call) (*replica.View, error) {
 	v := n.Replica.View()
-	if v == nil || n.Replica.Sealing.Load() || n.Replica.ServingPeriod.Load() != c.serving {
+	if v == nil || n.Replica.Sealing.Load() || n.Replica.ServingPeriod.Load() != c.servingPeriod {
 		return nil, errs.Sealed
 	}
 	return n.Replica.LeasedView(v)
@@ -107,19 +107,19 @@ func (n *Node) newest(c *Call) (*replica.View, error) {
 // expired reports whether the caller's token has expired. Expiry writes nothing, so it can happen
 // while the view stays the same.
 func (c *Call) expired() bool {
-	return !access.TokenAlive(c.known, c.Token, max(clock.Now().UnixNano(), c.known.Time))
+	return !access.TokenAlive(c.authView, c.Token, max(clock.Now().UnixNano(), c.authView.Time))
 }
 
 // callerIn looks up the call's token and caller in v. Errors: errs.InvalidToken,
 // errs.ApplicationBlocked.
-func (n *Node) callerIn(v *replica.View, c *Call) (*state.Token, policy.Caller, error) {
+func (n *Node) callerIn(v *replica.View, c *Call) (*stored.Token, policy.Caller, error) {
 	if c.Login != nil {
 		return c.Login.CallerIn(v, c)
 	}
 	at := *c
 	at.View = v
 	t := v.Token(c.Token.Hash)
-	if c.Counted && (t != nil || v.Membership.Level < exhaustedLevel) {
+	if c.UseConsumed && (t != nil || v.Membership.Level < exhaustedLevel) {
 		t = c.Token // the token as it was after this request consumed its use
 	}
 	if t == nil || !access.TokenAlive(v, t, at.Now()) {
@@ -133,7 +133,7 @@ func (n *Node) callerIn(v *replica.View, c *Call) (*state.Token, policy.Caller, 
 	return t, callerWith(v, t, c.Remote), nil
 }
 
-func callerWith(v *replica.View, t *state.Token, remote string) policy.Caller {
+func callerWith(v *replica.View, t *stored.Token, remote string) policy.Caller {
 	return policy.Caller{
 		Root: t.Root(), TokenID: t.ID(), Accessor: t.Accessor, DisplayName: t.DisplayName,
 		Application: t.Application, Policies: t.Policies, Remote: remote, ACL: access.TokenACL(v, t),
@@ -150,7 +150,7 @@ func (c *Call) Authority() []byte {
 	switch {
 	case c.Token == nil:
 		return nil
-	case c.Counted && c.View.Membership.Level < exhaustedLevel:
+	case c.UseConsumed && c.View.Membership.Level < exhaustedLevel:
 		return c.Token.Parent
 	}
 	return c.Token.Hash
@@ -158,15 +158,15 @@ func (c *Call) Authority() []byte {
 
 // Rights returns the revision of the policies that authorized the call. See state.Numbered.
 func (c *Call) Rights() uint64 {
-	if c.Token == nil || c.known.Membership.Level < exhaustedLevel {
+	if c.Token == nil || c.authView.Membership.Level < exhaustedLevel {
 		return 0
 	}
-	return c.known.Rights(c.Token)
+	return c.authView.Rights(c.Token)
 }
 
 // SetLogin authenticates the call with credentials that were already verified and rate limited.
-func (c *Call) SetLogin(l Login, t *state.Token, caller policy.Caller) {
-	c.Login, c.Token, c.known, c.Caller, c.RateChecked, c.RefusalFields = l, t, c.View, caller, true, nil
+func (c *Call) SetLogin(l Login, t *stored.Token, caller policy.Caller) {
+	c.Login, c.Token, c.authView, c.Caller, c.RateChecked, c.RefusalFields = l, t, c.View, caller, true, nil
 }
 
 // spendLogin consumes one use of the call's login. After an error the call is unauthenticated.
@@ -175,7 +175,7 @@ func (c *Call) spendLogin() error {
 		c.Token, c.Login, c.Caller = nil, nil, policy.Caller{}
 		return err
 	}
-	c.Counted = true
+	c.UseConsumed = true
 	return nil
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -111,7 +112,7 @@ func TestAnAnswerThatIsReadyTooLate(t *testing.T) {
 			t.Fatal(err)
 		}
 		c := n.Call(token, "POST", "transit/sign/web")
-		err = n.Core.Read(c, node.Verb{Operation: "transit/sign", Need: policy.Update}, func(*gate.Admission) error { return way.take(info.Accessor) })
+		err = n.Core.Read(c, node.Operation{Name: "transit/sign", Need: policy.Update}, func(*gate.Admission) error { return way.take(info.Accessor) })
 		if !errors.Is(err, way.want) {
 			t.Errorf("%s was taken away while the answer was made: %v", name, err)
 		}
@@ -135,8 +136,8 @@ func TestAWriteThatAPolicyOvertook(t *testing.T) {
 	}
 	token, _ := n.Token(auth.TokenRequest{Policies: []string{"p"}})
 	c := n.Call(token, "POST", "sys/policies/acl/q")
-	_, err := n.Core.Write(t.Context(), c, node.Verb{Operation: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
-		return &state.PutPolicy{Policy: state.Policy{Name: "q", Text: "# q"}}, put(`# nothing`)
+	_, err := n.Core.Write(t.Context(), c, node.Operation{Name: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
+		return &state.PutPolicy{Policy: stored.Policy{Name: "q", Text: "# q"}}, put(`# nothing`)
 	})
 	if !errs.IsStale(err) || !errors.Is(err, errs.Busy) || n.Core.Replica.View().Policy("q") != nil {
 		t.Errorf("a write that was allowed by what is gone: %v", err)
@@ -178,10 +179,10 @@ func TestASlowWriteOfARevokedToken(t *testing.T) {
 	for _, uses := range []int64{0, 1, 2} {
 		token, info := n.Token(auth.TokenRequest{Policies: []string{"root"}, Uses: uses, Orphan: true})
 		c := n.Call(token, "POST", "sys/policies/acl/q")
-		_, err := n.Core.Write(t.Context(), c, node.Verb{Operation: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
+		_, err := n.Core.Write(t.Context(), c, node.Operation{Name: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
 			err := n.Auth.RevokeToken(t.Context(), n.RootCall("auth/token/revoke-accessor"), auth.TokenRef{Accessor: info.Accessor}, false)
 			n.Core.Refresh(c)
-			return &state.PutPolicy{Policy: state.Policy{Name: "q", Text: "# q"}}, err
+			return &state.PutPolicy{Policy: stored.Policy{Name: "q", Text: "# q"}}, err
 		})
 		if !errors.Is(err, errs.InvalidToken) || n.Core.Replica.View().Policy("q") != nil {
 			t.Errorf("with %d uses: %v", uses, err)
@@ -231,7 +232,7 @@ func TestACallerThatExpiresMeanwhile(t *testing.T) {
 		}
 	}
 	for _, w := range ways {
-		err := n.Core.Read(w.late, node.Verb{Operation: "transit/sign", Need: policy.Update}, func(*gate.Admission) error {
+		err := n.Core.Read(w.late, node.Operation{Name: "transit/sign", Need: policy.Update}, func(*gate.Admission) error {
 			time.Sleep(time.Until(expired))
 			return nil
 		})
@@ -249,7 +250,7 @@ func TestDecidedAgainOnASealedNode(t *testing.T) {
 	n := kmstest.NewNode(t)
 	token, _ := n.Token(auth.TokenRequest{Policies: []string{"root"}, Uses: 5})
 	first := n.Call(token, "POST", "transit/sign/web")
-	again, err := n.Core.BeginAt(t.Context(), first.Origin, node.Demand{After: first})
+	again, err := n.Core.BeginAt(t.Context(), first.Origin, node.BeginOptions{Previous: first})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ func (c *Call) Require(holds condition) { c.conditions = append(c.conditions, ho
 // Errors: errs.Sealed, errs.NoLease, errs.NoLeader, errs.KeyDeleted, errs.VersionState,
 // errs.VersionTooOld, errs.Busy, and those of stillAllowed.
 func (n *Node) Confirm(c *Call) error {
-	v, err := n.newest(c)
+	v, err := n.servingView(c)
 	if err != nil {
 		return err
 	}
@@ -37,7 +37,7 @@ func (n *Node) Confirm(c *Call) error {
 // errs.InvalidToken, errs.InvalidCredentials, errs.ApplicationBlocked, errs.PermissionDenied, and those
 // of the conditions.
 func (n *Node) stillAllowed(v *replica.View, c *Call) error {
-	if c.Token == nil || v == c.known && !c.expired() {
+	if c.Token == nil || v == c.authView && !c.expired() {
 		return nil
 	}
 	_, caller, err := n.callerIn(v, c)
@@ -70,7 +70,7 @@ func (n *Node) confirmCredentials(c *Call) error {
 // out an election, because the secret cannot be requested again. It fails with errs.OutcomeUnknown,
 // since the errors of Confirm would tell the client that nothing was written.
 func (n *Node) ConfirmSecret(c *Call, kind string) error {
-	err := n.ConfirmRest(c)
+	err := n.ConfirmWaiting(c)
 	if err == nil {
 		return nil
 	}
@@ -79,12 +79,12 @@ func (n *Node) ConfirmSecret(c *Call, kind string) error {
 }
 
 // leaseWaitTimeout is how long ConfirmWaiting waits for a lease.
-const leaselessAnswer = 15 * time.Second
+const leaseWaitTimeout = 15 * time.Second
 
 // ConfirmWaiting is like Confirm but waits for a lost lease to return, so that an election does not
 // abort a partly sent response.
-func (n *Node) ConfirmRest(c *Call) error {
-	for deadline := time.Now().Add(leaselessAnswer); ; {
+func (n *Node) ConfirmWaiting(c *Call) error {
+	for deadline := time.Now().Add(leaseWaitTimeout); ; {
 		err := n.Confirm(c)
 		if !errors.Is(err, errs.NoLease) && !errors.Is(err, errs.NoLeader) || time.Now().After(deadline) || n.Replica.Closing.Load() {
 			return err

@@ -8,23 +8,23 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // retirementGrace is how long after an issuer's key version is retired a token signed with it may
 // still be sent. state.Issuer.Lifetime includes a larger margin.
-const overtaken = 3 * time.Second
+const retirementGrace = 3 * time.Second
 
 // ProducesWith notes that v signed or encrypted part of the response. Confirm withholds the
 // response if v was suspended, compromised or deleted after the call's view was taken.
-func (c *Call) ProducesWith(v *state.KeyVersion) {
-	if n := len(c.used); n == 0 || c.used[n-1] != v {
-		c.used = append(c.used, v)
+func (c *Call) ProducesWith(v *stored.KeyVersion) {
+	if n := len(c.produced); n == 0 || c.produced[n-1] != v {
+		c.produced = append(c.produced, v)
 	}
 }
 
 // AcceptsWith is like ProducesWith for a version that decrypted or verified input.
-func (c *Call) AcceptsWith(v *state.KeyVersion) {
+func (c *Call) AcceptsWith(v *stored.KeyVersion) {
 	if n := len(c.Accepted); n == 0 || c.Accepted[n-1] != v {
 		c.Accepted = append(c.Accepted, v)
 	}
@@ -44,7 +44,7 @@ func (c *Call) stillUsable(v *replica.View) error {
 			return err
 		}
 	}
-	for _, u := range c.used {
+	for _, u := range c.produced {
 		if err := mayProduce(v, u, v.Version(u.Mount, u.Name, u.Number)); err != nil {
 			return err
 		}
@@ -70,15 +70,15 @@ func (c *Call) stillIssues(v *replica.View) error {
 
 // mayProduce checks that output of version u may still be sent. now is the same version in v, or
 // nil.
-func mayProduce(v *replica.View, u, now *state.KeyVersion) error {
+func mayProduce(v *replica.View, u, now *stored.KeyVersion) error {
 	k := v.Key(u.Mount, u.Name)
 	switch {
 	case k == nil || k.Deleted != 0 || now == nil:
 		return deletedMeanwhile(u)
-	case now.State == state.Retired && now.RemoveAt != 0:
+	case now.State == stored.Retired && now.RemoveAt != 0:
 		// Rotation must not fail requests in progress. The version stays published long enough to
 		// cover their tokens, unless the request was very slow.
-		if clock.Now().UnixNano()-now.Retired > int64(overtaken) {
+		if clock.Now().UnixNano()-now.Retired > int64(retirementGrace) {
 			return errs.Errorf(errs.Busy, "the key of the issuer %s rotated during the request; no result was returned, try again", u.Name)
 		}
 	case !now.State.Produces():
@@ -89,7 +89,7 @@ func mayProduce(v *replica.View, u, now *state.KeyVersion) error {
 
 // mayAccept checks that a result decrypted or verified by version u may still be sent. now is the
 // same version in v, or nil.
-func mayAccept(v *replica.View, u, now *state.KeyVersion) error {
+func mayAccept(v *replica.View, u, now *stored.KeyVersion) error {
 	k := v.Key(u.Mount, u.Name)
 	switch {
 	case k == nil || k.Deleted != 0 || now == nil:
@@ -102,10 +102,10 @@ func mayAccept(v *replica.View, u, now *state.KeyVersion) error {
 	return nil
 }
 
-func deletedMeanwhile(u *state.KeyVersion) error {
+func deletedMeanwhile(u *stored.KeyVersion) error {
 	return errs.Errorf(errs.KeyDeleted, "the key %s was deleted during the request", u.Name)
 }
 
-func changedMeanwhile(now *state.KeyVersion) error {
+func changedMeanwhile(now *stored.KeyVersion) error {
 	return errs.Errorf(errs.VersionState, "version %d of the key %s became %s during the request; no result was returned, try again", now.Number, now.Name, now.State)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -57,7 +57,7 @@ func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 	// While the answer is being made:
 	second := n.Key("second", "ed25519")
 	late := n.RootCall("transit/sign/second")
-	err := n.Core.Read(late, node.Verb{Operation: "transit/sign", Need: policy.Update}, func(*gate.Admission) error {
+	err := n.Core.Read(late, node.Operation{Name: "transit/sign", Need: policy.Update}, func(*gate.Admission) error {
 		late.ProducesWith(n.Core.Replica.View().Version(n.MountUUID(), "second", 1))
 		_, err := n.Transit.SetKeyState(t.Context(), n.RootCall("transit/keys/second/state"), second, wire.VersionStateRequest{Version: wire.IntOf(1), State: wire.StringOf("suspended")})
 		return err
@@ -69,7 +69,7 @@ func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 	v := n.Core.Replica.View()
 	signer := signingVersion(n, "acme")
 	retired := *signer
-	retired.State, retired.RemoveAt = state.Retired, 1
+	retired.State, retired.RemoveAt = stored.Retired, 1
 	for ago, want := range map[time.Duration]error{time.Second: nil, time.Minute: errs.Busy} {
 		retired.Retired = time.Now().Add(-ago).UnixNano()
 		if err := node.MayProduce(v, signer, &retired); !errors.Is(err, want) {
@@ -182,7 +182,7 @@ func TestNoVerdictLeavesUnderAVersionThatIsOver(t *testing.T) {
 				t.Errorf("%s meanwhile, active %t: %d verdicts, %v", name, active, len(out), err)
 			}
 			retired := *i
-			retired.State, retired.RemoveAt = state.Retired, 1
+			retired.State, retired.RemoveAt = stored.Retired, 1
 			if err := node.MayAccept(n.Core.Replica.View(), i, &retired); err != nil {
 				t.Errorf("a version that retired meanwhile: %v", err)
 			}

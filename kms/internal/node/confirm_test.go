@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -110,7 +111,7 @@ func TestARefusalIsWithheldFromARevokedCaller(t *testing.T) {
 	n := kmstest.NewNode(t)
 	for _, writes := range []bool{false, true} {
 		token, info := n.Token(auth.TokenRequest{Policies: []string{"root"}})
-		c, v := n.Call(token, "POST", "transit/keys/web"), node.Verb{Operation: "test", Need: policy.Update}
+		c, v := n.Call(token, "POST", "transit/keys/web"), node.Operation{Name: "test", Need: policy.Update}
 		refuse := func(*gate.Admission) error {
 			n.Succeeds(n.Auth.RevokeToken(t.Context(), n.RootCall("auth/token/revoke-accessor"), auth.TokenRef{Accessor: info.Accessor}, false))
 			return errs.VersionTooNew
@@ -139,9 +140,9 @@ func TestAWriteWithoutATokenNeedsItsCredentials(t *testing.T) {
 		{func() { n.Block("shop", true) }, errs.ApplicationBlocked},
 	} {
 		c := n.BasicCall("jwt/revocation/acme", wire.AppRoleRequest{})
-		_, err := n.Core.Write(t.Context(), c, node.Verb{Operation: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
+		_, err := n.Core.Write(t.Context(), c, node.Operation{Name: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
 			way.take()
-			return &state.PutPolicy{Policy: state.Policy{Name: "q", Text: "# q"}}, nil
+			return &state.PutPolicy{Policy: stored.Policy{Name: "q", Text: "# q"}}, nil
 		})
 		if !errors.Is(err, way.want) || n.Core.Replica.View().Policy("q") != nil {
 			t.Errorf("%v, want %v and no write", err, way.want)
@@ -163,7 +164,7 @@ func TestTheLastUseOfASecretIDKeepsItsLimits(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	c := n.BasicCall("jwt/introspect/acme", wire.AppRoleRequest{SecretIDNumUses: wire.IntOf(1), SecretIDTTL: wire.DurationOf(time.Minute)})
-	n.Succeeds(n.Core.Read(c, node.Verb{Operation: "test", Need: policy.Update}, func(*gate.Admission) error { return nil }))
+	n.Succeeds(n.Core.Read(c, node.Operation{Name: "test", Need: policy.Update}, func(*gate.Admission) error { return nil }))
 	here, elsewhere := []string{"127.0.0.1/32"}, []string{"127.0.0.9/32"}
 	for _, way := range []struct {
 		secret, token []string

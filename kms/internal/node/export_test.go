@@ -6,9 +6,9 @@ import (
 
 // Internals for the tests that run on a whole node.
 
-const Impatience = impatience
+const Impatience = abandonAfter
 
-var Absent = absent
+var Absent = isMissing
 var CountUse = (*Node).countUse
 var MayAccept = mayAccept
 var MayProduce = mayProduce

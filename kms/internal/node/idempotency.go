@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // maxIdempotencyKey is the maximum length of an idempotency key, in bytes.
@@ -37,7 +37,7 @@ func (c *Call) Idempotent(key string, request ...[]byte) error {
 		digest.Write(part)
 	}
 	hashed := sha256.Sum256([]byte("signet idempotency key v1\x00" + key))
-	c.Once = &state.Once{Caller: c.Caller.Accessor, Key: hashed[:], Request: digest.Sum(nil)}
+	c.Once = &stored.Once{Caller: c.Caller.Accessor, Key: hashed[:], Request: digest.Sum(nil)}
 	return nil
 }
 
@@ -58,7 +58,7 @@ func (c *Call) Repeated(a *gate.Admission) (result any, again bool, err error) {
 }
 
 // EarlierResult returns the record stored under the call's idempotency key, or nil.
-func (c *Call) EarlierResult() *state.OnceRecord {
+func (c *Call) EarlierResult() *stored.OnceRecord {
 	if c.Once == nil {
 		return nil
 	}

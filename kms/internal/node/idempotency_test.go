@@ -201,7 +201,7 @@ func TestARepeatIsWithheldWhenTheNodeSealsMeanwhile(t *testing.T) {
 		t.Fatal(err)
 	}
 	same, unchanged := keyed(n, "transit/keys/web/rotate", "k", ""), n.RootCall("transit/keys/web/config")
-	n.Core.Store.Leases().Rest() // as without a leader: nothing is known to be current
+	n.Core.Store.Leases().StopServing() // as without a leader: nothing is known to be current
 	if err := rotate(same); !errors.Is(err, errs.NoLease) {
 		t.Errorf("told again without the right to answer: %v", err)
 	}

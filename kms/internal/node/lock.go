@@ -32,7 +32,7 @@ type keyLock struct {
 // Errors are already audited: errs.PermissionDenied, errs.Busy, and those of Fence.
 func (n *Node) LockToWrite(ctx context.Context, c *Call, operation, id string, needs ...policy.Capability) (unlock func(), err error) {
 	if !slices.ContainsFunc(needs, func(need policy.Capability) bool { return c.Caller.Allow(c.Path, need) }) {
-		return nil, n.Refuse(c, Verb{Operation: operation, Need: needs[0]}, errs.PermissionDenied)
+		return nil, n.Refuse(c, Operation{Name: operation, Need: needs[0]}, errs.PermissionDenied)
 	}
 	unlock, err = n.keyLocks.lock(ctx, id)
 	if err == nil {

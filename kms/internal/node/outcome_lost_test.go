@@ -15,7 +15,7 @@ import (
 func TestAWriteWhoseOutcomeIsLost(t *testing.T) {
 	n := kmstest.NewNode(t)
 	c := n.RootCall("transit/keys/web")
-	a, err := n.Core.Admit(c, node.Verb{Operation: "transit/keys/create", Need: policy.Create})
+	a, err := n.Core.Admit(c, node.Operation{Name: "transit/keys/create", Need: policy.Create})
 	if err != nil {
 		t.Fatal(err)
 	}

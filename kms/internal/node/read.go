@@ -10,7 +10,7 @@ import (
 // Read runs an operation that does not change replicated state: it checks policy, calls do, and
 // writes one durable audit record. The results of do may be used only if Read returns nil. No
 // record is written for an error that satisfies errs.IsStale.
-func (n *Node) Read(c *Call, op Verb, do func(a *gate.Admission) error) error {
+func (n *Node) Read(c *Call, op Operation, do func(a *gate.Admission) error) error {
 	a, err := n.Admit(c, op)
 	if err != nil {
 		return err

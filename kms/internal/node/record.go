@@ -35,8 +35,8 @@ func (n *Node) Reject(o Origin, c *Call, err error) {
 		if c != nil {
 			rec.Fields = c.RefusalFields
 		}
-		if c != nil && c.seen != nil { // possibly a stolen token, so record its owner
-			rec.Accessor, rec.DisplayName, rec.Application = c.seen.Accessor, c.seen.DisplayName, c.seen.Application
+		if c != nil && c.refusedToken != nil { // possibly a stolen token, so record its owner
+			rec.Accessor, rec.DisplayName, rec.Application = c.refusedToken.Accessor, c.refusedToken.DisplayName, c.refusedToken.Application
 		}
 		n.Audit.Refuse(rec, sourceOf(o.Remote))
 		return

@@ -14,12 +14,12 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
 // signingVersion returns the version that signs for an issuer.
-func signingVersion(n *kmstest.Node, issuer string) *state.KeyVersion {
+func signingVersion(n *kmstest.Node, issuer string) *stored.KeyVersion {
 	v, mount := n.Core.Replica.View(), n.MountUUID()
 	return v.Version(mount, issuer, v.Key(mount, issuer).SignerNumber())
 }

@@ -19,26 +19,26 @@ import (
 // the request with BeginOptions.Latest.
 
 // BeginOptions are the options of BeginAt.
-type Demand struct {
-	Index  uint64 // minimum state index; 0 accepts any that the lease allows
-	Latest bool   // require every write acknowledged by any node before this call
-	Late   bool   // begin as BeginUnaudited does
-	After  *Call  // the previous attempt at the same request, or nil
+type BeginOptions struct {
+	Index      uint64 // minimum state index; 0 accepts any that the lease allows
+	Latest     bool   // require every write acknowledged by any node before this call
+	DeferAudit bool   // begin as BeginUnaudited does
+	Previous   *Call  // the previous attempt at the same request, or nil
 }
 
 // fenceTimeout bounds the wait in Fence.
-const fenceTime = 4 * time.Second
+const fenceTimeout = 4 * time.Second
 
 // missingErrors lists the errors that mean a record is missing and may exist in a newer state.
 // Records created only by barrier-class commands need no entry, because no node serves from a state
 // older than such a command.
-var absences = []*errs.Error{
+var missingErrors = []*errs.Error{
 	errs.InvalidToken, errs.InvalidCredentials, errs.TokenNotFound, errs.NotFound, errs.NoMount, errs.KeyNotFound, errs.KeyDeleted, errs.VersionTooNew,
 	errs.IssuerNotFound, errs.ProfileNotFound, errs.NoSigningKey,
 }
 
-func absent(err error) bool {
-	return err != nil && slices.ContainsFunc(absences, func(e *errs.Error) bool { return errors.Is(err, e) })
+func isMissing(err error) bool {
+	return err != nil && slices.ContainsFunc(missingErrors, func(e *errs.Error) bool { return errors.Is(err, e) })
 }
 
 // NoteMissing notes that a successful response reports a missing record, for example in a batch
@@ -46,18 +46,18 @@ func absent(err error) bool {
 func (c *Call) NoteMissing() { c.missed = true }
 
 // NoteItemError calls NoteMissing if the error of a batch item is for a missing record.
-func (c *Call) NoteItemError(err error) { c.missed = c.missed || absent(err) }
+func (c *Call) NoteItemError(err error) { c.missed = c.missed || isMissing(err) }
 
 // NeedsLatest reports whether a call that ends with err must be retried on the latest state,
 // because it found a record missing in a possibly stale view.
 func (n *Node) NeedsLatest(c *Call, err error) bool {
-	return !c.Fenced && (absent(err) || err == nil && c.missed) && n.Replica.MayBeStale()
+	return !c.Fenced && (isMissing(err) || err == nil && c.missed) && n.Replica.MayBeStale()
 }
 
 // BeginAt is like Begin but waits up to a second for a sufficiently recent state. It also returns
 // errs.NoLease if the node stays behind or the leader does not respond, and errs.IndexUnknown if
 // the index is beyond the leader's log.
-func (n *Node) BeginAt(ctx context.Context, o Origin, opts Demand) (*Call, error) {
+func (n *Node) BeginAt(ctx context.Context, o Origin, opts BeginOptions) (*Call, error) {
 	latest := opts.Latest && n.Replica.MayBeStale()
 	if n.Replica.View() != nil && (latest || opts.Index > n.Replica.StateIndex()) {
 		if err := n.Replica.AwaitFresh(ctx, opts.Index, latest); err != nil {
@@ -65,7 +65,7 @@ func (n *Node) BeginAt(ctx context.Context, o Origin, opts Demand) (*Call, error
 		}
 	}
 	begin := n.Begin
-	if opts.Late {
+	if opts.DeferAudit {
 		begin = n.BeginUnaudited
 	}
 	c, err := begin(o)
@@ -73,10 +73,10 @@ func (n *Node) BeginAt(ctx context.Context, o Origin, opts Demand) (*Call, error
 		return nil, err
 	}
 	c.Fenced = opts.Latest
-	if opts.After != nil {
-		c.RateChecked = opts.After.RateChecked
-		if opts.After.Counted { // a retry does not consume a second use
-			c.Token, c.Login, c.Counted, c.Caller = opts.After.Token, opts.After.Login, true, opts.After.Caller
+	if opts.Previous != nil {
+		c.RateChecked = opts.Previous.RateChecked
+		if opts.Previous.UseConsumed { // a retry does not consume a second use
+			c.Token, c.Login, c.UseConsumed, c.Caller = opts.Previous.Token, opts.Previous.Login, true, opts.Previous.Caller
 		}
 	}
 	return c, nil
@@ -100,7 +100,7 @@ func (n *Node) Fence(ctx context.Context, c *Call) error {
 	if n.Replica.RemoteLeader() == "" || c.Fenced {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, fenceTime)
+	ctx, cancel := context.WithTimeout(ctx, fenceTimeout)
 	defer cancel()
 	index, err := n.Replica.LeaderIndex(ctx)
 	if err == nil {

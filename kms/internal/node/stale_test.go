@@ -64,17 +64,17 @@ func TestAReplacedLeaderSaysNothingOfWhatItLacks(t *testing.T) {
 	if err := revoke(n.RootCall("auth/token/revoke")); err != nil {
 		t.Fatalf("a node alone knows that there is nothing to revoke: %v", err)
 	}
-	roster := n.Core.Store.Roster()
+	roster := n.Core.Store.MemberList()
 	if roster == nil {
 		t.Fatal("no roster")
 	}
-	if err := n.Core.Store.SetRoster(roster.With(raftstore.Member{NodeID: "n2", Incarnation: "i", TLSKey: []byte{1}, Address: "127.0.0.1:1", Suffrage: raftstore.Voter})); err != nil {
+	if err := n.Core.Store.SetMemberList(roster.With(raftstore.Member{NodeID: "n2", Incarnation: "i", TLSKey: []byte{1}, Address: "127.0.0.1:1", Suffrage: raftstore.Voter})); err != nil {
 		t.Fatal(err)
 	}
 	if err := revoke(n.RootCall("auth/token/revoke")); !errs.IsStale(err) {
 		t.Errorf("there is nothing to revoke, says one of two nodes by itself: %v", err)
 	}
-	c, err := n.Core.BeginAt(t.Context(), node.Origin{RequestID: "again", Method: "POST", Path: "auth/token/revoke"}, node.Demand{Latest: true})
+	c, err := n.Core.BeginAt(t.Context(), node.Origin{RequestID: "again", Method: "POST", Path: "auth/token/revoke"}, node.BeginOptions{Latest: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,16 +90,16 @@ func TestAReplacedLeaderSaysNothingOfWhatItLacks(t *testing.T) {
 func TestAnIndexThatTheClusterDoesNotKnow(t *testing.T) {
 	n := kmstest.NewNode(t)
 	at := n.Core.Replica.View().Index
-	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.Demand{Index: at}); err != nil {
+	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: at}); err != nil {
 		t.Error(err)
 	}
 	for _, latest := range []bool{false, true} {
-		if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.Demand{Index: at + 1_000_000, Latest: latest}); !errors.Is(err, errs.IndexUnknown) {
+		if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: at + 1_000_000, Latest: latest}); !errors.Is(err, errs.IndexUnknown) {
 			t.Errorf("latest %v: %v", latest, err)
 		}
 	}
-	n.Core.Store.Leases().Rest() // as without a leader: nobody says what the cluster has
-	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.Demand{Index: at + 1_000_000}); !errors.Is(err, errs.NoLease) {
+	n.Core.Store.Leases().StopServing() // as without a leader: nobody says what the cluster has
+	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: at + 1_000_000}); !errors.Is(err, errs.NoLease) {
 		t.Errorf("without a leader: %v", err)
 	}
 }

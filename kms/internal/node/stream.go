@@ -25,13 +25,13 @@ func (n *Node) Stream(c *Call, w io.Writer, write func(io.Writer) error) error {
 
 // confirmedWriter confirms the call before each write.
 type confirmedWriter struct {
-	s *Node
+	n *Node
 	c *Call
 	w io.Writer
 }
 
 func (w *confirmedWriter) Write(p []byte) (int, error) {
-	if err := w.s.ConfirmRest(w.c); err != nil {
+	if err := w.n.ConfirmWaiting(w.c); err != nil {
 		return 0, err
 	}
 	return w.w.Write(p)

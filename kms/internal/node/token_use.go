@@ -14,10 +14,12 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // LastUse reports whether this request consumed the last use of the caller's token.
-func (c *Call) LastUse() bool { return c.Counted && c.Token.Uses == 0 }
+func (c *Call) LastUse() bool { return c.UseConsumed && c.Token.Uses == 0 }
 
 // maxStream is the maximum duration of a streaming request.
 const maxStream = 2 * time.Hour
@@ -33,11 +35,11 @@ func (n *Node) countUse(c *Call) error {
 	defer cancel()
 	after, err := n.spendUse(ctx, c, c.Token)
 	if err != nil {
-		c.seen = c.Token
+		c.refusedToken = c.Token
 		c.Token, c.Caller = nil, policy.Caller{} // the call is now unauthenticated
 		return err
 	}
-	c.Token, c.Counted = after, true
+	c.Token, c.UseConsumed = after, true
 	return nil
 }
 
@@ -47,7 +49,7 @@ func (n *Node) countUse(c *Call) error {
 //
 // Errors: errs.InvalidToken if another request took the last use, errs.OutcomeUnknown, and those of
 // a write.
-func (n *Node) spendUse(ctx context.Context, c *Call, t *state.Token) (*state.Token, error) {
+func (n *Node) spendUse(ctx context.Context, c *Call, t *stored.Token) (*stored.Token, error) {
 	id := random.ProposalID()
 	rec := audit.Record{
 		Type: audit.TypeIntent, RequestID: c.RequestID, Operation: "auth/token/use", Accessor: t.Accessor, DisplayName: t.DisplayName,
@@ -55,7 +57,7 @@ func (n *Node) spendUse(ctx context.Context, c *Call, t *state.Token) (*state.To
 	}
 	intent := rec
 	if err := n.Audit.Append(&intent); err != nil {
-		if !c.late {
+		if !c.deferAudit {
 			return nil, translate.Error(err)
 		}
 		n.Audit.AppendLate(&intent)
@@ -66,10 +68,10 @@ func (n *Node) spendUse(ctx context.Context, c *Call, t *state.Token) (*state.To
 	}
 	done, err := n.Proposer.Propose(ctx, id, state.At(use, c.View.Membership.Level))
 	n.MoveTo(c, done)
-	if errors.Is(err, errs.TokenNotFound) || errors.Is(err, state.ErrTokenMissing) {
+	if errors.Is(err, errs.TokenNotFound) || errors.Is(err, stateerr.ErrTokenMissing) {
 		err = errs.InvalidToken // exhausted, expired or revoked since the view was taken
 	}
-	after, ok := done.Result.(*state.Token)
+	after, ok := done.Result.(*stored.Token)
 	if err == nil && !ok {
 		// The command was applied but its result is unavailable.
 		err = errs.Errorf(errs.OutcomeUnknown, "a use of the token was consumed and the remaining count is unknown; the request was not served")

@@ -120,7 +120,7 @@ func TestTheLastUseOnItself(t *testing.T) {
 		text, _ := n.Token(auth.TokenRequest{Policies: []string{"default"}, Uses: 1})
 		c := n.Call(text, "POST", path)
 		// A limit of uses must not read as none anywhere after the last is spent.
-		if !c.Counted || !c.LastUse() {
+		if !c.UseConsumed || !c.LastUse() {
 			t.Fatal("the call does not know that its token is spent")
 		}
 		return c

@@ -28,7 +28,7 @@ import (
 // If the command commits but its outcome cannot be recorded yet, Write succeeds with a warning: the
 // intent is on disk and the outcome follows when the log recovers. If the disk has failed
 // permanently, Write returns errs.OutcomeUnknown, in agreement with the log.
-func (n *Node) Write(ctx context.Context, c *Call, op Verb, build func(a *gate.Admission) (state.Command, error)) (any, error) {
+func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *gate.Admission) (state.Command, error)) (any, error) {
 	began := raftstore.BootTime()
 	if err := n.Fence(ctx, c); err != nil {
 		n.Reject(c.Origin, c, err)
@@ -76,7 +76,7 @@ func (n *Node) Write(ctx context.Context, c *Call, op Verb, build func(a *gate.A
 	if err := translate.Error(a.Intent(hex.EncodeToString(id))); err != nil {
 		return nil, err
 	}
-	if err := errs.First(abandoned(ctx, began), n.confirmCredentials(c)); err != nil {
+	if err := errs.First(checkAbandoned(ctx, began), n.confirmCredentials(c)); err != nil {
 		return nil, errs.First(n.Record(a, err), err)
 	}
 	ctx, cancel := replica.Detach(ctx)
@@ -134,14 +134,14 @@ func (n *Node) AfterBarrier(ctx context.Context, c *Call, err error) error {
 }
 
 // abandonAfter is the age from which a write is dropped if its client has disconnected.
-const impatience = time.Second
+const abandonAfter = time.Second
 
 // checkAbandoned returns errs.Busy for an old, not yet proposed write whose client has
 // disconnected. A paused node, such as a migrating virtual machine, resumes requests whose clients
 // have timed out and moved on to other nodes; it must not undo their later changes. A recent write
 // proceeds, because its client may only have half-closed the connection.
-func abandoned(ctx context.Context, began time.Duration) error {
-	if raftstore.BootTime()-began < impatience {
+func checkAbandoned(ctx context.Context, began time.Duration) error {
+	if raftstore.BootTime()-began < abandonAfter {
 		return nil
 	}
 	clock.Sleep(ctx, 10*time.Millisecond) // give the server time to notice a closed connection

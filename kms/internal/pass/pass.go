@@ -23,9 +23,9 @@ const (
 )
 
 var (
-	// ErrSpent means that the Pass was already redeemed. This is always a bug in the calling code,
+	// ErrRedeemed means that the Pass was already redeemed. This is always a bug in the calling code,
 	// never a bad request.
-	ErrSpent = errors.New("pass was already redeemed")
+	ErrRedeemed = errors.New("pass was already redeemed")
 	// ErrWrongUse means that the Pass was minted for another action or key.
 	ErrWrongUse = errors.New("pass is for another action or key")
 )
@@ -51,7 +51,7 @@ func (p *Pass) Redeem(action Action, key string) error {
 		return ErrWrongUse
 	}
 	if !p.redeemed.CompareAndSwap(false, true) {
-		return ErrSpent
+		return ErrRedeemed
 	}
 	if p.action != action || p.key != key {
 		return fmt.Errorf("%w: minted for %s, redeemed for %s", ErrWrongUse, p.action, action)

@@ -13,7 +13,7 @@ func TestRedeemOnceOnly(t *testing.T) {
 	if err := p.Redeem(Sign, "m/k"); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.Redeem(Sign, "m/k"); !errors.Is(err, ErrSpent) {
+	if err := p.Redeem(Sign, "m/k"); !errors.Is(err, ErrRedeemed) {
 		t.Fatalf("second redeem: %v, want ErrSpent", err)
 	}
 }
@@ -48,7 +48,7 @@ func TestRedeemForAnotherUseSpendsThePass(t *testing.T) {
 			if err := p.Redeem(c.action, c.key); !errors.Is(err, ErrWrongUse) {
 				t.Fatalf("got %v, want ErrWrongUse", err)
 			}
-			if err := p.Redeem(Sign, "m/k"); !errors.Is(err, ErrSpent) {
+			if err := p.Redeem(Sign, "m/k"); !errors.Is(err, ErrRedeemed) {
 				t.Fatalf("after misuse: %v, want ErrSpent", err)
 			}
 		})

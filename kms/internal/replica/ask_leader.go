@@ -12,10 +12,10 @@ import (
 
 const (
 	// leaderPollInterval is how often AskLeader checks for a new leader.
-	deposedLook = 500 * time.Millisecond
+	leaderPollInterval = 500 * time.Millisecond
 	// leaderChangePolls is how many consecutive polls must find a new leader before AskLeader gives
 	// up. After an orderly transfer, the old leader responds shortly after the new one is known.
-	deposedLooks = 3
+	leaderChangePolls = 3
 )
 
 // AskLeader sends a peer request to leader. It returns raftstore.ErrNoAnswer once a different node
@@ -23,20 +23,20 @@ const (
 func (p *Proposer) AskLeader(ctx context.Context, leader, op string, body []byte) ([]byte, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	watch := time.AfterFunc(deposedLook, func() { p.watchDeposed(ctx, leader, cancel) })
+	watch := time.AfterFunc(leaderPollInterval, func() { p.watchDeposed(ctx, leader, cancel) })
 	defer watch.Stop()
-	return p.store.Ask(ctx, leader, op, body)
+	return p.store.CallPeer(ctx, leader, op, body)
 }
 
 // watchDeposed calls cancel once leader has been replaced. It returns when ctx ends.
 func (p *Proposer) watchDeposed(ctx context.Context, leader string, cancel func()) {
-	for seen := 0; ctx.Err() == nil; clock.Sleep(ctx, deposedLook) {
+	for seen := 0; ctx.Err() == nil; clock.Sleep(ctx, leaderPollInterval) {
 		now := p.replica.RemoteLeader()
 		if now == leader || now == "" && !p.Leading() {
 			seen = 0
 			continue
 		}
-		if seen++; seen == deposedLooks {
+		if seen++; seen == leaderChangePolls {
 			cancel()
 		}
 	}

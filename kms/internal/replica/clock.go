@@ -30,8 +30,8 @@ func (r *Replica) CheckClock() error {
 // measured offsets of other nodes, which were relative to the old clock.
 func (r *Replica) CheckedNow() int64 {
 	now := clock.Now()
-	if jump := r.clockMonitor.look(now); jump != 0 {
-		r.clockSet.Store(true)
+	if jump := r.clockMonitor.observe(now); jump != 0 {
+		r.clockJumped.Store(true)
 		r.store.Leases().ForgetClocks()
 		r.log.Warn("the clock of this node jumped; nothing is destroyed for a while, and tokens may expire early or late: correct the clock", "by", jump)
 	}
@@ -41,14 +41,14 @@ func (r *Replica) CheckedNow() int64 {
 // checkClockAfterJump blocks commands after a clock jump until the leader has compared clocks
 // again, usually within one lease renewal. A single command dated far ahead would permanently
 // expire tokens throughout the cluster.
-func (r *Replica) clockUnsure() error {
-	if !r.clockSet.Load() {
+func (r *Replica) checkClockAfterJump() error {
+	if !r.clockJumped.Load() {
 		return nil
 	}
 	if r.HasPeers() && !r.store.Leases().KnowsClocks() {
 		return errs.Errorf(errs.NoLeader, "this leader's clock was set a moment ago and has not been compared with the other nodes yet; try again in a second")
 	}
-	r.clockSet.Store(false)
+	r.clockJumped.Store(false)
 	return r.CheckClock()
 }
 

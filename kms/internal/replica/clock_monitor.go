@@ -11,7 +11,7 @@ const (
 	clockJump = 5 * time.Second
 	// clockHoldoff is how long irreversible work is suspended after a jump, so that an operator can
 	// correct the clock.
-	clockPatience = 10 * time.Minute
+	clockHoldoff = 10 * time.Minute
 )
 
 // clockMonitor detects clock jumps, so that nothing is destroyed on the basis of a wrong time.
@@ -22,7 +22,7 @@ type clockMonitor struct {
 }
 
 // observe returns the signed size of a jump since the last observation, or 0.
-func (k *clockMonitor) look(now time.Time) (jumped time.Duration) {
+func (k *clockMonitor) observe(now time.Time) (jumped time.Duration) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if !k.last.IsZero() {
@@ -38,7 +38,7 @@ func (k *clockMonitor) advance(wall, monotonic time.Duration, now time.Time) tim
 	if jump.Abs() <= clockJump {
 		return 0
 	}
-	k.until = now.Add(clockPatience)
+	k.until = now.Add(clockHoldoff)
 	return jump
 }
 
@@ -53,9 +53,9 @@ func (k *clockMonitor) begin(now, known, leapt time.Time) {
 		k.until = time.Time{}
 	}
 	k.last = now
-	wait := min(leapt.Add(clockPatience).Sub(now), clockPatience)
-	if now.Sub(known) > clockPatience {
-		wait = clockPatience
+	wait := min(leapt.Add(clockHoldoff).Sub(now), clockHoldoff)
+	if now.Sub(known) > clockHoldoff {
+		wait = clockHoldoff
 	}
 	if wait > 0 && now.Add(wait).After(k.until) {
 		k.until = now.Add(wait)

@@ -44,7 +44,7 @@ func TestClockPatienceAtUnseal(t *testing.T) {
 		if k.begin(c.now, c.known, c.leapt); k.steady() != c.steady {
 			t.Errorf("%s: steady is %t", c.name, !c.steady)
 		}
-		if left := k.until.Sub(now); left > clockPatience {
+		if left := k.until.Sub(now); left > clockHoldoff {
 			t.Errorf("%s: patience for %s", c.name, left)
 		}
 	}

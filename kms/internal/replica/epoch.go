@@ -15,7 +15,7 @@ import (
 // clockOffsetsTimeout is how long a new leader waits for clock offsets. They arrive with the lease
 // requests that followers send on seeing a new leader. Sealed voters send none, so a timeout is not
 // an error.
-const clocksTime = 600 * time.Millisecond
+const clockOffsetsTimeout = 600 * time.Millisecond
 
 // OpenEpoch waits until everything committed before is applied here, commits an
 // epoch command above all epochs seen, and begins to serve.
@@ -62,7 +62,7 @@ func (p *Proposer) EndEpoch() {
 	p.numbering.Lock()
 	defer p.numbering.Unlock()
 	p.numbering.epoch = 0
-	p.store.Leases().Cease()
+	p.store.Leases().StopGranting()
 }
 
 // startLeading begins granting leases and numbering commands. index is that of the epoch command,
@@ -75,7 +75,7 @@ func (p *Proposer) startLeading(ctx context.Context, term, epoch, index uint64) 
 		return errs.NoLeader
 	}
 	alone, period := !p.replica.HasPeers(), p.numbering.periods
-	if err := p.store.Leases().Grant(term, index, alone); err != nil {
+	if err := p.store.Leases().StartGranting(term, index, alone); err != nil {
 		return err
 	}
 	if !alone {
@@ -101,7 +101,7 @@ func (p *Proposer) leadsIn(term uint64) bool {
 
 // collectClockOffsets waits until this new leader can tell whether its clock is right.
 func (p *Proposer) collectClockOffsets(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, clocksTime)
+	ctx, cancel := context.WithTimeout(ctx, clockOffsetsTimeout)
 	defer cancel()
 	for ctx.Err() == nil && p.store.Leading() && !p.store.Leases().KnowsClocks() {
 		clock.Sleep(ctx, 2*time.Millisecond)

@@ -12,17 +12,19 @@ import (
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/logentry"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
 // localOutcome is the outcome of a forwarded command on this node's machine.
-type outcomeHere struct {
+type localOutcome struct {
 	done    machine.Applied
 	refusal error
 }
 
-func (h outcomeHere) told(b machine.BarrierWait) (machine.Applied, error) {
+func (h localOutcome) result(b machine.BarrierWait) (machine.Applied, error) {
 	if h.refusal != nil {
 		return machine.Applied{}, translate.Error(translate.Repeated(h.refusal))
 	}
@@ -32,14 +34,14 @@ func (h outcomeHere) told(b machine.BarrierWait) (machine.Applied, error) {
 
 // errBecameLeader accompanies errs.NoLeader if this node became the leader while forwarding.
 // Nothing was appended, so it can commit the command itself.
-var errLeadsItself = errors.New("this node leads now")
+var errBecameLeader = errors.New("this node leads now")
 
 // forwardedName is the barrier name of forwarded commands. They are not numbered yet, so they must
 // not decrypt as log entries.
 var forwardedName = barrier.Name{Kind: "forwarded"}
 
 // forwardResponse is the leader's response to a forwarded proposal.
-type forwarded struct {
+type forwardResponse struct {
 	Index   uint64              `json:"index"`             // applying the log up to here yields the outcome
 	Barrier machine.BarrierWait `json:"barrier,omitempty"` // set for a barrier-class command
 }
@@ -48,24 +50,24 @@ type forwarded struct {
 // Results therefore need no encoding, and the response is built from a state that includes the
 // write.
 func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered) (machine.Applied, error) {
-	outcome := make(chan outcomeHere, 1)
+	outcome := make(chan localOutcome, 1)
 	p.replica.waiters.Store(string(n.Proposal), outcome)
 	defer p.replica.waiters.Delete(string(n.Proposal))
 	message, err := p.sealForwarded(n)
 	if err != nil {
 		return machine.Applied{}, err
 	}
-	var resp forwarded
+	var resp forwardResponse
 	if err := p.askAnyLeader(ctx, leader, message, &resp); err != nil {
 		return machine.Applied{}, err
 	}
-	p.replica.observed.forwarded.Inc()
+	p.replica.metrics.forwarded.Inc()
 	// Wait for the local outcome. There is none if a snapshot made this node skip the entry.
 	for {
-		next := p.replica.moved.next()
+		next := p.replica.viewChanged.next()
 		select {
 		case local := <-outcome:
-			return local.told(resp.Barrier)
+			return local.result(resp.Barrier)
 		default:
 		}
 		v := p.replica.View()
@@ -76,7 +78,7 @@ func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered
 			p.machine.AwaitCallbacks() // outcomes are delivered after their view is published
 			select {
 			case local := <-outcome:
-				return local.told(resp.Barrier)
+				return local.result(resp.Barrier)
 			default:
 				return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the leader processed the write, but this node missed the outcome; read before trying again")
 			}
@@ -84,7 +86,7 @@ func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered
 		select {
 		case <-next:
 		case local := <-outcome:
-			return local.told(resp.Barrier)
+			return local.result(resp.Barrier)
 		case <-ctx.Done():
 			return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "the leader processed the write, but this node does not have the outcome yet; read before trying again")
 		}
@@ -93,21 +95,21 @@ func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered
 
 // askAnyLeader sends a proposal to the leader. It retries with the next leader as long as the
 // proposal was certainly not accepted.
-func (p *Proposer) askAnyLeader(ctx context.Context, leader string, message []byte, resp *forwarded) error {
-	deadline := time.Now().Add(electionTime)
+func (p *Proposer) askAnyLeader(ctx context.Context, leader string, message []byte, resp *forwardResponse) error {
+	deadline := time.Now().Add(electionTimeout)
 	for {
 		err := p.sendProposal(ctx, leader, message, resp)
-		if !errors.Is(err, errs.NoLeader) || time.Now().After(deadline) || !p.awaitLead(ctx) {
+		if !errors.Is(err, errs.NoLeader) || time.Now().After(deadline) || !p.awaitLeader(ctx) {
 			return err
 		}
 		if leader = p.replica.RemoteLeader(); leader == "" {
-			return errors.Join(errLeadsItself, err)
+			return errors.Join(errBecameLeader, err)
 		}
 	}
 }
 
 // sendProposal sends message to leader and translates the response.
-func (p *Proposer) sendProposal(ctx context.Context, leader string, message []byte, resp *forwarded) error {
+func (p *Proposer) sendProposal(ctx context.Context, leader string, message []byte, resp *forwardResponse) error {
 	b, err := p.AskLeader(ctx, leader, opPropose, message)
 	refusal := (*raftstore.PeerError)(nil)
 	switch {
@@ -134,7 +136,7 @@ func (p *Proposer) sendProposal(ctx context.Context, leader string, message []by
 // sealForwarded encodes the encrypted command and its clear record, if any, as a message.
 func (p *Proposer) sealForwarded(n *state.Numbered) ([]byte, error) {
 	plain := *n
-	var clearParts []state.Part
+	var clearParts []logentry.Part
 	plain.Command, clearParts = machine.SplitClear(n.Command)
 	clear, err := state.Encode(&plain)
 	if err != nil {
@@ -144,7 +146,7 @@ func (p *Proposer) sealForwarded(n *state.Numbered) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return state.EncodeEntry(append(clearParts, state.Part{Kind: state.PartCommand, Data: sealed})...), nil
+	return logentry.EncodeEntry(append(clearParts, logentry.Part{Kind: logentry.PartCommand, Data: sealed})...), nil
 }
 
 // SealMessage encrypts a message for another member. This proves that the sender holds the barrier
@@ -169,11 +171,11 @@ func (p *Proposer) OpenMessage(name barrier.Name, sealed []byte) ([]byte, error)
 
 // openForwarded is the inverse of sealForwarded, at the leader.
 func (p *Proposer) openForwarded(message []byte) (*state.Numbered, error) {
-	parts, err := state.DecodeEntry(message)
+	parts, err := logentry.DecodeEntry(message)
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(parts, func(p state.Part) bool { return p.Kind == state.PartCommand })
+	i := slices.IndexFunc(parts, func(p logentry.Part) bool { return p.Kind == logentry.PartCommand })
 	if i != len(parts)-1 {
 		return nil, errors.New("a proposal must have exactly one command, as its last part")
 	}
@@ -190,12 +192,12 @@ func (p *Proposer) openForwarded(message []byte) (*state.Numbered, error) {
 
 // handlePropose commits a forwarded command. The follower has authenticated the caller, checked
 // policy and recorded the intent. It holds the barrier key, so it is as trusted as the leader.
-func (p *Proposer) answerPropose(ctx context.Context, _ string, message []byte) ([]byte, error) {
+func (p *Proposer) handlePropose(ctx context.Context, _ string, message []byte) ([]byte, error) {
 	if !p.Leading() {
 		return nil, ErrNotTheLeader
 	}
 	n, err := p.openForwarded(message)
-	if corruption := (*state.Corruption)(nil); errors.As(err, &corruption) {
+	if corruption := (*stateerr.Corruption)(nil); errors.As(err, &corruption) {
 		// Members propose only commands of the cluster's feature level, so this one is beyond it.
 		return nil, PeerError(errs.Errorf(errs.ClusterLevel, "the leader does not know this change: %s", corruption.Err))
 	}
@@ -207,19 +209,19 @@ func (p *Proposer) answerPropose(ctx context.Context, _ string, message []byte) 
 	done, err := p.commit(ctx, n)
 	switch {
 	case err == nil && state.BarrierClass(n.Command.Kind()):
-		done.Barrier, err = p.everywhere(ctx, done.State.Index)
-	case translate.Refusal(err) != "" && translate.Refusal(err) != state.ErrOvertaken, errs.Code(err) != "internal" && !p.infrastructure(err):
+		done.Barrier, err = p.runRevocationBarrier(ctx, done.State.Index)
+	case translate.Refusal(err) != "" && translate.Refusal(err) != stateerr.ErrOvertaken, errs.Code(err) != "internal" && !p.isCommitFailure(err):
 		// The state machine refused the command. The follower gets the reason from its own machine.
-		return json.Marshal(forwarded{Index: p.replica.StateIndex()})
+		return json.Marshal(forwardResponse{Index: p.replica.StateIndex()})
 	}
 	if err != nil {
 		return nil, PeerError(err)
 	}
-	return json.Marshal(forwarded{done.State.Index, done.Barrier})
+	return json.Marshal(forwardResponse{done.State.Index, done.Barrier})
 }
 
 // isCommitFailure reports whether err means that a command did not reach the state machine, or that
 // its outcome is unknown.
-func (p *Proposer) infrastructure(err error) bool {
+func (p *Proposer) isCommitFailure(err error) bool {
 	return slices.ContainsFunc([]*errs.Error{errs.Sealed, errs.NoLeader, errs.Busy, errs.StorageFull, errs.OutcomeUnknown, errs.AuditUnavailable, errs.ClusterLevel}, func(e *errs.Error) bool { return errors.Is(err, e) })
 }

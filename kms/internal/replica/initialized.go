@@ -46,7 +46,7 @@ func (r *Replica) refusedByPeers() bool {
 // learning so. A joining node is also absent from the configuration, but has a leader.
 func (r *Replica) removed() bool {
 	id := r.store.Identity().NodeID
-	if m := r.store.Roster().Member(id); m != nil && m.Removed {
+	if m := r.store.MemberList().Member(id); m != nil && m.Removed {
 		return true
 	}
 	if leader, _ := r.store.Leader(); leader != "" {
@@ -58,13 +58,13 @@ func (r *Replica) removed() bool {
 
 // SetJoinError stores the reason why a join failed. The node's status shows it until a join
 // succeeds.
-func (r *Replica) NotAdmitted(why error) {
+func (r *Replica) SetJoinError(why error) {
 	text := why.Error()
-	r.notAdmitted.Store(&text)
+	r.joinError.Store(&text)
 }
 
 func (r *Replica) joining() error {
-	if why := r.notAdmitted.Load(); why != nil {
+	if why := r.joinError.Load(); why != nil {
 		return errs.Errorf(errs.NotInitialized, "this node waits to join a cluster, and is not admitted: %s", *why)
 	}
 	return errs.Errorf(errs.NotInitialized, "this node waits to join a cluster")

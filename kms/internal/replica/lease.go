@@ -18,7 +18,7 @@ func (r *Replica) mayServe(v *View) error {
 }
 
 // lagTimeout is how long a request waits for the local state to reach a required index.
-const behindFor = 250 * time.Millisecond
+const lagTimeout = 250 * time.Millisecond
 
 // LeasedView returns v if the lease allows serving from it, and otherwise waits briefly for a newer
 // view. Errors: errs.Sealed, errs.NoLease, errs.NoLeader.
@@ -42,7 +42,7 @@ func (r *Replica) LeasedView(v *View) (*View, error) {
 // awaitOwnLease waits for one renewal. A new leader drops the lease of its predecessor, and has
 // its own one round trip later.
 func (r *Replica) awaitOwnLease() {
-	ctx, cancel := context.WithTimeout(context.Background(), behindFor)
+	ctx, cancel := context.WithTimeout(context.Background(), lagTimeout)
 	defer cancel()
 	_, _ = r.store.Leases().Fence(ctx) // the caller checks the lease
 }
@@ -50,7 +50,7 @@ func (r *Replica) awaitOwnLease() {
 // catchUpWithLease waits for the state to reach the lease's minimum index, and reports whether it
 // did.
 func (r *Replica) catchUpWithLease() bool {
-	ctx, cancel := context.WithTimeout(context.Background(), behindFor)
+	ctx, cancel := context.WithTimeout(context.Background(), lagTimeout)
 	defer cancel()
 	return r.AwaitIndex(ctx, r.store.Leases().MinIndex()) == nil
 }
@@ -99,7 +99,7 @@ func (r *Replica) noLeader() error {
 
 // HasPeers reports whether the cluster has ever had a member other than this node.
 func (r *Replica) HasPeers() bool {
-	membership := r.store.Roster()
+	membership := r.store.MemberList()
 	if membership != nil && len(membership.Members) > 1 {
 		return true
 	}

@@ -14,7 +14,7 @@ import (
 
 // LowestLevel asks all members for their feature level and returns the lowest, or 0 if one does not
 // respond. It also describes each member that is unreachable or below this build's level.
-func (r *Replica) LowestLevel(ctx context.Context, membership *raftstore.Roster) (uint64, []string) {
+func (r *Replica) LowestLevel(ctx context.Context, membership *raftstore.MemberList) (uint64, []string) {
 	var ids []string
 	for _, m := range membership.Members {
 		if !m.Removed {
@@ -47,7 +47,7 @@ func (r *Replica) levelAllows(cmd state.Command) error {
 
 // levelRaiseTimeout is how long a write waits for a level that all members support. A leader raises
 // the level as soon as it is elected.
-const raiseTime = 3 * time.Second
+const levelRaiseTimeout = 3 * time.Second
 
 // AwaitLevel checks that the cluster's feature level allows cmd, waiting briefly if the level is
 // about to be raised. Its errs.ClusterLevel names the nodes that are too old.
@@ -65,7 +65,7 @@ func (r *Replica) AwaitLevel(ctx context.Context, cmd state.Command) error {
 	if level < need {
 		return fmt.Errorf("%w: upgrade or remove %s", refused, strings.Join(old, ", "))
 	}
-	ctx, cancel := context.WithTimeout(ctx, raiseTime)
+	ctx, cancel := context.WithTimeout(ctx, levelRaiseTimeout)
 	defer cancel()
 	for r.levelAllows(cmd) != nil && ctx.Err() == nil {
 		clock.Sleep(ctx, 10*time.Millisecond)

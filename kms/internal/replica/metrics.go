@@ -5,14 +5,14 @@ import (
 )
 
 // clusterMetrics measures forwarding and revocation barriers.
-type observed struct {
+type clusterMetrics struct {
 	barrier   prometheus.Histogram
 	waiting   prometheus.Gauge
 	forwarded prometheus.Counter
 }
 
-func newObserved() observed {
-	return observed{
+func newClusterMetrics() clusterMetrics {
+	return clusterMetrics{
 		barrier: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "signet_barrier_seconds", Help: "Time from the commit of a revoking write until it was effective on every node.",
 			Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5},
@@ -37,7 +37,7 @@ func (p *Proposer) Collectors() []prometheus.Collector {
 	return []prometheus.Collector{
 		gauge("signet_leader", "1 while this node leads and takes writes.", func() float64 { return is(p.Leading()) }),
 		gauge("signet_lease_held", "1 while this node may serve.", func() float64 { return is(leases.Held()) }),
-		gauge("signet_lease_left_seconds", "Time until this node's lease expires unless it is renewed.", func() float64 { return leases.Left().Seconds() }),
+		gauge("signet_lease_left_seconds", "Time until this node's lease expires unless it is renewed.", func() float64 { return leases.Remaining().Seconds() }),
 		gauge("signet_raft_lag_entries", "How far this node's state is behind the leader's, as of the last lease.", func() float64 {
 			at, leaders := p.replica.StateIndex(), leases.LeaderIndex()
 			if at == 0 || leaders <= at {
@@ -45,6 +45,6 @@ func (p *Proposer) Collectors() []prometheus.Collector {
 			}
 			return float64(leaders - at)
 		}),
-		p.replica.observed.barrier, p.replica.observed.waiting, p.replica.observed.forwarded,
+		p.replica.metrics.barrier, p.replica.metrics.waiting, p.replica.metrics.forwarded,
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -50,7 +50,7 @@ func (r *Replica) AnswerPeer(ctx context.Context, from, op string, body []byte) 
 	if handler := r.handlers[op]; handler != nil {
 		return handler(ctx, from, body)
 	}
-	return nil, &raftstore.PeerError{Code: "unsupported", Text: "this node does not know " + state.Quote(op) + "; it may be of another version"}
+	return nil, &raftstore.PeerError{Code: "unsupported", Text: "this node does not know " + stateerr.Quote(op) + "; it may be of another version"}
 }
 
 // HandlePeer registers the handler of an operation between members. Call it before ServePeers.

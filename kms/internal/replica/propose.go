@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -19,7 +20,7 @@ import (
 const WriteTimeout = 10 * time.Second
 
 // electionTimeout is how long a write waits for an election.
-const electionTime = 4 * time.Second
+const electionTimeout = 4 * time.Second
 
 // resubmitFor is half of the time for which the state remembers a proposal.
 const resubmitFor = 5 * time.Minute
@@ -38,7 +39,7 @@ func (p *Proposer) Propose(ctx context.Context, id []byte, cmd state.Command) (m
 // Caller, the authorizing token. It returns errs.InvalidToken if that token is gone when the
 // command is applied.
 func (p *Proposer) ProposeFor(ctx context.Context, n *state.Numbered) (machine.Applied, error) {
-	return resubmit(ctx, p.awaitLead, func(again bool) (machine.Applied, error) {
+	return resubmit(ctx, p.awaitLeader, func(again bool) (machine.Applied, error) {
 		attempt := *n
 		attempt.Again = again
 		return p.submit(ctx, &attempt)
@@ -77,14 +78,14 @@ func resubmit(ctx context.Context, await func(context.Context) bool, try func(ag
 
 // awaitElection is awaitLeader limited to electionTimeout.
 func (p *Proposer) awaitElection(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, electionTime)
+	ctx, cancel := context.WithTimeout(ctx, electionTimeout)
 	defer cancel()
-	return p.awaitLead(ctx)
+	return p.awaitLeader(ctx)
 }
 
 // awaitLeader waits until a leader is known. It returns false if ctx ends or the node is sealing or
 // stopping.
-func (p *Proposer) awaitLead(ctx context.Context) bool {
+func (p *Proposer) awaitLeader(ctx context.Context) bool {
 	for ctx.Err() == nil && !p.replica.Closing.Load() && !p.replica.Sealing.Load() && p.replica.View() != nil {
 		clock.Sleep(ctx, 10*time.Millisecond) // sleep first, so that immediate failures do not spin
 		if p.Leading() || p.replica.RemoteLeader() != "" {
@@ -102,13 +103,13 @@ func (p *Proposer) submit(ctx context.Context, n *state.Numbered) (machine.Appli
 	}
 	if leader := p.replica.RemoteLeader(); leader != "" {
 		done, err := p.forward(ctx, leader, n)
-		if !errors.Is(err, errLeadsItself) {
+		if !errors.Is(err, errBecameLeader) {
 			return done, err
 		}
 	}
 	done, err := p.commit(ctx, n)
 	if err == nil && state.BarrierClass(n.Command.Kind()) {
-		done.Barrier, err = p.everywhere(ctx, done.State.Index)
+		done.Barrier, err = p.runRevocationBarrier(ctx, done.State.Index)
 	}
 	return done, err
 }
@@ -137,7 +138,7 @@ func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Appli
 		return machine.Applied{}, errs.Errorf(errs.Busy, "the request waited too long for its turn; nothing was written")
 	}
 	now := p.replica.CheckedNow()
-	if err := p.replica.clockUnsure(); err != nil {
+	if err := p.replica.checkClockAfterJump(); err != nil {
 		p.numbering.Unlock()
 		return machine.Applied{}, err
 	}
@@ -175,7 +176,7 @@ func (p *Proposer) sealCommand(n *state.Numbered) ([]byte, error) {
 
 func (p *Proposer) sealCommandLocked(n *state.Numbered) ([]byte, error) {
 	plain := *n
-	var clearParts []state.Part
+	var clearParts []logentry.Part
 	plain.Command, clearParts = machine.SplitClear(n.Command)
 	clear, err := state.Encode(&plain)
 	if err != nil {
@@ -189,7 +190,7 @@ func (p *Proposer) sealCommandLocked(n *state.Numbered) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return state.EncodeEntry(append(clearParts, state.Part{Kind: state.PartCommand, Data: sealed})...), nil
+	return logentry.EncodeEntry(append(clearParts, logentry.Part{Kind: logentry.PartCommand, Data: sealed})...), nil
 }
 
 // Detach keeps a request's deadline and drops its cancellation.

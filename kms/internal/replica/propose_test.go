@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // impatient is alive when a proposal is handed over and over when it is waited
@@ -35,7 +36,7 @@ func TestAProposalSentAgainHasOneEffect(t *testing.T) {
 		v := *n.Core.Replica.View().Version(k.Mount, k.Name, from)
 		v.Number = from + 1
 		done, err := replica.Submit(n.Core.Proposer, t.Context(), &state.Numbered{Proposal: id, Again: i > 0, Command: &state.RotateKey{Version: v}})
-		if got, ok := done.Result.(*state.Key); err != nil || !ok || got.Latest != 2 || done.Replayed {
+		if got, ok := done.Result.(*stored.Key); err != nil || !ok || got.Latest != 2 || done.Replayed {
 			t.Fatalf("time %d: %+v, %v", i, done.Result, err)
 		}
 	}
@@ -53,7 +54,7 @@ func TestTheSameProposalIsNoRepeatedRequest(t *testing.T) {
 		t.Fatal(err)
 	}
 	done, err := replica.Submit(n.Core.Proposer, t.Context(), &state.Numbered{Proposal: id, Again: true, Command: reserve})
-	if v, ok := done.Result.(*state.KeyVersion); err != nil || !ok || v.Encryptions != 1 || done.Replayed {
+	if v, ok := done.Result.(*stored.KeyVersion); err != nil || !ok || v.Encryptions != 1 || done.Replayed {
 		t.Fatalf("%+v, %v", done.Result, err)
 	}
 	yes, none := true, time.Duration(0)

@@ -33,7 +33,7 @@ type Proposer struct {
 // NewProposer returns the proposer of a replica.
 func NewProposer(r *Replica) *Proposer {
 	p := &Proposer{JustUnsealed: make(chan struct{}, 1), replica: r, store: r.store, machine: r.machine}
-	r.HandlePeer(opPropose, p.answerPropose)
-	r.HandlePeer(opBarrier, p.answerBarrier)
+	r.HandlePeer(opPropose, p.handlePropose)
+	r.HandlePeer(opBarrier, p.handleBarrier)
 	return p
 }

@@ -12,17 +12,17 @@ import (
 
 // MayBeStale reports whether the cluster has other members, whose state may be newer.
 func (r *Replica) MayBeStale() bool {
-	membership := r.store.Roster()
+	membership := r.store.MemberList()
 	return membership != nil && len(membership.Members) > 1
 }
 
 // freshTimeout bounds the wait in AwaitFresh.
-const demandTime = time.Second
+const freshTimeout = time.Second
 
 // AwaitFresh waits until the view has reached index and, if latest is set, the leader's index.
 // Errors: errs.Sealed, errs.NoLease, errs.IndexUnknown.
 func (r *Replica) AwaitFresh(ctx context.Context, index uint64, latest bool) error {
-	ctx, cancel := context.WithTimeout(ctx, demandTime)
+	ctx, cancel := context.WithTimeout(ctx, freshTimeout)
 	defer cancel()
 	if latest {
 		leaderIndex, err := r.LeaderIndex(ctx)
@@ -31,13 +31,13 @@ func (r *Replica) AwaitFresh(ctx context.Context, index uint64, latest bool) err
 		}
 		index = max(index, leaderIndex)
 	} else {
-		soon, cancel := context.WithTimeout(ctx, behindFor) // usually enough, and saves asking the leader
+		soon, cancel := context.WithTimeout(ctx, lagTimeout) // usually enough, and saves asking the leader
 		defer cancel()
 		if r.AwaitIndex(soon, index) == nil {
 			return nil
 		}
 	}
-	if !r.known(ctx, index) {
+	if !r.indexMayExist(ctx, index) {
 		return errs.IndexUnknown
 	}
 	if err := r.AwaitIndex(ctx, index); err != nil {
@@ -52,13 +52,13 @@ func (r *Replica) AwaitFresh(ctx context.Context, index uint64, latest bool) err
 // indexMayExist reports whether the cluster may have reached index. It has not if a freshly
 // confirmed leader has a shorter log, because that log contains every acknowledged write, applied
 // or not.
-func (r *Replica) known(ctx context.Context, index uint64) bool {
+func (r *Replica) indexMayExist(ctx context.Context, index uint64) bool {
 	for {
 		leaderIndex, err := r.LeaderIndex(ctx)
 		if err != nil || leaderIndex >= index {
 			return true // reached, or there is no evidence against it
 		}
-		if last, ok := r.leadersLog(ctx); ok && last < index {
+		if last, ok := r.leaderLastIndex(ctx); ok && last < index {
 			return false
 		}
 		clock.Sleep(ctx, 50*time.Millisecond)
@@ -66,7 +66,7 @@ func (r *Replica) known(ctx context.Context, index uint64) bool {
 }
 
 // leaderLastIndex returns the last index of the leader's log, and whether the leader responded.
-func (r *Replica) leadersLog(ctx context.Context) (last uint64, ok bool) {
+func (r *Replica) leaderLastIndex(ctx context.Context) (last uint64, ok bool) {
 	leader, _ := r.store.Leader()
 	if leader == "" {
 		return 0, false

@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/config"
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -31,13 +32,13 @@ type Replica struct {
 	machine *machine.Machine
 
 	view        atomic.Pointer[View] // nil while sealed
-	moved       moved
+	viewChanged broadcast
 	waiters     sync.Map               // proposal id → chan localOutcome, for forwarded proposals
-	notAdmitted atomic.Pointer[string] // why the last attempt to join failed
-	observed    observed
+	joinError   atomic.Pointer[string] // why the last attempt to join failed
+	metrics     clusterMetrics
 
 	clockMonitor clockMonitor
-	clockSet     atomic.Bool          // the clock jumped and was not compared with the voters' since
+	clockJumped  atomic.Bool          // the clock jumped and was not compared with the voters' since
 	clockOffset  func() time.Duration // how far a leader's clock is behind its voters'
 
 	onView    []func(prev, next *View)
@@ -50,16 +51,16 @@ type Replica struct {
 // Open opens the store, which may be empty, and replays its log into a sealed machine. The
 // caller closes the store. Errors are those of raftstore.Open.
 func Open(cfg config.Config, log hclog.Logger) (*Replica, error) {
-	r := &Replica{cfg: cfg, log: log, observed: newObserved(), handlers: map[string]PeerHandler{}}
+	r := &Replica{cfg: cfg, log: log, metrics: newClusterMetrics(), handlers: map[string]PeerHandler{}}
 	cfg.Store.Level = state.Level
-	early := &earlyMembers{}
-	r.machine = machine.New(r.publish, early.take, r.noticed)
+	early := &membershipRelay{}
+	r.machine = machine.New(r.publish, early.receive, r.onApplied)
 	store, err := raftstore.Open(cfg.Store, r.machine)
 	if err != nil {
 		return nil, err
 	}
 	r.store, r.clockOffset = store, store.Leases().ClockOffset
-	early.pass(r.obeyRoster)
+	early.connect(r.applyMembership)
 	r.catchUp(context.Background())
 	if err := store.Err(); errors.Is(err, raftstore.ErrLevel) { // before the node looks ready
 		return nil, errors.Join(err, store.Close())
@@ -74,7 +75,7 @@ func (r *Replica) Store() *raftstore.Store { return r.store }
 func (r *Replica) Machine() *machine.Machine { return r.machine }
 
 // onApplied is the machine's callback for each applied command.
-func (r *Replica) noticed(index uint64, n *state.Numbered, done machine.Applied, refusal error) {
+func (r *Replica) onApplied(index uint64, n *state.Numbered, done machine.Applied, refusal error) {
 	if state.BarrierClass(n.Command.Kind()) {
 		r.store.Leases().Raise(index)
 	}
@@ -83,33 +84,33 @@ func (r *Replica) noticed(index uint64, n *state.Numbered, done machine.Applied,
 			hook(n, done.Result)
 		}
 	}
-	if refusal == state.ErrOvertaken {
+	if refusal == stateerr.ErrOvertaken {
 		return // no outcome yet: the same proposal is sent to the next leader
 	}
 	if w, waits := r.waiters.Load(string(n.Proposal)); waits {
 		select {
-		case w.(chan outcomeHere) <- outcomeHere{done, refusal}:
+		case w.(chan localOutcome) <- localOutcome{done, refusal}:
 		default: // a duplicate of a command whose outcome was already delivered
 		}
 	}
 }
 
 // applyMembership passes a newly active membership to the store.
-func (r *Replica) obeyRoster(membership *raftstore.Roster) {
-	if err := r.store.SetRoster(membership); err != nil {
+func (r *Replica) applyMembership(membership *raftstore.MemberList) {
+	if err := r.store.SetMemberList(membership); err != nil {
 		r.log.Error("could not save the membership; this node may not find its peers after a restart", "error", err)
 	}
 	r.store.Leases().MembersChanged()
 }
 
 // membershipRelay holds back the latest membership reported while the store is still opening.
-type earlyMembers struct {
+type membershipRelay struct {
 	mu   sync.Mutex
-	last *raftstore.Roster
-	to   func(*raftstore.Roster)
+	last *raftstore.MemberList
+	to   func(*raftstore.MemberList)
 }
 
-func (e *earlyMembers) take(r *raftstore.Roster) {
+func (e *membershipRelay) receive(r *raftstore.MemberList) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.to != nil {
@@ -119,7 +120,7 @@ func (e *earlyMembers) take(r *raftstore.Roster) {
 	e.last = r
 }
 
-func (e *earlyMembers) pass(to func(*raftstore.Roster)) {
+func (e *membershipRelay) connect(to func(*raftstore.MemberList)) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.to = to; e.last != nil {

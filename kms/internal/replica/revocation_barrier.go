@@ -14,24 +14,24 @@ import (
 
 // runRevocationBarrier waits, on the leader, until no node serves from a state older than index.
 // After errs.OutcomeUnknown the proposal may be retried: it has no second effect and waits again.
-func (p *Proposer) everywhere(ctx context.Context, index uint64) (machine.BarrierWait, error) {
-	p.replica.observed.waiting.Inc()
+func (p *Proposer) runRevocationBarrier(ctx context.Context, index uint64) (machine.BarrierWait, error) {
+	p.replica.metrics.waiting.Inc()
 	took, err := p.store.Leases().Barrier(ctx, index)
-	p.replica.observed.waiting.Dec()
+	p.replica.metrics.waiting.Dec()
 	if err != nil {
 		return machine.BarrierWait{}, errs.Errorf(errs.OutcomeUnknown, "the change is committed but not yet confirmed on all nodes: it takes effect there within %v", 3*time.Second)
 	}
-	p.replica.observed.barrier.Observe(took.Seconds())
+	p.replica.metrics.barrier.Observe(took.Seconds())
 	return machine.BarrierWait{Everywhere: true, Took: took}, nil
 }
 
 // AwaitRevocationBarrier waits until no node serves from a state older than index. It works on any
 // node and retries if leadership changes.
 func (p *Proposer) AwaitRevocationBarrier(ctx context.Context, index uint64) error {
-	_, err := resubmit(ctx, p.awaitLead, func(bool) (machine.Applied, error) {
+	_, err := resubmit(ctx, p.awaitLeader, func(bool) (machine.Applied, error) {
 		leader := p.replica.RemoteLeader()
 		if leader == "" {
-			_, err := p.everywhere(ctx, index)
+			_, err := p.runRevocationBarrier(ctx, index)
 			return machine.Applied{}, err
 		}
 		body, err := json.Marshal(index)
@@ -47,7 +47,7 @@ func (p *Proposer) AwaitRevocationBarrier(ctx context.Context, index uint64) err
 }
 
 // handleBarrier serves a follower's AwaitRevocationBarrier.
-func (p *Proposer) answerBarrier(ctx context.Context, _ string, body []byte) ([]byte, error) {
+func (p *Proposer) handleBarrier(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	var index uint64
 	if json.Unmarshal(body, &index) != nil {
 		return nil, &raftstore.PeerError{Code: errs.BadRequest.Code(), Text: errs.BadRequest.Error()}
@@ -58,7 +58,7 @@ func (p *Proposer) answerBarrier(ctx context.Context, _ string, body []byte) ([]
 	if err := p.replica.AwaitIndex(ctx, index); err != nil { // the leader cannot vouch for an index it has not applied
 		return nil, PeerError(errors.Join(errs.OutcomeUnknown, err))
 	}
-	if _, err := p.everywhere(ctx, index); err != nil {
+	if _, err := p.runRevocationBarrier(ctx, index); err != nil {
 		return nil, PeerError(err)
 	}
 	return nil, nil

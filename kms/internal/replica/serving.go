@@ -45,7 +45,7 @@ func (p *Proposer) EndServing() bool {
 	p.numbering.bar, p.numbering.epoch = nil, 0
 	p.replica.ServingPeriod.Store(0)
 	p.numbering.Unlock()
-	p.store.Leases().Rest()
+	p.store.Leases().StopServing()
 	return bar != nil
 }
 

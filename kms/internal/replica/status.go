@@ -106,7 +106,7 @@ func (r *Replica) StatusOf(ctx context.Context, id string, digest bool) *MemberS
 	if digest {
 		question = []byte(askDigest)
 	}
-	b, err := r.store.Ask(ctx, id, opStatus, question)
+	b, err := r.store.CallPeer(ctx, id, opStatus, question)
 	out := &MemberStatus{}
 	if err != nil || json.Unmarshal(b, out) != nil {
 		return nil

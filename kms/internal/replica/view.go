@@ -39,7 +39,7 @@ func (r *Replica) StateIndex() uint64 {
 // AwaitIndex waits until the current view has reached index. Errors: errs.Sealed, ctx.Err().
 func (r *Replica) AwaitIndex(ctx context.Context, index uint64) error {
 	for {
-		next := r.moved.next()
+		next := r.viewChanged.next()
 		v := r.View()
 		if v == nil {
 			return errs.Sealed
@@ -57,7 +57,7 @@ func (r *Replica) AwaitIndex(ctx context.Context, index uint64) error {
 
 // publish makes st the current view. The machine calls it in log order, and with nil at seal.
 func (r *Replica) publish(st *state.State) {
-	defer r.moved.tell()
+	defer r.viewChanged.notify()
 	if st == nil {
 		r.view.Store(nil)
 		for _, hook := range r.onSeal {
@@ -74,7 +74,7 @@ func (r *Replica) publish(st *state.State) {
 	// the lease, so that the index reported to the leader earlier no longer counts.
 	regressed := old != nil && st.Index < old.Index && r.ServingPeriod.Load() != 0
 	if regressed {
-		r.store.Leases().Rest()
+		r.store.Leases().StopServing()
 	}
 	r.view.Store(next)
 	if regressed {
@@ -87,12 +87,12 @@ func (r *Replica) publish(st *state.State) {
 
 // broadcast wakes all goroutines that wait for a new view. It allocates nothing in the common case
 // of no waiters.
-type moved struct {
+type broadcast struct {
 	mu sync.Mutex
 	ch chan struct{} // nil without waiters
 }
 
-func (m *moved) tell() {
+func (m *broadcast) notify() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.ch != nil {
@@ -101,7 +101,7 @@ func (m *moved) tell() {
 	}
 }
 
-func (m *moved) next() <-chan struct{} {
+func (m *broadcast) next() <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.ch == nil {

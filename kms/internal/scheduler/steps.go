@@ -83,7 +83,7 @@ func heard(d *state.Due) time.Duration { return raftstore.LongestLease + time.Du
 // never. Every node does, since the next leader may be any.
 func (w waits) watch(v *replica.View) (next int64) {
 	now := clock.Now()
-	v.Dues(func(d state.Due) {
+	v.EachDue(func(d state.Due) {
 		at := now.Add(w.left(&d, now, v.Time)).UnixNano()
 		if d.Step == state.StepRotate {
 			at = d.At
@@ -118,7 +118,7 @@ func (s *Scheduler) stepsDue(ctx context.Context, w waits) (next int64) {
 		return 0
 	}
 	var ahead []state.Due
-	v.Dues(func(d state.Due) { ahead = append(ahead, d) })
+	v.EachDue(func(d state.Due) { ahead = append(ahead, d) })
 	w.forget(ahead)
 	if !s.proposer.Leading() {
 		w.watch(v)
@@ -175,7 +175,7 @@ func (s *Scheduler) byNode(ctx context.Context, name, path, operation string, d 
 	if err != nil {
 		return err
 	}
-	_, err = s.node.Write(ctx, c, node.Verb{Operation: operation, Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
+	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key, a.Record.KeyVersion = d.Key.Name, d.Number
 		if k := c.View.Version(d.Key.Mount, d.Key.Name, d.Number); k != nil {
 			a.Record.KID = k.KID

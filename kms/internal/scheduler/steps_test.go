@@ -9,9 +9,10 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/scheduler"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-func versionState(n *kmstest.Node, issuer string, number uint32) state.VersionState {
+func versionState(n *kmstest.Node, issuer string, number uint32) stored.VersionState {
 	return n.Core.Replica.View().Version(n.MountUUID(), issuer, number).State
 }
 
@@ -37,7 +38,7 @@ func TestNothingIsActivatedByAClockThatJumped(t *testing.T) {
 	n.Restart()
 	due := &state.Due{Step: state.StepActivate, At: time.Now().Add(-time.Second).UnixNano(), Key: n.Core.Replica.View().Key(n.MountUUID(), "acme"), Issuer: n.Core.Replica.View().Issuer("acme"), Number: v.Number}
 	scheduler.StepDue(n.Scheduler, t.Context(), n.Core.Replica.View(), scheduler.Waits{}, due)
-	if got := versionState(n, "acme", v.Number); got != state.Pending {
+	if got := versionState(n, "acme", v.Number); got != stored.Pending {
 		t.Fatalf("version %d is %s", v.Number, got)
 	}
 }
@@ -52,7 +53,7 @@ func TestTheStateMachineRefusesAnEarlyActivation(t *testing.T) {
 	if err := scheduler.Activate(n.Scheduler, t.Context(), n.Core.Replica.View(), due); !errors.Is(err, errs.BadTransition) {
 		t.Fatal(err)
 	}
-	if got := versionState(n, "acme", v.Number); got != state.Pending {
+	if got := versionState(n, "acme", v.Number); got != stored.Pending {
 		t.Fatalf("version %d is %s", v.Number, got)
 	}
 }

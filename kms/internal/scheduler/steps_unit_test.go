@@ -5,13 +5,14 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // A step is over when the wall clock says so and as much time has passed here: a
 // clock that is set ahead brings nothing forward, one that is set back delays.
 func TestNothingIsEarlyByAClockThatIsSetAhead(t *testing.T) {
 	at := time.Now().Add(time.Minute)
-	d := &state.Due{Step: state.StepActivate, At: at.UnixNano(), Key: &state.Key{Mount: "m", Name: "k"}, Number: 2}
+	d := &state.Due{Step: state.StepActivate, At: at.UnixNano(), Key: &stored.Key{Mount: "m", Name: "k"}, Number: 2}
 	w := waits{}
 	now := time.Now()
 	if w.over(d, now, 0) || len(w) != 1 {
@@ -36,7 +37,7 @@ func TestOnlyARotationFollowsTheWallClockAlone(t *testing.T) {
 	now := time.Now()
 	for _, step := range []state.Step{state.StepRotate, state.StepActivate, state.StepUnpublish} {
 		for _, steady := range []bool{false, true} {
-			d := &state.Due{Step: step, At: now.UnixNano(), Key: &state.Key{}}
+			d := &state.Due{Step: step, At: now.UnixNano(), Key: &stored.Key{}}
 			w := waits{{step, d.Key.ID(), 0, d.At}: {now, time.Hour}}
 			if got := w.ready(d, now, 0, steady); got != (steady && step == state.StepRotate) {
 				t.Errorf("%s, steady %v: ready %v", step, steady, got)
@@ -54,7 +55,7 @@ func TestAStepWaitsForThoseWhoHadNotHeard(t *testing.T) {
 	begun := time.Now()
 	since := func(d time.Duration) int64 { return begun.Add(d).UnixNano() }
 	due := func(made, at, lasts time.Duration) *state.Due {
-		return &state.Due{Step: state.StepActivate, At: since(at), Key: &state.Key{Mount: "m", Name: "k"}, Number: 2, Since: since(made), Lasts: int64(lasts)}
+		return &state.Due{Step: state.StepActivate, At: since(at), Key: &stored.Key{Mount: "m", Name: "k"}, Number: 2, Since: since(made), Lasts: int64(lasts)}
 	}
 	for name, c := range map[string]struct {
 		due  *state.Due
@@ -66,7 +67,7 @@ func TestAStepWaitsForThoseWhoHadNotHeard(t *testing.T) {
 		"seen late, and committed in time":    {due(-5*time.Minute, 5*time.Minute, 5*time.Minute), 5 * time.Minute},
 		"seen late, of a short lead time":     {due(-62*time.Second, -58*time.Second, 2*time.Second), 2200 * time.Millisecond},
 		"seen so late that it is over":        {due(-time.Hour, -time.Hour+2*time.Second, time.Second), 0},
-		"nobody elsewhere relies on anything": {&state.Due{Step: state.StepActivate, At: since(time.Second), Key: &state.Key{}}, time.Second},
+		"nobody elsewhere relies on anything": {&state.Due{Step: state.StepActivate, At: since(time.Second), Key: &stored.Key{}}, time.Second},
 	} {
 		w := waits{}
 		if got := w.left(c.due, begun, 0); max(0, got) != c.left {
@@ -84,8 +85,8 @@ func TestAClockThatIsPutRightHoldsNothingUp(t *testing.T) {
 	right := time.Now()
 	made := right.Add(-time.Second).UnixNano()
 	for name, d := range map[string]*state.Due{
-		"of an issuer":     {Step: state.StepActivate, At: right.Add(time.Minute).UnixNano(), Key: &state.Key{}, Since: made, Lasts: 1},
-		"of a transit key": {Step: state.StepActivate, At: right.Add(time.Minute).UnixNano(), Key: &state.Key{}},
+		"of an issuer":     {Step: state.StepActivate, At: right.Add(time.Minute).UnixNano(), Key: &stored.Key{}, Since: made, Lasts: 1},
+		"of a transit key": {Step: state.StepActivate, At: right.Add(time.Minute).UnixNano(), Key: &stored.Key{}},
 	} {
 		w := waits{}
 		if w.over(d, right.Add(-24*time.Hour), made) {

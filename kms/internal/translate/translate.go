@@ -9,7 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 )
@@ -46,8 +46,8 @@ func (t *translated) Error() string { return t.text }
 func (t *translated) Unwrap() error { return t.base }
 
 // Refusal returns the refusal of the state machine that err stands for, or "".
-func Refusal(err error) state.Refusal {
-	refusal, r := state.Refusal(""), (*translated)(nil)
+func Refusal(err error) stateerr.Refusal {
+	refusal, r := stateerr.Refusal(""), (*translated)(nil)
 	if errors.As(err, &r) {
 		err = r.from
 	}
@@ -57,9 +57,9 @@ func Refusal(err error) state.Refusal {
 
 // conflicts lists the refusals caused by a concurrent write through another node. Writes on one
 // node are serialized by a lock; across nodes, the loser is retried on the latest state.
-var conflicts = []state.Refusal{
-	state.ErrStale, state.ErrVersionConflict, state.ErrKeyExists, state.ErrKeyDeleted, state.ErrIssuerExists, state.ErrIssuerDeleted,
-	state.ErrProfileMissing, state.ErrApplicationMissing, state.ErrRoleChanged, state.ErrBadTerm, state.ErrBadSeal,
+var conflicts = []stateerr.Refusal{
+	stateerr.ErrStale, stateerr.ErrVersionConflict, stateerr.ErrKeyExists, stateerr.ErrKeyDeleted, stateerr.ErrIssuerExists, stateerr.ErrIssuerDeleted,
+	stateerr.ErrProfileMissing, stateerr.ErrApplicationMissing, stateerr.ErrRoleChanged, stateerr.ErrBadTerm, stateerr.ErrBadSeal,
 }
 
 // IsConflict reports whether a write was refused with one of the conflicts.
@@ -84,64 +84,64 @@ var translations = []struct {
 	{keyring.ErrKeySize, errs.BadRequest},
 	{keyring.ErrUnwrap, errs.UnwrapFailed},
 	{keyring.ErrImport, errs.KeyRejected},
-	{state.ErrImportedKey, errs.RotationNotAllowed},
-	{state.ErrNotImported, errs.BadRequest},
-	{state.ErrKIDTaken, errs.BadRequest},
-	{state.ErrKIDBarred, errs.BadRequest},
-	{state.ErrKeyCompromised, errs.BadRequest},
-	{state.ErrKeyExists, errs.BadRequest},
-	{state.ErrKeyMissing, errs.KeyNotFound},
-	{state.ErrNotRestored, errs.BadTransition},
-	{state.ErrKeyDeleted, errs.KeyDeleted},
-	{state.ErrKeyNotDeleted, errs.BadRequest},
-	{state.ErrGraceNotOver, errs.BadRequest},
-	{state.ErrBadTrim, errs.BadRequest},
-	{state.ErrKeyBound, errs.KeyBound},
-	{state.ErrIssuerMissing, errs.IssuerNotFound},
-	{state.ErrIssuerExists, errs.BadRequest},
-	{state.ErrCutOffAhead, errs.BadRequest},
-	{state.ErrIssuerDeleted, errs.KeyDeleted},
-	{state.ErrIssuerTaken, errs.BadRequest},
-	{state.ErrProfileMissing, errs.ProfileNotFound},
-	{state.ErrBadLead, errs.BadRequest},
-	{state.ErrRotationPending, errs.BadTransition},
-	{state.ErrNotPending, errs.BadTransition},
-	{state.ErrTooEarly, errs.BadTransition},
-	{state.ErrBadMove, errs.BadTransition},
-	{state.ErrNoNextVersion, errs.Busy},
-	{state.ErrOnceMismatch, errs.IdempotencyMismatch},
-	{state.ErrOnceSpent, errs.IdempotencySpent},
-	{state.ErrDeletionNotAllowed, errs.DeletionNotAllowed},
-	{state.ErrEncryptionsSpent, errs.EncryptionsSpent},
-	{state.ErrBadMinimum, errs.BadRequest},
-	{state.ErrVersionConflict, errs.Busy},
-	{state.ErrStale, errs.Busy},
-	{state.ErrTokenMissing, errs.TokenNotFound},
-	{state.ErrCallerGone, errs.InvalidToken},
-	{state.ErrApplicationMissing, errs.BadRequest},
-	{state.ErrApplicationInUse, errs.BadRequest},
-	{state.ErrApplicationBlocked, errs.ApplicationBlocked},
-	{state.ErrNotBlocked, errs.BadTransition},
-	{state.ErrRoleMissing, errs.NotFound},
-	{state.ErrRoleIDTaken, errs.BadRequest},
-	{state.ErrSecretIDExists, errs.BadRequest},
-	{state.ErrLogin, errs.InvalidCredentials},
-	{state.ErrRoleChanged, errs.Busy},
-	{state.ErrMountMissing, errs.NoMount},
-	{state.ErrBadTerm, errs.Busy},
-	{state.ErrBadSeal, errs.Busy},
-	{state.ErrGenesisTwice, errs.Initialized},
-	{state.ErrOvertaken, errs.NoLeader},
-	{state.ErrRestoreUnderWay, errs.Busy},
-	{state.ErrRestoreGone, errs.Busy},
-	{state.ErrOldGeneration, errs.BadSnapshot},
-	{state.ErrNewerBackup, errs.ClusterLevel},
-	{state.ErrForeignBackup, errs.BadSnapshot},
-	{state.ErrRosterChanged, errs.Busy},
-	{state.ErrLevelFalls, errs.Busy}, // another leader raised it
+	{stateerr.ErrImportedKey, errs.RotationNotAllowed},
+	{stateerr.ErrNotImported, errs.BadRequest},
+	{stateerr.ErrKIDTaken, errs.BadRequest},
+	{stateerr.ErrKIDBarred, errs.BadRequest},
+	{stateerr.ErrKeyCompromised, errs.BadRequest},
+	{stateerr.ErrKeyExists, errs.BadRequest},
+	{stateerr.ErrKeyMissing, errs.KeyNotFound},
+	{stateerr.ErrNotRestored, errs.BadTransition},
+	{stateerr.ErrKeyDeleted, errs.KeyDeleted},
+	{stateerr.ErrKeyNotDeleted, errs.BadRequest},
+	{stateerr.ErrGraceNotOver, errs.BadRequest},
+	{stateerr.ErrBadTrim, errs.BadRequest},
+	{stateerr.ErrKeyBound, errs.KeyBound},
+	{stateerr.ErrIssuerMissing, errs.IssuerNotFound},
+	{stateerr.ErrIssuerExists, errs.BadRequest},
+	{stateerr.ErrCutOffAhead, errs.BadRequest},
+	{stateerr.ErrIssuerDeleted, errs.KeyDeleted},
+	{stateerr.ErrIssuerTaken, errs.BadRequest},
+	{stateerr.ErrProfileMissing, errs.ProfileNotFound},
+	{stateerr.ErrBadLead, errs.BadRequest},
+	{stateerr.ErrRotationPending, errs.BadTransition},
+	{stateerr.ErrNotPending, errs.BadTransition},
+	{stateerr.ErrTooEarly, errs.BadTransition},
+	{stateerr.ErrBadMove, errs.BadTransition},
+	{stateerr.ErrNoNextVersion, errs.Busy},
+	{stateerr.ErrOnceMismatch, errs.IdempotencyMismatch},
+	{stateerr.ErrOnceSpent, errs.IdempotencySpent},
+	{stateerr.ErrDeletionNotAllowed, errs.DeletionNotAllowed},
+	{stateerr.ErrEncryptionsSpent, errs.EncryptionsSpent},
+	{stateerr.ErrBadMinimum, errs.BadRequest},
+	{stateerr.ErrVersionConflict, errs.Busy},
+	{stateerr.ErrStale, errs.Busy},
+	{stateerr.ErrTokenMissing, errs.TokenNotFound},
+	{stateerr.ErrCallerGone, errs.InvalidToken},
+	{stateerr.ErrApplicationMissing, errs.BadRequest},
+	{stateerr.ErrApplicationInUse, errs.BadRequest},
+	{stateerr.ErrApplicationBlocked, errs.ApplicationBlocked},
+	{stateerr.ErrNotBlocked, errs.BadTransition},
+	{stateerr.ErrRoleMissing, errs.NotFound},
+	{stateerr.ErrRoleIDTaken, errs.BadRequest},
+	{stateerr.ErrSecretIDExists, errs.BadRequest},
+	{stateerr.ErrLogin, errs.InvalidCredentials},
+	{stateerr.ErrRoleChanged, errs.Busy},
+	{stateerr.ErrMountMissing, errs.NoMount},
+	{stateerr.ErrBadTerm, errs.Busy},
+	{stateerr.ErrBadSeal, errs.Busy},
+	{stateerr.ErrGenesisTwice, errs.Initialized},
+	{stateerr.ErrOvertaken, errs.NoLeader},
+	{stateerr.ErrRestoreUnderWay, errs.Busy},
+	{stateerr.ErrRestoreGone, errs.Busy},
+	{stateerr.ErrOldGeneration, errs.BadSnapshot},
+	{stateerr.ErrNewerBackup, errs.ClusterLevel},
+	{stateerr.ErrForeignBackup, errs.BadSnapshot},
+	{stateerr.ErrMembershipChanged, errs.Busy},
+	{stateerr.ErrLevelFalls, errs.Busy}, // another leader raised it
 	{raftstore.ErrLevel, errs.ClusterLevel},
-	{state.ErrJoinToken, errs.InvalidCredentials},
-	{state.ErrTooManyJoinToken, errs.BadRequest},
+	{stateerr.ErrJoinToken, errs.InvalidCredentials},
+	{stateerr.ErrTooManyJoinToken, errs.BadRequest},
 	// These must precede ErrNotProposed, which they also match.
 	{raftstore.ErrStorageFull, errs.StorageFull},
 	{raftstore.ErrTooLarge, errs.BadRequest},
@@ -185,7 +185,7 @@ func Error(err error) error {
 // Repeated converts the state machine's refusal to replay a one-time secret into an
 // *errs.SpentError. Other errors are returned unchanged.
 func Repeated(err error) error {
-	if e := (*state.Spent)(nil); errors.As(err, &e) {
+	if e := (*stateerr.Spent)(nil); errors.As(err, &e) {
 		return &errs.SpentError{Accessor: e.Accessor}
 	}
 	return err

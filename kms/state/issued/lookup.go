@@ -10,9 +10,9 @@ type Claims struct {
 
 // Status is the revocation status of a token.
 type Status struct {
-	Revoked bool
-	Spent   bool  // the single-use token has been used
-	CutOff  int64 // latest revoked-before time of its subject and application, in Unix seconds, or 0
+	Revoked       bool
+	Spent         bool  // the single-use token has been used
+	RevokedBefore int64 // latest revoked-before time of its subject and application, in Unix seconds, or 0
 }
 
 // Lookup returns the status of a token from the issuer with key k. It runs on every verification,
@@ -36,7 +36,7 @@ func (t *Table) Lookup(k *Key, c *Claims) (out Status) {
 	}
 	mark := token.mark()
 	out.Revoked, out.Spent = mark&MarkRevoked != 0, mark&MarkUsed != 0
-	out.CutOff = max(subject.mark().RevokedBefore(), application.mark().RevokedBefore())
+	out.RevokedBefore = max(subject.mark().RevokedBefore(), application.mark().RevokedBefore())
 	return out
 }
 

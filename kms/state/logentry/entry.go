@@ -12,9 +12,9 @@ type PartKind byte
 // The parts of an entry take effect together. The seal and membership records are not encrypted,
 // because a sealed node needs them to unseal and to find its peers.
 const (
-	PartCommand PartKind = 1 // a sealed state.Numbered
-	PartSeal    PartKind = 2 // the seal record, in plaintext, MACed by the barrier
-	PartRoster  PartKind = 3 // the membership record, in plaintext, MACed by the barrier
+	PartCommand    PartKind = 1 // a sealed state.Numbered
+	PartSeal       PartKind = 2 // the seal record, in plaintext, MACed by the barrier
+	PartMembership PartKind = 3 // the membership record, in plaintext, MACed by the barrier
 )
 
 // Part is one part of a log entry.
@@ -52,7 +52,7 @@ func DecodeEntry(b []byte) ([]Part, error) {
 	var parts []Part
 	for b = b[1:]; len(b) > 0; {
 		kind := PartKind(b[0])
-		if kind < PartCommand || kind > PartRoster {
+		if kind < PartCommand || kind > PartMembership {
 			return nil, fmt.Errorf("%w: part kind %d", ErrEntry, kind)
 		}
 		n, width := binary.Uvarint(b[1:])

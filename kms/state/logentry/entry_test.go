@@ -7,7 +7,7 @@ import (
 
 func TestEntryRoundTrip(t *testing.T) {
 	t.Parallel()
-	want := []Part{{PartSeal, []byte("seal")}, {PartRoster, nil}, {PartCommand, bytes.Repeat([]byte{7}, 300)}}
+	want := []Part{{PartSeal, []byte("seal")}, {PartMembership, nil}, {PartCommand, bytes.Repeat([]byte{7}, 300)}}
 	got, err := DecodeEntry(EncodeEntry(want...))
 	if err != nil || len(got) != 3 {
 		t.Fatal(got, err)

@@ -78,10 +78,10 @@ const (
 
 // Refusals about cluster membership.
 const (
-	ErrRosterChanged    Refusal = "the members of the cluster changed meanwhile; try again"
-	ErrJoinToken        Refusal = "the join token is unknown, has expired or was used"
-	ErrTooManyJoinToken Refusal = "there are too many join tokens: delete some, or wait until they expire"
-	ErrLevelFalls       Refusal = "the feature level of a cluster only rises"
+	ErrMembershipChanged Refusal = "the members of the cluster changed meanwhile; try again"
+	ErrJoinToken         Refusal = "the join token is unknown, has expired or was used"
+	ErrTooManyJoinToken  Refusal = "there are too many join tokens: delete some, or wait until they expire"
+	ErrLevelFalls        Refusal = "the feature level of a cluster only rises"
 )
 
 // Refusals about restores.

@@ -49,7 +49,7 @@ func DefaultAutopilot() Autopilot {
 
 // Suspended reports whether this restore suspended v and v has not changed state since. r may be
 // nil.
-func (r *Revival) Suspended(v *KeyVersion) bool {
+func (r *DisasterRecovery) Suspended(v *KeyVersion) bool {
 	return r != nil && v.State == Suspended && v.Suspended == r.Time
 }
 
@@ -83,9 +83,9 @@ type Rotation struct {
 	Commands uint64 `codec:"c,omitempty"` // maximum commands per key version; 0 means no limit
 }
 
-// Revival describes a disaster-recovery restore, which rebuilds a cluster from a backup in an empty
+// DisasterRecovery describes a disaster-recovery restore, which rebuilds a cluster from a backup in an empty
 // data directory. The first unseal writes it to the audit log.
-type Revival struct {
+type DisasterRecovery struct {
 	At       uint64 `codec:"a"` // index of the restored state; equals State.Index until a command is applied
 	Time     int64  `codec:"t"` // suspension time of the versions it disabled, in Unix nanoseconds
 	Backup   []byte `codec:"b"` // SHA-256 of the backup's file
