@@ -29,7 +29,7 @@ import (
 
 const rootToken = "root"
 
-// newServer is the API over a real unsealed service on a real disk.
+// newServer returns a Server backed by a real, unsealed service in a temporary directory.
 func newServer(t testing.TB) *Server {
 	t.Helper()
 	return newServerIn(t, t.TempDir())
@@ -67,8 +67,9 @@ func do(s *Server, method, target, token, body string) *httptest.ResponseRecorde
 	return w
 }
 
-// TestRouteTable holds every route to what a route must say about itself.
+// Every route must declare valid methods, limits, authentication, an action and documentation.
 func TestRouteTable(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	seen := map[string]bool{}
 	for _, r := range s.routes() {
@@ -78,7 +79,7 @@ func TestRouteTable(t *testing.T) {
 				t.Errorf("%s: method %s", at, m)
 			}
 			if seen[m+r.pattern] {
-				t.Errorf("%s: %s is there twice", at, m)
+				t.Errorf("%s: %s is declared twice", at, m)
 			}
 			seen[m+r.pattern] = true
 		}
@@ -88,7 +89,7 @@ func TestRouteTable(t *testing.T) {
 		if r.auth != public && r.auth != token && r.auth != client && r.auth != gateway && (r.auth != always || r.pattern != "sys/seal") {
 			t.Errorf("%s: no auth kind", at)
 		}
-		if limit := int64(callersBody); r.body < 0 || r.body > limit || r.auth == public && r.body > strangersBody {
+		if limit := int64(dataBody); r.body < 0 || r.body > limit || r.auth == public && r.body > publicBody {
 			t.Errorf("%s: body limit %d", at, r.body)
 		}
 		if !regexp.MustCompile(`^[a-z]+(/[a-z-]+)+$`).MatchString(r.action) {
@@ -100,11 +101,12 @@ func TestRouteTable(t *testing.T) {
 	}
 }
 
-// TestOnlyNamedRoutesArePublic: a new public route is a decision.
+// Making a route public must be deliberate, so it has to be listed here too.
 func TestOnlyNamedRoutesArePublic(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	allowed := []string{"sys/health", "sys/init", "sys/seal-status", "sys/unseal", "sys/verify-share", "sys/leader", "sys/metrics", "auth/approle/login",
-		"sys/storage/raft/join", "sys/storage/raft/admit"} // both take a join token, and tell a stranger nothing
+		"sys/storage/raft/join", "sys/storage/raft/admit"} // both require a join token
 	for _, r := range s.routes() {
 		if r.auth == public && !slices.Contains(allowed, r.pattern) {
 			t.Errorf("%s %s needs no token", r.methods, r.pattern)
@@ -112,13 +114,14 @@ func TestOnlyNamedRoutesArePublic(t *testing.T) {
 	}
 }
 
-// concrete gives a pattern's variables values.
+// concrete returns a path for pattern, with sample values for its variables.
 func concrete(pattern string) string {
 	return "/v1/" + strings.NewReplacer("{mount}", "transit", "{name}", "k", "{hash}", "sha2-256", "{policy}", "p", "{role}", "r", "{kind}", "signing-key", "{version}", "1", "{bytes}", "16", "{source}", "platform", "{issuer}", "acme", "{profile}", "access").Replace(pattern)
 }
 
 // TestEveryRouteNeedsItsToken walks the table without a token and with a bad one.
 func TestEveryRouteNeedsItsToken(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	for _, r := range s.routes() {
 		for m := range strings.FieldsSeq(r.methods) {
@@ -136,8 +139,9 @@ func TestEveryRouteNeedsItsToken(t *testing.T) {
 	}
 }
 
-// TestNoRouteAnswersWithoutPolicy walks the table with a token that may nothing.
+// TestNoRouteAnswersWithoutPolicy calls every route with a token that has no capabilities.
 func TestNoRouteAnswersWithoutPolicy(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	w := do(s, "POST", "/v1/auth/token/create", rootToken, `{"policies":["none"],"no_default_policy":true}`)
 	powerless := regexp.MustCompile(`"client_token":"([^"]+)"`).FindStringSubmatch(w.Body.String())[1]
@@ -149,7 +153,7 @@ func TestNoRouteAnswersWithoutPolicy(t *testing.T) {
 		for m := range strings.FieldsSeq(r.methods) {
 			body := `{"policies":["default"],"accessor":"x","input":"AAAA"}`
 			if r.own {
-				body = "{}" // which takes nothing that it does not know
+				body = "{}" // these routes refuse unknown fields
 			}
 			w := do(s, m, concrete(r.pattern), powerless, body)
 			if w.Code != http.StatusForbidden || m != "HEAD" && !strings.Contains(w.Body.String(), `"permission_denied"`) {
@@ -160,20 +164,23 @@ func TestNoRouteAnswersWithoutPolicy(t *testing.T) {
 }
 
 func TestAWrappedErrorKeepsStatusAndCode(t *testing.T) {
-	status, code, texts := answerTo(fmt.Errorf("%w: in this case", errs.IndexUnknown))
+	t.Parallel()
+	status, code, texts := describeError(fmt.Errorf("%w: in this case", errs.IndexUnknown))
 	if status != 412 || code != wire.IndexUnknown || len(texts) != 1 {
 		t.Errorf("%d %s %q", status, code, texts)
 	}
 }
 
 func TestUnknownErrorsSayNothing(t *testing.T) {
-	status, code, texts := answerTo(errors.New("open /var/lib/signet/secret: hunter2"))
+	t.Parallel()
+	status, code, texts := describeError(errors.New("open /var/lib/signet/secret: hunter2"))
 	if status != 500 || code != wire.Internal || fmt.Sprint(texts) != "[internal error]" {
 		t.Fatal(status, code, texts)
 	}
 }
 
 func TestPaths(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	do(s, "POST", "/v1/transit/keys/web", rootToken, `{"type":"ed25519"}`)
 	for _, c := range []struct {
@@ -215,6 +222,7 @@ func TestPaths(t *testing.T) {
 }
 
 func TestBodies(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	do(s, "POST", "/v1/transit/keys/web", rootToken, `{"type":"ed25519"}`)
 	deep := strings.Repeat(`{"a":`, 70) + "1" + strings.Repeat("}", 70)
@@ -223,23 +231,23 @@ func TestBodies(t *testing.T) {
 		want       int
 		code       wire.Code
 	}{
-		{"empty is no fields", "", 400, wire.BadRequest}, // input is missing, and that is all
-		{"null is no fields", "null", 400, wire.BadRequest},
+		{"empty body", "", 400, wire.BadRequest}, // the only error is the missing input
+		{"null body", "null", 400, wire.BadRequest},
 		{"object without fields", " {} ", 400, wire.BadRequest},
 		{"unknown fields are ignored", `{"input":"AAAA","inptu":1,"nested":{"a":[1,{}]}}`, 200, ""},
-		{"a field twice is taken as proxies send it", `{"input":"AAAA","input":"AAAB"}`, 200, ""},
+		{"duplicate fields are accepted", `{"input":"AAAA","input":"AAAB"}`, 200, ""},
 		{"names are matched exactly", `{"INPUT":"AAAA"}`, 400, wire.BadRequest},
 		{"numbers as text", `{"input":"AAAA","key_version":"1"}`, 200, ""},
-		{"a version that is no number", `{"input":"AAAA","key_version":"one"}`, 400, wire.BadRequest},
+		{"non-numeric version", `{"input":"AAAA","key_version":"one"}`, 400, wire.BadRequest},
 		{"array", `["a"]`, 400, wire.InvalidJSON},
 		{"text", `"a"`, 400, wire.InvalidJSON},
-		{"cut", `{"input":"AA`, 400, wire.InvalidJSON},
-		{"data behind", `{"input":"AAAA"} x`, 400, wire.InvalidJSON},
+		{"truncated", `{"input":"AA`, 400, wire.InvalidJSON},
+		{"trailing data", `{"input":"AAAA"} x`, 400, wire.InvalidJSON},
 		{"invalid UTF-8", "{\"input\":\"\xff\"}", 400, wire.InvalidJSON},
 		{"too deep", deep, 400, wire.InvalidJSON},
-		{"brackets in a text are not depth", `{"input":"AAAA","x":"` + strings.Repeat("[", 100) + `"}`, 200, ""},
+		{"brackets in strings do not count as nesting", `{"input":"AAAA","x":"` + strings.Repeat("[", 100) + `"}`, 200, ""},
 		{"escaped quotes do not hide depth", `{"x":"\"","y":` + deep + `}`, 400, wire.InvalidJSON},
-		{"batch that is no list", `{"batch_input":{"input":"AAAA"}}`, 400, wire.BadRequest},
+		{"batch is not a list", `{"batch_input":{"input":"AAAA"}}`, 400, wire.BadRequest},
 		{"bad base64", `{"input":"%%%"}`, 400, wire.BadRequest},
 	} {
 		w := do(s, "POST", "/v1/transit/sign/web", rootToken, c.body)
@@ -249,7 +257,7 @@ func TestBodies(t *testing.T) {
 			t.Errorf("%s: %d %s", c.name, w.Code, w.Body)
 		}
 	}
-	// Our own paths take no field that they do not know, and none twice.
+	// Signet's own paths refuse unknown and duplicate fields.
 	for body, want := range map[string]wire.Code{
 		`{"key":"00","kye":1}`: wire.UnknownField, `{"key":"00","key":"01"}`: wire.InvalidJSON, `{"key":"00"}`: wire.ShareLength,
 	} {
@@ -261,6 +269,7 @@ func TestBodies(t *testing.T) {
 }
 
 func TestBadFieldsAreNotRepeated(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	const secret = "sgt.hunter2hunter2"
 	for _, body := range []string{
@@ -274,6 +283,7 @@ func TestBadFieldsAreNotRepeated(t *testing.T) {
 }
 
 func TestBodyLimits(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	for _, c := range []struct {
 		name, path, token string
@@ -281,10 +291,10 @@ func TestBodyLimits(t *testing.T) {
 		body              io.Reader
 		want              int
 	}{
-		{"stated, stranger", "/v1/sys/unseal", "", strangersBody + 1, http.NoBody, 413},
-		{"unstated, stranger", "/v1/sys/unseal", "", -1, io.LimitReader(zeros{}, strangersBody+1), 413},
-		{"stated, caller", "/v1/transit/sign/web", rootToken, callersBody + 1, http.NoBody, 413},
-		{"a stranger's body is not read", "/v1/transit/sign/web", "", -1, failing{t}, 403},
+		{"declared length, unauthenticated", "/v1/sys/unseal", "", publicBody + 1, http.NoBody, 413},
+		{"unknown length, unauthenticated", "/v1/sys/unseal", "", -1, io.LimitReader(zeros{}, publicBody+1), 413},
+		{"declared length, authenticated", "/v1/transit/sign/web", rootToken, dataBody + 1, http.NoBody, 413},
+		{"an unauthenticated body is not read", "/v1/transit/sign/web", "", -1, failing{t}, 403},
 		{"broken", "/v1/sys/unseal", "", 10, io.LimitReader(zeros{}, 5), 400},
 	} {
 		r := httptest.NewRequest("PUT", c.path, c.body)
@@ -299,23 +309,23 @@ func TestBodyLimits(t *testing.T) {
 			t.Errorf("%s: %d %s, want %d", c.name, w.Code, w.Body, c.want)
 		}
 	}
-	if a, b := s.bodies.used(), s.strangers.used(); a != 0 || b != 0 {
-		t.Errorf("%d and %d bytes of the budgets were not given back", a, b)
+	if a, b := s.bodies.used(), s.publicBodies.used(); a != 0 || b != 0 {
+		t.Errorf("%d and %d bytes of the budgets were not released", a, b)
 	}
-	if !s.strangers.fill() {
-		t.Fatal("the strangers' budget is not to be had")
+	if !s.publicBodies.fill() {
+		t.Fatal("cannot fill the public budget")
 	}
 	if w := do(s, "PUT", "/v1/sys/unseal", "", `{"key":"00"}`); w.Code != 503 {
-		t.Errorf("with the strangers' budget spent: %d %s", w.Code, w.Body)
+		t.Errorf("with the public budget exhausted: %d %s", w.Code, w.Body)
 	}
 	if w := do(s, "POST", "/v1/transit/sign/web", rootToken, `{"input":"AAAA"}`); w.Code != 400 {
-		t.Errorf("strangers used up the callers' budget: %d %s", w.Code, w.Body)
+		t.Errorf("the public budget affected an authenticated request: %d %s", w.Code, w.Body)
 	}
 	if !s.bodies.fill() {
-		t.Fatal("the callers' budget is not to be had")
+		t.Fatal("cannot fill the authenticated budget")
 	}
 	if w := do(s, "POST", "/v1/transit/sign/web", rootToken, `{"input":"AAAA"}`); w.Code != 503 || w.Header().Get("Retry-After") == "" {
-		t.Errorf("with the budget spent: %d %s", w.Code, w.Body)
+		t.Errorf("with the budget exhausted: %d %s", w.Code, w.Body)
 	}
 }
 
@@ -326,16 +336,17 @@ func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 type failing struct{ t *testing.T }
 
 func (f failing) Read([]byte) (int, error) {
-	f.t.Error("the body of a stranger was read")
+	f.t.Error("an unauthenticated body was read")
 	return 0, io.EOF
 }
 
-// TestABodyIsBookedAsItArrives: a stated length that is never sent holds nothing.
+// A Content-Length alone must not reserve memory.
 func TestABodyIsBookedAsItArrives(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	reader, writer := io.Pipe()
 	r := httptest.NewRequest("PUT", "/v1/sys/unseal", reader)
-	r.ContentLength = strangersBody
+	r.ContentLength = publicBody
 	done := make(chan int, 1)
 	go func() {
 		w := httptest.NewRecorder()
@@ -345,16 +356,16 @@ func TestABodyIsBookedAsItArrives(t *testing.T) {
 	if _, err := writer.Write([]byte(`{"key":`)); err != nil {
 		t.Fatal(err)
 	}
-	if used := s.strangers.used(); used > block {
-		t.Errorf("%d bytes are booked for 7 that came", used)
+	if used := s.publicBodies.used(); used > block {
+		t.Errorf("%d bytes reserved after receiving 7", used)
 	}
 	writer.CloseWithError(io.ErrUnexpectedEOF)
 	if code := <-done; code != 400 {
-		t.Errorf("a body that broke off: %d", code)
+		t.Errorf("truncated body: %d", code)
 	}
 }
 
-// TestAHugeBatchIsRefusedWhileItIsRead: ten million empty items fit in a body.
+// Ten million empty items fit in one body, so the batch limit must apply during decoding.
 func TestAHugeBatchIsRefusedWhileItIsRead(t *testing.T) {
 	s := newServer(t)
 	do(s, "POST", "/v1/transit/keys/web", rootToken, `{"type":"ed25519"}`)
@@ -378,6 +389,7 @@ func TestAHugeBatchIsRefusedWhileItIsRead(t *testing.T) {
 }
 
 func TestHeadersThatWouldChangeTheMeaning(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	for _, c := range []struct {
 		header, value string
@@ -398,6 +410,7 @@ func TestHeadersThatWouldChangeTheMeaning(t *testing.T) {
 }
 
 func TestLoopbackHosts(t *testing.T) {
+	t.Parallel()
 	for host, want := range map[string]bool{
 		"127.0.0.1": true, "127.0.0.1:8200": true, "localhost:8200": true, "LOCALHOST": true, "[::1]:8200": true, "127.9.9.9": true,
 		"evil.example": false, "evil.example:8200": false, "127.0.0.1.evil.example": false, "localhost.evil.example": false, "10.0.0.1": false, "": false,
@@ -409,6 +422,7 @@ func TestLoopbackHosts(t *testing.T) {
 }
 
 func TestRaftMetricsAreThere(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	w := do(s, "GET", "/metrics", rootToken, "")
 	for _, name := range []string{"raft_", "signet_requests_total", "signet_audit_records_total", "go_goroutines"} {
@@ -425,7 +439,7 @@ func TestRaftMetricsAreThere(t *testing.T) {
 	}
 }
 
-// FuzzBody throws bodies at every route that reads one.
+// FuzzBody checks that no request causes a server error.
 func FuzzBody(f *testing.F) {
 	s := newServer(f)
 	f.Add("POST", "/v1/transit/sign/k", `{"input":"AAAA","batch_input":[{"input":"AAAA"}]}`)
@@ -449,7 +463,7 @@ func FuzzBody(f *testing.F) {
 	})
 }
 
-// BenchmarkSign is a whole sign request without the network.
+// BenchmarkSign measures a complete sign request without the network.
 func BenchmarkSign(b *testing.B) {
 	s := newServer(b)
 	do(s, "POST", "/v1/transit/keys/web", rootToken, `{"type":"ecdsa-p256"}`)

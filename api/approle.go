@@ -20,7 +20,7 @@ func login(rq *request, in *wire.LoginRequest) (issued, error) {
 	return issued{authOf(info, token.Reveal())}, nil
 }
 
-// readRoleSetting, writeRoleSetting and clearRoleSetting serve the path of one setting of a role.
+// readRoleSetting, writeRoleSetting and clearRoleSetting return handlers for a single role setting.
 func readRoleSetting(setting string) handler {
 	return handle(func(rq *request, _ *nothing) (map[string]any, error) {
 		return rq.s.kms.Auth.ReadAppRoleSetting(rq.call, rq.vars["role"], setting)
@@ -43,7 +43,7 @@ func clearRoleSetting(setting string) handler {
 	})
 }
 
-// unblockApplication takes no members, and refuses them.
+// unblockApplication takes no parameters. Any field in the body is refused.
 func unblockApplication(rq *request, _ *struct{}) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()

@@ -24,7 +24,7 @@ func issueSecretID(rq *request, in *wire.SecretIDRequest, custom *kms.SecretIDTe
 	defer cancel()
 	text, info, err := rq.s.kms.Auth.CreateSecretID(ctx, rq.call, rq.vars["role"], auth.SecretIDRequest{
 		Custom: custom, Metadata: in.Metadata, CIDRs: in.CIDRList, TokenCIDRs: in.TokenBoundCIDRs,
-		TTL: given(in.TTL.Set, in.TTL.Value), Uses: given(in.NumUses.Set, in.NumUses.Value),
+		TTL: optional(in.TTL.Set, in.TTL.Value), Uses: optional(in.NumUses.Set, in.NumUses.Value),
 	})
 	if err != nil {
 		return nil, err
@@ -42,8 +42,7 @@ func lookupSecretIDAccessor(rq *request, in *wire.SecretIDRef) (any, error) {
 	return lookupSecretIDBy(rq, in, bySecretIDAccessor)
 }
 
-// lookupSecretIDBy answers 204 for a secret id that is none of the role's, as Vault
-// does.
+// lookupSecretIDBy responds with 204 if the role has no such secret id, as Vault does.
 func lookupSecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wire.SecretIDRef) (auth.SecretIDRef, error)) (any, error) {
 	ref, err := by(rq, in)
 	if err != nil {
@@ -78,8 +77,8 @@ func destroySecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wir
 	return nothing{}, rq.s.kms.Auth.DestroySecretID(ctx, rq.call, rq.vars["role"], ref)
 }
 
-// bySecretID and bySecretIDAccessor each take the one name that their paths have;
-// Vault's clients send that of a DELETE in the query.
+// bySecretID and bySecretIDAccessor each accept only the identifier that their path expects. For a
+// DELETE, Vault clients send it in the query.
 func bySecretID(rq *request, in *wire.SecretIDRef) (auth.SecretIDRef, error) {
 	text := in.SecretID.Reveal()
 	if text == "" && rq.r.Method == http.MethodDelete {
@@ -108,12 +107,12 @@ func tidySecretIDs(rq *request, _ *nothing) (nothing, error) {
 	err := rq.s.kms.Auth.TidySecretIDs(ctx, rq.call)
 	if err == nil {
 		rq.status = http.StatusAccepted
-		rq.call.Warnings = append(rq.call.Warnings, "expired secret ids are removed all the time, by themselves")
+		rq.call.Warnings = append(rq.call.Warnings, "expired secret ids are also removed automatically")
 	}
 	return nothing{}, err
 }
 
-func given[T any](set bool, value T) *T {
+func optional[T any](set bool, value T) *T {
 	if !set {
 		return nil
 	}

@@ -9,46 +9,21 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// batchAnswer is the answer to a batch. It writes itself: a result is mostly one
-// long text of base64, and to walk a thousand of them by reflection and look at
-// each character for what must be escaped cost as much as encrypting them. What it
-// writes is what the wire types say; a test compares the two.
-type batchAnswer struct {
+// batchResponse is the response to a transit batch. It is encoded by hand: results are mostly long
+// base64 strings, and reflection and escape checks cost as much as the encryption itself. A test
+// checks that the output matches the wire types.
+type batchResponse struct {
 	results   []transit.Result
-	member    func(b []byte, r *transit.Result) []byte // what comes before error and reference, with a comma after it
+	member    func(b []byte, r *transit.Result) []byte // appends the result's fields and a trailing comma
 	reference func(i int) string
 }
 
-// answerBatch answers the items of a request; reference is that of one.
-func answerBatch[T any](results []transit.Result, items []T, member func(b []byte, r *transit.Result) []byte, reference func(item *T) string) *batchAnswer {
-	return &batchAnswer{results, member, func(i int) string { return reference(&items[i]) }}
+// newBatchResponse pairs results with request items. reference returns an item's reference field.
+func newBatchResponse[T any](results []transit.Result, items []T, member func(b []byte, r *transit.Result) []byte, reference func(item *T) string) *batchResponse {
+	return &batchResponse{results, member, func(i int) string { return reference(&items[i]) }}
 }
 
-// selfWriting is data that writes itself into its envelope.
-type selfWriting interface {
-	appendData(b []byte) []byte
-	space() int // about how long the data becomes
-}
-
-// appendEnvelope is the whole answer.
-func appendEnvelope(data selfWriting, requestID string, warnings []string) []byte {
-	b := make([]byte, 0, 256+data.space())
-	b = append(b, `{"request_id":"`...)
-	b = append(b, requestID...) // made by newRequestID
-	b = append(b, `","lease_id":"","renewable":false,"lease_duration":0,"data":`...)
-	b = data.appendData(b)
-	b = append(b, `,"wrap_info":null,"warnings":`...)
-	if len(warnings) == 0 {
-		return append(b, `null,"auth":null}`...)
-	}
-	for i, w := range warnings {
-		b = append(b, "[,"[min(i, 1)])
-		b = appendQuoted(b, w)
-	}
-	return append(b, `],"auth":null}`...)
-}
-
-func (a *batchAnswer) appendData(b []byte) []byte {
+func (a *batchResponse) appendData(b []byte) []byte {
 	b = append(b, `{"batch_results":[`...)
 	for i := range a.results {
 		if i > 0 {
@@ -59,12 +34,12 @@ func (a *batchAnswer) appendData(b []byte) []byte {
 	return append(b, `]}`...)
 }
 
-func (a *batchAnswer) appendResult(b []byte, i int) []byte {
+func (a *batchResponse) appendResult(b []byte, i int) []byte {
 	r := &a.results[i]
 	return appendOutcome(a.member(append(b, '{'), r), r.Err, a.reference(i))
 }
 
-// appendOutcome ends an item.
+// appendOutcome appends a batch item's error, reference and closing brace.
 func appendOutcome(b []byte, err error, reference string) []byte {
 	if err != nil {
 		wrong := itemError(err)
@@ -76,7 +51,7 @@ func appendOutcome(b []byte, err error, reference string) []byte {
 	return append(appendQuoted(b, reference), '}')
 }
 
-func (a *batchAnswer) space() int {
+func (a *batchResponse) sizeHint() int {
 	n := 0
 	for i := range a.results {
 		n += 64 + len(a.results[i].Text) + base64.StdEncoding.EncodedLen(len(a.results[i].Plain))
@@ -84,14 +59,14 @@ func (a *batchAnswer) space() int {
 	return n
 }
 
-// appendQuoted appends text of any kind.
+// appendQuoted appends text as a JSON string.
 func appendQuoted(b []byte, text string) []byte {
-	b, _ = jsontext.AppendQuote(b, text) // fails for what is no UTF-8, after replacing it
+	b, _ = jsontext.AppendQuote(b, text) // fails only on invalid UTF-8, which it replaces
 	return b
 }
 
-// textMember is a result's text, which is base64 or hex behind a prefix and needs
-// no escape, under a name; there is none where there is an error.
+// textMember returns an encoder that writes Result.Text as the named field, unless the item failed.
+// The text is base64 or hex with an optional prefix, so it needs no escaping.
 func textMember(name string) func(b []byte, r *transit.Result) []byte {
 	return func(b []byte, r *transit.Result) []byte {
 		if r.Err != nil {
@@ -102,7 +77,7 @@ func textMember(name string) func(b []byte, r *transit.Result) []byte {
 	}
 }
 
-// versionedMember is textMember and the version of the key.
+// versionedMember is like textMember but also writes key_version.
 func versionedMember(name string) func(b []byte, r *transit.Result) []byte {
 	text := textMember(name)
 	return func(b []byte, r *transit.Result) []byte {
@@ -114,13 +89,13 @@ func versionedMember(name string) func(b []byte, r *transit.Result) []byte {
 	}
 }
 
-// plaintextMember is never missing.
+// plaintextMember appends the plaintext field, even if the item failed.
 func plaintextMember(b []byte, r *transit.Result) []byte {
 	b = append(b, `"plaintext":"`...)
 	return append(base64.StdEncoding.AppendEncode(b, r.Plain), `",`...)
 }
 
-// validMember is never missing.
+// validMember appends the valid field, even if the item failed.
 func validMember(b []byte, r *transit.Result) []byte {
 	b = append(b, `"valid":`...)
 	return append(strconv.AppendBool(b, r.Valid), ',')

@@ -12,13 +12,13 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// What a batch writes by hand is what the wire types say, byte for byte.
+// The hand-written batch encoding must match the wire types byte for byte.
 func FuzzBatchAnswer(f *testing.F) {
 	f.Add([]byte("result"), uint32(7), true, "reference", "warning", uint8(0b10))
 	f.Add([]byte{}, uint32(0), false, "", "", uint8(0))
 	f.Add([]byte{0xff, 0}, uint32(1<<32-1), true, "a\"b\\c\x00\x7f\u2028<&>\xff", "\n", uint8(0b111))
 	f.Fuzz(func(t *testing.T, raw []byte, version uint32, valid bool, reference, warning string, failed uint8) {
-		reference = string(bytes.ToValidUTF8([]byte(reference), []byte("\ufffd"))) // as it comes out of a decoder
+		reference = string(bytes.ToValidUTF8([]byte(reference), []byte("\ufffd"))) // decoded strings are always valid UTF-8
 		warning = string(bytes.ToValidUTF8([]byte(warning), []byte("\ufffd")))
 		text := "vault:v1:" + base64.StdEncoding.EncodeToString(raw)
 		items := []wire.SignItem{{Reference: reference}, {}, {Reference: "x"}}
@@ -49,12 +49,12 @@ func FuzzBatchAnswer(f *testing.F) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			a := answerBatch(results, items, member, func(it *wire.SignItem) string { return it.Reference })
+			a := newBatchResponse(results, items, member, func(it *wire.SignItem) string { return it.Reference })
 			if got := appendEnvelope(a, "r-1", warnings); !bytes.Equal(got, want) {
 				t.Errorf("got  %s\nwant %s", got, want)
 			}
 		}
-		if version > 0 { // every version is; 0 is left out by the wire type
+		if version > 0 { // real versions start at 1, and the wire type omits 0
 			compare(wire.BatchData[wire.SignResult]{BatchResults: signs}, versionedMember("signature"))
 		}
 		compare(wire.BatchData[wire.VerifyResult]{BatchResults: verifies}, validMember)

@@ -25,9 +25,9 @@ import (
 // benchItems is the size of a batch.
 const benchItems = 100
 
-// BenchmarkVerbs is whole requests without the network, single and in batches of
-// benchItems, each beside a bare handler that does the same cryptography with
-// encoding/json and nothing else: no token, no policy, no audit record.
+// BenchmarkVerbs measures single and batch requests without the network. The baseline is a bare
+// handler that does the same cryptography with encoding/json, but no authentication, policy or
+// audit.
 func BenchmarkVerbs(b *testing.B) {
 	s := newServer(b)
 	for name, typ := range map[string]string{"ec": "ecdsa-p256", "aes": "aes256-gcm96", "xcha": "xchacha20-poly1305", "mac": "hmac"} {
@@ -58,21 +58,21 @@ func BenchmarkVerbs(b *testing.B) {
 	}
 }
 
-// nobody takes an answer at no cost.
-type nobody struct {
+// discardWriter is an http.ResponseWriter that discards the body.
+type discardWriter struct {
 	header http.Header
 	status int
 }
 
-func (w *nobody) Header() http.Header         { return w.header }
-func (w *nobody) WriteHeader(status int)      { w.status = status }
-func (w *nobody) Write(b []byte) (int, error) { return len(b), nil }
+func (w *discardWriter) Header() http.Header         { return w.header }
+func (w *discardWriter) WriteHeader(status int)      { w.status = status }
+func (w *discardWriter) Write(b []byte) (int, error) { return len(b), nil }
 
 func serve(b *testing.B, h http.Handler, path, body string) {
 	r := httptest.NewRequest("POST", path, nil)
 	r.RemoteAddr, r.ContentLength = "127.0.0.1:1234", int64(len(body))
 	r.Header.Set(wire.HeaderToken, rootToken)
-	w := &nobody{header: http.Header{}}
+	w := &discardWriter{header: http.Header{}}
 	b.ReportAllocs()
 	before, n := cpuTime(b), 0
 	for b.Loop() {
@@ -85,12 +85,11 @@ func serve(b *testing.B, h http.Handler, path, body string) {
 			b.Fatal(w.status)
 		}
 	}
-	// What others do on the machine changes the time on the clock much, and this
-	// little.
+	// CPU time is much less sensitive to other load on the machine than elapsed time.
 	b.ReportMetric(float64(cpuTime(b)-before)/float64(n)/1e3, "cpu-µs/op")
 }
 
-// cpuTime is what the process has used of the processors, in nanoseconds.
+// cpuTime returns the process's CPU time in nanoseconds.
 func cpuTime(b *testing.B) int64 {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
@@ -99,7 +98,7 @@ func cpuTime(b *testing.B) int64 {
 	return u.Utime.Nano() + u.Stime.Nano()
 }
 
-// bareVerb is the cryptography of a verb alone, nil if there is no need to see it.
+// bareVerb returns just the cryptography of an operation, or nil if it has no baseline.
 func bareVerb(b *testing.B, verb string) func(in []byte) []byte {
 	switch verb {
 	case "sign":

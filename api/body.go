@@ -15,31 +15,31 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-// Limits on bodies, in bytes.
+// Limits on request bodies. Sizes are in bytes.
 const (
-	strangersBody = 1 << 20  // without a token
-	controlBody   = 1 << 20  // with one, where nothing long is sent
-	callersBody   = 32 << 20 // where inputs and batches are sent
-	maxDepth      = 64       // of nested JSON
+	publicBody  = 1 << 20  // routes that need no token
+	controlBody = 1 << 20  // administrative routes
+	dataBody    = 32 << 20 // routes that take inputs and batches
+	maxDepth    = 64       // JSON nesting levels
 
-	callersBudget   = 544 << 20 // of all bodies at once; one address, such as a proxy, gets 256 MiB for large ones
-	callersSmall    = 32 << 20  // the part of it that is for small ones
-	strangersBudget = 32 << 20  // of those without a token, so that they cannot use up the other
-	strangersSmall  = 8 << 20
+	bodyBudget        = 544 << 20 // all bodies in flight; one address, such as a proxy, gets 256 MiB for large ones
+	smallBodyBudget   = 32 << 20  // the part reserved for small bodies
+	publicBudget      = 32 << 20  // separate, so that unauthenticated clients cannot starve the others
+	smallPublicBudget = 8 << 20
 )
 
-// Vault's clients send members that we do not know and, through proxies, members
-// twice; our own paths take neither. Names are matched exactly in both.
+// Decoder options. Vault clients send unknown fields and, through proxies, duplicate fields.
+// Signet's own paths refuse both. Field names are always case-sensitive.
 var (
 	lenient = json.JoinOptions(jsontext.AllowDuplicateNames(true))
 	known   = json.JoinOptions(lenient, json.RejectUnknownMembers(true))
 	strict  = json.JoinOptions(json.RejectUnknownMembers(true))
 )
 
-// decodeBody decodes a body; none, "null" and "{}" are all "no fields". On Vault's paths it
-// returns a warning that names the fields which it ignored.
+// decodeBody decodes a JSON body. An empty body and "null" are equivalent to "{}". On
+// Vault-compatible paths it returns a warning that lists any unknown fields.
 func decodeBody(body []byte, into any, own bool) (warning string, err error) {
-	body = bytes.TrimSpace(bytes.TrimPrefix(body, []byte("\xef\xbb\xbf"))) // RFC 8259, section 8.1, lets a parser ignore the mark
+	body = bytes.TrimSpace(bytes.TrimPrefix(body, []byte("\xef\xbb\xbf"))) // a parser may ignore the BOM (RFC 8259, section 8.1)
 	if len(body) == 0 || string(body) == "null" {
 		return "", nil
 	}
@@ -52,7 +52,7 @@ func decodeBody(body []byte, into any, own bool) (warning string, err error) {
 	if own {
 		err = json.Unmarshal(body, into, strict)
 	} else if err = json.Unmarshal(body, into, known); errors.Is(err, json.ErrUnknownName) {
-		// Few requests have one, and only they are decoded and searched again.
+		// Unknown fields are rare, so only these requests pay for a second pass.
 		in := reflect.ValueOf(into).Elem()
 		in.SetZero()
 		if err = json.Unmarshal(body, into, lenient); err == nil {
@@ -62,11 +62,11 @@ func decodeBody(body []byte, into any, own bool) (warning string, err error) {
 	if err != nil {
 		return "", badBody(err, body)
 	}
-	takeBack(body, into)
+	resetEmptySettings(body, into)
 	return warning, nil
 }
 
-// notObject says what a body is that does not begin as an object.
+// notObject returns the error for a body that does not start with "{".
 func notObject(body []byte) error {
 	text, err := savedtext.Decode(body)
 	switch {
@@ -78,10 +78,10 @@ func notObject(body []byte) error {
 	return errs.New(http.StatusBadRequest, wire.InvalidJSON, errNotObject.Error()+": "+savedtext.DescribeJSONError(text))
 }
 
-// badBody says which member is wrong and what was wanted, but not what was there:
-// it may be a secret in the wrong place.
+// badBody converts a decoding error into one that names the field and its expected type. It never
+// includes the value, which could be a misplaced secret.
 func badBody(err error, body []byte) error {
-	// Before what is wrong with a field: the decoder may have met that first.
+	// Report syntax errors first, even if the decoder stopped earlier at an invalid field.
 	if mistake := savedtext.DescribeJSONError(body); mistake != "" {
 		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not valid JSON: "+mistake)
 	}
@@ -109,7 +109,7 @@ var wireErrors = []error{
 	wire.ErrBatchTooLong, wire.ErrWantBatch, wire.ErrWantInt, wire.ErrWantNumber, wire.ErrWantBool, wire.ErrWantDuration, wire.ErrWantText, wire.ErrWantList, wire.ErrWantMap, wire.ErrWantBase64, wire.ErrWantAudience, wire.ErrWantKeyValues,
 }
 
-// tooDeep counts brackets outside of strings, before anything is decoded.
+// tooDeep reports whether b nests deeper than maxDepth. It counts brackets without decoding.
 func tooDeep(b []byte) bool {
 	depth, inString := 0, false
 	for i := 0; i < len(b); i++ {

@@ -6,32 +6,32 @@ import (
 	"sync/atomic"
 )
 
-// budget is the memory that requests may take at once for bodies and answers. Small
-// bodies, such as those of revocations, logins and shares, have a part for themselves.
+// budget limits the memory used by requests and responses in flight. Part of it is reserved for
+// small bodies, such as revocations, logins and unseal shares.
 type budget struct {
-	small pool // for bodies of at most one block
-	large pool // for all others, and for small ones that found no room
+	small pool // bodies of at most one block
+	large pool // all other bodies, and overflow from the small pool
 }
 
-func newBudget(most, small int64) *budget {
-	return &budget{small: pool{most: small}, large: pool{most: most - small}}
+func newBudget(capacity, small int64) *budget {
+	return &budget{small: pool{capacity: small}, large: pool{capacity: capacity - small}}
 }
 
-// pool is memory that requests book. Nobody may hold more of it than is free: alone a
-// holder gets half, two get a third each, and there is always some left for the next.
+// pool accounts for reserved memory. No holder may reserve more than remains free: one gets at most
+// half, two get a third each, and some is always left for a new client.
 type pool struct {
-	most int64
-	used atomic.Int64
-	held [holderEntries]atomic.Int64 // two holders may share an entry, which harms one only while the other takes all it can
+	capacity int64
+	used     atomic.Int64
+	held     [holderEntries]atomic.Int64 // bytes by holder hash; a collision matters only while one holder floods
 }
 
 const holderEntries = 4096
 
-// holders are who a request counts for: entries of a pool, 0 for nobody.
+// holders are the indexes in pool.held that a request is charged to. Zero means none.
 type holders struct{ source, token uint16 }
 
-func (p *pool) take(n int64, by holders) bool {
-	free := p.most - p.used.Add(n)
+func (p *pool) acquire(n int64, by holders) bool {
+	free := p.capacity - p.used.Add(n)
 	fits := free >= 0
 	for _, entry := range [...]uint16{by.source, by.token} {
 		if entry != 0 && p.held[entry].Add(n) > free {
@@ -39,12 +39,12 @@ func (p *pool) take(n int64, by holders) bool {
 		}
 	}
 	if !fits {
-		p.give(n, by)
+		p.release(n, by)
 	}
 	return fits
 }
 
-func (p *pool) give(n int64, by holders) {
+func (p *pool) release(n int64, by holders) {
 	p.used.Add(-n)
 	for _, entry := range [...]uint16{by.source, by.token} {
 		if entry != 0 {
@@ -53,7 +53,7 @@ func (p *pool) give(n int64, by holders) {
 	}
 }
 
-// holders finds who a request counts for. Without a token that is its source alone.
+// holders returns the entries for the request's source address and, if it has one, its token.
 func (rq *request) holders() holders {
 	if rq.by == (holders{}) {
 		rq.by.source = rq.s.entry(rq.origin.Source())
@@ -68,48 +68,48 @@ func (s *Server) entry(holder string) uint16 {
 	return uint16(maphash.String(s.seed, holder)%(holderEntries-1)) + 1
 }
 
-// turns bounds how many large requests are decoded and served at once. Such a request
-// takes several times the memory of its body until its answer is written, so those for
-// whom there is no room wait. A request takes its units one by one.
-type turns struct {
-	next  chan struct{} // held by who takes units: two who have half of theirs would wait forever
+// workLimiter is a weighted semaphore that limits how many large requests are processed at once.
+// Such a request uses several times its body size until the response is written. Units are acquired
+// one at a time.
+type workLimiter struct {
+	next  chan struct{} // held while acquiring units, so that two partial holders cannot deadlock
 	units chan struct{}
 }
 
 const (
-	turnUnit  = 256 << 10 // bytes of a body
-	turnUnits = callersBody / turnUnit
-	// besideTurns is for bodies of up to 1 MiB, which need no turn if they find room in it. A
-	// turn may take many seconds, as a thousand signatures do.
-	besideTurns = 16 << 20
+	workUnit     = 256 << 10 // body bytes per unit
+	maxWorkUnits = dataBody / workUnit
+	// bypassBudget lets bodies of up to 1 MiB skip the workLimiter while it has room. Otherwise
+	// they could wait many seconds behind a batch of a thousand signatures.
+	bypassBudget = 16 << 20
 )
 
-func newTurns() turns {
-	return turns{next: make(chan struct{}, 1), units: make(chan struct{}, turnUnits)}
+func newWorkLimiter() workLimiter {
+	return workLimiter{next: make(chan struct{}, 1), units: make(chan struct{}, maxWorkUnits)}
 }
 
-// take waits for the turn of a body of size bytes. It returns how many units to give
-// back. Error: errOverloaded when ctx ends before.
-func (t *turns) take(ctx context.Context, size int) (int, error) {
+// acquire waits for enough units to process a body of size bytes and returns their number. It
+// returns errOverloaded if ctx ends first.
+func (t *workLimiter) acquire(ctx context.Context, size int) (int, error) {
 	select {
 	case t.next <- struct{}{}:
 	case <-ctx.Done():
 		return 0, errOverloaded
 	}
 	defer func() { <-t.next }()
-	want := min((size+turnUnit-1)/turnUnit, turnUnits)
+	want := min((size+workUnit-1)/workUnit, maxWorkUnits)
 	for taken := range want {
 		select {
 		case t.units <- struct{}{}:
 		case <-ctx.Done():
-			t.give(taken)
+			t.release(taken)
 			return 0, errOverloaded
 		}
 	}
 	return want, nil
 }
 
-func (t *turns) give(n int) {
+func (t *workLimiter) release(n int) {
 	for range n {
 		<-t.units
 	}

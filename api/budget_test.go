@@ -5,24 +5,24 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/kms"
 )
 
 func (b *budget) used() int64 { return b.small.used.Load() + b.large.used.Load() }
 
-// fill takes all there is, for nobody.
+// fill reserves the entire budget without charging any holder.
 func (b *budget) fill() bool {
-	return b.small.take(b.small.most, holders{}) && b.large.take(b.large.most, holders{})
+	return b.small.acquire(b.small.capacity, holders{}) && b.large.acquire(b.large.capacity, holders{})
 }
 
-// However many take all that they get, there is some left for the next, and a token is
-// held to its part whatever address it comes from.
+// Greedy holders always leave room for the next one, and a token's limit applies across source
+// addresses.
 func TestNobodyTakesAllOfAPool(t *testing.T) {
-	p := &pool{most: 1000}
+	t.Parallel()
+	p := &pool{capacity: 1000}
 	greedy := func(by holders) (n int) {
-		for p.take(1, by) {
+		for p.acquire(1, by) {
 			n++
 		}
 		return n
@@ -33,7 +33,7 @@ func TestNobodyTakesAllOfAPool(t *testing.T) {
 		}
 	}
 	for i := range 4 {
-		p.give(int64([]int{500, 250, 125, 62}[i]), holders{source: uint16(i + 1)})
+		p.release(int64([]int{500, 250, 125, 62}[i]), holders{source: uint16(i + 1)})
 	}
 	first := greedy(holders{source: 1, token: 9})
 	if second := greedy(holders{source: 2, token: 9}); first != 500 || second != 0 {
@@ -49,54 +49,55 @@ func TestNobodyTakesAllOfAPool(t *testing.T) {
 	}
 }
 
-// All clients behind a proxy are one address. Forty of them may send 5 MiB each at once.
+// Clients behind a proxy share one address. Forty of them can each send 5 MiB at once.
 func TestAProxyHasRoomForLargeBodies(t *testing.T) {
-	b := newBudget(callersBudget, callersSmall)
+	t.Parallel()
+	b := newBudget(bodyBudget, smallBodyBudget)
 	for i := range 40 {
-		if !b.large.take(5<<20, holders{source: 1, token: uint16(i + 2)}) {
+		if !b.large.acquire(5<<20, holders{source: 1, token: uint16(i + 2)}) {
 			t.Fatalf("there is room for %d", i)
 		}
 	}
 }
 
-// A request that is a little over a small one does not wait for large ones, which may be at
-// work for long.
+// A medium-sized request must not wait behind slow, large ones.
 func TestALongTurnKeepsNobodyWaiting(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	do(s, "POST", "/v1/transit/keys/web", rootToken, `{"type":"ed25519"}`)
-	units, err := s.turns.take(t.Context(), callersBody)
+	units, err := s.work.acquire(t.Context(), dataBody)
 	if err != nil {
 		t.Fatal(err)
 	}
-	began := time.Now()
 	w := do(s, "POST", "/v1/transit/sign/web", rootToken, `{"input":"`+strings.Repeat("QUFB", smallBody/5)+`"}`)
-	if took := time.Since(began); w.Code != http.StatusOK || took > 5*time.Second {
-		t.Errorf("%d after %v: %s", w.Code, took, w.Body)
+	if w.Code != http.StatusOK { // all units are still held, so waiting would end in a 503
+		t.Errorf("status %d: %s", w.Code, w.Body)
 	}
-	s.turns.give(units)
-	if n := s.beside.used.Load(); n != 0 || len(s.turns.units) != 0 || s.bodies.used() != 0 {
-		t.Errorf("%d bytes beside the turns, %d units and %d bytes of bodies are not given back", n, len(s.turns.units), s.bodies.used())
+	s.work.release(units)
+	if n := s.bypass.used.Load(); n != 0 || len(s.work.units) != 0 || s.bodies.used() != 0 {
+		t.Errorf("leaked %d bypass bytes, %d work units and %d body bytes", n, len(s.work.units), s.bodies.used())
 	}
 }
 
-// Large requests leave the room beside the turns to others.
+// Bodies over 1 MiB go through the workLimiter and do not use the bypass pool.
 func TestALargeRequestTakesATurn(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
-	for size, turn := range map[int]int{smallBody: 0, smallBody + 1: 5} {
+	for size, units := range map[int]int{smallBody: 0, smallBody + 1: 5} {
 		rq := &request{s: s, r: httptest.NewRequest("POST", "/", nil), route: &route{timeout: quick}, call: new(kms.Call)}
-		if err := rq.keep(&body{buf: make([]byte, size), booked: 1, from: &s.bodies.large}); err != nil || rq.turn != turn {
-			t.Errorf("a body of %d bytes takes %d units of the turns, want %d; %v", size, rq.turn, turn, err)
+		if err := rq.retainMemory(&body{buf: make([]byte, size), reserved: 1, from: &s.bodies.large}); err != nil || rq.units != units {
+			t.Errorf("a body of %d bytes takes %d work units, want %d; %v", size, rq.units, units, err)
 		}
 		rq.doneWorking()
 	}
 }
 
-// Revocations and shares are read even when large bodies hold all of their memory.
+// Revocations and unseal shares are accepted even when the large pool is exhausted.
 func TestSmallBodiesHaveTheirOwnRoom(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	for _, b := range []*budget{s.bodies, s.strangers} {
-		if !b.large.take(b.large.most, holders{}) {
+	for _, b := range []*budget{s.bodies, s.publicBodies} {
+		if !b.large.acquire(b.large.capacity, holders{}) {
 			t.Fatal("the pool is in use")
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/signet-kms/signet/kms/members"
 )
 
-// Admitter asks a node of a cluster, at a URL, to admit the node that asks. caCert
-// is PEM, or empty for the system's roots.
+// Admitter asks the cluster member at the URL address to admit this node. caCert is PEM, or empty
+// to use the system roots.
 type Admitter func(ctx context.Context, address, caCert string, req *members.AdmitRequest) (*members.AdmitResponse, error)
 
 func joinCluster(rq *request, in *wire.JoinRequest) (bare[*wire.JoinResponse], error) {
@@ -24,7 +24,7 @@ func joinCluster(rq *request, in *wire.JoinRequest) (bare[*wire.JoinResponse], e
 	case in.JoinToken.Reveal() == "":
 		err = errs.New(http.StatusBadRequest, wire.BadRequest, "join_token is missing: make one with 'signet operator raft join-token' on the cluster")
 	case rq.s.cfg.Admit == nil:
-		err = errs.New(http.StatusBadRequest, wire.Unsupported, "a development node joins no cluster")
+		err = errs.New(http.StatusBadRequest, wire.Unsupported, "a development node cannot join a cluster")
 	}
 	if err != nil {
 		rq.s.kms.Core.Reject(rq.origin, nil, err)
@@ -41,8 +41,8 @@ func joinCluster(rq *request, in *wire.JoinRequest) (bare[*wire.JoinResponse], e
 	return bare[*wire.JoinResponse]{&wire.JoinResponse{Joined: true}}, nil
 }
 
-// admit takes a request to join. A sealed node says so before it reads what a
-// stranger sent.
+// admit handles a request from a joining node. A sealed node refuses it without reading the
+// unauthenticated body.
 func admit(rq *request) error {
 	if rq.s.kms.Sealing.Sealed() {
 		ctx, cancel := rq.context()

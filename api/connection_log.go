@@ -8,9 +8,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// connectionLog receives the error log of net/http, to which anybody who reaches the port
-// can add lines. One line a minute of each kind is a warning, and the others are for the
-// debug level. Kinds are limited apart, so that clients cannot hide a failing listener.
+// connectionLog rate-limits net/http's error log, which any client can trigger. It logs one line
+// per minute and category as a warning, and the rest at debug level. Each category has its own
+// limit, so that client errors cannot hide a failing listener.
 type connectionLog struct {
 	log hclog.Logger
 
@@ -19,11 +19,11 @@ type connectionLog struct {
 }
 
 type lineLimit struct {
-	next       time.Time // no warning before
+	next       time.Time // earliest time for the next warning
 	suppressed int       // lines since the last warning
 }
 
-// Write takes one line.
+// Write logs p, which must be a single line.
 func (c *connectionLog) Write(p []byte) (int, error) {
 	line := strings.TrimSpace(string(p))
 	switch warn, suppressed := c.admit(line, time.Now()); {
@@ -37,7 +37,8 @@ func (c *connectionLog) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// admit reports whether line is a warning, and how many of its kind were not since the last.
+// admit reports whether to log line as a warning, and how many lines in its category were
+// suppressed since the previous one.
 func (c *connectionLog) admit(line string, now time.Time) (warn bool, suppressed int) {
 	limit := &c.other
 	switch {

@@ -29,7 +29,7 @@ func TestFailedHandshakesDoNotFillTheLog(t *testing.T) {
 	}
 	web.Close()
 	if got := log.String(); strings.Count(got, "\n") != 1 || strings.Contains(got, "EOF") {
-		t.Errorf("want one warning, and none of a TCP check:\n%s", got)
+		t.Errorf("want one warning, and none for a TCP check:\n%s", got)
 	}
 }
 
@@ -42,7 +42,7 @@ func TestSuppressedLinesAreCounted(t *testing.T) {
 		c.admit(line, now)
 	}
 	if warn, _ := c.admit("http: Accept error: too many open files", now); !warn {
-		t.Error("clients hide an error of the listener")
+		t.Error("client errors suppressed a listener error")
 	}
 	if warn, suppressed := c.admit(line, now.Add(time.Minute)); !warn || suppressed != 4 {
 		t.Errorf("a minute later: %t, %d", warn, suppressed)

@@ -6,6 +6,7 @@ import (
 )
 
 func TestAGracePeriodInTheBodyDeletesNothing(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	const key, issuer = "transit/keys/grace", "jwt/issuers/acme"
 	for _, c := range []struct {

@@ -1,13 +1,13 @@
-// Package api owns HTTP: the routes as one table, the limits before and after
-// authentication, the form of every answer, and the one table from error to
-// status.
+// Package api serves Signet's HTTP API. It owns the route table, request limits, and the encoding
+// of requests, responses and errors.
 //
-// It never decides who may do what and never touches a key: it hands each
-// request to one method of kms.Service and writes down what that says.
+// It never makes authorization decisions or handles key material. Each route calls an operation in
+// one of the kms packages and encodes the result.
 //
-// The invariant it keeps: no request reaches a verb without a limit, a method, a
-// canonical path and, where the route asks for one, a caller; and what is not in
-// the error table leaves as "internal error" without detail.
+// Every request that reaches an operation has size and time limits, an allowed method, a canonical
+// path and, if the route requires one, an authenticated caller. Any error that is not an errs.Error
+// is sent as "internal error", without details.
 //
-// Start reading at routes.go, then at Server.ServeHTTP in server.go.
+// Start reading at routes.go, then follow [Server.ServeHTTP]. To add an endpoint, add a row to the
+// route table with one of the adapters in adapters.go.
 package api

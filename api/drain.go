@@ -2,12 +2,11 @@ package api
 
 import "github.com/signet-kms/signet/client/wire"
 
-// Drain begins the end of this node's service: from now on health says 503, and each
-// answer ends its connection, so that load balancers and clients go to other nodes.
-// Requests are answered as before.
+// Drain prepares for shutdown. Requests are still served, but health checks return 503 and each
+// response closes its connection, so that load balancers and clients move to other nodes.
 func (s *Server) Drain() { s.draining.Store(true) }
 
-// reasonStopping is what health says of a node that finishes what is under way.
+// reasonStopping is the reason that sys/health reports after Drain.
 const reasonStopping wire.Code = "stopping"
 
-const whyStopping = "this node is stopping: it finishes what is under way"
+const whyStopping = "this node is stopping: it is finishing requests in progress"

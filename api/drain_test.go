@@ -5,9 +5,10 @@ import (
 	"testing"
 )
 
-// A node that stops serves on, says in its health that it goes, and sends each client
-// away with the answer.
+// A draining node keeps serving, fails its health check and closes each connection after
+// responding.
 func TestANodeThatStopsSaysSo(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	if w := do(s, "GET", "/v1/sys/health", "", ""); w.Code != 200 || w.Header().Get("Connection") != "" {
 		t.Fatalf("before: %d %v", w.Code, w.Header())

@@ -10,6 +10,7 @@ import (
 )
 
 func TestForms(t *testing.T) {
+	t.Parallel()
 	many := strings.Repeat("a", 1)
 	for i := range formFields + 1 {
 		many += "&x" + strings.Repeat("y", i) + "=1"
@@ -43,6 +44,7 @@ func TestForms(t *testing.T) {
 }
 
 func TestBasicCredentials(t *testing.T) {
+	t.Parallel()
 	encode := func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }
 	for text, want := range map[string][2]string{
 		encode("id:secret"): {"id", "secret"}, encode("i%3Ad:s+s%2B"): {"i:d", "s s+"}, encode("id:"): {"id", ""}, encode("id:a:b"): {"id", "a:b"},
@@ -66,7 +68,7 @@ func FuzzForm(f *testing.F) {
 		form, err := parseForm(body)
 		if err != nil {
 			if form != nil {
-				t.Fatal("a form beside an error")
+				t.Fatal("got both a form and an error")
 			}
 			return
 		}
@@ -81,8 +83,8 @@ func FuzzForm(f *testing.F) {
 		if err != nil || !maps.Equal(again, form) {
 			t.Fatalf("%v, and then %v %v", form, again, err)
 		}
-		// Never looser than the standard library, but that a semicolon is a
-		// character like another, as the standard of URLs has it.
+		// parseForm is at least as strict as net/url, except that a semicolon is an ordinary
+		// character, as in the URL Standard.
 		if _, err := url.ParseQuery(strings.ReplaceAll(body, ";", "%3B")); err != nil {
 			t.Fatalf("%q: net/url refuses it: %v", body, err)
 		}

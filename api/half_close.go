@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// halfCloseWindow is how soon after its request a client closes its sending direction, if
-// it does. It is shorter than the timeouts after which clients give up.
+// halfCloseWindow is how soon after a request an EOF counts as a half-close instead of a
+// disconnect. It is shorter than typical client timeouts.
 const halfCloseWindow = 250 * time.Millisecond
 
-// ignoringHalfClose returns a context that ends when the client hangs up, unless that is
-// within window. Over HTTP/1 a client such as nc -N, which closes its sending direction and
-// waits for the answer, differs from one that has left only in doing so at once.
+// ignoringHalfClose returns a context that is canceled when the client disconnects, unless that
+// happens within window. Some HTTP/1 clients, such as nc -N, close their write side and then wait
+// for the response. Only the timing distinguishes them from clients that have left.
 func ignoringHalfClose(r *http.Request, window time.Duration) (context.Context, context.CancelFunc) {
 	if r.ProtoMajor != 1 {
 		return context.WithCancel(r.Context())
@@ -20,7 +20,7 @@ func ignoringHalfClose(r *http.Request, window time.Duration) (context.Context, 
 	began := time.Now()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
 	if r.Context().Err() == nil {
-		context.AfterFunc(r.Context(), func() { // at the latest when the handler returns
+		context.AfterFunc(r.Context(), func() { // runs when the handler returns, at the latest
 			if time.Since(began) >= window {
 				cancel()
 			}

@@ -11,17 +11,16 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
-// The endpoint for gateways: nginx (auth_request), Traefik (ForwardAuth) and Envoy
-// (ext_authz over HTTP) ask it about each request of an end user, and go by the
-// status. Nothing that the end user chooses may weaken what is asked:
+// This file implements the authorization endpoint for gateways: nginx (auth_request), Traefik
+// (ForwardAuth) and Envoy (ext_authz over HTTP). They call it for each end-user request and act on
+// the status. End users must not be able to weaken the token requirements, so there are two forms:
 //
-//   - The path without a suffix is one that the gateway's configuration has whole.
-//     The demands are its query; headers may be the end user's, and X-Signet-Audience
-//     is refused: the request of a gateway of the other form that came without a path.
-//   - With a suffix the path was put together by the gateway, of its configuration
-//     and the end user's path, query and method. The demands are headers that the
-//     gateway sets, and X-Signet-Audience has to be among them: a configuration
-//     that took this form by mistake, such as by a slash at the end, lets nobody pass.
+//   - Without a path suffix, the gateway's configuration fixes the URL and the requirements are in
+//     the query. Headers may come from the end user. X-Signet-Audience is refused, because it
+//     indicates a request of the other form that arrived without a path.
+//   - With a suffix, the end user controls the suffix, query and method, and the requirements are
+//     in headers that the gateway sets. X-Signet-Audience is mandatory, so a gateway that selects
+//     this form by accident, for example with a trailing slash, denies every request.
 
 const (
 	gatewayPath = "/v1/jwt/authorize/"
@@ -33,16 +32,16 @@ const (
 
 var (
 	errDemandName   = errs.New(http.StatusBadRequest, wire.BadRequest, "the query has a parameter that is not one of audience, scope, typ, profile and max_age")
-	errDemandEmpty  = errs.New(http.StatusBadRequest, wire.BadRequest, "a parameter of the query is empty: leave out what is not demanded")
-	errDemandTyp    = errs.New(http.StatusBadRequest, wire.BadRequest, "typ holds a character that no media type has; in a query + is written %2B")
-	errDemandAge    = errs.New(http.StatusBadRequest, wire.BadRequest, "max_age is whole seconds or a duration such as 1h")
-	errDemandTwice  = errs.New(http.StatusBadRequest, wire.BadRequest, "the demands are the query here, and X-Signet-Audience is there too: it goes with a path behind the issuer's name")
-	errDemandHeader = errs.New(http.StatusBadRequest, wire.BadRequest, "behind the issuer's name the path is the end user's: the gateway has to set the header X-Signet-Audience, and may set X-Signet-Scope and X-Signet-Type, each once")
+	errDemandEmpty  = errs.New(http.StatusBadRequest, wire.BadRequest, "a query parameter is empty: give it a value or omit it")
+	errDemandTyp    = errs.New(http.StatusBadRequest, wire.BadRequest, "typ contains a character that is invalid in a media type; in a query + is written %2B")
+	errDemandAge    = errs.New(http.StatusBadRequest, wire.BadRequest, "max_age must be whole seconds or a duration such as 1h")
+	errDemandTwice  = errs.New(http.StatusBadRequest, wire.BadRequest, "X-Signet-Audience is allowed only with a path after the issuer's name; without one, put the requirements in the query")
+	errDemandHeader = errs.New(http.StatusBadRequest, wire.BadRequest, "with a path after the issuer's name, the gateway must set the header X-Signet-Audience, and may set X-Signet-Scope and X-Signet-Type, each once")
 )
 
-// cutGatewayPath cuts what a gateway put behind its path off, and says whether there
-// was anything. What is cut decides nothing, so it may be spelled as end users spell
-// it; but what another hop could take for a way up is refused.
+// cutGatewayPath removes the end user's path that a gateway appended, and reports whether there was
+// one. The suffix does not affect the decision, so it need not be canonical. ok is false if another
+// proxy could interpret it as path traversal.
 func cutGatewayPath(r *http.Request) (cut, ok bool) {
 	rest, found := strings.CutPrefix(r.URL.EscapedPath(), gatewayPath)
 	issuer, suffix, slash := strings.Cut(rest, "/")
@@ -55,7 +54,7 @@ func cutGatewayPath(r *http.Request) (cut, ok bool) {
 			return false, false
 		}
 	}
-	kept := len(gatewayPath) + len(issuer) // no escapes before here
+	kept := len(gatewayPath) + len(issuer) // this prefix contains no escapes
 	for segment := range strings.SplitSeq(r.URL.Path[kept+1:], "/") {
 		if segment == "." || segment == ".." {
 			return false, false
@@ -70,15 +69,15 @@ func cutGatewayPath(r *http.Request) (cut, ok bool) {
 	return true, true
 }
 
-// authenticateGateway finds the caller by the one X-Vault-Token.
+// authenticateGateway authenticates the gateway. There must be exactly one X-Vault-Token header.
 func (rq *request) authenticateGateway() error {
 	if tokens := rq.r.Header[wire.HeaderToken]; len(tokens) == 1 {
 		rq.token = tokens[0]
 	}
-	return rq.knowToken()
+	return rq.identifyCaller()
 }
 
-// queryDemands reads what the query of a gateway's own URL demands.
+// queryDemands parses the token requirements in the gateway's query string.
 func queryDemands(query string) (d jwt.Demand, err error) {
 	form, err := parseForm(query)
 	if err != nil {
@@ -86,7 +85,7 @@ func queryDemands(query string) (d jwt.Demand, err error) {
 	}
 	for pair := range strings.SplitSeq(query, "&") {
 		if _, value, _ := strings.Cut(pair, "="); pair != "" && value == "" {
-			return d, errDemandEmpty // as a variable is that was never set
+			return d, errDemandEmpty // probably an unset variable in the gateway's configuration
 		}
 	}
 	for name, value := range form {
@@ -110,7 +109,7 @@ func queryDemands(query string) (d jwt.Demand, err error) {
 	return d, checkTyp(d.Typ)
 }
 
-// headerDemands reads what the headers of a gateway demand.
+// headerDemands parses the token requirements in the gateway's headers.
 func headerDemands(h http.Header) (d jwt.Demand, err error) {
 	for name, to := range map[string]*string{demandAudience: &d.Audience, demandScope: &d.Scope, demandType: &d.Typ} {
 		switch values := h[name]; {
@@ -126,7 +125,7 @@ func headerDemands(h http.Header) (d jwt.Demand, err error) {
 	return d, checkTyp(d.Typ)
 }
 
-// checkTyp refuses what no token's typ can be.
+// checkTyp rejects characters that cannot occur in a token's typ header.
 func checkTyp(typ string) error {
 	for i := range len(typ) {
 		if typ[i] <= ' ' || typ[i] > '~' {
@@ -136,9 +135,8 @@ func checkTyp(typ string) error {
 	return nil
 }
 
-// bearerOf reads the end user's credentials (RFC 6750, section 2.1). presented is
-// false where there are none of this scheme; token is "" for what is not exactly one
-// token.
+// bearerOf returns the end user's bearer token (RFC 6750, section 2.1). presented is false if there
+// are no Bearer credentials. token is empty if there are several Authorization headers.
 func bearerOf(h http.Header) (token string, presented bool) {
 	lines := h["Authorization"]
 	if len(lines) != 1 {
@@ -151,11 +149,11 @@ func bearerOf(h http.Header) (token string, presented bool) {
 	return strings.Trim(token, " "), true
 }
 
-// authorizeJWT answers a gateway.
+// authorizeJWT tells a gateway whether to let an end user's request through.
 func authorizeJWT(rq *request) error {
 	var q jwt.Question
 	switch {
-	case rq.behind:
+	case rq.gatewaySuffix:
 		q.Demand, q.Err = headerDemands(rq.r.Header)
 	case rq.r.Header[demandAudience] != nil:
 		q.Err = errDemandTwice
@@ -169,30 +167,30 @@ func authorizeJWT(rq *request) error {
 	}
 	h := rq.w.Header()
 	delete(h, "Content-Type") // there is no body
-	// A challenge names no check that failed, but for scopes, as RFC 6750, section
-	// 3.1, has it: who is told of scopes has a token that is good.
-	challenge := `Bearer realm="` + rq.vars["issuer"] + `"` // a name that needs no quoting
+	// The challenge does not reveal which check failed. The exception is scope (RFC 6750, section
+	// 3.1), which is reported only for an otherwise valid token.
+	challenge := `Bearer realm="` + rq.vars["issuer"] + `"` // issuer names need no escaping
 	switch p.Access {
 	case jwt.Granted:
 		setClaims(h, &p)
-		rq.head(http.StatusOK)
+		rq.writeHeader(http.StatusOK)
 		return nil
 	case jwt.InsufficientScope:
 		h["Www-Authenticate"] = []string{challenge + `, error="insufficient_scope", scope="` + q.Demand.Scope + `"`}
 		rq.outcome = outcomeInsufficientScope
-		rq.head(http.StatusForbidden)
+		rq.writeHeader(http.StatusForbidden)
 		return nil
 	case jwt.Denied:
 		challenge += `, error="invalid_token"`
 	}
 	h["Www-Authenticate"] = []string{challenge}
 	rq.outcome = outcomeUnauthorized
-	rq.head(http.StatusUnauthorized)
+	rq.writeHeader(http.StatusUnauthorized)
 	return nil
 }
 
-// setClaims tells the gateway of the token. Every header is there, so that a gateway
-// which copies them replaces each one that an end user forged.
+// setClaims passes the token's claims to the gateway. Every header is set, even if empty, so that a
+// gateway that copies them overwrites any that the end user forged.
 func setClaims(h http.Header, p *jwt.Decision) {
 	h["X-Signet-Subject"] = []string{plainHeader(p.Subject)}
 	h["X-Signet-Client-Id"] = []string{plainHeader(p.ClientID)}
@@ -202,9 +200,9 @@ func setClaims(h http.Header, p *jwt.Decision) {
 	h["X-Signet-Claims"] = []string{base64.RawURLEncoding.EncodeToString(p.Claims)}
 }
 
-// plainHeader is s where a header carries it unchanged, and else "": any encoding of
-// some texts would be the plain form of others, and what proxies trim or break would
-// be somebody else's name. X-Signet-Claims has it in any case.
+// plainHeader returns s if a header can carry it unchanged, and "" otherwise. Encoding s, or
+// letting a proxy trim it, could make it equal to another user's value. The claim is always
+// available in X-Signet-Claims.
 func plainHeader(s string) string {
 	if strings.Trim(s, " ") != s {
 		return ""

@@ -10,8 +10,9 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
-// What a header cannot carry unchanged is left out, and what it can is not touched.
+// A value is either passed through unchanged or omitted.
 func TestPlainHeader(t *testing.T) {
+	t.Parallel()
 	for in, want := range map[string]string{
 		"user:1": "user:1", "a b, c; d=\"e\"": "a b, c; d=\"e\"", "": "", "100%": "100%",
 		"user:1\r\nX-Signet-Scope: admin": "", "a\nb": "", "a\x00": "", "a\tb": "", "\x7f": "", "é": "", "\xff": "", "\u2028": "",
@@ -24,6 +25,7 @@ func TestPlainHeader(t *testing.T) {
 }
 
 func TestDemandsOfAQuery(t *testing.T) {
+	t.Parallel()
 	got, err := queryDemands("audience=api%3A%2F%2Forders&scope=a+b&typ=at%2Bjwt&profile=access&max_age=1h")
 	want := jwt.Demand{Audience: "api://orders", Scope: "a b", Typ: "at+jwt", Profile: "access", MaxAge: 3600e9}
 	if err != nil || got != want {
@@ -45,6 +47,7 @@ func TestDemandsOfAQuery(t *testing.T) {
 }
 
 func TestDemandsOfHeaders(t *testing.T) {
+	t.Parallel()
 	got, err := headerDemands(http.Header{"X-Signet-Audience": {"api"}, "X-Signet-Scope": {"a b"}, "X-Signet-Type": {"at+jwt"}})
 	if err != nil || got != (jwt.Demand{Audience: "api", Scope: "a b", Typ: "at+jwt"}) {
 		t.Errorf("%+v, %v", got, err)
@@ -61,6 +64,7 @@ func TestDemandsOfHeaders(t *testing.T) {
 }
 
 func TestBearer(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		lines     []string
 		token     string
@@ -78,8 +82,7 @@ func TestBearer(t *testing.T) {
 	}
 }
 
-// Whatever an end user asks for, a gateway's path stays the gateway's, and is never
-// taken for the form that the gateway does not use.
+// No end-user path can change the route, or switch between the query and header forms.
 func FuzzGatewayPath(f *testing.F) {
 	for _, seed := range []string{"/", "//", "/?audience=mine", "/..", "/%2e%2e/x", "/../../sys/health", "/a%2fb", `/a\b`, "/a%5cb", "/a%2Bb(c)", "/%00", "/ä", "*", "", "?audience=mine", "/.%2e/"} {
 		f.Add(seed)
@@ -91,22 +94,23 @@ func FuzzGatewayPath(f *testing.F) {
 		}
 		r := &http.Request{Method: "GET", URL: u, Header: http.Header{}}
 		rq := &request{s: &Server{}, r: r}
-		err = rq.s.screen(rq)
+		err = rq.s.normalize(rq)
 		switch path, _, _ := strings.Cut(asked, "?"); {
 		case err != nil:
 		case strings.HasPrefix(path, "/"):
-			if !rq.behind || r.URL.Path != gatewayPath+"acme" || rq.origin.Path != "jwt/authorize/acme" || rq.origin.Method != "POST" {
-				t.Errorf("%q is %s %q, behind %t", asked, rq.origin.Method, rq.origin.Path, rq.behind)
+			if !rq.gatewaySuffix || r.URL.Path != gatewayPath+"acme" || rq.origin.Path != "jwt/authorize/acme" || rq.origin.Method != "POST" {
+				t.Errorf("%q is %s %q, suffix %t", asked, rq.origin.Method, rq.origin.Path, rq.gatewaySuffix)
 			}
-		case rq.behind && !strings.Contains(path, "/"):
-			t.Errorf("%q is taken for a path behind", asked)
+		case rq.gatewaySuffix && !strings.Contains(path, "/"):
+			t.Errorf("%q was treated as a path suffix", asked)
 		}
 	})
 }
 
-// A gateway's path with a second spelling is refused: its demands would be looked for
-// in another place.
+// A non-canonical gateway path is refused, because normalizing it could change where the
+// requirements are read from.
 func TestGatewayPathsHaveOneSpelling(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	do(s, "POST", "/v1/jwt/issuers/acme", rootToken, `{"issuer":"https://acme.example"}`)
 	for target, want := range map[string]int{
@@ -126,7 +130,7 @@ func TestGatewayPathsHaveOneSpelling(t *testing.T) {
 	}
 }
 
-// FuzzDemands: no query and no header makes demands that cannot stand in a challenge.
+// FuzzDemands checks that no query or header produces a malformed WWW-Authenticate challenge.
 func FuzzDemands(f *testing.F) {
 	s := newServer(f)
 	do(s, "POST", "/v1/jwt/issuers/acme", rootToken, `{"issuer":"https://acme.example"}`)

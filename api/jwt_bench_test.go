@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// BenchmarkJWT is whole requests without the network: an access token with the usual
-// rules, and its verification.
+// BenchmarkJWT measures issuing and verifying a typical access token, without the network.
 func BenchmarkJWT(b *testing.B) {
 	s := newServer(b)
 	do(s, "POST", "/v1/jwt/issuers/acme", rootToken, `{"issuer":"https://acme.example"}`)

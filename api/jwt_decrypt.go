@@ -14,21 +14,21 @@ func decryptJWT(rq *request, in *wire.JWTDecryptRequest) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return opened{&out}, nil
+	return decryptedJWT{&out}, nil
 }
 
-// opened writes itself, for the reasons of batchAnswer.
-type opened struct{ *jwt.Verdict }
+// decryptedJWT is a response that is encoded by hand, like batchResponse.
+type decryptedJWT struct{ *jwt.Verdict }
 
-func (o opened) space() int { return verdict(o).space() + 32 }
+func (o decryptedJWT) sizeHint() int { return verdict(o).sizeHint() + 32 }
 
-func (o opened) appendData(b []byte) []byte {
+func (o decryptedJWT) appendData(b []byte) []byte {
 	const active = `"active":true,`
 	at := len(b) + 1 + len(active)
 	b = appendVerdict(append(b, '{'), o.Verdict)
 	if o.Active {
 		b = slices.Insert(b, at, []byte(`"signed":true,"encrypted":true,`)...)
 	}
-	b[len(b)-1] = '}' // in place of the last comma
+	b[len(b)-1] = '}' // replace the trailing comma
 	return b
 }

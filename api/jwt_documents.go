@@ -8,22 +8,22 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
-// documentRoutes are the public documents of issuers. Their patterns are whole
-// paths: they stand where RFC 8414, section 3, and OpenID Connect Discovery 1.0,
-// section 4, put them, for an issuer URL that ends in /issuers/:issuer.
+// documentRoutes returns the routes for issuers' public documents. The patterns are absolute paths,
+// as required by RFC 8414, section 3, and OpenID Connect Discovery 1.0, section 4, for an issuer
+// URL that ends in /issuers/:issuer.
 func documentRoutes() []*route {
 	at := func(pattern, action, doc, mediaType string, kind jwt.DocumentKind) *route {
 		return &route{methods: "GET HEAD OPTIONS", pattern: pattern, timeout: quick, auth: public, action: action, doc: doc, serve: serveDocument(mediaType, kind)}
 	}
 	return []*route{
-		at("/issuers/{issuer}/jwks.json", "jwt/jwks", "The public keys of an issuer.", "application/jwk-set+json", jwt.DocumentJWKS),
-		at("/issuers/{issuer}/.well-known/openid-configuration", "jwt/discovery", "What a verifier needs to know of an issuer.", "application/json", jwt.DocumentOpenID),
-		at("/.well-known/oauth-authorization-server/issuers/{issuer}", "jwt/discovery", "The same, as RFC 8414 has it.", "application/json", jwt.DocumentOAuth),
+		at("/issuers/{issuer}/jwks.json", "jwt/jwks", "Read an issuer's public keys.", "application/jwk-set+json", jwt.DocumentJWKS),
+		at("/issuers/{issuer}/.well-known/openid-configuration", "jwt/discovery", "Read an issuer's OpenID Connect discovery document.", "application/json", jwt.DocumentOpenID),
+		at("/.well-known/oauth-authorization-server/issuers/{issuer}", "jwt/discovery", "Read an issuer's authorization server metadata (RFC 8414).", "application/json", jwt.DocumentOAuth),
 	}
 }
 
-// serveDocument answers with bytes that are ready. Pages of any origin may read
-// them: they are public, and no credential changes them.
+// serveDocument returns a handler for a pre-encoded document. CORS allows any origin, because the
+// documents are public and do not depend on credentials.
 func serveDocument(mediaType string, kind jwt.DocumentKind) func(rq *request) error {
 	typ, origins, nosniff := []string{mediaType}, []string{"*"}, []string{"nosniff"}
 	return func(rq *request) error {
@@ -36,7 +36,7 @@ func serveDocument(mediaType string, kind jwt.DocumentKind) func(rq *request) er
 			h.Set("Access-Control-Allow-Headers", "If-None-Match")
 			h.Set("Access-Control-Max-Age", "86400")
 			h.Set("Allow", "GET, HEAD, OPTIONS")
-			rq.head(http.StatusNoContent)
+			rq.writeHeader(http.StatusNoContent)
 			return nil
 		}
 		d, err := issuerDocument(rq, kind)
@@ -45,14 +45,14 @@ func serveDocument(mediaType string, kind jwt.DocumentKind) func(rq *request) er
 		}
 		h["Etag"] = []string{d.ETag}
 		h["Cache-Control"] = []string{"public, max-age=" + strconv.FormatInt(d.MaxAge, 10)}
-		if holds(rq.r.Header["If-None-Match"], d.ETag) {
+		if matchesETag(rq.r.Header["If-None-Match"], d.ETag) {
 			delete(h, "Content-Type")
-			rq.head(http.StatusNotModified)
+			rq.writeHeader(http.StatusNotModified)
 			return nil
 		}
 		h["Content-Type"] = typ
 		h["Content-Length"] = []string{strconv.Itoa(len(d.Body))}
-		rq.head(http.StatusOK)
+		rq.writeHeader(http.StatusOK)
 		if rq.r.Method == http.MethodGet {
 			_, _ = rq.w.Write(d.Body) // the client is gone if this fails
 		}
@@ -60,10 +60,10 @@ func serveDocument(mediaType string, kind jwt.DocumentKind) func(rq *request) er
 	}
 }
 
-// holds says whether the lines of an If-None-Match name a strong entity tag, by
-// the weak comparison (RFC 9110, sections 8.8.3.2 and 13.1.2). A line that is
-// malformed names none from there on, so that the whole document is sent.
-func holds(lines []string, etag string) bool {
+// matchesETag reports whether the If-None-Match lines match the strong etag under weak comparison
+// (RFC 9110, sections 8.8.3.2 and 13.1.2). The rest of a malformed line is ignored, which errs on
+// the side of sending the document.
+func matchesETag(lines []string, etag string) bool {
 	for _, line := range lines {
 		if strings.Trim(line, " \t") == "*" {
 			return true
@@ -87,4 +87,15 @@ func holds(lines []string, etag string) bool {
 		}
 	}
 	return false
+}
+
+// issuerDocument returns a public document for the issuer named in the path.
+func issuerDocument(rq *request, kind jwt.DocumentKind) (jwt.Document, error) {
+	call, err := rq.begin(true)
+	if err != nil {
+		return jwt.Document{}, err
+	}
+	d, err := rq.s.kms.JWT.IssuerDocument(call, rq.vars["issuer"], kind)
+	rq.call = call
+	return d, err
 }

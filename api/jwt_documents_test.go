@@ -7,10 +7,11 @@ import (
 )
 
 func TestDocumentRoutesArePublicAndOutsideOfV1(t *testing.T) {
+	t.Parallel()
 	want := []string{"/issuers/{issuer}/jwks.json", "/issuers/{issuer}/.well-known/openid-configuration", "/.well-known/oauth-authorization-server/issuers/{issuer}"}
 	routes := documentRoutes()
 	if len(routes) != len(want) {
-		t.Fatalf("%d documents: a new public route is a decision", len(routes))
+		t.Fatalf("%d documents: new public routes must be listed in this test", len(routes))
 	}
 	for i, r := range routes {
 		if r.pattern != want[i] || r.methods != "GET HEAD OPTIONS" || r.body != 0 || r.auth != public || r.timeout != quick || !strings.HasSuffix(r.doc, ".") {
@@ -20,16 +21,17 @@ func TestDocumentRoutesArePublicAndOutsideOfV1(t *testing.T) {
 }
 
 func TestIfNoneMatch(t *testing.T) {
+	t.Parallel()
 	const tag = `"abc"`
 	for line, want := range map[string]bool{
 		`"abc"`: true, `W/"abc"`: true, `*`: true, `"x", "abc"`: true, `"x",,W/"abc"`: true, `"a,b","abc"`: true,
 		``: false, `abc`: false, `"ab"`: false, `"abcd"`: false, `"abc`: false, `w/"abc"`: false, `"x" "abc"`: false, `x, "abc"`: false, `*, "x"`: false, `""`: false,
 	} {
-		if holds([]string{line}, tag) != want {
+		if matchesETag([]string{line}, tag) != want {
 			t.Errorf("%q: want %v", line, want)
 		}
 	}
-	if !holds([]string{`"x"`, tag}, tag) || holds(nil, tag) {
+	if !matchesETag([]string{`"x"`, tag}, tag) || matchesETag(nil, tag) {
 		t.Error("several lines, or none")
 	}
 }
@@ -40,16 +42,16 @@ func FuzzIfNoneMatch(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, line string) {
 		const tag = `"abc"`
-		if holds([]string{line}, tag) && strings.Trim(line, " \t") != "*" && !strings.Contains(line, tag) {
+		if matchesETag([]string{line}, tag) && strings.Trim(line, " \t") != "*" && !strings.Contains(line, tag) {
 			t.Errorf("%q names the tag", line)
 		}
-		if !strings.Contains(line, `"`) && !holds([]string{line + `, "abc"`}, tag) && strings.Trim(line, " \t,") == "" {
+		if !strings.Contains(line, `"`) && !matchesETag([]string{line + `, "abc"`}, tag) && strings.Trim(line, " \t,") == "" {
 			t.Errorf("%q hides the tag", line)
 		}
 	})
 }
 
-// BenchmarkJWKS is the whole way of a document without the network.
+// BenchmarkJWKS measures a complete JWKS request without the network.
 func BenchmarkJWKS(b *testing.B) {
 	s := newServer(b)
 	do(s, "PUT", "/v1/jwt/issuers/acme", rootToken, `{"issuer":"https://acme.example"}`)

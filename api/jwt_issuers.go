@@ -4,8 +4,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// listIssuers lists the issuers in use; with ?deleted=true those that are deleted
-// and not destroyed yet.
+// listIssuers lists active issuers or, with ?deleted=true, deleted issuers awaiting destruction.
 func listIssuers(rq *request, _ *nothing) (any, error) {
 	if rq.r.URL.RawQuery == "" || rq.r.URL.Query().Get("deleted") != "true" {
 		names, err := rq.s.kms.JWT.ListIssuers(rq.call)

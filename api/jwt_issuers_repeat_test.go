@@ -13,6 +13,7 @@ import (
 )
 
 func TestARepeatedIssuerCreationShowsNoLaterSettings(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	const path = "jwt/issuers/acme"
 	decode := func(w *httptest.ResponseRecorder, status int) (out wire.Envelope[jsontext.Value]) {
@@ -35,11 +36,11 @@ func TestARepeatedIssuerCreationShowsNoLaterSettings(t *testing.T) {
 	ask(t, s, "POST", path, `{"jwks_uri":"https://private.example/keys","leeway":1,"deletion_allowed":true}`, 200)
 	ask(t, s, "POST", "jwt/rotate/acme", "", 200)
 	if again := create(200); again != first {
-		t.Errorf("the repeat is answered with\n%s, want\n%s", again, first)
+		t.Errorf("the repeated request returned\n%s, want\n%s", again, first)
 	}
 	ask(t, s, "DELETE", path+"?grace=0", "", 204)
 	for end := time.Now().Add(time.Minute); do(s, "LIST", "/v1/jwt/issuers?deleted=true", rootToken, "").Code == 200 && time.Now().Before(end); {
-		time.Sleep(5 * time.Millisecond) // until it is destroyed
+		time.Sleep(5 * time.Millisecond) // wait for the issuer to be destroyed
 	}
 	ask(t, s, "POST", path, `{"issuer":"https://private.example"}`, 200)
 	create(409)

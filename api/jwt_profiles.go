@@ -21,14 +21,15 @@ func writeProfile(rq *request, in *wire.Profile) (wire.ProfileData, error) {
 	return rq.s.kms.JWT.WriteProfile(ctx, rq.call, rq.vars["issuer"], rq.vars["profile"], definition)
 }
 
-// definitionOf is a profile in the JSON of kms: durations are whole seconds there.
+// definitionOf encodes a profile as the JSON that package jwt expects, with durations in whole
+// seconds.
 func definitionOf(in *wire.Profile) ([]byte, error) {
 	for _, d := range []struct {
 		name string
 		is   wire.Duration
 	}{{"ttl", in.TTL}, {"max_ttl", in.MaxTTL}, {"max_nbf", in.MaxNBF}} {
 		if d.is.Value%time.Second != 0 {
-			return nil, errs.New(http.StatusBadRequest, wire.BadRequest, "'"+d.name+"' is in whole seconds")
+			return nil, errs.New(http.StatusBadRequest, wire.BadRequest, "'"+d.name+"' must be in whole seconds")
 		}
 	}
 	definition, err := json.Marshal(in)

@@ -19,8 +19,8 @@ func revokeJWT(rq *request, in *wire.JWTRevokeRequest) (any, error) {
 	case !batch:
 		items = append(items, revocationOf(&in.JWTRevocation))
 	case !in.Token.IsZero() || in.JTI != "" || in.Expires.Set || in.Subject != "" || in.ClientID != "" || in.IssuedBefore.Set:
-		rq.s.kms.Core.Reject(rq.origin, rq.call, errBesideBatch)
-		return nil, errBesideBatch
+		rq.s.kms.Core.Reject(rq.origin, rq.call, errOutsideBatch)
+		return nil, errOutsideBatch
 	}
 	for i := range in.BatchInput {
 		items = append(items, revocationOf(&in.BatchInput[i].JWTRevocation))
@@ -38,7 +38,7 @@ func revokeJWT(rq *request, in *wire.JWTRevokeRequest) (any, error) {
 	for i := range results {
 		to := &out.Results[i]
 		if to.Reference = in.BatchInput[i].Reference; results[i].Err != nil {
-			_, code, texts := answerTo(results[i].Err)
+			_, code, texts := describeError(results[i].Err)
 			to.ItemError = wire.ItemError{Error: texts[0], Code: code}
 			continue
 		}

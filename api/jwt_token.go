@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
-// requestOf is one token that is asked for.
+// requestOf converts the wire request for one token.
 func requestOf(in *wire.JWTSignInput) jwt.JWTRequest {
 	out := jwt.JWTRequest{Subject: in.Subject, Audience: in.Audience, Scope: in.Scope, NotBefore: in.NotBefore.Value, Claims: claimsOf(in)}
 	if in.TTL.Set {
@@ -16,8 +16,7 @@ func requestOf(in *wire.JWTSignInput) jwt.JWTRequest {
 	return out
 }
 
-// claimsOf are the claims that are asked for. null is the same as absent, as for every
-// other member.
+// claimsOf returns the requested claims. As with every other field, null means absent.
 func claimsOf(in *wire.JWTSignInput) []byte {
 	if in.Claims.Kind() == 'n' {
 		return nil
@@ -25,8 +24,8 @@ func claimsOf(in *wire.JWTSignInput) []byte {
 	return in.Claims
 }
 
-// asksAlone says whether a member of a single request is there.
-func asksAlone(in *wire.JWTSignInput) bool {
+// hasSingleFields reports whether any field of a non-batch request is set.
+func hasSingleFields(in *wire.JWTSignInput) bool {
 	return in.Subject != nil || in.Audience != nil || in.Scope != "" || in.TTL.Set || in.NotBefore.Set || claimsOf(in) != nil
 }
 
@@ -35,9 +34,9 @@ func signJWT(rq *request, in *wire.JWTSignRequest) (any, error) {
 	switch {
 	case !batch:
 		reqs = append(reqs, requestOf(&in.JWTSignInput))
-	case asksAlone(&in.JWTSignInput):
-		rq.s.kms.Core.Reject(rq.origin, rq.call, errBesideBatch)
-		return nil, errBesideBatch
+	case hasSingleFields(&in.JWTSignInput):
+		rq.s.kms.Core.Reject(rq.origin, rq.call, errOutsideBatch)
+		return nil, errOutsideBatch
 	}
 	for i := range in.BatchInput {
 		reqs = append(reqs, requestOf(&in.BatchInput[i].JWTSignInput))
@@ -49,7 +48,7 @@ func signJWT(rq *request, in *wire.JWTSignRequest) (any, error) {
 	if !batch {
 		return issuedJWT{&results[0]}, nil
 	}
-	return batchOf[jwt.IssuedJWT]{results, appendIssued, func(r *jwt.IssuedJWT) error { return r.Err }, func(i int) string { return in.BatchInput[i].Reference }}, nil
+	return jwtBatch[jwt.IssuedJWT]{results, appendIssued, func(r *jwt.IssuedJWT) error { return r.Err }, func(i int) string { return in.BatchInput[i].Reference }}, nil
 }
 
 func verifyJWT(rq *request, in *wire.JWTVerifyRequest) (any, error) {
@@ -58,8 +57,8 @@ func verifyJWT(rq *request, in *wire.JWTVerifyRequest) (any, error) {
 	case !batch:
 		tokens = append(tokens, in.Token.Reveal())
 	case !in.Token.IsZero():
-		rq.s.kms.Core.Reject(rq.origin, rq.call, errBesideBatch)
-		return nil, errBesideBatch
+		rq.s.kms.Core.Reject(rq.origin, rq.call, errOutsideBatch)
+		return nil, errOutsideBatch
 	}
 	for i := range in.BatchInput {
 		tokens = append(tokens, in.BatchInput[i].Token.Reveal())
@@ -73,24 +72,24 @@ func verifyJWT(rq *request, in *wire.JWTVerifyRequest) (any, error) {
 	if !batch {
 		return verdict{&results[0]}, nil
 	}
-	return batchOf[jwt.Verdict]{results, appendVerdict, func(r *jwt.Verdict) error { return r.Err }, func(i int) string { return in.BatchInput[i].Reference }}, nil
+	return jwtBatch[jwt.Verdict]{results, appendVerdict, func(r *jwt.Verdict) error { return r.Err }, func(i int) string { return in.BatchInput[i].Reference }}, nil
 }
 
-// issuedJWT and verdict write themselves, for the reasons of batchAnswer.
+// issuedJWT and verdict are responses that are encoded by hand, like batchResponse.
 type (
 	issuedJWT struct{ *jwt.IssuedJWT }
 	verdict   struct{ *jwt.Verdict }
 )
 
-func (i issuedJWT) space() int { return 192 + len(i.Token) }
+func (i issuedJWT) sizeHint() int { return 192 + len(i.Token) }
 
 func (i issuedJWT) appendData(b []byte) []byte {
 	b = appendIssued(append(b, '{'), i.IssuedJWT)
-	b[len(b)-1] = '}' // in place of the last comma
+	b[len(b)-1] = '}' // replace the trailing comma
 	return b
 }
 
-func (v verdict) space() int { return 64 + len(v.Claims) + len(v.Header) }
+func (v verdict) sizeHint() int { return 64 + len(v.Claims) + len(v.Header) }
 
 func (v verdict) appendData(b []byte) []byte {
 	b = appendVerdict(append(b, '{'), v.Verdict)
@@ -98,8 +97,8 @@ func (v verdict) appendData(b []byte) []byte {
 	return b
 }
 
-// appendIssued appends the members of a token, with a comma behind each. A token, a
-// jti and a kid are base64url.
+// appendIssued appends an issued token's fields, each followed by a comma. The token, jti and kid
+// are base64url and need no escaping.
 func appendIssued(b []byte, i *jwt.IssuedJWT) []byte {
 	if i.Err != nil {
 		return b
@@ -111,8 +110,8 @@ func appendIssued(b []byte, i *jwt.IssuedJWT) []byte {
 	return append(i.Expires.AppendFormat(b, time.RFC3339Nano), `",`...)
 }
 
-// appendVerdict appends the members of a verdict, with a comma behind each. Claims
-// and header were checked to be JSON, and go out as they came in.
+// appendVerdict appends a verdict's fields, each followed by a comma. The claims and header are
+// already validated JSON and are copied verbatim.
 func appendVerdict(b []byte, v *jwt.Verdict) []byte {
 	switch {
 	case v.Err != nil:
@@ -126,17 +125,17 @@ func appendVerdict(b []byte, v *jwt.Verdict) []byte {
 	return append(b, ',')
 }
 
-// batchOf is the answer to a batch of tokens.
-type batchOf[T any] struct {
+// jwtBatch is the response to a batch of JWT operations.
+type jwtBatch[T any] struct {
 	results   []T
-	member    func(b []byte, r *T) []byte // with a comma behind each
+	member    func(b []byte, r *T) []byte // appends the result's fields and a trailing comma
 	failed    func(r *T) error
 	reference func(i int) string
 }
 
-func (a batchOf[T]) space() int { return 768 * len(a.results) }
+func (a jwtBatch[T]) sizeHint() int { return 768 * len(a.results) }
 
-func (a batchOf[T]) appendData(b []byte) []byte {
+func (a jwtBatch[T]) appendData(b []byte) []byte {
 	b = append(b, `{"batch_results":[`...)
 	for i := range a.results {
 		if i > 0 {

@@ -15,8 +15,8 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
-// What the answers about tokens write by hand is what the wire types say, byte for
-// byte; claims and header go out as they are.
+// The hand-written JWT responses must match the wire types, with the claims and header copied
+// verbatim.
 func FuzzJWTAnswer(f *testing.F) {
 	f.Add([]byte("token"), []byte(`{"sub":"user:1"}`), int64(1790000000), "reference", "warning", uint8(0b10))
 	f.Add([]byte{}, []byte(`{ "n" : 9007199254740993 , "f":1.0}`), int64(0), "", "", uint8(0))
@@ -33,19 +33,19 @@ func FuzzJWTAnswer(f *testing.F) {
 		if warning != "" {
 			warnings = wire.Warnings{warning, "second"}
 		}
-		compare := func(answer selfWriting, data any) {
+		compare := func(response selfEncoding, data any) {
 			t.Helper()
 			want, err := json.Marshal(wire.Envelope[any]{RequestID: "r-1", Data: data, Warnings: warnings})
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := appendEnvelope(answer, "r-1", warnings)
+			got := appendEnvelope(response, "r-1", warnings)
 			if !bytes.Contains(got, []byte(`"active":true`)) && !bytes.Equal(got, want) {
 				t.Errorf("got  %s\nwant %s", got, want)
 			}
 			var a, b any
 			if json.Unmarshal(got, &a) != nil || json.Unmarshal(want, &b) != nil {
-				t.Fatalf("no JSON: %s", got)
+				t.Fatalf("invalid JSON: %s", got)
 			}
 			if again, _ := json.Marshal(a, json.Deterministic(true)); !bytes.Equal(again, mustMarshal(t, b)) {
 				t.Errorf("got  %s\nwant %s", got, want)
@@ -60,8 +60,8 @@ func FuzzJWTAnswer(f *testing.F) {
 		compare(issuedJWT{&one}, wire.JWTSignData{Token: wire.SecretOf(text), JTI: text, KID: "k", ExpiresAt: expires})
 		compare(verdict{&two}, wire.JWTVerifyData{Active: true, Claims: claims, Header: two.Header})
 		compare(verdict{&jwt.Verdict{Reason: "expired"}}, wire.JWTVerifyData{Reason: wire.ReasonExpired})
-		compare(opened{&two}, wire.JWTDecryptData{Active: true, Signed: true, Encrypted: true, Claims: claims, Header: two.Header})
-		compare(opened{&jwt.Verdict{Reason: "malformed"}}, wire.JWTDecryptData{Reason: wire.ReasonMalformed})
+		compare(decryptedJWT{&two}, wire.JWTDecryptData{Active: true, Signed: true, Encrypted: true, Claims: claims, Header: two.Header})
+		compare(decryptedJWT{&jwt.Verdict{Reason: "malformed"}}, wire.JWTDecryptData{Reason: wire.ReasonMalformed})
 		var signs []wire.JWTSignResult
 		var verifies []wire.JWTVerifyResult
 		issued, verdicts := []jwt.IssuedJWT{one, one, one}, []jwt.Verdict{two, {Reason: "revoked"}, two}
@@ -77,8 +77,8 @@ func FuzzJWTAnswer(f *testing.F) {
 			verifies = append(verifies, wire.JWTVerifyResult{JWTVerifyData: wire.JWTVerifyData{Active: v.Active, Reason: wire.JWTReason(v.Reason), Claims: v.Claims, Header: v.Header}, Reference: refs[i]})
 		}
 		ref := func(i int) string { return refs[i] }
-		compare(batchOf[jwt.IssuedJWT]{issued, appendIssued, func(r *jwt.IssuedJWT) error { return r.Err }, ref}, wire.BatchData[wire.JWTSignResult]{BatchResults: signs})
-		compare(batchOf[jwt.Verdict]{verdicts, appendVerdict, func(r *jwt.Verdict) error { return r.Err }, ref}, wire.BatchData[wire.JWTVerifyResult]{BatchResults: verifies})
+		compare(jwtBatch[jwt.IssuedJWT]{issued, appendIssued, func(r *jwt.IssuedJWT) error { return r.Err }, ref}, wire.BatchData[wire.JWTSignResult]{BatchResults: signs})
+		compare(jwtBatch[jwt.Verdict]{verdicts, appendVerdict, func(r *jwt.Verdict) error { return r.Err }, ref}, wire.BatchData[wire.JWTVerifyResult]{BatchResults: verifies})
 	})
 }
 
@@ -91,8 +91,9 @@ func mustMarshal(t *testing.T, v any) []byte {
 	return out
 }
 
-// null is the same as absent, for claims as for aud and sub.
+// null means absent for claims, aud and sub.
 func TestNullClaimsAreNone(t *testing.T) {
+	t.Parallel()
 	var in wire.JWTSignRequest
 	if err := json.Unmarshal([]byte(`{"sub":null,"aud":null,"claims":null}`), &in); err != nil {
 		t.Fatal(err)
@@ -100,13 +101,14 @@ func TestNullClaimsAreNone(t *testing.T) {
 	if out := requestOf(&in.JWTSignInput); out.Claims != nil || out.Subject != nil || out.Audience != nil {
 		t.Errorf("%+v", out)
 	}
-	if asksAlone(&in.JWTSignInput) {
-		t.Error("null beside a batch asks for a token")
+	if hasSingleFields(&in.JWTSignInput) {
+		t.Error("null fields count as set")
 	}
 }
 
-// A mistake in claims or in a profile is told with its place, and without what is there.
+// A syntax error in claims or a profile is reported with its position but without the content.
 func TestMistakesInClaimsHaveTheirPlace(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	do(s, "POST", "/v1/jwt/issuers/acme", rootToken, `{"issuer":"https://acme.example"}`)
 	do(s, "POST", "/v1/jwt/issuers/acme/profiles/access", rootToken, `{}`)

@@ -14,12 +14,12 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// keyAnswer makes a key description selfWriting.
-type keyAnswer struct{ transit.KeyInfo }
+// keyResponse implements selfEncoding for a key description.
+type keyResponse struct{ transit.KeyInfo }
 
-func (k keyAnswer) appendData(b []byte) []byte { return k.AppendJSON(b) }
+func (k keyResponse) appendData(b []byte) []byte { return k.AppendJSON(b) }
 
-func (k keyAnswer) space() int { return k.JSONSize() }
+func (k keyResponse) sizeHint() int { return k.JSONSize() }
 
 func readKey(rq *request, _ *nothing) (transit.KeyInfo, error) {
 	r, err := rq.versions()
@@ -30,9 +30,8 @@ func readKey(rq *request, _ *nothing) (transit.KeyInfo, error) {
 	return rq.s.kms.Transit.ReadKey(rq.call, rq.key(), r)
 }
 
-// versions reads which versions the query asks for: ?version=3, or ?after=2 and
-// ?limit=50. Other parameters are ignored, as Vault's clients expect. Who asks for none gets
-// those in use.
+// versions parses ?version=, ?after= and ?limit=. Without them it selects the versions in use.
+// Other parameters are ignored, as Vault clients expect.
 func (rq *request) versions() (r transit.VersionRange, err error) {
 	if rq.r.URL.RawQuery == "" {
 		return transit.VersionRange{InUse: true}, nil
@@ -45,7 +44,7 @@ func (rq *request) versions() (r transit.VersionRange, err error) {
 		}
 		n, bad := strconv.ParseInt(text, 10, 32)
 		if bad != nil || n < least {
-			err = errs.New(http.StatusBadRequest, wire.BadRequest, name+" is not a number from "+strconv.FormatInt(least, 10)+" on")
+			err = errs.New(http.StatusBadRequest, wire.BadRequest, name+" must be a number of at least "+strconv.FormatInt(least, 10))
 		}
 		return n
 	}
@@ -57,8 +56,7 @@ func (rq *request) versions() (r transit.VersionRange, err error) {
 	return r, err
 }
 
-// listKeys lists the keys in use; with ?deleted=true those that are deleted and
-// not destroyed yet.
+// listKeys lists active keys or, with ?deleted=true, deleted keys awaiting destruction.
 func listKeys(rq *request, _ *nothing) (any, error) {
 	if rq.r.URL.RawQuery == "" || rq.r.URL.Query().Get("deleted") != "true" {
 		names, err := rq.s.kms.Transit.ListKeys(rq.call, rq.vars["mount"])
@@ -84,7 +82,7 @@ func deleteKey(rq *request, _ *nothing) (nothing, error) {
 		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nothing{}, err
 	}
-	// Clients that promise their users an undelete ask for it, whatever the mount's setting is.
+	// With ?undelete=true the key stays recoverable, regardless of the mount's grace period.
 	least := time.Duration(0)
 	if rq.r.URL.Query().Get("undelete") == "true" {
 		least = transit.DefaultGrace
@@ -92,7 +90,7 @@ func deleteKey(rq *request, _ *nothing) (nothing, error) {
 	return nothing{}, rq.s.kms.Transit.DeleteKey(ctx, rq.call, rq.key(), grace, least)
 }
 
-// grace reads ?grace=, seconds or a duration such as 24h; nil if it is not given.
+// grace parses ?grace= as seconds or a duration such as 24h. It returns nil if it is absent.
 func (rq *request) grace() (*time.Duration, error) {
 	if err := rq.refuseInBody("grace", "undelete"); err != nil {
 		return nil, err
@@ -102,14 +100,14 @@ func (rq *request) grace() (*time.Duration, error) {
 		return nil, nil
 	}
 	d, bad := wire.ParseDuration(q.Get("grace"))
-	// A query that does not parse, or names two, may have meant another one.
+	// Refuse a malformed or ambiguous query instead of guessing the grace period.
 	if err != nil || bad != nil || len(q["grace"]) > 1 {
-		return nil, errs.New(http.StatusBadRequest, wire.BadRequest, "grace is not one duration; write ?grace= once, with seconds or 24h or 30d")
+		return nil, errs.New(http.StatusBadRequest, wire.BadRequest, "grace must be a single duration; write ?grace= once, with seconds or 24h or 30d")
 	}
 	return &d, nil
 }
 
-// export gives public keys, of every key that has them. Private ones never leave.
+// export returns the public keys of an asymmetric key. Private keys are never exported.
 func export(rq *request, _ *nothing) (*wire.KeyExport, error) {
 	if rq.vars["kind"] != wire.ExportPublicKey {
 		return nil, rq.s.kms.Transit.ExportKey(rq.call, rq.key())
@@ -124,7 +122,7 @@ func export(rq *request, _ *nothing) (*wire.KeyExport, error) {
 	default:
 		n, bad := strconv.ParseUint(strings.TrimPrefix(version, "v"), 10, 32)
 		if bad != nil || n == 0 {
-			err = errs.New(http.StatusBadRequest, wire.BadRequest, "invalid key version: it is a number from 1 on, or latest")
+			err = errs.New(http.StatusBadRequest, wire.BadRequest, "invalid key version: must be a positive number or latest")
 		}
 		r.Only = uint32(n)
 	}
@@ -155,15 +153,15 @@ func checkExportFormat(format string) error {
 	case "", "der", "pem":
 		return nil
 	}
-	return errs.New(http.StatusBadRequest, wire.BadRequest, "invalid format: it is der, pem, or left out")
+	return errs.New(http.StatusBadRequest, wire.BadRequest, "invalid format: must be der, pem or omitted")
 }
 
 func backupKey(rq *request, _ *nothing) (nothing, error) {
 	return nothing{}, rq.s.kms.Transit.ExportKey(rq.call, rq.key())
 }
 
-// publicText is a public key as Vault writes it: SPKI in PEM, but ed25519 as its
-// bare 32 bytes, which are the last of its SPKI (RFC 8410, section 4).
+// publicText formats a public key as Vault does: PEM-encoded SPKI, except for ed25519, which is
+// base64 of the raw key, the last 32 bytes of the SPKI (RFC 8410, section 4).
 func publicText(typ string, spki []byte) string {
 	if typ == wire.KeyEd25519 && len(spki) > 32 {
 		return base64.StdEncoding.EncodeToString(spki[len(spki)-32:])

@@ -8,30 +8,31 @@ import (
 	"testing"
 )
 
-// ask makes a request as root, and returns the data of the answer, which must have the status.
+// ask sends a request with the root token, checks the status and returns the response data.
 func ask(t *testing.T, s *Server, method, path, body string, status int) map[string]any {
 	t.Helper()
 	w := do(s, method, "/v1/"+path, rootToken, body)
 	if w.Code != status {
 		t.Fatalf("%s %s %s: %d %s, want %d", method, path, body, w.Code, w.Body, status)
 	}
-	var answer struct {
+	var response struct {
 		Data   map[string]any
 		Errors []string
 	}
 	if w.Body.Len() > 0 {
-		if err := json.Unmarshal(w.Body.Bytes(), &answer); err != nil {
+		if err := json.Unmarshal(w.Body.Bytes(), &response); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if len(answer.Errors) > 0 {
-		return map[string]any{"error": answer.Errors[0]}
+	if len(response.Errors) > 0 {
+		return map[string]any{"error": response.Errors[0]}
 	}
-	return answer.Data
+	return response.Data
 }
 
-// Who publishes the keys that a plain read lists must not publish those that were withdrawn.
+// Clients publish the keys that a plain read returns, so it must omit withdrawn versions.
 func TestAPlainReadListsTheVersionsInUse(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	for _, typ := range []string{"ed25519", "aes256-gcm96"} {
 		key := "transit/keys/" + typ
@@ -60,6 +61,7 @@ func TestAPlainReadListsTheVersionsInUse(t *testing.T) {
 }
 
 func TestPublicKeysAreExported(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ask(t, s, "POST", "transit/keys/box", ``, 200)
 	for typ, want := range map[string]string{"ecdsa-p256": "^-----BEGIN PUBLIC KEY-----\n", "rsa-2048": "^-----BEGIN PUBLIC KEY-----\n", "ed25519": "^[A-Za-z0-9+/]{43}=$"} {
@@ -106,6 +108,7 @@ func TestPublicKeysAreExported(t *testing.T) {
 }
 
 func TestAMinimumIsTakenOrRefused(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	key := "transit/keys/k"
 	ask(t, s, "POST", key, ``, 200)
@@ -123,19 +126,21 @@ func TestAMinimumIsTakenOrRefused(t *testing.T) {
 		t.Errorf("0: %s", w.Body)
 	}
 
-	// A key of the same name does not begin with version 1; who always sends 1 finds it again.
+	// A recreated key continues the old version numbers. A minimum of 1 must still be accepted and
+	// read back.
 	ask(t, s, "POST", key+"/config", `{"deletion_allowed":true}`, 200)
 	ask(t, s, "DELETE", key+"?grace=0", ``, 204)
 	ask(t, s, "POST", key, ``, 200)
 	ask(t, s, "POST", key+"/config", `{"min_decryption_version":1}`, 200)
 	if data := ask(t, s, "GET", key, "", 200); data["min_decryption_version"] != 1.0 || data["latest_version"] != 4.0 || len(data["keys"].(map[string]any)) != 1 {
-		t.Errorf("made again: %v", data)
+		t.Errorf("recreated key: %v", data)
 	}
 	ct := ask(t, s, "POST", "transit/encrypt/k", `{"plaintext":"aGk="}`, 200)["ciphertext"].(string)
 	ask(t, s, "POST", "transit/decrypt/k", `{"ciphertext":"`+ct+`"}`, 200)
 }
 
 func TestTheStatusOfABatch(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ask(t, s, "POST", "transit/keys/k", ``, 200)
 	ct := ask(t, s, "POST", "transit/encrypt/k", `{"plaintext":"aGk="}`, 200)["ciphertext"].(string)
@@ -168,6 +173,7 @@ func TestTheStatusOfABatch(t *testing.T) {
 }
 
 func TestAnHMACKeyWithoutASizeSaysWhichItHas(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	for body, warned := range map[string]bool{`{"type":"hmac"}`: true, `{"type":"hmac","key_size":0}`: true, `{"type":"hmac","key_size":32}`: false, `{}`: false} {
 		ask(t, s, "POST", "transit/keys/k", `{}`, 200)
@@ -182,8 +188,9 @@ func TestAnHMACKeyWithoutASizeSaysWhichItHas(t *testing.T) {
 	}
 }
 
-// Programs compare these texts with Vault's.
+// Clients match on Vault's wording of these errors.
 func TestErrorsBeginAsVaults(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ask(t, s, "POST", "transit/keys/box", ``, 200)
 	ask(t, s, "POST", "transit/keys/web", `{"type":"ed25519"}`, 200)

@@ -12,19 +12,19 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-// unrouted is the operation of requests that are refused before they reach a route.
+// unrouted is the operation label for requests refused before routing.
 const unrouted = "unrouted"
 
-// Outcomes of requests whose answers carry no error code. An end user's token has its
-// own, so that it is told from a fault of the gateway's token.
+// Outcome labels for failures whose responses carry no error code. Rejected end-user tokens have
+// separate labels, to distinguish them from problems with the gateway's token.
 const (
 	outcomeAborted           wire.Code = "aborted"
 	outcomeUnauthorized      wire.Code = "unauthorized"
 	outcomeInsufficientScope wire.Code = "insufficient_scope"
 )
 
-// metrics are this server's own registries: one for an unsealed node, and one
-// with the few figures that a sealed node shows to everybody.
+// metrics holds the server's two registries: the full one for an unsealed node, and a small one
+// that a sealed node serves without authentication.
 type metrics struct {
 	requests  *prometheus.CounterVec
 	durations *prometheus.HistogramVec
@@ -38,12 +38,12 @@ func newMetrics(cfg Config) *metrics {
 			Name: "signet_requests_total", Help: "Requests by operation and outcome code; code is empty for a success.",
 		}, []string{"operation", "code"}),
 		durations: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "signet_request_duration_seconds", Help: "Time from a routed request to its answer.",
+			Name: "signet_request_duration_seconds", Help: "Time from a routed request to its response.",
 			Buckets: []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .5, 2.5, 10},
 		}, []string{"operation"}),
 	}
 	public, private := cfg.Service.Collectors()
-	if expiry := cfg.CertificateExpiry; expiry != nil { // public, as every handshake shows it
+	if expiry := cfg.CertificateExpiry; expiry != nil { // public, because every TLS handshake reveals it
 		public = append(public, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "signet_tls_certificate_expiry_timestamp_seconds", Help: "Earliest expiry in the certificate chain that the API serves.",
 		}, func() float64 { return float64(expiry().Unix()) }))
@@ -67,8 +67,8 @@ func newMetrics(cfg Config) *metrics {
 // observeFunc counts one request; code is "" for a success.
 type observeFunc func(d time.Duration, code wire.Code)
 
-// observer counts the requests of one operation. The successes are resolved
-// beforehand: looking a label up costs as much as the rest.
+// observer returns the observeFunc for an operation. It resolves the success counter in advance,
+// because the label lookup would double the cost.
 func (m *metrics) observer(operation string) observeFunc {
 	ok, duration := m.requests.WithLabelValues(operation, ""), m.durations.WithLabelValues(operation)
 	return func(d time.Duration, code wire.Code) {
@@ -81,8 +81,8 @@ func (m *metrics) observer(operation string) observeFunc {
 	}
 }
 
-// serveMetrics asks for a token with read on sys/metrics, unless the node is
-// sealed, where nobody has one and little is shown, or configured not to.
+// serveMetrics requires a token with read on sys/metrics, unless PublicMetrics is set. A sealed
+// node cannot check tokens, so it serves a reduced set to anyone.
 func serveMetrics(rq *request) error {
 	m := rq.s.metrics
 	if rq.s.kms.Sealing.Sealed() {

@@ -26,7 +26,7 @@ func wantMetric(t *testing.T, s *Server, line string) {
 	}
 }
 
-// wantCounted wants one request for each code, and no success.
+// wantCounted checks that the metrics show one request for each code and no successes.
 func wantCounted(t *testing.T, s *Server, operation string, codes ...wire.Code) {
 	t.Helper()
 	for _, code := range codes {
@@ -62,7 +62,7 @@ func TestRefusalsAreCountedAsSuch(t *testing.T) {
 	do(s, "POST", "/v1/transit/decrypt/k", rootToken, `{"batch_input":[{"ciphertext":"vault:v1:AAAA"}]}`)
 	wantCounted(t, s, "transit/decrypt", wire.BadCiphertext)
 
-	s.bodies.large.most = 0
+	s.bodies.large.capacity = 0
 	do(s, "POST", "/v1/transit/random/90000", rootToken, "")
 	wantCounted(t, s, "transit/random", wire.Overloaded)
 
@@ -76,7 +76,7 @@ func TestRefusalsAreCountedAsSuch(t *testing.T) {
 	wantCounted(t, s, unrouted, wire.UnsupportedPath, wire.RateLimited)
 }
 
-// closedWriter is the connection of a client that has left.
+// closedWriter simulates a client that has disconnected.
 type closedWriter struct{ http.ResponseWriter }
 
 func (closedWriter) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }

@@ -8,7 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/sys"
 )
 
-// mountKind is the list that a path below sys/ is about: mounts, auth or audit.
+// mountKind returns the mount table that the path refers to: mounts, auth or audit.
 func (rq *request) mountKind() sys.MountKind {
 	kind, _, _ := strings.Cut(strings.TrimPrefix(rq.origin.Path, "sys/"), "/")
 	return sys.MountKind(kind)

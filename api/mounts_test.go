@@ -11,25 +11,26 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Set-up scripts look what is mounted, and mount what they need.
+// Setup scripts written for Vault list the mounts and then enable the ones they need.
 func TestMountsAsSetUpScriptsAsk(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	for path, want := range map[string]string{"sys/mounts": "sys/ transit/", "sys/auth": "approle/ token/", "sys/audit": "file/"} {
 		w := do(s, "GET", "/v1/"+path, rootToken, "")
-		var answer map[string]json.RawMessage
+		var response map[string]json.RawMessage
 		var data map[string]wire.Mount
-		if err := json.Unmarshal(w.Body.Bytes(), &answer); err != nil {
+		if err := json.Unmarshal(w.Body.Bytes(), &response); err != nil {
 			t.Fatal(err)
 		}
-		if err := json.Unmarshal(answer["data"], &data); err != nil {
+		if err := json.Unmarshal(response["data"], &data); err != nil {
 			t.Fatal(err)
 		}
 		for mount := range strings.FieldsSeq(want) {
-			if m := data[mount]; m.Type != strings.TrimSuffix(mount, "/") && mount != "sys/" || answer[mount] == nil {
-				t.Errorf("%s has no %s, in data and beside it: %s", path, mount, w.Body)
+			if m := data[mount]; m.Type != strings.TrimSuffix(mount, "/") && mount != "sys/" || response[mount] == nil {
+				t.Errorf("%s has no %s, in data and at the top level: %s", path, mount, w.Body)
 			}
 		}
-		if len(answer["request_id"]) < 10 || string(answer["warnings"]) != "null" {
+		if len(response["request_id"]) < 10 || string(response["warnings"]) != "null" {
 			t.Errorf("%s lacks the envelope: %s", path, w.Body)
 		}
 	}
@@ -70,8 +71,9 @@ func TestMountsAsSetUpScriptsAsk(t *testing.T) {
 	}
 }
 
-// Terraform replaces a key by deleting it and making it again at once.
+// Terraform replaces a key by deleting it and immediately recreating it.
 func TestTheGracePeriodOfAMount(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	const config = "transit/config/keys"
 	remake := func(status int) {
@@ -91,7 +93,7 @@ func TestTheGracePeriodOfAMount(t *testing.T) {
 	if got := ask(t, s, "GET", config, "", 200); got["deletion_grace_period"] != 0.0 {
 		t.Errorf("read back: %v", got)
 	}
-	ask(t, s, "DELETE", "transit/keys/k", "", 204) // deleted before that: it keeps its time
+	ask(t, s, "DELETE", "transit/keys/k", "", 204) // already deleted, so it keeps its original grace period
 	ask(t, s, "POST", "transit/keys/k/undelete", "", 200)
 	ask(t, s, "DELETE", "transit/keys/k", "", 204)
 	remake(200)
@@ -100,12 +102,12 @@ func TestTheGracePeriodOfAMount(t *testing.T) {
 		t.Errorf("another setting: %v", got)
 	}
 	if got := ask(t, s, "POST", config, `{"deletion_grace_period":""}`, 200); got["deletion_grace_period"] != 604800.0 {
-		t.Errorf("taken back: %v", got)
+		t.Errorf("after reset: %v", got)
 	}
 	for _, body := range []string{`{"deletion_grace_period":"9000h"}`, `{"deletion_grace_period":"1500ms"}`, `{"disable_upsert":false}`} {
 		ask(t, s, "POST", config, body, 400)
 	}
-	// Who may write settings, without sudo, shortens no grace period.
+	// Shortening the grace period requires sudo.
 	ask(t, s, "POST", "sys/policies/acl/keys", `{"policy":"path \"transit/config/keys\" { capabilities = [\"update\"] } path \"transit/keys/k\" { capabilities = [\"delete\"] }"}`, 204)
 	var made struct{ Auth struct{ Client_token string } }
 	if err := json.Unmarshal(do(s, "POST", "/v1/auth/token/create", rootToken, `{"policies":["keys"]}`).Body.Bytes(), &made); err != nil {
@@ -116,7 +118,7 @@ func TestTheGracePeriodOfAMount(t *testing.T) {
 			t.Errorf("%s: %d %s", body, w.Code, w.Body)
 		}
 	}
-	// Nor one that is longer than the default, of the mount or of one key.
+	// That also applies above the default, both for the mount and for a single key.
 	ask(t, s, "POST", config, `{"deletion_grace_period":"240h"}`, 200)
 	if w := do(s, "POST", "/v1/"+config, made.Auth.Client_token, `{"deletion_grace_period":"200h"}`); w.Code != 403 {
 		t.Errorf("shortened without sudo: %d %s", w.Code, w.Body)
@@ -124,7 +126,7 @@ func TestTheGracePeriodOfAMount(t *testing.T) {
 	if w := do(s, "DELETE", "/v1/transit/keys/k?grace=200h", made.Auth.Client_token, ""); w.Code != 403 {
 		t.Errorf("deleted sooner without sudo: %d %s", w.Code, w.Body)
 	}
-	// Clients that promise an undelete get one where others destroy at once.
+	// ?undelete=true keeps a key recoverable even if the mount's grace period is zero.
 	ask(t, s, "POST", config, `{"deletion_grace_period":0}`, 200)
 	ask(t, s, "POST", "transit/keys/kept", `{"type":"ed25519"}`, 200)
 	ask(t, s, "POST", "transit/keys/kept/config", `{"deletion_allowed":true}`, 200)
@@ -132,8 +134,9 @@ func TestTheGracePeriodOfAMount(t *testing.T) {
 	ask(t, s, "POST", "transit/keys/kept/undelete", "", 200)
 }
 
-// An issuer's key is one of the mount: a longer grace period protects it too.
+// An issuer's key belongs to the mount, so the mount's longer grace period protects it too.
 func TestTheGracePeriodOfAMountHoldsForIssuers(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ask(t, s, "POST", "jwt/issuers/i", `{"issuer":"https://i.example","deletion_allowed":true}`, 200)
 	for setting, want := range map[string]time.Duration{"720h": 720 * time.Hour, "0": 168 * time.Hour} {
@@ -151,6 +154,7 @@ func TestTheGracePeriodOfAMountHoldsForIssuers(t *testing.T) {
 }
 
 func TestListsComeInPages(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	for _, name := range []string{"a", "b", "c", "d", "e"} {
 		ask(t, s, "POST", "transit/keys/"+name, `{"type":"ed25519"}`, 200)
@@ -172,6 +176,7 @@ func TestListsComeInPages(t *testing.T) {
 }
 
 func TestFormsAreReadOnVaultsPaths(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	post := func(path, contentType, body string) *httptest.ResponseRecorder {
 		r := httptest.NewRequest("POST", "/v1/"+path, strings.NewReader(body))
@@ -194,7 +199,7 @@ func TestFormsAreReadOnVaultsPaths(t *testing.T) {
 		{"auth/token/create", form, "policies=a&policies=b", 200, `"token_policies":["a","b","default"]`},
 		{"transit/sign/k", form, "input=%zz", 400, "the body is not a form"},
 		{"transit/sign/k", "text/plain", "input=aGk=", 400, "not a JSON object"},
-		{"sys/policies/check", form, "path=x", 400, "not a JSON object"}, // a path of ours
+		{"sys/policies/check", form, "path=x", 400, "not a JSON object"}, // Signet's own paths take no forms
 	} {
 		if w := post(c.path, c.contentType, c.body); w.Code != c.status || !strings.Contains(w.Body.String(), c.want) {
 			t.Errorf("%s %q: %d %s", c.path, c.body, w.Code, w.Body)

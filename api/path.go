@@ -5,18 +5,16 @@ import (
 	"strings"
 )
 
-// canonical brings a request's path to the one form that routing, policy and the
-// audit log see: double slashes and a trailing slash go, everything else that
-// has a second spelling is refused. There is no redirect: clients drop the token
-// or the body on one.
+// canonical returns the form of the path that routing, policy and the audit log use. It removes
+// duplicate and trailing slashes, and reports false for any other non-canonical spelling. We never
+// redirect, because clients drop the token or the body when they follow.
 func canonical(r *http.Request) (string, bool) {
 	p := r.URL.Path
-	// RawPath is set only when the path was written with escapes that its
-	// characters do not need, or that hide a slash.
+	// RawPath is set only if the path has unnecessary escapes or an escaped slash.
 	if r.URL.RawPath != "" || p == "" || p[0] != '/' {
 		return "", false
 	}
-	if clean(p) {
+	if isPlainPath(p) {
 		return p, true
 	}
 	var b strings.Builder
@@ -41,9 +39,9 @@ func canonical(r *http.Request) (string, bool) {
 	return b.String(), true
 }
 
-// clean says whether p is canonical as it is: slashes between segments of the
-// usual characters, none of which begins with a dot.
-func clean(p string) bool {
+// isPlainPath is the fast path of canonical. It reports whether every segment is non-empty, uses
+// only name characters and does not start with a dot.
+func isPlainPath(p string) bool {
 	for i := range len(p) {
 		switch c := p[i]; {
 		case c == '/':
@@ -58,8 +56,7 @@ func clean(p string) bool {
 	return true
 }
 
-// validName says whether mounts and keys may be called s:
-// ^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$.
+// validName reports whether s is a valid mount or key name: ^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$.
 func validName(s string) bool {
 	if len(s) == 0 || len(s) > 128 {
 		return false

@@ -23,36 +23,35 @@ func writePolicy(rq *request, in *wire.PolicyRequest) (nothing, error) {
 	if err == nil {
 		auth.WarnOfRules(rq.call, &rq.call.MinorWarnings, text, rq.s.router.serves)
 		if escapedRule.MatchString(text) {
-			rq.call.MinorWarnings = append(rq.call.MinorWarnings, `a rule behind \n is part of a comment and does nothing: send a line break in its place`)
+			rq.call.MinorWarnings = append(rq.call.MinorWarnings, `a rule after \n is part of a comment and does nothing: send a line break in its place`)
 		}
 	}
 	return nothing{}, err
 }
 
-// The same in the form that Vault had before sys/policies/acl.
+// Handlers for sys/policy, Vault's legacy form of sys/policies/acl.
 
-func listPoliciesOlder(rq *request, _ *nothing) (*wire.OlderPolicyNames, error) {
+func listPoliciesLegacy(rq *request, _ *nothing) (*wire.OlderPolicyNames, error) {
 	names, err := rq.s.kms.Auth.ListPolicies(rq.call)
 	return &wire.OlderPolicyNames{Keys: names, Policies: names}, err
 }
 
-func readPolicyOlder(rq *request, _ *nothing) (*wire.OlderPolicyData, error) {
+func readPolicyLegacy(rq *request, _ *nothing) (*wire.OlderPolicyData, error) {
 	p, err := readPolicy(rq, nil)
 	return &wire.OlderPolicyData{Name: p.Name, Rules: p.Policy, Policy: p.Policy}, err
 }
 
-func writePolicyOlder(rq *request, in *wire.OlderPolicyRequest) (nothing, error) {
+func writePolicyLegacy(rq *request, in *wire.OlderPolicyRequest) (nothing, error) {
 	switch {
 	case !in.Policy.Set:
 		in.Policy = in.Rules
 	case in.Rules.Set && in.Rules != in.Policy:
-		return nothing{}, errs.New(http.StatusBadRequest, wire.BadRequest, "'rules' is the older name of 'policy', and they say different things: send one")
+		return nothing{}, errs.New(http.StatusBadRequest, wire.BadRequest, "'rules' is the older name of 'policy', and their values differ: send only one")
 	}
 	return writePolicy(rq, &wire.PolicyRequest{Policy: in.Policy})
 }
 
-// checkPolicy answers with a PolicyCheckData, or with a PolicyTextData to a text
-// alone.
+// checkPolicy returns a PolicyCheckData, or a PolicyTextData if the request has only a policy text.
 func checkPolicy(rq *request, in *wire.PolicyCheckRequest) (any, error) {
 	q := auth.PolicyQuestion{Path: in.Path, Policies: in.Policies}
 	in.Policy.Value = policyText(in.Policy.Value)

@@ -12,13 +12,14 @@ import (
 	"github.com/signet-kms/signet/kms/auth"
 )
 
-// escapedRule is a rule behind an escaped line break. In a text that parses it is in a comment.
+// escapedRule matches a rule after an escaped line break. In a valid policy, such a rule is inside
+// a comment.
 var escapedRule = regexp.MustCompile(`\\n(?:\\t|[ \t])*path[ \t]*\\?"`)
 
-// policyText is the text of a policy in what a client sent for it. Like Vault it takes base64.
-// It also takes what programs print of a policy: a string of JSON, an object with the text as
-// policy, and line breaks that were left escaped, which would make one comment of the whole.
-// None of these is a policy itself.
+// policyText extracts the policy text from the value a client sent. Like Vault, it accepts base64.
+// It also accepts common tool output: a JSON string, a JSON object with a policy field, and text
+// whose line breaks are still escaped, which would otherwise parse as one long comment. None of
+// these forms is a policy in its own right.
 func policyText(sent string) string {
 	text := strings.TrimSpace(sent)
 	if raw, err := base64.StdEncoding.DecodeString(text); err == nil && len(raw) > 0 {
@@ -27,7 +28,7 @@ func policyText(sent string) string {
 		}
 	}
 	var printed struct {
-		Path   any // rules: such an object is not a wrapper around the text
+		Path   any // set if the object is a JSON policy instead of a wrapper
 		Policy string
 		Data   struct{ Policy string }
 	}
@@ -37,7 +38,7 @@ func policyText(sent string) string {
 		if policy := cmp.Or(printed.Policy, printed.Data.Policy); policy != "" && printed.Path == nil {
 			return policy
 		}
-	case strings.Contains(text, "\r") && !strings.Contains(text, "\n"): // as old Macs end lines
+	case strings.Contains(text, "\r") && !strings.Contains(text, "\n"): // classic Mac OS line endings
 		return strings.ReplaceAll(sent, "\r", "\n")
 	case strings.Contains(text, `\n`) && !strings.Contains(text, "\n") && !auth.HasRules(text):
 		return strings.NewReplacer(`\r\n`, "\n", `\n`, "\n", `\t`, "\t", `\"`, `"`).Replace(text)

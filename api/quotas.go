@@ -1,8 +1,8 @@
 package api
 
-// limit counts a request against the quotas of its address. It comes before the
-// token, so that whoever floods a node costs it a look at a map and nothing else.
-func (s *Server) limit(rq *request) error {
+// limitSource applies the rate limits for the source address. It runs before authentication, so
+// that a request over the limit costs only a map lookup.
+func (s *Server) limitSource(rq *request) error {
 	o := rq.origin
 	if o.Path == "/metrics" {
 		o.Path = "sys/metrics"

@@ -4,17 +4,20 @@ import (
 	"bytes"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 )
 
-// The body of Vault's clients, as they send it and as they read it back.
+// Quota bodies in Vault's format are validated and can be read back.
 func TestQuotaBodies(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	const at = "/v1/sys/quotas/rate-limit/q"
 	for _, c := range []struct {
 		body string
-		want string // a part of what is read back; "" refused with 400
+		want string // substring of the read response, or "" if the write must fail with 400
 	}{
 		{`{"rate":897.3,"interval":"2m","block_interval":"5m","path":""}`, `"path":"","per":"source","rate":897.3,"interval":120,"block_interval":300,"role":"","inheritable":true`},
 		{`{"rate":"500"}`, `"rate":500,"interval":1,"block_interval":0`},
@@ -53,7 +56,7 @@ func TestQuotaBodies(t *testing.T) {
 	}
 }
 
-// from is a request from an address, with headers.
+// from sends a request from the address remote. headers are name and value pairs.
 func from(s *Server, remote, method, target, body string, headers ...string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(method, target, strings.NewReader(body))
 	r.RemoteAddr = remote
@@ -65,7 +68,7 @@ func from(s *Server, remote, method, target, body string, headers ...string) *ht
 	return w
 }
 
-// unread fails the test when somebody reads it.
+// unread is a body that fails the test if it is read.
 type unread struct{ t *testing.T }
 
 func (u unread) Read([]byte) (int, error) {
@@ -73,15 +76,17 @@ func (u unread) Read([]byte) (int, error) {
 	return 0, http.ErrBodyReadAfterClose
 }
 
-// Over the limit of an address everything is 429: nonsense, forged tokens, good
-// tokens. Nothing is read, and no header makes it another address.
+// Once an address is over its limit, it gets 429 for malformed requests and for invalid and valid
+// tokens alike. The body is not read, and forwarding headers are ignored.
 func TestOverTheLimitOfASource(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
-	if w := do(s, "PUT", "/v1/sys/quotas/rate-limit/tight", rootToken, `{"rate":1,"interval":"10s"}`); w.Code != 204 {
+	if w := do(s, "PUT", "/v1/sys/quotas/rate-limit/tight", rootToken, `{"rate":1,"interval":"1h"}`); w.Code != 204 {
 		t.Fatal(w.Body)
 	}
-	const stranger = "192.0.2.1:1000"
-	if w := from(s, stranger, "GET", "/v1/transit/keys/x", "", "X-Vault-Token", rootToken); w.Code != 404 {
+	began := time.Now()
+	const remote = "192.0.2.1:1000"
+	if w := from(s, remote, "GET", "/v1/transit/keys/x", "", "X-Vault-Token", rootToken); w.Code != 404 {
 		t.Fatalf("the first: %d %s", w.Code, w.Body)
 	}
 	for _, c := range [][2]string{
@@ -90,7 +95,7 @@ func TestOverTheLimitOfASource(t *testing.T) {
 	} {
 		for _, token := range []string{"", "sgt.forged", rootToken} {
 			r := httptest.NewRequest(c[0], c[1], unread{t})
-			r.RemoteAddr = stranger
+			r.RemoteAddr = remote
 			r.Header.Set("X-Vault-Token", token)
 			for _, h := range []string{"X-Forwarded-For", "X-Real-Ip", "Forwarded", "X-Vault-Forward"} {
 				r.Header.Set(h, "198.51.100.7")
@@ -101,14 +106,14 @@ func TestOverTheLimitOfASource(t *testing.T) {
 			if w.Code != 429 || !strings.Contains(w.Body.String(), `"code":"rate_limited"`) || !strings.Contains(w.Body.String(), "the rate limit tight has room again in ") {
 				t.Errorf("%v with %q: %d %s", c, token, w.Code, w.Body)
 			}
-			if after != "10" && after != "9" && after != "8" {
+			if !isRemainder(after, time.Hour, began) {
 				t.Errorf("%v: Retry-After %q", c, after)
 			}
 		}
 	}
 	for _, path := range []string{"sys/health", "sys/seal-status", "sys/leader", "sys/init"} {
 		for range 3 {
-			if w := from(s, stranger, "GET", "/v1/"+path, ""); w.Code != 200 {
+			if w := from(s, remote, "GET", "/v1/"+path, ""); w.Code != 200 {
 				t.Errorf("%s: %d %s", path, w.Code, w.Body)
 			}
 		}
@@ -118,22 +123,22 @@ func TestOverTheLimitOfASource(t *testing.T) {
 	}
 	s.cfg.PublicMetrics = true
 	for _, path := range []string{"/metrics", "/v1/sys/metrics"} {
-		if w := from(s, stranger, "GET", path, ""); w.Code != 200 || !strings.Contains(w.Body.String(), `signet_rate_limited_total{quota="tight"} 30`) {
+		if w := from(s, remote, "GET", path, ""); w.Code != 200 || !strings.Contains(w.Body.String(), `signet_rate_limited_total{quota="tight"} 30`) {
 			t.Errorf("public %s: %d", path, w.Code)
 		}
 	}
-	// Whoever may repairs it, from the same address.
-	if w := from(s, stranger, "DELETE", "/v1/sys/quotas/rate-limit/tight", "", "X-Vault-Token", rootToken); w.Code != 204 {
+	// An administrator can still delete the quota from the same address.
+	if w := from(s, remote, "DELETE", "/v1/sys/quotas/rate-limit/tight", "", "X-Vault-Token", rootToken); w.Code != 204 {
 		t.Fatalf("the quota cannot be removed: %d %s", w.Code, w.Body)
 	}
-	if w := from(s, stranger, "GET", "/v1/transit/keys/x", "", "X-Vault-Token", rootToken); w.Code != 404 {
+	if w := from(s, remote, "GET", "/v1/transit/keys/x", "", "X-Vault-Token", rootToken); w.Code != 404 {
 		t.Errorf("afterwards: %d %s", w.Code, w.Body)
 	}
 }
 
-// A limit by token counts where the token is good, metrics included, and leaves
-// its owner's body unread.
+// A per-token limit counts only valid tokens, covers metrics, and applies before the body is read.
 func TestOverTheLimitOfAToken(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	do(s, "POST", "/v1/transit/keys/web", rootToken, `{"type":"ed25519"}`)
 	do(s, "PUT", "/v1/sys/quotas/rate-limit/t", rootToken, `{"rate":2,"interval":"1h","per":"token","path":"transit"}`)
@@ -164,12 +169,13 @@ func TestOverTheLimitOfAToken(t *testing.T) {
 	}
 }
 
-// A connection outlives a refusal of what is short, and not one of what is long:
-// net/http would read that before it answers.
+// Refusing a short body keeps the connection open. Refusing a long one closes it, because net/http
+// would otherwise read the body before responding.
 func TestLongBodiesEndTheConnection(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	do(s, "PUT", "/v1/sys/quotas/rate-limit/tight", rootToken, `{"rate":1,"interval":"1h","path":"transit"}`)
-	for size, want := range map[int]string{0: "", 100: "", mostDrained: "", mostDrained + 1: "close", 1 << 20: "close"} {
+	for size, want := range map[int]string{0: "", 100: "", maxKeepAliveDrain: "", maxKeepAliveDrain + 1: "close", 1 << 20: "close"} {
 		for range 2 {
 			do(s, "GET", "/v1/transit/keys/x", rootToken, "")
 		}
@@ -180,20 +186,23 @@ func TestLongBodiesEndTheConnection(t *testing.T) {
 	}
 }
 
-// The throttle of wrong shares says when it ends, too.
+// The throttle on wrong shares also sets Retry-After.
 func TestWrongSharesSayWhen(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	var w *httptest.ResponseRecorder
+	began := time.Now()
 	for range 12 {
 		w = do(s, "PUT", "/v1/sys/verify-share", "", `{"key":"00"}`)
 	}
-	if after := w.Header().Get("Retry-After"); w.Code != 429 || after != "60" && after != "59" && after != "58" {
+	if after := w.Header().Get("Retry-After"); w.Code != 429 || !isRemainder(after, time.Minute, began) {
 		t.Errorf("%d, Retry-After %q: %s", w.Code, after, w.Body)
 	}
 }
 
-// A quota that is written again under the same idempotency key is written once.
+// Repeating a quota write with the same idempotency key has no further effect.
 func TestAQuotaIsWrittenOnce(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	write := func(body string) int {
 		return from(s, "127.0.0.1:1", "PUT", "/v1/sys/quotas/rate-limit/q", body, "X-Vault-Token", rootToken, "Idempotency-Key", "one").Code
@@ -201,4 +210,11 @@ func TestAQuotaIsWrittenOnce(t *testing.T) {
 	if first, again, other := write(`{"rate":5}`), write(`{"rate":5}`), write(`{"rate":6}`); first != 204 || again != 204 || other != 409 {
 		t.Errorf("%d, again %d, with another body %d", first, again, other)
 	}
+}
+
+// isRemainder reports whether retryAfter is the rest of an interval that started after began.
+func isRemainder(retryAfter string, interval time.Duration, began time.Time) bool {
+	seconds, err := strconv.Atoi(retryAfter)
+	left := time.Duration(seconds) * time.Second
+	return err == nil && left <= interval && left >= interval-time.Since(began)
 }

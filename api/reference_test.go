@@ -18,7 +18,7 @@ import (
 
 var updateDocs = flag.Bool("update", false, "write docs/api.md and docs/errors.md")
 
-// page compares a generated page with the one in docs, or writes it.
+// page compares a generated page with the file in docs or, with -update, rewrites the file.
 func page(t *testing.T, name, want string) {
 	t.Helper()
 	path := "../docs/" + name
@@ -33,7 +33,7 @@ func page(t *testing.T, name, want string) {
 	}
 }
 
-// group is a part of the API with an example that is carried out.
+// group is a section of the API reference. Its examples run against a real server.
 type group struct {
 	title, prefix string
 	examples      []example
@@ -41,10 +41,10 @@ type group struct {
 
 type example struct{ method, path, body string }
 
-// groups are the parts of the page, the first prefix that fits counts.
+// groups returns the sections of the page. A route belongs to the first one whose prefix matches.
 func groups() []group {
 	return []group{
-		{"Tokens of issuers", "jwt/", []example{
+		{"JWTs", "jwt/", []example{
 			{"POST", "jwt/issuers/acme", `{"issuer":"https://signet.example/issuers/acme"}`},
 			{"POST", "jwt/issuers/acme/profiles/access", `{"audience":["api://orders"]}`},
 			{"POST", "jwt/sign/acme/access", `{"sub":"user:1"}`},
@@ -75,19 +75,17 @@ const apiHead = `# API
 
 Generated from the routes and types of the server: ` + "`go test ./api -run Reference -update`" + `.
 
-Paths are below ` + "`/v1/`" + `. The token goes into ` + "`X-Vault-Token`" + ` or ` + "`Authorization: Bearer`" + `. Requests and answers are JSON. ` + "`LIST`" + ` also
-arrives as ` + "`GET` with `?list=true`" + `, and ` + "`PUT`" + ` is the same as ` + "`POST`" + `. Answers have Vault's envelope, with the members below in ` + "`data`" + `, unless said
-otherwise; errors have ` + "`errors`, `code` and `request_id`" + ` ([codes](errors.md)). Policies need the capability update for ` + "`POST`" + ` (create for what is new,
-where Vault has that), read for ` + "`GET`, list for `LIST` and delete for `DELETE`" + `; some need sudo too.
+Paths are below ` + "`/v1/`" + `. Send the token in ` + "`X-Vault-Token`" + ` or ` + "`Authorization: Bearer`" + `. Requests and responses are JSON. ` + "`LIST`" + ` can also be sent as ` + "`GET` with `?list=true`" + `, and ` + "`PUT`" + ` is the same as ` + "`POST`" + `. Responses use Vault's envelope, with the fields below in ` + "`data`" + `, unless noted otherwise; errors have ` + "`errors`, `code` and `request_id`" + ` ([codes](errors.md)). Policies need the capability update for ` + "`POST`" + ` (create for new objects, where Vault requires it), read for ` + "`GET`, list for `LIST` and delete for `DELETE`" + `; some need sudo too.
 
-| header of a request | |
+| request header | |
 |---|---|
-| ` + "`Idempotency-Key`" + ` | the request has one effect, however often it is sent ([Retries](go-client.md#retries)) |
-| ` + "`X-Signet-Index`" + ` | answer from this state or a later one ([Cluster](cluster.md#clients-and-load-balancers)) |
-| ` + "`X-Signet-Consistency: strict`" + ` | answer from a state that has everything acknowledged before |
+| ` + "`Idempotency-Key`" + ` | the request takes effect once, however often it is sent ([Retries](go-client.md#retries)) |
+| ` + "`X-Signet-Index`" + ` | serve the request from this state index or a later one ([Cluster](cluster.md#clients-and-load-balancers)) |
+| ` + "`X-Signet-Consistency: strict`" + ` | serve the request from a state that includes every acknowledged write |
 `
 
 func TestReferenceOfTheAPI(t *testing.T) {
+	t.Parallel()
 	s, src := newServer(t), readSource(t)
 	handlers, routes := src.handlers(t), s.routes()
 	if len(handlers) != len(routes) {
@@ -113,7 +111,7 @@ func TestReferenceOfTheAPI(t *testing.T) {
 		}
 		fmt.Fprintf(&out, "\n## %s\n", g.title)
 		for _, e := range g.examples {
-			carryOut(t, s, &out, e)
+			runExample(t, s, &out, e)
 		}
 		out.WriteString(texts[g.title].String())
 	}
@@ -123,9 +121,13 @@ func TestReferenceOfTheAPI(t *testing.T) {
 func (s *source) route(out *strings.Builder, r *route, handler string) {
 	path := strings.NewReplacer("{", ":", "}", "").Replace(r.pattern)
 	method, _, _ := strings.Cut(r.methods, " PUT")
+	auth := r.auth
+	if r.pattern == "sys/metrics" { // the handler checks the token itself
+		auth = token
+	}
 	fmt.Fprintf(out, "\n### `%s %s`\n\n%s%s\n", method, path, r.doc, map[authKind]string{
-		public: " Needs no token.", client: " Takes a token, or the credentials of an application.", gateway: " The token is in `X-Vault-Token` alone.",
-	}[r.auth])
+		public: " Needs no token.", client: " Takes a token, or the credentials of an application.", gateway: " The gateway's token must be in `X-Vault-Token`.",
+	}[auth])
 	table := func(title string, members []member) {
 		if len(members) == 0 {
 			return
@@ -136,19 +138,19 @@ func (s *source) route(out *strings.Builder, r *route, handler string) {
 		}
 	}
 	table("request", s.members(s.request(handler)))
-	for _, answer := range s.answers(handler) {
-		switch answer {
+	for _, response := range s.responses(handler) {
+		switch response {
 		case "KeyInfo", "transit.KeyInfo":
-			answer = "wire.KeyData"
+			response = "wire.KeyData"
 		case "issued":
-			answer = "wire.Auth" // beside data, as in Vault
+			response = "wire.Auth" // in the auth block, as in Vault
 		}
-		table("answer", s.members(answer))
+		table("response", s.members(response))
 	}
 }
 
-// carryOut sends an example to a real server, and shows it with what came back.
-func carryOut(t *testing.T, s *Server, out *strings.Builder, e example) {
+// runExample sends an example request to s and writes the request and response to out.
+func runExample(t *testing.T, s *Server, out *strings.Builder, e example) {
 	t.Helper()
 	w := do(s, e.method, "/v1/"+e.path, rootToken, e.body)
 	if w.Code > 299 {
@@ -160,20 +162,20 @@ func carryOut(t *testing.T, s *Server, out *strings.Builder, e example) {
 	}
 	fmt.Fprintf(out, "\n%d %s\n", w.Code, http.StatusText(w.Code))
 	if w.Body.Len() > 0 {
-		answer := jsontext.Value(steady(content(t, w.Body.Bytes())))
-		if err := answer.Indent(jsontext.WithIndent("  ")); err != nil {
+		response := jsontext.Value(maskVolatile(content(t, w.Body.Bytes())))
+		if err := response.Indent(jsontext.WithIndent("  ")); err != nil {
 			t.Fatal(err)
 		}
-		fmt.Fprintf(out, "%s\n", answer)
+		fmt.Fprintf(out, "%s\n", response)
 	}
 	out.WriteString("```\n")
 }
 
-// content is the data of an answer, or what it has in place of that.
-func content(t *testing.T, answer []byte) string {
+// content returns a response's data or auth block, or else the whole response.
+func content(t *testing.T, response []byte) string {
 	t.Helper()
 	var envelope struct{ Data, Auth jsontext.Value }
-	if err := json.Unmarshal(answer, &envelope, json.MatchCaseInsensitiveNames(true)); err != nil {
+	if err := json.Unmarshal(response, &envelope, json.MatchCaseInsensitiveNames(true)); err != nil {
 		t.Fatal(err)
 	}
 	for _, part := range []jsontext.Value{envelope.Data, envelope.Auth} {
@@ -181,26 +183,26 @@ func content(t *testing.T, answer []byte) string {
 			return string(part)
 		}
 	}
-	return string(answer)
+	return string(response)
 }
 
-// What differs from run to run.
+// Patterns for values that differ between runs.
 var (
 	changingText   = regexp.MustCompile(`"(?:vault:v1:)?[A-Za-z0-9+/=._-]{20,}":?|"-----BEGIN[^"]*"|"[0-9]{4}-[0-9]{2}-[0-9]{2}T[^"]*"`)
 	changingNumber = regexp.MustCompile(`\b1[0-9]{9}\b|"barrier_ms":[0-9]+`)
 )
 
-func steady(answer string) string {
-	answer = changingText.ReplaceAllStringFunc(answer, func(text string) string {
+func maskVolatile(response string) string {
+	response = changingText.ReplaceAllStringFunc(response, func(text string) string {
 		switch {
-		case strings.HasSuffix(text, ":"): // the name of a member
+		case strings.HasSuffix(text, ":"): // a field name
 			return text
 		case strings.HasPrefix(text, `"vault:v1:`):
 			return `"vault:v1:…"`
 		}
 		return `"…"`
 	})
-	return changingNumber.ReplaceAllStringFunc(answer, func(text string) string {
+	return changingNumber.ReplaceAllStringFunc(response, func(text string) string {
 		if name, _, ok := strings.Cut(text, ":"); ok {
 			return name + ":1"
 		}
@@ -212,14 +214,14 @@ const errorsHead = `# Error codes
 
 Generated from the codes of the server: ` + "`go test ./api -run Reference -update`" + `.
 
-Every answer of status 400 and above has ` + "`errors`" + ` (sentences for people, which may change), ` + "`code`" + ` (stable, for programs) and ` + "`request_id`" + `, which
-the audit record has too.
+Every response with status 400 and above has ` + "`errors`" + ` (human-readable messages, which may change), ` + "`code`" + ` (stable, for programs) and ` + "`request_id`" + `, which also appears in the audit record.
 `
 
-// codeLink is a reference to Go code, which says nothing on a page about the API.
+// codeLink matches Go doc links, which are removed from the generated page.
 var codeLink = regexp.MustCompile(`; see \[[^\]]*\]`)
 
 func TestReferenceOfErrors(t *testing.T) {
+	t.Parallel()
 	src := readSource(t)
 	var out strings.Builder
 	out.WriteString(errorsHead)

@@ -9,18 +9,19 @@ import (
 	"github.com/signet-kms/signet/kms/snapshot"
 )
 
-var errDryRun = errs.New(http.StatusBadRequest, wire.BadRequest, "the query knows dry_run=true and dry_run=false, once, and nothing else")
+var errDryRun = errs.New(http.StatusBadRequest, wire.BadRequest, "the query may contain only a single dry_run=true or dry_run=false")
 
-// restoreSnapshot restores the backup in the body. force is that of its path.
+// restoreSnapshot returns a handler that restores the backup in the body. force is true for the
+// snapshot-force route.
 func restoreSnapshot(force bool) func(rq *request) error {
 	return func(rq *request) error {
-		// The answer may come long after the request began.
+		// A restore can outlast the server's write timeout.
 		control := http.NewResponseController(rq.w)
-		_ = control.SetWriteDeadline(time.Now().Add(rq.route.timeout + streamPatience))
+		_ = control.SetWriteDeadline(time.Now().Add(rq.route.timeout + streamIdleTimeout))
 		out, err := restoreBackup(rq, force)
-		_ = control.SetWriteDeadline(time.Now().Add(streamPatience))
+		_ = control.SetWriteDeadline(time.Now().Add(streamIdleTimeout))
 		if err != nil {
-			rq.leaveBody()
+			rq.abandonBody()
 			return err
 		}
 		rq.reply(out)
@@ -38,12 +39,12 @@ func restoreBackup(rq *request, force bool) (*wire.SnapshotRestore, error) {
 		return nil, err
 	}
 	if r.Changes == nil {
-		rq.call.Warnings = append(rq.call.Warnings, "the restore was carried out by an earlier attempt; what changed is not known any more")
+		rq.call.Warnings = append(rq.call.Warnings, "an earlier attempt completed the restore; the list of changes is no longer available")
 	}
 	return r, nil
 }
 
-// restoreOptions reads how the backup is to be restored.
+// restoreOptions parses the query and headers of a restore request.
 func restoreOptions(rq *request, force bool) (snapshot.Restore, error) {
 	o := snapshot.Restore{Force: force}
 	query := rq.r.URL.Query()
@@ -59,9 +60,9 @@ func restoreOptions(rq *request, force bool) (snapshot.Restore, error) {
 	}
 	switch keys := rq.r.Header[wire.HeaderIdempotencyKey]; {
 	case len(keys) > 1:
-		return o, errTwoKeys
+		return o, errDuplicateIdempotencyKey
 	case len(keys) == 1 && keys[0] == "":
-		return o, errs.New(http.StatusBadRequest, wire.BadRequest, "an idempotency key has at least one character")
+		return o, errs.New(http.StatusBadRequest, wire.BadRequest, "the idempotency key must not be empty")
 	case len(keys) == 1:
 		o.IdempotencyKey = keys[0]
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// BenchmarkRotate is whole rotations without the network, of as many writers as
-// there are goroutines. Keys are many, so that each has a handful of versions.
+// BenchmarkRotate measures concurrent rotations without the network. It uses many keys, so that
+// each has only a few versions.
 func BenchmarkRotate(b *testing.B) {
 	const keys = 1024
 	s := newServer(b)
@@ -29,7 +29,7 @@ func BenchmarkRotate(b *testing.B) {
 	b.ResetTimer()
 	before := cpuTime(b)
 	b.RunParallel(func(pb *testing.PB) {
-		w := &nobody{header: http.Header{}}
+		w := &discardWriter{header: http.Header{}}
 		for pb.Next() {
 			path := fmt.Sprintf("/v1/transit/keys/rotated-%d/rotate", turn.Add(1)%keys)
 			r := httptest.NewRequest("POST", path, nil)
@@ -45,8 +45,8 @@ func BenchmarkRotate(b *testing.B) {
 	b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N)/1e3, "cpu-µs/op")
 }
 
-// BenchmarkReadKeys is reading many keys in turn, whose versions lie all over memory,
-// as they do on a node that was running for a while.
+// BenchmarkReadKeys reads many keys whose versions are scattered in memory, as on a long-running
+// node.
 func BenchmarkReadKeys(b *testing.B) {
 	const keys, versions = 1024, 16
 	s := newServer(b)
@@ -69,7 +69,7 @@ func BenchmarkReadKeys(b *testing.B) {
 	r := httptest.NewRequest("GET", "/", nil)
 	r.RemoteAddr = "127.0.0.1:1234"
 	r.Header.Set(wire.HeaderToken, rootToken)
-	w := &nobody{header: http.Header{}}
+	w := &discardWriter{header: http.Header{}}
 	paths := make([]string, keys)
 	for i := range paths {
 		paths[i] = fmt.Sprintf("/v1/transit/keys/read-%d", i)

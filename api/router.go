@@ -31,7 +31,7 @@ func routeGroupOf(path string) (g routeGroup) {
 
 // pattern is one path pattern with the routes of all its methods.
 type pattern struct {
-	segments []string            // of the whole path
+	segments []string            // includes the leading "v1", if any
 	methods  map[string]endpoint // by HTTP method
 	allowed  string              // for the Allow header
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/gorilla/mux"
 )
 
-// BenchmarkMatchSign is the cost of finding a sign route.
+// BenchmarkMatchSign measures routing a sign request.
 func BenchmarkMatchSign(b *testing.B) { benchMatch(b, "/v1/transit/sign/web") }
 
-// BenchmarkMatchRotate is that of a route that stands far down in the table.
+// BenchmarkMatchRotate measures routing to an entry far down the table.
 func BenchmarkMatchRotate(b *testing.B) { benchMatch(b, "/v1/transit/keys/web/rotate") }
 
 func benchMatch(b *testing.B, path string) {
@@ -65,7 +65,7 @@ func compareMatch(t *testing.T, s *Server, ungrouped *mux.Router, path string) b
 	return found
 }
 
-// everyPath is a path for each pattern, and some that are nearly one.
+// everyPath returns a matching path and several near misses for each pattern.
 func everyPath(s *Server) []string {
 	paths := []string{"", "*", "/", "/metrics", "/metrics/", "//metrics", "metrics", "/issuers/i/jwks.json", "/v1", "/v1/", "/v1/sys/health/"}
 	variable := regexp.MustCompile(`\{\w+\}`)
@@ -77,8 +77,9 @@ func everyPath(s *Server) []string {
 	return paths
 }
 
-// What mux alone would find is found, and nothing else.
+// The grouped router must match exactly like a single mux router.
 func TestTheRouterFindsWhatMuxFinds(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	words := []string{"", "a.b", "{name}", "\xff\xfe", "%2F", "\n"}
 	seen := map[string]bool{}
@@ -92,7 +93,11 @@ func TestTheRouterFindsWhatMuxFinds(t *testing.T) {
 	}
 	random := rand.New(rand.NewPCG(1, 2))
 	paths := everyPath(s)
-	for range 20000 { // parts of two patterns
+	splices, minFound := 20000, 1500
+	if testing.Short() {
+		splices, minFound = 2000, 150
+	}
+	for range splices { // splice two paths together
 		segments := strings.Split(paths[random.IntN(len(paths))], "/")
 		others := strings.Split(paths[random.IntN(len(paths))], "/")
 		cut := random.IntN(min(len(segments), len(others)))
@@ -108,7 +113,7 @@ func TestTheRouterFindsWhatMuxFinds(t *testing.T) {
 			found++
 		}
 	}
-	if found < 1500 {
+	if found < minFound {
 		t.Errorf("only %d paths were found", found)
 	}
 }
@@ -125,6 +130,7 @@ func FuzzRouter(f *testing.F) {
 
 // If several patterns match a path, the first in the table wins.
 func TestTheFirstPatternCounts(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	for path, want := range map[string]string{
 		"/v1/jwt/verify/a": "jwt/verify", "/v1/other/verify/a": "transit/verify", "/v1/jwt/sign/a/b": "jwt/sign", "/v1/jwt/sign/a": "transit/sign",

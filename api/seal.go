@@ -14,15 +14,15 @@ func migrateSeal(rq *request, in *wire.MigrateSealRequest) (wire.SealMigration, 
 	return rq.s.kms.Sealing.MigrateSeal(ctx, rq.call, in.To)
 }
 
-// wrappingContext is the context of a request that wraps the root key: it has the route's
-// time plus the time that the configured seals may take.
+// wrappingContext returns the context for a request that wraps the root key. Its timeout is the
+// route's timeout plus the time that the configured seals may take.
 func (rq *request) wrappingContext(client context.Context) (context.Context, context.CancelFunc) {
 	limit := rq.route.timeout + rq.s.kms.Sealing.MaxWrapTime()
-	_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(limit + writeTimeout)) // without it, the server's own holds
+	_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(limit + writeTimeout)) // on failure the server's default applies
 	return context.WithTimeout(client, limit)
 }
 
-func rotateTerm(rq *request, _ *nothing) (nothing, error) {
+func rotateBarrierKey(rq *request, _ *nothing) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
 	_, err := rq.s.kms.Sealing.RotateTerm(ctx, rq.call)

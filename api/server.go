@@ -22,60 +22,60 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-// Config is what New needs.
+// Config configures a [Server].
 type Config struct {
 	Service        *kms.Service
 	Logger         hclog.Logger
-	LoopbackOnly   bool // a development node: refuse Host headers that are not loopback
+	LoopbackOnly   bool // refuse non-loopback Host headers; for development nodes
 	PublicMetrics  bool // metrics need no token
 	BuildDate      string
 	StorageVersion string
-	// Admit asks a cluster to admit this node; nil: this node joins none.
+	// Admit asks a cluster to admit this node. If nil, the node cannot join a cluster.
 	Admit Admitter
-	// RefusedConnections counts those that the listener closed at once, for the
-	// metrics; nil: none are.
+	// RefusedConnections returns the number of connections that the listener refused, for metrics.
+	// It may be nil.
 	RefusedConnections func() uint64
-	// CertificateExpiry is when the listener's certificate expires, for the metrics;
+	// CertificateExpiry returns the expiry time of the listener's certificate, for metrics. It is
 	// nil without TLS.
 	CertificateExpiry func() time.Time
 }
 
-// Server answers the API. It is an http.Handler, safe for concurrent use.
+// Server is the API's http.Handler. It is safe for concurrent use.
 type Server struct {
 	cfg    Config
 	kms    *kms.Service
 	log    hclog.Logger
 	router router
-	seed   maphash.Seed // of holders
+	seed   maphash.Seed // for hashing sources and tokens to pool entries
 
-	bodies    *budget // of callers
-	strangers *budget // of bodies without a token
-	turns     turns   // of large requests
-	beside    pool    // for those that need no turn
-	draining  atomic.Bool
-	metrics   *metrics
+	bodies       *budget     // memory for authenticated requests
+	publicBodies *budget     // memory for unauthenticated requests
+	work         workLimiter // limits concurrent large requests
+	bypass       pool        // see bypassBudget
+	draining     atomic.Bool
+	metrics      *metrics
 }
 
-// New returns the API over a service.
+// New returns a Server for cfg.Service.
 func New(cfg Config) *Server {
 	s := &Server{cfg: cfg, kms: cfg.Service, log: cfg.Logger.Named("api"), metrics: newMetrics(cfg)}
-	s.seed, s.turns = maphash.MakeSeed(), newTurns()
-	s.beside.most = besideTurns
-	s.bodies, s.strangers = newBudget(callersBudget, callersSmall), newBudget(strangersBudget, strangersSmall)
+	s.seed, s.work = maphash.MakeSeed(), newWorkLimiter()
+	s.bypass.capacity = bypassBudget
+	s.bodies, s.publicBodies = newBudget(bodyBudget, smallBodyBudget), newBudget(publicBudget, smallPublicBudget)
 	s.router = s.newRouter()
 	return s
 }
 
-// writeTimeout is how long a client may take to read an answer.
+// writeTimeout is how long a client may take to read a response.
 const writeTimeout = 60 * time.Second
 
-// HTTPServer wraps the handler with the limits that protect it from clients that
-// are slow, silent or many.
+// HTTPServer returns an http.Server for s, with timeouts and limits against slow, idle or excessive
+// clients.
 func (s *Server) HTTPServer() *http.Server {
 	return &http.Server{
 		Handler:           s,
 		ReadHeaderTimeout: headerTime,
-		ReadTimeout:       headerTime + smallBodyTime, // longer for large bodies: see extendTime
+		ReadTimeout:       headerTime + smallBodyTime, // see extendDeadlines for large bodies
 		WriteTimeout:      writeTimeout,
 		IdleTimeout:       120 * time.Second,
 		MaxHeaderBytes:    64 << 10,
@@ -84,33 +84,33 @@ func (s *Server) HTTPServer() *http.Server {
 	}
 }
 
-// request is one request on its way through a route.
+// request holds the state of one HTTP request.
 type request struct {
-	s       *Server
-	w       http.ResponseWriter
-	r       *http.Request
-	route   *route
-	vars    map[string]string // variables of the pattern, by name
-	origin  kms.Origin
-	call    *kms.Call // nil on public routes
-	token   string    // of the headers; for lookup-self, which repeats it
-	status  int       // of a success, 0 for 200
-	outcome wire.Code // for the metrics; "" for a success
-	behind  bool      // a gateway put the end user's path behind its own, which was cut off
-	demand  kms.BeginOptions
-	held    *body     // kept while the request may have to be decided again
-	index   [1]string // of the state that it was decided on, for the header
-	warned  []string  // warnings about the request itself
-	holding           // memory, given back when the answer has left
+	s             *Server
+	w             http.ResponseWriter
+	r             *http.Request
+	route         *route
+	vars          map[string]string // variables of the pattern, by name
+	origin        kms.Origin
+	call          *kms.Call // nil on public routes
+	token         string    // the caller's token, which lookup-self and renew-self echo
+	status        int       // HTTP status on success; 0 means 200
+	outcome       wire.Code // metrics label; empty on success
+	gatewaySuffix bool      // cutGatewayPath removed an end user's path
+	consistency   kms.BeginOptions
+	held          *body     // the body, if retained for a retry
+	index         [1]string // backs the X-Signet-Index header, to avoid an allocation
+	warned        []string  // warnings about the form of the request
+	reservation             // released after the response is sent
 
-	waits   bool // longer than for a small body
-	wasRead bool // its body, to the end
-	drains  bool // what is left of its body, after the answer
+	extended   bool // extendDeadlines was called
+	bodyRead   bool // the body was read to the end
+	needsDrain bool // discard the rest of the body after responding
 }
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	defer s.survive()
+	defer s.recoverPanic()
 	rq := &request{s: s, w: w, r: r, origin: kms.Origin{RequestID: newRequestID(), Method: methodOf(r), Remote: remoteIP(r)}}
 	defer rq.drain()
 	h := w.Header()
@@ -118,12 +118,12 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if s.draining.Load() {
 		h.Set("Connection", "close") // over HTTP/2 this becomes a GOAWAY
 	}
-	err := s.screen(rq)
-	if limited := s.limit(rq); limited != nil {
-		err = limited // nonsense counts as well
+	err := s.normalize(rq)
+	if limited := s.limitSource(rq); limited != nil {
+		err = limited // malformed requests count against the limit too
 	}
 	if err == nil {
-		err = rq.crowded()
+		err = rq.checkHealthOnly()
 	}
 	if err != nil {
 		rq.refuse(err)
@@ -150,10 +150,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.run(rq, endpoint.observe)
 }
 
-// survive turns a bug that panics into a logged error and a broken connection:
-// the client must not take half an answer for a whole one.
-func (s *Server) survive() {
-	if bug := recover(); bug == http.ErrAbortHandler { // an answer that is broken off on purpose
+// recoverPanic logs a panic and aborts the connection, so that the client cannot mistake a partial
+// response for a complete one.
+func (s *Server) recoverPanic() {
+	if bug := recover(); bug == http.ErrAbortHandler { // a deliberate abort
 		panic(bug)
 	} else if bug != nil {
 		s.log.Error("a request panicked; this is a bug", "panic", bug, "stack", string(debug.Stack()))
@@ -166,22 +166,22 @@ var (
 	noStore  = []string{"no-store"}
 )
 
-// screen refuses what no route takes, and gives the request its canonical path
-// and its method in our sense (LIST may come as GET ?list=true).
-func (s *Server) screen(rq *request) error {
+// normalize rejects requests that no route accepts, and sets the canonical path and the logical
+// method. GET with ?list=true becomes LIST.
+func (s *Server) normalize(rq *request) error {
 	r := rq.r
 	if s.cfg.LoopbackOnly && !loopbackHost(r.Host) {
-		// A page in the operator's browser can make it send requests here under
-		// a name that resolves to loopback.
+		// Prevent DNS rebinding: a web page can make the operator's browser send requests here
+		// through a name that resolves to loopback.
 		return errHost
 	}
-	behind, ok := cutGatewayPath(r)
+	gatewaySuffix, ok := cutGatewayPath(r)
 	if !ok {
 		return errBadPath
 	}
 	path, ok := canonical(r)
 	if !ok || strings.HasPrefix(path, gatewayPath) && path != r.URL.Path {
-		return errBadPath // a gateway's path with a second spelling would have its demands in another place
+		return errBadPath // normalizing a gateway path could change where its requirements are read from
 	}
 	if below, ok := strings.CutPrefix(path, "/v1/"); ok {
 		if spelled := auth.PolicyPath(below); spelled != below {
@@ -196,9 +196,9 @@ func (s *Server) screen(rq *request) error {
 	if r.Header.Get(wire.HeaderWrapTTL) != "" {
 		return errWrapping
 	}
-	if behind {
-		// Method and query are the end user's.
-		rq.behind, rq.origin.Method = true, http.MethodPost
+	if gatewaySuffix {
+		// The end user controls the method and query, so ignore both.
+		rq.gatewaySuffix, rq.origin.Method = true, http.MethodPost
 		return nil
 	}
 	if r.Method == http.MethodGet && r.URL.RawQuery != "" && listQuery(r) {
@@ -209,8 +209,8 @@ func (s *Server) screen(rq *request) error {
 
 const methodList = "LIST"
 
-// methodOf is the request's method, or "OTHER" for one that nobody uses: it goes
-// into the audit log, and may be anything, such as a token in the wrong place.
+// methodOf returns the request's method, or "OTHER" if it is nonstandard. The method goes into the
+// audit log, and an arbitrary one could be a misplaced token.
 func methodOf(r *http.Request) string {
 	switch r.Method {
 	case http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodDelete, http.MethodPatch,
@@ -227,11 +227,11 @@ func listQuery(r *http.Request) bool {
 
 func (rq *request) authenticateToken() error {
 	rq.token = tokenOf(rq.r)
-	return rq.knowToken()
+	return rq.identifyCaller()
 }
 
-// knowToken finds the caller behind the token that was sent.
-func (rq *request) knowToken() error {
+// identifyCaller looks up rq.token and applies the per-token rate limits.
+func (rq *request) identifyCaller() error {
 	if err := rq.s.kms.Core.Identify(rq.call, rq.token); err != nil {
 		return err
 	}
@@ -248,7 +248,7 @@ func tokenOf(r *http.Request) string {
 	return ""
 }
 
-// refuse answers a request that reached no route, and records it.
+// refuse audits and rejects a request that did not reach a route.
 func (rq *request) refuse(err error) {
 	if rq.origin.Path == "" {
 		rq.origin.Path = "(not canonical)"
@@ -258,9 +258,9 @@ func (rq *request) refuse(err error) {
 	rq.s.metrics.requests.WithLabelValues(unrouted, string(rq.outcome)).Inc()
 }
 
-// fail writes an error answer.
+// fail writes an error response.
 func (rq *request) fail(err error) {
-	status, code, texts := answerTo(err)
+	status, code, texts := describeError(err)
 	rq.outcome = code
 	if code == wire.Internal {
 		rq.s.log.Error("a request failed", "request_id", rq.origin.RequestID, "error", err)
@@ -268,31 +268,31 @@ func (rq *request) fail(err error) {
 	if after := retryAfter(status, code, err); after != "" {
 		rq.w.Header().Set(wire.HeaderRetryAfter, after)
 	}
-	rq.leaveBody()
+	rq.abandonBody()
 	if rq.route != nil && rq.route.auth == client {
-		rq.failClient(status, code, texts)
+		rq.failOAuth(status, code, texts)
 		return
 	}
 	rq.write(status, wire.ErrorBody{Errors: texts, Code: code, RequestID: rq.origin.RequestID, Accessor: errs.Accessor(err)})
 }
 
-// abort breaks off an answer that has begun, so that half of it does not look like the
-// whole. It does not return.
+// abort cuts off a response in progress, so that the client sees it is incomplete. It does not
+// return.
 func (rq *request) abort() {
 	rq.outcome = outcomeAborted
 	panic(http.ErrAbortHandler)
 }
 
-// context bounds what a verb may wait for, by the route's time.
+// context returns the request's context with the route's timeout.
 func (rq *request) context() (context.Context, context.CancelFunc) {
-	p := newPatience(rq.r.Context(), rq.route.timeout)
+	p := newLazyTimeoutContext(rq.r.Context(), rq.route.timeout)
 	return p, p.end
 }
 
 // newRequestID returns a random UUID (RFC 9562, version 4).
 func newRequestID() string {
 	var b [16]byte
-	_, _ = rand.Read(b[:]) // does not fail: crypto/rand ends the process instead
+	_, _ = rand.Read(b[:]) // never fails: crypto/rand crashes the process instead
 	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
 	var out [36]byte
 	hex.Encode(out[0:8], b[0:4])
@@ -304,7 +304,7 @@ func newRequestID() string {
 	return string(out[:])
 }
 
-// remoteIP is the peer's address. Headers that claim another are not believed.
+// remoteIP returns the peer's address. Headers such as X-Forwarded-For are not trusted.
 func remoteIP(r *http.Request) string {
 	if ap, err := netip.ParseAddrPort(r.RemoteAddr); err == nil {
 		return ap.Addr().Unmap().String()

@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// defaultsOf returns what a request that changes settings sets when it takes one back, with
-// those whose default is not the zero value; nil for any other request.
+// defaultsOf returns a value of the request's type that holds its non-zero defaults, or nil if the
+// request does not change settings.
 func defaultsOf(in any) any {
 	switch in.(type) {
 	case *wire.TokenRoleRequest:
@@ -42,27 +42,26 @@ func defaultsOf(in any) any {
 	return nil
 }
 
-// takeBack gives the settings that body writes as "" their defaults again, as
-// `vault write … token_period=` asks for. Where nothing is changed "" is the same as an
-// absent field, which is how in was decoded; so is null everywhere, since programs write it for
-// what they do not mention.
-func takeBack(body []byte, in any) {
+// resetEmptySettings sets each field of in to its default if body gives it as "", which is how
+// `vault write … token_period=` resets a setting. The decoder treats "" as absent, which is right
+// for all other requests. null always means absent, because clients send it for unset fields.
+func resetEmptySettings(body []byte, in any) {
 	defaults := reflect.ValueOf(defaultsOf(in))
-	if !defaults.IsValid() { // as for almost every request
+	if !defaults.IsValid() { // the common case
 		return
 	}
 	var members map[string]jsontext.Value
-	if json.Unmarshal(body, &members, lenient) != nil { // which in was decoded from
+	if json.Unmarshal(body, &members, lenient) != nil { // e.g. an absent nested object
 		return
 	}
 	settings := reflect.ValueOf(in).Elem()
 	for i := range settings.NumField() {
 		name, _, _ := strings.Cut(settings.Type().Field(i).Tag.Get("json"), ",")
 		if rotation, nested := settings.Field(i).Addr().Interface().(*wire.IssuerRotation); nested {
-			takeBack(members[name], rotation)
+			resetEmptySettings(members[name], rotation)
 		}
 		written := string(members[name])
-		if written != `""` || older(members, name) {
+		if written != `""` || hasLegacyValue(members, name) {
 			continue
 		}
 		switch setting := settings.Field(i).Addr().Interface().(type) {
@@ -81,9 +80,9 @@ func takeBack(body []byte, in any) {
 	}
 }
 
-// older reports whether a setting of tokens has a value under the name that Vault gave it
-// before: period for token_period.
-func older(members map[string]jsontext.Value, name string) bool {
+// hasLegacyValue reports whether a token setting is given under its legacy Vault name, such as
+// period for token_period.
+func hasLegacyValue(members map[string]jsontext.Value, name string) bool {
 	name, renamed := strings.CutPrefix(name, "token_")
 	value := string(members[name])
 	return renamed && value != "" && value != `""` && value != "null"

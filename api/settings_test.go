@@ -6,6 +6,7 @@ import (
 )
 
 func TestASettingOfAnIssuerIsTakenBack(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	const empty = `"deletion_allowed":"","leeway":"","jwks_max_age":"","rotation":{"period":"","lead_time":""}`
 	for _, c := range []struct{ body, want string }{

@@ -10,12 +10,11 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// streamPatience is how long the other side of a stream may neither take nor send
-// anything.
-const streamPatience = 30 * time.Second
+// streamIdleTimeout is how long a streaming upload or download may stall.
+const streamIdleTimeout = 30 * time.Second
 
-// saveSnapshot answers with a backup, written as it is made: the length is not
-// known before its end, and a client that gets no end has no backup.
+// saveSnapshot streams a backup as it is produced. The length is not known in advance, so a failure
+// aborts the response to show that the backup is incomplete.
 func saveSnapshot(rq *request) error {
 	ctx, cancel := rq.context()
 	defer cancel()
@@ -29,15 +28,14 @@ func saveSnapshot(rq *request) error {
 	}
 	h.Set("Content-Type", "application/gzip")
 	h.Set("Content-Disposition", "attachment; filename="+strconv.Quote(b.Name()))
-	if err := b.Write(&patientWriter{w: rq.w, control: http.NewResponseController(rq.w)}); err != nil {
-		rq.s.log.Warn("a snapshot was not sent to its end", "request_id", rq.origin.RequestID, "error", err)
+	if err := b.Write(&idleTimeoutWriter{w: rq.w, control: http.NewResponseController(rq.w)}); err != nil {
+		rq.s.log.Warn("snapshot download did not complete", "request_id", rq.origin.RequestID, "error", err)
 		rq.abort()
 	}
 	return nil
 }
 
-// saveTombstones answers with a tombstones file, written as it is made: its last line
-// says that it is whole.
+// saveTombstones streams a tombstones file. Its last line marks it as complete.
 func saveTombstones(rq *request) error {
 	ctx, cancel := rq.context()
 	defer cancel()
@@ -48,38 +46,37 @@ func saveTombstones(rq *request) error {
 	h := rq.w.Header()
 	h.Set("Content-Type", "application/jsonl")
 	h.Set("Content-Disposition", "attachment; filename="+strconv.Quote(t.Name()))
-	if err := t.Write(&patientWriter{w: rq.w, control: http.NewResponseController(rq.w)}); err != nil {
-		rq.s.log.Warn("tombstones were not sent to their end", "request_id", rq.origin.RequestID, "error", err)
+	if err := t.Write(&idleTimeoutWriter{w: rq.w, control: http.NewResponseController(rq.w)}); err != nil {
+		rq.s.log.Warn("tombstones download did not complete", "request_id", rq.origin.RequestID, "error", err)
 		rq.abort()
 	}
 	return nil
 }
 
-// patientWriter lets an answer take as long as somebody reads it.
-type patientWriter struct {
+// idleTimeoutWriter extends the write deadline before each write.
+type idleTimeoutWriter struct {
 	w       io.Writer
 	control *http.ResponseController
 }
 
-func (p *patientWriter) Write(b []byte) (int, error) {
-	_ = p.control.SetWriteDeadline(time.Now().Add(streamPatience)) // without it, the server's own holds
+func (p *idleTimeoutWriter) Write(b []byte) (int, error) {
+	_ = p.control.SetWriteDeadline(time.Now().Add(streamIdleTimeout)) // on failure the server's default applies
 	return p.w.Write(b)
 }
 
-// patientReader is a body that may take as long as somebody sends it.
-type patientReader struct {
+// idleTimeoutReader extends the read deadline before each read.
+type idleTimeoutReader struct {
 	r       io.Reader
 	control *http.ResponseController
 }
 
-func (p *patientReader) Read(b []byte) (int, error) {
-	_ = p.control.SetReadDeadline(time.Now().Add(streamPatience)) // without it, the server's own holds
+func (p *idleTimeoutReader) Read(b []byte) (int, error) {
+	_ = p.control.SetReadDeadline(time.Now().Add(streamIdleTimeout)) // on failure the server's default applies
 	n, err := p.r.Read(b)
 	switch {
 	case err == nil:
 	case errors.Is(err, io.EOF):
-		// The server goes on reading, to see whether the client goes away: a deadline
-		// would look like that.
+		// net/http keeps reading to detect a disconnect, and would mistake a timeout for one.
 		_ = p.control.SetReadDeadline(time.Time{})
 	default:
 		err = errBodyBroken
@@ -88,15 +85,15 @@ func (p *patientReader) Read(b []byte) (int, error) {
 }
 
 func (rq *request) streamedBody() io.Reader {
-	return &patientReader{r: rq.r.Body, control: http.NewResponseController(rq.w)}
+	return &idleTimeoutReader{r: rq.r.Body, control: http.NewResponseController(rq.w)}
 }
 
 func verifySnapshot(rq *request) error {
 	r, err := rq.s.kms.Snapshot.VerifyBackup(rq.call, rq.streamedBody())
-	// The answer may come long after the request began.
-	_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(streamPatience))
+	// Verification can outlast the server's write timeout.
+	_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(streamIdleTimeout))
 	if err != nil {
-		rq.leaveBody()
+		rq.abandonBody()
 		return err
 	}
 	rq.reply(r)

@@ -12,17 +12,17 @@ import (
 	"testing"
 )
 
-// source is what the generated pages take from the code itself: handlers, and the fields
-// and comments of requests and responses.
+// source holds the parsed declarations that the reference pages are generated from: handlers,
+// request and response types, and error codes.
 type source struct {
 	funcs map[string]*ast.FuncDecl // functions of this package, and methods such as "auth.ReadRoleID"
-	types map[string]*ast.TypeSpec // those of package wire with their package
+	types map[string]*ast.TypeSpec // by qualified name, such as "wire.Keys"
 	codes []code
 
-	sentinels []sentinel // of package errs
+	sentinels []sentinel // declared in package errs
 }
 
-// code is an error code with the doc comment of its constant, and that of its group.
+// code is an error code with the doc comments of its constant and its const block.
 type code struct{ constant, name, group, doc string }
 
 // sentinel is a declaration such as Sealed = New(http.StatusServiceUnavailable, wire.Sealed, ...).
@@ -109,14 +109,13 @@ func (s *source) addCode(d *ast.GenDecl, v *ast.ValueSpec) {
 		return
 	}
 	doc, group := v.Doc.Text(), d.Doc.Text()
-	if doc == "" { // a declaration of one constant
+	if doc == "" { // a standalone constant
 		doc, group = group, ""
 	}
 	s.codes = append(s.codes, code{"wire." + v.Names[0].Name, strings.Trim(text.Value, `"`), oneLine(group), oneLine(doc)})
 }
 
-// handlers are the functions behind the table of routes, in its order: "" where a route has
-// none of its own.
+// handlers returns the name of each route's function in table order, or "" if it has none.
 func (s *source) handlers(t *testing.T) (names []string) {
 	t.Helper()
 	ast.Inspect(s.funcs["routes"].Body, func(n ast.Node) bool {
@@ -138,9 +137,9 @@ func (s *source) handlers(t *testing.T) (names []string) {
 	return names
 }
 
-// answers are the types of data that a handler gives, by name. A handler that returns any
-// names them in what it returns.
-func (s *source) answers(handler string) (out []string) {
+// responses returns the names of a handler's response types. If the handler returns any, they are
+// inferred from its body.
+func (s *source) responses(handler string) (out []string) {
 	f := s.funcs[handler]
 	if f == nil || f.Type.Results == nil || len(f.Type.Results.List) != 2 {
 		return nil
@@ -154,7 +153,7 @@ func (s *source) answers(handler string) (out []string) {
 	ast.Inspect(f.Body, func(n ast.Node) bool {
 		if ret, ok := n.(*ast.ReturnStmt); ok && len(ret.Results) == 1 { // the handler may delegate
 			if call, ok := ret.Results[0].(*ast.CallExpr); ok {
-				out = append(out, s.answers(exprName(call.Fun))...)
+				out = append(out, s.responses(exprName(call.Fun))...)
 			}
 		}
 		if lit, ok := n.(*ast.CompositeLit); ok && strings.HasSuffix(exprName(lit.Type), "Data") {
@@ -165,7 +164,7 @@ func (s *source) answers(handler string) (out []string) {
 	return out
 }
 
-// request is the type of a handler's request, "" where it takes none.
+// request returns the name of a handler's request type, or "" if it has none.
 func (s *source) request(handler string) string {
 	f := s.funcs[handler]
 	if f == nil || len(f.Type.Params.List) < 2 {
@@ -177,10 +176,10 @@ func (s *source) request(handler string) string {
 	return ""
 }
 
-// member is a member of a JSON object.
+// member describes a JSON field.
 type member struct{ name, typ, doc string }
 
-// members are those of a struct, those that it embeds included.
+// members returns a struct's JSON fields, including embedded ones.
 func (s *source) members(typ string) (out []member) {
 	spec := s.types[typ]
 	if spec == nil {
@@ -213,12 +212,12 @@ func (s *source) members(typ string) (out []member) {
 	return out
 }
 
-// kinds are the types of members as people know them from JSON.
+// kinds maps Go type names to their descriptions in the reference.
 var kinds = map[string]string{
 	"string": "text", "String": "text", "Secret": "text, secret", "Bytes": "base64", "Code": "an error code",
 	"int": "number", "int64": "number", "uint64": "number", "uint32": "number", "float64": "number", "Int": "number", "Float": "number",
 	"bool": "true or false", "Bool": "true or false", "Duration": "duration: seconds, or text such as 720h", "Time": "time (RFC 3339)",
-	"List": "list of texts, or one text with commas", "Map": "object of texts", "Value": "JSON", "any": "JSON",
+	"List": "list of strings, or a comma-separated string", "Map": "object with string values", "Value": "JSON", "any": "JSON",
 }
 
 func (s *source) words(t ast.Expr, within func(string) string) string {
@@ -246,7 +245,7 @@ func (s *source) words(t ast.Expr, within func(string) string) string {
 	return "object"
 }
 
-// exprName is the name of a type without pointers, type arguments and what wraps an answer.
+// exprName returns a type's name without pointers, type arguments or the bare wrapper.
 func exprName(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.Ident:

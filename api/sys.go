@@ -19,7 +19,7 @@ func initCluster(rq *request, in *wire.InitRequest) (bare[*wire.InitResponse], e
 	var none bare[*wire.InitResponse]
 	if len(in.PGPKeys) > 0 || len(in.RecoveryPGPKeys) > 0 || in.RootTokenPGPKey != "" ||
 		in.StoredShares.Value != 0 {
-		err := errs.New(http.StatusBadRequest, wire.Unsupported, "PGP keys and stored shares are not supported; shares come in clear, once")
+		err := errs.New(http.StatusBadRequest, wire.Unsupported, "PGP keys and stored shares are not supported; shares are returned once, in plaintext")
 		rq.s.kms.Core.Reject(rq.origin, nil, err)
 		return none, err
 	}
@@ -101,9 +101,9 @@ func sealNode(rq *request, _ *nothing) (nothing, error) {
 	return nothing{}, rq.s.kms.Sealing.Seal(rq.call)
 }
 
-// health answers with the status of the node's state, which each load balancer
-// may choose for itself: 200, 429 a node that serves and does not lead, 501 not
-// initialized, 503 sealed, not serving, or stopping.
+// health reports the node's state in the HTTP status: 200 for the leader, 429 for a serving
+// follower, 501 if uninitialized, and 503 if sealed, not serving or stopping. Load balancers can
+// override most of these with query parameters.
 func health(rq *request, _ *nothing) (bare[*wire.Health], error) {
 	rq.s.kms.Core.Count("sys/health")
 	h := rq.s.kms.Sys.Health()
@@ -128,7 +128,7 @@ func health(rq *request, _ *nothing) (bare[*wire.Health], error) {
 	default:
 		rq.status = status("activecode", http.StatusOK)
 	}
-	if !h.Serving || h.Reason == string(reasonStopping) { // a standby is healthy, whatever its status
+	if !h.Serving || h.Reason == string(reasonStopping) { // a standby counts as a success despite its 429
 		rq.outcome = wire.Code(h.Reason)
 	}
 	out := &wire.Health{

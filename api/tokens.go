@@ -23,7 +23,7 @@ func createOrphan(rq *request, in *wire.TokenCreateRequest) (issued, error) {
 }
 
 func issueToken(rq *request, in *wire.TokenCreateRequest, role string, orphan bool) (issued, error) {
-	if err := creatable(in); err != nil {
+	if err := checkTokenOptions(in); err != nil {
 		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return issued{}, err
 	}
@@ -44,12 +44,11 @@ func issueToken(rq *request, in *wire.TokenCreateRequest, role string, orphan bo
 	return issued{authOf(info, token.Reveal())}, nil
 }
 
-// creatable refuses what Vault's clients may ask for and this server does not
-// do: ignoring it would give out a token that lives longer, or can do more, than
-// was asked for.
-func creatable(in *wire.TokenCreateRequest) error {
-	unsupported := func(what string) error {
-		return errs.New(http.StatusBadRequest, wire.Unsupported, what+" is not supported for tokens")
+// checkTokenOptions refuses Vault token options that Signet does not support. Ignoring them could
+// issue a token with a longer life or more privileges than requested.
+func checkTokenOptions(in *wire.TokenCreateRequest) error {
+	unsupported := func(label string) error {
+		return errs.New(http.StatusBadRequest, wire.Unsupported, label+" is not supported for tokens")
 	}
 	switch {
 	case in.ID.Reveal() != "":
@@ -86,8 +85,8 @@ func lookupAccessor(rq *request, in *wire.AccessorRequest) (*wire.TokenData, err
 	return lookupToken(rq, byAccessor(in.Accessor), "")
 }
 
-// byAccessor never falls back to another way of naming a token: an absent
-// accessor names none.
+// byAccessor refers to a token by accessor. An empty accessor matches no token, instead of falling
+// back to another kind of reference.
 func byAccessor(accessor string) auth.TokenRef {
 	if accessor == "" {
 		accessor = " "

@@ -17,7 +17,7 @@ func fieldOf(b wire.Bytes) transit.Field {
 	return transit.Field{Bytes: raw, Set: b.IsSet(), Err: err}
 }
 
-// options are those of the body.
+// options returns the signing options from the body and the path.
 func (rq *request) options(o *wire.SignOptions) transit.SignOptions {
 	return transit.SignOptions{
 		Hash: rq.hash(o.HashAlgorithm, o.Algorithm), Prehashed: o.Prehashed.Value, Padding: o.SignatureAlgorithm,
@@ -25,12 +25,12 @@ func (rq *request) options(o *wire.SignOptions) transit.SignOptions {
 	}
 }
 
-// itemError is the error of one item of a batch, by the same table as any other.
+// itemError converts a batch item's error with describeError.
 func itemError(err error) wire.ItemError {
 	if err == nil {
 		return wire.ItemError{}
 	}
-	_, code, texts := answerTo(err)
+	_, code, texts := describeError(err)
 	return wire.ItemError{Error: fmt.Sprint(append(texts, "failed")[0]), Code: code}
 }
 
@@ -44,7 +44,7 @@ func sign(rq *request, in *wire.SignRequest) (any, error) {
 	if !batch {
 		items = append(items, transit.Item{Input: fieldOf(in.Input), Context: fieldOf(in.Context), Version: in.KeyVersion.Value})
 	} else {
-		rq.besideBatch(sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)})
+		rq.warnOutsideBatch(sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)})
 	}
 	results, err := rq.s.kms.Transit.Sign(rq.call, rq.key(), rq.options(&in.SignOptions), items, batch)
 	if err != nil {
@@ -53,7 +53,7 @@ func sign(rq *request, in *wire.SignRequest) (any, error) {
 	if !batch {
 		return &wire.SignData{Signature: results[0].Text, KeyVersion: int(results[0].Version)}, nil
 	}
-	return answerBatch(results, in.BatchInput, versionedMember("signature"), func(it *wire.SignItem) string { return it.Reference }), nil
+	return newBatchResponse(results, in.BatchInput, versionedMember("signature"), func(it *wire.SignItem) string { return it.Reference }), nil
 }
 
 func verify(rq *request, in *wire.VerifyRequest) (any, error) {
@@ -68,7 +68,7 @@ func verify(rq *request, in *wire.VerifyRequest) (any, error) {
 	if !batch {
 		items = append(items, item(in.Input, in.Context, in.Signature, in.HMAC, in.CMAC))
 	} else {
-		rq.besideBatch(sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)}, sent{"signature", in.Signature != ""}, sent{"hmac", in.HMAC != ""}, sent{"cmac", in.CMAC != ""})
+		rq.warnOutsideBatch(sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)}, sent{"signature", in.Signature != ""}, sent{"hmac", in.HMAC != ""}, sent{"cmac", in.CMAC != ""})
 	}
 	results, err := rq.s.kms.Transit.Verify(rq.call, rq.key(), rq.options(&in.SignOptions), items, batch)
 	if err != nil {
@@ -77,7 +77,7 @@ func verify(rq *request, in *wire.VerifyRequest) (any, error) {
 	if !batch {
 		return &wire.VerifyData{Valid: results[0].Valid}, nil
 	}
-	return answerBatch(results, in.BatchInput, validMember, func(it *wire.VerifyItem) string { return it.Reference }), nil
+	return newBatchResponse(results, in.BatchInput, validMember, func(it *wire.VerifyItem) string { return it.Reference }), nil
 }
 
 func encrypt(rq *request, in *wire.EncryptRequest) (any, error) {
@@ -92,17 +92,17 @@ func encrypt(rq *request, in *wire.EncryptRequest) (any, error) {
 	if !batch {
 		items = append(items, item(in.Plaintext, in.AssociatedData, in.Context, in.Nonce, in.KeyVersion.Value))
 	} else {
-		rq.besideBatch(sent{"plaintext", filled(in.Plaintext)}, sent{"associated_data", filled(in.AssociatedData)}, sent{"context", filled(in.Context)}, sent{"nonce", filled(in.Nonce)})
+		rq.warnOutsideBatch(sent{"plaintext", filled(in.Plaintext)}, sent{"associated_data", filled(in.AssociatedData)}, sent{"context", filled(in.Context)}, sent{"nonce", filled(in.Nonce)})
 	}
 	results, err := rq.s.kms.Transit.Encrypt(rq.call, rq.key(), items, batch)
 	if err != nil {
 		return nil, err
 	}
 	if !batch {
-		return oneAnswer{&results[0], versionedMember("ciphertext")}, nil
+		return singleResponse{&results[0], versionedMember("ciphertext")}, nil
 	}
-	out := answerBatch(results, in.BatchInput, versionedMember("ciphertext"), func(it *wire.EncryptItem) string { return it.Reference })
-	rq.partial(results, in.PartialFailureResponseCode, http.StatusBadRequest)
+	out := newBatchResponse(results, in.BatchInput, versionedMember("ciphertext"), func(it *wire.EncryptItem) string { return it.Reference })
+	rq.setBatchStatus(results, in.PartialFailureResponseCode, http.StatusBadRequest)
 	return out, nil
 }
 
@@ -118,28 +118,29 @@ func decrypt(rq *request, in *wire.DecryptRequest) (any, error) {
 	if !batch {
 		items = append(items, item(in.Ciphertext, in.AssociatedData, in.Context, in.Nonce))
 	} else {
-		rq.besideBatch(sent{"ciphertext", in.Ciphertext != ""}, sent{"associated_data", filled(in.AssociatedData)}, sent{"context", filled(in.Context)}, sent{"nonce", filled(in.Nonce)})
+		rq.warnOutsideBatch(sent{"ciphertext", in.Ciphertext != ""}, sent{"associated_data", filled(in.AssociatedData)}, sent{"context", filled(in.Context)}, sent{"nonce", filled(in.Nonce)})
 	}
 	results, err := rq.s.kms.Transit.Decrypt(rq.call, rq.key(), items, batch)
 	if err != nil {
 		return nil, err
 	}
 	if !batch {
-		return oneAnswer{&results[0], plaintextMember}, nil
+		return singleResponse{&results[0], plaintextMember}, nil
 	}
-	out := answerBatch(results, in.BatchInput, plaintextMember, func(it *wire.DecryptItem) string { return it.Reference })
-	rq.partial(results, in.PartialFailureResponseCode, http.StatusBadRequest)
+	out := newBatchResponse(results, in.BatchInput, plaintextMember, func(it *wire.DecryptItem) string { return it.Reference })
+	rq.setBatchStatus(results, in.PartialFailureResponseCode, http.StatusBadRequest)
 	return out, nil
 }
 
-// partial gives the answer to a batch its status when an item failed: what the caller asked
-// for, or else. When all failed, only rewrap asks.
-func (rq *request) partial(results []transit.Result, asked wire.Int, otherwise int) {
+// setBatchStatus sets the HTTP status of a batch with failed items: asked (the request's
+// partial_failure_response_code) if valid, or else otherwise. If every item failed, only rewrap
+// honours asked.
+func (rq *request) setBatchStatus(results []transit.Result, asked wire.Int, otherwise int) {
 	failed := 0
 	for _, r := range results {
 		if r.Err != nil {
 			if failed++; failed == 1 {
-				_, rq.outcome, _ = answerTo(r.Err)
+				_, rq.outcome, _ = describeError(r.Err)
 			}
 		}
 	}
@@ -150,11 +151,11 @@ func (rq *request) partial(results []transit.Result, asked wire.Int, otherwise i
 	switch status := asked.Value; {
 	case !asked.Set || failed == len(results) && otherwise != http.StatusOK:
 	case status < 200 || status > 599 || status == http.StatusNoContent || status == http.StatusNotModified:
-		rq.warned = append(rq.warned, "Endpoint ignored partial_failure_response_code: it is a status from 200 to 599 that an answer with a body can have")
+		rq.warned = append(rq.warned, "Endpoint ignored partial_failure_response_code: it must be a status from 200 to 599 that allows a response body")
 	default:
 		rq.status = int(status)
 	}
 	if rq.status < http.StatusBadRequest {
-		rq.outcome = "" // answered as a success
+		rq.outcome = "" // count it as a success
 	}
 }

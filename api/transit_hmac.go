@@ -14,7 +14,7 @@ func hmac(rq *request, in *wire.HMACRequest) (any, error) {
 	if !batch {
 		items = append(items, transit.Item{Input: fieldOf(in.Input), Context: fieldOf(in.Context), Version: in.KeyVersion.Value})
 	} else {
-		rq.besideBatch(sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)})
+		rq.warnOutsideBatch(sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)})
 	}
 	results, err := rq.s.kms.Transit.HMAC(rq.call, rq.key(), rq.hash(in.HashAlgorithm, in.Algorithm), items, batch)
 	if err != nil {
@@ -23,11 +23,11 @@ func hmac(rq *request, in *wire.HMACRequest) (any, error) {
 	if !batch {
 		return &wire.HMACData{HMAC: results[0].Text}, nil
 	}
-	return answerBatch(results, in.BatchInput, textMember("hmac"), func(it *wire.HMACItem) string { return it.Reference }), nil
+	return newBatchResponse(results, in.BatchInput, textMember("hmac"), func(it *wire.HMACItem) string { return it.Reference }), nil
 }
 
-// hash is the hash algorithm that a request names: in the path before the one in
-// the body, and its old name last, as in Vault.
+// hash returns the requested hash algorithm. As in Vault, the path takes precedence, then the body
+// field, then its legacy alias.
 func (rq *request) hash(name, oldName string) string {
 	switch {
 	case rq.vars["hash"] != "":
@@ -38,7 +38,7 @@ func (rq *request) hash(name, oldName string) string {
 	return oldName
 }
 
-// versionOf is the key version of an item: its own, or that of the request.
+// versionOf returns a batch item's key version, which defaults to the request's.
 func versionOf(item, request wire.Int) int64 {
 	if item.Set {
 		return item.Value

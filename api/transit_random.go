@@ -7,13 +7,13 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// defaultRandom is how many bytes random makes when no number is given.
+// defaultRandom is the default number of random bytes.
 const defaultRandom = 32
 
 func random(rq *request, in *wire.RandomRequest) (any, error) {
 	source, count := rq.vars["source"], rq.vars["bytes"]
 	switch count {
-	case "platform", "all", "seal": // one segment says either, as in Vault
+	case "platform", "all", "seal": // as in Vault, a single segment is either a source or a count
 		source, count = count, ""
 	}
 	if source == "" {
@@ -23,7 +23,7 @@ func random(rq *request, in *wire.RandomRequest) (any, error) {
 	if count != "" {
 		n, err := strconv.ParseInt(count, 10, 64)
 		if err != nil {
-			n = 0 // refused, like every number that is out of range
+			n = 0 // refused later as out of range
 		}
 		item.Count = n
 	}
@@ -41,9 +41,9 @@ func random(rq *request, in *wire.RandomRequest) (any, error) {
 			}
 		}
 	}
-	// Few bytes ask for many: their memory is booked before they are made.
+	// A small request can produce a large response, so reserve the memory first.
 	for i := range items {
-		if err := rq.book(4 * min(max(items[i].Count, 0), transit.MaxRandom)); err != nil {
+		if err := rq.reserve(4 * min(max(items[i].Count, 0), transit.MaxRandom)); err != nil {
 			rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 			return nil, err
 		}
@@ -55,10 +55,10 @@ func random(rq *request, in *wire.RandomRequest) (any, error) {
 	if !batch {
 		return &wire.RandomData{RandomBytes: wire.SecretOf(results[0].Text)}, nil
 	}
-	return answerBatch(results, in.BatchInput, textMember("random_bytes"), func(it *wire.RandomItem) string { return it.Reference }), nil
+	return newBatchResponse(results, in.BatchInput, textMember("random_bytes"), func(it *wire.RandomItem) string { return it.Reference }), nil
 }
 
-// countOf is how many bytes are asked for.
+// countOf returns the requested byte count, or the default.
 func countOf(n wire.Int) int64 {
 	if !n.Set {
 		return defaultRandom
@@ -74,7 +74,7 @@ func hash(rq *request, in *wire.HashRequest) (any, error) {
 	if !batch {
 		items = append(items, transit.Item{Input: fieldOf(in.Input)})
 	} else {
-		rq.besideBatch(sent{"input", filled(in.Input)})
+		rq.warnOutsideBatch(sent{"input", filled(in.Input)})
 	}
 	results, err := rq.s.kms.Transit.Hash(rq.call, rq.vars["mount"], rq.hash(in.Algorithm, ""), in.Format, items, batch)
 	if err != nil {
@@ -83,5 +83,5 @@ func hash(rq *request, in *wire.HashRequest) (any, error) {
 	if !batch {
 		return &wire.HashData{Sum: results[0].Text}, nil
 	}
-	return answerBatch(results, in.BatchInput, textMember("sum"), func(it *wire.HashItem) string { return it.Reference }), nil
+	return newBatchResponse(results, in.BatchInput, textMember("sum"), func(it *wire.HashItem) string { return it.Reference }), nil
 }

@@ -19,7 +19,7 @@ func rewrap(rq *request, in *wire.RewrapRequest) (any, error) {
 	if !batch {
 		items = append(items, item(in.Ciphertext, in.AssociatedData, in.Context, in.Nonce, in.KeyVersion.Value))
 	} else {
-		rq.besideBatch(sent{"ciphertext", in.Ciphertext != ""}, sent{"associated_data", filled(in.AssociatedData)}, sent{"context", filled(in.Context)}, sent{"nonce", filled(in.Nonce)})
+		rq.warnOutsideBatch(sent{"ciphertext", in.Ciphertext != ""}, sent{"associated_data", filled(in.AssociatedData)}, sent{"context", filled(in.Context)}, sent{"nonce", filled(in.Nonce)})
 	}
 	results, err := rq.s.kms.Transit.Rewrap(rq.call, rq.key(), items, batch)
 	if err != nil {
@@ -28,8 +28,8 @@ func rewrap(rq *request, in *wire.RewrapRequest) (any, error) {
 	if !batch {
 		return &wire.EncryptData{Ciphertext: results[0].Text, KeyVersion: int(results[0].Version)}, nil
 	}
-	out := answerBatch(results, in.BatchInput, versionedMember("ciphertext"), func(it *wire.RewrapItem) string { return it.Reference })
-	rq.partial(results, in.PartialFailureResponseCode, http.StatusOK)
+	out := newBatchResponse(results, in.BatchInput, versionedMember("ciphertext"), func(it *wire.RewrapItem) string { return it.Reference })
+	rq.setBatchStatus(results, in.PartialFailureResponseCode, http.StatusOK)
 	return out, nil
 }
 

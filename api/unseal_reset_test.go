@@ -16,9 +16,10 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// Whoever reaches the port cannot keep a sealed node sealed by dropping the shares that
-// operators gave. Those who gave one may drop them.
+// An arbitrary client must not be able to keep a node sealed by resetting the unseal progress. Only
+// clients that submit a share may reset it.
 func TestAResetOfTheUnsealNeedsProof(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	service, err := kms.Open(kms.Config{
 		Store: raftstore.Options{Dir: filepath.Join(dir, "raft"), Dev: true}, Audit: audit.Options{Dir: filepath.Join(dir, "audit"), Durability: audit.DurabilityOS},
@@ -48,27 +49,27 @@ func TestAResetOfTheUnsealNeedsProof(t *testing.T) {
 	}
 	share := func(i int) string { return `"key":"` + made.Shares[i].Hex() + `"` }
 	const operator, other, colleague = "192.0.2.1:1", "192.0.2.2:1", "[2001:db8::1]:1"
-	want := func(what, remote, body string, status, progress int) (nonce string) {
+	want := func(label, remote, body string, status, progress int) (nonce string) {
 		t.Helper()
 		got, seal := send(remote, body)
 		if now := service.Sealing.SealStatus().Progress; got != status || now != progress {
-			t.Errorf("%s: %d with progress %d, want %d with %d", what, got, now, status, progress)
+			t.Errorf("%s: %d with progress %d, want %d with %d", label, got, now, status, progress)
 		}
 		return seal.Nonce
 	}
-	want("a reset of nothing", other, `{"reset":true}`, 200, 0)
+	want("a reset without progress", other, `{"reset":true}`, 200, 0)
 	nonce := want("a share", operator, `{`+share(0)+`}`, 200, 1)
-	want("somebody's reset", other, `{"reset":true}`, 403, 1)
+	want("a reset by an unrelated client", other, `{"reset":true}`, 403, 1)
 	want("a reset with a wrong share", other, `{"reset":true,"key":"00"}`, 400, 1)
 	want("a reset with a share and the nonce of another ceremony", other, `{"reset":true,"nonce":"0123",`+share(1)+`}`, 403, 1)
-	want("a reset with a share, which is the first one then", other, `{"reset":true,"nonce":"`+nonce+`",`+share(1)+`}`, 200, 1)
+	want("a reset with a share, which becomes the first share", other, `{"reset":true,"nonce":"`+nonce+`",`+share(1)+`}`, 200, 1)
 	want("a second share", colleague, `{`+share(2)+`}`, 200, 2)
-	want("a reset of one who gave no share since", operator, `{"reset":true}`, 403, 2)
-	want("a reset from the /64 of one who gave a share", "[2001:db8::2]:1", `{"reset":true}`, 200, 0)
+	want("a reset by a client whose share was discarded", operator, `{"reset":true}`, 403, 2)
+	want("a reset from the /64 of a client that submitted a share", "[2001:db8::2]:1", `{"reset":true}`, 200, 0)
 	for i, progress := range []int{1, 2, 0} {
 		want("a share", operator, `{`+share(i)+`}`, 200, progress)
 		if i < 2 {
-			want("somebody's reset", other, `{"reset":true}`, 403, progress)
+			want("a reset by an unrelated client", other, `{"reset":true}`, 403, progress)
 		}
 	}
 	if service.Sealing.Sealed() {

@@ -8,17 +8,18 @@ import (
 	"testing"
 )
 
-// warningsOf returns the warnings of an answer.
+// warningsOf returns the warnings in a response body.
 func warningsOf(t *testing.T, body fmt.Stringer) []string {
 	t.Helper()
-	var answer struct{ Warnings []string }
-	if err := json.Unmarshal([]byte(body.String()), &answer); err != nil {
+	var response struct{ Warnings []string }
+	if err := json.Unmarshal([]byte(body.String()), &response); err != nil {
 		t.Fatalf("%v: %s", err, body)
 	}
-	return answer.Warnings
+	return response.Warnings
 }
 
 func TestIgnoredFieldsAreNamed(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	do(s, "POST", "/v1/transit/keys/k", rootToken, `{"type":"ecdsa-p256"}`)
 	do(s, "POST", "/v1/transit/keys/box", rootToken, ``)
@@ -35,9 +36,9 @@ func TestIgnoredFieldsAreNamed(t *testing.T) {
 		{"transit/encrypt/box", `{"batch_input":[{"plaintext":"aGk="}],"associated_data":"aGk=","key_version":1}`, beside + "[associated_data]"},
 		{"transit/hmac/k", `{"batch_input":[{"input":"aGk="}],"input":"aGk="}`, beside + "[input]"},
 		{"transit/hash", `{"batch_input":[{"input":"aGk="}],"input":"aGk="}`, beside + "[input]"},
-		{"auth/approle/role/web", `{"secret_id_bound_cidr":"10.0.0.0/8"}`, ignores + "[secret_id_bound_cidr]"}, // otherwise a 204
-		{"transit/keys/k/rotate", `{"odd name":1,"ü":2,"":3}`, ignores + `[]; 3 more, not repeated here, may be a value in the place of a name`},
-		{"sys/capabilities-self", `{"path":"a","` + token + `":"","` + long + `":1}`, ignores + "[]; 2 more, not repeated here, may be a value in the place of a name"},
+		{"auth/approle/role/web", `{"secret_id_bound_cidr":"10.0.0.0/8"}`, ignores + "[secret_id_bound_cidr]"}, // 204 without the warning
+		{"transit/keys/k/rotate", `{"odd name":1,"ü":2,"":3}`, ignores + `[]; 3 more not shown because they may be misplaced values`},
+		{"sys/capabilities-self", `{"path":"a","` + token + `":"","` + long + `":1}`, ignores + "[]; 2 more not shown because they may be misplaced values"},
 		{"sys/capabilities-self", `{"path":"a","a":1,"b":1,"c":1,"d":1,"e":1,"f":1,"g":1,"h":1,"i":1,"j":1,"k":1}`, ignores + "[a b c d e f g h i j], and more"},
 	} {
 		w := do(s, "POST", "/v1/"+c.path, rootToken, c.body)
@@ -55,12 +56,13 @@ func TestIgnoredFieldsAreNamed(t *testing.T) {
 	}
 	w := do(s, "POST", "/v1/sys/unseal", "", `{"reset":true,"shard":"x"}`)
 	if w.Code != 200 || w.Header().Get("X-Signet-Warning") != ignores+"[shard]" {
-		t.Errorf("an answer without an envelope: %d %v %s", w.Code, w.Header(), w.Body)
+		t.Errorf("response without an envelope: %d %v %s", w.Code, w.Header(), w.Body)
 	}
 }
 
-// A body of nothing but unknown fields must not cost more than it does to read.
+// The search for unknown fields must stop early if a body is full of them.
 func TestManyIgnoredFieldsEndTheSearch(t *testing.T) {
+	t.Parallel()
 	body := "{" + strings.Repeat(`"a":1,"b":2,`, 50_000) + `"c":3}`
 	var in struct {
 		A int `json:"a"`
@@ -71,8 +73,9 @@ func TestManyIgnoredFieldsEndTheSearch(t *testing.T) {
 	}
 }
 
-// A mistake in the JSON is told with its place, also where a field is wrong before it.
+// A syntax error is reported with its position, even if an invalid field precedes it.
 func TestTheMistakeInABodyHasItsPlace(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	for path, body := range map[string]string{
 		"sys/policies/check": "{\n  \"unknown\": 1,\n}", // refuses unknown fields

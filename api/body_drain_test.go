@@ -15,7 +15,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// listen serves on a real port, for what clients do with their connections.
+// listen starts a server on a loopback port and returns it with a dial function.
 func listen(t *testing.T, change func(*http.Server)) (*Server, func() *net.TCPConn) {
 	t.Helper()
 	s := newServer(t)
@@ -53,34 +53,34 @@ func send(t *testing.T, w io.Writer, texts ...string) {
 
 func lengthOf(body string) string { return fmt.Sprintf("Content-Length: %d", len(body)) }
 
-// headOf is the head of a request, with further header lines.
+// headOf returns an HTTP/1.1 request line and headers, including the extra lines.
 func headOf(method, path string, lines ...string) string {
 	lines = append([]string{method + " " + path + " HTTP/1.1", "Host: 127.0.0.1", wire.HeaderToken + ": " + rootToken}, lines...)
 	return strings.Join(lines, "\r\n") + "\r\n\r\n"
 }
 
-func wantAnswer(t *testing.T, r io.Reader, status int) {
+func wantResponse(t *testing.T, r io.Reader, status int) {
 	t.Helper()
 	resp, err := http.ReadResponse(bufio.NewReader(r), nil)
 	if err != nil {
-		t.Fatalf("no answer: %v", err)
+		t.Fatalf("no response: %v", err)
 	}
 	if text, err := io.ReadAll(resp.Body); err != nil || resp.StatusCode != status {
 		t.Fatalf("%s %s, %v, want %d", resp.Status, text, err, status)
 	}
 }
 
-// A route without a body, to which one is announced that never comes, answers all the same.
+// A route that reads no body must respond even if a declared body never arrives.
 func TestABodyThatNeverComes(t *testing.T) {
 	t.Parallel()
 	_, dial := listen(t, func(web *http.Server) { web.ReadTimeout = time.Second })
 	conn := dial()
 	send(t, conn, headOf("DELETE", "/v1/sys/policies/acl/none", "Content-Length: 2"))
-	wantAnswer(t, conn, http.StatusNoContent)
+	wantResponse(t, conn, http.StatusNoContent)
 }
 
-// A client that was asked for its body, as curl waits to be, and is refused in the middle of
-// it can read the refusal when all is sent.
+// A client that is refused mid-upload after 100 Continue, as curl uses, can still read the error
+// once it has finished sending.
 func TestARefusalInTheMiddleOfABody(t *testing.T) {
 	t.Parallel()
 	_, dial := listen(t, nil)
@@ -95,32 +95,31 @@ func TestARefusalInTheMiddleOfABody(t *testing.T) {
 	}
 	for range 8 {
 		send(t, conn, fmt.Sprintf("%x\r\n%s\r\n", smallBody, strings.Repeat(" ", smallBody)))
-		time.Sleep(50 * time.Millisecond) // by now a server that does not read on has hung up
+		time.Sleep(50 * time.Millisecond) // long enough for a server that does not drain to disconnect
 	}
 	send(t, conn, "0\r\n\r\n")
-	wantAnswer(t, r, http.StatusRequestEntityTooLarge)
+	wantResponse(t, r, http.StatusRequestEntityTooLarge)
 }
 
-// deadlineRecorder takes a read deadline, as a connection does.
+// deadlineRecorder is a ResponseRecorder that supports SetReadDeadline.
 type deadlineRecorder struct{ *httptest.ResponseRecorder }
 
 func (deadlineRecorder) SetReadDeadline(time.Time) error { return nil }
 
-// Over HTTP/2 a refusal leaves before the stream is reset, and the connection stays.
+// Over HTTP/2 the error is flushed before the stream is reset, and the connection stays open.
 func TestARefusalOverHTTP2LeavesBeforeTheReset(t *testing.T) {
 	t.Parallel()
 	w, readAfter := deadlineRecorder{httptest.NewRecorder()}, false
 	r := httptest.NewRequest("POST", "/v1/transit/sign/web", stalledBody{strings.NewReader("{"), func() { readAfter = w.Flushed }})
-	r.ProtoMajor, r.ContentLength = 2, callersBody+1
+	r.ProtoMajor, r.ContentLength = 2, dataBody+1
 	r.Header.Set(wire.HeaderToken, rootToken)
 	newServer(t).ServeHTTP(w, r)
 	if w.Code != http.StatusRequestEntityTooLarge || !readAfter || w.Header().Get("Connection") != "" {
-		t.Errorf("status %d, read after the answer: %t, %v", w.Code, readAfter, w.Header())
+		t.Errorf("status %d, read after the response: %t, %v", w.Code, readAfter, w.Header())
 	}
 }
 
-// Clients make connections before they have requests for them. The first one has as long
-// for its body as any other.
+// Clients often connect in advance. The first request must still get the full time for its body.
 func TestTheFirstBodyOfAConnection(t *testing.T) {
 	t.Parallel()
 	_, dial := listen(t, func(web *http.Server) {
@@ -132,10 +131,10 @@ func TestTheFirstBodyOfAConnection(t *testing.T) {
 	send(t, conn, headOf("POST", "/v1/sys/policies/acl/late", lengthOf(body)), body[:5])
 	time.Sleep(smallBodyTime / 10 * 3 / 4)
 	send(t, conn, body[5:])
-	wantAnswer(t, conn, http.StatusNoContent)
+	wantResponse(t, conn, http.StatusNoContent)
 }
 
-// The time that a large body took is not taken off that for its answer.
+// Time spent uploading a large body does not count against the write timeout.
 func TestTheAnswerToASlowBody(t *testing.T) {
 	t.Parallel()
 	s, dial := listen(t, func(web *http.Server) { web.WriteTimeout = 200 * time.Millisecond })
@@ -144,10 +143,10 @@ func TestTheAnswerToASlowBody(t *testing.T) {
 	send(t, conn, headOf("POST", "/v1/transit/sign/web", lengthOf(body)), body[:smallBody])
 	time.Sleep(300 * time.Millisecond)
 	send(t, conn, body[smallBody:])
-	wantAnswer(t, conn, http.StatusOK)
+	wantResponse(t, conn, http.StatusOK)
 }
 
-// A caller without any capability at the path is refused, and not asked for its body.
+// A caller with no capability on the path is refused without a 100 Continue.
 func TestNoBodyIsReadWithoutACapability(t *testing.T) {
 	t.Parallel()
 	s, dial := listen(t, nil)
@@ -164,7 +163,7 @@ func TestNoBodyIsReadWithoutACapability(t *testing.T) {
 	for token, status := range map[string]int{rootToken: http.StatusContinue, made.Auth.Token: http.StatusForbidden} {
 		conn := dial()
 		send(t, conn, strings.Replace(head, rootToken, token, 1))
-		wantAnswer(t, conn, status)
+		wantResponse(t, conn, status)
 	}
 }
 
@@ -180,5 +179,5 @@ func TestASmallBodyThatStalls(t *testing.T) {
 	})
 	conn := dial()
 	send(t, conn, headOf("POST", "/v1/transit/sign/web", fmt.Sprint("Content-Length: ", smallBody))+"{")
-	wantAnswer(t, conn, http.StatusBadRequest)
+	wantResponse(t, conn, http.StatusBadRequest)
 }

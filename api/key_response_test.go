@@ -15,7 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// anyKey is a key with few or many of its members set.
+// anyKey returns a test key. bits selects which optional fields are set.
 func anyKey(typ stored.KeyType, versions int, bits uint, name string) transit.KeyInfo {
 	has := func(i int) bool { return bits>>i&1 == 1 }
 	k := &stored.Key{Name: name, Type: typ, Latest: uint32(versions), MinAvailable: 1, Imported: has(0), ImportRotation: has(1), DeletionAllowed: has(2)}
@@ -31,7 +31,7 @@ func anyKey(typ stored.KeyType, versions int, bits uint, name string) transit.Ke
 		if typ.Asymmetric() {
 			v.Public = bytes.Repeat([]byte{byte(i)}, 91)
 		}
-		if has(3) { // of a restore: 1 active, 2 suspended, 3 retired, 4 spent
+		if has(3) { // versions: 1 active, 2 suspended, 3 retired, 4 exhausted
 			v.State = []stored.VersionState{stored.Active, stored.Suspended, stored.Retired, stored.Active}[i%4]
 			v.Encryptions = uint64(i%4/3) * stored.MaxEncryptions
 		}
@@ -40,9 +40,10 @@ func anyKey(typ stored.KeyType, versions int, bits uint, name string) transit.Ke
 	return out
 }
 
-// A key written by hand is what the wire type says, byte for byte but for the order
-// of the versions, which is theirs here.
+// The hand-written key encoding must match the wire type byte for byte, except that it orders
+// versions numerically.
 func TestAKeyIsWrittenAsTheWireTypeSays(t *testing.T) {
+	t.Parallel()
 	for _, typ := range stored.KeyTypes() {
 		for _, versions := range []int{0, 1, 2, 3, 12} {
 			for bits := range uint(32) {
@@ -50,18 +51,18 @@ func TestAKeyIsWrittenAsTheWireTypeSays(t *testing.T) {
 					k := anyKey(typ, versions, bits, name)
 					data := keyData(k)
 					if k.Imported && data.ImportedKeyRotates.Value != k.ImportRotation {
-						t.Fatal("the wire type lacks what is compared")
+						t.Fatal("the wire type lost ImportRotation")
 					}
 					want, err := json.Marshal(wire.Envelope[any]{RequestID: "r-1", Data: data}, json.Deterministic(true))
 					if err != nil {
 						t.Fatal(err)
 					}
-					got := appendEnvelope(keyAnswer{k}, "r-1", nil)
-					if versions > 9 { // "10" stands before "2" where names are sorted
+					got := appendEnvelope(keyResponse{k}, "r-1", nil)
+					if versions > 9 { // the JSON encoder sorts "10" before "2"
 						sorted := jsontext.Value(bytes.Clone(got))
 						again := jsontext.Value(want)
 						if sorted.Canonicalize() != nil || again.Canonicalize() != nil {
-							t.Fatalf("no JSON: %s", got)
+							t.Fatalf("invalid JSON: %s", got)
 						}
 						got, want = sorted, again
 					}
@@ -74,18 +75,19 @@ func TestAKeyIsWrittenAsTheWireTypeSays(t *testing.T) {
 	}
 }
 
-// Where Vault's shape has no room for the state of a version, it stands beside.
+// Vault's format has no state field for symmetric versions, so states go in version_states.
 func TestStatesOfSymmetricVersions(t *testing.T) {
+	t.Parallel()
 	for typ, want := range map[stored.KeyType]string{
 		stored.AES256GCM: `"version_states":{"2":"suspended","3":"retired","4":"spent"}`, stored.XChaCha20: `"version_states":{"2":"suspended","3":"retired"}`,
 		stored.HMAC: `"version_states":{"2":"suspended","3":"retired"}`, stored.Ed25519: "",
 	} {
-		got := string(appendEnvelope(keyAnswer{anyKey(typ, 4, 1<<3, "web")}, "r-1", nil))
+		got := string(appendEnvelope(keyResponse{anyKey(typ, 4, 1<<3, "web")}, "r-1", nil))
 		if want == "" && strings.Contains(got, "version_states") || !strings.Contains(got, want) {
 			t.Errorf("%s: %s", typ, got)
 		}
 	}
-	if got := string(appendEnvelope(keyAnswer{anyKey(stored.AES256GCM, 4, 0, "web")}, "r-1", nil)); strings.Contains(got, "version_states") {
+	if got := string(appendEnvelope(keyResponse{anyKey(stored.AES256GCM, 4, 0, "web")}, "r-1", nil)); strings.Contains(got, "version_states") {
 		t.Errorf("all are active: %s", got)
 	}
 }
@@ -95,7 +97,7 @@ func BenchmarkKeyAnswer(b *testing.B) {
 	b.Run("by hand", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			_ = appendEnvelope(keyAnswer{k}, "5f0c8b8e-6d0f-4d3c-8a55-0c6f3c0d9a11", nil)
+			_ = appendEnvelope(keyResponse{k}, "5f0c8b8e-6d0f-4d3c-8a55-0c6f3c0d9a11", nil)
 		}
 	})
 	b.Run("by reflection", func(b *testing.B) {

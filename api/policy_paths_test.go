@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-// A rule is named for a path that no request has, and only for that.
+// A rule is reported as unserved only if no request path can match it.
 func TestRulesForPathsThatNothingServes(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	for path, served := range map[string]bool{
 		"transit/sign/web": true, "transit/sing/web": false, "transit/sign": false, "transit/sign/*": true, "transit/sing/*": false,
@@ -17,7 +18,7 @@ func TestRulesForPathsThatNothingServes(t *testing.T) {
 		"sys/policies/acl/web": true, "sys/policies/acl/Web": false, "sys/policies/acl/We*": false, "sys/policy/+": true, "sys/policy": true, "sys/sign/web": false,
 		"sys/heatlh": false, "sys/*": true, "sys/+": true, "auth/token/create": true, "auth/token/creat": false, "auth/token/*": true, "auth/*": true, "auth/+/login": true,
 		"auth/approle/role/+/secret-id": true, "auth/approle/rol/+": false, "jwt/sign/acme/access": true, "jwt/sing/acme/access": false,
-		// what may be mounted later
+		// mounts that may be added later
 		"kv/data/web": true, "payments/sign/web": true, "payments/sing/web": true, "auth/ldap/login/ann": true, "auth/ldap/*": true,
 	} {
 		if s.router.serves(path) != served {
@@ -28,7 +29,7 @@ func TestRulesForPathsThatNothingServes(t *testing.T) {
 		path := strings.TrimPrefix(concrete(r.pattern), "/v1/")
 		for _, rule := range []string{path, path + "/", path + "*", path + "/*", path[:strings.LastIndexByte(path, '/')] + "/+"} {
 			if !s.router.serves(rule) {
-				t.Errorf("%s is no path of %s", rule, r.pattern)
+				t.Errorf("%s does not match %s", rule, r.pattern)
 			}
 		}
 	}

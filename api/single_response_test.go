@@ -10,17 +10,18 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// What writes itself is what the wire types say.
+// The hand-written encoding must match the wire types.
 func TestOneAnswerIsTheWireType(t *testing.T) {
+	t.Parallel()
 	r := &transit.Result{Text: "vault:v7:AAAA", Version: 7}
 	plain := &transit.Result{Plain: []byte{0xff, 0}}
 	for _, c := range []struct {
 		wire any
-		own  oneAnswer
+		own  singleResponse
 	}{
-		{&wire.EncryptData{Ciphertext: r.Text, KeyVersion: 7}, oneAnswer{r, versionedMember("ciphertext")}},
-		{&wire.DecryptData{Plaintext: wire.BytesOf(plain.Plain)}, oneAnswer{plain, plaintextMember}},
-		{&wire.DecryptData{}, oneAnswer{&transit.Result{}, plaintextMember}},
+		{&wire.EncryptData{Ciphertext: r.Text, KeyVersion: 7}, singleResponse{r, versionedMember("ciphertext")}},
+		{&wire.DecryptData{Plaintext: wire.BytesOf(plain.Plain)}, singleResponse{plain, plaintextMember}},
+		{&wire.DecryptData{}, singleResponse{&transit.Result{}, plaintextMember}},
 	} {
 		want, err := json.Marshal(wire.Envelope[any]{RequestID: "r-1", Data: c.wire})
 		if err != nil {

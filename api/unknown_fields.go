@@ -15,31 +15,31 @@ import (
 )
 
 const (
-	mostIgnored  = 10   // names of ignored fields in a warning
-	mostSearched = 1000 // fields that nothing has, until no more are looked for
+	maxIgnoredNames  = 10   // field names listed in one warning
+	maxUnknownFields = 1000 // the search stops after this many unknown fields
 )
 
-// ignored is the names of fields that a request had for nothing.
+// ignored collects the unknown fields of a request.
 type ignored struct {
-	names  []string // each once
-	hidden int      // that may be secrets in the wrong place, and are not repeated
-	more   bool     // than mostIgnored
+	names  []string // without duplicates
+	hidden int      // number of names omitted because they could be misplaced secrets
+	more   bool     // there were more than maxIgnoredNames names
 	seen   int
 
-	fields map[reflect.Type]map[string]reflect.Type // of a struct: name of a member → type of its field
+	fields map[reflect.Type]map[string]reflect.Type // struct type → JSON name → field type
 }
 
-// unknownFields returns the names in a body that was decoded into a value of type t and
-// that no field of t has, those in the items of batches among them.
+// unknownFields returns the JSON names in body that match no field of t, including names inside
+// batch items.
 func unknownFields(body []byte, t reflect.Type) *ignored {
 	found := &ignored{fields: map[reflect.Type]map[string]reflect.Type{}}
-	// What is no JSON was refused before: an error here ends the search and no more.
+	// The body is known to be valid JSON, so an error only means that the search ended early.
 	_ = found.search(jsontext.NewDecoder(bytes.NewBuffer(body), jsontext.AllowDuplicateNames(true)), t)
 	slices.Sort(found.names)
 	return found
 }
 
-// search reads one value, which was decoded into a t.
+// search consumes one JSON value and records the names that t does not define.
 func (g *ignored) search(dec *jsontext.Decoder, t reflect.Type) error {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -69,8 +69,8 @@ func (g *ignored) search(dec *jsontext.Decoder, t reflect.Type) error {
 		name := token.String()
 		if field := g.fields[t][name]; field != nil {
 			err = g.search(dec, field)
-		} else if err = dec.SkipValue(); !ofPath(name) && !g.add(name) {
-			return errSearched
+		} else if err = dec.SkipValue(); !duplicatesPath(name) && !g.add(name) {
+			return errSearchLimit
 		}
 		if err != nil {
 			return err
@@ -80,9 +80,9 @@ func (g *ignored) search(dec *jsontext.Decoder, t reflect.Type) error {
 	return err
 }
 
-var errSearched = errors.New("enough unknown fields")
+var errSearchLimit = errors.New("too many unknown fields")
 
-// addFields adds the names of the members that are decoded into a struct.
+// addFields adds the JSON names and types of struct t's fields to the map.
 func addFields(to map[string]reflect.Type, t reflect.Type) {
 	for i := range t.NumField() {
 		f := t.Field(i)
@@ -96,32 +96,33 @@ func addFields(to map[string]reflect.Type, t reflect.Type) {
 	}
 }
 
-// ofPath reports whether a field repeats what the path says, as many of Vault's clients do.
-func ofPath(name string) bool { return name == "name" || name == "role_name" || name == "path" }
+// duplicatesPath reports whether name is a path variable that many Vault clients also send in the
+// body.
+func duplicatesPath(name string) bool { return name == "name" || name == "role_name" || name == "path" }
 
-// add counts a field, and reports whether to search on.
+// add records an unknown field and reports whether the search should continue.
 func (g *ignored) add(name string) bool {
 	g.seen++
 	switch {
-	case !showsName(name):
+	case !safeToEcho(name):
 		g.hidden++
 	case slices.Contains(g.names, name):
-	case len(g.names) == mostIgnored:
+	case len(g.names) == maxIgnoredNames:
 		g.more = true
 	default:
 		g.names = append(g.names, name)
 	}
-	return g.seen < mostSearched
+	return g.seen < maxUnknownFields
 }
 
-// fieldName is what names of fields look like. People put tokens, shares and passwords in their
-// place, which have digits, or are longer.
+// fieldName matches plausible field names. It excludes tokens, shares and passwords sent as a name
+// by mistake, which are longer or contain digits.
 var fieldName = regexp.MustCompile(`^([A-Za-z_-]{1,20}|[a-z_]{21,40})$`)
 
-// showsName reports whether a name may be repeated.
-func showsName(name string) bool { return fieldName.MatchString(name) }
+// safeToEcho reports whether name may appear in a response.
+func safeToEcho(name string) bool { return fieldName.MatchString(name) }
 
-// warning is in Vault's words, "" if nothing was ignored.
+// warning returns the warning in Vault's wording, or "" if no field was ignored.
 func (g *ignored) warning() string {
 	if len(g.names) == 0 && g.hidden == 0 {
 		return ""
@@ -142,15 +143,15 @@ func (g *ignored) warning() string {
 		b.WriteString(", and more")
 	}
 	if g.hidden > 0 {
-		b.WriteString("; " + strconv.Itoa(g.hidden) + " more, not repeated here, may be a value in the place of a name")
+		b.WriteString("; " + strconv.Itoa(g.hidden) + " more not shown because they may be misplaced values")
 	}
 	return b.String()
 }
 
-// sent is a field that a request of one item has.
+// sent describes a top-level field that applies only to non-batch requests.
 type sent struct {
-	name  string
-	there bool // and not empty
+	name    string
+	present bool // the request has a non-empty value for it
 }
 
 func filled(b wire.Bytes) bool {
@@ -158,11 +159,11 @@ func filled(b wire.Bytes) bool {
 	return len(value) > 0 || err != nil
 }
 
-// besideBatch warns of fields that were sent beside batch_input, where each item has its own.
-func (rq *request) besideBatch(fields ...sent) {
+// warnOutsideBatch warns about top-level fields that are ignored because batch_input is set.
+func (rq *request) warnOutsideBatch(fields ...sent) {
 	var names []string
 	for _, f := range fields {
-		if f.there {
+		if f.present {
 			names = append(names, f.name)
 		}
 	}

@@ -14,10 +14,10 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-// Known fields can be without effect too, because of where they stand. The answer names them,
-// as it names unknown ones: a bare success would be taken for the change.
+// A known field has no effect if it is sent in the wrong part of the request. The response points
+// this out, so that the client does not assume the field was applied.
 
-// warnOfQuery warns of the fields of a body that a POST or PUT has in its query.
+// warnOfQuery warns about body fields that a POST or PUT sent in the query.
 func (rq *request) warnOfQuery(in any) {
 	if rq.r.URL.RawQuery == "" || rq.r.Method != http.MethodPost && rq.r.Method != http.MethodPut {
 		return
@@ -46,9 +46,9 @@ func (rq *request) refuseInBody(names ...string) error {
 	if err != nil {
 		return err
 	}
-	defer rq.letGo(b)
+	defer rq.releaseBody(b)
 	var fields map[string]jsontext.Value
-	notJSON := json.Unmarshal(b.buf, &fields, lenient) != nil // a form, or quotes that a shell removed
+	notJSON := json.Unmarshal(b.buf, &fields, lenient) != nil // a form, or JSON whose quotes a shell removed
 	for _, name := range names {
 		inBody := fields[name] != nil || notJSON && bytes.Contains(b.buf, []byte(name))
 		if inBody && !rq.r.URL.Query().Has(name) {

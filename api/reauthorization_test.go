@@ -15,16 +15,16 @@ import (
 
 func childToken(t *testing.T, s *Server, request string) string {
 	t.Helper()
-	var answer struct {
+	var response struct {
 		Auth struct {
 			Token string `json:"client_token"`
 		} `json:"auth"`
 	}
 	w := do(s, "POST", "/v1/auth/token/create", rootToken, request)
-	if err := json.Unmarshal(w.Body.Bytes(), &answer); err != nil || w.Code != http.StatusOK {
+	if err := json.Unmarshal(w.Body.Bytes(), &response); err != nil || w.Code != http.StatusOK {
 		t.Fatalf("no token: %d, %v", w.Code, err)
 	}
-	return answer.Auth.Token
+	return response.Auth.Token
 }
 
 // stalledWriter runs meanwhile during each write, as if the client were slow to read.
@@ -53,12 +53,12 @@ func TestTheLastPartOfALongAnswerIsConfirmed(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	token := childToken(t, s, `{}`)
-	r := httptest.NewRequest("POST", "/v1/transit/random/90000", nil) // two parts
+	r := httptest.NewRequest("POST", "/v1/transit/random/90000", nil) // two chunks
 	r.Header.Set(wire.HeaderToken, token)
 	w := stalledWriter{httptest.NewRecorder(), func() { do(s, "POST", "/v1/auth/token/revoke-self", token, "") }}
 	defer func() {
-		if end := recover(); end != http.ErrAbortHandler || w.Body.Len() != largeAnswer {
-			t.Errorf("%d bytes left, and the answer ended with %v", w.Body.Len(), end)
+		if end := recover(); end != http.ErrAbortHandler || w.Body.Len() != largeResponse {
+			t.Errorf("%d bytes were sent, and the response ended with %v", w.Body.Len(), end)
 		}
 	}()
 	s.ServeHTTP(w, r)

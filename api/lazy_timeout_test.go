@@ -8,56 +8,58 @@ import (
 	"time"
 )
 
-type patienceKey struct{}
+type testContextKey struct{}
 
-// Whoever waits and whoever only looks are told the same.
+// Waiting on Done and polling Err must give the same error.
 func TestPatienceEnds(t *testing.T) {
-	waits := func(p *patience) error { <-p.Done(); return p.Err() }
-	looks := func(p *patience) error {
+	t.Parallel()
+	waits := func(p *lazyTimeoutContext) error { <-p.Done(); return p.Err() }
+	looks := func(p *lazyTimeoutContext) error {
 		for p.Err() == nil {
 			time.Sleep(time.Millisecond)
 		}
 		err := p.Err()
-		<-p.Done() // who waits from now on does so no longer than who looked
+		<-p.Done() // must not block once Err is non-nil
 		if p.Err() != err {
 			t.Errorf("%v, and after waiting %v", err, p.Err())
 		}
 		return err
 	}
-	child := func(p *patience) error {
+	child := func(p *lazyTimeoutContext) error {
 		ctx, cancel := context.WithCancel(p)
 		defer cancel()
 		<-ctx.Done()
 		return ctx.Err()
 	}
-	for name, see := range map[string]func(*patience) error{"waits": waits, "looks": looks, "child": child} {
+	for name, see := range map[string]func(*lazyTimeoutContext) error{"waits": waits, "looks": looks, "child": child} {
 		parent, hangUp := context.WithCancel(context.Background())
-		if err := see(newPatience(parent, time.Millisecond)); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("%s, time over: %v", name, err)
+		if err := see(newLazyTimeoutContext(parent, time.Millisecond)); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("%s, timeout: %v", name, err)
 		}
-		p := newPatience(parent, time.Hour)
+		p := newLazyTimeoutContext(parent, time.Hour)
 		time.AfterFunc(time.Millisecond, hangUp)
 		if err := see(p); !errors.Is(err, context.Canceled) {
 			t.Errorf("%s, hung up: %v", name, err)
 		}
 		sooner, cancel := context.WithTimeout(context.Background(), time.Millisecond)
-		if err := see(newPatience(sooner, time.Hour)); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("%s, the parent's time over: %v", name, err)
+		if err := see(newLazyTimeoutContext(sooner, time.Hour)); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("%s, parent timeout: %v", name, err)
 		}
 		cancel()
 	}
 }
 
 func TestPatienceHandsOn(t *testing.T) {
-	parent, cancel := context.WithCancel(context.WithValue(context.Background(), patienceKey{}, "v"))
+	t.Parallel()
+	parent, cancel := context.WithCancel(context.WithValue(context.Background(), testContextKey{}, "v"))
 	defer cancel()
-	p := newPatience(parent, time.Hour)
+	p := newLazyTimeoutContext(parent, time.Hour)
 	at, ok := p.Deadline()
 	if !ok || time.Until(at) > time.Hour || time.Until(at) < 59*time.Minute {
 		t.Errorf("deadline %v %v", at, ok)
 	}
-	if p.Value(patienceKey{}) != "v" || p.Err() != nil {
-		t.Error("the parent's value")
+	if p.Value(testContextKey{}) != "v" || p.Err() != nil {
+		t.Error("want the parent's value and no error")
 	}
 	free := context.WithoutCancel(p)
 	var all sync.WaitGroup
@@ -66,12 +68,12 @@ func TestPatienceHandsOn(t *testing.T) {
 			ctx, cancel := context.WithTimeout(p, time.Hour)
 			defer cancel()
 			<-ctx.Done()
-			if !errors.Is(ctx.Err(), context.Canceled) || p.Err() == nil || p.Value(patienceKey{}) != "v" {
+			if !errors.Is(ctx.Err(), context.Canceled) || p.Err() == nil || p.Value(testContextKey{}) != "v" {
 				t.Error(ctx.Err(), p.Err())
 			}
 		})
 	}
-	for p.Value(patienceKey{}); ; time.Sleep(time.Millisecond) {
+	for p.Value(testContextKey{}); ; time.Sleep(time.Millisecond) {
 		p.mu.Lock()
 		waited := p.timed != nil
 		p.mu.Unlock()
@@ -82,15 +84,15 @@ func TestPatienceHandsOn(t *testing.T) {
 	p.end()
 	all.Wait()
 	if free.Err() != nil || free.Done() != nil {
-		t.Error("what is detached ended")
+		t.Error("the detached context was canceled")
 	}
-	newPatience(parent, time.Hour).end() // nobody waited
+	newLazyTimeoutContext(parent, time.Hour).end() // safe without a timer
 }
 
 func BenchmarkPatience(b *testing.B) {
 	parent, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	b.Run("a context of its own", func(b *testing.B) {
+	b.Run("context.WithTimeout", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
 			ctx, end := context.WithTimeout(parent, time.Minute)
@@ -98,10 +100,10 @@ func BenchmarkPatience(b *testing.B) {
 			end()
 		}
 	})
-	b.Run("patience", func(b *testing.B) {
+	b.Run("lazy", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			p := newPatience(parent, time.Minute)
+			p := newLazyTimeoutContext(parent, time.Minute)
 			var ctx context.Context = p
 			_, _ = ctx.Deadline()
 			p.end()

@@ -7,22 +7,20 @@ import (
 	"github.com/signet-kms/signet/kms/auth"
 )
 
-// keyMount is where the keys are mounted, from init on.
+// keyMount is the transit mount, which is created at initialization.
 const keyMount = "transit"
 
-// serves reports whether a request can have a path that a policy's rule is for, wildcards
-// included. The routes decide it.
-//
-// Of mounts and auth methods that may come later nobody knows the paths, so every path of
-// theirs counts as served: kv/data/x and auth/ldap/login/x, but not transit/sing/x.
+// serves reports whether a policy rule's path, which may contain wildcards, can match a route. Any
+// path under an unknown mount or auth method counts as served, because it may be added later. So
+// kv/data/x and auth/ldap/login/x are served, but transit/sing/x is not.
 func (t *router) serves(rule string) bool {
 	rest, glob := strings.CutSuffix(rule, "*")
 	if auth.PolicyPath(rest) != rest {
-		return false // the path of a request has the policy's name in lower case
+		return false // policy names in request paths are always lower case
 	}
 	words := strings.Split(rest, "/")
 	if last := len(words) - 1; !glob && words[last] == "" {
-		words = words[:last] // a rule for a listing
+		words = words[:last] // a trailing slash denotes a LIST rule
 	}
 	place := words[:1]
 	if words[0] == "auth" {
@@ -39,8 +37,8 @@ func (t *router) serves(rule string) bool {
 	return !known || slices.Contains(place, "+")
 }
 
-// matchesRule reports whether a path below /v1/ can match both the pattern and the rule with
-// these segments. With glob the last one is only the beginning of what may follow.
+// matchesRule reports whether some path below /v1/ matches both p and the rule whose segments are
+// words. If glob is set, the last word is a prefix.
 func (p *pattern) matchesRule(words []string, glob bool) bool {
 	if p.segments[0] != "v1" {
 		return false
@@ -49,7 +47,7 @@ func (p *pattern) matchesRule(words []string, glob bool) bool {
 	for i, word := range words {
 		begins := glob && i == len(words)-1
 		if i == len(segments) {
-			return begins && word == "" // the listing of what the pattern names
+			return begins && word == "" // "path/*" covers a LIST of path
 		}
 		segment := segments[i]
 		if i == 0 && isVariable(segment) {

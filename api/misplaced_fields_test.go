@@ -8,12 +8,13 @@ import (
 )
 
 func TestKnownFieldsWithoutEffectAreNamed(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	const appRole, tokenRole = "auth/approle/role/r", "auth/token/roles/r"
 	for _, c := range []struct {
 		path, body string
 		status     int
-		want       string // "": no warning
+		want       string // expected warning, or "" for none
 	}{
 		{appRole, `{"token_policies":["default"],"policies":"default","token_period":60,"period":"1m"}`, 204, ""},
 		{appRole, `{"token_policies":["default"],"policies":["other"]}`, 200, "ignored policies:"},

@@ -1,0 +1,195 @@
+package api
+
+import (
+	"io"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+)
+
+// The first two reservation sizes for a body. Memory is reserved as bytes arrive, so a
+// Content-Length that is never delivered costs almost nothing.
+const (
+	tiny  = 4 << 10
+	block = 32 << 10 // the largest reservation from the small pool
+)
+
+// tinyBuffers and buffers pool read buffers of the two common sizes. Larger ones are not reused.
+var (
+	tinyBuffers = sync.Pool{New: func() any { return &body{buf: make([]byte, 0, tiny)} }}
+	buffers     = sync.Pool{New: func() any { return &body{buf: make([]byte, 0, block)} }}
+)
+
+// Time limits for reading headers and bodies, measured from the start of the request. A
+// connection's first request starts at connect time, and clients often connect in advance.
+const (
+	headerTime    = 10 * time.Second
+	smallBody     = 1 << 20 // bytes
+	smallBodyTime = 10 * time.Second
+	largeBodyTime = 60 * time.Second
+)
+
+// body is a fully buffered request body.
+type body struct {
+	buf      []byte
+	reserved int64
+	from     *pool // the pool that holds the reservation
+	by       holders
+}
+
+// readBody reads the body within the route's limit. The caller must call drop on the result.
+func (rq *request) readBody(from *budget) (*body, error) {
+	r, limit := rq.r, rq.route.body
+	if r.ContentLength > limit {
+		return nil, errTooLarge
+	}
+	if r.ContentLength > smallBody {
+		rq.extendDeadlines()
+	}
+	b := tinyBuffers.Get().(*body)
+	b.buf, b.reserved, b.from, b.by = b.buf[:0], 0, nil, rq.holders()
+	for {
+		if int64(len(b.buf)) == b.reserved {
+			if !b.reserve(b.step(r.ContentLength), from, r.ContentLength <= block) {
+				b.drop()
+				return nil, errOverloaded
+			}
+			if b.reserved > smallBody {
+				rq.extendDeadlines() // for bodies without a Content-Length
+			}
+			b = b.grow()
+		}
+		n, err := r.Body.Read(b.buf[len(b.buf):b.reserved])
+		b.buf = b.buf[:len(b.buf)+n]
+		switch {
+		case int64(len(b.buf)) > limit:
+			err = errTooLarge
+		case err == io.EOF:
+			rq.bodyRead = true
+			if rq.route.timeout > quick || len(b.buf) > tiny {
+				rq.clearReadDeadline()
+			}
+			return b, nil
+		case err != nil:
+			err = errBodyBroken
+		default:
+			continue
+		}
+		b.drop()
+		return nil, err
+	}
+}
+
+// step returns how many more bytes to reserve. length is the Content-Length, or -1 if unknown.
+func (b *body) step(length int64) int64 {
+	switch rest := length + 1 - b.reserved; {
+	case b.reserved == 0:
+		return tiny
+	case b.reserved == tiny:
+		return block - tiny
+	case b.reserved >= length/4 && rest > b.reserved/2:
+		// A quarter has arrived, so trust the declared length. Growing in steps would copy the body
+		// three more times, and the copies would live until the next garbage collection.
+		return rest
+	}
+	return max(block, b.reserved/2)
+}
+
+// reserve reserves step more bytes and reports whether it succeeded. A body that may be small
+// starts in the small pool and moves to the large pool if it outgrows one block.
+func (b *body) reserve(step int64, of *budget, small bool) bool {
+	before := int64(0) // bytes to move out of the small pool
+	if b.from != &of.large {
+		if small && b.reserved+step <= block && of.small.acquire(step, b.by) {
+			b.from, b.reserved = &of.small, b.reserved+step
+			return true
+		}
+		before = b.reserved
+	}
+	if !of.large.acquire(before+step, b.by) {
+		return false
+	}
+	if before != 0 {
+		of.small.release(before, b.by)
+	}
+	b.from, b.reserved = &of.large, b.reserved+step
+	return true
+}
+
+// grow returns a body whose buffer has the reserved capacity. It may replace b.
+func (b *body) grow() *body {
+	switch {
+	case int64(cap(b.buf)) >= b.reserved:
+		return b
+	case b.reserved > block:
+		b.buf = slices.Grow(b.buf, int(b.reserved)-len(b.buf))
+		return b
+	}
+	larger := buffers.Get().(*body)
+	larger.buf, larger.reserved, larger.from, larger.by = append(larger.buf[:0], b.buf...), b.reserved, b.from, b.by
+	b.reserved = 0
+	b.drop()
+	return larger
+}
+
+// drop releases the reservation. It zeroes pooled buffers, which may contain inputs or shares.
+func (b *body) drop() {
+	if b.reserved != 0 {
+		b.from.release(b.reserved, b.by)
+		b.reserved = 0
+	}
+	switch size := cap(b.buf); {
+	case size < block:
+		clear(b.buf)
+		tinyBuffers.Put(b)
+	case size <= 2*block:
+		clear(b.buf)
+		buffers.Put(b)
+	}
+}
+
+// clearReadDeadline removes the body's deadline before a long operation. net/http keeps reading to
+// detect a disconnect, and would mistake a timeout for one.
+func (rq *request) clearReadDeadline() {
+	_ = http.NewResponseController(rq.w).SetReadDeadline(time.Time{})
+}
+
+// extendDeadlines gives a large body more time, once per request. It also moves the write deadline,
+// which net/http measures from the end of the headers.
+func (rq *request) extendDeadlines() {
+	if !rq.extended {
+		rq.extended = true
+		control, until := http.NewResponseController(rq.w), time.Now().Add(largeBodyTime)
+		_ = control.SetReadDeadline(until)
+		_ = control.SetWriteDeadline(until.Add(writeTimeout))
+	}
+}
+
+// body reads the request body, or returns the copy retained by an earlier attempt.
+func (rq *request) body(from *budget) (*body, error) {
+	if rq.held != nil {
+		return rq.held, nil
+	}
+	b, err := rq.readBody(from)
+	if err != nil {
+		return nil, err
+	}
+	if rq.route.timeout != quick || rq.s.kms.Core.Replica.MayBeStale() && !rq.consistency.Latest {
+		rq.held = b
+	}
+	if rq.call != nil { // the token may have become invalid while the body was arriving
+		if err := rq.s.kms.Core.Reauthenticate(rq.call); err != nil {
+			rq.releaseBody(b)
+			return nil, err
+		}
+	}
+	return b, nil
+}
+
+// releaseBody frees a decoded body, unless it is retained for a retry.
+func (rq *request) releaseBody(b *body) {
+	if b != rq.held {
+		b.drop()
+	}
+}

@@ -1,0 +1,80 @@
+package api
+
+// reservation records the shared memory and work units that a request holds.
+type reservation struct {
+	by     holders
+	small  int64 // bytes from the small pool
+	large  int64 // bytes from the large pool, for the body and the response
+	units  int   // units from Server.work
+	bypass int64 // bytes from Server.bypass
+}
+
+// retainMemory moves the body's reservation to the request, which holds it until the response is
+// sent: the decoded request and the response are about as large as the body. Large requests then
+// wait for the workLimiter. It returns errOverloaded on timeout.
+func (rq *request) retainMemory(b *body) error {
+	if b.reserved == 0 || rq.call == nil { // a retry, or an unauthenticated body, which is freed after decoding
+		return nil
+	}
+	n := b.reserved
+	b.reserved = 0
+	if b.from == &rq.s.bodies.small {
+		rq.small += n
+		return nil
+	}
+	rq.large += n
+	if size := int64(len(b.buf)); size <= smallBody && rq.s.bypass.acquire(size, rq.by) {
+		rq.bypass = size
+		return nil
+	}
+	ctx, cancel := rq.context()
+	defer cancel()
+	var err error
+	rq.units, err = rq.s.work.acquire(ctx, len(b.buf))
+	return err
+}
+
+// reserveResponse reserves memory for a large response, or returns errOverloaded. The response
+// reuses the body's reservation and may exceed it by an eighth, so that finished work is not
+// discarded just because other uploads have started since.
+func (rq *request) reserveResponse(length int) error {
+	n := int64(length) - rq.large - rq.large/8
+	if n <= 0 {
+		return nil
+	}
+	return rq.reserve(n)
+}
+
+// reserve reserves n more bytes for the request, or returns errOverloaded.
+func (rq *request) reserve(n int64) error {
+	if !rq.s.bodies.large.acquire(n, rq.holders()) {
+		return errOverloaded
+	}
+	rq.large += n
+	return nil
+}
+
+// doneWorking lets the next large request start once this one has only its response left to send.
+func (rq *request) doneWorking() {
+	if rq.held != nil {
+		rq.held.drop()
+		rq.held = nil
+	}
+	if rq.bypass != 0 {
+		rq.s.bypass.release(rq.bypass, rq.by)
+	}
+	rq.s.work.release(rq.units)
+	rq.bypass, rq.units = 0, 0
+}
+
+// release frees all of the request's reservations after the response is sent.
+func (rq *request) release() {
+	rq.doneWorking()
+	if rq.small != 0 {
+		rq.s.bodies.small.release(rq.small, rq.by)
+	}
+	if rq.large != 0 {
+		rq.s.bodies.large.release(rq.large, rq.by)
+	}
+	rq.small, rq.large = 0, 0
+}

@@ -1,0 +1,125 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/errs"
+)
+
+var (
+	errIndex       = errs.New(http.StatusBadRequest, wire.BadRequest, wire.HeaderIndex+" must be a single decimal index from an earlier response")
+	errConsistency = errs.New(http.StatusBadRequest, wire.BadRequest, wire.HeaderConsistency+" must be strict")
+)
+
+// run serves a routed request. If the result may be due to stale state (see errs.IsStale), it
+// retries on the latest state.
+func (s *Server) run(rq *request, observe observeFunc) {
+	start, returned := time.Now(), false
+	defer func() {
+		if !returned && rq.outcome == "" { // the handler panicked
+			rq.outcome = wire.Internal
+		}
+		observe(time.Since(start), rq.outcome)
+	}()
+	defer rq.release()
+	err := rq.parseConsistency()
+	if err != nil {
+		s.kms.Core.Reject(rq.origin, nil, err)
+	} else {
+		err = s.attempt(rq)
+		for retries := 0; errs.IsStale(err) && retries < maxRetries; retries++ {
+			rq.consistency.Latest, rq.status, rq.outcome = true, 0, ""
+			err = s.attempt(rq)
+		}
+	}
+	if err != nil {
+		rq.fail(err)
+	}
+	returned = true
+}
+
+// maxRetries limits the retries in run. Only writes to a contended record need more than one.
+const maxRetries = 8
+
+// parseConsistency reads the headers that specify how recent the state must be. They are ignored on
+// the gateway route, where the end user controls them.
+func (rq *request) parseConsistency() error {
+	if rq.route.auth == gateway {
+		return nil
+	}
+	if given := rq.r.Header[wire.HeaderConsistency]; given != nil {
+		if len(given) != 1 || given[0] != "strict" {
+			return errConsistency
+		}
+		rq.consistency.Latest = true
+	}
+	given := rq.r.Header[wire.HeaderIndex]
+	if given == nil {
+		return nil
+	}
+	if len(given) != 1 || given[0] == "" || given[0][0] == '+' {
+		return errIndex
+	}
+	index, err := strconv.ParseUint(given[0], 10, 64)
+	if err != nil {
+		return errIndex
+	}
+	rq.consistency.Index = index
+	return nil
+}
+
+// attempt authenticates the caller if the route requires it, then calls the route's handler.
+func (s *Server) attempt(rq *request) error {
+	err := s.authenticate(rq)
+	switch {
+	case err == nil:
+		if err := rq.beforeBody(); err != nil {
+			return err
+		}
+		return rq.route.serve(rq)
+	case errs.IsStale(err): // not audited, because run retries it
+	case rq.route.auth == public || rq.call == nil:
+		s.kms.Core.Reject(rq.origin, nil, err)
+	default:
+		s.kms.Core.Reject(rq.origin, rq.call, err)
+	}
+	return err
+}
+
+// authenticate takes a view of the state and identifies the caller. It uses only the headers, so
+// the body of a request that fails authentication is never read.
+func (s *Server) authenticate(rq *request) error {
+	if rq.route.auth == public {
+		return nil
+	}
+	call, err := rq.begin(rq.route.auth == always)
+	if rq.call = call; err != nil {
+		return err
+	}
+	switch rq.route.auth {
+	case client:
+		return rq.authenticateClient()
+	case gateway:
+		return rq.authenticateGateway()
+	}
+	return rq.authenticateToken()
+}
+
+// begin starts a call on a view that satisfies the consistency headers. For deferAudit, see
+// kms.BeginOptions.
+func (rq *request) begin(deferAudit bool) (*kms.Call, error) {
+	d := rq.consistency
+	d.DeferAudit, d.Previous = deferAudit, rq.call
+	ctx := rq.r.Context()
+	if d.Latest || d.Index > 0 { // the only cases that can block
+		var cancel context.CancelFunc
+		ctx, cancel = rq.context()
+		defer cancel()
+	}
+	return rq.s.kms.Core.BeginAt(ctx, rq.origin, d)
+}

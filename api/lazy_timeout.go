@@ -1,0 +1,76 @@
+package api
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// lazyTimeoutContext is like context.WithTimeout, but creates its timer on the first call to Done.
+// Most operations only read the deadline and never wait.
+type lazyTimeoutContext struct {
+	parent context.Context // canceled by net/http on disconnect, or when the handler returns
+	until  time.Time
+
+	mu     sync.Mutex
+	timed  context.Context // nil until Done is called
+	cancel context.CancelFunc
+}
+
+func newLazyTimeoutContext(parent context.Context, d time.Duration) *lazyTimeoutContext {
+	until := time.Now().Add(d)
+	if sooner, ok := parent.Deadline(); ok && sooner.Before(until) {
+		until = sooner
+	}
+	return &lazyTimeoutContext{parent: parent, until: until}
+}
+
+// end stops the timer, if there is one, and wakes all waiters.
+func (p *lazyTimeoutContext) end() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.cancel != nil {
+		p.cancel()
+	}
+}
+
+func (p *lazyTimeoutContext) withTimer() context.Context {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.timed == nil {
+		p.timed, p.cancel = context.WithDeadline(p.parent, p.until)
+	}
+	return p.timed
+}
+
+func (p *lazyTimeoutContext) Deadline() (time.Time, bool) { return p.until, true }
+
+func (p *lazyTimeoutContext) Done() <-chan struct{} { return p.withTimer().Done() }
+
+func (p *lazyTimeoutContext) Err() error {
+	p.mu.Lock()
+	timed := p.timed
+	p.mu.Unlock()
+	if timed != nil {
+		return timed.Err()
+	}
+	if err := p.parent.Err(); err != nil {
+		return err
+	}
+	if !time.Now().Before(p.until) {
+		return context.DeadlineExceeded
+	}
+	return nil
+}
+
+// Value delegates to the timed context if it exists, because package context uses Value to find the
+// cancelable parent of a new child.
+func (p *lazyTimeoutContext) Value(key any) any {
+	p.mu.Lock()
+	timed := p.timed
+	p.mu.Unlock()
+	if timed != nil {
+		return timed.Value(key)
+	}
+	return p.parent.Value(key)
+}

@@ -1,0 +1,119 @@
+package api
+
+import (
+	"encoding/base64"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/jwt"
+)
+
+// The OAuth endpoints (RFC 7662 and RFC 7009) take a form and respond without Vault's envelope.
+// Their errors follow RFC 6749, section 5.2.
+
+func (rq *request) jwtForm() jwt.Form {
+	form, err := rq.readForm()
+	return jwt.Form{Token: form["token"], Audience: form["audience"], Err: err}
+}
+
+// introspectJWT implements token introspection (RFC 7662).
+func introspectJWT(rq *request) error {
+	form := rq.jwtForm()
+	response, err := rq.s.kms.JWT.Introspect(rq.call, rq.vars["issuer"], form)
+	if err != nil {
+		return err
+	}
+	rq.w.Header()["Pragma"] = []string{"no-cache"}
+	rq.send(http.StatusOK, response)
+	return nil
+}
+
+// revocationJWT implements token revocation (RFC 7009).
+func revocationJWT(rq *request) error {
+	form := rq.jwtForm()
+	form.Token = jwtToRevoke(form.Token)
+	ctx, cancel := rq.context()
+	defer cancel()
+	if err := rq.s.kms.JWT.RevokeByClient(ctx, rq.call, rq.vars["issuer"], form); err != nil {
+		return err
+	}
+	delete(rq.w.Header(), "Content-Type")
+	rq.writeHeader(http.StatusOK)
+	return nil
+}
+
+// authenticateClient authenticates the caller of an OAuth route, either by token or by application
+// credentials in HTTP Basic (RFC 6749, section 2.3.1).
+func (rq *request) authenticateClient() error {
+	scheme, credentials, _ := strings.Cut(rq.r.Header.Get("Authorization"), " ")
+	if rq.r.Header.Get(wire.HeaderToken) != "" || !strings.EqualFold(scheme, "Basic") {
+		if strings.EqualFold(scheme, "Bearer") {
+			rq.r.Header.Set("Authorization", "Bearer "+credentials) // the scheme is case-insensitive
+		}
+		return rq.authenticateToken()
+	}
+	id, secret, err := basicCredentials(credentials)
+	if err != nil {
+		return err
+	}
+	return rq.s.kms.Auth.IdentifyApplication(rq.call, id, secret)
+}
+
+// basicCredentials decodes HTTP Basic credentials whose id and secret are each form-encoded.
+func basicCredentials(text string) (id, secret string, err error) {
+	plain, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text))
+	if err != nil {
+		return "", "", errBasic
+	}
+	id, secret, colon := strings.Cut(string(plain), ":")
+	if !colon {
+		return "", "", errBasic
+	}
+	if id, err = url.QueryUnescape(id); err == nil {
+		secret, err = url.QueryUnescape(secret)
+	}
+	if err != nil || id == "" {
+		return "", "", errBasic
+	}
+	return id, secret, nil
+}
+
+// oauthError is the error body of the OAuth routes.
+type oauthError struct {
+	Error       string    `json:"error"`
+	Description string    `json:"error_description,omitzero"`
+	Errors      []string  `json:"errors"` // Signet's standard error fields start here
+	Code        wire.Code `json:"code"`
+	RequestID   string    `json:"request_id"`
+}
+
+// failOAuth writes an OAuth error response. It does not reveal why authentication failed.
+func (rq *request) failOAuth(status int, code wire.Code, texts []string) {
+	out := oauthError{Error: "invalid_request", Description: strings.Join(texts, "; "), Errors: texts, Code: code, RequestID: rq.origin.RequestID}
+	switch {
+	case code == wire.InvalidToken || code == wire.InvalidCredentials:
+		status, out.Error, out.Description = http.StatusUnauthorized, "invalid_client", ""
+		out.Errors = []string{"the caller is not authenticated: send a token, or HTTP Basic with a role id and a secret id"}
+		rq.w.Header()["Www-Authenticate"] = []string{`Basic realm="signet", charset="UTF-8"`, `Bearer realm="signet"`}
+	case code == wire.WrongClient:
+		out.Error = "unauthorized_client"
+	case code == wire.Unsupported:
+		out.Error = "unsupported_token_type" // RFC 7009, section 2.2.1
+	case status == http.StatusForbidden:
+		out.Error = "access_denied"
+	case status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable || status == http.StatusConflict:
+		out.Error = "temporarily_unavailable"
+	case status >= http.StatusInternalServerError:
+		out.Error = "server_error"
+	}
+	body, err := json.Marshal(&out)
+	if err != nil { // not expected: out contains only UTF-8 strings
+		rq.s.log.Error("response does not encode as JSON", "request_id", rq.origin.RequestID, "error", errors.Unwrap(err))
+	}
+	rq.send(status, body)
+}

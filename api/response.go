@@ -1,0 +1,226 @@
+package api
+
+import (
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+// Limits that protect against clients that read large responses slowly.
+const (
+	largeResponse     = 64 << 10         // bytes; longer responses count against the memory budget
+	largeResponseTime = 10 * time.Second // base time allowed for writing one
+	minReadRate       = 256 << 10        // bytes per second; determines the additional time
+)
+
+// mayWithhold reports whether the response may be dropped, for example for lack of memory. That is
+// safe for read-only operations, which the client can repeat. A committed write always gets its
+// response.
+func (rq *request) mayWithhold() bool { return rq.call != nil && rq.route.timeout == quick }
+
+// reply writes a successful response.
+func (rq *request) reply(out any) {
+	status := rq.status
+	if status == 0 {
+		status = http.StatusOK
+	}
+	switch v := out.(type) {
+	case nothing:
+		if rq.call != nil {
+			for _, warning := range rq.call.MinorWarnings {
+				rq.w.Header().Add(wire.HeaderWarning, warning)
+			}
+		}
+		if warnings := rq.warnings(); warnings != nil {
+			rq.write(status, &wire.Envelope[*nothing]{RequestID: rq.origin.RequestID, Warnings: warnings})
+			return
+		}
+		rq.writeHeader(http.StatusNoContent)
+	case transit.KeyInfo:
+		if rq.route.own { // withEffect may add fields
+			rq.write(status, rq.enveloped(jsontext.Value(v.AppendJSON(nil))))
+			return
+		}
+		rq.send(status, appendEnvelope(keyResponse{v}, rq.origin.RequestID, rq.warnings()))
+	case selfEncoding:
+		rq.send(status, appendEnvelope(v, rq.origin.RequestID, rq.warnings()))
+	case interface{ bareValue() any }:
+		for _, warning := range rq.warned {
+			rq.w.Header().Add(wire.HeaderWarning, warning)
+		}
+		rq.write(status, v.bareValue())
+	case *wire.Keys:
+		if err := rq.page(v); err != nil {
+			rq.fail(err)
+			return
+		}
+		rq.write(status, rq.enveloped(v))
+	case issued:
+		rq.write(status, &wire.Envelope[*nothing]{RequestID: rq.origin.RequestID, Warnings: rq.warnings(), Auth: v.auth})
+	default:
+		rq.write(status, rq.enveloped(out))
+	}
+}
+
+func (b bare[T]) bareValue() any { return b.value }
+
+// page applies ?after= and ?limit= to list, as OpenBao does. An empty page is a 404, like an empty
+// list.
+func (rq *request) page(list *wire.Keys) error {
+	if rq.r.URL.RawQuery == "" {
+		return nil
+	}
+	q := rq.r.URL.Query()
+	after, limit := q.Get("after"), 0
+	if text := q.Get("limit"); text != "" {
+		n, err := strconv.Atoi(text)
+		if err != nil {
+			return errLimit
+		}
+		limit = n
+	}
+	if after == "" && limit <= 0 {
+		return nil
+	}
+	keys := slices.Sorted(slices.Values(list.Keys))
+	from, found := slices.BinarySearch(keys, after)
+	if found {
+		from++
+	}
+	if keys = keys[from:]; limit > 0 {
+		keys = keys[:min(limit, len(keys))]
+	}
+	if list.Keys = keys; len(keys) == 0 {
+		return errs.NotFound
+	}
+	return nil
+}
+
+func (rq *request) warnings() wire.Warnings {
+	if rq.call == nil {
+		return rq.warned
+	}
+	return append(rq.warned, rq.call.Warnings...)
+}
+
+func (rq *request) write(status int, v any) {
+	out, err := json.Marshal(v)
+	if err != nil {
+		rq.s.log.Error("response does not encode as JSON", "request_id", rq.origin.RequestID, "error", err)
+		rq.outcome = wire.Internal
+		rq.writeHeader(http.StatusInternalServerError)
+		return
+	}
+	rq.send(status, out)
+}
+
+// send writes an already encoded response.
+func (rq *request) send(status int, out []byte) {
+	if len(out) > largeResponse {
+		if err := rq.reserveResponse(len(out)); err != nil && rq.mayWithhold() {
+			rq.s.kms.Core.Withhold(rq.call, err)
+			rq.fail(err)
+			return
+		}
+		// Limit how long a slow reader can hold the memory.
+		timeout := largeResponseTime + time.Duration(len(out)/minReadRate)*time.Second
+		_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(min(timeout, writeTimeout)))
+		rq.doneWorking()
+	}
+	if rq.needsDrain { // lets the client see the response end while we drain its body
+		rq.w.Header().Set("Content-Length", strconv.Itoa(len(out)+1))
+	}
+	rq.writeHeader(status)
+	if rq.r.Method == http.MethodHead {
+		return
+	}
+	if len(out) > largeResponse {
+		out = rq.sendChunks(out)
+	}
+	_, _ = rq.w.Write(append(out, '\n')) // on failure the client is gone; the audit record remains
+}
+
+// sendChunks writes a large response except for the last chunk, which it returns. Sending can take
+// a minute, so if the response may be withheld, authorization is rechecked before each chunk.
+func (rq *request) sendChunks(out []byte) (end []byte) {
+	for {
+		if rq.mayWithhold() {
+			began := time.Now()
+			if err := rq.s.kms.Core.ConfirmWaiting(rq.call); err != nil {
+				rq.s.kms.Core.Withhold(rq.call, err)
+				rq.abort()
+			}
+			if time.Since(began) > time.Second { // don't charge the client for time spent waiting for a lease
+				_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(writeTimeout))
+			}
+		}
+		if len(out) <= largeResponse {
+			return out
+		}
+		if _, err := rq.w.Write(out[:largeResponse]); err != nil {
+			rq.outcome = outcomeAborted
+			return nil
+		}
+		out = out[largeResponse:]
+	}
+}
+
+// writeHeader sends the status and headers, including the state index. The gateway route omits the
+// state headers, because a gateway may forward them to end users.
+func (rq *request) writeHeader(status int) {
+	if c := rq.call; c != nil && rq.route.auth != gateway {
+		h := rq.w.Header()
+		rq.index[0] = strconv.FormatUint(c.StateIndex(), 10)
+		h[wire.HeaderIndex] = rq.index[:]
+		if took, everywhere := c.Everywhere(); everywhere {
+			h[wire.HeaderEffective] = effectiveEverywhere
+			h[wire.HeaderBarrierMS] = []string{strconv.FormatInt(milliseconds(took), 10)}
+		}
+	}
+	rq.w.WriteHeader(status)
+}
+
+var effectiveEverywhere = []string{wire.Everywhere}
+
+// milliseconds converts d to milliseconds, rounding up.
+func milliseconds(d time.Duration) int64 {
+	return int64((d + time.Millisecond - 1) / time.Millisecond)
+}
+
+// withEffect adds the effective and barrier_ms fields to out if the write has taken effect on every
+// node. Vault-compatible paths report this only in headers.
+func (rq *request) withEffect(out any) any {
+	if rq.call == nil || !rq.route.own {
+		return out
+	}
+	took, everywhere := rq.call.Everywhere()
+	if !everywhere {
+		return out
+	}
+	data, err := json.Marshal(out)
+	var has wire.Effective
+	if err != nil || len(data) < 2 || data[0] != '{' || json.Unmarshal(data, &has) != nil {
+		return out
+	}
+	effect := wire.Effective{Effective: wire.Everywhere, BarrierMS: milliseconds(took)}
+	if has.Effective != "" { // already set by the operation
+		effect.Effective = ""
+	}
+	more, err := json.Marshal(&effect)
+	if err != nil {
+		return out
+	}
+	if string(data) == "{}" {
+		return jsontext.Value(more)
+	}
+	more[0] = ',' // merge the two JSON objects
+	return jsontext.Value(append(data[:len(data)-1], more...))
+}

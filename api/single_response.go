@@ -1,0 +1,24 @@
+package api
+
+import (
+	"encoding/base64"
+
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+// singleResponse is the response to a non-batch encrypt or decrypt. It can be 20 MiB long and is
+// encoded by hand, because the JSON encoder would hold three copies.
+type singleResponse struct {
+	result *transit.Result
+	member func(b []byte, r *transit.Result) []byte // appends the result's fields and a trailing comma
+}
+
+func (a singleResponse) appendData(b []byte) []byte {
+	b = a.member(append(b, '{'), a.result)
+	b[len(b)-1] = '}'
+	return b
+}
+
+func (a singleResponse) sizeHint() int {
+	return 64 + len(a.result.Text) + base64.StdEncoding.EncodedLen(len(a.result.Plain))
+}
