@@ -7,10 +7,10 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-const maxAPIAddress = 512 // bytes; every member keeps it, and sys/leader shows it to everybody
+const maxAPIAddress = 512 // in bytes; every member stores the address, and sys/leader publishes it
 
-// CheckAPIAddress refuses an address that clients could not use to reach a node's API;
-// none is fine. It does not repeat it, since it may hold a password. Error: errs.BadRequest.
+// CheckAPIAddress returns errs.BadRequest if clients could not use the address to reach a node's
+// API. An empty address is valid. The error omits the address, which may contain a password.
 func CheckAPIAddress(text string) error {
 	if text == "" {
 		return nil

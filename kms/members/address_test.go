@@ -14,14 +14,15 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// What a member says of its API goes to all, so it is looked at.
+// An announced API address is published to all clients, so it must be validated.
 func TestTheAPIAddressOfAMemberIsOne(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	own := n.Core.Store.Identity().NodeID
 	for address, good := range map[string]bool{
 		"https://10.0.0.1:8200": true, "": true, "call me": false, "https://a:b@10.0.0.1": false, "https://" + strings.Repeat("a", 600): false,
 	} {
-		_, err := members.AnswerAnnounce(n.Members, t.Context(), own, []byte(`{"cluster_addr":"10.0.0.1:8201","api_addr":"`+address+`"}`))
+		_, err := members.HandleAnnounce(n.Members, t.Context(), own, []byte(`{"cluster_addr":"10.0.0.1:8201","api_addr":"`+address+`"}`))
 		if (err == nil) != good {
 			t.Errorf("%.40q: %v", address, err)
 		}
@@ -30,6 +31,7 @@ func TestTheAPIAddressOfAMemberIsOne(t *testing.T) {
 
 // The API address of a node that joins is checked too.
 func TestTheAPIAddressOfAJoiningNodeIsOne(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	token := stored.JoinToken{ID: "j", Hash: random.Bytes(32), NodeID: "n2", Suffrage: "voter", Expire: time.Now().Add(time.Hour).UnixNano()}
 	if _, err := n.Core.Proposer.Propose(t.Context(), random.Bytes(16), &state.CreateJoinToken{Token: token}); err != nil {
@@ -38,6 +40,6 @@ func TestTheAPIAddressOfAJoiningNodeIsOne(t *testing.T) {
 	req := &members.AdmitRequest{TokenID: "j", NodeID: "n2", Incarnation: "first", Address: "127.0.0.1:8201", APIAddress: "call me"}
 	req.Proof = members.Proof(req, token.Hash)
 	if _, _, err := members.CheckAdmit(n.Members, n.Stranger("127.0.0.1"), req); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "api_addr") {
-		t.Errorf("an api_addr that is no URL: %v", err)
+		t.Errorf("an api_addr that is not a URL: %v", err)
 	}
 }

@@ -8,38 +8,37 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state/stored"
-	"github.com/signet-kms/signet/raftstore"
 )
 
-// memberHealth is what a leader knows of one member, from asking it again and again.
+// memberHealth is the leader's view of one member, built up over successive polls.
 type memberHealth struct {
-	NodeID      string
-	Incarnation string
-	Voter       bool // votes now
-	WillVote    bool // is to have a vote
-	Leader      bool
-	Address     string
-	Status      *replica.MemberStatus // nil: it did not answer the last time
-	LastContact time.Duration         // since it heard from the leader, as it says; since it answered, of one that does not
-	Healthy     bool
-	Since       time.Time // Healthy is what it is from then on, as far as this leader has seen
-	heard       time.Time // when it last answered, or this leader first asked
+	NodeID       string
+	Incarnation  string
+	Voter        bool // currently a voter
+	WillVote     bool // intended to be a voter
+	Leader       bool
+	Address      string
+	Status       *replica.MemberStatus // nil if the member did not respond to the last poll
+	LastContact  time.Duration         // see MemberHealth.LastContact
+	Healthy      bool
+	Since        time.Time // when this leader last saw Healthy change
+	lastResponse time.Time // time of the last response, or else of this leader's first poll
 }
 
-// judge tells from one look at the members how each is. before is what the look before
-// gave; leader is the leader's word on itself. It reads no clock.
-func judge(before []memberHealth, seen []MemberInfo, leader replica.MemberStatus, cfg stored.Autopilot, now time.Time) []memberHealth {
+// evaluateHealth derives each member's health from the latest poll (seen), the previous result
+// (before) and the leader's own status. It does not read the clock.
+func evaluateHealth(before []memberHealth, seen []MemberInfo, leader replica.MemberStatus, cfg stored.Autopilot, now time.Time) []memberHealth {
 	out := make([]memberHealth, len(seen))
 	for i, m := range seen {
-		h := memberHealth{NodeID: m.NodeID, Incarnation: m.Incarnation, Voter: m.Voter, WillVote: m.WillVote, Leader: m.Leader, Address: m.Address, Status: m.Status, Since: now, heard: now}
-		// A dead node that was replaced under its id: the new one owes nobody an answer yet.
+		h := memberHealth{NodeID: m.NodeID, Incarnation: m.Incarnation, Voter: m.Voter, WillVote: m.WillVote, Leader: m.Leader, Address: m.Address, Status: m.Status, Since: now, lastResponse: now}
+		// Match the incarnation too, so that a replacement does not inherit a dead node's history.
 		j := slices.IndexFunc(before, func(o memberHealth) bool { return o.NodeID == m.NodeID && o.Incarnation == m.Incarnation })
 		switch st := m.Status; {
 		case st == nil:
 			if j >= 0 {
-				h.heard = before[j].heard
+				h.lastResponse = before[j].lastResponse
 			}
-			h.LastContact = now.Sub(h.heard)
+			h.LastContact = now.Sub(h.lastResponse)
 		case m.Leader:
 			h.Healthy = st.Healthy
 		default:
@@ -56,11 +55,10 @@ func judge(before []memberHealth, seen []MemberInfo, leader replica.MemberStatus
 	return out
 }
 
-// decide says which members are to get their votes, and which one, if any, is to be
-// removed because it is dead: one at a time, so that each removal is decided on what
-// the one before has left. A voter goes only while most of those that vote answer, and
-// as many voters as are wanted stay. It reads no clock.
-func decide(members []memberHealth, cfg stored.Autopilot, now time.Time) (promote []string, remove *memberHealth) {
+// planChanges returns the members to promote and at most one dead member to remove, so that each
+// removal takes the previous one into account. It removes a voter only if a majority of voters
+// respond and at least cfg.MinQuorum would remain. It does not read the clock.
+func planChanges(members []memberHealth, cfg stored.Autopilot, now time.Time) (promote []string, remove *memberHealth) {
 	voters, alive := 0, 0
 	for i := range members {
 		m := &members[i]
@@ -76,45 +74,46 @@ func decide(members []memberHealth, cfg stored.Autopilot, now time.Time) (promot
 	if !cfg.Cleanup {
 		return promote, nil
 	}
-	spare := voters > 1 && uint64(voters-1) >= cfg.MinQuorum && 2*alive > voters
+	canRemoveVoter := voters > 1 && uint64(voters-1) >= cfg.MinQuorum && 2*alive > voters
 	for i := range members {
 		m := &members[i]
-		dead := m.Status == nil && !m.Leader && now.Sub(m.heard) >= time.Duration(cfg.DeadAfter)
+		dead := m.Status == nil && !m.Leader && now.Sub(m.lastResponse) >= time.Duration(cfg.DeadAfter)
 		switch {
-		case !dead || m.Voter && !spare:
-		case remove == nil, remove.Voter && !m.Voter: // one without a vote costs nothing
+		case !dead || m.Voter && !canRemoveVoter:
+		case remove == nil, remove.Voter && !m.Voter: // prefer a non-voter, which does not affect quorum
 			remove = m
 		}
 	}
 	return promote, remove
 }
 
-// AutopilotState is how a leader finds the members of the cluster. Its JSON is part of the
-// protocol between nodes; clients get a wire.AutopilotState.
+// AutopilotState is the leader's view of the cluster's health. Its JSON is part of the peer
+// protocol; clients get a wire.AutopilotState.
 type AutopilotState struct {
 	Leader           string         `json:"leader"`
-	Healthy          bool           `json:"healthy"`           // each of them is
-	FailureTolerance int            `json:"failure_tolerance"` // healthy voters that can fail, and writes still work
+	Healthy          bool           `json:"healthy"`           // all members are healthy
+	FailureTolerance int            `json:"failure_tolerance"` // number of voters that can fail without stopping writes
 	Members          []MemberHealth `json:"members"`
 }
 
-// MemberHealth is one member in it.
+// MemberHealth describes one member in an AutopilotState. Term, LastIndex, Version and Level are
+// reported by the member itself, and are zero unless it is Alive.
 type MemberHealth struct {
 	NodeID      string        `json:"node_id"`
 	Address     string        `json:"address"`
 	Voter       bool          `json:"voter"`
 	Leader      bool          `json:"leader"`
-	Alive       bool          `json:"alive"` // it answers; what follows is its word, except where it says otherwise
+	Alive       bool          `json:"alive"` // responded to the last poll
 	Healthy     bool          `json:"healthy"`
-	Since       time.Time     `json:"since"`        // of this leader's own clock
-	LastContact time.Duration `json:"last_contact"` // without a leader; of one that does not answer, since it did
+	Since       time.Time     `json:"since"`        // when Healthy last changed, by the leader's clock
+	LastContact time.Duration `json:"last_contact"` // time since it heard from the leader or, if not Alive, last responded
 	Term        uint64        `json:"term"`
 	LastIndex   uint64        `json:"last_index"`
 	Version     string        `json:"version"`
 	Level       uint64        `json:"level"`
 }
 
-func stateOf(members []memberHealth) *AutopilotState {
+func summarizeHealth(members []memberHealth) *AutopilotState {
 	out := &AutopilotState{Healthy: true}
 	voters, healthy := 0, 0
 	for _, m := range members {
@@ -161,17 +160,4 @@ func describeHealth(st *AutopilotState) *wire.AutopilotState {
 		out.Servers[m.NodeID] = s
 	}
 	return out
-}
-
-// rolesOf completes what raft's configuration says of the members with the roster.
-func rolesOf(servers []raftstore.Server, roster *raftstore.MemberList, leader string) []MemberInfo {
-	list := make([]MemberInfo, len(servers))
-	for i, server := range servers {
-		m := MemberInfo{NodeID: server.NodeID, Voter: server.Voter, Leader: server.NodeID == leader}
-		if known := roster.Member(server.NodeID); known != nil {
-			m.Incarnation, m.Address, m.APIAddress, m.WillVote = known.Incarnation, known.Address, known.APIAddress, known.Suffrage == raftstore.Voter && !known.Removed
-		}
-		list[i] = m
-	}
-	return list
 }

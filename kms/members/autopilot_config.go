@@ -11,10 +11,11 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// AutopilotState says how the leader finds the members of the cluster. Any node takes
-// the call. It needs read on sys/storage/raft/autopilot/state. Error: errs.NoLeader.
+// AutopilotState returns the leader's view of the cluster's health. Any node accepts the call. It
+// needs read on sys/storage/raft/autopilot/state. Error: errs.NoLeader.
 func (s *Service) AutopilotState(ctx context.Context, c *node.Call) (out *wire.AutopilotState, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/storage/raft/autopilot/state", Need: policy.Read}, func(*gate.Admission) error {
 		health, err := s.autopilot.health(ctx, c.View)
@@ -26,7 +27,7 @@ func (s *Service) AutopilotState(ctx context.Context, c *node.Call) (out *wire.A
 	return out, err
 }
 
-// ReadAutopilot returns the settings in force. It needs read on
+// ReadAutopilot returns the current autopilot settings. It needs read on
 // sys/storage/raft/autopilot/configuration.
 func (s *Service) ReadAutopilot(c *node.Call) (out wire.AutopilotConfig, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/storage/raft/autopilot/configuration", Need: policy.Read}, func(*gate.Admission) error {
@@ -44,9 +45,9 @@ func (s *Service) ReadAutopilot(c *node.Call) (out wire.AutopilotConfig, err err
 	return out, err
 }
 
-// ConfigAutopilot changes settings. It needs update and sudo on
-// sys/storage/raft/autopilot/configuration, since it can have nodes removed. Error:
-// errs.BadRequest.
+// ConfigAutopilot updates the autopilot settings. It needs update and sudo on
+// sys/storage/raft/autopilot/configuration, since the settings can cause nodes to be removed.
+// Error: errs.BadRequest.
 func (s *Service) ConfigAutopilot(ctx context.Context, c *node.Call, req wire.AutopilotConfigRequest) error {
 	v := node.Operation{Name: "sys/storage/raft/autopilot/configuration", Need: policy.Update | policy.Sudo}
 	unlock, err := s.node.LockToWrite(ctx, c, v.Name, v.Name, v.Need)
@@ -59,9 +60,9 @@ func (s *Service) ConfigAutopilot(ctx context.Context, c *node.Call, req wire.Au
 		if req.CleanupDeadServers.Set {
 			set.Cleanup = req.CleanupDeadServers.Value
 		}
-		setTime(&set.DeadAfter, req.DeadServerLastContactThreshold)
-		setTime(&set.LastContact, req.LastContactThreshold)
-		setTime(&set.Stabilization, req.ServerStabilizationTime)
+		setDuration(&set.DeadAfter, req.DeadServerLastContactThreshold)
+		setDuration(&set.LastContact, req.LastContactThreshold)
+		setDuration(&set.Stabilization, req.ServerStabilizationTime)
 		if err := errs.First(setCount(&set.MaxTrailing, req.MaxTrailingLogs), setCount(&set.MinQuorum, req.MinQuorum)); err != nil {
 			return nil, err
 		}
@@ -77,7 +78,7 @@ func (s *Service) ConfigAutopilot(ctx context.Context, c *node.Call, req wire.Au
 	return err
 }
 
-func setTime(to *int64, from wire.Duration) {
+func setDuration(to *int64, from wire.Duration) {
 	if from.Set {
 		*to = int64(from.Value)
 	}
@@ -88,8 +89,41 @@ func setCount(to *uint64, from wire.Int) error {
 		return nil
 	}
 	if from.Value < 0 {
-		return fmt.Errorf("%w: max_trailing_logs and min_quorum are not negative", errs.BadRequest)
+		return fmt.Errorf("%w: max_trailing_logs and min_quorum must not be negative", errs.BadRequest)
 	}
 	*to = uint64(from.Value)
+	return nil
+}
+
+// Limits on the autopilot settings.
+const (
+	minDeadAfter         = time.Minute
+	maxAutopilotDuration = 365 * 24 * time.Hour
+	minMinQuorum         = 3 // applies only if cleanup is enabled
+	maxTrailing          = 1 << 32
+	minLastContact       = time.Millisecond
+)
+
+func checkAutopilot(a stored.Autopilot) error {
+	bad := func(text string, args ...any) error {
+		return fmt.Errorf("%w: "+text, append([]any{errs.BadRequest}, args...)...)
+	}
+	dead, contact, stable := time.Duration(a.DeadAfter), time.Duration(a.LastContact), time.Duration(a.Stabilization)
+	switch {
+	case max(dead, contact, stable) > maxAutopilotDuration:
+		return bad("durations must not exceed a year")
+	case dead < minDeadAfter:
+		return bad("dead_server_last_contact_threshold must be at least %v, to allow for restarts", minDeadAfter)
+	case contact < minLastContact:
+		return bad("last_contact_threshold must be at least 1ms")
+	case stable < 0:
+		return bad("server_stabilization_time must not be negative")
+	case a.MaxTrailing < 1 || a.MaxTrailing > maxTrailing:
+		return bad("max_trailing_logs must be 1 to %d", uint64(maxTrailing))
+	case a.MinQuorum > maxVoters: // would silently prevent cleanup from ever removing a voter
+		return bad("min_quorum must be at most %d, the maximum number of voters", maxVoters)
+	case a.Cleanup && a.MinQuorum < minMinQuorum:
+		return bad("cleanup_dead_servers needs a min_quorum of at least %d", minMinQuorum)
+	}
 	return nil
 }

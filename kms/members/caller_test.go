@@ -18,9 +18,10 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// A write that was authenticated before its token was revoked does not take effect after
-// the revocation: an orphan token made by it would be a way around it.
+// A write that was authenticated before its token was revoked must not take effect afterwards.
+// Otherwise the caller could escape the revocation by creating an orphan token.
 func TestAWriteOfARevokedToken(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
 	begin := func(uses int64) (orphan, rotate, demote, stepDown *node.Call, revoke func()) {
@@ -51,28 +52,29 @@ func TestAWriteOfARevokedToken(t *testing.T) {
 		t.Errorf("a rotation: %v", err)
 	}
 	if err := n.Members.DemoteMember(t.Context(), demote, wire.MemberRequest{ServerID: n.Core.Store.Identity().NodeID}); !errors.Is(err, errs.InvalidToken) {
-		t.Errorf("a change of a member: %v", err)
+		t.Errorf("a membership change: %v", err)
 	}
-	change := members.NewMemberChange(stepDown, members.MemberLead, "")
+	change := members.NewMemberChange(stepDown, members.MemberTransfer, "")
 	if err := n.Members.Transfer(t.Context(), stepDown, wire.StepDownRequest{}); !errors.Is(err, errs.InvalidToken) {
-		t.Errorf("a change of the leader: %v", err)
+		t.Errorf("a leadership transfer: %v", err)
 	}
 	if body, err := json.Marshal(change); err != nil {
 		t.Error(err)
-	} else if sealed, err := n.Core.Proposer.SealMessage(members.MemberName, body); err != nil {
+	} else if sealed, err := n.Core.Proposer.SealMessage(members.ChangeMessageName, body); err != nil {
 		t.Error(err)
 	} else if _, err := n.Core.Replica.AnswerPeer(t.Context(), "another", members.OpMember, sealed); errs.Code(err) == "" || err.Error() != errs.InvalidToken.Error() {
-		t.Errorf("a change of the leader that another member asks for: %v", err)
+		t.Errorf("a forwarded leadership transfer: %v", err)
 	}
-	// The last use of a token takes it away, and what the others were spent on is done.
+	// The last use deletes a use-limited token, but requests that consumed earlier uses complete.
 	_, rotate, _, _, _ = begin(4)
 	if _, err := n.Transit.RotateKey(t.Context(), rotate, ref); err != nil {
-		t.Errorf("the request of a counted token: %v", err)
+		t.Errorf("a request with a use-limited token: %v", err)
 	}
 }
 
 // The leader checks policy again before it changes a member.
 func TestAPolicyOvertakesAMembershipChange(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	put := func(text string) {
 		t.Helper()
@@ -84,28 +86,28 @@ func TestAPolicyOvertakesAMembershipChange(t *testing.T) {
 	token, _ := n.Token(auth.TokenRequest{Policies: []string{"p"}})
 	member := members.NewMemberChange(n.Call(token, "POST", "sys/storage/raft/demote"), members.MemberDemote, n.Core.Store.Identity().NodeID)
 	put(`# nothing`)
-	if _, err := members.ChangeHere(n.Members, t.Context(), member); !errors.Is(err, stateerr.ErrStale) {
-		t.Errorf("a change of a member: %v", err)
+	if _, err := members.ChangeAsLeader(n.Members, t.Context(), member); !errors.Is(err, stateerr.ErrStale) {
+		t.Errorf("a membership change: %v", err)
 	}
 }
 
-// Nothing is written when a token expires, so the state of an idle cluster still has it.
+// Token expiry writes no command, so an expired token remains in the state of an idle cluster.
 func TestAnExpiredTokenChangesNoMember(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	token, info := n.Token(auth.TokenRequest{Policies: []string{"root"}, TTL: time.Second})
 	hash := credential.TokenHash(token)
-	change := &members.MemberChange{What: members.MemberPromote, NodeID: n.Core.Store.Identity().NodeID, Proposal: random.ProposalID(), Caller: hash[:]}
+	change := &members.MemberChange{Kind: members.MemberPromote, NodeID: n.Core.Store.Identity().NodeID, Proposal: random.ProposalID(), Caller: hash[:]}
 	time.Sleep(time.Until(info.Expires))
-	if err := members.LeadFor(n.Members, t.Context(), change); !errors.Is(translate.Error(err), errs.InvalidToken) {
+	if err := members.TransferForCaller(n.Members, t.Context(), change); !errors.Is(translate.Error(err), errs.InvalidToken) {
 		t.Errorf("a transfer of leadership: %v", err)
 	}
-	if _, err := members.ChangeHere(n.Members, t.Context(), change); !errors.Is(translate.Error(err), errs.InvalidToken) {
+	if _, err := members.ChangeAsLeader(n.Members, t.Context(), change); !errors.Is(translate.Error(err), errs.InvalidToken) {
 		t.Errorf("a promotion: %v", err)
 	}
 }
 
-// A change waits for those before it, so its caller is checked under the lock.
+// A change may queue behind other changes, so its caller is checked under the lock.
 func TestAWaitingMemberChangeNeedsItsCaller(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -16,29 +16,30 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// The changes of one member, as they are named in requests between members.
+// Kinds of memberChange. The values are part of the peer protocol.
 const (
-	memberRemove  = "remove"
-	memberPromote = "promote"
-	memberDemote  = "demote"
-	memberLead    = "lead" // the member is to lead; no change of the roster
+	memberRemove   = "remove"
+	memberPromote  = "promote"
+	memberDemote   = "demote"
+	memberTransfer = "lead" // transfers leadership and leaves the membership unchanged
 )
 
-// memberNow returns a member as the newest roster has it; nil if there is none, or if it was
-// removed. It stays so while the caller holds changing.
-func (s *Service) memberNow(nodeID string) *raftstore.Member {
-	roster, err := s.machine.Membership()
+// activeMember looks a node up in the latest membership. It returns nil if the node is unknown or
+// was removed. The result stays valid while the caller holds changeMu.
+func (s *Service) activeMember(nodeID string) *raftstore.Member {
+	membership, err := s.machine.Membership()
 	if err != nil {
 		return nil
 	}
-	if m := roster.Member(nodeID); m != nil && !m.Removed {
+	if m := membership.Member(nodeID); m != nil && !m.Removed {
 		return m
 	}
 	return nil
 }
 
-// votersBut lists the voters other than one node, and says what that node is.
-func (s *Service) votersBut(nodeID string) (others []string, member, votes bool, err error) {
+// otherVoters returns the voters in raft's configuration except nodeID, and reports whether nodeID
+// is a member and whether it votes.
+func (s *Service) otherVoters(nodeID string) (others []string, member, votes bool, err error) {
 	servers, err := s.store.Servers()
 	for _, server := range servers {
 		if server.NodeID == nodeID {
@@ -50,13 +51,13 @@ func (s *Service) votersBut(nodeID string) (others []string, member, votes bool,
 	return others, member, votes, translate.Error(err)
 }
 
-// maxVoters bounds the voters: more make no decision safer, and each of them slower.
+// maxVoters limits the number of voters. More would slow commits without making them safer.
 const maxVoters = 7
 
-// roomToVote refuses another voter where there are enough. Error: errs.BadRequest.
-func roomToVote(roster *raftstore.MemberList, nodeID string) error {
+// checkVoterLimit returns errs.BadRequest if there are already maxVoters voters besides nodeID.
+func checkVoterLimit(membership *raftstore.MemberList, nodeID string) error {
 	voters := 0
-	for _, m := range roster.Members {
+	for _, m := range membership.Members {
 		if m.Suffrage == raftstore.Voter && !m.Removed && m.NodeID != nodeID {
 			voters++
 		}
@@ -64,17 +65,18 @@ func roomToVote(roster *raftstore.MemberList, nodeID string) error {
 	if voters < maxVoters {
 		return nil
 	}
-	return fmt.Errorf("%w: the cluster has %d voters, and more make it slower and no safer: let the node be a replica, or demote a voter first", errs.BadRequest, voters)
+	return fmt.Errorf("%w: the cluster has %d voters, which is the maximum: make the node a replica, or demote a voter first", errs.BadRequest, voters)
 }
 
-// changeHere changes a member, on the leader. What it did of a change that was cut
-// short it does again without harm. Errors: errs.NoLeader when this node does not lead
-// and changed nothing, errs.NotFound, errs.BadRequest, what a write returns.
+// changeAsLeader carries out a membership change. An interrupted change is safe to repeat.
 //
-// The caller must still be one when the change begins. A change of raft's configuration
-// that was made is not left half done because the caller went meanwhile.
-func (s *Service) changeHere(ctx context.Context, m *memberChange) (replayed bool, err error) {
-	for range rosterTries {
+// The caller must still be authorized when the change begins. Once raft's configuration has
+// changed, the change completes even if the caller's token is revoked.
+//
+// Errors: errs.NoLeader if this node is not the leader and changed nothing, errs.NotFound,
+// errs.BadRequest, and the errors of any write.
+func (s *Service) changeAsLeader(ctx context.Context, m *memberChange) (replayed bool, err error) {
+	for range maxChangeAttempts {
 		if !s.proposer.Leading() {
 			return false, errs.NoLeader
 		}
@@ -87,10 +89,9 @@ func (s *Service) changeHere(ctx context.Context, m *memberChange) (replayed boo
 	return false, err
 }
 
-// stillAuthorised asks whether the token of who asks for a change is one here and now, with
-// the policies that allowed the change.
-// Errors: errs.Sealed, those of State.Authorises.
-func (s *Service) stillAuthorised(m *memberChange) error {
+// checkCaller verifies that the requester's token is still valid and still has the policies that
+// allowed the change. It returns errs.Sealed or an error of State.CheckCaller.
+func (s *Service) checkCaller(m *memberChange) error {
 	if m.begun {
 		return nil
 	}
@@ -98,54 +99,54 @@ func (s *Service) stillAuthorised(m *memberChange) error {
 	if v == nil {
 		return errs.Sealed
 	}
-	// The state's time is that of its last command, and no command is made when a token expires.
+	// Check the clock too: the state's time advances only with commands, and expiry writes none.
 	if len(m.Caller) != 0 && !access.TokenAlive(v, v.Token(m.Caller), max(clock.Now().UnixNano(), v.Time)) {
 		return stateerr.ErrCallerGone
 	}
 	return v.CheckCaller(m.Caller, m.Rights)
 }
 
-// rosterTries is how often a change is made anew when another one came first.
-const rosterTries = 5
+// maxChangeAttempts limits the attempts at a change that conflicts with concurrent changes.
+const maxChangeAttempts = 5
 
 var errMembersChanged = errs.Errorf(errs.Busy, "%s", stateerr.ErrMembershipChanged.Error())
 
 func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Applied, error) {
-	s.changing.Lock() // what is found out here about the voters must be so when the vote is taken
-	defer s.changing.Unlock()
-	if err := s.stillAuthorised(m); err != nil {
+	s.changeMu.Lock() // the voters must not change between the checks and the update
+	defer s.changeMu.Unlock()
+	if err := s.checkCaller(m); err != nil {
 		return machine.Applied{}, err
 	}
-	what, nodeID := m.What, m.NodeID
-	roster, err := s.machine.Membership()
+	kind, nodeID := m.Kind, m.NodeID
+	membership, err := s.machine.Membership()
 	if err != nil {
 		return machine.Applied{}, err
 	}
-	others, member, votes, err := s.votersBut(nodeID)
+	others, member, votes, err := s.otherVoters(nodeID)
 	if err != nil {
 		return machine.Applied{}, err
 	}
-	known := roster.Member(nodeID)
+	known := membership.Member(nodeID)
 	if known != nil && known.Removed && !member || known == nil {
 		return machine.Applied{}, fmt.Errorf("%w: no node %s in the cluster", errs.NotFound, stateerr.Quote(nodeID))
 	}
 	if votes && len(others) < m.minVoters {
 		return machine.Applied{}, fmt.Errorf("%w: without node %s there would be %d voters, and min_quorum is %d", errs.BadRequest, nodeID, len(others), m.minVoters)
 	}
-	if votes && what != memberPromote {
-		noMajority := s.majorityOf(ctx, others, nodeID) // waits for voters that do not answer
-		if err := errs.First(s.stillAuthorised(m), noMajority); err != nil {
+	if votes && kind != memberPromote {
+		noMajority := s.checkMajority(ctx, others, nodeID) // may wait for unresponsive voters
+		if err := errs.First(s.checkCaller(m), noMajority); err != nil {
 			return machine.Applied{}, err
 		}
-		if nodeID == s.store.Identity().NodeID { // whoever leads next does the rest
-			if err := s.leadTo(ctx, ""); err != nil {
+		if nodeID == s.store.Identity().NodeID { // the next leader completes the change
+			if err := s.transferTo(ctx, ""); err != nil {
 				return machine.Applied{}, err
 			}
 			return machine.Applied{}, errs.NoLeader
 		}
 	}
 	next := *known
-	switch what {
+	switch kind {
 	case memberRemove:
 		next.Removed = true
 		err = s.store.Remove(ctx, nodeID)
@@ -155,14 +156,14 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 			err = s.store.Demote(ctx, nodeID)
 		}
 	case memberPromote:
-		next.Suffrage = raftstore.Voter // see tendVotes
-		err = roomToVote(roster, nodeID)
+		next.Suffrage = raftstore.Voter // autopilot updates raft once the node has caught up
+		err = checkVoterLimit(membership, nodeID)
 	}
 	if err != nil {
 		return machine.Applied{}, translate.Error(err)
 	}
 	m.begun = true
-	cmd, err := s.setRoster(roster.With(next), state.SetMembership{})
+	cmd, err := s.membershipCommand(membership.With(next), state.SetMembership{})
 	if err != nil {
 		return machine.Applied{}, err
 	}
@@ -173,11 +174,11 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 	return done, err
 }
 
-// majorityOf refuses to take a vote when those that are left would not be able to
-// decide anything, not even to give it back. Error: errs.BadRequest.
-func (s *Service) majorityOf(ctx context.Context, left []string, without string) error {
+// checkMajority returns errs.BadRequest unless a majority of the remaining voters respond. Without
+// one the cluster could commit nothing, not even a change that restores the vote.
+func (s *Service) checkMajority(ctx context.Context, left []string, without string) error {
 	if len(left) == 0 {
-		return fmt.Errorf("%w: node %s is the only voter: without it nobody could decide anything; let another node join first", errs.BadRequest, without)
+		return fmt.Errorf("%w: node %s is the only voter: let another node join first", errs.BadRequest, without)
 	}
 	var silent []string
 	for i, st := range s.replica.Statuses(ctx, left) {
@@ -188,6 +189,6 @@ func (s *Service) majorityOf(ctx context.Context, left []string, without string)
 	if 2*(len(left)-len(silent)) > len(left) {
 		return nil
 	}
-	return fmt.Errorf("%w: without the vote of %s only %d of %d voters answer, which is no majority: start %s again, or remove the dead ones first",
+	return fmt.Errorf("%w: without the vote of %s only %d of %d voters answer, which is not a majority: start %s again, or remove the dead ones first",
 		errs.BadRequest, without, len(left)-len(silent), len(left), strings.Join(silent, ", "))
 }

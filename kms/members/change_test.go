@@ -2,21 +2,41 @@ package members_test
 
 import (
 	"context"
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/members"
 )
 
-// The leader looks at its members first and gives a vote later. A node that was removed, or
-// demoted, in between gets none: raft adds a node that it does not have.
+// A node that is removed or demoted between autopilot's poll and its promotion must not be
+// promoted, because raft would add an unknown node to its configuration.
 func TestWhoWasRemovedGetsNoVote(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	members.Promote(n.Members, ctx, "removed")
+	n.Members.AutopilotPromote(ctx, "removed")
 	if servers, err := n.Core.Store.Servers(); err != nil || len(servers) != 1 {
 		t.Errorf("raft has the nodes %+v, %v", servers, err)
+	}
+}
+
+// min_quorum is checked again at removal, since a voter may have left after autopilot's poll.
+func TestAVoteIsNotTakenBelowMinQuorum(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	change := &members.MemberChange{Kind: members.MemberRemove, NodeID: n.Core.Store.Identity().NodeID, Proposal: random.ProposalID()}
+	change.SetMinVoters(3)
+	if _, err := members.ChangeAsLeader(n.Members, t.Context(), change); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "min_quorum is 3") {
+		t.Errorf("%v", err)
+	}
+	change.SetMinVoters(0)
+	if _, err := members.ChangeAsLeader(n.Members, t.Context(), change); err == nil || strings.Contains(err.Error(), "min_quorum") {
+		t.Errorf("asked by an operator: %v", err)
 	}
 }

@@ -4,23 +4,35 @@ import "context"
 
 // Internals for the tests that run on a whole node.
 
-const JoinTokenPrefix = joinTokenPrefix
-const MemberDemote = memberDemote
-const MemberLead = memberLead
-const MemberPromote = memberPromote
-const MemberRemove = memberRemove
-const OpMember = opMember
+const (
+	JoinEvictAfter  = joinEvictAfter
+	JoinTokenPrefix = joinTokenPrefix
+	OpMember        = opMember
+
+	MemberDemote   = memberDemote
+	MemberPromote  = memberPromote
+	MemberRemove   = memberRemove
+	MemberTransfer = memberTransfer
+)
+
+// Joining and addresses.
+var (
+	CheckAdmit     = (*Service).checkAdmit
+	HandleAnnounce = (*Service).handleAnnounce
+	Proof          = (*AdmitRequest).proof
+)
+
+// Membership changes.
+var (
+	ChangeAsLeader    = (*Service).changeAsLeader
+	ChangeMessageName = changeMessageName
+	ChangeOnce        = (*Service).changeOnce
+	NewMemberChange   = newMemberChange
+	TransferForCaller = (*Service).transferForCaller
+)
 
 type MemberChange = memberChange
 
-var AnswerAnnounce = (*Service).answerAnnounce
-var ChangeHere = (*Service).changeHere
-var ChangeOnce = (*Service).changeOnce
-var CheckAdmit = (*Service).checkAdmit
-var LeadFor = (*Service).leadFor
-var MemberName = memberName
-var NewMemberChange = newMemberChange
-var Promote = func(s *Service, ctx context.Context, id string) { s.autopilot.promote(ctx, id) }
-var Proof = (*AdmitRequest).proof
-
 func (m *memberChange) SetMinVoters(n int) { m.minVoters = n }
+
+func (s *Service) AutopilotPromote(ctx context.Context, id string) { s.autopilot.promote(ctx, id) }

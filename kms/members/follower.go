@@ -11,61 +11,58 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// leaderMissed is how long a node without a leader waits before it asks the others for a
-// sign of life.
-const leaderMissed = 2 * time.Second
+// probeAfter is how long a node goes without a leader before it probes its peers.
+const probeAfter = 2 * time.Second
 
-// follow does what a follower owes: it says where it is to be reached, when that is
-// not what the roster has. Without a leader it asks the others for a sign of life: a
-// replica calls nobody for a vote, and would not hear that the others refuse it. See
-// refusedByPeers.
-func (s *Service) follow(ctx context.Context) {
-	roster := s.store.MemberList()
-	if roster == nil || s.store.Leading() {
+// announceOrProbe announces a follower's addresses if they differ from those in the membership.
+// Otherwise, if there is no leader, it probes a peer. A replica never requests votes, so without
+// the probe it would not notice that its peers reject it.
+func (s *Service) announceOrProbe(ctx context.Context) {
+	membership := s.store.MemberList()
+	if membership == nil || s.store.Leading() {
 		return
 	}
-	own, want := roster.Member(s.store.Identity().NodeID), s.replica.SelfMember("")
+	own, want := membership.Member(s.store.Identity().NodeID), s.replica.SelfMember("")
 	if own == nil {
 		return
 	}
 	moved := own.Address != want.Address || own.APIAddress != want.APIAddress
-	if known, _ := s.store.Leader(); !moved && (known != "" || s.store.Leaderless() < leaderMissed) {
+	if known, _ := s.store.Leader(); !moved && (known != "" || s.store.Leaderless() < probeAfter) {
 		return
 	}
-	if time.Since(s.promotion.announced) < time.Second {
+	if time.Since(s.loop.lastAnnounce) < time.Second {
 		return
 	}
-	s.promotion.announced = time.Now()
-	leader := s.whomToTell(roster, own.NodeID)
-	if leader == "" {
+	s.loop.lastAnnounce = time.Now()
+	peer := s.pickPeer(membership, own.NodeID)
+	if peer == "" {
 		return
 	}
 	if !moved {
-		asking, cancel := context.WithTimeout(ctx, replica.StatusTimeout)
+		callCtx, cancel := context.WithTimeout(ctx, replica.StatusTimeout)
 		defer cancel()
-		_ = s.replica.StatusOf(asking, leader, false)
+		_ = s.replica.StatusOf(callCtx, peer, false)
 		return
 	}
 	body, err := json.Marshal(announcement{want.Address, want.APIAddress})
 	if err == nil {
 		ctx, cancel := context.WithTimeout(ctx, replica.StatusTimeout)
 		defer cancel()
-		_, err = s.store.CallPeer(ctx, leader, opAnnounce, body)
+		_, err = s.store.CallPeer(ctx, peer, opAnnounce, body)
 	}
 	if err != nil {
 		s.log.Debug("could not tell the leader this node's addresses yet", "error", err)
 	}
 }
 
-// whomToTell is the leader, or each other member in turn while this node knows none:
-// the leader may be looking for it under the old address, so that nothing of it ever
-// arrives here.
-func (s *Service) whomToTell(roster *raftstore.MemberList, own string) string {
-	if leader := s.replica.RemoteLeader(); leader != "" {
-		return leader
+// pickPeer returns the leader or, if none is known, each other member in turn. A node that has
+// moved may never hear from the leader, which still dials its old address.
+func (s *Service) pickPeer(membership *raftstore.MemberList, own string) string {
+	if peer := s.replica.RemoteLeader(); peer != "" {
+		return peer
 	}
 	var others []string
-	for _, m := range roster.Members {
+	for _, m := range membership.Members {
 		if m.NodeID != own && !m.Removed && m.Address != "" {
 			others = append(others, m.NodeID)
 		}
@@ -73,8 +70,8 @@ func (s *Service) whomToTell(roster *raftstore.MemberList, own string) string {
 	if len(others) == 0 {
 		return ""
 	}
-	s.promotion.told++
-	return others[s.promotion.told%len(others)]
+	s.loop.peerCursor++
+	return others[s.loop.peerCursor%len(others)]
 }
 
 type announcement struct {
@@ -82,23 +79,23 @@ type announcement struct {
 	APIAddress string `json:"api_addr"`
 }
 
-func (s *Service) answerAnnounce(ctx context.Context, from string, body []byte) ([]byte, error) {
+func (s *Service) handleAnnounce(ctx context.Context, from string, body []byte) ([]byte, error) {
 	var in announcement
 	if json.Unmarshal(body, &in) != nil || raftstore.CheckAddress(in.Address) != nil {
-		return nil, &raftstore.PeerError{Code: errs.BadRequest.Code(), Text: "no address of a cluster port"}
+		return nil, &raftstore.PeerError{Code: errs.BadRequest.Code(), Text: "invalid cluster address"}
 	}
 	if err := CheckAPIAddress(in.APIAddress); err != nil {
 		return nil, replica.PeerError(err)
 	}
-	roster, err := s.machine.Membership()
+	membership, err := s.machine.Membership()
 	if err != nil {
 		return nil, err
 	}
-	m := roster.Member(from)
+	m := membership.Member(from)
 	if m == nil || m.Removed {
 		return nil, &raftstore.PeerError{Code: errs.BadRequest.Code(), Text: "not a member"}
 	}
 	moved := *m
 	moved.Address, moved.APIAddress = in.Address, in.APIAddress
-	return nil, s.changeRoster(ctx, "cluster/address", roster.With(moved), state.SetMembership{})
+	return nil, s.updateMembership(ctx, "cluster/address", membership.With(moved), state.SetMembership{})
 }

@@ -9,68 +9,68 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-// How many requests to be admitted a node without data has under way at once, in all and
-// for one source, and how long each of them may hang when there is no room for another.
+// Limits on a node's concurrent join attempts, in total and per source address. At a limit, a new
+// attempt may evict one that is at least joinEvictAfter old.
 const (
-	joinsOnce      = 8
-	joinsPerSource = 2
-	joinStays      = time.Second
+	maxJoins          = 8
+	maxJoinsPerSource = 2
+	joinEvictAfter    = time.Second
 )
 
-// joinRoom bounds the requests to be admitted that a node has under way. Strangers may
-// ask a node without data to join something that never answers: they hold no place for
-// longer than joinStays against somebody else who wants it. The zero value is ready.
-type joinRoom struct {
-	mu    sync.Mutex
-	going []*joinGoing // the oldest first
+// joinLimiter bounds a node's concurrent join attempts. An unauthenticated client can start
+// attempts that hang, but cannot hold a contended slot for longer than joinEvictAfter. The zero
+// value is ready to use.
+type joinLimiter struct {
+	mu       sync.Mutex
+	attempts []*joinAttempt // oldest first
 }
 
-type joinGoing struct {
+type joinAttempt struct {
 	source string
 	since  time.Time
-	end    context.CancelFunc
+	cancel context.CancelFunc
 }
 
-var errJoinsFull = errs.Errorf(errs.Busy, "this node asks clusters to admit it already, as often at once as it may; try again when that is done")
+var errJoinsFull = errs.Errorf(errs.Busy, "too many join attempts are in progress on this node; try again shortly")
 
-// enter takes a place at now for who came from source; its context ends when somebody
-// else needs the place. leave gives it back. Error: errs.Busy.
-func (r *joinRoom) enter(ctx context.Context, source string, now time.Time) (_ context.Context, leave func(), err error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	same := func(g *joinGoing) bool { return g.source == source }
-	all := func(*joinGoing) bool { return true }
-	if !r.room(joinsPerSource, same, now) || !r.room(joinsOnce, all, now) {
+// acquire takes a slot for a request from source, or returns errs.Busy. The returned context is
+// cancelled if the attempt is evicted. release frees the slot.
+func (l *joinLimiter) acquire(ctx context.Context, source string, now time.Time) (_ context.Context, release func(), err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	same := func(a *joinAttempt) bool { return a.source == source }
+	all := func(*joinAttempt) bool { return true }
+	if !l.makeRoom(maxJoinsPerSource, same, now) || !l.makeRoom(maxJoins, all, now) {
 		return nil, nil, errJoinsFull
 	}
-	ctx, end := context.WithCancel(ctx)
-	g := &joinGoing{source, now, end}
-	r.going = append(r.going, g)
+	ctx, cancel := context.WithCancel(ctx)
+	a := &joinAttempt{source, now, cancel}
+	l.attempts = append(l.attempts, a)
 	return ctx, func() {
-		end()
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.going = slices.DeleteFunc(r.going, func(o *joinGoing) bool { return o == g })
+		cancel()
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.attempts = slices.DeleteFunc(l.attempts, func(o *joinAttempt) bool { return o == a })
 	}, nil
 }
 
-// room says whether there are fewer than most of those that count. If not, the oldest of
-// them makes room, unless it is new itself.
-func (r *joinRoom) room(most int, counts func(*joinGoing) bool, now time.Time) bool {
+// makeRoom reports whether another matching attempt fits within limit. At the limit it evicts the
+// oldest matching attempt, if that is old enough.
+func (l *joinLimiter) makeRoom(limit int, matches func(*joinAttempt) bool, now time.Time) bool {
 	n := 0
-	for _, g := range r.going {
-		if counts(g) {
+	for _, a := range l.attempts {
+		if matches(a) {
 			n++
 		}
 	}
-	if n < most {
+	if n < limit {
 		return true
 	}
-	oldest := slices.IndexFunc(r.going, counts)
-	if now.Sub(r.going[oldest].since) < joinStays {
+	oldest := slices.IndexFunc(l.attempts, matches)
+	if now.Sub(l.attempts[oldest].since) < joinEvictAfter {
 		return false
 	}
-	r.going[oldest].end()
-	r.going = slices.Delete(r.going, oldest, oldest+1)
+	l.attempts[oldest].cancel()
+	l.attempts = slices.Delete(l.attempts, oldest, oldest+1)
 	return true
 }

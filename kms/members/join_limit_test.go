@@ -10,47 +10,47 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-// Strangers whose addresses never answer keep nobody from joining: neither one of them
-// with all its requests, nor many together, once they hang.
+// Hanging join attempts, whether from one source or many, cannot lock an operator out.
 func TestStrangersHoldNoPlaceToJoin(t *testing.T) {
-	var r joinRoom
+	t.Parallel()
+	var r joinLimiter
 	now := time.Unix(1, 0)
-	enter := func(source string) (context.Context, func(), error) {
+	acquire := func(source string) (context.Context, func(), error) {
 		t.Helper()
-		return r.enter(t.Context(), source, now)
+		return r.acquire(t.Context(), source, now)
 	}
 	must := func(source string) (context.Context, func()) {
 		t.Helper()
-		ctx, leave, err := enter(source)
+		ctx, release, err := acquire(source)
 		if err != nil {
 			t.Fatalf("%s: %v", source, err)
 		}
-		return ctx, leave
+		return ctx, release
 	}
 	first, _ := must("s0")
 	must("s0")
-	if _, _, err := enter("s0"); !errors.Is(err, errs.Busy) {
+	if _, _, err := acquire("s0"); !errors.Is(err, errs.Busy) {
 		t.Errorf("one source with three at once: %v", err)
 	}
-	_, leave := must("operator")
-	leave()
-	leave()
-	for i := 1; len(r.going) < joinsOnce; i++ {
+	_, release := must("operator")
+	release()
+	release()
+	for i := 1; len(r.attempts) < maxJoins; i++ {
 		must(fmt.Sprint("s", i))
 	}
-	if _, _, err := enter("operator"); !errors.Is(err, errs.Busy) {
-		t.Errorf("when all places are taken: %v", err)
+	if _, _, err := acquire("operator"); !errors.Is(err, errs.Busy) {
+		t.Errorf("when all slots are taken: %v", err)
 	}
 	if first.Err() != nil {
-		t.Error("one was ended that had just begun")
+		t.Error("a recent attempt was evicted")
 	}
-	now = now.Add(joinStays)
-	own, leave := must("operator")
-	if first.Err() == nil || len(r.going) != joinsOnce || own.Err() != nil {
-		t.Errorf("the oldest goes on: %v, with %d under way", first.Err(), len(r.going))
+	now = now.Add(joinEvictAfter)
+	own, release := must("operator")
+	if first.Err() == nil || len(r.attempts) != maxJoins || own.Err() != nil {
+		t.Errorf("after eviction: oldest attempt %v, %d in progress", first.Err(), len(r.attempts))
 	}
-	leave()
-	if own.Err() == nil || len(r.going) != joinsOnce-1 {
-		t.Errorf("%d under way", len(r.going))
+	release()
+	if own.Err() == nil || len(r.attempts) != maxJoins-1 {
+		t.Errorf("after release: %d attempts in progress", len(r.attempts))
 	}
 }

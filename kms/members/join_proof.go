@@ -7,31 +7,29 @@ import (
 	"strings"
 )
 
-// A join token is never sent to the cluster: the node that joins does not know yet whom
-// it asks, and the API's certificate says nothing of the cluster. Both sides have the
-// token's joinHash instead, and show it with an HMAC (RFC 2104) with SHA-256: the node
-// over all of its request, which names its key, the cluster over that and its answer.
-// Whoever stands in between can pass both on or drop them, and that is all.
+// A joining node never sends its join token, because it cannot authenticate the server yet: an API
+// certificate does not identify the cluster. Instead, both sides prove that they know the token's
+// joinHash with HMAC-SHA-256 (RFC 2104). The node's MAC covers the whole request, including its
+// public key. The cluster's MAC covers the request and the response. A man in the middle can only
+// forward or drop the messages.
 
-// proof is what shows that a request to join was made with the token whose joinHash is
-// key.
+// proof returns the MAC of the request. key is the joinHash of the token.
 func (r *AdmitRequest) proof(key []byte) []byte {
-	return joinMAC(key, append([]string{"signet join request v1"}, r.said()...))
+	return joinMAC(key, append([]string{"signet join request v1"}, r.macFields()...))
 }
 
-// said is all of the request but its proof.
-func (r *AdmitRequest) said() []string {
+// macFields returns every field of the request except Proof.
+func (r *AdmitRequest) macFields() []string {
 	level := binary.BigEndian.AppendUint64(nil, r.Level)
 	return []string{r.TokenID, r.NodeID, r.Incarnation, string(r.CSR), r.Address, r.APIAddress, string(level)}
 }
 
-// proof is what shows that the answer to a request was made by a cluster that knows the
-// token.
+// proof returns the MAC of the response and its request. key is the joinHash of the token.
 func (a *AdmitResponse) proof(key []byte, to *AdmitRequest) []byte {
-	return joinMAC(key, append([]string{"signet join answer v1", string(a.Certificate), string(a.Roster)}, to.said()...))
+	return joinMAC(key, append([]string{"signet join answer v1", string(a.Certificate), string(a.Roster)}, to.macFields()...))
 }
 
-// joinMAC is the HMAC of parts, each behind its length as an unsigned varint.
+// joinMAC returns the HMAC of parts, each prefixed with its length as an unsigned varint.
 func joinMAC(key []byte, parts []string) []byte {
 	m := hmac.New(sha256.New, key)
 	var text strings.Builder

@@ -20,9 +20,9 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// Anybody may have a node without data ask some address to admit it. However long that
-// takes, an operator makes a cluster of the node meanwhile.
+// Anyone can ask an empty node to join a cluster, so a hanging join must not block init.
 func TestAJoinThatHangsIsInNobodysWay(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s, err := kms.Open(config.Config{
 		Store:  raftstore.Options{Dir: filepath.Join(dir, "raft"), NodeID: "n1", Address: "127.0.0.1:1", Listen: "127.0.0.1:0"},
@@ -46,24 +46,28 @@ func TestAJoinThatHangsIsInNobodysWay(t *testing.T) {
 			return nil, refused
 		})
 	}
+	evicted := false
+	start := time.Now()
 	err = join(func() {
-		beside := 0
+		concurrent := 0
 		err := join(func() {
-			if err := join(func() { t.Error("a third one asked at the same time") }); !errors.Is(err, errs.Busy) {
+			// On a slow machine, the first attempt may already be old enough to evict.
+			err := join(func() { evicted = true })
+			if evicted && time.Since(start) < members.JoinEvictAfter || !evicted && !errors.Is(err, errs.Busy) {
 				t.Errorf("a third join: %v", err)
 			}
-			beside++
+			concurrent++
 		})
-		if !errors.Is(err, refused) || beside != 1 {
+		if !errors.Is(err, refused) || concurrent != 1 {
 			t.Errorf("a second join: %v", err)
 		}
-		made := make(chan error, 1)
+		initDone := make(chan error, 1)
 		go func() {
 			_, err := s.Sealing.Init(t.Context(), node.Origin{}, sealing.InitRequest{Shares: 1, Threshold: 1})
-			made <- err
+			initDone <- err
 		}()
 		select {
-		case err := <-made:
+		case err := <-initDone:
 			if err != nil {
 				t.Errorf("init: %v", err)
 			}
@@ -71,8 +75,8 @@ func TestAJoinThatHangsIsInNobodysWay(t *testing.T) {
 			t.Error("init waits for the join")
 		}
 	})
-	if !errors.Is(err, refused) {
-		t.Errorf("%v", err)
+	if !evicted && !errors.Is(err, refused) {
+		t.Errorf("the first join: %v", err)
 	}
 	if err := join(func() {}); !errors.Is(err, errs.Initialized) {
 		t.Errorf("afterwards: %v", err)

@@ -26,14 +26,14 @@ import (
 const (
 	joinTokenTTL    = time.Hour
 	maxJoinTokenTTL = 24 * time.Hour
-	joinTokenPrefix = "sgj1" // what it is, and its version
+	joinTokenPrefix = "sgj1" // token type and format version
 )
 
 var memberID = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
 
-// CreateJoinToken makes a join token: bound to a node id, whether that node is to
-// vote, the cluster's CA, and a time. It needs update and sudo on
-// sys/storage/raft/join-token. Errors: errs.BadRequest.
+// CreateJoinToken creates an expiring join token that is bound to a node id, a role (voter or
+// replica) and the cluster's CA. It needs update and sudo on sys/storage/raft/join-token. Error:
+// errs.BadRequest.
 func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req wire.JoinTokenRequest) (*wire.JoinTokenData, error) {
 	s.awaitCA(ctx)
 	var out *wire.JoinTokenData
@@ -42,28 +42,28 @@ func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req wire.Jo
 		if ttl == 0 {
 			ttl = joinTokenTTL
 		}
-		roster, err := s.machine.Membership()
+		membership, err := s.machine.Membership()
 		switch {
 		case err != nil:
 			return nil, err
 		case !memberID.MatchString(req.NodeID):
-			return nil, fmt.Errorf("%w: node_id is the id of the node that is to join: letters, digits, '.', '_' and '-'", errs.BadRequest)
+			return nil, fmt.Errorf("%w: node_id must be the id of the joining node: letters, digits, '.', '_' and '-'", errs.BadRequest)
 		case ttl < time.Minute || ttl > maxJoinTokenTTL:
-			return nil, fmt.Errorf("%w: a join token lives a minute to a day, not %v", errs.BadRequest, ttl)
-		case s.cfg.Store.Listen == "": // now; it may have had one
+			return nil, fmt.Errorf("%w: a join token's ttl must be a minute to a day, not %v", errs.BadRequest, ttl)
+		case s.cfg.Store.Listen == "": // a CA may remain from an earlier configuration
 			return nil, fmt.Errorf("%w: this cluster has no cluster port: set cluster_addr on its node and start it again", errs.BadRequest)
-		case len(roster.CA) == 0: // see ensureCA
+		case len(membership.CA) == 0: // see ensureCA
 			return nil, errs.Errorf(errs.NoLeader, "the cluster port is being set up; try again shortly")
 		}
-		if m := roster.Member(req.NodeID); m != nil && !m.Removed {
+		if m := membership.Member(req.NodeID); m != nil && !m.Removed {
 			return nil, fmt.Errorf("%w: node %s is a member already; remove it first, or choose another id", errs.BadRequest, req.NodeID)
 		}
 		if !req.NonVoter.Value {
-			if err := roomToVote(roster, req.NodeID); err != nil {
+			if err := checkVoterLimit(membership, req.NodeID); err != nil {
 				return nil, err
 			}
 		}
-		pin, err := clusterca.SPKIHash(roster.CA)
+		pin, err := clusterca.SPKIHash(membership.CA)
 		if err != nil {
 			return nil, err
 		}
@@ -83,7 +83,7 @@ func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req wire.Jo
 		return nil, err
 	}
 	if out == nil || c.Replayed {
-		return nil, errs.Errorf(errs.IdempotencySpent, "this request was carried out before, and the join token that it made is shown once: ask for another one under another key")
+		return nil, errs.Errorf(errs.IdempotencySpent, "this request was already carried out, and its join token is shown once: use a new idempotency key to get another")
 	}
 	if err := s.node.ConfirmSecret(c, "join token"); err != nil {
 		return nil, err
@@ -91,13 +91,13 @@ func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req wire.Jo
 	return out, nil
 }
 
-// awaitCA waits a moment for the cluster's CA, which the leader makes right after it
-// began to serve.
+// awaitCA waits briefly for the cluster's CA, which the leader creates just after it starts
+// serving.
 func (s *Service) awaitCA(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	for s.cfg.Store.Listen != "" && ctx.Err() == nil {
-		if roster, err := s.machine.Membership(); err != nil || len(roster.CA) != 0 {
+		if membership, err := s.machine.Membership(); err != nil || len(membership.CA) != 0 {
 			return
 		}
 		clock.Sleep(ctx, 20*time.Millisecond)
@@ -111,7 +111,7 @@ func suffrageOf(replica bool) string {
 	return raftstore.Voter
 }
 
-// joinHash is all that is stored of a join token's secret.
+// joinHash hashes a join token's secret. The cluster stores only this hash.
 func joinHash(id string, secret []byte) []byte {
 	h := sha256.New()
 	h.Write([]byte("signet join token v1\x00" + id + "\x00"))
@@ -119,10 +119,9 @@ func joinHash(id string, secret []byte) []byte {
 	return h.Sum(nil)
 }
 
-// parseJoinToken takes a join token apart: its id, its secret, and the hash of the
-// CA's key that it pins.
+// parseJoinToken splits a join token into its id, its secret and the pinned hash of the CA's key.
 func parseJoinToken(token string) (id string, secret []byte, pin [32]byte, err error) {
-	bad := fmt.Errorf("%w: this is no join token: make one with 'signet operator raft join-token' on the cluster", errs.BadRequest)
+	bad := fmt.Errorf("%w: malformed join token: create one with 'signet operator raft join-token' on the cluster", errs.BadRequest)
 	parts := strings.Split(strings.TrimSpace(token), ".")
 	if len(parts) != 4 || parts[0] != joinTokenPrefix {
 		return "", nil, pin, bad
@@ -135,8 +134,8 @@ func parseJoinToken(token string) (id string, secret []byte, pin [32]byte, err e
 	return parts[1], secret, [32]byte(pinned), nil
 }
 
-// JoinTokens lists the join tokens that have not expired, the oldest first. It needs
-// list and sudo on sys/storage/raft/join-token. Error: errs.NotFound when there is none.
+// JoinTokens lists the unexpired join tokens, oldest first. It needs list and sudo on
+// sys/storage/raft/join-token. Error: errs.NotFound if there are none.
 func (s *Service) JoinTokens(c *node.Call) (out wire.JoinTokenList, err error) {
 	out.KeyInfo = map[string]wire.JoinTokenInfo{}
 	err = s.node.Read(c, node.Operation{Name: "sys/storage/raft/join-token/list", Need: policy.List | policy.Sudo}, func(*gate.Admission) error {
@@ -159,8 +158,8 @@ func (s *Service) JoinTokens(c *node.Call) (out wire.JoinTokenList, err error) {
 	return out, err
 }
 
-// DeleteJoinToken makes a join token worth nothing. A node that joined with it stays.
-// It needs delete and sudo on sys/storage/raft/join-token/ID. Error: errs.NotFound.
+// DeleteJoinToken revokes a join token. A node that already joined with it remains a member. It
+// needs delete and sudo on sys/storage/raft/join-token/ID. Error: errs.NotFound.
 func (s *Service) DeleteJoinToken(ctx context.Context, c *node.Call, id string) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/storage/raft/join-token/delete", Need: policy.Delete | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		a.Note("join_token", id)

@@ -11,24 +11,25 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/raftstore"
 )
 
-// MemberInfo is one node of the cluster, as the leader or this node knows it.
+// MemberInfo describes one node of the cluster.
 type MemberInfo struct {
 	NodeID string
-	// Incarnation tells a node from another one that had its id before.
+	// Incarnation distinguishes the node from earlier nodes with the same id.
 	Incarnation string
 	Address     string
 	APIAddress  string
-	Voter       bool // votes now
-	WillVote    bool // is to have a vote
+	Voter       bool // currently a voter
+	WillVote    bool // intended to be a voter
 	Leader      bool
-	Status      *replica.MemberStatus // nil: it did not answer
+	Status      *replica.MemberStatus // nil if the node did not respond
 }
 
-// List lists the nodes of the cluster. It needs read on
-// sys/storage/raft/configuration. With digest each unsealed node says the SHA-256 of
-// its state too: nodes at the same index must have the same.
+// List returns the nodes of the cluster. It needs read on sys/storage/raft/configuration. If digest
+// is set, each unsealed node also reports the SHA-256 of its state, which must be equal for nodes
+// at the same index.
 func (s *Service) List(ctx context.Context, c *node.Call, digest bool) (out wire.RaftConfiguration, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/storage/raft/configuration", Need: policy.Read}, func(*gate.Admission) error {
 		list, err := s.listMembers(ctx, digest)
@@ -49,7 +50,7 @@ func (s *Service) List(ctx context.Context, c *node.Call, digest bool) (out wire
 	return out, err
 }
 
-// HAStatus is List for sys/ha-status, where it needs read.
+// HAStatus lists the nodes in the format of sys/ha-status. It needs read on that path.
 func (s *Service) HAStatus(ctx context.Context, c *node.Call) (nodes []wire.HANode, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/ha-status", Need: policy.Read}, func(*gate.Admission) error {
 		list, err := s.listMembers(ctx, false)
@@ -76,17 +77,17 @@ func (s *Service) listMembers(ctx context.Context, digest bool) ([]MemberInfo, e
 	if err != nil {
 		return nil, translate.Error(err)
 	}
-	roster, err := s.machine.Membership()
+	membership, err := s.machine.Membership()
 	if err != nil {
 		return nil, err
 	}
 	leader, _ := s.store.Leader()
-	list := rolesOf(servers, roster, leader)
-	patience := replica.StatusTimeout
+	list := describeMembers(servers, membership, leader)
+	timeout := replica.StatusTimeout
 	if digest {
-		patience = replica.DigestTimeout
+		timeout = replica.DigestTimeout
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	tasks := make([]func(), len(list))
 	for i := range list {
@@ -94,4 +95,17 @@ func (s *Service) listMembers(ctx context.Context, digest bool) ([]MemberInfo, e
 	}
 	machine.Parallel(tasks...)
 	return list, nil
+}
+
+// describeMembers combines raft's configuration with the details in the membership record.
+func describeMembers(servers []raftstore.Server, membership *raftstore.MemberList, leader string) []MemberInfo {
+	list := make([]MemberInfo, len(servers))
+	for i, server := range servers {
+		m := MemberInfo{NodeID: server.NodeID, Voter: server.Voter, Leader: server.NodeID == leader}
+		if known := membership.Member(server.NodeID); known != nil {
+			m.Incarnation, m.Address, m.APIAddress, m.WillVote = known.Incarnation, known.Address, known.APIAddress, known.Suffrage == raftstore.Voter && !known.Removed
+		}
+		list[i] = m
+	}
+	return list
 }

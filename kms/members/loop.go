@@ -10,22 +10,24 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 )
 
-// promotion is what a node keeps in mind of its tending and following. It is lead's alone.
-type promotion struct {
-	announced, handed time.Time
-	settled           time.Time // when a sealed node last asked for the roster in force and was not told
-	slowed            time.Time // when it last tried to give the lead away for its disk
-	doubting          time.Time // since when it leads with a wrong clock and knows of no right one; zero: it does not
-	doubted           time.Time // when it last said so
-	heir              string    // who last had the lead from it
-	told              int       // members whom this one told or asked something, see whomToTell
+// loopState is the state that Run keeps between iterations. No other goroutine uses it.
+type loopState struct {
+	lastAnnounce       time.Time // last announcement or probe
+	lastTransfer       time.Time // last automatic attempt to transfer leadership
+	lastConfirmFailure time.Time // last failure of confirmMembership
+	lastSlowTransfer   time.Time // last attempt to transfer leadership because of a slow disk
+	wrongClockSince    time.Time // start of leading with a wrong clock and no known correct one, or zero
+	lastClockWarning   time.Time // last warning about the wrong clock
+	lastSuccessor      string    // node to which this one last transferred leadership
+	peerCursor         int       // round-robin position of pickPeer
 
-	leveled  time.Time // when the members were last asked for their feature levels
-	heldBack string    // who keeps the level down, as it was logged
+	lastLevelPoll time.Time // last poll of the members' feature levels
+	levelBlockers string    // members last logged as holding the level back
 }
 
-// Run watches leadership for as long as the service lives. Each time this node
-// leads and is unsealed it opens an epoch, and only then numbers commands.
+// Run tracks leadership and does the background work of a leader or follower until ctx ends.
+// Whenever the node becomes an unsealed leader, Run opens a command epoch, which the proposer needs
+// before it can number commands.
 func (s *Service) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		if !s.replica.Replayed.Load() && s.store.Leading() && s.store.Barrier(ctx) == nil {
@@ -33,39 +35,39 @@ func (s *Service) Run(ctx context.Context) {
 		}
 		if !s.store.Leading() || !s.proposer.Unsealed() {
 			s.proposer.EndEpoch()
-			s.autopilot.forgetMembers()
-			s.handOver(ctx)
-			s.follow(ctx)
-			s.settleRosters(ctx)
-			s.watch(ctx)
+			s.autopilot.reset()
+			s.transferIfUnfit(ctx)
+			s.announceOrProbe(ctx)
+			s.confirmMembership(ctx)
+			s.awaitLeadershipChange(ctx)
 			continue
 		}
 		if s.proposer.Leading() {
-			s.handOver(ctx)
-			s.tendMembers(ctx)
-			s.watch(ctx)
+			s.transferIfUnfit(ctx)
+			s.reconcile(ctx)
+			s.awaitLeadershipChange(ctx)
 			continue
 		}
-		s.proposer.EndEpoch() // one of an earlier term, if the lead was away in between
-		s.autopilot.forgetMembers()
+		s.proposer.EndEpoch() // an epoch may remain open from an earlier term
+		s.autopilot.reset()
 		if err := s.proposer.OpenEpoch(ctx); err == nil {
 			s.node.WakeScheduler() // work may have become due while there was no leader
 		} else if ctx.Err() == nil {
 			s.log.Warn("could not take up leadership, trying again", "error", err)
-			s.handOver(ctx)
-			if !errors.Is(translate.Error(err), errs.NoLeader) { // the lead went meanwhile, and may be back already
+			s.transferIfUnfit(ctx)
+			if !errors.Is(translate.Error(err), errs.NoLeader) { // NoLeader needs no delay: leadership may be back
 				clock.Sleep(ctx, time.Second)
 			}
 		}
 	}
 }
 
-// leadershipPoll is how soon a change of leadership is noticed at the latest; most are
-// noticed at once, and so is an unseal. Safety does not wait for either: every proposal
-// and every answer asks raft itself, in which term this node leads.
+// leadershipPoll bounds the delay in noticing a leadership change. Most changes, and unseals, wake
+// Run immediately. Safety does not depend on this, because every proposal and response checks the
+// leader's term with raft.
 const leadershipPoll = 100 * time.Millisecond
 
-func (s *Service) watch(ctx context.Context) {
+func (s *Service) awaitLeadershipChange(ctx context.Context) {
 	t := time.NewTimer(leadershipPoll)
 	defer t.Stop()
 	select {

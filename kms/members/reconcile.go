@@ -16,14 +16,14 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// setRoster makes the command that puts another roster in force.
-func (s *Service) setRoster(next *raftstore.MemberList, change state.SetMembership) (*machine.WithMembership, error) {
+// membershipCommand builds the command that replaces the membership with next.
+func (s *Service) membershipCommand(next *raftstore.MemberList, change state.SetMembership) (*machine.WithMembership, error) {
 	change.Version = next.Version
-	return s.beside(next, &change)
+	return s.attachMembership(next, &change)
 }
 
-// beside puts the next roster beside the command that puts it in force.
-func (s *Service) beside(next *raftstore.MemberList, cmd state.Command) (*machine.WithMembership, error) {
+// attachMembership attaches next to cmd as a clear record with a MAC.
+func (s *Service) attachMembership(next *raftstore.MemberList, cmd state.Command) (*machine.WithMembership, error) {
 	body, err := next.Marshal()
 	if err != nil {
 		return nil, err
@@ -39,12 +39,11 @@ func (s *Service) beside(next *raftstore.MemberList, cmd state.Command) (*machin
 	return &machine.WithMembership{Command: cmd, Record: machine.ClearRecord{Body: body, MAC: mac}}, nil
 }
 
-// tendMembers does what a leader owes the cluster: a CA, its own place in the
-// roster, and the votes of nodes that are ready for them. It is called often and
-// does one thing at a time, and not for long: who calls it has to see whether the lead
-// was lost, and to take it up when it comes back.
-func (s *Service) tendMembers(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, tendTime)
+// reconcile runs the leader's periodic tasks: it raises the feature level, commits a recovery,
+// maintains the CA and its own addresses, and runs autopilot. Each call does a bounded amount of
+// work, because Run must react promptly when leadership is lost or regained.
+func (s *Service) reconcile(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
 	defer cancel()
 	v := s.replica.View()
 	if v == nil {
@@ -62,24 +61,24 @@ func (s *Service) tendMembers(ctx context.Context) {
 		}
 		return
 	}
-	s.autopilot.tendVotes(ctx, v)
+	s.autopilot.step(ctx, v)
 }
 
-// tendTime is longer than any change of a member waits until it is in force everywhere.
-const tendTime = 5 * time.Second
+// reconcileTimeout exceeds the longest wait for a membership change to take effect on all nodes.
+const reconcileTimeout = 5 * time.Second
 
-// ensureCA makes the cluster's CA, gives this node its certificate, and keeps its
-// addresses in the roster right.
+// ensureCA creates the cluster's CA, issues this node's certificate, or updates this node's
+// addresses in the membership. Each call performs the first of these steps that is needed.
 func (s *Service) ensureCA(ctx context.Context) error {
-	roster, err := s.machine.Membership()
+	membership, err := s.machine.Membership()
 	if err != nil {
 		return err
 	}
-	v := s.replica.View() // after the roster: one that has a CA is of a state that has its key
+	v := s.replica.View() // read second, so that it has the key of any CA in the membership
 	if v == nil {
 		return errs.Sealed
 	}
-	own := roster.Member(s.store.Identity().NodeID)
+	own := membership.Member(s.store.Identity().NodeID)
 	want := s.replica.SelfMember(raftstore.Voter)
 	if len(v.Membership.CAKey) == 0 {
 		cert, key, err := clusterca.New(v.Cluster.ID)
@@ -87,32 +86,31 @@ func (s *Service) ensureCA(ctx context.Context) error {
 			return err
 		}
 		defer clear(key)
-		next := roster.With(want)
-		next.ClusterID, next.CA, next.Epoch = v.Cluster.ID, cert, max(1, roster.Epoch)
-		return s.changeRoster(ctx, "cluster/ca", next, state.SetMembership{CAKey: key})
+		next := membership.With(want)
+		next.ClusterID, next.CA, next.Epoch = v.Cluster.ID, cert, max(1, membership.Epoch)
+		return s.updateMembership(ctx, "cluster/ca", next, state.SetMembership{CAKey: key})
 	}
 	if !s.store.HasCertificate() {
-		cert, err := clusterca.SignMember(roster.CA, v.Membership.CAKey, want.NodeID, want.TLSKey)
+		cert, err := clusterca.SignMember(membership.CA, v.Membership.CAKey, want.NodeID, want.TLSKey)
 		if err != nil {
 			return err
 		}
-		return s.store.SetCertificate(cert, roster.CA)
+		return s.store.SetCertificate(cert, membership.CA)
 	}
 	if own != nil && (own.Address != want.Address || own.APIAddress != want.APIAddress) {
 		moved := *own
 		moved.Address, moved.APIAddress = want.Address, want.APIAddress
-		return s.changeRoster(ctx, "cluster/address", roster.With(moved), state.SetMembership{})
+		return s.updateMembership(ctx, "cluster/address", membership.With(moved), state.SetMembership{})
 	}
 	return nil
 }
 
-// changeRoster is a change of the roster that the node makes by itself, with its
-// records.
-func (s *Service) changeRoster(ctx context.Context, operation string, next *raftstore.MemberList, change state.SetMembership) error {
-	return s.putRoster(ctx, operation, next, func() (*machine.WithMembership, error) { return s.setRoster(next, change) })
+// updateMembership commits and audits a membership change that the node itself initiates.
+func (s *Service) updateMembership(ctx context.Context, operation string, next *raftstore.MemberList, change state.SetMembership) error {
+	return s.commitMembership(ctx, operation, next, func() (*machine.WithMembership, error) { return s.membershipCommand(next, change) })
 }
 
-func (s *Service) putRoster(ctx context.Context, operation string, next *raftstore.MemberList, build func() (*machine.WithMembership, error)) error {
+func (s *Service) commitMembership(ctx context.Context, operation string, next *raftstore.MemberList, build func() (*machine.WithMembership, error)) error {
 	c, err := s.node.BeginAsNode("cluster", "PUT", "sys/storage/raft/configuration")
 	if err != nil {
 		return err
@@ -126,11 +124,3 @@ func (s *Service) putRoster(ctx context.Context, operation string, next *raftsto
 	})
 	return err
 }
-
-// Requests between members that this package answers.
-const (
-	opAdmit     = "admit"     // a follower relays a request to join
-	opAnnounce  = "announce"  // a member reports its addresses
-	opAutopilot = "autopilot" // a follower asks for the leader's view of the members
-	opMember    = "member"    // a follower relays a membership change or a leadership transfer
-)

@@ -12,71 +12,66 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// opRoster: a sealed member asks which roster is in force.
-const opRoster = "roster"
-
-// rosterQuestion names the last entry of the asker's log that has a roster in it.
-type rosterQuestion struct {
+// membershipRequest carries the index of the last membership record in the sender's log.
+type membershipRequest struct {
 	Index uint64 `json:"index"`
 }
 
-// rosterAnswer is the roster in force after the entry at Index, which is not before the
-// one that was asked for.
-type rosterAnswer struct {
+// membershipResponse identifies the membership record that is current at Index, which is at least
+// the requested index.
+type membershipResponse struct {
 	SHA256 []byte `json:"sha256"`
 	Index  uint64 `json:"index"`
 }
 
-// settleAgain is how long a sealed node waits before it asks again, when nobody could
-// tell.
-const settleAgain = time.Second
+// confirmRetryDelay is how long a sealed node waits after it fails to confirm the membership.
+const confirmRetryDelay = time.Second
 
-// settleRosters asks, on a sealed node, which of the rosters in its log is in force: the
-// leader, or another member in turn while it knows none or leads itself.
-func (s *Service) settleRosters(ctx context.Context) {
+// confirmMembership lets a sealed node learn which of the membership records in its log is current.
+// It asks the leader or, if no other node is the leader, each member in turn.
+func (s *Service) confirmMembership(ctx context.Context) {
 	last := s.machine.UnconfirmedIndex.Load()
-	if last == 0 || s.proposer.Unsealed() || time.Since(s.promotion.settled) < settleAgain {
+	if last == 0 || s.proposer.Unsealed() || time.Since(s.loop.lastConfirmFailure) < confirmRetryDelay {
 		return
 	}
-	roster := s.store.MemberList()
-	if roster == nil {
+	membership := s.store.MemberList()
+	if membership == nil {
 		return
 	}
-	member := s.whomToTell(roster, s.store.Identity().NodeID)
+	member := s.pickPeer(membership, s.store.Identity().NodeID)
 	if member == "" {
 		return
 	}
-	if err := s.askRoster(ctx, member, last); err != nil {
-		s.promotion.settled = time.Now()
-		s.log.Debug("could not learn yet which roster is in force", "asked", member, "error", err)
+	if err := s.queryMembership(ctx, member, last); err != nil {
+		s.loop.lastConfirmFailure = time.Now()
+		s.log.Debug("could not confirm the current membership yet", "asked", member, "error", err)
 	}
 }
 
-func (s *Service) askRoster(ctx context.Context, member string, last uint64) error {
-	body, err := json.Marshal(rosterQuestion{last})
+func (s *Service) queryMembership(ctx context.Context, member string, last uint64) error {
+	body, err := json.Marshal(membershipRequest{last})
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, replica.StatusTimeout)
 	defer cancel()
-	b, err := s.store.CallPeer(ctx, member, opRoster, body)
+	b, err := s.store.CallPeer(ctx, member, opMembership, body)
 	if err != nil {
 		return err
 	}
-	var said rosterAnswer
-	if err := json.Unmarshal(b, &said); err != nil {
+	var resp membershipResponse
+	if err := json.Unmarshal(b, &resp); err != nil {
 		return err
 	}
-	if len(said.SHA256) != sha256.Size || said.Index < last {
-		return errors.New("the answer is about an earlier roster")
+	if len(resp.SHA256) != sha256.Size || resp.Index < last {
+		return errors.New("the response describes an earlier membership")
 	}
-	return s.machine.ConfirmMembership([sha256.Size]byte(said.SHA256), said.Index)
+	return s.machine.ConfirmMembership([sha256.Size]byte(resp.SHA256), resp.Index)
 }
 
-// answerRoster tells a sealed member which roster is in force here, once this node is
-// where the question is.
-func (s *Service) answerRoster(ctx context.Context, _ string, body []byte) ([]byte, error) {
-	var in rosterQuestion
+// handleMembership serves opMembership. It first waits for this node to apply the requested index.
+func (s *Service) handleMembership(ctx context.Context, _ string, body []byte) ([]byte, error) {
+	var in membershipRequest
 	if json.Unmarshal(body, &in) != nil {
 		return nil, &raftstore.PeerError{Code: errs.BadRequest.Code(), Text: errs.BadRequest.Error()}
 	}
@@ -89,5 +84,5 @@ func (s *Service) answerRoster(ctx context.Context, _ string, body []byte) ([]by
 	if err != nil {
 		return nil, replica.PeerError(err)
 	}
-	return json.Marshal(rosterAnswer{sum[:], index})
+	return json.Marshal(membershipResponse{sum[:], index})
 }

@@ -24,11 +24,20 @@ type Service struct {
 	log      hclog.Logger
 	cfg      config.Config
 
-	promotion promotion
-	joins     joinRoom
-	changing  sync.Mutex // held while the leader changes a member
+	loop      loopState
+	joins     joinLimiter
+	changeMu  sync.Mutex // held while the leader changes a member
 	autopilot *autopilot
 }
+
+// Peer operations that this package serves. The values are part of the peer protocol.
+const (
+	opAdmit      = "admit"     // a follower relays a request to join
+	opAnnounce   = "announce"  // a member reports its addresses
+	opAutopilot  = "autopilot" // a follower asks for the leader's view of the members
+	opMember     = "member"    // a follower relays a membership change or a leadership transfer
+	opMembership = "roster"    // a sealed member asks which membership record is current
+)
 
 // New returns the service of a node that has not been unsealed yet.
 func New(n *node.Node) *Service {
@@ -43,10 +52,10 @@ func New(n *node.Node) *Service {
 		cfg:      n.Config,
 	}
 	s.autopilot = &autopilot{node: n, service: s}
-	n.Replica.HandlePeer(opAdmit, s.answerAdmit)
-	n.Replica.HandlePeer(opAnnounce, s.answerAnnounce)
-	n.Replica.HandlePeer(opMember, s.answerMember)
-	n.Replica.HandlePeer(opAutopilot, s.autopilot.answerPeer)
-	n.Replica.HandlePeer(opRoster, s.answerRoster)
+	n.Replica.HandlePeer(opAdmit, s.handleAdmit)
+	n.Replica.HandlePeer(opAnnounce, s.handleAnnounce)
+	n.Replica.HandlePeer(opMember, s.handleChange)
+	n.Replica.HandlePeer(opAutopilot, s.autopilot.handleState)
+	n.Replica.HandlePeer(opMembership, s.handleMembership)
 	return s
 }

@@ -1,0 +1,161 @@
+package members
+
+import (
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/internal/translate"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/raftstore"
+	"github.com/signet-kms/signet/seal/barrier"
+)
+
+// memberChange asks the leader for a membership change or a leadership transfer on behalf of a
+// caller. Its JSON is part of the peer protocol.
+type memberChange struct {
+	Kind     string       `json:"what"`
+	NodeID   string       `json:"node_id"`
+	Proposal []byte       `json:"proposal,omitempty"`
+	Once     *stored.Once `json:"once,omitempty"`
+	Origin   node.Origin  `json:"origin"`
+	Name     string       `json:"name"`             // caller's display name, for the leader's audit record
+	Accessor string       `json:"accessor"`         // accessor of the caller's token
+	Caller   []byte       `json:"caller"`           // see node.Call.Authority
+	Rights   uint64       `json:"rights,omitempty"` // see node.Call.Rights; 0 from a node at feature level 1
+
+	minVoters int  // number of voters that must remain; 0 requires only a majority
+	begun     bool // raft's configuration has changed, so the caller is not checked again
+}
+
+func newMemberChange(c *node.Call, kind, nodeID string) *memberChange {
+	return &memberChange{Kind: kind, NodeID: nodeID, Origin: c.Origin, Name: c.Caller.DisplayName, Accessor: c.Caller.Accessor, Caller: c.Authority(), Rights: c.Rights()}
+}
+
+// changeResponse is the leader's response to a memberChange.
+type changeResponse struct {
+	Index uint64 `json:"index"` // state index that includes the change
+}
+
+// leaderWaitTimeout is how long a membership change waits for a leader.
+const leaderWaitTimeout = 6 * time.Second
+
+// runOnLeader forwards m to the leader, or calls local if no other node is the leader. It retries
+// on errs.NoLeader, which guarantees that nothing was done.
+func (s *Service) runOnLeader(ctx context.Context, m *memberChange, local func(*memberChange) error) error {
+	for started := time.Now(); ; {
+		leader := s.replica.RemoteLeader()
+		var err error
+		if leader == "" {
+			err = local(m)
+		} else {
+			err = s.forwardChange(ctx, leader, m)
+		}
+		if !errors.Is(err, errs.NoLeader) || time.Since(started) > leaderWaitTimeout || ctx.Err() != nil {
+			return err
+		}
+		clock.Sleep(ctx, 50*time.Millisecond)
+	}
+}
+
+// forwardChange sends m to the leader once. On success it waits for this node to apply the change.
+func (s *Service) forwardChange(ctx context.Context, leader string, m *memberChange) error {
+	body, err := json.Marshal(m)
+	if err != nil {
+		return err
+	}
+	sealed, err := s.proposer.SealMessage(changeMessageName, body)
+	if err != nil {
+		return err
+	}
+	b, err := s.proposer.AskLeader(ctx, leader, opMember, sealed)
+	refusal := (*raftstore.PeerError)(nil)
+	switch {
+	case err == nil:
+		var done changeResponse
+		if json.Unmarshal(b, &done) != nil {
+			return errs.OutcomeUnknown
+		}
+		_ = s.replica.AwaitIndex(ctx, done.Index) // the change is committed even if this wait fails
+		return nil
+	case errors.Is(err, raftstore.ErrNotDelivered):
+		return fmt.Errorf("%w: %w", errs.NoLeader, replica.ErrForwarding)
+	case !errors.As(err, &refusal):
+		return errs.Errorf(errs.OutcomeUnknown, "the leader, node %s, did not answer; list the nodes before trying again", leader)
+	case refusal.Code == replica.CodeNotProposed || refusal.Code == "not_ready" || refusal.Code == errs.NoLease.Code():
+		return errs.Errorf(errs.NoLeader, "the leader, node %s: %s", leader, refusal.Text)
+	}
+	for _, known := range []*errs.Error{errs.BadRequest, errs.NotFound, errs.Sealed, errs.Busy, errs.StorageFull, errs.AuditUnavailable, errs.IdempotencyMismatch, errs.ClusterLevel, errs.InvalidToken, errs.ApplicationBlocked} {
+		if refusal.Code == known.Code() {
+			return errs.Errorf(known, "%s", refusal.Text)
+		}
+	}
+	return errs.Errorf(errs.OutcomeUnknown, "the leader, node %s: %s; list the nodes before trying again", leader, refusal.Text)
+}
+
+// handleChange serves opMember. The forwarding member has already authenticated the caller, checked
+// policy and written its own audit records. The message is encrypted under the barrier, which
+// proves that the sender is unsealed. A stolen disk is thus not enough to change the membership.
+func (s *Service) handleChange(ctx context.Context, from string, sealed []byte) ([]byte, error) {
+	body, err := s.proposer.OpenMessage(changeMessageName, sealed)
+	if err != nil {
+		return nil, &raftstore.PeerError{Code: replica.CodeNotProposed, Text: "cannot decrypt the membership change request: " + err.Error()}
+	}
+	var m memberChange
+	if json.Unmarshal(body, &m) != nil {
+		return nil, &raftstore.PeerError{Code: errs.BadRequest.Code(), Text: errs.BadRequest.Error()}
+	}
+	operation := map[string]string{
+		memberRemove: "sys/storage/raft/remove-peer", memberPromote: "sys/storage/raft/promote", memberDemote: "sys/storage/raft/demote", memberTransfer: "sys/step-down",
+	}[m.Kind]
+	switch {
+	case operation == "":
+		return nil, &raftstore.PeerError{Code: errs.BadRequest.Code(), Text: "this node does not know the change " + stateerr.Quote(m.Kind) + "; it may run a different version"}
+	case !s.store.Leading():
+		return nil, &raftstore.PeerError{Code: replica.CodeNotProposed, Text: "this node is not the leader"}
+	}
+	c, err := s.node.BeginUnaudited(m.Origin)
+	if err != nil {
+		return nil, replica.PeerError(err)
+	}
+	c.Caller = policy.Caller{Root: true, DisplayName: m.Name, Accessor: m.Accessor}
+	ctx, cancel := replica.Detach(ctx)
+	defer cancel()
+	a, err := s.node.Admit(c, node.Operation{Name: operation, Need: policy.Update | policy.Sudo, DeferAudit: m.Kind == memberTransfer})
+	if err != nil {
+		return nil, replica.PeerError(err)
+	}
+	a.Note("node_id", m.NodeID)
+	a.Note("asked_by", from)
+	if err = s.runForwarded(ctx, a, &m); err != nil {
+		return nil, replica.PeerError(err)
+	}
+	return json.Marshal(changeResponse{s.replica.StateIndex()})
+}
+
+func (s *Service) runForwarded(ctx context.Context, a *gate.Admission, m *memberChange) error {
+	var err error
+	if m.Kind == memberTransfer {
+		err = s.transferForCaller(ctx, m)
+	} else if err = translate.Error(a.Intent(hex.EncodeToString(m.Proposal))); err != nil {
+		return err
+	} else {
+		_, err = s.changeAsLeader(ctx, m)
+	}
+	err = translate.Error(err)
+	_ = s.node.Record(a, err) // too late to undo; a failed audit write is retried later
+	return err
+}
+
+// changeMessageName separates an encrypted memberChange from other barrier ciphertexts.
+var changeMessageName = barrier.Name{Kind: "member change"}

@@ -1,0 +1,149 @@
+package members
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/internal/translate"
+	"github.com/signet-kms/signet/raftstore"
+)
+
+// checkCanLead returns an error if this node is unable to act as leader. It ignores the clock.
+func (s *Service) checkCanLead() error {
+	if !s.proposer.Unsealed() {
+		return errs.Sealed
+	}
+	if err := s.audit.Err(); err != nil {
+		return translate.Error(err)
+	}
+	if s.store.Full() {
+		return errs.StorageFull
+	}
+	return nil
+}
+
+// transferPlan describes why a leader should step down and which voters may succeed it.
+type transferPlan struct {
+	reason        error    // nil if the node should remain leader
+	slow          bool     // the successor must not have a slow disk too
+	preferred     []string // voters with correct clocks, which are tried first; nil if unknown
+	onlyPreferred bool     // try no other voters
+	roundRobin    bool     // try all voters, starting after the previous successor
+}
+
+// planTransfer decides whether this leader should step down.
+//
+// A leader with a wrong clock stays until it knows of a voter with a correct one. A new leader that
+// has compared clocks with only one peer cannot tell which of the two is wrong, so stepping down at
+// once would bounce leadership between them. If this persists and some voters are unreachable, it
+// tries the voters in turn, since another node may reach more of them.
+func (s *Service) planTransfer() transferPlan {
+	p := &s.loop
+	preferred, all := s.store.Leases().CorrectClocks()
+	if err := s.checkCanLead(); err != nil {
+		return transferPlan{reason: err, preferred: preferred}
+	}
+	clockErr := s.replica.CheckClock()
+	if clockErr == nil || len(preferred) > 0 {
+		p.wrongClockSince = time.Time{}
+	}
+	switch {
+	case clockErr != nil && len(preferred) > 0:
+		return transferPlan{reason: clockErr, preferred: preferred, onlyPreferred: true}
+	case clockErr == nil && s.store.Slow() && time.Since(p.lastSlowTransfer) >= slowTransferInterval:
+		return transferPlan{reason: errSlowLog, slow: true, preferred: preferred, onlyPreferred: preferred != nil}
+	case clockErr == nil:
+		return transferPlan{}
+	case p.wrongClockSince.IsZero():
+		p.wrongClockSince = time.Now()
+	}
+	if time.Since(p.wrongClockSince) >= raftstore.LongestLease && time.Since(p.lastClockWarning) >= clockWarningInterval {
+		p.lastClockWarning = time.Now()
+		s.log.Warn("this leader cannot write and knows of no voter with a correct clock", "why", clockErr)
+	}
+	if all || time.Since(p.wrongClockSince) < roundRobinAfter {
+		return transferPlan{}
+	}
+	return transferPlan{reason: clockErr, roundRobin: true}
+}
+
+// transferIfUnfit transfers leadership to an unsealed, healthy voter if this leader cannot write,
+// which blocks all writes in the cluster. It also does so if this node's disk is slow and the
+// voter's is not.
+func (s *Service) transferIfUnfit(ctx context.Context) {
+	if !s.store.Leading() {
+		s.loop.wrongClockSince = time.Time{}
+		return
+	}
+	if time.Since(s.loop.lastTransfer) < time.Second {
+		return
+	}
+	plan := s.planTransfer()
+	if plan.reason == nil || !s.replica.HasPeers() {
+		return
+	}
+	s.loop.lastTransfer = time.Now()
+	if plan.slow {
+		s.loop.lastSlowTransfer = time.Now()
+	}
+	servers, err := s.store.Servers()
+	if err != nil {
+		return
+	}
+	self := s.store.Identity().NodeID
+	for _, server := range plan.order(servers, s.loop.lastSuccessor) {
+		if !server.Voter || server.NodeID == self {
+			continue
+		}
+		callCtx, cancel := context.WithTimeout(ctx, replica.StatusTimeout)
+		st := s.replica.StatusOf(callCtx, server.NodeID, false)
+		cancel()
+		if st == nil || st.Sealed || !st.Healthy || plan.slow && st.Slow {
+			continue
+		}
+		transferCtx, cancel := context.WithTimeout(ctx, 5*time.Second)
+		err := s.store.TransferLeadership(transferCtx, server.NodeID)
+		cancel()
+		if err == nil {
+			s.loop.lastSuccessor = server.NodeID
+			s.log.Warn("this node cannot lead and transferred leadership", "why", plan.reason, "to", server.NodeID)
+			return
+		}
+	}
+	s.log.Warn("this node cannot lead, and no other voter can take over", "why", plan.reason)
+}
+
+// order returns the candidates in the order to try them. last is the previous successor.
+func (plan transferPlan) order(servers []raftstore.Server, last string) (out []raftstore.Server) {
+	if plan.roundRobin { // servers is sorted by node id
+		i := slices.IndexFunc(servers, func(o raftstore.Server) bool { return o.NodeID > last })
+		i = max(i, 0)
+		return append(slices.Clone(servers[i:]), servers[:i]...)
+	}
+	var rest []raftstore.Server
+	for _, o := range servers {
+		if slices.Contains(plan.preferred, o.NodeID) {
+			out = append(out, o)
+		} else if !plan.onlyPreferred {
+			rest = append(rest, o)
+		}
+	}
+	return append(out, rest...)
+}
+
+// slowTransferInterval is the minimum time between transfers caused by a slow disk. It keeps
+// leadership from circulating when all disks are slow.
+const slowTransferInterval = time.Minute
+
+// A leader that knows of no correct clock tries the voters in turn after roundRobinAfter, and logs
+// a warning every clockWarningInterval.
+const (
+	roundRobinAfter      = 10 * time.Second
+	clockWarningInterval = time.Minute
+)
+
+var errSlowLog = errors.New("every write to its log has taken half a second or more for a while")

@@ -1,0 +1,32 @@
+package members
+
+import (
+	"testing"
+
+	"github.com/signet-kms/signet/raftstore"
+)
+
+// An unfit leader tries its possible successors in the order that its plan requires.
+func TestWhomALeaderGivesTheLead(t *testing.T) {
+	t.Parallel()
+	var servers []raftstore.Server
+	for _, id := range []string{"a", "b", "c", "d"} {
+		servers = append(servers, raftstore.Server{NodeID: id, Voter: true})
+	}
+	for _, c := range []struct {
+		plan       transferPlan
+		last, want string
+	}{
+		{transferPlan{}, "", "abcd"}, {transferPlan{preferred: []string{"c", "b"}}, "b", "bcad"}, {transferPlan{preferred: []string{"d"}, onlyPreferred: true}, "", "d"},
+		{transferPlan{preferred: []string{}, onlyPreferred: true}, "", ""}, {transferPlan{roundRobin: true}, "", "abcd"}, {transferPlan{roundRobin: true}, "b", "cdab"},
+		{transferPlan{roundRobin: true}, "d", "abcd"}, {transferPlan{roundRobin: true}, "bb", "cdab"},
+	} {
+		got := ""
+		for _, o := range c.plan.order(servers, c.last) {
+			got += o.NodeID
+		}
+		if got != c.want {
+			t.Errorf("%+v after %q: %q, want %q", c.plan, c.last, got, c.want)
+		}
+	}
+}
