@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -14,62 +16,62 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-// waiting is why a node that could unseal by itself has not done so yet.
-type waiting struct {
-	why      atomic.Pointer[string] // for people; nil when there is nothing to wait for
-	failures atomic.Uint64          // of other sides, since the start
-	held     atomic.Bool            // an operator sealed the node: it stays sealed until people unseal it
+// autoUnsealState records why auto-unseal has not succeeded yet.
+type autoUnsealState struct {
+	reason   atomic.Pointer[string] // shown to operators; nil if the node is not waiting
+	failures atomic.Uint64          // failed unwrap attempts since the process started
+	disabled atomic.Bool            // an operator sealed the node, so only shares may unseal it
 }
 
-func (w *waiting) text() string {
-	if why := w.why.Load(); why != nil {
-		return *why
+func (a *autoUnsealState) text() string {
+	if reason := a.reason.Load(); reason != nil {
+		return *reason
 	}
 	return ""
 }
 
-func (w *waiting) say(why string) { w.why.Store(&why) }
+func (a *autoUnsealState) setReason(reason string) { a.reason.Store(&reason) }
 
-// How long the unattended unseal waits after it failed: twice as long each time.
+// Auto-unseal timing. The wait doubles after each failure.
 const (
 	firstUnwrapWait = 250 * time.Millisecond
 	maxUnwrapWait   = 30 * time.Second
 	sealPoll        = 100 * time.Millisecond
 )
 
-// UnsealUnattended unseals this node with what the configured seals unwrap, and
-// returns when it is unsealed, by that or by shares, or ctx ends. While another
-// side is away it tries again and again, and SealStatus and Health say why. A node
-// that an operator sealed stays so. It runs once, after Open.
+// UnsealUnattended unseals the node with the configured seals. It returns when the node is unsealed
+// by any means or ctx ends. While an external KMS is unavailable it keeps retrying, and the seal
+// status and health report the reason. It never unseals a node that an operator sealed. Call it
+// once, after kms.Open.
 func (s *Service) UnsealUnattended(ctx context.Context) {
 	if len(s.cfg.Seals) == 0 {
 		return
 	}
 	wait, tried := firstUnwrapWait, 0
-	said := ""
-	for ctx.Err() == nil && s.replica.View() == nil && !s.waiting.held.Load() {
+	lastLogged := ""
+	for ctx.Err() == nil && s.replica.View() == nil && !s.autoUnseal.disabled.Load() {
 		newest := s.machine.NewestRecord()
 		if newest == nil {
-			clock.Sleep(ctx, sealPoll) // not made yet, or the log is not replayed yet
+			clock.Sleep(ctx, sealPoll) // not initialized, or the log is still being replayed
 			continue
 		}
-		err := s.unsealByItself(ctx)
+		err := s.tryAutoUnseal(ctx)
 		if err == nil || ctx.Err() != nil {
 			break
 		}
-		why := err.Error()
-		s.waiting.say(why)
-		if tried++; why != said || tried&(tried-1) == 0 {
-			said = why
+		reason := err.Error()
+		s.autoUnseal.setReason(reason)
+		if tried++; reason != lastLogged || tried&(tried-1) == 0 {
+			lastLogged = reason
 			s.logUnsealFailure(err, wait)
-			s.recordUnattended(nil, err)
+			s.auditAutoUnseal(nil, err)
 		}
 		s.awaitRecord(ctx, newest, wait)
 		wait = min(2*wait, maxUnwrapWait)
 	}
-	// Not what an operator's seal says meanwhile.
-	if why := s.waiting.why.Load(); s.replica.View() != nil && !s.waiting.held.Load() {
-		s.waiting.why.CompareAndSwap(why, nil)
+	// Clear the reason, unless a concurrent Seal has set its own.
+	if reason := s.autoUnseal.reason.Load(); s.replica.View() != nil && !s.autoUnseal.disabled.Load() {
+		s.autoUnseal.reason.CompareAndSwap(reason, nil)
 	}
 }
 
@@ -79,41 +81,41 @@ func (s *Service) logUnsealFailure(err error, wait time.Duration) {
 	if errors.As(err, &detailed) && detailed.Detail() != "" {
 		args = append(args, "said", detailed.Detail())
 	}
-	s.log.Warn("this node cannot unseal by itself yet; shares unseal it meanwhile", args...)
+	s.log.Warn("auto-unseal failed, retrying; the node can also be unsealed with shares", args...)
 }
 
-// awaitRecord waits for a while, and less when the log brings another seal record
-// or somebody unseals the node.
+// awaitRecord sleeps for wait. It returns early if a new seal record arrives, or if the node is
+// unsealed or sealed by an operator.
 func (s *Service) awaitRecord(ctx context.Context, record *seal.Record, wait time.Duration) {
 	for end := time.Now().Add(wait); time.Now().Before(end) && ctx.Err() == nil; {
-		if s.machine.NewestRecord() != record || s.replica.View() != nil || s.waiting.held.Load() {
+		if s.machine.NewestRecord() != record || s.replica.View() != nil || s.autoUnseal.disabled.Load() {
 			return
 		}
 		clock.Sleep(ctx, min(sealPoll, time.Until(end)))
 	}
 }
 
-// unsealByItself asks each configured seal in turn.
-func (s *Service) unsealByItself(ctx context.Context) error {
+// tryAutoUnseal tries each configured seal in turn.
+func (s *Service) tryAutoUnseal(ctx context.Context) error {
 	base, newest := s.machine.SealRecord(), s.machine.NewestRecord()
 	if !newest.AutoUnseal() {
-		return errs.Errorf(errs.SealUnavailable, "as far as the log of this node goes, nobody but the shareholders can unseal this cluster: unseal with shares, then run 'signet operator migrate-seal'")
+		return errs.Errorf(errs.SealUnavailable, "according to this node's log, the cluster is not set up for auto-unseal: unseal with shares, then run 'signet operator migrate-seal'")
 	}
-	var why []error
+	var failures []error
 	for _, w := range s.cfg.Seals {
 		opened, err := s.unwrap(ctx, w, base, newest)
 		if err != nil {
-			why = append(why, errs.SealFailure(w, err))
+			failures = append(failures, errs.SealFailure(w, err))
 			continue
 		}
-		return s.openUnattended(ctx, w, opened)
+		return s.finishAutoUnseal(ctx, w, opened)
 	}
-	return errs.SealFailures(why)
+	return errs.SealFailures(failures)
 }
 
-// unwrap asks w for the root key. A sealed node cannot tell whether the newest
-// record of its log is in force; both that and the one it will begin with hold the
-// root key of the same seal.
+// unwrap asks w for the root key, trying the newest seal record in the log and then base, from
+// which replay starts. A sealed node cannot tell whether the newest record took effect, but both
+// wrap the same root key.
 func (s *Service) unwrap(ctx context.Context, w seal.Wrapper, base, newest *seal.Record) (*seal.Opened, error) {
 	opened, err := base.Unwrap(ctx, w, newest)
 	if err == nil {
@@ -125,41 +127,41 @@ func (s *Service) unwrap(ctx context.Context, w seal.Wrapper, base, newest *seal
 		}
 	}
 	if !errors.Is(err, seal.ErrNoWrapping) && ctx.Err() == nil {
-		s.waiting.failures.Add(1)
+		s.autoUnseal.failures.Add(1)
 	}
 	return nil, err
 }
 
-// openUnattended unseals the node, unless somebody did it, or sealed it, meanwhile.
-func (s *Service) openUnattended(ctx context.Context, w seal.Wrapper, opened *seal.Opened) error {
+// finishAutoUnseal unseals the node, unless it was unsealed, sealed or stopped during the unwrap.
+func (s *Service) finishAutoUnseal(ctx context.Context, w seal.Wrapper, opened *seal.Opened) error {
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
-	if s.replica.View() != nil || s.waiting.held.Load() || s.replica.Closing.Load() {
+	if s.replica.View() != nil || s.autoUnseal.disabled.Load() || s.replica.Closing.Load() {
 		opened.Wipe()
 		return nil
 	}
 	err := s.open(ctx, opened)
 	if s.replica.View() == nil {
-		s.log.Error("the root key was unwrapped, and the node does not unseal with it", "error", err)
+		s.log.Error("the root key was unwrapped, but unsealing failed", "error", err)
 		return err
 	}
-	// It is unsealed, whether it leads yet or not; shares given so far are of no use.
+	// The node is unsealed even if it cannot serve yet, so discard any submitted shares.
 	if s.ceremony.unsealing != nil {
 		s.ceremony.unsealing.Reset()
 		s.ceremony.unsealing = nil
 		s.progress.Store(nil)
 	}
-	s.waiting.why.Store(nil)
-	s.recordUnattended(w, nil)
+	s.autoUnseal.reason.Store(nil)
+	s.auditAutoUnseal(w, nil)
 	s.log.Info("unsealed", "seal", w.Type(), "name", w.Name())
 	if record := s.machine.SealRecord(); s.migrationDue(record) {
-		s.log.Warn("the root key is not wrapped by the seals of the configuration: run 'signet operator migrate-seal'")
+		s.log.Warn("the root key is not wrapped by the configured seals: run 'signet operator migrate-seal'")
 	}
 	return nil
 }
 
-// recordUnattended records that a seal unsealed the node, or that none did.
-func (s *Service) recordUnattended(w seal.Wrapper, err error) {
+// auditAutoUnseal records the outcome of an auto-unseal attempt. w is nil if all seals failed.
+func (s *Service) auditAutoUnseal(w seal.Wrapper, err error) {
 	rec := s.node.NewRecord(node.Origin{RequestID: random.UUID(), Path: "sys/unseal", Remote: "local"}, "sys/unseal")
 	rec.Outcome, rec.Code = translate.Outcome(err), errs.Code(err)
 	rec.DisplayName = "unattended"
@@ -169,28 +171,8 @@ func (s *Service) recordUnattended(w seal.Wrapper, err error) {
 	s.audit.AppendLate(rec)
 }
 
-// migrationDue says whether the record is wrapped by others than the configured
-// seals.
-func (s *Service) migrationDue(r *seal.Record) bool {
-	if r == nil {
-		return false
-	}
-	for _, w := range s.cfg.Seals {
-		if _, ok := r.WrappedBy(w); !ok {
-			return true
-		}
-	}
-	return len(r.Wrappings) != len(s.cfg.Seals)
-}
-
-// sealType is the type of the seal: of the record if the cluster exists, otherwise
-// of the configuration.
-func (s *Service) sealType() string {
-	switch record := s.machine.NewestRecord(); {
-	case record != nil:
-		return record.Type
-	case len(s.cfg.Seals) > 0:
-		return s.cfg.Seals[0].Type()
-	}
-	return seal.TypeShamir
+// UnwrapCollector returns the counter of failed auto-unseal attempts.
+func (s *Service) UnwrapCollector() prometheus.Collector {
+	opts := prometheus.CounterOpts{Name: "signet_seal_unwrap_failures_total", Help: "Times a configured seal did not unwrap the root key."}
+	return prometheus.NewCounterFunc(opts, func() float64 { return float64(s.autoUnseal.failures.Load()) })
 }

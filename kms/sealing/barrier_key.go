@@ -21,99 +21,97 @@ const (
 	minRotationInterval = 24 * time.Hour
 	maxRotationInterval = 100 * 365 * 24 * time.Hour
 
-	// maxTerms bounds the terms of a cluster. Each rotation writes all of them in
-	// one entry of the log, which raft bounds: 6,000 are 384 KiB of its 512.
-	maxTerms = 6000
-	// termsInHand is how many rotations by itself a cluster may make at once; over
-	// its life they are one a day. A small max_operations and much to do would use up
-	// maxTerms within days otherwise.
-	termsInHand = 64
+	// maxKeyVersions limits the number of barrier key versions. Each rotation writes all of them in
+	// one log entry, and 6,000 take 384 KiB of the 512 KiB that raft allows.
+	maxKeyVersions = 6000
+	// autoRotationBurst is the initial budget of key versions for automatic rotation. The budget
+	// grows by one a day. Without it, a busy cluster with a small max_operations would reach
+	// maxKeyVersions within days.
+	autoRotationBurst = 64
 )
 
-func termStatus(st *state.State) wire.BarrierStatus {
+func barrierStatus(st *state.State) wire.BarrierStatus {
 	return wire.BarrierStatus{Term: st.Term, InstallTime: time.Unix(0, st.TermSince).UTC(), Encryptions: st.TermUses}
 }
 
-// KeyStatus describes the barrier's active term. It needs read on sys/key-status.
+// KeyStatus describes the active barrier key version. It needs read on sys/key-status.
 func (s *Service) KeyStatus(c *node.Call) (wire.BarrierStatus, error) {
 	var out wire.BarrierStatus
 	err := s.node.Read(c, node.Operation{Name: "sys/key-status", Need: policy.Read}, func(*gate.Admission) error {
-		out = termStatus(c.View.State)
+		out = barrierStatus(c.View.State)
 		return nil
 	})
 	return out, err
 }
 
-// RotateTerm makes a new term of the barrier the active one. What older terms
-// sealed stays readable, and the shares stay what they are. It needs update and
-// sudo on sys/rotate. Errors: errs.Busy, errs.BadRequest when there are maxTerms.
+// RotateTerm activates a new barrier key version. Data encrypted under older versions stays
+// readable, and the shares do not change. It needs update and sudo on sys/rotate. Errors:
+// errs.Busy; errs.BadRequest once there are maxKeyVersions.
 func (s *Service) RotateTerm(ctx context.Context, c *node.Call) (wire.BarrierStatus, error) {
-	return s.rotateTerm(ctx, c, nil)
+	return s.rotateIfDue(ctx, c, nil)
 }
 
-// rotateTerm rotates if due, asked of the newest state, is nil or says so.
+// rotateIfDue rotates the barrier key if due is nil or returns true for the latest state.
 //
-// One rotation at a time, and each waits first until whatever raft has in hand is
-// applied: one whose outcome was not known is settled before the next is built on
-// it. So two different successors with the same number are not in the log, unless
-// a leadership was lost in between; then the state refuses the second by its
-// number, and with it its record.
-func (s *Service) rotateTerm(ctx context.Context, c *node.Call, due func(*state.State) bool) (wire.BarrierStatus, error) {
+// Rotations run one at a time, and each first waits for raft to apply all pending entries. That
+// resolves any earlier rotation with an unknown outcome. The log can therefore hold two rotations
+// to the same version only after a leadership change, and the state machine then refuses the second
+// one along with its seal record.
+func (s *Service) rotateIfDue(ctx context.Context, c *node.Call, due func(*state.State) bool) (wire.BarrierStatus, error) {
 	release := func() {}
 	defer func() { release() }()
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/rotate", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		var err error
-		if release, err = s.settleSeal(ctx); err != nil {
+		if release, err = s.lockSealRecord(ctx); err != nil {
 			return nil, err
 		}
 		s.node.Refresh(c)
 		if due != nil && !due(c.View.State) {
 			return nil, nil
 		}
-		if c.View.Term >= maxTerms {
-			return nil, errs.Errorf(errs.BadRequest, "the barrier has %d terms, and there is no room for another", c.View.Term)
+		if c.View.Term >= maxKeyVersions {
+			return nil, errs.Errorf(errs.BadRequest, "the barrier has %d key versions, which is the maximum", c.View.Term)
 		}
-		cmd, term, err := s.machine.NextBarrierKey(clock.Now().UnixNano())
+		cmd, version, err := s.machine.NextBarrierKey(clock.Now().UnixNano())
 		if err != nil {
 			return nil, err
 		}
-		a.Record.Fields = map[string]string{"term": fmt.Sprint(term)}
+		a.Record.Fields = map[string]string{"term": fmt.Sprint(version)}
 		return cmd, nil
 	})
 	if err != nil {
 		return wire.BarrierStatus{}, err
 	}
-	return termStatus(c.View.State), nil
+	return barrierStatus(c.View.State), nil
 }
 
-// settleSeal begins a change of the seal record: nobody else on this node makes
-// one until release is called, and what raft has in hand is applied. release is
-// never nil. Errors: errs.Busy, errs.NoLeader; nothing was done.
-func (s *Service) settleSeal(ctx context.Context) (release func(), err error) {
+// lockSealRecord excludes other seal record changes on this node until release is called, and waits
+// for raft to apply all pending entries. The caller must call release even after an error. Errors:
+// errs.Busy, errs.NoLeader.
+func (s *Service) lockSealRecord(ctx context.Context) (release func(), err error) {
 	ctx, cancel := replica.Detach(ctx)
 	defer cancel()
 	select {
-	case s.rotating <- struct{}{}:
-		release = func() { <-s.rotating }
+	case s.sealRecordLock <- struct{}{}:
+		release = func() { <-s.sealRecordLock }
 	case <-ctx.Done():
 		return func() {}, errs.Errorf(errs.Busy, "another change of the seal is under way; nothing was done, try again shortly")
 	}
 	if s.replica.RemoteLeader() != "" {
-		// A follower has asked the leader already, see fence, and raft would tell it
-		// nothing: should another change be under way, the state refuses this one by
-		// its number.
+		// A follower cannot use raft's barrier, and has already caught up in Node.Fence. If another
+		// change is in progress, the state machine's version check refuses this one.
 		return release, nil
 	}
 	if err := s.store.Barrier(ctx); err != nil {
 		if err = translate.Error(err); errs.Code(err) != "internal" {
 			return release, err
 		}
-		return release, errs.Errorf(errs.Busy, "earlier changes are not settled yet; nothing was done, try again shortly")
+		return release, errs.Errorf(errs.Busy, "earlier changes are still pending; nothing was done, try again shortly")
 	}
 	return release, nil
 }
 
-// ReadRotation says when the barrier's term rotates by itself. It needs read on
+// ReadRotation returns the settings for automatic barrier key rotation. It needs read on
 // sys/rotate/config.
 func (s *Service) ReadRotation(c *node.Call) (wire.RotationConfig, error) {
 	var out wire.RotationConfig
@@ -125,8 +123,8 @@ func (s *Service) ReadRotation(c *node.Call) (wire.RotationConfig, error) {
 	return out, err
 }
 
-// ConfigRotation sets when the barrier's term rotates by itself. It needs update
-// and sudo on sys/rotate/config, since it can end rotation. Errors: errs.BadRequest.
+// ConfigRotation updates the settings for automatic barrier key rotation. It needs update and sudo
+// on sys/rotate/config, since it can disable rotation. Error: errs.BadRequest.
 func (s *Service) ConfigRotation(ctx context.Context, c *node.Call, req wire.RotationRequest) error {
 	v := node.Operation{Name: "sys/rotate/config", Need: policy.Update | policy.Sudo}
 	unlock, err := s.node.LockToWrite(ctx, c, v.Name, v.Name, v.Need)

@@ -11,9 +11,9 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// termDue says whether the barrier's term has to rotate by itself at now, unix
-// nanoseconds: it is as old as it may get, or has sealed as much.
-func termDue(st *state.State, now int64) bool {
+// rotationDue reports whether the barrier key has reached its age or usage limit and the budget
+// allows an automatic rotation. now is in Unix nanoseconds.
+func rotationDue(st *state.State, now int64) bool {
 	r := st.RotationNow()
 	old := r.Interval > 0 && now-st.TermSince >= r.Interval
 	used := r.Commands > 0 && st.TermUses >= r.Commands
@@ -21,56 +21,56 @@ func termDue(st *state.State, now int64) bool {
 		return false
 	}
 	days := uint64(max(0, now-st.Cluster.Created) / int64(24*time.Hour))
-	return st.Term < min(termsInHand+days, maxTerms)
+	return st.Term < min(autoRotationBurst+days, maxKeyVersions)
 }
 
-// noticeTerm wakes watchTerm at a state whose term is due. It waits for nothing.
-func (s *Service) noticeTerm(st *state.State) {
-	if !termDue(st, st.Time) {
+// wakeRotationIfDue wakes RunBarrierRotation if a rotation is due. It never blocks.
+func (s *Service) wakeRotationIfDue(st *state.State) {
+	if !rotationDue(st, st.Time) {
 		return
 	}
 	select {
-	case s.termDue <- struct{}{}:
-	default: // it is awake already
+	case s.wakeRotation <- struct{}{}:
+	default: // a wake-up is already pending
 	}
 }
 
-// RunBarrierRotation rotates the barrier's term when it is due, for as long as the service
-// lives: by use at once, by age within termCheckInterval.
+// RunBarrierRotation rotates the barrier key automatically until ctx ends. It notices the usage
+// limit immediately, and the age limit within rotationCheckInterval.
 func (s *Service) RunBarrierRotation(ctx context.Context) {
 	for ctx.Err() == nil {
-		s.awaitTerm(ctx)
+		s.awaitRotationCheck(ctx)
 		v := s.replica.View()
-		if v == nil || !s.proposer.Leading() || !termDue(v.State, clock.Now().UnixNano()) {
+		if v == nil || !s.proposer.Leading() || !rotationDue(v.State, clock.Now().UnixNano()) {
 			continue
 		}
-		if err := s.rotateTermByItself(ctx); err != nil && ctx.Err() == nil {
-			s.log.Warn("could not rotate the barrier's term, which is due; trying again", "error", err)
-			clock.Sleep(ctx, termCheckInterval) // every write wakes it again
+		if err := s.autoRotate(ctx); err != nil && ctx.Err() == nil {
+			s.log.Warn("automatic barrier key rotation failed, retrying", "error", err)
+			clock.Sleep(ctx, rotationCheckInterval) // otherwise every write would trigger a retry
 		}
 	}
 }
 
-func (s *Service) awaitTerm(ctx context.Context) {
-	t := time.NewTimer(termCheckInterval)
+func (s *Service) awaitRotationCheck(ctx context.Context) {
+	t := time.NewTimer(rotationCheckInterval)
 	defer t.Stop()
 	select {
 	case <-t.C:
-	case <-s.termDue:
+	case <-s.wakeRotation:
 	case <-ctx.Done():
 	}
 }
 
-// rotateTermByItself rotates the barrier's term as the node.
-func (s *Service) rotateTermByItself(ctx context.Context) error {
+// autoRotate rotates the barrier key with the node itself as the caller.
+func (s *Service) autoRotate(ctx context.Context) error {
 	c, err := s.node.Begin(node.Origin{RequestID: random.UUID(), Method: "POST", Path: "sys/rotate"})
 	if err != nil {
 		return err
 	}
 	c.Caller = policy.Caller{Root: true, DisplayName: "auto-rotate"}
-	_, err = s.rotateTerm(ctx, c, func(st *state.State) bool { return termDue(st, clock.Now().UnixNano()) })
+	_, err = s.rotateIfDue(ctx, c, func(st *state.State) bool { return rotationDue(st, clock.Now().UnixNano()) })
 	return err
 }
 
-// termCheckInterval is how often the age of the barrier key is checked.
-const termCheckInterval = 30 * time.Second
+// rotationCheckInterval is how often the age of the barrier key is checked.
+const rotationCheckInterval = 30 * time.Second

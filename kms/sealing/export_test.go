@@ -6,8 +6,10 @@ import (
 
 // Internals for the tests that run on a whole node.
 
-const MaxRotationInterval = maxRotationInterval
-const MaxWrongShares = maxWrongShares
-const ResetAfter = resetAfter
+const (
+	MaxRotationInterval = maxRotationInterval
+	MaxWrongShares      = maxWrongShares
+	ResetAfter          = resetAfter
+)
 
-func (s *Service) SetLastShare(at time.Time) { s.ceremony.given.last = at }
+func (s *Service) SetLastShare(at time.Time) { s.ceremony.sources.last = at }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
@@ -23,32 +24,33 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// InitRequest asks for a new cluster. Shares and Threshold 0 are 5 and 3.
+// InitRequest holds the parameters of a new cluster. If Shares and Threshold are both 0, they
+// default to 5 and 3.
 type InitRequest struct {
 	Shares    int
 	Threshold int
-	Recovery  bool   // they are asked for as recovery shares, which they are when a seal is configured
-	RootToken string // only a development node takes one; "" makes one
+	Recovery  bool   // the counts refer to recovery shares, as required when a seal is configured
+	RootToken string // development mode only; generated if empty
 }
 
-// InitResult holds what is shown once and kept nowhere.
+// InitResult holds the secrets of a new cluster. They are returned once and never stored.
 type InitResult struct {
-	_         [0]func()
+	redact.Secret
 	Shares    []seal.Share
-	Recovery  bool // somebody else unseals the node, as long as it is there
+	Recovery  bool // Shares are recovery shares, because the cluster uses auto-unseal
 	RootToken credential.Token
 }
 
-// Init makes the cluster: seal, shares, the first barrier term, the default
-// policy and the root token. The node stays sealed. The whole cluster is one
-// entry of the log: after a crash it is there or it is not.
+// Init creates the cluster: the seal record, the shares, the first barrier key version, the default
+// policy and the root token. It writes a single log entry, so it is atomic across a crash. The node
+// stays sealed.
 //
-// With configured seals the root key is wrapped by each of them before anything is
-// written, and the shares are recovery shares.
+// If seals are configured, each wraps the root key before anything is written, and the shares are
+// recovery shares.
 //
-// Errors: errs.Initialized, errs.BadRequest, errs.AuditUnavailable, errs.OutcomeUnknown;
-// errs.SealUnavailable, or errs.Busy if ctx ended first or Close interrupted the seals, and
-// nothing was made.
+// Errors: errs.Initialized, errs.BadRequest, errs.AuditUnavailable, errs.OutcomeUnknown,
+// errs.SealUnavailable, and errs.Busy if ctx ended or the node stopped first. The last two
+// guarantee that no cluster was created.
 func (s *Service) Init(ctx context.Context, o node.Origin, req InitRequest) (*InitResult, error) {
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
@@ -60,11 +62,11 @@ func (s *Service) Init(ctx context.Context, o node.Origin, req InitRequest) (*In
 		return nil, err
 	}
 	if s.cfg.Joins {
-		err := fmt.Errorf("%w: this node is configured to join a cluster (retry_join); to make a cluster of its own, take that out of its configuration and start it again", errs.BadRequest)
+		err := fmt.Errorf("%w: this node is configured to join a cluster (retry_join); to initialize a new cluster, remove that setting and restart the node", errs.BadRequest)
 		s.node.Reject(o, nil, err)
 		return nil, err
 	}
-	if err := s.rightShares(req); err != nil {
+	if err := s.checkShareKind(req); err != nil {
 		s.node.Reject(o, nil, err)
 		return nil, err
 	}
@@ -88,10 +90,10 @@ func (s *Service) Init(ctx context.Context, o node.Origin, req InitRequest) (*In
 	return result, err
 }
 
-// rightShares refuses shares that are asked for as something that they are not, in
-// Vault's words.
-func (s *Service) rightShares(req InitRequest) error {
-	if unattended := len(s.cfg.Seals) > 0; req.Recovery == unattended || req.Shares == 0 && req.Threshold == 0 {
+// checkShareKind refuses recovery shares without auto-unseal, and unseal shares with it. The error
+// text matches Vault's.
+func (s *Service) checkShareKind(req InitRequest) error {
+	if auto := len(s.cfg.Seals) > 0; req.Recovery == auto || req.Shares == 0 && req.Threshold == 0 {
 		return nil
 	}
 	which := "secret_shares,secret_threshold"
@@ -126,7 +128,7 @@ func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitReques
 	root := credential.NewToken(cluster.TokenKey)
 	if req.RootToken != "" {
 		if !s.cfg.Dev {
-			return nil, fmt.Errorf("%w: only a development node takes a root token of the caller's choice", errs.BadRequest)
+			return nil, fmt.Errorf("%w: only a development node accepts a custom root token", errs.BadRequest)
 		}
 		root = credential.TokenOf(req.RootToken)
 	}
@@ -148,23 +150,23 @@ func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitReques
 	return &InitResult{Shares: shares, Recovery: record.AutoUnseal(), RootToken: root}, nil
 }
 
-// commitGenesis writes the first entry, unless the request has ended: its answer is the only
-// copy of the shares. Each step of raft runs to its end, so that the outcome is known.
+// commitGenesis writes the first entry. It gives up if the request has ended, because the response
+// is the only copy of the shares. Raft calls are not cancelled, so that the outcome is known.
 func (s *Service) commitGenesis(request context.Context, entry []byte) error {
 	if err := initAbandoned(request); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(request), 30*time.Second)
 	defer cancel()
-	// A node that crashed between the two steps is bootstrapped and holds no
-	// seal record: init goes on from there.
+	// After a crash between Bootstrap and Propose, the node is bootstrapped but has no seal record.
+	// Init resumes from there.
 	if err := s.store.Bootstrap(ctx); err != nil && !errors.Is(err, raftstore.ErrBootstrapped) {
 		return err
 	}
 	if err := s.store.WaitLeader(ctx); err != nil {
 		return fmt.Errorf("%w: %w", errs.NoLeader, err)
 	}
-	// An earlier init whose outcome was not known may still be on its way.
+	// An earlier init with an unknown outcome may still be pending.
 	if err := s.store.Barrier(ctx); err != nil {
 		return translate.Error(err)
 	}
@@ -188,12 +190,12 @@ func initAbandoned(request context.Context) error {
 	return errs.Errorf(errs.Busy, "the request ended before the cluster was made; nothing was initialized, try again")
 }
 
-// firstSeal puts a new seal under the configured ones.
-func (s *Service) firstSeal(ctx context.Context, o node.Origin, made *seal.Record, opened *seal.Opened) (*seal.Record, error) {
+// firstSeal wraps a new root key with the configured seals and returns the resulting seal record.
+func (s *Service) firstSeal(ctx context.Context, o node.Origin, created *seal.Record, opened *seal.Opened) (*seal.Record, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(s.node.Running, cancel)() // Close would wait for the seals, and no answer leaves after it
-	wrappings, err := s.wrap(ctx, s.node.NewRecord(o, "seal/wrap"), opened, s.cfg.Seals, made.ClusterID)
+	defer context.AfterFunc(s.node.Running, cancel)() // do not delay a shutdown, after which no response is sent
+	wrappings, err := s.wrap(ctx, s.node.NewRecord(o, "seal/wrap"), opened, s.cfg.Seals, created.ClusterID)
 	if err = errs.First(initAbandoned(ctx), err); err != nil {
 		return nil, err
 	}
@@ -202,7 +204,7 @@ func (s *Service) firstSeal(ctx context.Context, o node.Origin, made *seal.Recor
 
 func (s *Service) genesisEntry(record *seal.Record, bar *barrier.Barrier, genesis *state.Genesis, now int64) ([]byte, error) {
 	first := &raftstore.MemberList{ClusterID: genesis.Cluster.ID, Epoch: 1, Level: state.Level, Members: []raftstore.Member{s.replica.SelfMember(raftstore.Voter)}}
-	roster, err := first.Marshal()
+	membership, err := first.Marshal()
 	if err != nil {
 		return nil, err
 	}
@@ -215,7 +217,7 @@ func (s *Service) genesisEntry(record *seal.Record, bar *barrier.Barrier, genesi
 		kind    logentry.PartKind
 		purpose string
 		body    []byte
-	}{{logentry.PartSeal, machine.MACSeal, recordBytes}, {logentry.PartMembership, machine.MACMembership, roster}} {
+	}{{logentry.PartSeal, machine.MACSeal, recordBytes}, {logentry.PartMembership, machine.MACMembership, membership}} {
 		mac, err := bar.MAC(clear.purpose, clear.body)
 		if err != nil {
 			return nil, err

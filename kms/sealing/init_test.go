@@ -1,10 +1,8 @@
 package sealing_test
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"slices"
 	"testing"
 	"time"
 
@@ -16,9 +14,9 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-// watchedSeal is a mirror that shows the context of each Wrap to the test.
+// watchedSeal is a reversingSeal that passes the context of each Wrap to the test.
 type watchedSeal struct {
-	mirror
+	reversingSeal
 	onWrap func(context.Context)
 }
 
@@ -26,7 +24,7 @@ func (watchedSeal) MaxWrapTime() time.Duration { return 2 * time.Minute }
 
 func (w watchedSeal) Wrap(ctx context.Context, secret, binding []byte) (seal.Wrapping, error) {
 	w.onWrap(ctx)
-	return w.mirror.Wrap(ctx, secret, binding)
+	return w.reversingSeal.Wrap(ctx, secret, binding)
 }
 
 // endsWhen is a context that counts as cancelled once ended reports true.
@@ -46,7 +44,7 @@ func TestAbandonedInitMakesNoCluster(t *testing.T) {
 	t.Parallel()
 	duringWrap, hangUp := context.WithCancel(t.Context())
 	defer hangUp()
-	n := openWith(t, t.TempDir(), watchedSeal{mirror{"a"}, func(context.Context) { hangUp() }})
+	n := openWith(t, t.TempDir(), watchedSeal{reversingSeal{"a"}, func(context.Context) { hangUp() }})
 	defer n.Close()
 	duringElection := endsWhen{t.Context(), func() bool { return n.Core.Store.Indexes().Commit > 0 }}
 	for i, ctx := range []context.Context{duringWrap, duringElection} {
@@ -61,7 +59,7 @@ func TestAbandonedInitMakesNoCluster(t *testing.T) {
 
 func TestSealsAreBoundByTheirOwnTimeouts(t *testing.T) {
 	t.Parallel()
-	n := made(t, watchedSeal{mirror{"a"}, func(ctx context.Context) {
+	n := newSealedNode(t, watchedSeal{reversingSeal{"a"}, func(ctx context.Context) {
 		if deadline, ok := ctx.Deadline(); ok {
 			t.Errorf("the seal is cut off after %s", time.Until(deadline))
 		}
@@ -72,12 +70,13 @@ func TestSealsAreBoundByTheirOwnTimeouts(t *testing.T) {
 	}
 }
 
-// The request of a client that has half-closed does not end with its connection.
+// A shutdown cancels init even if the request's context stays live, as it does when the client has
+// half-closed its connection.
 func TestAStopAbandonsInit(t *testing.T) {
 	t.Parallel()
 	var n *kmstest.Node
 	closed := make(chan error, 1)
-	n = openWith(t, t.TempDir(), watchedSeal{mirror{"a"}, func(ctx context.Context) {
+	n = openWith(t, t.TempDir(), watchedSeal{reversingSeal{"a"}, func(ctx context.Context) {
 		go func() { closed <- n.Close() }()
 		clock.Sleep(ctx, 30*time.Second)
 	}})
@@ -87,23 +86,4 @@ func TestAStopAbandonsInit(t *testing.T) {
 	if err := <-closed; err != nil {
 		t.Error(err)
 	}
-}
-
-// mirror is another side that gives back to front what it is given.
-type mirror struct{ name string }
-
-func (mirror) Type() string { return "exec" }
-
-func (m mirror) Name() string { return m.name }
-
-func (mirror) Wrap(_ context.Context, secret, _ []byte) (seal.Wrapping, error) {
-	out := bytes.Clone(secret)
-	slices.Reverse(out)
-	return seal.Wrapping{Blob: out}, nil
-}
-
-func (mirror) Unwrap(_ context.Context, w seal.Wrapping, _ []byte) ([]byte, error) {
-	out := bytes.Clone(w.Blob)
-	slices.Reverse(out)
-	return out, nil
 }

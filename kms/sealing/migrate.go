@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-func wrappedBy(r *seal.Record) []wire.SealWrapping {
+func describeWrappings(r *seal.Record) []wire.SealWrapping {
 	out := make([]wire.SealWrapping, 0, len(r.Wrappings))
 	for _, w := range r.Wrappings {
 		out = append(out, wire.SealWrapping{Type: w.Type, Name: w.Name, Version: w.Version})
@@ -24,8 +24,8 @@ func wrappedBy(r *seal.Record) []wire.SealWrapping {
 	return out
 }
 
-// MaxWrapTime is the longest that Init and MigrateSeal wait for the configured seals, by
-// their timeouts. The deadline of the request should allow for it.
+// MaxWrapTime returns the longest time that Init and MigrateSeal can wait for the configured seals.
+// The request's deadline should allow for it.
 func (s *Service) MaxWrapTime() time.Duration {
 	var total time.Duration
 	for _, w := range s.cfg.Seals {
@@ -36,18 +36,18 @@ func (s *Service) MaxWrapTime() time.Duration {
 	return total
 }
 
-// located is a wrapper that knows which cluster of Signet or Vault it asks.
-type located interface {
-	// Cluster returns the other side's cluster id, "" if it has none.
+// clusterIdentifier is a wrapper that can identify the Signet or Vault cluster it calls.
+type clusterIdentifier interface {
+	// Cluster returns the cluster id of the external KMS, or "" if it has none.
 	Cluster(ctx context.Context) (string, error)
 }
 
-// wrap has wrappers wrap the root key of what is open. Nothing leaves before rec,
-// which says so, is durable. Errors: errs.AuditUnavailable, errs.SealUnavailable,
-// errs.BadRequest when a wrapper leads back to this cluster.
+// wrap wraps the root key with each wrapper. It writes rec durably before the key leaves the
+// process. Errors: errs.AuditUnavailable, errs.SealUnavailable, and errs.BadRequest if a wrapper
+// points at this cluster.
 func (s *Service) wrap(ctx context.Context, rec *audit.Record, opened *seal.Opened, wrappers []seal.Wrapper, clusterID string) ([]seal.Wrapping, error) {
 	for _, w := range wrappers {
-		l, ok := w.(located)
+		l, ok := w.(clusterIdentifier)
 		if !ok {
 			continue
 		}
@@ -84,14 +84,12 @@ func sealNames(wrappers []seal.Wrapper) string {
 	return strings.Join(names, ", ")
 }
 
-// MigrateSeal puts the root key under the seals of this node's configuration, and
-// under no others; with the same ones as before it is wrapped anew. to narrows that
-// to one type, "" does not; seal.TypeShamir takes all wrappings away. The shares
-// stay what they are, and open the seal before, after and at each step between.
+// MigrateSeal replaces all wrappings of the root key with fresh ones from this node's configured
+// seals. A non-empty to selects the seals of that type; seal.TypeShamir removes all wrappings. The
+// shares do not change and work throughout the migration.
 //
-// It needs update and sudo on sys/migrate-seal. Errors: errs.BadRequest,
-// errs.SealUnavailable when another side does not do its part; nothing was changed
-// then. errs.Busy.
+// It needs update and sudo on sys/migrate-seal. Errors: errs.BadRequest, errs.Busy, and
+// errs.SealUnavailable if an external KMS fails, in which case nothing has changed.
 func (s *Service) MigrateSeal(ctx context.Context, c *node.Call, to string) (wire.SealMigration, error) {
 	release := func() {}
 	defer func() { release() }()
@@ -104,7 +102,7 @@ func (s *Service) MigrateSeal(ctx context.Context, c *node.Call, to string) (wir
 		if len(wrappers) == 0 {
 			a.Note("to", seal.TypeShamir)
 		}
-		if release, err = s.settleSeal(ctx); err != nil {
+		if release, err = s.lockSealRecord(ctx); err != nil {
 			return nil, err
 		}
 		s.node.Refresh(c)
@@ -130,10 +128,10 @@ func (s *Service) MigrateSeal(ctx context.Context, c *node.Call, to string) (wir
 		return wire.SealMigration{}, err
 	}
 	record := s.machine.SealRecord()
-	return wire.SealMigration{Type: record.Type, Revision: record.Revision, Wrappings: wrappedBy(record)}, nil
+	return wire.SealMigration{Type: record.Type, Revision: record.Revision, Wrappings: describeWrappings(record)}, nil
 }
 
-// sealsFor are the configured wrappers of a type, or all.
+// sealsFor returns the configured wrappers of the given type, or all of them if it is empty.
 func (s *Service) sealsFor(to string) ([]seal.Wrapper, error) {
 	var out []seal.Wrapper
 	for _, w := range s.cfg.Seals {
@@ -143,9 +141,9 @@ func (s *Service) sealsFor(to string) ([]seal.Wrapper, error) {
 	}
 	switch {
 	case len(out) == 0 && to == "":
-		return nil, errs.Errorf(errs.BadRequest, "the configuration of this node has no seal, and nothing was changed: ask a node whose configuration has one, or say --to %s ('to' of the request), to have the shares alone unseal the server", seal.TypeShamir)
+		return nil, errs.Errorf(errs.BadRequest, "the configuration of this node has no seal, and nothing was changed: ask a node whose configuration has one, or pass --to %s ('to' in the request) to unseal with shares only", seal.TypeShamir)
 	case len(out) == 0 && to != seal.TypeShamir:
-		return nil, errs.Errorf(errs.BadRequest, "the configuration of this node has no seal of the type that was asked for; put it there and start the node again")
+		return nil, errs.Errorf(errs.BadRequest, "the configuration of this node has no seal of the requested type; add one and restart the node")
 	}
 	return out, nil
 }

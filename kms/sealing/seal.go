@@ -10,52 +10,52 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// worthASnapshot is from how many entries on a stop puts the state away: that
-// many, opened and applied one by one, are what the next unseal waits for.
-const worthASnapshot = 512
+// stopSnapshotThreshold is the number of entries since the last snapshot at which a stopping node
+// takes a new one. The next unseal would otherwise have to decrypt and apply each entry.
+const stopSnapshotThreshold = 512
 
-// stopSnapshotTimeout bounds a stop at any size of the state. A snapshot that takes
-// longer costs more than the replay that it would save.
+// stopSnapshotTimeout bounds shutdown time regardless of the state's size. A longer snapshot would
+// cost more than the replay it saves.
 const stopSnapshotTimeout = 3 * time.Second
 
-// snapshotAtStop spares the next start the log. If it fails, nothing is lost.
+// snapshotAtStop takes a snapshot to shorten the next start. A failure loses no data.
 func (s *Service) snapshotAtStop() {
 	at := s.store.Indexes()
-	if s.replica.View() == nil || at.Applied-at.LastSnapshot < worthASnapshot {
+	if s.replica.View() == nil || at.Applied-at.LastSnapshot < stopSnapshotThreshold {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), stopSnapshotTimeout)
 	defer cancel()
 	if err := s.store.Snapshot(ctx); err != nil {
-		s.log.Warn("no snapshot at the stop; the next start goes through the log instead", "error", err)
+		s.log.Warn("snapshot at shutdown failed; the next start will replay the log", "error", err)
 	}
 }
 
-// Seal drops every key and stops serving. It needs update and sudo on sys/seal.
-// Requests under way finish or are withheld.
+// Seal drops every key and stops serving. Requests in flight either complete or have their results
+// withheld. It needs update and sudo on sys/seal.
 func (s *Service) Seal(c *node.Call) error {
 	a, err := s.node.Admit(c, node.Operation{Name: "sys/seal", Need: policy.Update | policy.Sudo, DeferAudit: true})
 	if err != nil {
 		return err
 	}
-	// A sealed node can lead and cannot write: somebody else leads first.
-	ctx, cancel := context.WithTimeout(context.Background(), sealPatience)
+	// A sealed leader cannot write, so transfer leadership first.
+	ctx, cancel := context.WithTimeout(context.Background(), sealWaitTimeout)
 	s.members.StepDown(ctx)
 	cancel()
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
 	if len(s.cfg.Seals) > 0 {
-		s.waiting.held.Store(true) // also against an unattended unseal that is under way
-		s.waiting.say("an operator sealed this node: unseal it with shares, or start it again")
+		s.autoUnseal.disabled.Store(true) // also stops an auto-unseal in progress
+		s.autoUnseal.setReason("an operator sealed this node: unseal it with shares, or start it again")
 	}
 	c.ReleaseState()
 	err = s.sealNow()
 	return errs.First(err, s.node.Record(a, err))
 }
 
-// sealNow seals an unsealed node. The caller holds the ceremony's lock.
+// sealNow seals the node if it is unsealed. The caller must hold node.Lifecycle.
 func (s *Service) sealNow() error {
-	s.replica.Sealing.Store(true) // whoever waits for a number gives up
+	s.replica.Sealing.Store(true) // aborts proposals that are waiting for a sequence number
 	defer s.replica.Sealing.Store(false)
 	if !s.stopServing() {
 		return nil
@@ -70,8 +70,8 @@ func (s *Service) sealNow() error {
 	return err
 }
 
-// sealAtStop is sealNow without the steps whose time grows with the state: nobody will
-// unseal this machine, and the memory goes with the process.
+// sealAtStop is like sealNow but skips the steps whose cost grows with the state. The process is
+// about to exit, so it will not unseal again or need the memory back.
 func (s *Service) sealAtStop() {
 	s.replica.Sealing.Store(true)
 	defer s.replica.Sealing.Store(false)
@@ -82,26 +82,25 @@ func (s *Service) sealAtStop() {
 	s.audit.SetHashKey(nil)
 }
 
-// stopServing ends answers and proposals and drops the clear keys. It reports whether
-// the node was unsealed.
+// stopServing stops responses and proposals and drops the decrypted keys. It reports whether the
+// node was unsealed.
 func (s *Service) stopServing() bool {
 	if !s.proposer.EndServing() {
 		return false
 	}
 	s.keys.Seal()
-	// Writes that are in raft's hands already are applied first, so that their
-	// outcome is known. A raft that stands still does not hold up the seal:
-	// then they are applied at the next unseal.
-	ctx, cancel := context.WithTimeout(context.Background(), sealPatience)
+	// Wait for writes already submitted to raft, so that their outcome is known. If raft is
+	// stalled, seal anyway; the writes are then applied at the next unseal.
+	ctx, cancel := context.WithTimeout(context.Background(), sealWaitTimeout)
 	defer cancel()
 	_ = s.store.Barrier(ctx)
 	return true
 }
 
-// sealPatience is how long a seal waits for writes that are under way.
-const sealPatience = 2 * time.Second
+// sealWaitTimeout is how long sealing waits for a leadership transfer or for writes in flight.
+const sealWaitTimeout = 2 * time.Second
 
-// Close snapshots and seals a node that stops.
+// Close snapshots and seals the node at shutdown.
 func (s *Service) Close() {
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()

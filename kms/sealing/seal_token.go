@@ -30,9 +30,9 @@ func (s *Service) sealTokens() iter.Seq2[seal.Wrapper, seal.TokenStatus] {
 	}
 }
 
-// SealTokens returns the seconds until the first token of this node's seals expires, nil if
-// none is known to, and the warnings about all of them. It asks no KMS. It needs no token, so
-// it leaves out the names of the seals, which are the paths of their keys by default.
+// SealTokens returns the shortest known TTL of the seals' tokens in seconds, or nil if there is
+// none, and their combined warnings. It does not contact any KMS. The result is public, so it omits
+// the seals' names, which default to their key paths.
 func (s *Service) SealTokens() (ttl *int64, warning string) {
 	var warnings []string
 	for w, status := range s.sealTokens() {
@@ -84,10 +84,4 @@ func (c *sealTokenCollector) Collect(out chan<- prometheus.Metric) {
 		out <- prometheus.MustNewConstMetric(c.warning, prometheus.GaugeValue, warning, w.Name())
 		out <- prometheus.MustNewConstMetric(c.failures, prometheus.CounterValue, float64(status.Failures), w.Name())
 	}
-}
-
-// UnwrapCollector returns the counter of failed auto-unseal attempts.
-func (s *Service) UnwrapCollector() prometheus.Collector {
-	opts := prometheus.CounterOpts{Name: "signet_seal_unwrap_failures_total", Help: "Times a configured seal did not unwrap the root key."}
-	return prometheus.NewCounterFunc(opts, func() float64 { return float64(s.waiting.failures.Load()) })
 }

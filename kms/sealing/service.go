@@ -16,7 +16,8 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-// Service initializes, unseals and seals the node, and rotates the barrier key. It is safe for concurrent use.
+// Service initializes, unseals and seals the node, and rotates the barrier key. It is safe for
+// concurrent use.
 type Service struct {
 	node     *node.Node
 	replica  *replica.Replica
@@ -31,32 +32,32 @@ type Service struct {
 
 	ceremony struct { // guarded by node.Lifecycle
 		unsealing *seal.Unsealing // nil if no unseal is in progress
-		given     givenShares
+		sources   shareSources
 		wrong     wrongShares
 	}
-	progress atomic.Pointer[seal.Progress] // nil if no unseal is in progress
-	waiting  waiting                       // state of auto-unseal
+	progress   atomic.Pointer[seal.Progress] // nil if no unseal is in progress
+	autoUnseal autoUnsealState
 
-	rotating chan struct{} // semaphore for changes of the seal record
-	termDue  chan struct{} // wakes RunBarrierRotation
+	sealRecordLock chan struct{} // semaphore for changes of the seal record
+	wakeRotation   chan struct{} // wakes RunBarrierRotation
 }
 
 // New returns the service of a node that has not been unsealed yet.
 func New(n *node.Node, cluster *members.Service) *Service {
 	s := &Service{
-		node:     n,
-		replica:  n.Replica,
-		proposer: n.Proposer,
-		store:    n.Store,
-		machine:  n.Machine,
-		keys:     n.Keys,
-		audit:    n.Audit,
-		log:      n.Log,
-		cfg:      n.Config,
-		members:  cluster,
-		rotating: make(chan struct{}, 1),
-		termDue:  make(chan struct{}, 1),
+		node:           n,
+		replica:        n.Replica,
+		proposer:       n.Proposer,
+		store:          n.Store,
+		machine:        n.Machine,
+		keys:           n.Keys,
+		audit:          n.Audit,
+		log:            n.Log,
+		cfg:            n.Config,
+		members:        cluster,
+		sealRecordLock: make(chan struct{}, 1),
+		wakeRotation:   make(chan struct{}, 1),
 	}
-	n.Replica.OnState(s.noticeTerm)
+	n.Replica.OnState(s.wakeRotationIfDue)
 	return s
 }

@@ -4,24 +4,24 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-// SealStatus is what everybody may know of the seal.
+// SealStatus is the public status of the seal.
 type SealStatus struct {
-	Type        string // "shamir", or who holds the root key beside the shares: "transit", "exec"
+	Type        string // "shamir", or the auto-unseal provider: "transit" or "exec"
 	Initialized bool
 	Sealed      bool
 	Threshold   int
 	Shares      int
 	Progress    int
-	Nonce       string // of the unseal under way
+	Nonce       string // identifies the unseal in progress
 	ClusterName string // known once unsealed
 	ClusterID   string
 	Version     string
-	Recovery    bool   // the shares are recovery shares: somebody else can unseal the node too
-	Migration   bool   // the record is wrapped by others than the configured seals
-	Waiting     string // why the node did not unseal by itself yet; "" if it did, or cannot
+	Recovery    bool   // the cluster uses auto-unseal, so the shares are recovery shares
+	Migration   bool   // the root key's wrappings differ from the configured seals
+	Waiting     string // why auto-unseal has not succeeded; empty if it has or is not configured
 }
 
-// SealStatus reports the seal; it needs no token, and waits for nothing.
+// SealStatus returns the status of the seal. It needs no token and does not block.
 func (s *Service) SealStatus() SealStatus {
 	st := SealStatus{Type: s.sealType(), Sealed: true, Version: s.cfg.Version}
 	st.Recovery = st.Type != seal.TypeShamir
@@ -37,11 +37,35 @@ func (s *Service) SealStatus() SealStatus {
 	if v := s.replica.View(); v != nil {
 		st.Sealed, st.ClusterName = false, v.Cluster.Name
 	} else {
-		st.Waiting = s.waiting.text()
+		st.Waiting = s.autoUnseal.text()
 	}
 	st.Migration = s.migrationDue(s.machine.NewestRecord())
 	return st
 }
 
-// Sealed says whether the node holds no keys.
+// Sealed reports whether the node is sealed.
 func (s *Service) Sealed() bool { return s.replica.View() == nil }
+
+// migrationDue reports whether the record's wrappings differ from the configured seals.
+func (s *Service) migrationDue(r *seal.Record) bool {
+	if r == nil {
+		return false
+	}
+	for _, w := range s.cfg.Seals {
+		if _, ok := r.WrappedBy(w); !ok {
+			return true
+		}
+	}
+	return len(r.Wrappings) != len(s.cfg.Seals)
+}
+
+// sealType returns the seal type from the seal record or, before init, from the configuration.
+func (s *Service) sealType() string {
+	switch record := s.machine.NewestRecord(); {
+	case record != nil:
+		return record.Type
+	case len(s.cfg.Seals) > 0:
+		return s.cfg.Seals[0].Type()
+	}
+	return seal.TypeShamir
+}

@@ -17,15 +17,15 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-// wrongShares slows down whoever tries shares: after ten wrong ones within a
-// minute further wrong ones are neither named nor recorded singly. A right share
-// is taken all the same, or any stranger could keep the node sealed.
+// wrongShares rate-limits invalid shares. Beyond maxWrongShares in a minute, they get neither a
+// specific error nor their own audit record. Valid shares are always accepted; otherwise an
+// unauthenticated client could keep the node sealed.
 type wrongShares struct {
 	since time.Time
 	count int
 }
 
-// maxWrongShares is how many wrong shares a minute are named.
+// maxWrongShares is the number of invalid shares per minute that get a specific error.
 const maxWrongShares = 10
 
 func (w *wrongShares) add(now time.Time) error {
@@ -40,12 +40,11 @@ func (w *wrongShares) add(now time.Time) error {
 	return nil
 }
 
-// Unseal takes one share. With the last one needed it opens everything, waits
-// until this node serves, and only then answers. A bad share is named, recorded
-// and not counted.
+// Unseal submits one share. At the threshold it unseals the node and waits until the node is
+// serving. An invalid share is reported and audited, and does not count towards the threshold.
 //
-// Errors: errs.NotInitialized, errs.RateLimited, ErrShare…, errs.NoLeader when it is
-// unsealed and cannot serve yet.
+// Errors: errs.NotInitialized, errs.RateLimited, the errs.Share* errors, and errs.NoLeader if the
+// node is unsealed but cannot serve yet.
 func (s *Service) Unseal(ctx context.Context, o node.Origin, share string) (SealStatus, error) {
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
@@ -56,10 +55,10 @@ func (s *Service) Unseal(ctx context.Context, o node.Origin, share string) (Seal
 	record := s.machine.SealRecord()
 	if s.replica.View() != nil {
 		s.node.Count("sys/unseal")
-		return s.SealStatus(), nil // as Vault: a share for an unsealed node is no error
+		return s.SealStatus(), nil // as in Vault, unsealing an unsealed node succeeds
 	}
 	if s.ceremony.unsealing == nil {
-		s.ceremony.unsealing, s.ceremony.given = seal.NewUnsealing(record), givenShares{}
+		s.ceremony.unsealing, s.ceremony.sources = seal.NewUnsealing(record), shareSources{}
 	}
 	progress, opened, err := s.ceremony.unsealing.Submit(share)
 	s.progress.Store(&progress)
@@ -70,13 +69,13 @@ func (s *Service) Unseal(ctx context.Context, o node.Origin, share string) (Seal
 		}
 	}
 	if err == nil || errors.Is(err, errs.ShareRepeated) {
-		s.ceremony.given.add(o.Source(), err == nil)
+		s.ceremony.sources.add(o.Source(), err == nil)
 	}
 	if opened != nil {
 		s.ceremony.unsealing = nil
 		s.progress.Store(nil)
 		if err = s.open(ctx, opened); s.replica.View() != nil {
-			s.waiting.why.Store(nil)
+			s.autoUnseal.reason.Store(nil)
 		}
 	}
 	rec := s.node.NewRecord(o, "sys/unseal")
@@ -85,7 +84,7 @@ func (s *Service) Unseal(ctx context.Context, o node.Origin, share string) (Seal
 	if info, infoErr := record.Check(share); infoErr == nil {
 		rec.Fields["share"] = fmt.Sprint(info.Index)
 	}
-	// Unseal answers even while the log cannot be written; the record follows.
+	// Unseal must work while the audit log is unwritable, so the record may be written later.
 	s.audit.AppendLate(rec)
 	if err != nil {
 		return SealStatus{}, err
@@ -93,7 +92,8 @@ func (s *Service) Unseal(ctx context.Context, o node.Origin, share string) (Seal
 	return s.SealStatus(), nil
 }
 
-// open applies everything that was kept sealed and waits until the node serves.
+// open decrypts the state, applies the entries received while sealed, and waits until the node is
+// serving.
 func (s *Service) open(ctx context.Context, opened *seal.Opened) error {
 	if err := s.machine.Unseal(opened); err != nil {
 		opened.Wipe()
@@ -104,14 +104,14 @@ func (s *Service) open(ctx context.Context, opened *seal.Opened) error {
 	}
 	cluster := s.replica.View().Cluster
 	s.audit.SetHashKey(cluster.AuditKey)
-	s.recordRevival(s.replica.View().State)
+	s.auditDisasterRestore(s.replica.View().State)
 	bar := opened.Barrier()
 	s.keys.Unseal(bar)
 	return s.proposer.StartServing(ctx, bar)
 }
 
-// VerifyShare says which share a text is, without unsealing anything. Errors:
-// errs.NotInitialized, errs.RateLimited, ErrShare….
+// VerifyShare validates and identifies a share without submitting it. Errors: errs.NotInitialized,
+// errs.RateLimited, the errs.Share* errors.
 func (s *Service) VerifyShare(o node.Origin, share string) (seal.ShareInfo, error) {
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
@@ -136,10 +136,9 @@ func (s *Service) VerifyShare(o node.Origin, share string) (seal.ShareInfo, erro
 	return info, err
 }
 
-// recordRevival records that the cluster came back out of a backup, at the first
-// unseal: nothing was applied before it, and nothing is numbered before this is
-// written or waits for the log.
-func (s *Service) recordRevival(st *state.State) {
+// auditDisasterRestore records a disaster-recovery restore at the first unseal after it, when no
+// later command has been applied. The record is written or queued before the node can propose one.
+func (s *Service) auditDisasterRestore(st *state.State) {
 	r := st.DisasterRecovery
 	if r == nil || st.Index != r.At {
 		return

@@ -9,47 +9,49 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 )
 
-// givenShares is who gave the shares of an unseal that is under way. Only those may drop
-// them, or whoever has a share: anybody else who reaches the port could keep the node
-// sealed.
-type givenShares struct {
-	by   map[string]bool // sources, as quotas count them
-	last time.Time       // when the last right share came
+// shareSources tracks the addresses that submitted shares to the unseal in progress. Only those
+// addresses and shareholders may reset it; otherwise anyone who can reach the port could keep the
+// node sealed.
+type shareSources struct {
+	seen map[string]bool // keyed by node.Origin.Source, like quotas
+	last time.Time       // when the last new valid share arrived
 }
 
-// resetAfter is how long an unseal stands still before anybody may begin it anew.
+// resetAfter is how long an unseal must be idle before anyone may reset it.
 const resetAfter = 10 * time.Minute
 
-// add notes a source that showed a right share. counted: it was not there yet.
-func (g *givenShares) add(source string, counted bool) {
-	if g.by == nil {
-		g.by = map[string]bool{}
+// add records that source submitted a valid share. counted is false for a duplicate share.
+func (g *shareSources) add(source string, counted bool) {
+	if g.seen == nil {
+		g.seen = map[string]bool{}
 	}
-	g.by[source] = true
+	g.seen[source] = true
 	if counted {
 		g.last = time.Now()
 	}
 }
 
-var errResetNeedsProof = errs.Errorf(errs.PermissionDenied, "shares were given from other addresses, and only who gave one may drop them: reset from there, or send a share with the reset, or wait until ten minutes have passed since the last share")
+var errResetNeedsProof = errs.Errorf(errs.PermissionDenied, "shares were given from other addresses: reset from one of them, send a share with the reset, or wait until ten minutes have passed since the last share")
 
-// ResetUnseal drops the shares given so far. It is taken from who gave one of them, with
-// a share, and when none came for ten minutes. nonce may name the unseal that is meant.
-// Errors: errs.NotInitialized, errs.PermissionDenied, errs.RateLimited, ErrShare….
+// ResetUnseal discards the shares submitted so far. Unless the unseal has been idle for ten
+// minutes, the request must include a valid share or come from an address that submitted one. A
+// non-empty nonce must match the unseal in progress.
+//
+// Errors: errs.NotInitialized, errs.PermissionDenied, errs.RateLimited, the errs.Share* errors.
 func (s *Service) ResetUnseal(o node.Origin, nonce, share string) (SealStatus, error) {
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
 	err := s.replica.CheckInitialized()
 	if err == nil && s.ceremony.unsealing != nil && s.ceremony.unsealing.Progress().Submitted > 0 {
-		err = s.mayReset(o, nonce, share)
+		err = s.checkReset(o, nonce, share)
 	}
 	if err != nil {
 		s.node.Reject(o, nil, err)
 		return SealStatus{}, err
 	}
 	if s.ceremony.unsealing == nil || s.ceremony.unsealing.Progress().Submitted == 0 {
-		// Nothing was dropped: strangers may ask for that as often as they
-		// like, so it is only counted.
+		// Unauthenticated clients can repeat this no-op freely, so count it without a record of its
+		// own.
 		s.node.Count("sys/unseal-reset")
 		return s.SealStatus(), nil
 	}
@@ -62,12 +64,12 @@ func (s *Service) ResetUnseal(o node.Origin, nonce, share string) (SealStatus, e
 	return s.SealStatus(), nil
 }
 
-// mayReset says whether shares that were given may be dropped.
-func (s *Service) mayReset(o node.Origin, nonce, share string) error {
+// checkReset returns an error unless the request may reset the unseal in progress.
+func (s *Service) checkReset(o node.Origin, nonce, share string) error {
 	if nonce != "" && nonce != s.ceremony.unsealing.Progress().Nonce {
-		return errs.Errorf(errs.PermissionDenied, "the nonce is not that of the unseal that is under way: look at the seal status")
+		return errs.Errorf(errs.PermissionDenied, "the nonce does not match the unseal in progress: check the seal status")
 	}
-	if s.ceremony.given.by[o.Source()] || time.Since(s.ceremony.given.last) >= resetAfter {
+	if s.ceremony.sources.seen[o.Source()] || time.Since(s.ceremony.sources.last) >= resetAfter {
 		return nil
 	}
 	if share == "" {

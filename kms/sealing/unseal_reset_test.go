@@ -17,8 +17,9 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// An unseal that was broken off ten minutes ago may be begun anew by anybody.
+// Anyone may reset an unseal that has been idle for ten minutes.
 func TestAnUnsealThatStandsStillMayBeReset(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s, err := kms.Open(config.Config{
 		Store: raftstore.Options{Dir: filepath.Join(dir, "raft"), Dev: true}, Audit: audit.Options{Dir: filepath.Join(dir, "audit"), Durability: audit.DurabilityOS},
@@ -28,11 +29,11 @@ func TestAnUnsealThatStandsStillMayBeReset(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = s.Close() })
-	made, err := s.Sealing.Init(t.Context(), node.Origin{}, sealing.InitRequest{Shares: 2, Threshold: 2})
+	created, err := s.Sealing.Init(t.Context(), node.Origin{}, sealing.InitRequest{Shares: 2, Threshold: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Sealing.Unseal(t.Context(), node.Origin{Remote: "192.0.2.1"}, made.Shares[0].Hex()); err != nil {
+	if _, err := s.Sealing.Unseal(t.Context(), node.Origin{Remote: "192.0.2.1"}, created.Shares[0].Hex()); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {

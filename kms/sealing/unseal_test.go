@@ -12,6 +12,7 @@ import (
 )
 
 func TestWrongSharesAreSlowedDown(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil {
 		t.Fatal(err)
@@ -27,14 +28,15 @@ func TestWrongSharesAreSlowedDown(t *testing.T) {
 	if _, err := n.Sealing.VerifyShare(node.Origin{}, "00"); !errors.Is(err, errs.RateLimited) {
 		t.Fatal("verify-share is a way around the limit")
 	}
-	// A right share is taken: strangers cannot keep the node sealed.
+	// A valid share is still accepted, so the limit cannot be used to keep the node sealed.
 	n.Unseal()
 	if got := bytes.Count(n.AuditLog(), []byte(`"code":"share_length"`)); got != sealing.MaxWrongShares {
-		t.Fatalf("%d wrong shares were recorded singly, want %d", got, sealing.MaxWrongShares)
+		t.Fatalf("%d wrong shares were audited individually, want %d", got, sealing.MaxWrongShares)
 	}
 }
 
 func TestResetsWithoutProgressAreNotRecordedSingly(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	for range 50 {
 		if _, err := n.Sealing.ResetUnseal(node.Origin{}, "", ""); err != nil {
@@ -42,6 +44,6 @@ func TestResetsWithoutProgressAreNotRecordedSingly(t *testing.T) {
 		}
 	}
 	if bytes.Contains(n.AuditLog(), []byte("unseal-reset")) {
-		t.Fatal("a stranger can fill the log with resets")
+		t.Fatal("an unauthenticated client can fill the log with resets")
 	}
 }
