@@ -19,27 +19,25 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Names of what a backup seals. They differ from those of raft's snapshots, so that
-// neither is ever taken for the other.
+// Barrier names for the encrypted parts of a backup. They differ from the names used in raft
+// snapshots, so that one cannot be substituted for the other.
 const (
 	backupState = "backup state"
 	backupSums  = "backup checksums"
 )
 
-// Backup is the whole state at one index, ready to be written down, once. What it
-// writes is sealed: it is as secret as the data directory, and opens with the same
-// shares.
+// Backup is the whole state at one index, ready to be written once. The output is encrypted. It is
+// as sensitive as the data directory, and the same shares open it.
 type Backup struct {
 	s    *Service
-	c    *node.Call // nil: of the node itself
+	c    *node.Call // nil for a scheduled backup
 	meta backup.Meta
-	at   *machine.Snapshot
-	size int64 // of the state in clear, once it was counted
+	snap *machine.Snapshot
+	size int64 // cached result of plaintextSize
 }
 
-// Backup prepares a backup of what the cluster has now, that is all that was
-// acknowledged before. Its record is durable when this returns. It needs read on
-// sys/storage/raft/snapshot.
+// Backup prepares a backup that includes every write acknowledged before the call. The audit record
+// is durable when it returns. It needs read on sys/storage/raft/snapshot.
 func (s *Service) Backup(ctx context.Context, c *node.Call) (*Backup, error) {
 	c.Streams = true
 	if err := s.node.Fence(ctx, c); err != nil {
@@ -60,51 +58,51 @@ func (s *Service) Backup(ctx context.Context, c *node.Call) (*Backup, error) {
 	return b, nil
 }
 
-// newBackup takes the state as it is; it costs no more than a few pointers.
+// newBackup captures the current state, which only copies a few pointers.
 func (s *Service) newBackup() (*Backup, error) {
 	taken, err := s.machine.Snapshot()
 	if err != nil {
 		return nil, err
 	}
-	at := taken.(*machine.Snapshot)
-	if at.State == nil {
+	snap := taken.(*machine.Snapshot)
+	if snap.State == nil {
 		return nil, errs.Sealed
 	}
-	roster, err := raftstore.ParseMemberList(at.Membership.Body)
+	membership, err := raftstore.ParseMemberList(snap.Membership.Body)
 	if err != nil {
 		return nil, err
 	}
-	st := at.State
-	return &Backup{s: s, at: at, meta: backup.Meta{
-		ClusterID: st.Cluster.ID, ClusterEpoch: roster.Epoch, RosterVersion: roster.Version, Generation: st.Generation,
-		Index: st.Index, CommandEpoch: st.Epoch, CommandSeq: st.Seq, Term: at.KeyVersion, Time: time.Unix(0, st.Time).UTC(),
+	st := snap.State
+	return &Backup{s: s, snap: snap, meta: backup.Meta{
+		ClusterID: st.Cluster.ID, ClusterEpoch: membership.Epoch, RosterVersion: membership.Version, Generation: st.Generation,
+		Index: st.Index, CommandEpoch: st.Epoch, CommandSeq: st.Seq, Term: snap.KeyVersion, Time: time.Unix(0, st.Time).UTC(),
 		Made: clock.Now().UTC().Truncate(time.Second), Node: s.store.Identity().NodeID, Software: s.cfg.Version,
 	}}, nil
 }
 
-// Name is a file name for the backup, by the time of what is in it.
+// Name returns a file name based on the time and index of the backed-up state.
 func (b *Backup) Name() string {
 	return fmt.Sprintf("signet-%s-%d"+backupSuffix, b.meta.Time.Format("20060102T150405Z"), b.meta.Index)
 }
 
-// Write writes the backup as a stream. The state is encoded twice, first to learn
-// its length, and never kept. If the node seals meanwhile, or the caller may not have it
-// any more, Write fails; what was written then is no backup. That it failed is recorded.
+// Write streams the backup to w. To avoid buffering the state, it encodes it twice, first to
+// measure its length. It fails if the node is sealed or the caller loses access meanwhile. A
+// failure is audited, and the partial output is not a valid backup.
 func (b *Backup) Write(w io.Writer) error { return b.s.node.Stream(b.c, w, b.write) }
 
 func (b *Backup) write(w io.Writer) error {
-	size, err := b.length()
+	size, err := b.plaintextSize()
 	if err != nil {
 		return err
 	}
 	content := &backup.Content{
-		Meta: b.meta, Seal: b.at.Record.Body, Roster: b.at.Membership.Body,
+		Meta: b.meta, Seal: b.snap.Record.Body, Roster: b.snap.Membership.Body,
 		State: func(w io.Writer) error {
-			return b.sealed(w, stateName(&b.meta), b.at.State.Write)
+			return b.encrypt(w, stateName(&b.meta), b.snap.State.Write)
 		},
 		Sign: func(sums []byte) ([]byte, error) {
 			var out bytes.Buffer
-			err := b.sealed(&out, barrier.Name{Kind: backupSums}, func(w io.Writer) error {
+			err := b.encrypt(&out, barrier.Name{Kind: backupSums}, func(w io.Writer) error {
 				_, err := w.Write(sums)
 				return err
 			})
@@ -115,10 +113,10 @@ func (b *Backup) write(w io.Writer) error {
 	return backup.Write(w, content)
 }
 
-// sealed seals what write writes, under the term that the backup's own seal record
-// makes the active one.
-func (b *Backup) sealed(w io.Writer, name barrier.Name, write func(io.Writer) error) error {
-	stream, err := b.at.Barrier.SealStreamUnder(b.at.KeyVersion, w, name)
+// encrypt encrypts the output of write to w, under the barrier key version that is active in the
+// backup's own seal record.
+func (b *Backup) encrypt(w io.Writer, name barrier.Name, write func(io.Writer) error) error {
+	stream, err := b.snap.Barrier.SealStreamUnder(b.snap.KeyVersion, w, name)
 	if err != nil {
 		return err
 	}
@@ -132,47 +130,47 @@ func stateName(m *backup.Meta) barrier.Name {
 	return barrier.Name{Kind: backupState, Name: fmt.Sprintf("%d.%d", m.CommandEpoch, m.CommandSeq), Version: m.Index}
 }
 
-// length is how long the state is in clear.
-func (b *Backup) length() (int64, error) {
+// plaintextSize returns the size of the encoded state before encryption.
+func (b *Backup) plaintextSize() (int64, error) {
 	if b.size == 0 {
-		var clear counter
-		if err := b.at.State.Write(&clear); err != nil {
+		var size byteCounter
+		if err := b.snap.State.Write(&size); err != nil {
 			return 0, err
 		}
-		b.size = int64(clear)
+		b.size = int64(size)
 	}
 	return b.size, nil
 }
 
-// Warning says of a backup that is too long to be restored into the cluster as it runs
-// what can be done with it; "" of any other.
+// Warning returns advice if the backup is too large to restore into a running cluster, and ""
+// otherwise.
 func (b *Backup) Warning() string {
-	size, err := b.length()
+	size, err := b.plaintextSize()
 	if err != nil {
-		return "" // writing it says so
+		return "" // Write will report the error
 	}
-	return tooLong(b.at.State, size, b.at.State.Membership.Level)
+	return sizeWarning(b.snap.State, size, b.snap.State.Membership.Level)
 }
 
-// tooLong is Warning for a state whose length is at most size, and a cluster at a feature
-// level. To count what a restore uses of it takes as long as to write it, so only a long
-// one is counted.
-func tooLong(st *state.State, size int64, level uint64) string {
+// sizeWarning implements Warning for a cluster at the given feature level. size is an upper bound
+// on the state's size. Measuring the restorable part costs a full encoding, so it is done only if
+// size exceeds the limit.
+func sizeWarning(st *state.State, size int64, level uint64) string {
 	limit := state.MaxRestorable(level)
 	if size <= limit {
 		return ""
 	}
-	var used counter
+	var used byteCounter
 	if err := st.Restorable(&used); err != nil || int64(used) <= limit {
 		return ""
 	}
-	return fmt.Sprintf("its state is %d bytes long, and a running cluster takes back %d at the most; restored into an empty data directory it may have any length: see 'signet operator snapshot restore --config'", used, limit)
+	return fmt.Sprintf("its state is %d bytes long, and a running cluster can restore at most %d; a restore into an empty data directory has no limit: see 'signet operator snapshot restore --config'", used, limit)
 }
 
-// counter is a writer that only counts.
-type counter int64
+// byteCounter is a writer that counts and discards its input.
+type byteCounter int64
 
-func (c *counter) Write(p []byte) (int, error) {
-	*c += counter(len(p))
+func (c *byteCounter) Write(p []byte) (int, error) {
+	*c += byteCounter(len(p))
 	return len(p), nil
 }

@@ -23,44 +23,46 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-// DisasterRestore is a backup on its way into an empty data directory, of which a new
-// cluster is to begin: with the same keys and the same shares, another CA, a later
-// epoch, this node alone, and nothing in use. The calls come in this order: Inspect,
-// ReadTombstones if there are some, Share or Unwrap until it is open, Prepare, Commit.
-// One goroutine uses it. The caller wipes it.
+// DisasterRestore restores a backup into an empty data directory. The new cluster has the same keys
+// and shares, a new CA, a later epoch and this node as its only member. Its keys start out
+// suspended.
+//
+// After NewDisasterRestore, call ReadTombstones if there is a tombstones file, then Share or Unwrap
+// until the backup is open, then Prepare and Commit. Always call Wipe. It is not safe for
+// concurrent use.
 type DisasterRestore struct {
-	cfg   config.Config
-	now   time.Time
-	file  io.ReadSeeker
-	size  int64
-	tell  func(step string, done, of int64) // progress; done and of are bytes
-	facts BackupFile
-	meta  *backup.Meta
+	cfg        config.Config
+	now        time.Time
+	file       io.ReadSeeker
+	size       int64
+	onProgress func(step string, done, total int64) // counts are in bytes
+	info       BackupFile
+	meta       *backup.Meta
 
 	record     *seal.Record
-	roster     *raftstore.MemberList
-	tombstones *readTombstones // nil for none
+	membership *raftstore.MemberList
+	tombstones *parsedTombstones // nil without a tombstones file
 	unsealing  *seal.Unsealing
-	opened     *seal.Opened // nil until there were enough shares
+	opened     *seal.Opened // nil until the root key is recovered
 
-	state *state.State // as it is in the backup; nil before Prepare
+	state *state.State // the backup's unmodified state; nil before Prepare
 }
 
-// BackupFile is what a backup says of itself, and of what opens it.
+// BackupFile holds a backup's checksum, and the metadata and seal record that it contains.
 type BackupFile struct {
 	SHA256 []byte
 	Meta   backup.Meta
 	Record *seal.Record
 }
 
-// NewDisasterRestore reads a backup to its end and compares its files with the checksums
-// in it. cfg is that of the node; nothing of it is opened. tell is told how far long
-// work is, and may be nil. Errors: errs.BadSnapshot, those of file.
-func NewDisasterRestore(cfg config.Config, file io.ReadSeeker, tell func(step string, done, of int64)) (*DisasterRestore, error) {
-	if tell == nil {
-		tell = func(string, int64, int64) {}
+// NewDisasterRestore reads the whole backup and verifies its checksums. cfg is the node's
+// configuration; its directories are not opened yet. onProgress, if not nil, is called during long
+// steps. It returns errs.BadSnapshot or an error from file.
+func NewDisasterRestore(cfg config.Config, file io.ReadSeeker, onProgress func(step string, done, total int64)) (*DisasterRestore, error) {
+	if onProgress == nil {
+		onProgress = func(string, int64, int64) {}
 	}
-	r := &DisasterRestore{cfg: cfg, now: time.Now(), file: file, tell: tell}
+	r := &DisasterRestore{cfg: cfg, now: time.Now(), file: file, onProgress: onProgress}
 	var err error
 	if r.size, err = file.Seek(0, io.SeekEnd); err != nil {
 		return nil, err
@@ -69,32 +71,32 @@ func NewDisasterRestore(cfg config.Config, file io.ReadSeeker, tell func(step st
 	if err != nil {
 		return nil, err
 	}
-	from := &watched{r: in}
-	if err := from.judge(r.inspect(from)); err != nil {
+	from := &sourceReader{r: in}
+	if err := from.classify(r.inspect(from)); err != nil {
 		return nil, err
 	}
 	return r, nil
 }
 
-// rewind is the file from its beginning.
+// rewind seeks to the start of the file and returns a reader that reports progress.
 func (r *DisasterRestore) rewind(step string) (io.Reader, error) {
 	if _, err := r.file.Seek(0, io.SeekStart); err != nil {
 		return nil, err
 	}
-	return &progress{r: r.file, of: r.size, tell: func(done, of int64) { r.tell(step, done, of) }}, nil
+	return &progressReader{r: r.file, total: r.size, onProgress: func(done, total int64) { r.onProgress(step, done, total) }}, nil
 }
 
-// progress tells how much of a reader was read.
-type progress struct {
-	r        io.Reader
-	done, of int64
-	tell     func(done, of int64)
+// progressReader reports the number of bytes read so far.
+type progressReader struct {
+	r           io.Reader
+	done, total int64
+	onProgress  func(done, total int64)
 }
 
-func (p *progress) Read(b []byte) (int, error) {
+func (p *progressReader) Read(b []byte) (int, error) {
 	n, err := p.r.Read(b)
 	p.done += int64(n)
-	p.tell(p.done, p.of)
+	p.onProgress(p.done, p.total)
 	return n, err
 }
 
@@ -111,40 +113,40 @@ func (r *DisasterRestore) inspect(from io.Reader) error {
 		return errs.Errorf(errs.BadSnapshot, "its seal record is damaged")
 	}
 	if r.record.ClusterID != b.Meta.ClusterID {
-		return errs.Errorf(errs.BadSnapshot, "its seal record is of another cluster")
+		return errs.Errorf(errs.BadSnapshot, "its seal record belongs to another cluster")
 	}
-	if r.roster, err = raftstore.ParseMemberList(b.Roster); err != nil {
+	if r.membership, err = raftstore.ParseMemberList(b.Roster); err != nil {
 		return errs.Errorf(errs.BadSnapshot, "its list of members is damaged")
 	}
 	r.meta = b.Meta
-	r.facts = BackupFile{SHA256: sum.Sum(nil), Meta: *b.Meta, Record: r.record}
+	r.info = BackupFile{SHA256: sum.Sum(nil), Meta: *b.Meta, Record: r.record}
 	r.unsealing = seal.NewUnsealing(r.record)
 	return nil
 }
 
-// Backup is what the backup says of itself. It is not to be changed.
-func (r *DisasterRestore) Backup() BackupFile { return r.facts }
+// Backup describes the backup file. The caller must not modify the result.
+func (r *DisasterRestore) Backup() BackupFile { return r.info }
 
-// ReadTombstones reads a tombstones file of the backup's cluster. Errors:
-// errs.BadSnapshot, also for one that is older than the backup; those of file.
+// ReadTombstones reads a tombstones file from the backup's cluster. It returns errs.BadSnapshot if
+// the file is invalid or older than the backup, or an error from file.
 func (r *DisasterRestore) ReadTombstones(file io.Reader) (*TombstonesFile, error) {
 	t, err := parseTombstones(file, r.meta.ClusterID)
 	if err != nil {
 		return nil, err
 	}
 	m := t.file.Meta
-	if t.older(r.meta) {
-		return nil, errs.Errorf(errs.BadSnapshot, "the tombstones are of %s, index %d, and the backup is of %s, index %d: they tell of nothing that happened after it; take later ones",
+	if t.olderThan(r.meta) {
+		return nil, errs.Errorf(errs.BadSnapshot, "the tombstones (%s, index %d) are older than the backup (%s, index %d): use newer tombstones",
 			m.Time.Format(time.RFC3339), m.Index, r.meta.Time.Format(time.RFC3339), r.meta.Index)
 	}
 	r.tombstones = t
-	return &TombstonesFile{Index: m.Index, Time: m.Time, Node: m.Node, Counts: t.what.Counts()}, nil
+	return &TombstonesFile{Index: m.Index, Time: m.Time, Node: m.Node, Counts: t.set.Counts()}, nil
 }
 
-// Open says whether there were enough shares.
+// Open reports whether Share or Unwrap has recovered the root key.
 func (r *DisasterRestore) Open() bool { return r.opened != nil }
 
-// Share takes one share. A bad one is named and does not count. Errors: ErrShare….
+// Share submits one share. An invalid share returns an errs.Share* error and does not count.
 func (r *DisasterRestore) Share(text string) (seal.Progress, seal.ShareInfo, error) {
 	info, _ := r.record.Check(text)
 	progress, opened, err := r.unsealing.Submit(text)
@@ -154,109 +156,109 @@ func (r *DisasterRestore) Share(text string) (seal.Progress, seal.ShareInfo, err
 	return progress, info, translate.Error(err)
 }
 
-// Unwrap opens the backup with what the configured seals unwrap. Error:
-// errs.SealUnavailable with the reason of each; the shares open it then.
+// Unwrap recovers the root key with the configured seals. If all fail, it returns
+// errs.SealUnavailable with each seal's reason, and the caller can fall back to shares.
 func (r *DisasterRestore) Unwrap(ctx context.Context) error {
-	var why []error
+	var failures []error
 	for _, w := range r.cfg.Seals {
 		opened, err := r.record.Unwrap(ctx, w, r.record)
 		if err == nil {
 			r.opened = opened
 			return nil
 		}
-		why = append(why, errs.SealFailure(w, err))
+		failures = append(failures, errs.SealFailure(w, err))
 	}
-	return errors.Join(why...)
+	return errors.Join(failures...)
 }
 
-// Unattended says whether Unwrap can do anything.
+// Unattended reports whether both the configuration and the backup support auto-unseal.
 func (r *DisasterRestore) Unattended() bool { return len(r.cfg.Seals) > 0 && r.record.AutoUnseal() }
 
-// Prepare opens the backup, checks all of it and has the barrier vouch for the
-// tombstones, and says what would become of it. It writes nothing. accept is that
-// what ended since the backup comes back, where there are no tombstones. Errors:
-// errs.BadSnapshot, errs.BadRequest.
+// Prepare decrypts and verifies the backup, authenticates the tombstones, and returns the changes
+// that Commit would make. It writes nothing.
+//
+// accept acknowledges that revocations and deletions since the backup will be undone. It must be
+// true exactly when there are no tombstones. Errors: errs.BadSnapshot, errs.BadRequest.
 func (r *DisasterRestore) Prepare(accept bool) (*Changes, error) {
 	switch {
 	case r.opened == nil:
 		return nil, errs.Sealed
 	case accept == (r.tombstones != nil):
-		return nil, errs.Errorf(errs.BadRequest, "either there are tombstones, or it is accepted that what ended since the backup comes back")
+		return nil, errs.Errorf(errs.BadRequest, "either supply tombstones or accept that revocations and deletions since the backup are undone, but not both")
 	}
 	in, err := r.rewind("opening the backup")
 	if err != nil {
 		return nil, err
 	}
 	sum := sha256.New()
-	from := &watched{r: io.TeeReader(in, sum)}
+	from := &sourceReader{r: io.TeeReader(in, sum)}
 	b, err := readBackup(from, r.opened.Barrier(), r.meta.ClusterID)
-	if err := from.judge(err); err != nil {
+	if err := from.classify(err); err != nil {
 		return nil, err
 	}
-	if !bytes.Equal(sum.Sum(nil), r.facts.SHA256) { // the seal record and the roster are those of the first time
+	if !bytes.Equal(sum.Sum(nil), r.info.SHA256) { // the seal record and membership came from the first pass
 		return nil, errs.Errorf(errs.BadSnapshot, "it changed while it was read")
 	}
 	if level := b.state.Membership.Level; level > state.Level {
-		return nil, errs.Errorf(errs.ClusterLevel, "the backup is of a cluster at feature level %d, and this build knows levels up to %d: take a later version", level, state.Level)
+		return nil, errs.Errorf(errs.ClusterLevel, "the backup is from a cluster at feature level %d, and this build knows levels up to %d: use a later version", level, state.Level)
 	}
 	r.state = b.state
 	if r.tombstones != nil {
-		if err := r.tombstones.vouch(r.opened); err != nil {
+		if err := r.tombstones.authenticate(r.opened); err != nil {
 			return nil, err
 		}
 	}
-	// A dry run: what depends on the new directory is made up.
-	_, report, err := state.DisasterRestore(r.state, r.resurrection(stored.Token{Hash: make([]byte, 32), Accessor: "none"}))
-	return report, r.judged(err)
+	// This is a dry run, so use placeholders for values that depend on the new directory.
+	_, report, err := state.DisasterRestore(r.state, r.params(stored.Token{Hash: make([]byte, 32), Accessor: "none"}))
+	return report, r.classify(err)
 }
 
-func (r *DisasterRestore) judged(err error) error {
+func (r *DisasterRestore) classify(err error) error {
 	if errors.Is(err, stateerr.ErrOlderTombstones) {
 		return errs.Errorf(errs.BadSnapshot, "%v", err)
 	}
 	return err
 }
 
-// resurrection is what the new state is made with, as far as it does not depend on
-// the new directory.
-func (r *DisasterRestore) resurrection(root stored.Token) *state.DisasterRestoreParams {
-	out := &state.DisasterRestoreParams{Now: r.now.UnixNano(), Root: root, DisasterRecovery: stored.DisasterRecovery{Backup: r.facts.SHA256, Epoch: r.epoch()}}
+// params returns the restore parameters that do not depend on the new directory.
+func (r *DisasterRestore) params(root stored.Token) *state.DisasterRestoreParams {
+	out := &state.DisasterRestoreParams{Now: r.now.UnixNano(), Root: root, DisasterRecovery: stored.DisasterRecovery{Backup: r.info.SHA256, Epoch: r.epoch()}}
 	if r.tombstones != nil {
-		out.Tombstones, out.Known = r.tombstones.what, r.tombstones.known()
+		out.Tombstones, out.Known = r.tombstones.set, r.tombstones.position()
 	}
 	return out
 }
 
-// epoch is the new cluster's: members of the former one are turned away by it, and
-// by the CA.
+// epoch returns the new cluster's epoch. Together with the new CA, it locks out members of the
+// former cluster.
 func (r *DisasterRestore) epoch() uint64 {
-	epoch := max(1, r.roster.Epoch)
+	epoch := max(1, r.membership.Epoch)
 	if r.tombstones != nil {
 		epoch = max(epoch, r.tombstones.file.Meta.ClusterEpoch)
 	}
 	return epoch + 1
 }
 
-// RestoredCluster is a cluster that is ready to begin.
+// RestoredCluster describes a restored cluster that is ready to start.
 type RestoredCluster struct {
 	NodeID     string
 	ClusterID  string
-	Epoch      uint64 // of the cluster
+	Epoch      uint64 // cluster epoch
 	Index      uint64
 	Generation uint64
-	Term       uint64           // of the barrier
-	RootToken  credential.Token // shown once: no other token is good
+	Term       uint64           // barrier key version
+	RootToken  credential.Token // the only valid token; returned once
 }
 
-// Commit writes the data directory, which is whole when it returns nil. Errors:
-// raftstore.ErrNotEmpty, raftstore.ErrLocked, those of the file system; it can then
-// be done again from the beginning.
+// Commit writes the data directory, which is complete if it succeeds. After an error, the restore
+// can be repeated from the start. Errors: raftstore.ErrNotEmpty, raftstore.ErrLocked, file system
+// errors.
 func (r *DisasterRestore) Commit() (*RestoredCluster, error) {
 	if r.state == nil {
 		return nil, errs.Sealed
 	}
-	// A term of its own: nothing that is sealed from here on opens in the former
-	// cluster, and nothing that was sealed there since its last known term opens here.
+	// Rotate the barrier key. The former cluster then cannot decrypt new data, and this cluster
+	// cannot decrypt data under key versions that the former one added later.
 	record, err := r.opened.NextKeyVersion(r.now.UnixNano())
 	if err != nil {
 		return nil, err
@@ -274,7 +276,7 @@ func (r *DisasterRestore) Commit() (*RestoredCluster, error) {
 		return nil, err
 	}
 	st := snapshot.State
-	r.tell("writing the data directory", 0, 0)
+	r.onProgress("writing the data directory", 0, 0)
 	if err := seed.Fill(st.Index, snapshot); err != nil {
 		return nil, err
 	}
@@ -284,26 +286,26 @@ func (r *DisasterRestore) Commit() (*RestoredCluster, error) {
 	}, nil
 }
 
-// snapshot is all that the new cluster begins with.
+// snapshot builds the new cluster's initial raft snapshot and root token.
 func (r *DisasterRestore) snapshot(record *seal.Record, id raftstore.Identity) (*machine.Snapshot, credential.Token, error) {
 	bar := r.opened.Barrier()
 	root := credential.NewToken(r.state.Cluster.TokenKey)
-	in := r.resurrection(stored.Token{
+	in := r.params(stored.Token{
 		Hash: root.Hash(), Accessor: random.Text(24), Policies: []string{"root"}, DisplayName: "root", Path: "auth/token/root", Created: r.now.UnixNano(),
 	})
 	cert, key, err := clusterca.New(r.meta.ClusterID)
 	if err != nil {
 		return nil, credential.Token{}, err
 	}
-	roster := &raftstore.MemberList{ClusterID: r.meta.ClusterID, Epoch: r.epoch(), Version: r.meta.RosterVersion + 1, Level: r.state.Membership.Level, CA: cert, Members: []raftstore.Member{{
+	membership := &raftstore.MemberList{ClusterID: r.meta.ClusterID, Epoch: r.epoch(), Version: r.meta.RosterVersion + 1, Level: r.state.Membership.Level, CA: cert, Members: []raftstore.Member{{
 		NodeID: id.NodeID, Incarnation: id.Incarnation, TLSKey: id.Public, Address: r.cfg.Store.Address, APIAddress: r.cfg.APIAddr, Suffrage: raftstore.Voter,
 	}}}
-	in.CAKey, in.MembershipVersion, in.Term, in.SealRevision = key, roster.Version, bar.KeyVersion(), record.Revision
+	in.CAKey, in.MembershipVersion, in.Term, in.SealRevision = key, membership.Version, bar.KeyVersion(), record.Revision
 	st, _, err := state.DisasterRestore(r.state, in)
 	if err != nil {
-		return nil, credential.Token{}, r.judged(err)
+		return nil, credential.Token{}, r.classify(err)
 	}
-	rosterBody, err := roster.Marshal()
+	membershipBody, err := membership.Marshal()
 	if err != nil {
 		return nil, credential.Token{}, err
 	}
@@ -315,10 +317,10 @@ func (r *DisasterRestore) snapshot(record *seal.Record, id raftstore.Identity) (
 	if s.Record.MAC, err = bar.MAC(machine.MACSeal, recordBody); err != nil {
 		return nil, credential.Token{}, err
 	}
-	if s.Membership.MAC, err = bar.MAC(machine.MACMembership, rosterBody); err != nil {
+	if s.Membership.MAC, err = bar.MAC(machine.MACMembership, membershipBody); err != nil {
 		return nil, credential.Token{}, err
 	}
-	s.Record.Body, s.Membership.Body = recordBody, rosterBody
+	s.Record.Body, s.Membership.Body = recordBody, membershipBody
 	return s, root, s.ReadBack(r.opened)
 }
 
@@ -328,5 +330,5 @@ func (r *DisasterRestore) Wipe() {
 	r.unsealing.Reset()
 }
 
-// Changes is what a restore into an empty directory changes.
+// Changes lists the effects of a disaster-recovery restore.
 type Changes = state.DisasterRestoreReport

@@ -11,22 +11,23 @@ import (
 	"github.com/signet-kms/signet/kms/snapshot"
 )
 
-// swapped is a file that is another one when it is read again.
-type swapped struct {
+// swappedFile is a file whose content changes when it is rewound.
+type swappedFile struct {
 	*bytes.Reader
 	next []byte
 }
 
-func (s *swapped) Seek(offset int64, whence int) (int64, error) {
+func (s *swappedFile) Seek(offset int64, whence int) (int64, error) {
 	if whence == io.SeekStart && s.next != nil {
 		s.Reader, s.next = bytes.NewReader(s.next), nil
 	}
 	return s.Reader.Seek(offset, whence)
 }
 
-// The seal record and the members are of the first reading of the file, and the state of
-// the second: both must be of the same bytes.
+// The seal record and membership come from the first pass over the file, and the state from the
+// second. Both passes must see the same bytes.
 func TestABackupThatChangesWhileItIsRead(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	save := func() []byte {
 		b, err := snapshot.NewBackup(n.Snapshot)
@@ -39,9 +40,9 @@ func TestABackupThatChangesWhileItIsRead(t *testing.T) {
 		}
 		return out.Bytes()
 	}
-	first, second := save(), save() // of one index, under other nonces
+	first, second := save(), save() // same index, different nonces
 	prepare := func(second []byte) error {
-		file := &swapped{Reader: bytes.NewReader(first)}
+		file := &swappedFile{Reader: bytes.NewReader(first)}
 		r, err := snapshot.NewDisasterRestore(n.Core.Config, file, nil)
 		if err != nil {
 			t.Fatal(err)

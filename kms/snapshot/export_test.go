@@ -13,12 +13,12 @@ import (
 
 var NewBackup = (*Service).newBackup
 
-// ReadRestore runs a restore up to its first proposal, and returns the rest of it.
+// ReadRestore runs a restore up to its first proposal, and returns a function that finishes it.
 func (s *Service) ReadRestore(ctx context.Context, c *node.Call, r io.Reader) (func(context.Context) (*wire.SnapshotRestore, error), error) {
 	a, err := s.node.Admit(c, node.Operation{Name: restoreOperation, Need: policy.Update | policy.Sudo})
 	if err != nil {
 		return nil, err
 	}
-	job := &restoring{s: s, c: c, a: a}
+	job := &restoreJob{s: s, c: c, a: a}
 	return job.run, job.read(ctx, r)
 }

@@ -23,27 +23,27 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// Restore says how a backup is to be restored.
+// Restore holds the options of RestoreBackup.
 type Restore struct {
-	DryRun bool // say what would change, and change nothing
-	Force  bool // also if it is older than an earlier restore
-	// IdempotencyKey is the caller's, or "": see Call.Idempotent. The request is the
-	// backup itself.
+	DryRun bool // report the changes without making them
+	Force  bool // accept a backup that predates an earlier restore
+	// IdempotencyKey is optional; see node.Call.Idempotent. The backup counts as the request body.
 	IdempotencyKey string
-	// Wrong is what is wrong with the request, nil for nothing. Who may not restore is not
-	// told.
+	// Wrong is the error from parsing the request, if any. It is returned only to a caller who is
+	// allowed to restore.
 	Wrong error
 }
 
 const restoreOperation = "sys/storage/raft/restore"
 
-// RestoreBackup merges a backup of this cluster into what it has now: see state.Merge
-// for what comes back and what does not. It needs update and sudo on the path that
-// was asked for, before it reads anything. Until the backup is read and checked to its
-// end, and brought to the other nodes, nothing changes; then one command changes all
-// of it. It ends when ctx does, while nothing has changed yet. Errors: errs.BadSnapshot,
-// errs.Busy while another backup is read or restored, errs.OutcomeUnknown, and others of a
-// write.
+// RestoreBackup merges a backup of this cluster into the current state; see state.Merge for the
+// rules. It needs update and sudo on the request path, and checks that before reading r.
+//
+// Nothing changes until the whole backup has been verified and replicated. A single command then
+// applies it. Up to that point, ending ctx cancels the restore.
+//
+// Errors: errs.BadSnapshot, errs.Busy while another backup is being read or restored, and the
+// errors of any write, including errs.OutcomeUnknown.
 func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, o Restore) (*wire.SnapshotRestore, error) {
 	c.Streams = true
 	if err := s.node.Fence(ctx, c); err != nil {
@@ -57,13 +57,13 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 	if o.Wrong != nil {
 		return nil, errs.First(s.node.Record(a, o.Wrong), o.Wrong)
 	}
-	// One at a time: a whole state is in memory meanwhile.
+	// Read one backup at a time, since each holds a whole state in memory.
 	if !s.readingBackup.TryLock() {
 		err := errs.Errorf(errs.Busy, "another snapshot is being read on this node; try again when that is done")
 		return nil, errs.First(s.node.Record(a, err), err)
 	}
 	defer s.readingBackup.Unlock()
-	job := &restoring{s: s, c: c, a: a, o: o}
+	job := &restoreJob{s: s, c: c, a: a, o: o}
 	if err = translate.Error(job.read(ctx, r)); err != nil {
 		return nil, s.node.Finish(c, a, err)
 	}
@@ -97,21 +97,20 @@ func describeChanges(changes []state.Change) []wire.SnapshotChange {
 	return out
 }
 
-// restoring is one restore at work.
-type restoring struct {
+// restoreJob is a restore in progress.
+type restoreJob struct {
 	s      *Service
 	c      *node.Call
 	a      *gate.Admission
 	o      Restore
 	b      *openedBackup
-	pieces [][]byte // of the state, as it is staged
-	sum    []byte   // SHA-256 of the pieces together
+	pieces [][]byte // the encoded state, split for staging
+	sum    []byte   // SHA-256 of the concatenated pieces
 	out    *wire.SnapshotRestore
 }
 
-// read reads the backup to its end, and finds out all that can be known before
-// anything is proposed.
-func (j *restoring) read(ctx context.Context, r io.Reader) error {
+// read reads the whole backup and runs every check that is possible before the first proposal.
+func (j *restoreJob) read(ctx context.Context, r io.Reader) error {
 	file := sha256.New()
 	var err error
 	if j.b, err = j.s.openBackup(io.TeeReader(r, file), j.c.View.Cluster.ID); err != nil {
@@ -128,10 +127,10 @@ func (j *restoring) read(ctx context.Context, r io.Reader) error {
 	if j.o.DryRun {
 		j.a.Note("dry_run", "true")
 	}
-	if err := j.refresh(ctx); err != nil {
+	if err := j.reauthorize(ctx); err != nil {
 		return err
 	}
-	// Every node reads what is staged, in the format of this build.
+	// Every node must be able to decode the staged state, which is in this build's format.
 	if err := j.s.replica.AwaitLevel(ctx, &state.StageRestore{}); err != nil {
 		return err
 	}
@@ -140,7 +139,7 @@ func (j *restoring) read(ctx context.Context, r io.Reader) error {
 			return err
 		}
 		if j.c.EarlierResult() != nil {
-			return nil // what was done before is told again, whatever has changed since
+			return nil // a repeated request succeeds again, regardless of later changes
 		}
 	}
 	if err := state.MayRestore(j.c.View.State, j.b.state, j.o.Force); err != nil {
@@ -150,10 +149,9 @@ func (j *restoring) read(ctx context.Context, r io.Reader) error {
 	return j.encode(ctx)
 }
 
-// refresh decides on what is so now: to read the backup may have taken long. Errors:
-// errs.InvalidToken, errs.ApplicationBlocked or errs.PermissionDenied where the caller may not
-// any more.
-func (j *restoring) refresh(ctx context.Context) error {
+// reauthorize checks the caller against the latest state after a slow step. If the caller has lost
+// access, it returns errs.InvalidToken, errs.ApplicationBlocked or errs.PermissionDenied.
+func (j *restoreJob) reauthorize(ctx context.Context) error {
 	j.c.Fenced = false
 	if err := j.s.node.Fence(ctx, j.c); err != nil {
 		return err
@@ -167,19 +165,19 @@ func (j *restoring) refresh(ctx context.Context) error {
 	return nil
 }
 
-// explain says of a refusal what can be done.
-func (j *restoring) explain(err error) error {
+// explain turns stateerr.ErrOldGeneration into an error with advice for the operator.
+func (j *restoreJob) explain(err error) error {
 	if errors.Is(err, stateerr.ErrOldGeneration) {
-		return errs.Errorf(errs.BadSnapshot, "it is of generation %d, and the cluster is of generation %d: it was restored since; force it if that is what you want",
+		return errs.Errorf(errs.BadSnapshot, "it is from generation %d, but the cluster was restored since and is at generation %d; force the restore to use it anyway",
 			j.b.state.Generation, j.c.View.Generation)
 	}
 	return err
 }
 
-// encode makes what is staged, and reads it as every node will: one that could not
-// would stop.
-func (j *restoring) encode(ctx context.Context) error {
-	if w := tooLong(j.b.state, j.b.meta.StateSize, state.Level); w != "" {
+// encode splits the state into pieces for staging. It first checks that the encoding can be
+// decoded, because a decoding failure at commit would stop every node.
+func (j *restoreJob) encode(ctx context.Context) error {
+	if w := sizeWarning(j.b.state, j.b.meta.StateSize, state.Level); w != "" {
 		return errs.Errorf(errs.BadSnapshot, "%s", w)
 	}
 	var buf bytes.Buffer
@@ -197,9 +195,9 @@ func (j *restoring) encode(ctx context.Context) error {
 	return j.s.replica.AwaitLevel(ctx, &state.StageRestore{Of: uint32(len(j.pieces))})
 }
 
-// caller is the token that stays: the caller's, or its parent where its last use was
-// spent on this request.
-func (j *restoring) caller() []byte {
+// caller returns the hash of the token that survives the restore. That is the caller's token, or
+// its parent if this request consumed its last use.
+func (j *restoreJob) caller() []byte {
 	t := j.c.Token
 	if j.c.View.Token(t.Hash) == nil && len(t.Parent) == len(t.Hash) {
 		return t.Parent
@@ -208,21 +206,21 @@ func (j *restoring) caller() []byte {
 }
 
 // run stages the pieces and commits them.
-func (j *restoring) run(ctx context.Context) (*wire.SnapshotRestore, error) {
+func (j *restoreJob) run(ctx context.Context) (*wire.SnapshotRestore, error) {
 	s, c, a := j.s, j.c, j.a
 	proposal := random.ProposalID()
 	if err := translate.Error(a.Intent(hex.EncodeToString(proposal))); err != nil {
 		return nil, err
 	}
 	id := make([]byte, 16)
-	_, _ = rand.Read(id) // does not fail: crypto/rand ends the process instead
+	_, _ = rand.Read(id) // never returns an error; crypto/rand crashes instead
 	err := j.stage(ctx, id)
 	if err == nil {
-		err = translate.Error(j.refresh(ctx)) // that took its time too
+		err = translate.Error(j.reauthorize(ctx)) // staging may have taken a long time
 	}
 	var done machine.Applied
 	if err == nil {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitRestoreTime+time.Duration(len(j.pieces))*commitPieceTime)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitTimeout+time.Duration(len(j.pieces))*commitTimeoutPerPiece)
 		defer cancel()
 		done, err = s.proposer.ProposeFor(ctx, &state.Numbered{
 			Proposal: proposal, Once: c.Once, Caller: c.Authority(), Rights: c.Rights(),
@@ -236,8 +234,8 @@ func (j *restoring) run(ctx context.Context) (*wire.SnapshotRestore, error) {
 	if err == nil {
 		c.Committed(done)
 		j.out.Generation = done.State.Generation
-		if did, ok := done.Result.(*state.Restored); ok {
-			j.out.Generation, j.out.Changes = did.Generation, describeChanges(did.Changes)
+		if restored, ok := done.Result.(*state.Restored); ok {
+			j.out.Generation, j.out.Changes = restored.Generation, describeChanges(restored.Changes)
 		}
 	}
 	if closeErr := s.node.Record(a, err); closeErr != nil && err == nil {
@@ -249,17 +247,15 @@ func (j *restoring) run(ctx context.Context) (*wire.SnapshotRestore, error) {
 	return j.out, nil
 }
 
-// How long a restore waits for one piece, and for the command that merges them all,
-// which takes each node some time.
+// Timeouts for staging one piece and for the commit, during which every node runs the merge.
 const (
-	stageTime         = 30 * time.Second
-	commitRestoreTime = 2 * time.Minute
-	commitPieceTime   = 100 * time.Millisecond // and for each piece
+	stageTimeout          = 30 * time.Second
+	commitTimeout         = 2 * time.Minute
+	commitTimeoutPerPiece = 100 * time.Millisecond // added to commitTimeout
 )
 
-// stage brings the pieces into the state, where they do nothing. Its errors say that
-// nothing was changed.
-func (j *restoring) stage(ctx context.Context, id []byte) error {
+// stage replicates the pieces. They have no effect until the commit, so a failure changes nothing.
+func (j *restoreJob) stage(ctx context.Context, id []byte) error {
 	for i, piece := range j.pieces {
 		err := j.stageOne(ctx, &state.StageRestore{ID: id, Number: uint32(i), Of: uint32(len(j.pieces)), Data: piece})
 		switch {
@@ -274,23 +270,24 @@ func (j *restoring) stage(ctx context.Context, id []byte) error {
 	return nil
 }
 
-func (j *restoring) stageOne(ctx context.Context, piece *state.StageRestore) error {
-	ctx, cancel := context.WithTimeout(ctx, stageTime)
+func (j *restoreJob) stageOne(ctx context.Context, piece *state.StageRestore) error {
+	ctx, cancel := context.WithTimeout(ctx, stageTimeout)
 	defer cancel()
 	_, err := j.s.proposer.ProposeFor(ctx, &state.Numbered{Proposal: random.ProposalID(), Caller: j.c.Authority(), Command: piece})
 	return err
 }
 
-// abort drops what was staged, if it can. What stays is in nobody's way for long.
-func (j *restoring) abort(ctx context.Context, id []byte) {
+// abort tries to discard the staged pieces. If it fails, they expire soon.
+func (j *restoreJob) abort(ctx context.Context, id []byte) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
 	if _, err := j.s.proposer.Propose(ctx, random.ProposalID(), &state.AbortRestore{ID: id}); err != nil {
-		j.s.log.Warn("what a restore had prepared could not be dropped yet; it goes by itself", "error", err)
+		j.s.log.Warn("could not discard the staged restore; it will expire", "error", err)
 	}
 }
 
-// RestoreStatus needs read on sys/storage/raft/snapshot-status.
+// RestoreStatus returns the cluster's generation and the progress of any restore. It needs read on
+// sys/storage/raft/snapshot-status.
 func (s *Service) RestoreStatus(c *node.Call) (*wire.SnapshotStatus, error) {
 	var out *wire.SnapshotStatus
 	err := s.node.Read(c, node.Operation{Name: "sys/storage/raft/snapshot-status", Need: policy.Read}, func(*gate.Admission) error {

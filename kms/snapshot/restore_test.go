@@ -10,8 +10,9 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 )
 
-// A restore checks policy again when all of it is staged.
+// A restore checks policy again after staging.
 func TestAPolicyOvertakesWhatTakesLong(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	put := func(text string) {
 		t.Helper()

@@ -24,7 +24,7 @@ type Service struct {
 	log      hclog.Logger
 	cfg      config.Config
 
-	scheduled     scheduled
+	scheduled     scheduleStats
 	readingBackup sync.Mutex // held while an uploaded backup is in memory
 }
 

@@ -21,22 +21,22 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// sealedTombstones names the seal on a tombstones file.
+// sealedTombstones is the barrier name for the encrypted checksum of a tombstones file.
 const sealedTombstones = "tombstones"
 
 func tombstonesName(m *backup.TombstonesMeta) barrier.Name {
 	return barrier.Name{Kind: sealedTombstones, Name: fmt.Sprintf("%d.%d", m.CommandEpoch, m.CommandSeq), Version: m.Index}
 }
 
-// Tombstones is what a restore must not bring back, at one index, ready to be written
-// down, once. Nothing in it is secret: it is names, numbers, times and keyed hashes.
+// Tombstones lists the revocations and deletions, up to one index, that a restore must not undo. It
+// can be written once. It holds no secrets, only names, numbers, times and keyed hashes.
 type Tombstones struct {
-	b    *Backup
-	what *tombstone.Set
+	b   *Backup
+	set *tombstone.Set
 }
 
-// Tombstones prepares the tombstones of all that was acknowledged before, on any
-// node. Their record is durable when this returns. It needs read and sudo on
+// Tombstones prepares tombstones that cover every write acknowledged before the call. Any node
+// accepts the call, and the audit record is durable when it returns. It needs read and sudo on
 // sys/storage/raft/tombstones.
 func (s *Service) Tombstones(ctx context.Context, c *node.Call) (*Tombstones, error) {
 	c.Streams = true
@@ -61,22 +61,22 @@ func (s *Service) Tombstones(ctx context.Context, c *node.Call) (*Tombstones, er
 	return t, nil
 }
 
-// tombstones are those of what b is a backup of.
-func (b *Backup) tombstones() *Tombstones { return &Tombstones{b, b.at.State.Tombstones()} }
+// tombstones returns the tombstones of the backed-up state.
+func (b *Backup) tombstones() *Tombstones { return &Tombstones{b, b.snap.State.Tombstones()} }
 
-// Name is a file name for them, beside that of a backup of the same state.
+// Name returns a file name that differs only in its suffix from the matching backup's name.
 func (t *Tombstones) Name() string {
 	return strings.TrimSuffix(t.b.Name(), backupSuffix) + tombstonesSuffix
 }
 
-// The endings of the names of backups and tombstones.
+// File name suffixes.
 const (
 	backupSuffix     = ".snapshot"
 	tombstonesSuffix = ".tombstones"
 )
 
-// Write writes them as a stream. What was written when it fails is no tombstones
-// file, and that it failed is recorded.
+// Write streams the tombstones to w. A failure is audited, and the partial output is not a valid
+// tombstones file.
 func (t *Tombstones) Write(w io.Writer) error { return t.b.s.node.Stream(t.b.c, w, t.write) }
 
 func (t *Tombstones) write(w io.Writer) error {
@@ -86,12 +86,12 @@ func (t *Tombstones) write(w io.Writer) error {
 			ClusterID: m.ClusterID, ClusterEpoch: m.ClusterEpoch, Generation: m.Generation, Index: m.Index,
 			CommandEpoch: m.CommandEpoch, CommandSeq: m.CommandSeq, Term: m.Term, Time: m.Time, Node: m.Node, Software: m.Software,
 		},
-		Seal: t.b.at.Record.Body,
-		Each: t.what.Each,
+		Seal: t.b.snap.Record.Body,
+		Each: t.set.Each,
 	}
 	content.Sign = func(sum []byte) ([]byte, error) {
 		var out bytes.Buffer
-		err := t.b.sealed(&out, tombstonesName(&content.Meta), func(w io.Writer) error {
+		err := t.b.encrypt(&out, tombstonesName(&content.Meta), func(w io.Writer) error {
 			_, err := w.Write(sum)
 			return err
 		})
@@ -100,20 +100,20 @@ func (t *Tombstones) write(w io.Writer) error {
 	return backup.WriteTombstones(w, content)
 }
 
-// readTombstones is a tombstones file that was read and that nobody has vouched for.
-type readTombstones struct {
+// parsedTombstones is a decoded tombstones file. It is untrusted until authenticate succeeds.
+type parsedTombstones struct {
 	file   *backup.Tombstones
 	record *seal.Record
-	what   *tombstone.Set
+	set    *tombstone.Set
 }
 
-// parseTombstones reads such a file. Errors: errs.BadSnapshot, which says what is wrong;
-// those of r.
-func parseTombstones(r io.Reader, clusterID string) (*readTombstones, error) {
-	what := tombstone.NewSet()
-	file, err := backup.ReadTombstones(r, what.Add)
+// parseTombstones decodes a tombstones file of the given cluster. It returns errs.BadSnapshot with
+// the reason, or an error from r.
+func parseTombstones(r io.Reader, clusterID string) (*parsedTombstones, error) {
+	set := tombstone.NewSet()
+	file, err := backup.ReadTombstones(r, set.Add)
 	if err == nil {
-		err = what.Done()
+		err = set.Done()
 		if err != nil {
 			err = errs.Errorf(errs.BadSnapshot, "the tombstones cannot be used: %v", err)
 		}
@@ -129,25 +129,25 @@ func parseTombstones(r io.Reader, clusterID string) (*readTombstones, error) {
 	case err != nil:
 		return nil, errs.Errorf(errs.BadSnapshot, "the tombstones cannot be used: their seal record is damaged")
 	case file.Meta.ClusterID != record.ClusterID:
-		return nil, errs.Errorf(errs.BadSnapshot, "the tombstones cannot be used: their seal record is of another cluster")
+		return nil, errs.Errorf(errs.BadSnapshot, "the tombstones cannot be used: their seal record belongs to another cluster")
 	case file.Meta.ClusterID != clusterID:
-		return nil, errs.Errorf(errs.BadSnapshot, "the tombstones are of the cluster %s, and the backup is of %s", stateerr.Quote(file.Meta.ClusterID), clusterID)
+		return nil, errs.Errorf(errs.BadSnapshot, "the tombstones are from cluster %s, but the backup is from %s", stateerr.Quote(file.Meta.ClusterID), clusterID)
 	}
-	return &readTombstones{file, record, what}, nil
+	return &parsedTombstones{file, record, set}, nil
 }
 
-// older says whether the tombstones tell of nothing that happened after a backup.
-func (t *readTombstones) older(m *backup.Meta) bool {
-	of := t.file.Meta
-	return of.Generation < m.Generation || of.Generation == m.Generation && of.Index < m.Index
+// olderThan reports whether the tombstones predate the backup.
+func (t *parsedTombstones) olderThan(m *backup.Meta) bool {
+	own := t.file.Meta
+	return own.Generation < m.Generation || own.Generation == m.Generation && own.Index < m.Index
 }
 
-// vouch has the barrier say whether the cluster wrote them. opened is of the same
-// seal, and moves on to the terms that the tombstones know. Errors: errs.BadSnapshot.
-func (t *readTombstones) vouch(opened *seal.Opened) error {
+// authenticate returns errs.BadSnapshot unless the cluster wrote the tombstones. opened must hold
+// the same root key, and is advanced to the barrier key versions in their seal record.
+func (t *parsedTombstones) authenticate(opened *seal.Opened) error {
 	if err := opened.AdvanceTo(t.record); err != nil {
 		if t.record.Generation != 0 && errors.Is(err, seal.ErrNotSuccessor) {
-			return errs.Errorf(errs.BadSnapshot, "the tombstones cannot be used: other shares open them than the backup (%v)", err)
+			return errs.Errorf(errs.BadSnapshot, "the tombstones cannot be used: they need different shares than the backup (%v)", err)
 		}
 		return errForgedTombstones
 	}
@@ -162,15 +162,15 @@ func (t *readTombstones) vouch(opened *seal.Opened) error {
 	return nil
 }
 
-var errForgedTombstones = errs.Errorf(errs.BadSnapshot, "the tombstones were changed, or another cluster wrote them: the barrier does not vouch for them")
+var errForgedTombstones = errs.Errorf(errs.BadSnapshot, "the tombstones were changed, or another cluster wrote them: authentication failed")
 
-// known is how far the tombstones know the former cluster.
-func (t *readTombstones) known() state.Position {
+// position returns the point in the former cluster's history at which the tombstones were saved.
+func (t *parsedTombstones) position() state.Position {
 	m := t.file.Meta
 	return state.Position{Generation: m.Generation, Index: m.Index, Epoch: m.CommandEpoch, Time: m.Time.UnixNano()}
 }
 
-// TombstonesFile is what a tombstones file says of itself.
+// TombstonesFile summarizes a tombstones file.
 type TombstonesFile struct {
 	Index  uint64
 	Time   time.Time

@@ -20,15 +20,14 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// VerifyBackup opens a backup of this cluster as a restore would, and checks every
-// byte of it. It changes nothing. It needs update and sudo on
-// sys/storage/raft/snapshot-verify, and asks for that before it reads anything.
-// Errors: errs.BadSnapshot, errs.Busy while another backup is read.
+// VerifyBackup decrypts and checks a whole backup of this cluster as a restore would, but changes
+// nothing. It needs update and sudo on sys/storage/raft/snapshot-verify, and checks that before
+// reading r. Errors: errs.BadSnapshot; errs.Busy while another backup is being read.
 func (s *Service) VerifyBackup(c *node.Call, r io.Reader) (*wire.SnapshotReport, error) {
 	c.Streams = true
 	var out *wire.SnapshotReport
 	err := s.node.Read(c, node.Operation{Name: "sys/storage/raft/snapshot-verify", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) error {
-		// One at a time: a whole state is in memory meanwhile.
+		// Read one backup at a time, since each holds a whole state in memory.
 		if !s.readingBackup.TryLock() {
 			return errs.Errorf(errs.Busy, "another snapshot is being read on this node; try again when that is done")
 		}
@@ -38,7 +37,7 @@ func (s *Service) VerifyBackup(c *node.Call, r io.Reader) (*wire.SnapshotReport,
 			return err
 		}
 		out = b.report(s.machine.SealRecord())
-		if w := tooLong(b.state, b.meta.StateSize, c.View.Membership.Level); w != "" {
+		if w := sizeWarning(b.state, b.meta.StateSize, c.View.Membership.Level); w != "" {
 			c.Warnings = append(c.Warnings, w)
 		}
 		a.Note("index", fmt.Sprint(b.meta.Index))
@@ -62,27 +61,27 @@ func (b *openedBackup) report(now *seal.Record) *wire.SnapshotReport {
 	return out
 }
 
-// openedBackup is a backup that the barrier vouches for.
+// openedBackup is a decrypted and authenticated backup.
 type openedBackup struct {
 	meta   *backup.Meta
 	record *seal.Record
 	state  *state.State
 }
 
-// openBackup reads a backup of this cluster and checks all of it. Errors:
-// errs.BadSnapshot, which says what is wrong; errs.Sealed; those of r.
+// openBackup reads and verifies a backup of this cluster. It returns errs.BadSnapshot with the
+// reason, errs.Sealed, or an error from r.
 func (s *Service) openBackup(r io.Reader, clusterID string) (*openedBackup, error) {
 	bar := s.proposer.Barrier()
 	if bar == nil {
 		return nil, errs.Sealed
 	}
-	from := &watched{r: r}
+	from := &sourceReader{r: r}
 	b, err := readBackup(from, bar, clusterID)
-	return b, from.judge(err)
+	return b, from.classify(err)
 }
 
-// quoteID shows an id of a file that nobody has checked: as it is, if it has the form of
-// one, which nothing secret has.
+// quoteID formats an id from an unverified file for an error message. A UUID is shown verbatim,
+// since no secret has that form.
 func quoteID(id string) string {
 	if uuidForm.MatchString(id) {
 		return id
@@ -98,7 +97,7 @@ func readBackup(r io.Reader, bar *barrier.Barrier, clusterID string) (*openedBac
 		return nil, err
 	}
 	if b.Meta.ClusterID != clusterID {
-		return nil, errs.Errorf(errs.BadSnapshot, "it is of the cluster %s, and this is %s; a backup of another cluster is restored into an empty cluster alone", quoteID(b.Meta.ClusterID), clusterID)
+		return nil, errs.Errorf(errs.BadSnapshot, "it is a backup of the cluster %s, and this is %s; a backup of another cluster can only be restored into an empty cluster", quoteID(b.Meta.ClusterID), clusterID)
 	}
 	sealed, err := bar.OpenStream(b, stateName(b.Meta))
 	if err != nil {
@@ -121,42 +120,41 @@ func readBackup(r io.Reader, bar *barrier.Barrier, clusterID string) (*openedBac
 		return nil, err
 	}
 	if !bytes.Equal(signed, sums.Sums) {
-		return nil, errs.Errorf(errs.BadSnapshot, "its files are not those that the cluster wrote")
+		return nil, errs.Errorf(errs.BadSnapshot, "its files do not match the authenticated checksums")
 	}
-	record, err := agrees(b, st)
+	record, err := checkMetadata(b, st)
 	if err != nil {
 		return nil, err
 	}
 	return &openedBackup{b.Meta, record, st}, nil
 }
 
-// agrees says whether what stands in clear is what the state says of itself. The
-// checksums are sealed, so only a bug makes it fail.
-func agrees(b *backup.Reader, st *state.State) (*seal.Record, error) {
+// checkMetadata verifies that the backup's unencrypted parts match its state, and returns the seal
+// record. The checksums are authenticated, so only a bug can cause a mismatch.
+func checkMetadata(b *backup.Reader, st *state.State) (*seal.Record, error) {
 	record, err := seal.ParseRecord(b.Seal)
 	if err != nil {
 		return nil, errs.Errorf(errs.BadSnapshot, "its seal record is damaged")
 	}
-	roster, err := raftstore.ParseMemberList(b.Roster)
+	membership, err := raftstore.ParseMemberList(b.Roster)
 	if err != nil {
 		return nil, errs.Errorf(errs.BadSnapshot, "its list of members is damaged")
 	}
 	m := b.Meta
 	if record.ClusterID != m.ClusterID || st.Cluster.ID != m.ClusterID || st.Index != m.Index || st.Epoch != m.CommandEpoch ||
-		st.Seq != m.CommandSeq || st.Term != m.Term || st.Generation != m.Generation || st.Membership.Version != roster.Version || st.Time != m.Time.UnixNano() {
-		return nil, errs.Errorf(errs.BadSnapshot, "its state is not the one that it is labelled with")
+		st.Seq != m.CommandSeq || st.Term != m.Term || st.Generation != m.Generation || st.Membership.Version != membership.Version || st.Time != m.Time.UnixNano() {
+		return nil, errs.Errorf(errs.BadSnapshot, "its state does not match its metadata")
 	}
 	return record, nil
 }
 
-// watched remembers why the source could not be read: that is no fault of the
-// backup.
-type watched struct {
+// sourceReader remembers read errors, so that they are not reported as a damaged backup.
+type sourceReader struct {
 	r   io.Reader
-	err error // other than io.EOF
+	err error // never io.EOF
 }
 
-func (w *watched) Read(p []byte) (int, error) {
+func (w *sourceReader) Read(p []byte) (int, error) {
 	n, err := w.r.Read(p)
 	if err != nil && err != io.EOF {
 		w.err = err
@@ -164,7 +162,8 @@ func (w *watched) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (w *watched) judge(err error) error {
+// classify converts an error from decoding a backup to an API error. Read errors take precedence.
+func (w *sourceReader) classify(err error) error {
 	corrupt := (*stateerr.Corruption)(nil)
 	known := (*errs.Error)(nil)
 	switch {
@@ -177,13 +176,13 @@ func (w *watched) judge(err error) error {
 	case errors.Is(err, barrier.ErrWiped):
 		return errs.Sealed
 	case errors.Is(err, barrier.ErrUnknownKeyVersion):
-		return errs.Errorf(errs.BadSnapshot, "it is sealed under a term that this cluster does not have")
+		return errs.Errorf(errs.BadSnapshot, "it is encrypted under a barrier key version that this cluster does not have")
 	case errors.Is(err, backup.ErrFormat):
 		return errs.Errorf(errs.BadSnapshot, "%v", err)
 	case errors.Is(err, barrier.ErrOpen), errors.Is(err, barrier.ErrFormat):
-		return errs.Errorf(errs.BadSnapshot, "it was changed, or another cluster wrote it: the barrier does not open it")
+		return errs.Errorf(errs.BadSnapshot, "it was changed, or another cluster wrote it: decryption failed")
 	case errors.As(err, &corrupt):
-		return errs.Errorf(errs.BadSnapshot, "this build does not read the state in it: %v", corrupt)
+		return errs.Errorf(errs.BadSnapshot, "this build cannot decode its state: %v", corrupt)
 	}
 	return err
 }

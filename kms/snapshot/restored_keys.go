@@ -16,8 +16,8 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// RestoredKeys lists the keys that wait to be enabled after a restore into an empty
-// directory. It needs read and sudo on sys/storage/raft/restored.
+// RestoredKeys lists the keys that are still suspended after a disaster-recovery restore. It needs
+// read and sudo on sys/storage/raft/restored.
 func (s *Service) RestoredKeys(c *node.Call) (*wire.RestoredKeys, error) {
 	out := &wire.RestoredKeys{Keys: []wire.RestoredKey{}}
 	err := s.node.Read(c, node.Operation{Name: "sys/storage/raft/restored", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error {
@@ -32,14 +32,14 @@ func (s *Service) RestoredKeys(c *node.Call) (*wire.RestoredKeys, error) {
 	return out, nil
 }
 
-// EnableRestored puts the versions of one key that a restore into an empty directory
-// suspended back to what they were, and says how many those are. Versions that were
-// suspended before stay so. It needs update and sudo on
-// sys/storage/raft/restored/enable. Errors: errs.KeyNotFound, errs.KeyDeleted,
-// errs.BadTransition when none waits.
+// EnableRestored re-enables the versions of a key that a disaster-recovery restore suspended, and
+// returns their number. Versions that were suspended before the restore stay suspended. It needs
+// update and sudo on sys/storage/raft/restored/enable.
+//
+// Errors: errs.KeyNotFound, errs.KeyDeleted, and errs.BadTransition if there are no such versions.
 func (s *Service) EnableRestored(ctx context.Context, c *node.Call, req wire.RestoredKey) (*wire.RestoredKey, error) {
 	if req.Issuer != "" || req.Versions != 0 {
-		return nil, errs.Errorf(errs.BadRequest, "send mount and name alone: all versions of the key that the restore suspended are enabled")
+		return nil, errs.Errorf(errs.BadRequest, "send only mount and name: all versions of the key that the restore suspended are enabled")
 	}
 	ref := transit.KeyRef{Mount: cmp.Or(req.Mount, "transit"), Name: req.Name}
 	result, err := s.node.Write(ctx, c, node.Operation{Name: "sys/storage/raft/restored/enable", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {

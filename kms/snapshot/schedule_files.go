@@ -1,0 +1,191 @@
+package snapshot
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/signet-kms/signet/kms/backup"
+	"github.com/signet-kms/signet/kms/state/tombstone"
+)
+
+// isIntact reports whether the file exists and read accepts it.
+func isIntact(path string, read func(io.Reader) error) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = f.Close() }() // read only
+	return read(f) == nil
+}
+
+const partialSuffix = ".partial"
+
+// writeVerified atomically creates a file with mode 0600. The file gets its final name only after
+// it has been synced and read back. The temporary name is unique, so it cannot collide with a crash
+// leftover or with another node that shares the directory.
+func writeVerified(path string, write func(io.Writer) error, read func(io.Reader) error) (size int64, err error) {
+	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*"+partialSuffix) // 0600
+	if err != nil {
+		return 0, err
+	}
+	defer func() {
+		if err != nil {
+			_ = f.Close() // may already be closed
+			_ = os.Remove(f.Name())
+		}
+	}()
+	if err := write(f); err != nil {
+		return 0, err
+	}
+	if err := f.Sync(); err != nil {
+		return 0, err
+	}
+	if _, err := f.Seek(0, io.SeekStart); err != nil {
+		return 0, err
+	}
+	if err := read(f); err != nil {
+		return 0, fmt.Errorf("cannot read back the written file: %w", err)
+	}
+	if size, err = f.Seek(0, io.SeekEnd); err != nil {
+		return 0, err
+	}
+	if err := f.Close(); err != nil {
+		return 0, err
+	}
+	if err := os.Rename(f.Name(), path); err != nil {
+		return 0, err
+	}
+	d, err := os.Open(filepath.Dir(path))
+	if err != nil {
+		return 0, err
+	}
+	return size, errors.Join(d.Sync(), d.Close())
+}
+
+func readBack(r io.Reader) error {
+	b, err := backup.NewReader(r)
+	if err != nil {
+		return err
+	}
+	_, err = b.Close()
+	return err
+}
+
+func readTombstonesBack(r io.Reader) error {
+	set := tombstone.NewSet()
+	if _, err := backup.ReadTombstones(r, set.Add); err != nil {
+		return err
+	}
+	return set.Done()
+}
+
+// backupName matches the names that Backup.Name returns, and captures the time and the index.
+var backupName = regexp.MustCompile(`^signet-(\d{8}T\d{6}Z)-(\d+)\.snapshot$`)
+
+// backupsIn lists the backups in a directory, sorted by the time and index in their names.
+func backupsIn(dir string) []string {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil
+	}
+	var names []string
+	for _, e := range entries {
+		if e.Type().IsRegular() && backupName.MatchString(e.Name()) {
+			names = append(names, e.Name())
+		}
+	}
+	slices.SortFunc(names, func(a, b string) int {
+		x, y := backupName.FindStringSubmatch(a), backupName.FindStringSubmatch(b)
+		if x[1] != y[1] {
+			return strings.Compare(x[1], y[1])
+		}
+		if len(x[2]) != len(y[2]) {
+			return len(x[2]) - len(y[2])
+		}
+		return strings.Compare(x[2], y[2])
+	})
+	return names
+}
+
+// newestBackup returns when the newest backup in dir was written, or zero if there is none.
+func newestBackup(dir string) time.Time {
+	var newest time.Time
+	for _, name := range backupsIn(dir) {
+		if info, err := os.Stat(filepath.Join(dir, name)); err == nil && info.ModTime().After(newest) && info.ModTime().Before(time.Now()) {
+			newest = info.ModTime()
+		}
+	}
+	return newest
+}
+
+// prune removes this cluster's oldest backups beyond the configured count. It never removes the
+// file just written, unreadable files or backups of other clusters.
+func (s *Service) prune(dir, written, clusterID string) error {
+	type file struct {
+		name string
+		meta *backup.Meta
+	}
+	var others []file
+	for _, name := range backupsIn(dir) {
+		if m := readMeta(filepath.Join(dir, name)); name != written && m != nil && m.ClusterID == clusterID {
+			others = append(others, file{name, m})
+		}
+	}
+	// Do not sort by name: a clock that was once ahead leaves names with future times.
+	slices.SortStableFunc(others, func(a, b file) int { return comparePositions(a.meta, b.meta) })
+	for ; len(others) > max(0, s.cfg.Snapshots.Keep-1); others = others[1:] {
+		// Remove the tombstones first, since they would never be pruned without their backup.
+		oldest := filepath.Join(dir, others[0].name)
+		tombstones := strings.TrimSuffix(oldest, backupSuffix) + tombstonesSuffix
+		if err := os.Remove(tombstones); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return err
+		}
+		if err := os.Remove(oldest); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// comparePositions orders the backups of one cluster from oldest to newest. Each quorum recovery
+// and disaster-recovery restore starts a new epoch, and within an epoch the index increases.
+func comparePositions(a, b *backup.Meta) int {
+	return cmp.Or(cmp.Compare(a.ClusterEpoch, b.ClusterEpoch), cmp.Compare(a.Generation, b.Generation), cmp.Compare(a.Index, b.Index))
+}
+
+// readMeta returns a backup's metadata, or nil if it cannot be read.
+func readMeta(path string) *backup.Meta {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil
+	}
+	defer f.Close() // read only
+	b, err := backup.NewReader(f)
+	if err != nil {
+		return nil
+	}
+	return b.Meta
+}
+
+// stalePartial is how long a temporary file must be unmodified to count as a crash leftover.
+const stalePartial = 10 * time.Minute
+
+// removePartial removes crash leftovers, but not files that another node is still writing.
+func removePartial(dir string) {
+	for _, kind := range []string{backupSuffix, tombstonesSuffix} {
+		left, _ := filepath.Glob(filepath.Join(dir, "signet-*"+kind+"*"+partialSuffix)) // the pattern is valid
+		for _, path := range left {
+			if info, err := os.Stat(path); err == nil && time.Since(info.ModTime()) > stalePartial {
+				_ = os.Remove(path) // a leftover is harmless
+			}
+		}
+	}
+}
