@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// BenchmarkAuthenticate is what every request pays for its token: the MAC, the
-// hash, the lookup and the compiled policies.
+// BenchmarkAuthenticate measures the per-request cost of a token: the MAC check, the hash, the
+// lookup and fetching the compiled policies.
 func BenchmarkAuthenticate(b *testing.B) {
 	s, err := kms.Open(config.Config{
 		Store:  raftstore.Options{Dir: b.TempDir(), Dev: true},

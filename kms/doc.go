@@ -1,18 +1,15 @@
-// Package kms owns the domain: every verb of Signet once, as a method of
-// Service, in terms of keys, tokens and policies.
+// Package kms assembles one Signet node. [Open] starts the parts and connects them, and [Service]
+// hands them to the server and to package api.
 //
-// It never speaks HTTP and never touches a clear private key: transports stand
-// in front of it (package api), clear keys live behind it (kms/internal/keyring).
+// It defines no operations, does not speak HTTP and never sees a plaintext private key. Operations
+// live in the packages transit, jwt, auth, quota, snapshot, members, sealing and sys. Plaintext
+// transit and issuer keys stay in internal/keyring.
 //
-// The invariant it keeps: no verb has an effect, and no result leaves, unless
-// policy allowed it and its audit record is durable; and whatever the caller is
-// told to be done is done, committed and durable. What is not known is said to
-// be not known (errs.OutcomeUnknown).
+// Together the parts guarantee that no operation takes effect or returns a result without a policy
+// check and a durable audit record. An acknowledged write is committed and durable; if that is
+// uncertain, the error is errs.OutcomeUnknown. Each unsealed node serves reads under a lease and
+// sends its writes to the leader to commit.
 //
-// Each unsealed node of a cluster serves by itself, under a lease, and has the leader
-// commit what it decided to write (cluster_forward.go). What it does not know it may
-// not deny: see Doubted.
-//
-// Start reading at Service, then at Service.act and Service.write in act.go,
-// through which every verb passes, then at Sign.
+// Start reading at [Open], then follow a request through [node.Node.Read] and [node.Node.Write],
+// with [transit.Service.Sign] as an example. DESIGN.md explains the package boundaries.
 package kms

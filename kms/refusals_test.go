@@ -13,9 +13,9 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// Whoever is refused a lifetime, a number, an audience or a scope is told which one
-// of them it was.
+// An error that rejects a duration, number, audience or scope includes the rejected value.
 func TestRefusalsNameTheValue(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{"audience":["api://orders"],"subject":"^user:","scopes":["orders:read"]}`)
 	sign := func(edit func(r *jwt.JWTRequest)) error {
@@ -75,10 +75,10 @@ func TestRefusalsNameTheValue(t *testing.T) {
 		"0 to 24 h, not 25h":          limit(kmstest.Quota{Rate: 1, Interval: time.Second, Block: 25 * time.Hour}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v, want one that says %s", err, want)
+			t.Errorf("got %v, want an error containing %s", err, want)
 		}
 	}
 	if err := sign(func(r *jwt.JWTRequest) { s := "root"; r.Subject = &s }); err == nil || strings.Contains(err.Error(), "root") {
-		t.Errorf("%v: a subject names a person, and is not repeated", err)
+		t.Errorf("got %v, want an error that omits the subject, which is personal data", err)
 	}
 }

@@ -56,8 +56,8 @@ func Open(cfg Config) (*Service, error) {
 	return s, nil
 }
 
-// Hurry makes requests that wait for a leader to be elected give up, since this node
-// is about to stop. What is under way with a leader goes on.
+// Hurry prepares for shutdown by failing requests that are waiting for a leader election. Requests
+// that have already reached a leader continue.
 func (s *Service) Hurry() { s.Core.Replica.Closing.Store(true) }
 
 // Close seals the node and closes the store and the audit log.
@@ -68,7 +68,7 @@ func (s *Service) Close() error {
 	return errors.Join(s.Core.Store.Close(), s.Core.Audit.Close())
 }
 
-// Collectors returns the metrics of all parts: those that need no token, and the rest.
+// Collectors returns the metrics of all parts. The public ones may be served without a token.
 func (s *Service) Collectors() (public, private []prometheus.Collector) {
 	public, private = s.Sys.Collectors()
 	private = append(private, s.Quota.Collector())

@@ -8,6 +8,7 @@ import (
 )
 
 func TestEverythingSurvivesARestartAndASnapshot(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ecdsa-p256")
 	sig, err := n.Sign(ref)
@@ -28,13 +29,13 @@ func TestEverythingSurvivesARestartAndASnapshot(t *testing.T) {
 		st := *n.Core.Replica.View().State
 		r, err := n.Transit.Verify(n.RootCall("transit/verify/web"), ref, transit.SignOptions{}, []transit.Item{{Input: kmstest.Field("hello"), Signature: sig}}, false)
 		if err != nil || !r[0].Valid {
-			t.Fatalf("%s: a signature from before does not verify: %v", step, err)
+			t.Fatalf("%s: verifying a signature after restart: %v", step, err)
 		}
 		if k := st.Key(n.MountUUID(), "web"); k == nil || k.Latest != 2 {
 			t.Fatalf("%s: key after restart: %+v", step, k)
 		}
 	}
 	if after, _ := n.Core.Replica.View().Digest(); after == before {
-		t.Fatal("the epochs of two restarts left no trace in the state")
+		t.Fatal("the state digest is unchanged after two restarts, want new epochs")
 	}
 }

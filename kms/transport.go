@@ -27,5 +27,6 @@ func TokenFrom(text string) Token { return credential.TokenFrom(text) }
 // SecretIDFrom wraps a secret id from a request body.
 func SecretIDFrom(text string) SecretIDText { return credential.SecretIDFrom(text) }
 
-// Quote formats a word of the caller for an error message, unless it may be a misplaced secret.
+// Quote formats a caller-supplied value for an error message. It hides a value that may be a secret
+// sent in the wrong field.
 func Quote(word string) string { return stateerr.Quote(word) }

@@ -1,9 +1,6 @@
 package kmstest
 
 import (
-	"bytes"
-
-	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
@@ -13,68 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// RecordsOf are the records of one request.
-func (n *Node) RecordsOf(c *node.Call) []audit.Record {
-	n.T.Helper()
-	var out []audit.Record
-	err := audit.Read(bytes.NewReader(n.AuditLog()), func(_ []byte, p audit.Parsed) error {
-		if p.Truncated {
-			n.T.Errorf("cut: %+v", p)
-		}
-		if p.RequestID == c.RequestID {
-			out = append(out, p.Record)
-		}
-		return nil
-	})
-	if err != nil {
-		n.T.Fatal(err)
-	}
-	return out
-}
-
-func (n *Node) Nested(issuer, profile string) (jwt.IssuedJWT, error) {
-	out, err := n.JWT.Sign(n.RootCall("jwt/sign/"+issuer+"/"+profile), issuer, profile, []jwt.JWTRequest{Subject("user:1")}, nil, false)
-	if err != nil {
-		return jwt.IssuedJWT{}, err
-	}
-	return out[0], nil
-}
-
-func (n *Node) MustNest(issuer, profile string) string {
-	n.T.Helper()
-	out, err := n.Nested(issuer, profile)
-	if err != nil {
-		n.T.Fatal(err)
-	}
-	return string(out.Token)
-}
-
-// Latest is the latest version of a transit key.
-func (n *Node) Latest(key string) *stored.KeyVersion {
-	st := n.Core.Replica.View()
-	k := st.Key(n.MountUUID(), key)
-	return st.Version(k.Mount, k.Name, k.Latest)
-}
-
-func (n *Node) MustIssue(issuer, sub string) string {
-	n.T.Helper()
-	got, err := n.Jwt(issuer, Subject(sub))
-	if err != nil {
-		n.T.Fatal(err)
-	}
-	return string(got.Token)
-}
-
-func (n *Node) Introspect(c *node.Call, token, audience string) string {
-	n.T.Helper()
-	out, err := n.JWT.Introspect(c, "acme", jwt.Form{Token: token, Audience: audience})
-	if err != nil {
-		n.T.Fatal(err)
-	}
-	return string(out)
-}
-
-// Issuer makes an issuer with one profile, "access".
+// Issuer creates an issuer with one profile, "access", given as JSON. An empty alg selects the
+// default algorithm.
 func (n *Node) Issuer(name, alg, profile string) {
 	n.T.Helper()
 	url := "https://" + name + ".example"
@@ -84,6 +21,8 @@ func (n *Node) Issuer(name, alg, profile string) {
 	n.Profile(name, "access", profile)
 }
 
+// Profile stores a profile given as JSON. It proposes the command directly, without a policy check
+// or audit record.
 func (n *Node) Profile(issuer, name, definition string) {
 	n.T.Helper()
 	p, err := jose.ParseProfile([]byte(definition))
@@ -105,6 +44,22 @@ func (n *Node) Profile(issuer, name, definition string) {
 	}
 }
 
+// Rotated starts a rotation of an issuer and returns the pending version.
+func (n *Node) Rotated(issuer string) *stored.KeyVersion {
+	n.T.Helper()
+	plan, err := n.JWT.RotateIssuer(n.T.Context(), n.RootCall("jwt/rotate/"+issuer), issuer, wire.RotateIssuerRequest{})
+	if err != nil || plan.PendingVersion == 0 {
+		n.T.Fatal(plan, err)
+	}
+	return n.Core.Replica.View().Version(n.MountUUID(), issuer, uint32(plan.PendingVersion))
+}
+
+// Subject returns a request for a JWT with subject s and audience "api://orders".
+func Subject(s string) jwt.JWTRequest {
+	return jwt.JWTRequest{Subject: &s, Audience: []string{"api://orders"}}
+}
+
+// Jwt issues a JWT with the profile "access".
 func (n *Node) Jwt(issuer string, req jwt.JWTRequest) (jwt.IssuedJWT, error) {
 	out, err := n.JWT.Sign(n.RootCall("jwt/sign/"+issuer+"/access"), issuer, "access", []jwt.JWTRequest{req}, nil, false)
 	if err != nil {
@@ -113,6 +68,42 @@ func (n *Node) Jwt(issuer string, req jwt.JWTRequest) (jwt.IssuedJWT, error) {
 	return out[0], nil
 }
 
-func Subject(s string) jwt.JWTRequest {
-	return jwt.JWTRequest{Subject: &s, Audience: []string{"api://orders"}}
+// MustIssue returns a JWT for the subject sub, issued with the profile "access".
+func (n *Node) MustIssue(issuer, sub string) string {
+	n.T.Helper()
+	got, err := n.Jwt(issuer, Subject(sub))
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	return string(got.Token)
+}
+
+// Nested issues a JWT for the subject "user:1" with the given profile, usually one that encrypts.
+func (n *Node) Nested(issuer, profile string) (jwt.IssuedJWT, error) {
+	out, err := n.JWT.Sign(n.RootCall("jwt/sign/"+issuer+"/"+profile), issuer, profile, []jwt.JWTRequest{Subject("user:1")}, nil, false)
+	if err != nil {
+		return jwt.IssuedJWT{}, err
+	}
+	return out[0], nil
+}
+
+// MustNest is like Nested, but returns only the token and fails the test on error.
+func (n *Node) MustNest(issuer, profile string) string {
+	n.T.Helper()
+	out, err := n.Nested(issuer, profile)
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	return string(out.Token)
+}
+
+// Introspect introspects a token at the issuer "acme" as the caller of c, and returns the JSON
+// response.
+func (n *Node) Introspect(c *node.Call, token, audience string) string {
+	n.T.Helper()
+	out, err := n.JWT.Introspect(c, "acme", jwt.Form{Token: token, Audience: audience})
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	return string(out)
 }

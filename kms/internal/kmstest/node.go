@@ -1,62 +1,29 @@
 package kmstest
 
 import (
-	"errors"
-	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
-	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/config"
+	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/sealing"
-	"github.com/signet-kms/signet/kms/transit"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/raftstore"
 )
 
 // Most of these tests change something after a verb returned and then call Confirm, as the verb
 // does when the change comes while its audit record is being written.
 
-func (n *Node) Succeeds(err error) {
-	n.T.Helper()
-	if err != nil {
-		n.T.Fatal(err)
-	}
-}
-
-// Grant writes the policy p.
-func (n *Node) Grant(text string) {
-	n.T.Helper()
-	n.Succeeds(n.Auth.WritePolicy(n.T.Context(), n.RootCall("sys/policies/acl/p"), "p", text))
-}
-
-func (n *Node) WantConfirm(c *node.Call, after string, want error) {
-	n.T.Helper()
-	if err := n.Core.Confirm(c); !errors.Is(err, want) {
-		n.T.Errorf("%s after %s: %v, want %v", c.Path, after, err, want)
-	}
-}
-
-// BasicCall authenticates with a new secret id of the application shop, which has the policy p.
-func (n *Node) BasicCall(path string, role wire.AppRoleRequest) *node.Call {
-	n.T.Helper()
-	n.Grant(`path "jwt/*" { capabilities = ["update"] }`)
-	n.Application("shop", wire.ApplicationRequest{Policies: []string{"p"}})
-	role.Application = wire.StringOf("shop")
-	id := n.Role("shop", role)
-	secret, _ := n.SecretID("shop", auth.SecretIDRequest{})
-	c := n.Begin("POST", path, "127.0.0.1")
-	n.Succeeds(n.Auth.AuthenticateApplication(c, id, secret))
-	return c
-}
-
-// Node is a service on a directory of its own, made with one share.
+// Node is a kms.Service with its own directory, a single unseal share and a root token.
 type Node struct {
 	*kms.Service
 	T     testing.TB
@@ -65,6 +32,7 @@ type Node struct {
 	Root  string
 }
 
+// NewNode returns an initialized, unsealed node that is closed when the test ends.
 func NewNode(t testing.TB) *Node {
 	t.Helper()
 	n := &Node{T: t, Dir: t.TempDir()}
@@ -83,6 +51,7 @@ func NewNode(t testing.TB) *Node {
 	return n
 }
 
+// Open starts a new, sealed service on n.Dir. The previous one must be closed.
 func (n *Node) Open() {
 	n.T.Helper()
 	s, err := kms.Open(config.Config{
@@ -96,6 +65,7 @@ func (n *Node) Open() {
 	n.Service = s
 }
 
+// Unseal unseals the node with its share.
 func (n *Node) Unseal() {
 	n.T.Helper()
 	if _, err := n.Sealing.Unseal(n.T.Context(), node.Origin{}, n.Share); err != nil {
@@ -103,6 +73,7 @@ func (n *Node) Unseal() {
 	}
 }
 
+// Restart closes, reopens and unseals the node. It replaces n.Service.
 func (n *Node) Restart() {
 	n.T.Helper()
 	if err := n.Close(); err != nil {
@@ -112,62 +83,31 @@ func (n *Node) Restart() {
 	n.Unseal()
 }
 
-// Call is an authenticated request of token at path.
-func (n *Node) Call(token, method, path string) *node.Call {
+// PushTime moves replicated time to d ahead of the node's clock.
+func (n *Node) PushTime(d time.Duration) {
 	n.T.Helper()
-	c, err := n.Core.Begin(node.Origin{RequestID: random.UUID(), Method: method, Path: path, Remote: "127.0.0.1"})
+	// Use a new epoch, so that the command does not collide with the node's sequence numbers.
+	plain, err := state.Encode(&state.Numbered{Epoch: n.Core.Replica.View().Epoch + 1, At: time.Now().Add(d).UnixNano(), Proposal: random.ProposalID(), Command: &state.Epoch{}})
 	if err != nil {
 		n.T.Fatal(err)
 	}
-	if err := n.Core.Authenticate(c, token); err != nil {
-		n.T.Fatal(err)
-	}
-	return c
-}
-
-func (n *Node) RootCall(path string) *node.Call { return n.Call(n.Root, "POST", path) }
-
-func (n *Node) Key(name, typ string) transit.KeyRef {
-	n.T.Helper()
-	ref := transit.KeyRef{Mount: "transit", Name: name}
-	if _, err := n.Transit.CreateKey(n.T.Context(), n.RootCall("transit/keys/"+name), ref, wire.KeyCreateRequest{Type: typ}); err != nil {
-		n.T.Fatal(err)
-	}
-	return ref
-}
-
-func (n *Node) Sign(ref transit.KeyRef) (string, error) {
-	r, err := n.Transit.Sign(n.RootCall("transit/sign/"+ref.Name), ref, transit.SignOptions{}, []transit.Item{{Input: Field("hello")}}, false)
-	if err != nil {
-		return "", err
-	}
-	return r[0].Text, nil
-}
-
-func Field(s string) transit.Field { return transit.Field{Bytes: []byte(s), Set: true} }
-
-func (n *Node) AuditLog() []byte {
-	n.T.Helper()
-	b, err := os.ReadFile(filepath.Join(n.Dir, "audit", "audit.log"))
+	sealed, err := n.Core.Proposer.Barrier().Seal(machine.CommandName, plain)
 	if err != nil {
 		n.T.Fatal(err)
 	}
-	return b
+	_, err = n.Core.Store.Propose(n.T.Context(), logentry.EncodeEntry(logentry.Part{Kind: logentry.PartCommand, Data: sealed}))
+	if err := errs.First(err, n.Core.Proposer.OpenEpoch(n.T.Context())); err != nil {
+		n.T.Fatal(err)
+	}
 }
 
-func (n *Node) MountUUID() string { return n.Core.Replica.View().Mount("transit/").UUID }
-
-// GrantRoot lets a call pass every policy until the state changes.
-func (n *Node) GrantRoot(c *node.Call) {
-	c.View, c.Caller.Root = n.Core.Replica.View(), true
-	c.SetLogin(c.Login, c.Token, c.Caller)
-}
-
-func (n *Node) Begin(method, path, remote string) *node.Call {
+// Succeeds stops the test if err is not nil.
+func (n *Node) Succeeds(err error) {
 	n.T.Helper()
-	c, err := n.Core.Begin(node.Origin{RequestID: random.UUID(), Method: method, Path: path, Remote: remote})
 	if err != nil {
 		n.T.Fatal(err)
 	}
-	return c
 }
+
+// Ptr returns a pointer to a copy of v.
+func Ptr[T any](v T) *T { return &v }

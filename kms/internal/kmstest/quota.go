@@ -13,6 +13,7 @@ type Quota struct {
 	Interval, Block time.Duration
 }
 
+// WriteQuota creates or updates a rate limit.
 func (n *Node) WriteQuota(q Quota) error {
 	n.T.Helper()
 	return n.Quota.Write(n.T.Context(), n.RootCall("sys/quotas/rate-limit/"+q.Name), q.Name, wire.QuotaRequest{
@@ -21,6 +22,7 @@ func (n *Node) WriteQuota(q Quota) error {
 	})
 }
 
+// WantQuota is like WriteQuota, but fails the test on error.
 func (n *Node) WantQuota(q Quota) {
 	n.T.Helper()
 	if err := n.WriteQuota(q); err != nil {

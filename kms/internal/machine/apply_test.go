@@ -11,9 +11,10 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 )
 
-// A leader whose machine stands still has in its log what others tell of already: that
-// is to be waited for, and no index of a lost history.
+// Followers may apply an entry before a stalled leader does. The leader must treat an index in its
+// log as pending, and not as unknown.
 func TestAnIndexThatIsNotAppliedYetIsKnown(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Core.Machine.Mutex().Lock()
 	at := n.Core.Store.LastIndex()

@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -15,8 +14,9 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// sealed is the bytes of an entry with commands, each numbered in turn.
-func (b *bench) sealed(at int64, again []byte, commands ...state.Command) []byte {
+// encodeEntry returns a log entry with the given commands. If again is not nil, they are marked as
+// resent with that proposal id.
+func (b *fixture) encodeEntry(at int64, again []byte, commands ...state.Command) []byte {
 	b.t.Helper()
 	var parts []logentry.Part
 	for _, cmd := range commands {
@@ -25,11 +25,11 @@ func (b *bench) sealed(at int64, again []byte, commands ...state.Command) []byte
 		if again != nil {
 			n.Proposal, n.Again = again, true
 		}
-		clear, err := state.Encode(n)
+		plain, err := state.Encode(n)
 		if err != nil {
 			b.t.Fatal(err)
 		}
-		sealed, err := b.live.opened.Barrier().Seal(CommandName, clear)
+		sealed, err := b.live.opened.Barrier().Seal(CommandName, plain)
 		if err != nil {
 			b.t.Fatal(err)
 		}
@@ -42,9 +42,9 @@ func version(mount, name string, number uint32) stored.KeyVersion {
 	return stored.KeyVersion{Mount: mount, Name: name, Number: number, Type: stored.AES256GCM, State: stored.Active, KID: fmt.Sprint(name, number), Sealed: []byte{byte(number)}}
 }
 
-// randomEntries is rotations mostly, some of which are refused, and among them
-// commands that end a run, entries of two commands and proposals that come twice.
-func (b *bench) randomEntries(rng *rand.Rand, n int) (entries []raftstore.Entry) {
+// randomEntries returns mostly key rotations, mixed with refused commands, commands that end an
+// entryGroup, two-command entries and duplicate proposals.
+func (b *fixture) randomEntries(rng *rand.Rand, n int) (entries []raftstore.Entry) {
 	mount := ""
 	b.live.state.Mounts(func(m *stored.Mount) { mount = m.UUID })
 	latest := map[string]uint32{}
@@ -62,24 +62,24 @@ func (b *bench) randomEntries(rng *rand.Rand, n int) (entries []raftstore.Entry)
 		var data []byte
 		switch rng.IntN(12) {
 		case 0:
-			data = b.sealed(at, nil, &state.Tick{})
+			data = b.encodeEntry(at, nil, &state.Tick{})
 		case 1:
-			data = b.sealed(at, nil, &state.RotateKey{Version: version(mount, "k0", 99)}) // refused
+			data = b.encodeEntry(at, nil, &state.RotateKey{Version: version(mount, "k0", 99)}) // refused
 		case 2:
-			data = b.sealed(at, nil, rotate(), rotate())
+			data = b.encodeEntry(at, nil, rotate(), rotate())
 		case 3:
 			trimmed := uint32(1 + rng.IntN(3))
-			data = b.sealed(at, nil, &state.TrimKey{Mount: mount, Name: fmt.Sprint("k", rng.IntN(6)), MinAvailable: trimmed})
+			data = b.encodeEntry(at, nil, &state.TrimKey{Mount: mount, Name: fmt.Sprint("k", rng.IntN(6)), MinAvailable: trimmed})
 		case 4:
 			id := random.ProposalID()
 			cmd := rotate()
 			b.index++
-			entries = append(entries, raftstore.Entry{Index: b.index, Data: b.sealed(at, id, cmd)})
-			data = b.sealed(at, id, cmd)
+			entries = append(entries, raftstore.Entry{Index: b.index, Data: b.encodeEntry(at, id, cmd)})
+			data = b.encodeEntry(at, id, cmd)
 		case 5:
-			data = b.sealed(at, nil, &state.ReserveEncryptions{Mount: mount, Name: fmt.Sprint("k", rng.IntN(6)), Number: 1, Count: 10})
+			data = b.encodeEntry(at, nil, &state.ReserveEncryptions{Mount: mount, Name: fmt.Sprint("k", rng.IntN(6)), Number: 1, Count: 10})
 		default:
-			data = b.sealed(at, nil, rotate())
+			data = b.encodeEntry(at, nil, rotate())
 		}
 		b.index++
 		entries = append(entries, raftstore.Entry{Index: b.index, Data: data})
@@ -87,19 +87,20 @@ func (b *bench) randomEntries(rng *rand.Rand, n int) (entries []raftstore.Entry)
 	return entries
 }
 
-// Entries give the same results, refusals included, and the same states, however they
-// come in batches; what a command's answer is made from is as if it had come alone.
+// Applying entries in batches of any size gives the same results, refusals and states as applying
+// them one by one.
 func TestBatchesAreWhatTheirEntriesAre(t *testing.T) {
+	t.Parallel()
 	rng := rand.New(rand.NewPCG(3, 4))
-	b := newBench(t)
-	other := newBenchBeside(b)
+	b := newFixture(t)
+	other := cloneLive(b)
 	entries := b.randomEntries(rng, 600)
-	var published, told int
+	var published, notified int
 	other.publish = func(*state.State) { published++ }
 	other.onApplied = func(index uint64, _ *state.Numbered, done Applied, _ error) {
-		told++
+		notified++
 		if done.State != other.state || index > other.state.Index {
-			t.Fatal("told before the state that has it is the machine's")
+			t.Fatal("onApplied ran before the machine's state included the entry")
 		}
 	}
 	for from := 0; from < len(entries); {
@@ -115,12 +116,12 @@ func TestBatchesAreWhatTheirEntriesAre(t *testing.T) {
 		x, err1 := b.live.state.Digest()
 		y, err2 := other.state.Digest()
 		if err1 != nil || err2 != nil || x != y || b.live.state.Index != other.state.Index {
-			t.Fatalf("the states are others after entry %d: %v, %v", entries[to-1].Index, err1, err2)
+			t.Fatalf("the states differ after entry %d: %v, %v", entries[to-1].Index, err1, err2)
 		}
 		from = to
 	}
-	if told != len(entries) || published >= len(entries)*3/4 {
-		t.Errorf("%d entries were published %d times and told %d times", len(entries), published, told)
+	if notified != len(entries) || published >= len(entries)*3/4 {
+		t.Errorf("%d entries: %d calls to publish, %d to onApplied", len(entries), published, notified)
 	}
 }
 
@@ -129,55 +130,38 @@ func checkOutcome(t *testing.T, index uint64, got, want any) {
 	one, done := want.(Applied)
 	many, doneToo := got.(Applied)
 	if done != doneToo {
-		t.Fatalf("entry %d: %v, and alone %v", index, got, want)
+		t.Fatalf("entry %d: batched %v, unbatched %v", index, got, want)
 	}
 	if !done {
 		if a, b := got.(error), want.(error); a.Error() != b.Error() {
-			t.Fatalf("entry %d: %v, and alone %v", index, a, b)
+			t.Fatalf("entry %d: batched %v, unbatched %v", index, a, b)
 		}
 		return
 	}
 	if !reflect.DeepEqual(many.Result, one.Result) {
-		t.Fatalf("entry %d: %+v, and alone %+v", index, many.Result, one.Result)
+		t.Fatalf("entry %d: batched %+v, unbatched %+v", index, many.Result, one.Result)
 	}
 	k, ok := one.Result.(*stored.Key)
 	if replay, is := one.Result.(state.Replay); is {
 		k, ok = replay.Result.(*stored.Key)
 	}
 	if ok && !reflect.DeepEqual(versionsOf(many.State, k), versionsOf(one.State, k)) {
-		t.Fatalf("entry %d is answered with other versions", index)
+		t.Fatalf("entry %d: the key versions differ when batched", index)
 	}
 	if many.State.Index < one.State.Index {
-		t.Fatalf("entry %d: its state is of index %d", index, many.State.Index)
+		t.Fatalf("entry %d: the result has an older state, at index %d", index, many.State.Index)
 	}
 }
 
-// newBenchBeside is a second unsealed machine with the log of the first so far.
-func newBenchBeside(b *bench) *Machine {
-	m := NewDetached()
-	s, err := b.live.Snapshot()
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	var out bytes.Buffer
-	if _, err := s.WriteTo(&out); err != nil {
-		b.t.Fatal(err)
-	}
-	if err := m.Restore(&out); err != nil {
-		b.t.Fatal(err)
-	}
-	b.unseal(m)
-	return m
-}
-
-// What cannot be opened stops the machine there; it publishes nothing that it is not
-// sure of, and nothing behind it is done.
+// An entry that cannot be decrypted is fatal. Earlier entries of the batch are applied, and later
+// ones are not.
 func TestABatchEndsAtWhatIsFatal(t *testing.T) {
-	b := newBench(t)
+	t.Parallel()
+	b := newFixture(t)
 	mount := ""
 	b.live.state.Mounts(func(m *stored.Mount) { mount = m.UUID })
 	create := func(name string) []byte {
-		return b.sealed(1000, nil, &state.CreateKey{Key: stored.Key{Mount: mount, Name: name, Type: stored.AES256GCM}, Version: version(mount, name, 1)})
+		return b.encodeEntry(1000, nil, &state.CreateKey{Key: stored.Key{Mount: mount, Name: name, Type: stored.AES256GCM}, Version: version(mount, name, 1)})
 	}
 	bad := create("b")
 	bad[len(bad)-1] ^= 1
@@ -188,7 +172,7 @@ func TestABatchEndsAtWhatIsFatal(t *testing.T) {
 		t.Fatalf("%v", got)
 	}
 	if b.live.state.Key(mount, "a") == nil || b.live.state.Key(mount, "c") != nil {
-		t.Error("not the entries before it, or one behind it, were applied")
+		t.Error("want exactly the entries before the corrupt one applied")
 	}
 }
 

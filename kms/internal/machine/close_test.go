@@ -21,7 +21,7 @@ func TestAStopDiscardsTheStateAndLosesNothing(t *testing.T) {
 	ref := n.Key("web", "ed25519")
 	m, bar := n.Core.Machine, n.Core.Proposer.Barrier()
 	n.Sealing.Close()
-	// Raft runs a moment longer, and may find a snapshot due.
+	// Raft stops slightly later, and may still try to take a snapshot.
 	if err := n.Core.Store.Snapshot(t.Context()); err == nil {
 		t.Error("a snapshot was taken of a discarded state")
 	}
@@ -35,7 +35,7 @@ func TestAStopDiscardsTheStateAndLosesNothing(t *testing.T) {
 	m = n.Core.Machine
 	n.Restart()
 	if m.HasSealedState() {
-		t.Error("the stop encrypted a state that nobody will open")
+		t.Error("Close needlessly encrypted the state")
 	}
 	if _, err := n.Sign(ref); err != nil {
 		t.Fatal(err)
@@ -45,7 +45,7 @@ func TestAStopDiscardsTheStateAndLosesNothing(t *testing.T) {
 func TestAStopEndsASnapshotUnderWay(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil { // so that no wiped barrier ends it
+	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil { // so that the write cannot fail on a wiped barrier instead
 		t.Fatal(err)
 	}
 	snapshot, err := n.Core.Machine.Snapshot()
@@ -62,9 +62,9 @@ func TestASealedNodeKeepsNoStateAlive(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Key("web", "ed25519")
-	mount := weak.Make(n.Core.Replica.View().Mount("transit/")) // every state so far holds it
+	mount := weak.Make(n.Core.Replica.View().Mount("transit/")) // shared by every state so far
 	c := n.RootCall("sys/seal")
-	defer runtime.KeepAlive(c) // as the request does, until it has answered
+	defer runtime.KeepAlive(c) // a real request holds its call until it responds
 	if err := n.Sealing.Seal(c); err != nil {
 		t.Fatal(err)
 	}
@@ -74,10 +74,11 @@ func TestASealedNodeKeepsNoStateAlive(t *testing.T) {
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
-	t.Error("a state in clear is still reachable")
+	t.Error("a decrypted state is still reachable")
 }
 
 func TestSealedNodeKeepsWhatIsCommittedAndAnswersNothing(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
 	digest, _ := n.Core.Replica.View().Digest()
@@ -90,7 +91,7 @@ func TestSealedNodeKeepsWhatIsCommittedAndAnswersNothing(t *testing.T) {
 	if n.Core.Machine.HoldsSecrets() {
 		t.Fatal("seal left state or keys behind")
 	}
-	// A snapshot of a sealed node must carry what it never opened.
+	// The snapshot of a sealed node must include the encrypted state.
 	if err := n.Core.Store.Snapshot(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// rosterOf makes the parts of a change: the roster of a version, with one member.
-func (b *bench) rosterPart(version uint64, member string) logentry.Part {
+// membershipPart returns an authenticated membership record with one member.
+func (b *fixture) membershipPart(version uint64, member string) logentry.Part {
 	b.t.Helper()
 	r := &raftstore.MemberList{ClusterID: "cluster", Epoch: 1, Version: version, Members: []raftstore.Member{{NodeID: member, Incarnation: "i", TLSKey: []byte{1}, Suffrage: raftstore.Voter}}}
 	body, err := r.Marshal()
@@ -29,8 +29,8 @@ func (b *bench) rosterPart(version uint64, member string) logentry.Part {
 	return logentry.Part{Kind: logentry.PartMembership, Data: ClearRecord{body, mac}.Encode()}
 }
 
-// obeyed notes whose rosters a machine has others obey.
-func obeyed(m *Machine) *[]string {
+// watchMembership records each membership that m reports, as comma-separated node ids.
+func watchMembership(m *Machine) *[]string {
 	var list []string
 	m.onMembership = func(r *raftstore.MemberList) {
 		names := []string{}
@@ -42,8 +42,8 @@ func obeyed(m *Machine) *[]string {
 	return &list
 }
 
-// settle has a sealed machine told what an unsealed one has in force.
-func (b *bench) settle(sealed, by *Machine) {
+// confirmMembership tells a sealed machine which membership is current on an unsealed one.
+func (b *fixture) confirmMembership(sealed, by *Machine) {
 	b.t.Helper()
 	sum, index, err := by.MembershipHash()
 	if err != nil {
@@ -54,36 +54,36 @@ func (b *bench) settle(sealed, by *Machine) {
 	}
 }
 
-// refusedRoster is a roster with a stranger in it, beside a command that is refused: the
-// join token was used. The next version goes to another one.
-func refusedRoster(b *bench) {
+// applyRefusedMembership applies a membership change that is refused because of an invalid join
+// token. Its version number remains free for the next change.
+func applyRefusedMembership(b *fixture) {
 	b.t.Helper()
-	got := b.entry(&state.SetMembership{Version: 1, JoinToken: "used", Incarnation: "i"}, b.rosterPart(1, "stranger"))
+	got := b.entry(&state.SetMembership{Version: 1, JoinToken: "used", Incarnation: "i"}, b.membershipPart(1, "outsider"))
 	if refusal, _ := got.(error); !errors.Is(refusal, stateerr.ErrJoinToken) {
-		b.t.Fatalf("the log took it: %v", got)
+		b.t.Fatalf("got %v, want ErrJoinToken", got)
 	}
 }
 
-func (b *bench) admit(version uint64, member string) {
+func (b *fixture) admit(version uint64, member string) {
 	b.t.Helper()
-	if got, ok := b.entry(&state.SetMembership{Version: version}, b.rosterPart(version, member)).(Applied); !ok {
+	if got, ok := b.entry(&state.SetMembership{Version: version}, b.membershipPart(version, member)).(Applied); !ok {
 		b.t.Fatalf("version %d: %v", version, got)
 	}
 }
 
-// A sealed machine obeys no roster whose command was refused, before it hears of it nor
-// after, nor when its snapshot is read again; the one of the same version that took
-// effect comes in force.
+// A sealed machine never adopts the membership of a refused command: not before confirmation, after
+// it, or after a restart. It does adopt later, accepted changes.
 func TestASealedMachineObeysNoRefusedRoster(t *testing.T) {
-	b := newBench(t)
-	list := obeyed(b.late)
-	refusedRoster(b)
+	t.Parallel()
+	b := newFixture(t)
+	list := watchMembership(b.late)
+	applyRefusedMembership(b)
 	if len(*list) != 0 {
-		t.Fatalf("obeyed %v, of which it cannot know", *list)
+		t.Fatalf("adopted %v without confirmation", *list)
 	}
-	b.settle(b.late, b.live)
+	b.confirmMembership(b.late, b.live)
 	if len(*list) != 0 || b.late.UnconfirmedIndex.Load() != 0 {
-		t.Fatalf("obeyed %v, waits for %d", *list, b.late.UnconfirmedIndex.Load())
+		t.Fatalf("adopted %v, unconfirmed index %d", *list, b.late.UnconfirmedIndex.Load())
 	}
 	b.admit(1, "member")
 	b.admit(2, "another")
@@ -91,65 +91,66 @@ func TestASealedMachineObeysNoRefusedRoster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.settle(b.late, b.live)
+	b.confirmMembership(b.late, b.live)
 	if len(*list) != 1 || (*list)[0] != "another" {
-		t.Errorf("obeyed %v", *list)
+		t.Errorf("adopted %v", *list)
 	}
 
 	// After a restart.
 	again := NewDetached()
-	list = obeyed(again)
+	list = watchMembership(again)
 	if err := again.Restore(bytes.NewReader(b.bytes(taken))); err != nil {
 		t.Fatal(err)
 	}
 	if len(*list) != 1 || (*list)[0] != "" || again.UnconfirmedIndex.Load() == 0 {
-		t.Errorf("after a restart: obeyed %q, waits for %d", *list, again.UnconfirmedIndex.Load())
+		t.Errorf("after a restart: adopted %q, unconfirmed index %d", *list, again.UnconfirmedIndex.Load())
 	}
-	b.settle(again, b.live)
+	b.confirmMembership(again, b.live)
 	if len(*list) != 2 || (*list)[1] != "another" {
-		t.Errorf("after a restart: obeyed %v", *list)
+		t.Errorf("after a restart: adopted %v", *list)
 	}
 
-	// At unseal it finds the same by itself.
-	b.agree()
-	list = obeyed(again)
+	// Unsealing arrives at the same membership without confirmation.
+	b.checkAgreement()
+	list = watchMembership(again)
 	b.unseal(again)
 	if len(*list) != 1 || (*list)[0] != "another" || !bytes.Equal(again.membership.Body, b.live.membership.Body) {
-		t.Errorf("at unseal: obeyed %v", *list)
+		t.Errorf("at unseal: adopted %v", *list)
 	}
 }
 
-// Whoever says which roster is in force can name none but those in the log, and settles
-// nothing that came later.
+// A peer can confirm only a membership that is in the sealed machine's own log. An unknown hash
+// leaves the pending changes unconfirmed.
 func TestASealedMachineObeysItsOwnLog(t *testing.T) {
-	b := newBench(t)
-	list := obeyed(b.late)
+	t.Parallel()
+	b := newFixture(t)
+	list := watchMembership(b.late)
 	b.admit(1, "member")
 	at := b.late.UnconfirmedIndex.Load()
 	b.admit(2, "another")
 	for _, upTo := range []uint64{at, 1 << 60} {
 		if err := b.late.ConfirmMembership(sha256.Sum256([]byte("made up, or later than this log")), upTo); !errors.Is(err, errMembershipAhead) || len(*list) != 0 {
-			t.Errorf("obeyed %v: %v", *list, err)
+			t.Errorf("adopted %v: %v", *list, err)
 		}
 	}
 	if len(b.late.unconfirmed) != 2 || b.late.UnconfirmedIndex.Load() == 0 {
-		t.Error("what may be in force yet is forgotten")
+		t.Error("unconfirmed memberships were dropped")
 	}
 	if _, _, err := b.late.MembershipHash(); !errors.Is(err, errs.Sealed) {
-		t.Errorf("a sealed machine says which one is in force: %v", err)
+		t.Errorf("MembershipHash while sealed: %v", err)
 	}
-	b.settle(b.late, b.live)
+	b.confirmMembership(b.late, b.live)
 	if len(*list) != 1 || (*list)[0] != "another" {
-		t.Errorf("obeyed %v", *list)
+		t.Errorf("adopted %v", *list)
 	}
-	// A roster without a command is nobody's decision.
-	b.entry(nil, b.rosterPart(3, "stranger"))
+	// A membership record without a command is ignored.
+	b.entry(nil, b.membershipPart(3, "outsider"))
 	if b.late.UnconfirmedIndex.Load() != 0 {
-		t.Error("it waits for a roster that nothing puts in force")
+		t.Error("a membership record without a command awaits confirmation")
 	}
-	// What an unseal finds is told, though it is the one of before: a file may say else.
+	// Unsealing reports even an unchanged membership, because the copy on disk may differ.
 	b.unseal(b.late)
 	if len(*list) != 2 || (*list)[1] != "another" {
-		t.Errorf("at unseal: obeyed %v", *list)
+		t.Errorf("at unseal: adopted %v", *list)
 	}
 }

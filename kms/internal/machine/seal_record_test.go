@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-// mirror is another side that gives back to front what it is given.
+// mirror is a fake wrapping provider that reverses the bytes of the secret.
 type mirror struct{ name string }
 
 func (mirror) Type() string { return "exec" }
@@ -35,9 +35,9 @@ func (mirror) Unwrap(_ context.Context, w seal.Wrapping, _ []byte) ([]byte, erro
 	return out, nil
 }
 
-// nextSeal is the parts of a migration that is to come; no names take all
-// wrappings away.
-func (b *bench) nextSeal(names ...string) (state.Command, logentry.Part) {
+// nextSeal returns the command and seal record of a migration to the named providers, without
+// applying them. With no names, the migration removes all wrappings.
+func (b *fixture) nextSeal(names ...string) (state.Command, logentry.Part) {
 	b.t.Helper()
 	var wrappers []seal.Wrapper
 	for _, name := range names {
@@ -55,7 +55,7 @@ func (b *bench) nextSeal(names ...string) (state.Command, logentry.Part) {
 	return plain, parts[0]
 }
 
-func (b *bench) migrate(names ...string) {
+func (b *fixture) migrate(names ...string) {
 	b.t.Helper()
 	cmd, record := b.nextSeal(names...)
 	if r, ok := b.entry(cmd, record).(Applied); !ok {
@@ -63,8 +63,8 @@ func (b *bench) migrate(names ...string) {
 	}
 }
 
-// unwraps says whether the other side called name opens what m will begin with.
-func (b *bench) unwraps(m *Machine, name string) bool {
+// unwraps reports whether the named provider can unwrap m's root key.
+func (b *fixture) unwraps(m *Machine, name string) bool {
 	b.t.Helper()
 	opened, err := m.SealRecord().Unwrap(b.t.Context(), mirror{name}, m.NewestRecord())
 	opened.Wipe()
@@ -75,7 +75,8 @@ func (b *bench) unwraps(m *Machine, name string) bool {
 }
 
 func TestSealedAndUnsealedMachinesAgreeOnMigrations(t *testing.T) {
-	b := newBench(t)
+	t.Parallel()
+	b := newFixture(t)
 	b.migrate("a")
 	if !b.unwraps(b.live, "a") || !b.unwraps(b.late, "a") {
 		t.Error("the wrapping is not known")
@@ -84,22 +85,23 @@ func TestSealedAndUnsealedMachinesAgreeOnMigrations(t *testing.T) {
 	b.migrate("a", "b")
 	b.rotate()
 	if !b.unwraps(b.late, "b") || b.late.SealRecord().Revision != 0 {
-		t.Error("a sealed machine does not see the newest wrapping, or put it in force")
+		t.Error("a sealed machine must see the newest wrapping without adopting its record")
 	}
 	b.migrate()
 	if b.unwraps(b.late, "a") {
-		t.Error("a sealed machine sees wrappings that were taken away")
+		t.Error("a sealed machine still uses a removed wrapping")
 	}
 	b.entry(&state.Tick{})
-	b.agree()
+	b.checkAgreement()
 	if r := b.late.SealRecord(); r.Revision != 3 || r.AutoUnseal() || b.late.state.SealRevision != 3 || b.late.NewestRecord() != r {
 		t.Errorf("revision %d", r.Revision)
 	}
 }
 
-// What unwraps leads through the whole log to where shares lead.
+// A sealed machine can auto-unseal with a wrapping from an entry that it has not yet decrypted.
 func TestAWrappingUnsealsAMachineWithATail(t *testing.T) {
-	b := newBench(t)
+	t.Parallel()
+	b := newFixture(t)
 	b.rotate()
 	b.migrate("a")
 	b.rotate()
@@ -111,42 +113,43 @@ func TestAWrappingUnsealsAMachineWithATail(t *testing.T) {
 		t.Fatal(err)
 	}
 	if b.late.state.Term != 3 || b.late.SealRecord().Type != "exec" {
-		t.Errorf("term %d, %s", b.late.state.Term, b.late.SealRecord().Type)
+		t.Errorf("barrier key version %d, seal type %s", b.late.state.Term, b.late.SealRecord().Type)
 	}
 }
 
 func TestRefusedMigrationHasNoEffectAtAll(t *testing.T) {
-	for what, c := range map[string]struct {
-		try     func(b *bench) any
+	t.Parallel()
+	for name, c := range map[string]struct {
+		try     func(b *fixture) any
 		refused error
 	}{
-		"made before a rotation": {func(b *bench) any {
+		"made before a rotation": {func(b *fixture) any {
 			cmd, record := b.nextSeal("x")
 			b.rotate()
 			return b.entry(cmd, record)
 		}, stateerr.ErrBadSeal},
-		"made before a migration": {func(b *bench) any {
+		"made before a migration": {func(b *fixture) any {
 			cmd, record := b.nextSeal("x")
 			b.migrate("y")
 			return b.entry(cmd, record)
 		}, stateerr.ErrBadSeal},
-		"a rotation made before a migration": {func(b *bench) any {
-			cmd, record := b.next()
+		"a rotation made before a migration": {func(b *fixture) any {
+			cmd, record := b.nextRotation()
 			b.migrate("y")
 			return b.entry(cmd, record)
 		}, stateerr.ErrBadSeal},
 	} {
-		b := newBench(t)
+		b := newFixture(t)
 		b.migrate("a")
 		if got, ok := c.try(b).(error); !ok || !errors.Is(got, c.refused) {
-			t.Errorf("%s: %v", what, got)
+			t.Errorf("%s: %v", name, got)
 		}
-		// A sealed machine cannot know that it was refused; the wrapping is good
-		// for the same root key all the same.
+		// A sealed machine cannot tell that the migration was refused. That is harmless, because
+		// the wrapping holds the same root key.
 		if newest := b.late.NewestRecord(); newest.AutoUnseal() && !b.unwraps(b.late, newest.Wrappings[0].Name) {
-			t.Errorf("%s: the newest wrapping does not unwrap", what)
+			t.Errorf("%s: the newest wrapping does not unwrap", name)
 		}
-		b.agree()
+		b.checkAgreement()
 		b.late.publish(nil)
 		b.migrate("b")
 		b.rotate()
@@ -154,36 +157,37 @@ func TestRefusedMigrationHasNoEffectAtAll(t *testing.T) {
 }
 
 func TestCorruptMigrationsStopTheNode(t *testing.T) {
-	for what, c := range map[string]struct {
-		try  func(b *bench) any
-		says string
+	t.Parallel()
+	for name, c := range map[string]struct {
+		try      func(b *fixture) any
+		wantText string
 	}{
-		"without a record": {func(b *bench) any { cmd, _ := b.nextSeal("x"); return b.entry(cmd) }, "the entry has no seal record"},
-		"MAC altered": {func(b *bench) any {
+		"without a record": {func(b *fixture) any { cmd, _ := b.nextSeal("x"); return b.entry(cmd) }, "the entry has no seal record"},
+		"MAC altered": {func(b *fixture) any {
 			cmd, record := b.nextSeal("x")
 			record.Data[len(record.Data)-1] ^= 1
 			return b.entry(cmd, record)
 		}, "changed outside of the cluster"},
-		"a rotation's record": {func(b *bench) any {
+		"a rotation's record": {func(b *fixture) any {
 			cmd, _ := b.nextSeal("x")
-			_, record := b.next()
+			_, record := b.nextRotation()
 			return b.entry(cmd, record)
 		}, "its revision is 0, want 1"},
-		"a migration's record": {func(b *bench) any {
-			cmd, _ := b.next()
+		"a migration's record": {func(b *fixture) any {
+			cmd, _ := b.nextRotation()
 			_, record := b.nextSeal("x")
 			return b.entry(cmd, record)
 		}, "format differs"},
-		"both at once": {func(b *bench) any {
-			rotation, _ := b.next()
+		"both at once": {func(b *fixture) any {
+			rotation, _ := b.nextRotation()
 			migration, record := b.nextSeal("x")
 			sealed := func(cmd state.Command) logentry.Part {
 				b.seq++
-				clear, err := state.Encode(&state.Numbered{Epoch: 1, Seq: b.seq, At: int64(b.seq), Proposal: random.ProposalID(), Command: cmd})
+				plain, err := state.Encode(&state.Numbered{Epoch: 1, Seq: b.seq, At: int64(b.seq), Proposal: random.ProposalID(), Command: cmd})
 				if err != nil {
 					b.t.Fatal(err)
 				}
-				out, err := b.live.opened.Barrier().Seal(CommandName, clear)
+				out, err := b.live.opened.Barrier().Seal(CommandName, plain)
 				if err != nil {
 					b.t.Fatal(err)
 				}
@@ -192,36 +196,37 @@ func TestCorruptMigrationsStopTheNode(t *testing.T) {
 			return b.entry(nil, record, sealed(migration), sealed(rotation))
 		}, ""},
 	} {
-		b := newBench(t)
+		b := newFixture(t)
 		record := b.live.record
 		got := c.try(b)
 		var fatal *raftstore.Fatal
 		err, _ := got.(error)
-		if what == "both at once" {
-			// The second was made at a revision that the first has ended.
+		if name == "both at once" {
+			// The rotation was prepared for the seal revision that the migration replaced.
 			if !errors.Is(err, stateerr.ErrBadSeal) && !errors.As(err, &fatal) {
-				t.Errorf("%s: %v", what, got)
+				t.Errorf("%s: %v", name, got)
 			}
 			continue
 		}
-		if !errors.As(err, &fatal) || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %v", what, got)
+		if !errors.As(err, &fatal) || !strings.Contains(err.Error(), c.wantText) {
+			t.Errorf("%s: %v", name, got)
 			continue
 		}
 		if !bytes.Equal(b.live.record.Body, record.Body) {
-			t.Errorf("%s came into force", what)
+			t.Errorf("%s: the seal record was adopted", name)
 		}
 		if err := b.late.Unseal(b.open(b.late)); !errors.As(err, &fatal) {
-			t.Errorf("%s, at unseal: %v", what, err)
+			t.Errorf("%s, at unseal: %v", name, err)
 		}
 	}
 }
 
-// A sealed node's snapshot holds the entries that it could not open. A node that
-// begins with it must find the wrapping in them.
+// A sealed node's snapshot holds the entries that it could not decrypt. A node restored from it
+// must find the wrapping in those entries.
 func TestASnapshotsTailHoldsTheWrapping(t *testing.T) {
-	b := newBench(t)
-	first, err := b.live.Snapshot() // of before
+	t.Parallel()
+	b := newFixture(t)
+	first, err := b.live.Snapshot() // before the migration
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -244,7 +249,7 @@ func TestASnapshotsTailHoldsTheWrapping(t *testing.T) {
 	if err := fresh.Unseal(opened); err != nil || fresh.state.SealRevision != 1 || fresh.state.Term != 2 {
 		t.Fatal(err)
 	}
-	// An unsealed machine takes it too, from however far behind.
+	// An unsealed machine that is behind can restore the snapshot too.
 	behind := b.restored(first)
 	b.unseal(behind)
 	if err := behind.Restore(bytes.NewReader(b.bytes(taken))); err != nil {

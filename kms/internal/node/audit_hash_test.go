@@ -13,8 +13,10 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// Who reads the log cannot have another verb or key hash a guess for comparison.
+// Audit hashes differ by operation and key. Otherwise a reader of the log could test a guess by
+// sending it to another operation and comparing the hashes.
 func TestNoOtherRequestHashesAGuess(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
 	n.Issuer("other", "", `{}`)
@@ -22,17 +24,17 @@ func TestNoOtherRequestHashesAGuess(t *testing.T) {
 	const pin = `"customer-4711"`
 	items := []transit.Item{{Input: kmstest.Field(pin)}}
 
-	seen := map[string]string{} // hash → the request that left it
-	note := func(what string, c *node.Call, err error) {
+	seen := map[string]string{} // hash → the request that logged it
+	note := func(name string, c *node.Call, err error) {
 		t.Helper()
 		if err != nil {
-			t.Fatalf("%s: %v", what, err)
+			t.Fatalf("%s: %v", name, err)
 		}
 		for hash := range hashesOf(n.RecordsOf(c)) {
 			if before := seen[hash]; before != "" {
-				t.Errorf("%s and %s leave the same hash", before, what)
+				t.Errorf("%s and %s logged the same hash", before, name)
 			}
-			seen[hash] = what
+			seen[hash] = name
 		}
 	}
 	run := func(path string, ref transit.KeyRef, do func(*node.Call, transit.KeyRef, []transit.Item, bool) ([]transit.Result, error)) string {
@@ -62,13 +64,13 @@ func TestNoOtherRequestHashesAGuess(t *testing.T) {
 	note("hash", c, err)
 	c = n.RootCall("sys/policies/check")
 	if _, err = n.Auth.CheckPolicyText(c, pin); err == nil {
-		t.Error("a PIN is a policy")
+		t.Error("invalid policy text was accepted")
 	}
 	note("policy check", c, nil)
 	c = n.RootCall("sys/policies/check")
 	text := pin
 	if _, err = n.Auth.CheckPolicy(c, auth.PolicyQuestion{Path: "a", Text: &text}); err == nil {
-		t.Error("a PIN is a policy")
+		t.Error("invalid policy text was accepted")
 	}
 	note("policy check with a path", c, nil)
 	for _, issuer := range []string{"acme", "other"} {
@@ -83,7 +85,7 @@ func TestNoOtherRequestHashesAGuess(t *testing.T) {
 	}
 }
 
-// hashesOf are the keyed hashes in records, each with the field that it stands in.
+// hashesOf maps each keyed hash in records to the name of its field.
 func hashesOf(records []audit.Record) map[string]string {
 	out := map[string]string{}
 	add := func(field, value string) {
@@ -104,26 +106,25 @@ func hashesOf(records []audit.Record) map[string]string {
 	return out
 }
 
-// What a key made can be followed through the log, and equal inputs of one verb and key
-// are seen to be equal.
+// A signature, ciphertext or token can be traced through the audit log by its hash. Equal inputs to
+// the same operation and key have equal hashes.
 func TestRecordsOfOneKeyAreComparable(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
 	box, web := n.Key("box", "aes256-gcm96"), n.Key("web", "ed25519")
-	var last audit.Record
 	done := func(c *node.Call, err error) audit.Record {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 		recs := n.RecordsOf(c)
-		last = recs[len(recs)-1]
-		return last
+		return recs[len(recs)-1]
 	}
-	same := func(what, a, b string) {
+	same := func(name, a, b string) {
 		t.Helper()
 		if a != b || a == "" {
-			t.Errorf("%s: %q and %q", what, a, b)
+			t.Errorf("%s: %q and %q", name, a, b)
 		}
 	}
 	items := []transit.Item{{Input: kmstest.Field("customer-4711")}}
@@ -155,6 +156,6 @@ func TestRecordsOfOneKeyAreComparable(t *testing.T) {
 	_, err = n.JWT.RevokeJWT(t.Context(), c, "acme", []jwt.JWTRevocation{{Subject: "customer-4711"}}, false)
 	same("a subject", issued.Claims[0].Value, done(c, err).Claims[0].Value)
 	if bytes.Contains(n.AuditLog(), []byte("customer-4711")) {
-		t.Error("the log has the value itself")
+		t.Error("the audit log contains the plaintext value")
 	}
 }

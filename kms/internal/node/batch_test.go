@@ -11,21 +11,22 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// leaves is a client that hangs up after it was looked at some times.
-type leaves struct {
+// disconnectingClient is a context that reports cancellation after a number of calls to Err.
+type disconnectingClient struct {
 	context.Context
 	after int
 }
 
-func (l *leaves) Err() error {
+func (l *disconnectingClient) Err() error {
 	if l.after--; l.after < 0 {
 		return context.Canceled
 	}
 	return nil
 }
 
-// A batch stops when its client hangs up, and the record has what was done.
+// A batch stops when its client disconnects, and the audit log lists only the completed items.
 func TestABatchStopsWhenItsClientLeft(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
 	items := make([]transit.Item, 300)
@@ -33,7 +34,7 @@ func TestABatchStopsWhenItsClientLeft(t *testing.T) {
 		items[i] = transit.Item{Input: kmstest.Field("hello")}
 	}
 	c := n.RootCall("transit/sign/web")
-	c.Client = &leaves{t.Context(), 120}
+	c.Client = &disconnectingClient{t.Context(), 120}
 	if _, err := n.Transit.Sign(c, ref, transit.SignOptions{}, items, true); !errors.Is(err, errs.ClientLeft) {
 		t.Fatalf("%v, want %v", err, errs.ClientLeft)
 	}
@@ -44,6 +45,6 @@ func TestABatchStopsWhenItsClientLeft(t *testing.T) {
 		}
 	}
 	if bytes.Contains(log, []byte(`"index":120`)) {
-		t.Error("the log has an item that was not done")
+		t.Error("the audit log lists an unprocessed item")
 	}
 }

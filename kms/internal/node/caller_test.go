@@ -1,7 +1,9 @@
 package node_test
 
 import (
+	"bytes"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -20,9 +22,10 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// What was taken away while a request waited for its body, or while it was computed, is
-// taken away from that request: nothing is signed, and nothing written.
+// Revoking a token or policy also stops requests that were identified but are still waiting for
+// their body. They sign nothing and write nothing.
 func TestWhatIsTakenAwayMeanwhile(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
 	ctx := t.Context()
@@ -34,10 +37,10 @@ func TestWhatIsTakenAwayMeanwhile(t *testing.T) {
 		}
 	}
 	const all, less = `path "*" { capabilities = ["create", "update", "sudo"] }`, `path "other" { capabilities = ["update"] }`
-	for _, way := range []struct {
-		name string
-		take func(token string, accessor string)
-		want error
+	for _, tc := range []struct {
+		name   string
+		revoke func(token string, accessor string)
+		want   error
 	}{
 		{"the token", func(_, accessor string) {
 			if err := n.Auth.RevokeToken(ctx, n.RootCall("auth/token/revoke-accessor"), auth.TokenRef{Accessor: accessor}, false); err != nil {
@@ -69,32 +72,34 @@ func TestWhatIsTakenAwayMeanwhile(t *testing.T) {
 			}
 			sign, rotate, create := begin("transit/sign/web"), begin("transit/keys/web/rotate"), begin("auth/token/create-orphan")
 			tokens, latest := len(n.Core.Replica.View().Accessors()), versions()
-			way.take(token.Reveal(), info.Accessor)
-			if _, err := n.Transit.Sign(sign, ref, transit.SignOptions{}, []transit.Item{{Input: kmstest.Field("x")}}, false); !errors.Is(err, way.want) {
-				t.Errorf("%s, %d uses: signed after it was taken away: %v", way.name, uses, err)
+			tc.revoke(token.Reveal(), info.Accessor)
+			if _, err := n.Transit.Sign(sign, ref, transit.SignOptions{}, []transit.Item{{Input: kmstest.Field("x")}}, false); !errors.Is(err, tc.want) {
+				t.Errorf("%s removed, %d uses: Sign returned %v", tc.name, uses, err)
 			}
-			if _, err := n.Transit.RotateKey(ctx, rotate, ref); !errors.Is(err, way.want) && !errors.Is(err, errs.InvalidToken) {
-				t.Errorf("%s, %d uses: rotated after it was taken away: %v", way.name, uses, err)
+			if _, err := n.Transit.RotateKey(ctx, rotate, ref); !errors.Is(err, tc.want) && !errors.Is(err, errs.InvalidToken) {
+				t.Errorf("%s removed, %d uses: RotateKey returned %v", tc.name, uses, err)
 			}
-			if _, _, err := n.Auth.CreateToken(ctx, create, auth.TokenRequest{Orphan: true}); !errors.Is(err, way.want) && !errors.Is(err, errs.InvalidToken) {
-				t.Errorf("%s, %d uses: a token was made after it was taken away: %v", way.name, uses, err)
+			if _, _, err := n.Auth.CreateToken(ctx, create, auth.TokenRequest{Orphan: true}); !errors.Is(err, tc.want) && !errors.Is(err, errs.InvalidToken) {
+				t.Errorf("%s removed, %d uses: CreateToken returned %v", tc.name, uses, err)
 			}
 			if len(n.Core.Replica.View().Accessors()) > tokens || versions() != latest {
-				t.Errorf("%s, %d uses: something was written", way.name, uses)
+				t.Errorf("%s removed, %d uses: the state changed", tc.name, uses)
 			}
 		}
 	}
 }
 
-// What was taken away while an answer was made keeps that answer back, and the log says so.
+// If the caller loses access while the response is computed, the response is withheld and the audit
+// log records that.
 func TestAnAnswerThatIsReadyTooLate(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Application("shop", wire.ApplicationRequest{Policies: []string{"p"}})
 	id := n.Role("shop", wire.AppRoleRequest{Application: wire.StringOf("shop")})
 	secret, _ := n.SecretID("shop", auth.SecretIDRequest{})
-	for name, way := range map[string]struct {
-		take func(accessor string) error
-		want error
+	for name, tc := range map[string]struct {
+		revoke func(accessor string) error
+		want   error
 	}{
 		"the token": {func(accessor string) error {
 			return n.Auth.RevokeToken(t.Context(), n.RootCall("auth/token/revoke-accessor"), auth.TokenRef{Accessor: accessor}, false)
@@ -112,12 +117,12 @@ func TestAnAnswerThatIsReadyTooLate(t *testing.T) {
 			t.Fatal(err)
 		}
 		c := n.Call(token, "POST", "transit/sign/web")
-		err = n.Core.Read(c, node.Operation{Name: "transit/sign", Need: policy.Update}, func(*gate.Admission) error { return way.take(info.Accessor) })
-		if !errors.Is(err, way.want) {
-			t.Errorf("%s was taken away while the answer was made: %v", name, err)
+		err = n.Core.Read(c, node.Operation{Name: "transit/sign", Need: policy.Update}, func(*gate.Admission) error { return tc.revoke(info.Accessor) })
+		if !errors.Is(err, tc.want) {
+			t.Errorf("%s was revoked during Read: got %v", name, err)
 		}
 		if records := n.RecordsOf(c); len(records) != 2 || records[1].Outcome != audit.OutcomeWithheld {
-			t.Errorf("%s: %d records, and none says that the answer was withheld", name, len(records))
+			t.Errorf("%s: got %d records, want 2 with the last one withheld", name, len(records))
 		}
 		if name == "the application" {
 			n.Block("shop", false)
@@ -125,8 +130,9 @@ func TestAnAnswerThatIsReadyTooLate(t *testing.T) {
 	}
 }
 
-// A write whose caller's policies changed before it was applied is decided again.
+// A write is retried from the start if the caller's policies change before it is applied.
 func TestAWriteThatAPolicyOvertook(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	put := func(text string) error {
 		return n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", text)
@@ -140,12 +146,13 @@ func TestAWriteThatAPolicyOvertook(t *testing.T) {
 		return &state.PutPolicy{Policy: stored.Policy{Name: "q", Text: "# q"}}, put(`# nothing`)
 	})
 	if !errs.IsStale(err) || !errors.Is(err, errs.Busy) || n.Core.Replica.View().Policy("q") != nil {
-		t.Errorf("a write that was allowed by what is gone: %v", err)
+		t.Errorf("write after a policy change: got %v, want a stale error and no effect", err)
 	}
 }
 
-// A revocation reaches the request that spent the last use of its token as well.
+// A revocation also stops the request that consumed the token's last use.
 func TestTheLastUseOfATokenIsRevoked(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
 	for name, by := range map[string]func(credential.Token, auth.TokenInfo) auth.TokenRef{
@@ -160,21 +167,22 @@ func TestTheLastUseOfATokenIsRevoked(t *testing.T) {
 		}
 		last := n.Call(token.Reveal(), "POST", "transit/keys/web/rotate")
 		if !last.LastUse() {
-			t.Fatal("there is a use left")
+			t.Fatal("LastUse is false for a single-use token")
 		}
 		if err := n.Auth.RevokeToken(t.Context(), n.RootCall("auth/token/revoke"), by(token, info), false); err != nil {
 			t.Errorf("by its %s: %v", name, err)
 		}
 		before := n.Latest("web").Number
 		if _, err := n.Transit.RotateKey(t.Context(), last, ref); !errors.Is(err, errs.InvalidToken) || n.Latest("web").Number != before {
-			t.Errorf("a rotation with a last use, after it was revoked by its %s: %v", name, err)
+			t.Errorf("rotation on the last use, after revocation by %s: %v", name, err)
 		}
 	}
 }
 
-// A write that takes its time, and looks at the newest state meanwhile, is refused like others
-// when its token was revoked: also with the last use of an orphan.
+// A write that refreshes its view after its token was revoked still fails, even if it consumed the
+// last use of an orphan token.
 func TestASlowWriteOfARevokedToken(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	for _, uses := range []int64{0, 1, 2} {
 		token, info := n.Token(auth.TokenRequest{Policies: []string{"root"}, Uses: uses, Orphan: true})
@@ -190,16 +198,20 @@ func TestASlowWriteOfARevokedToken(t *testing.T) {
 	}
 }
 
-// A token or secret id that expires while a request waits for its body, or while its answer
-// is made, serves that request no more, though nothing was written meanwhile.
+// A request fails if its token or secret id expires while the body is read or the response is
+// computed, even if the state has not changed.
 func TestACallerThatExpiresMeanwhile(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for credentials to expire in real time")
+	}
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
 	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", `path "transit/sign/web" { capabilities = ["update"] }`); err != nil {
 		t.Fatal(err)
 	}
 	role := n.Role("shop", wire.AppRoleRequest{TokenPolicies: []string{"p"}})
-	const life = 2 * time.Second
+	const life = 4 * time.Second
 	secret, _ := n.SecretID("shop", auth.SecretIDRequest{TTL: kmstest.Ptr(life)})
 	token, _ := n.Token(auth.TokenRequest{Policies: []string{"p"}, TTL: life})
 	counted, _ := n.Token(auth.TokenRequest{Policies: []string{"p"}, TTL: life, Uses: 5})
@@ -214,30 +226,30 @@ func TestACallerThatExpiresMeanwhile(t *testing.T) {
 		}
 		return c
 	}
-	ways := []struct {
+	cases := []struct {
 		name       string
 		identify   func(c *node.Call) error
 		late, slow *node.Call
 		want       error
 	}{
-		{name: "a token of five uses", identify: func(c *node.Call) error { return n.Core.Identify(c, counted) }, want: errs.InvalidToken},
+		{name: "a limited-use token", identify: func(c *node.Call) error { return n.Core.Identify(c, counted) }, want: errs.InvalidToken},
 		{name: "a token", identify: func(c *node.Call) error { return n.Core.Identify(c, token) }, want: errs.InvalidToken},
 		{name: "a secret id", identify: func(c *node.Call) error { return n.Auth.IdentifyApplication(c, role, secret) }, want: errs.InvalidCredentials},
 	}
-	for i := range ways { // the first spends a use, and nothing is written after that
-		w := &ways[i]
+	for i := range cases { // the first case consumes a use; the state does not change after that
+		w := &cases[i]
 		w.late, w.slow = begin(w.identify), begin(w.identify)
 		if err := n.Core.Reauthenticate(w.late); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for _, w := range ways {
+	for _, w := range cases {
 		err := n.Core.Read(w.late, node.Operation{Name: "transit/sign", Need: policy.Update}, func(*gate.Admission) error {
 			time.Sleep(time.Until(expired))
 			return nil
 		})
 		if !errors.Is(err, w.want) {
-			t.Errorf("%s expired while the answer was made: %v", w.name, err)
+			t.Errorf("%s expired during Read: got %v", w.name, err)
 		}
 		if _, err := n.Transit.Sign(w.slow, ref, transit.SignOptions{}, []transit.Item{{Input: kmstest.Field("x")}}, false); !errors.Is(err, w.want) {
 			t.Errorf("%s expired before the request was read: %v", w.name, err)
@@ -245,8 +257,9 @@ func TestACallerThatExpiresMeanwhile(t *testing.T) {
 	}
 }
 
-// A request that is decided again, with the use that it spent, finds that the node was sealed.
+// A retried request that has already consumed a token use fails if the node was sealed in between.
 func TestDecidedAgainOnASealedNode(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	token, _ := n.Token(auth.TokenRequest{Policies: []string{"root"}, Uses: 5})
 	first := n.Call(token, "POST", "transit/sign/web")
@@ -259,5 +272,57 @@ func TestDecidedAgainOnASealedNode(t *testing.T) {
 	}
 	if err := n.Core.Reauthenticate(again); !errors.Is(err, errs.Sealed) {
 		t.Errorf("after the node was sealed: %v", err)
+	}
+}
+
+// A token used from outside its bound CIDRs is rejected like any invalid token, and the audit
+// record has its accessor.
+func TestTokensAreBoundToAddresses(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	err := n.Auth.WriteTokenRole(t.Context(), n.RootCall("auth/token/roles/near"), "near", wire.TokenRoleRequest{
+		AllowedPolicies: []string{"default", "p"}, TokenBoundCIDRs: []string{"10.1.2.3/8", "192.0.2.7", "2001:db8::/32"},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	tok, info, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create/near"), auth.TokenRequest{Role: "near"})
+	if err != nil || strings.Join(info.BoundCIDRs, " ") != "10.1.2.3/8 192.0.2.7 2001:db8::/32" {
+		t.Fatalf("%q, %v", info.BoundCIDRs, err)
+	}
+	for remote, good := range map[string]bool{
+		"10.255.0.1": true, "192.0.2.7": true, "2001:db8::1": true, "2001:db8::1%eth0": true, "::ffff:10.0.0.1": true,
+		"11.0.0.1": false, "192.0.2.8": false, "2001:db9::1": false, "127.0.0.1": false, "": false, "10.0.0.1:99": false, "::a00:1": false,
+	} {
+		if err := n.Core.Authenticate(n.Begin("GET", "auth/token/lookup-self", remote), tok.Reveal()); (err == nil) != good || !good && !errors.Is(err, errs.InvalidToken) {
+			t.Errorf("from %q: %v", remote, err)
+		}
+	}
+	c := n.Begin("POST", "auth/token/create-orphan", "10.0.0.1")
+	if err := n.Core.Authenticate(c, tok.Reveal()); err != nil {
+		t.Fatal(err)
+	}
+	n.Grant(`path "auth/token/create-orphan" { capabilities = ["update"] }`)
+	// A child inherits the CIDRs. Otherwise brief access from inside would yield an unbound token.
+	if _, child, err := n.Auth.CreateToken(t.Context(), c, auth.TokenRequest{Policies: []string{"default"}, Orphan: true, OrphanPath: true}); err != nil || len(child.BoundCIDRs) != 3 {
+		t.Errorf("a child without its parent's bounds: %+v, %v", child, err)
+	}
+	refused := n.Begin("GET", "auth/token/lookup-self", "11.0.0.1")
+	if err := n.Core.Authenticate(refused, tok.Reveal()); err == nil {
+		t.Fatal("the token was accepted outside its bound CIDRs")
+	}
+	n.Core.Reject(refused.Origin, refused, errs.InvalidToken)
+	logged := func() bool {
+		for line := range bytes.Lines(n.AuditLog()) {
+			if bytes.Contains(line, []byte(`"code":"invalid_token"`)) && bytes.Contains(line, []byte(`"accessor":"`+info.Accessor+`"`)) {
+				return true
+			}
+		}
+		return false
+	}
+	for deadline := time.Now().Add(10 * time.Second); !logged(); time.Sleep(time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("the invalid_token record lacks the accessor")
+		}
 	}
 }

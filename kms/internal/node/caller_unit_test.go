@@ -8,8 +8,10 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Where a token goes with its last use, its parent stands for one whose uses are counted.
+// Below feature level 2 a token is deleted on its last use, so the writes of a limited-use token
+// are authorized by its parent.
 func TestTheAuthorityOfACall(t *testing.T) {
+	t.Parallel()
 	older, now := &replica.View{State: state.New()}, &replica.View{State: state.New()}
 	now.Membership.Level = exhaustedLevel
 	of := func(v *replica.View, tok *stored.Token, counted bool) string {
@@ -17,9 +19,9 @@ func TestTheAuthorityOfACall(t *testing.T) {
 	}
 	child := &stored.Token{Hash: []byte("child"), Parent: []byte("parent")}
 	if of(older, nil, false) != "" || of(older, child, false) != "child" || of(older, child, true) != "parent" {
-		t.Error("another token stands for the call")
+		t.Error("wrong Authority below feature level 2")
 	}
-	if of(now, child, false) != "child" || of(now, child, true) != "child" { // though it is not there any more
-		t.Error("from feature level 2 on another token stands for the call")
+	if of(now, child, false) != "child" || of(now, child, true) != "child" { // even though the state lacks the token
+		t.Error("wrong Authority at feature level 2")
 	}
 }

@@ -19,9 +19,10 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// A request may have begun long before its body was there, and its answer may take a
-// while. What was suspended or compromised meanwhile does not sign once more (attack 27).
+// A key version that is suspended or compromised during a request must not sign for it. Otherwise a
+// client could keep access to the version by sending its body slowly.
 func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "ES256", `{}`)
 	ref := n.Key("web", "ed25519")
@@ -29,7 +30,7 @@ func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 	mint := func(c *node.Call) error {
 		made, err := n.JWT.Sign(c, "acme", "access", []jwt.JWTRequest{{Subject: &sub, Audience: []string{"a"}}}, nil, false)
 		if signer := signingVersion(n, "acme"); err == nil && made[0].KID != signer.KID {
-			t.Error("a token that left is signed by a version that is over")
+			t.Error("the token was not signed by the current signing version")
 		}
 		return err
 	}
@@ -51,10 +52,10 @@ func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 	if _, err := n.JWT.CompromiseVersion(t.Context(), n.RootCall("jwt/compromise/acme"), "acme", wire.CompromiseRequest{KID: wire.StringOf(n.Core.Replica.View().Version(n.MountUUID(), "acme", 1).KID)}); err != nil {
 		t.Fatal(err)
 	}
-	if err := mint(minting); err != nil { // by the version after it
+	if err := mint(minting); err != nil { // signed by the replacement version
 		t.Errorf("jwt: %v", err)
 	}
-	// While the answer is being made:
+	// Suspend a version while the response is computed.
 	second := n.Key("second", "ed25519")
 	late := n.RootCall("transit/sign/second")
 	err := n.Core.Read(late, node.Operation{Name: "transit/sign", Need: policy.Update}, func(*gate.Admission) error {
@@ -65,7 +66,7 @@ func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 	if !errors.Is(err, errs.VersionState) {
 		t.Errorf("suspended before the answer was ready: %v", err)
 	}
-	// A rotation breaks nobody: what it overtakes leaves, unless it took long.
+	// A routine rotation must not fail requests, so a retired version has a short grace period.
 	v := n.Core.Replica.View()
 	signer := signingVersion(n, "acme")
 	retired := *signer
@@ -78,9 +79,9 @@ func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 	}
 }
 
-// What was decrypted, verified or signed while its key, or its version, was taken out of use
-// does not leave.
+// A result is withheld if its key or key version becomes unusable during the request.
 func TestNothingLeavesUnderAVersionThatIsOver(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ctx := t.Context()
 	state := func(to string) func(transit.KeyRef) error {
@@ -89,9 +90,9 @@ func TestNothingLeavesUnderAVersionThatIsOver(t *testing.T) {
 			return err
 		}
 	}
-	for name, way := range map[string]struct {
-		take func(ref transit.KeyRef) error
-		want error
+	for name, tc := range map[string]struct {
+		change func(ref transit.KeyRef) error
+		want   error
 	}{
 		"suspended":   {state("suspended"), errs.VersionState},
 		"compromised": {state("compromised"), errs.VersionState},
@@ -101,8 +102,8 @@ func TestNothingLeavesUnderAVersionThatIsOver(t *testing.T) {
 			return err
 		}, errs.VersionTooOld},
 	} {
-		for _, verb := range []string{"decrypt", "encrypt"} {
-			ref := n.Key(strings.ReplaceAll(name, " ", "-")+"-"+verb, "aes256-gcm96")
+		for _, op := range []string{"decrypt", "encrypt"} {
+			ref := n.Key(strings.ReplaceAll(name, " ", "-")+"-"+op, "aes256-gcm96")
 			if _, err := n.Transit.ConfigKey(ctx, n.RootCall("transit/keys/"+ref.Name+"/config"), ref, wire.KeyConfigRequest{DeletionAllowed: wire.BoolOf(true)}); err != nil {
 				t.Fatal(err)
 			}
@@ -113,42 +114,43 @@ func TestNothingLeavesUnderAVersionThatIsOver(t *testing.T) {
 			if _, err := n.Transit.RotateKey(ctx, n.RootCall("transit/keys/"+ref.Name+"/rotate"), ref); err != nil {
 				t.Fatal(err)
 			}
-			c := n.RootCall("transit/" + verb + "/" + ref.Name)
+			c := n.RootCall("transit/" + op + "/" + ref.Name)
 			items := []transit.Item{{Input: kmstest.Field("x"), Version: 1, Ciphertext: sealed[0].Text}, {Input: kmstest.Field("x"), Version: 1, Ciphertext: sealed[0].Text}}
-			asked := 0
+			checks := 0
 			c.Client = &kmstest.Hook{Context: ctx, Before: func() { // before each item
-				if asked++; asked == 2 {
-					if err := way.take(ref); err != nil {
+				if checks++; checks == 2 {
+					if err := tc.change(ref); err != nil {
 						t.Error(err)
 					}
 				}
 			}}
 			do := n.Transit.Decrypt
-			if verb == "encrypt" {
+			if op == "encrypt" {
 				do = n.Transit.Encrypt
 			}
-			want := way.want
-			if want == errs.VersionTooOld && verb == "encrypt" { // that harms nobody
+			want := tc.want
+			if want == errs.VersionTooOld && op == "encrypt" { // raising the minimum does not withhold a ciphertext
 				want = nil
 			}
 			if _, err := do(c, ref, items, true); !errors.Is(err, want) {
-				t.Errorf("%s under a version that became %s meanwhile: %v", verb, name, err)
+				t.Errorf("%s under a version that became %s meanwhile: %v", op, name, err)
 			}
 			if records := n.RecordsOf(c); len(records) == 0 || (records[len(records)-1].Outcome == audit.OutcomeWithheld) != (want != nil) {
-				t.Errorf("%s, %s: the last record is wrong: %+v", verb, name, records)
+				t.Errorf("%s, %s: the last record is wrong: %+v", op, name, records)
 			}
 		}
 	}
 }
 
-// That a token is active does not leave when the version that signed it was taken out of use
-// meanwhile. A rotation withholds nothing, and no other verdict is withheld.
+// An "active" verdict is withheld if the signing version is suspended or compromised during the
+// request. Rotation withholds nothing, and "inactive" verdicts are always sent.
 func TestNoVerdictLeavesUnderAVersionThatIsOver(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ctx := t.Context()
-	for name, way := range map[string]struct {
-		take func(issuer, kid string) error
-		want error
+	for name, tc := range map[string]struct {
+		change func(issuer, kid string) error
+		want   error
 	}{
 		"suspended": {func(issuer, kid string) error {
 			_, err := n.JWT.SetIssuerState(ctx, n.RootCall("jwt/issuers/"+issuer+"/state"), issuer, wire.VersionStateRequest{KID: wire.StringOf(kid), State: wire.StringOf("suspended")})
@@ -165,14 +167,14 @@ func TestNoVerdictLeavesUnderAVersionThatIsOver(t *testing.T) {
 			n.Issuer(issuer, "", `{}`)
 			token := n.MustIssue(issuer, "user:1")
 			i := signingVersion(n, issuer)
-			d, want := jwt.Demand{}, way.want
+			d, want := jwt.Demand{}, tc.want
 			if !active {
 				d.Audience, want = "another", nil
 			}
-			c, asked := n.RootCall("jwt/verify/"+issuer), 0
+			c, checks := n.RootCall("jwt/verify/"+issuer), 0
 			c.Client = &kmstest.Hook{Context: ctx, Before: func() { // before each token
-				if asked++; asked == 2 {
-					if err := way.take(issuer, i.KID); err != nil {
+				if checks++; checks == 2 {
+					if err := tc.change(issuer, i.KID); err != nil {
 						t.Error(err)
 					}
 				}
@@ -188,4 +190,10 @@ func TestNoVerdictLeavesUnderAVersionThatIsOver(t *testing.T) {
 			}
 		}
 	}
+}
+
+// signingVersion returns the version that signs for an issuer.
+func signingVersion(n *kmstest.Node, issuer string) *stored.KeyVersion {
+	v, mount := n.Core.Replica.View(), n.MountUUID()
+	return v.Version(mount, issuer, v.Key(mount, issuer).SignerNumber())
 }

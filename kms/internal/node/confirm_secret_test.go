@@ -55,7 +55,7 @@ func TestANewSecretIsWithheldFromARevokedCaller(t *testing.T) {
 		if r := n.RecordsOf(c); len(r) != 3 || r[1].Outcome != audit.OutcomeOK || r[2].Outcome != audit.OutcomeWithheld || r[2].Code != errs.Code(errs.OutcomeUnknown) {
 			t.Errorf("%s: %d records, want intent, ok and withheld", path, len(r))
 		}
-		if path != orphan { // a token with counted uses creates no tokens
+		if path != orphan { // a limited-use token cannot create tokens
 			n.Succeeds(create(n.Call(last, "POST", path)))
 		}
 	}

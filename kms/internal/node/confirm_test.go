@@ -82,7 +82,7 @@ func TestAWithdrawnPublicKeyIsNotExported(t *testing.T) {
 			return err
 		}
 	}
-	for name, way := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change func(transit.KeyRef) error
 		want   error
 	}{
@@ -100,12 +100,12 @@ func TestAWithdrawnPublicKeyIsNotExported(t *testing.T) {
 		n.Succeeds(err)
 		c := n.RootCall("transit/export/public-key/" + name)
 		_, err = n.Transit.ExportPublicKey(c, ref, transit.VersionRange{InUse: true})
-		n.Succeeds(errs.First(err, way.change(ref)))
-		n.WantConfirm(c, name, way.want)
+		n.Succeeds(errs.First(err, tc.change(ref)))
+		n.WantConfirm(c, name, tc.want)
 	}
 }
 
-// A refusal describes the state too: which keys and versions exist, or an accessor.
+// Errors are withheld too, because they can reveal an accessor or which keys and versions exist.
 func TestARefusalIsWithheldFromARevokedCaller(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -131,9 +131,9 @@ func TestARefusalIsWithheldFromARevokedCaller(t *testing.T) {
 func TestAWriteWithoutATokenNeedsItsCredentials(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	for _, way := range []struct {
-		take func()
-		want error
+	for _, tc := range []struct {
+		revoke func()
+		want   error
 	}{
 		{func() { n.Grant("# nothing") }, errs.PermissionDenied},
 		{func() { n.Succeeds(n.Auth.DeleteAppRole(t.Context(), n.RootCall("auth/approle/role/shop"), "shop")) }, errs.InvalidCredentials},
@@ -141,11 +141,11 @@ func TestAWriteWithoutATokenNeedsItsCredentials(t *testing.T) {
 	} {
 		c := n.BasicCall("jwt/revocation/acme", wire.AppRoleRequest{})
 		_, err := n.Core.Write(t.Context(), c, node.Operation{Name: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
-			way.take()
+			tc.revoke()
 			return &state.PutPolicy{Policy: stored.Policy{Name: "q", Text: "# q"}}, nil
 		})
-		if !errors.Is(err, way.want) || n.Core.Replica.View().Policy("q") != nil {
-			t.Errorf("%v, want %v and no write", err, way.want)
+		if !errors.Is(err, tc.want) || n.Core.Replica.View().Policy("q") != nil {
+			t.Errorf("%v, want %v and no write", err, tc.want)
 		}
 	}
 }
@@ -166,12 +166,12 @@ func TestTheLastUseOfASecretIDKeepsItsLimits(t *testing.T) {
 	c := n.BasicCall("jwt/introspect/acme", wire.AppRoleRequest{SecretIDNumUses: wire.IntOf(1), SecretIDTTL: wire.DurationOf(time.Minute)})
 	n.Succeeds(n.Core.Read(c, node.Operation{Name: "test", Need: policy.Update}, func(*gate.Admission) error { return nil }))
 	here, elsewhere := []string{"127.0.0.1/32"}, []string{"127.0.0.9/32"}
-	for _, way := range []struct {
+	for _, tc := range []struct {
 		secret, token []string
 		want          error
 	}{{elsewhere, here, errs.InvalidCredentials}, {here, elsewhere, errs.InvalidCredentials}, {here, here, nil}} {
-		n.Role("shop", wire.AppRoleRequest{SecretIDBoundCIDRs: way.secret, TokenBoundCIDRs: way.token})
-		n.WantConfirm(c, fmt.Sprint("binding to ", way.secret, way.token), way.want)
+		n.Role("shop", wire.AppRoleRequest{SecretIDBoundCIDRs: tc.secret, TokenBoundCIDRs: tc.token})
+		n.WantConfirm(c, fmt.Sprint("binding to ", tc.secret, tc.token), tc.want)
 	}
 	n.PushTime(2 * time.Minute)
 	n.WantConfirm(c, "its expiry", errs.InvalidCredentials)

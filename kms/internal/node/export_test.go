@@ -4,15 +4,18 @@ import (
 	"context"
 )
 
-// Internals for the tests that run on a whole node.
+// Internals for the tests in package node_test.
 
-const Impatience = abandonAfter
+const AbandonAfter = abandonAfter
 
-var Absent = isMissing
-var CountUse = (*Node).countUse
-var MayAccept = mayAccept
-var MayProduce = mayProduce
+var (
+	CountUse   = (*Node).countUse
+	IsMissing  = isMissing
+	MayAccept  = mayAccept
+	MayProduce = mayProduce
+)
 
+// LockRecord takes a record's lock without a policy check.
 func (n *Node) LockRecord(ctx context.Context, id string) (func(), error) {
 	return n.keyLocks.lock(ctx, id)
 }

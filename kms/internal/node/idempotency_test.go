@@ -17,7 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// keyed is a root call under an idempotency key.
+// keyed returns a root call with an idempotency key.
 func keyed(n *kmstest.Node, path, key, body string) *node.Call {
 	n.T.Helper()
 	c := n.RootCall(path)
@@ -27,7 +27,8 @@ func keyed(n *kmstest.Node, path, key, body string) *node.Call {
 	return c
 }
 
-func TestARepeatedRequestHasOneEffect(t *testing.T) { // I2
+func TestARepeatedRequestHasOneEffect(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
 	rotate := func() transit.KeyInfo {
@@ -39,7 +40,7 @@ func TestARepeatedRequestHasOneEffect(t *testing.T) { // I2
 		return info
 	}
 	first := rotate()
-	if _, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref); err != nil { // somebody else's
+	if _, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref); err != nil { // an unrelated request
 		t.Fatal(err)
 	}
 	n.Restart()
@@ -55,11 +56,12 @@ func TestARepeatedRequestHasOneEffect(t *testing.T) { // I2
 		t.Fatalf("another body under the same key: %v", err)
 	}
 	if log := n.AuditLog(); !bytes.Contains(log, []byte(`"idempotent":"repeated"`)) || bytes.Contains(log, []byte("deploy-7")) {
-		t.Error("the log does not say that a request was repeated, or repeats the key")
+		t.Error("the audit log must mark the repeat and omit the idempotency key")
 	}
 }
 
 func TestRepeatsAtOnceMakeOneKey(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := transit.KeyRef{Mount: "transit", Name: "web"}
 	var mu sync.Mutex
@@ -81,11 +83,12 @@ func TestRepeatsAtOnceMakeOneKey(t *testing.T) {
 	}
 	wg.Wait()
 	if len(kids) != 1 || warnings != 0 {
-		t.Errorf("%d answers, %d warnings; a repeated request answers as the first did", len(kids), warnings)
+		t.Errorf("got %d distinct keys and %d warnings, want 1 and 0", len(kids), warnings)
 	}
 }
 
 func TestATokenIsShownOnce(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	create := func() (credential.Token, auth.TokenInfo, error) {
 		return n.Auth.CreateToken(t.Context(), keyed(n, "auth/token/create", "k", "body"), auth.TokenRequest{Policies: []string{"default"}})
@@ -99,11 +102,12 @@ func TestATokenIsShownOnce(t *testing.T) {
 		t.Fatalf("got %v with accessor %q, want %q", err, errs.Accessor(err), first.Accessor)
 	}
 	if _, _, tokens, _ := n.Core.Replica.View().Counts(); tokens != 2 {
-		t.Errorf("%d tokens, want root and one", tokens)
+		t.Errorf("got %d tokens, want 2 including root", tokens)
 	}
 }
 
 func TestIdempotencyKeysThatAreNone(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	for _, key := range []string{"", strings.Repeat("k", 256), "line\nbreak", "\x7f", "käse"} {
 		if err := n.RootCall("transit/keys/web").Idempotent(key); !errors.Is(err, errs.BadRequest) {
@@ -118,11 +122,12 @@ func TestIdempotencyKeysThatAreNone(t *testing.T) {
 	a, b := n.RootCall("x"), n.RootCall("x")
 	_, _ = a.Idempotent("k", []byte("ab"), []byte("c")), b.Idempotent("k", []byte("a"), []byte("bc"))
 	if bytes.Equal(a.Once.Request, b.Once.Request) {
-		t.Error("two requests look the same")
+		t.Error("different requests have the same hash")
 	}
 }
 
 func TestARepeatedRenewalOfATokenThatIsGone(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	_, made, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{TTL: time.Hour, Policies: []string{"default"}})
 	if err != nil {
@@ -141,19 +146,20 @@ func TestARepeatedRenewalOfATokenThatIsGone(t *testing.T) {
 	revoke := func() error {
 		return n.Auth.RevokeToken(t.Context(), keyed(n, "auth/token/revoke-accessor", "r", "body"), ref, false)
 	}
-	for range 2 { // an accessor that is gone would be refused, the same request again is not
+	for range 2 { // the repeat succeeds although the accessor no longer exists
 		if err := revoke(); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if err := renew(); !errors.Is(err, errs.TokenNotFound) {
-		t.Fatalf("a token that is gone was renewed: %v", err)
+		t.Fatalf("renewing a revoked token: %v", err)
 	}
 }
 
-// Who may create keys, and nothing else, gets its answer again; and no answer at
-// all once the policy is gone.
+// A caller with only the create capability can repeat a request although the key now exists. The
+// repeat is denied once the caller loses that capability.
 func TestARepeatIsAskedOfPolicyAgain(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	allow := func(text string) {
 		t.Helper()
@@ -186,11 +192,12 @@ func TestARepeatIsAskedOfPolicyAgain(t *testing.T) {
 	}
 	allow(`path "transit/keys/*" { capabilities = ["read"] }`)
 	if _, err := create(); !errors.Is(err, errs.PermissionDenied) {
-		t.Errorf("the policy changed since: %v", err)
+		t.Errorf("repeat after losing the capability: %v", err)
 	}
 }
 
 func TestARepeatIsWithheldWhenTheNodeSealsMeanwhile(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
 	rotate := func(c *node.Call) error {
@@ -201,14 +208,14 @@ func TestARepeatIsWithheldWhenTheNodeSealsMeanwhile(t *testing.T) {
 		t.Fatal(err)
 	}
 	same, unchanged := keyed(n, "transit/keys/web/rotate", "k", ""), n.RootCall("transit/keys/web/config")
-	n.Core.Store.Leases().StopServing() // as without a leader: nothing is known to be current
+	n.Core.Store.Leases().StopServing() // simulate losing the leader
 	if err := rotate(same); !errors.Is(err, errs.NoLease) {
-		t.Errorf("told again without the right to answer: %v", err)
+		t.Errorf("repeated request without a lease: %v", err)
 	}
 	if _, err := n.Transit.ConfigKey(t.Context(), unchanged, ref, wire.KeyConfigRequest{}); !errors.Is(err, errs.NoLease) {
-		t.Errorf("nothing to change, answered without the right to: %v", err)
+		t.Errorf("no-op write without a lease: %v", err)
 	}
-	if told := bytes.Count(n.AuditLog(), []byte(`"code":"no_lease"`)); told != 2 {
-		t.Errorf("%d records say that the answer did not leave, want 2", told)
+	if count := bytes.Count(n.AuditLog(), []byte(`"code":"no_lease"`)); count != 2 {
+		t.Errorf("got %d no_lease records, want 2", count)
 	}
 }

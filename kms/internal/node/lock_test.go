@@ -13,12 +13,13 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 )
 
-// Below feature level 2 nothing else keeps a change from undoing another one on the same
-// node, a deletion least of all.
+// Below feature level 2, only the record lock prevents a write from undoing a concurrent write or
+// deletion on the same node.
 func TestWhoeverChangesARecordWaitsForTheOthers(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
-	for _, verb := range []struct {
-		what, lock string
+	for _, op := range []struct {
+		name, lock string
 		do         func(ctx context.Context, c *node.Call) error
 	}{
 		{"write AppRole role", "auth/approle/role/r", func(ctx context.Context, c *node.Call) error {
@@ -43,24 +44,25 @@ func TestWhoeverChangesARecordWaitsForTheOthers(t *testing.T) {
 			return n.Members.ConfigAutopilot(ctx, c, wire.AutopilotConfigRequest{MinQuorum: wire.IntOf(3)})
 		}},
 	} {
-		unlock, err := n.Core.LockRecord(t.Context(), verb.lock)
+		unlock, err := n.Core.LockRecord(t.Context(), op.lock)
 		if err != nil {
 			t.Fatal(err)
 		}
 		ended, cancel := context.WithCancel(t.Context())
 		cancel()
-		if err := verb.do(ended, n.RootCall(verb.lock)); !errors.Is(err, errs.Busy) {
-			t.Errorf("%s while another request changes the same: %v", verb.what, err)
+		if err := op.do(ended, n.RootCall(op.lock)); !errors.Is(err, errs.Busy) {
+			t.Errorf("%s while the record is locked: %v", op.name, err)
 		}
 		unlock()
-		if err := verb.do(t.Context(), n.RootCall(verb.lock)); err != nil {
-			t.Errorf("%s afterwards: %v", verb.what, err)
+		if err := op.do(t.Context(), n.RootCall(op.lock)); err != nil {
+			t.Errorf("%s afterwards: %v", op.name, err)
 		}
 	}
 }
 
-// Whoever may not write must not hold up those who may by queueing for a lock.
+// Unauthorized callers must not delay authorized ones by queueing for a lock.
 func TestWhoMayNotWriteDoesNotWaitForALock(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
 	token, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{Policies: []string{"default"}})
@@ -79,9 +81,9 @@ func TestWhoMayNotWriteDoesNotWaitForALock(t *testing.T) {
 	_, rotate := n.Transit.RotateKey(ctx, n.Call(token.Reveal(), "POST", "transit/keys/web/rotate"), ref)
 	role := n.Auth.WriteTokenRole(ctx, n.Call(token.Reveal(), "POST", "auth/token/roles/ci"), "ci", wire.TokenRoleRequest{})
 	quota := n.Quota.Write(ctx, n.Call(token.Reveal(), "POST", "sys/quotas/rate-limit/q"), "q", wire.QuotaRequest{})
-	for what, err := range map[string]error{"rotate": rotate, "role": role, "quota": quota} {
+	for name, err := range map[string]error{"rotate": rotate, "role": role, "quota": quota} {
 		if !errors.Is(err, errs.PermissionDenied) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

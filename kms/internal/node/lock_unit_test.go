@@ -11,12 +11,12 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-// One at a time has a key's lock, whoever gives up waiting for it meanwhile, and
-// nothing stays of it.
+// A key lock stays exclusive when waiters are canceled, and is freed once it has no users.
 func TestAKeyLockIsHeldByOne(t *testing.T) {
+	t.Parallel()
 	var l keyLocks
 	var all sync.WaitGroup
-	var got, gaveUp [2]int // by key, under its lock
+	var got, gaveUp [2]int // indexed by key; the key's lock guards got, mu guards gaveUp
 	var mu sync.Mutex
 	for g := range 8 {
 		all.Go(func() {
@@ -29,7 +29,7 @@ func TestAKeyLockIsHeldByOne(t *testing.T) {
 				unlock, err := l.lock(ctx, string(rune('a'+key)))
 				switch {
 				case err == nil:
-					got[key]++ // the race detector sees two at once
+					got[key]++ // the race detector reports concurrent holders
 					if rand.IntN(4) == 0 {
 						time.Sleep(20 * time.Microsecond)
 					}
@@ -47,15 +47,16 @@ func TestAKeyLockIsHeldByOne(t *testing.T) {
 	}
 	all.Wait()
 	if sum := got[0] + got[1] + gaveUp[0] + gaveUp[1]; sum != 8*300 || got[0] == 0 || gaveUp[0] == 0 {
-		t.Errorf("%v got it, %v gave up", got, gaveUp)
+		t.Errorf("acquired %v times, canceled %v times", got, gaveUp)
 	}
 	if len(l.held) != 0 {
-		t.Errorf("%d locks stayed", len(l.held))
+		t.Errorf("%d locks leaked", len(l.held))
 	}
 }
 
-// A lock that is held is waited for, and taken when it is given back.
+// A second caller blocks until the lock is released.
 func TestAKeyLockIsWaitedFor(t *testing.T) {
+	t.Parallel()
 	var l keyLocks
 	first, err := l.lock(t.Context(), "a")
 	if err != nil {
@@ -66,7 +67,7 @@ func TestAKeyLockIsWaitedFor(t *testing.T) {
 	if _, err := l.lock(ended, "a"); !errors.Is(err, errs.Busy) {
 		t.Fatalf("%v, want %v", err, errs.Busy)
 	}
-	other, err := l.lock(ended, "b") // nobody has it: nothing to wait for
+	other, err := l.lock(ended, "b") // a free lock is acquired even with a canceled context
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,12 +87,12 @@ func TestAKeyLockIsWaitedFor(t *testing.T) {
 	}
 	select {
 	case <-second:
-		t.Fatal("two have the lock")
+		t.Fatal("the lock has two holders")
 	default:
 	}
 	first()
 	(<-second)()
 	if len(l.held) != 0 {
-		t.Errorf("%d locks stayed", len(l.held))
+		t.Errorf("%d locks leaked", len(l.held))
 	}
 }

@@ -1,7 +1,9 @@
 package node_test
 
 import (
+	"context"
 	"errors"
+	"sync"
 	"testing"
 	"time"
 
@@ -14,15 +16,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
-
-// signingVersion returns the version that signs for an issuer.
-func signingVersion(n *kmstest.Node, issuer string) *stored.KeyVersion {
-	v, mount := n.Core.Replica.View(), n.MountUUID()
-	return v.Version(mount, issuer, v.Key(mount, issuer).SignerNumber())
-}
 
 // barriersPassed counts the revocation barriers that a node has waited for.
 func barriersPassed(t *testing.T, s *kms.Service) uint64 {
@@ -42,8 +37,10 @@ func barriersPassed(t *testing.T, s *kms.Service) uint64 {
 	return 0
 }
 
-// Scripts take "it is so already" for "done", so that answer waits for all nodes too.
+// Scripts treat an "already in that state" error as success, so it also waits for the revocation
+// barrier.
 func TestAlreadyOutOfUseIsToldWhenItIsSoEverywhere(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("suspended", "", `{}`)
 	n.Issuer("leaked", "", `{}`)
@@ -52,17 +49,17 @@ func TestAlreadyOutOfUseIsToldWhenItIsSoEverywhere(t *testing.T) {
 	if _, err := n.Transit.CreateKey(t.Context(), n.RootCall("x"), ref, wire.KeyCreateRequest{}); err != nil {
 		t.Fatal(err)
 	}
-	verbs := map[string]func(c *node.Call) (any, error){
+	ops := map[string]func(c *node.Call) (any, error){
 		"key":    func(c *node.Call) (any, error) { return n.Transit.SetKeyState(t.Context(), c, ref, suspend) },
 		"issuer": func(c *node.Call) (any, error) { return n.JWT.SetIssuerState(t.Context(), c, "suspended", suspend) },
 		"compromise": func(c *node.Call) (any, error) {
 			return n.JWT.CompromiseVersion(t.Context(), c, "leaked", wire.CompromiseRequest{KID: wire.StringOf(leaked.KID)})
 		},
 	}
-	for name, verb := range verbs {
+	for name, op := range ops {
 		for _, want := range []error{nil, errs.BadTransition} {
 			before := barriersPassed(t, n.Service)
-			if _, err := verb(n.RootCall("x")); !errors.Is(err, want) {
+			if _, err := op(n.RootCall("x")); !errors.Is(err, want) {
 				t.Fatalf("%s: %v, want %v", name, err, want)
 			}
 			if barriersPassed(t, n.Service) == before {
@@ -74,6 +71,7 @@ func TestAlreadyOutOfUseIsToldWhenItIsSoEverywhere(t *testing.T) {
 
 // A secret id that has expired by this node's clock may still log in at another node.
 func TestASecretIDThatExpiredHereAloneIsDestroyed(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	roleID, ttl := n.Role("r", wire.AppRoleRequest{}), time.Hour
 	for _, byAccessor := range []bool{false, true} {
@@ -91,6 +89,116 @@ func TestASecretIDThatExpiredHereAloneIsDestroyed(t *testing.T) {
 		}
 		if _, _, err := n.Login(roleID, secret); !errors.Is(err, errs.InvalidCredentials) {
 			t.Errorf("by accessor %v: login: %v", byAccessor, err)
+		}
+	}
+}
+
+// Callers treat "not found" from a revocation as proof that the record is unusable on every node.
+// The response must therefore wait for the revocation barrier, and requires a lease.
+func TestNotFoundIsToldWhenItIsSoEverywhere(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.Role("r", wire.AppRoleRequest{})
+	grace := time.Duration(0)
+	ops := map[string]func(c *node.Call) error{
+		"token by accessor": func(c *node.Call) error {
+			return n.Auth.RevokeToken(t.Context(), c, auth.TokenRef{Accessor: "none"}, false)
+		},
+		"token, orphaning its children": func(c *node.Call) error {
+			return n.Auth.RevokeToken(t.Context(), c, auth.TokenRef{Token: credential.NewToken(nil)}, true)
+		},
+		"secret id by accessor": func(c *node.Call) error {
+			return n.Auth.DestroySecretID(t.Context(), c, "r", auth.SecretIDRef{Accessor: "none"})
+		},
+		"key": func(c *node.Call) error {
+			return n.Transit.DeleteKey(t.Context(), c, transit.KeyRef{Mount: "transit", Name: "none"}, &grace, 0)
+		},
+		"issuer": func(c *node.Call) error { return n.JWT.DeleteIssuer(t.Context(), c, "none", nil) },
+	}
+	late := map[string]*node.Call{}
+	for name, revoke := range ops {
+		before := barriersPassed(t, n.Service)
+		if err := revoke(n.RootCall("x")); !node.IsMissing(err) {
+			t.Errorf("%s: %v", name, err)
+		}
+		if barriersPassed(t, n.Service) == before {
+			t.Errorf("%s: answered without the revocation barrier", name)
+		}
+		late[name] = n.RootCall("x")
+	}
+	n.Core.Store.Leases().StopServing() // simulate losing the leader
+	for name, revoke := range ops {
+		if err := revoke(late[name]); !errors.Is(err, errs.NoLease) {
+			t.Errorf("%s without a lease: %v", name, err)
+		}
+	}
+}
+
+// Concurrent revocations of the same token all succeed.
+func TestAllWhoRevokeATokenAtOnceAreTold(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	for range 20 {
+		token, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{Policies: []string{"default"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var all sync.WaitGroup
+		for range 8 {
+			c := n.RootCall("auth/token/revoke")
+			all.Go(func() {
+				if err := n.Auth.RevokeToken(context.Background(), c, auth.TokenRef{Token: token}, false); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		all.Wait()
+	}
+}
+
+// An expired token that is still stored must be revoked, because it may be valid on a node whose
+// clock is behind.
+func TestAnExpiredTokenIsRevoked(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	second := time.Second
+	token, info, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{TTL: second})
+	if err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(second + 100*time.Millisecond)
+	if n.Core.Replica.View().TokenByAccessor(info.Accessor) == nil {
+		t.Fatal("the expired token was removed before the test could revoke it")
+	}
+	if err := n.Auth.RevokeToken(t.Context(), n.RootCall("auth/token/revoke"), auth.TokenRef{Token: token}, false); err != nil {
+		t.Fatal(err)
+	}
+	if n.Core.Replica.View().TokenByAccessor(info.Accessor) != nil {
+		t.Error("the revoked token still exists")
+	}
+}
+
+// Revocation ignores a trailing newline, as in a token read from a file. A malformed token is not
+// an error, as in Vault, but gets a warning so that the caller does not assume it was revoked.
+func TestWhatIsRevokedIsAToken(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	for name, send := range map[string]func(string) string{
+		"exact": func(s string) string { return s }, "trailing newline": func(s string) string { return s + "\r\n" },
+		"truncated": func(s string) string { return s[:len(s)-1] }, "Bearer prefix": func(s string) string { return "Bearer " + s },
+	} {
+		token, info, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for range 2 { // repeating the revocation is not an error
+			c := n.RootCall("auth/token/revoke")
+			if err := n.Auth.RevokeToken(t.Context(), c, auth.TokenRef{Token: credential.TokenFrom(send(token.Reveal()))}, false); err != nil {
+				t.Fatal(err)
+			}
+			if there := n.Core.Replica.View().TokenByAccessor(info.Accessor) != nil; there != (len(c.Warnings) == 1) {
+				t.Errorf("%s: token exists: %t, warnings %q", name, there, c.Warnings)
+			}
 		}
 	}
 }

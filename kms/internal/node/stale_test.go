@@ -19,9 +19,10 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// A leader that was replaced and does not know has not seen what others made since. That
-// there is nothing to revoke it says only once a majority has confirmed that it leads.
+// A leader may have been replaced without noticing, and so lack newer tokens. It may report that
+// there is nothing to revoke only after a majority has confirmed its leadership.
 func TestAReplacedLeaderSaysNothingOfWhatItLacks(t *testing.T) {
+	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -30,11 +31,22 @@ func TestAReplacedLeaderSaysNothingOfWhatItLacks(t *testing.T) {
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
+	// The second member is down: its port closes every connection.
+	peer, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = peer.Close() })
+	go func() {
+		for conn, err := peer.Accept(); err == nil; conn, err = peer.Accept() {
+			_ = conn.Close()
+		}
+	}()
 	dir := t.TempDir()
 	s, err := kms.Open(config.Config{
 		Store:  raftstore.Options{Dir: filepath.Join(dir, "raft"), NodeID: "n1", Address: address, Listen: address},
 		Audit:  audit.Options{Dir: filepath.Join(dir, "audit"), Durability: audit.DurabilityOS},
-		Logger: hclog.NewNullLogger(), Version: "0.0.0-test", APIAddr: "http://127.0.0.1:1",
+		Logger: hclog.NewNullLogger(), Version: "0.0.0-test", APIAddr: "http://" + address,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -62,17 +74,17 @@ func TestAReplacedLeaderSaysNothingOfWhatItLacks(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := revoke(n.RootCall("auth/token/revoke")); err != nil {
-		t.Fatalf("a node alone knows that there is nothing to revoke: %v", err)
+		t.Fatalf("revoking a missing token on a single node: %v", err)
 	}
-	roster := n.Core.Store.MemberList()
-	if roster == nil {
-		t.Fatal("no roster")
+	members := n.Core.Store.MemberList()
+	if members == nil {
+		t.Fatal("no member list")
 	}
-	if err := n.Core.Store.SetMemberList(roster.With(raftstore.Member{NodeID: "n2", Incarnation: "i", TLSKey: []byte{1}, Address: "127.0.0.1:1", Suffrage: raftstore.Voter})); err != nil {
+	if err := n.Core.Store.SetMemberList(members.With(raftstore.Member{NodeID: "n2", Incarnation: "i", TLSKey: []byte{1}, Address: peer.Addr().String(), Suffrage: raftstore.Voter})); err != nil {
 		t.Fatal(err)
 	}
 	if err := revoke(n.RootCall("auth/token/revoke")); !errs.IsStale(err) {
-		t.Errorf("there is nothing to revoke, says one of two nodes by itself: %v", err)
+		t.Errorf("revoking a missing token with two members: got %v, want a stale error", err)
 	}
 	c, err := n.Core.BeginAt(t.Context(), node.Origin{RequestID: "again", Method: "POST", Path: "auth/token/revoke"}, node.BeginOptions{Latest: true})
 	if err != nil {
@@ -82,12 +94,13 @@ func TestAReplacedLeaderSaysNothingOfWhatItLacks(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := revoke(c); err != nil {
-		t.Errorf("confirmed as the leader it says: %v", err)
+		t.Errorf("revoking a missing token after confirming leadership: %v", err)
 	}
 }
 
-// An index that no node has got to is of a lost history, and said to be.
+// An index that no node has reached comes from lost history and yields errs.IndexUnknown.
 func TestAnIndexThatTheClusterDoesNotKnow(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	at := n.Core.Replica.View().Index
 	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: at}); err != nil {
@@ -98,7 +111,7 @@ func TestAnIndexThatTheClusterDoesNotKnow(t *testing.T) {
 			t.Errorf("latest %v: %v", latest, err)
 		}
 	}
-	n.Core.Store.Leases().StopServing() // as without a leader: nobody says what the cluster has
+	n.Core.Store.Leases().StopServing() // simulate losing the leader, which alone knows the last index
 	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: at + 1_000_000}); !errors.Is(err, errs.NoLease) {
 		t.Errorf("without a leader: %v", err)
 	}

@@ -6,6 +6,7 @@ import (
 )
 
 func TestClockPatience(t *testing.T) {
+	t.Parallel()
 	now := time.Now()
 	for _, c := range []struct {
 		name            string
@@ -26,6 +27,7 @@ func TestClockPatience(t *testing.T) {
 }
 
 func TestClockPatienceAtUnseal(t *testing.T) {
+	t.Parallel()
 	now, day := time.Now(), 24*time.Hour
 	never := time.Unix(0, 0)
 	for _, c := range []struct {
@@ -35,9 +37,9 @@ func TestClockPatienceAtUnseal(t *testing.T) {
 	}{
 		{"down for a minute", now, now.Add(-time.Minute), never, true},
 		{"a day ahead of the cluster's time", now, now.Add(-day), never, false},
-		{"the same an hour ago", now.Add(-time.Hour), now.Add(-2 * day), never, true},
-		{"started again after the time was written down", now, now.Add(-time.Second), now.Add(-time.Minute), false},
-		{"long after that", now, now.Add(-time.Second), now.Add(-time.Hour), true},
+		{"a jump seen an hour ago", now.Add(-time.Hour), now.Add(-2 * day), never, true},
+		{"restart soon after a recorded jump", now, now.Add(-time.Second), now.Add(-time.Minute), false},
+		{"restart long after a recorded jump", now, now.Add(-time.Second), now.Add(-time.Hour), true},
 		{"a clock that was ahead and is right again", now, now.Add(day), now.Add(day), false},
 	} {
 		k := &clockMonitor{}
@@ -45,12 +47,12 @@ func TestClockPatienceAtUnseal(t *testing.T) {
 			t.Errorf("%s: steady is %t", c.name, !c.steady)
 		}
 		if left := k.until.Sub(now); left > clockHoldoff {
-			t.Errorf("%s: patience for %s", c.name, left)
+			t.Errorf("%s: holdoff of %s is too long", c.name, left)
 		}
 	}
 	k := &clockMonitor{last: now}
 	k.advance(time.Hour, time.Second, now)
 	if k.begin(now, now, never); k.steady() {
-		t.Error("a seal and an unseal make a jump forgotten")
+		t.Error("sealing and unsealing cleared the clock jump")
 	}
 }

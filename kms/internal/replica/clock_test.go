@@ -10,8 +10,10 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 )
 
-// A leader whose clock is off stamps nothing, says why, and goes on when it is right.
+// A leader with a wrong clock rejects writes and reports the reason in its health status. It
+// accepts writes again once the clock is corrected.
 func TestALeaderWithAWrongClockWritesNothing(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
 	for _, off := range []time.Duration{time.Hour, -time.Hour, replica.MaxClockOffset + 1, -replica.MaxClockOffset - 1} {
@@ -25,7 +27,7 @@ func TestALeaderWithAWrongClockWritesNothing(t *testing.T) {
 			t.Errorf("off by %v: %+v", off, h)
 		}
 		if st := n.Core.Replica.OwnStatus(false); st.Sealed || !st.Healthy {
-			t.Errorf("off by %v: unfit by more than its clock: %+v", off, st)
+			t.Errorf("off by %v: got %+v, want unsealed and healthy", off, st)
 		}
 	}
 	n.Core.Replica.SetClockOffset(replica.MaxClockOffset)
@@ -35,6 +37,7 @@ func TestALeaderWithAWrongClockWritesNothing(t *testing.T) {
 }
 
 func TestNothingIsDestroyedByAClockThatJumped(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Deletable("web")
 	short := 10 * time.Millisecond
@@ -45,7 +48,7 @@ func TestNothingIsDestroyedByAClockThatJumped(t *testing.T) {
 	time.Sleep(2 * short)
 	n.Transit.DestroyDue(t.Context(), time.Now().UnixNano())
 	if n.Core.Replica.View().Key(n.MountUUID(), "web") == nil {
-		t.Fatal("destroyed by a clock that had jumped")
+		t.Fatal("the key was destroyed right after a clock jump")
 	}
 	if _, err := n.Transit.UndeleteKey(t.Context(), n.RootCall("transit/keys/web/undelete"), ref); err != nil {
 		t.Fatal(err)

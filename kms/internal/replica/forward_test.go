@@ -8,9 +8,10 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// A follower sends a command that another leader overtook to that leader, under the same
-// proposal. The outcome it waits for is that of the second entry, not of the first.
+// After ErrOvertaken, a follower resends its command to the new leader with the same proposal id.
+// The waiter must get the outcome of the second entry.
 func TestACommandThatWasOvertakenHasNoOutcomeYet(t *testing.T) {
+	t.Parallel()
 	var r Replica
 	outcome := make(chan localOutcome, 1)
 	r.waiters.Store("proposal", outcome)
@@ -18,6 +19,6 @@ func TestACommandThatWasOvertakenHasNoOutcomeYet(t *testing.T) {
 	r.onApplied(7, n, machine.Applied{}, stateerr.ErrOvertaken)
 	r.onApplied(9, n, machine.Applied{Result: "done"}, nil)
 	if here := <-outcome; here.refusal != nil || here.done.Result != "done" {
-		t.Errorf("who waits is told %+v", here)
+		t.Errorf("the waiter got %+v, want the second outcome", here)
 	}
 }

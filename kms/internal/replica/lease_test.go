@@ -7,9 +7,10 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 )
 
-// A node whose state went back, as by the snapshot of another survivor, serves nothing
-// under the lease of before, and tells the leader anew how far it is.
+// The state can roll back, for example to another node's snapshot during quorum recovery. The node
+// must then drop its lease, which was granted for the newer state.
 func TestAStateThatWentBackEndsTheLease(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	old := n.Core.Replica.View().State
 	n.Key("web", "ed25519")
@@ -20,7 +21,7 @@ func TestAStateThatWentBackEndsTheLease(t *testing.T) {
 	}
 	replica.Publish(n.Core.Replica, old)
 	if replica.MayServe(n.Core.Replica, n.Core.Replica.View()) == nil {
-		t.Error("it serves an older state under the lease of before")
+		t.Error("the lease is still valid after the state rolled back")
 	}
 	replica.Publish(n.Core.Replica, newest)
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// impatient is alive when a proposal is handed over and over when it is waited
-// for: the wait ends before the outcome can be known.
+// impatient is a context whose Err is nil but whose Done channel is closed. A proposal is therefore
+// submitted, but the wait for its outcome ends at once.
 type impatient struct{ context.Context }
 
 func (impatient) Done() <-chan struct{} {
@@ -28,6 +28,7 @@ func (impatient) Done() <-chan struct{} {
 }
 
 func TestAProposalSentAgainHasOneEffect(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Key("web", "ed25519")
 	id, from := random.ProposalID(), uint32(1)
@@ -37,14 +38,15 @@ func TestAProposalSentAgainHasOneEffect(t *testing.T) {
 		v.Number = from + 1
 		done, err := replica.Submit(n.Core.Proposer, t.Context(), &state.Numbered{Proposal: id, Again: i > 0, Command: &state.RotateKey{Version: v}})
 		if got, ok := done.Result.(*stored.Key); err != nil || !ok || got.Latest != 2 || done.Replayed {
-			t.Fatalf("time %d: %+v, %v", i, done.Result, err)
+			t.Fatalf("attempt %d: %+v, %v", i, done.Result, err)
 		}
 	}
 }
 
-// A command that was sent again after a lost leadership is no repeated request,
-// and nothing that its result is about need still be there.
+// A command resent after a leadership change is not reported as an idempotent replay. It succeeds
+// even if its key has since been destroyed.
 func TestTheSameProposalIsNoRepeatedRequest(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("box", "aes256-gcm96")
 	mount := n.MountUUID()
@@ -70,6 +72,7 @@ func TestTheSameProposalIsNoRepeatedRequest(t *testing.T) {
 }
 
 func TestUnknownOutcomeIsNeitherSuccessNorFailure(t *testing.T) {
+	// Not parallel: the wait must begin before the proposal commits.
 	n := kmstest.NewNode(t)
 	_, err := replica.Submit(n.Core.Proposer, impatient{t.Context()}, &state.Numbered{Proposal: random.ProposalID(), Command: &state.Tick{}})
 	if !errors.Is(err, errs.OutcomeUnknown) || translate.Outcome(err) != audit.OutcomeUnknown {

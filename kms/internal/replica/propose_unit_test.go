@@ -11,6 +11,7 @@ import (
 )
 
 func TestResubmitKnowsWhatItDoesNotKnow(t *testing.T) {
+	t.Parallel()
 	yes := func(context.Context) bool { return true }
 	unknown, gone := error(errs.Errorf(errs.OutcomeUnknown, "lost")), error(errs.Errorf(errs.NoLeader, "gone"))
 	cases := []struct {
@@ -20,11 +21,11 @@ func TestResubmitKnowsWhatItDoesNotKnow(t *testing.T) {
 		tries int
 	}{
 		{"done at once", []error{nil}, nil, 1},
-		{"not done is not tried again", []error{gone}, errs.NoLeader, 1},
-		{"refused is not tried again", []error{errs.KeyNotFound}, errs.KeyNotFound, 1},
+		{"no leader is not retried", []error{gone}, errs.NoLeader, 1},
+		{"a refusal is not retried", []error{errs.KeyNotFound}, errs.KeyNotFound, 1},
 		{"unknown, then done", []error{unknown, nil}, nil, 2},
 		{"unknown, then refused", []error{unknown, errs.KeyNotFound}, errs.KeyNotFound, 2},
-		{"unknown, then not done: the first may be", []error{unknown, errs.Busy}, errs.OutcomeUnknown, 2},
+		{"unknown, then busy stays unknown", []error{unknown, errs.Busy}, errs.OutcomeUnknown, 2},
 		{"unknown, then no leader, then done", []error{unknown, gone, nil}, nil, 3},
 		{"unknown twice, then done", []error{unknown, unknown, nil}, nil, 3},
 	}
@@ -32,7 +33,7 @@ func TestResubmitKnowsWhatItDoesNotKnow(t *testing.T) {
 		tries := 0
 		_, err := resubmit(t.Context(), yes, func(again bool) (machine.Applied, error) {
 			if tries++; again != (tries > 1) {
-				t.Errorf("%s: try %d is told that it tries again: %t", c.name, tries, again)
+				t.Errorf("%s: attempt %d has again = %t", c.name, tries, again)
 			}
 			return machine.Applied{}, c.steps[tries-1]
 		})
@@ -42,7 +43,7 @@ func TestResubmitKnowsWhatItDoesNotKnow(t *testing.T) {
 	}
 	no := func(context.Context) bool { return false }
 	if _, err := resubmit(t.Context(), no, func(bool) (machine.Applied, error) { return machine.Applied{}, unknown }); !errors.Is(err, errs.OutcomeUnknown) {
-		t.Errorf("a node that leads no more: %v", err)
+		t.Errorf("after losing leadership: %v", err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()

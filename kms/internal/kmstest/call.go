@@ -1,0 +1,87 @@
+package kmstest
+
+import (
+	"context"
+	"errors"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// Begin starts an unauthenticated request from the address remote.
+func (n *Node) Begin(method, path, remote string) *node.Call {
+	n.T.Helper()
+	c, err := n.Core.Begin(node.Origin{RequestID: random.UUID(), Method: method, Path: path, Remote: remote})
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	return c
+}
+
+// Call starts a request from the loopback address and authenticates it with token.
+func (n *Node) Call(token, method, path string) *node.Call {
+	n.T.Helper()
+	c, err := n.Core.Begin(node.Origin{RequestID: random.UUID(), Method: method, Path: path, Remote: "127.0.0.1"})
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	if err := n.Core.Authenticate(c, token); err != nil {
+		n.T.Fatal(err)
+	}
+	return c
+}
+
+// RootCall starts a POST request with the root token.
+func (n *Node) RootCall(path string) *node.Call { return n.Call(n.Root, "POST", path) }
+
+// Stranger starts an unauthenticated request to the AppRole login path.
+func (n *Node) Stranger(remote string) *node.Call {
+	n.T.Helper()
+	return n.Begin("POST", stored.LoginPath, remote)
+}
+
+// BasicCall starts a request authenticated by a role id and secret id, as with HTTP Basic. It first
+// writes a role and an application, both named "shop", whose policy "p" allows update on jwt/*.
+func (n *Node) BasicCall(path string, role wire.AppRoleRequest) *node.Call {
+	n.T.Helper()
+	n.Grant(`path "jwt/*" { capabilities = ["update"] }`)
+	n.Application("shop", wire.ApplicationRequest{Policies: []string{"p"}})
+	role.Application = wire.StringOf("shop")
+	id := n.Role("shop", role)
+	secret, _ := n.SecretID("shop", auth.SecretIDRequest{})
+	c := n.Begin("POST", path, "127.0.0.1")
+	n.Succeeds(n.Auth.AuthenticateApplication(c, id, secret))
+	return c
+}
+
+// GrantRoot lets a call pass every policy check until the state changes.
+func (n *Node) GrantRoot(c *node.Call) {
+	c.View, c.Caller.Root = n.Core.Replica.View(), true
+	c.SetLogin(c.Login, c.Token, c.Caller)
+}
+
+// WantConfirm checks that confirming c returns want. Tests change the state after an operation has
+// returned and then call it, to simulate a change while the audit record is being written. The
+// after argument describes that change in the failure message.
+func (n *Node) WantConfirm(c *node.Call, after string, want error) {
+	n.T.Helper()
+	if err := n.Core.Confirm(c); !errors.Is(err, want) {
+		n.T.Errorf("%s after %s: %v, want %v", c.Path, after, err, want)
+	}
+}
+
+// Hook is a client context that runs Before whenever the node checks for a disconnect, such as
+// before each item of a batch.
+type Hook struct {
+	context.Context
+	Before func()
+}
+
+// Err calls h.Before and returns the error of the embedded context.
+func (h *Hook) Err() error {
+	h.Before()
+	return h.Context.Err()
+}

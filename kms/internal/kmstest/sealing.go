@@ -1,3 +1,0 @@
-package kmstest
-
-func Ptr[T any](v T) *T { return &v }

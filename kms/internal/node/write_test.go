@@ -1,0 +1,71 @@
+package node_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// An entry committed while the node seals has an unknown outcome, and is applied at unseal.
+func TestAWriteThatMeetsASealIsUnknown(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	opened, err := n.Core.Machine.Seal()
+	if err != nil { // seal only the machine, as if the proposal were already in flight
+		t.Fatal(err)
+	}
+	_, err = n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.PutPolicy{Policy: stored.Policy{Name: "late", Text: "x"}})
+	if !errors.Is(err, errs.OutcomeUnknown) {
+		t.Fatalf("got %v", err)
+	}
+	if err := n.Core.Machine.Unseal(opened); err != nil {
+		t.Fatal(err)
+	}
+	if n.Core.Replica.View().Policy("late") == nil {
+		t.Fatal("the deferred entry was not applied at unseal")
+	}
+}
+
+func TestAWriteThatWaitedTooLongIsNotBegun(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	before := n.Core.Replica.View().Index
+	if _, err := n.Core.Proposer.Propose(ctx, random.ProposalID(), &state.Tick{}); !errors.Is(err, errs.Busy) {
+		t.Fatalf("got %v", err)
+	}
+	if n.Core.Replica.View().Index != before {
+		t.Fatal("the canceled proposal was committed")
+	}
+}
+
+// A client that timed out may since have changed the same record through another node.
+func TestAWriteWhoseClientGaveUpIsNotBegun(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	for _, gone := range []bool{true, false} {
+		ctx, hangUp := context.WithCancel(t.Context())
+		defer hangUp()
+		_, err := n.Core.Write(ctx, n.RootCall("sys/policies/acl/p"), node.Operation{Name: "sys/policy/write", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
+			time.Sleep(node.AbandonAfter) // simulate a paused node
+			if gone {
+				hangUp()
+			}
+			return &state.PutPolicy{Policy: stored.Policy{Name: "p", Text: "# late"}}, nil
+		})
+		if written := n.Core.Replica.View().Policy("p") != nil; errors.Is(err, errs.Busy) != gone || written == gone {
+			t.Errorf("client disconnected: %v, written: %v, error: %v", gone, written, err)
+		}
+	}
+}
