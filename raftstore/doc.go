@@ -1,7 +1,7 @@
 // Package raftstore keeps an ordered, durable, replicated log of opaque bytes and applies it to one
 // state machine. It owns hashicorp/raft, the data directory (log file, snapshots, lock and
 // permissions), the node's identity (id, incarnation and TLS key), the cluster port that carries
-// raft traffic and peer requests, the member list (Roster), and the leases that allow nodes to
+// raft traffic and peer requests, the member list (MemberList), and the leases that allow nodes to
 // serve.
 //
 // It never looks inside an entry or a snapshot, and knows nothing about keys, tokens or policies.

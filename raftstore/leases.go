@@ -26,7 +26,7 @@ const (
 type Leases struct {
 	store *Store
 	cell  lease.Cell
-	sole  atomic.Bool                                   // this node is the only member there has ever been: see Grant
+	sole  atomic.Bool                                   // this node is the only member there has ever been: see StartGranting
 	index func() uint64                                 // returns the state index that new requests see
 	reach func(ctx context.Context, index uint64) error // waits until the state reaches index
 	wake  chan struct{}                                 // triggers a renewal; capacity 1
@@ -54,8 +54,8 @@ type renewal struct {
 }
 
 // Serve starts requesting leases; call it after unsealing. index returns the state index that new
-// requests see, which must not decrease until Rest is called. reach waits until the state reaches a
-// given index.
+// requests see, which must not decrease until StopServing is called. reach waits until the state
+// reaches a given index.
 func (l *Leases) Serve(index func() uint64, reach func(context.Context, uint64) error) {
 	var life [8]byte
 	_, _ = rand.Read(life[:]) // never fails
@@ -68,8 +68,8 @@ func (l *Leases) Serve(index func() uint64, reach func(context.Context, uint64) 
 	l.renewSoon()
 }
 
-// StopServing drops the lease and stops requesting new ones until Serve is called. A leader also stops
-// granting them.
+// StopServing drops the lease and stops requesting new ones until Serve is called. A leader also
+// stops granting them.
 func (l *Leases) StopServing() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -258,7 +258,7 @@ func (l *Leases) ClockWrong() string {
 // LeaderIndex returns the leader's state index as of the last renewal.
 func (l *Leases) LeaderIndex() uint64 { return l.leaderIndex.Load() }
 
-// callPeer is Store.Ask with a JSON request and response.
+// callPeer is Store.CallPeer with a JSON request and response.
 func (l *Leases) callPeer(ctx context.Context, id, op string, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {

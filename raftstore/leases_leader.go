@@ -33,9 +33,10 @@ type barrierWait struct {
 	err   error
 }
 
-// StartGranting starts granting leases. Call it once the leader has applied the first command of its term,
-// at index epoch. term must come from a LeadingTerm call made before that command was proposed: if
-// leadership was lost and regained since, another leader may have committed later entries.
+// StartGranting starts granting leases. Call it once the leader has applied the first command of
+// its term, at index epoch. term must come from a LeadingTerm call made before that command was
+// proposed: if leadership was lost and regained since, another leader may have committed later
+// entries.
 //
 // alone means that no other node was ever a member before that command. No other node can then have
 // changed the state, so this node needs no lease until a member is added. Error: ErrNotLeader.

@@ -30,8 +30,8 @@ func (s *Store) Joined() (bool, error) {
 	return roster.Member(s.identity.NodeID) != nil, nil
 }
 
-// MemberList returns the current member list, or nil if there is none yet. The caller must not modify
-// it.
+// MemberList returns the current member list, or nil if there is none yet. The caller must not
+// modify it.
 func (s *Store) MemberList() *MemberList {
 	if s.port == nil {
 		return nil
@@ -40,9 +40,9 @@ func (s *Store) MemberList() *MemberList {
 	return roster
 }
 
-// SetMembership stores a member list durably and starts enforcing it. A list with an older epoch or
+// SetMemberList stores a member list durably and starts enforcing it. A list with an older epoch or
 // version is ignored. A list with the same version replaces the current one, because the committed
-// list may differ from the one that a recovery wrote. SetMembership does nothing without a cluster
+// list may differ from the one that a recovery wrote. SetMemberList does nothing without a cluster
 // port.
 func (s *Store) SetMemberList(r *MemberList) error {
 	if s.port == nil {
@@ -218,8 +218,8 @@ func (s *Store) reconfigure(ctx context.Context, change func(*raft.Raft) raft.In
 	return err
 }
 
-// TransferLeadership transfers leadership to the given voter, or to the most up-to-date one if nodeID is
-// empty. It returns ErrNotLeader on a follower.
+// TransferLeadership transfers leadership to the given voter, or to the most up-to-date one if
+// nodeID is empty. It returns ErrNotLeader on a follower.
 func (s *Store) TransferLeadership(ctx context.Context, nodeID string) error {
 	r, err := s.beginOperation()
 	if err != nil {

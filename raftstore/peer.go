@@ -30,7 +30,7 @@ type PeerError struct{ Code, Text string }
 // Error returns e.Text.
 func (e *PeerError) Error() string { return e.Text }
 
-// Errors returned by Ask, in addition to *PeerError.
+// Errors returned by CallPeer, in addition to *PeerError.
 var (
 	// ErrNotDelivered means that the request did not reach the peer.
 	ErrNotDelivered = errors.New("the node cannot be reached")
@@ -182,8 +182,8 @@ func (s *Store) HandlePeers(h PeerHandler) {
 	}
 }
 
-// CallPeer sends a request to another member and returns the response. Each is limited to MaxMessage
-// bytes. Errors: ErrNotDelivered, ErrNoAnswer, *PeerError.
+// CallPeer sends a request to another member and returns the response. Each is limited to
+// MaxMessage bytes. Errors: ErrNotDelivered, ErrNoAnswer, *PeerError.
 func (s *Store) CallPeer(ctx context.Context, nodeID, op string, body []byte) ([]byte, error) {
 	if s.peers == nil {
 		return nil, fmt.Errorf("%w: this node has no cluster port", ErrNotDelivered)

@@ -13,7 +13,7 @@ import (
 // cluster id and epoch, so a node that was declared dead is rejected if it comes back.
 const (
 	alpnRaft = "signet-raft/1" // raft RPCs
-	alpnPeer = "signet-peer/1" // peer requests: see Ask
+	alpnPeer = "signet-peer/1" // peer requests: see CallPeer
 )
 
 func (r *MemberList) serverName() string {

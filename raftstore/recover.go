@@ -37,9 +37,9 @@ type Survivor struct {
 	Snapshot   uint64 // the index of the newest snapshot
 }
 
-// OpenRecovery locks and verifies a data directory like Open, but opens no port. Give replays the
-// snapshot and log into m. Errors: ErrNotBootstrapped if there is no cluster state, and the errors
-// of Open.
+// OpenRecovery locks and verifies a data directory like Open, but opens no port. RemoveDead replays
+// the snapshot and log into m. Errors: ErrNotBootstrapped if there is no cluster state, and the
+// errors of Open.
 func OpenRecovery(o Options, m Machine) (*Recovery, error) {
 	o.Listen = ""
 	o, err := o.withDefaults()
@@ -119,9 +119,10 @@ func (r *Recovery) scan() error {
 // Survivor describes the directory. The caller must not modify the result.
 func (r *Recovery) Survivor() Survivor { return r.survivor }
 
-// Plan is a dry run of Give. It returns the new raft configuration and the member list of the next
-// epoch, whose nodes reject those of the previous epoch. If no voter is left, this node becomes
-// one. dead must not include this node. Errors: ErrNoDeadNodes, ErrNoMember, ErrMajoritySurvives.
+// Plan is a dry run of RemoveDead. It returns the new raft configuration and the member list of the
+// next epoch, whose nodes reject those of the previous epoch. If no voter is left, this node
+// becomes one. dead must not include this node. Errors: ErrNoDeadNodes, ErrNoMember,
+// ErrMajoritySurvives.
 func (r *Recovery) Plan(dead []string) ([]Server, *MemberList, error) {
 	config, roster, err := r.plan(dead)
 	if err != nil {
@@ -212,9 +213,9 @@ func (r *Recovery) nextRoster(dead []string, voters int) *MemberList {
 	return &next
 }
 
-// RemoveDead permanently removes the dead nodes. It writes the member list, then replaces the log with
-// one snapshot under the new configuration. Uncommitted entries in the log take effect. It can be
-// rerun after a crash at any step. Errors: those of Plan, a *Fatal from the state machine, file
+// RemoveDead permanently removes the dead nodes. It writes the member list, then replaces the log
+// with one snapshot under the new configuration. Uncommitted entries in the log take effect. It can
+// be rerun after a crash at any step. Errors: those of Plan, a *Fatal from the state machine, file
 // system errors.
 func (r *Recovery) RemoveDead(dead []string) (*MemberList, error) {
 	config, roster, err := r.plan(dead)

@@ -17,10 +17,10 @@ const (
 	Replica = "replica" // replicates and serves but does not vote
 )
 
-// MaxMembers limits the size of a Roster, including replicas and removed members.
+// MaxMembers limits the size of a MemberList, including replicas and removed members.
 const MaxMembers = 256
 
-// Member is one node in a Roster. It holds no secrets.
+// Member is one node in a MemberList. It holds no secrets.
 type Member struct {
 	NodeID      string `json:"node_id"`
 	Incarnation string `json:"incarnation"` // see Identity
@@ -44,8 +44,8 @@ type MemberList struct {
 	Level uint64 `json:"level,omitempty"` // feature level that every member must support
 }
 
-// ParseMemberList decodes and validates the output of Marshal. It also accepts the bare member array
-// written before 0.4.0, as version 0.
+// ParseMemberList decodes and validates the output of Marshal. It also accepts the bare member
+// array written before 0.4.0, as version 0.
 func ParseMemberList(b []byte) (*MemberList, error) {
 	r := &MemberList{}
 	var err error
@@ -106,8 +106,8 @@ func (r *MemberList) check() error {
 	return nil
 }
 
-// CheckLevel returns ErrLevel if an encoded Roster has a feature level above known. It ignores all
-// other fields, because a newer build may write some that ParseMemberList rejects.
+// CheckLevel returns ErrLevel if an encoded MemberList has a feature level above known. It ignores
+// all other fields, because a newer build may write some that ParseMemberList rejects.
 func CheckLevel(roster []byte, known uint64) error {
 	var r struct {
 		Level uint64 `json:"level"`

@@ -26,7 +26,7 @@ func CheckShares(n, k int) error {
 // Create creates a cluster's first seal: a random root key, a key store wrapped with it, and the
 // shares. As a self-test it unseals the record from the encoded shares, and returns the resulting
 // Opened. The caller must hand out each share once, and wipe the shares and the Opened.
-// Errors means that ErrParams, ErrReadBack.
+// Errors: ErrParams, ErrReadBack.
 func Create(p Params) (*Record, []Share, *Opened, error) {
 	if err := shamir.Check(p.Shares, p.Threshold); err != nil {
 		return nil, nil, nil, fmt.Errorf("%w: %w", ErrParams, err)

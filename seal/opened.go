@@ -50,10 +50,10 @@ func openRecord(r *Record, root []byte) (*Opened, error) {
 // Barrier returns the barrier. The pointer never changes, because rotations extend it in place.
 func (o *Opened) Barrier() *barrier.Barrier { return o.opened().bar }
 
-// NextKeyVersion returns a copy of the current record with one more random key version. Only Wrapped
-// differs, so the shares stay valid. The record is read back as a check, and takes effect only when
-// passed to Adopt. now is in Unix nanoseconds.
-// Errors means that barrier.ErrWiped, ErrReadBack, or barrier.ErrKeyStore if the key store is full.
+// NextKeyVersion returns a copy of the current record with one more random key version. Only
+// Wrapped differs, so the shares stay valid. The record is read back as a check, and takes effect
+// only when passed to Adopt. now is in Unix nanoseconds. Errors: barrier.ErrWiped, ErrReadBack, or
+// barrier.ErrKeyStore if the key store is full.
 func (o *Opened) NextKeyVersion(now int64) (*Record, error) {
 	s := o.opened()
 	s.mu.Lock()
@@ -92,7 +92,7 @@ func (o *Opened) NextKeyVersion(now int64) (*Record, error) {
 
 // Adopt makes r the current record and extends the Barrier. r must add exactly one key version. On
 // error, o is unchanged.
-// Errors means that ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
+// Errors: ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
 func (o *Opened) Adopt(r *Record) error {
 	s := o.opened()
 	s.mu.Lock()
@@ -137,9 +137,8 @@ func (s *opened) check(r *Record) (*barrier.KeyStore, error) {
 	return next, nil
 }
 
-// OpenSeparately opens r, which must have the same shares and root key as o, as an independent Opened with
-// its own Barrier.
-// Errors means that ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
+// OpenSeparately opens r, which must have the same shares and root key as o, as an independent
+// Opened with its own Barrier. Errors: ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
 func (o *Opened) OpenSeparately(r *Record) (*Opened, error) {
 	s := o.opened()
 	s.mu.Lock()
@@ -160,7 +159,7 @@ func (o *Opened) OpenSeparately(r *Record) (*Opened, error) {
 
 // AdvanceTo makes r the current record. Unlike Adopt, it accepts a record that is any number of
 // rotations and migrations ahead, including none, as a snapshot's may be. On error, o is unchanged.
-// Errors means that ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
+// Errors: ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
 func (o *Opened) AdvanceTo(r *Record) error {
 	s := o.opened()
 	s.mu.Lock()

@@ -128,7 +128,7 @@ func (r *Record) validate() error {
 
 // SameSeal checks that r and o differ at most in the wrapped key store. Comparing key stores
 // requires the root key; see Opened.Adopt.
-// Errors means that ErrNotSuccessor, ErrRecord.
+// Errors: ErrNotSuccessor, ErrRecord.
 func (r *Record) SameSeal(o *Record) error {
 	if err := r.SameShares(o); err != nil {
 		return err
@@ -146,7 +146,7 @@ func (r *Record) SameSeal(o *Record) error {
 
 // SameShares checks that the same shares open r and o. Only the wrappings, revision and key store
 // may differ.
-// Errors means that ErrNotSuccessor, ErrRecord.
+// Errors: ErrNotSuccessor, ErrRecord.
 func (r *Record) SameShares(o *Record) error {
 	if r == nil || o == nil {
 		return fmt.Errorf("%w: there is none", ErrRecord)

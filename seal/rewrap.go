@@ -69,7 +69,7 @@ func inClear(blob, secret []byte) bool {
 
 // FirstSeal adds one or more wrappings to a seal returned by Create, before it is stored. The
 // shares are unchanged.
-// Errors means that ErrReadBack, ErrRecord, barrier.ErrWiped.
+// Errors: ErrReadBack, ErrRecord, barrier.ErrWiped.
 func (o *Opened) FirstSeal(wrappings []Wrapping) (*Record, error) {
 	s := o.opened()
 	s.mu.Lock()
@@ -84,7 +84,7 @@ func (o *Opened) FirstSeal(wrappings []Wrapping) (*Record, error) {
 // NextSeal returns the next revision of the current record, with the given wrappings. An empty list
 // disables auto-unseal. Shares and key versions are unchanged. The record is read back as a check,
 // and takes effect only when passed to AdoptSeal.
-// Errors means that ErrReadBack, ErrRecord, barrier.ErrWiped.
+// Errors: ErrReadBack, ErrRecord, barrier.ErrWiped.
 func (o *Opened) NextSeal(wrappings []Wrapping) (*Record, error) {
 	s := o.opened()
 	s.mu.Lock()
@@ -142,7 +142,7 @@ func (s *opened) withWrappings(wrappings []Wrapping, revision uint64) (*Record, 
 
 // AdoptSeal makes a record from NextSeal current. It must have the same shares and key versions and
 // the next revision. On error, o is unchanged.
-// Errors means that ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
+// Errors: ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
 func (o *Opened) AdoptSeal(r *Record) error {
 	s := o.opened()
 	s.mu.Lock()

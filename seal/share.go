@@ -82,7 +82,7 @@ func (s Share) Base64() string { return base64.StdEncoding.EncodeToString(s.raw(
 func (s Share) Wipe() { clear(s.raw()[:]) }
 
 // decodeShare decodes a hex or base64 share, checking only the alphabet and length.
-// Errors means that ErrShareEncoding, ErrShareLength.
+// Errors: ErrShareEncoding, ErrShareLength.
 func decodeShare(text string) (*shareBytes, error) {
 	if text = strings.TrimSpace(text); len(text) > maxText {
 		return nil, fmt.Errorf("%w (it has %d bytes; a share has %d characters in hex, %d in base64)", ErrShareLength, len(text), hexLength, base64Length)

@@ -57,7 +57,7 @@ func wrappedSum(raw *shareBytes) []byte {
 
 // root decodes a wrapper's output into the root key, which the caller must wipe. Like verify, it
 // orders its checks to return the most specific error.
-// Errors means that ErrUnwrapDamaged, ErrUnwrapForeign, ErrUnwrapGeneration.
+// Errors: ErrUnwrapDamaged, ErrUnwrapForeign, ErrUnwrapGeneration.
 func (r *Record) root(unwrapped []byte) ([]byte, error) {
 	raw := new(shareBytes)
 	defer clear(raw[:])
@@ -83,7 +83,7 @@ func (r *Record) root(unwrapped []byte) ([]byte, error) {
 // Unwrap unwraps the root key with w and opens r. The wrapping comes from newest, which is r or a
 // later record with the same shares that a sealed node has seen but cannot apply yet. The key is
 // trusted only if it opens r.
-// Errors means that ErrNoWrapping, the ErrUnwrap errors, ErrNotSuccessor, barrier.ErrWiped, or an error from
+// Errors: ErrNoWrapping, the ErrUnwrap errors, ErrNotSuccessor, barrier.ErrWiped, or an error from
 // w.
 func (r *Record) Unwrap(ctx context.Context, w Wrapper, newest *Record) (*Opened, error) {
 	if err := newest.SameShares(r); err != nil {

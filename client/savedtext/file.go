@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// ExpandHome expands a leading "~" in path to the home directory, which a shell does not do in quotes,
-// after "=" or inside files. An existing directory named "~" takes precedence.
+// ExpandHome expands a leading "~" in path to the home directory, which a shell does not do in
+// quotes, after "=" or inside files. An existing directory named "~" takes precedence.
 func ExpandHome(path string) string {
 	rest, ok := strings.CutPrefix(path, "~")
 	if !ok || rest != "" && !os.IsPathSeparator(rest[0]) {

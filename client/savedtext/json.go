@@ -12,8 +12,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// DescribeJSONError explains, with line and column, why text is not a single JSON value. It returns ""
-// for valid JSON; duplicate names are allowed. The message quotes nothing from text except
+// DescribeJSONError explains, with line and column, why text is not a single JSON value. It returns
+// "" for valid JSON; duplicate names are allowed. The message quotes nothing from text except
 // brackets, so it cannot leak a secret.
 func DescribeJSONError(text []byte) string {
 	dec := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true))
@@ -47,8 +47,8 @@ func DescribeJSONError(text []byte) string {
 	return withPosition(text, at, describeSyntaxError(text, at))
 }
 
-// DescribeDuplicateName returns a message that locates the first duplicate name in an object, or "" if
-// there is none. text must be valid JSON. The message omits the name, which may be a secret.
+// DescribeDuplicateName returns a message that locates the first duplicate name in an object, or ""
+// if there is none. text must be valid JSON. The message omits the name, which may be a secret.
 func DescribeDuplicateName(text []byte) string {
 	err := jsontext.NewDecoder(bytes.NewReader(text)).SkipValue()
 	syntax := (*jsontext.SyntacticError)(nil)

@@ -17,7 +17,7 @@ type Requirements struct {
 
 // Check returns the first reason, in the order of Reasons, why the claims do not satisfy d, or
 // ReasonNone. It does not check the signature, token type or revocation. To report revocation in
-// the right order, call Standing, check revocation, and then call HasScope.
+// the right order, call CheckValidity, check revocation, and then call HasScope.
 func (c *Claims) Check(d *Requirements) Reason {
 	if r := c.CheckValidity(d); r != ReasonNone {
 		return r

@@ -106,7 +106,7 @@ func TestCheckTellsTheFirstReason(t *testing.T) {
 	}
 }
 
-// Standing and HasScope together equal Check, so callers can check revocation between them.
+// CheckValidity and HasScope together equal Check, so callers can check revocation between them.
 func TestStandingAndScopeAreCheck(t *testing.T) {
 	t.Parallel()
 	c := parsed(t, `{"iss":"x","aud":"x","exp":1001,"scope":"r"}`)

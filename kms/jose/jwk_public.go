@@ -89,9 +89,9 @@ func (m *members) rsa() (any, error) {
 	return &rsa.PublicKey{N: n, E: int(e.Int64())}, nil
 }
 
-// HasROCAFingerprint reports whether the modulus n has the ROCA fingerprint (CVE-2017-15361). The flawed
-// generator chose primes k*M + (65537^a mod M), where M is a product of small primes, so n is a
-// power of 65537 modulo each of them. The false positive rate is about 1 in 2^27.
+// HasROCAFingerprint reports whether the modulus n has the ROCA fingerprint (CVE-2017-15361). The
+// flawed generator chose primes k*M + (65537^a mod M), where M is a product of small primes, so n
+// is a power of 65537 modulo each of them. The false positive rate is about 1 in 2^27.
 func HasROCAFingerprint(n *big.Int) bool {
 	rest := new(big.Int)
 	for _, p := range [...]int64{3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37, 41, 43, 47, 53, 59, 61, 67, 71, 73, 79, 83,

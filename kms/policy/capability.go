@@ -82,8 +82,8 @@ func capabilityOf(word string) (Capability, bool) {
 	return 0, false
 }
 
-// ParseCapabilities parses the names of the capabilities that a request needs; the list may be empty. It
-// rejects "deny" and unknown names.
+// ParseCapabilities parses the names of the capabilities that a request needs; the list may be
+// empty. It rejects "deny" and unknown names.
 func ParseCapabilities(words []string) (Capability, error) {
 	var need Capability
 	for _, word := range words {

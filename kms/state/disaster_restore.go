@@ -9,8 +9,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
-// DisasterRestoreParams holds the inputs to Resurrect other than the backup, including the time and all
-// random values.
+// DisasterRestoreParams holds the inputs to DisasterRestore other than the backup, including the
+// time and all random values.
 type DisasterRestoreParams struct {
 	Now        int64          // unix nanoseconds
 	Tombstones *tombstone.Set // if nil, keys destroyed and JWTs revoked after the backup come back
@@ -40,7 +40,8 @@ const indexStep = 1_000_000_000
 // without tombstones.
 const restoredGrace = 7 * 24 * 60 * 60 * 1e9
 
-// DisasterRestoreReport reports the effects of Resurrect. Each list holds at most MaxNames key names.
+// DisasterRestoreReport reports the effects of DisasterRestore. Each list holds at most MaxNames
+// key names.
 type DisasterRestoreReport struct {
 	Keys      int      `json:"disabled_keys"`     // keys with versions that the restore suspended
 	Suspended int      `json:"disabled_versions"` // versions that now wait for EnableRestored
@@ -72,8 +73,8 @@ func appendName(names []string, name string) []string {
 	return append(names, name)
 }
 
-// DisasterRestore performs a disaster-recovery restore: it builds the initial state for an empty data
-// directory from a backup. It applies the tombstones, suspends every usable key version, and
+// DisasterRestore performs a disaster-recovery restore: it builds the initial state for an empty
+// data directory from a backup. It applies the tombstones, suspends every usable key version, and
 // replaces all credentials with r.Root. It does not modify backup. Errors: ErrOlderTombstones,
 // *stateerr.Corruption.
 func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *DisasterRestoreReport, error) {

@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
-// disasterRestore calls Resurrect with standard parameters, using the tombstones of the state of
-// unless it is nil.
+// disasterRestore calls DisasterRestore with standard parameters, using the tombstones of the state
+// of unless it is nil.
 func disasterRestore(t testing.TB, backup *State, of *State) (*State, *DisasterRestoreReport) {
 	t.Helper()
 	r := &DisasterRestoreParams{

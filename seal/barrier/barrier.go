@@ -53,7 +53,7 @@ type versionKeys struct {
 }
 
 // New makes a barrier with its own copy of the keys; the caller may wipe ts.
-// Errors means that ErrClusterID, ErrWiped.
+// Errors: ErrClusterID, ErrWiped.
 func New(clusterID string, ts *KeyStore) (*Barrier, error) {
 	if clusterID == "" {
 		return nil, ErrClusterID
@@ -86,7 +86,7 @@ func (s *state) keysOf(t *keyVersion) (*versionKeys, error) {
 
 // Seal encrypts plaintext with the active key version and binds it to n. The layout is described at
 // the top of this file.
-// Errors means that ErrUnnamed, ErrWiped.
+// Errors: ErrUnnamed, ErrWiped.
 func (b *Barrier) Seal(n Name, plaintext []byte) ([]byte, error) {
 	if n.Kind == "" {
 		return nil, ErrUnnamed
@@ -105,7 +105,7 @@ func (b *Barrier) Seal(n Name, plaintext []byte) ([]byte, error) {
 
 // Open decrypts a value sealed under the same name by any node of the cluster. On success it
 // returns a new, non-nil slice.
-// Errors means that ErrFormat, ErrUnknownKeyVersion, ErrOpen, ErrUnnamed, ErrWiped.
+// Errors: ErrFormat, ErrUnknownKeyVersion, ErrOpen, ErrUnnamed, ErrWiped.
 func (b *Barrier) Open(n Name, sealed []byte) ([]byte, error) {
 	if n.Kind == "" {
 		return nil, ErrUnnamed
@@ -124,8 +124,8 @@ func (b *Barrier) Open(n Name, sealed []byte) ([]byte, error) {
 	return appendOpened(out, &k.sealing, sealed[headerSize:], s.bindValue(number, n))
 }
 
-// KeyVersion returns the active key version, or 0 for the zero Barrier. Extend may increase it at any
-// time.
+// KeyVersion returns the active key version, or 0 for the zero Barrier. Extend may increase it at
+// any time.
 func (b *Barrier) KeyVersion() uint64 {
 	s := b.state()
 	s.mu.RLock()

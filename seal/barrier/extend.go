@@ -6,7 +6,7 @@ package barrier
 //
 // A version's key never changes, so ts must contain all of b's versions with the same keys and
 // continue their numbering without gaps. Otherwise b is left unchanged.
-// Errors means that ErrExtension, ErrWiped.
+// Errors: ErrExtension, ErrWiped.
 func (b *Barrier) Extend(ts *KeyStore) error {
 	from := ts.versions()
 	if from == nil {

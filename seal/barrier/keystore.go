@@ -83,7 +83,7 @@ func (ts *KeyStore) Active() uint64 {
 
 // Follows checks that ts equals prev plus exactly one version with the next number. It compares
 // numbers, creation times and keys.
-// Errors means that ErrExtension, ErrWiped.
+// Errors: ErrExtension, ErrWiped.
 func (ts *KeyStore) Follows(prev *KeyStore) error {
 	a, b := prev.versions(), ts.versions()
 	if a == nil || b == nil {
@@ -96,7 +96,7 @@ func (ts *KeyStore) Follows(prev *KeyStore) error {
 }
 
 // Same checks that ts and o have identical version numbers, creation times and keys.
-// Errors means that ErrExtension, ErrWiped.
+// Errors: ErrExtension, ErrWiped.
 func (ts *KeyStore) Same(o *KeyStore) error {
 	a, b := o.versions(), ts.versions()
 	if a == nil || b == nil {
@@ -130,7 +130,7 @@ func (ts *KeyStore) Wipe() {
 }
 
 // Wrap seals the store under a 32-byte key with the caller's associated data.
-// Errors means that ErrKeyLength, ErrWiped.
+// Errors: ErrKeyLength, ErrWiped.
 func (ts *KeyStore) Wrap(wrapping, ad []byte) ([]byte, error) {
 	k, err := wrappingKey(wrapping)
 	if err != nil {
@@ -147,7 +147,7 @@ func (ts *KeyStore) Wrap(wrapping, ad []byte) ([]byte, error) {
 }
 
 // UnwrapKeyStore reverses Wrap, given the same key and associated data.
-// Errors means that ErrKeyLength, ErrOpen, ErrKeyStore.
+// Errors: ErrKeyLength, ErrOpen, ErrKeyStore.
 func UnwrapKeyStore(wrapping, ad, wrapped []byte) (*KeyStore, error) {
 	k, err := wrappingKey(wrapping)
 	if err != nil {

@@ -15,13 +15,13 @@ const (
 
 // MAC authenticates msg with HMAC-SHA256 under a per-purpose subkey of the active key version. The
 // result includes the version, so it still verifies after a rotation.
-// Errors means that ErrUnnamed, ErrWiped.
+// Errors: ErrUnnamed, ErrWiped.
 func (b *Barrier) MAC(purpose string, msg []byte) ([]byte, error) {
 	return b.state().mac(b.KeyVersion(), purpose, msg)
 }
 
 // VerifyMAC checks mac in constant time, using the key version recorded in it.
-// Errors means that ErrFormat, ErrMAC, ErrUnknownKeyVersion, ErrUnnamed, ErrWiped.
+// Errors: ErrFormat, ErrMAC, ErrUnknownKeyVersion, ErrUnnamed, ErrWiped.
 func (b *Barrier) VerifyMAC(purpose string, msg, mac []byte) error {
 	if len(mac) != MACSize || mac[0] != layoutMAC {
 		return ErrFormat
@@ -39,7 +39,7 @@ func (b *Barrier) VerifyMAC(purpose string, msg, mac []byte) error {
 // Derive returns a 32-byte per-purpose subkey of the active key version. It is the same on every
 // node and changes with each rotation. Wipe cannot reach the result, so the caller must wipe it
 // when the node seals.
-// Errors means that ErrUnnamed, ErrWiped.
+// Errors: ErrUnnamed, ErrWiped.
 func (b *Barrier) Derive(purpose string) ([]byte, error) {
 	return b.state().subkey(domainDerive, b.KeyVersion(), purpose)
 }

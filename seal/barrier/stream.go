@@ -46,7 +46,7 @@ func (st *stream) binding(last bool) []byte {
 // SealStream returns a writer that encrypts to w under name n. It is not safe for concurrent use.
 // Close writes the final chunk but does not close w. Without Close, readers reject the stream as
 // truncated.
-// Errors means that ErrUnnamed, ErrWiped (also mid-stream), ErrStreamClosed, or an error from w.
+// Errors: ErrUnnamed, ErrWiped (also mid-stream), ErrStreamClosed, or an error from w.
 func (b *Barrier) SealStream(w io.Writer, n Name) (io.WriteCloser, error) {
 	return b.SealStreamUnder(b.KeyVersion(), w, n)
 }

@@ -11,8 +11,8 @@ import (
 // authenticated bytes, but truncation is detected only at the end, so do not act on the data before
 // Read returns io.EOF. The reader reads ahead and is not safe for concurrent use.
 //
-// Errors means that ErrFormat, ErrUnknownKeyVersion, ErrUnnamed, ErrWiped. Read returns ErrWiped, an error from r,
-// or ErrOpen if the stream was altered, truncated, reordered, spliced or extended.
+// Errors: ErrFormat, ErrUnknownKeyVersion, ErrUnnamed, ErrWiped. Read returns ErrWiped, an error
+// from r, or ErrOpen if the stream was altered, truncated, reordered, spliced or extended.
 func (b *Barrier) OpenStream(r io.Reader, n Name) (io.Reader, error) {
 	o, err := b.newOpener(r, n)
 	if err != nil {

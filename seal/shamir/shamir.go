@@ -74,7 +74,7 @@ func Split(n, k int) (secret []byte, values [][]byte, err error) {
 
 // Recover reconstructs the secret from at least k values and their indexes, given as parallel
 // slices in any order. It validates all values and uses the first k.
-// Errors means that ErrParams, ErrTooFew, ErrIndex, ErrRepeated, ErrValue, ErrZero.
+// Errors: ErrParams, ErrTooFew, ErrIndex, ErrRepeated, ErrValue, ErrZero.
 func Recover(k int, indexes []int, values [][]byte) ([]byte, error) {
 	if k < 1 || k > MaxShares {
 		return nil, fmt.Errorf("%w: threshold %d", ErrParams, k)

@@ -38,7 +38,7 @@ func (m *Machine) moveTo(at position) {
 // wrappings or the membership, the entry's clear record takes effect atomically with them. The
 // record of a refused or replayed command is ignored.
 //
-// A state.Refusal is an ordinary result. After any other error the node must stop.
+// A stateerr.Refusal is an ordinary result. After any other error the node must stop.
 func (at *position) apply(opened *seal.Opened, index uint64, parts []logentry.Part, commands []*state.Numbered) (any, error) {
 	keyVersion, revision, members := at.applier.Term(), at.applier.SealRevision(), at.applier.MembershipVersion()
 	var result any

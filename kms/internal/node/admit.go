@@ -8,7 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// Name describes a request to policy and to the audit log.
+// Operation describes a request to policy and to the audit log.
 type Operation struct {
 	Name       string            // for the audit record, such as "transit/sign"
 	Need       policy.Capability // required on the path of the call

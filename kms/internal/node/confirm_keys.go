@@ -12,7 +12,7 @@ import (
 )
 
 // retirementGrace is how long after an issuer's key version is retired a token signed with it may
-// still be sent. state.Issuer.Lifetime includes a larger margin.
+// still be sent. state.State.Lifetime includes a larger margin.
 const retirementGrace = 3 * time.Second
 
 // ProducesWith notes that v signed or encrypted part of the response. Confirm withholds the

@@ -83,8 +83,8 @@ type Rotation struct {
 	Commands uint64 `codec:"c,omitempty"` // maximum commands per key version; 0 means no limit
 }
 
-// DisasterRecovery describes a disaster-recovery restore, which rebuilds a cluster from a backup in an empty
-// data directory. The first unseal writes it to the audit log.
+// DisasterRecovery describes a disaster-recovery restore, which rebuilds a cluster from a backup in
+// an empty data directory. The first unseal writes it to the audit log.
 type DisasterRecovery struct {
 	At       uint64 `codec:"a"` // index of the restored state; equals State.Index until a command is applied
 	Time     int64  `codec:"t"` // suspension time of the versions it disabled, in Unix nanoseconds

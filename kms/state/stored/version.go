@@ -89,6 +89,6 @@ func (v *KeyVersion) SameKey(o *KeyVersion) bool {
 // ID returns the cluster-wide identifier of v's key, "<mount uuid>/<name>".
 func (v *KeyVersion) ID() string { return v.Mount + "/" + v.Name }
 
-// Exhausted reports whether v has reached MaxEncryptions and can no longer encrypt, regardless of its
-// state.
+// Exhausted reports whether v has reached MaxEncryptions and can no longer encrypt, regardless of
+// its state.
 func (v *KeyVersion) Exhausted() bool { return v.Type.ShortNonce() && v.Encryptions >= MaxEncryptions }
