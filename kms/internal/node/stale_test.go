@@ -100,6 +100,9 @@ func TestAReplacedLeaderSaysNothingOfWhatItLacks(t *testing.T) {
 
 // An index that no node has reached comes from lost history and yields errs.IndexUnknown.
 func TestAnIndexThatTheClusterDoesNotKnow(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for a timeout in real time")
+	}
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	at := n.Core.Replica.View().Index

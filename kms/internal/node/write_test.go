@@ -52,6 +52,9 @@ func TestAWriteThatWaitedTooLongIsNotBegun(t *testing.T) {
 
 // A client that timed out may since have changed the same record through another node.
 func TestAWriteWhoseClientGaveUpIsNotBegun(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for a timeout in real time")
+	}
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	for _, gone := range []bool{true, false} {
