@@ -15,18 +15,17 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Limits of what is said about an application.
+// Size limits for an application's text fields, in bytes.
 const (
 	maxOwner       = 256
 	maxDescription = 1024
 	maxReason      = 256
 )
 
-// WriteApplication registers an application, or changes what is said about one;
-// tokens that it has keep their policies. It needs create for a new one and update
-// for one that exists. Errors: errs.BadRequest.
+// WriteApplication creates or updates an application. Its existing tokens keep their policies. It
+// needs create for a new application and update for an existing one. Error: errs.BadRequest.
 //
-// Whoever may write an application and log in as it has every policy but root.
+// A caller who can write an application and log in as it can obtain every policy except root.
 func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name string, req wire.ApplicationRequest) error {
 	const operation = "identity/applications/write"
 	unlock, err := s.node.LockToWrite(ctx, c, operation, "identity/applications/"+name, policy.Update, policy.Create)
@@ -35,7 +34,7 @@ func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name strin
 	}
 	defer unlock()
 	old := c.View.Application(name)
-	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: writing(c, old != nil)}, func(a *gate.Admission) (state.Command, error) {
+	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: writeCapability(c, old != nil)}, func(a *gate.Admission) (state.Command, error) {
 		if gate.LooksSecret(name) {
 			return nil, errSecretName
 		}
@@ -56,29 +55,19 @@ func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name strin
 	return err
 }
 
-var errSecretName = errs.Errorf(errs.BadRequest, "the name looks like a token, a secret id or a share, and names are shown to everybody who may list them")
-
-// writing is what a write needs, as in Vault: create for what is new, update for
-// what exists. A request that is sent again changes nothing, and is allowed what
-// the first one was.
-func writing(c *node.Call, exists bool) policy.Capability {
-	if !exists || c.EarlierResult() != nil && c.Caller.Allow(c.Path, policy.Create) {
-		return policy.Create
-	}
-	return policy.Update
-}
+var errSecretName = errs.Errorf(errs.BadRequest, "the name looks like a token, a secret id or a share, and names are visible to anyone who can list them")
 
 func applyApplication(r *wire.ApplicationRequest, a *stored.Application) error {
 	for _, text := range []struct {
 		field string
 		from  wire.String
 		to    *string
-		most  int
+		limit int
 	}{{"owner", r.Owner, &a.Owner, maxOwner}, {"description", r.Description, &a.Description, maxDescription}} {
 		if !text.from.Set {
 			continue
 		}
-		if err := checkText(text.field, text.from.Value, text.most); err != nil {
+		if err := checkText(text.field, text.from.Value, text.limit); err != nil {
 			return err
 		}
 		*text.to = text.from.Value
@@ -96,7 +85,7 @@ func applyApplication(r *wire.ApplicationRequest, a *stored.Application) error {
 		}
 		for name := range r.Metadata {
 			if name == "" || !validSuffix(name) {
-				return errs.Errorf(errs.BadRequest, "metadata: a name is 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit, so that templates can name it")
+				return errs.Errorf(errs.BadRequest, "metadata: a name must be 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit, so that templates can refer to it")
 			}
 		}
 		a.Metadata = maps.Clone(r.Metadata)
@@ -104,18 +93,18 @@ func applyApplication(r *wire.ApplicationRequest, a *stored.Application) error {
 	return nil
 }
 
-func checkText(field, text string, most int) error {
+func checkText(field, text string, limit int) error {
 	switch {
-	case len(text) > most:
-		return errs.Errorf(errs.BadRequest, "%s has at most %d bytes", field, most)
+	case len(text) > limit:
+		return errs.Errorf(errs.BadRequest, "%s must be at most %d bytes", field, limit)
 	case gate.LooksSecret(text):
 		return errs.Errorf(errs.BadRequest, "%s looks like a token, a secret id or a share, and is stored and shown in clear", field)
 	}
 	return nil
 }
 
-// checkMetadata refuses metadata that is too long, or that holds what looks like a
-// secret: it is stored and shown in clear.
+// checkMetadata rejects metadata that is too large or appears to contain a secret. Metadata is
+// stored and shown in clear.
 func checkMetadata(meta map[string]string) error {
 	size := 0
 	for k, v := range meta {
@@ -125,14 +114,14 @@ func checkMetadata(meta map[string]string) error {
 		}
 	}
 	if len(meta) > maxMeta || size > maxMetaBytes {
-		return errs.Errorf(errs.BadRequest, "at most %d entries of metadata, of %d bytes together", maxMeta, maxMetaBytes)
+		return errs.Errorf(errs.BadRequest, "metadata is limited to %d entries and %d bytes in total", maxMeta, maxMetaBytes)
 	}
 	return nil
 }
 
-// loginPolicies brings the policies that a login gives to their form. Root is never
-// among them, whoever asks: what logs in is a machine whose credentials others hand
-// out, and Vault has the same rule.
+// loginPolicies normalizes the names of the policies that a login grants. As in Vault, root is
+// refused for every caller, because logins are for machines whose credentials other people hand
+// out.
 func loginPolicies(field string, names []string) ([]string, error) {
 	policies, err := canonicalList(names, policy.CanonicalName)
 	if err != nil {
@@ -140,23 +129,21 @@ func loginPolicies(field string, names []string) ([]string, error) {
 	}
 	for _, name := range policies {
 		if name == policy.RootName {
-			return nil, errs.Errorf(errs.BadRequest, "%s: no login gives the policy root; a root token comes from another one", field)
+			return nil, errs.Errorf(errs.BadRequest, "%s: a login cannot grant the root policy; only a root token can create another", field)
 		}
 	}
 	return policies, nil
 }
 
-// BlockApplication refuses everything to an application: its tokens, its logins and
-// its credentials, from the next request on, until UnblockApplication. One that is
-// blocked already gets the new reason. It needs update. Errors: errs.NotFound,
-// errs.BadRequest without a reason.
+// BlockApplication rejects an application's tokens, logins and credentials from the next request
+// until UnblockApplication. Blocking it again updates the reason. It needs update. Errors:
+// errs.NotFound, errs.BadRequest without a reason.
 func (s *Service) BlockApplication(ctx context.Context, c *node.Call, name string, req wire.BlockRequest) error {
 	return s.setBlocked(ctx, c, "identity/applications/block", &state.SetApplicationState{Name: name, Blocked: true, Reason: req.Reason})
 }
 
-// UnblockApplication ends a block: tokens that did not expire meanwhile are good
-// again. It needs update. Errors: errs.NotFound; errs.BadTransition for one that is not
-// blocked.
+// UnblockApplication lifts a block, making unexpired tokens valid again. It needs update. Errors:
+// errs.NotFound, errs.BadTransition if the application is not blocked.
 func (s *Service) UnblockApplication(ctx context.Context, c *node.Call, name string) error {
 	return s.setBlocked(ctx, c, "identity/applications/unblock", &state.SetApplicationState{Name: name})
 }
@@ -166,7 +153,7 @@ func (s *Service) setBlocked(ctx context.Context, c *node.Call, operation string
 		a.Record.Fields = map[string]string{"application": cmd.Name}
 		if cmd.Blocked {
 			if strings.TrimSpace(cmd.Reason) == "" {
-				return nil, errs.Errorf(errs.BadRequest, "'reason' is missing: it is shown to whoever finds the application blocked")
+				return nil, errs.Errorf(errs.BadRequest, "'reason' is missing: it is shown to the blocked application's clients")
 			}
 			if err := checkText("reason", cmd.Reason, maxReason); err != nil {
 				return nil, err
@@ -222,10 +209,9 @@ func (s *Service) ListApplications(c *node.Call) ([]string, error) {
 	return names, err
 }
 
-// DeleteApplication removes an application that no role names, and revokes every
-// token it has: an application that is registered under the name later must not
-// find them alive. One that does not exist is no error. It needs delete. Errors:
-// errs.BadRequest while roles name it.
+// DeleteApplication removes an application, if it exists. It also revokes all its tokens, so that a
+// later application with the same name does not inherit them. It needs delete. Error:
+// errs.BadRequest if a role still refers to the application.
 func (s *Service) DeleteApplication(ctx context.Context, c *node.Call, name string) error {
 	const operation = "identity/applications/delete"
 	unlock, err := s.node.LockToWrite(ctx, c, operation, "identity/applications/"+name, policy.Delete)
@@ -241,10 +227,10 @@ func (s *Service) DeleteApplication(ctx context.Context, c *node.Call, name stri
 	return err
 }
 
-// revokesJWTsLevel is the feature level from which on deleting an application revokes its JWTs.
+// revokesJWTsLevel is the first feature level at which deleting an application revokes its JWTs.
 const revokesJWTsLevel = 2
 
-// warnOfUnrevokedJWTs warns that the deletion of an application leaves its JWTs active.
+// warnOfUnrevokedJWTs warns if deleting an application will leave its JWTs active.
 func warnOfUnrevokedJWTs(c *node.Call, name string) {
 	if c.View.Membership.Level < revokesJWTsLevel && c.View.Application(name) != nil {
 		c.MinorWarnings = append(c.MinorWarnings, "the JWTs of the application are not revoked, since not every node is upgraded: revoke them by client_id at each issuer")

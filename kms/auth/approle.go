@@ -57,9 +57,8 @@ func (s *Service) ListAppRoles(c *node.Call) ([]string, error) {
 	return names, err
 }
 
-// DeleteAppRole removes a role and its secret ids; one that does not exist is no
-// error. Tokens of its logins stay until they expire, and cannot be renewed. It
-// needs delete.
+// DeleteAppRole removes a role, if it exists, and its secret ids. Tokens from its logins remain
+// valid until they expire, but cannot be renewed. It needs delete.
 func (s *Service) DeleteAppRole(ctx context.Context, c *node.Call, name string) error {
 	const operation = "auth/approle/role/delete"
 	unlock, err := s.node.LockToWrite(ctx, c, operation, "auth/approle/role/"+name, policy.Delete)
@@ -74,8 +73,8 @@ func (s *Service) DeleteAppRole(ctx context.Context, c *node.Call, name string) 
 	return err
 }
 
-// RefuseAppRole ends a request about a role that a transport finds wrong: whoever
-// may not make it hears errs.PermissionDenied, others err. It is recorded.
+// RefuseAppRole fails and audits an invalid role request. It returns err, or errs.PermissionDenied
+// if the caller may not make the request at all.
 func (s *Service) RefuseAppRole(c *node.Call, err error) error {
 	need := policy.Update
 	if c.Method == "DELETE" {

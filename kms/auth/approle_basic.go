@@ -3,6 +3,7 @@ package auth
 import (
 	"context"
 
+	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/credential"
@@ -13,18 +14,19 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// login is what a request showed instead of a token: see AuthenticateApplication.
+// login holds the AppRole credentials that a request presented instead of a token. See
+// [Service.IdentifyApplication].
 type login struct {
-	_       [0]func()
+	redact.Secret
 	service *Service
 	roleID  string
 	secret  credential.SecretIDText
-	removed *stored.SecretID // that went with its last use, which this request made; nil otherwise
+	removed *stored.SecretID // set if this request consumed the secret id's last use
 }
 
-// SpendUse spends a use of the secret id that a request showed, if they are limited.
+// SpendUse implements node.Login. It consumes one use of the secret id, if its uses are limited.
 func (l *login) SpendUse(c *node.Call) error {
-	found, err := l.service.admitted(c, l.roleID, l.secret.Reveal())
+	found, err := l.service.authenticate(c, l.roleID, l.secret.Reveal())
 	if err != nil {
 		return err
 	}
@@ -33,7 +35,7 @@ func (l *login) SpendUse(c *node.Call) error {
 		cmd := &state.UseSecretID{Role: found.role.Name, RoleID: found.role.RoleID, Hash: found.hash()}
 		ctx, cancel := context.WithTimeout(context.Background(), replica.WriteTimeout)
 		defer cancel()
-		if err := l.service.spendCredentials(ctx, c, rec, found, cmd); err != nil {
+		if err := l.service.commitWithCredentials(ctx, c, rec, found, cmd); err != nil {
 			return err
 		}
 		if c.View.SecretID(found.role.Name, found.hash()) == nil {
@@ -50,7 +52,7 @@ func (l *login) CallerIn(v *replica.View, c *node.Call) (*stored.Token, policy.C
 	at.View = v
 	if secret := l.removed; secret != nil {
 		role := v.AppRoleByID(l.roleID)
-		if role == nil || role.Name != secret.Role || role.Application != c.Caller.Application || outsideLimits(&at, role, secret) != "" {
+		if role == nil || role.Name != secret.Role || role.Application != c.Caller.Application || violatedLimit(&at, role, secret) != "" {
 			return nil, policy.Caller{}, errs.InvalidCredentials
 		}
 		if role.Application != "" {
@@ -60,18 +62,18 @@ func (l *login) CallerIn(v *replica.View, c *node.Call) (*stored.Token, policy.C
 		}
 		return loginCaller(&at, &credentials{role, secret})
 	}
-	found, err := l.service.admitted(&at, l.roleID, l.secret.Reveal())
+	found, err := l.service.authenticate(&at, l.roleID, l.secret.Reveal())
 	if err != nil {
 		return nil, policy.Caller{}, err
 	}
 	return loginCaller(&at, found)
 }
 
-// loginCaller is who shows credentials that were found to be good. The token is nobody's,
-// and nothing can be made with it: see Call.spent. Error: errs.InvalidCredentials.
+// loginCaller returns the caller for verified credentials. The token is a placeholder that is never
+// stored and cannot create others: see node.Call.UseConsumed. Error: errs.InvalidCredentials.
 func loginCaller(c *node.Call, found *credentials) (*stored.Token, policy.Caller, error) {
 	role := found.role
-	// What a token of the login would be bound to holds for the request.
+	// Apply the address binding that a login token would have.
 	bound, accessor, expire := role.TokenCIDRs, "approle:"+role.Name, int64(0)
 	if found.secret != nil {
 		accessor, expire = found.secret.Accessor, found.secret.Expire
@@ -88,4 +90,49 @@ func loginCaller(c *node.Call, found *credentials) (*stored.Token, policy.Caller
 		ACL: access.PoliciesACL(c.View, policies),
 	}
 	return &stored.Token{Accessor: accessor, DisplayName: "approle", Policies: policies, Application: role.Application, Expire: expire}, caller, nil
+}
+
+// IdentifyApplication implements HTTP Basic authentication (RFC 6749, section 2.3.1). It checks
+// credentials like LoginAppRole, but creates no token. The caller gets the policies and the
+// application, if any, that a login would grant, and cannot create or renew tokens. A use of the
+// secret id is consumed only after the body is read, in [node.Node.Reauthenticate].
+//
+// Like [node.Node.Identify], it does not audit failures; pass them to [node.Node.Reject]. The
+// request counts against the application's rate limits, and against per-token limits under the
+// secret id's accessor.
+//
+// Errors: errs.InvalidCredentials, identical for every cause; errs.ApplicationBlocked;
+// errs.RateLimited; errs.AuditUnavailable.
+func (s *Service) IdentifyApplication(c *node.Call, roleID, secretID string) error {
+	if c.Token != nil { // already identified by an earlier attempt at this request
+		return nil
+	}
+	if s.audit.LowSpace() {
+		return errs.Errorf(errs.AuditUnavailable, "the disk of the audit log is almost full: only requests with a token are served")
+	}
+	found, err := s.authenticate(c, roleID, secretID)
+	if s.node.NeedsLatest(c, err) {
+		return errs.Stale(err)
+	}
+	if err != nil {
+		return err
+	}
+	t, caller, err := loginCaller(c, found)
+	if err != nil {
+		return err
+	}
+	if err := s.quota.LimitToken(c, caller); err != nil {
+		return err
+	}
+	c.SetLogin(&login{service: s, roleID: roleID, secret: credential.SecretIDFrom(secretID)}, t, caller)
+	return nil
+}
+
+// AuthenticateApplication combines IdentifyApplication and [node.Node.Reauthenticate], for a
+// request without a body.
+func (s *Service) AuthenticateApplication(c *node.Call, roleID, secretID string) error {
+	if err := s.IdentifyApplication(c, roleID, secretID); err != nil {
+		return err
+	}
+	return s.node.Reauthenticate(c)
 }

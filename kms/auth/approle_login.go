@@ -24,15 +24,15 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// credentials are a role id and a secret id that were found to be good.
+// credentials holds the records for a verified role id and secret id.
 type credentials struct {
 	role   *stored.AppRole
-	secret *stored.SecretID // nil: the role wants none
+	secret *stored.SecretID // nil if the role requires no secret id
 }
 
-// checkCredentials checks what a stranger shows. The same steps are done whatever is
-// wrong, and what was is in the second result, for the audit log alone: the caller
-// learns neither from words nor from time whether a role id exists.
+// checkCredentials verifies an unauthenticated client's role id and secret id. On failure it
+// returns nil and the cause, which is only for the audit log. It does the same work whether or not
+// the role id exists, so timing does not reveal that either.
 func checkCredentials(c *node.Call, roleID, secretID string) (*credentials, string) {
 	roleID = strings.TrimSpace(roleID)
 	text := credential.SecretIDFrom(secretID)
@@ -43,7 +43,7 @@ func checkCredentials(c *node.Call, roleID, secretID string) (*credentials, stri
 	role := c.View.AppRoleByID(roleID)
 	known := role != nil
 	if !known {
-		role = &stored.AppRole{} // nobody's, for the same work
+		role = &stored.AppRole{} // a dummy role, to do the same work
 	}
 	secret := c.View.SecretID(role.Name, text.Hash(key, role.Name))
 	formed := credential.WellFormed(key, text.Reveal())
@@ -62,39 +62,39 @@ func checkCredentials(c *node.Call, roleID, secretID string) (*credentials, stri
 		return nil, "secret_id"
 	}
 	c.RefusalFields["secret_id_accessor"] = secret.Accessor
-	if wrong := outsideLimits(c, role, secret); wrong != "" {
-		return nil, wrong
+	if cause := violatedLimit(c, role, secret); cause != "" {
+		return nil, cause
 	}
 	return &credentials{role, secret}, ""
 }
 
-// mayLogInTo reports whether a role takes logins from the caller's address.
+// mayLogInTo reports whether a role accepts logins from the caller's address.
 func mayLogInTo(c *node.Call, role *stored.AppRole) bool {
 	return len(role.SecretCIDRs) == 0 || access.AddressIn(role.SecretCIDRs, c.Remote)
 }
 
-// outsideLimits names the limit in time or address that refuses a secret id; "" if none does.
-func outsideLimits(c *node.Call, role *stored.AppRole, secret *stored.SecretID) string {
+// violatedLimit names the expiry or address restriction that rejects a secret id, or returns "".
+func violatedLimit(c *node.Call, role *stored.AppRole, secret *stored.SecretID) string {
 	switch {
 	case secret.Expired(c.Now()):
 		return "expired"
 	case !mayLogInTo(c, role) || len(secret.CIDRs) != 0 && !access.AddressIn(secret.CIDRs, c.Remote):
 		return "address"
 	case !stored.BoundsInside(secret.TokenCIDRs, role.TokenCIDRs):
-		return "token_bound_cidrs" // the role was narrowed since
+		return "token_bound_cidrs" // the role was narrowed after the secret id was created
 	}
 	return ""
 }
 
-// admitted is credentials for a verb: errs.InvalidCredentials for what is wrong with
-// them, and for good ones errs.ApplicationBlocked.
-func (s *Service) admitted(c *node.Call, roleID, secretID string) (*credentials, error) {
-	found, wrong := checkCredentials(c, roleID, secretID)
+// authenticate verifies credentials and notes the cause of a failure for the audit log. Errors:
+// errs.InvalidCredentials; errs.ApplicationBlocked, only if the credentials are valid.
+func (s *Service) authenticate(c *node.Call, roleID, secretID string) (*credentials, error) {
+	found, cause := checkCredentials(c, roleID, secretID)
 	if found == nil {
 		if c.RefusalFields == nil {
 			c.RefusalFields = map[string]string{}
 		}
-		c.RefusalFields["cause"] = wrong
+		c.RefusalFields["cause"] = cause
 		return nil, errs.InvalidCredentials
 	}
 	if name := found.role.Application; name != "" {
@@ -105,7 +105,7 @@ func (s *Service) admitted(c *node.Call, roleID, secretID string) (*credentials,
 	return found, nil
 }
 
-// hash of the secret id, nil where the role wants none.
+// hash returns the secret id's hash, or nil if the role requires no secret id.
 func (f *credentials) hash() []byte {
 	if f.secret == nil {
 		return nil
@@ -113,22 +113,21 @@ func (f *credentials) hash() []byte {
 	return f.secret.Hash
 }
 
-// LoginAppRole makes a token for who shows a role id, and a secret id of it unless
-// the role wants none. It needs no token. It spends a use of the secret id, in one
-// command with the token, so n uses are n logins, however many arrive at once or
-// before a crash.
+// LoginAppRole exchanges a role id and, if the role requires one, a secret id for a token. The
+// request itself needs no token. One command consumes a use of the secret id and creates the token,
+// so n uses allow exactly n logins, despite concurrency or crashes.
 //
-// Errors: errs.InvalidCredentials, the same for every cause; errs.ApplicationBlocked for
-// who shows good ones; *Limited; those of a write, Doubted where the role or its
-// application was narrowed while the login was under way; and errs.AuditUnavailable
-// while little space is left for the audit log, which strangers must not use up.
+// Errors: errs.InvalidCredentials, identical for every cause; errs.ApplicationBlocked, only if the
+// credentials are valid; errs.RateLimited; write errors, marked with errs.Stale if the role or its
+// application was narrowed during the login; errs.AuditUnavailable if the audit disk is nearly
+// full, so that unauthenticated clients cannot fill it.
 func (s *Service) LoginAppRole(ctx context.Context, c *node.Call, roleID, secretID string) (credential.Token, TokenInfo, error) {
 	if s.audit.LowSpace() {
 		err := errs.Errorf(errs.AuditUnavailable, "the disk of the audit log is almost full: only requests with a token are served")
 		s.node.Reject(c.Origin, c, err)
 		return credential.Token{}, TokenInfo{}, err
 	}
-	found, err := s.admitted(c, roleID, secretID)
+	found, err := s.authenticate(c, roleID, secretID)
 	if s.node.NeedsLatest(c, err) {
 		return credential.Token{}, TokenInfo{}, errs.Stale(err)
 	}
@@ -146,7 +145,7 @@ func (s *Service) LoginAppRole(ctx context.Context, c *node.Call, roleID, secret
 	rec := s.credentialRecord(c, found, "auth/approle/login")
 	rec.Fields["new_accessor"], rec.Fields["new_policies"] = record.Accessor, strings.Join(record.Policies, ", ")
 	cmd := &state.LoginAppRole{Role: found.role.Name, RoleID: found.role.RoleID, Hash: found.hash(), Token: record}
-	if err := s.spendCredentials(ctx, c, rec, found, cmd); translate.IsConflict(err) {
+	if err := s.commitWithCredentials(ctx, c, rec, found, cmd); translate.IsConflict(err) {
 		return credential.Token{}, TokenInfo{}, errs.Stale(err)
 	} else if err != nil {
 		return credential.Token{}, TokenInfo{}, err
@@ -154,7 +153,8 @@ func (s *Service) LoginAppRole(ctx context.Context, c *node.Call, roleID, secret
 	return token, infoOf(&record, c.Now()), nil
 }
 
-// credentialRecord is what the records of a request with credentials have in common.
+// credentialRecord returns the fields shared by the audit records of a request with AppRole
+// credentials.
 func (s *Service) credentialRecord(c *node.Call, found *credentials, operation string) *audit.Record {
 	rec := &audit.Record{
 		RequestID: c.RequestID, Operation: operation, Method: c.Method, Path: gate.Scrub(c.Path), Remote: c.Remote,
@@ -166,10 +166,10 @@ func (s *Service) credentialRecord(c *node.Call, found *credentials, operation s
 	return rec
 }
 
-// spendCredentials proposes cmd between its intent and its outcome, like write, but
-// for somebody whom no policy admits: the credentials do. Errors: those of a write,
-// and what admitted returns, should it have become so since.
-func (s *Service) spendCredentials(ctx context.Context, c *node.Call, rec *audit.Record, found *credentials, cmd state.Command) error {
+// commitWithCredentials commits cmd with intent and outcome records, like [node.Node.Write], but
+// authorized by credentials instead of a policy. It returns write errors, or the errors of
+// authenticate if the credentials have become unusable since.
+func (s *Service) commitWithCredentials(ctx context.Context, c *node.Call, rec *audit.Record, found *credentials, cmd state.Command) error {
 	id := random.ProposalID()
 	rec.Proposal = hex.EncodeToString(id)
 	intent := *rec
@@ -186,7 +186,7 @@ func (s *Service) spendCredentials(ctx context.Context, c *node.Call, rec *audit
 		done, err = s.proposer.Propose(ctx, id, cmd)
 	}
 	if errors.Is(err, errs.InvalidCredentials) {
-		err = errs.InvalidCredentials // spent, expired or destroyed since the view was taken: the usual words
+		err = errs.InvalidCredentials // invalid since the view was taken; hide the cause as usual
 	}
 	rec.Type, rec.Outcome, rec.Code, rec.Duration = audit.TypeOutcome, translate.Outcome(err), errs.Code(err), time.Since(began)
 	if after, ok := done.Result.(*stored.SecretID); err == nil && ok && found.secret.Uses != 0 {
@@ -208,8 +208,8 @@ func (s *Service) spendCredentials(ctx context.Context, c *node.Call, rec *audit
 }
 
 // confirmAddress checks the caller's address against the newest state of a role, which may have
-// changed while the intent was written. The state machine checks the rest of a login, but knows
-// no address. Errors: errs.InvalidCredentials, errs.Sealed.
+// changed while the intent was written. The state machine rechecks the rest of a login, but does
+// not see the address. Errors: errs.InvalidCredentials, errs.Sealed.
 func (s *Service) confirmAddress(c *node.Call, role string) error {
 	v := s.replica.View()
 	if v == nil {
@@ -221,20 +221,20 @@ func (s *Service) confirmAddress(c *node.Call, role string) error {
 	return nil
 }
 
-// loginToken is the token that a login gives: an orphan with the policies of role
-// and application.
+// loginToken builds the token for a login: an orphan with the policies of the role and its
+// application.
 func loginToken(c *node.Call, found *credentials, token credential.Token) stored.Token {
 	r, now := found.role, c.Now()
-	asked := clock.Seconds(r.TTL)
-	if asked == 0 {
-		asked = DefaultTTL
-		for _, most := range []int64{r.MaxTTL, r.ExplicitMax} { // nobody asked: no reason for a warning
-			if most != 0 {
-				asked = min(asked, clock.Seconds(most))
+	requested := clock.Seconds(r.TTL)
+	if requested == 0 {
+		requested = DefaultTTL
+		for _, limit := range []int64{r.MaxTTL, r.ExplicitMax} { // cap the default TTL without a warning
+			if limit != 0 {
+				requested = min(requested, clock.Seconds(limit))
 			}
 		}
 	}
-	ttl, warnings := grantedWithin(clock.Seconds(r.MaxTTL), asked, clock.Seconds(r.Period), clock.Seconds(r.ExplicitMax), 0)
+	ttl, warnings := grantTTLWithin(clock.Seconds(r.MaxTTL), requested, clock.Seconds(r.Period), clock.Seconds(r.ExplicitMax), 0)
 	c.Warnings = append(c.Warnings, warnings...)
 	t := stored.Token{
 		Hash: token.Hash(), Accessor: stored.AccessorFor(token.Hash(), random.Text(8)), Policies: r.LoginPolicies(c.View.Application(r.Application)), Meta: map[string]string{},
@@ -249,50 +249,4 @@ func loginToken(c *node.Call, found *credentials, token credential.Token) stored
 	}
 	t.Meta[stored.LoginRole] = r.Name
 	return t
-}
-
-// IdentifyApplication finds the caller behind a role id and a secret id as LoginAppRole
-// does, and makes no token: for the HTTP Basic authentication of RFC 6749, section 2.3.1.
-// The caller has the policies and the application that a login would give it, which may
-// be "", and no token of its own: it can neither make nor renew one. A limited secret id
-// loses a use when the request was read: see Reauthenticate.
-//
-// Like Identify it writes no record of a refusal: give the call to Reject. It counts the
-// request against the rate limits of the application and, by the accessor of the secret
-// id, against those of tokens.
-//
-// Errors: errs.InvalidCredentials, the same for every cause; errs.ApplicationBlocked;
-// *Limited; errs.AuditUnavailable.
-func (s *Service) IdentifyApplication(c *node.Call, roleID, secretID string) error {
-	if c.Token != nil { // when the request was decided before
-		return nil
-	}
-	if s.audit.LowSpace() {
-		return errs.Errorf(errs.AuditUnavailable, "the disk of the audit log is almost full: only requests with a token are served")
-	}
-	found, err := s.admitted(c, roleID, secretID)
-	if s.node.NeedsLatest(c, err) {
-		return errs.Stale(err)
-	}
-	if err != nil {
-		return err
-	}
-	t, caller, err := loginCaller(c, found)
-	if err != nil {
-		return err
-	}
-	if err := s.quota.LimitToken(c, caller); err != nil {
-		return err
-	}
-	c.SetLogin(&login{service: s, roleID: roleID, secret: credential.SecretIDFrom(secretID)}, t, caller)
-	return nil
-}
-
-// AuthenticateApplication is IdentifyApplication and Reauthenticate, for a request without
-// a body.
-func (s *Service) AuthenticateApplication(c *node.Call, roleID, secretID string) error {
-	if err := s.IdentifyApplication(c, roleID, secretID); err != nil {
-		return err
-	}
-	return s.node.Reauthenticate(c)
 }

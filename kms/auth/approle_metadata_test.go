@@ -9,9 +9,10 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 )
 
-// Who logs in with a role cannot choose the metadata of its next secret id, on which the
-// forced claims of profiles may stand. Others who may make one can.
+// A client cannot choose the metadata of secret ids for its own role, since forced JWT claims may
+// depend on it. Other authorized callers can.
 func TestASecretIDOfOnesOwnRoleKeepsItsMetadata(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	const rules = `path "auth/*" { capabilities = ["create", "update"] }`
 	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/maker"), "maker", rules); err != nil {
@@ -58,7 +59,7 @@ func TestASecretIDOfOnesOwnRoleKeepsItsMetadata(t *testing.T) {
 				want = asked
 			}
 			if fmt.Sprint(info.Metadata) != fmt.Sprint(want) || (len(call.Warnings) > 0) != (c.tenant == "a" && asked != nil) {
-				t.Errorf("%s makes one of %s with %v: it has %v, warnings %q", c.by, c.role, asked, info.Metadata, call.Warnings)
+				t.Errorf("%s created a secret id for %s with %v: got %v, warnings %q", c.by, c.role, asked, info.Metadata, call.Warnings)
 			}
 			if _, login, err := n.Login(ids[c.role], secret.Reveal()); err != nil || login.Meta["tenant"] != want["tenant"] || login.Meta["role_name"] != c.role {
 				t.Errorf("%s: the login has %v, %v", c.role, login.Meta, err)

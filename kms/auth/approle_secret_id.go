@@ -17,17 +17,17 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// SecretIDInfo is a secret id without the secret id.
+// SecretIDInfo describes a secret id without revealing it.
 type SecretIDInfo struct {
 	Accessor   string
 	Created    time.Time
-	Updated    time.Time         // when a use was spent last
-	Expires    time.Time         // zero never
-	TTL        time.Duration     // granted; 0 never expires
-	Uses       int64             // left; 0 no limit
-	Metadata   map[string]string // of the tokens
-	CIDRs      []string          // where logins may come from; empty: as the role has it
-	TokenCIDRs []string          // instead of the role's
+	Updated    time.Time         // when a use was last consumed
+	Expires    time.Time         // zero if it never expires
+	TTL        time.Duration     // lifetime at creation; 0 if it never expires
+	Uses       int64             // remaining uses; 0 means unlimited
+	Metadata   map[string]string // copied to login tokens
+	CIDRs      []string          // allowed login addresses; if empty, only the role's apply
+	TokenCIDRs []string          // overrides the role's address binding for tokens
 }
 
 func secretInfo(s *stored.SecretID) SecretIDInfo {
@@ -41,18 +41,18 @@ func secretInfo(s *stored.SecretID) SecretIDInfo {
 	return info
 }
 
-// SecretIDRequest asks for a secret id.
+// SecretIDRequest describes a secret id to create.
 type SecretIDRequest struct {
-	Custom     *credential.SecretIDText // nil: a random one
+	Custom     *credential.SecretIDText // nil generates a random secret id
 	Metadata   map[string]string        // see secretIDMetadata
-	CIDRs      []string                 // within those of the role
-	TokenCIDRs []string                 // within those of the role
-	TTL        *time.Duration           // nil: as the role has it; not longer
-	Uses       *int64                   // nil: as the role has it; not more
+	CIDRs      []string                 // must be within the role's login addresses
+	TokenCIDRs []string                 // must be within the role's token addresses
+	TTL        *time.Duration           // at most the role's, which is the default
+	Uses       *int64                   // at most the role's, which is the default
 }
 
-// CreateSecretID makes a secret id of a role. It needs update. Errors: errs.NotFound
-// without the role, errs.BadRequest.
+// CreateSecretID creates a secret id for a role. It needs update. Errors: errs.NotFound if the role
+// is missing, errs.BadRequest.
 func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string, req SecretIDRequest) (credential.SecretIDText, SecretIDInfo, error) {
 	text := credential.NewSecretID(c.View.Cluster.TokenKey)
 	if req.Custom != nil {
@@ -64,7 +64,7 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 		r := c.View.AppRole(role)
 		switch {
 		case r == nil:
-			return nil, noRole(role)
+			return nil, roleNotFound(role)
 		case r.NoSecretID:
 			return nil, errs.Errorf(errs.BadRequest, "bind_secret_id is not set on the role")
 		}
@@ -83,13 +83,13 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 		if req.Uses != nil {
 			record.Uses = *req.Uses
 		}
-		if record.TTL = min(record.TTL, int64(MaxTTL/time.Second)); record.TTL != 0 { // Vault's cut
+		if record.TTL = min(record.TTL, int64(MaxTTL/time.Second)); record.TTL != 0 { // capped as in Vault
 			record.Expire = now + int64(clock.Seconds(record.TTL))
 		}
 		a.Record.Fields["secret_id_accessor"] = record.Accessor
 		return &state.CreateSecretID{SecretID: record, Basis: state.BasedOn(r)}, nil
 	})
-	if err == nil && req.Custom == nil { // the caller knows a custom one already
+	if err == nil && req.Custom == nil { // the caller already knows a custom secret id
 		err = s.node.ConfirmSecret(c, "secret id")
 	}
 	if err != nil {
@@ -98,8 +98,7 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 	return text, secretInfo(&record), nil
 }
 
-// check holds what is asked to what the role allows, and brings the lists to their
-// form.
+// check validates the request against the role's limits and normalizes its address lists.
 func (q *SecretIDRequest) check(r *stored.AppRole) error {
 	if err := q.checkCustom(); err != nil {
 		return err
@@ -109,27 +108,27 @@ func (q *SecretIDRequest) check(r *stored.AppRole) error {
 	}
 	switch {
 	case q.Uses != nil && (*q.Uses < 0 || *q.Uses > maxUses):
-		return errs.Errorf(errs.BadRequest, "num_uses is between 0, which is no limit, and %d, not %d", int64(maxUses), *q.Uses)
+		return errs.Errorf(errs.BadRequest, "num_uses must be between 0 (unlimited) and %d, not %d", int64(maxUses), *q.Uses)
 	case q.Uses != nil && r.SecretUses > 0 && (*q.Uses == 0 || *q.Uses > r.SecretUses):
-		return errs.Errorf(errs.BadRequest, "num_uses cannot be higher than the role's secret_id_num_uses, %d; 0 is no limit, and %d was asked for", r.SecretUses, *q.Uses)
+		return errs.Errorf(errs.BadRequest, "num_uses cannot be higher than the role's secret_id_num_uses, %d; got %d (0 means unlimited)", r.SecretUses, *q.Uses)
 	case q.TTL != nil && (*q.TTL < 0 || *q.TTL > maxExplicit):
-		return errs.Errorf(errs.BadRequest, "ttl is between 0 and 876000h, not %s", *q.TTL)
+		return errs.Errorf(errs.BadRequest, "ttl must be between 0 and 876000h, not %s", *q.TTL)
 	case q.TTL != nil && r.SecretTTL > 0 && (*q.TTL == 0 || *q.TTL > clock.Seconds(r.SecretTTL)):
-		return errs.Errorf(errs.BadRequest, "ttl cannot be longer than the role's secret_id_ttl, %s; 0 does not end, and %s was asked for", clock.Seconds(r.SecretTTL), *q.TTL)
+		return errs.Errorf(errs.BadRequest, "ttl cannot be longer than the role's secret_id_ttl, %s; got %s (0 means no expiry)", clock.Seconds(r.SecretTTL), *q.TTL)
 	}
 	for _, list := range []struct {
-		field string
-		asked *[]string
-		role  []string
+		field     string
+		requested *[]string
+		role      []string
 	}{{"cidr_list", &q.CIDRs, r.SecretCIDRs}, {"token_bound_cidrs", &q.TokenCIDRs, r.TokenCIDRs}} {
-		out, err := canonicalList(*list.asked, canonicalBound)
+		out, err := canonicalList(*list.requested, canonicalBound)
 		if err != nil {
 			return errs.Errorf(errs.BadRequest, "%s: %v", list.field, err)
 		}
 		if !stored.BoundsInside(out, list.role) {
-			return errs.Errorf(errs.BadRequest, "%s is not within what the role allows", list.field)
+			return errs.Errorf(errs.BadRequest, "%s is not within the addresses that the role allows", list.field)
 		}
-		*list.asked = out
+		*list.requested = out
 	}
 	return nil
 }
@@ -142,10 +141,10 @@ func (q *SecretIDRequest) checkCustom() error {
 	switch {
 	case text == "":
 		return errs.Errorf(errs.BadRequest, "missing secret_id")
-	case len(text) < credential.MinCustomSecret || !visible(text, credential.MaxCustomSecret):
-		return errs.Errorf(errs.BadRequest, "a secret_id of one's own choice is %d to %d printable ASCII characters without spaces", credential.MinCustomSecret, credential.MaxCustomSecret)
+	case len(text) < credential.MinCustomSecret || !printableASCII(text, credential.MaxCustomSecret):
+		return errs.Errorf(errs.BadRequest, "a custom secret_id must be %d to %d printable ASCII characters without spaces", credential.MinCustomSecret, credential.MaxCustomSecret)
 	case gate.LooksSecret(text) || strings.HasPrefix(text, credential.SecretIDPrefix):
-		return errs.Errorf(errs.BadRequest, "the secret_id looks like a token, a share, or a secret id that Signet made, and must be another one")
+		return errs.Errorf(errs.BadRequest, "the secret_id looks like a token, a share, or a secret id generated by Signet; choose another value")
 	}
 	return nil
 }
@@ -157,7 +156,7 @@ func (s *Service) ListSecretIDs(c *node.Call, role string) ([]string, error) {
 	err := s.node.Read(c, node.Operation{Name: "auth/approle/secret-id/list", Need: policy.List}, func(a *gate.Admission) error {
 		a.Record.Fields = map[string]string{"role": role}
 		if c.View.AppRole(role) == nil {
-			return noRole(role)
+			return roleNotFound(role)
 		}
 		now := c.Now()
 		c.View.SecretIDs(role, func(id *stored.SecretID) {
@@ -173,17 +172,17 @@ func (s *Service) ListSecretIDs(c *node.Call, role string) ([]string, error) {
 	return accessors, err
 }
 
-// SecretIDRef names a secret id of a role: by itself, or by its accessor.
+// SecretIDRef identifies a secret id by value or by accessor.
 type SecretIDRef struct {
 	Text     credential.SecretIDText
-	Accessor string // if it is not ""
+	Accessor string // takes precedence if set
 }
 
-// findSecretID returns what ref names, or nil. Errors: errs.NotFound, in words, without the
-// role, or without what an accessor stands for. With now 0 it finds expired ones too.
+// findSecretID looks up a secret id. It returns nil for an unknown value, and errs.NotFound with a
+// message for an unknown role or accessor. If now is 0, it also finds expired secret ids.
 func findSecretID(c *node.Call, role string, ref SecretIDRef, now int64) (*stored.SecretID, error) {
 	if c.View.AppRole(role) == nil {
-		return nil, noRole(role)
+		return nil, roleNotFound(role)
 	}
 	var id *stored.SecretID
 	if ref.Accessor != "" {
@@ -200,8 +199,8 @@ func findSecretID(c *node.Call, role string, ref SecretIDRef, now int64) (*store
 	return id, nil
 }
 
-// LookupSecretID describes a secret id; nil if it is none of the role's. It needs
-// update. Errors: errs.NotFound for an accessor that stands for none.
+// LookupSecretID describes a secret id, or returns nil if the role does not have it. It needs
+// update. Error: errs.NotFound for an unknown role or accessor.
 func (s *Service) LookupSecretID(c *node.Call, role string, ref SecretIDRef) (*SecretIDInfo, error) {
 	var info *SecretIDInfo
 	err := s.node.Read(c, node.Operation{Name: "auth/approle/secret-id/lookup", Need: policy.Update}, func(a *gate.Admission) error {
@@ -218,10 +217,9 @@ func (s *Service) LookupSecretID(c *node.Call, role string, ref SecretIDRef) (*S
 	return info, err
 }
 
-// DestroySecretID removes a secret id: no login that begins after it returns
-// succeeds with it. A secret id that is none of the role's is no error. Tokens stay.
-// It needs update, or delete where the request is a DELETE. Errors: errs.NotFound for
-// an accessor that stands for none.
+// DestroySecretID removes a secret id, if the role has it. Once it returns, no new login can use
+// the secret id; existing tokens remain valid. It needs update, or delete for a DELETE request.
+// Error: errs.NotFound for an unknown role or accessor.
 func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string, ref SecretIDRef) error {
 	need := policy.Update
 	if c.Method == "DELETE" {
@@ -229,12 +227,12 @@ func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string
 	}
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/approle/secret-id/destroy", Need: need}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": role}
-		id, err := findSecretID(c, role, ref, 0) // this clock may be ahead of the others
+		id, err := findSecretID(c, role, ref, 0) // include expired ones: this node's clock may be ahead
 		if err != nil {
 			return nil, s.node.AfterBarrier(ctx, c, err)
 		}
 		if id == nil {
-			c.MinorWarnings = append(c.MinorWarnings, "nothing was destroyed: the role does not have this secret id, or not any more")
+			c.MinorWarnings = append(c.MinorWarnings, "nothing was destroyed: the role does not have this secret id, or no longer has it")
 			return nil, nil
 		}
 		a.Record.Fields["secret_id_accessor"] = id.Accessor
@@ -243,9 +241,8 @@ func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string
 	return err
 }
 
-// TidySecretIDs removes what is expired now. Every command does, and expired secret
-// ids are refused anyway; the verb is there for those who call Vault's. It needs
-// update.
+// TidySecretIDs removes expired records. It exists only for Vault compatibility: every command does
+// the same, and expired secret ids are rejected anyway. It needs update.
 func (s *Service) TidySecretIDs(ctx context.Context, c *node.Call) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/approle/tidy", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
 		return &state.Tick{}, nil

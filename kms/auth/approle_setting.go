@@ -13,8 +13,8 @@ import (
 // Most settings of a role also have a path of their own, where GET reads the setting, POST sets it
 // and DELETE resets it. A setting is identified by its JSON name, such as "token_ttl".
 
-// ReadAppRoleSetting returns one setting of a role, under each name that ReadAppRole returns it.
-// It needs read. Error: errs.NotFound.
+// ReadAppRoleSetting returns one setting of a role, also under its older name if ReadAppRole
+// returns that. It needs read. Error: errs.NotFound.
 func (s *Service) ReadAppRoleSetting(c *node.Call, name, setting string) (map[string]any, error) {
 	role, err := s.ReadAppRole(c, name)
 	if err != nil {
@@ -40,8 +40,8 @@ func (s *Service) SetAppRoleSetting(ctx context.Context, c *node.Call, name, set
 		return s.RefuseAppRole(c, errs.New(http.StatusBadRequest, wire.BadRequest, "missing "+setting))
 	}
 	warnOfOtherSettings(c, &req, setting)
-	v := node.Operation{Name: "auth/approle/role/set", Need: policy.Update}
-	return s.changeAppRole(ctx, c, v, name, onlySetting(resolved, setting), noRole(name))
+	op := node.Operation{Name: "auth/approle/role/set", Need: policy.Update}
+	return s.changeAppRole(ctx, c, op, name, onlySetting(resolved, setting), roleNotFound(name))
 }
 
 // ClearAppRoleSetting resets one setting of a role to its default. A missing role is not an error.
@@ -52,8 +52,8 @@ func (s *Service) ClearAppRoleSetting(ctx context.Context, c *node.Call, name, s
 		BindSecretID: wire.BoolOf(true), SecretIDBoundCIDRs: empty, SecretIDNumUses: unlimited, SecretIDTTL: unset,
 		TokenPolicies: empty, TokenBoundCIDRs: empty, TokenNumUses: unlimited, TokenTTL: unset, TokenMaxTTL: unset, TokenPeriod: unset,
 	}
-	v := node.Operation{Name: "auth/approle/role/clear", Need: policy.Delete}
-	return s.changeAppRole(ctx, c, v, name, onlySetting(defaults, setting), nil)
+	op := node.Operation{Name: "auth/approle/role/clear", Need: policy.Delete}
+	return s.changeAppRole(ctx, c, op, name, onlySetting(defaults, setting), nil)
 }
 
 // onlySetting returns req with every other setting absent.

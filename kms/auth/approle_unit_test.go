@@ -14,6 +14,7 @@ import (
 )
 
 func TestSecretIDTextRedacts(t *testing.T) {
+	t.Parallel()
 	text := credential.SecretIDFrom("sgs.hunter2")
 	outer := struct{ hidden, Shown credential.SecretIDText }{text, text}
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%d", "%c", "%U"} {
@@ -63,10 +64,10 @@ func FuzzCredentials(f *testing.F) {
 	f.Add("id", text.Reveal())
 	f.Fuzz(func(t *testing.T, id, secret string) {
 		c := &node.Call{View: &replica.View{State: s}}
-		found, wrong := checkCredentials(c, id, secret)
+		found, cause := checkCredentials(c, id, secret)
 		good := strings.TrimSpace(id) == "id" && strings.TrimSpace(secret) == text.Reveal()
-		if (found != nil) != good || (wrong == "") != good {
-			t.Fatalf("%q, %q: %v, %s", id, secret, found, wrong)
+		if (found != nil) != good || (cause == "") != good {
+			t.Fatalf("%q, %q: %v, %s", id, secret, found, cause)
 		}
 	})
 }

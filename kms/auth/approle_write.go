@@ -19,12 +19,12 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// WriteAppRole makes a role or changes it. Secret ids and tokens that it gave stay
-// as they are, but the address and lifetime limits of the role hold for later logins
-// and renewals. It needs create for a new role and update for one that exists.
+// WriteAppRole creates or updates a role. Existing secret ids and tokens are unchanged, but the new
+// address and lifetime limits apply to later logins and renewals. It needs create for a new role
+// and update for an existing one.
 //
-// Whoever may write a role and make secret ids of it gives itself every policy but
-// root, and passes for any application.
+// A caller who can write a role and create secret ids for it can obtain every policy except root,
+// and can impersonate any application.
 func (s *Service) WriteAppRole(ctx context.Context, c *node.Call, name string, req wire.AppRoleRequest) error {
 	const operation = "auth/approle/role/write"
 	if err := checkAppRoleSupported(&req); err != nil {
@@ -38,7 +38,7 @@ func (s *Service) WriteAppRole(ctx context.Context, c *node.Call, name string, r
 	}
 	defer unlock()
 	old := c.View.AppRole(name)
-	return s.putAppRole(ctx, c, node.Operation{Name: operation, Need: writing(c, old != nil)}, name, old, req, func() (*stored.AppRole, error) {
+	return s.putAppRole(ctx, c, node.Operation{Name: operation, Need: writeCapability(c, old != nil)}, name, old, req, func() (*stored.AppRole, error) {
 		if gate.LooksSecret(name) {
 			return nil, errSecretName
 		}
@@ -46,21 +46,20 @@ func (s *Service) WriteAppRole(ctx context.Context, c *node.Call, name string, r
 	})
 }
 
-// changeAppRole changes a role that exists. Error: missing if there is none, which may be
-// nil.
-func (s *Service) changeAppRole(ctx context.Context, c *node.Call, v node.Operation, name string, req wire.AppRoleRequest, missing error) error {
-	unlock, err := s.node.LockToWrite(ctx, c, v.Name, "auth/approle/role/"+name, v.Need)
+// changeAppRole updates an existing role. If there is none it returns missing, which may be nil.
+func (s *Service) changeAppRole(ctx context.Context, c *node.Call, op node.Operation, name string, req wire.AppRoleRequest, missing error) error {
+	unlock, err := s.node.LockToWrite(ctx, c, op.Name, "auth/approle/role/"+name, op.Need)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	return s.putAppRole(ctx, c, v, name, c.View.AppRole(name), req, func() (*stored.AppRole, error) { return nil, missing })
+	return s.putAppRole(ctx, c, op, name, c.View.AppRole(name), req, func() (*stored.AppRole, error) { return nil, missing })
 }
 
-// putAppRole writes a role as req makes it of old, or where that is nil of what fresh
-// returns; nothing if that is nil too.
-func (s *Service) putAppRole(ctx context.Context, c *node.Call, v node.Operation, name string, old *stored.AppRole, req wire.AppRoleRequest, fresh func() (*stored.AppRole, error)) error {
-	_, err := s.node.Write(ctx, c, v, func(a *gate.Admission) (state.Command, error) {
+// putAppRole applies req to old and stores the result. If old is nil it starts from the role that
+// fresh returns, and does nothing if that is nil too.
+func (s *Service) putAppRole(ctx context.Context, c *node.Call, op node.Operation, name string, old *stored.AppRole, req wire.AppRoleRequest, fresh func() (*stored.AppRole, error)) error {
+	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": name}
 		from := old
 		if old == nil {
@@ -75,7 +74,7 @@ func (s *Service) putAppRole(ctx context.Context, c *node.Call, v node.Operation
 		}
 		a.Record.Fields["role_policies"], a.Record.Fields["application"] = strings.Join(role.Policies, ", "), role.Application
 		if clock.Seconds(role.MaxTTL) > MaxTTL {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("token_max_ttl exceeds the longest lifetime of %s; tokens get no more", MaxTTL))
+			c.Warnings = append(c.Warnings, fmt.Sprintf("token_max_ttl exceeds the longest lifetime of %s; tokens are capped at that", MaxTTL))
 		}
 		warnOfTokenType(c, role.TokenType)
 		return &state.PutAppRole{Role: role, Basis: state.BasedOn(old)}, nil
@@ -83,7 +82,7 @@ func (s *Service) putAppRole(ctx context.Context, c *node.Call, v node.Operation
 	return err
 }
 
-func noRole(name string) error {
+func roleNotFound(name string) error {
 	return errs.Errorf(errs.NotFound, "role %s does not exist", stateerr.Quote(name))
 }
 
@@ -118,14 +117,14 @@ func applyAppRole(r *wire.AppRoleRequest, c *node.Call, role *stored.AppRole) er
 
 func applyAppRoleIdentity(r *wire.AppRoleRequest, c *node.Call, role *stored.AppRole) error {
 	if r.RoleID.Set {
-		if !visible(r.RoleID.Value, credential.MaxRoleID) || gate.LooksSecret(r.RoleID.Value) {
-			return errs.Errorf(errs.BadRequest, "role_id is 1 to %d printable ASCII characters without spaces, and does not look like a token, a secret id or a share: it is no secret", credential.MaxRoleID)
+		if !printableASCII(r.RoleID.Value, credential.MaxRoleID) || gate.LooksSecret(r.RoleID.Value) {
+			return errs.Errorf(errs.BadRequest, "role_id must be 1 to %d printable ASCII characters without spaces, and must not look like a token, a secret id or a share, because it is not kept secret", credential.MaxRoleID)
 		}
 		role.RoleID = r.RoleID.Value
 	}
 	if r.Application.Set {
 		if r.Application.Value != "" && c.View.Application(r.Application.Value) == nil {
-			return errs.Errorf(errs.BadRequest, "application: there is none of the name %s; write it first", stateerr.Quote(r.Application.Value))
+			return errs.Errorf(errs.BadRequest, "application: %s does not exist; create it first", stateerr.Quote(r.Application.Value))
 		}
 		role.Application = r.Application.Value
 	}
@@ -135,8 +134,8 @@ func applyAppRoleIdentity(r *wire.AppRoleRequest, c *node.Call, role *stored.App
 			return err
 		}
 		warnOfPolicies(c, &c.MinorWarnings, policies)
-		// Kept and shown as they were written, as Vault does, since Terraform compares. A
-		// login has them in lower case.
+		// Preserve the names' case, as Vault does, because Terraform compares them with its
+		// configuration. A login converts them to lower case.
 		role.Policies, err = canonicalList(r.TokenPolicies, func(name string) (string, error) { return strings.TrimSpace(name), nil })
 		if err != nil {
 			return errs.Errorf(errs.BadRequest, "token_policies: %v", err)
@@ -158,7 +157,7 @@ func applyAppRoleLimits(r *wire.AppRoleRequest, role *stored.AppRole) error {
 			continue
 		}
 		if d.from.Value < 0 || d.from.Value > maxExplicit {
-			return errs.Errorf(errs.BadRequest, "%s is between 0 and 876000h, not %s", d.field, d.from.Value)
+			return errs.Errorf(errs.BadRequest, "%s must be between 0 and 876000h, not %s", d.field, d.from.Value)
 		}
 		*d.to = int64(wholeSeconds(d.from.Value) / time.Second)
 	}
@@ -171,7 +170,7 @@ func applyAppRoleLimits(r *wire.AppRoleRequest, role *stored.AppRole) error {
 			continue
 		}
 		if n.from.Value < 0 || n.from.Value > maxUses {
-			return errs.Errorf(errs.BadRequest, "%s is between 0, which is no limit, and %d, not %d", n.field, int64(maxUses), n.from.Value)
+			return errs.Errorf(errs.BadRequest, "%s must be between 0 (unlimited) and %d, not %d", n.field, int64(maxUses), n.from.Value)
 		}
 		*n.to = n.from.Value
 	}
@@ -179,24 +178,23 @@ func applyAppRoleLimits(r *wire.AppRoleRequest, role *stored.AppRole) error {
 	case role.MaxTTL != 0 && role.TTL > role.MaxTTL:
 		return errs.Errorf(errs.BadRequest, "token_ttl should not be greater than token_max_ttl: %s is more than %s", clock.Seconds(role.TTL), clock.Seconds(role.MaxTTL))
 	case clock.Seconds(role.Period) > MaxTTL:
-		return errs.Errorf(errs.BadRequest, "token_period is at most %s, not %s", MaxTTL, clock.Seconds(role.Period))
+		return errs.Errorf(errs.BadRequest, "token_period must be at most %s, not %s", MaxTTL, clock.Seconds(role.Period))
 	}
 	return nil
 }
 
-// visible says whether s is 1 to most bytes of printable ASCII without spaces.
-func visible(s string, most int) bool {
-	if s == "" || len(s) > most {
+// printableASCII reports whether s is 1 to limit bytes of printable ASCII without spaces.
+func printableASCII(s string, limit int) bool {
+	if s == "" || len(s) > limit {
 		return false
 	}
 	return strings.IndexFunc(s, func(r rune) bool { return r <= ' ' || r > '~' }) < 0
 }
 
-// checkAppRoleSupported refuses what Vault's clients may ask of a role and this server
-// does not do.
+// checkAppRoleSupported rejects Vault role options that Signet does not implement.
 func checkAppRoleSupported(req *wire.AppRoleRequest) error {
 	if req.LocalSecretIDs.Value {
-		return errs.Rephrase(errs.Unsupported, "local_secret_ids is not supported: secret ids are the cluster's")
+		return errs.Rephrase(errs.Unsupported, "local_secret_ids is not supported: secret ids are always replicated")
 	}
 	return nil
 }

@@ -2,17 +2,21 @@ package auth
 
 // Internals for the tests that run on a whole node.
 
-const MaxCheckedText = maxCheckedText
-const MaxDescription = maxDescription
-const MaxExplicit = maxExplicit
-const MaxGenerations = maxGenerations
-const MaxMeta = maxMeta
-const MaxMetaBytes = maxMetaBytes
-const MaxOwner = maxOwner
-const MaxReason = maxReason
-const MaxUses = maxUses
+const (
+	MaxCheckedText = maxCheckedText
+	MaxDescription = maxDescription
+	MaxExplicit    = maxExplicit
+	MaxGenerations = maxGenerations
+	MaxMeta        = maxMeta
+	MaxMetaBytes   = maxMetaBytes
+	MaxOwner       = maxOwner
+	MaxReason      = maxReason
+	MaxUses        = maxUses
+)
 
-var CheckCredentials = checkCredentials
-var MaySudo = maySudo
-var Renewal = renewal
-var WarnOfUnrevokedJWTs = warnOfUnrevokedJWTs
+var (
+	CheckCredentials    = checkCredentials
+	MaySudo             = maySudo
+	Renewal             = renewal
+	WarnOfUnrevokedJWTs = warnOfUnrevokedJWTs
+)

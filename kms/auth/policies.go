@@ -16,14 +16,14 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// olderPolicies is where Vault had the policies before sys/policies/acl. Its rules are its
-// own, as in Vault, and reading it lists; those of the newer path hold too: see policy.Caller.
-const olderPolicies = "sys/policy"
+// legacyPolicyPath is Vault's predecessor of sys/policies/acl. As in Vault, it has its own ACL
+// rules, and a GET lists the policies. Rules for the newer path also apply: see policy.Caller.
+const legacyPolicyPath = "sys/policy"
 
-// WritePolicy stores a policy under a name. It needs update. Errors:
-// errs.BadPolicy with the place, errs.PolicyProtected for root.
+// WritePolicy stores a named policy. It needs update. Errors: errs.BadPolicy with the position of
+// the mistake, errs.PolicyProtected for root.
 func (s *Service) WritePolicy(ctx context.Context, c *node.Call, name, text string) error {
-	if err := s.canonicalPolicy(c, name); err != nil {
+	if err := s.requireCanonicalName(c, name); err != nil {
 		return err
 	}
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/policy/write", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
@@ -31,7 +31,7 @@ func (s *Service) WritePolicy(ctx context.Context, c *node.Call, name, text stri
 			return nil, err
 		}
 		if gate.LooksSecret(name) {
-			return nil, errs.Errorf(errs.BadPolicy, "the policy's name looks like a token or a share, and names are shown to everybody who may list them")
+			return nil, errs.Errorf(errs.BadPolicy, "the policy's name looks like a token or a share, and names are visible to anyone who can list them")
 		}
 		a.Record.Fields = map[string]string{"policy": name, "text": s.node.Hash(gate.HashPolicy, name, []byte(text))}
 		if strings.TrimSpace(text) == "" {
@@ -51,12 +51,12 @@ func (s *Service) WritePolicy(ctx context.Context, c *node.Call, name, text stri
 	return err
 }
 
-// asWrittenLevel is the feature level from which on policies and roles are stored as written.
+// asWrittenLevel is the first feature level that stores policies and roles as written.
 const asWrittenLevel = 2
 
-// policyForOlderNodes returns a policy in the plain form that nodes below asWrittenLevel read:
-// they know fewer forms, and refuse every token with a policy that they cannot read. Error:
-// errs.ClusterLevel if that form is too long for any node to read.
+// policyForOlderNodes rewrites a policy in the basic syntax that nodes below asWrittenLevel
+// understand. Those nodes reject every token with a policy that they cannot parse. Error:
+// errs.ClusterLevel if the result exceeds the size limit.
 func policyForOlderNodes(c *node.Call, p *policy.Policy, written string) (string, error) {
 	plain := p.String()
 	if len(plain) > policy.MaxText {
@@ -68,36 +68,35 @@ func policyForOlderNodes(c *node.Call, p *policy.Policy, written string) (string
 	return plain, nil
 }
 
-// HasRules reports whether a text is a policy as it stands, and has rules.
+// HasRules reports whether text parses as a policy with at least one rule.
 func HasRules(text string) bool {
 	p, err := policy.Parse("policy", text)
 	return err == nil && len(p.Paths()) > 0
 }
 
-// PolicyPath returns the path of a request, without /v1/, with the one spelling of a policy's
-// name: see policy.CanonicalName. A transport asks for it before anything else looks at the
-// path, so that no other spelling gets past a rule or a limit. What may be a token or a share
-// in the wrong place stays as it is: in lower case nobody would know it, and it would be recorded.
+// PolicyPath normalizes the policy name in a request path, given without /v1/. The transport calls
+// it before anything else sees the path, so that another spelling cannot bypass a rule or a rate
+// limit. A name that looks like a token or a share is left unchanged, because redaction would not
+// recognize it in lower case and it would reach the audit log.
 func PolicyPath(path string) string {
-	for _, above := range []string{"sys/policies/acl/", olderPolicies + "/"} {
-		name, ok := strings.CutPrefix(path, above)
+	for _, prefix := range []string{"sys/policies/acl/", legacyPolicyPath + "/"} {
+		name, ok := strings.CutPrefix(path, prefix)
 		if !ok || gate.LooksSecret(name) {
 			continue
 		}
 		if canonical, err := policy.CanonicalName(name); err == nil {
-			return above + canonical
+			return prefix + canonical
 		}
 	}
 	return path
 }
 
-// canonicalPolicy refuses every spelling of a policy's name but the one it is
-// stored under. Policy was asked, or will be, about the path as it came: taking
-// another spelling for the same policy would walk around a rule that denies it.
-func (s *Service) canonicalPolicy(c *node.Call, name string) error {
+// requireCanonicalName rejects a policy name that is not in canonical form. The ACL check uses the
+// path as received, so accepting another spelling would bypass a rule that denies access.
+func (s *Service) requireCanonicalName(c *node.Call, name string) error {
 	canonical, err := policy.CanonicalName(name)
 	if err == nil && canonical != name {
-		err = errs.Errorf(errs.BadPolicy, "policy names are lower case and without spaces: use %s", stateerr.Quote(canonical))
+		err = errs.Errorf(errs.BadPolicy, "policy names must be lower case, without spaces: use %s", stateerr.Quote(canonical))
 	}
 	if err = translate.Error(err); err != nil {
 		s.node.Reject(c.Origin, c, err)
@@ -105,9 +104,9 @@ func (s *Service) canonicalPolicy(c *node.Call, name string) error {
 	return err
 }
 
-// ReadPolicy returns a policy's text as written. It needs read. Root has none.
+// ReadPolicy returns a policy's text as written, or just a comment for root. It needs read.
 func (s *Service) ReadPolicy(c *node.Call, name string) (text string, err error) {
-	if err := s.canonicalPolicy(c, name); err != nil {
+	if err := s.requireCanonicalName(c, name); err != nil {
 		return "", err
 	}
 	err = s.node.Read(c, node.Operation{Name: "sys/policy/read", Need: policy.Read}, func(*gate.Admission) error {
@@ -125,11 +124,11 @@ func (s *Service) ReadPolicy(c *node.Call, name string) (text string, err error)
 	return text, err
 }
 
-// ListPolicies returns the names of all policies, root included. It needs list, or read for
-// a GET of olderPolicies.
+// ListPolicies returns the names of all policies, including root. It needs list, or read for a GET
+// of legacyPolicyPath.
 func (s *Service) ListPolicies(c *node.Call) ([]string, error) {
 	need := policy.List
-	if c.Path == olderPolicies && c.Method == http.MethodGet {
+	if c.Path == legacyPolicyPath && c.Method == http.MethodGet {
 		need = policy.Read
 	}
 	var names []string
@@ -140,10 +139,10 @@ func (s *Service) ListPolicies(c *node.Call) ([]string, error) {
 	return names, err
 }
 
-// DeletePolicy removes a policy; one that does not exist is no error. It needs
-// delete. Errors: errs.PolicyProtected for root and default.
+// DeletePolicy removes a policy, if it exists. It needs delete. Error: errs.PolicyProtected for
+// root and default.
 func (s *Service) DeletePolicy(ctx context.Context, c *node.Call, name string) error {
-	if err := s.canonicalPolicy(c, name); err != nil {
+	if err := s.requireCanonicalName(c, name); err != nil {
 		return err
 	}
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/policy/delete", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {

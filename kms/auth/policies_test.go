@@ -2,17 +2,20 @@ package auth_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 )
 
 func TestPolicyNamesHaveOneSpelling(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	for _, name := range []string{"ADMIN", "Admin", " admin", "admin "} {
 		c := n.RootCall("sys/policies/acl/" + name)
@@ -28,8 +31,9 @@ func TestPolicyNamesHaveOneSpelling(t *testing.T) {
 	}
 }
 
-// Texts that anybody asks about are short; who may write policies has long ones parsed.
+// Checking a long draft policy needs permission to write policies.
 func TestLongPolicyTextsAreForThoseWhoWriteThem(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	text := strings.Repeat(`path "secret/data/team" { capabilities = ["read"] }`+"\n", 400)
 	if len(text) < 2*auth.MaxCheckedText {
@@ -46,12 +50,38 @@ func TestLongPolicyTextsAreForThoseWhoWriteThem(t *testing.T) {
 	}
 	const asks, writes = `path "sys/policies/check" { capabilities = ["update"] }` + "\n", `path "sys/policies/acl/*" { capabilities = ["update"] }`
 	if _, err := n.Auth.CheckPolicyText(call(asks), text); !errors.Is(err, errs.BadRequest) {
-		t.Errorf("a long text of anybody: %v", err)
+		t.Errorf("a long text from an unprivileged caller: %v", err)
 	}
 	if _, err := n.Auth.CheckPolicyText(call(asks), text[:len(text)/4]); err != nil {
-		t.Errorf("a short text of anybody: %v", err)
+		t.Errorf("a short text from an unprivileged caller: %v", err)
 	}
 	if rules, err := n.Auth.CheckPolicyText(call(asks+writes), text); err != nil || rules == 0 {
-		t.Errorf("a long text of one who writes policies: %d, %v", rules, err)
+		t.Errorf("a long text from a policy writer: %d, %v", rules, err)
+	}
+}
+
+// During an upgrade, policies are stored in a basic syntax, which can exceed the size limit.
+func TestAPolicyThatIsWrittenDuringAnUpgrade(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	write := func(text string) (*node.Call, error) {
+		c := n.RootCall("sys/policies/acl/p")
+		older := *c.View.State
+		older.Membership.Level = 1
+		c.View = c.View.WithState(&older)
+		return c, n.Auth.WritePolicy(t.Context(), c, "p", text)
+	}
+	if c, err := write(`path "a" { policy = "read" } # why`); err != nil || len(c.MinorWarnings) != 1 {
+		t.Errorf("the comment was dropped: %v, with the warnings %q", err, c.MinorWarnings)
+	}
+	var long strings.Builder
+	for i := range 800 {
+		fmt.Fprintf(&long, "path \"transit/keys/tenant-%d\" { policy = \"write\" }\n", i)
+	}
+	if _, err := write(long.String()); !errors.Is(err, errs.ClusterLevel) {
+		t.Errorf("a policy that grows too long: %v", err)
+	}
+	if _, _, err := access.ParsePolicies(n.Core.Replica.View().State, []string{"p"}); err != nil {
+		t.Errorf("the stored policy: %v", err)
 	}
 }

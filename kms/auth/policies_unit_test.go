@@ -6,6 +6,7 @@ import (
 )
 
 func TestPolicyPath(t *testing.T) {
+	t.Parallel()
 	for path, want := range map[string]string{
 		"sys/policies/acl/Web-Admin": "sys/policies/acl/web-admin", "sys/policy/ WEB ": "sys/policy/web",
 		"sys/policies/acl/\u212aeys": "sys/policies/acl/\u212aeys", "sys/policies/Check": "sys/policies/Check", "sys/policies/acl": "sys/policies/acl",
@@ -15,7 +16,7 @@ func TestPolicyPath(t *testing.T) {
 			t.Errorf("%q: %q, want %q", path, got, want)
 		}
 	}
-	// Secrets in the wrong place are known by their letters.
+	// Misplaced secrets keep their case, so that redaction still recognizes them.
 	for _, secret := range []string{"A" + strings.Repeat("aB1", 21), "sgt." + strings.Repeat("Ab1", 14), "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJhIn0.AAAA"} {
 		if got := PolicyPath("sys/policies/acl/" + secret); got != "sys/policies/acl/"+secret {
 			t.Errorf("%s became %s", secret, got)

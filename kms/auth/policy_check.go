@@ -16,36 +16,35 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// maxCheckedPath is more than any path of a request has.
+// maxCheckedPath limits the length of a path to check. No real request path is this long.
 const maxCheckedPath = 2048
 
-// maxCheckedPaths is how many are asked about at once.
+// maxCheckedPaths limits the number of paths in one request.
 const maxCheckedPaths = 1000
 
-// maxCheckedText is how long the text of a policy may be, in bytes, that anybody asks about.
+// maxCheckedText limits the size in bytes of a draft policy from an unprivileged caller.
 const maxCheckedText = 8 << 10
 
-// PolicyQuestion asks what policies say of a path. Tokens, Policies and Text say
-// whose; more than one is an error, and none means the caller's own token.
+// PolicyCheck is a request to evaluate policies for a path. At most one of Tokens, Policies and
+// Text may be set. If none is, the caller's own token is checked.
 type PolicyQuestion struct {
-	// Path is without /v1/. It may be empty with Text alone.
+	// Path is the request path without /v1/. It is required.
 	Path string
-	// Capabilities are Vault's words for what is needed, all of them. None asks
-	// what may be done at all.
+	// Capabilities lists the required capabilities by their Vault names. If it is empty, the result
+	// shows everything that is allowed.
 	Capabilities []string
 
-	Tokens   []TokenRef // another token, in one spelling
-	Policies []string   // policies by name, and no others, not even default
-	Text     *string    // a policy that need not be written
+	Tokens   []TokenRef // another token; at most one entry
+	Policies []string   // exactly these policies; default is not added
+	Text     *string    // a draft policy, which need not be stored
 }
 
-// CheckPolicy explains what policies say of a path: see policy.Explanation. It
-// needs update. Whoever may ask may ask about its own token and about a text;
-// about another token, or named policies, only with sudo there too, or with read
-// on sys/policies/acl/<name> for each of the policies: the answer shows their
-// rules. Without that a token that does not exist is refused like one that does.
+// CheckPolicy explains how policies apply to a path: see [policy.Explanation]. It needs update,
+// which is enough to check the caller's own token or a draft. The response reveals rules, so
+// checking another token or named policies also needs sudo, or read on sys/policies/acl/<name> for
+// each policy. A denial does not reveal whether the token exists.
 //
-// Errors: errs.BadRequest, errs.BadPolicy with the place in Text, errs.TokenNotFound.
+// Errors: errs.BadRequest, errs.BadPolicy with the position in Text, errs.TokenNotFound.
 func (s *Service) CheckPolicy(c *node.Call, q PolicyQuestion) (policy.Explanation, error) {
 	var out policy.Explanation
 	err := s.node.Read(c, node.Operation{Name: "sys/policy/check", Need: policy.Update}, func(a *gate.Admission) error {
@@ -55,14 +54,14 @@ func (s *Service) CheckPolicy(c *node.Call, q PolicyQuestion) (policy.Explanatio
 		}
 		a.Record.Fields = map[string]string{"path": q.Path, "needed": strings.Join(q.Capabilities, ",")}
 		if q.Text != nil {
-			p, err := parseUnwritten(c, *q.Text)
+			p, err := parseDraft(c, *q.Text)
 			if err != nil {
 				return err
 			}
 			out = policy.Explain([]*policy.Policy{p}, PolicyPath(q.Path), need)
 			return nil
 		}
-		names, err := s.askedAbout(c, a, q)
+		names, err := s.policiesToCheck(c, a, q)
 		if err != nil {
 			return err
 		}
@@ -73,11 +72,11 @@ func (s *Service) CheckPolicy(c *node.Call, q PolicyQuestion) (policy.Explanatio
 	return out, err
 }
 
-// CheckPolicyText says how many rules the text of a policy holds that need not be
-// written. It needs update. Errors: errs.BadPolicy with the place.
+// CheckPolicyText parses a draft policy and returns its number of rules. It needs update. Error:
+// errs.BadPolicy with the position of the mistake.
 func (s *Service) CheckPolicyText(c *node.Call, text string) (rules int, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/policy/check", Need: policy.Update}, func(*gate.Admission) error {
-		p, err := parseUnwritten(c, text)
+		p, err := parseDraft(c, text)
 		if err == nil {
 			rules = p.Rules()
 		}
@@ -86,37 +85,36 @@ func (s *Service) CheckPolicyText(c *node.Call, text string) (rules int, err err
 	return rules, err
 }
 
-// parseUnwritten parses a text that has no name yet. Errors call it "policy", and
-// so does an Explanation. To parse takes the processor, and everybody may ask: only who
-// may write policies has long ones parsed.
-func parseUnwritten(c *node.Call, text string) (*policy.Policy, error) {
+// parseDraft parses an unnamed policy, which errors and explanations call "policy". Parsing costs
+// CPU and is open to every caller, so long texts need sudo or permission to write policies.
+func parseDraft(c *node.Call, text string) (*policy.Policy, error) {
 	if len(text) > maxCheckedText && !c.Caller.Allow(c.Path, policy.Sudo) && !c.Caller.Allow("sys/policies/acl/policy", policy.Update) {
-		return nil, errs.Errorf(errs.BadRequest, "'policy' is longer than %d bytes, which is for those who may write policies: with update on sys/policies/acl/*, or sudo here", maxCheckedText)
+		return nil, errs.Errorf(errs.BadRequest, "'policy' is longer than %d bytes, which needs update on sys/policies/acl/* or sudo on this path", maxCheckedText)
 	}
 	if strings.TrimSpace(text) == "" {
-		return nil, fmt.Errorf("%w: 'policy' is empty; it is the text of a policy", errs.BadRequest)
+		return nil, fmt.Errorf("%w: 'policy' is empty; it must contain the text of a policy", errs.BadRequest)
 	}
 	return policy.Parse("policy", text)
 }
 
-// check checks the form of a question and gives what is needed.
+// check validates the request and returns the required capabilities.
 func (q *PolicyQuestion) check() (policy.Capability, error) {
-	whose := len(q.Tokens)
+	selectors := len(q.Tokens)
 	if q.Policies != nil {
-		whose++
+		selectors++
 	}
 	if q.Text != nil {
-		whose++
+		selectors++
 	}
 	switch {
-	case whose > 1:
-		return 0, fmt.Errorf("%w: at most one of 'token', 'accessor', 'policies' and 'policy' says who is asked about", errs.BadRequest)
+	case selectors > 1:
+		return 0, fmt.Errorf("%w: at most one of 'token', 'accessor', 'policies' and 'policy' may be set", errs.BadRequest)
 	case q.Path == "":
 		return 0, fmt.Errorf("%w: 'path' is missing", errs.BadRequest)
 	case len(q.Path) > maxCheckedPath:
 		return 0, fmt.Errorf("%w: 'path' is longer than %d bytes", errs.BadRequest, maxCheckedPath)
 	case q.Policies != nil && (len(q.Policies) == 0 || len(q.Policies) > maxPolicies):
-		return 0, fmt.Errorf("%w: 'policies' names 1 to %d policies", errs.BadRequest, maxPolicies)
+		return 0, fmt.Errorf("%w: 'policies' must name 1 to %d policies", errs.BadRequest, maxPolicies)
 	}
 	need, err := policy.ParseCapabilities(q.Capabilities)
 	if err != nil {
@@ -125,14 +123,14 @@ func (q *PolicyQuestion) check() (policy.Capability, error) {
 	return need, nil
 }
 
-// askedAbout names the policies that a question is about, if the caller may ask.
-func (s *Service) askedAbout(c *node.Call, a *gate.Admission, q PolicyQuestion) ([]string, error) {
+// policiesToCheck returns the names of the policies that q selects, if the caller may inspect them.
+func (s *Service) policiesToCheck(c *node.Call, a *gate.Admission, q PolicyQuestion) ([]string, error) {
 	if q.Policies == nil {
 		ref := TokenRef{Self: true}
 		if len(q.Tokens) > 0 {
 			ref = q.Tokens[0]
 		}
-		t, err := s.tokenAskedAbout(c, ref)
+		t, err := s.tokenToCheck(c, ref)
 		if err != nil {
 			return nil, err
 		}
@@ -150,33 +148,32 @@ func (s *Service) askedAbout(c *node.Call, a *gate.Admission, q PolicyQuestion) 
 	slices.Sort(names)
 	names = slices.Compact(names)
 	a.Record.Fields["policies"] = strings.Join(names, ",")
-	if !learns(c, names) {
+	if !requireInspect(c, names) {
 		return nil, errs.PermissionDenied
 	}
 	return names, nil
 }
 
-// tokenAskedAbout finds a token that the caller may ask about: its own, or one
-// whose policies it may learn. Without sudo, one that does not exist is refused
-// like one that does.
-func (s *Service) tokenAskedAbout(c *node.Call, ref TokenRef) (*stored.Token, error) {
+// tokenToCheck looks up a token that is the caller's own, or whose policies the caller may inspect.
+// Without sudo, a missing token gives the same error as a forbidden one.
+func (s *Service) tokenToCheck(c *node.Call, ref TokenRef) (*stored.Token, error) {
 	t, err := s.resolve(c, ref)
 	switch {
-	case err == nil && (bytes.Equal(t.Hash, c.Token.Hash) || learns(c, t.Policies)):
+	case err == nil && (bytes.Equal(t.Hash, c.Token.Hash) || requireInspect(c, t.Policies)):
 		return t, nil
-	case err != nil && learns(c, nil): // with sudo alone
+	case err != nil && requireInspect(c, nil): // true only with sudo
 		return nil, err
 	}
 	return nil, errs.PermissionDenied
 }
 
-// learns is mayLearn for an answer: the right is needed until the answer leaves.
-func learns(c *node.Call, policies []string) bool {
-	if !mayLearn(c, policies) {
+// requireInspect is like mayInspect, but also rechecks the permission before the response is sent.
+func requireInspect(c *node.Call, policies []string) bool {
+	if !mayInspect(c, policies) {
 		return false
 	}
 	c.Require(func(now *node.Call) error {
-		if !mayLearn(now, policies) {
+		if !mayInspect(now, policies) {
 			return errs.PermissionDenied
 		}
 		return nil
@@ -184,9 +181,9 @@ func learns(c *node.Call, policies []string) bool {
 	return true
 }
 
-// mayLearn says whether the caller may learn what the policies say: with sudo on
-// the path it asks at, or where it may read each of them anyway.
-func mayLearn(c *node.Call, policies []string) bool {
+// mayInspect reports whether the caller may see the policies' rules. That needs sudo on the
+// request's path, or read on each policy.
+func mayInspect(c *node.Call, policies []string) bool {
 	if c.Caller.Allow(c.Path, policy.Sudo) {
 		return true
 	}
@@ -198,8 +195,7 @@ func mayLearn(c *node.Call, policies []string) bool {
 	return len(policies) > 0
 }
 
-// explain explains what the named policies say of a path, and names those that
-// say nothing because they are not there.
+// explain evaluates the named policies for a path, and adds a hint about any that do not exist.
 func explain(s *state.State, names []string, path string, need policy.Capability) policy.Explanation {
 	for _, name := range names {
 		if name == policy.RootName {
@@ -221,8 +217,8 @@ func explain(s *state.State, names []string, path string, need policy.Capability
 	return out
 }
 
-// scrubExplanation redacts what looks like a token or a share: paths and rules
-// are where people paste one by mistake, and answers are kept.
+// scrubExplanation redacts anything that looks like a token or a share. People paste these into
+// paths and rules by mistake, and responses get saved.
 func scrubExplanation(e *policy.Explanation) {
 	e.Path, e.Reason, e.Rule.Pattern = gate.Scrub(e.Path), gate.Scrub(e.Reason), gate.Scrub(e.Rule.Pattern)
 	for i := range e.Others {
@@ -233,9 +229,9 @@ func scrubExplanation(e *policy.Explanation) {
 	}
 }
 
-// Capabilities says what a token may do at each path, in Vault's words. It needs
-// update; who may ask about which token is said at CheckPolicy. Errors:
-// errs.BadRequest, errs.TokenNotFound.
+// Capabilities returns a token's capabilities on each path, by their Vault names. It needs update;
+// see [Service.CheckPolicy] for which tokens a caller may check. Errors: errs.BadRequest,
+// errs.TokenNotFound.
 func (s *Service) Capabilities(c *node.Call, ref TokenRef, paths []string) (map[string][]string, error) {
 	operation := "sys/capabilities"
 	switch {
@@ -250,7 +246,7 @@ func (s *Service) Capabilities(c *node.Call, ref TokenRef, paths []string) (map[
 			return fmt.Errorf("%w: 'paths' is missing", errs.BadRequest)
 		}
 		if len(paths) > maxCheckedPaths {
-			return fmt.Errorf("%w: 'paths' holds %d paths; at most %d are taken at once", errs.BadRequest, len(paths), maxCheckedPaths)
+			return fmt.Errorf("%w: 'paths' holds %d paths; at most %d are allowed per request", errs.BadRequest, len(paths), maxCheckedPaths)
 		}
 		for _, p := range paths {
 			if len(p) > maxCheckedPath {
@@ -259,7 +255,7 @@ func (s *Service) Capabilities(c *node.Call, ref TokenRef, paths []string) (map[
 		}
 		of := c.Caller
 		if !ref.Self {
-			t, err := s.tokenAskedAbout(c, ref)
+			t, err := s.tokenToCheck(c, ref)
 			if err != nil {
 				return err
 			}

@@ -1,16 +1,21 @@
 package auth
 
 import (
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// fieldsOf returns the fields of a decoded request by their names in JSON.
+// fieldsOf returns the fields of a decoded request, keyed by JSON name.
 func fieldsOf(in any) map[string]reflect.Value {
 	v := reflect.ValueOf(in).Elem()
 	fields := make(map[string]reflect.Value, v.NumField())
@@ -21,7 +26,7 @@ func fieldsOf(in any) map[string]reflect.Value {
 	return fields
 }
 
-// olderNames pairs the settings of roles with the names that Vault gave them before.
+// olderNames pairs role settings with their deprecated Vault names.
 var olderNames = []struct{ name, older string }{
 	{"secret_id_bound_cidrs", "bound_cidr_list"},
 	{"token_bound_cidrs", "bound_cidrs"},
@@ -46,7 +51,7 @@ func resolveOlderNames(c *node.Call, req any) {
 	}
 }
 
-// warnOfOtherSettings warns of the fields that the path of one setting of a role does not change.
+// warnOfOtherSettings warns about each field that a single-setting endpoint ignores.
 func warnOfOtherSettings(c *node.Call, in *wire.AppRoleRequest, setting string) {
 	fields := fieldsOf(in)
 	delete(fields, setting)
@@ -57,17 +62,80 @@ func warnOfOtherSettings(c *node.Call, in *wire.AppRoleRequest, setting string) 
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		if !fields[name].IsZero() {
-			warnOfValue(c, fields[name], "Endpoint ignored "+name+": this path changes "+setting+" alone")
+			warnOfValue(c, fields[name], "Endpoint ignored "+name+": this path only changes "+setting)
 		}
 	}
 }
 
-// warnOfValue warns of an ignored value. For 0 and an empty list the warning is a header and the
-// answer stays a 204: some clients send those for every field that they do not mention.
+// warnOfValue warns about an ignored value. Some clients send 0 or an empty list for every unset
+// field, so for those values the warning goes in a header and the status stays 204.
 func warnOfValue(c *node.Call, v reflect.Value, warning string) {
 	if v.Kind() == reflect.Slice && v.Len() == 0 || v.Kind() == reflect.Struct && v.FieldByName("Value").IsZero() {
 		c.MinorWarnings = append(c.MinorWarnings, warning)
 		return
 	}
 	c.Warnings = append(c.Warnings, warning)
+}
+
+// setTokenType stores a role's token_type, only so that reads can return it. Signet has only
+// service tokens, so other types are rejected.
+func setTokenType(to *string, from wire.String) error {
+	switch {
+	case !from.Set:
+	case from.Value == "" || from.Value == "default":
+		*to = ""
+	case from.Value == "service" || from.Value == "default-service":
+		*to = from.Value
+	default:
+		return errs.Errorf(errs.Unsupported, "this token_type is not supported: only service tokens exist")
+	}
+	return nil
+}
+
+// warnOfTokenType warns of a token type that the cluster cannot store yet: see state.At.
+func warnOfTokenType(c *node.Call, typ string) {
+	if typ != "" && c.View.Membership.Level < asWrittenLevel {
+		c.MinorWarnings = append(c.MinorWarnings, "token_type is not stored until every node is upgraded; tokens are service tokens regardless")
+	}
+}
+
+func setBool(to *bool, from wire.Bool, when bool) {
+	if from.Set {
+		*to = from.Value == when
+	}
+}
+
+// canonicalList normalizes each entry with canon, then sorts and removes duplicates. Errors quote
+// an entry only if it cannot be a secret.
+func canonicalList(list []string, canon func(string) (string, error)) ([]string, error) {
+	if len(list) > maxPolicies {
+		return nil, fmt.Errorf("at most %d entries", maxPolicies)
+	}
+	out := make([]string, 0, len(list))
+	for _, entry := range list {
+		c, err := canon(entry)
+		if err != nil {
+			return nil, err
+		}
+		if gate.LooksSecret(c) {
+			return nil, fmt.Errorf("an entry looks like a token or a share, and would be visible to anyone who can read the role")
+		}
+		out = append(out, c)
+	}
+	slices.Sort(out)
+	return slices.Compact(out), nil
+}
+
+// canonicalBound normalizes an IP address or prefix. An address does not become a prefix, and a
+// prefix keeps its host bits, because Terraform compares the stored value with its configuration.
+func canonicalBound(text string) (string, error) {
+	text = strings.TrimSpace(text)
+	p, err := stored.ParseBound(text)
+	if err != nil {
+		return "", fmt.Errorf("%s is not an IP address or a prefix such as 10.0.0.0/8; IPv4-mapped IPv6 is not allowed", stateerr.Quote(text))
+	}
+	if !strings.Contains(text, "/") {
+		return p.Addr().String(), nil
+	}
+	return p.String(), nil
 }

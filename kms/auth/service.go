@@ -4,10 +4,12 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/quota"
 )
 
-// Service manages service tokens, AppRole, applications and policies. It is safe for concurrent use.
+// Service manages service tokens, AppRole, applications and policies. It is safe for concurrent
+// use.
 type Service struct {
 	node     *node.Node
 	replica  *replica.Replica
@@ -16,7 +18,7 @@ type Service struct {
 	quota    *quota.Service
 }
 
-// New returns the service of a node that has not been unsealed yet.
+// New returns the auth service for n. Call it before the node is unsealed.
 func New(n *node.Node, limits *quota.Service) *Service {
 	return &Service{
 		node:     n,
@@ -25,4 +27,13 @@ func New(n *node.Node, limits *quota.Service) *Service {
 		audit:    n.Audit,
 		quota:    limits,
 	}
+}
+
+// writeCapability returns the capability that a write needs, as in Vault: create for a new record
+// and update for an existing one. An idempotent retry changes nothing, so create is still enough.
+func writeCapability(c *node.Call, exists bool) policy.Capability {
+	if !exists || c.EarlierResult() != nil && c.Caller.Allow(c.Path, policy.Create) {
+		return policy.Create
+	}
+	return policy.Update
 }

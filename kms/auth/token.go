@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// TokenInfo is a token without the token.
+// TokenInfo describes a token without revealing it.
 type TokenInfo struct {
 	Accessor    string
 	Policies    []string
@@ -23,16 +23,16 @@ type TokenInfo struct {
 	Orphan      bool
 	Renewable   bool
 	Created     time.Time
-	TTL         time.Duration // granted at creation; 0 never expires
-	Expires     time.Time     // zero never
-	Left        time.Duration // rounded up to seconds; 0 with Expires zero
-	Renewed     time.Time     // zero never
-	Period      time.Duration // that each renewal grants; 0 not periodic
-	ExplicitMax time.Duration // from creation; 0 none
-	Uses        int64         // left; 0 no limit, -1 none: this request spent the last
-	Role        string        // the token role it was made through
-	BoundCIDRs  []string      // where it may be used from; empty anywhere
-	Application string        // that it belongs to
+	TTL         time.Duration // lifetime at creation; 0 if it never expires
+	Expires     time.Time     // zero if it never expires
+	Left        time.Duration // remaining lifetime, rounded up to seconds; 0 if it never expires
+	Renewed     time.Time     // zero if never renewed
+	Period      time.Duration // lifetime granted by each renewal; 0 if not periodic
+	ExplicitMax time.Duration // hard limit, measured from creation; 0 if none
+	Uses        int64         // remaining uses; 0 if unlimited, -1 if this request consumed the last
+	Role        string        // the token role that it was created with
+	BoundCIDRs  []string      // allowed client addresses; empty allows all
+	Application string        // the owning application, if any
 }
 
 func infoOf(t *stored.Token, now int64) TokenInfo {
@@ -51,8 +51,8 @@ func infoOf(t *stored.Token, now int64) TokenInfo {
 	return i
 }
 
-// describe is infoOf, and knows that a caller whose last use this request spent
-// has none left, where 0 would mean that there is no limit.
+// describe is like infoOf, but reports -1 uses if this request consumed the token's last one, since
+// 0 would mean unlimited.
 func describe(c *node.Call, t *stored.Token) TokenInfo {
 	info := infoOf(t, c.Now())
 	if c.LastUse() && t.ID() == c.Token.ID() {
@@ -61,7 +61,7 @@ func describe(c *node.Call, t *stored.Token) TokenInfo {
 	return info
 }
 
-// TokenRef names a token: by itself, by its accessor, or as the caller's own.
+// TokenRef identifies a token by value, by accessor, or as the caller's own.
 type TokenRef struct {
 	Self     bool
 	Token    credential.Token
@@ -72,8 +72,8 @@ func (s *Service) resolve(c *node.Call, ref TokenRef) (*stored.Token, error) {
 	return s.resolveAt(c, ref, c.Now())
 }
 
-// resolveAt is resolve at a time, unix nanoseconds; at 0 it finds expired tokens too, and
-// those whose last use was spent, since the request that spent it may not be over.
+// resolveAt looks up a token that is valid at now, in Unix nanoseconds. If now is 0, it also finds
+// expired tokens, and exhausted ones, whose last request may still be running.
 func (s *Service) resolveAt(c *node.Call, ref TokenRef, now int64) (*stored.Token, error) {
 	var t *stored.Token
 	switch {
@@ -91,7 +91,7 @@ func (s *Service) resolveAt(c *node.Call, ref TokenRef, now int64) (*stored.Toke
 		return nil, errs.Errorf(errs.TokenNotFound, "token not found")
 	}
 	if t.ID() == c.Token.ID() {
-		t = c.Token // as the use that this request spent left it
+		t = c.Token // reflects the use that this request consumed
 	}
 	return t, nil
 }
@@ -107,7 +107,7 @@ func (s *Service) LookupToken(c *node.Call, ref TokenRef) (TokenInfo, error) {
 	err := s.node.Read(c, node.Operation{Name: "auth/token/lookup", Need: need}, func(a *gate.Admission) error {
 		t, err := s.resolve(c, ref)
 		if err != nil && ref.Accessor == "" {
-			return errs.TokenNotFound // in these words alone it is a 403, as Vault answers this verb
+			return errs.TokenNotFound // the bare sentinel maps to 403, which Vault returns here
 		}
 		if err != nil {
 			return err
@@ -119,8 +119,8 @@ func (s *Service) LookupToken(c *node.Call, ref TokenRef) (TokenInfo, error) {
 	return info, err
 }
 
-// ListAccessors returns the accessor of every token there is, in their order. It
-// needs list and sudo: with them every token can be revoked.
+// ListAccessors returns the sorted accessors of all tokens. It needs list and sudo, because an
+// accessor is enough to revoke a token.
 func (s *Service) ListAccessors(c *node.Call) ([]string, error) {
 	var accessors []string
 	err := s.node.Read(c, node.Operation{Name: "auth/token/accessors", Need: policy.List | policy.Sudo}, func(*gate.Admission) error {

@@ -19,30 +19,29 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// TokenRequest asks for a new token.
+// TokenRequest describes a token to create.
 type TokenRequest struct {
-	Policies        []string // nil: those of the role, or of the caller
+	Policies        []string // nil selects the role's policies, or else the caller's
 	Meta            map[string]string
 	DisplayName     string
-	TTL             time.Duration // 0: that of the role, or the default
-	Period          time.Duration // 0: not periodic. Needs sudo, or a role with a period
-	ExplicitMax     time.Duration // from creation; 0: none
-	Uses            int64         // 0: no limit
+	TTL             time.Duration // 0 selects the role's TTL, or else the default
+	Period          time.Duration // 0 if not periodic; needs sudo or a role with a period
+	ExplicitMax     time.Duration // hard limit, measured from creation; 0 if none
+	Uses            int64         // 0 means unlimited
 	NotRenewable    bool
 	NoDefaultPolicy bool
-	Orphan          bool   // needs sudo, or the path auth/token/create-orphan; a role decides it alone
-	OrphanPath      bool   // asked through auth/token/create-orphan
-	Role            string // asked through auth/token/create/<role>; "" none
+	Orphan          bool   // needs sudo or OrphanPath; a role overrides it
+	OrphanPath      bool   // the request came through auth/token/create-orphan
+	Role            string // from the path auth/token/create/<role>; may be empty
 }
 
-// maxUses is more than anybody counts: past it a number is a mistake.
+// maxUses is a sanity limit on use counts.
 const maxUses = 1 << 31
 
-// CreateToken makes a token. It needs update on the request's path; a period or
-// an orphan that neither a role gives nor auth/token/create-orphan needs sudo
-// there too: errs.BadRequest without. A caller without sudo gives away only policies it has itself, or
-// that the role allows. A caller whose uses are counted makes no tokens: they
-// would not be counted.
+// CreateToken creates a token. It needs update on the request's path. A periodic or orphan token
+// also needs sudo, unless a role or the create-orphan path allows it; otherwise the error is
+// errs.BadRequest. Without sudo, a caller can grant only its own policies or those that the role
+// allows. A token with limited uses cannot create tokens, since they would escape the limit.
 func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenRequest) (credential.Token, TokenInfo, error) {
 	var role *stored.TokenRole
 	if req.Role != "" {
@@ -65,10 +64,10 @@ func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenReques
 		if err != nil {
 			return nil, err
 		}
-		if err := req.privileged(c, role); err != nil {
+		if err := req.checkSudo(c, role); err != nil {
 			return nil, err
 		}
-		c.Warnings = append(c.Warnings, req.through(role)...)
+		c.Warnings = append(c.Warnings, req.applyRole(role)...)
 		if record, err = newTokenRecord(c, &req, role, policies, token); err != nil {
 			return nil, err
 		}
@@ -89,9 +88,9 @@ func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenReques
 	return token, infoOf(&record, c.Now()), nil
 }
 
-// privileged refuses what only a caller with sudo on the path may ask for. It is a bad
-// request and no missing permission, as in Vault: without it the same caller makes a token.
-func (r *TokenRequest) privileged(c *node.Call, role *stored.TokenRole) error {
+// checkSudo rejects options that need sudo if the caller lacks it. As in Vault, this is a bad
+// request rather than a denial, since the caller could create a token without those options.
+func (r *TokenRequest) checkSudo(c *node.Call, role *stored.TokenRole) error {
 	switch {
 	case maySudo(c):
 	case r.Orphan && !r.OrphanPath && role == nil:
@@ -102,9 +101,9 @@ func (r *TokenRequest) privileged(c *node.Call, role *stored.TokenRole) error {
 	return nil
 }
 
-// through applies what a role says: whether the token is an orphan, and of two limits the
-// lesser.
-func (r *TokenRequest) through(role *stored.TokenRole) (warnings []string) {
+// applyRole merges a role's settings into the request. The role decides whether the token is an
+// orphan. Where both set a limit, the lower one wins.
+func (r *TokenRequest) applyRole(role *stored.TokenRole) (warnings []string) {
 	if role == nil {
 		return nil
 	}
@@ -119,14 +118,14 @@ func (r *TokenRequest) through(role *stored.TokenRole) (warnings []string) {
 	if role.Uses != 0 && (r.Uses == 0 || role.Uses < r.Uses) {
 		r.Uses = role.Uses
 	}
-	lesser := func(asked *time.Duration, limit int64, what string) {
+	lesser := func(requested *time.Duration, limit int64, label string) {
 		switch l := clock.Seconds(limit); {
 		case l == 0:
-		case *asked == 0:
-			*asked = l
+		case *requested == 0:
+			*requested = l
 		default:
-			*asked = min(*asked, l)
-			warnings = append(warnings, fmt.Sprintf("%s specified both during creation call and in role; using the lesser value of %d seconds", what, int64(*asked/time.Second)))
+			*requested = min(*requested, l)
+			warnings = append(warnings, fmt.Sprintf("%s specified both during creation call and in role; using the lesser value of %d seconds", label, int64(*requested/time.Second)))
 		}
 	}
 	lesser(&r.ExplicitMax, role.ExplicitMax, "Explicit max TTL")
@@ -136,12 +135,12 @@ func (r *TokenRequest) through(role *stored.TokenRole) (warnings []string) {
 
 const (
 	maxMeta        = 64       // entries
-	maxMetaBytes   = 16 << 10 // of all names and values
+	maxMetaBytes   = 16 << 10 // total size of keys and values
 	maxDisplayName = 256
 	maxPolicies    = 128
 )
 
-// check refuses what no token can have.
+// check validates the limits that apply to every token.
 func (r *TokenRequest) check(policies []string) error {
 	size, secret := 0, gate.LooksSecret(r.DisplayName)
 	for k, v := range r.Meta {
@@ -152,15 +151,15 @@ func (r *TokenRequest) check(policies []string) error {
 	case secret:
 		return fmt.Errorf("%w: display_name or meta looks like a token or a share, and both are stored and shown in clear", errs.BadRequest)
 	case len(r.Meta) > maxMeta || size > maxMetaBytes || len(r.DisplayName) > maxDisplayName || len(policies) > maxPolicies:
-		return fmt.Errorf("%w: at most %d meta entries of %d bytes together, a display name of %d and %d policies", errs.BadRequest, maxMeta, maxMetaBytes, maxDisplayName, maxPolicies)
+		return fmt.Errorf("%w: a token may have at most %d meta entries totalling %d bytes, a display name of %d bytes, and %d policies", errs.BadRequest, maxMeta, maxMetaBytes, maxDisplayName, maxPolicies)
 	case r.TTL < 0 || r.Period < 0 || r.ExplicitMax < 0:
 		return fmt.Errorf("%w: ttl, period and explicit_max_ttl must not be negative, not %s, %s and %s", errs.BadRequest, r.TTL, r.Period, r.ExplicitMax)
 	case r.ExplicitMax > maxExplicit:
-		return fmt.Errorf("%w: explicit_max_ttl is at most 876000h, not %s; without one a token has no explicit end", errs.BadRequest, r.ExplicitMax)
+		return fmt.Errorf("%w: explicit_max_ttl must be at most 876000h, not %s; omit it for no explicit limit", errs.BadRequest, r.ExplicitMax)
 	case r.Uses < 0:
 		return errs.Errorf(errs.BadRequest, "number of uses cannot be negative")
 	case r.Uses > maxUses:
-		return fmt.Errorf("%w: num_uses is at most %d, not %d; 0 is no limit", errs.BadRequest, maxUses, r.Uses)
+		return fmt.Errorf("%w: num_uses must be at most %d, not %d; 0 is no limit", errs.BadRequest, maxUses, r.Uses)
 	}
 	return nil
 }
@@ -178,11 +177,9 @@ func newTokenRecord(c *node.Call, req *TokenRequest, role *stored.TokenRole, pol
 		Hash: token.Hash(), Accessor: stored.AccessorFor(token.Hash(), random.Text(8)), Policies: policies, Meta: req.Meta, Path: "auth/token/create",
 		DisplayName: displayName(req.DisplayName), Created: now, TTL: int64(ttl / time.Second), Renewable: !req.NotRenewable && ttl != 0,
 		Period: int64(period / time.Second), ExplicitMax: int64(explicit / time.Second), Uses: req.Uses,
-		// Where the caller may not be, a token that it makes may not be either.
-		// A role decides for itself: it is what its writer wants it to be.
+		// A token inherits its creator's address binding, unless a role overrides it below.
 		BoundCIDRs: c.Token.BoundCIDRs,
-		// What an application makes is the application's, orphans included: a block
-		// must reach all of it.
+		// Even orphans inherit the application, so that blocking it reaches every token.
 		Application: c.Caller.Application,
 	}
 	switch {
@@ -201,38 +198,38 @@ func newTokenRecord(c *node.Call, req *TokenRequest, role *stored.TokenRole, pol
 	if !req.Orphan {
 		t.Parent = c.Token.Hash
 		if generation(c) >= maxGenerations {
-			return stored.Token{}, errs.Errorf(errs.BadRequest, "the caller's token is the child of %d others, one below the other, and each request looks at all of them: make an orphan, or use a token further up", maxGenerations-1)
+			return stored.Token{}, errs.Errorf(errs.BadRequest, "the caller's token already has %d ancestors, which is the limit: create an orphan, or use a token higher in the chain", maxGenerations-1)
 		}
 	}
 	return t, nil
 }
 
-// lifetime is what a new token gets, 0 for a root token that never expires, and
-// the period and explicit end as they are kept.
+// lifetime returns the TTL, period and explicit max TTL to store for a new token. The TTL is 0 for
+// a root token that never expires.
 func lifetime(c *node.Call, req *TokenRequest, root bool) (ttl, period, explicit time.Duration, err error) {
 	ttl, period, explicit = wholeSeconds(req.TTL), min(wholeSeconds(req.Period), MaxTTL), wholeSeconds(req.ExplicitMax)
 	switch {
 	case ttl != 0 || period != 0:
 	case !root:
 		ttl = DefaultTTL
-		if explicit > 0 { // what nobody asked for is no reason for a warning
+		if explicit > 0 { // cap the default TTL without a warning
 			ttl = min(ttl, explicit)
 		}
 	case explicit != 0:
 		ttl = explicit
 	case c.Token.Expire != 0:
-		// Vault's rule: a root token that expires cannot make one that does not.
+		// As in Vault, an expiring root token cannot create a non-expiring one.
 		return 0, 0, 0, errs.Errorf(errs.BadRequest, "expiring root tokens cannot create non-expiring root tokens")
 	default:
 		return 0, 0, 0, nil
 	}
-	ttl, warnings := granted(ttl, wholeSeconds(req.Period), explicit, 0)
+	ttl, warnings := grantTTL(ttl, wholeSeconds(req.Period), explicit, 0)
 	c.Warnings = append(c.Warnings, warnings...)
 	return ttl, period, explicit, nil
 }
 
-// displayName is Vault's form: "token", or "token-" and the name with everything
-// but letters, digits and dashes turned into dashes.
+// displayName formats a name as Vault does: "token" if it is empty, otherwise "token-" and the
+// name, with every character except letters and digits replaced by a dash.
 func displayName(name string) string {
 	if name == "" {
 		return "token"
@@ -245,12 +242,11 @@ func displayName(name string) string {
 	}, name)
 }
 
-// maxGenerations is how many tokens may hang one below the other. Each request looks at
-// all above its own, and whoever may make tokens could make that as slow as they like.
+// maxGenerations limits the length of a parent-child chain of tokens. Every request checks all
+// ancestors of its token, so an unbounded chain would make requests arbitrarily slow.
 const maxGenerations = 64
 
-// generation is how many tokens there are from the caller's up to the one without a
-// parent, at most maxGenerations.
+// generation counts the caller's token and its ancestors, up to maxGenerations.
 func generation(c *node.Call) (n int) {
 	for t := c.Token; t != nil && n < maxGenerations; t = c.View.Token(t.Parent) {
 		n++

@@ -13,38 +13,37 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// grantable returns the sorted policies of the token to be made, or an error if
-// the caller may not give them away.
+// grantable returns the sorted policies for a new token, or an error if the caller may not grant
+// them.
 //
-// A role that lists policies it allows decides alone, whatever the caller has:
-// that is what roles are for. Without such a list the caller gives what it has,
-// or anything if it has sudo on the path. What the role disallows is refused in
-// both cases. Root is given by root alone, and by no pattern.
+// If the role lists allowed policies, the caller's own do not matter. Otherwise the caller can
+// grant its own policies, or any policy with sudo on the path. The role's disallowed policies are
+// refused in both cases. Only root can grant root, and never through a glob.
 func grantable(c *node.Call, req *TokenRequest, role *stored.TokenRole) ([]string, error) {
 	if role == nil {
 		role = &stored.TokenRole{}
 	}
 	listed := len(role.Allowed)+len(role.AllowedGlobs) != 0
-	asked := req.Policies
-	if asked == nil {
-		if asked = c.Caller.Policies; listed {
-			asked = role.Allowed
+	requested := req.Policies
+	if requested == nil {
+		if requested = c.Caller.Policies; listed {
+			requested = role.Allowed
 		}
 	}
 	set := map[string]bool{}
-	for _, name := range asked {
+	for _, name := range requested {
 		name, err := policy.CanonicalName(name)
 		if err != nil {
 			return nil, fmt.Errorf("%w: policy %w", errs.BadRequest, err)
 		}
 		if gate.LooksSecret(name) {
-			return nil, fmt.Errorf("%w: a policy's name looks like a token or a share, and would stand in every record of the new token", errs.BadRequest)
+			return nil, fmt.Errorf("%w: a policy's name looks like a token or a share, and would appear in every audit record of the new token", errs.BadRequest)
 		}
 		set[name] = true
 	}
-	withDefault(c, req, role, set)
+	applyDefaultPolicy(c, req, role, set)
 	for name := range set {
-		if err := mayGive(c, role, listed, name); err != nil {
+		if err := checkGrant(c, role, listed, name); err != nil {
 			return nil, err
 		}
 	}
@@ -59,10 +58,10 @@ func grantable(c *node.Call, req *TokenRequest, role *stored.TokenRole) ([]strin
 	return policies, nil
 }
 
-// withDefault adds the default policy, or takes it out, before anything is
-// checked. It is added where nobody declines it, except that a caller that went
-// without gives it to no child, unless it has sudo and names the child's policies.
-func withDefault(c *node.Call, req *TokenRequest, role *stored.TokenRole, set map[string]bool) {
+// applyDefaultPolicy adds or removes the default policy before the set is checked. It is added
+// unless the request or the role opts out. A caller that lacks default passes it on only through a
+// role with allowed policies, or by listing the policies explicitly with sudo.
+func applyDefaultPolicy(c *node.Call, req *TokenRequest, role *stored.TokenRole, set map[string]bool) {
 	listed := len(role.Allowed)+len(role.AllowedGlobs) != 0
 	has := listed || req.Policies != nil && maySudo(c) || slices.Contains(c.Caller.Policies, policy.DefaultName)
 	switch {
@@ -76,7 +75,7 @@ func withDefault(c *node.Call, req *TokenRequest, role *stored.TokenRole, set ma
 
 func maySudo(c *node.Call) bool { return c.Caller.Capabilities(c.Path).Has(policy.Sudo) }
 
-func mayGive(c *node.Call, role *stored.TokenRole, listed bool, name string) error {
+func checkGrant(c *node.Call, role *stored.TokenRole, listed bool, name string) error {
 	switch {
 	case name == policy.RootName && !c.Caller.Root:
 		return errs.Errorf(errs.BadRequest, "root tokens may not be created without parent token being root")
@@ -85,13 +84,13 @@ func mayGive(c *node.Call, role *stored.TokenRole, listed bool, name string) err
 	case listed && !allows(role, name):
 		return errs.Errorf(errs.BadRequest, "token policies must be a subset of those that the role allows, and %s is not", stateerr.Quote(name))
 	case !listed && !maySudo(c) && !slices.Contains(c.Caller.Policies, name):
-		return errs.Errorf(errs.BadRequest, "child policies must be subset of parent, and %s is not; a role gives others if it lists them in allowed_policies or allowed_policies_glob", stateerr.Quote(name))
+		return errs.Errorf(errs.BadRequest, "child policies must be subset of parent, and %s is not; a role can grant others if it lists them in allowed_policies or allowed_policies_glob", stateerr.Quote(name))
 	}
 	return nil
 }
 
-// allows is asked only where a role has lists. Default is allowed unless the role
-// declines it.
+// allows reports whether a role with allowed policies permits name. The default policy is permitted
+// unless the role opts out.
 func allows(role *stored.TokenRole, name string) bool {
 	switch {
 	case slices.Contains(role.Allowed, name):
@@ -112,8 +111,8 @@ func anyGlob(globs []string, name string) bool {
 	return slices.ContainsFunc(globs, func(glob string) bool { return matchGlob(glob, name) })
 }
 
-// matchGlob says whether glob matches all of name. '*' stands for any text, the
-// empty one included, wherever it is; everything else for itself.
+// matchGlob reports whether glob matches all of name. A '*' in any position matches zero or more
+// characters; everything else is literal.
 func matchGlob(glob, name string) bool {
 	parts := strings.Split(glob, "*")
 	first, last := parts[0], parts[len(parts)-1]
@@ -124,7 +123,7 @@ func matchGlob(glob, name string) bool {
 	if !ok {
 		return false
 	}
-	// Each part as early as it is found leaves the most for those after it.
+	// Matching each part as early as possible leaves the most room for the rest.
 	for _, part := range parts[1 : len(parts)-1] {
 		_, after, found := strings.Cut(rest, part)
 		if !found {

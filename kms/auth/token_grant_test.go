@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// globRegexp is the meaning of a glob, said another way.
+// globRegexp translates a glob to a regular expression, as a reference implementation.
 func globRegexp(glob string) *regexp.Regexp {
 	return regexp.MustCompile(`\A(?s:` + strings.ReplaceAll(regexp.QuoteMeta(glob), `\*`, `.*`) + `)\z`)
 }
@@ -25,7 +25,7 @@ func FuzzMatchGlob(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, glob, name string) {
 		if len(glob) > 100 || len(name) > 1000 || !utf8.ValidString(glob) || !utf8.ValidString(name) {
-			return // names are ASCII; a regular expression reads the rest in another way
+			return // names are ASCII, and regexp treats invalid UTF-8 differently
 		}
 		if got, want := matchGlob(glob, name), globRegexp(glob).MatchString(name); got != want {
 			t.Errorf("%q on %q: %v, want %v", glob, name, got, want)
@@ -48,7 +48,7 @@ func FuzzCanonicalBound(f *testing.F) {
 	})
 }
 
-// callerOf is a caller with policies, and sudo on the path or not.
+// callerOf returns a call with the given policies and, optionally, sudo on its path.
 func callerOf(t *testing.T, sudo bool, policies ...string) *node.Call {
 	t.Helper()
 	text := `path "auth/token/*" { capabilities = ["update"] }`
@@ -66,22 +66,23 @@ func callerOf(t *testing.T, sudo bool, policies ...string) *node.Call {
 }
 
 func TestWhatARoleGives(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
-		name   string
-		role   stored.TokenRole
-		caller string // its policies; "sudo" is the capability
-		asked  any    // nil, or the policies
-		want   string // "" for refused
+		name      string
+		role      stored.TokenRole
+		caller    string // the caller's policies; "sudo" adds that capability
+		requested any    // policy names, or nil
+		want      string // "" if the request is refused
 	}{
-		{"no lists, what the caller has", stored.TokenRole{}, "a b", "a", "a"},
-		{"no lists, not what it lacks", stored.TokenRole{}, "a", "b", ""},
+		{"no lists, caller's policy", stored.TokenRole{}, "a b", "a", "a"},
+		{"no lists, policy that the caller lacks", stored.TokenRole{}, "a", "b", ""},
 		{"no lists, all with sudo", stored.TokenRole{}, "a sudo", "b", "b default"},
-		{"no lists, nothing asked", stored.TokenRole{}, "a default", nil, "a default"},
-		{"no lists, nothing asked, of a caller without default", stored.TokenRole{}, "a sudo", nil, "a"},
+		{"no lists, none requested", stored.TokenRole{}, "a default", nil, "a default"},
+		{"no lists, none requested, caller without default", stored.TokenRole{}, "a sudo", nil, "a"},
 		{"allowed beyond the caller", stored.TokenRole{Allowed: []string{"x", "y"}}, "a", "x", "default x"},
 		{"all allowed when nothing is asked", stored.TokenRole{Allowed: []string{"x", "y"}}, "a", nil, "default x y"},
-		{"not what the caller has and the role does not list", stored.TokenRole{Allowed: []string{"x"}}, "a", "a", ""},
-		{"nor with sudo", stored.TokenRole{Allowed: []string{"x"}}, "a sudo", "a", ""},
+		{"caller's policy not listed by the role", stored.TokenRole{Allowed: []string{"x"}}, "a", "a", ""},
+		{"unlisted policy with sudo", stored.TokenRole{Allowed: []string{"x"}}, "a sudo", "a", ""},
 		{"glob", stored.TokenRole{AllowedGlobs: []string{"team-*"}}, "a", "team-x", "default team-x"},
 		{"glob, outside", stored.TokenRole{AllowedGlobs: []string{"team-*"}}, "a", "teamx", ""},
 		{"glob alone gives nothing by itself", stored.TokenRole{AllowedGlobs: []string{"*"}}, "a", nil, "default"},
@@ -89,18 +90,18 @@ func TestWhatARoleGives(t *testing.T) {
 		{"disallowed wins over sudo", stored.TokenRole{Disallowed: []string{"x"}}, "a sudo", "x", ""},
 		{"disallowed alone gives nothing more", stored.TokenRole{Disallowed: []string{"x"}}, "a", "b", ""},
 		{"disallowed glob wins over glob", stored.TokenRole{AllowedGlobs: []string{"*"}, DisallowedGlobs: []string{"*-admin"}}, "a", "web-admin", ""},
-		{"disallowed hits what is inherited", stored.TokenRole{Disallowed: []string{"b"}}, "a b", nil, ""},
-		{"one bad spoils all", stored.TokenRole{Allowed: []string{"x"}}, "a", "x z", ""},
+		{"disallowed applies to inherited policies", stored.TokenRole{Disallowed: []string{"b"}}, "a b", nil, ""},
+		{"one refused policy fails the request", stored.TokenRole{Allowed: []string{"x"}}, "a", "x z", ""},
 		{"other spellings are the same", stored.TokenRole{Disallowed: []string{"x"}, AllowedGlobs: []string{"*"}}, "a", "X", ""},
 		{"root by glob", stored.TokenRole{AllowedGlobs: []string{"*"}}, "a sudo", "root", ""},
 		{"root by name", stored.TokenRole{Allowed: []string{"root"}}, "a sudo", "root", ""},
 		{"root by name, inherited", stored.TokenRole{Allowed: []string{"root"}}, "a", nil, ""},
 		{"root in another spelling", stored.TokenRole{AllowedGlobs: []string{"*"}}, "a", " ROOT", ""},
 		{"root gives root by name", stored.TokenRole{Allowed: []string{"root"}}, "root", "root", "root"},
-		{"root gives no root by glob", stored.TokenRole{AllowedGlobs: []string{"*"}}, "root", "root", ""},
+		{"root cannot grant root by glob", stored.TokenRole{AllowedGlobs: []string{"*"}}, "root", "root", ""},
 		{"root is disallowed to root", stored.TokenRole{Disallowed: []string{"root"}}, "root", nil, ""},
 		{"default disallowed is not added", stored.TokenRole{Allowed: []string{"x"}, Disallowed: []string{"default"}}, "a", "x", "x"},
-		{"nor by a glob", stored.TokenRole{Allowed: []string{"x"}, DisallowedGlobs: []string{"def*"}}, "a", "x", "x"},
+		{"default disallowed by a glob is not added", stored.TokenRole{Allowed: []string{"x"}, DisallowedGlobs: []string{"def*"}}, "a", "x", "x"},
 		{"default disallowed and asked for", stored.TokenRole{Disallowed: []string{"default"}}, "default", "default", ""},
 		{"role without default", stored.TokenRole{Allowed: []string{"x"}, NoDefault: true}, "default", nil, "x"},
 		{"role without default, asked for", stored.TokenRole{Allowed: []string{"x"}, NoDefault: true}, "default", "default x", ""},
@@ -110,14 +111,14 @@ func TestWhatARoleGives(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var req TokenRequest
-			switch asked := c.asked.(type) {
+			switch requested := c.requested.(type) {
 			case string:
-				req.Policies = strings.Fields(asked)
-				if strings.HasPrefix(asked, " ") {
-					req.Policies = []string{asked}
+				req.Policies = strings.Fields(requested)
+				if strings.HasPrefix(requested, " ") {
+					req.Policies = []string{requested}
 				}
 			case []string:
-				req.Policies = asked
+				req.Policies = requested
 			}
 			has := strings.Fields(c.caller)
 			sudo := slices.Contains(has, "sudo")
@@ -130,10 +131,11 @@ func TestWhatARoleGives(t *testing.T) {
 	}
 }
 
-// Whatever a role and a request look like, a token has no policy that its maker
-// lacks unless the role allows it (or the maker has sudo and the role does not
-// decide), none that the role disallows, and root only from root.
+// For random roles and requests, each granted policy is allowed by the role. If the role lists
+// none, the creator must have that policy or sudo. Disallowed policies are never granted, and only
+// root grants root.
 func TestNoPolicyFromNowhere(t *testing.T) {
+	t.Parallel()
 	names := []string{"a", "ab", "abc", "b", "default", "root", "team-a", "team-root"}
 	spelled := append(slices.Clone(names), "A", " ab ", "ROOT", "Root\t", "Default", "team-A")
 	globs := []string{"*", "a*", "*b", "team-*", "r*", "*oo*", "d*t", "a*c", "ab"}
@@ -153,8 +155,11 @@ func TestNoPolicyFromNowhere(t *testing.T) {
 	matches := func(globs []string, name string) bool {
 		return slices.ContainsFunc(globs, func(g string) bool { return compiled[g].MatchString(name) })
 	}
-	given := 0
-	for range 50_000 {
+	given, rounds := 0, 50_000
+	if testing.Short() {
+		rounds = 5000
+	}
+	for range rounds {
 		role := stored.TokenRole{Allowed: pick(names, 4), Disallowed: pick(names, 8), NoDefault: r.IntN(3) == 0}
 		if r.IntN(2) == 0 {
 			role.AllowedGlobs, role.DisallowedGlobs = pick(globs, 5), pick(globs, 12)
@@ -185,7 +190,7 @@ func TestNoPolicyFromNowhere(t *testing.T) {
 			}
 		}
 	}
-	if given < 1000 {
-		t.Fatalf("only %d tokens were given: the test shows little", given)
+	if given < rounds/50 {
+		t.Fatalf("only %d tokens were given: too few for a meaningful test", given)
 	}
 }

@@ -5,32 +5,36 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 )
 
 const day = 24 * time.Hour
 
-// Both ends of a lifetime go by the later of the two clocks: a clock that was set
-// back neither wakes a token nor makes one that lives longer than was said.
+// Creation and expiry use the later of the node's clock and replicated time, so setting the clock
+// back neither restores an expired token nor extends a new one.
 func TestLifetimesGoByTheLaterClock(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	hour, info := n.Token(auth.TokenRequest{Policies: []string{"default"}, TTL: time.Hour})
 	week, _ := n.Token(auth.TokenRequest{Policies: []string{"default"}, TTL: 7 * day})
-	if info.Left != time.Hour || !n.Authenticates(hour) {
+	if info.Expires.Sub(info.Created) != time.Hour || !n.Authenticates(hour) {
 		t.Fatalf("an hour: %+v", info)
 	}
 	n.PushTime(2 * time.Hour)
 	if n.Authenticates(hour) {
-		t.Error("a token lives on that the cluster takes for expired")
+		t.Error("a token that expired by replicated time is still valid")
 	}
 	if !n.Authenticates(week) {
-		t.Error("a token is gone before its time")
+		t.Error("a token expired early")
 	}
 	renewed, err := n.Auth.RenewToken(t.Context(), n.RootCall("auth/token/renew"), auth.TokenRef{Token: credential.TokenFrom(week)}, time.Hour)
 	if err != nil || renewed.Left > time.Hour || renewed.Left < time.Hour-time.Minute {
@@ -48,9 +52,10 @@ func TestLifetimesGoByTheLaterClock(t *testing.T) {
 	}
 }
 
-// CVE-2021-32923: a lease renewed within a second of its limit became one without
-// an end. And no renewal, however late, moves the end past the limit.
+// In CVE-2021-32923, a lease renewed within a second of its limit never expired. No renewal,
+// however late, may move the expiry past the limit.
 func TestExpiringTokensDoNotBecomeImmortal(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	for _, c := range []struct {
 		name  string
@@ -58,8 +63,8 @@ func TestExpiringTokensDoNotBecomeImmortal(t *testing.T) {
 		limit time.Duration
 	}{
 		{"the longest lifetime", auth.TokenRequest{TTL: auth.MaxTTL}, auth.MaxTTL},
-		{"explicit end", auth.TokenRequest{TTL: time.Hour, ExplicitMax: 2 * time.Hour}, 2 * time.Hour},
-		{"period and explicit end", auth.TokenRequest{Period: time.Hour, ExplicitMax: 3 * time.Hour}, 3 * time.Hour},
+		{"explicit max TTL", auth.TokenRequest{TTL: time.Hour, ExplicitMax: 2 * time.Hour}, 2 * time.Hour},
+		{"period and explicit max TTL", auth.TokenRequest{Period: time.Hour, ExplicitMax: 3 * time.Hour}, 3 * time.Hour},
 	} {
 		c.req.Policies = []string{"default"}
 		text, _ := n.Token(c.req)
@@ -85,6 +90,7 @@ func TestExpiringTokensDoNotBecomeImmortal(t *testing.T) {
 }
 
 func TestPeriodicTokensLiveAsLongAsTheyAreRenewed(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	text, info := n.Token(auth.TokenRequest{Policies: []string{"default"}, Period: 10 * day, TTL: 10 * time.Minute})
 	if info.TTL != 10*day || info.Period != 10*day {
@@ -101,6 +107,83 @@ func TestPeriodicTokensLiveAsLongAsTheyAreRenewed(t *testing.T) {
 	}
 	n.PushTime(at + 10*day)
 	if n.Authenticates(text) {
-		t.Error("a periodic token that nobody renewed lives on")
+		t.Error("a periodic token outlived its period without renewal")
+	}
+}
+
+// A login token is renewed under its role's current limits, and only while the role exists.
+func TestRenewalOfALogin(t *testing.T) {
+	t.Parallel()
+	began := time.Now()
+	n := kmstest.NewNode(t)
+	id := n.Role("role", wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Hour), TokenMaxTTL: wire.DurationOf(2 * time.Hour)})
+	secret, _ := n.SecretID("role", auth.SecretIDRequest{})
+	token, _, err := n.Login(id, secret)
+	if err != nil {
+		t.Fatal(err)
+	}
+	renew := func(by time.Duration) (auth.TokenInfo, error) {
+		return n.Auth.RenewToken(t.Context(), n.Call(n.Root, "POST", "auth/token/renew"), auth.TokenRef{Token: credential.TokenFrom(token)}, by)
+	}
+	within := func(info auth.TokenInfo, err error, least, most time.Duration) {
+		t.Helper()
+		if err != nil || info.Left < least-time.Since(began)-time.Second || info.Left > most {
+			t.Errorf("left %s, %v", info.Left, err)
+		}
+	}
+	info, err := renew(0)
+	within(info, err, time.Hour, time.Hour)
+	info, err = renew(50 * time.Hour)
+	within(info, err, 2*time.Hour, 2*time.Hour)
+	n.Role("role", wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Minute), TokenMaxTTL: wire.DurationOf(30 * time.Minute)})
+	info, err = renew(50 * time.Hour)
+	within(info, err, 30*time.Minute, 30*time.Minute)
+	info, err = renew(0)
+	within(info, err, time.Minute, time.Minute)
+	n.Role("role", wire.AppRoleRequest{TokenPeriod: wire.DurationOf(10 * time.Minute)})
+	info, err = renew(0)
+	within(info, err, 10*time.Minute, 10*time.Minute)
+	if err := n.Auth.DeleteAppRole(t.Context(), n.Call(n.Root, "DELETE", kmstest.RoleAt+"role"), "role"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := renew(0); !errors.Is(err, errs.TokenNotRenewable) {
+		t.Errorf("without its role: %v", err)
+	}
+	// Recreating the role for another application does not restore renewal.
+	n.Application("web", wire.ApplicationRequest{})
+	n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web")})
+	if _, err := renew(0); !errors.Is(err, errs.TokenNotRenewable) {
+		t.Errorf("with another application's role: %v", err)
+	}
+	// Setting role_name in an ordinary token's metadata does not make it a login token.
+	made, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{Meta: map[string]string{"role_name": "gone"}, TTL: time.Hour, Policies: []string{"p"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	token = made.Reveal()
+	info, err = renew(0)
+	within(info, err, time.Hour, time.Hour)
+}
+
+// A renewal computed before its role was narrowed must be retried, and does not grant the old
+// lifetime.
+func TestARenewalWhileItsRoleIsNarrowed(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	id := n.Role("role", wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Minute)})
+	secret, _ := n.SecretID("role", auth.SecretIDRequest{})
+	token, _, err := n.Login(id, secret)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := n.Call(token, "POST", "auth/token/renew-self")
+	before := c.Token
+	_, err = n.Core.Write(t.Context(), c, node.Operation{Name: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
+		cmd, err := auth.Renewal(c, before, time.Hour)
+		n.Role("role", wire.AppRoleRequest{TokenMaxTTL: wire.DurationOf(time.Minute)})
+		return cmd, err
+	})
+	if gained := time.Duration(n.Core.Replica.View().Token(before.Hash).Expire - before.Expire); !errs.IsStale(err) || gained != 0 {
+		t.Errorf("the token gained %v: %v", gained, err)
 	}
 }

@@ -9,11 +9,12 @@ import (
 const day = 24 * time.Hour
 
 func TestGrantedLifetimes(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
-		name                         string
-		asked, period, explicit, age time.Duration
-		want                         time.Duration
-		warnings                     int
+		name                             string
+		requested, period, explicit, age time.Duration
+		want                             time.Duration
+		warnings                         int
 	}{
 		{"as asked", time.Hour, 0, 0, 0, time.Hour, 0},
 		{"up to the limit", MaxTTL, 0, 0, 0, MaxTTL, 0},
@@ -21,10 +22,10 @@ func TestGrantedLifetimes(t *testing.T) {
 		{"renewed near the limit", time.Hour, 0, 0, MaxTTL - time.Minute, time.Minute, 1},
 		{"renewed in the last moment", time.Hour, 0, 0, MaxTTL - 1, 1, 1},
 		{"renewed after it", time.Hour, 0, 0, MaxTTL, 0, 1},
-		{"explicit end", time.Hour, 0, time.Minute, 0, time.Minute, 1},
-		{"explicit end beyond the limit", 40 * day, 0, 90 * day, 0, MaxTTL, 1},
-		{"renewed before the explicit end", time.Minute, 0, time.Hour, 59*time.Minute + 30*time.Second, 30 * time.Second, 1},
-		{"renewed after the explicit end", time.Minute, 0, time.Hour, 2 * time.Hour, -time.Hour, 1},
+		{"explicit max TTL", time.Hour, 0, time.Minute, 0, time.Minute, 1},
+		{"explicit max TTL beyond the limit", 40 * day, 0, 90 * day, 0, MaxTTL, 1},
+		{"renewed before the explicit max TTL", time.Minute, 0, time.Hour, 59*time.Minute + 30*time.Second, 30 * time.Second, 1},
+		{"renewed after the explicit max TTL", time.Minute, 0, time.Hour, 2 * time.Hour, -time.Hour, 1},
 		{"period", time.Minute, time.Hour, 0, 0, time.Hour, 0},
 		{"period, years later", time.Minute, time.Hour, 0, 4000 * day, time.Hour, 0},
 		{"period past the limit", 0, 40 * day, 0, 0, MaxTTL, 1},
@@ -33,33 +34,34 @@ func TestGrantedLifetimes(t *testing.T) {
 		{"period near its end", 0, time.Hour, 90 * day, 90*day - time.Minute, time.Minute, 1},
 		{"period after its end", 0, time.Hour, 90 * day, 90*day + time.Minute, -time.Minute, 1},
 	} {
-		got, warnings := granted(c.asked, c.period, c.explicit, c.age)
+		got, warnings := grantTTL(c.requested, c.period, c.explicit, c.age)
 		if got != c.want || len(warnings) != c.warnings {
 			t.Errorf("%s: got %s and %q, want %s", c.name, got, warnings, c.want)
 		}
 	}
 }
 
-// Whatever is asked for, and however often it is renewed, a token that is not
-// periodic ends by MaxTTL from its creation and every token by its explicit end.
+// No sequence of renewals extends a token past its explicit max TTL, or a non-periodic token past
+// MaxTTL.
 func TestNoLifetimeOutgrowsItsEnd(t *testing.T) {
+	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 2))
-	some := func(most time.Duration) time.Duration {
+	some := func(limit time.Duration) time.Duration {
 		if r.IntN(3) == 0 {
 			return 0
 		}
-		return time.Duration(r.Int64N(int64(most)))
+		return time.Duration(r.Int64N(int64(limit)))
 	}
 	for range 20_000 {
 		period, explicit := some(60*day), some(400*day)
 		age := time.Duration(0)
 		for range 10 {
-			ttl, _ := granted(some(60*day), period, explicit, age)
+			ttl, _ := grantTTL(some(60*day), period, explicit, age)
 			if ttl <= 0 {
 				break
 			}
 			if end := age + ttl; explicit > 0 && end > explicit || period == 0 && end > MaxTTL || ttl > MaxTTL {
-				t.Fatalf("period %s, explicit end %s: at the age of %s it got %s", period, explicit, age, ttl)
+				t.Fatalf("period %s, explicit max TTL %s: at the age of %s it got %s", period, explicit, age, ttl)
 			}
 			age += time.Duration(r.Int64N(int64(ttl))) // some time later, before it expires
 		}

@@ -14,10 +14,12 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// RevokeToken removes a token and its descendants, however many, in one command,
-// or cuts the children loose if orphan is set, which needs sudo. It needs update.
-// When it returns, no request begun afterwards is admitted with any of them. Errors:
-// errs.BadRequest where none is named; errs.TokenNotFound for an accessor, and with orphan.
+// RevokeToken removes a token and all its descendants in one command. Once it returns, no new
+// request is accepted with any of them. If orphan is set, the children become orphans instead. It
+// needs update, and also sudo for orphan.
+//
+// Errors: errs.BadRequest if no token is given; errs.TokenNotFound, only when revoking by accessor
+// or with orphan.
 func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, orphan bool) error {
 	need := policy.Update
 	if orphan {
@@ -36,9 +38,9 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 				case text == "":
 					return nil, errs.Errorf(errs.BadRequest, "missing token ID: name it in 'token'; an accessor goes to auth/token/revoke-accessor")
 				case !c.View.Cluster.Dev && !credential.ValidToken(c.View.Cluster.TokenKey, text):
-					c.Warnings = append(c.Warnings, "nothing was revoked: this is no token of this cluster, or not all of one")
+					c.Warnings = append(c.Warnings, "nothing was revoked: the token is incomplete or not from this cluster")
 				}
-				return nil, nil // gone is what was asked for; a repeated request is no error
+				return nil, nil // already gone; revoking twice is not an error
 			}
 			return nil, s.node.AfterBarrier(ctx, c, err)
 		}
@@ -47,27 +49,27 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 		}
 		a.Record.Fields = map[string]string{"accessor": t.Accessor}
 		if c.View.Token(t.Hash) == nil {
-			return nil, nil // below exhaustedLevel its last use took it, for this request
+			return nil, nil // at older feature levels, consuming the last use already removed it
 		}
 		proposed = true
 		return &state.RevokeToken{Hash: t.Hash, Orphan: orphan}, nil
 	})
-	if proposed && errors.Is(err, errs.TokenNotFound) { // somebody else revoked it meanwhile
+	if proposed && errors.Is(err, errs.TokenNotFound) { // another request revoked it first
 		s.node.Refresh(c)
 		return s.RevokeToken(ctx, c, ref, orphan)
 	}
 	return err
 }
 
-// resolveExpired finds a token that has expired by this node's clock, which may be ahead,
-// and not by that of the cluster: other nodes accept it still, and when its revocation
-// returns they must not.
+// resolveExpired finds a token that has expired by this node's clock but not by replicated time.
+// This node's clock may be ahead, so other nodes may still accept the token, and it must be
+// revoked.
 func (s *Service) resolveExpired(ctx context.Context, c *node.Call, ref TokenRef) (*stored.Token, error) {
 	t, err := s.resolveAt(c, ref, 0)
 	if err != nil {
 		return t, err
 	}
-	done, err := s.proposer.Propose(ctx, random.ProposalID(), &state.Tick{}) // removes what has expired
+	done, err := s.proposer.Propose(ctx, random.ProposalID(), &state.Tick{}) // removes expired tokens
 	if err != nil {
 		return nil, err
 	}

@@ -15,14 +15,13 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// WriteTokenRole makes a role or changes it; tokens that were made through it
-// stay as they are. It needs create for a new role and update for one that exists.
+// WriteTokenRole creates or updates a token role. Existing tokens are unaffected. It needs create
+// for a new role and update for an existing one.
 //
-// Whoever may write a role and use it gives itself every policy but root.
+// A caller who can write and use a role can obtain every policy except root.
 func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string, req wire.TokenRoleRequest) error {
 	const operation = "auth/token/roles/write"
 	if err := checkTokenRoleSupported(&req); err != nil {
@@ -36,9 +35,9 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 	}
 	defer unlock()
 	old := c.View.TokenRole(name)
-	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: writing(c, old != nil)}, func(a *gate.Admission) (state.Command, error) {
+	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: writeCapability(c, old != nil)}, func(a *gate.Admission) (state.Command, error) {
 		if gate.LooksSecret(name) {
-			return nil, errs.Errorf(errs.BadRequest, "the role's name looks like a token or a share, and names are shown to everybody who may list them")
+			return nil, errs.Errorf(errs.BadRequest, "the role's name looks like a token or a share, and names are visible to anyone who can list them")
 		}
 		a.Record.Fields = map[string]string{"role": name}
 		role := stored.TokenRole{Name: name}
@@ -59,11 +58,10 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 	return err
 }
 
-// checkTokenRoleSupported refuses what Vault's clients may ask of a role and this server does
-// not do.
+// checkTokenRoleSupported rejects Vault role options that Signet does not implement.
 func checkTokenRoleSupported(req *wire.TokenRoleRequest) error {
-	unsupported := func(what string) error {
-		return errs.Rephrase(errs.Unsupported, what)
+	unsupported := func(message string) error {
+		return errs.Rephrase(errs.Unsupported, message)
 	}
 	switch {
 	case len(req.AllowedEntityAliases) != 0:
@@ -100,7 +98,7 @@ func applyTokenRole(r *wire.TokenRoleRequest, role *stored.TokenRole) error {
 	}
 	if r.PathSuffix.Set {
 		if r.PathSuffix.Value != "" && (!validSuffix(r.PathSuffix.Value) || gate.LooksSecret(r.PathSuffix.Value)) {
-			return fmt.Errorf("%w: path_suffix is 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit", errs.BadRequest)
+			return fmt.Errorf("%w: path_suffix must be 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit", errs.BadRequest)
 		}
 		role.PathSuffix = r.PathSuffix.Value
 	}
@@ -123,92 +121,29 @@ func applyTokenRoleLimits(r *wire.TokenRoleRequest, role *stored.TokenRole) erro
 			continue
 		}
 		if d.from.Value < 0 || d.from.Value > maxExplicit {
-			return fmt.Errorf("%w: %s is between 0 and 876000h, not %s", errs.BadRequest, d.field, d.from.Value)
+			return fmt.Errorf("%w: %s must be between 0 and 876000h, not %s", errs.BadRequest, d.field, d.from.Value)
 		}
 		*d.to = int64(wholeSeconds(d.from.Value) / time.Second)
 	}
 	if r.TokenNumUses.Set {
 		if r.TokenNumUses.Value < 0 || r.TokenNumUses.Value > maxUses {
-			return fmt.Errorf("%w: token_num_uses is between 0, which is no limit, and %d, not %d", errs.BadRequest, maxUses, r.TokenNumUses.Value)
+			return fmt.Errorf("%w: token_num_uses must be between 0 (unlimited) and %d, not %d", errs.BadRequest, maxUses, r.TokenNumUses.Value)
 		}
 		role.Uses = r.TokenNumUses.Value
 	}
 	return nil
 }
 
-// setTokenType keeps what a role was written with, for who reads it back. There is one type
-// of tokens, which Vault calls service; a role of any other would promise what it does not give.
-func setTokenType(to *string, from wire.String) error {
-	switch {
-	case !from.Set:
-	case from.Value == "" || from.Value == "default":
-		*to = ""
-	case from.Value == "service" || from.Value == "default-service":
-		*to = from.Value
-	default:
-		return errs.Errorf(errs.Unsupported, "this token_type is not supported: tokens are of the type service")
-	}
-	return nil
-}
-
-// warnOfTokenType warns of a token type that the cluster cannot store yet: see state.At.
-func warnOfTokenType(c *node.Call, typ string) {
-	if typ != "" && c.View.Membership.Level < asWrittenLevel {
-		c.MinorWarnings = append(c.MinorWarnings, "token_type is not stored until every node is upgraded; tokens are of the type service all the same")
-	}
-}
-
-func setBool(to *bool, from wire.Bool, when bool) {
-	if from.Set {
-		*to = from.Value == when
-	}
-}
-
-// canonicalList brings every entry to its one form, sorts them and drops repeated
-// ones. An entry is shown in the error only if it cannot be a secret.
-func canonicalList(list []string, canon func(string) (string, error)) ([]string, error) {
-	if len(list) > maxPolicies {
-		return nil, fmt.Errorf("at most %d entries", maxPolicies)
-	}
-	out := make([]string, 0, len(list))
-	for _, entry := range list {
-		c, err := canon(entry)
-		if err != nil {
-			return nil, err
-		}
-		if gate.LooksSecret(c) {
-			return nil, fmt.Errorf("an entry looks like a token or a share, and roles are shown to everybody who may read them")
-		}
-		out = append(out, c)
-	}
-	slices.Sort(out)
-	return slices.Compact(out), nil
-}
-
-// canonicalGlob is a policy's name in which '*' stands for any text.
+// canonicalGlob validates and normalizes a policy name that may contain '*' wildcards.
 func canonicalGlob(glob string) (string, error) {
-	// With a letter in place of each '*' it must be a name. "*" alone is one too.
+	// Replacing each '*' with a letter must give a valid name. This also allows a lone "*".
 	if _, err := policy.CanonicalName(strings.ReplaceAll(glob, "*", "x")); err != nil {
-		return "", fmt.Errorf("a pattern is a policy's name in which '*' stands for any text: %w", err)
+		return "", fmt.Errorf("a pattern must be a policy name with optional '*' wildcards: %w", err)
 	}
 	return strings.ToLower(strings.Trim(glob, " \t\r\n\v\f")), nil
 }
 
-// canonicalBound brings an address or a prefix to its one form. An address stays one, and a
-// prefix keeps the bits that do not count: Terraform compares what it reads with what it wrote.
-func canonicalBound(text string) (string, error) {
-	text = strings.TrimSpace(text)
-	p, err := stored.ParseBound(text)
-	if err != nil {
-		return "", fmt.Errorf("%s is no IP address or prefix, such as 10.0.0.0/8; IPv4 in its own form", stateerr.Quote(text))
-	}
-	if !strings.Contains(text, "/") {
-		return p.Addr().String(), nil
-	}
-	return p.String(), nil
-}
-
-// validSuffix holds a suffix to what names in paths are.
+// validSuffix reports whether s, which must not be empty, is a valid name in a path.
 func validSuffix(s string) bool {
 	if len(s) > 128 {
 		return false
@@ -218,19 +153,19 @@ func validSuffix(s string) bool {
 	}) < 0 && strings.IndexByte("._-", s[0]) < 0
 }
 
-// roleWarnings says what a role does that its writer may not expect.
+// roleWarnings returns warnings about role settings with surprising effects.
 func roleWarnings(r *stored.TokenRole) (out []string) {
 	listed := len(r.Allowed)+len(r.AllowedGlobs) != 0
 	if !listed && len(r.Disallowed)+len(r.DisallowedGlobs) != 0 {
-		out = append(out, `without allowed policies the role's tokens have at most those of whoever makes them; to allow all but the disallowed ones set allowed_policies_glob to "*"`)
+		out = append(out, `without allowed policies the role's tokens are limited to their creator's policies; to allow all but the disallowed ones set allowed_policies_glob to "*"`)
 	}
 	if clock.Seconds(r.Period) > MaxTTL || clock.Seconds(r.TTL) > MaxTTL {
-		out = append(out, fmt.Sprintf("token_period or token_ttl exceeds the longest lifetime of %s; tokens get no more", MaxTTL))
+		out = append(out, fmt.Sprintf("token_period or token_ttl exceeds the longest lifetime of %s; tokens are capped at that", MaxTTL))
 	}
 	return out
 }
 
-// ReadTokenRole describes a role. It needs read. errs.NotFound if there is none.
+// ReadTokenRole describes a role. It needs read. Error: errs.NotFound.
 func (s *Service) ReadTokenRole(c *node.Call, name string) (wire.TokenRoleData, error) {
 	var role wire.TokenRoleData
 	err := s.node.Read(c, node.Operation{Name: "auth/token/roles/read", Need: policy.Read}, func(*gate.Admission) error {
@@ -263,8 +198,8 @@ func (s *Service) ListTokenRoles(c *node.Call) ([]string, error) {
 	return names, err
 }
 
-// DeleteTokenRole removes a role; one that does not exist is no error. Tokens that were
-// made through it stay until they expire, and cannot be renewed. It needs delete.
+// DeleteTokenRole removes a role, if it exists. Tokens created with it remain valid until they
+// expire, but cannot be renewed. It needs delete.
 func (s *Service) DeleteTokenRole(ctx context.Context, c *node.Call, name string) error {
 	const operation = "auth/token/roles/delete"
 	unlock, err := s.node.LockToWrite(ctx, c, operation, "auth/token/roles/"+name, policy.Delete)

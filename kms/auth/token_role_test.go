@@ -10,8 +10,9 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 )
 
-// As with roles of logins: create makes a token role, and update changes one.
+// As with AppRole, a new token role needs create and an existing one needs update.
 func TestWhatATokenRoleNeeds(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	tokens := map[string]string{}
 	for _, capability := range []string{"create", "update"} {

@@ -17,19 +17,19 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 )
 
-// globRegexp is the meaning of a glob, said another way.
+// globRegexp translates a glob to a regular expression, as a reference implementation.
 func globRegexp(glob string) *regexp.Regexp {
 	return regexp.MustCompile(`\A(?s:` + strings.ReplaceAll(regexp.QuoteMeta(glob), `\*`, `.*`) + `)\z`)
 }
 
-// attacker is what a caller without sudo can bring about, and what it should not
-// be able to: the tokens it made, by what made them.
+// attacker is a caller without sudo that creates and renews tokens at random, and tracks the
+// results.
 type attacker struct {
 	*kmstest.Node
 	r     *rand.Rand
 	texts []string
-	mine  map[string]bool // accessor → made by it
-	by    map[string]int  // role → tokens made through it
+	mine  map[string]bool // accessors of the attacker's tokens
+	by    map[string]int  // role → number of tokens created with it
 	roles map[string]wire.TokenRoleRequest
 }
 
@@ -79,11 +79,11 @@ func (a *attacker) span() time.Duration {
 	return spans[a.r.IntN(len(spans))]
 }
 
-// create asks for a token in one of the three ways.
+// create requests a token directly, as an orphan, or through a role.
 func (a *attacker) create() {
 	text := a.texts[a.r.IntN(len(a.texts))]
 	if a.r.IntN(3) == 0 {
-		text = a.texts[0] // which lives, and has what it began with
+		text = a.texts[0] // the initial token, which stays valid and keeps its policies
 	}
 	req := auth.TokenRequest{
 		TTL: a.span(), Period: a.span(), ExplicitMax: a.span(), Uses: int64(a.r.IntN(4)) * int64(a.r.IntN(2)),
@@ -148,7 +148,7 @@ func (a *attacker) renew() {
 	if len(a.texts) == 1 {
 		return
 	}
-	text := a.texts[1+a.r.IntN(len(a.texts)-1)] // not the first, which could end by it
+	text := a.texts[1+a.r.IntN(len(a.texts)-1)] // skip the initial token: a renewal could shorten its life
 	c := a.Begin("POST", "auth/token/renew-self", "127.0.0.1")
 	if err := a.Core.Authenticate(c, text); err != nil {
 		return
@@ -158,7 +158,7 @@ func (a *attacker) renew() {
 	}
 }
 
-// check holds every token there is to its ends.
+// check verifies that each of the attacker's tokens expires within its limits.
 func (a *attacker) check() {
 	v := a.Core.Replica.View()
 	for accessor := range a.mine {
@@ -174,18 +174,18 @@ func (a *attacker) check() {
 			longest = min(longest, t.ExplicitMax*int64(time.Second))
 		}
 		if t.Expire == 0 || t.Expire-t.Created > longest || t.Expire-max(v.Time, time.Now().UnixNano()) > int64(auth.MaxTTL) {
-			a.T.Fatalf("a token outlives its end: %+v", t)
+			a.T.Fatalf("a token outlives its max TTL: %+v", t)
 		}
 		if r := a.roles[t.Role]; r.TokenExplicitMaxTTL.Set && (t.ExplicitMax == 0 || clock.Seconds(t.ExplicitMax) > r.TokenExplicitMaxTTL.Value) {
-			a.T.Fatalf("a token outlives what its role allows: %+v", t)
+			a.T.Fatalf("a token outlives its role's limit: %+v", t)
 		}
 	}
 }
 
-// No sequence of creations, through roles or not, and renewals gives a caller
-// without sudo a token with a policy that neither it has nor a role allows, one
-// that outlives its explicit end, or one that has no end.
+// No sequence of creations and renewals lets a caller without sudo gain a policy that no role
+// allows, or get a token that never expires or outlives its explicit max TTL.
 func TestNoSequenceOfCallsEscalates(t *testing.T) {
+	t.Parallel()
 	a := newAttacker(t)
 	at := time.Duration(0)
 	for step := range 4000 {
@@ -203,7 +203,7 @@ func TestNoSequenceOfCallsEscalates(t *testing.T) {
 		a.check()
 	}
 	if len(a.by) != len(a.roles)+1 || a.by[""] < 100 {
-		t.Fatalf("tokens by role: %v; the test shows little", a.by)
+		t.Fatalf("tokens by role: %v; too few for a meaningful test", a.by)
 	}
 	_, err := a.Auth.ListAccessors(a.Call(a.texts[0], "LIST", "auth/token/accessors"))
 	if !errors.Is(err, errs.PermissionDenied) {

@@ -12,6 +12,7 @@ import (
 )
 
 func TestAChildHasNoMoreThanItsParent(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/maker"), "maker", `path "auth/token/create" { capabilities = ["update"] }`); err != nil {
 		t.Fatal(err)
@@ -38,11 +39,12 @@ func TestAChildHasNoMoreThanItsParent(t *testing.T) {
 }
 
 func TestLifetimesDoNotOverflow(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	for _, ttl := range []time.Duration{auth.MaxTTL + time.Second, 1<<63 - 1} {
 		c := n.RootCall("auth/token/create")
 		tok, info, err := n.Auth.CreateToken(t.Context(), c, auth.TokenRequest{TTL: ttl})
-		if err != nil || info.Left != auth.MaxTTL || len(c.Warnings) != 1 {
+		if err != nil || info.Expires.Sub(info.Created) != auth.MaxTTL || len(c.Warnings) != 1 {
 			t.Fatalf("ttl %d: %+v, %v, %q", ttl, info, err, c.Warnings)
 		}
 		again, err := n.Auth.RenewToken(t.Context(), n.RootCall("auth/token/renew"), auth.TokenRef{Token: tok}, 1<<63-1)
@@ -53,6 +55,7 @@ func TestLifetimesDoNotOverflow(t *testing.T) {
 }
 
 func TestRevokingTwiceIsNoError(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	tok, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{})
 	if err != nil {
@@ -68,9 +71,10 @@ func TestRevokingTwiceIsNoError(t *testing.T) {
 	}
 }
 
-// Each request looks at all parents of its token, so a chain of them has an end; an orphan
-// begins a new one.
+// Every request checks all ancestors of its token, so the depth is limited. An orphan starts a new
+// chain.
 func TestAChainOfTokensHasAnEnd(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	token := n.Root
 	made := 0
@@ -85,7 +89,7 @@ func TestAChainOfTokensHasAnEnd(t *testing.T) {
 		token = next.Reveal()
 	}
 	if made != auth.MaxGenerations-1 {
-		t.Errorf("%d tokens below root, one below the other, want %d", made, auth.MaxGenerations-1)
+		t.Errorf("created a chain of %d tokens below root, want %d", made, auth.MaxGenerations-1)
 	}
 	if _, _, err := n.Auth.CreateToken(t.Context(), n.Call(token, "POST", "auth/token/create-orphan"), auth.TokenRequest{Orphan: true, OrphanPath: true}); err != nil {
 		t.Errorf("an orphan: %v", err)

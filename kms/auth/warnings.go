@@ -11,31 +11,29 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// warnOfPolicies tells who gets a token, or hands policies out, which of them are not there:
-// a token then has less than was meant, and nothing else says so. It is called once the
-// caller may hand them out. Such a caller learns nothing that a token with the
-// policy would not tell it: what the policy grants, or that it grants nothing.
+// warnOfPolicies warns about policies that do not exist, which would otherwise silently leave a
+// token with less access than intended. Call it only after checking that the caller may grant them.
+// It then reveals nothing that the caller could not learn by using such a token.
 //
-// It is added to the call's Warnings, or to its Asides for a role: those are often written
-// before their policies, and some of Vault's clients then want an answer without a body.
+// The warning is appended to the call's Warnings, or to MinorWarnings for a role. Roles are often
+// written before their policies, and some Vault clients expect a response without a body there.
 func warnOfPolicies(c *node.Call, to *[]string, names []string) {
 	var missing []string
 	for _, name := range names {
 		if name != policy.RootName && c.View.Policy(name) == nil {
-			missing = append(missing, strconv.QuoteToASCII(name)) // no secret: such names were refused
+			missing = append(missing, strconv.QuoteToASCII(name)) // safe to show: names that look like secrets were rejected
 		}
 	}
 	errs.WarnMissing(to, "policy", missing, "grants nothing until it is written")
 }
 
-// WarnOfRules tells who writes the text of a policy which of its rules are for paths that no
-// request has: such a rule does nothing, and nothing else says so. served is asked about the
-// path of each rule, which may have wildcards. to is the call's Warnings, or its Asides where the
-// answer has no body.
+// WarnOfRules warns about policy rules that match no route, and so would silently do nothing.
+// served is called with each rule's path, which may contain wildcards. Pass the call's Warnings as
+// to, or its MinorWarnings if the response has no body.
 func WarnOfRules(c *node.Call, to *[]string, text string, served func(path string) bool) {
 	p, err := policy.Parse("policy", text)
 	if err != nil {
-		return // it was refused
+		return // the request has already failed
 	}
 	paths := slices.DeleteFunc(p.Paths(), served)
 	for _, path := range paths[:min(len(paths), errs.MaxNamed)] {

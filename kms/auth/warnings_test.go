@@ -13,14 +13,15 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
-// Who hands out a policy that is not there is told, and told which; one that is
-// there, or built in, is no reason for a word.
+// Granting a missing policy gives a warning that names it. Existing and built-in policies give
+// none.
 func TestWarnsOfPoliciesThatAreNotThere(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/real"), "real", `path "transit/keys" { capabilities = ["list"] }`); err != nil {
 		t.Fatal(err)
 	}
-	for what, do := range map[string]func(c *node.Call, policies []string) error{
+	for label, do := range map[string]func(c *node.Call, policies []string) error{
 		"login": func(c *node.Call, policies []string) error {
 			id, no := "web", false
 			write := n.RootCall("x")
@@ -54,12 +55,12 @@ func TestWarnsOfPoliciesThatAreNotThere(t *testing.T) {
 		for _, quiet := range [][]string{{"real"}, {"real", "default"}} {
 			c := n.RootCall("x")
 			if err := do(c, quiet); err != nil || len(c.Warnings) != 0 {
-				t.Errorf("%s of %v: %v, warnings %q", what, quiet, err, c.Warnings)
+				t.Errorf("%s of %v: %v, warnings %q", label, quiet, err, c.Warnings)
 			}
 		}
 		c := n.RootCall("x")
 		if err := do(c, []string{"real", "gone", "lost"}); err != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], `no policy of the name "gone", "lost";`) {
-			t.Errorf("%s: %v, warnings %q", what, err, c.Warnings)
+			t.Errorf("%s: %v, warnings %q", label, err, c.Warnings)
 		}
 	}
 	many := make([]string, 20)
@@ -70,7 +71,7 @@ func TestWarnsOfPoliciesThatAreNotThere(t *testing.T) {
 	if err := n.Auth.WriteApplication(t.Context(), c, "many", wire.ApplicationRequest{Policies: many}); err != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], `"p07" and 12 more;`) {
 		t.Errorf("%v, warnings %q", err, c.Warnings)
 	}
-	// What is changed beside the policies is no reason to speak of them.
+	// An update that does not set the policies does not warn about them.
 	owner := "team"
 	c = n.RootCall("x")
 	if err := n.Auth.WriteApplication(t.Context(), c, "many", wire.ApplicationRequest{Owner: wire.StringOf(owner)}); err != nil || len(c.Warnings) != 0 {
@@ -78,8 +79,9 @@ func TestWarnsOfPoliciesThatAreNotThere(t *testing.T) {
 	}
 }
 
-// Who may not hand a policy out is told nothing of it, there or not.
+// A caller that may not grant a policy does not learn whether it exists.
 func TestNoWarningBeforePolicy(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	token, _ := n.Token(auth.TokenRequest{Policies: []string{"default"}})
 	c := n.Call(token, "POST", "auth/approle/role/r")
@@ -92,8 +94,9 @@ func TestNoWarningBeforePolicy(t *testing.T) {
 	}
 }
 
-// A revocation of nobody's tokens is told to those who may know who is there.
+// Revoking an unknown client id warns only callers who may read that application.
 func TestWarnsOfClientsThatAreNotThere(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
 	if err := n.Auth.WriteApplication(t.Context(), n.RootCall("x"), "web", wire.ApplicationRequest{}); err != nil {

@@ -13,18 +13,17 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 )
 
-// readableClaim is the longest text of a claim that is recorded as it is, in bytes.
-const readableClaim = 1024
+// maxClearClaim is the size in bytes of the longest claim value that is audited in clear.
+const maxClearClaim = 1024
 
-// auditClaims are the claims of a token as its record has them: first those that
-// the profile wants to be read, then keyed hashes of the JSON of the others. What
-// the server itself made is left out unless the profile names it: the record says
-// it elsewhere.
+// auditClaims returns a token's claims for its audit record. Claims listed in the profile's
+// audit_claims come first, in clear; the rest follow as keyed hashes of their JSON. Claims set by
+// the server are omitted unless listed, because other fields of the record cover them.
 func (s *Service) auditClaims(issuer string, claims []jose.AuditClaim) []audit.Claim {
 	out := make([]audit.Claim, 0, len(claims))
 	for i := range claims {
 		if one := &claims[i]; one.Readable {
-			out = append(out, audit.Claim{Name: one.Name, Value: s.readable(issuer, one)})
+			out = append(out, audit.Claim{Name: one.Name, Value: s.clearClaim(issuer, one)})
 		}
 	}
 	for i := range claims {
@@ -39,9 +38,9 @@ func (s *Service) auditClaims(issuer string, claims []jose.AuditClaim) []audit.C
 	return out
 }
 
-// readable is the text of a string, and the JSON of anything else. What is too long
-// is hashed, and so is what looks like a hash and is none.
-func (s *Service) readable(issuer string, c *jose.AuditClaim) string {
+// clearClaim formats a claim for the audit log: a string unquoted, any other value as JSON. It
+// hashes values that are too long or could be mistaken for a hash.
+func (s *Service) clearClaim(issuer string, c *jose.AuditClaim) string {
 	text := string(c.Value)
 	if strings.HasPrefix(text, `"`) {
 		plain, err := jsontext.AppendUnquote(nil, c.Value)
@@ -49,16 +48,16 @@ func (s *Service) readable(issuer string, c *jose.AuditClaim) string {
 			text = string(plain)
 		}
 	}
-	if len(text) > readableClaim || strings.HasPrefix(text, audit.HashPrefix) {
+	if len(text) > maxClearClaim || strings.HasPrefix(text, audit.HashPrefix) {
 		return s.hashOfClaim(issuer, c.Name, c.Value)
 	}
 	return text
 }
 
-// chunkBytes is about how long a record of items becomes at most.
+// chunkBytes is the approximate size limit of a chunk record.
 const chunkBytes = audit.MaxRecord / 2
 
-// recordItems puts the items of a batch into records of their own.
+// recordItems splits the audit entries of a batch into chunk records.
 func recordItems(c *node.Call, a *gate.Admission, items []audit.ItemHash) {
 	for from, chunk := 0, 1; from < len(items); chunk++ {
 		to, size := from, 0
@@ -76,8 +75,7 @@ func recordItems(c *node.Call, a *gate.Admission, items []audit.ItemHash) {
 	}
 }
 
-// itemSize is how long an item becomes at most: a byte that needs an escape takes
-// up to six.
+// itemSize returns an upper bound on an item's encoded size. An escaped byte takes up to six.
 func itemSize(it *audit.ItemHash) int {
 	size := 128 + len(it.Input) + len(it.Output) + len(it.Code) + len(it.JTI)
 	for i := range it.Claims {
@@ -93,22 +91,23 @@ func itemSize(it *audit.ItemHash) int {
 	return size
 }
 
-// Limits on the context of a request.
+// Limits on the context field of a sign request.
 const (
 	maxContext      = 16
 	maxContextName  = 64  // bytes
 	maxContextValue = 256 // bytes
 )
 
-// noteContext records what a caller knows of its own user's request.
+// noteContext validates and audits the details that the caller supplied about its end user's
+// request.
 func noteContext(a *gate.Admission, context map[string]string) error {
 	if len(context) > maxContext {
 		return errs.Errorf(errs.BadRequest, "context has %d members; at most %d are recorded", len(context), maxContext)
 	}
 	for name, value := range context {
 		switch {
-		case !contextName(name):
-			return errs.Errorf(errs.BadRequest, "a name in context is not one: 1 to %d characters of a-z, A-Z, 0-9, '.', '_' and '-'", maxContextName)
+		case !validContextName(name):
+			return errs.Errorf(errs.BadRequest, "names in context must be 1 to %d characters of a-z, A-Z, 0-9, '.', '_' and '-'", maxContextName)
 		case len(value) > maxContextValue || !utf8.ValidString(value):
 			return errs.Errorf(errs.BadRequest, "the value of %s in context is longer than %d bytes", gate.Scrub(name), maxContextValue)
 		}
@@ -119,7 +118,7 @@ func noteContext(a *gate.Admission, context map[string]string) error {
 	return nil
 }
 
-func contextName(name string) bool {
+func validContextName(name string) bool {
 	for i := range len(name) {
 		switch c := name[i]; {
 		case c >= 'a' && c <= 'z', c >= 'A' && c <= 'Z', c >= '0' && c <= '9', c == '.', c == '_', c == '-':
@@ -130,7 +129,7 @@ func contextName(name string) bool {
 	return name != "" && len(name) <= maxContextName
 }
 
-// hashOfClaim is the keyed hash of the JSON of a claim.
+// hashOfClaim returns the keyed hash of a claim's JSON value.
 func (s *Service) hashOfClaim(issuer, name string, value []byte) string {
 	return s.node.Gate.Hash(audit.Domain{Kind: gate.HashClaim, Key: issuer, Name: name}, value)
 }

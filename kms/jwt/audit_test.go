@@ -16,12 +16,13 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
-// tokenHash is what a record has of a token of issuer.
+// tokenHash returns the hash that identifies a token in audit records.
 func tokenHash(n *kmstest.Node, issuer string, token []byte) string {
 	return n.Core.Hash(gate.HashToken, n.Core.Replica.View().Issuer(issuer).UUID, token)
 }
 
 func TestTheRecordOfAToken(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{"audit_claims":["sub","role"],"claims":{"forced":{"tenant":"t-1"}}}`)
 	c := n.RootCall("jwt/sign/acme/access")
@@ -74,9 +75,9 @@ func TestTheRecordOfAToken(t *testing.T) {
 	}
 }
 
-// What is not this issuer's is not taken for it: jti and kid of a forged token are
-// the forger's.
+// The jti and kid of a forged token are attacker-controlled, so they are not audited.
 func TestTheRecordOfAForgedToken(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
 	header := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"ES256","kid":"chosen-kid","typ":"at+jwt"}`))
@@ -90,22 +91,24 @@ func TestTheRecordOfAForgedToken(t *testing.T) {
 	}
 }
 
-// Hashes and hash-like values are told apart, and what is too long is hashed.
+// A claim listed in audit_claims is still hashed if it is too long or looks like a hash.
 func TestReadableClaims(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
-	long := `"` + strings.Repeat("x", jwt.ReadableClaim+1) + `"`
+	long := `"` + strings.Repeat("x", jwt.MaxClearClaim+1) + `"`
 	for in, want := range map[string]string{
 		`"a"`: "a", `"a\nb\"\u00e9"`: "a\nb\"é", `1.0`: "1.0", `{"a":[1]}`: `{"a":[1]}`, `null`: "null", `""`: "",
 		long: jwt.HashOfClaim(n.JWT, "i", "c", []byte(long)), `"hmac-sha256:00"`: jwt.HashOfClaim(n.JWT, "i", "c", []byte(`"hmac-sha256:00"`)),
 	} {
-		if got := jwt.Readable(n.JWT, "i", &jose.AuditClaim{Name: "c", Value: []byte(in)}); got != want {
+		if got := jwt.ClearClaim(n.JWT, "i", &jose.AuditClaim{Name: "c", Value: []byte(in)}); got != want {
 			t.Errorf("%.40s is %q, want %q", in, got, want)
 		}
 	}
 }
 
-// A batch of tokens: errors of their own, and records that hold all of them whole.
+// Each item of a batch gets its own error, and all items are audited without truncation.
 func TestABatchOfTokens(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{"audit_claims":["sub","odd"],"max_token_bytes":20000}`)
 	var reqs []jwt.JWTRequest
@@ -117,7 +120,7 @@ func TestABatchOfTokens(t *testing.T) {
 		case 2:
 			half := time.Millisecond
 			req.TTL = &half
-		case 3: // each byte of it takes six in the record
+		case 3: // each byte is escaped to six in the audit record
 			req.Claims = []byte(`{"odd":"` + strings.Repeat(`\u0001`, 1000) + `"}`)
 		}
 		reqs = append(reqs, req)

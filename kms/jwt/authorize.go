@@ -10,51 +10,49 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// Question is what a gateway asks about the request of an end user.
+// AuthorizeRequest is a gateway's request to check an end user's credentials.
 type Question struct {
-	Demand    Demand // SingleUse is not asked: a gateway may ask twice about one request
-	Err       error  // what is wrong with the demands; told to those alone who may use the path
-	Presented bool   // the end user showed something
-	Token     string // what was shown; "" if it is not one bearer token
+	Demand    Demand // SingleUse is ignored: a gateway may check one request twice
+	Err       error  // error from parsing the options, reported only after the policy check
+	Presented bool   // the end user presented credentials
+	Token     string // "" unless the credentials are exactly one bearer token
 }
 
-// Access is the answer to a gateway. Its zero value denies.
+// Access is the outcome of [Service.Authorize]. The zero value denies access.
 type Access int
 
 const (
-	Denied            Access = iota // what was shown is not good, and nobody is told why
-	NoToken                         // nothing was shown
-	InsufficientScope               // the token is good, and lacks a scope
+	Denied            Access = iota // the credentials are invalid; the reason is not disclosed
+	NoToken                         // no credentials were presented
+	InsufficientScope               // the token is valid but lacks a required scope
 	Granted
 )
 
-// Decision is the answer with the claims of a token that is good for it; without
-// JWTGranted they are empty.
+// Decision is the response to a gateway. The claims are set only if Access is [Granted].
 type Decision struct {
 	Access                        Access
-	Subject, ClientID, Scope, JTI string // "" where the token has none; any text
-	Expires                       int64  // seconds since 1970, rounded down
-	Claims                        []byte // as they stand in the token
+	Subject, ClientID, Scope, JTI string // arbitrary text; "" if the token lacks the claim
+	Expires                       int64  // Unix seconds, rounded down
+	Claims                        []byte // the token's payload, verbatim
 }
 
-// Authorize answers a gateway that has to let a request pass or not. It needs
-// update on jwt/authorize/:issuer, whatever the method, and checks as VerifyJWT does.
-// The reason of a denial is in the audit record alone.
+// Authorize decides whether a gateway should let a request through, using the same checks as
+// [Service.Verify]. It needs update on jwt/authorize/:issuer, regardless of the HTTP method. The
+// reason for a denial appears only in the audit record.
 //
-// Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.BadRequest, and
-// q.Err.
+// Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.BadRequest, q.Err.
 func (s *Service) Authorize(c *node.Call, issuer string, q *Question) (Decision, error) {
 	var out Decision
 	err := s.useIssuer(c, node.Operation{Name: "jwt/authorize", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
 		if q.Err != nil {
 			return q.Err
 		}
-		demand := q.Demand
-		demand.SingleUse = false
-		if !jose.ValidScopes(demand.Scope) {
-			return errs.Errorf(errs.BadRequest, "scope is scopes with one space between them (RFC 6749, section 3.3)")
+		opts := q.Demand
+		opts.SingleUse = false
+		if !jose.ValidScopes(opts.Scope) {
+			return errs.Errorf(errs.BadRequest, "scope must be a list of scopes separated by single spaces (RFC 6749, section 3.3)")
 		}
-		w, err := s.newVerifier(c, i, u, &demand)
+		w, err := s.newVerifier(c, i, u, &opts)
 		if err != nil {
 			return err
 		}
@@ -64,7 +62,7 @@ func (s *Service) Authorize(c *node.Call, issuer string, q *Question) (Decision,
 			a.Note("reason", "no_token")
 			return nil
 		}
-		t, err := w.verify(q.Token) // "" is malformed, as a token is
+		t, err := w.verify(q.Token) // an empty token counts as malformed
 		if err != nil {
 			return err
 		}
@@ -72,7 +70,7 @@ func (s *Service) Authorize(c *node.Call, issuer string, q *Question) (Decision,
 		if t.reason != jose.ReasonNone {
 			a.Note("reason", string(t.reason))
 		}
-		out = passage(&t)
+		out = decisionOf(&t)
 		return nil
 	})
 	if err != nil {
@@ -81,7 +79,7 @@ func (s *Service) Authorize(c *node.Call, issuer string, q *Question) (Decision,
 	return out, nil
 }
 
-func passage(t *checkedToken) Decision {
+func decisionOf(t *checkedToken) Decision {
 	switch t.reason {
 	case jose.ReasonNone:
 		return Decision{

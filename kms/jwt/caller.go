@@ -10,15 +10,15 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// callerFacts are what the server knows of whoever asks for a token of an issuer. The time,
-// the jti and the room that is left in the token are not among them.
+// callerFacts returns the details of the issuer and the caller that go into a token's claims. Now,
+// JTI and Overhead are left unset.
 func callerFacts(c *node.Call, i *issuerView) *jose.Facts {
 	f := &jose.Facts{
 		Issuer: i.URL, Backdate: i.Leeway, ClientID: c.Caller.Application, Application: c.Caller.Application,
 	}
 	if c.Token.Path == stored.LoginPath {
-		// The role's, or the secret id's: whoever makes a token for himself chooses its
-		// metadata, and a forced claim would be his.
+		// Only a login's metadata is trusted, since it comes from the role or the secret id. The
+		// creator of any other token picks its metadata, and could thereby control forced claims.
 		f.TokenMetadata = c.Token.Meta
 	}
 	if f.ClientID == "" {
@@ -31,11 +31,11 @@ func callerFacts(c *node.Call, i *issuerView) *jose.Facts {
 	return f
 }
 
-// nowSeconds is now in seconds since 1970, which is how tokens of issuers count.
+// nowSeconds returns the current time in Unix seconds, the unit of JWT timestamps.
 func nowSeconds(c *node.Call) int64 { return c.Now() / int64(time.Second) }
 
-// anonymousClient is the client_id of a token without an application. No
-// application's name has a colon.
+// anonymousClient returns the client_id for a caller without an application. It cannot collide with
+// an application name, because those never contain a colon.
 func anonymousClient(tokenHash []byte) string {
 	const domain = "signet client_id v1\x00"
 	var buf [128]byte

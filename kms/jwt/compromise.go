@@ -17,14 +17,13 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// CompromiseVersion gives a version of an issuer's key up at once and for good. It
-// leaves the JWKS, and everything under its kid is refused, whatever iat says:
-// whoever has the key chooses that. If it signs, the pending version takes over,
-// or one that is made now. A dry run changes nothing, and is recorded. It needs
-// update and sudo.
+// CompromiseVersion immediately and permanently marks a version of an issuer's key as compromised.
+// The version leaves the JWKS, and all tokens with its kid are rejected regardless of iat, which an
+// attacker with the key can choose. If it was the signing version, the pending version or a newly
+// generated one takes over. A dry run is audited but changes nothing. It needs update and sudo.
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest for an unknown kid,
-// errs.BadTransition when it is given up or destroyed already.
+// errs.BadTransition if the version is already compromised or destroyed.
 func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name string, req wire.CompromiseRequest) (wire.CompromiseData, error) {
 	const operation = "jwt/compromise"
 	var out wire.CompromiseData
@@ -36,13 +35,13 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 				return err
 			}
 			transit.WarnOfCopies(c, v)
-			out = affected(c, iv, v)
+			out = compromiseImpact(c, iv, v)
 			out.DryRun = true
 			return nil
 		})
 		return out, err
 	}
-	mount, unlock, err := s.claimIssuer(ctx, c, name, operation)
+	mount, unlock, err := s.lockIssuer(ctx, c, name, operation)
 	if err != nil {
 		return out, err
 	}
@@ -53,7 +52,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 			return nil, s.transit.AwaitRefusedMove(ctx, c, err)
 		}
 		cmd := &state.CompromiseVersion{Issuer: name, Number: v.Number}
-		if plan := affected(c, iv, v); plan.NextUnknown && plan.NextVersion == 0 {
+		if plan := compromiseImpact(c, iv, v); plan.NextUnknown && plan.NextVersion == 0 {
 			k := c.View.Key(mount, name)
 			if cmd.Next, err = s.transit.Generate(ctx, a, mount, name, k.Latest+1, k.Type, int(k.KeySize)); err != nil {
 				return nil, err
@@ -63,27 +62,27 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 		}
 		return cmd, nil
 	})
-	if _, err := s.rescheduled(c, name, err); err != nil {
+	if _, err := s.finishScheduleChange(c, name, err); err != nil {
 		return wire.CompromiseData{}, err
 	}
-	// From the state that it made, so that a repetition is told the same.
+	// Build the response from the resulting state, so that a retry gets the same one.
 	iv, err := findIssuer(c.View, name)
 	if err != nil {
 		return wire.CompromiseData{}, err
 	}
 	v := iv.byKID[req.KID.Value]
 	if v == nil {
-		return wire.CompromiseData{}, errs.Errorf(errs.NotFound, "the version was given up before and is destroyed since")
+		return wire.CompromiseData{}, errs.Errorf(errs.NotFound, "the version was marked compromised and has since been destroyed")
 	}
 	transit.WarnOfCopies(c, v)
-	return affected(c, iv, v), nil
+	return compromiseImpact(c, iv, v), nil
 }
 
 // findCompromised returns the version with kid and its issuer, if it can be marked compromised.
 func findCompromised(c *node.Call, a *gate.Admission, name, kid string) (*issuerView, *stored.KeyVersion, error) {
 	a.Record.Key = name
 	if kid == "" {
-		return nil, nil, errs.Errorf(errs.BadRequest, "'kid' is missing: of the version that is given up")
+		return nil, nil, errs.Errorf(errs.BadRequest, "'kid' is missing: specify the compromised version")
 	}
 	iv, err := findIssuer(c.View, name)
 	if err != nil {
@@ -96,14 +95,14 @@ func findCompromised(c *node.Call, a *gate.Admission, name, kid string) (*issuer
 	a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
 	a.Note("state", string(v.State))
 	if !v.State.MayBecome(stored.Compromised) {
-		return nil, nil, errs.Errorf(errs.BadTransition, "version %d of the issuer %s is %s already", v.Number, name, v.State)
+		return nil, nil, errs.Errorf(errs.BadTransition, "version %d of the issuer %s is already %s", v.Number, name, v.State)
 	}
 	return iv, v, nil
 }
 
-// affected lists what giving v up, a version of iv, concerns, before or after it
-// is done.
-func affected(c *node.Call, iv *issuerView, v *stored.KeyVersion) wire.CompromiseData {
+// compromiseImpact describes the effects of marking version v as compromised. It works both before
+// and after the change.
+func compromiseImpact(c *node.Call, iv *issuerView, v *stored.KeyVersion) wire.CompromiseData {
 	at := v.Compromised
 	if at == 0 {
 		at = max(clock.Now().UnixNano(), c.View.Time)

@@ -8,27 +8,27 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 )
 
-// activeToken is a token that the answer calls active.
+// activeToken is a token that the response reports as active.
 type activeToken struct {
 	typ    string
 	claims *jose.Claims
 }
 
-// requiresActive withholds the answer if the token stops being active before it leaves. The tokens
-// of a batch share one condition.
-func (w *verifier) requiresActive(t *checkedToken) {
+// requireActive withholds the response if the token becomes inactive before it is sent. All tokens
+// of a batch share one precondition.
+func (w *verifier) requireActive(t *checkedToken) {
 	if w.active == nil {
 		w.c.Require(w.stillActive)
 	}
 	w.active = append(w.active, activeToken{cmp.Or(t.token.Header.Typ, "JWT"), t.claims})
 }
 
-// stillActive checks the active tokens against the revocations and the demanded profile of a
-// newer state. Errors: those of noLongerActive.
+// stillActive rechecks the active tokens against the revocations and the required profile in a
+// newer state. See noLongerActive for the errors.
 func (w *verifier) stillActive(now *node.Call) error {
 	i, err := findIssuer(now.View, w.issuer.Name)
 	if err != nil {
-		return nil // its key is deleted too, which stillUsable reports
+		return nil // the issuer's key is deleted too, which the node's key check reports
 	}
 	rules := w.rules
 	if rules != nil {
@@ -49,20 +49,21 @@ func (w *verifier) stillActive(now *node.Call) error {
 	return nil
 }
 
-// revokedSince reports whether a token is revoked now, or used by another request.
+// revokedSince reports whether a token has since been revoked, or used up by another request.
 func (w *verifier) revokedSince(now *node.Call, i *issuerView, claims *jose.Claims) bool {
 	reason := w.s.revoked(now, i, claims)
-	if reason == jose.ReasonReplayed && w.once { // this request's own use
-		return issuedBefore(claims, i.cutOff(now.View, claims.Subject, claims.ClientID))
+	if reason == jose.ReasonReplayed && w.singleUse { // this request consumed the use itself
+		return issuedBefore(claims, i.revokedBefore(now.View, claims.Subject, claims.ClientID))
 	}
 	return reason != jose.ReasonNone
 }
 
-// noLongerActive is errs.Busy, on which clients ask again and get the new verdict. That code says
-// that nothing happened, so after a single use it is errs.OutcomeUnknown.
+// noLongerActive returns errs.Busy, so that the client retries and gets the new verdict. Busy
+// promises that nothing changed, so once a single use is consumed it returns errs.OutcomeUnknown
+// instead.
 func (w *verifier) noLongerActive() error {
-	if w.once {
-		return errs.Errorf(errs.OutcomeUnknown, "the token was used, and stopped being active while the request was under way; do not accept it")
+	if w.singleUse {
+		return errs.Errorf(errs.OutcomeUnknown, "the token was used up, but became inactive during the request; do not accept it")
 	}
-	return errs.Errorf(errs.Busy, "a token stopped being active while the request was under way; nothing was answered, ask again")
+	return errs.Errorf(errs.Busy, "a token became inactive during the request, so the response was withheld; try again")
 }

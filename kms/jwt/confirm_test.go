@@ -25,8 +25,8 @@ func TestASingleUseNeedsThePoliciesThatAllowedIt(t *testing.T) {
 	checked, err := jwt.SignedBy(i, nil, issued)
 	n.Succeeds(err)
 	n.Grant("# nothing")
-	if _, err := jwt.Spend(n.JWT, c, i, checked); !errors.Is(err, errs.Busy) || reason(n, "acme", issued) != "" {
-		t.Errorf("the use: %v; the token is %q", err, reason(n, "acme", issued))
+	if _, err := jwt.ConsumeUse(n.JWT, c, i, checked); !errors.Is(err, errs.Busy) || reason(n, "acme", issued) != "" {
+		t.Errorf("consumeUse: %v, want errs.Busy; verify reason %q, want none", err, reason(n, "acme", issued))
 	}
 }
 
@@ -38,9 +38,9 @@ func TestAVerdictIsWithheldWhenItsTokenStopsBeingActive(t *testing.T) {
 	redefine := func(definition string) func(*kmstest.Node, []string) {
 		return func(n *kmstest.Node, _ []string) { n.Profile("acme", "access", definition) }
 	}
-	for name, way := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change        func(n *kmstest.Node, tokens []string)
-		introspection error // which demands no profile
+		introspection error // expected from introspection, which requires no profile
 	}{
 		"token": {func(n *kmstest.Node, tokens []string) {
 			for _, token := range tokens {
@@ -80,14 +80,14 @@ func TestAVerdictIsWithheldWhenItsTokenStopsBeingActive(t *testing.T) {
 			n.Succeeds(err)
 			_, err = n.JWT.Decrypt(call("decrypt", errs.Busy), "acme", d, nested)
 			n.Succeeds(err)
-			n.Introspect(call("introspect", way.introspection), token, "")
+			n.Introspect(call("introspect", tc.introspection), token, "")
 
 			mustRevoke(n, "acme", jwt.JWTRevocation{Subject: "another"})
 			n.Profile("acme", "access", `{"audience":["a"]}`)
 			for c := range calls {
 				n.WantConfirm(c, "changes that leave the token active", nil)
 			}
-			way.change(n, []string{token, single, nested})
+			tc.change(n, []string{token, single, nested})
 			for c, want := range calls {
 				n.WantConfirm(c, name, want)
 			}

@@ -19,19 +19,18 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// Decrypt decrypts a nested token and verifies what is in it, by the code that
-// VerifyJWT has. The key is a transit key that a profile of the issuer names, found
-// by the kid of the JWE. Whoever knows a public key can encrypt to it, so nothing of
-// the content is told unless it is a signed token of this issuer. It needs update on
-// the issuer's path, and nothing on the transit key's.
+// Decrypt decrypts a nested token and checks the inner token like [Service.Verify]. The JWE's kid
+// selects one of the transit keys named by the issuer's profiles. Anyone can encrypt to a public
+// key, so the content is revealed only if it is a token signed by this issuer. It needs update on
+// the issuer's path, and no capability on the transit key.
 //
-// Form and content that is no signed token have the reason malformed; all that is
-// wrong with the encryption has bad_signature, and what it was cannot be told.
+// The reason is malformed if the format is invalid or the content is not a signed token. All
+// decryption failures give bad_signature and cannot be told apart.
 //
-// Errors: those of VerifyJWT.
+// Errors: the same as Verify.
 func (s *Service) Decrypt(c *node.Call, issuer string, d Demand, token string) (Verdict, error) {
 	var out Verdict
-	v := node.Operation{Name: "jwt/decrypt", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decrypts(c, issuer) }}
+	v := node.Operation{Name: "jwt/decrypt", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decryptRights(c, issuer) }}
 	err := s.useIssuer(c, v, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
 		if token == "" {
 			return errs.Errorf(errs.BadRequest, "missing token to decrypt")
@@ -61,7 +60,8 @@ func (s *Service) Decrypt(c *node.Call, issuer string, d Demand, token string) (
 	return out, nil
 }
 
-// decrypt checks one compact JWE, and then the token in it. Error: the node's own.
+// decrypt checks a compact JWE and the token inside it. An error means that the node failed, not
+// that the token is invalid.
 func (w *verifier) decrypt(a *gate.Admission, text string) (checkedToken, error) {
 	e, err := jose.ParseEncrypted(text)
 	if err != nil || !jose.TypeEqual(e.Header.Cty, nestedType) {
@@ -79,18 +79,18 @@ func (w *verifier) decrypt(a *gate.Admission, text string) (checkedToken, error)
 	})
 }
 
-// decryptJWE decrypts with the transit key that the JWE names, under the admission's
-// right to it, which is good once. Reasons: ReasonUnknownKey, ReasonBadSignature. Error:
-// the node's own.
+// decryptJWE decrypts e with the transit key that its kid names, consuming the admission's
+// single-use pass for that key. An invalid JWE gives ReasonUnknownKey or ReasonBadSignature; an
+// error means that the node failed.
 func (s *Service) decryptJWE(c *node.Call, a *gate.Admission, i *issuerView, e *jose.Encrypted) (string, jose.Reason, error) {
-	from, err := i.findOpener(c.View, e.Header.KID)
+	from, err := i.findDecryptionVersion(c.View, e.Header.KID)
 	if err != nil || from == nil {
 		c.NoteMissing()
 		return "", jose.ReasonUnknownKey, err
 	}
 	v := from.version
 	c.AcceptsWith(v)
-	c.Require(func(now *node.Call) error { return stillDecrypts(now.View, i.Name, decrypting{v.Name, from.alg}) })
+	c.Require(func(now *node.Call) error { return stillDecrypts(now.View, i.Name, decryptionKey{v.Name, from.alg}) })
 	a.Note("encrypted_key", v.Name)
 	a.Note("encrypted_kid", v.KID)
 	a.Note("encrypted_version", fmt.Sprint(v.Number))
@@ -106,54 +106,54 @@ func (s *Service) decryptJWE(c *node.Call, a *gate.Admission, i *issuerView, e *
 	return string(content), jose.ReasonNone, err
 }
 
-// hintEncrypted says what to do with a JWE in the place of a signed token.
+// hintEncrypted warns a caller that sent a JWE where a signed token was expected.
 func hintEncrypted(c *node.Call, token string, reason jose.Reason) {
 	if reason == jose.ReasonMalformed && len(c.Warnings) == 0 && strings.Count(token, ".") == 4 {
-		c.Warnings = append(c.Warnings, "this has the form of an encrypted token; jwt/decrypt decrypts and verifies one")
+		c.Warnings = append(c.Warnings, "this looks like an encrypted token; use jwt/decrypt to decrypt and verify it")
 	}
 }
 
-// hintSigned says what to do with a signed token in the place of a JWE.
+// hintSigned warns a caller that sent a signed token where a JWE was expected.
 func hintSigned(c *node.Call, token string, reason jose.Reason) {
 	if reason == jose.ReasonMalformed && strings.Count(token, ".") == 2 {
-		c.Warnings = append(c.Warnings, "this has the form of a signed token; jwt/verify verifies one")
+		c.Warnings = append(c.Warnings, "this looks like a signed token; use jwt/verify to verify it")
 	}
 }
 
-// decrypting is a transit key that a profile names, and the alg it is used with.
-type decrypting struct {
-	key string // its name
+// decryptionKey is a transit key named by a profile, with the algorithm that the profile uses.
+type decryptionKey struct {
+	key string // key name
 	alg jose.KeyAlg
 }
 
-// newDecrypting are the transit keys that the profiles of an issuer name.
-func newDecrypting(i *issuerView) ([]decrypting, error) {
-	var out []decrypting
+// listDecryptionKeys returns the distinct transit keys named by an issuer's profiles, sorted.
+func listDecryptionKeys(i *issuerView) ([]decryptionKey, error) {
+	var out []decryptionKey
 	for _, p := range i.profiles {
 		rules, err := p.rules()
 		if err != nil {
 			return nil, err
 		}
 		if e := rules.Encryption(); e != nil && e.TransitKey != "" {
-			out = append(out, decrypting{e.TransitKey, jose.KeyAlg(e.Alg)})
+			out = append(out, decryptionKey{e.TransitKey, jose.KeyAlg(e.Alg)})
 		}
 	}
-	slices.SortFunc(out, func(a, b decrypting) int {
+	slices.SortFunc(out, func(a, b decryptionKey) int {
 		return cmp.Or(strings.Compare(a.key, b.key), strings.Compare(string(a.alg), string(b.alg)))
 	})
 	return slices.Compact(out), nil
 }
 
-// decrypts are the rights that decrypt needs beside the issuer's key. Which of them
-// is used, the token says.
-func decrypts(c *node.Call, issuer string) []gate.Right {
+// decryptRights returns the rights that decryption needs in addition to the issuer's key. The
+// token's kid determines which one is used.
+func decryptRights(c *node.Call, issuer string) []gate.Right {
 	i, err := findIssuer(c.View, issuer)
 	if err != nil {
 		return nil
 	}
-	keys, err := i.decrypting()
+	keys, err := i.decryptionKeys()
 	if err != nil {
-		return nil // told by opener
+		return nil // findDecryptionVersion reports the error
 	}
 	out := make([]gate.Right, len(keys))
 	for n, k := range keys {
@@ -162,30 +162,31 @@ func decrypts(c *node.Call, issuer string) []gate.Right {
 	return out
 }
 
-// stillDecrypts checks that a profile of the issuer still names a transit key: nothing else gives
-// the issuer's callers the right to it. Errors: errs.Busy, errs.IssuerNotFound, errs.KeyDeleted.
-func stillDecrypts(v *replica.View, issuer string, with decrypting) error {
+// stillDecrypts checks that one of the issuer's profiles still names the transit key, since only
+// that entitles the issuer's callers to use it. Errors: errs.Busy, errs.IssuerNotFound,
+// errs.KeyDeleted.
+func stillDecrypts(v *replica.View, issuer string, with decryptionKey) error {
 	i, err := findIssuer(v, issuer)
 	if err != nil {
 		return err
 	}
-	keys, err := i.decrypting()
+	keys, err := i.decryptionKeys()
 	if err == nil && !slices.Contains(keys, with) {
 		return errs.ChangedMeanwhile("profiles of the issuer", issuer)
 	}
 	return err
 }
 
-// opener is a version that decrypts, and by which alg.
-type opener struct {
+// decryptionVersion is the key version and algorithm that decrypt a JWE.
+type decryptionVersion struct {
 	version *stored.KeyVersion
 	alg     jose.KeyAlg
 }
 
-// findOpener finds the version of a kid among the transit keys that profiles of the
-// issuer name; nil if it is none of theirs, or may not decrypt any more.
-func (i *issuerView) findOpener(v *replica.View, kid string) (*opener, error) {
-	keys, err := i.decrypting()
+// findDecryptionVersion looks up kid among the transit keys named by the issuer's profiles. It
+// returns nil if no version matches, or if the match may no longer decrypt.
+func (i *issuerView) findDecryptionVersion(v *replica.View, kid string) (*decryptionVersion, error) {
+	keys, err := i.decryptionKeys()
 	if err != nil || kid == "" {
 		return nil, err
 	}
@@ -199,20 +200,21 @@ func (i *issuerView) findOpener(v *replica.View, kid string) (*opener, error) {
 			continue
 		}
 		if version := v.Version(k.Mount, k.Name, number); version != nil && version.State.Accepts() && keyring.FitsJWE(version.Type, from.alg) {
-			return &opener{version, from.alg}, nil
+			return &decryptionVersion{version, from.alg}, nil
 		}
 	}
 	return nil, nil
 }
 
-// kidIndex are the versions of a transit key by their kid. It belongs to one record
-// of the key, which is replaced when a version comes or goes.
+// kidIndex indexes a transit key's versions by kid. It is valid for one key record; adding or
+// removing a version replaces that record.
 type kidIndex struct {
 	key   *stored.Key
-	byKID map[string]uint32 // kid → number
+	byKID map[string]uint32 // kid → version number
 }
 
-// numberOf finds a version by its kid: a key may have ten thousand.
+// numberOf returns the version number for kid. It uses an index because a key may have ten thousand
+// versions.
 func (i *issuerView) numberOf(v *replica.View, k *stored.Key, kid string) (uint32, bool) {
 	if found, ok := i.kids.Load(k.Name); ok && found.(*kidIndex).key == k {
 		number, ok := found.(*kidIndex).byKID[kid]

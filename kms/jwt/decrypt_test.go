@@ -21,8 +21,8 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// nestedIssuer makes an issuer whose profiles "rsa" and "aes" encrypt with transit
-// keys of the same names, and "access" signs alone.
+// nestedIssuer creates an issuer with three profiles: "rsa" and "aes" encrypt with the transit keys
+// of those names, and "access" only signs.
 func nestedIssuer(n *kmstest.Node, name string) {
 	n.T.Helper()
 	n.Issuer(name, "", `{"scopes":["orders:read"]}`)
@@ -47,7 +47,7 @@ func decrypted(n *kmstest.Node, issuer, token string, d jwt.Demand) jwt.Verdict 
 	return v
 }
 
-// encrypted is what a stranger makes of anything, with the public half of a key.
+// encrypted encrypts arbitrary content to the public key of "rsa", as anyone could.
 func encrypted(n *kmstest.Node, kid, cty, content string, more map[gojose.HeaderKey]any) string {
 	n.T.Helper()
 	public, err := x509.ParsePKIXPublicKey(n.Latest("rsa").Public)
@@ -82,6 +82,7 @@ func encryptTo(t testing.TB, public *rsa.PublicKey, kid, cty, content string, mo
 }
 
 func TestATokenIsSignedAndThenEncrypted(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	nestedIssuer(n, "acme")
 	for _, profile := range []string{"rsa", "aes"} {
@@ -99,7 +100,7 @@ func TestATokenIsSignedAndThenEncrypted(t *testing.T) {
 			t.Errorf("%s: %+v", profile, v)
 		}
 		r := n.RecordsOf(c)
-		r = r[len(r)-1:] // an AES key books its encryptions, under the same request
+		r = r[len(r)-1:] // skip the records of the AES key's encryption reservation
 		if r[0].Fields["encrypted"] != "true" || r[0].Fields["encrypted_kid"] != e.Header.KID || r[0].Fields["encrypted_key"] != profile ||
 			r[0].KID != out[0].KID || r[0].Output != tokenHash(n, "acme", out[0].Token) {
 			t.Errorf("%s is recorded as %+v", profile, r)
@@ -119,9 +120,10 @@ func TestATokenIsSignedAndThenEncrypted(t *testing.T) {
 	}
 }
 
-// What somebody makes who knows the public half, or may encrypt with the key: no
-// claim of it is told. Each case is an attack.
+// Anyone with the public key can build a JWE, so claims are returned only if the inner token is
+// valid.
 func TestEncryptionAloneProvesNothing(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	nestedIssuer(n, "acme")
 	nestedIssuer(n, "other")
@@ -138,7 +140,7 @@ func TestEncryptionAloneProvesNothing(t *testing.T) {
 		return encrypted(n, kid, "JWT", signed, map[gojose.HeaderKey]any{name: value})
 	}
 	for attack, c := range map[string]struct{ token, reason string }{
-		"a stranger encrypts a good token":              {in(signed), ""},
+		"a third party encrypts a valid token":          {in(signed), ""},
 		"unsigned inner token, alg none":                {in(unsigned), "malformed"},
 		"unsigned inner token, no signature":            {in(parts[0] + "." + parts[1] + "."), "malformed"},
 		"unsigned inner token, two segments":            {in(parts[0] + "." + parts[1]), "malformed"},
@@ -154,17 +156,17 @@ func TestEncryptionAloneProvesNothing(t *testing.T) {
 		"cty of something else":                         {encrypted(n, kid, "text/xml", signed, nil), "malformed"},
 		"cty as a media type":                           {encrypted(n, kid, "application/jwt", signed, nil), ""},
 		"no kid":                                        {encrypted(n, "", "JWT", signed, nil), "unknown_key"},
-		"kid of nobody":                                 {encrypted(n, "../../etc/passwd", "JWT", signed, nil), "unknown_key"},
+		"unknown kid":                                   {encrypted(n, "../../etc/passwd", "JWT", signed, nil), "unknown_key"},
 		"kid of the issuer's own key":                   {encrypted(n, signerOf(n, "acme"), "JWT", signed, nil), "unknown_key"},
 		"kid of a key of another type":                  {encrypted(n, n.Latest("aes").KID, "JWT", signed, nil), "bad_signature"},
 		"replicated claim that is the same":             {with("aud", "api://orders"), ""},
 		"replicated claim that differs":                 {with("sub", "admin"), "malformed"},
 		"replicated claim of another type":              {with("aud", []string{"api://orders"}), "malformed"},
 		"replicated claim that the token does not have": {with("scope", "orders:write"), "malformed"},
-		"replicated claim that differs, of a number":    {with("exp", 9999999999), "malformed"},
-		"a header of its own is no claim":               {with("note", "x"), ""},
+		"replicated numeric claim that differs":         {with("exp", 9999999999), "malformed"},
+		"custom header is not a claim":                  {with("note", "x"), ""},
 		"crit":                                          {with("crit", []string{"exp"}), "malformed"},
-		"a signed token alone":                          {signed, "malformed"},
+		"unencrypted token":                             {signed, "malformed"},
 		"no token":                                      {"x", "malformed"},
 		"thousands of dots":                             {strings.Repeat(".", 60000), "malformed"},
 		"empty encrypted key":                           {segment(nested, 1, ""), "malformed"},
@@ -184,7 +186,7 @@ func TestEncryptionAloneProvesNothing(t *testing.T) {
 			}
 		}
 	}
-	// What failed spent nothing.
+	// The failed attempts did not use the token up.
 	if v := decrypted(n, "acme", in(signed), jwt.Demand{SingleUse: true}); !v.Active {
 		t.Errorf("the first use: %+v", v)
 	}
@@ -193,8 +195,10 @@ func TestEncryptionAloneProvesNothing(t *testing.T) {
 	}
 }
 
-// Whoever may encrypt with the AES key can make a JWE of anything too.
+// A caller with transit/encrypt on the AES key can also build a JWE, but cannot forge the inner
+// token.
 func TestATransitCallerMakesNoToken(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	nestedIssuer(n, "acme")
 	header := jose.NewEncProtected(jose.Dir, jose.A256GCM, n.Latest("aes").KID, "JWT")
@@ -217,7 +221,7 @@ func TestATransitCallerMakesNoToken(t *testing.T) {
 			t.Errorf("%s: %+v", content, v)
 		}
 	}
-	// AES tokens have no encrypted key, and other algorithms than dir no say.
+	// With alg dir, the encrypted key must be empty and the tag must be valid.
 	token := n.MustNest("acme", "aes")
 	if v := decrypted(n, "acme", segment(token, 1, "AAAA"), jwt.Demand{}); v.Reason != "malformed" {
 		t.Errorf("%+v", v)
@@ -227,7 +231,7 @@ func TestATransitCallerMakesNoToken(t *testing.T) {
 	}
 }
 
-// mustPart decodes a segment.
+// mustPart decodes one segment of a compact token.
 func mustPart(t testing.TB, token string, at int) []byte {
 	t.Helper()
 	raw, err := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[at])
@@ -237,14 +241,14 @@ func mustPart(t testing.TB, token string, at int) []byte {
 	return raw
 }
 
-// segment replaces one segment.
+// segment returns token with one segment replaced.
 func segment(token string, at int, by string) string {
 	parts := strings.Split(token, ".")
 	parts[at] = by
 	return strings.Join(parts, ".")
 }
 
-// signerOf is the kid of the version that signs for an issuer.
+// signerOf returns the kid of an issuer's signing version.
 func signerOf(n *kmstest.Node, issuer string) string {
 	n.T.Helper()
 	i, err := jwt.FindIssuer(n.RootCall("x").View, issuer)
@@ -254,13 +258,14 @@ func signerOf(n *kmstest.Node, issuer string) string {
 	return i.Signer().KID
 }
 
-// The inner token is asked all that verify asks, in the same words.
+// Decrypt applies all of Verify's checks to the inner token, and reports the same reasons.
 func TestTheInnerTokenIsVerified(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	nestedIssuer(n, "acme")
 	n.Profile("acme", "id", `{"typ":"JWT"}`)
 	token := n.MustNest("acme", "rsa")
-	for what, c := range map[string]struct {
+	for label, c := range map[string]struct {
 		d    jwt.Demand
 		want string
 	}{
@@ -271,7 +276,7 @@ func TestTheInnerTokenIsVerified(t *testing.T) {
 		"scope":    {jwt.Demand{Scope: "orders:read"}, "insufficient_scope"},
 	} {
 		if v := decrypted(n, "acme", token, c.d); v.Reason != c.want {
-			t.Errorf("%s: %+v", what, v)
+			t.Errorf("%s: %+v", label, v)
 		}
 	}
 	mustRevoke(n, "acme", jwt.JWTRevocation{Subject: "user:1"})
@@ -294,7 +299,7 @@ func TestTheInnerTokenIsVerified(t *testing.T) {
 	if err := decrypt("acme", jwt.Demand{MaxAge: time.Millisecond}, token); !errors.Is(err, errs.BadRequest) {
 		t.Error(err)
 	}
-	// verify takes signed tokens alone, and says where the others go.
+	// Verify rejects encrypted tokens, with a warning that points to jwt/decrypt.
 	c := n.RootCall("jwt/verify/acme")
 	out, err := n.JWT.Verify(c, "acme", jwt.Demand{}, []string{token, token}, true)
 	if err != nil || out[0].Reason != "malformed" || out[1].Claims != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "jwt/decrypt") {
@@ -302,8 +307,9 @@ func TestTheInnerTokenIsVerified(t *testing.T) {
 	}
 }
 
-// Another issuer's profile may name the same key: the token is still its issuer's.
+// Issuers that share an encryption key do not accept each other's tokens.
 func TestAKeyOfTwoIssuers(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	nestedIssuer(n, "acme")
 	nestedIssuer(n, "other")
@@ -320,8 +326,9 @@ func TestAKeyOfTwoIssuers(t *testing.T) {
 	}
 }
 
-// Which versions of the transit key encrypt and decrypt tokens.
+// The state of a transit key version determines whether it encrypts and decrypts tokens.
 func TestTheTransitKeysVersions(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	nestedIssuer(n, "acme")
 	for _, name := range []string{"rsa", "aes"} {
@@ -377,19 +384,21 @@ func TestTheTransitKeysVersions(t *testing.T) {
 	}
 }
 
-// AES encryptions of tokens count as those of transit do.
+// Encrypting a token counts towards the AES key's encryption limit.
 func TestNestedTokensAreCounted(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	nestedIssuer(n, "acme")
 	before := n.Latest("aes").Encryptions
 	n.MustNest("acme", "aes")
 	if after := n.Latest("aes").Encryptions; after <= before {
-		t.Errorf("%d encryptions are booked, %d before", after, before)
+		t.Errorf("%d encryptions are reserved, %d before", after, before)
 	}
 }
 
-// The whole outer token counts, and a batch has its errors one by one.
+// max_token_bytes applies to the outer token, and fails only the oversized items of a batch.
 func TestLongNestedTokens(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	nestedIssuer(n, "acme")
 	n.Profile("acme", "aes", `{"max_token_bytes":900,"encrypt":{"transit_key":"aes","alg":"dir","enc":"A256GCM"}}`)

@@ -20,24 +20,25 @@ type DocumentKind int
 // The public documents.
 const (
 	DocumentJWKS   DocumentKind = iota // RFC 7517, section 5
-	DocumentOpenID                     // OpenID Connect Discovery 1.0, section 4: what a verifier needs of it
-	DocumentOAuth                      // RFC 8414, section 3.2: likewise
+	DocumentOpenID                     // OpenID Connect Discovery 1.0, section 4; fields for verifiers only
+	DocumentOAuth                      // RFC 8414, section 3.2; fields for verifiers only
 )
 
-// Document is a public document, which is the same bytes on every node.
+// Document is an encoded public document. Its body is identical on every node.
 type Document struct {
-	Body   []byte // not to be changed
-	ETag   string // strong, of the content, with its quotes (RFC 9110, section 8.8.3)
-	MaxAge int64  // seconds that it may be kept; 0: not without asking again
+	Body   []byte // shared; do not modify
+	ETag   string // strong, quoted hash of Body (RFC 9110, section 8.8.3)
+	MaxAge int64  // cache lifetime in seconds; 0 means always revalidate
 }
 
-// documents are those of one revision of an issuer.
+// documents holds the documents of one issuer revision, indexed by DocumentKind.
 type documents [3]Document
 
-// IssuerDocument returns a public document. No token is asked for, and nothing is
-// recorded but a count. The call needs nobody behind it; it is there since only a node
-// that may answer knows which keys are published. Errors: errs.NotFound for an issuer
-// that is not in use, which may be Doubted, and those of Confirm.
+// IssuerDocument returns a public document. The request is unauthenticated, and the audit log only
+// counts it. A Call is still required, because only a serving node knows which keys are published.
+//
+// Errors: errs.NotFound for a missing or deleted issuer, possibly marked with errs.Stale; errors
+// from [node.Node.Confirm].
 func (s *Service) IssuerDocument(c *node.Call, name string, kind DocumentKind) (Document, error) {
 	i := c.View.Issuer(name)
 	if i == nil || i.Deleted != 0 {
@@ -54,13 +55,13 @@ func (s *Service) IssuerDocument(c *node.Call, name string, kind DocumentKind) (
 	return d, s.node.Confirm(c)
 }
 
-// maxAge is for how many seconds from now, unix nanoseconds, verifiers may keep
-// what they get: as an activation nears, never past it, so that whoever holds a set
-// without the new key asks again before that key signs.
+// maxAge returns the cache lifetime in seconds of a document served at now, in Unix nanoseconds. It
+// never extends past an upcoming activation, so verifiers that lack the new key fetch it before it
+// signs.
 func (i *issuerView) maxAge(now int64) int64 { return i.ServedMaxAge(i.pending, now) }
 
-// jwksURI is where verifiers find the keys; "" if only the issuer could say it, and is a name
-// or a URL that nobody should fetch keys from, as that of a former signer may be.
+// jwksURI returns the URL of the JWKS. It returns "" if none is configured and the issuer's iss is
+// not a safe URL to fetch keys from, which can happen with an imported issuer.
 func (i *issuerView) jwksURI() string {
 	if i.JWKSURI != "" || checkWebURL("issuer", i.URL, false) != nil {
 		return i.JWKSURI
@@ -77,16 +78,15 @@ func newDocuments(i *issuerView) *documents {
 	return &out
 }
 
-// jwks is the set of the published versions, in the order of their numbers. An
-// issuer that signs with a shared secret publishes none.
+// jwks encodes the published versions in ascending order. The set is empty if the issuer signs with
+// a shared secret.
 func (i *issuerView) jwks() []byte {
 	var keys [][]byte
 	for _, v := range i.versions {
 		if !v.State.Published() || jose.Alg(i.Alg).Symmetric() {
 			continue
 		}
-		// A version whose key is not one of its alg's was never one of this
-		// issuer's, and is no key to verify with.
+		// A key that does not fit the algorithm cannot have signed for this issuer, so skip it.
 		if key, err := jose.PublicJWK(v.Public, jose.Alg(i.Alg), v.KID); err == nil {
 			keys = append(keys, key)
 		}
@@ -94,8 +94,9 @@ func (i *issuerView) jwks() []byte {
 	return jose.AppendJWKS(nil, keys...)
 }
 
-// metadata says what a verifier needs and no more: nobody logs in here.
-// response_types_supported and, for OpenID, subject_types_supported are required members.
+// metadata encodes a discovery document. Users do not log in at Signet, so it has only the fields
+// that verifiers need, plus the mandatory response_types_supported and, for OpenID,
+// subject_types_supported.
 func (i *issuerView) metadata(openID bool) []byte {
 	m := map[string]any{"issuer": i.URL, "response_types_supported": []string{"none"}}
 	if at := i.jwksURI(); at != "" {
@@ -105,7 +106,7 @@ func (i *issuerView) metadata(openID bool) []byte {
 		m["id_token_signing_alg_values_supported"] = []string{i.Alg}
 		m["subject_types_supported"] = []string{"public"}
 	}
-	// Of an issuer whose URL is elsewhere nobody here knows where clients reach the API.
+	// The API's public address is known only if the issuer URL points at Signet itself.
 	host, here := strings.CutSuffix(strings.TrimSuffix(i.URL, "/"), "/issuers/"+i.Name)
 	if here && strings.Count(host, "/") == len("//") {
 		m["introspection_endpoint"] = host + "/v1/jwt/introspect/" + i.Name
@@ -113,14 +114,15 @@ func (i *issuerView) metadata(openID bool) []byte {
 		m["revocation_endpoint"] = host + "/v1/jwt/revocation/" + i.Name
 		m["revocation_endpoint_auth_methods_supported"] = []string{"client_secret_basic"}
 	}
-	return document(m)
+	return encodeDocument(m)
 }
 
-// document encodes what is always encodable: URLs were checked to be ASCII.
-func document(v any) []byte {
+// encodeDocument encodes v as deterministic JSON. This cannot fail, because the URLs were
+// validated.
+func encodeDocument(v any) []byte {
 	body, err := json.Marshal(v, json.Deterministic(true))
 	if err != nil {
-		panic("kms: a public document does not encode: " + err.Error())
+		panic("jwt: cannot encode a public document: " + err.Error())
 	}
 	return body
 }

@@ -16,16 +16,16 @@ import (
 // nestedType is the cty of a JWE whose content is a token (RFC 7519, section 5.2).
 const nestedType = "JWT"
 
-// recipient is whom the tokens of a profile are encrypted to once they are signed.
-// One of jwk and transitKey is set.
+// recipient is the key that a profile's tokens are encrypted to after signing. Exactly one of jwk
+// and transitKey is set.
 type recipient struct {
 	alg        jose.KeyAlg
 	enc        jose.Enc
-	jwk        *jose.JWK // with a kid
-	transitKey string    // its name
+	jwk        *jose.JWK // always has a kid
+	transitKey string    // key name
 }
 
-// newRecipient reads what a profile says; nil where its tokens are signed alone.
+// newRecipient parses a profile's encryption settings. It returns nil if there are none.
 func newRecipient(e *jose.Encrypt) (*recipient, error) {
 	if e == nil {
 		return nil, nil
@@ -44,35 +44,35 @@ func newRecipient(e *jose.Encrypt) (*recipient, error) {
 	return to, err
 }
 
-// encrypts are the rights that sign needs beside the issuer's key: to encrypt with
-// the AES key that the profile names. A public half is no secret, and needs none.
-func encrypts(c *node.Call, issuer, profile string) []gate.Right {
+// encryptRights returns the right to encrypt with the profile's AES key, which Sign needs in
+// addition to the issuer's key. Encrypting to a public key needs no right.
+func encryptRights(c *node.Call, issuer, profile string) []gate.Right {
 	i, err := findIssuer(c.View, issuer)
 	if err != nil || i.profiles[profile] == nil {
 		return nil
 	}
-	m, err := i.profiles[profile].ready()
+	m, err := i.profiles[profile].compiled()
 	if err != nil || m.to == nil || m.to.alg != jose.Dir {
 		return nil
 	}
 	return []gate.Right{{Action: pass.Encrypt, Key: i.Mount + "/" + m.to.transitKey}}
 }
 
-// sealer encrypts the tokens of one request, each by itself.
-type sealer struct {
+// encrypter encrypts each token of one request separately.
+type encrypter struct {
 	s       *Service
 	c       *node.Call
 	to      *recipient
-	jwk     *jose.JWK          // nil: version encrypts
-	use     *keyring.Use       // of version
-	version *stored.KeyVersion // of a transit key; nil of a recipient
+	jwk     *jose.JWK          // public key; nil when encrypting with an AES key
+	use     *keyring.Use       // the opened AES key
+	version *stored.KeyVersion // transit key version; nil for an external recipient
 }
 
-// newSealer finds the key, and records which it is. A transit key encrypts with its
-// latest version that may. Errors: errs.KeyNotFound, errs.KeyDeleted, errs.KeyBound,
-// errs.KeyTypeUnsupported, errs.VersionState.
-func (s *Service) newSealer(c *node.Call, a *gate.Admission, i *issuerView, to *recipient) (*sealer, error) {
-	e := &sealer{s: s, c: c, to: to, jwk: to.jwk}
+// newEncrypter looks up the encryption key and notes it in the audit record. For a transit key it
+// uses the latest version that may encrypt. Errors: errs.KeyNotFound, errs.KeyDeleted,
+// errs.KeyBound, errs.KeyTypeUnsupported, errs.VersionState.
+func (s *Service) newEncrypter(c *node.Call, a *gate.Admission, i *issuerView, to *recipient) (*encrypter, error) {
+	e := &encrypter{s: s, c: c, to: to, jwk: to.jwk}
 	a.Note("encrypted", "true")
 	if e.jwk != nil {
 		a.Note("encrypted_kid", e.jwk.KID)
@@ -81,13 +81,13 @@ func (s *Service) newSealer(c *node.Call, a *gate.Admission, i *issuerView, to *
 	a.Note("encrypted_key", to.transitKey)
 	k := c.View.Key(i.Mount, to.transitKey)
 	if k == nil {
-		return nil, errs.Errorf(errs.KeyNotFound, "the transit key %s, which tokens of this profile are encrypted with, is not there", to.transitKey)
+		return nil, errs.Errorf(errs.KeyNotFound, "the transit key %s, which encrypts this profile's tokens, does not exist", to.transitKey)
 	}
 	if err := transit.CheckUsable(k); err != nil {
 		return nil, err
 	}
 	if err := keyring.CheckJWE(k.Type, to.alg, to.enc); err != nil {
-		return nil, errs.Errorf(errs.KeyTypeUnsupported, "the key %s is of type %s, which is not used with alg %s and enc %s: write the profile anew", k.Name, k.Type, to.alg, to.enc)
+		return nil, errs.Errorf(errs.KeyTypeUnsupported, "the key %s is of type %s, which cannot be used with alg %s and enc %s: update the profile", k.Name, k.Type, to.alg, to.enc)
 	}
 	var err error
 	if e.version, err = transit.ProducingVersion(c, k, 0, "encryption"); err != nil {
@@ -107,16 +107,15 @@ func (s *Service) newSealer(c *node.Call, a *gate.Admission, i *issuerView, to *
 	return e, err
 }
 
-func (e *sealer) close() {
+func (e *encrypter) close() {
 	if e != nil && e.use != nil {
 		e.use.Close()
 	}
 }
 
-// seal makes the nested token (RFC 7519, section 11.2: signed first, then
-// encrypted), of at most so many bytes. Errors: errs.ClaimNotAllowed if it is longer,
-// and those of bookEncryption.
-func (e *sealer) seal(token []byte, most int64) ([]byte, error) {
+// encrypt wraps a signed token in a JWE (RFC 7519, section 11.2). Errors: errs.ClaimNotAllowed if
+// the result exceeds limit bytes; errors from reserving an encryption with the transit key.
+func (e *encrypter) encrypt(token []byte, limit int64) ([]byte, error) {
 	var out string
 	var err error
 	if e.jwk != nil {
@@ -127,8 +126,8 @@ func (e *sealer) seal(token []byte, most int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if int64(len(out)) > most {
-		return nil, notAllowed(&jose.ClaimError{Claim: "token", Why: fmt.Sprintf("would be %d bytes long when it is encrypted, and the profile allows %d", len(out), most)}, nil)
+	if int64(len(out)) > limit {
+		return nil, notAllowed(&jose.ClaimError{Claim: "token", Why: fmt.Sprintf("would be %d bytes long when it is encrypted, and the profile allows %d", len(out), limit)}, nil)
 	}
 	return []byte(out), nil
 }

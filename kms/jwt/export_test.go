@@ -13,16 +13,18 @@ import (
 
 // Internals for the tests that run on a whole node.
 
-const ReadableClaim = readableClaim
+const MaxClearClaim = maxClearClaim
 
-var FindIssuer = findIssuer
-var HashOfClaim = (*Service).hashOfClaim
-var Readable = (*Service).readable
-var SignatureSize = signatureSize
-var SignedBy = (*issuerView).signedBy
-var Spend = (*Service).spend
+var (
+	FindIssuer    = findIssuer
+	HashOfClaim   = (*Service).hashOfClaim
+	ClearClaim    = (*Service).clearClaim
+	SignatureSize = signatureSize
+	SignedBy      = (*issuerView).signedBy
+	ConsumeUse    = (*Service).consumeUse
+)
 
-// OverrideFirstVersion gives c a view in which the issuer has its first version alone, in state s.
+// OverrideFirstVersion gives c a view in which the issuer has only its first version, in state s.
 func OverrideFirstVersion(c *node.Call, i *issuerView, s stored.VersionState) {
 	v := *i.versions[0]
 	v.State = s
@@ -36,7 +38,7 @@ func OverrideFirstVersion(c *node.Call, i *issuerView, s stored.VersionState) {
 	}
 	mine.profiles = map[string]*profileView{}
 	for name, p := range i.profiles {
-		mine.profiles[name] = &profileView{Profile: p.Profile, rules: p.rules, ready: func() (*minting, error) { return newMinting(&mine, p) }}
+		mine.profiles[name] = &profileView{Profile: p.Profile, rules: p.rules, compiled: func() (*compiledProfile, error) { return newCompiledProfile(&mine, p) }}
 	}
 	next := *c.View
 	next.IssuerCache = &issuerCache{}
@@ -51,7 +53,7 @@ func (s *Service) SignPayload(c *node.Call, payload []byte) (token string, err e
 		if err != nil {
 			return err
 		}
-		m, err := p.ready()
+		m, err := p.compiled()
 		if err != nil {
 			return err
 		}

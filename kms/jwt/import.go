@@ -16,12 +16,12 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// maxKID is how long a kid that somebody chose is at most.
+// maxKID is the maximum length of a user-supplied kid.
 const maxKID = 128
 
-// checkKID refuses what no kid is. It stands in the header of every token, in the
-// JWKS and in commands, so it is as plain as kids of this world are: base64 of both
-// alphabets, hex, names and thumbprints. Error: errs.BadRequest.
+// checkKID validates a user-supplied kid. A kid appears in token headers, the JWKS and commands, so
+// only the characters in common use are allowed: enough for both base64 alphabets, hex, names and
+// thumbprints. Error: errs.BadRequest.
 func checkKID(kid string) error {
 	bad := len(kid) > maxKID || gate.LooksSecret(kid)
 	for i := 0; i < len(kid) && !bad; i++ {
@@ -30,13 +30,13 @@ func checkKID(kid string) error {
 		bad = !letter && c != '.' && c != '_' && c != '~' && c != '-' && c != '+' && c != '/' && c != '=' && c != ':'
 	}
 	if bad {
-		return errs.Errorf(errs.BadRequest, "'kid' has 1 to %d letters, digits and characters of ._~-+/=: and is no secret; leave it out for the thumbprint of the key (RFC 7638)", maxKID)
+		return errs.Errorf(errs.BadRequest, "'kid' must be 1 to %d letters, digits or characters from ._~-+/=: and must not look like a secret; omit it to use the key's thumbprint (RFC 7638)", maxKID)
 	}
 	return nil
 }
 
-// issuerVersion makes version at of an issuer's key: of i, or a new one of size
-// bytes if i is nil. Of an imported one it returns the size that it has.
+// issuerVersion imports a version of an issuer's key from i, or generates one of size bytes if i is
+// nil. It also returns the key's actual size.
 func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, typ stored.KeyType, alg jose.Alg, size int, i *wire.IssuerImport) (*stored.KeyVersion, int, error) {
 	if i == nil {
 		v, err := s.transit.Generate(ctx, a, at.Mount, at.Name, at.Number, typ, size)
@@ -46,11 +46,11 @@ func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admis
 		return nil, 0, err
 	}
 	v, size, err := s.transit.ImportVersion(ctx, c, a, at, typ, alg.MinKeySize(), i)
-	if errors.Is(err, keyring.ErrImport) { // it speaks of a type, and the caller chose an alg
+	if errors.Is(err, keyring.ErrImport) { // the error names a key type, but the caller chose an alg
 		err = fmt.Errorf("%w (alg is %s)", err, alg)
 	}
 	if err == nil && c.View.KIDTaken(at.Mount, at.Name, v.KID) {
-		err = errs.Errorf(errs.BadRequest, "a key of the issuer %s has, or had, this kid; tokens name their key by nothing else", at.Name)
+		err = errs.Errorf(errs.BadRequest, "a key of the issuer %s has, or had, this kid; a kid cannot be reused", at.Name)
 	}
 	if err == nil {
 		v.FormerTTL = int64(i.TokenTTL.Value / time.Second)

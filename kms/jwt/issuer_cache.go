@@ -13,35 +13,34 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// issuerView is one revision of an issuer with all that requests look up in it,
-// found once. It is immutable but for what it makes when it is first asked.
+// issuerView is one revision of an issuer, with the lookups that requests need precomputed. It is
+// immutable except for its lazily built fields.
 type issuerView struct {
 	*stored.Issuer
 	key      *stored.Key
-	signer   *stored.KeyVersion            // the version that signs; nil while none is active
-	versions []*stored.KeyVersion          // those on record, in order
-	byKID    map[string]*stored.KeyVersion // kid → version, those that are given up too
-	imported []*stored.KeyVersion          // those whose keys were made elsewhere, the latest first
-	pending  *stored.KeyVersion            // the version that is published and waits; nil: none
+	signer   *stored.KeyVersion            // the signing version; nil if none is active
+	versions []*stored.KeyVersion          // all stored versions, oldest first
+	byKID    map[string]*stored.KeyVersion // kid → version, including compromised ones
+	imported []*stored.KeyVersion          // imported versions, newest first
+	pending  *stored.KeyVersion            // published but not yet signing; may be nil
 	profiles map[string]*profileView       // name → profile
-	issued   issued.Key                    // of what is remembered about its tokens
+	issued   issued.Key                    // derives the IDs of revocation and single-use entries
 
-	documents  func() *documents            // made at the first call
-	decrypting func() ([]decrypting, error) // made at the first call
-	kids       *sync.Map                    // name of a transit key → *kidIndex
+	documents      func() *documents               // built on first use
+	decryptionKeys func() ([]decryptionKey, error) // built on first use
+	kids           *sync.Map                       // transit key name → *kidIndex
 }
 
-// profileView is a profile as its issuer's revision has it.
+// profileView is a profile within one issuer revision.
 type profileView struct {
 	*stored.Profile
-	rules func() (*jose.Rules, error) // compiled at the first call
-	ready func() (*minting, error)    // made at the first call
+	rules    func() (*jose.Rules, error)      // built on first use
+	compiled func() (*compiledProfile, error) // built on first use
 }
 
-// issuerCache holds the views of issuers that were asked for. A view belongs to
-// one record of its issuer, which is replaced with each revision: what is found
-// under another record is not used. So views of states may share a cache, and
-// nothing in it has to be invalidated.
+// issuerCache caches issuer views. Every revision replaces the issuer's record, and a cached view
+// is used only if it points to the record being looked up. Different states can therefore share a
+// cache without invalidation.
 type issuerCache struct {
 	byName sync.Map // name → *issuerView
 }
@@ -54,13 +53,12 @@ func carryIssuers(prev, next *replica.View) {
 	case prev.SameIssuers(next.State):
 		next.IssuerCache = prev.IssuerCache
 	default:
-		next.IssuerCache = prev.IssuerCache.(*issuerCache).carried(next.State)
+		next.IssuerCache = prev.IssuerCache.(*issuerCache).carryOver(next.State)
 	}
 }
 
-// carried is the cache for the state that follows one with other issuers. What
-// did not change is kept, and what is gone is forgotten.
-func (c *issuerCache) carried(st *state.State) *issuerCache {
+// carryOver returns a new cache for st, without the issuers that were changed or removed.
+func (c *issuerCache) carryOver(st *state.State) *issuerCache {
 	next := &issuerCache{}
 	if c == nil {
 		return next
@@ -74,7 +72,8 @@ func (c *issuerCache) carried(st *state.State) *issuerCache {
 	return next
 }
 
-// findIssuer finds an issuer that is in use. Errors: errs.IssuerNotFound, errs.KeyDeleted.
+// findIssuer returns the view of an issuer that exists and is not deleted. Errors:
+// errs.IssuerNotFound, errs.KeyDeleted.
 func findIssuer(v *replica.View, name string) (*issuerView, error) {
 	i := v.Issuer(name)
 	switch {
@@ -86,7 +85,7 @@ func findIssuer(v *replica.View, name string) (*issuerView, error) {
 	return viewOf(v, i), nil
 }
 
-// viewOf is the view of i, which is a record of v and may be deleted.
+// viewOf returns the view of issuer i, which must come from v and may be deleted.
 func viewOf(v *replica.View, i *stored.Issuer) *issuerView {
 	cache, ok := v.IssuerCache.(*issuerCache)
 	if !ok {
@@ -119,17 +118,17 @@ func newIssuerView(st *state.State, i *stored.Issuer) *issuerView {
 	}
 	st.Profiles(i.Name, func(p *stored.Profile) {
 		view := &profileView{Profile: p, rules: sync.OnceValues(func() (*jose.Rules, error) { return compileProfile(p.Definition) })}
-		view.ready = sync.OnceValues(func() (*minting, error) { return newMinting(out, view) })
+		view.compiled = sync.OnceValues(func() (*compiledProfile, error) { return newCompiledProfile(out, view) })
 		out.profiles[p.Name] = view
 	})
-	out.decrypting = sync.OnceValues(func() ([]decrypting, error) { return newDecrypting(out) })
+	out.decryptionKeys = sync.OnceValues(func() ([]decryptionKey, error) { return listDecryptionKeys(out) })
 	out.documents = sync.OnceValue(func() *documents { return newDocuments(out) })
 	return out
 }
 
-// longestLife is for how many seconds from now a token can live that was issued until
-// now. The tokens of a former signer may have any exp.
-func (i *issuerView) longestLife() int64 {
+// maxTokenLifetime returns how many more seconds an existing token can remain valid. With an
+// imported key this is effectively unlimited, since the former signer may have set any exp.
+func (i *issuerView) maxTokenLifetime() int64 {
 	for _, v := range i.versions {
 		if v.Imported && v.State != stored.Compromised && v.State != stored.Destroyed {
 			return state.MaxCutOff
@@ -138,7 +137,7 @@ func (i *issuerView) longestLife() int64 {
 	return i.Marks.TTL + i.Marks.NotBefore
 }
 
-// profile finds a profile of the issuer. Error: errs.ProfileNotFound.
+// profile returns the named profile, or errs.ProfileNotFound.
 func (i *issuerView) profile(name string) (*profileView, error) {
 	if p := i.profiles[name]; p != nil {
 		return p, nil

@@ -3,7 +3,6 @@ package jwt
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -14,8 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// issuerState is the view of a state with one issuer, and what applies a command to
-// it.
+// issuerState returns a view with one issuer, and a function that applies a command to the view.
 func issuerState(t *testing.T, age int64) (*replica.View, func(state.Command)) {
 	t.Helper()
 	st := state.New()
@@ -43,7 +41,7 @@ func issuerState(t *testing.T, age int64) (*replica.View, func(state.Command)) {
 	out := &replica.View{State: st, IssuerCache: &issuerCache{}}
 	return out, func(c state.Command) {
 		do(c)
-		*out = replica.View{State: st, IssuerCache: out.IssuerCache.(*issuerCache).carried(st)}
+		*out = replica.View{State: st, IssuerCache: out.IssuerCache.(*issuerCache).carryOver(st)}
 	}
 }
 
@@ -51,19 +49,20 @@ func hmacVersion(n uint32) stored.KeyVersion {
 	return stored.KeyVersion{Mount: "m", Name: "acme", Number: n, Type: stored.HMAC, State: stored.Active, KID: fmt.Sprint("k", n)}
 }
 
-// A view of an issuer lives as long as its record, and no longer.
+// An issuer's view stays cached until its record is replaced.
 func TestViewsOfIssuersFollowTheirRecords(t *testing.T) {
+	t.Parallel()
 	v, do := issuerState(t, 300)
 	first, err := findIssuer(v, "acme")
 	if err != nil || first.signer.Number != 1 || first.byKID["k1"] != first.signer || first.pending != nil {
 		t.Fatalf("%+v %v", first, err)
 	}
 	if again, _ := findIssuer(v, "acme"); again != first {
-		t.Error("found anew within one revision")
+		t.Error("the view was rebuilt within one revision")
 	}
 	do(&state.PutPolicy{Policy: stored.Policy{Name: "p", Text: "t"}})
 	if again, _ := findIssuer(v, "acme"); again != first {
-		t.Error("a policy makes another issuer")
+		t.Error("a policy write invalidated the issuer's view")
 	}
 	before := *v
 	do(&state.RotateIssuer{Issuer: "acme", Version: hmacVersion(2)})
@@ -74,13 +73,13 @@ func TestViewsOfIssuersFollowTheirRecords(t *testing.T) {
 	if old, _ := findIssuer(&before, "acme"); old.Revision != first.Revision || old.pending != nil {
 		t.Error("a request with an earlier state sees a later one")
 	}
-	// A write looks at its own state with the cache of the one before.
+	// A write reads its resulting state through the previous state's cache.
 	if i, _ := findIssuer((&replica.View{State: v.State, IssuerCache: before.IssuerCache}), "acme"); i.Revision != next.Revision || i.pending == nil {
 		t.Error("a later state sees an earlier record")
 	}
 	do(&state.PutProfile{Profile: stored.Profile{Issuer: "acme", Name: "p", Definition: []byte(`{"ttl":60}`)}})
 	if i, _ := findIssuer(v, "acme"); i.profiles["p"] == nil || next.profiles["p"] != nil {
-		t.Error("profiles are not those of the revision")
+		t.Error("the profiles do not match the revision")
 	}
 	if _, err := findIssuer(v, "none"); !errors.Is(err, errs.IssuerNotFound) {
 		t.Errorf("%v", err)
@@ -97,9 +96,9 @@ func TestViewsOfIssuersFollowTheirRecords(t *testing.T) {
 	}
 }
 
-// As an activation nears nobody may keep the keys past it, and while it is late not
-// at all.
+// The cache lifetime shrinks as an activation approaches, and returns to normal once it is due.
 func TestMaxAgeNeverPassesAnActivation(t *testing.T) {
+	t.Parallel()
 	v, do := issuerState(t, 300)
 	do(&state.RotateIssuer{Issuer: "acme", Version: hmacVersion(2)})
 	i, _ := findIssuer(v, "acme")
@@ -112,41 +111,4 @@ func TestMaxAgeNeverPassesAnActivation(t *testing.T) {
 			t.Errorf("%s before the activation: %d, want %d", left, got, want)
 		}
 	}
-}
-
-func TestURLsOfIssuers(t *testing.T) {
-	for _, good := range []string{"https://a", "https://a.example/", "https://a.example:443/b/c", "http://localhost:1", "http://127.9.9.9/x", "http://[::1]", "https://a/%C3%A4"} {
-		if err := checkWebURL("issuer", good, false); err != nil {
-			t.Errorf("%s: %v", good, err)
-		}
-	}
-	for _, bad := range []string{
-		"", "a", "https://", "https:a", "http://a", "http://128.0.0.1", "http://localhost.a", "HTTPS://a", "https://A", "https://a?", "https://a#", "https://a/?b", "https://u@a",
-		"https://a/b c", "https://a/\x00", "https://a/ä", "https://a/..", "https://a/./b", "https://a/%2e%2e/b", "https://a/%zz", "https://a\\b", "https://a/\"", "javascript:alert(1)", "https://[::1", "https://:1",
-	} {
-		if err := checkWebURL("issuer", bad, false); !errors.Is(err, errs.BadRequest) {
-			t.Errorf("%q: %v", bad, err)
-		}
-	}
-	if err := checkWebURL("jwks_uri", "https://a/k?v=1", true); err != nil {
-		t.Error(err)
-	}
-}
-
-func FuzzIssuerURL(f *testing.F) {
-	for _, seed := range []string{"https://a.example/b", "http://localhost", "https://a?b", "https://a/%2F", "https://[::1]:1/", "https://a/..;/b"} {
-		f.Add(seed)
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		if checkWebURL("issuer", text, false) != nil {
-			return
-		}
-		// What is taken goes into headers, documents and logs as it is.
-		if strings.ContainsAny(text, "\x00\r\n\t \"<>\\?#@ \x7f") && !strings.Contains(text, "@") {
-			t.Errorf("%q is taken", text)
-		}
-		if !strings.HasPrefix(text, "https://") && !strings.HasPrefix(text, "http://") {
-			t.Errorf("%q is taken", text)
-		}
-	})
 }

@@ -3,7 +3,6 @@ package jwt
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -18,11 +17,11 @@ import (
 )
 
 const (
-	issuerMount = "transit" // where the keys of issuers are
+	issuerMount = "transit" // the mount that holds issuer keys
 	maxIssuers  = 1000
 )
 
-// writtenIssuer describes an issuer as a write of this request left it.
+// writtenIssuer describes an issuer after this request's write.
 func writtenIssuer(c *node.Call, name string, result any) (wire.IssuerData, error) {
 	i, ok := result.(*stored.Issuer)
 	if !ok {
@@ -33,25 +32,25 @@ func writtenIssuer(c *node.Call, name string, result any) (wire.IssuerData, erro
 	return describeIssuer(viewOf(c.View, i)), nil
 }
 
-// claimIssuer takes the lock of an issuer and its key, and moves the call to the
-// newest view. It returns the UUID of the mount that the key is on.
-func (s *Service) claimIssuer(ctx context.Context, c *node.Call, name, operation string) (mount string, unlock func(), err error) {
+// lockIssuer locks an issuer and its key, and moves the call to the newest view. It returns the
+// UUID of the key's mount.
+func (s *Service) lockIssuer(ctx context.Context, c *node.Call, name, operation string) (mount string, unlock func(), err error) {
 	return s.transit.LockKey(ctx, c, transit.KeyRef{Mount: issuerMount, Name: name}, operation)
 }
 
-// WriteIssuer makes an issuer with its key, or changes the settings of one. It
-// needs update, or create if the issuer does not exist.
+// WriteIssuer creates an issuer and its key, or changes an existing issuer's settings. It needs
+// update; create is enough for a new issuer.
 //
 // Errors: errs.BadRequest, errs.UnknownKeyType, errs.KeyDeleted for a deleted issuer.
 func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, req wire.IssuerRequest) (wire.IssuerData, error) {
 	const operation = "jwt/issuers/write"
-	// One at a time, so that all of them together keep the limit on their number.
+	// Serialize issuer writes, so that concurrent requests cannot exceed maxIssuers.
 	unlockAll, err := s.node.LockToWrite(ctx, c, operation, "jwt/issuers", policy.Update, policy.Create)
 	if err != nil {
 		return wire.IssuerData{}, err
 	}
 	defer unlockAll()
-	mount, unlock, err := s.claimIssuer(ctx, c, name, operation)
+	mount, unlock, err := s.lockIssuer(ctx, c, name, operation)
 	if err != nil {
 		return wire.IssuerData{}, err
 	}
@@ -61,7 +60,7 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 	if old == nil {
 		v.Action, v.Key = transit.VersionAction(req.Import), mount+"/"+name
 	}
-	// Whoever made it with create alone may hear of it again.
+	// A caller with only create may retry the request that created the issuer.
 	if (old == nil || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
 		v.Need = policy.Create
 	}
@@ -84,17 +83,6 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 	return info, err
 }
 
-// initialSettings are those of an issuer that r creates. Error: errs.BadRequest.
-func initialSettings(r *wire.IssuerRequest) (settings, error) {
-	set := settings{maxAge: int64(DefaultMaxAge / time.Second), lead: 2 * int64(DefaultMaxAge/time.Second), leeway: int64(DefaultLeeway / time.Second)}
-	if r.JWKSMaxAge.Set {
-		set.lead = 2 * int64(r.JWKSMaxAge.Value/time.Second)
-		set.maxAge = set.lead / 2
-	}
-	err := set.apply(r)
-	return set, err
-}
-
 func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission, mount, name string, r *wire.IssuerRequest) (state.Command, error) {
 	set, err := initialSettings(r)
 	if err != nil {
@@ -104,17 +92,17 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 	if r.Alg.Value != "" {
 		alg = jose.Alg(r.Alg.Value)
 	}
-	typ, size, err := keyOf(alg, r.KeyType.Value)
+	typ, size, err := keyTypeFor(alg, r.KeyType.Value)
 	if err != nil {
 		return nil, err
 	}
 	switch {
 	case gate.LooksSecret(name):
-		return nil, errs.Errorf(errs.BadRequest, "the issuer's name looks like a token or a share, and names are shown to everybody")
+		return nil, errs.Errorf(errs.BadRequest, "the issuer's name looks like a token or a share, and issuer names are public")
 	case r.Issuer.Value == "":
 		return nil, errs.Errorf(errs.BadRequest, "'issuer' is missing: the URL that tokens name as their iss, such as https://%s.example", name)
 	case c.View.Key(mount, name) != nil:
-		return nil, errs.Errorf(errs.BadRequest, "a transit key named %s exists, and an issuer makes its own key of its name; choose another name", name)
+		return nil, errs.Errorf(errs.BadRequest, "a transit key named %s exists, and an issuer needs that name for its own key; choose another name", name)
 	case c.View.IssuerCount() >= maxIssuers:
 		return nil, errs.Errorf(errs.BadRequest, "there are %d issuers already, deleted ones included; that is the limit", maxIssuers)
 	}
@@ -127,7 +115,7 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 		return nil, err
 	}
 	if c.View.IssuerURLTaken(r.Issuer.Value) {
-		return nil, errs.Errorf(errs.BadRequest, "another issuer has this issuer URL, or one that differs in a slash at its end: verifiers could not tell their tokens apart")
+		return nil, errs.Errorf(errs.BadRequest, "another issuer has this issuer URL, or one that differs only by a trailing slash: verifiers could not tell their tokens apart")
 	}
 	a.Record.Alg = string(alg)
 	a.Record.Fields = map[string]string{"issuer": r.Issuer.Value, "key_type": string(typ)}
@@ -147,36 +135,25 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 	}, nil
 }
 
-// note puts the settings into the record.
-func (s *settings) note(a *gate.Admission) {
-	a.Note("jwks_max_age", fmt.Sprint(s.maxAge))
-	a.Note("leeway", fmt.Sprint(s.leeway))
-	a.Note("lead_time", fmt.Sprint(s.lead))
-	a.Note("period", fmt.Sprint(s.period))
-	if s.jwksURI != "" {
-		a.Note("jwks_uri", s.jwksURI)
-	}
-}
-
-// changeIssuer makes the command that changes what r says of an issuer, or nil when
-// nothing would change.
+// changeIssuer returns the command that applies r to an existing issuer, or nil if nothing would
+// change.
 func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *stored.Issuer, a *gate.Admission) (state.Command, error) {
 	if old.Deleted != 0 {
 		return nil, deletedIssuer(c.View, old)
 	}
 	if r.Import != nil {
-		return nil, errs.Errorf(errs.BadRequest, "the issuer %s exists, with its key; bring its next one in with jwt/rotate/%s", old.Name, old.Name)
+		return nil, errs.Errorf(errs.BadRequest, "the issuer %s already exists and has a key; import the next version with jwt/rotate/%s", old.Name, old.Name)
 	}
 	typ := ""
 	if k := c.View.Key(old.Mount, old.Name); k != nil {
 		typ = string(k.Type)
 	}
 	for _, f := range []struct {
-		name, is string
-		asked    wire.String
+		name, is  string
+		requested wire.String
 	}{{"issuer", old.URL, r.Issuer}, {"alg", old.Alg, r.Alg}, {"key_type", typ, r.KeyType}} {
-		if f.asked.Value != "" && f.asked.Value != f.is {
-			return nil, errs.Errorf(errs.BadRequest, "'%s' is for life, and of the issuer %s it is %s; make another issuer", f.name, old.Name, f.is)
+		if f.requested.Value != "" && f.requested.Value != f.is {
+			return nil, errs.Errorf(errs.BadRequest, "'%s' cannot be changed, and the issuer %s has %s; create another issuer", f.name, old.Name, f.is)
 		}
 	}
 	was := settings{old.MaxAge, old.Leeway, old.Lead, old.Period, old.JWKSURI}
@@ -185,11 +162,11 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *stored.Issuer, a *ga
 		return nil, err
 	}
 	cmd := &state.ConfigIssuer{
-		Name: old.Name, MaxAge: differs(was.maxAge, set.maxAge), Leeway: differs(was.leeway, set.leeway),
-		Lead: differs(was.lead, set.lead), Period: differs(was.period, set.period), JWKSURI: differs(was.jwksURI, set.jwksURI),
+		Name: old.Name, MaxAge: ifChanged(was.maxAge, set.maxAge), Leeway: ifChanged(was.leeway, set.leeway),
+		Lead: ifChanged(was.lead, set.lead), Period: ifChanged(was.period, set.period), JWKSURI: ifChanged(was.jwksURI, set.jwksURI),
 	}
 	if r.DeletionAllowed.Set {
-		cmd.DeletionAllowed = differs(old.DeletionAllowed, r.DeletionAllowed.Value)
+		cmd.DeletionAllowed = ifChanged(old.DeletionAllowed, r.DeletionAllowed.Value)
 		a.Note("deletion_allowed", fmt.Sprint(r.DeletionAllowed.Value))
 	}
 	set.note(a)
@@ -200,8 +177,8 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *stored.Issuer, a *ga
 	return cmd, nil
 }
 
-// differs is the new value, or nil if it is the old one.
-func differs[T comparable](old, now T) *T {
+// ifChanged returns a pointer to the new value, or nil if it equals the old one.
+func ifChanged[T comparable](old, now T) *T {
 	if old == now {
 		return nil
 	}
@@ -226,8 +203,8 @@ func (s *Service) ReadIssuer(c *node.Call, name string) (wire.IssuerData, error)
 	return out, err
 }
 
-// ListIssuers returns the names of the issuers in use, sorted. It needs list.
-// Error: errs.NotFound when there are none.
+// ListIssuers returns the sorted names of the issuers that are not deleted, or errs.NotFound if
+// there are none. It needs list.
 func (s *Service) ListIssuers(c *node.Call) ([]string, error) {
 	var names []string
 	err := s.node.Read(c, node.Operation{Name: "jwt/issuers/list", Need: policy.List}, func(*gate.Admission) error {

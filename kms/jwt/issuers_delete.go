@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// deletedIssuer refuses an issuer that is deleted. Its key has the time of its end.
+// deletedIssuer returns the error for a deleted issuer. The destruction time is stored in its key.
 func deletedIssuer(v *replica.View, i *stored.Issuer) error {
 	after := "its grace period"
 	if k := v.Key(i.Mount, i.Name); k != nil {
@@ -25,10 +25,10 @@ func deletedIssuer(v *replica.View, i *stored.Issuer) error {
 	return errs.Errorf(errs.KeyDeleted, "the issuer %s is deleted and will be destroyed with its key after %s; until then it can be undeleted", i.Name, after)
 }
 
-// DeleteIssuer takes an issuer out of use with its profiles and its documents, if
-// its settings allow that; with its key it is destroyed when the grace period is
-// over. nil is that of its key's mount, and no less than DefaultGrace; a shorter one needs
-// sudo too. To delete a deleted issuer again changes nothing. It needs delete.
+// DeleteIssuer disables an issuer with its profiles and documents, provided that deletion_allowed
+// is set. The issuer and its key are destroyed after the grace period. A nil grace selects the
+// mount's period, but at least transit.DefaultGrace. Deleting an issuer twice changes nothing. It
+// needs delete, and also sudo for a grace period below that default.
 //
 // Errors: errs.IssuerNotFound, errs.DeletionNotAllowed, errs.BadRequest.
 func (s *Service) DeleteIssuer(ctx context.Context, c *node.Call, name string, grace *time.Duration) error {
@@ -60,12 +60,12 @@ func (s *Service) DeleteIssuer(ctx context.Context, c *node.Call, name string, g
 	if err == nil && mount != "" {
 		s.transit.Evict(mount, name)
 	}
-	s.node.WakeScheduler() // a short grace period ends before the next look
+	s.node.WakeScheduler() // a short grace period may end before the scheduler's next run
 	return err
 }
 
-// UndeleteIssuer puts a deleted issuer back to use, with its key and profiles. It
-// needs update. Errors: errs.IssuerNotFound, errs.BadRequest when it is not deleted.
+// UndeleteIssuer restores a deleted issuer with its key and profiles. It needs update. Errors:
+// errs.IssuerNotFound, errs.BadRequest if it is not deleted.
 func (s *Service) UndeleteIssuer(ctx context.Context, c *node.Call, name string) (wire.IssuerData, error) {
 	result, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/issuers/undelete", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
@@ -84,9 +84,8 @@ func (s *Service) UndeleteIssuer(ctx context.Context, c *node.Call, name string)
 	return writtenIssuer(c, name, result)
 }
 
-// DeletedIssuers lists the issuers that are deleted and not destroyed yet, in the
-// order of their names. It needs list. Error: errs.NotFound when
-// there are none.
+// DeletedIssuers lists the issuers that are deleted but not yet destroyed, sorted by name. It needs
+// list. Error: errs.NotFound if there are none.
 func (s *Service) DeletedIssuers(c *node.Call) (wire.DeletedIssuers, error) {
 	out := wire.DeletedIssuers{KeyInfo: map[string]wire.DeletedKey{}}
 	err := s.node.Read(c, node.Operation{Name: "jwt/issuers/list", Need: policy.List}, func(*gate.Admission) error {

@@ -13,9 +13,9 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// SetIssuerState puts a version of an issuer's key into another state: suspended
-// and back, and destroyed when it is retired or given up. The others are what
-// rotation and CompromiseVersion do. It needs update, and for destroyed sudo too.
+// SetIssuerState suspends or reactivates a version of an issuer's key, or destroys a retired or
+// compromised one. Other transitions belong to rotation and [Service.CompromiseVersion]. It needs
+// update, and also sudo to destroy.
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, errs.BadTransition.
 func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string, req wire.VersionStateRequest) (wire.IssuerData, error) {
@@ -42,12 +42,12 @@ func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string,
 	s.node.WakeScheduler()
 	if req.State.Value == string(stored.Active) && !c.Replayed {
 		c.Warnings = append(c.Warnings, fmt.Sprintf(
-			"whoever fetched the JWKS while the version was suspended does not know it until jwks_max_age is over, %d s; to rotate instead breaks nobody", c.View.Issuer(name).MaxAge))
+			"verifiers that fetched the JWKS while the version was suspended may reject its tokens for up to jwks_max_age (%d s); rotating instead avoids this", c.View.Issuer(name).MaxAge))
 	}
 	return writtenIssuer(c, name, result)
 }
 
-// requestedVersion is the version that the request is about.
+// requestedVersion returns the version that the request selects by kid or by number.
 func requestedVersion(r *wire.VersionStateRequest, iv *issuerView) (*stored.KeyVersion, error) {
 	switch {
 	case r.KID.Value != "" && r.Version.Value != 0:

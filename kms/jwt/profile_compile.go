@@ -7,23 +7,23 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// minting is a profile made ready to issue tokens under the version that signs,
-// once for a revision of its issuer.
-type minting struct {
+// compiledProfile is a profile prepared for issuing tokens with the current signing version. It is
+// built once per issuer revision.
+type compiledProfile struct {
 	rules  *jose.Rules
-	header jose.Protected // empty where no version signs
-	sig    int            // bytes of a signature
-	to     *recipient     // nil: tokens are signed alone
+	header jose.Protected // empty if there is no signing version
+	sig    int            // signature size in bytes
+	to     *recipient     // nil if tokens are not encrypted
 }
 
-// newMinting compiles a profile. It was compiled before it was stored, so an error
-// is a fault of this node.
-func newMinting(i *issuerView, p *profileView) (*minting, error) {
+// newCompiledProfile prepares a profile for signing. Profiles are validated before they are stored,
+// so any error is internal.
+func newCompiledProfile(i *issuerView, p *profileView) (*compiledProfile, error) {
 	rules, err := p.rules()
 	if err != nil {
 		return nil, fmt.Errorf("the profile %s of the issuer %s: %w", p.Name, p.Issuer, err)
 	}
-	m := &minting{rules: rules}
+	m := &compiledProfile{rules: rules}
 	if m.to, err = newRecipient(rules.Encryption()); err != nil {
 		return nil, fmt.Errorf("the recipient of the profile %s of the issuer %s: %w", p.Name, p.Issuer, err)
 	}
@@ -35,7 +35,7 @@ func newMinting(i *issuerView, p *profileView) (*minting, error) {
 	return m, nil
 }
 
-// signatureSize is how many bytes the signatures of a key have.
+// signatureSize returns the size of a key's signatures in bytes.
 func signatureSize(alg jose.Alg, t stored.KeyType) int {
 	switch t {
 	case stored.ECDSAP256, stored.Ed25519:
@@ -52,4 +52,13 @@ func signatureSize(alg jose.Alg, t stored.KeyType) int {
 		return 512
 	}
 	return alg.Hash().Size() // an HMAC
+}
+
+// compileProfile parses a definition and compiles its rules. Error: *jose.ProfileError.
+func compileProfile(definition []byte) (*jose.Rules, error) {
+	p, err := jose.ParseProfile(definition)
+	if err != nil {
+		return nil, err
+	}
+	return p.Compile()
 }

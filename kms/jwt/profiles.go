@@ -16,30 +16,19 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// Limits of profiles.
+// Limits on profiles.
 const (
-	maxProfiles = 256       // of an issuer
-	maxProfile  = 128 << 10 // bytes of a definition
+	maxProfiles = 256       // per issuer
+	maxProfile  = 128 << 10 // bytes per definition
 )
 
-// compileProfile reads a definition and makes its rules. Errors: *jose.ProfileError.
-func compileProfile(definition []byte) (*jose.Rules, error) {
-	p, err := jose.ParseProfile(definition)
-	if err != nil {
-		return nil, err
-	}
-	return p.Compile()
-}
-
-// WriteProfile makes a profile of an issuer, or replaces it whole. definition is
-// JSON as jose.Profile has it. It needs update, or create if the profile does not
-// exist.
+// WriteProfile creates a profile or replaces it entirely. definition is a [jose.Profile] in JSON.
+// It needs update; create is enough for a new profile.
 //
-// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest with the member that is
-// wrong.
+// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest naming the invalid field.
 func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name string, definition []byte) (wire.ProfileData, error) {
 	const operation = "jwt/profiles/write"
-	mount, unlock, err := s.claimIssuer(ctx, c, issuer, operation)
+	mount, unlock, err := s.lockIssuer(ctx, c, issuer, operation)
 	if err != nil {
 		return wire.ProfileData{}, err
 	}
@@ -55,7 +44,7 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 			return nil, err
 		}
 		if gate.LooksSecret(name) {
-			return nil, errs.Errorf(errs.BadRequest, "the profile's name looks like a token or a share, and names are shown to everybody who may list them")
+			return nil, errs.Errorf(errs.BadRequest, "the profile's name looks like a token or a share, and names are visible to anyone who can list them")
 		}
 		if i.profiles[name] == nil && len(i.profiles) >= maxProfiles {
 			return nil, errs.Errorf(errs.BadRequest, "the issuer %s has %d profiles already, which is the limit", issuer, maxProfiles)
@@ -72,7 +61,7 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 		return wire.ProfileData{}, err
 	}
 	p := c.View.Profile(issuer, name)
-	if p == nil { // told again, and gone since
+	if p == nil { // this is a retry, and the profile has since been deleted
 		return wire.ProfileData{}, errs.ProfileNotFound
 	}
 	if first := c.EarlierResult(); c.Replayed && first != nil {
@@ -81,14 +70,14 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 	return describeProfile(p)
 }
 
-// repeatedProfile answers a repeated write with the definition that it stored at the time written.
-// The present one may be somebody else's, which the caller has no right to read.
-func repeatedProfile(present *stored.Profile, definition []byte, written int64) (wire.ProfileData, error) {
-	p, err := newProfile(definition, func(*jose.Encrypt) error { return nil }) // checked the first time
+// repeatedProfile rebuilds the original response for a retried write. Someone else may have
+// replaced the definition since, and the caller may not be allowed to read the new one.
+func repeatedProfile(current *stored.Profile, definition []byte, written int64) (wire.ProfileData, error) {
+	p, err := newProfile(definition, func(*jose.Encrypt) error { return nil }) // the original request checked the key
 	if err != nil {
 		return wire.ProfileData{}, err
 	}
-	p.Issuer, p.Name, p.Created, p.Updated = present.Issuer, present.Name, min(present.Created, written), written
+	p.Issuer, p.Name, p.Created, p.Updated = current.Issuer, current.Name, min(current.Created, written), written
 	return describeProfile(p)
 }
 
@@ -97,8 +86,8 @@ func noteProfile(a *gate.Admission, issuer, name string) {
 	a.Note("profile", name)
 }
 
-// newProfile checks a definition and makes the record of it. checkEncrypt checks the
-// key that it encrypts with.
+// newProfile validates a definition and returns the record to store. checkEncrypt validates the
+// encryption key.
 func newProfile(definition []byte, checkEncrypt func(*jose.Encrypt) error) (*stored.Profile, error) {
 	p, err := jose.ParseProfile(definition)
 	if err != nil {
@@ -111,7 +100,8 @@ func newProfile(definition []byte, checkEncrypt func(*jose.Encrypt) error) (*sto
 	if err := checkEncrypt(p.Encrypt); err != nil {
 		return nil, err
 	}
-	// What a default is may change with a release, and a profile must not.
+	// Store the defaults explicitly, so that a release with new defaults does not change the
+	// profile.
 	p.Typ, p.MaxTokenBytes = rules.Typ(), rules.MaxTokenBytes()
 	p.TTL, p.MaxTTL = rules.TTL()
 	canonical, err := p.Canonical()
@@ -119,12 +109,12 @@ func newProfile(definition []byte, checkEncrypt func(*jose.Encrypt) error) (*sto
 		return nil, errs.Errorf(errs.BadRequest, "the profile is not JSON in UTF-8")
 	}
 	if len(canonical) > maxProfile {
-		return nil, errs.Errorf(errs.BadRequest, "the profile has %d bytes; at most %d are kept", len(canonical), maxProfile)
+		return nil, errs.Errorf(errs.BadRequest, "the profile has %d bytes; at most %d are allowed", len(canonical), maxProfile)
 	}
 	return &stored.Profile{Definition: canonical, MaxTTL: p.MaxTTL, MaxNBF: p.MaxNBF}, nil
 }
 
-// badProfile gives an error of a profile's rules the sentinel it has here.
+// badProfile converts a *jose.ProfileError to errs.BadRequest.
 func badProfile(err error) error {
 	if wrong := (*jose.ProfileError)(nil); errors.As(err, &wrong) {
 		return errs.Errorf(errs.BadRequest, "%s", wrong.Error())
@@ -132,8 +122,8 @@ func badProfile(err error) error {
 	return err
 }
 
-// checkEncrypt checks the key that tokens are encrypted with. Of a recipient's JWK
-// only the public members are kept.
+// checkEncrypt validates a profile's encryption key. It reduces a recipient's JWK to its public
+// fields.
 func checkEncrypt(c *node.Call, mount string, e *jose.Encrypt) error {
 	if e == nil {
 		return nil
@@ -168,13 +158,13 @@ func checkTransitKey(c *node.Call, mount string, e *jose.Encrypt) error {
 		return err
 	}
 	if err := keyring.CheckJWE(k.Type, jose.KeyAlg(e.Alg), jose.Enc(e.Enc)); err != nil {
-		return errs.Errorf(errs.BadRequest, "profile: encrypt: the key %s is of type %s, which is not used with alg %s and enc %s", k.Name, k.Type, e.Alg, e.Enc)
+		return errs.Errorf(errs.BadRequest, "profile: encrypt: the key %s is of type %s, which cannot be used with alg %s and enc %s", k.Name, k.Type, e.Alg, e.Enc)
 	}
 	return nil
 }
 
-// ReadProfile describes a profile. It needs read. Error: errs.NotFound, also when
-// the issuer is not there or deleted.
+// ReadProfile describes a profile. It needs read. Error: errs.NotFound, also if the issuer is
+// missing or deleted.
 func (s *Service) ReadProfile(c *node.Call, issuer, name string) (wire.ProfileData, error) {
 	var out *stored.Profile
 	err := s.node.Read(c, node.Operation{Name: "jwt/profiles/read", Need: policy.Read}, func(a *gate.Admission) error {
@@ -210,8 +200,8 @@ func (s *Service) ListProfiles(c *node.Call, issuer string) ([]string, error) {
 	return names, err
 }
 
-// DeleteProfile removes a profile; one that does not exist is no error. Tokens of
-// it stay valid. It needs delete. Errors: errs.IssuerNotFound, errs.KeyDeleted.
+// DeleteProfile removes a profile, if it exists. Tokens issued with it remain valid. It needs
+// delete. Errors: errs.IssuerNotFound, errs.KeyDeleted.
 func (s *Service) DeleteProfile(ctx context.Context, c *node.Call, issuer, name string) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/profiles/delete", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		noteProfile(a, issuer, name)

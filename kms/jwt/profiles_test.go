@@ -25,6 +25,6 @@ func TestARepeatedProfileWriteShowsNoLaterDefinition(t *testing.T) {
 	first := write()
 	n.Profile("acme", "web", `{"claims":{"forced":{"tenant":"private"}}}`)
 	if again := write(); !reflect.DeepEqual(again, first) {
-		t.Errorf("the repeat is answered with %+v, want %+v", again, first)
+		t.Errorf("the retry returned %+v, want %+v", again, first)
 	}
 }

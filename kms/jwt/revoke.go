@@ -20,38 +20,36 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/issued"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// JWTRevocation names what to revoke: one of Token, JTI, Subject and ClientID.
+// RevokeRequest selects tokens to revoke. Set exactly one of Token, JTI, Subject and ClientID.
 type JWTRevocation struct {
 	Token        string
 	JTI          string
-	Expires      int64 // of JTI, in seconds since 1970; 0: kept as long as any token of the issuer lives
+	Expires      int64 // with JTI: the token's exp; 0 assumes the issuer's longest token lifetime
 	Subject      string
 	ClientID     string
-	IssuedBefore int64 // of Subject and ClientID, in seconds since 1970; 0: all that was issued until now
+	IssuedBefore int64 // with Subject or ClientID: Unix seconds; 0 revokes all tokens issued so far
 }
 
-// RevokedJWT is what became of a JWTRevocation.
+// RevokeResult is the outcome of one RevokeRequest.
 type RevokedJWT struct {
-	JTI          string    // of the token, where one was revoked
-	IssuedBefore int64     // tokens issued before it are refused, in seconds since 1970; 0 where one token was revoked
-	KeptUntil    time.Time // nothing that it refuses is accepted anywhere from then on; zero when Expired
-	Expired      bool      // nobody accepts the token any more, and nothing was recorded
-	Err          error     // wraps a sentinel; the other fields are zero
+	JTI          string    // set if a single token was revoked
+	IssuedBefore int64     // revoked-before time in Unix seconds; 0 for a single token
+	KeptUntil    time.Time // when all affected tokens have expired everywhere; zero if Expired
+	Expired      bool      // the token had already expired, so nothing was stored
+	Err          error     // wraps a sentinel; if set, the other fields are zero
 }
 
-// RevokeJWT revokes tokens of an issuer. It needs update. When it returns, no request
-// begun afterwards is told that one of them is active, and no crash or snapshot
-// changes that. A single request's error is the item's; the items of a batch have
-// their own, and all others of it are revoked in one command.
+// Revoke revokes tokens of an issuer. It needs update. Once it returns, no new request sees them as
+// active, even after a crash or a snapshot. In a batch, each invalid item gets its own error and
+// the rest are revoked in one command. Otherwise the item's error is returned directly.
 //
-// A cut-off refuses tokens whose iat is before it. With IssuedBefore 0 it lies behind
-// the second that runs, so that whatever was issued in it is refused too; what is
-// issued afterwards waits for the next second.
+// Revoking by subject or client sets a revoked-before time, which rejects tokens with an earlier
+// iat. If IssuedBefore is 0, that time is the start of the next second, so that it covers the
+// current one. Requests for new tokens wait until then.
 //
-// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest; those of a write.
+// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest; errors from [node.Node.Write].
 func (s *Service) RevokeJWT(ctx context.Context, c *node.Call, issuer string, items []JWTRevocation, batch bool) ([]RevokedJWT, error) {
 	v := node.Operation{Name: "jwt/revoke", Need: policy.Update, Action: pass.Verify, FindKey: func() string {
 		if i, err := findIssuer(c.View, issuer); err == nil && i.key != nil {
@@ -67,15 +65,15 @@ func (s *Service) RevokeJWT(ctx context.Context, c *node.Call, issuer string, it
 	if err != nil {
 		return nil, err
 	}
-	if r.issuer == nil { // carried out before: what was asked for is found, and nothing done
+	if r.issuer == nil { // a retry: resolve the items only to build the response
 		if err := r.find(issuer, nil); err != nil {
 			return nil, err
 		}
 	}
-	return r.answer(), nil
+	return r.results(), nil
 }
 
-// revoker finds what one request wants revoked.
+// revoker resolves the items of one revocation request.
 type revoker struct {
 	s      *Service
 	c      *node.Call
@@ -83,21 +81,21 @@ type revoker struct {
 	items  []JWTRevocation
 	batch  bool
 	found  []revocation
-	named  []string // client ids
+	named  []string // client ids in the request
 }
 
-// revocation is one item, found.
+// revocation is a resolved RevokeRequest.
 type revocation struct {
-	id    issued.ID
-	entry state.Revocation // without an id where there is nothing to revoke
-	exp   int64            // of what is revoked, seconds since 1970; 0 where that is not known
-	out   RevokedJWT
-	seen  audit.ItemHash
+	id      issued.ID
+	entry   state.Revocation // has no ID if there is nothing to revoke
+	exp     int64            // the token's expiry in Unix seconds; 0 if unknown
+	out     RevokedJWT
+	audited audit.ItemHash
 }
 
-// command is what the cluster is to do; nil for nothing.
+// command returns the command to commit, or nil if there is nothing to revoke.
 func (r *revoker) command(a *gate.Admission, issuer string) (state.Command, error) {
-	if err := checkJWTBatch(len(r.items), r.batch); err != nil {
+	if err := checkBatch(len(r.items), r.batch); err != nil {
 		return nil, err
 	}
 	i, err := findIssuer(r.c.View, issuer)
@@ -130,18 +128,18 @@ func (r *revoker) command(a *gate.Admission, issuer string) (state.Command, erro
 	return cmd, nil
 }
 
-// warnOfSpace warns of names as a file with CRLF leaves them. They are not trimmed,
-// because a claim may have white space.
+// warnOfSpace warns about identifiers with surrounding white space or a byte order mark, as read
+// from a CRLF file. They are not trimmed, because a claim may legitimately contain white space.
 func (r *revoker) warnOfSpace() {
 	for _, it := range r.items {
 		if name := it.JTI + it.Subject + it.ClientID; strings.TrimSpace(name) != name || strings.HasPrefix(name, "\ufeff") {
-			r.c.Warnings = append(r.c.Warnings, "a jti, sub or client_id has white space or a byte order mark around it: tokens that have it without are not revoked")
+			r.c.Warnings = append(r.c.Warnings, "a jti, sub or client_id has white space or a byte order mark around it: only tokens that match it exactly are revoked")
 			return
 		}
 	}
 }
 
-// find looks each item up. Without u no signature is checked.
+// find resolves every item. If u is nil, signatures are not checked.
 func (r *revoker) find(issuer string, u *keyring.Use) (err error) {
 	if r.issuer, err = findIssuer(r.c.View, issuer); err != nil {
 		return err
@@ -155,12 +153,12 @@ func (r *revoker) find(issuer string, u *keyring.Use) (err error) {
 			}
 			*f = revocation{out: RevokedJWT{Err: err}}
 		}
-		f.seen.Index, f.seen.Code = n, errs.Code(f.out.Err)
+		f.audited.Index, f.audited.Code = n, errs.Code(f.out.Err)
 	}
 	return nil
 }
 
-// Limits on what names a revocation, in bytes.
+// maxRevokedName is the maximum size in bytes of a jti, subject or client id to revoke.
 const maxRevokedName = 1024
 
 func (f *revocation) find(r *revoker, u *keyring.Use, it *JWTRevocation) error {
@@ -170,37 +168,37 @@ func (f *revocation) find(r *revoker, u *keyring.Use, it *JWTRevocation) error {
 			named++
 		}
 	}
-	cutOff := it.Subject != "" || it.ClientID != ""
+	byTime := it.Subject != "" || it.ClientID != ""
 	switch {
 	case named != 1:
-		return errs.Errorf(errs.BadRequest, "name what to revoke by one of 'token', 'jti', 'sub' and 'client_id'")
+		return errs.Errorf(errs.BadRequest, "specify exactly one of 'token', 'jti', 'sub' and 'client_id'")
 	case max(len(it.JTI), len(it.Subject), len(it.ClientID)) > maxRevokedName:
-		return errs.Errorf(errs.BadRequest, "a name of what to revoke has at most %d bytes", maxRevokedName)
-	case it.IssuedBefore != 0 && !cutOff:
-		return errs.Errorf(errs.BadRequest, "issued_before goes with 'sub' or 'client_id'")
+		return errs.Errorf(errs.BadRequest, "'jti', 'sub' and 'client_id' must be at most %d bytes", maxRevokedName)
+	case it.IssuedBefore != 0 && !byTime:
+		return errs.Errorf(errs.BadRequest, "issued_before requires 'sub' or 'client_id'")
 	case it.Expires != 0 && it.JTI == "":
-		return errs.Errorf(errs.BadRequest, "exp goes with 'jti'")
+		return errs.Errorf(errs.BadRequest, "exp requires 'jti'")
 	case it.IssuedBefore < 0 || it.Expires < 0 || it.IssuedBefore > state.MaxCutOff || it.Expires > state.MaxCutOff:
-		return errs.Errorf(errs.BadRequest, "issued_before and exp are seconds since 1970")
+		return errs.Errorf(errs.BadRequest, "issued_before and exp must be seconds since 1970")
 	}
 	switch {
 	case it.Token != "":
 		return f.findToken(r, u, it.Token)
 	case gate.LooksSecret(it.JTI):
-		return errs.Errorf(errs.BadRequest, "'jti' holds what looks like a token: send a token as 'token', and replace it if it was a credential")
+		return errs.Errorf(errs.BadRequest, "'jti' looks like a token: send a token as 'token', and replace it if it was a credential")
 	case it.JTI != "":
 		f.findJTI(r, it)
 	case it.Subject != "":
 		f.id = r.issuer.issued.Subject(it.Subject)
-		f.seen.Claims = []audit.Claim{{Name: "sub", Value: r.s.hashOfClaim(r.issuer.UUID, "sub", quoted(it.Subject))}}
+		f.audited.Claims = []audit.Claim{{Name: "sub", Value: r.s.hashOfClaim(r.issuer.UUID, "sub", quoted(it.Subject))}}
 	default:
 		f.id = r.issuer.issued.Application(it.ClientID)
 		r.named = append(r.named, it.ClientID)
-		f.seen.Claims = []audit.Claim{{Name: "client_id", Value: gate.Scrub(it.ClientID)}}
+		f.audited.Claims = []audit.Claim{{Name: "client_id", Value: gate.Scrub(it.ClientID)}}
 	}
-	if cutOff {
+	if byTime {
 		if ahead := it.IssuedBefore - nowSeconds(r.c); ahead > 1 {
-			return errs.Errorf(errs.BadRequest, "issued_before lies %d s ahead: leave it out to revoke all that was issued until now", ahead)
+			return errs.Errorf(errs.BadRequest, "issued_before is %d s ahead of the current time: omit it to revoke all tokens issued so far", ahead)
 		}
 		f.entry = state.Revocation{ID: f.id[:], CutOff: true, Before: it.IssuedBefore}
 	}
@@ -208,45 +206,45 @@ func (f *revocation) find(r *revoker, u *keyring.Use, it *JWTRevocation) error {
 }
 
 func (f *revocation) findJTI(r *revoker, it *JWTRevocation) {
-	f.id, f.out.JTI, f.seen.JTI = r.issuer.issued.Token(it.JTI), it.JTI, it.JTI
+	f.id, f.out.JTI, f.audited.JTI = r.issuer.issued.Token(it.JTI), it.JTI, it.JTI
 	f.entry = state.Revocation{ID: f.id[:], Exp: it.Expires}
 	switch {
-	case it.Expires > nowSeconds(r.c)+r.issuer.longestLife()+jose.MaxLeeway:
-		f.entry.Exp = 0 // later than any token: kept as long as the longest
-	case it.Expires != 0 && over(r.c, it.Expires):
+	case it.Expires > nowSeconds(r.c)+r.issuer.maxTokenLifetime()+jose.MaxLeeway:
+		f.entry.Exp = 0 // no token lives that long; use the longest lifetime instead
+	case it.Expires != 0 && expiredEverywhere(r.c, it.Expires):
 		f.entry, f.out.Expired = state.Revocation{}, true
 	}
 	f.exp = it.Expires
 }
 
-// over says whether what expires at exp, in seconds since 1970, is refused by all nodes:
-// by the time that they agree on, not by the clock of this one, which may be ahead.
-func over(c *node.Call, exp int64) bool {
+// expiredEverywhere reports whether all nodes reject a token that expires at exp, in Unix seconds.
+// It uses replicated time, because this node's clock may be ahead.
+func expiredEverywhere(c *node.Call, exp int64) bool {
 	return exp != 0 && exp+jose.MaxLeeway <= c.View.Time/int64(time.Second)
 }
 
-// findToken takes a token whose signature is right, also of a version that is
-// suspended, since that may come back. Error: errs.BadRequest.
+// findToken resolves a token with a valid signature. Suspended versions count, because they may be
+// reactivated. Error: errs.BadRequest.
 func (f *revocation) findToken(r *revoker, u *keyring.Use, text string) error {
-	f.seen.Input = r.s.node.Hash(gate.HashToken, r.issuer.UUID, []byte(text))
+	f.audited.Input = r.s.node.Hash(gate.HashToken, r.issuer.UUID, []byte(text))
 	t, err := r.issuer.signedBy(u, text)
 	switch {
 	case err != nil:
 		return err
 	case t == nil:
-		why := "its form, its key or its signature is wrong"
+		why := "its format, key or signature is invalid"
 		if _, err := jose.ParseEncrypted(text); err == nil {
-			why = "it is encrypted; revoke what is in it, by its jti, or this one at jwt/revocation"
+			why = "it is encrypted; revoke the inner token by its jti, or send this one to jwt/revocation"
 		}
-		return errs.Errorf(errs.BadRequest, "this is no token of the issuer %s: %s", r.issuer.Name, why)
+		return errs.Errorf(errs.BadRequest, "this is not a token of the issuer %s: %s", r.issuer.Name, why)
 	}
-	if err := notOfAnotherIssuer(r.c, r.issuer, t.claims); err != nil {
+	if err := rejectOtherIssuer(r.c, r.issuer, t.claims); err != nil {
 		return err
 	}
 	f.id = r.issuer.entryOf(t.claims)
-	f.out.JTI, f.seen.JTI, f.seen.KeyVersion = t.claims.JTI, t.claims.JTI, t.number()
-	exp := t.claims.Expires.Unix() + 1 // a fraction counts
-	if f.exp = exp; over(r.c, exp) {
+	f.out.JTI, f.audited.JTI, f.audited.KeyVersion = t.claims.JTI, t.claims.JTI, t.number()
+	exp := t.claims.Expires.Unix() + 1 // round a fractional exp up
+	if f.exp = exp; expiredEverywhere(r.c, exp) {
 		f.out.Expired = true
 		return nil
 	}
@@ -254,64 +252,53 @@ func (f *revocation) findToken(r *revoker, u *keyring.Use, text string) error {
 	return nil
 }
 
-// notOfAnotherIssuer refuses to revoke at i a token that names another issuer of this
-// cluster. Both may have imported one key, and the token would stay active there. Error:
-// errs.BadRequest.
-func notOfAnotherIssuer(c *node.Call, i *issuerView, claims *jose.Claims) error {
+// rejectOtherIssuer returns errs.BadRequest if the token's iss names another issuer in this
+// cluster. Both may have imported the same key, and revoking the token here would leave it active
+// there.
+func rejectOtherIssuer(c *node.Call, i *issuerView, claims *jose.Claims) error {
 	if claims.Issuer == i.URL || !c.View.IssuerURLTaken(claims.Issuer) {
 		return nil
 	}
-	return errs.Errorf(errs.BadRequest, "the iss of this token is not that of the issuer %s: revoke it at the issuer that it names", i.Name)
+	return errs.Errorf(errs.BadRequest, "the token's iss does not match the issuer %s: revoke it at the issuer that it names", i.Name)
 }
 
-// signedBy is a token that some version of the issuer's key signed, whatever became
-// of the version and of the token since; nil for any other. Without u the signature
-// is taken for right.
-func (i *issuerView) signedBy(u *keyring.Use, text string) (*checkedToken, error) {
-	t, reason, err := i.signed(u, text, func(v *stored.KeyVersion) bool { return v.State != stored.Destroyed })
-	if err != nil || reason != jose.ReasonNone {
-		return nil, err
-	}
-	return &t, nil
-}
-
-// quoted is a text as JSON has it, which is what is hashed of a claim.
+// quoted returns text as a JSON string, the form in which claims are hashed.
 func quoted(text string) []byte {
 	b, _ := jsontext.AppendQuote(nil, text)
 	return b
 }
 
-// record puts into the records what is revoked.
+// record adds the revoked items to the audit records.
 func (r *revoker) record(a *gate.Admission) {
 	if !r.batch {
-		seen := &r.found[0].seen
-		a.Record.Input, a.Record.JTI, a.Record.KeyVersion, a.Record.Claims = seen.Input, seen.JTI, seen.KeyVersion, seen.Claims
+		audited := &r.found[0].audited
+		a.Record.Input, a.Record.JTI, a.Record.KeyVersion, a.Record.Claims = audited.Input, audited.JTI, audited.KeyVersion, audited.Claims
 		return
 	}
 	a.Record.Items = len(r.found)
 	items := make([]audit.ItemHash, len(r.found))
 	for n := range r.found {
-		items[n] = r.found[n].seen
+		items[n] = r.found[n].audited
 	}
 	recordItems(r.c, a, items)
 }
 
-// answer tells of each item what the state has now.
-func (r *revoker) answer() []RevokedJWT {
+// results builds each item's result from the current state.
+func (r *revoker) results() []RevokedJWT {
 	out := make([]RevokedJWT, len(r.found))
 	for n := range r.found {
 		f := &r.found[n]
 		if out[n] = f.out; len(f.entry.ID) == 0 {
 			continue
 		}
-		if over(r.c, f.exp) { // as the write has shown
+		if expiredEverywhere(r.c, f.exp) { // the write advanced replicated time
 			out[n].Expired = true
 			continue
 		}
 		out[n].IssuedBefore = r.c.View.RevokedBefore(f.id)
 		until := r.c.View.KeptUntil(f.id)
-		if until == 0 { // told again, and refused or over since
-			out[n] = RevokedJWT{Err: errs.Errorf(errs.BadRequest, "nothing is recorded under this; ask again under another idempotency key")}
+		if until == 0 { // a retry, and the item was refused or its entry has expired
+			out[n] = RevokedJWT{Err: errs.Errorf(errs.BadRequest, "no revocation is stored for this item; try again with another idempotency key")}
 			continue
 		}
 		out[n].KeptUntil = time.Unix(0, until).UTC()
@@ -319,10 +306,9 @@ func (r *revoker) answer() []RevokedJWT {
 	return out
 }
 
-// warnOfClients tells who revokes the tokens of an application that there is none of
-// the name. Who may revoke need not know the applications, so it is told only to
-// those who may read the one in question. A client that is no application has a name
-// with a colon, which no application has.
+// warnOfClients warns about client ids that match no application. Permission to revoke must not
+// reveal which applications exist, so the caller needs read on the application to be warned. Ids
+// with a colon are skipped: they belong to callers without an application.
 func warnOfClients(c *node.Call, ids []string) {
 	var missing []string
 	for _, id := range ids {
@@ -330,5 +316,5 @@ func warnOfClients(c *node.Call, ids []string) {
 			missing = append(missing, stateerr.Quote(id))
 		}
 	}
-	errs.WarnMissing(&c.Warnings, "application", missing, "is revoked all the same, if it was ever the client_id of a token")
+	errs.WarnMissing(&c.Warnings, "application", missing, "is revoked anyway, in case it was ever the client_id of a token")
 }

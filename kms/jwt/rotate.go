@@ -14,21 +14,20 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// RotateIssuer publishes the next version of an issuer's key. It signs when the
-// issuer's lead time is over, and no verifier is without it then. It needs update.
+// RotateIssuer publishes the next version of an issuer's key, generated or taken from req.Import.
+// The version starts signing after the lead time, when every verifier has it. It needs update.
 //
-// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadTransition while another
-// rotation is under way.
-// With req.Import that version was made elsewhere, and then also: errs.BadRequest,
-// errs.UnwrapFailed, errs.KeyRejected.
+// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadTransition during another rotation. For an
+// import, also errs.BadRequest, errs.UnwrapFailed and errs.KeyRejected.
 func (s *Service) RotateIssuer(ctx context.Context, c *node.Call, name string, req wire.RotateIssuerRequest) (wire.RotationData, error) {
 	return s.RotateFrom(ctx, c, name, 0, req.Import)
 }
 
-// RotateFrom rotates an issuer; if from is not 0, only while that version signs.
+// RotateFrom is like RotateIssuer, but if from is nonzero, it does nothing unless from is the
+// signing version and no other is pending.
 func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, from uint32, i *wire.IssuerImport) (wire.RotationData, error) {
 	const operation = "jwt/rotate"
-	mount, unlock, err := s.claimIssuer(ctx, c, name, operation)
+	mount, unlock, err := s.lockIssuer(ctx, c, name, operation)
 	if err != nil {
 		return wire.RotationData{}, err
 	}
@@ -40,10 +39,10 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 		case err != nil:
 			return nil, err
 		case from != 0 && (iv.key.SignerNumber() != from || iv.pending != nil):
-			return nil, nil // somebody rotated it meanwhile
+			return nil, nil // another request rotated it first
 		case iv.pending != nil:
 			p := iv.pending
-			return nil, errs.Errorf(errs.BadTransition, "a rotation of the issuer %s is under way: version %d becomes active after %s; cancel it to begin anew", name, p.Number, clock.Format(p.ActiveAt))
+			return nil, errs.Errorf(errs.BadTransition, "a rotation of the issuer %s is under way: version %d becomes active after %s; cancel it to start again", name, p.Number, clock.Format(p.ActiveAt))
 		}
 		v, size, err := s.issuerVersion(ctx, c, a, transit.VersionID{Mount: iv.Mount, Name: name, Number: iv.key.Latest + 1}, iv.key.Type, jose.Alg(iv.Alg), int(iv.key.KeySize), i)
 		if err != nil {
@@ -55,12 +54,12 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 		}
 		return cmd, nil
 	})
-	return s.rescheduled(c, name, err)
+	return s.finishScheduleChange(c, name, err)
 }
 
-// CancelRotation takes the pending version of an issuer's key back, out of the
-// JWKS too, and erases it. Nothing was signed with it. It needs update. Errors:
-// errs.IssuerNotFound, errs.KeyDeleted, errs.BadTransition when no version is pending.
+// CancelRotation removes an issuer's pending version from the JWKS and erases it. A pending version
+// has never signed. It needs update. Errors: errs.IssuerNotFound, errs.KeyDeleted,
+// errs.BadTransition if no version is pending.
 func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string) (wire.RotationData, error) {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/rotation/cancel", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
@@ -75,15 +74,16 @@ func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string)
 		a.Record.KeyVersion, a.Record.KID = p.Number, p.KID
 		return &state.CancelRotation{Issuer: name}, nil
 	})
-	return s.rescheduled(c, name, err)
+	return s.finishScheduleChange(c, name, err)
 }
 
-// rescheduled ends a verb that changed the schedule of an issuer.
-func (s *Service) rescheduled(c *node.Call, name string, err error) (wire.RotationData, error) {
+// finishScheduleChange wakes the scheduler and returns the issuer's new schedule. If the preceding
+// write failed with err, it only returns err.
+func (s *Service) finishScheduleChange(c *node.Call, name string, err error) (wire.RotationData, error) {
 	if err != nil {
 		return wire.RotationData{}, err
 	}
-	s.transit.EvictGone() // the clear half of a version that is over
+	s.transit.EvictGone() // drop the cached key material of versions no longer in use
 	s.node.WakeScheduler()
 	iv, err := findIssuer(c.View, name)
 	if err != nil {

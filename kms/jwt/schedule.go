@@ -28,7 +28,7 @@ func (s *Service) Rotation(c *node.Call, name string) (wire.RotationData, error)
 	return out, err
 }
 
-// scheduleOf is the time line of an issuer as v has it.
+// scheduleOf returns an issuer's past and expected rotation events.
 func scheduleOf(v *replica.View, iv *issuerView) wire.RotationData {
 	out := wire.RotationData{Issuer: iv.Name, Timeline: []wire.RotationEvent{}}
 	if iv.signer != nil {

@@ -1,7 +1,11 @@
 package jwt
 
 import (
+	"fmt"
+
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
@@ -9,7 +13,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// Service manages issuers and profiles, and issues and verifies tokens. It is safe for concurrent use.
+// Service manages issuers and profiles, and issues and verifies tokens. It is safe for concurrent
+// use.
 type Service struct {
 	node     *node.Node
 	replica  *replica.Replica
@@ -20,7 +25,7 @@ type Service struct {
 	transit  *transit.Service
 }
 
-// New returns the service of a node that has not been unsealed yet.
+// New returns the JWT service for n. Call it before the node is unsealed.
 func New(n *node.Node, keys *transit.Service) *Service {
 	s := &Service{
 		node:     n,
@@ -33,4 +38,42 @@ func New(n *node.Node, keys *transit.Service) *Service {
 	}
 	n.Replica.OnView(carryIssuers)
 	return s
+}
+
+// useIssuer runs a read-only operation with an issuer's key. Policy is checked before anything
+// about the issuer is revealed. do receives the key, opened once for the operation's action.
+func (s *Service) useIssuer(c *node.Call, op node.Operation, name string, do func(a *gate.Admission, i *issuerView, u *keyring.Use) error) error {
+	var i *issuerView
+	var missing error
+	op.FindKey = func() string {
+		if i, missing = findIssuer(c.View, name); missing != nil || i.key == nil {
+			return ""
+		}
+		return i.key.ID()
+	}
+	return s.node.Read(c, op, func(a *gate.Admission) error {
+		a.Record.Issuer = name
+		switch {
+		case missing != nil:
+			return missing
+		case i.key == nil:
+			return fmt.Errorf("the issuer %s has no key", name)
+		}
+		u, err := s.keys.Open(a.Pass(), op.Action, i.key.ID())
+		if err != nil {
+			return err
+		}
+		defer u.Close()
+		return do(a, i, u)
+	})
+}
+
+func checkBatch(items int, batch bool) error {
+	switch {
+	case items > transit.MaxBatch:
+		return errs.Errorf(errs.BadRequest, "batch_input holds %d items; at most %d are allowed per request", items, transit.MaxBatch)
+	case batch && items == 0:
+		return errs.Errorf(errs.BadRequest, "missing batch input to process")
+	}
+	return nil
 }

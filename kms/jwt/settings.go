@@ -26,11 +26,11 @@ const (
 	DefaultMaxAge = 5 * time.Minute
 	DefaultLeeway = 30 * time.Second
 
-	// DefaultLead is not a duration: it asks for a lead time of twice the max age of the JWKS.
+	// DefaultLead is a sentinel that selects a lead time of twice the JWKS max age.
 	DefaultLead time.Duration = math.MinInt64
 )
 
-// What an issuer may be set to.
+// The default algorithm, and limits on issuer settings.
 const (
 	defaultAlg = jose.ES256
 
@@ -42,11 +42,11 @@ const (
 	maxIssuerURL = 1024 // bytes
 )
 
-// keyOf is the type and size of the key for an algorithm; asked "" is the default.
-// Errors: errs.BadRequest, errs.UnknownKeyType.
-func keyOf(alg jose.Alg, asked string) (typ stored.KeyType, size int, err error) {
+// keyTypeFor returns the key type and size for an algorithm. An empty requested type selects the
+// default. Errors: errs.BadRequest, errs.UnknownKeyType.
+func keyTypeFor(alg jose.Alg, requested string) (typ stored.KeyType, size int, err error) {
 	if !alg.Known() {
-		return "", 0, errs.Errorf(errs.BadRequest, "'alg' is one of %v", jose.Algs())
+		return "", 0, errs.Errorf(errs.BadRequest, "'alg' must be one of %v", jose.Algs())
 	}
 	switch alg.Kty() {
 	case jose.KtyRSA:
@@ -58,27 +58,27 @@ func keyOf(alg jose.Alg, asked string) (typ stored.KeyType, size int, err error)
 	default:
 		typ = map[jose.Alg]stored.KeyType{jose.ES256: stored.ECDSAP256, jose.ES384: stored.ECDSAP384, jose.ES512: stored.ECDSAP521}[alg]
 	}
-	if asked != "" {
-		typ = stored.KeyType(asked)
+	if requested != "" {
+		typ = stored.KeyType(requested)
 	}
 	if keyring.CheckAlg(typ, alg) != nil {
-		return "", 0, errs.Errorf(errs.UnknownKeyType, "'key_type' %s does not fit the alg %s; leave it out, or for RSA say rsa-2048, rsa-3072 or rsa-4096", stateerr.Quote(asked), alg)
+		return "", 0, errs.Errorf(errs.UnknownKeyType, "'key_type' %s does not fit the alg %s; omit it, or for RSA use rsa-2048, rsa-3072 or rsa-4096", stateerr.Quote(requested), alg)
 	}
 	return typ, alg.MinKeySize(), nil // an HMAC key is as long as its hash (RFC 7518, section 3.2)
 }
 
-// settings are what can be changed of an issuer, in seconds.
+// settings holds an issuer's mutable settings. Durations are in seconds.
 type settings struct {
 	maxAge, leeway, lead, period int64
 	jwksURI                      string
 }
 
-// apply changes what r says, and checks the whole.
+// apply copies the fields that are set in r, then validates the result.
 func (s *settings) apply(r *wire.IssuerRequest) error {
-	led := s.lead == 2*s.maxAge // nobody chose the lead, or they chose what nobody would have to
+	leadIsDefault := s.lead == 2*s.maxAge // an explicit value equal to the default counts as the default
 	lead := r.Rotation.LeadTime
 	if lead.Set && lead.Value == DefaultLead {
-		lead, led, s.lead = wire.Duration{}, true, 0
+		lead, leadIsDefault, s.lead = wire.Duration{}, true, 0
 	}
 	for _, f := range []struct {
 		name string
@@ -89,11 +89,11 @@ func (s *settings) apply(r *wire.IssuerRequest) error {
 			continue
 		}
 		if f.from.Value < 0 || f.from.Value%time.Second != 0 {
-			return errs.Errorf(errs.BadRequest, "'%s' is in whole seconds and not negative, not %s", f.name, f.from.Value)
+			return errs.Errorf(errs.BadRequest, "'%s' must be a non-negative number of whole seconds, not %s", f.name, f.from.Value)
 		}
 		*f.to = int64(f.from.Value / time.Second)
 	}
-	if !lead.Set && led {
+	if !lead.Set && leadIsDefault {
 		s.lead = max(s.lead, 2*s.maxAge)
 	}
 	if r.JWKSURI.Set {
@@ -108,26 +108,26 @@ func (s *settings) check() error {
 	}
 	switch {
 	case !between(s.maxAge, minMaxAge, maxMaxAge):
-		return errs.Errorf(errs.BadRequest, "'jwks_max_age' is 1 s to 24 h, not %s", clock.Seconds(s.maxAge))
+		return errs.Errorf(errs.BadRequest, "'jwks_max_age' must be 1 s to 24 h, not %s", clock.Seconds(s.maxAge))
 	case !between(s.leeway, 0, maxLeeway):
-		return errs.Errorf(errs.BadRequest, "'leeway' is 0 to 60 s, not %s", clock.Seconds(s.leeway))
+		return errs.Errorf(errs.BadRequest, "'leeway' must be 0 to 60 s, not %s", clock.Seconds(s.leeway))
 	case s.lead < 2*s.maxAge:
-		return errs.Errorf(errs.BadRequest, "'rotation.lead_time' is at least twice jwks_max_age, %d s, not %s: verifiers must have seen a key before it signs", 2*s.maxAge, clock.Seconds(s.lead))
+		return errs.Errorf(errs.BadRequest, "'rotation.lead_time' must be at least twice jwks_max_age, %d s, not %s: verifiers must have seen a key before it signs", 2*s.maxAge, clock.Seconds(s.lead))
 	case !between(s.lead, 0, transit.MaxLeadTime):
-		return errs.Errorf(errs.BadRequest, "'rotation.lead_time' is at most 90 days, not %s", clock.Seconds(s.lead))
+		return errs.Errorf(errs.BadRequest, "'rotation.lead_time' must be at most 90 days, not %s", clock.Seconds(s.lead))
 	case s.period != 0 && s.period < s.lead+s.maxAge:
-		return errs.Errorf(errs.BadRequest, "'rotation.period' is 0 for never, or at least lead_time and jwks_max_age together, %d s, not %s: one rotation ends before the next begins", s.lead+s.maxAge, clock.Seconds(s.period))
+		return errs.Errorf(errs.BadRequest, "'rotation.period' must be 0 (never) or at least lead_time plus jwks_max_age, %d s, not %s: one rotation must end before the next begins", s.lead+s.maxAge, clock.Seconds(s.period))
 	case !between(s.period, 0, maxPeriod):
-		return errs.Errorf(errs.BadRequest, "'rotation.period' is at most 10 years, not %s", clock.Seconds(s.period))
+		return errs.Errorf(errs.BadRequest, "'rotation.period' must be at most 10 years, not %s", clock.Seconds(s.period))
 	case s.jwksURI != "":
 		return checkWebURL("jwks_uri", s.jwksURI, true)
 	}
 	return nil
 }
 
-// checkWebURL checks a URL that verifiers compare byte for byte, or fetch keys
-// from: https, or http for a loopback host, with one spelling (RFC 8414, section
-// 2). Errors: errs.BadRequest.
+// checkWebURL validates a URL that verifiers compare byte for byte or fetch keys from. It must be
+// canonical and use https, or http with a loopback host (RFC 8414, section 2). Error:
+// errs.BadRequest.
 func checkWebURL(field, text string, query bool) error {
 	if err := checkURI(field, text); err != nil {
 		return err
@@ -136,51 +136,51 @@ func checkWebURL(field, text string, query bool) error {
 	u, err := url.Parse(text)
 	switch {
 	case err != nil || u.Host == "" || u.Opaque != "" || u.String() != text:
-		return bad("is not a URL in its one spelling, such as https://issuer.example/path")
+		return bad("must be a URL in canonical form, such as https://issuer.example/path")
 	case u.User != nil || strings.Contains(text, "#") || !query && strings.Contains(text, "?"):
-		return bad("has no user, no fragment, and no query where it is an issuer")
+		return bad("must not have user info or a fragment, and an issuer URL must not have a query")
 	case u.Scheme != "https" && (u.Scheme != "http" || !loopback(u.Hostname())):
-		return bad("begins with https://; http:// is for a loopback host alone")
+		return bad("must begin with https://; http:// is allowed only for a loopback host")
 	case u.Hostname() == "" || u.Host != strings.ToLower(u.Host):
-		return bad("has a host, in lower case")
+		return bad("must have a host in lower case")
 	}
 	for segment := range strings.SplitSeq(strings.TrimPrefix(u.Path, "/"), "/") {
 		if segment == "." || segment == ".." {
-			return bad(`has no "." or ".." in its path`)
+			return bad(`must not have "." or ".." in its path`)
 		}
 	}
 	return nil
 }
 
-// checkURI checks the characters and the length alone. Error: errs.BadRequest.
+// checkURI validates only the characters and the length. Error: errs.BadRequest.
 func checkURI(field, text string) error {
 	bad := func(why string) error { return errs.Errorf(errs.BadRequest, "'%s' %s", field, why) }
 	if gate.LooksSecret(text) {
-		return bad("holds what looks like a token or a share, and is shown to everybody")
+		return bad("looks like a token or a share, and would be public")
 	}
 	if len(text) > maxIssuerURL {
-		return bad(fmt.Sprintf("is at most %d bytes", maxIssuerURL))
+		return bad(fmt.Sprintf("must be at most %d bytes", maxIssuerURL))
 	}
 	for i := range len(text) {
 		if c := text[i]; c <= ' ' || c >= 0x7f || strings.IndexByte("\"<>\\^`{|}", c) >= 0 {
-			return bad("holds a character that no URL has; write it as %XX")
+			return bad("contains a character that is not allowed in a URL; escape it as %XX")
 		}
 	}
 	return nil
 }
 
-// checkFormerIssuer checks the iss of a former signer, which is what its tokens have to the
-// letter, be it a URL or a name. Error: errs.BadRequest.
+// checkFormerIssuer validates the iss of an imported issuer. It has to match the former signer's
+// tokens exactly, so it need not be a URL. Error: errs.BadRequest.
 func checkFormerIssuer(text string) error {
 	switch {
 	case gate.LooksSecret(text):
-		return errs.Errorf(errs.BadRequest, "'issuer' holds what looks like a token or a share, and is shown to everybody")
+		return errs.Errorf(errs.BadRequest, "'issuer' looks like a token or a share, and would be public")
 	case len(text) > maxIssuerURL:
-		return errs.Errorf(errs.BadRequest, "'issuer' is at most %d bytes", maxIssuerURL)
+		return errs.Errorf(errs.BadRequest, "'issuer' must be at most %d bytes", maxIssuerURL)
 	case !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl):
-		return errs.Errorf(errs.BadRequest, "'issuer' is text without control characters")
+		return errs.Errorf(errs.BadRequest, "'issuer' must be UTF-8 text without control characters")
 	case strings.TrimSpace(text) != text:
-		return errs.Errorf(errs.BadRequest, "'issuer' begins or ends with a space, which no token has")
+		return errs.Errorf(errs.BadRequest, "'issuer' must not begin or end with white space")
 	}
 	return nil
 }
@@ -191,4 +191,26 @@ func loopback(host string) bool {
 	}
 	addr, err := netip.ParseAddr(host)
 	return err == nil && addr.IsLoopback()
+}
+
+// initialSettings returns the settings for a new issuer. Error: errs.BadRequest.
+func initialSettings(r *wire.IssuerRequest) (settings, error) {
+	set := settings{maxAge: int64(DefaultMaxAge / time.Second), lead: 2 * int64(DefaultMaxAge/time.Second), leeway: int64(DefaultLeeway / time.Second)}
+	if r.JWKSMaxAge.Set {
+		set.lead = 2 * int64(r.JWKSMaxAge.Value/time.Second)
+		set.maxAge = set.lead / 2
+	}
+	err := set.apply(r)
+	return set, err
+}
+
+// note adds the settings to the audit record.
+func (s *settings) note(a *gate.Admission) {
+	a.Note("jwks_max_age", fmt.Sprint(s.maxAge))
+	a.Note("leeway", fmt.Sprint(s.leeway))
+	a.Note("lead_time", fmt.Sprint(s.lead))
+	a.Note("period", fmt.Sprint(s.period))
+	if s.jwksURI != "" {
+		a.Note("jwks_uri", s.jwksURI)
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
@@ -19,39 +20,38 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// JWTRequest is one token that is asked for.
+// SignRequest describes one token to issue.
 type JWTRequest struct {
 	Subject   *string
-	Audience  []string // nil: none was named
+	Audience  []string // nil if not specified
 	Scope     string
-	TTL       *time.Duration // nil: the profile's
-	NotBefore time.Duration  // from now
-	Claims    []byte         // one JSON object as it was sent, or nil
+	TTL       *time.Duration // nil selects the profile's TTL
+	NotBefore time.Duration  // relative to now
+	Claims    []byte         // a JSON object exactly as sent, or nil
 }
 
-// IssuedJWT is what became of a JWTRequest.
+// SignResult is the outcome of one SignRequest.
 type IssuedJWT struct {
-	Token   []byte // compact: a JWS, or a JWE with one inside
+	Token   []byte // a compact JWS, or a compact JWE containing one
 	JTI     string
-	KID     string // of the version that signed
+	KID     string // identifies the signing version
 	Expires time.Time
-	Err     error // wraps a sentinel; the other fields are zero
+	Err     error // wraps a sentinel; if set, the other fields are zero
 }
 
-// Sign issues tokens of one profile. It needs update. context is what the
-// caller knows of the end user's request, for the record alone. A single request's
-// error is the token's; the tokens of a batch have their own. Nothing leaves before
-// the record of it is durable.
+// Sign issues tokens under one profile, and returns once their audit record is durable. It needs
+// update. context describes the end user's request and is only audited. In a batch each item gets
+// its own error; otherwise the item's error is returned directly.
 //
 // Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.NoSigningKey,
-// errs.ClaimNotAllowed, errs.BadRequest; of a profile with a transit key to encrypt with
-// those of Encrypt too.
+// errs.ClaimNotAllowed, errs.BadRequest; errors from [transit.Service.Encrypt] if the profile
+// encrypts with a transit key.
 func (s *Service) Sign(c *node.Call, issuer, profile string, reqs []JWTRequest, context map[string]string, batch bool) ([]IssuedJWT, error) {
 	out := make([]IssuedJWT, len(reqs))
-	v := node.Operation{Name: "jwt/sign", Need: policy.Update, Action: pass.Sign, Further: func() []gate.Right { return encrypts(c, issuer, profile) }}
-	err := s.useIssuer(c, v, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
+	op := node.Operation{Name: "jwt/sign", Need: policy.Update, Action: pass.Sign, Further: func() []gate.Right { return encryptRights(c, issuer, profile) }}
+	err := s.useIssuer(c, op, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
 		a.Record.Profile = profile
-		if err := checkJWTBatch(len(reqs), batch); err != nil {
+		if err := checkBatch(len(reqs), batch); err != nil {
 			return err
 		}
 		if err := noteContext(a, context); err != nil {
@@ -61,7 +61,7 @@ func (s *Service) Sign(c *node.Call, issuer, profile string, reqs []JWTRequest, 
 		if err != nil {
 			return err
 		}
-		m, err := p.ready()
+		m, err := p.compiled()
 		switch {
 		case err != nil:
 			return err
@@ -75,19 +75,19 @@ func (s *Service) Sign(c *node.Call, issuer, profile string, reqs []JWTRequest, 
 		if err != nil {
 			return err
 		}
-		w := &minter{s: s, use: u, issuer: i, minting: m, facts: callerFacts(c, i), call: c, now: now / int64(time.Second)}
+		w := &minter{s: s, use: u, issuer: i, compiledProfile: m, facts: callerFacts(c, i), call: c, now: now / int64(time.Second)}
 		w.facts.Overhead = m.header.CompactLen(0, m.sig)
 		if m.to != nil {
-			if w.sealer, err = s.newSealer(c, a, i, m.to); err != nil {
+			if w.encrypter, err = s.newEncrypter(c, a, i, m.to); err != nil {
 				return err
 			}
-			defer w.sealer.close()
+			defer w.encrypter.close()
 		}
 		if batch {
 			return w.batch(c, a, reqs, out)
 		}
-		seen, err := w.mint(&reqs[0], &out[0])
-		a.Record.JTI, a.Record.Claims, a.Record.Output = seen.JTI, seen.Claims, seen.Output
+		audited, err := w.mint(&reqs[0], &out[0])
+		a.Record.JTI, a.Record.Claims, a.Record.Output = audited.JTI, audited.Claims, audited.Output
 		noteClaim(a, err)
 		return err
 	})
@@ -97,8 +97,8 @@ func (s *Service) Sign(c *node.Call, issuer, profile string, reqs []JWTRequest, 
 	return out, nil
 }
 
-// fraction is the ttl or nbf that is not in whole seconds.
-func (r *JWTRequest) fraction() time.Duration {
+// fractionalDuration returns whichever of NotBefore and TTL is not a whole number of seconds.
+func (r *JWTRequest) fractionalDuration() time.Duration {
 	if r.NotBefore%time.Second != 0 {
 		return r.NotBefore
 	}
@@ -107,18 +107,18 @@ func (r *JWTRequest) fraction() time.Duration {
 
 // minter issues the tokens of one request.
 type minter struct {
-	*minting
-	s      *Service
-	use    *keyring.Use
-	issuer *issuerView
-	facts  *jose.Facts
-	sealer *sealer // nil: tokens are signed alone
-	random [16]byte
-	call   *node.Call
-	now    int64 // seconds since 1970
+	*compiledProfile
+	s         *Service
+	use       *keyring.Use
+	issuer    *issuerView
+	facts     *jose.Facts
+	encrypter *encrypter // nil if tokens are not encrypted
+	random    [16]byte
+	call      *node.Call
+	now       int64 // Unix seconds
 }
 
-// mint fills out, and returns what the record has of it.
+// mint issues one token into out and returns its audit entry.
 func (w *minter) mint(req *JWTRequest, out *IssuedJWT) (audit.ItemHash, error) {
 	q := jose.Request{Audience: req.Audience, Scope: req.Scope, NotBefore: int64(req.NotBefore / time.Second), Claims: req.Claims}
 	if req.Subject != nil {
@@ -126,13 +126,13 @@ func (w *minter) mint(req *JWTRequest, out *IssuedJWT) (audit.ItemHash, error) {
 	}
 	if req.TTL != nil {
 		if q.TTL = int64(*req.TTL / time.Second); q.TTL == 0 {
-			q.TTL = -1 // 0 is absent
+			q.TTL = -1 // 0 would mean unset
 		}
 	}
 	if req.NotBefore%time.Second != 0 || req.TTL != nil && *req.TTL%time.Second != 0 {
-		return audit.ItemHash{}, errs.Errorf(errs.BadRequest, "ttl and nbf are whole seconds, not %s", req.fraction())
+		return audit.ItemHash{}, errs.Errorf(errs.BadRequest, "ttl and nbf must be whole seconds, not %s", req.fractionalDuration())
 	}
-	_, _ = rand.Read(w.random[:]) // does not fail: crypto/rand ends the process instead
+	_, _ = rand.Read(w.random[:]) // never fails: crypto/rand crashes the process instead
 	at, err := w.s.issueAt(w.issuer, w.call, w.now, q.Subject, w.facts.ClientID)
 	if err != nil {
 		return audit.ItemHash{}, err
@@ -149,8 +149,8 @@ func (w *minter) mint(req *JWTRequest, out *IssuedJWT) (audit.ItemHash, error) {
 		return audit.ItemHash{}, err
 	}
 	token = jose.AppendSignature(token, sig)
-	if w.sealer != nil {
-		if token, err = w.sealer.seal(token, w.rules.MaxTokenBytes()); err != nil {
+	if w.encrypter != nil {
+		if token, err = w.encrypter.encrypt(token, w.rules.MaxTokenBytes()); err != nil {
 			return audit.ItemHash{}, err
 		}
 	}
@@ -158,8 +158,8 @@ func (w *minter) mint(req *JWTRequest, out *IssuedJWT) (audit.ItemHash, error) {
 	return audit.ItemHash{Output: w.s.node.Hash(gate.HashToken, w.issuer.UUID, token), JTI: out.JTI, Claims: w.s.auditClaims(w.issuer.UUID, issued.Audit), KeyVersion: w.issuer.signer.Number}, nil
 }
 
-// notAllowed gives what a profile refuses its sentinel. The text names the claim, and
-// of a lifetime, an audience or a scope what was asked for.
+// notAllowed converts a profile violation to errs.ClaimNotAllowed. The message names the claim, and
+// includes the requested value for a lifetime, an audience or a scope.
 func notAllowed(err error, req *JWTRequest) error {
 	var claim *jose.ClaimError
 	if !errors.As(err, &claim) {
@@ -178,8 +178,9 @@ func notAllowed(err error, req *JWTRequest) error {
 	return &refusedClaim{claim: claim.Claim, text: text}
 }
 
-// quoteTarget shows an audience or a scope. URLs are longer than what [Quote] shows;
-// one with a user or a query may carry a secret.
+// quoteTarget quotes an audience or a scope for an error message. It shows longer URLs than
+// [stateerr.Quote] does, except those with user info, a query or a fragment, which may hold a
+// secret.
 func quoteTarget(value string) string {
 	if len(value) > 128 || !strings.Contains(value, "://") || strings.ContainsAny(value, "@?#") || gate.LooksSecret(value) {
 		return stateerr.Quote(value)
@@ -187,7 +188,7 @@ func quoteTarget(value string) string {
 	return strconv.QuoteToASCII(value)
 }
 
-// refusedClaim is errs.ClaimNotAllowed with the claim.
+// refusedClaim wraps errs.ClaimNotAllowed with the name of the claim.
 type refusedClaim struct{ claim, text string }
 
 func (r *refusedClaim) Error() string { return r.text }
@@ -202,27 +203,62 @@ func noteClaim(a *gate.Admission, err error) {
 	}
 }
 
-// batch issues the tokens one after the other, each with its own error.
+// batch issues the tokens in order. Each item gets its own error.
 func (w *minter) batch(c *node.Call, a *gate.Admission, reqs []JWTRequest, out []IssuedJWT) error {
 	a.Record.Items = len(reqs)
-	seen := make([]audit.ItemHash, len(reqs))
+	audited := make([]audit.ItemHash, len(reqs))
 	var stopped error
 	for n := range reqs {
 		if stopped = c.ClientLeft(a, n); stopped != nil {
-			seen = seen[:n]
+			audited = audited[:n]
 			break
 		}
 		var err error
-		seen[n], err = w.mint(&reqs[n], &out[n])
+		audited[n], err = w.mint(&reqs[n], &out[n])
 		if err = translate.Error(err); err != nil {
 			if translate.Outcome(err) != audit.OutcomeRefused {
-				return err // the node's fault, which is no item's
+				return err // a node failure fails the whole batch
 			}
-			out[n], seen[n] = IssuedJWT{Err: err}, audit.ItemHash{Code: errs.Code(err)}
+			out[n], audited[n] = IssuedJWT{Err: err}, audit.ItemHash{Code: errs.Code(err)}
 			c.NoteItemError(err)
 		}
-		seen[n].Index = n
+		audited[n].Index = n
 	}
-	recordItems(c, a, seen)
+	recordItems(c, a, audited)
 	return stopped
+}
+
+// dateNow returns the timestamp for a new token in Unix nanoseconds. It is never ahead of the
+// leader's clock, which timestamps revocations. Error: errs.NoLease.
+func (s *Service) dateNow(c *node.Call) (int64, error) {
+	leader, err := s.store.Leases().LeaderTime()
+	if err != nil {
+		return 0, s.replica.WhyNotServing()
+	}
+	return max(min(clock.Now().UnixNano(), leader), c.View.Time), nil
+}
+
+// issueAt returns the iat for a token requested at now. Since iat has whole seconds, a token issued
+// in the same second as a revocation of its subject or application would count as revoked. issueAt
+// then waits for the next second on the leader's clock; it never postdates a token. It returns
+// errs.Busy if the wait would be longer, which happens when the previous leader's clock was ahead.
+func (s *Service) issueAt(i *issuerView, c *node.Call, now int64, subject, clientID string) (int64, error) {
+	earliest := i.revokedBefore(c.View, subject, clientID)
+	if earliest <= now {
+		return now, nil
+	}
+	for end := time.Now().Add(2 * time.Second); ; {
+		leader, err := s.store.Leases().LeaderTime()
+		if err != nil {
+			return 0, s.replica.WhyNotServing()
+		}
+		wait := time.Duration(earliest*int64(time.Second) - leader)
+		switch {
+		case wait <= 0:
+			return earliest, nil
+		case wait > 3*time.Second/2, time.Now().After(end):
+			return 0, errs.Errorf(errs.Busy, "all tokens of this subject or application were revoked a moment ago; try again in %d s", clock.CeilSeconds(int64(wait)))
+		}
+		time.Sleep(wait + time.Millisecond) // allow for clock imprecision
+	}
 }

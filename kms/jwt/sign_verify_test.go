@@ -31,7 +31,7 @@ func verdict(n *kmstest.Node, issuer, token string, d jwt.Demand) jwt.Verdict {
 	return out[0]
 }
 
-// payload decodes the middle of a compact token.
+// payload decodes the claims of a compact token.
 func payload(t testing.TB, token []byte) map[string]any {
 	t.Helper()
 	raw, err := base64.RawURLEncoding.DecodeString(strings.Split(string(token), ".")[1])
@@ -47,8 +47,9 @@ func payload(t testing.TB, token []byte) map[string]any {
 	return out
 }
 
-// Every algorithm signs what it verifies, and what it verifies alone.
+// With every algorithm, an issuer accepts its own tokens and rejects altered or foreign ones.
 func TestTokensOfEveryAlgorithm(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	var before string
 	for _, alg := range jose.Algs() {
@@ -87,6 +88,7 @@ func TestTokensOfEveryAlgorithm(t *testing.T) {
 }
 
 func TestWhatTheServerPutsIntoAToken(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{"scopes":["orders:read"]}`)
 	begin := time.Now().Unix()
@@ -124,8 +126,9 @@ func TestWhatTheServerPutsIntoAToken(t *testing.T) {
 	}
 }
 
-// Which version states sign and which verify: the whole table.
+// Only active versions sign, and only active or retired versions verify.
 func TestVersionStatesOfTokens(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
 	made, err := n.Jwt("acme", kmstest.Subject("user:1"))
@@ -162,7 +165,7 @@ func TestVersionStatesOfTokens(t *testing.T) {
 	}
 }
 
-// callWith is a call whose view has the first version of an issuer in a state.
+// callWith returns a call that sees the issuer's first version in state s.
 func callWith(n *kmstest.Node, issuer, path string, s stored.VersionState) *node.Call {
 	n.T.Helper()
 	c := n.RootCall(path)
@@ -175,14 +178,15 @@ func callWith(n *kmstest.Node, issuer, path string, s stored.VersionState) *node
 }
 
 func TestRefusalsOfSigning(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{"audience":["api://orders"],"subject":"^user:","scopes":["orders:read"],"claims":{"allowed":["role"],"forbidden":["admin"]}}`)
 	n.Profile("acme", "nested", `{"encrypt":{"transit_key":"box","alg":"dir","enc":"A256GCM"}}`)
 	day, half := 24*time.Hour, 500*time.Millisecond
-	for what, c := range map[string]struct {
-		edit func(r *jwt.JWTRequest)
-		want *errs.Error
-		says string
+	for label, c := range map[string]struct {
+		edit     func(r *jwt.JWTRequest)
+		want     *errs.Error
+		wantText string
 	}{
 		"audience":         {func(r *jwt.JWTRequest) { r.Audience = []string{"api://other"} }, errs.ClaimNotAllowed, "aud"},
 		"subject":          {func(r *jwt.JWTRequest) { s := "root"; r.Subject = &s }, errs.ClaimNotAllowed, "sub"},
@@ -192,7 +196,7 @@ func TestRefusalsOfSigning(t *testing.T) {
 		"no ttl":           {func(r *jwt.JWTRequest) { r.TTL = new(time.Duration) }, errs.ClaimNotAllowed, "ttl"},
 		"half a second":    {func(r *jwt.JWTRequest) { r.TTL = &half }, errs.BadRequest, "ttl"},
 		"nbf":              {func(r *jwt.JWTRequest) { r.NotBefore = time.Minute }, errs.ClaimNotAllowed, "nbf"},
-		"half a nbf":       {func(r *jwt.JWTRequest) { r.NotBefore = half }, errs.BadRequest, "nbf"},
+		"fractional nbf":   {func(r *jwt.JWTRequest) { r.NotBefore = half }, errs.BadRequest, "nbf"},
 		"claim":            {func(r *jwt.JWTRequest) { r.Claims = []byte(`{"team":"x"}`) }, errs.ClaimNotAllowed, "team"},
 		"forbidden":        {func(r *jwt.JWTRequest) { r.Claims = []byte(`{"Admin":true}`) }, errs.ClaimNotAllowed, "Admin"},
 		"reserved":         {func(r *jwt.JWTRequest) { r.Claims = []byte(`{"exp":1}`) }, errs.ClaimNotAllowed, "exp"},
@@ -203,8 +207,8 @@ func TestRefusalsOfSigning(t *testing.T) {
 		req := kmstest.Subject("user:1")
 		c.edit(&req)
 		_, err := n.Jwt("acme", req)
-		if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %v, want %v that says %s", what, err, c.want, c.says)
+		if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.wantText) {
+			t.Errorf("%s: %v, want %v that says %s", label, err, c.want, c.wantText)
 		}
 	}
 	sign := func(issuer, profile string, reqs []jwt.JWTRequest, context map[string]string, batch bool) error {
@@ -215,28 +219,29 @@ func TestRefusalsOfSigning(t *testing.T) {
 	for i := range 17 {
 		many[fmt.Sprint("k", i)] = ""
 	}
-	for what, c := range map[string]struct {
+	for label, c := range map[string]struct {
 		err  error
 		want *errs.Error
 	}{
-		"no issuer":         {sign("other", "access", one, nil, false), errs.IssuerNotFound},
-		"no profile":        {sign("acme", "other", one, nil, false), errs.ProfileNotFound},
-		"no key to encrypt": {sign("acme", "nested", one, nil, false), errs.KeyNotFound},
-		"empty batch":       {sign("acme", "access", nil, nil, true), errs.BadRequest},
-		"long batch":        {sign("acme", "access", make([]jwt.JWTRequest, transit.MaxBatch+1), nil, true), errs.BadRequest},
-		"much context":      {sign("acme", "access", one, many, false), errs.BadRequest},
-		"long context":      {sign("acme", "access", one, map[string]string{"ip": strings.Repeat("x", 257)}, false), errs.BadRequest},
-		"name of context":   {sign("acme", "access", one, map[string]string{"a b": ""}, false), errs.BadRequest},
-		"no name":           {sign("acme", "access", one, map[string]string{"": ""}, false), errs.BadRequest},
-		"long name":         {sign("acme", "access", one, map[string]string{strings.Repeat("x", 65): ""}, false), errs.BadRequest},
+		"no issuer":                {sign("other", "access", one, nil, false), errs.IssuerNotFound},
+		"no profile":               {sign("acme", "other", one, nil, false), errs.ProfileNotFound},
+		"no key to encrypt":        {sign("acme", "nested", one, nil, false), errs.KeyNotFound},
+		"empty batch":              {sign("acme", "access", nil, nil, true), errs.BadRequest},
+		"long batch":               {sign("acme", "access", make([]jwt.JWTRequest, transit.MaxBatch+1), nil, true), errs.BadRequest},
+		"too many context entries": {sign("acme", "access", one, many, false), errs.BadRequest},
+		"long context":             {sign("acme", "access", one, map[string]string{"ip": strings.Repeat("x", 257)}, false), errs.BadRequest},
+		"invalid context name":     {sign("acme", "access", one, map[string]string{"a b": ""}, false), errs.BadRequest},
+		"no name":                  {sign("acme", "access", one, map[string]string{"": ""}, false), errs.BadRequest},
+		"long name":                {sign("acme", "access", one, map[string]string{strings.Repeat("x", 65): ""}, false), errs.BadRequest},
 	} {
 		if !errors.Is(c.err, c.want) {
-			t.Errorf("%s: %v, want %v", what, c.err, c.want)
+			t.Errorf("%s: %v, want %v", label, c.err, c.want)
 		}
 	}
 }
 
 func TestRefusalsOfVerifying(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{"max_nbf":100,"scopes":["orders:read"]}`)
 	n.Profile("acme", "id", `{"typ":"JWT"}`)
@@ -252,7 +257,7 @@ func TestRefusalsOfVerifying(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for what, c := range map[string]struct {
+	for label, c := range map[string]struct {
 		token  string
 		demand jwt.Demand
 		want   string
@@ -265,20 +270,20 @@ func TestRefusalsOfVerifying(t *testing.T) {
 		"audience":        {token, jwt.Demand{Audience: "api://Orders"}, "wrong_audience"},
 		"scope":           {token, jwt.Demand{Scope: "orders:read"}, "insufficient_scope"},
 		"nbf":             {string(ahead.Token), jwt.Demand{}, "not_yet_valid"},
-		"cut":             {token[:len(token)-1], jwt.Demand{}, "malformed"},
+		"truncated":       {token[:len(token)-1], jwt.Demand{}, "malformed"},
 		"two segments":    {token[:strings.LastIndexByte(token, '.')], jwt.Demand{}, "malformed"},
 		"no token":        {"x", jwt.Demand{}, "malformed"},
 		"first reason":    {token, jwt.Demand{Typ: "JWT", Audience: "x", Scope: "y"}, "wrong_type"},
 	} {
 		if v := verdict(n, "acme", c.token, c.demand); v.Reason != c.want || v.Active != (c.want == "") || v.Active != (v.Claims != nil) || v.Active != (v.Header != nil) {
-			t.Errorf("%s: %+v, want %q", what, v, c.want)
+			t.Errorf("%s: %+v, want %q", label, v, c.want)
 		}
 	}
 	verify := func(issuer string, d jwt.Demand, tokens []string, batch bool) error {
 		_, err := n.JWT.Verify(n.RootCall("jwt/verify/"+issuer), issuer, d, tokens, batch)
 		return err
 	}
-	for what, c := range map[string]struct {
+	for label, c := range map[string]struct {
 		err  error
 		want *errs.Error
 	}{
@@ -289,14 +294,15 @@ func TestRefusalsOfVerifying(t *testing.T) {
 		"empty batch":   {verify("acme", jwt.Demand{}, nil, true), errs.BadRequest},
 	} {
 		if !errors.Is(c.err, c.want) {
-			t.Errorf("%s: %v, want %v", what, c.err, c.want)
+			t.Errorf("%s: %v, want %v", label, c.err, c.want)
 		}
 	}
 }
 
-// A token says which application asked for it, and templates are filled with what
-// is known of that one; a blocked application is issued nothing.
+// The caller's application provides the client_id and the template values. A blocked application
+// gets no tokens.
 func TestTokensOfAnApplication(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{"claims":{"forced":{"tenant":"{{application.metadata.tenant}}","by":"{{application.name}} of {{application.owner}}"}}}`)
 	owner, meta := "team-orders", map[string]string{"tenant": "t-1"}
@@ -322,7 +328,7 @@ func TestTokensOfAnApplication(t *testing.T) {
 	if r := n.RecordsOf(c)[0]; r.Application != "web" {
 		t.Errorf("record %+v", r)
 	}
-	// Without an application there is nothing to fill in.
+	// The templates cannot be expanded without an application.
 	if _, err := n.Jwt("acme", kmstest.Subject("user:1")); !errors.Is(err, errs.ClaimNotAllowed) {
 		t.Errorf("without an application: %v", err)
 	}
@@ -336,9 +342,10 @@ func TestTokensOfAnApplication(t *testing.T) {
 	}
 }
 
-// Tokens are those of the profile and of the application as they are when the answer leaves:
-// a request may wait for its turn before it issues any, and take seconds for a long batch.
+// Tokens must reflect the profile and the application at the time of the response. Either can
+// change while a request is queued or a long batch is being signed.
 func TestTokensOfAProfileThatChangesMeanwhile(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	sub := "u"
 	reqs := []jwt.JWTRequest{{Subject: &sub, Audience: []string{"a"}}, {Subject: &sub, Audience: []string{"a"}}}
@@ -354,11 +361,11 @@ func TestTokensOfAProfileThatChangesMeanwhile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, way := range []struct {
+	for _, tc := range []struct {
 		name   string
 		change func()
-		slow   error // of a request that was authenticated before the change, and issues after it
-		late   error // of one whose answer is being made
+		slow   error // expected if the change comes between authentication and signing
+		late   error // expected if the change comes during signing
 	}{
 		{"another application", func() { n.Application("other", wire.ApplicationRequest{Metadata: map[string]string{"a": "b"}}) }, nil, nil},
 		{"the same profile", func() { n.Profile("acme", "access", before) }, nil, nil},
@@ -373,9 +380,9 @@ func TestTokensOfAProfileThatChangesMeanwhile(t *testing.T) {
 		n.Profile("acme", "access", before)
 		n.Application("shop", wire.ApplicationRequest{Metadata: map[string]string{"tenant": "blue"}})
 		c := n.Call(token, "POST", "jwt/sign/acme/access")
-		way.change()
-		if _, err := n.JWT.Sign(c, "acme", "access", reqs[:1], nil, false); !errors.Is(err, way.slow) {
-			t.Errorf("%s, before anything was issued: %v", way.name, err)
+		tc.change()
+		if _, err := n.JWT.Sign(c, "acme", "access", reqs[:1], nil, false); !errors.Is(err, tc.slow) {
+			t.Errorf("%s, before anything was issued: %v", tc.name, err)
 		}
 		n.Profile("acme", "access", before)
 		n.Application("shop", wire.ApplicationRequest{Metadata: map[string]string{"tenant": "blue"}})
@@ -383,17 +390,18 @@ func TestTokensOfAProfileThatChangesMeanwhile(t *testing.T) {
 		items := 0
 		c.Client = &kmstest.Hook{Context: t.Context(), Before: func() {
 			if items++; items == 2 {
-				way.change()
+				tc.change()
 			}
 		}}
-		if _, err := n.JWT.Sign(c, "acme", "access", reqs, nil, true); !errors.Is(err, way.late) {
-			t.Errorf("%s, while tokens were issued: %v", way.name, err)
+		if _, err := n.JWT.Sign(c, "acme", "access", reqs, nil, true); !errors.Is(err, tc.late) {
+			t.Errorf("%s, while tokens were issued: %v", tc.name, err)
 		}
 	}
 }
 
-// An issuer's key signs its tokens and nothing else, for root neither.
+// Transit operations refuse an issuer's key, even for root.
 func TestTransitDoesNothingWithAnIssuersKey(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "ES256", "{}")
 	ref := transit.KeyRef{Mount: "transit", Name: "acme"}

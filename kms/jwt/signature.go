@@ -6,11 +6,10 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// checkedToken is a token with the verdict. Claims are there only if the signature
-// is right.
+// checkedToken is a parsed token and its verdict. claims is set only if the signature is valid.
 type checkedToken struct {
 	token   *jose.Token
-	version *stored.KeyVersion // which the kid names, or which signed a token without one; nil: none that counts
+	version *stored.KeyVersion // found by kid, or by signature if there is no kid; may be nil
 	claims  *jose.Claims
 	reason  jose.Reason
 }
@@ -36,31 +35,29 @@ func (t *checkedToken) jti() string {
 	return t.claims.JTI
 }
 
-// signed finds the version of the issuer's key that signed a compact JWS. Whatever asks
-// about a token asks here first, so that verification, introspection and revocation agree
-// on which are the issuer's. counts says which versions are considered. Without u the
-// signature is taken for right. Reasons: malformed, unknown_key, bad_signature. Error: the
-// node's own.
+// signed finds the eligible version of the issuer's key that signed a compact JWS. Verification,
+// introspection and revocation all start here, so they agree on which tokens are the issuer's. If u
+// is nil, the signature is assumed valid. An invalid token gives the reason malformed, unknown_key
+// or bad_signature; an error means that the node failed.
 //
-// The kid names the version. A token without one was signed elsewhere, since every token
-// that is issued here has one: so the keys that were imported are tried, and the signature
-// says which of them it was. That confuses nothing. Each of them is a key of this issuer,
-// whose tokens are taken under its kid as well; all have the issuer's one algorithm, which
-// the header has to name; and the kid is part of what is signed, so none can be taken off.
-func (i *issuerView) signed(u *keyring.Use, text string, counts func(*stored.KeyVersion) bool) (t checkedToken, reason jose.Reason, err error) {
+// The kid selects the version. Signet always sets one, so a token without a kid was signed
+// elsewhere and is tried against each imported key. This is safe for three reasons: each key is
+// already trusted under its kid; all use the issuer's algorithm, which the header must name; and
+// the signature covers the kid, so it cannot be stripped.
+func (i *issuerView) signed(u *keyring.Use, text string, eligible func(*stored.KeyVersion) bool) (t checkedToken, reason jose.Reason, err error) {
 	if t.token, err = jose.Parse(text); err != nil {
 		return t, jose.ReasonMalformed, nil
 	}
 	candidates := i.imported
 	if kid := t.token.Header.KID; kid != "" {
 		candidates = nil
-		if v := i.byKID[kid]; v != nil && counts(v) {
+		if v := i.byKID[kid]; v != nil && eligible(v) {
 			t.version, candidates = v, []*stored.KeyVersion{v}
 		}
 	}
 	alg, reason := jose.Alg(i.Alg), jose.ReasonUnknownKey
 	for _, v := range candidates {
-		if !counts(v) {
+		if !eligible(v) {
 			continue
 		}
 		if reason = jose.ReasonBadSignature; alg.Check(&t.token.Header) != nil {
@@ -84,4 +81,46 @@ func (i *issuerView) signed(u *keyring.Use, text string, counts func(*stored.Key
 		return t, jose.ReasonMalformed, nil
 	}
 	return t, jose.ReasonNone, nil
+}
+
+// checkOtherImports rejects a token without a kid if another import of its key is suspended or
+// compromised. A shared secret may be imported under several kids, and such a token belongs to all
+// of them. t must have a valid signature. An error means that the node failed.
+func (w *verifier) checkOtherImports(t *checkedToken) (jose.Reason, error) {
+	if w.c.View.NeedsKID(&w.issuer.issued, t.version) {
+		return jose.ReasonUnknownKey, nil
+	}
+	alg := jose.Alg(w.issuer.Alg)
+	if !alg.Symmetric() { // an issuer cannot import the same key pair twice
+		return jose.ReasonNone, nil
+	}
+	for _, v := range w.issuer.imported {
+		if v == t.version || v.Compromised == 0 && v.State != stored.Suspended {
+			continue
+		}
+		same := v.SameKey(t.version)
+		if !same && v.State != stored.Destroyed { // imports below feature level 3 have no fingerprint
+			var err error
+			if same, err = w.use.VerifyJOSE(v, alg, t.token.SigningInput, t.token.Signature); err != nil {
+				return jose.ReasonNone, err
+			}
+		}
+		switch {
+		case same && v.Compromised != 0:
+			return jose.ReasonKeyCompromised, nil
+		case same:
+			return jose.ReasonUnknownKey, nil
+		}
+	}
+	return jose.ReasonNone, nil
+}
+
+// signedBy returns the parsed token if any undestroyed version of the issuer's key signed it, and
+// nil otherwise. It ignores expiry and revocation. If u is nil, the signature is assumed valid.
+func (i *issuerView) signedBy(u *keyring.Use, text string) (*checkedToken, error) {
+	t, reason, err := i.signed(u, text, func(v *stored.KeyVersion) bool { return v.State != stored.Destroyed })
+	if err != nil || reason != jose.ReasonNone {
+		return nil, err
+	}
+	return &t, nil
 }

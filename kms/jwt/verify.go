@@ -16,41 +16,40 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Demand is what is asked of tokens. The zero value asks for one of any type.
+// VerifyOptions lists additional requirements for a token. The zero value accepts any token type.
 type Demand struct {
-	Audience  string        // must be in aud
-	Typ       string        // must be the typ
-	Profile   string        // which it must fit: its typ, audiences, subject, scopes and forced claims
-	Scope     string        // scopes that it must all have
-	MaxAge    time.Duration // since iat at most; 0 asks nothing
-	SingleUse bool          // spends it: the first to ask is told that it is active, and nobody after; not in a batch
+	Audience  string        // must appear in aud
+	Typ       string        // must equal the typ header
+	Profile   string        // must match this profile's typ, audiences, subject, scopes and forced claims
+	Scope     string        // space-separated scopes, all required
+	MaxAge    time.Duration // maximum time since iat; 0 means no limit
+	SingleUse bool          // use the token up, so later checks fail; not allowed in a batch
 }
 
-// Verdict is what became of a token.
+// Verdict is the result of verifying one token.
 type Verdict struct {
 	Active bool
-	Reason string // of one that is not active; a jose.Reason
-	Claims []byte // as they stand in the token
-	Header []byte // as it stands in the token
-	Err    error  // wraps a sentinel; the other fields are zero
+	Reason string // why the token is inactive; a jose.Reason
+	Claims []byte // the token's payload, verbatim
+	Header []byte // the token's header, verbatim
+	Err    error  // wraps a sentinel; if set, the other fields are zero
 }
 
-// Verify checks tokens of an issuer by its key alone. It needs update. A token
-// that is not active is no error. A single request's error is the token's; the tokens
-// of a batch have their own.
+// Verify checks tokens against an issuer's key. It needs update. An inactive token is not an error.
+// In a batch each item gets its own error; otherwise the item's error is returned directly.
 //
 // Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.Unsupported,
-// errs.BadRequest; errs.VersionState where the version of an active token was taken out of use
-// meanwhile, errs.Busy where the token stopped being active; with SingleUse those of a write
-// too, and then nobody knows whether the token was used.
+// errs.BadRequest; errs.VersionState if the key version was disabled during the request, and
+// errs.Busy if the token became inactive. With SingleUse, write errors are also possible, and leave
+// it unknown whether the token was used up.
 func (s *Service) Verify(c *node.Call, issuer string, d Demand, tokens []string, batch bool) ([]Verdict, error) {
 	out := make([]Verdict, len(tokens))
 	err := s.useIssuer(c, node.Operation{Name: "jwt/verify", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
-		if err := checkJWTBatch(len(tokens), batch); err != nil {
+		if err := checkBatch(len(tokens), batch); err != nil {
 			return err
 		}
 		if d.SingleUse && batch {
-			return errs.Errorf(errs.Unsupported, "single_use is not supported in a batch: each use waits for the cluster")
+			return errs.Errorf(errs.Unsupported, "single_use is not supported in a batch: each use needs its own commit")
 		}
 		w, err := s.newVerifier(c, i, u, &d)
 		if err != nil {
@@ -76,30 +75,29 @@ func (s *Service) Verify(c *node.Call, issuer string, d Demand, tokens []string,
 	return out, nil
 }
 
-// verifier checks tokens by the rules of one request.
+// verifier checks tokens against the options of one request.
 type verifier struct {
-	s      *Service
-	c      *node.Call
-	issuer *issuerView
-	use    *keyring.Use
-	typs   []string // the token has all of them; nil: any
-	demand jose.Requirements
-	once   bool        // an active token is used with that
-	rules  *jose.Rules // of the profile that is demanded; nil of none
+	s         *Service
+	c         *node.Call
+	issuer    *issuerView
+	use       *keyring.Use
+	typs      []string // the token's typ must match each; nil accepts any
+	required  jose.Requirements
+	singleUse bool        // use up an active token
+	rules     *jose.Rules // rules of the required profile, or nil
 
-	profile string        // the name of that profile
-	active  []activeToken // see requiresActive
+	profile string        // name of the required profile
+	active  []activeToken // see requireActive
 }
 
-// newVerifier checks what is asked for. u is open for pass.Verify. Errors:
-// errs.ProfileNotFound, errs.Unsupported, errs.BadRequest.
+// newVerifier validates the options and returns a verifier. u must be open for pass.Verify. Errors:
+// errs.ProfileNotFound, errs.BadRequest.
 func (s *Service) newVerifier(c *node.Call, i *issuerView, u *keyring.Use, d *Demand) (*verifier, error) {
-	w := &verifier{s: s, c: c, issuer: i, use: u, demand: jose.Requirements{
+	w := &verifier{s: s, c: c, issuer: i, use: u, required: jose.Requirements{
 		Issuer: i.URL, Audience: d.Audience, Scope: d.Scope, MaxAge: int64(d.MaxAge / time.Second), Leeway: i.Leeway, Now: nowSeconds(c),
-	}, once: d.SingleUse, profile: d.Profile}
-	switch {
-	case d.MaxAge%time.Second != 0 || d.MaxAge < 0:
-		return nil, errs.Errorf(errs.BadRequest, "max_age is whole seconds and not negative, not %s", d.MaxAge)
+	}, singleUse: d.SingleUse, profile: d.Profile}
+	if d.MaxAge%time.Second != 0 || d.MaxAge < 0 {
+		return nil, errs.Errorf(errs.BadRequest, "max_age must be a non-negative number of whole seconds, not %s", d.MaxAge)
 	}
 	if d.Typ != "" {
 		w.typs = append(w.typs, d.Typ)
@@ -118,33 +116,32 @@ func (s *Service) newVerifier(c *node.Call, i *issuerView, u *keyring.Use, d *De
 	return w, nil
 }
 
-// verify checks one compact JWS: first that a version of this issuer's key signed it,
-// and only then its type, its claims, and what became of them since. Error: the node's
-// own, such as errs.Sealed.
+// verify checks one compact JWS: first its signature, then its type, claims and revocation status.
+// An error, such as errs.Sealed, means that the node failed, not that the token is invalid.
 func (w *verifier) verify(text string) (checkedToken, error) { return w.verifyAnd(text, nil) }
 
-// verifyAnd is verify with something more to ask of a token whose signature is
-// right, before its use is spent; nil: nothing.
+// verifyAnd is like verify, with an optional extra check that runs after the signature is verified
+// and before a single use is consumed.
 func (w *verifier) verifyAnd(text string, more func(t *checkedToken) jose.Reason) (checkedToken, error) {
 	t, reason, err := w.signed(text)
 	if err == nil && reason == jose.ReasonNone && more != nil {
 		reason = more(&t)
 	}
 	if err == nil && reason == jose.ReasonNone {
-		reason, err = w.standing(&t)
+		reason, err = w.checkClaims(&t)
 	}
 	if err == nil && reason == jose.ReasonNone {
-		w.c.AcceptsWith(t.version) // no other verdict does harm when its version is over
-		w.requiresActive(&t)
+		w.c.AcceptsWith(t.version) // only an active verdict is unsafe once the version is disabled
+		w.requireActive(&t)
 	}
 	t.reason = reason
 	return t, err
 }
 
-// signed checks the form, the key and the signature.
+// signed checks a token's format, key and signature.
 func (w *verifier) signed(text string) (checkedToken, jose.Reason, error) {
-	// A compromised version is looked at to say so. A pending one has signed nothing,
-	// and what a suspended one signed is not told apart from that.
+	// Include compromised versions in order to report key_compromised. Pending versions have signed
+	// nothing and give unknown_key; suspended ones are treated the same.
 	t, reason, err := w.issuer.signed(w.use, text, func(v *stored.KeyVersion) bool { return v.State.Accepts() || v.State == stored.Compromised })
 	if reason == jose.ReasonUnknownKey && w.issuer.byKID[t.token.Header.KID] == nil {
 		w.c.NoteMissing()
@@ -155,16 +152,16 @@ func (w *verifier) signed(text string) (checkedToken, jose.Reason, error) {
 	return t, reason, err
 }
 
-// standing checks all that is asked of a token whose signature is right.
-func (w *verifier) standing(t *checkedToken) (jose.Reason, error) {
-	if !w.typed(t.token.Header.Typ) {
+// checkClaims runs the remaining checks on a token with a valid signature.
+func (w *verifier) checkClaims(t *checkedToken) (jose.Reason, error) {
+	if !w.typeMatches(t.token.Header.Typ) {
 		return jose.ReasonWrongType, nil
 	}
-	if reason := t.claims.CheckValidity(&w.demand); reason != jose.ReasonNone {
+	if reason := t.claims.CheckValidity(&w.required); reason != jose.ReasonNone {
 		return reason, nil
 	}
 	if w.rules != nil && !w.rules.Fits(t.claims) {
-		return jose.ReasonWrongType, nil // of another profile, which may have the same typ
+		return jose.ReasonWrongType, nil // issued under another profile, possibly with the same typ
 	}
 	if reason := w.s.revoked(w.c, w.issuer, t.claims); reason != jose.ReasonNone {
 		return reason, nil
@@ -172,20 +169,20 @@ func (w *verifier) standing(t *checkedToken) (jose.Reason, error) {
 	switch {
 	case t.version.State == stored.Compromised:
 		return jose.ReasonKeyCompromised, nil
-	case !t.claims.HasScope(w.demand.Scope):
+	case !t.claims.HasScope(w.required.Scope):
 		return jose.ReasonInsufficientScope, nil
-	case w.once:
-		return w.s.spend(w.c, w.issuer, t)
+	case w.singleUse:
+		return w.s.consumeUse(w.c, w.issuer, t)
 	}
 	return jose.ReasonNone, nil
 }
 
-// typed reports whether a token has the typ that is demanded. Without a demand any will
-// do: this key signs by profiles alone, of which some may be gone, and what a former
-// signer wrote no profile says.
-func (w *verifier) typed(typ string) bool {
+// typeMatches reports whether typ is the required type. If none is required, any type passes: a
+// legitimate token may come from a deleted profile or a former signer, and match no current
+// profile.
+func (w *verifier) typeMatches(typ string) bool {
 	if typ == "" {
-		typ = "JWT" // what it says is optional (RFC 7519, section 5.1); tokens that are issued here always say it
+		typ = "JWT" // typ is optional (RFC 7519, section 5.1), although Signet always sets it
 	}
 	for _, want := range w.typs {
 		if !jose.TypeEqual(want, typ) {
@@ -195,7 +192,7 @@ func (w *verifier) typed(typ string) bool {
 	return true
 }
 
-// verdict checks a token and fills out.
+// verdict checks a token and stores the result in out.
 func (w *verifier) verdict(text string, out *Verdict) (checkedToken, error) {
 	if text == "" {
 		return checkedToken{}, errs.Errorf(errs.BadRequest, "missing token to verify")
@@ -212,32 +209,32 @@ func (w *verifier) verdict(text string, out *Verdict) (checkedToken, error) {
 	return t, err
 }
 
-// batch checks tokens one after the other, each with its own error.
+// batch checks the tokens in order. Each item gets its own error.
 func (w *verifier) batch(a *gate.Admission, tokens []string, out []Verdict) error {
 	a.Record.Items = len(tokens)
-	seen, bad := make([]audit.ItemHash, len(tokens)), 0
+	audited, bad := make([]audit.ItemHash, len(tokens)), 0
 	var stopped error
 	for n, text := range tokens {
 		if stopped = w.c.ClientLeft(a, n); stopped != nil {
-			seen = seen[:n]
+			audited = audited[:n]
 			break
 		}
 		t, err := w.verdict(text, &out[n])
 		if err = translate.Error(err); err != nil {
 			if translate.Outcome(err) != audit.OutcomeRefused {
-				return err // the node's fault, which is no item's
+				return err // a node failure fails the whole batch
 			}
 			out[n] = Verdict{Err: err}
 		}
-		seen[n] = audit.ItemHash{Index: n, Input: w.s.node.Hash(gate.HashToken, w.issuer.UUID, []byte(text)), JTI: t.jti(), KeyVersion: t.number(), Code: errs.Code(err)}
+		audited[n] = audit.ItemHash{Index: n, Input: w.s.node.Hash(gate.HashToken, w.issuer.UUID, []byte(text)), JTI: t.jti(), KeyVersion: t.number(), Code: errs.Code(err)}
 		if t.reason != jose.ReasonNone {
-			seen[n].Code = string(t.reason)
+			audited[n].Code = string(t.reason)
 			bad++
 		}
 	}
 	if bad > 0 {
 		a.Note("not_active", fmt.Sprint(bad))
 	}
-	recordItems(w.c, a, seen)
+	recordItems(w.c, a, audited)
 	return stopped
 }

@@ -8,19 +8,25 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/jwt"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// revokedByClient revokes a token of acme as its client does.
+// revokedByClient revokes a token of the issuer acme through the RFC 7009 endpoint.
 func revokedByClient(n *kmstest.Node, token string) error {
 	return n.JWT.RevokeByClient(n.T.Context(), n.RootCall("jwt/revocation/acme"), "acme", jwt.Form{Token: token})
 }
 
-// A client that logs out while the key is suspended is logged out once the key is back.
+// A token revoked while its key is suspended stays revoked after the key is reactivated.
 func TestAClientRevokesUnderASuspendedKey(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
 	token := n.MustIssue("acme", "user:1")
@@ -42,13 +48,14 @@ func TestAClientRevokesUnderASuspendedKey(t *testing.T) {
 	}
 }
 
-// A client may send the token as its file has it.
+// A token may be sent with a trailing newline, as read from a file.
 func TestAClientRevokesALine(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
 	token := n.MustIssue("acme", "user:1")
 	if got := n.Introspect(n.RootCall("jwt/introspect/acme"), token+"\r\n", ""); got == `{"active":false}` {
-		t.Error("introspection of a line: not active")
+		t.Error("a token with a trailing newline is inactive")
 	}
 	if err := revokedByClient(n, token+"\n"); err != nil {
 		t.Fatal(err)
@@ -58,8 +65,9 @@ func TestAClientRevokesALine(t *testing.T) {
 	}
 }
 
-// A client has the encrypted token alone, and revokes it by that.
+// A client only has the encrypted form of its token, so it must be able to revoke that.
 func TestAClientRevokesAnEncryptedToken(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	nestedIssuer(n, "acme")
 	for _, profile := range []string{"rsa", "aes"} {
@@ -74,7 +82,7 @@ func TestAClientRevokesAnEncryptedToken(t *testing.T) {
 			t.Errorf("%s: another one: %+v", profile, v)
 		}
 	}
-	// What is encrypted for others may be ours, and is not called revoked.
+	// A JWE for an external recipient may hold one of our tokens, so success would be misleading.
 	if err := revokedByClient(n, encrypted(n, "elsewhere", "JWT", "x", nil)); !errors.Is(err, errs.Unsupported) {
 		t.Errorf("encrypted to a key that is not here: %v", err)
 	}
@@ -97,14 +105,15 @@ func signedClaims(n *kmstest.Node, claims map[string]any) string {
 	return token
 }
 
-// A token that is over by the clock of this node may be accepted by another one.
+// A token that has expired by this node's clock is still revoked, since other nodes may accept it.
 func TestAClientRevokesWhatIsOverHereAlone(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
 	now := time.Now().Unix()
 	token := signedClaims(n, map[string]any{"iss": "https://acme.example", "jti": "old", "iat": now - 100, "exp": now - 2 - jose.MaxLeeway})
 	c := n.RootCall("jwt/revocation/acme")
-	behind := *c.View.State // by the cluster's time the clock of this node is ahead
+	behind := *c.View.State // put replicated time behind this node's clock
 	behind.Time -= 10 * int64(time.Second)
 	c.View = c.View.WithState(&behind)
 	if err := n.JWT.RevokeByClient(t.Context(), c, "acme", jwt.Form{Token: token}); err != nil {
@@ -112,6 +121,57 @@ func TestAClientRevokesWhatIsOverHereAlone(t *testing.T) {
 	}
 	v, _ := jwt.FindIssuer(n.RootCall("x").View, "acme")
 	if revoked, _ := n.Core.Replica.View().Issued(v.EntryOfJTI("old")); !revoked {
-		t.Fatal("the revocation of a token that other nodes may accept was answered and not recorded")
+		t.Fatal("the revocation of a token that other nodes may accept succeeded but was not stored")
+	}
+}
+
+func TestRevocationByAClient(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.Issuer("acme", "", `{}`)
+	n.Issuer("other", "", `{}`)
+	token, foreign := n.MustIssue("acme", "user:1"), n.MustIssue("other", "user:1")
+	as := func(c *node.Call, token string) error {
+		return n.JWT.RevokeByClient(t.Context(), c, "acme", jwt.Form{Token: token})
+	}
+	call := func(application, rules string) *node.Call {
+		c := n.RootCall("jwt/revocation/acme")
+		if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.PutPolicy{Policy: stored.Policy{Name: "client", Text: rules}}); err != nil {
+			t.Fatal(err)
+		}
+		n.Core.Refresh(c)
+		c.Caller = policy.Caller{Application: application, Policies: []string{"client"}, ACL: access.PoliciesACL(c.View, []string{"client"})}
+		c.SetLogin(c.Login, &stored.Token{}, c.Caller)
+		return c
+	}
+	const may, mayAll = `path "jwt/revocation/acme" { capabilities = ["update"] }`, `path "jwt/rev*" { capabilities = ["update"] }`
+	for _, nothing := range []string{"x", foreign, token[:len(token)-4]} {
+		if err := as(call("web", may), nothing); err != nil {
+			t.Errorf("invalid or foreign token: %v", err)
+		}
+	}
+	if err := as(call("web", may), token); !errors.Is(err, errs.WrongClient) {
+		t.Errorf("another client's token: %v", err)
+	}
+	if err := as(call("", may), token); !errors.Is(err, errs.WrongClient) {
+		t.Errorf("caller without a client id: %v", err)
+	}
+	if err := as(call("web", ""), token); !errors.Is(err, errs.PermissionDenied) {
+		t.Errorf("without a policy: %v", err)
+	}
+	if reason(n, "acme", token) != "" || reason(n, "other", foreign) != "" {
+		t.Fatal("a refused request revoked a token")
+	}
+	own := call("", may)
+	own.Token = n.RootCall("x").Token // the caller that the JWT was issued to
+	if err := as(own, token); err != nil || reason(n, "acme", token) != "revoked" {
+		t.Fatalf("the caller's own token: %v", err)
+	}
+	if err := as(own, token); err != nil {
+		t.Errorf("again: %v", err)
+	}
+	second := n.MustIssue("acme", "user:1")
+	if err := as(call("web", mayAll), second); err != nil || reason(n, "acme", second) != "revoked" {
+		t.Errorf("an operator: %v", err)
 	}
 }

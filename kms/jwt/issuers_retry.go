@@ -1,0 +1,39 @@
+package jwt
+
+import (
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// maySeeIssuer reports whether the caller may see the current settings of the issuer at the
+// request's path. Update is enough, because the response to an update includes them.
+func maySeeIssuer(c *node.Call) bool {
+	return c.Caller.Allow(c.Path, policy.Read) || c.Caller.Allow(c.Path, policy.Update)
+}
+
+// asCreated rebuilds the original response for a retried create request. It copies only immutable
+// fields from the current issuer. Error: errs.IdempotencySpent if the request did not create this
+// issuer.
+func asCreated(r *wire.IssuerRequest, current wire.IssuerData, created int64) (wire.IssuerData, error) {
+	set, err := initialSettings(r)
+	if err != nil || !current.CreationTime.Equal(timeOf(created)) {
+		return wire.IssuerData{}, errs.Errorf(errs.IdempotencySpent, "this request was already applied; viewing the current issuer %s needs the read capability", current.Name)
+	}
+	out := &issuerView{
+		Issuer: &stored.Issuer{
+			Name: current.Name, URL: current.Issuer, Alg: current.Alg, Created: created, Revision: 1,
+			JWKSURI: set.jwksURI, MaxAge: set.maxAge, Leeway: set.leeway, Lead: set.lead, Period: set.period,
+			DeletionAllowed: r.DeletionAllowed.Value,
+		},
+		key: &stored.Key{Type: stored.KeyType(current.KeyType)},
+	}
+	if len(current.Versions) > 0 && current.Versions[0].CreationTime.Equal(current.CreationTime) { // the first version is still stored
+		v := current.Versions[0]
+		out.versions = []*stored.KeyVersion{{Number: uint32(v.Version), KID: v.KID, Imported: v.Imported, State: stored.Active, Created: created, Activated: created}}
+		out.signer, out.key.Latest = out.versions[0], uint32(v.Version)
+	}
+	return describeIssuer(out), nil
+}

@@ -1,0 +1,59 @@
+package jwt
+
+import (
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/state/issued"
+)
+
+// entryOf returns the ID of a token's revocation or single-use entry. It derives from the jti, or
+// from the payload if there is no jti, as can happen with an imported key.
+func (i *issuerView) entryOf(claims *jose.Claims) issued.ID {
+	if claims.JTI != "" {
+		return i.issued.Token(claims.JTI)
+	}
+	return i.issued.Payload(claims.Raw)
+}
+
+// revoked checks whether a correctly signed token is used up or revoked, either individually or
+// through its subject or application. It looks up at most three entries, all in the local view.
+func (s *Service) revoked(c *node.Call, i *issuerView, claims *jose.Claims) jose.Reason {
+	if claims.ClientID != "" {
+		if app := c.View.Application(claims.ClientID); app != nil && app.Blocked != 0 {
+			return jose.ReasonRevoked // only while the block lasts
+		}
+	}
+	found := i.revocationStatus(c.View, &issued.Claims{
+		JTI: claims.JTI, Payload: claims.Raw, Subject: claims.Subject, Application: claims.ClientID,
+	})
+	switch {
+	case found.Revoked:
+		return jose.ReasonRevoked
+	case found.Spent: // applies even if this request does not ask for single use
+		return jose.ReasonReplayed
+	case issuedBefore(claims, found.RevokedBefore):
+		return jose.ReasonRevoked
+	}
+	return jose.ReasonNone
+}
+
+// issuedBefore reports whether a token predates a revoked-before time. A time of 0 means none.
+func issuedBefore(claims *jose.Claims, revokedBefore int64) bool {
+	return revokedBefore != 0 && (!claims.IssuedAt.Set() || claims.IssuedAt.Unix() < revokedBefore)
+}
+
+// revocationStatus looks up the revocations that apply to one of the issuer's tokens.
+func (i *issuerView) revocationStatus(v *replica.View, claims *issued.Claims) issued.Status {
+	found := v.RevocationStatus(&i.issued, claims)
+	if len(i.imported) != 0 { // an imported key's tokens may predate the issuer
+		found.RevokedBefore = max(found.RevokedBefore, v.ApplicationDeleted(claims.Application))
+	}
+	return found
+}
+
+// revokedBefore returns the earliest iat still accepted for a subject and an application, in Unix
+// seconds, or 0 if there is no limit.
+func (i *issuerView) revokedBefore(v *replica.View, subject, clientID string) int64 {
+	return i.revocationStatus(v, &issued.Claims{Subject: subject, Application: clientID}).RevokedBefore
+}

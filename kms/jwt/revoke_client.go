@@ -1,0 +1,115 @@
+package jwt
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/pass"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// RevokeByClient revokes a token as specified in RFC 7009, and returns once the revocation is
+// committed. It needs update. Revoking another client's token also needs update on
+// jwt/revoke/:issuer. An encrypted token is decrypted first.
+//
+// It succeeds without effect if the token is not this issuer's, or can never be accepted again.
+// Tokens of a suspended version are revoked normally, because the version may be reactivated.
+//
+// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, f.Err, errs.WrongClient,
+// errs.Unsupported if the decryption key is not available; errors from [node.Node.Write].
+func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer string, f Form) error {
+	op := node.Operation{Name: "jwt/revocation", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decryptRights(c, issuer) }}
+	var i *issuerView
+	var missing error
+	op.FindKey = func() string {
+		if i, missing = findIssuer(c.View, issuer); missing != nil || i.key == nil {
+			return ""
+		}
+		return i.key.ID()
+	}
+	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
+		a.Record.Issuer = issuer
+		if err := errs.First(missing, f.check()); err != nil {
+			return nil, err
+		}
+		if i.key == nil {
+			return nil, fmt.Errorf("the issuer %s has no key", issuer)
+		}
+		u, err := s.keys.Open(a.Pass(), pass.Verify, i.key.ID())
+		if err != nil {
+			return nil, err
+		}
+		defer u.Close()
+		a.Record.Input = s.node.Hash(gate.HashToken, i.UUID, []byte(f.Token))
+		signed, err := s.signedPart(c, a, i, f.Token)
+		if err != nil {
+			return nil, err
+		}
+		t, err := i.signedBy(u, signed)
+		if t != nil {
+			err = rejectOtherIssuer(c, i, t.claims)
+		}
+		// A token without a kid might still verify under another import of the same secret.
+		if err != nil || t == nil || t.version.State == stored.Compromised && t.token.Header.KID != "" {
+			return nil, err // a permanently invalid token counts as success (RFC 7009, section 2.2)
+		}
+		a.Record.JTI, a.Record.KeyVersion = t.jti(), t.number()
+		if err := mayRevoke(c, issuer, t.claims); err != nil {
+			return nil, err
+		}
+		c.Require(func(now *node.Call) error { return mayRevoke(now, issuer, t.claims) })
+		exp := t.claims.Expires.Unix() + 1 // round a fractional exp up
+		id := i.entryOf(t.claims)
+		// An earlier revocation by jti may expire before the token does.
+		revoked, _ := c.View.Issued(id)
+		if revoked && c.View.KeptUntil(id)/int64(time.Second) >= exp+jose.MaxLeeway || expiredEverywhere(c, exp) {
+			return nil, nil
+		}
+		return &state.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []state.Revocation{{ID: id[:], Exp: min(exp, state.MaxCutOff)}}}, nil
+	})
+	return err
+}
+
+// signedPart returns the inner token of a JWE, and any other text unchanged. It returns
+// errs.Unsupported if the decryption key is unknown, because the JWE might still contain one of
+// this issuer's tokens.
+func (s *Service) signedPart(c *node.Call, a *gate.Admission, i *issuerView, text string) (string, error) {
+	e, err := jose.ParseEncrypted(text)
+	if err != nil {
+		return text, nil
+	}
+	content, reason, err := s.decryptJWE(c, a, i, e)
+	if reason == jose.ReasonUnknownKey {
+		return "", errs.Errorf(errs.Unsupported, "the token is encrypted to a key that is not available here: revoke it by its jti at jwt/revoke")
+	}
+	return content, err
+}
+
+// mayRevoke returns errs.WrongClient for another client's token, unless the caller may revoke all
+// of the issuer's tokens.
+func mayRevoke(c *node.Call, issuer string, claims *jose.Claims) error {
+	if !issuedToCaller(c, claims) && !c.Caller.Allow("jwt/revoke/"+issuer, policy.Update) {
+		return errs.WrongClient
+	}
+	return nil
+}
+
+// issuedToCaller reports whether a token's client_id identifies the caller.
+func issuedToCaller(c *node.Call, claims *jose.Claims) bool {
+	switch {
+	case claims.ClientID == "":
+		return false
+	case c.Caller.Application != "":
+		return claims.ClientID == c.Caller.Application
+	case len(c.Token.Hash) == 0: // Basic authentication with a role that has no application
+		return false
+	}
+	return claims.ClientID == anonymousClient(c.Token.Hash)
+}

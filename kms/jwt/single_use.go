@@ -1,0 +1,62 @@
+package jwt
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/internal/translate"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+)
+
+// consumeUse marks a single-use token as used. It commits a command, with intent and outcome
+// records, before the verdict is sent. At most one request therefore sees the token as active,
+// despite concurrency or crashes. If it is unknown whether this use was the first, it returns an
+// error.
+func (s *Service) consumeUse(c *node.Call, i *issuerView, t *checkedToken) (jose.Reason, error) {
+	id := i.entryOf(t.claims)
+	if _, used := c.View.Issued(id); used {
+		return jose.ReasonReplayed, nil
+	}
+	proposal := random.ProposalID()
+	rec := audit.Record{
+		Type: audit.TypeIntent, RequestID: c.RequestID, Operation: "jwt/spend", Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName,
+		Policies: c.Caller.Policies, Remote: c.Remote, Issuer: i.Name, KID: t.kid(), JTI: t.jti(), Proposal: hex.EncodeToString(proposal),
+	}
+	intent := rec
+	if err := s.audit.Append(&intent); err != nil {
+		return "", translate.Error(err)
+	}
+	// Do not use the request's context: the audit log needs the outcome even if the client
+	// disconnects.
+	ctx, cancel := context.WithTimeout(context.Background(), replica.WriteTimeout)
+	defer cancel()
+	done, err := s.proposer.ProposeFor(ctx, &state.Numbered{Proposal: proposal, Caller: c.Authority(), Rights: c.Rights(), Command: &state.SpendIssued{
+		Issuer: i.Name, UUID: i.UUID, ID: id[:], Exp: min(max(1, t.claims.Expires.Unix()+1), state.MaxCutOff),
+	}})
+	reason := jose.ReasonNone
+	switch {
+	case errors.Is(err, stateerr.ErrIssuedSpent):
+		reason, err = jose.ReasonReplayed, nil
+	case errors.Is(err, stateerr.ErrIssuedRevoked):
+		reason, err = jose.ReasonRevoked, nil // revoked since the view was taken
+	case errors.Is(err, stateerr.ErrIssuedOver):
+		reason, err = jose.ReasonExpired, nil // expired since the view was taken
+	case err == nil && done.Result != true:
+		err = errs.Errorf(errs.OutcomeUnknown, "the token is used up, but it is unknown whether this was its first use")
+	}
+	err = translate.Error(err)
+	rec.Type, rec.Outcome, rec.Code = audit.TypeOutcome, translate.Outcome(err), errs.Code(err)
+	if reason != jose.ReasonNone {
+		rec.Outcome, rec.Code = audit.OutcomeRefused, string(reason)
+	}
+	s.audit.AppendLate(&rec)
+	return reason, err
+}

@@ -1,0 +1,72 @@
+package jwt_test
+
+import (
+	"errors"
+	"sync"
+	"testing"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/jwt"
+)
+
+func TestOneOfManyUsesIsTheFirst(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.Issuer("acme", "", `{"scopes":["a"]}`)
+	token := n.MustIssue("acme", "user:1")
+	// A token that fails another check is not used up.
+	for _, d := range []jwt.Demand{{SingleUse: true, Audience: "api://other"}, {SingleUse: true, Scope: "b"}, {SingleUse: true, Typ: "x/y"}} {
+		if v := verdict(n, "acme", token, d); v.Active {
+			t.Fatalf("%+v: %+v", d, v)
+		}
+	}
+	var wg sync.WaitGroup
+	verdicts := make([]jwt.Verdict, 64)
+	for i := range verdicts {
+		wg.Go(func() {
+			out, err := n.JWT.Verify(n.RootCall("jwt/verify/acme"), "acme", jwt.Demand{SingleUse: true}, []string{token}, false)
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			verdicts[i] = out[0]
+		})
+	}
+	wg.Wait()
+	first := 0
+	for _, v := range verdicts {
+		if v.Active {
+			first++
+		} else if v.Reason != "replayed" || v.Claims != nil {
+			t.Errorf("%+v", v)
+		}
+	}
+	if first != 1 {
+		t.Fatalf("%d of 64 were told that the token is active", first)
+	}
+	if reason(n, "acme", token) != "replayed" {
+		t.Error("a used-up token is not reported as replayed without single_use")
+	}
+	mustRevoke(n, "acme", jwt.JWTRevocation{Token: token})
+	if v := verdict(n, "acme", token, jwt.Demand{SingleUse: true}); v.Reason != "revoked" {
+		t.Errorf("%+v", v)
+	}
+	if _, err := n.JWT.Verify(n.RootCall("jwt/verify/acme"), "acme", jwt.Demand{SingleUse: true}, []string{token, token}, true); !errors.Is(err, errs.Unsupported) {
+		t.Errorf("single_use in a batch: %v", err)
+	}
+}
+
+// If a single use cannot be committed, Verify returns an error instead of a verdict.
+func TestAnUnknownUseIsNoVerdict(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.Issuer("acme", "", `{}`)
+	token := n.MustIssue("acme", "user:1")
+	c := n.RootCall("jwt/verify/acme")
+	n.Core.Proposer.EndEpoch() // simulate lost leadership, so the commit fails
+	out, err := n.JWT.Verify(c, "acme", jwt.Demand{SingleUse: true}, []string{token}, false)
+	if err == nil || out != nil {
+		t.Fatalf("%+v %v", out, err)
+	}
+}
