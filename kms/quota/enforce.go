@@ -14,9 +14,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// quotaSet is the quotas of one state, ready to count. Views with the same quotas
-// share it. The lists are in the order of names; they are locked in the order of the
-// names within a list, and a list after the one before.
+// quotaSet holds the limiters for a state's quotas. Views with the same quotas share one set. Each
+// list is sorted by name. The lock order is field order, then list order.
 type quotaSet struct {
 	source      []*limiter
 	token       []*limiter
@@ -43,9 +42,8 @@ func carryQuotas(prev, next *replica.View) {
 	}
 }
 
-// compileQuotas returns the set of a state, nil if it has none. A quota that is
-// in old as it is goes on counting where it was: to write another quota must not
-// give everybody a fresh start.
+// compileQuotas builds the limiters for st, or returns nil if it has no quotas. It reuses the
+// limiters of unchanged quotas from old, so that writing one quota does not reset the others.
 func compileQuotas(st *state.State, old *quotaSet) *quotaSet {
 	known := map[string]*limiter{}
 	if old != nil {
@@ -74,55 +72,57 @@ func compileQuotas(st *state.State, old *quotaSet) *quotaSet {
 	return &set
 }
 
-// LimitSource counts a request against the quotas of its address, before anything
-// else of it is looked at. An address that headers claim does not come here.
-// Errors: *Limited. While the node is sealed there are no quotas.
+// LimitSource counts a request against the per-source quotas, before any other processing. The
+// address comes from the connection, never from a header. A sealed node has no quotas. Error:
+// *errs.Limited.
 func (s *Service) LimitSource(o node.Origin) error {
 	v := s.replica.View()
 	if v == nil || quotasOf(v) == nil || len(quotasOf(v).source) == 0 {
 		return nil
 	}
-	if neverLimited(o.Path) || repairsQuotas(o.Path) {
+	if neverLimited(o.Path) || isQuotaAdminPath(o.Path) {
 		return nil
 	}
-	return admit(o.Path, s.elapsed(), counting{quotasOf(v).source, o.Source(), "from this address"})
+	return admit(o.Path, s.elapsed(), scope{quotasOf(v).source, o.Source(), "from this address"})
 }
 
+// LimitToken counts an authenticated request against the per-token and per-application quotas.
+// Error: *errs.Limited.
 func (s *Service) LimitToken(c *node.Call, caller policy.Caller) error {
 	quotas := quotasOf(c.View)
 	if quotas == nil || len(quotas.token) == 0 && (len(quotas.application) == 0 || caller.Application == "") {
 		return nil
 	}
-	if neverLimited(c.Path) || repairsQuotas(c.Path) && caller.Allow(c.Path, policy.Sudo) {
+	if neverLimited(c.Path) || isQuotaAdminPath(c.Path) && caller.Allow(c.Path, policy.Sudo) {
 		return nil
 	}
-	return admit(c.Path, s.elapsed(), counting{quotas.token, caller.Accessor, "with this token"}, quotas.ofApplication(caller.Application))
+	return admit(c.Path, s.elapsed(), scope{quotas.token, caller.Accessor, "with this token"}, quotas.applicationScope(caller.Application))
 }
 
-// LimitLogin counts a login that shows good credentials against the quotas of its
-// application. Errors: *Limited.
+// LimitLogin counts a login with valid credentials against the per-application quotas. Error:
+// *errs.Limited.
 func (s *Service) LimitLogin(c *node.Call, application string) error {
 	quotas := quotasOf(c.View)
 	if quotas == nil || len(quotas.application) == 0 || application == "" {
 		return nil
 	}
-	return admit(c.Path, s.elapsed(), quotas.ofApplication(application))
+	return admit(c.Path, s.elapsed(), quotas.applicationScope(application))
 }
 
-// ofApplication counts for an application; a caller without one is not counted.
-func (q *quotaSet) ofApplication(name string) counting {
+// applicationScope returns the scope for an application, or an empty scope if name is empty.
+func (q *quotaSet) applicationScope(name string) scope {
 	if name == "" {
-		return counting{}
+		return scope{}
 	}
-	return counting{q.application, name, "of this application"}
+	return scope{q.application, name, "of this application"}
 }
 
-// elapsed is the clock of the limiters: it does not follow when somebody sets the
-// time of day.
+// elapsed returns the limiters' current time. It is monotonic, so setting the system clock does not
+// affect it.
 func (s *Service) elapsed() int64 { return int64(time.Since(s.started)) }
 
-// neverLimited names what must work whatever quotas there are: to see how a node
-// is, to make it, to open it, and to close it.
+// neverLimited reports whether path is exempt from all quotas. Operators must always be able to
+// monitor, initialize, unseal and seal a node.
 func neverLimited(path string) bool {
 	switch path {
 	case "sys/health", "sys/seal-status", "sys/leader", "sys/init", "sys/unseal", "sys/verify-share", "sys/seal":
@@ -131,34 +131,34 @@ func neverLimited(path string) bool {
 	return false
 }
 
-// repairsQuotas names the paths on which a quota that locks everybody out is
-// found and removed.
-func repairsQuotas(path string) bool { return strings.HasPrefix(path, "sys/quotas/") }
+// isQuotaAdminPath reports whether path manages quotas. Operators need these paths to find and
+// remove a quota that locks everyone out.
+func isQuotaAdminPath(path string) bool { return strings.HasPrefix(path, "sys/quotas/") }
 
-// counting is quotas of one sort, and whom they count a request for.
-type counting struct {
-	list []*limiter
-	key  string
-	who  string // for the refusal
+// scope pairs the limiters of one kind (source, token or application) with a caller's bucket key.
+type scope struct {
+	limiters []*limiter
+	key      string
+	label    string // describes the caller in the error message
 }
 
-// admit counts a request at every quota that covers path, or at none if one of them
-// has no room: what is refused must not use up what others allow. All buckets are
-// held at once, so that between look and count nobody comes in.
-func admit(path string, now int64, by ...counting) error {
+// admit counts a request against every quota that covers path. If any quota refuses it, none counts
+// it, so refused requests use up no capacity. All matching limiters are locked together to make the
+// check and the update atomic.
+func admit(path string, now int64, scopes ...scope) error {
 	type hold struct {
 		l *limiter
 		b *bucket
 	}
 	var (
-		space [8]hold // room for the usual few, without an allocation
-		holds = space[:0]
-		last  *limiter // the one with the longest wait
-		who   string
-		wait  int64
+		buf       [8]hold // avoids an allocation in the common case
+		holds     = buf[:0]
+		strictest *limiter // the refusing limiter with the longest wait
+		label     string
+		wait      int64
 	)
-	for _, c := range by {
-		for _, l := range c.list {
+	for _, c := range scopes {
+		for _, l := range c.limiters {
 			if !l.path.covers(path) {
 				continue
 			}
@@ -168,22 +168,22 @@ func admit(path string, now int64, by ...counting) error {
 			if l.wait(b, now) == 0 {
 				continue
 			}
-			if w := l.over(b, now); w > wait {
-				last, who, wait = l, c.who, w
+			if w := l.startBlock(b, now); w > wait {
+				strictest, label, wait = l, c.label, w
 			}
 		}
 	}
 	for _, h := range holds {
-		if last == nil {
-			h.l.take(h.b, now)
+		if strictest == nil {
+			h.l.consume(h.b, now)
 		}
 		h.l.mu.Unlock()
 	}
-	if last == nil {
+	if strictest == nil {
 		return nil
 	}
-	last.refused.Add(1)
+	strictest.refused.Add(1)
 	e := &errs.Limited{After: time.Duration(wait)}
-	e.Text = fmt.Sprintf("too many requests %s: the rate limit %s has room again in %d s", who, last.quota.Name, e.Seconds())
+	e.Text = fmt.Sprintf("too many requests %s: the rate limit %s has room again in %d s", label, strictest.quota.Name, e.Seconds())
 	return e
 }

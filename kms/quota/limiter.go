@@ -9,65 +9,66 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// limiter counts for one quota: a bucket for each source or token. Its times are
-// nanoseconds on one clock that never goes back.
+// limiter enforces one quota, with a bucket for each source, token or application. All times are
+// nanoseconds on a monotonic clock.
 //
-// The rule of a bucket is the generic cell rate algorithm (ITU-T I.371): a request
-// costs a fixed time, and a bucket holds as much time as an interval's requests
-// cost. So what one caller gets through in any window of length w is at most
-// burst + w/cost.
+// Buckets follow the generic cell rate algorithm (ITU-T I.371). Each request costs a fixed amount
+// of time, and a bucket holds enough for one interval's requests. A caller therefore gets at most
+// burst + w/cost requests in any window of length w.
 type limiter struct {
-	quota stored.Quota
-	path  quotaPath
-	cost  int64 // what one request takes from a bucket
-	full  int64 // what a bucket holds
-	block int64
-	most  int // buckets
+	quota       stored.Quota
+	path        quotaPath
+	cost        int64 // time that one request takes from a bucket
+	capacity    int64 // time that a full bucket holds
+	block       int64
+	bucketLimit int // maximum number of buckets
 
 	refused atomic.Uint64
 
-	mu      sync.Mutex // held for a look-up, or for one sweep a second
-	buckets map[string]*bucket
-	rest    bucket // of all for whom there was no room
-	sweepAt int64  // not again before
+	mu       sync.Mutex // guards the fields below; held for a lookup, or a sweep once a second
+	buckets  map[string]*bucket
+	overflow bucket // shared by callers that do not fit in buckets
+	sweepAt  int64  // earliest time of the next sweep
 }
 
-// bucket is what one caller has left. The zero value is full.
+// bucket tracks one caller's remaining capacity. The zero value is a full bucket.
 type bucket struct {
-	fullAt  int64 // when it is full again, if nobody asks
-	blocked int64 // until when everything is refused
+	fullAt       int64 // when the bucket will be full if no more requests arrive
+	blockedUntil int64 // all requests are refused until this time
 }
 
-// maxBuckets bounds the memory of a quota, to about 10 MiB.
+// maxBuckets limits a quota's memory to about 10 MiB.
 const maxBuckets = 65_536
 
-// sweepEvery bounds the time spent on looking for buckets that nobody needs.
+// sweepEvery is the minimum time between scans for idle buckets.
 const sweepEvery = int64(time.Second)
 
-// maxQuotaBurst is far above what a node can serve, so that the sums below fit.
+// maxQuotaBurst keeps the limiter's arithmetic from overflowing. It is far more than a node can
+// serve.
 const maxQuotaBurst = 1e9
 
-func newLimiter(q stored.Quota, most int) *limiter {
-	// Rounded up: a limit may be a nanosecond a request stricter, never laxer.
+func newLimiter(q stored.Quota, bucketLimit int) *limiter {
+	// Round up: the limit may be stricter by a nanosecond per request, but never looser.
 	cost := int64(math.Ceil(min(float64(q.Interval)/q.Rate, float64(maxQuotaTime))))
 	burst := int64(math.Ceil(min(q.Rate, maxQuotaBurst)))
 	return &limiter{
-		quota: q, path: newQuotaPath(q.Path), cost: max(cost, 1), full: max(cost, 1) * burst, block: q.Block, most: most,
+		quota: q, path: newQuotaPath(q.Path), cost: max(cost, 1), capacity: max(cost, 1) * burst, block: q.Block, bucketLimit: bucketLimit,
 		buckets: make(map[string]*bucket),
 	}
 }
 
-// bucket finds the bucket of key, which may be a new one or the shared rest. To
-// forget a full bucket changes nothing, so room is made of those. mu is held.
+// bucket returns the bucket for key, creating it if necessary. If the map is at its limit, it drops
+// refilled buckets, which loses no information. If that frees no space, it returns the overflow
+// bucket. l.mu must be held.
 func (l *limiter) bucket(key string, now int64) *bucket {
 	if b := l.buckets[key]; b != nil {
 		return b
 	}
-	if len(l.buckets) >= l.most {
+	if len(l.buckets) >= l.bucketLimit {
 		l.sweep(now)
 	}
-	if len(l.buckets) >= l.most {
-		return &l.rest
+	if len(l.buckets) >= l.bucketLimit {
+		return &l.overflow
 	}
 	b := &bucket{}
 	l.buckets[key] = b
@@ -80,28 +81,27 @@ func (l *limiter) sweep(now int64) {
 	}
 	l.sweepAt = now + sweepEvery
 	for key, b := range l.buckets {
-		if b.fullAt <= now && b.blocked <= now {
+		if b.fullAt <= now && b.blockedUntil <= now {
 			delete(l.buckets, key)
 		}
 	}
 }
 
-// wait is how long from now until b lets a request through, 0 for at once, unless
-// others are let through before. mu is held.
+// wait returns the time until b has capacity for one request, or 0 if it has capacity now. l.mu
+// must be held.
 func (l *limiter) wait(b *bucket, now int64) int64 {
-	return max(max(b.fullAt, now)+l.cost-l.full-now, b.blocked-now, 0)
+	return max(max(b.fullAt, now)+l.cost-l.capacity-now, b.blockedUntil-now, 0)
 }
 
-// take counts a request that wait lets through. mu is held.
-func (l *limiter) take(b *bucket, now int64) { b.fullAt = max(b.fullAt, now) + l.cost }
+// consume charges one request to b, after wait has returned 0. l.mu must be held.
+func (l *limiter) consume(b *bucket, now int64) { b.fullAt = max(b.fullAt, now) + l.cost }
 
-// over begins the time in which whoever went over the limit is refused
-// everything; one under way is not made longer. The shared rest is held to the
-// rate alone: one of those who share it must not shut the others out. It returns
-// the wait, which may have grown. mu is held.
-func (l *limiter) over(b *bucket, now int64) int64 {
-	if b != &l.rest && b.blocked <= now && l.block > 0 {
-		b.blocked = now + l.block
+// startBlock starts the block interval for a caller that exceeded the limit, and returns the new
+// wait. It does not extend a running block. The overflow bucket is never blocked, because one
+// caller could then lock out all the others sharing it. l.mu must be held.
+func (l *limiter) startBlock(b *bucket, now int64) int64 {
+	if b != &l.overflow && b.blockedUntil <= now && l.block > 0 {
+		b.blockedUntil = now + l.block
 	}
 	return l.wait(b, now)
 }

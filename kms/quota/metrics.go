@@ -4,17 +4,17 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// quotaCollector counts refusals by quota. Its labels are the quotas that exist,
-// so there are never more than those.
+// quotaCollector exports refusal counts by quota. It reports only existing quotas, which bounds the
+// number of label values.
 type quotaCollector struct {
 	s    *Service
 	desc *prometheus.Desc
 }
 
-// Collector returns the counter of refusals.
+// Collector returns the collector for signet_rate_limited_total.
 func (s *Service) Collector() prometheus.Collector {
 	return &quotaCollector{s, prometheus.NewDesc("signet_rate_limited_total",
-		"Requests refused by a rate limit, by its name, since it was written or the node was unsealed.", []string{"quota"}, nil)}
+		"Requests refused by each rate limit since it was changed or the node was unsealed.", []string{"quota"}, nil)}
 }
 
 // Describe implements prometheus.Collector.

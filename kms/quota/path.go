@@ -7,15 +7,15 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// quotaPath says which requests a quota counts:
+// quotaPath selects the requests that a quota applies to:
 //
-//	""                 every one, those too whose path is none
-//	"transit/sign/*"   those whose path begins with what stands before the '*'
-//	"transit/sign/a"   that path and everything below it; a slash at the end
-//	                   changes nothing, since Vault writes mounts both ways
+//	""                 all requests, including those with a malformed path
+//	"transit/sign/*"   paths that start with the text before the '*'
+//	"transit/sign/a"   that path and everything below it; a trailing slash is
+//	                   ignored, since Vault writes mounts both ways
 type quotaPath struct {
 	text string
-	glob bool // text is the beginning of paths
+	glob bool // text matches as a plain prefix
 }
 
 func newQuotaPath(path string) quotaPath {
@@ -26,8 +26,8 @@ func newQuotaPath(path string) quotaPath {
 	return quotaPath{path, path == ""}
 }
 
-// covers reports whether a request for path counts. A path that could not be
-// understood is "", which only a quota on everything covers.
+// covers reports whether the quota applies to path. A malformed request path is passed as "", which
+// only a global quota covers.
 func (q quotaPath) covers(path string) bool {
 	if !strings.HasPrefix(path, q.text) {
 		return false
@@ -35,23 +35,23 @@ func (q quotaPath) covers(path string) bool {
 	return q.glob || len(path) == len(q.text) || path[len(q.text)] == '/'
 }
 
-// checkQuotaPath refuses a path that no request could have: such a quota would
-// limit nothing, silently. Errors: errs.BadRequest.
+// checkQuotaPath rejects a path that cannot match any limited request, because such a quota would
+// silently do nothing. Error: errs.BadRequest.
 func checkQuotaPath(path string) error {
 	if path == "" {
 		return nil
 	}
 	if strings.HasPrefix(path, "/") {
-		return errs.Errorf(errs.BadRequest, "'path' begins without a slash and without v1/, such as transit/sign/web")
+		return errs.Errorf(errs.BadRequest, "'path' must not start with a slash or v1/; for example, transit/sign/web")
 	}
 	if err := policy.ValidPattern(path); err != nil {
 		return errs.Errorf(errs.BadRequest, "'path': %v", err)
 	}
 	if strings.Contains(path, "+") {
-		return errs.Errorf(errs.BadRequest, "'path': '+' is no wildcard in a quota; only '*' is, as the last character")
+		return errs.Errorf(errs.BadRequest, "'path': quotas do not support the '+' wildcard, only a trailing '*'")
 	}
 	if neverLimited(strings.TrimSuffix(path, "/")) {
-		return errs.Errorf(errs.BadRequest, "'path': requests there are never limited, so that a node can always be opened and closed")
+		return errs.Errorf(errs.BadRequest, "'path': this path is never limited, so that a node can always be unsealed and sealed")
 	}
 	return nil
 }

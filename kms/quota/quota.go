@@ -17,16 +17,18 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Limits of quotas.
+// Limits on the number of quotas and their settings.
 const (
 	maxQuotas    = 128
 	minInterval  = time.Millisecond
-	maxQuotaTime = 24 * time.Hour // of an interval, a block, and from one request to the next
+	maxQuotaTime = 24 * time.Hour // bounds interval, block_interval and interval/rate
 )
 
-// Write makes a rate limit or replaces it, from the next request on. A request must pass every
-// quota that covers its path, so two quotas on one path make two windows. Write needs
-// update and sudo. Errors: errs.BadRequest.
+// Write creates or replaces a rate limit, effective from the next request. A request must pass
+// every quota that covers its path, so two quotas on one path enforce two windows. It requires the
+// update and sudo capabilities.
+//
+// Errors: errs.BadRequest, errs.Unsupported.
 func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire.QuotaRequest) error {
 	if err := checkSupported(name, &req); err != nil {
 		s.node.Reject(c.Origin, c, err)
@@ -37,7 +39,7 @@ func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire
 		Interval: int64(cmp.Or(req.Interval.Value, time.Second)), Block: int64(req.BlockInterval.Value),
 	}
 	v := node.Operation{Name: "sys/quotas/write", Need: policy.Update | policy.Sudo}
-	// One at a time, so that all of them together keep the limit on their number.
+	// Serialize quota writes, so that concurrent ones cannot exceed maxQuotas.
 	unlock, err := s.node.LockToWrite(ctx, c, v.Name, "sys/quotas", v.Need)
 	if err != nil {
 		return err
@@ -49,7 +51,7 @@ func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire
 			return nil, err
 		}
 		if c.View.Quota(q.Name) == nil && quotaCount(c.View.State) >= maxQuotas {
-			return nil, errs.Errorf(errs.BadRequest, "there are %d quotas already, and every request passes all of them; delete one first", maxQuotas)
+			return nil, errs.Errorf(errs.BadRequest, "the limit of %d quotas has been reached; delete one first", maxQuotas)
 		}
 		a.Record.Fields = map[string]string{
 			"quota": q.Name, "quota_path": q.Path, "per": q.Per, "rate": strconv.FormatFloat(q.Rate, 'g', -1, 64),
@@ -66,38 +68,38 @@ func checkQuota(q *stored.Quota) error {
 	case q.Name == "":
 		return errs.Errorf(errs.BadRequest, "a quota needs a name")
 	case gate.LooksSecret(q.Name) || gate.LooksSecret(q.Path):
-		return errs.Errorf(errs.BadRequest, "the quota's name or path holds what looks like a token or a share, and both are shown to whom it limits")
-	case !(q.Rate > 0) || math.IsInf(q.Rate, 0): // not a number is not over 0 either
-		return errs.Errorf(errs.BadRequest, "'rate' is missing: a number of requests over 0, such as 100 or 0.5")
+		return errs.Errorf(errs.BadRequest, "the quota's name or path looks like a token or a share, and both are visible to rate-limited clients")
+	case !(q.Rate > 0) || math.IsInf(q.Rate, 0): // the negation also catches NaN
+		return errs.Errorf(errs.BadRequest, "'rate' is missing: give a positive number of requests, such as 100 or 0.5")
 	case q.Rate > maxQuotaBurst:
-		return errs.Errorf(errs.BadRequest, "'rate' is at most %d, which is as good as no limit, not %v", int64(maxQuotaBurst), q.Rate)
+		return errs.Errorf(errs.BadRequest, "'rate' must be at most %d (effectively unlimited), not %v", int64(maxQuotaBurst), q.Rate)
 	case interval < minInterval || interval > maxQuotaTime:
-		return errs.Errorf(errs.BadRequest, "'interval' is 1 ms to 24 h, not %s", interval)
+		return errs.Errorf(errs.BadRequest, "'interval' must be 1 ms to 24 h, not %s", interval)
 	case float64(interval)/q.Rate > float64(maxQuotaTime):
-		return errs.Errorf(errs.BadRequest, "'rate' and 'interval' let less than one request a day through; to close a path, deny it with a policy")
+		return errs.Errorf(errs.BadRequest, "'rate' and 'interval' allow less than one request a day; to block a path, deny it with a policy")
 	case block < 0 || block > maxQuotaTime:
-		return errs.Errorf(errs.BadRequest, "'block_interval' is 0 to 24 h, not %s", block)
+		return errs.Errorf(errs.BadRequest, "'block_interval' must be 0 to 24 h, not %s", block)
 	}
 	return checkQuotaPath(q.Path)
 }
 
-// checkSupported refuses what Vault's clients may ask for and this server does not
-// do, unless it is what happens anyway.
+// checkSupported rejects Vault options that Signet does not implement, unless their value matches
+// Signet's behavior.
 func checkSupported(name string, req *wire.QuotaRequest) error {
 	unsupported := func(text string) error { return errs.Rephrase(errs.Unsupported, text) }
 	switch {
 	case req.Name.Value != "" && req.Name.Value != name:
-		return errs.Rephrase(errs.BadRequest, "'name' is another one than in the path")
+		return errs.Rephrase(errs.BadRequest, "'name' does not match the name in the path")
 	case req.Type.Value != "" && req.Type.Value != wire.QuotaType:
 		return unsupported("the only type of quota is " + wire.QuotaType)
 	case req.Per.Value != "" && req.Per.Value != wire.QuotaPerSource && req.Per.Value != wire.QuotaPerToken && req.Per.Value != wire.QuotaPerApplication:
-		return errs.Rephrase(errs.BadRequest, "'per' is source (each address, before authentication), token (each token, after it) or application (each application)")
+		return errs.Rephrase(errs.BadRequest, "'per' must be source (each address, before authentication), token (each token, after it) or application (each application)")
 	case req.Role.Value != "":
 		return unsupported("quotas by role are not supported")
 	case req.Inheritable.Value && strings.TrimSuffix(req.Path.Value, "*") != "":
-		return unsupported("inheritable means all namespaces, and there is one; leave it out")
+		return unsupported("inheritable applies to namespaces, which are not supported; omit it")
 	case req.GroupBy.Value != "" && (req.GroupBy.Value != "ip" || req.Per.Value == wire.QuotaPerToken || req.Per.Value == wire.QuotaPerApplication):
-		return unsupported("group_by is ip, or absent with per=token or per=application")
+		return unsupported("group_by must be ip, or absent with per=token or per=application")
 	case req.SecondaryRate.Value != 0:
 		return unsupported("secondary_rate is not supported; write a second quota")
 	}
@@ -109,7 +111,7 @@ func quotaCount(st *state.State) (n int) {
 	return n
 }
 
-// Read returns a rate limit. It needs read and sudo. Errors: errs.NotFound.
+// Read returns a rate limit, or errs.NotFound. It requires the read and sudo capabilities.
 func (s *Service) Read(c *node.Call, name string) (wire.QuotaData, error) {
 	var out wire.QuotaData
 	err := s.node.Read(c, node.Operation{Name: "sys/quotas/read", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error {
@@ -126,8 +128,8 @@ func (s *Service) Read(c *node.Call, name string) (wire.QuotaData, error) {
 	return out, err
 }
 
-// List returns the names of the rate limits, sorted. It needs list and
-// sudo. Errors: errs.NotFound when there are none.
+// List returns the sorted names of the rate limits, or errs.NotFound if there are none. It requires
+// the list and sudo capabilities.
 func (s *Service) List(c *node.Call) ([]string, error) {
 	var names []string
 	err := s.node.Read(c, node.Operation{Name: "sys/quotas/list", Need: policy.List | policy.Sudo}, func(*gate.Admission) error {
@@ -140,8 +142,7 @@ func (s *Service) List(c *node.Call) ([]string, error) {
 	return names, err
 }
 
-// Delete removes a rate limit; one that does not exist is no error. It needs
-// delete and sudo.
+// Delete removes a rate limit, if it exists. It requires the delete and sudo capabilities.
 func (s *Service) Delete(ctx context.Context, c *node.Call, name string) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/quotas/delete", Need: policy.Delete | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"quota": name}
@@ -150,21 +151,23 @@ func (s *Service) Delete(ctx context.Context, c *node.Call, name string) error {
 	return err
 }
 
-// ReadQuotaConfig lets whoever may read rate limits know what they share.
+// ReadQuotaConfig returns the global quota settings, which are fixed. It requires the read and sudo
+// capabilities.
 func (s *Service) ReadQuotaConfig(c *node.Call) (wire.QuotaConfig, error) {
 	return wire.QuotaConfig{ExemptPaths: []string{}}, s.node.Read(c, node.Operation{Name: "sys/quotas/read", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error { return nil })
 }
 
-// WriteQuotaConfig takes what is so already. It needs update and sudo. Error: errs.Unsupported.
+// WriteQuotaConfig accepts a request that matches the fixed global settings, and otherwise returns
+// errs.Unsupported. It requires the update and sudo capabilities.
 func (s *Service) WriteQuotaConfig(_ context.Context, c *node.Call, req wire.QuotaConfigRequest) error {
 	return s.node.Read(c, node.Operation{Name: "sys/quotas/write", Need: policy.Update | policy.Sudo}, func(*gate.Admission) error {
 		switch {
 		case req.AuditLogging.Value:
-			return errs.Errorf(errs.Unsupported, "refusals by rate limits are recorded within limits, so that a flood cannot fill the disk, and not each of them")
+			return errs.Errorf(errs.Unsupported, "auditing every rate-limited request is not supported, because a flood could fill the disk")
 		case req.ResponseHeaders.Value:
-			return errs.Errorf(errs.Unsupported, "refusals by rate limits have the Retry-After header, and no others are supported")
+			return errs.Errorf(errs.Unsupported, "Retry-After is the only supported rate limit response header")
 		case len(req.ExemptPaths) > 0:
-			return errs.Errorf(errs.Unsupported, "no path can be exempt from all rate limits; write them for the paths that they are for")
+			return errs.Errorf(errs.Unsupported, "no path can be exempt from all rate limits; restrict each rate limit to a path instead")
 		}
 		return nil
 	})

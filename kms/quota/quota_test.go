@@ -18,12 +18,13 @@ import (
 	"github.com/signet-kms/signet/kms/quota"
 )
 
-// ask is a request from an address; an error is its 429.
-func ask(n *kmstest.Node, path, remote string) error {
+// requestFrom counts a request from remote, and returns an error if it is rate limited.
+func requestFrom(n *kmstest.Node, path, remote string) error {
 	return n.Quota.LimitSource(node.Origin{Path: path, Remote: remote})
 }
 
 func TestQuotaLifeCycle(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	list := func() ([]string, error) { return n.Quota.List(n.Call(n.Root, "LIST", "sys/quotas/rate-limit")) }
 	if names, err := list(); !errors.Is(err, errs.NotFound) {
@@ -40,7 +41,7 @@ func TestQuotaLifeCycle(t *testing.T) {
 	if names, err := list(); err != nil || fmt.Sprint(names) != "[all api]" {
 		t.Fatal(names, err)
 	}
-	for range 2 { // one that does not exist is no error
+	for range 2 { // deleting a missing quota succeeds
 		if err := n.Quota.Delete(t.Context(), n.RootCall("sys/quotas/rate-limit/api"), "api"); err != nil {
 			t.Fatal(err)
 		}
@@ -57,56 +58,58 @@ func TestQuotaLifeCycle(t *testing.T) {
 }
 
 func TestQuotasThatAreRefused(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	good := kmstest.Quota{Name: "q", Rate: 1, Interval: time.Second}
 	secret := strings.Repeat("a", 43)
-	for what, change := range map[string]func(q *kmstest.Quota){
-		"no name":           func(q *kmstest.Quota) { q.Name = "" },
-		"a token as name":   func(q *kmstest.Quota) { q.Name = "sgt." + secret },
-		"a token as path":   func(q *kmstest.Quota) { q.Path = "transit/sgt." + secret },
-		"no rate":           func(q *kmstest.Quota) { q.Rate = 0 },
-		"a negative rate":   func(q *kmstest.Quota) { q.Rate = -1 },
-		"not a number":      func(q *kmstest.Quota) { q.Rate = math.NaN() },
-		"endless":           func(q *kmstest.Quota) { q.Rate = math.Inf(1) },
-		"far too many":      func(q *kmstest.Quota) { q.Rate = 1.1e9 },
-		"almost nothing":    func(q *kmstest.Quota) { q.Rate = 1e-300 },
-		"one in two days":   func(q *kmstest.Quota) { q.Rate, q.Interval = -1.5, 24*time.Hour },
-		"a short interval":  func(q *kmstest.Quota) { q.Interval = time.Millisecond - 1 },
-		"a long interval":   func(q *kmstest.Quota) { q.Interval = 24*time.Hour + 1 },
-		"negative interval": func(q *kmstest.Quota) { q.Interval = -1 },
-		"a negative block":  func(q *kmstest.Quota) { q.Block = -1 },
-		"a long block":      func(q *kmstest.Quota) { q.Block = 24*time.Hour + 1 },
-		"v1":                func(q *kmstest.Quota) { q.Path = "v1/transit" },
-		"a leading slash":   func(q *kmstest.Quota) { q.Path = "/transit" },
-		"a star inside":     func(q *kmstest.Quota) { q.Path = "transit/*/web" },
-		"a plus":            func(q *kmstest.Quota) { q.Path = "transit/+/web" },
-		"dots":              func(q *kmstest.Quota) { q.Path = "transit/../sys" },
-		"a space":           func(q *kmstest.Quota) { q.Path = "transit /x" },
-		"an empty segment":  func(q *kmstest.Quota) { q.Path = "transit//" },
-		"a long path":       func(q *kmstest.Quota) { q.Path = strings.Repeat("b", 513) },
-		"what is unlimited": func(q *kmstest.Quota) { q.Path = "sys/seal" },
-		"that with slash":   func(q *kmstest.Quota) { q.Path = "sys/unseal/" },
+	for name, change := range map[string]func(q *kmstest.Quota){
+		"no name":            func(q *kmstest.Quota) { q.Name = "" },
+		"a token as name":    func(q *kmstest.Quota) { q.Name = "sgt." + secret },
+		"a token as path":    func(q *kmstest.Quota) { q.Path = "transit/sgt." + secret },
+		"no rate":            func(q *kmstest.Quota) { q.Rate = 0 },
+		"a negative rate":    func(q *kmstest.Quota) { q.Rate = -1 },
+		"not a number":       func(q *kmstest.Quota) { q.Rate = math.NaN() },
+		"infinite rate":      func(q *kmstest.Quota) { q.Rate = math.Inf(1) },
+		"rate too high":      func(q *kmstest.Quota) { q.Rate = 1.1e9 },
+		"rate too low":       func(q *kmstest.Quota) { q.Rate = 1e-300 },
+		"one in two days":    func(q *kmstest.Quota) { q.Rate, q.Interval = 0.5, 24*time.Hour },
+		"a short interval":   func(q *kmstest.Quota) { q.Interval = time.Millisecond - 1 },
+		"a long interval":    func(q *kmstest.Quota) { q.Interval = 24*time.Hour + 1 },
+		"negative interval":  func(q *kmstest.Quota) { q.Interval = -1 },
+		"a negative block":   func(q *kmstest.Quota) { q.Block = -1 },
+		"a long block":       func(q *kmstest.Quota) { q.Block = 24*time.Hour + 1 },
+		"v1":                 func(q *kmstest.Quota) { q.Path = "v1/transit" },
+		"a leading slash":    func(q *kmstest.Quota) { q.Path = "/transit" },
+		"a star inside":      func(q *kmstest.Quota) { q.Path = "transit/*/web" },
+		"a plus":             func(q *kmstest.Quota) { q.Path = "transit/+/web" },
+		"dots":               func(q *kmstest.Quota) { q.Path = "transit/../sys" },
+		"a space":            func(q *kmstest.Quota) { q.Path = "transit /x" },
+		"an empty segment":   func(q *kmstest.Quota) { q.Path = "transit//" },
+		"a long path":        func(q *kmstest.Quota) { q.Path = strings.Repeat("b", 513) },
+		"exempt path":        func(q *kmstest.Quota) { q.Path = "sys/seal" },
+		"exempt path, slash": func(q *kmstest.Quota) { q.Path = "sys/unseal/" },
 	} {
 		q := good
 		change(&q)
 		if err := n.WriteQuota(q); !errors.Is(err, errs.BadRequest) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", name, err)
 		} else if strings.Contains(err.Error(), secret) {
-			t.Errorf("%s: the error repeats it: %v", what, err)
+			t.Errorf("%s: the error contains the secret: %v", name, err)
 		}
 	}
 	if _, err := n.Quota.Read(n.RootCall("sys/quotas/rate-limit/q"), "q"); !errors.Is(err, errs.NotFound) {
-		t.Fatalf("something was written: %v", err)
+		t.Fatalf("an invalid quota was stored: %v", err)
 	}
 	if strings.Contains(string(n.AuditLog()), secret) {
-		t.Error("what looks like a token is in the audit log")
+		t.Error("the audit log contains the secret")
 	}
 	n.WantQuota(good)
 	n.WantQuota(kmstest.Quota{Name: "least", Rate: 1, Interval: 24 * time.Hour, Block: 24 * time.Hour, Path: "transit/sign/*"})
 }
 
-// There are at most so many, and replacing one is possible when they are.
+// At the limit, a quota can be replaced but not added.
 func TestTheNumberOfQuotasIsBounded(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	for i := range quota.MaxQuotas {
 		n.WantQuota(kmstest.Quota{Name: fmt.Sprint("q", i), Rate: 1e9, Interval: time.Second})
@@ -117,12 +120,13 @@ func TestTheNumberOfQuotasIsBounded(t *testing.T) {
 	}
 	one.Name = "q7"
 	n.WantQuota(one)
-	if err := ask(n, "transit/sign/web", "192.0.2.1"); err != nil {
+	if err := requestFrom(n, "transit/sign/web", "192.0.2.1"); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func TestQuotasNeedSudo(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	for policies, want := range map[string]error{
 		`path "sys/quotas/*" { capabilities = ["create", "read", "update", "delete", "list"] }`:         errs.PermissionDenied,
@@ -141,64 +145,66 @@ func TestQuotasNeedSudo(t *testing.T) {
 		_, read := n.Quota.Read(at("GET"), "q")
 		_, list := n.Quota.List(n.Call(token.Reveal(), "LIST", "sys/quotas/rate-limit"))
 		remove := n.Quota.Delete(t.Context(), at("DELETE"), "q")
-		for what, got := range map[string]error{"write": err, "read": read, "list": list, "delete": remove} {
+		for name, got := range map[string]error{"write": err, "read": read, "list": list, "delete": remove} {
 			if !errors.Is(got, want) || (want == nil) != (got == nil) {
-				t.Errorf("%s with %s: %v", what, policies, got)
+				t.Errorf("%s with %s: %v", name, policies, got)
 			}
 		}
 	}
 }
 
-// To write another quota, or the same one again, gives nobody a fresh start; to
-// change a quota, or to seal the node, does.
+// Counters survive writing another quota or rewriting the same one. Changing the quota or sealing
+// the node resets them.
 func TestCountsOutliveOtherWrites(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	q := kmstest.Quota{Name: "q", Path: "transit", Rate: 1, Interval: time.Hour}
 	n.WantQuota(q)
-	if err := ask(n, "transit/sign/web", "192.0.2.1"); err != nil {
+	if err := requestFrom(n, "transit/sign/web", "192.0.2.1"); err != nil {
 		t.Fatal(err)
 	}
-	over := func() error { return ask(n, "transit/sign/web", "192.0.2.1") }
+	over := func() error { return requestFrom(n, "transit/sign/web", "192.0.2.1") }
 	limited := (*errs.Limited)(nil)
 	if err := over(); !errors.As(err, &limited) || limited.After > time.Hour || limited.After < 59*time.Minute || !strings.Contains(err.Error(), " q ") {
-		t.Fatalf("the second within an hour: %v", err)
+		t.Fatalf("second request within an hour: %v", err)
 	}
-	for what, do := range map[string]func(){
-		"another":    func() { n.WantQuota(kmstest.Quota{Name: "other", Rate: 1e6, Interval: time.Second}) },
-		"the same":   func() { n.WantQuota(q) },
-		"a policy":   func() { _ = n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", `path "a" {}`) },
-		"one remove": func() { _ = n.Quota.Delete(t.Context(), n.RootCall("sys/quotas/rate-limit/x"), "x") },
+	for name, do := range map[string]func(){
+		"write another quota":  func() { n.WantQuota(kmstest.Quota{Name: "other", Rate: 1e6, Interval: time.Second}) },
+		"rewrite the quota":    func() { n.WantQuota(q) },
+		"write a policy":       func() { _ = n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", `path "a" {}`) },
+		"delete another quota": func() { _ = n.Quota.Delete(t.Context(), n.RootCall("sys/quotas/rate-limit/x"), "x") },
 	} {
 		do()
 		if over() == nil {
-			t.Errorf("%s: a write of something else gave a fresh start", what)
+			t.Errorf("%s: the counters were reset", name)
 		}
 	}
-	if err := ask(n, "transit/sign/web", "192.0.2.2"); err != nil {
+	if err := requestFrom(n, "transit/sign/web", "192.0.2.2"); err != nil {
 		t.Errorf("another address: %v", err)
 	}
-	if err := ask(n, "auth/token/create", "192.0.2.1"); err != nil {
+	if err := requestFrom(n, "auth/token/create", "192.0.2.1"); err != nil {
 		t.Errorf("another path: %v", err)
 	}
 	q.Rate = 2
 	n.WantQuota(q)
 	if err := over(); err != nil {
-		t.Errorf("a quota that was changed begins anew: %v", err)
+		t.Errorf("changing the quota did not reset its counters: %v", err)
 	}
 	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil {
 		t.Fatal(err)
 	}
 	for range 100 {
 		if err := over(); err != nil {
-			t.Fatalf("a sealed node knows no quotas: %v", err)
+			t.Fatalf("a sealed node enforced a quota: %v", err)
 		}
 	}
 	n.Unseal()
 }
 
-// The node can always be watched, opened and closed, and a quota that locks
-// everybody out can always be removed by whom policy lets.
+// Quotas never prevent monitoring, unsealing or sealing, and an authorized caller can always remove
+// a quota that locks everyone out.
 func TestWhatIsNeverLimited(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", `path "sys/quotas/*" { capabilities = ["read"] }`); err != nil {
 		t.Fatal(err)
@@ -212,7 +218,7 @@ func TestWhatIsNeverLimited(t *testing.T) {
 	const repair = "sys/quotas/rate-limit/source"
 	for _, path := range []string{"sys/health", "sys/seal-status", "sys/leader", "sys/init", "sys/unseal", "sys/verify-share", "sys/seal", repair} {
 		for range 3 {
-			if err := ask(n, path, "192.0.2.1"); err != nil {
+			if err := requestFrom(n, path, "192.0.2.1"); err != nil {
 				t.Errorf("%s: %v", path, err)
 			}
 			if err := n.Core.LimitToken(n.Call(n.Root, "POST", path)); err != nil {
@@ -222,20 +228,21 @@ func TestWhatIsNeverLimited(t *testing.T) {
 	}
 	for _, path := range []string{"sys/quotas", "sys/quotasx", "sys/metrics", "sys/policies/acl/p", "sys/healthy", "sys/seal/x", "transit/sign/web", "", "/"} {
 		remote := "source of " + path
-		if err := ask(n, path, remote); err != nil {
-			t.Errorf("%q: the first: %v", path, err)
+		if err := requestFrom(n, path, remote); err != nil {
+			t.Errorf("%q: first request: %v", path, err)
 		}
-		if err := ask(n, path, remote); !errors.Is(err, errs.RateLimited) {
+		if err := requestFrom(n, path, remote); !errors.Is(err, errs.RateLimited) {
 			t.Errorf("%q is not limited: %v", path, err)
 		}
 	}
 	first, second := n.Core.LimitToken(n.Call(token.Reveal(), "GET", repair)), n.Core.LimitToken(n.Call(token.Reveal(), "GET", repair))
 	if first != nil || !errors.Is(second, errs.RateLimited) {
-		t.Errorf("a token without sudo is limited on sys/quotas: %v, %v", first, second)
+		t.Errorf("token without sudo on sys/quotas: got %v, then %v; want only the second request limited", first, second)
 	}
 }
 
 func TestTokensAreCountedApart(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.WantQuota(kmstest.Quota{Name: "t", Path: "transit", Rate: 2, Interval: time.Hour, Per: wire.QuotaPerToken})
 	tokens := []string{n.Root}
@@ -253,8 +260,8 @@ func TestTokensAreCountedApart(t *testing.T) {
 			}
 		}
 	}
-	for range 100 { // a quota by token counts no addresses
-		if err := ask(n, "transit/sign/web", "192.0.2.1"); err != nil {
+	for range 100 { // a per-token quota does not limit addresses
+		if err := requestFrom(n, "transit/sign/web", "192.0.2.1"); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -273,20 +280,21 @@ func TestTokensAreCountedApart(t *testing.T) {
 	}
 }
 
-// A flood of one token's refusals is bounded in the log as one of a stranger is,
-// and names the token.
+// Audit records for a token's refused requests are rate limited, as for unauthenticated clients,
+// and include the token's accessor.
 func TestRefusalsOfATokenAreBoundedInTheLog(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	c := n.RootCall("transit/sign/web")
 	before, began := strings.Count(string(n.AuditLog()), "\n"), time.Now()
 	for range 1000 {
 		n.Core.Reject(c.Origin, c, &errs.Limited{Text: "too many", After: time.Second})
 	}
-	most := 15 + 12*int(time.Since(began).Seconds()+2)
-	time.Sleep(50 * time.Millisecond) // a bound: later there is not less
+	limit := 15 + 12*int(time.Since(began).Seconds()+2)
+	time.Sleep(50 * time.Millisecond) // let queued records reach the log; a slow writer cannot fail this upper bound
 	log := string(n.AuditLog())
-	if grown := strings.Count(log, "\n") - before; grown > most {
-		t.Errorf("1000 refusals of one token made %d records, want at most %d", grown, most)
+	if grown := strings.Count(log, "\n") - before; grown > limit {
+		t.Errorf("1000 refusals of one token made %d records, want at most %d", grown, limit)
 	}
 	if err := n.Close(); err != nil {
 		t.Fatal(err)

@@ -15,7 +15,7 @@ type Service struct {
 	started time.Time // origin of the limiters' monotonic clock
 }
 
-// New returns the service of a node that has not been unsealed yet.
+// New returns the quota service for n. Call it before the node is unsealed.
 func New(n *node.Node) *Service {
 	s := &Service{
 		node:    n,

@@ -10,9 +10,10 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// RotateAuditLog closes the active segment of this node's audit log. It returns the
-// node's id and the first seq of the new segment. It needs update and sudo.
-// Error: errs.AuditUnavailable, with the reason.
+// RotateAuditLog closes the active segment of this node's audit log. It returns the node ID and the
+// new segment's first sequence number. It requires the update and sudo capabilities.
+//
+// Error: errs.AuditUnavailable, with the cause.
 func (s *Service) RotateAuditLog(c *node.Call) (out wire.AuditRotation, err error) {
 	out.Node = s.store.Identity().NodeID
 	err = s.node.Read(c, node.Operation{Name: "sys/audit-rotate", Need: policy.Update | policy.Sudo}, func(*gate.Admission) (err error) {
@@ -22,11 +23,11 @@ func (s *Service) RotateAuditLog(c *node.Call) (out wire.AuditRotation, err erro
 	return out, err
 }
 
-// RotateAuditLogOnSignal does the same for SIGHUP, on a sealed node too. The audit
-// log logs the result.
+// RotateAuditLogOnSignal rotates the audit log on SIGHUP, even if the node is sealed. Package audit
+// reports the result in the server log.
 func (s *Service) RotateAuditLogOnSignal() { _, _ = s.audit.Rotate(audit.ReasonSignal) }
 
-// auditCollectors are the metrics of the audit log's files.
+// auditCollectors returns the audit log's metrics.
 func (s *Service) auditCollectors() []prometheus.Collector {
 	gauge := func(name, help string, pick func(audit.Stats) int64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return float64(pick(s.audit.Stats())) })
@@ -46,7 +47,7 @@ func (s *Service) auditCollectors() []prometheus.Collector {
 		counter("signet_audit_rotations_total", "Rotations of the audit log.", func(a audit.Stats) uint64 { return a.Rotations }),
 		counter("signet_audit_pruned_segments_total", "Segments removed by keep_for or keep_size.", func(a audit.Stats) uint64 { return a.Pruned }),
 		counter("signet_audit_missing_records_total", "Records that another program moved or cut out of the segments.", func(a audit.Stats) uint64 { return a.Missing }),
-		counter("signet_audit_foreign_files_total", "Files of others found in the place of the audit log.", func(a audit.Stats) uint64 { return a.Foreign }),
+		counter("signet_audit_foreign_files_total", "Foreign files found at the audit log's path.", func(a audit.Stats) uint64 { return a.Foreign }),
 		counter("signet_audit_maintenance_failures_total", "Failures to rotate, compress or prune.", func(a audit.Stats) uint64 { return a.Failures }),
 	}
 }

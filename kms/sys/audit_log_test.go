@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 )
 
-// awaitRecord returns the line of the audit log that holds a text.
+// awaitRecord waits for an audit log line that contains text, and returns it.
 func awaitRecord(n *kmstest.Node, t *testing.T, text string) []byte {
 	t.Helper()
 	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
@@ -22,11 +22,12 @@ func awaitRecord(n *kmstest.Node, t *testing.T, text string) []byte {
 			}
 		}
 	}
-	t.Fatalf("no record holds %q", text)
+	t.Fatalf("no audit record contains %q", text)
 	return nil
 }
 
 func TestLongPathsMakeShortRecords(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	long := strings.Repeat("x/", 10_000)
 	n.Core.Reject(node.Origin{Method: long, Path: "unauthenticated/" + long, Remote: "192.0.2.1"}, nil, errs.PermissionDenied)
@@ -41,6 +42,7 @@ func TestLongPathsMakeShortRecords(t *testing.T) {
 }
 
 func TestOneIPv6HostHidesNoRefusalsOfOthers(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	for i := range 5000 {
 		n.Core.Reject(node.Origin{Remote: fmt.Sprintf("2001:db8::%x", i)}, nil, errs.PermissionDenied)

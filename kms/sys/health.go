@@ -9,13 +9,13 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 )
 
-// Health is what a load balancer asks. Reason is the code that requests get now
-// and Why its text; both are empty on a node that serves.
+// Health is a node's status for load balancers. Reason and Why are the code and message of the
+// error that requests currently get. Both are empty on a healthy node.
 type Health struct {
 	Initialized bool
 	Sealed      bool
 	Serving     bool
-	Standby     bool // it serves, and another node leads
+	Standby     bool // serving, but not the leader or its clock is wrong
 	Reason      string
 	Why         string
 	Now         time.Time
@@ -25,7 +25,7 @@ type Health struct {
 	Level       uint64 // the cluster's feature level; 0 while sealed
 }
 
-// Health reports whether this node serves; it needs no token.
+// Health returns this node's status. It requires no token.
 func (s *Service) Health() Health {
 	h := Health{Initialized: s.replica.Initialized(), Sealed: true, Now: clock.Now(), Version: s.cfg.Version}
 	if v := s.replica.View(); v != nil {
@@ -48,7 +48,7 @@ func (s *Service) Health() Health {
 	return h
 }
 
-// Leader reports the leader; it needs no token.
+// Leader describes the current leader. It requires no token.
 func (s *Service) Leader() wire.Leader {
 	idx := s.store.Indexes()
 	l := wire.Leader{HAEnabled: true, IsSelf: s.store.Leading(), RaftCommittedIndex: idx.Commit, RaftAppliedIndex: idx.Applied}

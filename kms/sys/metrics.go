@@ -10,27 +10,27 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// MayReadMetrics asks for read on sys/metrics.
+// MayReadMetrics checks that the caller has the read capability on sys/metrics.
 func (s *Service) MayReadMetrics(c *node.Call) error {
 	return s.node.Read(c, node.Operation{Name: "sys/metrics", Need: policy.Read, DeferAudit: true}, func(*gate.Admission) error { return nil })
 }
 
-// Collectors are this service's metrics: what everybody may see of a sealed
-// node, and the rest.
+// Collectors returns the node's metrics. A sealed node serves only the public ones, without
+// authentication.
 func (s *Service) Collectors() (public, private []prometheus.Collector) {
 	gauge := func(name, help string, value func() float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value)
 	}
-	one := func(b bool) float64 {
+	boolValue := func(b bool) float64 {
 		if b {
 			return 1
 		}
 		return 0
 	}
 	public = []prometheus.Collector{
-		gauge("signet_initialized", "1 once the cluster was made.", func() float64 { return one(s.replica.Initialized()) }),
-		gauge("signet_sealed", "1 while the node is sealed.", func() float64 { return one(s.replica.View() == nil) }),
-		gauge("signet_serving", "1 while the node answers requests that need a key or a token.", func() float64 { return one(s.Health().Serving) }),
+		gauge("signet_initialized", "1 once the cluster is initialized.", func() float64 { return boolValue(s.replica.Initialized()) }),
+		gauge("signet_sealed", "1 while the node is sealed.", func() float64 { return boolValue(s.replica.View() == nil) }),
+		gauge("signet_serving", "1 while the node answers requests that need a key or a token.", func() float64 { return boolValue(s.Health().Serving) }),
 	}
 	count := func(pick func(keys, versions, tokens, policies int) int) func() float64 {
 		return func() float64 {
@@ -44,16 +44,16 @@ func (s *Service) Collectors() (public, private []prometheus.Collector) {
 	private = []prometheus.Collector{
 		gauge("signet_keys", "Keys.", count(func(k, _, _, _ int) int { return k })),
 		gauge("signet_key_versions", "Versions of all keys.", count(func(_, v, _, _ int) int { return v })),
-		gauge("signet_tokens", "Tokens, expired ones not yet removed included.", count(func(_, _, t, _ int) int { return t })),
+		gauge("signet_tokens", "Tokens, including expired ones that await removal.", count(func(_, _, t, _ int) int { return t })),
 		gauge("signet_policies", "Policies.", count(func(_, _, _, p int) int { return p })),
-		gauge("signet_issued_entries", "What is remembered of tokens of issuers: revoked and used ones, and cut-offs of subjects and applications.", func() float64 {
+		gauge("signet_issued_entries", "Records kept for issued tokens: revoked and used tokens, and revoked-before times of subjects and applications.", func() float64 {
 			v := s.replica.View()
 			if v == nil {
 				return 0
 			}
 			return float64(v.CountIssued().All())
 		}),
-		gauge("signet_audit_healthy", "1 while the audit log can be written.", func() float64 { return one(s.audit.Err() == nil) }),
+		gauge("signet_audit_healthy", "1 while the audit log can be written.", func() float64 { return boolValue(s.audit.Err() == nil) }),
 		s.store.Collector(),
 	}
 	return public, slices.Concat(private, s.auditCollectors(), s.proposer.Collectors())

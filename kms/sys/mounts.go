@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// MountKind is one of Vault's lists of what is mounted, by its path below sys/.
+// MountKind names one of Vault's mount tables by its path below sys/.
 type MountKind string
 
 // The kinds of mount.
@@ -26,8 +26,8 @@ const (
 // MountInfo describes a mount.
 type MountInfo struct{ *stored.Mount }
 
-// mountsOf are those that every cluster has, and the engines in the state. Nobody can add or
-// remove any yet.
+// mountsOf returns the built-in mounts of a kind and, for Engines, the mounts in the state. Mounts
+// cannot be added or removed yet.
 func mountsOf(c *node.Call, kind MountKind) []MountInfo {
 	switch kind {
 	case AuthMethods:
@@ -43,7 +43,7 @@ func mountsOf(c *node.Call, kind MountKind) []MountInfo {
 	return mounts
 }
 
-// Mounts lists the mounts of a kind. It needs read, and sudo for the audit devices.
+// Mounts lists the mounts of a kind. It requires the read capability, and sudo for audit devices.
 func (s *Service) Mounts(c *node.Call, kind MountKind) ([]MountInfo, error) {
 	var mounts []MountInfo
 	need := policy.Read
@@ -57,26 +57,27 @@ func (s *Service) Mounts(c *node.Call, kind MountKind) ([]MountInfo, error) {
 	return mounts, err
 }
 
-// Mount describes the mount at a path such as "transit". It needs read. Error: errs.NoMount.
+// Mount describes the mount at a path such as "transit", or returns errs.NoMount. It requires the
+// read capability.
 func (s *Service) Mount(c *node.Call, kind MountKind, path string) (MountInfo, error) {
 	var found MountInfo
 	err := s.node.Read(c, node.Operation{Name: "sys/mounts", Need: policy.Read}, func(*gate.Admission) error {
-		m, there := mountAt(c, kind, path)
-		if found = m; !there {
-			return noMount(kind, path)
+		m, exists := mountAt(c, kind, path)
+		if found = m; !exists {
+			return noMountError(kind, path)
 		}
 		return nil
 	})
 	return found, err
 }
 
-// noMount is in Vault's words.
-func noMount(kind MountKind, path string) error {
-	what := map[MountKind]string{Engines: "secret engine mount", AuthMethods: "auth engine", AuditDevices: "audit device"}[kind]
-	return errs.Errorf(errs.NoMount, "No %s at %s/", what, gate.Scrub(path))
+// noMountError returns errs.NoMount with Vault's wording.
+func noMountError(kind MountKind, path string) error {
+	noun := map[MountKind]string{Engines: "secret engine mount", AuthMethods: "auth engine", AuditDevices: "audit device"}[kind]
+	return errs.Errorf(errs.NoMount, "No %s at %s/", noun, gate.Scrub(path))
 }
 
-func mountAt(c *node.Call, kind MountKind, path string) (m MountInfo, there bool) {
+func mountAt(c *node.Call, kind MountKind, path string) (m MountInfo, exists bool) {
 	mounts := mountsOf(c, kind)
 	if i := slices.IndexFunc(mounts, func(m MountInfo) bool { return m.Path == path+"/" }); i >= 0 {
 		return mounts[i], true
@@ -84,45 +85,49 @@ func mountAt(c *node.Call, kind MountKind, path string) (m MountInfo, there bool
 	return MountInfo{}, false
 }
 
-// Enable refuses to mount anything. Set-up scripts mount first, and take from the words that
-// it was done before. It needs update. Errors: errs.BadRequest, errs.Unsupported.
+// Enable always fails, because mounts are fixed. For an existing mount it returns Vault's "already
+// in use" message, which setup scripts treat as success. It requires the update capability.
+//
+// Errors: errs.BadRequest, errs.Unsupported.
 func (s *Service) Enable(c *node.Call, kind MountKind, path string) error {
 	return s.node.Read(c, node.Operation{Name: "sys/mounts/write", Need: policy.Update}, func(*gate.Admission) error {
-		switch _, there := mountAt(c, kind, path); {
-		case there && kind == AuditDevices:
+		switch _, exists := mountAt(c, kind, path); {
+		case exists && kind == AuditDevices:
 			return errs.Errorf(errs.BadRequest, "path already in use: %s/ is the audit log, which is always on", path)
-		case there:
+		case exists:
 			return errs.Errorf(errs.BadRequest, "path is already in use at %s/", path)
 		}
-		var there []string
+		var paths []string
 		for _, m := range mountsOf(c, kind) {
-			there = append(there, m.Path)
+			paths = append(paths, m.Path)
 		}
-		return errs.Errorf(errs.Unsupported, "nothing more can be enabled yet; there is %s", strings.Join(there, ", "))
+		return errs.Errorf(errs.Unsupported, "new mounts cannot be enabled yet; the existing mounts are %s", strings.Join(paths, ", "))
 	})
 }
 
-// Disable refuses to remove what is mounted, and is done where nothing is. It needs delete.
-// Error: errs.Unsupported.
+// Disable returns errs.Unsupported for an existing mount, and succeeds if nothing is mounted at
+// path. It requires the delete capability.
 func (s *Service) Disable(c *node.Call, kind MountKind, path string) error {
 	return s.node.Read(c, node.Operation{Name: "sys/mounts/delete", Need: policy.Delete}, func(*gate.Admission) error {
-		builtIn := kind == Engines && (path == "jwt" || path == "identity" || path == "auth") // served, and not listed
-		if _, there := mountAt(c, kind, path); there || builtIn {
-			return errs.Errorf(errs.Unsupported, "%s/ is always there and cannot be disabled", path)
+		builtIn := kind == Engines && (path == "jwt" || path == "identity" || path == "auth") // served but not listed
+		if _, exists := mountAt(c, kind, path); exists || builtIn {
+			return errs.Errorf(errs.Unsupported, "%s/ is built in and cannot be disabled", path)
 		}
 		return nil
 	})
 }
 
-// Tune takes what is so already, and refuses to change a mount. It needs update. Errors:
-// errs.NoMount, errs.Unsupported.
+// Tune accepts a request only if it matches the mount's current settings. It requires the update
+// capability.
+//
+// Errors: errs.NoMount, errs.Unsupported.
 func (s *Service) Tune(c *node.Call, kind MountKind, path string, req wire.MountTuneRequest) error {
 	return s.node.Read(c, node.Operation{Name: "sys/mounts/write", Need: policy.Update}, func(*gate.Admission) error {
-		switch m, there := mountAt(c, kind, path); {
-		case !there:
-			return noMount(kind, path)
+		switch m, exists := mountAt(c, kind, path); {
+		case !exists:
+			return noMountError(kind, path)
 		case req.Description.Set && req.Description.Value != m.Description, req.DefaultLeaseTTL.Value != 0 && req.DefaultLeaseTTL.Value != auth.MaxTTL, req.MaxLeaseTTL.Value != 0 && req.MaxLeaseTTL.Value != auth.MaxTTL:
-			return errs.Errorf(errs.Unsupported, "mounts cannot be tuned yet; lifetimes of tokens are settings of roles")
+			return errs.Errorf(errs.Unsupported, "mounts cannot be tuned yet; set token lifetimes on roles")
 		}
 		return nil
 	})

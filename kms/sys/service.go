@@ -9,7 +9,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// Service reports health, mounts and metrics, and rotates the audit log. It is safe for concurrent use.
+// Service reports health, mounts and metrics, and rotates the audit log. It is safe for concurrent
+// use.
 type Service struct {
 	node     *node.Node
 	replica  *replica.Replica
@@ -20,7 +21,7 @@ type Service struct {
 	sealing  *sealing.Service
 }
 
-// New returns the service of a node that has not been unsealed yet.
+// New returns the sys service for n. Call it before the node is unsealed.
 func New(n *node.Node, seals *sealing.Service) *Service {
 	return &Service{
 		node:     n,

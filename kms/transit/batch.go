@@ -10,70 +10,70 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Field is binary input that may be absent, or may not have decoded.
+// Field is an optional binary field of a request, decoded from base64.
 type Field struct {
 	Bytes []byte
 	Set   bool
-	Err   error // of base64
+	Err   error // the base64 decoding error, if any
 }
 
-// Item is one thing to work on. Which fields count depends on the verb.
+// Item is the input of a single request, or one element of a batch. Each operation reads only some
+// of the fields.
 type Item struct {
-	Input      Field  // of sign and verify; the plaintext of encrypt
-	Signature  string // of verify
-	HMAC       string // of verify, in place of Signature
-	Ciphertext string // of decrypt and rewrap
+	Input      Field  // sign, verify, hmac, hash: the message; encrypt: the plaintext
+	Signature  string // verify
+	HMAC       string // verify: the alternative to Signature
+	Ciphertext string // decrypt, rewrap
 	AAD        Field
-	CMAC       bool   // of verify: a cmac was given, which no key here makes
-	Context    Field  // refused: keys here are not derived
-	Nonce      Field  // refused: nonces are the server's
-	Version    int64  // of sign, hmac, encrypt and rewrap; 0 is the latest
-	Count      int64  // of random: bytes
-	Format     string // of random: "", "base64", "hex"
+	CMAC       bool   // verify: the request has a CMAC, which is not supported
+	Context    Field  // must be empty: derived keys are not supported
+	Nonce      Field  // must be empty: the server chooses nonces
+	Version    int64  // sign, hmac, encrypt, rewrap: the key version, or 0 for the default
+	Count      int64  // random: the number of bytes
+	Format     string // random: "", "base64" or "hex"
 }
 
-// Result is what became of an Item.
+// Result is the output for one Item.
 type Result struct {
-	Text    string // signature, hmac or ciphertext, "vault:v<N>:<base64>"; hash or random bytes as text
-	Plain   []byte // of decrypt and datakey
-	Valid   bool   // of verify
+	Text    string // "vault:v<N>:<base64>", or the encoded output of hash or random
+	Plain   []byte // decrypt, datakey: the plaintext
+	Valid   bool   // verify: whether the signature or HMAC is valid
 	Version uint32
-	Err     error // wraps a sentinel; the other fields are zero
+	Err     error // wraps a sentinel error; if set, the other fields are zero
 }
 
-// MaxBatch is how many items a batch holds.
+// MaxBatch is the maximum number of items in a batch.
 const MaxBatch = 1000
 
-// keyOperation is one verb on one key with its items, on its way through act.
+// keyOperation describes a cryptographic operation on one key, for Service.run.
 type keyOperation struct {
-	verb    node.Operation
-	ref     KeyRef
-	items   []Item
-	batch   bool
-	missing string    // what is said when there is no such key
-	kinds   [2]string // of the two hashes in the record of an item
-	check   func(k *stored.Key) error
-	each    func(u *keyring.Use, k *stored.Key, it *Item) (Result, [2][]byte, error) // with the bytes to hash for the log
+	op        node.Operation
+	ref       KeyRef
+	items     []Item
+	batch     bool
+	notFound  string    // error message if the key does not exist
+	hashKinds [2]string // audit hash kinds for an item's input and output
+	check     func(k *stored.Key) error
+	process   func(u *keyring.Use, k *stored.Key, it *Item) (Result, [2][]byte, error) // also returns the input and output to audit
 }
 
-// run does a verb for all its items under one Pass and one audit commit. For a
-// single request the item's error is the request's; in a batch each item has its
-// own.
+// run processes all items with one Pass and one audit commit. For a single request it returns the
+// item's error. In a batch, each Result carries its own error.
 func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 	m, err := FindMount(c, t.ref)
 	if err != nil {
-		return nil, s.node.Refuse(c, node.Operation{Name: t.verb.Name, Need: t.verb.Need}, err)
+		return nil, s.node.Refuse(c, node.Operation{Name: t.op.Name, Need: t.op.Need}, err)
 	}
-	t.verb.Key = m.UUID + "/" + t.ref.Name
+	t.op.Key = m.UUID + "/" + t.ref.Name
 	results := make([]Result, len(t.items))
-	err = s.node.Read(c, t.verb, func(a *gate.Admission) error {
+	err = s.node.Read(c, t.op, func(a *gate.Admission) error {
 		a.Record.Key = t.ref.Name
 		if err := checkBatch(t.items, t.batch); err != nil {
 			return err
 		}
 		k := c.View.Key(m.UUID, t.ref.Name)
 		if k == nil {
-			return errs.Errorf(errs.KeyNotFound, "%s", t.missing)
+			return errs.Errorf(errs.KeyNotFound, "%s", t.notFound)
 		}
 		if err := CheckUsable(k); err != nil {
 			return err
@@ -82,24 +82,24 @@ func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 		if err := t.check(k); err != nil {
 			return err
 		}
-		use, err := s.keys.Open(a.Pass(), t.verb.Action, t.verb.Key)
+		use, err := s.keys.Open(a.Pass(), t.op.Action, t.op.Key)
 		if err != nil {
 			return err
 		}
 		defer use.Close()
 		if t.batch {
 			return s.runBatch(c, a, t.items, results, func(it *Item) (Result, audit.ItemHash, error) {
-				r, seen, err := t.each(use, k, it)
-				return r, audit.ItemHash{Input: s.node.Hash(t.kinds[0], t.verb.Key, seen[0]), Output: s.node.Hash(t.kinds[1], t.verb.Key, seen[1])}, err
+				r, audited, err := t.process(use, k, it)
+				return r, audit.ItemHash{Input: s.node.Hash(t.hashKinds[0], t.op.Key, audited[0]), Output: s.node.Hash(t.hashKinds[1], t.op.Key, audited[1])}, err
 			})
 		}
-		var seen [2][]byte
-		results[0], seen, err = t.each(use, k, &t.items[0])
+		var audited [2][]byte
+		results[0], audited, err = t.process(use, k, &t.items[0])
 		a.Record.KeyVersion = results[0].Version
 		if v := c.View.Version(k.Mount, k.Name, results[0].Version); v != nil {
 			a.Record.KID = v.KID
 		}
-		a.Record.Input, a.Record.Output = s.node.Hash(t.kinds[0], t.verb.Key, seen[0]), s.node.Hash(t.kinds[1], t.verb.Key, seen[1])
+		a.Record.Input, a.Record.Output = s.node.Hash(t.hashKinds[0], t.op.Key, audited[0]), s.node.Hash(t.hashKinds[1], t.op.Key, audited[1])
 		return err
 	})
 	if err != nil {
@@ -110,7 +110,7 @@ func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 
 func checkBatch(items []Item, batch bool) error {
 	if len(items) > MaxBatch {
-		return errs.Errorf(errs.BadRequest, "batch_input holds %d items; at most %d are taken at once", len(items), MaxBatch)
+		return errs.Errorf(errs.BadRequest, "batch_input has %d items; at most %d are allowed", len(items), MaxBatch)
 	}
 	if batch && len(items) == 0 {
 		return errs.Errorf(errs.BadRequest, "missing batch input to process")
@@ -118,8 +118,8 @@ func checkBatch(items []Item, batch bool) error {
 	return nil
 }
 
-// runBatch works on every item, and fills results and the records of a.
-func (s *Service) runBatch(c *node.Call, a *gate.Admission, items []Item, results []Result, each func(it *Item) (Result, audit.ItemHash, error)) error {
+// runBatch processes each item, stores its result, and adds its hashes to the audit records in a.
+func (s *Service) runBatch(c *node.Call, a *gate.Admission, items []Item, results []Result, process func(it *Item) (Result, audit.ItemHash, error)) error {
 	a.Record.Items = len(items)
 	hashes := make([]audit.ItemHash, len(items))
 	var stopped error
@@ -128,17 +128,17 @@ func (s *Service) runBatch(c *node.Call, a *gate.Admission, items []Item, result
 			hashes = hashes[:i]
 			break
 		}
-		r, seen, err := each(&items[i])
+		r, audited, err := process(&items[i])
 		if err = translate.Error(err); err != nil {
 			if translate.Outcome(err) != audit.OutcomeRefused {
-				return err // the node's fault, which is no item's
+				return err // a server error fails the whole batch
 			}
 			r = Result{Err: err}
 			c.NoteItemError(err)
 		}
 		results[i] = r
-		seen.Index, seen.Code, seen.KeyVersion = i, errs.Code(err), r.Version
-		hashes[i] = seen
+		audited.Index, audited.Code, audited.KeyVersion = i, errs.Code(err), r.Version
+		hashes[i] = audited
 	}
 	for chunk, from := 1, 0; from < len(hashes); chunk, from = chunk+1, from+audit.ChunkItems {
 		a.Chunks = append(a.Chunks, &audit.Record{
@@ -147,4 +147,25 @@ func (s *Service) runBatch(c *node.Call, a *gate.Admission, items []Item, result
 		})
 	}
 	return stopped
+}
+
+// checkedInput validates the fields common to all operations and returns the input. missing is the
+// error message if there is no input.
+func (it *Item) checkedInput(missing string) ([]byte, error) {
+	if it.Context.Set && len(it.Context.Bytes) > 0 || it.Context.Err != nil {
+		return nil, errs.Errorf(errs.Unsupported, "this key is not derived, and takes no context")
+	}
+	if it.Nonce.Set && len(it.Nonce.Bytes) > 0 || it.Nonce.Err != nil {
+		return nil, errs.Errorf(errs.Unsupported, "nonces are chosen by the server")
+	}
+	if it.AAD.Err != nil {
+		return nil, errs.Errorf(errs.BadRequest, "unable to decode associated_data as base64: %s", it.AAD.Err)
+	}
+	if !it.Input.Set {
+		return nil, errs.Errorf(errs.BadRequest, "%s", missing)
+	}
+	if it.Input.Err != nil {
+		return nil, errs.Errorf(errs.BadRequest, "unable to decode input as base64: %s", it.Input.Err)
+	}
+	return it.Input.Bytes, nil
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// A data key that was asked for wrapped is given in clear nowhere, not even to
-// the layer above; and neither is the plaintext of a rewrap.
+// Neither a wrapped-only data key nor a rewrap exposes plaintext, even to the HTTP layer.
 func TestWrappedDataKeysAndRewrapsHaveNoPlaintext(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("box", "xchacha20-poly1305")
 	wrapped, err := n.Transit.DataKey(n.RootCall("transit/datakey/wrapped/box"), ref, transit.DataKeyRequest{})
@@ -27,7 +27,7 @@ func TestWrappedDataKeysAndRewrapsHaveNoPlaintext(t *testing.T) {
 	}
 	opened, err := n.Transit.Decrypt(n.RootCall("transit/decrypt/box"), ref, []transit.Item{{Ciphertext: shown.Text}}, false)
 	if err != nil || !bytes.Equal(opened[0].Plain, shown.Plain) {
-		t.Errorf("the ciphertext is of another key: %v", err)
+		t.Errorf("the ciphertext does not decrypt to the data key: %v", err)
 	}
 	fresh, err := n.Transit.Rewrap(n.RootCall("transit/rewrap/box"), ref, []transit.Item{{Ciphertext: shown.Text}}, false)
 	if err != nil || fresh[0].Plain != nil || fresh[0].Text == shown.Text {
@@ -38,14 +38,15 @@ func TestWrappedDataKeysAndRewrapsHaveNoPlaintext(t *testing.T) {
 	}
 }
 
-// Who may not use a path is refused there whatever he sends, and learns nothing of
+// A caller without access is denied regardless of the request, so the error reveals nothing about
 // the mount, the items or the source.
 func TestKeylessVerbsAskPolicyFirst(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	c := n.RootCall("transit/random")
 	c.Caller = policy.Caller{Accessor: "a"}
 	many := make([]transit.Item, transit.MaxBatch+1)
-	for what, do := range map[string]func() error{
+	for name, do := range map[string]func() error{
 		"random": func() error {
 			_, err := n.Transit.Random(c, "transit", "", []transit.Item{{Count: 8}}, false)
 			return err
@@ -60,13 +61,13 @@ func TestKeylessVerbsAskPolicyFirst(t *testing.T) {
 		"hash, bad format": func() error { _, err := n.Transit.Hash(c, "transit", "md5", "x", nil, true); return err },
 	} {
 		if err := do(); !errors.Is(err, errs.PermissionDenied) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
-// BenchmarkBatch is a batch of 100 through policy, keyring and audit, without HTTP
-// and JSON.
+// BenchmarkBatch measures single items and batches of 100 through the policy check, keyring and
+// audit log, without HTTP or JSON.
 func BenchmarkBatch(b *testing.B) {
 	n := kmstest.NewNode(b)
 	input := kmstest.Field(strings.Repeat("0123456789abcdef", 16))
@@ -85,10 +86,10 @@ func BenchmarkBatch(b *testing.B) {
 			return n.Transit.Sign(n.RootCall("transit/sign/"+ref.Name), ref, transit.SignOptions{}, items, batch)
 		},
 	} {
-		verb, typ, _ := strings.Cut(name, "/")
+		op, typ, _ := strings.Cut(name, "/")
 		ref := n.Key(typ, typ)
 		for size, batch := range map[string][]transit.Item{"single": items[:1], "batch": items} {
-			b.Run(verb+"/"+size, func(b *testing.B) {
+			b.Run(op+"/"+size, func(b *testing.B) {
 				b.ReportAllocs()
 				for b.Loop() {
 					if _, err := do(ref, batch, size == "batch"); err != nil {

@@ -18,29 +18,24 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Encryptions with random 96-bit nonces (state.KeyType.ShortNonce) are counted over the whole cluster and
-// all its life (NIST SP 800-38D, section 8.3). A node books them in blocks with a
-// command and then makes them without asking: a crash over-counts, never
-// under-counts, and without a booking nothing is encrypted.
+// Sizes of reservation blocks. Encryptions with random 96-bit nonces (stored.KeyType.ShortNonce)
+// are counted across the cluster for the life of a key version (NIST SP 800-38D, section 8.3). A
+// node reserves a block through raft and then uses it locally. It never encrypts without a
+// reservation, so a crash can make the count too high but never too low.
 const (
 	firstBlock = 1 << 12
 	maxBlock   = 1 << 20
 )
 
-type VersionID struct {
-	Mount, Name string
-	Number      uint32
-}
-
-// budget is what is booked and not used yet of one key version.
+// budget counts this node's unused reserved encryptions for one key version.
 type budget struct {
 	left atomic.Int64
 
-	booking sync.Mutex // held while a block is booked, so that one booking serves all who wait
-	block   uint64     // size of the last block; grows with use
+	reserveMu sync.Mutex // held while reserving a block, so that concurrent callers share it
+	block     uint64     // size of the last block; grows with use
 }
 
-func (b *budget) take() bool {
+func (b *budget) tryConsume() bool {
 	for {
 		left := b.left.Load()
 		if left <= 0 {
@@ -52,11 +47,13 @@ func (b *budget) take() bool {
 	}
 }
 
-// BookEncryption allows one encryption under v. Errors: errs.EncryptionsSpent, and
-// those of a write: where nothing can be booked nothing is encrypted.
+// BookEncryption uses up one reserved encryption for v, reserving a new block if necessary. The
+// caller must not encrypt if it fails.
+//
+// Errors: errs.EncryptionsSpent, or any error from a write.
 func (s *Service) BookEncryption(c *node.Call, v *stored.KeyVersion) error {
 	if !v.Type.ShortNonce() {
-		return nil // random nonces of 192 bits may be as many as anybody makes
+		return nil // 192-bit random nonces have no practical limit
 	}
 	id := VersionID{v.Mount, v.Name, v.Number}
 	found, ok := s.budgets.Load(id)
@@ -64,23 +61,23 @@ func (s *Service) BookEncryption(c *node.Call, v *stored.KeyVersion) error {
 		found, _ = s.budgets.LoadOrStore(id, &budget{block: firstBlock / 2})
 	}
 	b := found.(*budget)
-	if b.take() {
+	if b.tryConsume() {
 		return nil
 	}
-	b.booking.Lock()
-	defer b.booking.Unlock()
-	if b.take() {
-		return nil // somebody else booked meanwhile
+	b.reserveMu.Lock()
+	defer b.reserveMu.Unlock()
+	if b.tryConsume() {
+		return nil // another request reserved a block while we waited
 	}
 	b.block = min(2*b.block, maxBlock)
-	if err := s.bookBlock(c, v, b.block); err != nil {
+	if err := s.reserveBlock(c, v, b.block); err != nil {
 		return err
 	}
-	b.left.Add(int64(b.block) - 1) // one of them is the caller's
+	b.left.Add(int64(b.block) - 1) // the caller uses one
 	return nil
 }
 
-func (s *Service) bookBlock(c *node.Call, v *stored.KeyVersion, count uint64) error {
+func (s *Service) reserveBlock(c *node.Call, v *stored.KeyVersion, count uint64) error {
 	ctx, cancel := context.WithTimeout(context.Background(), replica.WriteTimeout)
 	defer cancel()
 	id := random.ProposalID()
@@ -97,45 +94,33 @@ func (s *Service) bookBlock(c *node.Call, v *stored.KeyVersion, count uint64) er
 	return err
 }
 
-// noticeBooking has the leader rotate a key whose version is half used up, whichever
-// node booked. The machine calls it, so it waits for nothing.
-func (s *Service) noticeBooking(n *state.Numbered, result any) {
+// onReservation makes the leader rotate a key once a version has used half of its encryptions,
+// whichever node reserved them. The state machine calls it, so it must not block.
+func (s *Service) onReservation(n *state.Numbered, result any) {
 	if n.Command.Kind() != state.KindReserveEncryptions || s.replica.Closing.Load() {
 		return
 	}
-	if booked, ok := result.(*stored.KeyVersion); ok && booked.Encryptions >= stored.RotateEncryptions {
+	if reserved, ok := result.(*stored.KeyVersion); ok && reserved.Encryptions >= stored.RotateEncryptions {
 		s.node.Go(func() {
 			if s.proposer.Leading() {
-				s.rotateFull(booked)
+				s.rotateHalfUsed(reserved)
 			}
 		})
 	}
 }
 
-// Evict drops what this node keeps of a key that was deleted, destroyed or
-// trimmed: its clear versions, and what is booked for them.
-func (s *Service) Evict(mount, name string) {
-	s.keys.Forget(mount, name)
-	s.budgets.Range(func(id, _ any) bool {
-		if id := id.(VersionID); id.Mount == mount && id.Name == name {
-			s.budgets.Delete(id)
-		}
-		return true
-	})
-}
-
-// rotateFull gives a key whose latest version is half used up the next one, in
-// the background: the request that noticed it goes on.
-func (s *Service) rotateFull(full *stored.KeyVersion) {
+// rotateHalfUsed starts a background rotation if halfUsed is still the key's default version and no
+// newer version is pending.
+func (s *Service) rotateHalfUsed(halfUsed *stored.KeyVersion) {
 	v := s.replica.View()
 	if v == nil {
 		return
 	}
-	k := v.Key(full.Mount, full.Name)
-	if k == nil || k.SignerNumber() != full.Number || mayRotate(k) != nil || s.replica.Closing.Load() {
+	k := v.Key(halfUsed.Mount, halfUsed.Name)
+	if k == nil || k.SignerNumber() != halfUsed.Number || checkRotationAllowed(k) != nil || s.replica.Closing.Load() {
 		return
 	}
 	if latest := v.Version(k.Mount, k.Name, k.Latest); latest == nil || latest.State != stored.Pending {
-		s.node.Go(func() { s.rotateByItself(context.Background(), v, k) })
+		s.node.Go(func() { s.rotateAsNode(context.Background(), v, k) })
 	}
 }

@@ -12,16 +12,16 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// DataKeyRequest asks for a key of the caller's own, encrypted under one of ours.
+// DataKeyRequest holds the parameters of DataKey.
 type DataKeyRequest struct {
-	Bits      int64 // 128, 256 or 512; 0 is 256
-	Plaintext bool  // return it in clear as well
-	Item      Item  // AAD, Version, Context, Nonce
+	Bits      int64 // 128, 256 or 512; 0 means 256
+	Plaintext bool  // also return the data key in plaintext
+	Item      Item  // only AAD, Version, Context and Nonce are read
 }
 
-// DataKey makes random bytes for the caller to encrypt with, and encrypts them.
-// It needs update. Result.Plain is nil unless Plaintext asks for it. Errors: as
-// Encrypt.
+// DataKey generates a random key for the caller and encrypts it with the transit key. Result.Plain
+// is nil unless req.Plaintext is set. It requires the update capability and returns the same errors
+// as Encrypt.
 func (s *Service) DataKey(c *node.Call, ref KeyRef, req DataKeyRequest) (Result, error) {
 	bits := req.Bits
 	if bits == 0 {
@@ -29,25 +29,25 @@ func (s *Service) DataKey(c *node.Call, ref KeyRef, req DataKeyRequest) (Result,
 	}
 	var plain []byte
 	results, err := s.run(c, &keyOperation{
-		verb: node.Operation{Name: "transit/datakey", Need: policy.Update, Action: pass.Encrypt}, ref: ref, items: []Item{req.Item},
-		missing: "encryption key not found",
-		kinds:   [2]string{"", gate.HashCiphertext},
+		op: node.Operation{Name: "transit/datakey", Need: policy.Update, Action: pass.Encrypt}, ref: ref, items: []Item{req.Item},
+		notFound:  "encryption key not found",
+		hashKinds: [2]string{"", gate.HashCiphertext},
 		check: func(k *stored.Key) error {
 			switch bits {
 			case 128, 256, 512:
-				return encrypts("encryption")(k)
+				return requireEncryption("encryption")(k)
 			}
 			return errs.Errorf(errs.BadRequest, "invalid bit length %d; use 128, 256 or 512", req.Bits)
 		},
-		each: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, seen [2][]byte, err error) {
+		process: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, audited [2][]byte, err error) {
 			plain = make([]byte, bits/8)
-			_, _ = rand.Read(plain) // does not fail: crypto/rand ends the process instead
+			_, _ = rand.Read(plain) // never fails: crypto/rand crashes the process instead
 			it.Input = Field{Bytes: plain, Set: true}
 			return s.encryptItem(c, u, k, it)
 		},
 	})
 	if err != nil || !req.Plaintext {
-		clear(plain) // it is recorded by now, and leaves by no path
+		clear(plain) // auditing is done, and the plaintext is not returned
 	}
 	if err != nil {
 		return Result{}, err

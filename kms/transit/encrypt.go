@@ -10,70 +10,91 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Encrypt encrypts each item's input. It needs update, and never makes a key.
-// Errors: errs.KeyNotFound, errs.KeyTypeUnsupported, errs.BadRequest, ErrVersion….
+// Encrypt encrypts each item's input. It requires the update capability and never creates a key.
+//
+// Errors: errs.KeyNotFound, errs.KeyTypeUnsupported, errs.BadRequest, errs.VersionTooNew,
+// errs.VersionTooOld, errs.VersionState, errs.EncryptionsSpent.
 func (s *Service) Encrypt(c *node.Call, ref KeyRef, items []Item, batch bool) ([]Result, error) {
 	return s.run(c, &keyOperation{
-		verb: node.Operation{Name: "transit/encrypt", Need: policy.Update, Action: pass.Encrypt}, ref: ref, items: items, batch: batch,
-		missing: "encryption key not found",
-		kinds:   [2]string{gate.HashEncrypted, gate.HashCiphertext},
-		check:   encrypts("encryption"),
-		each: func(u *keyring.Use, k *stored.Key, it *Item) (Result, [2][]byte, error) {
+		op: node.Operation{Name: "transit/encrypt", Need: policy.Update, Action: pass.Encrypt}, ref: ref, items: items, batch: batch,
+		notFound:  "encryption key not found",
+		hashKinds: [2]string{gate.HashEncrypted, gate.HashCiphertext},
+		check:     requireEncryption("encryption"),
+		process: func(u *keyring.Use, k *stored.Key, it *Item) (Result, [2][]byte, error) {
 			return s.encryptItem(c, u, k, it)
 		},
 	})
 }
 
-func (s *Service) encryptItem(c *node.Call, u *keyring.Use, k *stored.Key, it *Item) (r Result, seen [2][]byte, err error) {
-	plain, err := it.take("missing plaintext to encrypt")
+func (s *Service) encryptItem(c *node.Call, u *keyring.Use, k *stored.Key, it *Item) (r Result, audited [2][]byte, err error) {
+	plain, err := it.checkedInput("missing plaintext to encrypt")
 	if err != nil {
-		return r, seen, err
+		return r, audited, err
 	}
-	seen[0] = plain
+	audited[0] = plain
 	v, err := ProducingVersion(c, k, it.Version, "encryption")
 	if err == nil {
 		err = s.BookEncryption(c, v)
 	}
 	if err != nil {
-		return r, seen, err
+		return r, audited, err
 	}
 	ct, err := u.Encrypt(v, plain, it.AAD.Bytes)
 	if err != nil {
-		return r, seen, err
+		return r, audited, err
 	}
-	seen[1] = ct
-	return Result{Text: formatResult(v.Number, ct, false), Version: v.Number}, seen, nil
+	audited[1] = ct
+	return Result{Text: formatResult(v.Number, ct, false), Version: v.Number}, audited, nil
 }
 
-// Decrypt decrypts each item's ciphertext. It needs update. Errors: as Encrypt,
-// and errs.BadCiphertext.
+// Decrypt decrypts each item's ciphertext. It requires the update capability.
+//
+// Errors: errs.BadCiphertext, and the key and version errors listed for Encrypt.
 func (s *Service) Decrypt(c *node.Call, ref KeyRef, items []Item, batch bool) ([]Result, error) {
 	return s.run(c, &keyOperation{
-		verb: node.Operation{Name: "transit/decrypt", Need: policy.Update, Action: pass.Decrypt}, ref: ref, items: items, batch: batch,
-		missing: "encryption key not found",
-		kinds:   [2]string{gate.HashCiphertext, gate.HashDecrypted},
-		check:   encrypts("decryption"),
-		each: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, seen [2][]byte, err error) {
+		op: node.Operation{Name: "transit/decrypt", Need: policy.Update, Action: pass.Decrypt}, ref: ref, items: items, batch: batch,
+		notFound:  "encryption key not found",
+		hashKinds: [2]string{gate.HashCiphertext, gate.HashDecrypted},
+		check:     requireEncryption("decryption"),
+		process: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, audited [2][]byte, err error) {
 			v, ct, err := parseCiphertext(c, k, it, "missing ciphertext to decrypt")
-			seen[0] = ct
+			audited[0] = ct
 			if err != nil {
-				return r, seen, err
+				return r, audited, err
 			}
 			plain, err := u.Decrypt(v, ct, it.AAD.Bytes)
 			if err != nil {
-				return r, seen, err
+				return r, audited, err
 			}
-			seen[1] = plain
-			return Result{Plain: plain, Version: v.Number}, seen, nil
+			audited[1] = plain
+			return Result{Plain: plain, Version: v.Number}, audited, nil
 		},
 	})
 }
 
-func encrypts(what string) func(k *stored.Key) error {
+func requireEncryption(purpose string) func(k *stored.Key) error {
 	return func(k *stored.Key) error {
 		if !k.Type.Encrypts() {
-			return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support %s", k.Type, what)
+			return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support %s", k.Type, purpose)
 		}
 		return nil
 	}
+}
+
+// parseCiphertext decodes an item's ciphertext and finds its key version. It returns the decoded
+// bytes even if the version is unusable, and nil if decoding fails.
+func parseCiphertext(c *node.Call, k *stored.Key, it *Item, missing string) (*stored.KeyVersion, []byte, error) {
+	it.Input = Field{Set: true} // these operations take no input; validate only the other fields
+	if _, err := it.checkedInput(""); err != nil {
+		return nil, nil, err
+	}
+	if it.Ciphertext == "" {
+		return nil, nil, errs.Errorf(errs.BadRequest, "%s", missing)
+	}
+	number, ct, err := parseResult(it.Ciphertext, false, errs.BadCiphertext)
+	if err != nil {
+		return nil, nil, err
+	}
+	v, err := acceptingVersion(c, k, number, errs.BadCiphertext)
+	return v, ct, err
 }

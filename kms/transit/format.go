@@ -8,18 +8,18 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-// A signature, HMAC or ciphertext is "vault:v<N>:<base64>": three fields, which Vault's
-// clients take apart.
+// resultPrefix starts every signature, HMAC and ciphertext. Vault clients parse the three fields of
+// "vault:v<N>:<base64>".
 const resultPrefix = "vault:v"
 
-// formatResult puts a result together. jws chooses unpadded base64url.
+// formatResult encodes raw as "vault:v<N>:<base64>". If jws is set, it uses unpadded base64url.
 func formatResult(version uint32, raw []byte, jws bool) string {
 	enc := base64.StdEncoding
 	if jws {
 		enc = base64.RawURLEncoding
 	}
-	// In pieces through the stack into the one allocation that is the result.
-	const piece = 192 // bytes, a multiple of three
+	// Encode in pieces through a stack buffer, so that the result is the only allocation.
+	const piece = 192 // bytes; a multiple of three, to avoid padding
 	var text [piece / 3 * 4]byte
 	var out strings.Builder
 	out.Grow(len(resultPrefix) + 11 + enc.EncodedLen(len(raw)))
@@ -34,10 +34,10 @@ func formatResult(version uint32, raw []byte, jws bool) string {
 	return out.String()
 }
 
-// parseResult takes text apart. What is wrong is said with kind, which is
-// errs.BadSignature, errs.BadHMAC or errs.BadCiphertext, in Vault's words.
+// parseResult is the inverse of formatResult. Its errors use Vault's wording and wrap kind, which
+// is errs.BadSignature, errs.BadHMAC or errs.BadCiphertext.
 //
-// Space and line breaks around the text do no harm: it was read from a file.
+// Surrounding whitespace is ignored, because the text is often read from a file.
 func parseResult(text string, jws bool, kind *errs.Error) (version uint32, raw []byte, err error) {
 	rest, ok := strings.CutPrefix(strings.Trim(text, " \t\r\n"), resultPrefix)
 	if !ok {
@@ -55,7 +55,7 @@ func parseResult(text string, jws bool, kind *errs.Error) (version uint32, raw [
 	if jws {
 		enc = base64.RawURLEncoding.Strict()
 	}
-	// Decode skips line breaks; a signature has one spelling.
+	// DecodeString skips line breaks. Reject them, so that each value has only one encoding.
 	if raw, err = enc.DecodeString(encoded); err != nil || strings.ContainsAny(encoded, "\r\n") {
 		return 0, nil, errs.Errorf(kind, "%s: unable to decode as base64", kind.Error())
 	}

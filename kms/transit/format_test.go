@@ -9,6 +9,7 @@ import (
 )
 
 func TestResultFormat(t *testing.T) {
+	t.Parallel()
 	if got := formatResult(3, []byte{0xfb, 0xff}, false); got != "vault:v3:+/8=" {
 		t.Error(got)
 	}
@@ -22,7 +23,7 @@ func TestResultFormat(t *testing.T) {
 		"base64url in asn1": "vault:v1:-_8=", "no padding": "vault:v1:AA", "trailing bits": "vault:v1:AB==", "line break": "vault:v1:AA\nAA",
 	} {
 		if _, _, err := parseResult(text, false, errs.BadSignature); !errors.Is(err, errs.BadSignature) {
-			t.Errorf("%s: %v, want ErrBadSignature", name, err)
+			t.Errorf("%s: %v, want errs.BadSignature", name, err)
 		}
 	}
 	for _, text := range []string{"vault:v1:AAAA\n", " vault:v1:AAAA\r\n", "\tvault:v1:AAAA "} {
@@ -32,7 +33,7 @@ func TestResultFormat(t *testing.T) {
 	}
 	for name, text := range map[string]string{"padding": "vault:v1:AA==", "standard alphabet": "vault:v1:+/8", "trailing bits": "vault:v1:AB"} {
 		if _, _, err := parseResult(text, true, errs.BadSignature); !errors.Is(err, errs.BadSignature) {
-			t.Errorf("jws, %s: %v, want ErrBadSignature", name, err)
+			t.Errorf("jws, %s: %v, want errs.BadSignature", name, err)
 		}
 	}
 }
@@ -43,7 +44,7 @@ func FuzzParseResult(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string, jws bool) {
 		version, raw, err := parseResult(text, jws, errs.BadCiphertext)
 		if err == nil && formatResult(version, raw, jws) != strings.Trim(text, " \t\r\n") {
-			t.Fatalf("%q has a second spelling", text)
+			t.Fatalf("%q parsed but is not the canonical encoding", text)
 		}
 	})
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// withoutIssuer converts the import of a transit key for ImportVersion: it has no kid and no
-// token lifetime.
+// withoutIssuer converts a transit key import to the argument of ImportVersion, leaving the kid and
+// token lifetime unset.
 func withoutIssuer(i wire.KeyImport) *wire.IssuerImport {
 	return &wire.IssuerImport{Ciphertext: i.Ciphertext, HashFunction: i.HashFunction}
 }
@@ -32,25 +32,26 @@ func VersionAction(i *wire.IssuerImport) pass.Action {
 	return pass.Import
 }
 
-// checkWrappedKey refuses what is wrong before anything is unwrapped. Error: errs.BadRequest.
+// checkWrappedKey validates an import request before unwrapping. Error: errs.BadRequest.
 func checkWrappedKey(i *wire.IssuerImport) error {
 	switch _, err := i.Ciphertext.Value(); {
 	case !i.Ciphertext.IsSet():
-		return errs.Errorf(errs.BadRequest, "'ciphertext' is missing: the key, wrapped for what transit/wrapping_key answers")
+		return errs.Errorf(errs.BadRequest, "'ciphertext' is missing: send the key wrapped with the public key from transit/wrapping_key")
 	case err != nil:
 		return errs.Errorf(errs.BadRequest, "unable to decode 'ciphertext' as base64")
 	case keyring.CheckWrapHash(i.HashFunction.Value) != nil:
-		return errs.Errorf(errs.BadRequest, "'hash_function' is one of %v", keyring.WrapHashes())
+		return errs.Errorf(errs.BadRequest, "'hash_function' must be one of %v", keyring.WrapHashes())
 	case i.TokenTTL.Value < 0 || i.TokenTTL.Value%time.Second != 0 || i.TokenTTL.Value > jose.MaxTTL*time.Second:
-		return errs.Errorf(errs.BadRequest, "'token_ttl' is in whole seconds, at most ten years, and 0 where it is not known, not %s", i.TokenTTL.Value)
+		return errs.Errorf(errs.BadRequest, "'token_ttl' must be in whole seconds, at most ten years, or 0 if unknown, not %s", i.TokenTTL.Value)
 	}
 	return nil
 }
 
-// ImportVersion makes version at of an imported key. shortest is the bytes that an
-// hmac key has at least, 0 for any. size is how many it has.
+// ImportVersion unwraps an imported key and returns it as an uncommitted key version. For an HMAC
+// key, minSize is the minimum length in bytes (0 for none) and size is the actual length.
+//
 // Errors: errs.BadRequest, errs.UnwrapFailed, errs.KeyRejected.
-func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admission, at VersionID, typ stored.KeyType, shortest int, i *wire.IssuerImport) (v *stored.KeyVersion, size int, err error) {
+func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admission, at VersionID, typ stored.KeyType, minSize int, i *wire.IssuerImport) (v *stored.KeyVersion, size int, err error) {
 	ciphertext, _ := i.Ciphertext.Value() // checkWrappedKey reports bad base64
 	a.Record.Input = s.node.Hash(gate.HashWrappedKey, at.Mount+"/"+at.Name, ciphertext)
 	a.Note("imported", "true")
@@ -59,16 +60,16 @@ func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admis
 	}
 	wrapping := c.View.WrappingKey(at.Mount)
 	if wrapping == nil {
-		return nil, 0, errs.Errorf(errs.BadRequest, "nothing was wrapped for this cluster, which has no wrapping key yet: read wrapping_key first")
+		return nil, 0, errs.Errorf(errs.BadRequest, "this cluster has no wrapping key yet: read wrapping_key first, and wrap the key with it")
 	}
-	leave, err := s.maker(ctx)
+	release, err := s.acquireKeygenSlot(ctx)
 	if err != nil {
 		return nil, 0, err
 	}
-	defer leave()
+	defer release()
 	g, size, err := s.keys.Import(a.Pass(), at.Mount, at.Name, at.Number, typ, &keyring.Imported{
-		Wrapping: wrapping, Ciphertext: ciphertext, Hash: i.HashFunction.Value, MinSize: shortest, KID: i.KID.Value,
-		Fingerprint: shortest != 0, // the shared secret of an issuer
+		Wrapping: wrapping, Ciphertext: ciphertext, Hash: i.HashFunction.Value, MinSize: minSize, KID: i.KID.Value,
+		Fingerprint: minSize != 0, // only an issuer's shared secret has a minimum size
 	})
 	if err != nil {
 		return nil, 0, err
@@ -78,7 +79,7 @@ func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admis
 		sum := sha256.Sum256(g.Public)
 		a.Note("public_sha256", hex.EncodeToString(sum[:]))
 	}
-	if err := notKnown(c, at, g.Public); err != nil {
+	if err := checkNotDuplicate(c, at, g.Public); err != nil {
 		return nil, 0, err
 	}
 	return &stored.KeyVersion{
@@ -87,9 +88,9 @@ func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admis
 	}, size, nil
 }
 
-// notKnown refuses a key that is another version already: what was given up or
-// destroyed must not come back under another number. Error: errs.BadRequest.
-func notKnown(c *node.Call, at VersionID, public []byte) (err error) {
+// checkNotDuplicate rejects a public key that matches an existing version of the key. Otherwise a
+// compromised or destroyed version could return under a new number. Error: errs.BadRequest.
+func checkNotDuplicate(c *node.Call, at VersionID, public []byte) (err error) {
 	k := c.View.Key(at.Mount, at.Name)
 	if k == nil || len(public) == 0 {
 		return nil
@@ -102,10 +103,11 @@ func notKnown(c *node.Call, at VersionID, public []byte) (err error) {
 	return err
 }
 
-// ImportKey makes a key of a private key that was made elsewhere. It needs update.
+// ImportKey creates a key from externally generated key material. It requires the update
+// capability.
 //
-// Errors: errs.UnknownKeyType, errs.ExportRefused, errs.Unsupported, errs.BadRequest for a
-// name that is in use too, errs.KeyBound, errs.KeyDeleted, errs.UnwrapFailed, errs.KeyRejected.
+// Errors: errs.UnknownKeyType, errs.ExportRefused, errs.Unsupported, errs.BadRequest (also if the
+// name is taken), errs.KeyBound, errs.KeyDeleted, errs.UnwrapFailed, errs.KeyRejected.
 func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyImportRequest) (KeyInfo, error) {
 	const operation = "transit/keys/import"
 	mount, unlock, err := s.LockKey(ctx, c, ref, operation)
@@ -139,35 +141,35 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	if err != nil {
 		return KeyInfo{}, err
 	}
-	return s.written(c, ref, result)
+	return s.describeAfterWrite(c, ref, result)
 }
 
 func checkImport(r *wire.KeyImportRequest, name string) error {
 	create := wire.KeyCreateRequest{Type: r.Type, Derived: r.Derived, Exportable: r.Exportable, AllowPlaintextBackup: r.AllowPlaintextBackup, AutoRotatePeriod: r.AutoRotatePeriod}
-	if err := errs.First(publicAlone(r.PublicKey), checkCreate(&create)); err != nil {
+	if err := errs.First(rejectPublicKey(r.PublicKey), checkCreate(&create)); err != nil {
 		return err
 	}
 	switch {
 	case gate.LooksSecret(name):
-		return errs.Errorf(errs.BadRequest, "the key's name looks like a token or a share, and names are shown to everybody who may list them")
+		return errs.Errorf(errs.BadRequest, "the key's name looks like a token or a share, and names are visible to anyone who can list keys")
 	case r.AutoRotatePeriod.Value != 0 && !r.AllowRotation.Value:
 		return errs.Errorf(errs.BadRequest, "allow_rotation must be set to true if auto-rotation is enabled")
 	}
 	return nil
 }
 
-func publicAlone(publicKey wire.String) error {
+func rejectPublicKey(publicKey wire.String) error {
 	if publicKey.Value == "" {
 		return nil
 	}
-	return errs.Errorf(errs.Unsupported, "a public key alone is not imported: verify with it where it is, or import the private key as 'ciphertext'")
+	return errs.Errorf(errs.Unsupported, "a public key alone cannot be imported: verify with it locally, or import the private key as 'ciphertext'")
 }
 
-// ImportKeyVersion adds a version to an imported key, which signs and encrypts from
-// then on, or when the key's lead time is over. It needs update.
+// ImportKeyVersion adds a version to an imported key. The version becomes the default after the
+// key's lead time, if any. It requires the update capability.
 //
-// Errors: errs.KeyNotFound, errs.KeyDeleted, errs.KeyBound, errs.BadRequest for a key that was
-// not imported too, errs.BadTransition, errs.UnwrapFailed, errs.KeyRejected.
+// Errors: errs.KeyNotFound, errs.KeyDeleted, errs.KeyBound, errs.BadRequest (also if the key was
+// not imported), errs.BadTransition, errs.UnwrapFailed, errs.KeyRejected.
 func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyImportVersionRequest) (KeyInfo, error) {
 	const operation = "transit/keys/import-version"
 	mount, unlock, err := s.LockKey(ctx, c, ref, operation)
@@ -179,15 +181,15 @@ func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef
 		a.Record.Key = ref.Name
 		k, err := FindKey(c, ref, errs.Errorf(errs.KeyNotFound, "no key found with name %s; to import a new key, use the import/ endpoint", gate.Scrub(ref.Name)))
 		if err == nil {
-			err = errs.First(CheckUsable(k), publicAlone(req.PublicKey), notPending(c, k))
+			err = errs.First(CheckUsable(k), rejectPublicKey(req.PublicKey), checkNotPending(c, k))
 		}
 		switch {
 		case err != nil:
 			return nil, err
 		case req.Version.Set:
-			return nil, errs.Errorf(errs.Unsupported, "'version' is for versions that have a public key alone, and there are none; leave it out to add a version")
+			return nil, errs.Errorf(errs.Unsupported, "'version' applies only to public-key-only versions, which are not supported; omit it to add a version")
 		case !k.Imported:
-			return nil, errs.Errorf(errs.BadRequest, "the import_version endpoint can only be used with an imported key, which was not rotated here since")
+			return nil, errs.Errorf(errs.BadRequest, "the import_version endpoint can only be used with an imported key that has not been rotated since its import")
 		}
 		v, size, err := s.ImportVersion(ctx, c, a, VersionID{k.Mount, k.Name, k.Latest + 1}, k.Type, 0, withoutIssuer(req.KeyImport))
 		if err != nil {
@@ -199,14 +201,5 @@ func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef
 	if err != nil {
 		return KeyInfo{}, err
 	}
-	return s.written(c, ref, result)
-}
-
-// mayRotate refuses a version made here to a key that was imported without that.
-// Error: errs.RotationNotAllowed.
-func mayRotate(k *stored.Key) error {
-	if !k.Imported || k.ImportRotation || k.Issuer != "" {
-		return nil
-	}
-	return errs.Errorf(errs.RotationNotAllowed, "imported key %s does not allow rotation here; import its next version with import_version", k.Name)
+	return s.describeAfterWrite(c, ref, result)
 }

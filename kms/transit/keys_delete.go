@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -15,48 +14,23 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// How long a deleted key can be undeleted.
+// Default and maximum grace period, during which a deleted key can be undeleted.
 const (
 	DefaultGrace = stored.DefaultGrace
 	MaxGrace     = 365 * 24 * time.Hour
 )
 
-// CheckUsable refuses a key that transit does nothing with: one that is deleted, or
-// serves an issuer. Errors: errs.KeyDeleted, errs.KeyBound.
-func CheckUsable(k *stored.Key) error {
-	if err := unbound(k); err != nil {
-		return err
-	}
-	if k.Deleted == 0 {
-		return nil
-	}
-	return errs.Errorf(errs.KeyDeleted, "the key %s is deleted and will be destroyed after %s; undelete it to use it", k.Name, clock.Format(k.DestroyAt))
-}
-
-// unbound refuses an issuer's key to everybody, root included: whoever could sign
-// bytes with it could mint any claims. Error: errs.KeyBound.
-func unbound(k *stored.Key) error {
-	if k.Issuer == "" {
-		return nil
-	}
-	return errs.Errorf(errs.KeyBound, "the key %s serves the issuer %s, and nothing else uses or changes it; see jwt/issuers/%s", k.Name, k.Issuer, k.Issuer)
-}
-
-// found is inUse for those who only look: a deleted key is not there.
-func found(k *stored.Key) error {
-	if k.Deleted == 0 {
-		return nil
-	}
-	return errs.Errorf(errs.NotFound, "the key %s is deleted and will be destroyed after %s; until then it can be undeleted", k.Name, clock.Format(k.DestroyAt))
-}
-
-// DeleteKey takes a key out of use, if its settings allow that, and destroys it
-// when the grace period is over; nil is that of the mount, and no less than least. One below
-// DefaultGrace, or below that of the mount, needs sudo too. With 0 the key, deleted before or not, is destroyed at once, and nothing
-// brings it back. To delete a deleted key again changes nothing. It needs delete.
+// DeleteKey disables a key and schedules its destruction for the end of the grace period. The key
+// must have deletion_allowed set.
+//
+// A nil grace means the mount's period or minGrace, whichever is longer, and has no effect on a key
+// that is already deleted. A zero grace destroys the key immediately and permanently, even if it is
+// already deleted.
+//
+// It requires the delete capability, and sudo for a period below DefaultGrace or the mount's.
 //
 // Errors: errs.KeyNotFound, errs.DeletionNotAllowed, errs.BadRequest.
-func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace *time.Duration, least time.Duration) error {
+func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace *time.Duration, minGrace time.Duration) error {
 	need := policy.Delete
 	if grace != nil && *grace < DefaultGrace {
 		need |= policy.Sudo
@@ -64,7 +38,7 @@ func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace
 	var mount string
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/delete", Need: need}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
-		wait, err := DeletionGrace(c, a, ref, grace, least)
+		wait, err := DeletionGrace(c, a, ref, grace, minGrace)
 		if err != nil {
 			return nil, err
 		}
@@ -72,7 +46,7 @@ func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace
 		if err != nil {
 			return nil, s.node.AfterBarrier(ctx, c, err)
 		}
-		if err := unbound(k); err != nil {
+		if err := checkUnbound(k); err != nil {
 			return nil, err
 		}
 		mount = k.Mount
@@ -91,39 +65,19 @@ func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace
 	if err == nil && mount != "" {
 		s.Evict(mount, ref.Name)
 	}
-	s.node.WakeScheduler() // a short grace period ends before the next look; and see forgetGone
+	s.node.WakeScheduler() // the grace period may end before its next run; it also calls EvictGone
 	return err
 }
 
-// EvictGone drops from memory every clear version that the state does not have
-// any more, that was erased or given up, or whose key is deleted, whoever knew of
-// it.
-func (s *Service) EvictGone() {
-	v := s.replica.View()
-	if v == nil {
-		return
-	}
-	s.keys.Keep(func(mount, name string, number uint32) bool {
-		if name == state.WrappingName {
-			return v.WrappingKey(mount) != nil
-		}
-		k := v.Key(mount, name)
-		if k == nil || k.Deleted != 0 {
-			return false
-		}
-		version := v.Version(mount, name, number)
-		return version != nil && version.State != stored.Destroyed && version.State != stored.Compromised
-	})
-}
-
-// UndeleteKey puts a deleted key back to use, with all its versions. It needs
-// update. Errors: errs.KeyNotFound, errs.BadRequest when it is not deleted.
+// UndeleteKey restores a deleted key with all its versions. It requires the update capability.
+//
+// Errors: errs.KeyNotFound, and errs.BadRequest if the key is not deleted.
 func (s *Service) UndeleteKey(ctx context.Context, c *node.Call, ref KeyRef) (KeyInfo, error) {
 	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/undelete", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		k, err := FindKey(c, ref, errs.KeyNotFound)
 		if err == nil {
-			err = unbound(k)
+			err = checkUnbound(k)
 		}
 		switch {
 		case err != nil:
@@ -136,11 +90,11 @@ func (s *Service) UndeleteKey(ctx context.Context, c *node.Call, ref KeyRef) (Ke
 	if err != nil {
 		return KeyInfo{}, err
 	}
-	return s.written(c, ref, result)
+	return s.describeAfterWrite(c, ref, result)
 }
 
-// DeletedKeys lists the keys of a mount that are deleted and not destroyed yet, in
-// the order of their names. It needs list. Error: errs.NotFound when there are none.
+// DeletedKeys returns a mount's deleted keys that await destruction, sorted by name, or
+// errs.NotFound if there are none. It requires the list capability.
 func (s *Service) DeletedKeys(c *node.Call, mount string) ([]*stored.Key, error) {
 	var keys []*stored.Key
 	err := s.node.Read(c, node.Operation{Name: "transit/keys/list", Need: policy.List}, func(*gate.Admission) error {
@@ -156,9 +110,11 @@ func (s *Service) DeletedKeys(c *node.Call, mount string) ([]*stored.Key, error)
 	return keys, err
 }
 
-// TrimKey erases the versions before min_available_version for good. It is at most
-// min_decryption_version and min_encryption_version, which have to be raised
-// first, and never falls. It needs update. Errors: errs.KeyNotFound, errs.BadRequest.
+// TrimKey permanently erases the versions below min_available_version. That value cannot decrease,
+// and cannot exceed min_decryption_version or min_encryption_version, so raise those first. It
+// requires the update capability.
+//
+// Errors: errs.KeyNotFound, errs.BadRequest.
 func (s *Service) TrimKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyTrimRequest) (KeyInfo, error) {
 	minAvailable := req.MinAvailableVersion.Value
 	var mount string
@@ -170,7 +126,7 @@ func (s *Service) TrimKey(ctx context.Context, c *node.Call, ref KeyRef, req wir
 			err = CheckUsable(k)
 		}
 		if err == nil {
-			err = trimmable(k, minAvailable)
+			err = checkTrim(k, minAvailable)
 		}
 		if err != nil || minAvailable == int64(k.MinAvailable) {
 			return nil, err
@@ -184,19 +140,49 @@ func (s *Service) TrimKey(ctx context.Context, c *node.Call, ref KeyRef, req wir
 	if mount != "" {
 		s.Evict(mount, ref.Name)
 	}
-	return s.written(c, ref, result)
+	return s.describeAfterWrite(c, ref, result)
 }
 
-func trimmable(k *stored.Key, to int64) error {
+func checkTrim(k *stored.Key, to int64) error {
 	switch {
 	case to <= 0:
 		return errs.Errorf(errs.BadRequest, "min_available_version is missing or not positive")
 	case to < int64(k.MinAvailable):
-		return errs.Errorf(errs.BadRequest, "min_available_version is %d already and never falls: what was trimmed is gone", k.MinAvailable)
+		return errs.Errorf(errs.BadRequest, "min_available_version is already %d and cannot be lowered: trimming is permanent", k.MinAvailable)
 	case k.MinEncryption == 0:
 		return errs.Errorf(errs.BadRequest, "min_available_version needs min_encryption_version to be set: with 0 any version may still encrypt and sign")
 	case to > int64(k.MinDecryption), to > int64(k.MinEncryption):
-		return errs.Errorf(errs.BadRequest, "min_available_version is at most min_decryption_version (%d) and min_encryption_version (%d); raise those first", k.MinDecryption, k.MinEncryption)
+		return errs.Errorf(errs.BadRequest, "min_available_version must be at most min_decryption_version (%d) and min_encryption_version (%d); raise those first", k.MinDecryption, k.MinEncryption)
 	}
 	return nil
+}
+
+// DestroyDue destroys deleted keys whose grace period has ended by both replicated time and the
+// local clock. It does nothing shortly after a clock jump, because correcting the clock would not
+// bring a destroyed key back.
+func (s *Service) DestroyDue(ctx context.Context, now int64) {
+	for ctx.Err() == nil {
+		v := s.replica.View()
+		if v == nil || !s.proposer.Leading() {
+			return
+		}
+		k := v.NextDestroy()
+		if k == nil || now < k.DestroyAt || !s.replica.ClockSteady() {
+			return
+		}
+		mount := MountPath(v, k)
+		c, err := s.node.BeginAsNode("auto-destroy", "DELETE", mount+"/keys/"+k.Name)
+		if err == nil {
+			_, err = s.node.Write(ctx, c, node.Operation{Name: "transit/keys/destroy", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
+				a.Record.Key = k.Name
+				return &state.DestroyKey{Mount: k.Mount, Name: k.Name}, nil
+			})
+		}
+		if err != nil {
+			s.log.Warn("could not destroy a deleted key that is due, trying again", "key", k.Name, "error", err)
+			return
+		}
+		s.Evict(k.Mount, k.Name)
+		s.log.Info("destroyed a deleted key whose grace period is over", "key", k.Name)
+	}
 }

@@ -16,19 +16,20 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// beforeProposal is a context that runs do when a write has its command and its intent, and
-// asks for the deadline of the proposal.
+// beforeProposal is a context that runs hook when its deadline is read. A write reads it after
+// building its command and logging its intent, just before proposing.
 type beforeProposal struct {
 	context.Context
-	do func()
+	hook func()
 }
 
 func (b beforeProposal) Deadline() (time.Time, bool) {
-	b.do()
+	b.hook()
 	return b.Context.Deadline()
 }
 
-// The mount's grace period decides who needs sudo, and whether a deletion destroys at once.
+// A deletion must be retried if the mount's grace period changes before it commits. The period
+// determines whether sudo is required and whether the key is destroyed immediately.
 func TestALongerGracePeriodOvertakesADeletion(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -56,22 +57,23 @@ func TestALongerGracePeriodOvertakesADeletion(t *testing.T) {
 			}
 		})})
 		if !errs.IsStale(err) {
-			t.Errorf("the deletion of %s is not decided again: %v", name, err)
+			t.Errorf("deleting %s: got %v, want a stale error", name, err)
 		}
 	}
 	if _, err := n.Sign(ref); err != nil {
-		t.Errorf("the key: %v", err)
+		t.Errorf("signing after the failed deletion: %v", err)
 	}
 }
 
 func TestADeletedKeyDoesNothingUntilItIsUndeleted(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Deletable("web")
 	signature, err := n.Sign(ref)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // to delete it again changes nothing
+	for range 2 { // deletion is idempotent
 		if err := n.Delete(ref, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -84,9 +86,9 @@ func TestADeletedKeyDoesNothingUntilItIsUndeleted(t *testing.T) {
 	_, refusals["config"] = n.Transit.ConfigKey(ctx, n.RootCall(path+"/config"), ref, wire.KeyConfigRequest{})
 	_, refusals["trim"] = n.Transit.TrimKey(ctx, n.RootCall(path+"/trim"), ref, wire.KeyTrimRequest{MinAvailableVersion: wire.IntOf(1)})
 	_, refusals["create"] = n.Transit.CreateKey(ctx, n.RootCall(path), ref, wire.KeyCreateRequest{Type: "ed25519"})
-	for what, err := range refusals {
+	for name, err := range refusals {
 		if !errors.Is(err, errs.KeyDeleted) || !strings.Contains(err.Error(), "undelete") {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 	if _, err := n.Transit.ReadKey(n.Call(n.Root, "GET", path), ref, transit.VersionRange{}); !errors.Is(err, errs.NotFound) || err.Error() == errs.NotFound.Error() {
@@ -116,6 +118,7 @@ func TestADeletedKeyDoesNothingUntilItIsUndeleted(t *testing.T) {
 }
 
 func TestAKeyIsDestroyedWhenItsGracePeriodIsOver(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Deletable("web")
 	short := 50 * time.Millisecond
@@ -131,18 +134,19 @@ func TestAKeyIsDestroyedWhenItsGracePeriodIsOver(t *testing.T) {
 	}
 	info, err := n.Transit.CreateKey(t.Context(), n.RootCall("transit/keys/web"), ref, wire.KeyCreateRequest{Type: "ed25519"})
 	if err != nil || info.Latest != 2 {
-		t.Fatalf("the name again: %+v, %v", info.Key, err)
+		t.Fatalf("recreating the key: %+v, %v", info.Key, err)
 	}
-	// The outcome of the destruction is written after its effect shows.
+	// The outcome record is written after the destruction becomes visible.
 	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
 		if bytes.Count(n.AuditLog(), []byte(`"operation":"transit/keys/destroy"`)) == 2 {
 			return
 		}
 	}
-	t.Error("no intent and outcome of the destruction in the log")
+	t.Error("the audit log lacks the destruction's intent or outcome record")
 }
 
 func TestAShortGracePeriodNeedsSudo(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Deletable("web")
 	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", `path "transit/keys/*" { capabilities = ["delete"] }`); err != nil {
@@ -167,7 +171,7 @@ func TestAShortGracePeriodNeedsSudo(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := del(0); !errors.Is(err, errs.PermissionDenied) {
-		t.Errorf("to destroy a deleted key: %v", err)
+		t.Errorf("destroying a deleted key without sudo: %v", err)
 	}
 	if err := n.Delete(ref, ptrTo(time.Duration(0))); err != nil {
 		t.Fatal(err)
@@ -183,6 +187,7 @@ func TestAShortGracePeriodNeedsSudo(t *testing.T) {
 func ptrTo[T any](v T) *T { return &v }
 
 func TestTrimErasesOldVersions(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
 	for range 4 {
@@ -209,13 +214,13 @@ func TestTrimErasesOldVersions(t *testing.T) {
 			t.Errorf("trim to %d: %v", c.to, err)
 		}
 	}
-	for range 2 { // again changes nothing
+	for range 2 { // trimming is idempotent
 		if err := trim(3); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := trim(2); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "never falls") {
-		t.Errorf("back to 2: %v", err)
+	if err := trim(2); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "cannot be lowered") {
+		t.Errorf("lowering min_available_version to 2: %v", err)
 	}
 	info, err := n.Transit.ReadKey(n.Call(n.Root, "GET", "transit/keys/web"), ref, transit.VersionRange{})
 	if err != nil || info.MinAvailable != 3 || len(info.Versions) != 3 || info.Versions[0].Number != 3 {
@@ -226,53 +231,9 @@ func TestTrimErasesOldVersions(t *testing.T) {
 	}
 }
 
-func TestAnswersShowABoundedNumberOfVersions(t *testing.T) {
-	n := kmstest.NewNode(t)
-	ref := n.Key("web", "ed25519")
-	c := n.RootCall("transit/keys/web/rotate")
-	for range transit.MaxVersions + 4 {
-		c = n.RootCall("transit/keys/web/rotate")
-		if _, err := n.Transit.RotateKey(t.Context(), c, ref); err != nil {
-			t.Fatal(err)
-		}
-	}
-	latest := uint32(transit.MaxVersions + 5)
-	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "after=0") {
-		t.Errorf("warnings of an answer that leaves versions out: %q", c.Warnings)
-	}
-	for _, want := range []struct {
-		name        string
-		r           transit.VersionRange
-		first, last uint32
-		count       int
-	}{
-		{"the newest", transit.VersionRange{}, latest - transit.NewestVersions + 1, latest, transit.NewestVersions},
-		{"more of the newest", transit.VersionRange{Limit: 7}, latest - 6, latest, 7},
-		{"one", transit.VersionRange{Only: 3}, 3, 3, 1},
-		{"the oldest", transit.VersionRange{After: ptrTo(uint32(0)), Limit: 4}, 1, 4, 4},
-		{"the last page", transit.VersionRange{After: ptrTo(latest - 2), Limit: 4}, latest - 1, latest, 2},
-		{"after the last", transit.VersionRange{After: ptrTo(latest)}, 0, 0, 0},
-		{"after all", transit.VersionRange{After: ptrTo(^uint32(0))}, 0, 0, 0},
-	} {
-		info, err := n.Transit.ReadKey(n.Call(n.Root, "GET", "transit/keys/web"), ref, want.r)
-		if err != nil || len(info.Versions) != want.count {
-			t.Errorf("%s: %d versions, %v", want.name, len(info.Versions), err)
-			continue
-		}
-		if n := len(info.Versions); n > 0 && (info.Versions[0].Number != want.first || info.Versions[n-1].Number != want.last) {
-			t.Errorf("%s: versions %d to %d", want.name, info.Versions[0].Number, info.Versions[n-1].Number)
-		}
-	}
-	if _, err := n.Transit.ReadKey(n.Call(n.Root, "GET", "transit/keys/web"), ref, transit.VersionRange{Limit: 1001}); !errors.Is(err, errs.BadRequest) {
-		t.Errorf("a limit of 1001: %v", err)
-	}
-	if _, err := n.Transit.ReadKey(n.Call(n.Root, "GET", "transit/keys/web"), ref, transit.VersionRange{Only: latest + 1}); !errors.Is(err, errs.VersionTooNew) {
-		t.Errorf("a version that is not there yet: %v", err)
-	}
-}
-
-// That a deleted key is not enabled is found before anything is proposed.
+// EnableRestored rejects a deleted key without proposing a command.
 func TestADeletedKeyIsNotEnabled(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Deletable("web")
 	if err := n.Delete(ref, nil); err != nil {
@@ -283,6 +244,6 @@ func TestADeletedKeyIsNotEnabled(t *testing.T) {
 		t.Errorf("a deleted key: %v", err)
 	}
 	if records := n.RecordsOf(c); len(records) != 1 {
-		t.Errorf("%d records of a refusal", len(records))
+		t.Errorf("got %d audit records, want 1", len(records))
 	}
 }

@@ -21,22 +21,22 @@ type Service struct {
 	audit    *audit.Log
 	log      hclog.Logger
 
-	budgets sync.Map      // VersionID → *budget: reserved encryptions
-	making  chan struct{} // semaphore for RSA key generation and imports
+	budgets     sync.Map      // VersionID → *budget: reserved encryptions
+	keygenSlots chan struct{} // semaphore for RSA key generation and imports
 }
 
-// New returns the service of a node that has not been unsealed yet.
+// New returns the transit service for n. Call it before the node is unsealed.
 func New(n *node.Node) *Service {
 	s := &Service{
-		node:     n,
-		replica:  n.Replica,
-		proposer: n.Proposer,
-		keys:     n.Keys,
-		audit:    n.Audit,
-		log:      n.Log,
-		making:   make(chan struct{}, max(1, runtime.NumCPU()/2)),
+		node:        n,
+		replica:     n.Replica,
+		proposer:    n.Proposer,
+		keys:        n.Keys,
+		audit:       n.Audit,
+		log:         n.Log,
+		keygenSlots: make(chan struct{}, max(1, runtime.NumCPU()/2)),
 	}
-	n.Replica.OnCommand(s.noticeBooking)
-	n.Replica.OnSeal(s.budgets.Clear) // a restart loses the reservations too
+	n.Replica.OnCommand(s.onReservation)
+	n.Replica.OnSeal(s.budgets.Clear) // sealing discards reservations, as a restart does
 	return s
 }

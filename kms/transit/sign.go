@@ -11,17 +11,17 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// SignOptions are the options of sign and verify as a request spells them.
+// SignOptions holds the unparsed options of a sign or verify request.
 type SignOptions struct {
-	Hash       string // "": sha2-256
+	Hash       string // "" means sha2-256
 	Prehashed  bool
 	Padding    string // "", "pss", "pkcs1v15"; RSA only
 	Marshaling string // "", "asn1", "jws"
 	Salt       string // "", "auto", "hash", a number
 }
 
-// options turns a request's spelling into the keyring's, in Vault's words.
-func (o *SignOptions) options() (keyring.Options, error) {
+// parse converts o to keyring options. Its errors use Vault's wording.
+func (o *SignOptions) parse() (keyring.Options, error) {
 	var out keyring.Options
 	var err error
 	if out.Hash, err = keyring.ParseHash(o.Hash); err != nil {
@@ -48,42 +48,42 @@ func (o *SignOptions) options() (keyring.Options, error) {
 	return out, nil
 }
 
-// Sign signs each item. It needs update. A single request's error is the
-// item's; items of a batch have their own.
+// Sign signs each item's input. It requires the update capability. For a single request it returns
+// the item's error. In a batch, each Result carries its own error.
 //
 // Errors: errs.KeyNotFound, errs.KeyTypeUnsupported, errs.BadRequest, errs.VersionTooNew,
 // errs.VersionTooOld.
 func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item, batch bool) ([]Result, error) {
 	var o keyring.Options
 	return s.run(c, &keyOperation{
-		verb: node.Operation{Name: "transit/sign", Need: policy.Update, Action: pass.Sign}, ref: ref, items: items, batch: batch,
-		missing: "signing key not found",
-		kinds:   [2]string{gate.HashSigned, gate.HashSignature},
+		op: node.Operation{Name: "transit/sign", Need: policy.Update, Action: pass.Sign}, ref: ref, items: items, batch: batch,
+		notFound:  "signing key not found",
+		hashKinds: [2]string{gate.HashSigned, gate.HashSignature},
 		check: func(k *stored.Key) (err error) {
 			if !k.Type.Signs() {
 				return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support signing", k.Type)
 			}
-			if o, err = opts.options(); err != nil {
+			if o, err = opts.parse(); err != nil {
 				return err
 			}
 			return o.CheckSign(k.Type)
 		},
-		each: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, seen [2][]byte, err error) {
-			input, err := it.take("missing input to sign")
+		process: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, audited [2][]byte, err error) {
+			input, err := it.checkedInput("missing input to sign")
 			if err != nil {
-				return r, seen, err
+				return r, audited, err
 			}
-			seen[0] = input
+			audited[0] = input
 			v, err := ProducingVersion(c, k, it.Version, "signing")
 			if err != nil {
-				return r, seen, err
+				return r, audited, err
 			}
 			sig, err := u.Sign(v, o, input)
 			if err != nil {
-				return r, seen, err
+				return r, audited, err
 			}
-			seen[1] = sig
-			return Result{Text: formatResult(v.Number, sig, o.JWS), Version: v.Number}, seen, nil
+			audited[1] = sig
+			return Result{Text: formatResult(v.Number, sig, o.JWS), Version: v.Number}, audited, nil
 		},
 	})
 }

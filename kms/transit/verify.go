@@ -10,9 +10,10 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Verify checks each item's signature, or each item's HMAC if that is what they
-// have. It needs update. A well-formed signature or HMAC that does not verify is no
-// error. Errors: as Sign, and errs.BadSignature, errs.BadHMAC, errs.NoHMACKey.
+// Verify checks each item's signature or HMAC. A well-formed value that does not match is not an
+// error; its Result.Valid is false. It requires the update capability.
+//
+// Errors: errs.BadSignature, errs.BadHMAC, errs.NoHMACKey, and the errors listed for Sign.
 func (s *Service) Verify(c *node.Call, ref KeyRef, opts SignOptions, items []Item, batch bool) ([]Result, error) {
 	signatures, macs := 0, 0
 	for i := range items {
@@ -32,44 +33,44 @@ func (s *Service) Verify(c *node.Call, ref KeyRef, opts SignOptions, items []Ite
 func (s *Service) verifySignature(c *node.Call, ref KeyRef, opts SignOptions, items []Item, batch bool) ([]Result, error) {
 	var o keyring.Options
 	return s.run(c, &keyOperation{
-		verb: node.Operation{Name: "transit/verify", Need: policy.Update, Action: pass.Verify}, ref: ref, items: items, batch: batch,
-		missing: "signature verification key not found",
-		kinds:   [2]string{gate.HashVerified, gate.HashSignature},
+		op: node.Operation{Name: "transit/verify", Need: policy.Update, Action: pass.Verify}, ref: ref, items: items, batch: batch,
+		notFound:  "signature verification key not found",
+		hashKinds: [2]string{gate.HashVerified, gate.HashSignature},
 		check: func(k *stored.Key) (err error) {
 			if !k.Type.Signs() {
 				return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support verification of a signature", k.Type)
 			}
-			if o, err = opts.options(); err != nil {
+			if o, err = opts.parse(); err != nil {
 				return err
 			}
 			return o.Check(k.Type)
 		},
-		each: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, seen [2][]byte, err error) {
-			input, err := it.take("missing input to verify")
+		process: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, audited [2][]byte, err error) {
+			input, err := it.checkedInput("missing input to verify")
 			if err != nil {
-				return r, seen, err
+				return r, audited, err
 			}
-			seen[0] = input
-			if err := it.oneProof(); err != nil {
-				return r, seen, err
+			audited[0] = input
+			if err := it.checkSignatureOrHMAC(); err != nil {
+				return r, audited, err
 			}
 			number, sig, err := parseResult(it.Signature, o.JWS, errs.BadSignature)
 			if err != nil {
-				return r, seen, err
+				return r, audited, err
 			}
 			v, err := acceptingVersion(c, k, number, errs.BadSignature)
 			if err != nil {
-				return r, seen, err
+				return r, audited, err
 			}
-			seen[1] = sig
+			audited[1] = sig
 			valid, err := u.Verify(v, o, input, sig)
-			return Result{Valid: valid, Version: number}, seen, err
+			return Result{Valid: valid, Version: number}, audited, err
 		},
 	})
 }
 
-// oneProof refuses an item with two things to verify, or one that no key makes.
-func (it *Item) oneProof() error {
+// checkSignatureOrHMAC checks that the item has either a signature or an HMAC, and no CMAC.
+func (it *Item) checkSignatureOrHMAC() error {
 	switch {
 	case it.CMAC:
 		return errs.Errorf(errs.Unsupported, "cmac is not supported; send 'signature' or 'hmac'")

@@ -9,41 +9,27 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// take checks the fields that all items share and returns the input.
-func (it *Item) take(missing string) ([]byte, error) {
-	if it.Context.Set && len(it.Context.Bytes) > 0 || it.Context.Err != nil {
-		return nil, errs.Errorf(errs.Unsupported, "this key is not derived, and takes no context")
-	}
-	if it.Nonce.Set && len(it.Nonce.Bytes) > 0 || it.Nonce.Err != nil {
-		return nil, errs.Errorf(errs.Unsupported, "nonces are chosen by the server")
-	}
-	if it.AAD.Err != nil {
-		return nil, errs.Errorf(errs.BadRequest, "unable to decode associated_data as base64: %s", it.AAD.Err)
-	}
-	if !it.Input.Set {
-		return nil, errs.Errorf(errs.BadRequest, "%s", missing)
-	}
-	if it.Input.Err != nil {
-		return nil, errs.Errorf(errs.BadRequest, "unable to decode input as base64: %s", it.Input.Err)
-	}
-	return it.Input.Bytes, nil
+// VersionID identifies a key version. Mount is the mount's UUID.
+type VersionID struct {
+	Mount, Name string
+	Number      uint32
 }
 
-// ProducingVersion is the version that signs or encrypts: the one asked for, or the latest
-// that is not pending. That one is not passed over if it is suspended, retired or
-// given up: what would be made instead under an older version is what nobody
-// expects any more.
-func ProducingVersion(c *node.Call, k *stored.Key, asked int64, doing string) (*stored.KeyVersion, error) {
+// ProducingVersion returns the version to sign or encrypt with. If requested is 0, that is the
+// default version: the latest one that is not pending. If the version is suspended, retired or
+// compromised, the call fails. It never falls back to an older version, whose output clients no
+// longer expect.
+func ProducingVersion(c *node.Call, k *stored.Key, requested int64, purpose string) (*stored.KeyVersion, error) {
 	switch {
-	case asked < 0:
-		return nil, errs.Errorf(errs.BadRequest, "requested version for %s is negative", doing)
-	case asked > int64(k.Latest):
-		return nil, errs.Errorf(errs.VersionTooNew, "requested version for %s is higher than the latest key version", doing)
-	case asked != 0 && asked < int64(max(k.MinEncryption, k.MinDecryption, k.MinAvailable)):
-		// Below the minimum for decryption as well: nobody could read it.
-		return nil, errs.Errorf(errs.VersionTooOld, "requested version for %s is less than the minimum encryption key version", doing)
+	case requested < 0:
+		return nil, errs.Errorf(errs.BadRequest, "requested version for %s is negative", purpose)
+	case requested > int64(k.Latest):
+		return nil, errs.Errorf(errs.VersionTooNew, "requested version for %s is higher than the latest key version", purpose)
+	case requested != 0 && requested < int64(max(k.MinEncryption, k.MinDecryption, k.MinAvailable)):
+		// MinDecryption applies too, since the output could not be decrypted.
+		return nil, errs.Errorf(errs.VersionTooOld, "requested version for %s is less than the minimum encryption key version", purpose)
 	}
-	number := uint32(asked)
+	number := uint32(requested)
 	if number == 0 {
 		number = k.SignerNumber()
 	}
@@ -52,13 +38,13 @@ func ProducingVersion(c *node.Call, k *stored.Key, asked int64, doing string) (*
 		return nil, err
 	}
 	if !v.State.Produces() {
-		return nil, stateRefusal(c, v, doing)
+		return nil, versionStateError(c, v, purpose)
 	}
 	c.ProducesWith(v)
 	return v, nil
 }
 
-// acceptingVersion is the version that verifies or decrypts what it once made.
+// acceptingVersion returns the given version if it may still verify or decrypt.
 func acceptingVersion(c *node.Call, k *stored.Key, number uint32, kind *errs.Error) (*stored.KeyVersion, error) {
 	switch {
 	case number > k.Latest:
@@ -68,7 +54,7 @@ func acceptingVersion(c *node.Call, k *stored.Key, number uint32, kind *errs.Err
 	}
 	v, err := findVersion(c, k, number)
 	if err == nil && !v.State.Accepts() {
-		return nil, stateRefusal(c, v, "verification or decryption")
+		return nil, versionStateError(c, v, "verification or decryption")
 	}
 	if err == nil {
 		c.AcceptsWith(v)
@@ -83,23 +69,23 @@ func findVersion(c *node.Call, k *stored.Key, number uint32) (*stored.KeyVersion
 	return nil, fmt.Errorf("key %s has no version %d", k.Name, number)
 }
 
-// stateRefusal says why a version does not do what it is asked for, and what to do.
-func stateRefusal(c *node.Call, v *stored.KeyVersion, doing string) error {
-	why := ""
+// versionStateError explains why v's state rules out an operation, and suggests a remedy.
+func versionStateError(c *node.Call, v *stored.KeyVersion, purpose string) error {
+	hint := ""
 	switch v.State {
 	case stored.Pending:
-		why = "it becomes active after " + clock.Format(v.ActiveAt)
+		hint = "it becomes active after " + clock.Format(v.ActiveAt)
 	case stored.Suspended:
-		why = "put it back with the key's state endpoint, or rotate the key"
+		hint = "reactivate it with the key's state endpoint, or rotate the key"
 		if c.View.AwaitsEnable(v) {
-			why = "a restore took it out of use; enable it with 'signet operator snapshot enable', or rotate the key"
+			hint = "a restore took it out of use; enable it with 'signet operator snapshot enable', or rotate the key"
 		}
 	case stored.Retired:
-		why = "it verifies and decrypts what it made; rotate the key for a new one"
+		hint = "it can only verify and decrypt; rotate the key for a new one"
 	case stored.Compromised:
-		why = "nothing under it is accepted any more; rotate the key for a new one"
+		hint = "its signatures and ciphertexts are no longer accepted; rotate the key for a new one"
 	case stored.Destroyed:
-		why = "its private half is erased; rotate the key for a new one"
+		hint = "its key material has been erased; rotate the key for a new one"
 	}
-	return errs.Errorf(errs.VersionState, "version %d of the key %s is %s and not for %s: %s", v.Number, v.Name, v.State, doing, why)
+	return errs.Errorf(errs.VersionState, "version %d of the key %s is %s and cannot be used for %s: %s", v.Number, v.Name, v.State, purpose, hint)
 }

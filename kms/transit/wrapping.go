@@ -12,9 +12,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// WrappingKey returns the RSA key of a mount that keys are wrapped for to be
-// imported. The first who asks has it made, which takes seconds; it is one for the
-// life of the cluster. It needs read. The result is not to be changed.
+// WrappingKey returns the mount's RSA key for wrapping imports. The first call generates it, which
+// takes seconds, and it is never rotated. It requires the read capability. The caller must not
+// modify the result.
 func (s *Service) WrappingKey(ctx context.Context, c *node.Call, mount string) (*stored.KeyVersion, error) {
 	read := node.Operation{Name: "transit/wrapping-key", Need: policy.Read}
 	m, err := FindMount(c, KeyRef{Mount: mount})
@@ -22,21 +22,20 @@ func (s *Service) WrappingKey(ctx context.Context, c *node.Call, mount string) (
 		return nil, s.node.Refuse(c, read, err)
 	}
 	if found := c.View.WrappingKey(m.UUID); found != nil || !c.Caller.Allow(c.Path, policy.Read) {
-		return s.shown(c, read, found)
+		return s.readWrappingKey(c, read, found)
 	}
-	// Those who come meanwhile wait for this one and for nothing else: no key that is
-	// used has this name.
+	// No ordinary key can have this name, so the lock blocks only other wrapping key requests.
 	unlock, err := s.node.LockToWrite(ctx, c, read.Name, m.UUID+"/"+state.WrappingName, read.Need)
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
 	if found := c.View.WrappingKey(m.UUID); found != nil {
-		return s.shown(c, read, found)
+		return s.readWrappingKey(c, read, found)
 	}
-	making := read
-	making.Action, making.Key = pass.Generate, m.UUID+"/"+state.WrappingName
-	result, err := s.node.Write(ctx, c, making, func(a *gate.Admission) (state.Command, error) {
+	generate := read
+	generate.Action, generate.Key = pass.Generate, m.UUID+"/"+state.WrappingName
+	result, err := s.node.Write(ctx, c, generate, func(a *gate.Admission) (state.Command, error) {
 		v, err := s.Generate(ctx, a, m.UUID, state.WrappingName, 1, stored.RSA4096, 0)
 		if err != nil {
 			return nil, err
@@ -46,17 +45,17 @@ func (s *Service) WrappingKey(ctx context.Context, c *node.Call, mount string) (
 	if err != nil {
 		return nil, err
 	}
-	made, ok := result.(*stored.KeyVersion)
+	created, ok := result.(*stored.KeyVersion)
 	if !ok {
 		return nil, errs.NotFound
 	}
-	return made, nil
+	return created, nil
 }
 
-func (s *Service) shown(c *node.Call, read node.Operation, found *stored.KeyVersion) (*stored.KeyVersion, error) {
+func (s *Service) readWrappingKey(c *node.Call, read node.Operation, found *stored.KeyVersion) (*stored.KeyVersion, error) {
 	return found, s.node.Read(c, read, func(a *gate.Admission) error {
 		if found == nil {
-			return errs.PermissionDenied // admit said so before
+			return errs.PermissionDenied // unreachable: the policy check has already denied the caller
 		}
 		a.Record.KeyVersion, a.Record.KID = found.Number, found.KID
 		return nil

@@ -8,17 +8,19 @@ import (
 
 // Internals for the tests that run on a whole node.
 
-type Waits = waits
+type Countdowns = countdowns
 
-var Activate = (*Scheduler).activate
-var StepDue = (*Scheduler).stepDue
-var Watch = (*waits).watch
+var (
+	Activate = (*Scheduler).activate
+	RunIfDue = (*Scheduler).runIfDue
+	Watch    = (*countdowns).watch
+)
 
-// Left returns the time that was left to each step when it was first seen.
-func (w waits) Left() map[state.Step]time.Duration {
+// Durations returns the time that remained for each step when it was first seen.
+func (cs countdowns) Durations() map[state.Step]time.Duration {
 	out := map[state.Step]time.Duration{}
-	for id, seen := range w {
-		out[id.step] = seen.left
+	for id, c := range cs {
+		out[id.step] = c.duration
 	}
 	return out
 }

@@ -25,7 +25,7 @@ type Scheduler struct {
 	jwt      *jwt.Service
 }
 
-// New returns the scheduler of a node that has not been unsealed yet.
+// New returns the scheduler for n. Call it before the node is unsealed.
 func New(n *node.Node, keys *transit.Service, issuers *jwt.Service) *Scheduler {
 	s := &Scheduler{
 		node:     n,
@@ -35,40 +35,39 @@ func New(n *node.Node, keys *transit.Service, issuers *jwt.Service) *Scheduler {
 		transit:  keys,
 		jwt:      issuers,
 	}
-	n.Replica.OnCommand(s.noticeStep)
+	n.Replica.OnCommand(s.onCommand)
 	return s
 }
 
-// Run does by itself what is due: it removes what has expired when nobody
-// writes, rotates the keys that ask for it, activates and unpublishes versions,
-// and destroys deleted keys.
+// Run performs scheduled work until ctx is done. It removes expired records, rotates keys,
+// activates and unpublishes versions, and destroys deleted keys.
 func (s *Scheduler) Run(ctx context.Context) {
-	ahead, next := waits{}, int64(0)
+	timers, next := countdowns{}, int64(0)
 	for ctx.Err() == nil {
-		s.untilDue(ctx, next)
-		s.transit.EvictGone() // on every node: what is destroyed must not stay in memory
+		s.sleepUntilDue(ctx, next)
+		s.transit.EvictGone() // every node must drop destroyed keys from memory
 		v := s.replica.View()
 		if v == nil || !s.proposer.Leading() {
-			next = s.stepsDue(ctx, ahead)
+			next = s.runDueSteps(ctx, timers)
 			continue
 		}
 		now := s.replica.CheckedNow()
-		s.stepsDue(ctx, ahead)
+		s.runDueSteps(ctx, timers)
 		s.ForgetExpired(ctx, now)
 		s.transit.AutoRotate(ctx, v, now)
-		s.transit.DestroyDue(ctx, s.replica.CheckedNow()) // making keys took its time
-		next = s.stepsDue(ctx, ahead)                     // and so it may be the time of others
+		s.transit.DestroyDue(ctx, s.replica.CheckedNow()) // reread the clock: key generation is slow
+		next = s.runDueSteps(ctx, timers)                 // more steps may be due by now
 	}
 }
 
-// forgetAtOnce bounds how many commands are made at one look to remove what has
-// expired; each removes a bounded number itself.
-const forgetAtOnce = 128
+// maxExpiryCommands limits the commands that one ForgetExpired call proposes. Each command removes
+// a bounded number of records.
+const maxExpiryCommands = 128
 
-// ForgetExpired removes expired tokens, and what is remembered of tokens of issuers
-// that have expired. Commands do so by the way; this is for when nobody writes.
+// ForgetExpired removes expired tokens and the records kept for expired JWTs. Every command removes
+// some as a side effect, so this matters only when there are no other writes.
 func (s *Scheduler) ForgetExpired(ctx context.Context, now int64) {
-	for range forgetAtOnce {
+	for range maxExpiryCommands {
 		v := s.replica.View()
 		if v == nil || ctx.Err() != nil {
 			return
@@ -78,29 +77,30 @@ func (s *Scheduler) ForgetExpired(ctx context.Context, now int64) {
 		}
 		if _, err := s.proposer.Propose(ctx, random.ProposalID(), &state.Tick{}); err != nil {
 			if ctx.Err() == nil {
-				s.log.Warn("could not remove what has expired, trying again", "error", err)
+				s.log.Warn("could not remove expired records, trying again", "error", err)
 			}
 			return
 		}
 	}
 }
 
+// tickInterval is the longest that the scheduler sleeps.
 const tickInterval = 30 * time.Second
 
-// untilDue waits for the next look: tickInterval, or less when a deleted key is
-// to be destroyed sooner, or a version's next step comes, which is next.
-func (s *Scheduler) untilDue(ctx context.Context, next int64) {
+// sleepUntilDue sleeps until the next step or key destruction is due or the scheduler is woken, and
+// for at most tickInterval. next is the next step's time in Unix nanoseconds, or 0 for none.
+func (s *Scheduler) sleepUntilDue(ctx context.Context, next int64) {
 	wait := tickInterval
 	if left := time.Duration(next - clock.Now().UnixNano()); next != 0 {
 		if left <= 0 {
-			left = time.Second // it was tried, or waits for a clock that jumped
+			left = time.Second // overdue: the step failed, or is paused after a clock jump
 		}
 		wait = min(wait, left)
 	}
 	if v := s.replica.View(); v != nil {
 		if k := v.NextDestroy(); k != nil {
 			left := time.Duration(k.DestroyAt - clock.Now().UnixNano())
-			wait = min(wait, max(left, time.Second)) // a second, lest a failing one is tried all the time
+			wait = min(wait, max(left, time.Second)) // retry a failed destruction at most once a second
 		}
 	}
 	t := time.NewTimer(wait)

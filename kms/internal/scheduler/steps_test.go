@@ -17,35 +17,37 @@ func versionState(n *kmstest.Node, issuer string, number uint32) stored.VersionS
 }
 
 func TestWhatIsAheadIsWatched(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "ES256", `{}`)
 	n.Rotated("acme")
-	w := scheduler.Waits{}
-	scheduler.Watch(&w, n.Core.Replica.View())
-	if len(w) != 1 {
-		t.Fatalf("it watches %v", w)
+	cs := scheduler.Countdowns{}
+	scheduler.Watch(&cs, n.Core.Replica.View())
+	if len(cs) != 1 {
+		t.Fatalf("countdowns = %v, want one future activation", cs)
 	}
-	if w.Left()[state.StepActivate] <= 0 {
-		t.Errorf("it watches %v", w)
+	if cs.Durations()[state.StepActivate] <= 0 {
+		t.Errorf("countdowns = %v, want one future activation", cs)
 	}
 }
 
 func TestNothingIsActivatedByAClockThatJumped(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "ES256", `{}`)
 	v := n.Rotated("acme")
-	n.PushTime(time.Hour) // the state would allow it, and the next unseal distrusts the clock
+	n.PushTime(time.Hour) // replicated time now allows activation, but the next unseal distrusts the clock
 	n.Restart()
 	due := &state.Due{Step: state.StepActivate, At: time.Now().Add(-time.Second).UnixNano(), Key: n.Core.Replica.View().Key(n.MountUUID(), "acme"), Issuer: n.Core.Replica.View().Issuer("acme"), Number: v.Number}
-	scheduler.StepDue(n.Scheduler, t.Context(), n.Core.Replica.View(), scheduler.Waits{}, due)
+	scheduler.RunIfDue(n.Scheduler, t.Context(), n.Core.Replica.View(), scheduler.Countdowns{}, due)
 	if got := versionState(n, "acme", v.Number); got != stored.Pending {
 		t.Fatalf("version %d is %s", v.Number, got)
 	}
 }
 
-// A node asks no earlier than the state machine allows, and its refusal changes
-// nothing.
+// If a node proposes an activation too early, the state machine rejects it and changes nothing.
 func TestTheStateMachineRefusesAnEarlyActivation(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "ES256", `{}`)
 	v := n.Rotated("acme")

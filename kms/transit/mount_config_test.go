@@ -15,8 +15,9 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// A request without sudo does not shorten a grace period that is lengthened at the same time.
+// A caller without sudo must not undo a concurrent increase of the grace period.
 func TestALongerGracePeriodIsNotUndone(t *testing.T) {
+	t.Parallel()
 	n := kmstest.NewNode(t)
 	const path = "transit/config/keys"
 	if err := n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", `path "transit/*" { capabilities = ["update"] }`); err != nil {
@@ -36,7 +37,7 @@ func TestALongerGracePeriodIsNotUndone(t *testing.T) {
 		}
 		wg.Wait()
 		if got, err := n.Transit.KeysConfig(n.RootCall(path), "transit"); err != nil || clock.Seconds(got.DeletionGracePeriod) != longer {
-			t.Fatalf("the grace period is %s, want %s: %v", got, longer, err)
+			t.Fatalf("the grace period is %s, want %s: %v", clock.Seconds(got.DeletionGracePeriod), longer, err)
 		}
 	}
 }

@@ -15,25 +15,25 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// Bounds on random, in bytes.
+// Limits on the output of Random, in bytes.
 const (
-	MaxRandom      = 128 << 10 // one item
-	MaxRandomBatch = 1 << 20   // all items of a batch
+	MaxRandom      = 128 << 10 // per item
+	MaxRandomBatch = 1 << 20   // per batch
 )
 
-// keyless is a verb on a mount that uses no key.
-type keyless struct {
+// keylessOperation describes an operation that uses no key, for Service.runKeyless.
+type keylessOperation struct {
 	operation string
 	mount     string
 	items     []Item
 	batch     bool
-	check     func(a *gate.Admission) error // and says in the record what is done
-	each      func(it *Item) (Result, error)
+	check     func(a *gate.Admission) error // validates the request and fills in the audit record
+	process   func(it *Item) (Result, error)
 }
 
-// runKeyless is run without a key. The record has no hashes: they would show which
-// inputs were equal to whoever may ask here, which is often everybody.
-func (s *Service) runKeyless(c *node.Call, t *keyless) ([]Result, error) {
+// runKeyless is like run for an operation without a key. The audit record has no hashes: these
+// endpoints are often open to everyone, and hashes would reveal which inputs were equal.
+func (s *Service) runKeyless(c *node.Call, t *keylessOperation) ([]Result, error) {
 	results := make([]Result, len(t.items))
 	err := s.node.Read(c, node.Operation{Name: t.operation, Need: policy.Update}, func(a *gate.Admission) error {
 		if _, err := FindMount(c, KeyRef{Mount: t.mount}); err != nil {
@@ -47,12 +47,12 @@ func (s *Service) runKeyless(c *node.Call, t *keyless) ([]Result, error) {
 		}
 		if t.batch {
 			return s.runBatch(c, a, t.items, results, func(it *Item) (Result, audit.ItemHash, error) {
-				r, err := t.each(it)
+				r, err := t.process(it)
 				return r, audit.ItemHash{}, err
 			})
 		}
 		var err error
-		results[0], err = t.each(&t.items[0])
+		results[0], err = t.process(&t.items[0])
 		return err
 	})
 	if err != nil {
@@ -61,18 +61,18 @@ func (s *Service) runKeyless(c *node.Call, t *keyless) ([]Result, error) {
 	return results, nil
 }
 
-// Random returns random bytes as text. It needs update. They come from the
-// operating system, whichever source is named. The record says how many there were.
+// Random returns encoded random bytes. They come from the operating system for every supported
+// source. The audit record contains the byte count. It requires the update capability.
 //
 // Errors: errs.BadRequest, errs.Unsupported.
 func (s *Service) Random(c *node.Call, mount, source string, items []Item, batch bool) ([]Result, error) {
-	return s.runKeyless(c, &keyless{
+	return s.runKeyless(c, &keylessOperation{
 		operation: "transit/random", mount: mount, items: items, batch: batch,
 		check: func(a *gate.Admission) error {
 			switch source {
 			case "", "platform", "all":
 			case "seal":
-				return errs.Errorf(errs.Unsupported, "the seal is no source of random bytes; use platform or all")
+				return errs.Errorf(errs.Unsupported, "the seal cannot provide random bytes; use platform or all")
 			default:
 				return errs.Errorf(errs.BadRequest, "unsupported source of random bytes %s; use platform or all", stateerr.Quote(source))
 			}
@@ -86,23 +86,23 @@ func (s *Service) Random(c *node.Call, mount, source string, items []Item, batch
 			a.Record.Fields = map[string]string{"bytes": fmt.Sprint(total)}
 			return nil
 		},
-		each: func(it *Item) (r Result, err error) {
+		process: func(it *Item) (r Result, err error) {
 			if it.Count < 1 || it.Count > MaxRandom {
 				return r, errs.Errorf(errs.BadRequest, "bytes must be between 1 and %d, not %d", MaxRandom, it.Count)
 			}
 			b := make([]byte, it.Count)
-			_, _ = rand.Read(b) // does not fail: crypto/rand ends the process instead
+			_, _ = rand.Read(b) // never fails: crypto/rand crashes the process instead
 			r.Text, err = encodeAs(it.Format, "base64", b)
 			return r, err
 		},
 	})
 }
 
-// Hash returns the hash of each item's input as text, in hex unless format says
-// base64. It needs update. Errors: errs.BadRequest.
+// Hash returns the hash of each item's input, in hex unless format is "base64". It requires the
+// update capability. Error: errs.BadRequest.
 func (s *Service) Hash(c *node.Call, mount, algorithm, format string, items []Item, batch bool) ([]Result, error) {
 	var h keyring.Hash
-	return s.runKeyless(c, &keyless{
+	return s.runKeyless(c, &keylessOperation{
 		operation: "transit/hash", mount: mount, items: items, batch: batch,
 		check: func(a *gate.Admission) (err error) {
 			if h, err = keyring.ParseHash(algorithm); err != nil {
@@ -115,8 +115,8 @@ func (s *Service) Hash(c *node.Call, mount, algorithm, format string, items []It
 			_, err = encodeAs(format, "hex", nil)
 			return err
 		},
-		each: func(it *Item) (r Result, err error) {
-			input, err := it.take("missing input to hash")
+		process: func(it *Item) (r Result, err error) {
+			input, err := it.checkedInput("missing input to hash")
 			if err != nil {
 				return r, err
 			}
@@ -126,10 +126,10 @@ func (s *Service) Hash(c *node.Call, mount, algorithm, format string, items []It
 	})
 }
 
-// encodeAs writes b as text in the format asked for, or the usual one.
-func encodeAs(format, usual string, b []byte) (string, error) {
+// encodeAs encodes b in format, or in defaultFormat if format is empty.
+func encodeAs(format, defaultFormat string, b []byte) (string, error) {
 	if format == "" {
-		format = usual
+		format = defaultFormat
 	}
 	switch format {
 	case "hex":

@@ -16,10 +16,11 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// MaxReason is how long a reason may be, in bytes.
+// MaxReason is the maximum length in bytes of the reason for a state change.
 const MaxReason = 256
 
-// StateCapability returns the capabilities that r needs: a destroyed version does not come back.
+// StateCapability returns the capabilities that r requires. Destroying a version is irreversible,
+// so it also requires sudo.
 func StateCapability(r *wire.VersionStateRequest) policy.Capability {
 	if r.State.Value == string(stored.Destroyed) {
 		return policy.Update | policy.Sudo
@@ -27,7 +28,7 @@ func StateCapability(r *wire.VersionStateRequest) policy.Capability {
 	return policy.Update
 }
 
-// CheckStateRequest refuses what is wrong whatever the version, and notes what is asked for.
+// CheckStateRequest validates the requested state and reason, and adds them to the audit record.
 func CheckStateRequest(r *wire.VersionStateRequest, a *gate.Admission) error {
 	if stored.VersionState(r.State.Value).Known() {
 		a.Note("state", r.State.Value)
@@ -39,20 +40,20 @@ func CheckStateRequest(r *wire.VersionStateRequest, a *gate.Admission) error {
 	case r.State.Value == "":
 		return errs.Errorf(errs.BadRequest, "'state' is missing; use one of %v", stored.VersionStates())
 	case !stored.VersionState(r.State.Value).Known():
-		return errs.Errorf(errs.BadRequest, "%s is no state; use one of %v", stateerr.Quote(r.State.Value), stored.VersionStates())
+		return errs.Errorf(errs.BadRequest, "%s is not a valid state; use one of %v", stateerr.Quote(r.State.Value), stored.VersionStates())
 	case len(r.Reason.Value) > MaxReason:
-		return errs.Errorf(errs.BadRequest, "'reason' has at most %d bytes", MaxReason)
+		return errs.Errorf(errs.BadRequest, "'reason' must be at most %d bytes", MaxReason)
 	}
 	return nil
 }
 
-var errVersionByKID = errs.New(http.StatusBadRequest, wire.UnknownField, "a version of a transit key is named by 'version'")
+var errVersionByKID = errs.New(http.StatusBadRequest, wire.UnknownField, "use 'version' to select a version of a transit key")
 
-// SetKeyState puts a version of a transit key into another state. It needs update,
-// and for destroyed sudo too: that one is for good.
+// SetKeyState changes the state of a transit key version. It requires the update capability, and
+// sudo to destroy the version.
 //
-// Errors: errs.KeyNotFound, errs.KeyDeleted, errs.KeyBound, errs.BadRequest,
-// errs.VersionTooNew, errs.VersionTooOld, errs.BadTransition.
+// Errors: errs.KeyNotFound, errs.KeyDeleted, errs.KeyBound, errs.BadRequest, errs.VersionTooNew,
+// errs.VersionTooOld, errs.BadTransition.
 func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req wire.VersionStateRequest) (KeyInfo, error) {
 	if req.KID.Set {
 		s.node.Reject(c.Origin, c, errVersionByKID)
@@ -92,11 +93,12 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 	if k, ok := result.(*stored.Key); ok && req.State.Value == string(stored.Compromised) {
 		WarnOfCopies(c, c.View.Version(k.Mount, k.Name, uint32(req.Version.Value)))
 	}
-	return s.written(c, ref, result)
+	return s.describeAfterWrite(c, ref, result)
 }
 
-// AwaitRefusedMove returns err. A refusal that names the state of a version waits for the
-// revocation barrier first: scripts take "it is suspended already" for "done".
+// AwaitRefusedMove returns err, first waiting for the revocation barrier if it is
+// errs.BadTransition. That error reveals the version's state, and scripts treat "already suspended"
+// as success.
 func (s *Service) AwaitRefusedMove(ctx context.Context, c *node.Call, err error) error {
 	if err = translate.Error(err); errors.Is(err, errs.BadTransition) {
 		return s.node.AfterBarrier(ctx, c, err)
@@ -104,7 +106,8 @@ func (s *Service) AwaitRefusedMove(ctx context.Context, c *node.Call, err error)
 	return err
 }
 
-// StateCommand makes the command, if v may go that way. Error: errs.BadTransition.
+// StateCommand returns the command that moves v to the requested state, or errs.BadTransition if
+// the transition is not allowed.
 func StateCommand(r *wire.VersionStateRequest, a *gate.Admission, k *stored.Key, v *stored.KeyVersion) (state.Command, error) {
 	a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
 	a.Note("from", string(v.State))

@@ -12,14 +12,14 @@ import (
 
 // JSONSize estimates how many bytes AppendJSON appends.
 func (k KeyInfo) JSONSize() int {
-	each := 24 // a number and its creation time
+	perVersion := 24 // a version number and its creation time
 	if k.Type.Asymmetric() {
-		each = 256
+		perVersion = 256
 		if len(k.Versions) > 0 {
-			each += 2 * len(k.Versions[0].Public)
+			perVersion += 2 * len(k.Versions[0].Public)
 		}
 	}
-	return 512 + len(k.Name) + each*len(k.Versions)
+	return 512 + len(k.Name) + perVersion*len(k.Versions)
 }
 
 // AppendJSON appends the key encoded as a wire.KeyData. It is written by hand because every
@@ -29,7 +29,7 @@ func (k KeyInfo) AppendJSON(b []byte) []byte {
 	encrypts := k.Type.Encrypts()
 	b = appendQuoted(append(b, `{"name":`...), k.Name)
 	b = appendQuoted(append(b, `,"type":`...), string(k.Type))
-	b, said := k.appendVersions(append(b, `,"keys":{`...))
+	b, hasStates := k.appendVersions(append(b, `,"keys":{`...))
 	b = strconv.AppendUint(append(b, `},"latest_version":`...), uint64(k.Latest), 10)
 	if signer := k.SignerNumber(); signer != 0 {
 		b = strconv.AppendUint(append(b, `,"default_version":`...), uint64(signer), 10)
@@ -57,15 +57,15 @@ func (k KeyInfo) AppendJSON(b []byte) []byte {
 	if k.Issuer != "" {
 		b = appendQuoted(append(b, `,"issuer":`...), k.Issuer)
 	}
-	if said {
+	if hasStates {
 		b = k.appendStates(b)
 	}
 	return append(b, '}')
 }
 
-// appendVersions appends the members of "keys". said: of a symmetric key there is
-// something to be said beside them, which most keys are spared to be asked for.
-func (k KeyInfo) appendVersions(b []byte) (_ []byte, said bool) {
+// appendVersions appends the members of "keys". hasStates reports whether any version needs an
+// entry in "version_states". Most keys have none and can skip that second loop.
+func (k KeyInfo) appendVersions(b []byte) (_ []byte, hasStates bool) {
 	asymmetric, name := k.Type.Asymmetric(), ""
 	if asymmetric {
 		name = versionName(string(k.Type))
@@ -78,7 +78,7 @@ func (k KeyInfo) appendVersions(b []byte) (_ []byte, said bool) {
 		b = append(strconv.AppendUint(b, uint64(v.Number), 10), `":`...)
 		if !asymmetric {
 			b = strconv.AppendInt(b, time.Unix(0, v.Created).Unix(), 10)
-			said = said || k.SymmetricState(i) != ""
+			hasStates = hasStates || k.SymmetricState(i) != ""
 			continue
 		}
 		b = appendQuoted(append(b, `{"name":`...), name)
@@ -89,15 +89,15 @@ func (k KeyInfo) appendVersions(b []byte) (_ []byte, said bool) {
 		b = appendQuoted(append(b, `,"state":`...), string(v.State))
 		b = append(b, '}')
 	}
-	return b, said
+	return b, hasStates
 }
 
 func (k KeyInfo) appendStates(b []byte) []byte {
 	b = append(b, `,"version_states":{`...)
 	first := true
 	for i, v := range k.Versions {
-		said := k.SymmetricState(i)
-		if said == "" {
+		state := k.SymmetricState(i)
+		if state == "" {
 			continue
 		}
 		if !first {
@@ -105,7 +105,7 @@ func (k KeyInfo) appendStates(b []byte) []byte {
 		}
 		first = false
 		b = strconv.AppendUint(append(b, '"'), uint64(v.Number), 10)
-		b = appendQuoted(append(b, `":`...), said)
+		b = appendQuoted(append(b, `":`...), state)
 	}
 	return append(b, '}')
 }
@@ -118,7 +118,7 @@ func appendPublic(b []byte, typ string, spki []byte) []byte {
 		b = base64.StdEncoding.AppendEncode(b, spki[len(spki)-32:])
 		return append(b, '"')
 	}
-	const line = 48 // bytes, which are 64 characters (RFC 7468, section 2)
+	const line = 48 // bytes per 64-character line (RFC 7468, section 2)
 	b = append(b, `-----BEGIN PUBLIC KEY-----\n`...)
 	for ; len(spki) > 0; spki = spki[min(line, len(spki)):] {
 		b = base64.StdEncoding.AppendEncode(b, spki[:min(line, len(spki))])

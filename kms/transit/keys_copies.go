@@ -10,8 +10,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// WarnOfCopies names the other imports of a compromised key. They stay in use, because
-// the caller may have no right to end them. Only those that the caller may read are named.
+// WarnOfCopies adds a warning that lists other imports of a compromised key. They remain usable,
+// because the caller may lack permission to change them. The warning names only keys that the
+// caller may read, and counts the rest.
 func WarnOfCopies(c *node.Call, compromised *stored.KeyVersion) {
 	if compromised == nil || !compromised.Imported {
 		return

@@ -1,0 +1,113 @@
+package scheduler
+
+import (
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// A step is due only when both clocks agree. Setting the wall clock ahead does not make it early,
+// and setting it back delays it.
+func TestNothingIsEarlyByAClockThatIsSetAhead(t *testing.T) {
+	t.Parallel()
+	at := time.Now().Add(time.Minute)
+	d := &state.Due{Step: state.StepActivate, At: at.UnixNano(), Key: &stored.Key{Mount: "m", Name: "k"}, Number: 2}
+	cs := countdowns{}
+	now := time.Now()
+	if cs.expired(d, now, 0) || len(cs) != 1 {
+		t.Fatal("expired a minute early")
+	}
+	if !cs.expired(d, now.Add(2*time.Minute), 0) {
+		t.Fatal("not expired although both clocks passed the due time")
+	}
+	id := stepID{d.Step, d.Key.ID(), d.Number, d.At}
+	cs[id] = countdown{now.Add(2 * time.Minute), time.Minute} // a minute remains on the monotonic clock
+	if cs.expired(d, now.Add(2*time.Minute+time.Second), 0) {
+		t.Fatal("the wall clock alone ended the wait")
+	}
+	cs.prune(nil)
+	if len(cs) != 0 {
+		t.Fatal("prune kept a step that is no longer scheduled")
+	}
+}
+
+// After a machine resumes from suspend, the wall clock is past the due time but the monotonic clock
+// is not.
+func TestOnlyARotationFollowsTheWallClockAlone(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	for _, step := range []state.Step{state.StepRotate, state.StepActivate, state.StepUnpublish} {
+		for _, steady := range []bool{false, true} {
+			d := &state.Due{Step: step, At: now.UnixNano(), Key: &stored.Key{}}
+			cs := countdowns{{step, d.Key.ID(), 0, d.At}: {now, time.Hour}}
+			if got := cs.ready(d, now, 0, steady); got != (steady && step == state.StepRotate) {
+				t.Errorf("%s, steady %v: ready %v", step, steady, got)
+			}
+			if cs.ready(d, now.Add(-time.Second), 0, steady) {
+				t.Errorf("%s, steady %v: ready before its time", step, steady)
+			}
+		}
+	}
+}
+
+// A step waits for partitioned nodes. The wait starts when this process saw the command, or a
+// minute after the command's timestamp if that is earlier.
+func TestAStepWaitsForThoseWhoHadNotHeard(t *testing.T) {
+	t.Parallel()
+	begun := time.Now()
+	since := func(d time.Duration) int64 { return begun.Add(d).UnixNano() }
+	due := func(made, at, lasts time.Duration) *state.Due {
+		return &state.Due{Step: state.StepActivate, At: since(at), Key: &stored.Key{Mount: "m", Name: "k"}, Number: 2, Since: since(made), Lasts: int64(lasts)}
+	}
+	for name, c := range map[string]struct {
+		due  *state.Due
+		left time.Duration
+	}{
+		"a short lead time":                 {due(0, 2*time.Second, time.Second), 3200 * time.Millisecond},
+		"a lead time that is long enough":   {due(0, 10*time.Minute, 5*time.Minute), 10 * time.Minute},
+		"committed late":                    {due(-10*time.Second, -8*time.Second, time.Second), 3200 * time.Millisecond},
+		"seen late, and committed in time":  {due(-5*time.Minute, 5*time.Minute, 5*time.Minute), 5 * time.Minute},
+		"seen late, with a short lead time": {due(-62*time.Second, -58*time.Second, 2*time.Second), 2200 * time.Millisecond},
+		"seen after the wait ended":         {due(-time.Hour, -time.Hour+2*time.Second, time.Second), 0},
+		"no propagation delay":              {&state.Due{Step: state.StepActivate, At: since(time.Second), Key: &stored.Key{}}, time.Second},
+	} {
+		cs := countdowns{}
+		if got := cs.remaining(c.due, begun, 0); max(0, got) != c.left {
+			t.Errorf("%s: remaining = %v, want %v", name, got, c.left)
+		}
+		if c.left > 0 && (cs.expired(c.due, begun.Add(c.left-1), 0) || !cs.expired(c.due, begun.Add(c.left), 0)) {
+			t.Errorf("%s: did not expire after exactly %v", name, c.left)
+		}
+	}
+}
+
+// A node first sees a step while its clock is a day behind. Once the clock is corrected, the step
+// must not be a day late.
+func TestAClockThatIsPutRightHoldsNothingUp(t *testing.T) {
+	t.Parallel()
+	right := time.Now()
+	made := right.Add(-time.Second).UnixNano()
+	for name, d := range map[string]*state.Due{
+		"issuer":      {Step: state.StepActivate, At: right.Add(time.Minute).UnixNano(), Key: &stored.Key{}, Since: made, Lasts: 1},
+		"transit key": {Step: state.StepActivate, At: right.Add(time.Minute).UnixNano(), Key: &stored.Key{}},
+	} {
+		cs := countdowns{}
+		if cs.expired(d, right.Add(-24*time.Hour), made) {
+			t.Errorf("%s: expired early", name)
+		}
+		var id stepID
+		for id = range cs {
+		}
+		c := cs[id]
+		c.start = right // the same instant on the corrected clock
+		cs[id] = c
+		if cs.expired(d, right.Add(time.Minute), made) {
+			t.Errorf("%s: expired before enough monotonic time had passed", name)
+		}
+		if left := cs.remaining(d, right.Add(time.Minute+time.Second), made); left > 0 {
+			t.Errorf("%s: %v remaining, want none", name, left)
+		}
+	}
+}

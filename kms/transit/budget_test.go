@@ -1,0 +1,65 @@
+package transit_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+func TestEncryptionIsBookedBeforeItIsMade(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	ref := n.Key("box", "aes256-gcm96")
+	encrypt := func() error {
+		_, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/box"), ref, []transit.Item{{Input: kmstest.Field("x")}}, false)
+		return err
+	}
+	if err := encrypt(); err != nil {
+		t.Fatal(err)
+	}
+	reserved := func() uint64 { return n.Core.Replica.View().Version(n.MountUUID(), "box", 1).Encryptions }
+	if reserved() != transit.FirstBlock {
+		t.Fatalf("reserved %d, want %d", reserved(), transit.FirstBlock)
+	}
+	n.Restart() // loses the rest of the block
+	if err := encrypt(); err != nil {
+		t.Fatal(err)
+	}
+	if reserved() != 2*transit.FirstBlock {
+		t.Fatalf("reserved %d after a restart, want %d", reserved(), 2*transit.FirstBlock)
+	}
+	// The key rotates at half the encryption limit, and the version stops encrypting at the limit.
+	fill := func(left uint64) {
+		count := stored.MaxEncryptions - left - reserved()
+		if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.ReserveEncryptions{Mount: n.MountUUID(), Name: "box", Number: 1, Count: count}); err != nil {
+			t.Fatal(err)
+		}
+		n.Transit.Budgets().Clear()
+	}
+	fill(stored.MaxEncryptions - stored.RotateEncryptions)
+	if err := encrypt(); err != nil {
+		t.Fatal(err)
+	}
+	latest := func() uint32 { return n.Core.Replica.View().Key(n.MountUUID(), "box").Latest }
+	for deadline := time.Now().Add(10 * time.Second); latest() != 2 && time.Now().Before(deadline); {
+		time.Sleep(5 * time.Millisecond)
+	}
+	if latest() != 2 {
+		t.Fatal("the key did not rotate automatically")
+	}
+	fill(transit.FirstBlock - 1)
+	_, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/box"), ref, []transit.Item{{Input: kmstest.Field("x"), Version: 1}}, false)
+	if !errors.Is(err, errs.EncryptionsSpent) {
+		t.Fatalf("encrypting with an exhausted version: %v", err)
+	}
+	if err := encrypt(); err != nil { // the new version still works
+		t.Fatal(err)
+	}
+}

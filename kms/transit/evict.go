@@ -1,0 +1,39 @@
+package transit
+
+import (
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// Evict drops a key's decrypted versions and reserved encryptions from this node's memory. Call it
+// after deleting, destroying or trimming the key.
+func (s *Service) Evict(mount, name string) {
+	s.keys.Forget(mount, name)
+	s.budgets.Range(func(id, _ any) bool {
+		if id := id.(VersionID); id.Mount == mount && id.Name == name {
+			s.budgets.Delete(id)
+		}
+		return true
+	})
+}
+
+// EvictGone drops decrypted key versions from memory if they were trimmed, destroyed or
+// compromised, or if their key is deleted. It reads the state, so it covers changes made through
+// any node.
+func (s *Service) EvictGone() {
+	v := s.replica.View()
+	if v == nil {
+		return
+	}
+	s.keys.Keep(func(mount, name string, number uint32) bool {
+		if name == state.WrappingName {
+			return v.WrappingKey(mount) != nil
+		}
+		k := v.Key(mount, name)
+		if k == nil || k.Deleted != 0 {
+			return false
+		}
+		version := v.Version(mount, name, number)
+		return version != nil && version.State != stored.Destroyed && version.State != stored.Compromised
+	})
+}

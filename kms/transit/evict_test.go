@@ -1,0 +1,73 @@
+package transit_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+func TestNothingIsKeptOfADeletedKey(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	ref := n.Key("box", "aes256-gcm96")
+	if _, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/box"), ref, []transit.Item{{Input: kmstest.Field("hello")}}, false); err != nil {
+		t.Fatal(err)
+	}
+	id := transit.VersionID{Mount: n.MountUUID(), Name: "box", Number: 1}
+	if _, reserved := n.Transit.Budgets().Load(id); !reserved {
+		t.Fatal("no encryptions were reserved")
+	}
+	if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/box/config"), ref, wire.KeyConfigRequest{DeletionAllowed: wire.BoolOf(true)}); err != nil {
+		t.Fatal(err)
+	}
+	if err := n.Delete(ref, nil); err != nil {
+		t.Fatal(err)
+	}
+	if _, reserved := n.Transit.Budgets().Load(id); reserved {
+		t.Error("the deleted key's reservation was not evicted")
+	}
+	if _, err := n.Transit.UndeleteKey(t.Context(), n.RootCall("transit/keys/box/undelete"), ref); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/box"), ref, []transit.Item{{Input: kmstest.Field("hello")}}, false); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// EvictGone drops a deleted key from memory even if no request saw the deletion succeed.
+func TestClearVersionsOfAGoneKeyDoNotStay(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	ref := n.Deletable("web")
+	if _, err := n.Sign(ref); err != nil {
+		t.Fatal(err)
+	}
+	cached := func() (count int) {
+		n.Core.Keys.Keep(func(_, name string, _ uint32) bool {
+			if name == "web" {
+				count++
+			}
+			return true
+		})
+		return count
+	}
+	if cached() != 1 {
+		t.Fatalf("%d cached", cached())
+	}
+	n.Transit.EvictGone()
+	if cached() != 1 {
+		t.Fatal("a key in use was evicted")
+	}
+	// Propose the command directly, as if the request had timed out before the commit.
+	if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.DeleteKey{Mount: n.MountUUID(), Name: "web", Grace: int64(time.Hour)}); err != nil {
+		t.Fatal(err)
+	}
+	if n.Transit.EvictGone(); cached() != 0 {
+		t.Error("the deleted key is still cached")
+	}
+}

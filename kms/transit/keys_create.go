@@ -1,0 +1,132 @@
+package transit
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/pass"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// CreateKey creates a key with one version. If the key exists, it changes nothing and adds a
+// warning. It requires the update capability, as in Vault; create is enough for a new key.
+//
+// Errors: errs.UnknownKeyType, errs.ExportRefused, errs.Unsupported, errs.BadRequest.
+func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyCreateRequest) (KeyInfo, error) {
+	mount, unlock, err := s.LockKey(ctx, c, ref, "transit/keys/create")
+	if err != nil {
+		return KeyInfo{}, err
+	}
+	defer unlock()
+	old := c.View.Key(mount, ref.Name)
+	exists := old != nil
+	need := policy.Update
+	// The create capability is also enough to retry the request that created the key.
+	if (!exists || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
+		need = policy.Create
+	}
+	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/create", Need: need, Action: pass.Generate, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
+		a.Record.Key = ref.Name
+		if err := checkCreate(&req); err != nil {
+			return nil, err
+		}
+		if gate.LooksSecret(ref.Name) {
+			return nil, errs.Errorf(errs.BadRequest, "the key's name looks like a token or a share, and names are visible to anyone who can list keys")
+		}
+		if exists {
+			return nil, CheckUsable(old)
+		}
+		typ := stored.KeyType(req.Type)
+		if typ == "" {
+			typ = stored.AES256GCM
+		}
+		size, err := keyring.CheckKeySize(typ, int(req.KeySize.Value))
+		if err != nil {
+			return nil, err
+		}
+		v, err := s.Generate(ctx, a, mount, ref.Name, c.View.FirstVersion(mount, ref.Name), typ, size)
+		if err != nil {
+			return nil, err
+		}
+		return &state.CreateKey{
+			Key:     stored.Key{Mount: mount, Name: ref.Name, Type: typ, AutoRotate: int64(req.AutoRotatePeriod.Value / time.Second), KeySize: uint32(size)},
+			Version: *v,
+		}, nil
+	})
+	if err != nil {
+		return KeyInfo{}, err
+	}
+	switch {
+	case exists && !c.Replayed:
+		c.Warnings = append(c.Warnings, fmt.Sprintf("key %s already existed", ref.Name))
+	case req.Type == string(stored.HMAC) && req.KeySize.Value == 0:
+		c.Warnings = append(c.Warnings, fmt.Sprintf("no key_size was given: the key has %d bytes", keyring.DefaultKeySize))
+	}
+	return s.describeAfterWrite(c, ref, result)
+}
+
+func checkCreate(r *wire.KeyCreateRequest) error {
+	switch typ := stored.KeyType(r.Type); {
+	case r.Type != "" && !typ.Known():
+		return errs.Errorf(errs.UnknownKeyType, "unknown key type %s; use one of %v", stateerr.Quote(r.Type), stored.KeyTypes())
+	case r.Exportable.Value:
+		return errs.Errorf(errs.ExportRefused, "exportable keys are not supported: private keys never leave the server")
+	case r.AllowPlaintextBackup.Value:
+		return errs.Errorf(errs.ExportRefused, "plaintext backup is not supported: private keys never leave the server")
+	case r.Derived.Value || r.ConvergentEncryption.Value:
+		return errs.Errorf(errs.Unsupported, "derived and convergent keys are not supported")
+	}
+	if _, err := keyring.CheckKeySize(stored.KeyType(r.Type), int(r.KeySize.Value)); err != nil {
+		return err
+	}
+	return checkAutoRotate(r.AutoRotatePeriod.Value)
+}
+
+func checkAutoRotate(d time.Duration) error {
+	if d != 0 && d < time.Hour || d > 100*365*24*time.Hour {
+		return errs.Errorf(errs.BadRequest, "auto rotate period must be 0 to disable or at least an hour, and at most 100 years, not %s", d)
+	}
+	return nil
+}
+
+// Generate creates key material and returns it as an uncommitted key version. It adds the version
+// number and kid to the audit record.
+func (s *Service) Generate(ctx context.Context, a *gate.Admission, mount, name string, number uint32, typ stored.KeyType, size int) (*stored.KeyVersion, error) {
+	if typ.RSA() {
+		release, err := s.acquireKeygenSlot(ctx)
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+	}
+	g, err := s.keys.Generate(a.Pass(), mount, name, number, typ, size)
+	if err != nil {
+		return nil, err
+	}
+	a.Record.KeyVersion, a.Record.KID = number, g.KID
+	return &stored.KeyVersion{
+		Mount: mount, Name: name, Number: number, Type: typ, State: stored.Active,
+		KID: g.KID, Public: g.Public, Sealed: g.Sealed,
+	}, nil
+}
+
+// acquireKeygenSlot waits for a slot to generate an RSA key or unwrap an import. RSA generation
+// occupies a CPU for seconds, so more concurrency would only take CPU time from signing. Other key
+// types are too fast to be worth queueing. Error: errs.Busy.
+func (s *Service) acquireKeygenSlot(ctx context.Context) (release func(), err error) {
+	select {
+	case s.keygenSlots <- struct{}{}:
+		return func() { <-s.keygenSlots }, nil
+	case <-ctx.Done():
+		return nil, errs.Errorf(errs.Busy, "too many keys are being generated; nothing was done, try again")
+	}
+}

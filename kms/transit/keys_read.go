@@ -1,0 +1,214 @@
+package transit
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// KeyInfo describes a key and holds no plaintext key material. AppendJSON encodes it as a
+// wire.KeyData.
+type KeyInfo struct {
+	*stored.Key
+	Versions []*stored.KeyVersion // the requested versions, in ascending order
+}
+
+// SymmetricState returns the "version_states" entry for Versions[i]: its state if it is not active,
+// or wire.VersionSpent if its encryptions are exhausted. It returns "" otherwise, and for
+// asymmetric keys.
+func (k KeyInfo) SymmetricState(i int) string {
+	switch v := k.Versions[i]; {
+	case k.Type.Asymmetric():
+		return ""
+	case v.State != stored.Active:
+		return string(v.State)
+	case v.Encryptions >= stored.MaxEncryptions && v.Exhausted():
+		return wire.VersionSpent
+	}
+	return ""
+}
+
+// VersionRange selects the versions in a KeyInfo. The zero value selects all of them, or only the
+// last NewestVersions if the key has more than MaxVersions.
+type VersionRange struct {
+	Only  uint32 // if nonzero, select only this version
+	After *uint32
+	Limit int // page size; 0 means MaxVersions
+	// InUse omits versions below min_decryption_version, as Vault does. Those versions are
+	// withdrawn, and clients publish every key in the response.
+	InUse bool
+	// Signer selects only the default version for signing and encryption.
+	Signer bool
+}
+
+// first returns the oldest version of k that r can select.
+func (r VersionRange) first(k *stored.Key) uint32 {
+	if r.InUse {
+		return max(k.MinAvailable, k.MinDecryption)
+	}
+	return k.MinAvailable
+}
+
+// Default limits on the versions in a response. A key with 10,000 versions must cost no more time
+// or memory than a key with two, while Vault clients still see all versions of a typical key.
+const (
+	MaxVersions    = 100 // a key with more versions is truncated
+	NewestVersions = 2   // versions shown for a truncated key
+)
+
+// ReadKey describes a key. It requires the read capability.
+//
+// Errors: errs.NotFound, errs.BadRequest, errs.VersionTooNew, errs.VersionTooOld.
+func (s *Service) ReadKey(c *node.Call, ref KeyRef, r VersionRange) (KeyInfo, error) {
+	return s.readKey(c, "transit/keys/read", ref, r, false)
+}
+
+// ExportPublicKey is like ReadKey for an asymmetric key, but omits versions that are no longer
+// valid for verification, because clients publish and trust the exported keys.
+//
+// Additional errors: errs.KeyTypeUnsupported, and errs.Busy if a version is withdrawn before the
+// response is ready.
+func (s *Service) ExportPublicKey(c *node.Call, ref KeyRef, r VersionRange) (KeyInfo, error) {
+	return s.readKey(c, "transit/export", ref, r, true)
+}
+
+// ExportKey always fails, because private keys cannot be exported. It still requires the read
+// capability, so that unauthorized callers learn nothing from the error.
+func (s *Service) ExportKey(c *node.Call, ref KeyRef) error {
+	return s.node.Read(c, node.Operation{Name: "transit/export", Need: policy.Read}, func(a *gate.Admission) error {
+		a.Record.Key = ref.Name
+		return errs.ExportRefused
+	})
+}
+
+// ListKeys returns the sorted names of a mount's keys, or errs.NotFound if there are none. It
+// requires the list capability.
+func (s *Service) ListKeys(c *node.Call, mount string) ([]string, error) {
+	var names []string
+	err := s.node.Read(c, node.Operation{Name: "transit/keys/list", Need: policy.List}, func(*gate.Admission) error {
+		m, err := FindMount(c, KeyRef{Mount: mount})
+		if err != nil {
+			return err
+		}
+		if names = c.View.KeyNames(m.UUID); len(names) == 0 {
+			return errs.NotFound
+		}
+		return nil
+	})
+	return names, err
+}
+
+// readKey implements ReadKey and, if export is set, ExportPublicKey.
+func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionRange, export bool) (KeyInfo, error) {
+	var out KeyInfo
+	err := s.node.Read(c, node.Operation{Name: operation, Need: policy.Read}, func(a *gate.Admission) error {
+		a.Record.Key = ref.Name
+		k, err := FindKey(c, ref, errs.NotFound)
+		if err == nil {
+			err = checkVisible(k)
+		}
+		if err == nil && export && !k.Type.Asymmetric() {
+			err = errs.Errorf(errs.KeyTypeUnsupported, "unknown key type %s for export type public-key: a symmetric key has no public key", k.Type)
+		}
+		if err != nil {
+			return err
+		}
+		if r.Signer {
+			r.Only = k.SignerNumber()
+		}
+		switch {
+		case r.Only > k.Latest:
+			return errs.Errorf(errs.VersionTooNew, "the key %s has no version %d yet; the latest is %d", k.Name, r.Only, k.Latest)
+		case r.Only != 0 && r.Only < k.MinAvailable:
+			return errs.Errorf(errs.VersionTooOld, "version %d of the key %s was trimmed; the oldest is %d", r.Only, k.Name, k.MinAvailable)
+		case r.Only != 0 && r.Only < r.first(k):
+			return errs.Errorf(errs.VersionTooOld, "version %d of the key %s is below its minimum decryption version, which is %d", r.Only, k.Name, k.MinDecryption)
+		case r.Limit < 0 || r.Limit > MaxBatch:
+			return errs.Errorf(errs.BadRequest, "limit must be 1 to %d versions", MaxBatch)
+		}
+		out = describeKey(c.View.State, k, r)
+		if r.Only == 0 && r.After == nil && r.Limit == 0 {
+			warnOmitted(c, out, r.first(k))
+		}
+		if export {
+			out = keepPublished(c, out, r)
+		}
+		return nil
+	})
+	return out, err
+}
+
+// keepPublished removes unpublished versions from key. It also registers a precondition, so that
+// Node.Confirm checks that the rest are still published.
+func keepPublished(c *node.Call, key KeyInfo, r VersionRange) KeyInfo {
+	key.Versions = slices.DeleteFunc(key.Versions, func(v *stored.KeyVersion) bool { return !v.State.Published() })
+	c.Require(func(now *node.Call) error {
+		k := now.View.Key(key.Mount, key.Name)
+		for _, shown := range key.Versions {
+			v := now.View.Version(key.Mount, key.Name, shown.Number)
+			if k == nil || k.Deleted != 0 || v == nil || !v.State.Published() || v.Number < r.first(k) {
+				return errs.ChangedMeanwhile("key", key.Name)
+			}
+		}
+		return nil
+	})
+	return key
+}
+
+// describeKey returns k with the versions that r selects from st. k may be older than st.
+func describeKey(st *state.State, k *stored.Key, r VersionRange) KeyInfo {
+	limit := uint32(MaxVersions)
+	if r.Limit > 0 {
+		limit = uint32(r.Limit)
+	}
+	first, last := r.first(k), k.Latest
+	switch {
+	case r.Only != 0:
+		first, last = max(first, r.Only), min(last, r.Only)
+	case r.After != nil && *r.After >= last:
+		first, last = 1, 0
+	case r.After != nil:
+		first = max(first, *r.After+1)
+		last = uint32(min(uint64(last), uint64(first)+uint64(limit)-1))
+	case r.Limit > 0:
+		first = uint32(max(int64(first), int64(last)-int64(limit)+1))
+	case last-first >= MaxVersions:
+		first = last - NewestVersions + 1
+	}
+	out := KeyInfo{Key: k}
+	if first <= last {
+		out.Versions = make([]*stored.KeyVersion, 0, last-first+1)
+	}
+	st.Versions(k.Mount, k.Name, first, last, func(v *stored.KeyVersion) { out.Versions = append(out.Versions, v) })
+	return out
+}
+
+// describeAfterWrite describes a key as this request's write left it. result is the state machine's
+// result, or nil if nothing changed.
+func (s *Service) describeAfterWrite(c *node.Call, ref KeyRef, result any) (KeyInfo, error) {
+	k, ok := result.(*stored.Key)
+	if !ok {
+		var err error
+		if k, err = FindKey(c, ref, errs.KeyNotFound); err != nil {
+			return KeyInfo{}, err
+		}
+	}
+	out := describeKey(c.View.State, k, VersionRange{})
+	warnOmitted(c, out, k.MinAvailable)
+	return out, nil
+}
+
+// warnOmitted adds a paging hint to the response if its versions start later than first.
+func warnOmitted(c *node.Call, i KeyInfo, first uint32) {
+	if len(i.Versions) > 0 && i.Versions[0].Number > first {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("this shows the versions from %d on; read the key with ?after=%d for those from %d on",
+			i.Versions[0].Number, first-1, first))
+	}
+}

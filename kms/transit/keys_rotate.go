@@ -1,0 +1,101 @@
+package transit
+
+import (
+	"context"
+
+	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/pass"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// RotateKey adds a version, which becomes the default after the key's lead time, if any. It
+// requires the update capability.
+//
+// Errors: errs.KeyNotFound, and errs.BadTransition while a version is pending.
+func (s *Service) RotateKey(ctx context.Context, c *node.Call, ref KeyRef) (KeyInfo, error) {
+	return s.rotate(ctx, c, ref, 0)
+}
+
+// rotate rotates a key. If from is nonzero, it does so only if from is still the latest version.
+func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, from uint32) (KeyInfo, error) {
+	mount, unlock, err := s.LockKey(ctx, c, ref, "transit/keys/rotate")
+	if err != nil {
+		return KeyInfo{}, err
+	}
+	defer unlock()
+	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/rotate", Need: policy.Update, Action: pass.Generate, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
+		a.Record.Key = ref.Name
+		k, err := FindKey(c, ref, errs.KeyNotFound)
+		if err == nil {
+			err = CheckUsable(k)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if from != 0 && k.Latest != from {
+			return nil, nil // another request has already rotated it
+		}
+		if err := errs.First(checkRotationAllowed(k), checkNotPending(c, k)); err != nil {
+			return nil, err
+		}
+		v, err := s.Generate(ctx, a, k.Mount, k.Name, k.Latest+1, k.Type, int(k.KeySize))
+		if err != nil {
+			return nil, err
+		}
+		return &state.RotateKey{Version: *v}, nil
+	})
+	if err != nil {
+		s.node.WakeScheduler() // the write may have committed despite the error
+		return KeyInfo{}, err
+	}
+	out, err := s.describeAfterWrite(c, ref, result)
+	if n := len(out.Versions); n == 0 || out.Versions[n-1].State == stored.Pending {
+		s.node.WakeScheduler() // only when needed, because the scheduler scans every key
+	}
+	return out, err
+}
+
+// checkNotPending returns errs.BadTransition if the key's latest version is still pending.
+func checkNotPending(c *node.Call, k *stored.Key) error {
+	if latest := c.View.Version(k.Mount, k.Name, k.Latest); latest != nil && latest.State == stored.Pending {
+		return errs.Errorf(errs.BadTransition, "a rotation of the key %s is under way: version %d becomes active after %s", k.Name, latest.Number, clock.Format(latest.ActiveAt))
+	}
+	return nil
+}
+
+// checkRotationAllowed returns errs.RotationNotAllowed for a transit key that was imported without
+// allow_rotation.
+func checkRotationAllowed(k *stored.Key) error {
+	if !k.Imported || k.ImportRotation || k.Issuer != "" {
+		return nil
+	}
+	return errs.Errorf(errs.RotationNotAllowed, "imported key %s does not allow rotation here; import its next version with import_version", k.Name)
+}
+
+// AutoRotate rotates every key whose auto_rotate_period has elapsed.
+func (s *Service) AutoRotate(ctx context.Context, v *replica.View, now int64) {
+	v.Keys(func(k *stored.Key) {
+		if v.RotationDue(k, now) && checkRotationAllowed(k) == nil && ctx.Err() == nil {
+			s.rotateAsNode(ctx, v, k)
+		}
+	})
+}
+
+// rotateAsNode rotates a key on the node's own authority, because its rotation period has elapsed
+// or its default version has used half of its encryptions.
+func (s *Service) rotateAsNode(ctx context.Context, v *replica.View, k *stored.Key) {
+	mount := MountPath(v, k)
+	c, err := s.node.BeginAsNode("auto-rotate", "POST", mount+"/keys/"+k.Name+"/rotate")
+	if err == nil {
+		_, err = s.rotate(ctx, c, KeyRef{Mount: mount, Name: k.Name}, k.Latest)
+	}
+	if err != nil {
+		s.log.Warn("could not rotate a key that is due, trying again", "key", k.Name, "error", err)
+	}
+}
