@@ -10,15 +10,15 @@ import (
 
 type healthOnlyKey struct{}
 
-// ForHealthAlone marks the context of a connection that exceeds the connection limit. Such a
+// WithHealthOnly marks the context of a connection that exceeds the connection limit. Such a
 // connection serves one request, which must be for sys/health or sys/seal-status.
-func ForHealthAlone(ctx context.Context) context.Context {
+func WithHealthOnly(ctx context.Context) context.Context {
 	return context.WithValue(ctx, healthOnlyKey{}, true)
 }
 
 var errTooManyConnections = errs.New(http.StatusServiceUnavailable, wire.Overloaded, "too many connections are open, here or from this address: close some, or try again shortly")
 
-// checkHealthOnly enforces the restrictions of [ForHealthAlone].
+// checkHealthOnly enforces the restrictions of [WithHealthOnly].
 func (rq *request) checkHealthOnly() error {
 	if rq.r.Context().Value(healthOnlyKey{}) == nil {
 		return nil

@@ -78,7 +78,7 @@ func (rq *request) authenticateGateway() error {
 }
 
 // queryDemands parses the token requirements in the gateway's query string.
-func queryDemands(query string) (d jwt.Demand, err error) {
+func queryDemands(query string) (d jwt.VerifyOptions, err error) {
 	form, err := parseForm(query)
 	if err != nil {
 		return d, err
@@ -110,11 +110,11 @@ func queryDemands(query string) (d jwt.Demand, err error) {
 }
 
 // headerDemands parses the token requirements in the gateway's headers.
-func headerDemands(h http.Header) (d jwt.Demand, err error) {
+func headerDemands(h http.Header) (d jwt.VerifyOptions, err error) {
 	for name, to := range map[string]*string{demandAudience: &d.Audience, demandScope: &d.Scope, demandType: &d.Typ} {
 		switch values := h[name]; {
 		case len(values) > 1 || len(values) == 1 && values[0] == "":
-			return jwt.Demand{}, errDemandHeader
+			return jwt.VerifyOptions{}, errDemandHeader
 		case len(values) == 1:
 			*to = values[0]
 		}
@@ -151,14 +151,14 @@ func bearerOf(h http.Header) (token string, presented bool) {
 
 // authorizeJWT tells a gateway whether to let an end user's request through.
 func authorizeJWT(rq *request) error {
-	var q jwt.Question
+	var q jwt.AuthorizeRequest
 	switch {
 	case rq.gatewaySuffix:
-		q.Demand, q.Err = headerDemands(rq.r.Header)
+		q.Options, q.Err = headerDemands(rq.r.Header)
 	case rq.r.Header[demandAudience] != nil:
 		q.Err = errDemandTwice
 	default:
-		q.Demand, q.Err = queryDemands(rq.r.URL.RawQuery)
+		q.Options, q.Err = queryDemands(rq.r.URL.RawQuery)
 	}
 	q.Token, q.Presented = bearerOf(rq.r.Header)
 	p, err := rq.s.kms.JWT.Authorize(rq.call, rq.vars["issuer"], &q)
@@ -176,7 +176,7 @@ func authorizeJWT(rq *request) error {
 		rq.writeHeader(http.StatusOK)
 		return nil
 	case jwt.InsufficientScope:
-		h["Www-Authenticate"] = []string{challenge + `, error="insufficient_scope", scope="` + q.Demand.Scope + `"`}
+		h["Www-Authenticate"] = []string{challenge + `, error="insufficient_scope", scope="` + q.Options.Scope + `"`}
 		rq.outcome = outcomeInsufficientScope
 		rq.writeHeader(http.StatusForbidden)
 		return nil

@@ -27,11 +27,11 @@ func TestPlainHeader(t *testing.T) {
 func TestDemandsOfAQuery(t *testing.T) {
 	t.Parallel()
 	got, err := queryDemands("audience=api%3A%2F%2Forders&scope=a+b&typ=at%2Bjwt&profile=access&max_age=1h")
-	want := jwt.Demand{Audience: "api://orders", Scope: "a b", Typ: "at+jwt", Profile: "access", MaxAge: 3600e9}
+	want := jwt.VerifyOptions{Audience: "api://orders", Scope: "a b", Typ: "at+jwt", Profile: "access", MaxAge: 3600e9}
 	if err != nil || got != want {
 		t.Errorf("%+v, %v", got, err)
 	}
-	if got, err = queryDemands(""); err != nil || got != (jwt.Demand{}) {
+	if got, err = queryDemands(""); err != nil || got != (jwt.VerifyOptions{}) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for query, want := range map[string]error{
@@ -49,7 +49,7 @@ func TestDemandsOfAQuery(t *testing.T) {
 func TestDemandsOfHeaders(t *testing.T) {
 	t.Parallel()
 	got, err := headerDemands(http.Header{"X-Signet-Audience": {"api"}, "X-Signet-Scope": {"a b"}, "X-Signet-Type": {"at+jwt"}})
-	if err != nil || got != (jwt.Demand{Audience: "api", Scope: "a b", Typ: "at+jwt"}) {
+	if err != nil || got != (jwt.VerifyOptions{Audience: "api", Scope: "a b", Typ: "at+jwt"}) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for name, h := range map[string]http.Header{

@@ -7,14 +7,14 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
-func revocationOf(in *wire.JWTRevocation) jwt.JWTRevocation {
-	return jwt.JWTRevocation{
+func revocationOf(in *wire.JWTRevocation) jwt.RevokeRequest {
+	return jwt.RevokeRequest{
 		Token: jwtToRevoke(in.Token.Reveal()), JTI: in.JTI, Expires: in.Expires.Value, Subject: in.Subject, ClientID: in.ClientID, IssuedBefore: in.IssuedBefore.Value,
 	}
 }
 
 func revokeJWT(rq *request, in *wire.JWTRevokeRequest) (any, error) {
-	items, batch := make([]jwt.JWTRevocation, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
+	items, batch := make([]jwt.RevokeRequest, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
 	switch {
 	case !batch:
 		items = append(items, revocationOf(&in.JWTRevocation))
@@ -27,7 +27,7 @@ func revokeJWT(rq *request, in *wire.JWTRevokeRequest) (any, error) {
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
-	results, err := rq.s.kms.JWT.RevokeJWT(ctx, rq.call, rq.vars["issuer"], items, batch)
+	results, err := rq.s.kms.JWT.Revoke(ctx, rq.call, rq.vars["issuer"], items, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func revokeJWT(rq *request, in *wire.JWTRevokeRequest) (any, error) {
 	return out, nil
 }
 
-func revokedData(r *jwt.RevokedJWT) *wire.JWTRevokeData {
+func revokedData(r *jwt.RevokeResult) *wire.JWTRevokeData {
 	d := &wire.JWTRevokeData{JTI: r.JTI, IssuedBefore: r.IssuedBefore, Expired: r.Expired, Effective: wire.EffectiveEverywhere}
 	if !r.KeptUntil.IsZero() {
 		until := r.KeptUntil.Truncate(time.Second)

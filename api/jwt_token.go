@@ -8,8 +8,8 @@ import (
 )
 
 // requestOf converts the wire request for one token.
-func requestOf(in *wire.JWTSignInput) jwt.JWTRequest {
-	out := jwt.JWTRequest{Subject: in.Subject, Audience: in.Audience, Scope: in.Scope, NotBefore: in.NotBefore.Value, Claims: claimsOf(in)}
+func requestOf(in *wire.JWTSignInput) jwt.SignRequest {
+	out := jwt.SignRequest{Subject: in.Subject, Audience: in.Audience, Scope: in.Scope, NotBefore: in.NotBefore.Value, Claims: claimsOf(in)}
 	if in.TTL.Set {
 		out.TTL = &in.TTL.Value
 	}
@@ -30,7 +30,7 @@ func hasSingleFields(in *wire.JWTSignInput) bool {
 }
 
 func signJWT(rq *request, in *wire.JWTSignRequest) (any, error) {
-	reqs, batch := make([]jwt.JWTRequest, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
+	reqs, batch := make([]jwt.SignRequest, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
 	switch {
 	case !batch:
 		reqs = append(reqs, requestOf(&in.JWTSignInput))
@@ -48,7 +48,7 @@ func signJWT(rq *request, in *wire.JWTSignRequest) (any, error) {
 	if !batch {
 		return issuedJWT{&results[0]}, nil
 	}
-	return jwtBatch[jwt.IssuedJWT]{results, appendIssued, func(r *jwt.IssuedJWT) error { return r.Err }, func(i int) string { return in.BatchInput[i].Reference }}, nil
+	return jwtBatch[jwt.SignResult]{results, appendIssued, func(r *jwt.SignResult) error { return r.Err }, func(i int) string { return in.BatchInput[i].Reference }}, nil
 }
 
 func verifyJWT(rq *request, in *wire.JWTVerifyRequest) (any, error) {
@@ -63,7 +63,7 @@ func verifyJWT(rq *request, in *wire.JWTVerifyRequest) (any, error) {
 	for i := range in.BatchInput {
 		tokens = append(tokens, in.BatchInput[i].Token.Reveal())
 	}
-	results, err := rq.s.kms.JWT.Verify(rq.call, rq.vars["issuer"], jwt.Demand{
+	results, err := rq.s.kms.JWT.Verify(rq.call, rq.vars["issuer"], jwt.VerifyOptions{
 		Audience: in.Audience, Typ: in.Typ, Profile: in.Profile, Scope: in.Scope, MaxAge: in.MaxAge.Value, SingleUse: in.SingleUse,
 	}, tokens, batch)
 	if err != nil {
@@ -77,14 +77,14 @@ func verifyJWT(rq *request, in *wire.JWTVerifyRequest) (any, error) {
 
 // issuedJWT and verdict are responses that are encoded by hand, like batchResponse.
 type (
-	issuedJWT struct{ *jwt.IssuedJWT }
+	issuedJWT struct{ *jwt.SignResult }
 	verdict   struct{ *jwt.Verdict }
 )
 
 func (i issuedJWT) sizeHint() int { return 192 + len(i.Token) }
 
 func (i issuedJWT) appendData(b []byte) []byte {
-	b = appendIssued(append(b, '{'), i.IssuedJWT)
+	b = appendIssued(append(b, '{'), i.SignResult)
 	b[len(b)-1] = '}' // replace the trailing comma
 	return b
 }
@@ -99,7 +99,7 @@ func (v verdict) appendData(b []byte) []byte {
 
 // appendIssued appends an issued token's fields, each followed by a comma. The token, jti and kid
 // are base64url and need no escaping.
-func appendIssued(b []byte, i *jwt.IssuedJWT) []byte {
+func appendIssued(b []byte, i *jwt.SignResult) []byte {
 	if i.Err != nil {
 		return b
 	}

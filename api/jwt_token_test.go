@@ -55,7 +55,7 @@ func FuzzJWTAnswer(f *testing.F) {
 			}
 		}
 		refs := []string{reference, "", "x"}
-		one := jwt.IssuedJWT{Token: []byte(text), JTI: text, KID: "k", Expires: expires}
+		one := jwt.SignResult{Token: []byte(text), JTI: text, KID: "k", Expires: expires}
 		two := jwt.Verdict{Active: true, Claims: claims, Header: []byte(`{"alg":"ES256"}`)}
 		compare(issuedJWT{&one}, wire.JWTSignData{Token: wire.SecretOf(text), JTI: text, KID: "k", ExpiresAt: expires})
 		compare(verdict{&two}, wire.JWTVerifyData{Active: true, Claims: claims, Header: two.Header})
@@ -64,10 +64,10 @@ func FuzzJWTAnswer(f *testing.F) {
 		compare(decryptedJWT{&jwt.Verdict{Reason: "malformed"}}, wire.JWTDecryptData{Reason: wire.ReasonMalformed})
 		var signs []wire.JWTSignResult
 		var verifies []wire.JWTVerifyResult
-		issued, verdicts := []jwt.IssuedJWT{one, one, one}, []jwt.Verdict{two, {Reason: "revoked"}, two}
+		issued, verdicts := []jwt.SignResult{one, one, one}, []jwt.Verdict{two, {Reason: "revoked"}, two}
 		for i := range refs {
 			if failed>>i&1 == 1 {
-				issued[i], verdicts[i] = jwt.IssuedJWT{Err: errs.ClaimNotAllowed}, jwt.Verdict{Err: errs.BadRequest}
+				issued[i], verdicts[i] = jwt.SignResult{Err: errs.ClaimNotAllowed}, jwt.Verdict{Err: errs.BadRequest}
 				signs = append(signs, wire.JWTSignResult{ItemError: itemError(errs.ClaimNotAllowed), Reference: refs[i]})
 				verifies = append(verifies, wire.JWTVerifyResult{ItemError: itemError(errs.BadRequest), Reference: refs[i]})
 				continue
@@ -77,7 +77,7 @@ func FuzzJWTAnswer(f *testing.F) {
 			verifies = append(verifies, wire.JWTVerifyResult{JWTVerifyData: wire.JWTVerifyData{Active: v.Active, Reason: wire.JWTReason(v.Reason), Claims: v.Claims, Header: v.Header}, Reference: refs[i]})
 		}
 		ref := func(i int) string { return refs[i] }
-		compare(jwtBatch[jwt.IssuedJWT]{issued, appendIssued, func(r *jwt.IssuedJWT) error { return r.Err }, ref}, wire.BatchData[wire.JWTSignResult]{BatchResults: signs})
+		compare(jwtBatch[jwt.SignResult]{issued, appendIssued, func(r *jwt.SignResult) error { return r.Err }, ref}, wire.BatchData[wire.JWTSignResult]{BatchResults: signs})
 		compare(jwtBatch[jwt.Verdict]{verdicts, appendVerdict, func(r *jwt.Verdict) error { return r.Err }, ref}, wire.BatchData[wire.JWTVerifyResult]{BatchResults: verifies})
 	})
 }

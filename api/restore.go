@@ -31,7 +31,7 @@ func restoreSnapshot(force bool) func(rq *request) error {
 
 func restoreBackup(rq *request, force bool) (*wire.SnapshotRestore, error) {
 	o, wrong := restoreOptions(rq, force)
-	o.Wrong = wrong
+	o.ParseError = wrong
 	ctx, cancel := rq.context()
 	defer cancel()
 	r, err := rq.s.kms.Snapshot.RestoreBackup(ctx, rq.call, rq.streamedBody(), o)
@@ -45,8 +45,8 @@ func restoreBackup(rq *request, force bool) (*wire.SnapshotRestore, error) {
 }
 
 // restoreOptions parses the query and headers of a restore request.
-func restoreOptions(rq *request, force bool) (snapshot.Restore, error) {
-	o := snapshot.Restore{Force: force}
+func restoreOptions(rq *request, force bool) (snapshot.RestoreOptions, error) {
+	o := snapshot.RestoreOptions{Force: force}
 	query := rq.r.URL.Query()
 	if given, ok := query["dry_run"]; ok {
 		delete(query, "dry_run")

@@ -100,7 +100,7 @@ func (s *Server) routes() []*route {
 		// Cluster membership and autopilot.
 		{"GET", "sys/leader", noBody, quick, public, vaultAPI, "sys/leader", "Report the current leader.", handle(leader)},
 		{"GET", "sys/ha-status", noBody, quick, token, vaultAPI, "sys/ha-status", "List the cluster's nodes in Vault's format.", handle(haStatus)},
-		{"POST PUT", "sys/step-down", controlBody, commit, token, vaultAPI, "sys/step-down", "Transfer leadership to another node. Needs sudo.", update(k.Members.Transfer)},
+		{"POST PUT", "sys/step-down", controlBody, commit, token, vaultAPI, "sys/step-down", "Transfer leadership to another node. Needs sudo.", update(k.Members.TransferLeadership)},
 		{"GET", "sys/storage/raft/configuration", noBody, quick, token, vaultAPI, "sys/storage/raft/configuration", "List the cluster's nodes and their status.", handle(raftConfiguration)},
 		{"POST PUT", "sys/storage/raft/join", publicBody, making, public, vaultAPI, "sys/storage/raft/join", "Join this node to a cluster.", handle(joinCluster)},
 		{"POST PUT", "sys/storage/raft/admit", publicBody, commit, public, signetAPI, "sys/storage/raft/admit", "Admit a node that has a join token.", admit},
@@ -155,8 +155,8 @@ func (s *Server) routes() []*route {
 		{"POST PUT", "sys/policies/check", controlBody, quick, token, signetAPI, "sys/policy/check", "Explain which policy rule applies to a path, and why.", handle(checkPolicy)},
 
 		// Rate limits.
-		{"GET", "sys/quotas/config", noBody, quick, token, vaultAPI, "sys/quotas/read", "Read the settings shared by all rate limits. Needs sudo.", read(k.Quota.ReadQuotaConfig)},
-		{"POST PUT", "sys/quotas/config", controlBody, quick, token, vaultAPI, "sys/quotas/write", "Accept the current settings and refuse any change. Needs sudo.", update(k.Quota.WriteQuotaConfig)},
+		{"GET", "sys/quotas/config", noBody, quick, token, vaultAPI, "sys/quotas/read", "Read the settings shared by all rate limits. Needs sudo.", read(k.Quota.ReadConfig)},
+		{"POST PUT", "sys/quotas/config", controlBody, quick, token, vaultAPI, "sys/quotas/write", "Accept the current settings and refuse any change. Needs sudo.", update(k.Quota.WriteConfig)},
 		{"LIST", "sys/quotas/rate-limit", noBody, quick, token, vaultAPI, "sys/quotas/list", "List the rate limits. Needs sudo.", list(k.Quota.List)},
 		{"GET", "sys/quotas/rate-limit/{name}", noBody, quick, token, vaultAPI, "sys/quotas/read", "Describe a rate limit. Needs sudo.", readNamed(k.Quota.Read)},
 		{"POST PUT", "sys/quotas/rate-limit/{name}", controlBody, commit, token, vaultAPI, "sys/quotas/write", "Write a rate limit. Needs sudo.", updateNamed(k.Quota.Write)},
@@ -214,8 +214,8 @@ func (s *Server) routes() []*route {
 		{"POST PUT", "{mount}/keys/{name}/rotate", controlBody, making, token, vaultAPI, "transit/keys/rotate", "Add a version to a key.", trigger(k.Transit.RotateKey)},
 		{"POST PUT", "{mount}/keys/{name}/import", controlBody, making, token, vaultAPI, "transit/keys/import", "Import an externally generated key.", writeNamed(k.Transit.ImportKey)},
 		{"POST PUT", "{mount}/keys/{name}/import_version", controlBody, making, token, vaultAPI, "transit/keys/import-version", "Import a new version of an imported key.", writeNamed(k.Transit.ImportKeyVersion)},
-		{"GET", "{mount}/config/keys", noBody, quick, token, vaultAPI, "transit/config/read", "Read the settings shared by all keys of a mount.", readNamed(k.Transit.KeysConfig)},
-		{"POST PUT", "{mount}/config/keys", controlBody, commit, token, vaultAPI, "transit/config/write", "Change how long deleted keys can be recovered. Less than seven days needs sudo.", writeNamed(k.Transit.ConfigKeys)},
+		{"GET", "{mount}/config/keys", noBody, quick, token, vaultAPI, "transit/config/read", "Read the settings shared by all keys of a mount.", readNamed(k.Transit.ReadMountConfig)},
+		{"POST PUT", "{mount}/config/keys", controlBody, commit, token, vaultAPI, "transit/config/write", "Change how long deleted keys can be recovered. Less than seven days needs sudo.", writeNamed(k.Transit.WriteMountConfig)},
 		{"GET", "{mount}/wrapping_key", noBody, making, token, vaultAPI, "transit/wrapping-key", "Read the public key used to wrap keys for import.", handle(wrappingKey)},
 		{"POST PUT", "{mount}/keys/{name}/undelete", controlBody, commit, token, vaultAPI, "transit/keys/undelete", "Recover a deleted key.", trigger(k.Transit.UndeleteKey)},
 		{"POST PUT", "{mount}/keys/{name}/state", controlBody, commit, token, signetAPI, "transit/keys/state", "Change the state of a key version. Destroying needs sudo.", writeNamed(k.Transit.SetKeyState)},

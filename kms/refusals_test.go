@@ -18,10 +18,10 @@ func TestRefusalsNameTheValue(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{"audience":["api://orders"],"subject":"^user:","scopes":["orders:read"]}`)
-	sign := func(edit func(r *jwt.JWTRequest)) error {
+	sign := func(edit func(r *jwt.SignRequest)) error {
 		req := kmstest.Subject("user:1")
 		edit(&req)
-		_, err := n.Jwt("acme", req)
+		_, err := n.Issue("acme", req)
 		return err
 	}
 	span, number := func(d time.Duration) *time.Duration { return &d }, func(n int64) *int64 { return &n }
@@ -41,30 +41,30 @@ func TestRefusalsNameTheValue(t *testing.T) {
 		return n.WriteQuota(q)
 	}
 	for want, err := range map[string]error{
-		`allows: "api://other"`:                                 sign(func(r *jwt.JWTRequest) { r.Audience = []string{"api://orders", "api://other"} }),
-		`"https://api.example.com/orders/v2"`:                   sign(func(r *jwt.JWTRequest) { r.Audience = []string{"https://api.example.com/orders/v2"} }),
-		`grants: "orders:write"`:                                sign(func(r *jwt.JWTRequest) { r.Scope = "orders:read orders:write" }),
-		"must be 1 to 3600 seconds, not 24h0m":                  sign(func(r *jwt.JWTRequest) { r.TTL = span(24 * time.Hour) }),
-		"must be 1 to 3600 seconds, not 0s":                     sign(func(r *jwt.JWTRequest) { r.TTL = span(0) }),
-		"whole seconds, not 1.5s":                               sign(func(r *jwt.JWTRequest) { r.TTL = span(1500 * time.Millisecond) }),
-		"whole seconds, not 250ms":                              sign(func(r *jwt.JWTRequest) { r.NotBefore = 250 * time.Millisecond }),
-		"seconds from now, not 1m0s":                            sign(func(r *jwt.JWTRequest) { r.NotBefore = time.Minute }),
-		"'leeway' is 0 to 60 s, not 2m0s":                       set(wire.IssuerRequest{Leeway: wire.DurationOf(2 * time.Minute)}),
-		"whole seconds and not negative, not 1":                 set(wire.IssuerRequest{Leeway: wire.DurationOf(time.Millisecond)}),
-		"'jwks_max_age' is 1 s to 24 h, not 0s":                 set(wire.IssuerRequest{JWKSMaxAge: wire.DurationOf(0)}),
-		"600 s, not 1m0s":                                       set(wire.IssuerRequest{Rotation: wire.IssuerRotation{LeadTime: wire.DurationOf(time.Minute)}}),
-		"90 days, not 2400h":                                    set(wire.IssuerRequest{Rotation: wire.IssuerRotation{LeadTime: wire.DurationOf(2400 * time.Hour)}}),
-		"900 s, not 10m0s":                                      set(wire.IssuerRequest{Rotation: wire.IssuerRotation{Period: wire.DurationOf(10 * time.Minute)}}),
-		"10 years, not 876000h":                                 set(wire.IssuerRequest{Rotation: wire.IssuerRotation{Period: wire.DurationOf(876000 * time.Hour)}}),
-		"token_ttl is between 0 and 876000h, not -1s":           role(wire.AppRoleRequest{TokenTTL: wire.DurationOf(-time.Second)}),
-		"token_num_uses is between 0, which is no limit":        role(wire.AppRoleRequest{TokenNumUses: wire.IntOf(-2)}),
-		"is more than":                                          role(wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Hour), TokenMaxTTL: wire.DurationOf(time.Minute)}),
-		"token_period is at most 768h0m0s, not 800h":            role(wire.AppRoleRequest{TokenPeriod: wire.DurationOf(800 * time.Hour)}),
-		"secret_id_num_uses, 3; 0 is no limit, and 4 was asked": secretID(auth.SecretIDRequest{Uses: number(4)}),
-		"secret_id_ttl, 1m0s; 0 does not end, and 2m0s was":     secretID(auth.SecretIDRequest{TTL: span(2 * time.Minute)}),
-		"876000h, not -3s":                                      secretID(auth.SecretIDRequest{TTL: span(-3 * time.Second)}),
-		"2147483648, not -4":                                    secretID(auth.SecretIDRequest{Uses: number(-4)}),
-		"token_period is between 0 and 876000h, not -5s":        tokenRole(wire.TokenRoleRequest{TokenPeriod: wire.DurationOf(-5 * time.Second)}),
+		`allows: "api://other"`:                               sign(func(r *jwt.SignRequest) { r.Audience = []string{"api://orders", "api://other"} }),
+		`"https://api.example.com/orders/v2"`:                 sign(func(r *jwt.SignRequest) { r.Audience = []string{"https://api.example.com/orders/v2"} }),
+		`grants: "orders:write"`:                              sign(func(r *jwt.SignRequest) { r.Scope = "orders:read orders:write" }),
+		"must be 1 to 3600 seconds, not 24h0m":                sign(func(r *jwt.SignRequest) { r.TTL = span(24 * time.Hour) }),
+		"must be 1 to 3600 seconds, not 0s":                   sign(func(r *jwt.SignRequest) { r.TTL = span(0) }),
+		"whole seconds, not 1.5s":                             sign(func(r *jwt.SignRequest) { r.TTL = span(1500 * time.Millisecond) }),
+		"whole seconds, not 250ms":                            sign(func(r *jwt.SignRequest) { r.NotBefore = 250 * time.Millisecond }),
+		"seconds from now, not 1m0s":                          sign(func(r *jwt.SignRequest) { r.NotBefore = time.Minute }),
+		"'leeway' must be 0 to 60 s, not 2m0s":                set(wire.IssuerRequest{Leeway: wire.DurationOf(2 * time.Minute)}),
+		"non-negative number of whole seconds, not 1":         set(wire.IssuerRequest{Leeway: wire.DurationOf(time.Millisecond)}),
+		"'jwks_max_age' must be 1 s to 24 h, not 0s":          set(wire.IssuerRequest{JWKSMaxAge: wire.DurationOf(0)}),
+		"600 s, not 1m0s":                                     set(wire.IssuerRequest{Rotation: wire.IssuerRotation{LeadTime: wire.DurationOf(time.Minute)}}),
+		"90 days, not 2400h":                                  set(wire.IssuerRequest{Rotation: wire.IssuerRotation{LeadTime: wire.DurationOf(2400 * time.Hour)}}),
+		"900 s, not 10m0s":                                    set(wire.IssuerRequest{Rotation: wire.IssuerRotation{Period: wire.DurationOf(10 * time.Minute)}}),
+		"10 years, not 876000h":                               set(wire.IssuerRequest{Rotation: wire.IssuerRotation{Period: wire.DurationOf(876000 * time.Hour)}}),
+		"token_ttl must be between 0 and 876000h, not -1s":    role(wire.AppRoleRequest{TokenTTL: wire.DurationOf(-time.Second)}),
+		"token_num_uses must be between 0 (unlimited)":        role(wire.AppRoleRequest{TokenNumUses: wire.IntOf(-2)}),
+		"is more than":                                        role(wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Hour), TokenMaxTTL: wire.DurationOf(time.Minute)}),
+		"token_period must be at most 768h0m0s, not 800h":     role(wire.AppRoleRequest{TokenPeriod: wire.DurationOf(800 * time.Hour)}),
+		"secret_id_num_uses, 3; got 4 (0 means unlimited)":    secretID(auth.SecretIDRequest{Uses: number(4)}),
+		"secret_id_ttl, 1m0s; got 2m0s (0 means no expiry)":   secretID(auth.SecretIDRequest{TTL: span(2 * time.Minute)}),
+		"876000h, not -3s":                                    secretID(auth.SecretIDRequest{TTL: span(-3 * time.Second)}),
+		"2147483648, not -4":                                  secretID(auth.SecretIDRequest{Uses: number(-4)}),
+		"token_period must be between 0 and 876000h, not -5s": tokenRole(wire.TokenRoleRequest{TokenPeriod: wire.DurationOf(-5 * time.Second)}),
 		"not -6":                      tokenRole(wire.TokenRoleRequest{TokenNumUses: wire.IntOf(-6)}),
 		"not 4294967296":              token(auth.TokenRequest{Uses: 1 << 32}),
 		"not 876001h":                 token(auth.TokenRequest{ExplicitMax: 876001 * time.Hour}),
@@ -78,7 +78,7 @@ func TestRefusalsNameTheValue(t *testing.T) {
 			t.Errorf("got %v, want an error containing %s", err, want)
 		}
 	}
-	if err := sign(func(r *jwt.JWTRequest) { s := "root"; r.Subject = &s }); err == nil || strings.Contains(err.Error(), "root") {
+	if err := sign(func(r *jwt.SignRequest) { s := "root"; r.Subject = &s }); err == nil || strings.Contains(err.Error(), "root") {
 		t.Errorf("got %v, want an error that omits the subject, which is personal data", err)
 	}
 }

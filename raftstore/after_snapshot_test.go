@@ -12,7 +12,7 @@ import (
 func TestTheFirstAppendAfterASnapshotComesAgain(t *testing.T) {
 	t.Parallel()
 	c, leader := newScripted(t)
-	must(t, c.stores[1].Join(c.roster, c.ca.sign(t, "node1", c.stores[1].identity.Public)))
+	must(t, c.stores[1].Join(c.memberList, c.ca.sign(t, "node1", c.stores[1].identity.Public)))
 	propose(t, c.stores[0], "one")
 	must(t, c.stores[0].Snapshot(testContext(t)))
 	metas, err := c.stores[0].snapshots.List()

@@ -16,7 +16,7 @@ const (
 	nodeIDFile      = "node-id"
 	incarnationFile = "node-incarnation"
 	nodeCertFile    = "node.crt"
-	rosterFile      = "roster"
+	memberListFile  = "roster"
 	snapshotsDir    = "snapshots"
 
 	// tempSuffix marks files that are still being written. Raft uses the same suffix for snapshots.
@@ -69,7 +69,7 @@ func (d *dataDir) close() { closeLock(d.lock) }
 // removeTempFiles removes partial files and snapshots left by a crash. The lock is held, so none is
 // still being written. Temporary files with other names belong to other packages.
 func (d *dataDir) removeTempFiles() error {
-	for _, name := range []string{logFile, nodeKeyFile, nodeIDFile, incarnationFile, nodeCertFile, rosterFile} {
+	for _, name := range []string{logFile, nodeKeyFile, nodeIDFile, incarnationFile, nodeCertFile, memberListFile} {
 		if err := os.RemoveAll(d.file(name + tempSuffix)); err != nil {
 			return err
 		}

@@ -17,8 +17,8 @@ func (c *mesh) catchUpBySnapshot(i int) {
 	c.options.TrailingLogs = 512
 	c.open(i)
 	c.admit(i)
-	must(c.t, c.stores[i].SetMemberList(c.roster))
-	must(c.t, c.stores[0].SetMemberList(c.roster))
+	must(c.t, c.stores[i].SetMemberList(c.memberList))
+	must(c.t, c.stores[0].SetMemberList(c.memberList))
 	waitFor(c.t, "it has the snapshot", func() bool { return slices.Equal(c.machines[i].read(), c.machines[0].read()) })
 }
 
@@ -85,7 +85,7 @@ func TestALeaderSendsNothingFromBeforeAGap(t *testing.T) {
 	}
 	propose(t, c.stores[0], "last")
 	c.catchUpBySnapshot(2)
-	c.publishRoster()
+	c.publishMemberList()
 	propose(t, c.stores[0], "after")
 	c.waitApplied(c.machines[0].read()...)
 	must(t, c.stores[0].TransferLeadership(testContext(t), "node2"))
@@ -97,9 +97,9 @@ func TestALeaderSendsNothingFromBeforeAGap(t *testing.T) {
 	defer s.Close()
 	c.stores = append(c.stores, s)
 	c.admit(3)
-	c.publishRoster()
+	c.publishMemberList()
 	must(t, c.stores[2].AddReplica(testContext(t), "node3"))
-	must(t, s.Join(c.roster, c.ca.sign(t, "node3", s.identity.Public)))
+	must(t, s.Join(c.memberList, c.ca.sign(t, "node3", s.identity.Public)))
 	waitFor(t, "the new node has everything", func() bool { return slices.Equal(b.read(), c.machines[0].read()) })
 }
 

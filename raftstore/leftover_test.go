@@ -20,7 +20,7 @@ func newScripted(t *testing.T) (c *mesh, leader *transport) {
 	c.dirs, c.stores, c.machines = append(c.dirs, t.TempDir()), append(c.stores, nil), append(c.machines, nil)
 	c.open(1)
 	c.admit(1)
-	c.publishRoster()
+	c.publishMemberList()
 	return c, c.stores[0].transport.(*transport)
 }
 
@@ -49,7 +49,7 @@ func TestALeftoverIsNotCommitted(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c, leader := newScripted(t)
 			follower := c.stores[1]
-			must(t, follower.Join(c.roster, c.ca.sign(t, "node1", follower.identity.Public)))
+			must(t, follower.Join(c.memberList, c.ca.sign(t, "node1", follower.identity.Public)))
 			for _, a := range []*raft.AppendEntriesRequest{
 				appendOf(5, 0, 0, 1, "one", "leftover", "another"),
 				appendOf(6, 1, 5, 3),
@@ -74,7 +74,7 @@ func TestALeftoverIsNotCommitted(t *testing.T) {
 func TestANodeThatAppliedALeftoverStartsAgain(t *testing.T) {
 	t.Parallel()
 	c, leader := newScripted(t)
-	must(t, c.stores[1].Join(c.roster, c.ca.sign(t, "node1", c.stores[1].identity.Public)))
+	must(t, c.stores[1].Join(c.memberList, c.ca.sign(t, "node1", c.stores[1].identity.Public)))
 	passedOn := func(a *raft.AppendEntriesRequest) bool { // bypasses cappedCommitIndex
 		answer := make(chan raft.RPCResponse, 1)
 		c.stores[1].transport.(*transport).incoming <- raft.RPC{Command: a, RespChan: answer}
@@ -96,7 +96,7 @@ func TestANodeThatAppliedALeftoverStartsAgain(t *testing.T) {
 	must(t, writeMark(c.stores[1].dir, appliedFile, 1)) // the mark lags, and is not written after a failure
 	c.open(1)
 	c.admit(1)
-	c.publishRoster()
+	c.publishMemberList()
 	var answer raft.AppendEntriesResponse
 	if err := leader.AppendEntries("node1", "node1", committed, &answer); err != nil || !answer.Success {
 		t.Fatalf("%+v, %v; the node says %v", answer, err, c.stores[1].Err())

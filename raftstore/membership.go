@@ -23,11 +23,11 @@ var (
 
 // Joined reports whether the stored member list includes this node, as it does after Join.
 func (s *Store) Joined() (bool, error) {
-	roster, err := readRoster(s.dir, s.opts.Level)
-	if err != nil || roster == nil {
+	memberList, err := readMemberList(s.dir, s.opts.Level)
+	if err != nil || memberList == nil {
 		return false, err
 	}
-	return roster.Member(s.identity.NodeID) != nil, nil
+	return memberList.Member(s.identity.NodeID) != nil, nil
 }
 
 // MemberList returns the current member list, or nil if there is none yet. The caller must not
@@ -36,8 +36,8 @@ func (s *Store) MemberList() *MemberList {
 	if s.port == nil {
 		return nil
 	}
-	roster, _ := s.port.credentials()
-	return roster
+	memberList, _ := s.port.credentials()
+	return memberList
 }
 
 // SetMemberList stores a member list durably and starts enforcing it. A list with an older epoch or
@@ -60,10 +60,10 @@ func (s *Store) SetMemberList(r *MemberList) error {
 			return nil
 		}
 	}
-	if err := s.dir.replace(rosterFile, b); err != nil {
+	if err := s.dir.replace(memberListFile, b); err != nil {
 		return fmt.Errorf("writing the member list: %w", err)
 	}
-	s.port.setRoster(r)
+	s.port.setMemberList(r)
 	return nil
 }
 

@@ -41,13 +41,13 @@ func (ca *testCA) sign(t *testing.T, nodeID string, spki []byte) []byte {
 
 // mesh is a test cluster connected over loopback sockets.
 type mesh struct {
-	t        *testing.T
-	ca       *testCA
-	roster   *MemberList
-	options  Options
-	dirs     []string
-	stores   []*Store
-	machines []*recorder
+	t          *testing.T
+	ca         *testCA
+	memberList *MemberList
+	options    Options
+	dirs       []string
+	stores     []*Store
+	machines   []*recorder
 }
 
 func newMesh(t *testing.T, n int) *mesh {
@@ -59,7 +59,7 @@ func newMesh(t *testing.T, n int) *mesh {
 func newMeshWith(t *testing.T, n int, o Options) *mesh {
 	t.Helper()
 	c := &mesh{t: t, ca: newTestCA(t), options: o}
-	c.roster = &MemberList{ClusterID: "11111111-2222-4333-8444-555555555555", Epoch: 1, CA: c.ca.cert.Raw}
+	c.memberList = &MemberList{ClusterID: "11111111-2222-4333-8444-555555555555", Epoch: 1, CA: c.ca.cert.Raw}
 	for i := range n {
 		c.dirs = append(c.dirs, t.TempDir())
 		c.stores, c.machines = append(c.stores, nil), append(c.machines, nil)
@@ -68,7 +68,7 @@ func newMeshWith(t *testing.T, n int, o Options) *mesh {
 	}
 	first := c.stores[0]
 	must(t, first.SetCertificate(c.ca.sign(t, "node0", first.Identity().Public), c.ca.cert.Raw))
-	c.publishRoster()
+	c.publishMemberList()
 	must(t, first.Bootstrap(testContext(t)))
 	for i := 1; i < n; i++ {
 		c.join(i)
@@ -91,16 +91,16 @@ func (c *mesh) open(i int) {
 // admit adds a node to the member list with its current address.
 func (c *mesh) admit(i int) {
 	s := c.stores[i]
-	c.roster = c.roster.With(Member{
+	c.memberList = c.memberList.With(Member{
 		NodeID: s.identity.NodeID, Incarnation: s.identity.Incarnation, TLSKey: s.identity.Public,
 		Address: s.port.listener.Addr().String(), Suffrage: Voter,
 	})
 }
 
-func (c *mesh) publishRoster() {
+func (c *mesh) publishMemberList() {
 	c.t.Helper()
 	for _, s := range c.stores {
-		must(c.t, s.SetMemberList(c.roster))
+		must(c.t, s.SetMemberList(c.memberList))
 	}
 }
 
@@ -109,7 +109,7 @@ func (c *mesh) join(i int) {
 	c.t.Helper()
 	id := fmt.Sprint("node", i)
 	must(c.t, c.stores[0].AddReplica(testContext(c.t), id))
-	must(c.t, c.stores[i].Join(c.roster, c.ca.sign(c.t, id, c.stores[i].identity.Public)))
+	must(c.t, c.stores[i].Join(c.memberList, c.ca.sign(c.t, id, c.stores[i].identity.Public)))
 }
 
 func (c *mesh) waitApplied(want ...string) {

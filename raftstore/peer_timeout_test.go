@@ -22,9 +22,9 @@ func TestARequestThatTimedOutIsNotDelivered(t *testing.T) {
 		return nil, nil
 	})
 	network := newStallingProxy(t, c.stores[0].port.listener.Addr().String())
-	there := *c.roster.Member("node0")
+	there := *c.memberList.Member("node0")
 	there.Address = network.address
-	must(t, c.stores[1].SetMemberList(c.roster.With(there)))
+	must(t, c.stores[1].SetMemberList(c.memberList.With(there)))
 	ask := func(timeout time.Duration) error {
 		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		defer cancel()

@@ -21,33 +21,33 @@ func (r *MemberList) serverName() string {
 }
 
 var (
-	errNoRoster   = errors.New("this node belongs to no cluster with a cluster port yet")
-	errNoPeerCert = errors.New("the peer presented no certificate")
+	errNoMemberList = errors.New("this node belongs to no cluster with a cluster port yet")
+	errNoPeerCert   = errors.New("the peer presented no certificate")
 )
 
 // tlsConfig returns the configuration for peer connections: TLS 1.3 only, mutual authentication, no
 // resumption. If wanted is not empty, the peer must have that node id.
 func (p *port) tlsConfig(wanted string, protocols ...string) (*tls.Config, error) {
-	roster, own := p.credentials()
-	if roster == nil || len(roster.CA) == 0 || own == nil {
-		return nil, errNoRoster
+	memberList, own := p.credentials()
+	if memberList == nil || len(memberList.CA) == 0 || own == nil {
+		return nil, errNoMemberList
 	}
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		Certificates:           []tls.Certificate{*own},
-		ServerName:             roster.serverName(),
+		ServerName:             memberList.serverName(),
 		NextProtos:             protocols,
 		ClientAuth:             tls.RequireAnyClientCert,
 		InsecureSkipVerify:     true, // VerifyConnection verifies instead: names are node ids, not hosts
 		SessionTicketsDisabled: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
-			if cs.ServerName != roster.serverName() {
+			if cs.ServerName != memberList.serverName() {
 				return fmt.Errorf("the peer belongs to a different cluster or epoch: %q", cs.ServerName)
 			}
 			if len(cs.PeerCertificates) == 0 {
 				return errNoPeerCert
 			}
-			id, err := roster.verify(cs.PeerCertificates[0])
+			id, err := memberList.verify(cs.PeerCertificates[0])
 			if err == nil && wanted != "" && id != wanted {
 				err = fmt.Errorf("node %s answers at the address of node %s", id, wanted)
 			}

@@ -35,10 +35,10 @@ type port struct {
 	once    sync.Once
 	done    sync.WaitGroup
 
-	mu     sync.Mutex // guards the fields below
-	roster *MemberList
-	cert   *tls.Certificate
-	conns  map[net.Conn]*Member // connection → member, as listed at handshake time
+	mu         sync.Mutex // guards the fields below
+	memberList *MemberList
+	cert       *tls.Certificate
+	conns      map[net.Conn]*Member // connection → member, as listed at handshake time
 }
 
 const handshakeTimeout = 5 * time.Second
@@ -64,11 +64,11 @@ func openPort(o Options, d *dataDir, id Identity, log hclog.Logger) (*port, erro
 
 // load reads the stored member list and certificate, if any. level is Options.Level.
 func (p *port) load(level uint64) error {
-	roster, err := readRoster(p.dir, level)
+	memberList, err := readMemberList(p.dir, level)
 	if err != nil {
 		return err
 	}
-	p.roster = roster
+	p.memberList = memberList
 	der, err := os.ReadFile(p.dir.file(nodeCertFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -80,10 +80,10 @@ func (p *port) load(level uint64) error {
 	return err
 }
 
-// readRoster returns the stored member list, or nil if there is none. Errors: ErrLevel if its
+// readMemberList returns the stored member list, or nil if there is none. Errors: ErrLevel if its
 // feature level exceeds level, ErrIdentity, file system errors.
-func readRoster(d *dataDir, level uint64) (*MemberList, error) {
-	b, err := os.ReadFile(d.file(rosterFile))
+func readMemberList(d *dataDir, level uint64) (*MemberList, error) {
+	b, err := os.ReadFile(d.file(memberListFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -91,25 +91,25 @@ func readRoster(d *dataDir, level uint64) (*MemberList, error) {
 		return nil, err
 	}
 	if err := CheckLevel(b, level); err != nil {
-		return nil, fmt.Errorf("%s: %w", d.file(rosterFile), err)
+		return nil, fmt.Errorf("%s: %w", d.file(memberListFile), err)
 	}
-	roster, err := ParseMemberList(b)
+	memberList, err := ParseMemberList(b)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s: %w", ErrIdentity, d.file(rosterFile), err)
+		return nil, fmt.Errorf("%w: %s: %w", ErrIdentity, d.file(memberListFile), err)
 	}
-	return roster, nil
+	return memberList, nil
 }
 
 func (p *port) credentials() (*MemberList, *tls.Certificate) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.roster, p.cert
+	return p.memberList, p.cert
 }
 
-// setRoster installs a new member list and disconnects nodes that are no longer in it.
-func (p *port) setRoster(r *MemberList) {
+// setMemberList installs a new member list and disconnects nodes that are no longer in it.
+func (p *port) setMemberList(r *MemberList) {
 	p.mu.Lock()
-	p.roster = r
+	p.memberList = r
 	var gone []net.Conn
 	for conn, was := range p.conns {
 		if m := r.Member(was.NodeID); m == nil || m.Removed || m.Incarnation != was.Incarnation || !bytes.Equal(m.TLSKey, was.TLSKey) {
@@ -208,7 +208,7 @@ func (p *port) track(conn *tls.Conn) (*peerConn, bool) {
 	shown := conn.ConnectionState().PeerCertificates[0].RawSubjectPublicKeyInfo
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	m := p.roster.Member(c.id)
+	m := p.memberList.Member(c.id)
 	if m == nil || m.Removed || !bytes.Equal(m.TLSKey, shown) {
 		return nil, false
 	}
@@ -218,11 +218,11 @@ func (p *port) track(conn *tls.Conn) (*peerConn, bool) {
 
 // dial connects to a member. It fails for unknown and removed nodes.
 func (p *port) dial(ctx context.Context, id, protocol string) (net.Conn, error) {
-	roster, _ := p.credentials()
-	m := roster.Member(id)
+	memberList, _ := p.credentials()
+	m := memberList.Member(id)
 	switch {
-	case roster == nil:
-		return nil, errNoRoster
+	case memberList == nil:
+		return nil, errNoMemberList
 	case m == nil || m.Removed:
 		return nil, fmt.Errorf("node %q is not a member of the cluster", id)
 	case m.Address == "":

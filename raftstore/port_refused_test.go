@@ -65,11 +65,11 @@ func TestANodeRemovedWhileDeadIsRefused(t *testing.T) {
 	c.waitApplied("three")
 	must(t, c.stores[2].Close())
 	must(t, c.stores[0].Remove(testContext(t), "node2"))
-	gone := *c.roster.Member("node2")
+	gone := *c.memberList.Member("node2")
 	gone.Removed = true
-	c.roster = c.roster.With(gone)
-	must(t, c.stores[0].SetMemberList(c.roster))
-	must(t, c.stores[1].SetMemberList(c.roster))
+	c.memberList = c.memberList.With(gone)
+	must(t, c.stores[0].SetMemberList(c.memberList))
+	must(t, c.stores[1].SetMemberList(c.memberList))
 	c.open(2)
 	waitFor(t, "it knows that it is refused", c.stores[2].RefusedByPeers)
 	if c.stores[0].RefusedByPeers() || c.stores[1].RefusedByPeers() {

@@ -31,11 +31,11 @@ func TestNodesJoinOverTheClusterPort(t *testing.T) {
 	// A restarted node remembers its peers and may have a new address.
 	must(t, c.stores[2].Close())
 	c.open(2)
-	if err := c.stores[2].SetMemberList(c.roster); err != nil || !c.stores[2].Bootstrapped() {
+	if err := c.stores[2].SetMemberList(c.memberList); err != nil || !c.stores[2].Bootstrapped() {
 		t.Errorf("%v, bootstrapped %t", err, c.stores[2].Bootstrapped())
 	}
 	c.admit(2)
-	c.publishRoster()
+	c.publishMemberList()
 	propose(t, c.stores[0], "moved")
 	c.waitApplied("over sockets", "moved")
 
@@ -111,7 +111,7 @@ func TestStrangersAreRefusedOnTheClusterPort(t *testing.T) {
 	propose(t, c.stores[0], "one")
 	c.waitApplied("one")
 	address := c.stores[0].port.listener.Addr().String()
-	roster, own := c.stores[1].port.credentials()
+	memberList, own := c.stores[1].port.credentials()
 	other := newTestCA(t)
 	self, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
@@ -120,7 +120,7 @@ func TestStrangersAreRefusedOnTheClusterPort(t *testing.T) {
 	with := func(der []byte, key *ecdsa.PrivateKey) *tls.Certificate {
 		return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 	}
-	next := *roster
+	next := *memberList
 	next.Epoch++
 	key := own.PrivateKey.(*ecdsa.PrivateKey)
 	for name, try := range map[string]struct {
@@ -130,16 +130,16 @@ func TestStrangersAreRefusedOnTheClusterPort(t *testing.T) {
 		proto   string
 		welcome bool
 	}{
-		"a member":                      {own, roster.serverName(), 0, alpnPeer, true},
-		"no certificate":                {nil, roster.serverName(), 0, alpnPeer, false},
-		"a key of its own":              {with(c.ca.sign(t, "node1", spki), self), roster.serverName(), 0, alpnPeer, false},
-		"an id that nobody has":         {with(c.ca.sign(t, "node9", spki), self), roster.serverName(), 0, alpnPeer, false},
-		"a CA of its own":               {with(other.sign(t, "node1", c.stores[1].identity.Public), key), roster.serverName(), 0, alpnPeer, false},
+		"a member":                      {own, memberList.serverName(), 0, alpnPeer, true},
+		"no certificate":                {nil, memberList.serverName(), 0, alpnPeer, false},
+		"a key of its own":              {with(c.ca.sign(t, "node1", spki), self), memberList.serverName(), 0, alpnPeer, false},
+		"an id that nobody has":         {with(c.ca.sign(t, "node9", spki), self), memberList.serverName(), 0, alpnPeer, false},
+		"a CA of its own":               {with(other.sign(t, "node1", c.stores[1].identity.Public), key), memberList.serverName(), 0, alpnPeer, false},
 		"a later epoch":                 {own, next.serverName(), 0, alpnPeer, false},
 		"another cluster":               {own, "e1.x.signet", 0, alpnPeer, false},
-		"TLS 1.2":                       {own, roster.serverName(), tls.VersionTLS12, alpnPeer, false},
-		"a protocol that nobody speaks": {own, roster.serverName(), 0, "h2", false},
-		"no protocol":                   {own, roster.serverName(), 0, "", false},
+		"TLS 1.2":                       {own, memberList.serverName(), tls.VersionTLS12, alpnPeer, false},
+		"a protocol that nobody speaks": {own, memberList.serverName(), 0, "h2", false},
+		"no protocol":                   {own, memberList.serverName(), 0, "", false},
 	} {
 		config := &tls.Config{InsecureSkipVerify: true, ServerName: try.sni, MaxVersion: try.max}
 		if try.proto != "" {
@@ -154,8 +154,8 @@ func TestStrangersAreRefusedOnTheClusterPort(t *testing.T) {
 	}
 
 	// The dialer detects a different node at a member's address.
-	impostor := *roster
-	impostor.Members = slices.Clone(roster.Members)
+	impostor := *memberList
+	impostor.Members = slices.Clone(memberList.Members)
 	impostor.Member("node0").Address = c.stores[1].port.listener.Addr().String()
 	impostor.Version += 5
 	must(t, c.stores[1].SetMemberList(&impostor))
@@ -191,11 +191,11 @@ func TestARemovedNodeIsHungUpOn(t *testing.T) {
 	c.waitApplied("three")
 	term := c.stores[0].Term()
 	must(t, c.stores[0].Remove(testContext(t), "node2"))
-	gone := *c.roster.Member("node2")
+	gone := *c.memberList.Member("node2")
 	gone.Removed = true
-	c.roster = c.roster.With(gone)
-	must(t, c.stores[0].SetMemberList(c.roster))
-	must(t, c.stores[1].SetMemberList(c.roster))
+	c.memberList = c.memberList.With(gone)
+	must(t, c.stores[0].SetMemberList(c.memberList))
+	must(t, c.stores[1].SetMemberList(c.memberList))
 	waitFor(t, "its connections are closed", func() bool {
 		for _, s := range c.stores[:2] {
 			s.port.mu.Lock()

@@ -21,10 +21,10 @@ var (
 // Recovery is the data directory of a stopped node, opened to remove members that are permanently
 // lost. The caller must close it.
 type Recovery struct {
-	store    *Store
-	roster   *MemberList // as stored; nil if the node never had peers
-	config   raft.Configuration
-	survivor Survivor
+	store      *Store
+	memberList *MemberList // as stored; nil if the node never had peers
+	config     raft.Configuration
+	survivor   Survivor
 }
 
 // Survivor describes the data directory of a surviving node.
@@ -79,10 +79,10 @@ func (r *Recovery) open() (err error) {
 	if summary.Last == 0 && index == 0 {
 		return ErrNotBootstrapped
 	}
-	if r.roster, err = readRoster(s.dir, s.opts.Level); err != nil {
+	if r.memberList, err = readMemberList(s.dir, s.opts.Level); err != nil {
 		return err
 	}
-	r.survivor = Survivor{NodeID: s.identity.NodeID, MemberList: r.roster, Snapshot: index}
+	r.survivor = Survivor{NodeID: s.identity.NodeID, MemberList: r.memberList, Snapshot: index}
 	return r.scan()
 }
 
@@ -124,7 +124,7 @@ func (r *Recovery) Survivor() Survivor { return r.survivor }
 // becomes one. dead must not include this node. Errors: ErrNoDeadNodes, ErrNoMember,
 // ErrMajoritySurvives.
 func (r *Recovery) Plan(dead []string) ([]Server, *MemberList, error) {
-	config, roster, err := r.plan(dead)
+	config, memberList, err := r.plan(dead)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -132,7 +132,7 @@ func (r *Recovery) Plan(dead []string) ([]Server, *MemberList, error) {
 	for _, server := range config.Servers {
 		servers = append(servers, Server{NodeID: string(server.ID), Voter: server.Suffrage == raft.Voter})
 	}
-	return servers, roster, nil
+	return servers, memberList, nil
 }
 
 func (r *Recovery) plan(dead []string) (raft.Configuration, *MemberList, error) {
@@ -141,7 +141,7 @@ func (r *Recovery) plan(dead []string) (raft.Configuration, *MemberList, error) 
 	switch {
 	case len(dead) == 0:
 		return none, nil, ErrNoDeadNodes
-	case r.roster == nil:
+	case r.memberList == nil:
 		return none, nil, fmt.Errorf("%w: this node never had any peers", ErrNoMember)
 	case slices.Contains(dead, string(self)):
 		return none, nil, fmt.Errorf("node %s is this node: run the recovery on the data of a surviving node", self)
@@ -152,7 +152,7 @@ func (r *Recovery) plan(dead []string) (raft.Configuration, *MemberList, error) 
 		servers = append(servers, string(server.ID))
 	}
 	for _, id := range dead {
-		if r.roster.Member(id) == nil && !slices.Contains(servers, id) {
+		if r.memberList.Member(id) == nil && !slices.Contains(servers, id) {
 			unknownIDs = append(unknownIDs, strconv.Quote(id))
 		}
 	}
@@ -177,7 +177,7 @@ func (r *Recovery) plan(dead []string) (raft.Configuration, *MemberList, error) 
 	if 2*left > voters {
 		return none, nil, ErrMajoritySurvives
 	}
-	return r.withVote(config, left), r.nextRoster(dead, left), nil
+	return r.withVote(config, left), r.nextMemberList(dead, left), nil
 }
 
 // withVote makes this node a voter if no voter is left.
@@ -191,10 +191,10 @@ func (r *Recovery) withVote(config raft.Configuration, voters int) raft.Configur
 	return config
 }
 
-// nextRoster returns the member list with the dead nodes removed. It advances the epoch, unless an
+// nextMemberList returns the member list with the dead nodes removed. It advances the epoch, unless an
 // interrupted recovery already did.
-func (r *Recovery) nextRoster(dead []string, voters int) *MemberList {
-	next := *r.roster
+func (r *Recovery) nextMemberList(dead []string, voters int) *MemberList {
+	next := *r.memberList
 	next.Members = slices.Clone(next.Members)
 	changed := false
 	for i := range next.Members {
@@ -218,11 +218,11 @@ func (r *Recovery) nextRoster(dead []string, voters int) *MemberList {
 // be rerun after a crash at any step. Errors: those of Plan, a *Fatal from the state machine, file
 // system errors.
 func (r *Recovery) RemoveDead(dead []string) (*MemberList, error) {
-	config, roster, err := r.plan(dead)
+	config, memberList, err := r.plan(dead)
 	if err != nil {
 		return nil, err
 	}
-	b, err := roster.Marshal()
+	b, err := memberList.Marshal()
 	if err != nil {
 		return nil, err
 	}
@@ -234,7 +234,7 @@ func (r *Recovery) RemoveDead(dead []string) (*MemberList, error) {
 	if err := r.store.dir.replace(recoveredFile, encodeMark(max(last, r.store.snapshots.last.Load()))); err != nil {
 		return nil, err
 	}
-	if err := r.store.dir.replace(rosterFile, b); err != nil {
+	if err := r.store.dir.replace(memberListFile, b); err != nil {
 		return nil, fmt.Errorf("writing the member list: %w", err)
 	}
 	s := r.store
@@ -248,8 +248,8 @@ func (r *Recovery) RemoveDead(dead []string) (*MemberList, error) {
 	if err != nil {
 		return nil, fmt.Errorf("recovering: %w", err)
 	}
-	r.roster, r.config = roster, config
-	return roster, nil
+	r.memberList, r.config = memberList, config
+	return memberList, nil
 }
 
 // Close unlocks the directory.

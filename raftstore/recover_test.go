@@ -56,19 +56,19 @@ func TestASurvivorGoesOnAlone(t *testing.T) {
 	}
 	// Simulate a crash between writing the member list and rewriting the log. The rerun must not
 	// advance the epoch again.
-	_, roster, err := r.Plan(dead)
+	_, memberList, err := r.Plan(dead)
 	must(t, err)
-	b, err := roster.Marshal()
+	b, err := memberList.Marshal()
 	must(t, err)
-	must(t, r.store.dir.replace(rosterFile, b))
+	must(t, r.store.dir.replace(memberListFile, b))
 	must(t, r.Close())
 	if r, err = OpenRecovery(o, newRecorder()); err != nil {
 		t.Fatal(err)
 	}
-	roster, err = r.RemoveDead(dead)
+	memberList, err = r.RemoveDead(dead)
 	must(t, err)
-	if roster.Epoch != 2 || !roster.Member(dead[0]).Removed || !roster.Member(dead[1]).Removed || roster.Member(self).Removed {
-		t.Errorf("the roster is %+v", roster)
+	if memberList.Epoch != 2 || !memberList.Member(dead[0]).Removed || !memberList.Member(dead[1]).Removed || memberList.Member(self).Removed {
+		t.Errorf("the roster is %+v", memberList)
 	}
 	must(t, r.Close())
 
@@ -86,7 +86,7 @@ func TestASurvivorGoesOnAlone(t *testing.T) {
 	if s.MemberList().Epoch != 2 {
 		t.Errorf("it is of epoch %d", s.MemberList().Epoch)
 	}
-	old := *roster
+	old := *memberList
 	old.Epoch, old.Version = 1, 100
 	must(t, s.SetMemberList(&old))
 	if s.MemberList().Epoch != 2 {

@@ -75,7 +75,7 @@ func TestAppRoles(t *testing.T) {
 	}
 	wantText(t, wantError(t, n.Post(roleAt+"web", root, object{"bind_secret_id": false}), 400, "bad_request"), "at least one constraint")
 	wantText(t, wantError(t, n.Post(roleAt+"web", root, object{"token_ttl": "2h", "token_max_ttl": "1h"}), 400, "bad_request"), "token_ttl should not be greater than token_max_ttl")
-	wantText(t, wantError(t, n.Post(roleAt+"web", root, object{"application": "none"}), 400, "bad_request"), "write it first")
+	wantText(t, wantError(t, n.Post(roleAt+"web", root, object{"application": "none"}), 400, "bad_request"), "create it first")
 	if r := wantStatus(t, n.Post(roleAt+"web", root, object{"token_max_ttl": "800h"}), 200); len(strs(r, "warnings")) != 1 {
 		t.Errorf("a long token_max_ttl: %s", r)
 	}

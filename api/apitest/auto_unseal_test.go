@@ -108,7 +108,7 @@ func TestTheOtherSideIsDownAtTheStart(t *testing.T) {
 	if _, failed := unsealedBy(t, n, "transit"); failed < 4 {
 		t.Errorf("%d failures are recorded", failed)
 	}
-	if logged := strings.Count(n.Log(), "cannot unseal by itself yet"); logged < 4 {
+	if logged := strings.Count(n.Log(), "auto-unseal failed, retrying"); logged < 4 {
 		t.Errorf("%d failures are logged", logged)
 	}
 }

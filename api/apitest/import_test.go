@@ -209,7 +209,7 @@ func TestKeysThatAreNotImported(t *testing.T) {
 		"a version of none":         {"none/import_version", object{"ciphertext": ed}, "key_not_found", "use the import/ endpoint"},
 		"over an issuer's":          {"acme/import", object{"type": "ed25519", "ciphertext": ed}, "key_bound_to_issuer", ""},
 		"a version of an issuer's":  {"acme/import_version", object{"ciphertext": ed}, "key_bound_to_issuer", ""},
-		"a version, by its number":  {"given/import_version", object{"ciphertext": ed, "version": 1}, "unsupported", "leave it out"},
+		"a version, by its number":  {"given/import_version", object{"ciphertext": ed, "version": 1}, "unsupported", "omit it"},
 		"a version, its public key": {"given/import_version", object{"public_key": "PEM"}, "unsupported", ""},
 	} {
 		if strings.HasPrefix(c.path, "given/") && n.Get("transit/keys/given", n.Root()).Status == 404 {

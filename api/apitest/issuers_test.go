@@ -179,7 +179,7 @@ func TestIssuerSettingsChangeAlone(t *testing.T) {
 	made := newIssuer(t, n, "acme", nil)
 	put := func(body object) apitest.Reply { return n.Do("PUT", "jwt/issuers/acme", n.Root(), body) }
 	for name, value := range map[string]string{"issuer": "https://other.example", "alg": "ES384", "key_type": "ed25519"} {
-		wantText(t, wantError(t, put(object{name: value}), 400, "bad_request"), "for life")
+		wantText(t, wantError(t, put(object{name: value}), 400, "bad_request"), "cannot be changed")
 	}
 	// Sending the current values does not cause a write.
 	same := wantStatus(t, put(object{"issuer": "https://acme.example", "alg": "ES256", "key_type": "ecdsa-p256", "leeway": "30s"}), 200)

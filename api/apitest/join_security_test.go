@@ -82,7 +82,7 @@ func TestAJoinTokenIsGivenToNobody(t *testing.T) {
 	join := func() apitest.Reply {
 		return n.Do(http.MethodPost, "sys/storage/raft/join", "", object{"leader_api_addr": server.URL, "join_token": token})
 	}
-	wantText(t, wantError(t, join(), 400, "invalid_credentials"), "not of the cluster")
+	wantText(t, wantError(t, join(), 400, "invalid_credentials"), "not in the cluster")
 	// Relay the cluster's real response, but alter the membership in it.
 	stranger.admit = answer(func(data map[string]any) {
 		roster, err := base64.StdEncoding.DecodeString(data["roster"].(string))
@@ -93,7 +93,7 @@ func TestAJoinTokenIsGivenToNobody(t *testing.T) {
 		}
 		data["roster"] = base64.StdEncoding.EncodeToString([]byte(altered))
 	})
-	wantText(t, wantError(t, join(), 400, "invalid_credentials"), "not of the cluster")
+	wantText(t, wantError(t, join(), 400, "invalid_credentials"), "not in the cluster")
 	stranger.admit = answer(func(map[string]any) {})
 	wantStatus(t, join(), 200)
 	c.Admitted(n)

@@ -102,14 +102,14 @@ func TestJoinRefusals(t *testing.T) {
 	good, others := a.JoinToken("n2", false), b.JoinToken("n2", false)
 	again := a.JoinToken("n2", false) // issued before n2 is a member
 
-	wantText(t, wantError(t, requestJoin(n, first, "nonsense"), 400, "bad_request"), "no join token")
+	wantText(t, wantError(t, requestJoin(n, first, "nonsense"), 400, "bad_request"), "malformed join token")
 	wantText(t, wantError(t, requestJoin(n, first, ""), 400, "bad_request"), "join_token is missing")
 	wantError(t, requestJoin(n, first, others), 400, "invalid_credentials")                  // another cluster's token
 	wantError(t, requestJoin(n, b.Nodes[0], good), 400, "invalid_credentials")               // sent to the wrong cluster
 	wantError(t, requestJoin(n, first, good[:10]+"A"+good[11:]), 400, "invalid_credentials") // unknown token ID
 	wantError(t, requestJoin(n, first, a.JoinToken("n7", false)), 400, "invalid_credentials")
 	forged := good[:strings.LastIndex(good, ".")] + others[strings.LastIndex(others, "."):]
-	wantText(t, wantError(t, requestJoin(n, first, forged), 400, "invalid_credentials"), "not of the cluster that made the join token")
+	wantText(t, wantError(t, requestJoin(n, first, forged), 400, "invalid_credentials"), "not in the cluster that issued the join token")
 	if h := n.Get("sys/health", ""); h.Status != 501 {
 		t.Errorf("a node that joined nothing: %s", h)
 	}

@@ -76,7 +76,7 @@ func TestRefusalsOfDeleteUndeleteAndTrim(t *testing.T) {
 	n.Must(path+"/config", object{"min_decryption_version": 2, "min_encryption_version": 2})
 	wantText(t, wantError(t, trim(object{"min_available_version": 3}), 400, "bad_request"), "raise those first")
 	wantStatus(t, trim(object{"min_available_version": "2"}), 200)
-	wantText(t, wantError(t, trim(object{"min_available_version": 1}), 400, "bad_request"), "never falls")
+	wantText(t, wantError(t, trim(object{"min_available_version": 1}), 400, "bad_request"), "cannot be lowered")
 	wantError(t, n.Post("transit/keys/none/trim", n.Root(), object{"min_available_version": 2}), 400, "key_not_found")
 	wantError(t, n.Post(path+"/trim", deleter, object{"min_available_version": 2}), 403, "permission_denied")
 	wantError(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk=", "key_version": 1}), 400, "version_too_old")

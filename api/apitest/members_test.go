@@ -88,7 +88,7 @@ func TestTheLeadIsHandedOver(t *testing.T) {
 	leader, f, root := c.Leader(), c.Followers(), c.Nodes[0].Root()
 	wantError(t, f[0].DoRetrying("POST", "sys/step-down", root, serverID("nobody")), 404, "not_found")
 	said := wantError(t, f[0].DoRetrying("POST", "sys/step-down", root, serverID(leader.ID())), 400, "bad_request")
-	if !strings.Contains(said.String(), "leads already") {
+	if !strings.Contains(said.String(), "is already the leader") {
 		t.Errorf("the leader was asked to lead: %s", said)
 	}
 	wantStatus(t, f[1].DoRetrying("POST", "sys/seal", root, nil), 204)
@@ -164,7 +164,7 @@ func TestAVoteWithoutWhichThereIsNoMajorityIsNotTaken(t *testing.T) {
 	f[1].Kill()
 	for _, what := range []string{"remove-peer", "demote"} {
 		said := wantError(t, leader.Post("sys/storage/raft/"+what, root, serverID(f[0].ID())), 400, "bad_request")
-		if !strings.Contains(said.String(), "no majority") || !strings.Contains(said.String(), f[1].ID()) {
+		if !strings.Contains(said.String(), "not a majority") || !strings.Contains(said.String(), f[1].ID()) {
 			t.Errorf("%s of one of the last two that answer: %s", what, said)
 		}
 	}

@@ -48,7 +48,7 @@ func TestMigrations(t *testing.T) {
 
 	n.SealBy(external.hcl())
 	n.Restart()
-	awaitUnsealError(t, n, "nobody but the shareholders can unseal this cluster")
+	awaitUnsealError(t, n, "the cluster is not set up for auto-unseal")
 	if st := n.Get("sys/seal-status", ""); st.Text("type") != "shamir" || st.At("migration") != true || st.At("recovery_seal") != false {
 		t.Errorf("%s", st)
 	}
@@ -174,7 +174,7 @@ func TestKillInAMigration(t *testing.T) {
 		byItself := false
 		for end := time.Now().Add(60 * time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 			st := n.Get("sys/seal-status", "")
-			if byItself = st.At("sealed") == false; byItself || strings.Contains(st.Text("waiting"), "nobody but the shareholders") {
+			if byItself = st.At("sealed") == false; byItself || strings.Contains(st.Text("waiting"), "not set up for auto-unseal") {
 				break
 			}
 		}

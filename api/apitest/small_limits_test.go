@@ -17,7 +17,7 @@ const (
 // second, few encryptions per key version, and online restores of 512 KiB instead of 1 GiB. The
 // limits are unrelated, but share a build because each build takes seconds.
 var smallLimits = apitest.Changed(
-	apitest.Edit{File: "kms/members/autopilot_run.go", Old: "minDeadAfter  = time.Minute", New: "minDeadAfter  = time.Second"},
+	apitest.Edit{File: "kms/members/autopilot_config.go", Old: "minDeadAfter         = time.Minute", New: "minDeadAfter  = time.Second"},
 	apitest.Edit{File: "kms/state/stored/key.go", Old: "MaxEncryptions    = 1 << 32", New: fmt.Sprint("MaxEncryptions    = ", encryptionLimit)},
 	apitest.Edit{File: "kms/state/stored/key.go", Old: "RotateEncryptions = 1 << 31", New: fmt.Sprint("RotateEncryptions = ", rotateThreshold)},
 	apitest.Edit{File: "kms/transit/budget.go", Old: "firstBlock = 1 << 12", New: "firstBlock = 64"},

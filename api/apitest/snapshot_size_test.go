@@ -38,7 +38,7 @@ func TestABackupThatIsTooLong(t *testing.T) {
 
 	fill(6, 9)
 	long := wantStatus(t, n.Get("sys/storage/raft/snapshot", n.Root()), 200)
-	const why = "a running cluster takes back 524288 at the most; restored into an empty data directory it may have any length"
+	const why = "a running cluster can restore at most 524288; a restore into an empty data directory has no limit"
 	if got := long.Header.Get(header); !strings.Contains(got, why) {
 		t.Errorf("to save it warns with %q", got)
 	}

@@ -59,7 +59,7 @@ func TestBlockedApplication(t *testing.T) {
 	if _, _, err := n.Login(id, secret); !errors.Is(err, errs.ApplicationBlocked) {
 		t.Errorf("login: %v", err)
 	}
-	if err := n.Auth.AuthenticateApplication(n.Stranger("127.0.0.1"), id, secret); !errors.Is(err, errs.ApplicationBlocked) {
+	if err := n.Auth.AuthenticateApplication(n.LoginCall("127.0.0.1"), id, secret); !errors.Is(err, errs.ApplicationBlocked) {
 		t.Errorf("Basic: %v", err)
 	}
 	if _, _, err := n.Login(id, "x"); !errors.Is(err, errs.InvalidCredentials) {
@@ -149,7 +149,7 @@ func TestApplicationVerbs(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, role := range []string{"r1", "r2"} {
-		if err := n.Auth.DeleteAppRole(t.Context(), n.Call(n.Root, "DELETE", kmstest.RoleAt+role), role); err != nil {
+		if err := n.Auth.DeleteAppRole(t.Context(), n.Call(n.Root, "DELETE", kmstest.RolePrefix+role), role); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -172,8 +172,8 @@ func TestApplicationVerbs(t *testing.T) {
 func TestQuotasByApplication(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	n.WantQuota(kmstest.Quota{Name: "app", Per: wire.QuotaPerApplication, Path: "transit", Rate: 2, Interval: time.Hour})
-	n.WantQuota(kmstest.Quota{Name: "logins", Per: wire.QuotaPerApplication, Path: "auth/approle/login", Rate: 3, Interval: time.Hour})
+	n.MustWriteQuota(kmstest.Quota{Name: "app", Per: wire.QuotaPerApplication, Path: "transit", Rate: 2, Interval: time.Hour})
+	n.MustWriteQuota(kmstest.Quota{Name: "logins", Per: wire.QuotaPerApplication, Path: "auth/approle/login", Rate: 3, Interval: time.Hour})
 	if q, err := n.Quota.Read(n.RootCall("x"), "app"); err != nil || q.Per != wire.QuotaPerApplication {
 		t.Fatalf("%+v, %v", q, err)
 	}
@@ -211,7 +211,7 @@ func TestQuotasByApplication(t *testing.T) {
 		}
 	}
 	// Requests rejected by the per-application limit do not count against the per-token limit.
-	n.WantQuota(kmstest.Quota{Name: "token", Per: wire.QuotaPerToken, Path: "transit", Rate: 1, Interval: time.Hour})
+	n.MustWriteQuota(kmstest.Quota{Name: "token", Per: wire.QuotaPerToken, Path: "transit", Rate: 1, Interval: time.Hour})
 	for range 3 {
 		if err := ask(tokens["a"][0]); !errors.Is(err, errs.RateLimited) {
 			t.Fatal(err)
@@ -240,7 +240,7 @@ func TestQuotasByApplication(t *testing.T) {
 	}
 	// Basic authentication also counts, once per request.
 	basic := func() error {
-		c := n.Stranger("127.0.0.1")
+		c := n.LoginCall("127.0.0.1")
 		c.Path = stored.LoginPath
 		err := n.Auth.AuthenticateApplication(c, ids["b"], secrets["b"])
 		if err == nil {

@@ -25,7 +25,7 @@ func TestAuthenticateApplication(t *testing.T) {
 	unlimited, info := n.SecretID("role", auth.SecretIDRequest{})
 	limited, limitedInfo := n.SecretID("role", auth.SecretIDRequest{Uses: kmstest.Ptr(int64(2))})
 	before := n.Core.Replica.View().Index
-	c := n.Stranger("127.0.0.1")
+	c := n.LoginCall("127.0.0.1")
 	if err := n.Auth.AuthenticateApplication(c, id, unlimited); err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestAuthenticateApplication(t *testing.T) {
 	}
 	made := tokens()
 	for left := 1; left >= 0; left-- {
-		if err := n.Auth.AuthenticateApplication(n.Stranger("127.0.0.1"), id, limited); err != nil {
+		if err := n.Auth.AuthenticateApplication(n.LoginCall("127.0.0.1"), id, limited); err != nil {
 			t.Fatal(err)
 		}
 		got := n.Core.Replica.View().SecretIDByAccessor("role", limitedInfo.Accessor)
@@ -49,7 +49,7 @@ func TestAuthenticateApplication(t *testing.T) {
 			t.Errorf("left: %+v", got)
 		}
 	}
-	if err := n.Auth.AuthenticateApplication(n.Stranger("127.0.0.1"), id, limited); !errors.Is(err, errs.InvalidCredentials) {
+	if err := n.Auth.AuthenticateApplication(n.LoginCall("127.0.0.1"), id, limited); !errors.Is(err, errs.InvalidCredentials) {
 		t.Errorf("one use too many: %v", err)
 	}
 	if tokens() != made {

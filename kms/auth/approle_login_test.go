@@ -81,7 +81,7 @@ func TestRefusedLoginsLookTheSame(t *testing.T) {
 	if _, _, err := n.Login(id, spent); err != nil {
 		t.Fatal(err)
 	}
-	if err := n.Auth.DestroySecretID(t.Context(), n.RootCall(kmstest.RoleAt+"role/secret-id-accessor/destroy"), "role", auth.SecretIDRef{Accessor: info.Accessor}); err != nil {
+	if err := n.Auth.DestroySecretID(t.Context(), n.RootCall(kmstest.RolePrefix+"role/secret-id-accessor/destroy"), "role", auth.SecretIDRef{Accessor: info.Accessor}); err != nil {
 		t.Fatal(err)
 	}
 	flipped := []byte(secret)
@@ -99,7 +99,7 @@ func TestRefusedLoginsLookTheSame(t *testing.T) {
 		"wider than its role is now": {narrowed, wide, "token_bound_cidrs"},
 	} {
 		before := n.Core.Replica.View().Index
-		c1, c2 := n.Stranger("127.0.0.1"), n.Stranger("127.0.0.1")
+		c1, c2 := n.LoginCall("127.0.0.1"), n.LoginCall("127.0.0.1")
 		token, _, err := n.Auth.LoginAppRole(t.Context(), c1, c.id, c.secret)
 		if !errors.Is(err, errs.InvalidCredentials) || err.Error() != "invalid role or secret ID" || token.Reveal() != "" {
 			t.Errorf("%s: %v", label, err)
@@ -141,7 +141,7 @@ func TestAnUnknownRoleIDIsAsMuchWork(t *testing.T) {
 	id := n.Role("role", wire.AppRoleRequest{})
 	secret := credential.NewSecretID(n.Core.Replica.View().Cluster.TokenKey).Reveal()
 	steps := func(id string) float64 {
-		c := n.Stranger("127.0.0.1")
+		c := n.LoginCall("127.0.0.1")
 		return testing.AllocsPerRun(20, func() { c.RefusalFields = nil; auth.CheckCredentials(c, id, secret) })
 	}
 	// A known role also allocates a map for its audit fields.
@@ -163,7 +163,7 @@ func TestNUsesAreNLogins(t *testing.T) {
 	var tokens sync.Map
 	var all sync.WaitGroup
 	for i := range 64 {
-		c := n.Stranger("127.0.0.1")
+		c := n.LoginCall("127.0.0.1")
 		all.Go(func() {
 			var err error
 			if i%4 == 0 {
@@ -213,7 +213,7 @@ func TestALoginWhileItsRoleIsNarrowed(t *testing.T) {
 			n.Application("web", wire.ApplicationRequest{Policies: []string{}})
 		},
 	} {
-		early := n.Stranger("127.0.0.1")
+		early := n.LoginCall("127.0.0.1")
 		narrow()
 		_, _, tokens, _ := n.Core.Replica.View().Counts()
 		_, _, err := n.Auth.LoginAppRole(t.Context(), early, id, secret)
@@ -235,7 +235,7 @@ func TestALoginThatWasNotRecordedDoesNothing(t *testing.T) {
 	n := kmstest.NewNode(t)
 	id := n.Role("role", wire.AppRoleRequest{})
 	secret, _ := n.SecretID("role", auth.SecretIDRequest{Uses: kmstest.Ptr(int64(2))})
-	c := n.Stranger("127.0.0.1")
+	c := n.LoginCall("127.0.0.1")
 	if err := n.Core.Audit.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -268,7 +268,7 @@ func TestRefusedLoginsAreBoundedInTheLog(t *testing.T) {
 		"wrong":         func() { _, _, _ = n.Login(id, "wrong") },
 		"blocked login": func() { _, _, _ = n.Login(id, secret) },
 		"blocked token": func() {
-			c := n.Stranger("127.0.0.1")
+			c := n.LoginCall("127.0.0.1")
 			n.Core.Reject(c.Origin, c, n.Core.Authenticate(c, token))
 		},
 	} {
@@ -290,7 +290,7 @@ func TestLoginIsRecordedBeforeAndAfter(t *testing.T) {
 	n.Application("web", wire.ApplicationRequest{})
 	id := n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web")})
 	secret, info := n.SecretID("role", auth.SecretIDRequest{Uses: kmstest.Ptr(int64(2))})
-	c := n.Stranger("127.0.0.1")
+	c := n.LoginCall("127.0.0.1")
 	token, made, err := n.Auth.LoginAppRole(t.Context(), c, id, secret)
 	if err != nil {
 		t.Fatal(err)

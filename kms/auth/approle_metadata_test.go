@@ -49,7 +49,7 @@ func TestASecretIDOfOnesOwnRoleKeepsItsMetadata(t *testing.T) {
 		{"other", "shop", "b"}, {"other", "alone", "b"}, {"shop", "alone", "b"}, {"ruled", "ruled", "b"},
 	} {
 		for _, asked := range []map[string]string{{"tenant": "b"}, {"tenant": "b", "more": "c"}, nil} {
-			call := n.Call(token[c.by], "POST", kmstest.RoleAt+c.role+"/secret-id")
+			call := n.Call(token[c.by], "POST", kmstest.RolePrefix+c.role+"/secret-id")
 			secret, info, err := n.Auth.CreateSecretID(t.Context(), call, c.role, auth.SecretIDRequest{Metadata: asked})
 			if err != nil {
 				t.Fatal(c, err)

@@ -35,10 +35,10 @@ func TestRolesAreChecked(t *testing.T) {
 		t.Errorf("a refusal changed the role: %+v", got)
 	}
 	set := func(role, setting string, change wire.AppRoleRequest) error {
-		return n.Auth.SetAppRoleSetting(t.Context(), n.RootCall(kmstest.RoleAt+role+"/x"), role, setting, change)
+		return n.Auth.SetAppRoleSetting(t.Context(), n.RootCall(kmstest.RolePrefix+role+"/x"), role, setting, change)
 	}
 	clear := func(role, setting string) error {
-		return n.Auth.ClearAppRoleSetting(t.Context(), n.Call(n.Root, "DELETE", kmstest.RoleAt+role+"/x"), role, setting)
+		return n.Auth.ClearAppRoleSetting(t.Context(), n.Call(n.Root, "DELETE", kmstest.RolePrefix+role+"/x"), role, setting)
 	}
 	if err := set("none", "token_ttl", wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Hour)}); !errors.Is(err, errs.NotFound) {
 		t.Error(err)

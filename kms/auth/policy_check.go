@@ -27,7 +27,7 @@ const maxCheckedText = 8 << 10
 
 // PolicyCheck is a request to evaluate policies for a path. At most one of Tokens, Policies and
 // Text may be set. If none is, the caller's own token is checked.
-type PolicyQuestion struct {
+type PolicyCheck struct {
 	// Path is the request path without /v1/. It is required.
 	Path string
 	// Capabilities lists the required capabilities by their Vault names. If it is empty, the result
@@ -45,7 +45,7 @@ type PolicyQuestion struct {
 // each policy. A denial does not reveal whether the token exists.
 //
 // Errors: errs.BadRequest, errs.BadPolicy with the position in Text, errs.TokenNotFound.
-func (s *Service) CheckPolicy(c *node.Call, q PolicyQuestion) (policy.Explanation, error) {
+func (s *Service) CheckPolicy(c *node.Call, q PolicyCheck) (policy.Explanation, error) {
 	var out policy.Explanation
 	err := s.node.Read(c, node.Operation{Name: "sys/policy/check", Need: policy.Update}, func(a *gate.Admission) error {
 		need, err := q.check()
@@ -98,7 +98,7 @@ func parseDraft(c *node.Call, text string) (*policy.Policy, error) {
 }
 
 // check validates the request and returns the required capabilities.
-func (q *PolicyQuestion) check() (policy.Capability, error) {
+func (q *PolicyCheck) check() (policy.Capability, error) {
 	selectors := len(q.Tokens)
 	if q.Policies != nil {
 		selectors++
@@ -124,7 +124,7 @@ func (q *PolicyQuestion) check() (policy.Capability, error) {
 }
 
 // policiesToCheck returns the names of the policies that q selects, if the caller may inspect them.
-func (s *Service) policiesToCheck(c *node.Call, a *gate.Admission, q PolicyQuestion) ([]string, error) {
+func (s *Service) policiesToCheck(c *node.Call, a *gate.Admission, q PolicyCheck) ([]string, error) {
 	if q.Policies == nil {
 		ref := TokenRef{Self: true}
 		if len(q.Tokens) > 0 {

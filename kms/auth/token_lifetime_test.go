@@ -29,7 +29,7 @@ func TestLifetimesGoByTheLaterClock(t *testing.T) {
 	if info.Expires.Sub(info.Created) != time.Hour || !n.Authenticates(hour) {
 		t.Fatalf("an hour: %+v", info)
 	}
-	n.PushTime(2 * time.Hour)
+	n.AdvanceTime(2 * time.Hour)
 	if n.Authenticates(hour) {
 		t.Error("a token that expired by replicated time is still valid")
 	}
@@ -99,13 +99,13 @@ func TestPeriodicTokensLiveAsLongAsTheyAreRenewed(t *testing.T) {
 	at := time.Duration(0)
 	for at < 3*auth.MaxTTL {
 		at += 9 * day
-		n.PushTime(at)
+		n.AdvanceTime(at)
 		got, err := n.Auth.RenewToken(t.Context(), n.Call(text, "POST", "auth/token/renew-self"), auth.TokenRef{Self: true}, time.Minute)
 		if err != nil || got.Left != 10*day {
 			t.Fatalf("after %s: %s, %v", at, got.Left, err)
 		}
 	}
-	n.PushTime(at + 10*day)
+	n.AdvanceTime(at + 10*day)
 	if n.Authenticates(text) {
 		t.Error("a periodic token outlived its period without renewal")
 	}
@@ -143,7 +143,7 @@ func TestRenewalOfALogin(t *testing.T) {
 	n.Role("role", wire.AppRoleRequest{TokenPeriod: wire.DurationOf(10 * time.Minute)})
 	info, err = renew(0)
 	within(info, err, 10*time.Minute, 10*time.Minute)
-	if err := n.Auth.DeleteAppRole(t.Context(), n.Call(n.Root, "DELETE", kmstest.RoleAt+"role"), "role"); err != nil {
+	if err := n.Auth.DeleteAppRole(t.Context(), n.Call(n.Root, "DELETE", kmstest.RolePrefix+"role"), "role"); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := renew(0); !errors.Is(err, errs.TokenNotRenewable) {

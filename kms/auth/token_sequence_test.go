@@ -195,7 +195,7 @@ func TestNoSequenceOfCallsEscalates(t *testing.T) {
 		case 2:
 			if step%5 == 0 {
 				at += time.Duration(a.r.Int64N(int64(20 * time.Minute)))
-				a.PushTime(at)
+				a.AdvanceTime(at)
 			}
 		default:
 			a.create()

@@ -115,14 +115,14 @@ func TestWarnsOfClientsThatAreNotThere(t *testing.T) {
 		{few, "web", false}, {few, "wbe", false}, {few, "seen-by-few", true},
 	} {
 		call := n.Call(c.token, "POST", "jwt/revoke/acme")
-		_, err := n.JWT.RevokeJWT(t.Context(), call, "acme", []jwt.JWTRevocation{{ClientID: c.client}}, false)
+		_, err := n.JWT.Revoke(t.Context(), call, "acme", []jwt.RevokeRequest{{ClientID: c.client}}, false)
 		said := slices.ContainsFunc(call.Warnings, func(w string) bool { return strings.Contains(w, `no application of the name "`+c.client+`"`) })
 		if err != nil || said != c.warns || len(call.Warnings) > 1 {
 			t.Errorf("%s: %v, warnings %q", c.client, err, call.Warnings)
 		}
 	}
 	call := n.RootCall("jwt/revoke/acme")
-	if _, err := n.JWT.RevokeJWT(t.Context(), call, "acme", []jwt.JWTRevocation{{ClientID: "a"}, {ClientID: "web"}, {ClientID: "b"}}, true); err != nil || len(call.Warnings) != 1 || !strings.Contains(call.Warnings[0], `"a", "b";`) {
+	if _, err := n.JWT.Revoke(t.Context(), call, "acme", []jwt.RevokeRequest{{ClientID: "a"}, {ClientID: "web"}, {ClientID: "b"}}, true); err != nil || len(call.Warnings) != 1 || !strings.Contains(call.Warnings[0], `"a", "b";`) {
 		t.Errorf("%v, warnings %q", err, call.Warnings)
 	}
 }

@@ -28,7 +28,7 @@ func TestTheRecordOfAToken(t *testing.T) {
 	c := n.RootCall("jwt/sign/acme/access")
 	req := kmstest.Subject("user:1")
 	req.Claims = []byte(`{"role":["clerk", "x"],"note":"private-note"}`)
-	got, err := n.JWT.Sign(c, "acme", "access", []jwt.JWTRequest{req}, map[string]string{"ip": "203.0.113.7"}, false)
+	got, err := n.JWT.Sign(c, "acme", "access", []jwt.SignRequest{req}, map[string]string{"ip": "203.0.113.7"}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +51,7 @@ func TestTheRecordOfAToken(t *testing.T) {
 	}
 
 	c = n.RootCall("jwt/verify/acme")
-	if v, err := n.JWT.Verify(c, "acme", jwt.Demand{Audience: "x"}, []string{string(got[0].Token)}, false); err != nil || v[0].Active {
+	if v, err := n.JWT.Verify(c, "acme", jwt.VerifyOptions{Audience: "x"}, []string{string(got[0].Token)}, false); err != nil || v[0].Active {
 		t.Fatal(v, err)
 	}
 	r = n.RecordsOf(c)[0]
@@ -62,7 +62,7 @@ func TestTheRecordOfAToken(t *testing.T) {
 
 	c = n.RootCall("jwt/sign/acme/access")
 	req.Claims = []byte(`{"exp":"secret-value"}`)
-	if _, err := n.JWT.Sign(c, "acme", "access", []jwt.JWTRequest{req}, nil, false); err == nil || strings.Contains(err.Error(), "secret-value") {
+	if _, err := n.JWT.Sign(c, "acme", "access", []jwt.SignRequest{req}, nil, false); err == nil || strings.Contains(err.Error(), "secret-value") {
 		t.Fatal(err)
 	}
 	if r = n.RecordsOf(c)[0]; r.Outcome != audit.OutcomeRefused || r.Code != "claim_not_allowed" || r.Fields["claim"] != "exp" || r.JTI != "" || r.Output != "" {
@@ -83,7 +83,7 @@ func TestTheRecordOfAForgedToken(t *testing.T) {
 	header := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"ES256","kid":"chosen-kid","typ":"at+jwt"}`))
 	body := base64.RawURLEncoding.EncodeToString([]byte(`{"jti":"chosen-jti","exp":9}`))
 	c := n.RootCall("jwt/verify/acme")
-	if v, err := n.JWT.Verify(c, "acme", jwt.Demand{}, []string{header + "." + body + ".AAAA"}, false); err != nil || v[0].Reason != "unknown_key" {
+	if v, err := n.JWT.Verify(c, "acme", jwt.VerifyOptions{}, []string{header + "." + body + ".AAAA"}, false); err != nil || v[0].Reason != "unknown_key" {
 		t.Fatal(v, err)
 	}
 	if r := n.RecordsOf(c)[0]; r.KID != "" || r.JTI != "" || r.Fields["reason"] != "unknown_key" {
@@ -111,7 +111,7 @@ func TestABatchOfTokens(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{"audit_claims":["sub","odd"],"max_token_bytes":20000}`)
-	var reqs []jwt.JWTRequest
+	var reqs []jwt.SignRequest
 	for i := range 300 {
 		req := kmstest.Subject(fmt.Sprint("user:", i))
 		switch i % 5 {
@@ -160,7 +160,7 @@ func TestABatchOfTokens(t *testing.T) {
 	}
 	tokens[0], tokens[1] = "", tokens[1]+"A"
 	c = n.RootCall("jwt/verify/acme")
-	verdicts, err := n.JWT.Verify(c, "acme", jwt.Demand{}, tokens, true)
+	verdicts, err := n.JWT.Verify(c, "acme", jwt.VerifyOptions{}, tokens, true)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,11 +11,11 @@ import (
 )
 
 // AuthorizeRequest is a gateway's request to check an end user's credentials.
-type Question struct {
-	Demand    Demand // SingleUse is ignored: a gateway may check one request twice
-	Err       error  // error from parsing the options, reported only after the policy check
-	Presented bool   // the end user presented credentials
-	Token     string // "" unless the credentials are exactly one bearer token
+type AuthorizeRequest struct {
+	Options   VerifyOptions // SingleUse is ignored: a gateway may check one request twice
+	Err       error         // error from parsing the options, reported only after the policy check
+	Presented bool          // the end user presented credentials
+	Token     string        // "" unless the credentials are exactly one bearer token
 }
 
 // Access is the outcome of [Service.Authorize]. The zero value denies access.
@@ -41,13 +41,13 @@ type Decision struct {
 // reason for a denial appears only in the audit record.
 //
 // Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.BadRequest, q.Err.
-func (s *Service) Authorize(c *node.Call, issuer string, q *Question) (Decision, error) {
+func (s *Service) Authorize(c *node.Call, issuer string, q *AuthorizeRequest) (Decision, error) {
 	var out Decision
 	err := s.useIssuer(c, node.Operation{Name: "jwt/authorize", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
 		if q.Err != nil {
 			return q.Err
 		}
-		opts := q.Demand
+		opts := q.Options
 		opts.SingleUse = false
 		if !jose.ValidScopes(opts.Scope) {
 			return errs.Errorf(errs.BadRequest, "scope must be a list of scopes separated by single spaces (RFC 6749, section 3.3)")

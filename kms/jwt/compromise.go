@@ -49,7 +49,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update | policy.Sudo, Action: pass.Generate, Key: mount + "/" + name}, func(a *gate.Admission) (state.Command, error) {
 		iv, v, err := findCompromised(c, a, name, req.KID.Value)
 		if err != nil {
-			return nil, s.transit.AwaitRefusedMove(ctx, c, err)
+			return nil, s.transit.AwaitIfBadTransition(ctx, c, err)
 		}
 		cmd := &state.CompromiseVersion{Issuer: name, Number: v.Number}
 		if plan := compromiseImpact(c, iv, v); plan.NextUnknown && plan.NextVersion == 0 {

@@ -32,7 +32,7 @@ func TestASingleUseNeedsThePoliciesThatAllowedIt(t *testing.T) {
 
 func TestAVerdictIsWithheldWhenItsTokenStopsBeingActive(t *testing.T) {
 	t.Parallel()
-	revoke := func(it jwt.JWTRevocation) func(*kmstest.Node, []string) {
+	revoke := func(it jwt.RevokeRequest) func(*kmstest.Node, []string) {
 		return func(n *kmstest.Node, _ []string) { mustRevoke(n, "acme", it) }
 	}
 	redefine := func(definition string) func(*kmstest.Node, []string) {
@@ -47,8 +47,8 @@ func TestAVerdictIsWithheldWhenItsTokenStopsBeingActive(t *testing.T) {
 				n.Succeeds(revokedByClient(n, token))
 			}
 		}, errs.Busy},
-		"subject": {revoke(jwt.JWTRevocation{Subject: "u"}), errs.Busy},
-		"client":  {revoke(jwt.JWTRevocation{ClientID: "shop"}), errs.Busy},
+		"subject": {revoke(jwt.RevokeRequest{Subject: "u"}), errs.Busy},
+		"client":  {revoke(jwt.RevokeRequest{ClientID: "shop"}), errs.Busy},
 		"block":   {func(n *kmstest.Node, _ []string) { n.Block("shop", true) }, errs.Busy},
 		"claims":  {redefine(`{"claims":{"forced":{"tenant":"other"}}}`), nil},
 		"typ":     {redefine(`{"typ":"other+jwt"}`), nil},
@@ -61,12 +61,12 @@ func TestAVerdictIsWithheldWhenItsTokenStopsBeingActive(t *testing.T) {
 			n.Profile("acme", "nested", `{"encrypt":{"transit_key":"aes","alg":"dir","enc":"A256GCM"}}`)
 			shop := n.BasicCall("jwt/sign/acme/access", wire.AppRoleRequest{})
 			issue := func(profile string) string {
-				out, err := n.JWT.Sign(shop, "acme", profile, []jwt.JWTRequest{{Subject: kmstest.Ptr("u"), Audience: []string{"a"}}}, nil, false)
+				out, err := n.JWT.Sign(shop, "acme", profile, []jwt.SignRequest{{Subject: kmstest.Ptr("u"), Audience: []string{"a"}}}, nil, false)
 				n.Succeeds(err)
 				return string(out[0].Token)
 			}
 			token, single, nested := issue("access"), issue("access"), issue("nested")
-			d, calls := jwt.Demand{Profile: "access"}, map[*node.Call]error{}
+			d, calls := jwt.VerifyOptions{Profile: "access"}, map[*node.Call]error{}
 			call := func(verb string, want error) *node.Call {
 				c := n.RootCall("jwt/" + verb + "/acme")
 				calls[c] = want
@@ -74,15 +74,15 @@ func TestAVerdictIsWithheldWhenItsTokenStopsBeingActive(t *testing.T) {
 			}
 			_, err := n.JWT.Verify(call("verify", errs.Busy), "acme", d, []string{issue("access"), token}, true)
 			n.Succeeds(err)
-			_, err = n.JWT.Verify(call("verify", errs.OutcomeUnknown), "acme", jwt.Demand{Profile: "access", SingleUse: true}, []string{single}, false)
+			_, err = n.JWT.Verify(call("verify", errs.OutcomeUnknown), "acme", jwt.VerifyOptions{Profile: "access", SingleUse: true}, []string{single}, false)
 			n.Succeeds(err)
-			_, err = n.JWT.Authorize(call("authorize", errs.Busy), "acme", &jwt.Question{Demand: d, Presented: true, Token: token})
+			_, err = n.JWT.Authorize(call("authorize", errs.Busy), "acme", &jwt.AuthorizeRequest{Options: d, Presented: true, Token: token})
 			n.Succeeds(err)
 			_, err = n.JWT.Decrypt(call("decrypt", errs.Busy), "acme", d, nested)
 			n.Succeeds(err)
 			n.Introspect(call("introspect", tc.introspection), token, "")
 
-			mustRevoke(n, "acme", jwt.JWTRevocation{Subject: "another"})
+			mustRevoke(n, "acme", jwt.RevokeRequest{Subject: "another"})
 			n.Profile("acme", "access", `{"audience":["a"]}`)
 			for c := range calls {
 				n.WantConfirm(c, "changes that leave the token active", nil)
@@ -99,13 +99,13 @@ func TestARevocationTellsNothingToAnotherAudience(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
-	out, err := n.JWT.Sign(n.RootCall("jwt/sign/acme/access"), "acme", "access", []jwt.JWTRequest{{Subject: kmstest.Ptr("u"), Audience: []string{"a"}}}, nil, false)
+	out, err := n.JWT.Sign(n.RootCall("jwt/sign/acme/access"), "acme", "access", []jwt.SignRequest{{Subject: kmstest.Ptr("u"), Audience: []string{"a"}}}, nil, false)
 	n.Succeeds(err)
 	c := n.BasicCall("jwt/introspect/acme", wire.AppRoleRequest{})
 	n.Application("shop", wire.ApplicationRequest{Metadata: map[string]string{jwt.AudienceMetadata: "b"}})
 	if answer := n.Introspect(c, string(out[0].Token), ""); answer != `{"active":false}` {
 		t.Fatal(answer)
 	}
-	mustRevoke(n, "acme", jwt.JWTRevocation{Subject: "u"})
+	mustRevoke(n, "acme", jwt.RevokeRequest{Subject: "u"})
 	n.WantConfirm(c, "a revocation", nil)
 }

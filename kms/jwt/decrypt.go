@@ -28,7 +28,7 @@ import (
 // decryption failures give bad_signature and cannot be told apart.
 //
 // Errors: the same as Verify.
-func (s *Service) Decrypt(c *node.Call, issuer string, d Demand, token string) (Verdict, error) {
+func (s *Service) Decrypt(c *node.Call, issuer string, d VerifyOptions, token string) (Verdict, error) {
 	var out Verdict
 	v := node.Operation{Name: "jwt/decrypt", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decryptRights(c, issuer) }}
 	err := s.useIssuer(c, v, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {

@@ -35,7 +35,7 @@ func nestedIssuer(n *kmstest.Node, name string) {
 	n.Profile(name, "aes", `{"encrypt":{"transit_key":"aes","alg":"dir","enc":"A256GCM"}}`)
 }
 
-func decrypted(n *kmstest.Node, issuer, token string, d jwt.Demand) jwt.Verdict {
+func decrypted(n *kmstest.Node, issuer, token string, d jwt.VerifyOptions) jwt.Verdict {
 	n.T.Helper()
 	v, err := n.JWT.Decrypt(n.RootCall("jwt/decrypt/"+issuer), issuer, d, token)
 	if err != nil {
@@ -87,7 +87,7 @@ func TestATokenIsSignedAndThenEncrypted(t *testing.T) {
 	nestedIssuer(n, "acme")
 	for _, profile := range []string{"rsa", "aes"} {
 		c := n.RootCall("jwt/sign/acme/" + profile)
-		out, err := n.JWT.Sign(c, "acme", profile, []jwt.JWTRequest{kmstest.Subject("user:1")}, nil, false)
+		out, err := n.JWT.Sign(c, "acme", profile, []jwt.SignRequest{kmstest.Subject("user:1")}, nil, false)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -95,7 +95,7 @@ func TestATokenIsSignedAndThenEncrypted(t *testing.T) {
 		if err != nil || e.Header.Cty != "JWT" || e.Header.KID != n.Latest(profile).KID {
 			t.Fatalf("%s: %+v, %v", profile, e, err)
 		}
-		v := decrypted(n, "acme", string(out[0].Token), jwt.Demand{Profile: "access", Audience: "api://orders"})
+		v := decrypted(n, "acme", string(out[0].Token), jwt.VerifyOptions{Profile: "access", Audience: "api://orders"})
 		if !v.Active || !strings.Contains(string(v.Header), `"kid":"`+out[0].KID+`"`) || !strings.Contains(string(v.Header), `"typ":"at+jwt"`) || !strings.Contains(string(v.Claims), out[0].JTI) {
 			t.Errorf("%s: %+v", profile, v)
 		}
@@ -106,7 +106,7 @@ func TestATokenIsSignedAndThenEncrypted(t *testing.T) {
 			t.Errorf("%s is recorded as %+v", profile, r)
 		}
 		c = n.RootCall("jwt/decrypt/acme")
-		if _, err := n.JWT.Decrypt(c, "acme", jwt.Demand{}, string(out[0].Token)); err != nil {
+		if _, err := n.JWT.Decrypt(c, "acme", jwt.VerifyOptions{}, string(out[0].Token)); err != nil {
 			t.Fatal(err)
 		}
 		r = n.RecordsOf(c)
@@ -115,7 +115,7 @@ func TestATokenIsSignedAndThenEncrypted(t *testing.T) {
 			t.Errorf("%s: decryption is recorded as %+v", profile, r)
 		}
 	}
-	if out, err := n.Jwt("acme", kmstest.Subject("user:1")); err != nil || bytes.Count(out.Token, []byte(".")) != 2 {
+	if out, err := n.Issue("acme", kmstest.Subject("user:1")); err != nil || bytes.Count(out.Token, []byte(".")) != 2 {
 		t.Errorf("a profile without encryption: %v", err)
 	}
 }
@@ -180,17 +180,17 @@ func TestEncryptionAloneProvesNothing(t *testing.T) {
 		"header replaced":                               {segment(nested, 0, strings.Split(with("note", "x"), ".")[0]), "bad_signature"},
 		"a content key of another token":                {segment(nested, 1, strings.Split(in(signed), ".")[1]), "bad_signature"},
 	} {
-		for _, d := range []jwt.Demand{{}, {SingleUse: c.reason != ""}} {
+		for _, d := range []jwt.VerifyOptions{{}, {SingleUse: c.reason != ""}} {
 			if v := decrypted(n, "acme", c.token, d); v.Reason != c.reason {
 				t.Errorf("%s: %+v, want %q", attack, v, c.reason)
 			}
 		}
 	}
 	// The failed attempts did not use the token up.
-	if v := decrypted(n, "acme", in(signed), jwt.Demand{SingleUse: true}); !v.Active {
+	if v := decrypted(n, "acme", in(signed), jwt.VerifyOptions{SingleUse: true}); !v.Active {
 		t.Errorf("the first use: %+v", v)
 	}
-	if v := decrypted(n, "acme", in(signed), jwt.Demand{SingleUse: true}); v.Reason != "replayed" {
+	if v := decrypted(n, "acme", in(signed), jwt.VerifyOptions{SingleUse: true}); v.Reason != "replayed" {
 		t.Errorf("the second use: %+v", v)
 	}
 }
@@ -217,16 +217,16 @@ func TestATransitCallerMakesNoToken(t *testing.T) {
 		n.MustIssue("acme", "user:1"): "", `{"sub":"admin","exp":9999999999}`: "malformed", "null": "malformed", "": "malformed",
 		"eyJhbGciOiJub25lIn0.eyJzdWIiOiJhZG1pbiJ9.": "malformed",
 	} {
-		if v := decrypted(n, "acme", make(content), jwt.Demand{}); v.Reason != reason {
+		if v := decrypted(n, "acme", make(content), jwt.VerifyOptions{}); v.Reason != reason {
 			t.Errorf("%s: %+v", content, v)
 		}
 	}
 	// With alg dir, the encrypted key must be empty and the tag must be valid.
 	token := n.MustNest("acme", "aes")
-	if v := decrypted(n, "acme", segment(token, 1, "AAAA"), jwt.Demand{}); v.Reason != "malformed" {
+	if v := decrypted(n, "acme", segment(token, 1, "AAAA"), jwt.VerifyOptions{}); v.Reason != "malformed" {
 		t.Errorf("%+v", v)
 	}
-	if v := decrypted(n, "acme", segment(token, 4, base64.RawURLEncoding.EncodeToString(bytes.Repeat([]byte{1}, 16))), jwt.Demand{}); v.Reason != "bad_signature" {
+	if v := decrypted(n, "acme", segment(token, 4, base64.RawURLEncoding.EncodeToString(bytes.Repeat([]byte{1}, 16))), jwt.VerifyOptions{}); v.Reason != "bad_signature" {
 		t.Errorf("%+v", v)
 	}
 }
@@ -266,42 +266,42 @@ func TestTheInnerTokenIsVerified(t *testing.T) {
 	n.Profile("acme", "id", `{"typ":"JWT"}`)
 	token := n.MustNest("acme", "rsa")
 	for label, c := range map[string]struct {
-		d    jwt.Demand
+		d    jwt.VerifyOptions
 		want string
 	}{
-		"good":     {jwt.Demand{Audience: "api://orders", Typ: "at+jwt", Profile: "rsa", MaxAge: time.Hour}, ""},
-		"audience": {jwt.Demand{Audience: "api://other"}, "wrong_audience"},
-		"typ":      {jwt.Demand{Typ: "JWT"}, "wrong_type"},
-		"profile":  {jwt.Demand{Profile: "id"}, "wrong_type"},
-		"scope":    {jwt.Demand{Scope: "orders:read"}, "insufficient_scope"},
+		"good":     {jwt.VerifyOptions{Audience: "api://orders", Typ: "at+jwt", Profile: "rsa", MaxAge: time.Hour}, ""},
+		"audience": {jwt.VerifyOptions{Audience: "api://other"}, "wrong_audience"},
+		"typ":      {jwt.VerifyOptions{Typ: "JWT"}, "wrong_type"},
+		"profile":  {jwt.VerifyOptions{Profile: "id"}, "wrong_type"},
+		"scope":    {jwt.VerifyOptions{Scope: "orders:read"}, "insufficient_scope"},
 	} {
 		if v := decrypted(n, "acme", token, c.d); v.Reason != c.want {
 			t.Errorf("%s: %+v", label, v)
 		}
 	}
-	mustRevoke(n, "acme", jwt.JWTRevocation{Subject: "user:1"})
-	if v := decrypted(n, "acme", token, jwt.Demand{}); v.Reason != "revoked" {
+	mustRevoke(n, "acme", jwt.RevokeRequest{Subject: "user:1"})
+	if v := decrypted(n, "acme", token, jwt.VerifyOptions{}); v.Reason != "revoked" {
 		t.Errorf("%+v", v)
 	}
-	decrypt := func(issuer string, d jwt.Demand, token string) error {
+	decrypt := func(issuer string, d jwt.VerifyOptions, token string) error {
 		_, err := n.JWT.Decrypt(n.RootCall("jwt/decrypt/"+issuer), issuer, d, token)
 		return err
 	}
-	if err := decrypt("nobody", jwt.Demand{}, token); !errors.Is(err, errs.IssuerNotFound) {
+	if err := decrypt("nobody", jwt.VerifyOptions{}, token); !errors.Is(err, errs.IssuerNotFound) {
 		t.Error(err)
 	}
-	if err := decrypt("acme", jwt.Demand{Profile: "nobody"}, token); !errors.Is(err, errs.ProfileNotFound) {
+	if err := decrypt("acme", jwt.VerifyOptions{Profile: "nobody"}, token); !errors.Is(err, errs.ProfileNotFound) {
 		t.Error(err)
 	}
-	if err := decrypt("acme", jwt.Demand{}, ""); !errors.Is(err, errs.BadRequest) {
+	if err := decrypt("acme", jwt.VerifyOptions{}, ""); !errors.Is(err, errs.BadRequest) {
 		t.Error(err)
 	}
-	if err := decrypt("acme", jwt.Demand{MaxAge: time.Millisecond}, token); !errors.Is(err, errs.BadRequest) {
+	if err := decrypt("acme", jwt.VerifyOptions{MaxAge: time.Millisecond}, token); !errors.Is(err, errs.BadRequest) {
 		t.Error(err)
 	}
 	// Verify rejects encrypted tokens, with a warning that points to jwt/decrypt.
 	c := n.RootCall("jwt/verify/acme")
-	out, err := n.JWT.Verify(c, "acme", jwt.Demand{}, []string{token, token}, true)
+	out, err := n.JWT.Verify(c, "acme", jwt.VerifyOptions{}, []string{token, token}, true)
 	if err != nil || out[0].Reason != "malformed" || out[1].Claims != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "jwt/decrypt") {
 		t.Errorf("%+v, %v, warnings %q", out, err, c.Warnings)
 	}
@@ -315,13 +315,13 @@ func TestAKeyOfTwoIssuers(t *testing.T) {
 	nestedIssuer(n, "other")
 	n.Issuer("third", "", `{}`)
 	token := n.MustNest("acme", "rsa")
-	if v := decrypted(n, "other", token, jwt.Demand{}); v.Reason != "unknown_key" {
+	if v := decrypted(n, "other", token, jwt.VerifyOptions{}); v.Reason != "unknown_key" {
 		t.Errorf("%+v", v)
 	}
-	if v := decrypted(n, "third", token, jwt.Demand{}); v.Reason != "unknown_key" {
+	if v := decrypted(n, "third", token, jwt.VerifyOptions{}); v.Reason != "unknown_key" {
 		t.Errorf("an issuer that names no key: %+v", v)
 	}
-	if v := decrypted(n, "acme", token, jwt.Demand{}); !v.Active {
+	if v := decrypted(n, "acme", token, jwt.VerifyOptions{}); !v.Active {
 		t.Errorf("%+v", v)
 	}
 }
@@ -343,7 +343,7 @@ func TestTheTransitKeysVersions(t *testing.T) {
 		}
 		want := func(token, reason string) {
 			t.Helper()
-			if v := decrypted(n, "acme", token, jwt.Demand{}); v.Reason != reason {
+			if v := decrypted(n, "acme", token, jwt.VerifyOptions{}); v.Reason != reason {
 				t.Errorf("%s: %+v, want %q", name, v, reason)
 			}
 		}
@@ -402,12 +402,12 @@ func TestLongNestedTokens(t *testing.T) {
 	n := kmstest.NewNode(t)
 	nestedIssuer(n, "acme")
 	n.Profile("acme", "aes", `{"max_token_bytes":900,"encrypt":{"transit_key":"aes","alg":"dir","enc":"A256GCM"}}`)
-	req := func(size int) jwt.JWTRequest {
+	req := func(size int) jwt.SignRequest {
 		r := kmstest.Subject("user:1")
 		r.Claims = []byte(`{"x":"` + strings.Repeat("x", size) + `"}`)
 		return r
 	}
-	out, err := n.JWT.Sign(n.RootCall("jwt/sign/acme/aes"), "acme", "aes", []jwt.JWTRequest{req(1), req(130), req(2000), kmstest.Subject("user:2")}, nil, true)
+	out, err := n.JWT.Sign(n.RootCall("jwt/sign/acme/aes"), "acme", "aes", []jwt.SignRequest{req(1), req(130), req(2000), kmstest.Subject("user:2")}, nil, true)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -416,7 +416,7 @@ func TestLongNestedTokens(t *testing.T) {
 			t.Errorf("%d: %d bytes, %v", i, len(out[i].Token), out[i].Err)
 		}
 		if !long {
-			if v := decrypted(n, "acme", string(out[i].Token), jwt.Demand{}); !v.Active {
+			if v := decrypted(n, "acme", string(out[i].Token), jwt.VerifyOptions{}); !v.Active {
 				t.Errorf("%d: %+v", i, v)
 			}
 		}

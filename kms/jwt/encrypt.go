@@ -120,7 +120,7 @@ func (e *encrypter) encrypt(token []byte, limit int64) ([]byte, error) {
 	var err error
 	if e.jwk != nil {
 		out, err = keyring.EncryptTo(e.jwk, e.to.alg, e.to.enc, nestedType, token)
-	} else if err = e.s.transit.BookEncryption(e.c, e.version); err == nil {
+	} else if err = e.s.transit.ReserveEncryption(e.c, e.version); err == nil {
 		out, err = e.use.EncryptJWE(e.version, e.to.enc, nestedType, token)
 	}
 	if err != nil {

@@ -50,7 +50,7 @@ func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error
 		if err := f.check(); err != nil {
 			return err
 		}
-		w, err := s.newVerifier(c, i, u, &Demand{Audience: f.Audience})
+		w, err := s.newVerifier(c, i, u, &VerifyOptions{Audience: f.Audience})
 		if err != nil {
 			return err
 		}

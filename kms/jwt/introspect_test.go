@@ -47,10 +47,10 @@ func TestIntrospectionOfTokens(t *testing.T) {
 			t.Errorf("%q: %s", list, got)
 		}
 	}
-	if v := verdict(n, "acme", token, jwt.Demand{SingleUse: true}); !v.Active {
+	if v := verdict(n, "acme", token, jwt.VerifyOptions{SingleUse: true}); !v.Active {
 		t.Fatalf("introspection used the token up: %+v", v)
 	}
-	mustRevoke(n, "acme", jwt.JWTRevocation{Token: token})
+	mustRevoke(n, "acme", jwt.RevokeRequest{Token: token})
 	if got := n.Introspect(c(), token, ""); got != inactive {
 		t.Errorf("a revoked token: %s", got)
 	}
@@ -66,7 +66,7 @@ func TestIntrospectionOfTokens(t *testing.T) {
 	if _, err := n.JWT.Introspect(unauthorized, "none", bad); !errors.Is(err, errs.PermissionDenied) {
 		t.Errorf("want permission denied before any other error: %v", err)
 	}
-	if _, err := n.JWT.RevokeJWT(t.Context(), unauthorized, "none", nil, false); !errors.Is(err, errs.PermissionDenied) {
+	if _, err := n.JWT.Revoke(t.Context(), unauthorized, "none", nil, false); !errors.Is(err, errs.PermissionDenied) {
 		t.Errorf("want permission denied before any other error: %v", err)
 	}
 }

@@ -33,12 +33,12 @@ func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string,
 			return nil, err
 		}
 		cmd, err := transit.StateCommand(&req, a, iv.key, v)
-		return cmd, s.transit.AwaitRefusedMove(ctx, c, err)
+		return cmd, s.transit.AwaitIfBadTransition(ctx, c, err)
 	})
 	if err != nil {
 		return wire.IssuerData{}, err
 	}
-	s.transit.EvictGone()
+	s.transit.EvictUnusable()
 	s.node.WakeScheduler()
 	if req.State.Value == string(stored.Active) && !c.Replayed {
 		c.Warnings = append(c.Warnings, fmt.Sprintf(

@@ -23,7 +23,7 @@ import (
 )
 
 // RevokeRequest selects tokens to revoke. Set exactly one of Token, JTI, Subject and ClientID.
-type JWTRevocation struct {
+type RevokeRequest struct {
 	Token        string
 	JTI          string
 	Expires      int64 // with JTI: the token's exp; 0 assumes the issuer's longest token lifetime
@@ -33,7 +33,7 @@ type JWTRevocation struct {
 }
 
 // RevokeResult is the outcome of one RevokeRequest.
-type RevokedJWT struct {
+type RevokeResult struct {
 	JTI          string    // set if a single token was revoked
 	IssuedBefore int64     // revoked-before time in Unix seconds; 0 for a single token
 	KeptUntil    time.Time // when all affected tokens have expired everywhere; zero if Expired
@@ -50,7 +50,7 @@ type RevokedJWT struct {
 // current one. Requests for new tokens wait until then.
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest; errors from [node.Node.Write].
-func (s *Service) RevokeJWT(ctx context.Context, c *node.Call, issuer string, items []JWTRevocation, batch bool) ([]RevokedJWT, error) {
+func (s *Service) Revoke(ctx context.Context, c *node.Call, issuer string, items []RevokeRequest, batch bool) ([]RevokeResult, error) {
 	v := node.Operation{Name: "jwt/revoke", Need: policy.Update, Action: pass.Verify, FindKey: func() string {
 		if i, err := findIssuer(c.View, issuer); err == nil && i.key != nil {
 			return i.key.ID()
@@ -78,7 +78,7 @@ type revoker struct {
 	s      *Service
 	c      *node.Call
 	issuer *issuerView
-	items  []JWTRevocation
+	items  []RevokeRequest
 	batch  bool
 	found  []revocation
 	named  []string // client ids in the request
@@ -89,7 +89,7 @@ type revocation struct {
 	id      issued.ID
 	entry   state.Revocation // has no ID if there is nothing to revoke
 	exp     int64            // the token's expiry in Unix seconds; 0 if unknown
-	out     RevokedJWT
+	out     RevokeResult
 	audited audit.ItemHash
 }
 
@@ -151,7 +151,7 @@ func (r *revoker) find(issuer string, u *keyring.Use) (err error) {
 			if err = translate.Error(err); !r.batch || translate.Outcome(err) != audit.OutcomeRefused {
 				return err
 			}
-			*f = revocation{out: RevokedJWT{Err: err}}
+			*f = revocation{out: RevokeResult{Err: err}}
 		}
 		f.audited.Index, f.audited.Code = n, errs.Code(f.out.Err)
 	}
@@ -161,7 +161,7 @@ func (r *revoker) find(issuer string, u *keyring.Use) (err error) {
 // maxRevokedName is the maximum size in bytes of a jti, subject or client id to revoke.
 const maxRevokedName = 1024
 
-func (f *revocation) find(r *revoker, u *keyring.Use, it *JWTRevocation) error {
+func (f *revocation) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 	named := 0
 	for _, name := range [...]string{it.Token, it.JTI, it.Subject, it.ClientID} {
 		if name != "" {
@@ -205,7 +205,7 @@ func (f *revocation) find(r *revoker, u *keyring.Use, it *JWTRevocation) error {
 	return nil
 }
 
-func (f *revocation) findJTI(r *revoker, it *JWTRevocation) {
+func (f *revocation) findJTI(r *revoker, it *RevokeRequest) {
 	f.id, f.out.JTI, f.audited.JTI = r.issuer.issued.Token(it.JTI), it.JTI, it.JTI
 	f.entry = state.Revocation{ID: f.id[:], Exp: it.Expires}
 	switch {
@@ -284,8 +284,8 @@ func (r *revoker) record(a *gate.Admission) {
 }
 
 // results builds each item's result from the current state.
-func (r *revoker) results() []RevokedJWT {
-	out := make([]RevokedJWT, len(r.found))
+func (r *revoker) results() []RevokeResult {
+	out := make([]RevokeResult, len(r.found))
 	for n := range r.found {
 		f := &r.found[n]
 		if out[n] = f.out; len(f.entry.ID) == 0 {
@@ -298,7 +298,7 @@ func (r *revoker) results() []RevokedJWT {
 		out[n].IssuedBefore = r.c.View.RevokedBefore(f.id)
 		until := r.c.View.KeptUntil(f.id)
 		if until == 0 { // a retry, and the item was refused or its entry has expired
-			out[n] = RevokedJWT{Err: errs.Errorf(errs.BadRequest, "no revocation is stored for this item; try again with another idempotency key")}
+			out[n] = RevokeResult{Err: errs.Errorf(errs.BadRequest, "no revocation is stored for this item; try again with another idempotency key")}
 			continue
 		}
 		out[n].KeptUntil = time.Unix(0, until).UTC()

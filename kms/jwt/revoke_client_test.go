@@ -75,10 +75,10 @@ func TestAClientRevokesAnEncryptedToken(t *testing.T) {
 		if err := revokedByClient(n, token); err != nil {
 			t.Fatal(err)
 		}
-		if v := decrypted(n, "acme", token, jwt.Demand{}); v.Reason != "revoked" {
+		if v := decrypted(n, "acme", token, jwt.VerifyOptions{}); v.Reason != "revoked" {
 			t.Errorf("%s: an encrypted token that its client revoked: %+v", profile, v)
 		}
-		if v := decrypted(n, "acme", other, jwt.Demand{}); !v.Active {
+		if v := decrypted(n, "acme", other, jwt.VerifyOptions{}); !v.Active {
 			t.Errorf("%s: another one: %+v", profile, v)
 		}
 	}

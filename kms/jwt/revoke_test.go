@@ -15,11 +15,11 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-func revoke(n *kmstest.Node, issuer string, items ...jwt.JWTRevocation) ([]jwt.RevokedJWT, error) {
-	return n.JWT.RevokeJWT(n.T.Context(), n.RootCall("jwt/revoke/"+issuer), issuer, items, len(items) > 1)
+func revoke(n *kmstest.Node, issuer string, items ...jwt.RevokeRequest) ([]jwt.RevokeResult, error) {
+	return n.JWT.Revoke(n.T.Context(), n.RootCall("jwt/revoke/"+issuer), issuer, items, len(items) > 1)
 }
 
-func mustRevoke(n *kmstest.Node, issuer string, it jwt.JWTRevocation) jwt.RevokedJWT {
+func mustRevoke(n *kmstest.Node, issuer string, it jwt.RevokeRequest) jwt.RevokeResult {
 	n.T.Helper()
 	out, err := revoke(n, issuer, it)
 	if err != nil {
@@ -30,7 +30,7 @@ func mustRevoke(n *kmstest.Node, issuer string, it jwt.JWTRevocation) jwt.Revoke
 
 func reason(n *kmstest.Node, issuer, token string) string {
 	n.T.Helper()
-	v := verdict(n, issuer, token, jwt.Demand{})
+	v := verdict(n, issuer, token, jwt.VerifyOptions{})
 	if v.Active != (v.Reason == "") {
 		n.T.Fatalf("%+v", v)
 	}
@@ -47,7 +47,7 @@ func TestWhatARevocationRefuses(t *testing.T) {
 	claims := payload(t, []byte(mine))
 	client := claims["client_id"].(string)
 
-	if out := mustRevoke(n, "acme", jwt.JWTRevocation{Token: mine}); out.JTI != claims["jti"] || out.IssuedBefore != 0 || out.Expired ||
+	if out := mustRevoke(n, "acme", jwt.RevokeRequest{Token: mine}); out.JTI != claims["jti"] || out.IssuedBefore != 0 || out.Expired ||
 		out.KeptUntil.Before(time.Now().Add(15*time.Minute)) || out.KeptUntil.After(time.Now().Add(30*time.Minute)) {
 		t.Fatalf("%+v", out)
 	}
@@ -56,19 +56,19 @@ func TestWhatARevocationRefuses(t *testing.T) {
 	}
 	third := n.MustIssue("acme", "user:1")
 	jti := payload(t, []byte(third))["jti"].(string)
-	if out := mustRevoke(n, "other", jwt.JWTRevocation{JTI: jti}); out.KeptUntil.IsZero() {
+	if out := mustRevoke(n, "other", jwt.RevokeRequest{JTI: jti}); out.KeptUntil.IsZero() {
 		t.Fatalf("%+v", out)
 	}
 	if reason(n, "acme", third) != "" {
 		t.Fatal("a jti was revoked at one issuer, and another refuses it")
 	}
-	if out := mustRevoke(n, "acme", jwt.JWTRevocation{JTI: jti}); out.KeptUntil.Before(time.Now().Add(time.Hour)) {
+	if out := mustRevoke(n, "acme", jwt.RevokeRequest{JTI: jti}); out.KeptUntil.Before(time.Now().Add(time.Hour)) {
 		t.Fatalf("a jti alone is kept until %s, and a token may live for an hour", out.KeptUntil)
 	}
 	if reason(n, "acme", third) != "revoked" {
 		t.Fatal("by jti: not revoked")
 	}
-	for name, it := range map[string]jwt.JWTRevocation{"sub": {Subject: "user:1"}, "client_id": {ClientID: client}} {
+	for name, it := range map[string]jwt.RevokeRequest{"sub": {Subject: "user:1"}, "client_id": {ClientID: client}} {
 		before := n.MustIssue("acme", "user:1")
 		mustRevoke(n, "acme", it)
 		again := n.MustIssue("acme", "user:1")
@@ -89,7 +89,7 @@ func TestWhatARevocationRefuses(t *testing.T) {
 	// An explicit issued_before does not affect later tokens.
 	n.Issuer("third", "", `{}`)
 	early := n.MustIssue("third", "user:9")
-	if out := mustRevoke(n, "third", jwt.JWTRevocation{Subject: "user:9", IssuedBefore: time.Now().Unix() - 100}); out.IssuedBefore > time.Now().Unix()-100 {
+	if out := mustRevoke(n, "third", jwt.RevokeRequest{Subject: "user:9", IssuedBefore: time.Now().Unix() - 100}); out.IssuedBefore > time.Now().Unix()-100 {
 		t.Fatalf("%+v", out)
 	}
 	if reason(n, "third", early) != "" {
@@ -104,7 +104,7 @@ func TestARevocationAtAnIssuerThatIsNew(t *testing.T) {
 	c := n.RootCall("jwt/revoke/acme")
 	n.Issuer("acme", "", `{}`)
 	token := n.MustIssue("acme", "user:1")
-	if _, err := n.JWT.RevokeJWT(t.Context(), c, "acme", []jwt.JWTRevocation{{Token: token}}, false); err != nil {
+	if _, err := n.JWT.Revoke(t.Context(), c, "acme", []jwt.RevokeRequest{{Token: token}}, false); err != nil {
 		t.Fatal(err)
 	}
 	if got := reason(n, "acme", token); got != "revoked" {
@@ -121,20 +121,20 @@ func TestRevocationsThatAreRefused(t *testing.T) {
 	cut := good[:len(good)-4]
 	now := time.Now().Unix()
 	for name, c := range map[string]struct {
-		it       jwt.JWTRevocation
+		it       jwt.RevokeRequest
 		wantText string
 	}{
-		"nothing":                {jwt.JWTRevocation{}, "one of"},
-		"two":                    {jwt.JWTRevocation{JTI: "a", Subject: "b"}, "one of"},
-		"foreign":                {jwt.JWTRevocation{Token: foreign}, "not a token of the issuer"},
-		"truncated":              {jwt.JWTRevocation{Token: cut}, "not a token of the issuer"},
-		"garbage":                {jwt.JWTRevocation{Token: "x"}, "not a token of the issuer"},
-		"jti with issued_before": {jwt.JWTRevocation{JTI: "a", IssuedBefore: 5}, "issued_before requires"},
-		"sub with exp":           {jwt.JWTRevocation{Subject: "a", Expires: 5}, "exp requires"},
-		"negative":               {jwt.JWTRevocation{Subject: "a", IssuedBefore: -1}, "seconds since 1970"},
-		"ahead":                  {jwt.JWTRevocation{Subject: "a", IssuedBefore: now + 100}, "ahead"},
-		"milliseconds":           {jwt.JWTRevocation{Subject: "a", IssuedBefore: now * 1000}, "ahead"},
-		"long":                   {jwt.JWTRevocation{JTI: strings.Repeat("a", 1025)}, "at most"},
+		"nothing":                {jwt.RevokeRequest{}, "one of"},
+		"two":                    {jwt.RevokeRequest{JTI: "a", Subject: "b"}, "one of"},
+		"foreign":                {jwt.RevokeRequest{Token: foreign}, "not a token of the issuer"},
+		"truncated":              {jwt.RevokeRequest{Token: cut}, "not a token of the issuer"},
+		"garbage":                {jwt.RevokeRequest{Token: "x"}, "not a token of the issuer"},
+		"jti with issued_before": {jwt.RevokeRequest{JTI: "a", IssuedBefore: 5}, "issued_before requires"},
+		"sub with exp":           {jwt.RevokeRequest{Subject: "a", Expires: 5}, "exp requires"},
+		"negative":               {jwt.RevokeRequest{Subject: "a", IssuedBefore: -1}, "seconds since 1970"},
+		"ahead":                  {jwt.RevokeRequest{Subject: "a", IssuedBefore: now + 100}, "ahead"},
+		"milliseconds":           {jwt.RevokeRequest{Subject: "a", IssuedBefore: now * 1000}, "ahead"},
+		"long":                   {jwt.RevokeRequest{JTI: strings.Repeat("a", 1025)}, "at most"},
 	} {
 		if _, err := revoke(n, "acme", c.it); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), c.wantText) {
 			t.Errorf("%s: %v", name, err)
@@ -142,21 +142,21 @@ func TestRevocationsThatAreRefused(t *testing.T) {
 			t.Errorf("%s: the error shows the token: %v", name, err)
 		}
 	}
-	if _, err := revoke(n, "none", jwt.JWTRevocation{JTI: "a"}); !errors.Is(err, errs.IssuerNotFound) {
+	if _, err := revoke(n, "none", jwt.RevokeRequest{JTI: "a"}); !errors.Is(err, errs.IssuerNotFound) {
 		t.Error(err)
 	}
 	if all := n.Core.Replica.View().CountIssued().All(); all != 0 {
 		t.Errorf("%d entries were made by requests that were refused", all)
 	}
 	// Revoking an expired token succeeds without storing an entry.
-	if out := mustRevoke(n, "acme", jwt.JWTRevocation{JTI: "a", Expires: now - 1000}); !out.Expired || !out.KeptUntil.IsZero() {
+	if out := mustRevoke(n, "acme", jwt.RevokeRequest{JTI: "a", Expires: now - 1000}); !out.Expired || !out.KeptUntil.IsZero() {
 		t.Errorf("%+v", out)
 	}
 	if all := n.Core.Replica.View().CountIssued().All(); all != 0 {
 		t.Errorf("an expired token takes memory")
 	}
 	// In a batch, an invalid item does not stop the valid ones.
-	out, err := revoke(n, "acme", jwt.JWTRevocation{Token: foreign}, jwt.JWTRevocation{Token: good}, jwt.JWTRevocation{JTI: "gone", Expires: 1}, jwt.JWTRevocation{Subject: "user:7"})
+	out, err := revoke(n, "acme", jwt.RevokeRequest{Token: foreign}, jwt.RevokeRequest{Token: good}, jwt.RevokeRequest{JTI: "gone", Expires: 1}, jwt.RevokeRequest{Subject: "user:7"})
 	if err != nil || !errors.Is(out[0].Err, errs.BadRequest) || out[1].Err != nil || !out[2].Expired || out[3].IssuedBefore == 0 {
 		t.Fatalf("%+v %v", out, err)
 	}
@@ -173,20 +173,20 @@ func TestARevocationSentTwice(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
-	once := func(it jwt.JWTRevocation) jwt.RevokedJWT {
+	once := func(it jwt.RevokeRequest) jwt.RevokeResult {
 		c := n.RootCall("jwt/revoke/acme")
 		if err := c.Idempotent("key", []byte(fmt.Sprint(it))); err != nil {
 			t.Fatal(err)
 		}
-		out, err := n.JWT.RevokeJWT(t.Context(), c, "acme", []jwt.JWTRevocation{it}, false)
+		out, err := n.JWT.Revoke(t.Context(), c, "acme", []jwt.RevokeRequest{it}, false)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return out[0]
 	}
-	first := once(jwt.JWTRevocation{Subject: "user:1"})
+	first := once(jwt.RevokeRequest{Subject: "user:1"})
 	token := n.MustIssue("acme", "user:1")
-	if second := once(jwt.JWTRevocation{Subject: "user:1"}); second != first {
+	if second := once(jwt.RevokeRequest{Subject: "user:1"}); second != first {
 		t.Fatalf("%+v, and then %+v", first, second)
 	}
 	if r := reason(n, "acme", token); r != "" {
@@ -200,9 +200,9 @@ func TestRevocationsSurvive(t *testing.T) {
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
 	one, two, used := n.MustIssue("acme", "user:1"), n.MustIssue("acme", "user:2"), n.MustIssue("acme", "user:3")
-	mustRevoke(n, "acme", jwt.JWTRevocation{Token: one})
-	mustRevoke(n, "acme", jwt.JWTRevocation{Subject: "user:2"})
-	if v := verdict(n, "acme", used, jwt.Demand{SingleUse: true}); !v.Active {
+	mustRevoke(n, "acme", jwt.RevokeRequest{Token: one})
+	mustRevoke(n, "acme", jwt.RevokeRequest{Subject: "user:2"})
+	if v := verdict(n, "acme", used, jwt.VerifyOptions{SingleUse: true}); !v.Active {
 		t.Fatalf("%+v", v)
 	}
 	check := func(when string) {
@@ -210,7 +210,7 @@ func TestRevocationsSurvive(t *testing.T) {
 		if reason(n, "acme", one) != "revoked" || reason(n, "acme", two) != "revoked" {
 			t.Errorf("%s: a revoked token is accepted", when)
 		}
-		if v := verdict(n, "acme", used, jwt.Demand{SingleUse: true}); v.Active || v.Reason != "replayed" {
+		if v := verdict(n, "acme", used, jwt.VerifyOptions{SingleUse: true}); v.Active || v.Reason != "replayed" {
 			t.Errorf("%s: a used token is used again: %+v", when, v)
 		}
 	}
@@ -238,7 +238,7 @@ func TestEntriesLeaveByThemselves(t *testing.T) {
 	if all := n.Core.Replica.View().CountIssued().All(); all != 1 {
 		t.Fatalf("%d entries", all)
 	}
-	n.Scheduler.ForgetExpired(t.Context(), time.Now().UnixNano())
+	n.Scheduler.RemoveExpired(t.Context(), time.Now().UnixNano())
 	if all := n.Core.Replica.View().CountIssued().All(); all != 0 {
 		t.Fatalf("%d entries are left", all)
 	}

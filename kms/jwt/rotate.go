@@ -83,7 +83,7 @@ func (s *Service) finishScheduleChange(c *node.Call, name string, err error) (wi
 	if err != nil {
 		return wire.RotationData{}, err
 	}
-	s.transit.EvictGone() // drop the cached key material of versions no longer in use
+	s.transit.EvictUnusable() // drop the cached key material of versions no longer in use
 	s.node.WakeScheduler()
 	iv, err := findIssuer(c.View, name)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 )
 
 // SignRequest describes one token to issue.
-type JWTRequest struct {
+type SignRequest struct {
 	Subject   *string
 	Audience  []string // nil if not specified
 	Scope     string
@@ -31,7 +31,7 @@ type JWTRequest struct {
 }
 
 // SignResult is the outcome of one SignRequest.
-type IssuedJWT struct {
+type SignResult struct {
 	Token   []byte // a compact JWS, or a compact JWE containing one
 	JTI     string
 	KID     string // identifies the signing version
@@ -46,8 +46,8 @@ type IssuedJWT struct {
 // Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.NoSigningKey,
 // errs.ClaimNotAllowed, errs.BadRequest; errors from [transit.Service.Encrypt] if the profile
 // encrypts with a transit key.
-func (s *Service) Sign(c *node.Call, issuer, profile string, reqs []JWTRequest, context map[string]string, batch bool) ([]IssuedJWT, error) {
-	out := make([]IssuedJWT, len(reqs))
+func (s *Service) Sign(c *node.Call, issuer, profile string, reqs []SignRequest, context map[string]string, batch bool) ([]SignResult, error) {
+	out := make([]SignResult, len(reqs))
 	op := node.Operation{Name: "jwt/sign", Need: policy.Update, Action: pass.Sign, Further: func() []gate.Right { return encryptRights(c, issuer, profile) }}
 	err := s.useIssuer(c, op, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
 		a.Record.Profile = profile
@@ -98,7 +98,7 @@ func (s *Service) Sign(c *node.Call, issuer, profile string, reqs []JWTRequest, 
 }
 
 // fractionalDuration returns whichever of NotBefore and TTL is not a whole number of seconds.
-func (r *JWTRequest) fractionalDuration() time.Duration {
+func (r *SignRequest) fractionalDuration() time.Duration {
 	if r.NotBefore%time.Second != 0 {
 		return r.NotBefore
 	}
@@ -119,7 +119,7 @@ type minter struct {
 }
 
 // mint issues one token into out and returns its audit entry.
-func (w *minter) mint(req *JWTRequest, out *IssuedJWT) (audit.ItemHash, error) {
+func (w *minter) mint(req *SignRequest, out *SignResult) (audit.ItemHash, error) {
 	q := jose.Request{Audience: req.Audience, Scope: req.Scope, NotBefore: int64(req.NotBefore / time.Second), Claims: req.Claims}
 	if req.Subject != nil {
 		q.Subject, q.HasSubject = *req.Subject, true
@@ -154,13 +154,13 @@ func (w *minter) mint(req *JWTRequest, out *IssuedJWT) (audit.ItemHash, error) {
 			return audit.ItemHash{}, err
 		}
 	}
-	*out = IssuedJWT{Token: token, JTI: w.facts.JTI, KID: w.issuer.signer.KID, Expires: time.Unix(issued.Expires, 0).UTC()}
+	*out = SignResult{Token: token, JTI: w.facts.JTI, KID: w.issuer.signer.KID, Expires: time.Unix(issued.Expires, 0).UTC()}
 	return audit.ItemHash{Output: w.s.node.Hash(gate.HashToken, w.issuer.UUID, token), JTI: out.JTI, Claims: w.s.auditClaims(w.issuer.UUID, issued.Audit), KeyVersion: w.issuer.signer.Number}, nil
 }
 
 // notAllowed converts a profile violation to errs.ClaimNotAllowed. The message names the claim, and
 // includes the requested value for a lifetime, an audience or a scope.
-func notAllowed(err error, req *JWTRequest) error {
+func notAllowed(err error, req *SignRequest) error {
 	var claim *jose.ClaimError
 	if !errors.As(err, &claim) {
 		return err
@@ -204,7 +204,7 @@ func noteClaim(a *gate.Admission, err error) {
 }
 
 // batch issues the tokens in order. Each item gets its own error.
-func (w *minter) batch(c *node.Call, a *gate.Admission, reqs []JWTRequest, out []IssuedJWT) error {
+func (w *minter) batch(c *node.Call, a *gate.Admission, reqs []SignRequest, out []SignResult) error {
 	a.Record.Items = len(reqs)
 	audited := make([]audit.ItemHash, len(reqs))
 	var stopped error
@@ -219,7 +219,7 @@ func (w *minter) batch(c *node.Call, a *gate.Admission, reqs []JWTRequest, out [
 			if translate.Outcome(err) != audit.OutcomeRefused {
 				return err // a node failure fails the whole batch
 			}
-			out[n], audited[n] = IssuedJWT{Err: err}, audit.ItemHash{Code: errs.Code(err)}
+			out[n], audited[n] = SignResult{Err: err}, audit.ItemHash{Code: errs.Code(err)}
 			c.NoteItemError(err)
 		}
 		audited[n].Index = n

@@ -22,7 +22,7 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-func verdict(n *kmstest.Node, issuer, token string, d jwt.Demand) jwt.Verdict {
+func verdict(n *kmstest.Node, issuer, token string, d jwt.VerifyOptions) jwt.Verdict {
 	n.T.Helper()
 	out, err := n.JWT.Verify(n.RootCall("jwt/verify/"+issuer), issuer, d, []string{token}, false)
 	if err != nil {
@@ -58,12 +58,12 @@ func TestTokensOfEveryAlgorithm(t *testing.T) {
 			name = "i-ed"
 		}
 		n.Issuer(name, string(alg), `{}`)
-		got, err := n.Jwt(name, kmstest.Subject("user:1"))
+		got, err := n.Issue(name, kmstest.Subject("user:1"))
 		if err != nil {
 			t.Fatalf("%s: %v", alg, err)
 		}
 		token := string(got.Token)
-		if v := verdict(n, name, token, jwt.Demand{Profile: "access", Audience: "api://orders"}); !v.Active || v.Reason != "" {
+		if v := verdict(n, name, token, jwt.VerifyOptions{Profile: "access", Audience: "api://orders"}); !v.Active || v.Reason != "" {
 			t.Errorf("%s: %+v", alg, v)
 		}
 		view, err := jwt.FindIssuer(n.RootCall("x").View, name)
@@ -75,11 +75,11 @@ func TestTokensOfEveryAlgorithm(t *testing.T) {
 		}
 		altered := []byte(token)
 		altered[strings.IndexByte(token, '.')+5] ^= 1
-		if v := verdict(n, name, string(altered), jwt.Demand{}); v.Active || v.Reason != "bad_signature" && v.Reason != "malformed" || v.Claims != nil {
+		if v := verdict(n, name, string(altered), jwt.VerifyOptions{}); v.Active || v.Reason != "bad_signature" && v.Reason != "malformed" || v.Claims != nil {
 			t.Errorf("%s: an altered token is %+v", alg, v)
 		}
 		if before != "" {
-			if v := verdict(n, name, before, jwt.Demand{}); v.Active || v.Reason != "unknown_key" {
+			if v := verdict(n, name, before, jwt.VerifyOptions{}); v.Active || v.Reason != "unknown_key" {
 				t.Errorf("%s: another issuer's token is %+v", alg, v)
 			}
 		}
@@ -95,7 +95,7 @@ func TestWhatTheServerPutsIntoAToken(t *testing.T) {
 	ttl := 10 * time.Minute
 	req := kmstest.Subject("user:1")
 	req.TTL, req.Scope, req.Claims = &ttl, "orders:read", []byte(`{"n":9007199254740993, "f":1.0,"e":1e400}`)
-	got, err := n.Jwt("acme", req)
+	got, err := n.Issue("acme", req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,14 +114,14 @@ func TestWhatTheServerPutsIntoAToken(t *testing.T) {
 	if random, err := base64.RawURLEncoding.DecodeString(got.JTI); err != nil || len(random) != 16 {
 		t.Errorf("jti %s", got.JTI)
 	}
-	other, err := n.Jwt("acme", req)
+	other, err := n.Issue("acme", req)
 	if err != nil || other.JTI == got.JTI {
 		t.Errorf("a second jti %s, %v", other.JTI, err)
 	}
 	if payload(t, other.Token)["client_id"] != client {
 		t.Error("one caller has two client ids")
 	}
-	if v := verdict(n, "acme", string(got.Token), jwt.Demand{}); !v.Active || string(v.Claims) != string(raw) || !strings.Contains(string(v.Header), `"kid":"`+got.KID+`"`) {
+	if v := verdict(n, "acme", string(got.Token), jwt.VerifyOptions{}); !v.Active || string(v.Claims) != string(raw) || !strings.Contains(string(v.Header), `"kid":"`+got.KID+`"`) {
 		t.Errorf("%+v", v)
 	}
 }
@@ -131,7 +131,7 @@ func TestVersionStatesOfTokens(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
-	made, err := n.Jwt("acme", kmstest.Subject("user:1"))
+	made, err := n.Issue("acme", kmstest.Subject("user:1"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -150,11 +150,11 @@ func TestVersionStatesOfTokens(t *testing.T) {
 	for _, s := range stored.VersionStates() {
 		t.Run(string(s), func(t *testing.T) {
 			as := func(path string) *node.Call { return callWith(n, "acme", path, s) }
-			_, err := n.JWT.Sign(as("jwt/sign/acme/access"), "acme", "access", []jwt.JWTRequest{kmstest.Subject("user:1")}, nil, false)
+			_, err := n.JWT.Sign(as("jwt/sign/acme/access"), "acme", "access", []jwt.SignRequest{kmstest.Subject("user:1")}, nil, false)
 			if w := want[s]; w.signs != (err == nil) || !w.signs && !errors.Is(err, errs.NoSigningKey) {
 				t.Errorf("sign: %v", err)
 			}
-			got, err := n.JWT.Verify(as("jwt/verify/acme"), "acme", jwt.Demand{}, []string{string(made.Token), forged}, true)
+			got, err := n.JWT.Verify(as("jwt/verify/acme"), "acme", jwt.VerifyOptions{}, []string{string(made.Token), forged}, true)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -184,38 +184,38 @@ func TestRefusalsOfSigning(t *testing.T) {
 	n.Profile("acme", "nested", `{"encrypt":{"transit_key":"box","alg":"dir","enc":"A256GCM"}}`)
 	day, half := 24*time.Hour, 500*time.Millisecond
 	for label, c := range map[string]struct {
-		edit     func(r *jwt.JWTRequest)
+		edit     func(r *jwt.SignRequest)
 		want     *errs.Error
 		wantText string
 	}{
-		"audience":         {func(r *jwt.JWTRequest) { r.Audience = []string{"api://other"} }, errs.ClaimNotAllowed, "aud"},
-		"subject":          {func(r *jwt.JWTRequest) { s := "root"; r.Subject = &s }, errs.ClaimNotAllowed, "sub"},
-		"empty subject":    {func(r *jwt.JWTRequest) { s := ""; r.Subject = &s }, errs.ClaimNotAllowed, "sub"},
-		"scope":            {func(r *jwt.JWTRequest) { r.Scope = "orders:write" }, errs.ClaimNotAllowed, "scope"},
-		"ttl":              {func(r *jwt.JWTRequest) { r.TTL = &day }, errs.ClaimNotAllowed, "ttl"},
-		"no ttl":           {func(r *jwt.JWTRequest) { r.TTL = new(time.Duration) }, errs.ClaimNotAllowed, "ttl"},
-		"half a second":    {func(r *jwt.JWTRequest) { r.TTL = &half }, errs.BadRequest, "ttl"},
-		"nbf":              {func(r *jwt.JWTRequest) { r.NotBefore = time.Minute }, errs.ClaimNotAllowed, "nbf"},
-		"fractional nbf":   {func(r *jwt.JWTRequest) { r.NotBefore = half }, errs.BadRequest, "nbf"},
-		"claim":            {func(r *jwt.JWTRequest) { r.Claims = []byte(`{"team":"x"}`) }, errs.ClaimNotAllowed, "team"},
-		"forbidden":        {func(r *jwt.JWTRequest) { r.Claims = []byte(`{"Admin":true}`) }, errs.ClaimNotAllowed, "Admin"},
-		"reserved":         {func(r *jwt.JWTRequest) { r.Claims = []byte(`{"exp":1}`) }, errs.ClaimNotAllowed, "exp"},
-		"reserved, case":   {func(r *jwt.JWTRequest) { r.Claims = []byte(`{"ISS":"x"}`) }, errs.ClaimNotAllowed, "ISS"},
-		"reserved, escape": {func(r *jwt.JWTRequest) { r.Claims = []byte(`{"\u0069ss":"x"}`) }, errs.ClaimNotAllowed, "iss"},
-		"no object":        {func(r *jwt.JWTRequest) { r.Claims = []byte(`[]`) }, errs.ClaimNotAllowed, "claims"},
+		"audience":         {func(r *jwt.SignRequest) { r.Audience = []string{"api://other"} }, errs.ClaimNotAllowed, "aud"},
+		"subject":          {func(r *jwt.SignRequest) { s := "root"; r.Subject = &s }, errs.ClaimNotAllowed, "sub"},
+		"empty subject":    {func(r *jwt.SignRequest) { s := ""; r.Subject = &s }, errs.ClaimNotAllowed, "sub"},
+		"scope":            {func(r *jwt.SignRequest) { r.Scope = "orders:write" }, errs.ClaimNotAllowed, "scope"},
+		"ttl":              {func(r *jwt.SignRequest) { r.TTL = &day }, errs.ClaimNotAllowed, "ttl"},
+		"no ttl":           {func(r *jwt.SignRequest) { r.TTL = new(time.Duration) }, errs.ClaimNotAllowed, "ttl"},
+		"half a second":    {func(r *jwt.SignRequest) { r.TTL = &half }, errs.BadRequest, "ttl"},
+		"nbf":              {func(r *jwt.SignRequest) { r.NotBefore = time.Minute }, errs.ClaimNotAllowed, "nbf"},
+		"fractional nbf":   {func(r *jwt.SignRequest) { r.NotBefore = half }, errs.BadRequest, "nbf"},
+		"claim":            {func(r *jwt.SignRequest) { r.Claims = []byte(`{"team":"x"}`) }, errs.ClaimNotAllowed, "team"},
+		"forbidden":        {func(r *jwt.SignRequest) { r.Claims = []byte(`{"Admin":true}`) }, errs.ClaimNotAllowed, "Admin"},
+		"reserved":         {func(r *jwt.SignRequest) { r.Claims = []byte(`{"exp":1}`) }, errs.ClaimNotAllowed, "exp"},
+		"reserved, case":   {func(r *jwt.SignRequest) { r.Claims = []byte(`{"ISS":"x"}`) }, errs.ClaimNotAllowed, "ISS"},
+		"reserved, escape": {func(r *jwt.SignRequest) { r.Claims = []byte(`{"\u0069ss":"x"}`) }, errs.ClaimNotAllowed, "iss"},
+		"no object":        {func(r *jwt.SignRequest) { r.Claims = []byte(`[]`) }, errs.ClaimNotAllowed, "claims"},
 	} {
 		req := kmstest.Subject("user:1")
 		c.edit(&req)
-		_, err := n.Jwt("acme", req)
+		_, err := n.Issue("acme", req)
 		if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.wantText) {
 			t.Errorf("%s: %v, want %v that says %s", label, err, c.want, c.wantText)
 		}
 	}
-	sign := func(issuer, profile string, reqs []jwt.JWTRequest, context map[string]string, batch bool) error {
+	sign := func(issuer, profile string, reqs []jwt.SignRequest, context map[string]string, batch bool) error {
 		_, err := n.JWT.Sign(n.RootCall("jwt/sign/"+issuer+"/"+profile), issuer, profile, reqs, context, batch)
 		return err
 	}
-	one, many := []jwt.JWTRequest{kmstest.Subject("user:1")}, map[string]string{}
+	one, many := []jwt.SignRequest{kmstest.Subject("user:1")}, map[string]string{}
 	for i := range 17 {
 		many[fmt.Sprint("k", i)] = ""
 	}
@@ -227,7 +227,7 @@ func TestRefusalsOfSigning(t *testing.T) {
 		"no profile":               {sign("acme", "other", one, nil, false), errs.ProfileNotFound},
 		"no key to encrypt":        {sign("acme", "nested", one, nil, false), errs.KeyNotFound},
 		"empty batch":              {sign("acme", "access", nil, nil, true), errs.BadRequest},
-		"long batch":               {sign("acme", "access", make([]jwt.JWTRequest, transit.MaxBatch+1), nil, true), errs.BadRequest},
+		"long batch":               {sign("acme", "access", make([]jwt.SignRequest, transit.MaxBatch+1), nil, true), errs.BadRequest},
 		"too many context entries": {sign("acme", "access", one, many, false), errs.BadRequest},
 		"long context":             {sign("acme", "access", one, map[string]string{"ip": strings.Repeat("x", 257)}, false), errs.BadRequest},
 		"invalid context name":     {sign("acme", "access", one, map[string]string{"a b": ""}, false), errs.BadRequest},
@@ -246,40 +246,40 @@ func TestRefusalsOfVerifying(t *testing.T) {
 	n.Issuer("acme", "", `{"max_nbf":100,"scopes":["orders:read"]}`)
 	n.Profile("acme", "id", `{"typ":"JWT"}`)
 	n.Issuer("other", "", `{}`)
-	got, err := n.Jwt("acme", kmstest.Subject("user:1"))
+	got, err := n.Issue("acme", kmstest.Subject("user:1"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	token := string(got.Token)
 	later := kmstest.Subject("user:1")
 	later.NotBefore = 90 * time.Second
-	ahead, err := n.Jwt("acme", later)
+	ahead, err := n.Issue("acme", later)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for label, c := range map[string]struct {
 		token  string
-		demand jwt.Demand
+		demand jwt.VerifyOptions
 		want   string
 	}{
-		"good":            {token, jwt.Demand{Typ: "AT+JWT", Profile: "access", Audience: "api://orders", MaxAge: time.Hour}, ""},
-		"media type":      {token, jwt.Demand{Typ: "application/at+jwt"}, ""},
-		"typ":             {token, jwt.Demand{Typ: "JWT"}, "wrong_type"},
-		"profile":         {token, jwt.Demand{Profile: "id"}, "wrong_type"},
-		"typ and profile": {token, jwt.Demand{Typ: "at+jwt", Profile: "id"}, "wrong_type"},
-		"audience":        {token, jwt.Demand{Audience: "api://Orders"}, "wrong_audience"},
-		"scope":           {token, jwt.Demand{Scope: "orders:read"}, "insufficient_scope"},
-		"nbf":             {string(ahead.Token), jwt.Demand{}, "not_yet_valid"},
-		"truncated":       {token[:len(token)-1], jwt.Demand{}, "malformed"},
-		"two segments":    {token[:strings.LastIndexByte(token, '.')], jwt.Demand{}, "malformed"},
-		"no token":        {"x", jwt.Demand{}, "malformed"},
-		"first reason":    {token, jwt.Demand{Typ: "JWT", Audience: "x", Scope: "y"}, "wrong_type"},
+		"good":            {token, jwt.VerifyOptions{Typ: "AT+JWT", Profile: "access", Audience: "api://orders", MaxAge: time.Hour}, ""},
+		"media type":      {token, jwt.VerifyOptions{Typ: "application/at+jwt"}, ""},
+		"typ":             {token, jwt.VerifyOptions{Typ: "JWT"}, "wrong_type"},
+		"profile":         {token, jwt.VerifyOptions{Profile: "id"}, "wrong_type"},
+		"typ and profile": {token, jwt.VerifyOptions{Typ: "at+jwt", Profile: "id"}, "wrong_type"},
+		"audience":        {token, jwt.VerifyOptions{Audience: "api://Orders"}, "wrong_audience"},
+		"scope":           {token, jwt.VerifyOptions{Scope: "orders:read"}, "insufficient_scope"},
+		"nbf":             {string(ahead.Token), jwt.VerifyOptions{}, "not_yet_valid"},
+		"truncated":       {token[:len(token)-1], jwt.VerifyOptions{}, "malformed"},
+		"two segments":    {token[:strings.LastIndexByte(token, '.')], jwt.VerifyOptions{}, "malformed"},
+		"no token":        {"x", jwt.VerifyOptions{}, "malformed"},
+		"first reason":    {token, jwt.VerifyOptions{Typ: "JWT", Audience: "x", Scope: "y"}, "wrong_type"},
 	} {
 		if v := verdict(n, "acme", c.token, c.demand); v.Reason != c.want || v.Active != (c.want == "") || v.Active != (v.Claims != nil) || v.Active != (v.Header != nil) {
 			t.Errorf("%s: %+v, want %q", label, v, c.want)
 		}
 	}
-	verify := func(issuer string, d jwt.Demand, tokens []string, batch bool) error {
+	verify := func(issuer string, d jwt.VerifyOptions, tokens []string, batch bool) error {
 		_, err := n.JWT.Verify(n.RootCall("jwt/verify/"+issuer), issuer, d, tokens, batch)
 		return err
 	}
@@ -287,11 +287,11 @@ func TestRefusalsOfVerifying(t *testing.T) {
 		err  error
 		want *errs.Error
 	}{
-		"no issuer":     {verify("nobody", jwt.Demand{}, []string{token}, false), errs.IssuerNotFound},
-		"no profile":    {verify("acme", jwt.Demand{Profile: "other"}, []string{token}, false), errs.ProfileNotFound},
-		"no token":      {verify("acme", jwt.Demand{}, []string{""}, false), errs.BadRequest},
-		"half a second": {verify("acme", jwt.Demand{MaxAge: time.Millisecond}, []string{token}, false), errs.BadRequest},
-		"empty batch":   {verify("acme", jwt.Demand{}, nil, true), errs.BadRequest},
+		"no issuer":     {verify("nobody", jwt.VerifyOptions{}, []string{token}, false), errs.IssuerNotFound},
+		"no profile":    {verify("acme", jwt.VerifyOptions{Profile: "other"}, []string{token}, false), errs.ProfileNotFound},
+		"no token":      {verify("acme", jwt.VerifyOptions{}, []string{""}, false), errs.BadRequest},
+		"half a second": {verify("acme", jwt.VerifyOptions{MaxAge: time.Millisecond}, []string{token}, false), errs.BadRequest},
+		"empty batch":   {verify("acme", jwt.VerifyOptions{}, nil, true), errs.BadRequest},
 	} {
 		if !errors.Is(c.err, c.want) {
 			t.Errorf("%s: %v, want %v", label, c.err, c.want)
@@ -318,7 +318,7 @@ func TestTokensOfAnApplication(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := n.Call(token, "POST", "jwt/sign/acme/access")
-	got, err := n.JWT.Sign(c, "acme", "access", []jwt.JWTRequest{kmstest.Subject("user:1")}, nil, false)
+	got, err := n.JWT.Sign(c, "acme", "access", []jwt.SignRequest{kmstest.Subject("user:1")}, nil, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -329,7 +329,7 @@ func TestTokensOfAnApplication(t *testing.T) {
 		t.Errorf("record %+v", r)
 	}
 	// The templates cannot be expanded without an application.
-	if _, err := n.Jwt("acme", kmstest.Subject("user:1")); !errors.Is(err, errs.ClaimNotAllowed) {
+	if _, err := n.Issue("acme", kmstest.Subject("user:1")); !errors.Is(err, errs.ClaimNotAllowed) {
 		t.Errorf("without an application: %v", err)
 	}
 	n.Block("web", true)
@@ -348,7 +348,7 @@ func TestTokensOfAProfileThatChangesMeanwhile(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	sub := "u"
-	reqs := []jwt.JWTRequest{{Subject: &sub, Audience: []string{"a"}}, {Subject: &sub, Audience: []string{"a"}}}
+	reqs := []jwt.SignRequest{{Subject: &sub, Audience: []string{"a"}}, {Subject: &sub, Audience: []string{"a"}}}
 	const before = `{"claims":{"forced":{"tenant":"{{application.metadata.tenant}}"}}}`
 	n.Issuer("acme", "ES256", before)
 	n.Application("shop", wire.ApplicationRequest{Policies: []string{"p"}, Metadata: map[string]string{"tenant": "blue"}})

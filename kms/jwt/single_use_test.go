@@ -16,7 +16,7 @@ func TestOneOfManyUsesIsTheFirst(t *testing.T) {
 	n.Issuer("acme", "", `{"scopes":["a"]}`)
 	token := n.MustIssue("acme", "user:1")
 	// A token that fails another check is not used up.
-	for _, d := range []jwt.Demand{{SingleUse: true, Audience: "api://other"}, {SingleUse: true, Scope: "b"}, {SingleUse: true, Typ: "x/y"}} {
+	for _, d := range []jwt.VerifyOptions{{SingleUse: true, Audience: "api://other"}, {SingleUse: true, Scope: "b"}, {SingleUse: true, Typ: "x/y"}} {
 		if v := verdict(n, "acme", token, d); v.Active {
 			t.Fatalf("%+v: %+v", d, v)
 		}
@@ -25,7 +25,7 @@ func TestOneOfManyUsesIsTheFirst(t *testing.T) {
 	verdicts := make([]jwt.Verdict, 64)
 	for i := range verdicts {
 		wg.Go(func() {
-			out, err := n.JWT.Verify(n.RootCall("jwt/verify/acme"), "acme", jwt.Demand{SingleUse: true}, []string{token}, false)
+			out, err := n.JWT.Verify(n.RootCall("jwt/verify/acme"), "acme", jwt.VerifyOptions{SingleUse: true}, []string{token}, false)
 			if err != nil {
 				t.Error(err)
 				return
@@ -48,11 +48,11 @@ func TestOneOfManyUsesIsTheFirst(t *testing.T) {
 	if reason(n, "acme", token) != "replayed" {
 		t.Error("a used-up token is not reported as replayed without single_use")
 	}
-	mustRevoke(n, "acme", jwt.JWTRevocation{Token: token})
-	if v := verdict(n, "acme", token, jwt.Demand{SingleUse: true}); v.Reason != "revoked" {
+	mustRevoke(n, "acme", jwt.RevokeRequest{Token: token})
+	if v := verdict(n, "acme", token, jwt.VerifyOptions{SingleUse: true}); v.Reason != "revoked" {
 		t.Errorf("%+v", v)
 	}
-	if _, err := n.JWT.Verify(n.RootCall("jwt/verify/acme"), "acme", jwt.Demand{SingleUse: true}, []string{token, token}, true); !errors.Is(err, errs.Unsupported) {
+	if _, err := n.JWT.Verify(n.RootCall("jwt/verify/acme"), "acme", jwt.VerifyOptions{SingleUse: true}, []string{token, token}, true); !errors.Is(err, errs.Unsupported) {
 		t.Errorf("single_use in a batch: %v", err)
 	}
 }
@@ -65,7 +65,7 @@ func TestAnUnknownUseIsNoVerdict(t *testing.T) {
 	token := n.MustIssue("acme", "user:1")
 	c := n.RootCall("jwt/verify/acme")
 	n.Core.Proposer.EndEpoch() // simulate lost leadership, so the commit fails
-	out, err := n.JWT.Verify(c, "acme", jwt.Demand{SingleUse: true}, []string{token}, false)
+	out, err := n.JWT.Verify(c, "acme", jwt.VerifyOptions{SingleUse: true}, []string{token}, false)
 	if err == nil || out != nil {
 		t.Fatalf("%+v %v", out, err)
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // VerifyOptions lists additional requirements for a token. The zero value accepts any token type.
-type Demand struct {
+type VerifyOptions struct {
 	Audience  string        // must appear in aud
 	Typ       string        // must equal the typ header
 	Profile   string        // must match this profile's typ, audiences, subject, scopes and forced claims
@@ -42,7 +42,7 @@ type Verdict struct {
 // errs.BadRequest; errs.VersionState if the key version was disabled during the request, and
 // errs.Busy if the token became inactive. With SingleUse, write errors are also possible, and leave
 // it unknown whether the token was used up.
-func (s *Service) Verify(c *node.Call, issuer string, d Demand, tokens []string, batch bool) ([]Verdict, error) {
+func (s *Service) Verify(c *node.Call, issuer string, d VerifyOptions, tokens []string, batch bool) ([]Verdict, error) {
 	out := make([]Verdict, len(tokens))
 	err := s.useIssuer(c, node.Operation{Name: "jwt/verify", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
 		if err := checkBatch(len(tokens), batch); err != nil {
@@ -92,7 +92,7 @@ type verifier struct {
 
 // newVerifier validates the options and returns a verifier. u must be open for pass.Verify. Errors:
 // errs.ProfileNotFound, errs.BadRequest.
-func (s *Service) newVerifier(c *node.Call, i *issuerView, u *keyring.Use, d *Demand) (*verifier, error) {
+func (s *Service) newVerifier(c *node.Call, i *issuerView, u *keyring.Use, d *VerifyOptions) (*verifier, error) {
 	w := &verifier{s: s, c: c, issuer: i, use: u, required: jose.Requirements{
 		Issuer: i.URL, Audience: d.Audience, Scope: d.Scope, MaxAge: int64(d.MaxAge / time.Second), Leeway: i.Leeway, Now: nowSeconds(c),
 	}, singleUse: d.SingleUse, profile: d.Profile}

@@ -39,7 +39,7 @@ func TestTheAPIAddressOfAJoiningNodeIsOne(t *testing.T) {
 	}
 	req := &members.AdmitRequest{TokenID: "j", NodeID: "n2", Incarnation: "first", Address: "127.0.0.1:8201", APIAddress: "call me"}
 	req.Proof = members.Proof(req, token.Hash)
-	if _, _, err := members.CheckAdmit(n.Members, n.Stranger("127.0.0.1"), req); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "api_addr") {
+	if _, _, err := members.CheckAdmit(n.Members, n.LoginCall("127.0.0.1"), req); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "api_addr") {
 		t.Errorf("an api_addr that is not a URL: %v", err)
 	}
 }

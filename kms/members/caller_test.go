@@ -55,7 +55,7 @@ func TestAWriteOfARevokedToken(t *testing.T) {
 		t.Errorf("a membership change: %v", err)
 	}
 	change := members.NewMemberChange(stepDown, members.MemberTransfer, "")
-	if err := n.Members.Transfer(t.Context(), stepDown, wire.StepDownRequest{}); !errors.Is(err, errs.InvalidToken) {
+	if err := n.Members.TransferLeadership(t.Context(), stepDown, wire.StepDownRequest{}); !errors.Is(err, errs.InvalidToken) {
 		t.Errorf("a leadership transfer: %v", err)
 	}
 	if body, err := json.Marshal(change); err != nil {

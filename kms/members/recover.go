@@ -41,9 +41,9 @@ func (r *Recovery) Plan(dead []string) ([]raftstore.Server, *raftstore.MemberLis
 	return r.store.Plan(dead)
 }
 
-// Give removes the dead nodes. It opens the node's audit log to write one record before the change
+// RemoveDead removes the dead nodes. It opens the node's audit log to write one record before the change
 // and one with the outcome.
-func (r *Recovery) Give(dead []string) (_ *raftstore.MemberList, err error) {
+func (r *Recovery) RemoveDead(dead []string) (_ *raftstore.MemberList, err error) {
 	_, membership, err := r.store.Plan(dead)
 	if err != nil {
 		return nil, err

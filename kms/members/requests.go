@@ -79,10 +79,10 @@ func (s *Service) changeMember(ctx context.Context, c *node.Call, operation, kin
 	return err
 }
 
-// Transfer transfers leadership to req.ServerID or, if that is empty, to the most up-to-date voter.
+// TransferLeadership transfers leadership to req.ServerID or, if that is empty, to the most up-to-date voter.
 // Requests in flight complete. Any node accepts the call. It needs update and sudo on
 // sys/step-down. Errors: errs.NotFound, errs.BadRequest, errs.Busy, errs.NoLeader.
-func (s *Service) Transfer(ctx context.Context, c *node.Call, req wire.StepDownRequest) error {
+func (s *Service) TransferLeadership(ctx context.Context, c *node.Call, req wire.StepDownRequest) error {
 	a, err := s.node.Admit(c, node.Operation{Name: "sys/step-down", Need: policy.Update | policy.Sudo, DeferAudit: true})
 	if err != nil {
 		return err

@@ -151,15 +151,15 @@ func (s *Service) Delete(ctx context.Context, c *node.Call, name string) error {
 	return err
 }
 
-// ReadQuotaConfig returns the global quota settings, which are fixed. It requires the read and sudo
+// ReadConfig returns the global quota settings, which are fixed. It requires the read and sudo
 // capabilities.
-func (s *Service) ReadQuotaConfig(c *node.Call) (wire.QuotaConfig, error) {
+func (s *Service) ReadConfig(c *node.Call) (wire.QuotaConfig, error) {
 	return wire.QuotaConfig{ExemptPaths: []string{}}, s.node.Read(c, node.Operation{Name: "sys/quotas/read", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error { return nil })
 }
 
-// WriteQuotaConfig accepts a request that matches the fixed global settings, and otherwise returns
+// WriteConfig accepts a request that matches the fixed global settings, and otherwise returns
 // errs.Unsupported. It requires the update and sudo capabilities.
-func (s *Service) WriteQuotaConfig(_ context.Context, c *node.Call, req wire.QuotaConfigRequest) error {
+func (s *Service) WriteConfig(_ context.Context, c *node.Call, req wire.QuotaConfigRequest) error {
 	return s.node.Read(c, node.Operation{Name: "sys/quotas/write", Need: policy.Update | policy.Sudo}, func(*gate.Admission) error {
 		switch {
 		case req.AuditLogging.Value:

@@ -31,8 +31,8 @@ func TestQuotaLifeCycle(t *testing.T) {
 		t.Fatalf("an empty list: %v, %v", names, err)
 	}
 	q := kmstest.Quota{Name: "api", Path: "transit/", Per: wire.QuotaPerToken, Rate: 2.5, Interval: 90 * time.Second, Block: time.Minute}
-	n.WantQuota(q)
-	n.WantQuota(kmstest.Quota{Name: "all", Rate: 1e9, Interval: time.Millisecond})
+	n.MustWriteQuota(q)
+	n.MustWriteQuota(kmstest.Quota{Name: "all", Rate: 1e9, Interval: time.Millisecond})
 	n.Restart()
 	want := wire.QuotaData{Type: wire.QuotaType, Name: q.Name, Path: q.Path, Per: q.Per, Rate: q.Rate, Interval: wire.DurationOf(q.Interval), BlockInterval: wire.DurationOf(q.Block)}
 	if got, err := n.Quota.Read(n.RootCall("sys/quotas/rate-limit/api"), "api"); err != nil || got != want {
@@ -103,8 +103,8 @@ func TestQuotasThatAreRefused(t *testing.T) {
 	if strings.Contains(string(n.AuditLog()), secret) {
 		t.Error("the audit log contains the secret")
 	}
-	n.WantQuota(good)
-	n.WantQuota(kmstest.Quota{Name: "least", Rate: 1, Interval: 24 * time.Hour, Block: 24 * time.Hour, Path: "transit/sign/*"})
+	n.MustWriteQuota(good)
+	n.MustWriteQuota(kmstest.Quota{Name: "least", Rate: 1, Interval: 24 * time.Hour, Block: 24 * time.Hour, Path: "transit/sign/*"})
 }
 
 // At the limit, a quota can be replaced but not added.
@@ -112,14 +112,14 @@ func TestTheNumberOfQuotasIsBounded(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	for i := range quota.MaxQuotas {
-		n.WantQuota(kmstest.Quota{Name: fmt.Sprint("q", i), Rate: 1e9, Interval: time.Second})
+		n.MustWriteQuota(kmstest.Quota{Name: fmt.Sprint("q", i), Rate: 1e9, Interval: time.Second})
 	}
 	one := kmstest.Quota{Name: "more", Rate: 1e9, Interval: time.Second}
 	if err := n.WriteQuota(one); !errors.Is(err, errs.BadRequest) {
 		t.Fatalf("quota %d: %v", quota.MaxQuotas+1, err)
 	}
 	one.Name = "q7"
-	n.WantQuota(one)
+	n.MustWriteQuota(one)
 	if err := requestFrom(n, "transit/sign/web", "192.0.2.1"); err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func TestCountsOutliveOtherWrites(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	q := kmstest.Quota{Name: "q", Path: "transit", Rate: 1, Interval: time.Hour}
-	n.WantQuota(q)
+	n.MustWriteQuota(q)
 	if err := requestFrom(n, "transit/sign/web", "192.0.2.1"); err != nil {
 		t.Fatal(err)
 	}
@@ -169,8 +169,8 @@ func TestCountsOutliveOtherWrites(t *testing.T) {
 		t.Fatalf("second request within an hour: %v", err)
 	}
 	for name, do := range map[string]func(){
-		"write another quota":  func() { n.WantQuota(kmstest.Quota{Name: "other", Rate: 1e6, Interval: time.Second}) },
-		"rewrite the quota":    func() { n.WantQuota(q) },
+		"write another quota":  func() { n.MustWriteQuota(kmstest.Quota{Name: "other", Rate: 1e6, Interval: time.Second}) },
+		"rewrite the quota":    func() { n.MustWriteQuota(q) },
 		"write a policy":       func() { _ = n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/p"), "p", `path "a" {}`) },
 		"delete another quota": func() { _ = n.Quota.Delete(t.Context(), n.RootCall("sys/quotas/rate-limit/x"), "x") },
 	} {
@@ -186,7 +186,7 @@ func TestCountsOutliveOtherWrites(t *testing.T) {
 		t.Errorf("another path: %v", err)
 	}
 	q.Rate = 2
-	n.WantQuota(q)
+	n.MustWriteQuota(q)
 	if err := over(); err != nil {
 		t.Errorf("changing the quota did not reset its counters: %v", err)
 	}
@@ -213,8 +213,8 @@ func TestWhatIsNeverLimited(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.WantQuota(kmstest.Quota{Name: "source", Rate: 1, Interval: 24 * time.Hour})
-	n.WantQuota(kmstest.Quota{Name: "token", Rate: 1, Interval: 24 * time.Hour, Per: wire.QuotaPerToken})
+	n.MustWriteQuota(kmstest.Quota{Name: "source", Rate: 1, Interval: 24 * time.Hour})
+	n.MustWriteQuota(kmstest.Quota{Name: "token", Rate: 1, Interval: 24 * time.Hour, Per: wire.QuotaPerToken})
 	const repair = "sys/quotas/rate-limit/source"
 	for _, path := range []string{"sys/health", "sys/seal-status", "sys/leader", "sys/init", "sys/unseal", "sys/verify-share", "sys/seal", repair} {
 		for range 3 {
@@ -244,7 +244,7 @@ func TestWhatIsNeverLimited(t *testing.T) {
 func TestTokensAreCountedApart(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	n.WantQuota(kmstest.Quota{Name: "t", Path: "transit", Rate: 2, Interval: time.Hour, Per: wire.QuotaPerToken})
+	n.MustWriteQuota(kmstest.Quota{Name: "t", Path: "transit", Rate: 2, Interval: time.Hour, Per: wire.QuotaPerToken})
 	tokens := []string{n.Root}
 	for range 2 {
 		token, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{Policies: []string{"default"}})

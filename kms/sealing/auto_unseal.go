@@ -39,11 +39,11 @@ const (
 	sealPoll        = 100 * time.Millisecond
 )
 
-// UnsealUnattended unseals the node with the configured seals. It returns when the node is unsealed
+// AutoUnseal unseals the node with the configured seals. It returns when the node is unsealed
 // by any means or ctx ends. While an external KMS is unavailable it keeps retrying, and the seal
 // status and health report the reason. It never unseals a node that an operator sealed. Call it
 // once, after kms.Open.
-func (s *Service) UnsealUnattended(ctx context.Context) {
+func (s *Service) AutoUnseal(ctx context.Context) {
 	if len(s.cfg.Seals) == 0 {
 		return
 	}

@@ -15,7 +15,7 @@ func TestUnattendedUnsealEndsWithAnyUnseal(t *testing.T) {
 	wrapper.calls.Store(0)
 	wrapper.down.Store(true)
 	var running sync.WaitGroup
-	running.Go(func() { n.Sealing.UnsealUnattended(t.Context()) })
+	running.Go(func() { n.Sealing.AutoUnseal(t.Context()) })
 	for wrapper.calls.Load() == 0 {
 		time.Sleep(time.Millisecond)
 	}
@@ -28,7 +28,7 @@ func TestUnattendedUnsealEndsWithAnyUnseal(t *testing.T) {
 	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil {
 		t.Fatal(err)
 	}
-	n.Sealing.UnsealUnattended(t.Context()) // returns at once
+	n.Sealing.AutoUnseal(t.Context()) // returns at once
 	if st := n.Sealing.SealStatus(); !st.Sealed || !strings.Contains(st.Waiting, "an operator sealed") {
 		t.Errorf("%+v", st)
 	}
@@ -44,7 +44,7 @@ func TestUnwrapThatComesTooLate(t *testing.T) {
 		wrapper.calls.Store(0)
 		wrapper.block = make(chan struct{})
 		var running sync.WaitGroup
-		running.Go(func() { n.Sealing.UnsealUnattended(t.Context()) })
+		running.Go(func() { n.Sealing.AutoUnseal(t.Context()) })
 		for wrapper.calls.Load() == 0 {
 			time.Sleep(time.Millisecond)
 		}
@@ -74,7 +74,7 @@ func TestUnattendedUnsealGivesUpWithItsContext(t *testing.T) {
 	wrapper.down.Store(true)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
-	running.Go(func() { n.Sealing.UnsealUnattended(ctx) })
+	running.Go(func() { n.Sealing.AutoUnseal(ctx) })
 	for n.Sealing.SealStatus().Waiting == "" {
 		time.Sleep(time.Millisecond)
 	}

@@ -44,10 +44,10 @@ func (s *Service) KeyStatus(c *node.Call) (wire.BarrierStatus, error) {
 	return out, err
 }
 
-// RotateTerm activates a new barrier key version. Data encrypted under older versions stays
+// RotateBarrierKey activates a new barrier key version. Data encrypted under older versions stays
 // readable, and the shares do not change. It needs update and sudo on sys/rotate. Errors:
 // errs.Busy; errs.BadRequest once there are maxKeyVersions.
-func (s *Service) RotateTerm(ctx context.Context, c *node.Call) (wire.BarrierStatus, error) {
+func (s *Service) RotateBarrierKey(ctx context.Context, c *node.Call) (wire.BarrierStatus, error) {
 	return s.rotateIfDue(ctx, c, nil)
 }
 

@@ -21,7 +21,7 @@ import (
 
 func rotateKey(n *kmstest.Node) wire.BarrierStatus {
 	n.T.Helper()
-	st, err := n.Sealing.RotateTerm(n.T.Context(), n.RootCall("sys/rotate"))
+	st, err := n.Sealing.RotateBarrierKey(n.T.Context(), n.RootCall("sys/rotate"))
 	if err != nil {
 		n.T.Fatal(err)
 	}
@@ -137,7 +137,7 @@ func TestConcurrentRotations(t *testing.T) {
 	for range 8 {
 		c, w := n.RootCall("sys/rotate"), n.RootCall("sys/policies/acl/x")
 		wg.Go(func() {
-			st, err := n.Sealing.RotateTerm(context.Background(), c)
+			st, err := n.Sealing.RotateBarrierKey(context.Background(), c)
 			if err != nil {
 				t.Error(err)
 				return
@@ -173,7 +173,7 @@ func TestRotationAfterOneOfUnknownOutcome(t *testing.T) {
 	n := kmstest.NewNode(t)
 	for range 20 {
 		gone, cancel := context.WithDeadline(t.Context(), time.Now().Add(time.Millisecond))
-		_, err := n.Sealing.RotateTerm(gone, n.RootCall("sys/rotate"))
+		_, err := n.Sealing.RotateBarrierKey(gone, n.RootCall("sys/rotate"))
 		cancel()
 		if err != nil && !errors.Is(err, errs.OutcomeUnknown) && !errors.Is(err, errs.Busy) {
 			t.Fatal(err)
@@ -201,7 +201,7 @@ func TestRotationRefusals(t *testing.T) {
 	on, interval := true, 48*time.Hour
 	for name, err := range map[string]error{
 		"rotate without sudo": func() error {
-			_, err := n.Sealing.RotateTerm(t.Context(), n.Call(weak, "POST", "sys/rotate"))
+			_, err := n.Sealing.RotateBarrierKey(t.Context(), n.Call(weak, "POST", "sys/rotate"))
 			return err
 		}(),
 		"config without sudo": n.Sealing.ConfigRotation(t.Context(), n.Call(weak, "POST", "sys/rotate/config"), wire.RotationRequest{Enabled: wire.BoolOf(on), Interval: wire.DurationOf(interval)}),

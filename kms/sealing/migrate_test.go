@@ -23,7 +23,7 @@ func TestNoSealNoMigration(t *testing.T) {
 	if err != nil || done.Type != seal.TypeShamir || done.Revision != 0 || len(done.Wrappings) != 0 {
 		t.Errorf("%+v, %v", done, err)
 	}
-	n.Sealing.UnsealUnattended(t.Context()) // nothing to do
+	n.Sealing.AutoUnseal(t.Context()) // nothing to do
 }
 
 // Concurrent seal migrations and barrier key rotations all succeed, and auto-unseal still works.
@@ -40,7 +40,7 @@ func TestMigrationsAmongRotations(t *testing.T) {
 				if _, err := n.Sealing.MigrateSeal(t.Context(), n.RootCall("sys/migrate-seal"), to); err != nil {
 					t.Error(err)
 				}
-				if _, err := n.Sealing.RotateTerm(t.Context(), n.RootCall("sys/rotate")); err != nil {
+				if _, err := n.Sealing.RotateBarrierKey(t.Context(), n.RootCall("sys/rotate")); err != nil {
 					t.Error(err)
 				}
 			}
@@ -57,7 +57,7 @@ func TestMigrationsAmongRotations(t *testing.T) {
 		t.Fatal(err)
 	}
 	again := openWith(t, n.Dir, wrapper)
-	again.Sealing.UnsealUnattended(t.Context())
+	again.Sealing.AutoUnseal(t.Context())
 	if again.Sealing.Sealed() {
 		t.Error("auto-unseal failed after the restart")
 	}

@@ -143,11 +143,11 @@ func (r *DisasterRestore) ReadTombstones(file io.Reader) (*TombstonesFile, error
 	return &TombstonesFile{Index: m.Index, Time: m.Time, Node: m.Node, Counts: t.set.Counts()}, nil
 }
 
-// Open reports whether Share or Unwrap has recovered the root key.
-func (r *DisasterRestore) Open() bool { return r.opened != nil }
+// IsOpen reports whether Share or Unwrap has recovered the root key.
+func (r *DisasterRestore) IsOpen() bool { return r.opened != nil }
 
-// Share submits one share. An invalid share returns an errs.Share* error and does not count.
-func (r *DisasterRestore) Share(text string) (seal.Progress, seal.ShareInfo, error) {
+// SubmitShare submits one share. An invalid share returns an errs.Share* error and does not count.
+func (r *DisasterRestore) SubmitShare(text string) (seal.Progress, seal.ShareInfo, error) {
 	info, _ := r.record.Check(text)
 	progress, opened, err := r.unsealing.Submit(text)
 	if opened != nil {
@@ -171,8 +171,8 @@ func (r *DisasterRestore) Unwrap(ctx context.Context) error {
 	return errors.Join(failures...)
 }
 
-// Unattended reports whether both the configuration and the backup support auto-unseal.
-func (r *DisasterRestore) Unattended() bool { return len(r.cfg.Seals) > 0 && r.record.AutoUnseal() }
+// CanUnwrap reports whether both the configuration and the backup support auto-unseal.
+func (r *DisasterRestore) CanUnwrap() bool { return len(r.cfg.Seals) > 0 && r.record.AutoUnseal() }
 
 // Prepare decrypts and verifies the backup, authenticates the tombstones, and returns the changes
 // that Commit would make. It writes nothing.
@@ -246,7 +246,7 @@ type RestoredCluster struct {
 	Epoch      uint64 // cluster epoch
 	Index      uint64
 	Generation uint64
-	Term       uint64           // barrier key version
+	KeyVersion uint64           // barrier key version
 	RootToken  credential.Token // the only valid token; returned once
 }
 
@@ -282,7 +282,7 @@ func (r *DisasterRestore) Commit() (*RestoredCluster, error) {
 	}
 	return &RestoredCluster{
 		NodeID: seed.Identity().NodeID, ClusterID: st.Cluster.ID, Epoch: st.DisasterRecovery.Epoch, Index: st.Index,
-		Generation: st.Generation, Term: st.Term, RootToken: root,
+		Generation: st.Generation, KeyVersion: st.Term, RootToken: root,
 	}, nil
 }
 

@@ -48,7 +48,7 @@ func TestABackupThatChangesWhileItIsRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		file.next = second
-		if _, _, err := r.Share(n.Share); err != nil {
+		if _, _, err := r.SubmitShare(n.Share); err != nil {
 			t.Fatal(err)
 		}
 		_, err = r.Prepare(true)

@@ -23,15 +23,15 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// Restore holds the options of RestoreBackup.
-type Restore struct {
+// RestoreOptions holds the options of RestoreBackup.
+type RestoreOptions struct {
 	DryRun bool // report the changes without making them
 	Force  bool // accept a backup that predates an earlier restore
 	// IdempotencyKey is optional; see node.Call.Idempotent. The backup counts as the request body.
 	IdempotencyKey string
-	// Wrong is the error from parsing the request, if any. It is returned only to a caller who is
+	// ParseError is the error from parsing the request, if any. It is returned only to a caller who is
 	// allowed to restore.
-	Wrong error
+	ParseError error
 }
 
 const restoreOperation = "sys/storage/raft/restore"
@@ -44,7 +44,7 @@ const restoreOperation = "sys/storage/raft/restore"
 //
 // Errors: errs.BadSnapshot, errs.Busy while another backup is being read or restored, and the
 // errors of any write, including errs.OutcomeUnknown.
-func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, o Restore) (*wire.SnapshotRestore, error) {
+func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, o RestoreOptions) (*wire.SnapshotRestore, error) {
 	c.Streams = true
 	if err := s.node.Fence(ctx, c); err != nil {
 		s.node.Reject(c.Origin, c, err)
@@ -54,8 +54,8 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 	if err != nil {
 		return nil, err
 	}
-	if o.Wrong != nil {
-		return nil, errs.First(s.node.Record(a, o.Wrong), o.Wrong)
+	if o.ParseError != nil {
+		return nil, errs.First(s.node.Record(a, o.ParseError), o.ParseError)
 	}
 	// Read one backup at a time, since each holds a whole state in memory.
 	if !s.readingBackup.TryLock() {
@@ -102,7 +102,7 @@ type restoreJob struct {
 	s      *Service
 	c      *node.Call
 	a      *gate.Admission
-	o      Restore
+	o      RestoreOptions
 	b      *openedBackup
 	pieces [][]byte // the encoded state, split for staging
 	sum    []byte   // SHA-256 of the concatenated pieces

@@ -47,11 +47,11 @@ func (b *budget) tryConsume() bool {
 	}
 }
 
-// BookEncryption uses up one reserved encryption for v, reserving a new block if necessary. The
+// ReserveEncryption uses up one reserved encryption for v, reserving a new block if necessary. The
 // caller must not encrypt if it fails.
 //
 // Errors: errs.EncryptionsSpent, or any error from a write.
-func (s *Service) BookEncryption(c *node.Call, v *stored.KeyVersion) error {
+func (s *Service) ReserveEncryption(c *node.Call, v *stored.KeyVersion) error {
 	if !v.Type.ShortNonce() {
 		return nil // 192-bit random nonces have no practical limit
 	}

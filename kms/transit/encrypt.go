@@ -34,7 +34,7 @@ func (s *Service) encryptItem(c *node.Call, u *keyring.Use, k *stored.Key, it *I
 	audited[0] = plain
 	v, err := ProducingVersion(c, k, it.Version, "encryption")
 	if err == nil {
-		err = s.BookEncryption(c, v)
+		err = s.ReserveEncryption(c, v)
 	}
 	if err != nil {
 		return r, audited, err

@@ -17,10 +17,10 @@ func (s *Service) Evict(mount, name string) {
 	})
 }
 
-// EvictGone drops decrypted key versions from memory if they were trimmed, destroyed or
+// EvictUnusable drops decrypted key versions from memory if they were trimmed, destroyed or
 // compromised, or if their key is deleted. It reads the state, so it covers changes made through
 // any node.
-func (s *Service) EvictGone() {
+func (s *Service) EvictUnusable() {
 	v := s.replica.View()
 	if v == nil {
 		return

@@ -39,7 +39,7 @@ func TestNothingIsKeptOfADeletedKey(t *testing.T) {
 	}
 }
 
-// EvictGone drops a deleted key from memory even if no request saw the deletion succeed.
+// EvictUnusable drops a deleted key from memory even if no request saw the deletion succeed.
 func TestClearVersionsOfAGoneKeyDoNotStay(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -59,7 +59,7 @@ func TestClearVersionsOfAGoneKeyDoNotStay(t *testing.T) {
 	if cached() != 1 {
 		t.Fatalf("%d cached", cached())
 	}
-	n.Transit.EvictGone()
+	n.Transit.EvictUnusable()
 	if cached() != 1 {
 		t.Fatal("a key in use was evicted")
 	}
@@ -67,7 +67,7 @@ func TestClearVersionsOfAGoneKeyDoNotStay(t *testing.T) {
 	if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.DeleteKey{Mount: n.MountUUID(), Name: "web", Grace: int64(time.Hour)}); err != nil {
 		t.Fatal(err)
 	}
-	if n.Transit.EvictGone(); cached() != 0 {
+	if n.Transit.EvictUnusable(); cached() != 0 {
 		t.Error("the deleted key is still cached")
 	}
 }

@@ -65,7 +65,7 @@ func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace
 	if err == nil && mount != "" {
 		s.Evict(mount, ref.Name)
 	}
-	s.node.WakeScheduler() // the grace period may end before its next run; it also calls EvictGone
+	s.node.WakeScheduler() // the grace period may end before its next run; it also calls EvictUnusable
 	return err
 }
 

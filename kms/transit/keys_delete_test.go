@@ -37,7 +37,7 @@ func TestALongerGracePeriodOvertakesADeletion(t *testing.T) {
 	_, err := n.JWT.WriteIssuer(t.Context(), n.RootCall("jwt/issuers/acme"), "acme", wire.IssuerRequest{Issuer: wire.StringOf("https://acme.example"), DeletionAllowed: wire.BoolOf(true)})
 	n.Succeeds(err)
 	setGrace := func(ctx context.Context, grace time.Duration) error {
-		_, err := n.Transit.ConfigKeys(ctx, n.RootCall("transit/config/keys"), "transit", wire.KeysConfigRequest{DeletionGracePeriod: wire.DurationOf(grace)})
+		_, err := n.Transit.WriteMountConfig(ctx, n.RootCall("transit/config/keys"), "transit", wire.KeysConfigRequest{DeletionGracePeriod: wire.DurationOf(grace)})
 		return err
 	}
 	for name, write := range map[string]func(context.Context) error{

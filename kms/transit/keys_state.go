@@ -84,22 +84,22 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 			return nil, err
 		}
 		cmd, err := StateCommand(&req, a, k, v)
-		return cmd, s.AwaitRefusedMove(ctx, c, err)
+		return cmd, s.AwaitIfBadTransition(ctx, c, err)
 	})
 	if err != nil {
 		return KeyInfo{}, err
 	}
-	s.EvictGone()
+	s.EvictUnusable()
 	if k, ok := result.(*stored.Key); ok && req.State.Value == string(stored.Compromised) {
 		WarnOfCopies(c, c.View.Version(k.Mount, k.Name, uint32(req.Version.Value)))
 	}
 	return s.describeAfterWrite(c, ref, result)
 }
 
-// AwaitRefusedMove returns err, first waiting for the revocation barrier if it is
+// AwaitIfBadTransition returns err, first waiting for the revocation barrier if it is
 // errs.BadTransition. That error reveals the version's state, and scripts treat "already suspended"
 // as success.
-func (s *Service) AwaitRefusedMove(ctx context.Context, c *node.Call, err error) error {
+func (s *Service) AwaitIfBadTransition(ctx context.Context, c *node.Call, err error) error {
 	if err = translate.Error(err); errors.Is(err, errs.BadTransition) {
 		return s.node.AfterBarrier(ctx, c, err)
 	}

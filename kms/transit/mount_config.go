@@ -13,9 +13,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// KeysConfig returns a mount's settings, including its deletion grace period. It requires the read
+// ReadMountConfig returns a mount's settings, including its deletion grace period. It requires the read
 // capability.
-func (s *Service) KeysConfig(c *node.Call, mount string) (out wire.KeysConfig, err error) {
+func (s *Service) ReadMountConfig(c *node.Call, mount string) (out wire.KeysConfig, err error) {
 	err = s.node.Read(c, node.Operation{Name: "transit/config/read", Need: policy.Read}, func(*gate.Admission) error {
 		_, err := FindMount(c, KeyRef{Mount: mount})
 		out = keysConfig(mountGrace(c, KeyRef{Mount: mount}))
@@ -28,11 +28,11 @@ func keysConfig(grace time.Duration) wire.KeysConfig {
 	return wire.KeysConfig{DisableUpsert: true, DeletionGracePeriod: int64(grace.Seconds())}
 }
 
-// ConfigKeys changes a mount's settings and returns the new ones. It requires the update
+// WriteMountConfig changes a mount's settings and returns the new ones. It requires the update
 // capability, and sudo to shorten the grace period or set it below DefaultGrace.
 //
 // Errors: errs.BadRequest, errs.Unsupported.
-func (s *Service) ConfigKeys(ctx context.Context, c *node.Call, mount string, req wire.KeysConfigRequest) (wire.KeysConfig, error) {
+func (s *Service) WriteMountConfig(ctx context.Context, c *node.Call, mount string, req wire.KeysConfigRequest) (wire.KeysConfig, error) {
 	need := policy.Update
 	if req.DeletionGracePeriod.Set && req.DeletionGracePeriod.Value < DefaultGrace {
 		need |= policy.Sudo

@@ -30,13 +30,13 @@ func TestALongerGracePeriodIsNotUndone(t *testing.T) {
 		var wg sync.WaitGroup
 		for c, grace := range map[*node.Call]time.Duration{n.RootCall(path): longer, n.Call(token, "POST", path): present} {
 			wg.Go(func() {
-				if _, err := n.Transit.ConfigKeys(t.Context(), c, "transit", wire.KeysConfigRequest{DeletionGracePeriod: wire.DurationOf(grace)}); err != nil && !errors.Is(err, errs.PermissionDenied) {
+				if _, err := n.Transit.WriteMountConfig(t.Context(), c, "transit", wire.KeysConfigRequest{DeletionGracePeriod: wire.DurationOf(grace)}); err != nil && !errors.Is(err, errs.PermissionDenied) {
 					t.Error(err)
 				}
 			})
 		}
 		wg.Wait()
-		if got, err := n.Transit.KeysConfig(n.RootCall(path), "transit"); err != nil || clock.Seconds(got.DeletionGracePeriod) != longer {
+		if got, err := n.Transit.ReadMountConfig(n.RootCall(path), "transit"); err != nil || clock.Seconds(got.DeletionGracePeriod) != longer {
 			t.Fatalf("the grace period is %s, want %s: %v", clock.Seconds(got.DeletionGracePeriod), longer, err)
 		}
 	}

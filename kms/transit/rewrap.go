@@ -26,7 +26,7 @@ func (s *Service) Rewrap(c *node.Call, ref KeyRef, items []Item, batch bool) ([]
 			}
 			to, err := ProducingVersion(c, k, it.Version, "encryption")
 			if err == nil {
-				err = s.BookEncryption(c, to)
+				err = s.ReserveEncryption(c, to)
 			}
 			if err != nil {
 				return r, audited, err

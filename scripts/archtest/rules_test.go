@@ -4,7 +4,108 @@ import "regexp"
 
 // allowedImports maps each package to the packages of this module that it may import. $name
 // stands for all packages of a group.
-var allowedImports = map[string]string{}
+var allowedImports = map[string]string{
+	// The binary. Commands reach a node through the SDK alone.
+	"cmd/signet": `$sdk cmd/signet/authcmd cmd/signet/benchcmd cmd/signet/buildinfo
+		cmd/signet/cli cmd/signet/jwtcmd cmd/signet/offline cmd/signet/operatorcmd
+		cmd/signet/server cmd/signet/transitcmd`,
+	"cmd/signet/authcmd":          "$sdk cmd/signet/cli",
+	"cmd/signet/benchcmd":         "$sdk cmd/signet/cli cmd/signet/loadgen cmd/signet/transitcmd",
+	"cmd/signet/buildinfo":        "cmd/signet/cli kms/clock",
+	"cmd/signet/cli":              "$sdk",
+	"cmd/signet/internal/ptytest": "",
+	"cmd/signet/jwtcmd":           "$sdk cmd/signet/cli cmd/signet/keyfile",
+	"cmd/signet/keyfile":          "$sdk cmd/signet/cli",
+	"cmd/signet/loadgen":          "",
+	"cmd/signet/offline":          "$sdk audit cmd/signet/cli cmd/signet/jwtcmd kms/backup kms/jose raftstore seal",
+	"cmd/signet/operatorcmd":      "$sdk cmd/signet/cli",
+	"cmd/signet/server": `$sdk api audit cmd/signet/buildinfo cmd/signet/cli cmd/signet/operatorcmd kms
+		kms/clock kms/errs kms/members kms/sealing kms/snapshot raftstore seal
+		seal/wrap`,
+	"cmd/signet/transitcmd": "$sdk cmd/signet/cli cmd/signet/keyfile",
+
+	// HTTP.
+	"api": "$areas client/savedtext client/wire kms kms/errs",
+
+	// Operations.
+	"kms": `$areas audit kms/internal/config kms/internal/credential kms/internal/node
+		kms/internal/scheduler kms/state/stateerr`,
+	"kms/auth":               "$base $state $core client/redact kms/quota",
+	"kms/internal/scheduler": "$base $state $core kms/jwt kms/transit",
+	"kms/jwt":                "$base $state $core kms/internal/keyring kms/internal/pass kms/jose kms/transit",
+	"kms/members":            "$base $state $core kms/internal/clusterca seal/barrier",
+	"kms/quota":              "$base $state $core",
+	"kms/sealing": `$base $state $core client/redact kms/internal/keyring kms/members seal
+		seal/barrier`,
+	"kms/snapshot": `$base $state $core kms/backup kms/internal/clusterca kms/transit seal
+		seal/barrier`,
+	"kms/sys":     "$base $state $core kms/auth kms/sealing",
+	"kms/transit": "$base $state $core kms/internal/keyring kms/internal/pass kms/jose",
+
+	// Below the operations.
+	"kms/backup":              "",
+	"kms/clock":               "",
+	"kms/errs":                "client/wire",
+	"kms/internal/access":     "$base $state kms/internal/credential kms/internal/replica",
+	"kms/internal/clusterca":  "kms/internal/random kms/state/stored",
+	"kms/internal/config":     "audit raftstore seal",
+	"kms/internal/credential": "client/redact kms/state/stored",
+	"kms/internal/gate":       "audit kms/internal/pass kms/policy",
+	"kms/internal/keyring": `client/redact kms/internal/pass kms/jose kms/state/stateerr kms/state/stored
+		seal/barrier`,
+	"kms/internal/machine": "$base $state raftstore seal seal/barrier",
+	"kms/internal/node": `$base $state audit kms/internal/access kms/internal/credential
+		kms/internal/gate kms/internal/keyring kms/internal/machine kms/internal/pass
+		kms/internal/replica kms/internal/translate raftstore`,
+	"kms/internal/pass":   "",
+	"kms/internal/random": "",
+	"kms/internal/replica": `$base $state audit kms/internal/machine kms/internal/translate raftstore
+		seal/barrier`,
+	"kms/internal/translate": "$base $state audit kms/internal/keyring raftstore seal",
+	"kms/jose":               "",
+	"kms/policy":             "",
+
+	// The replicated state.
+	"kms/state": `kms/state/btree kms/state/internal/dedup kms/state/internal/msgpack
+		kms/state/internal/tokenstore kms/state/issued kms/state/stateerr
+		kms/state/stored kms/state/tombstone`,
+	"kms/state/btree":               "",
+	"kms/state/internal/dedup":      "kms/state/btree kms/state/stateerr kms/state/stored",
+	"kms/state/internal/msgpack":    "kms/state/stateerr",
+	"kms/state/internal/tokenstore": "kms/state/btree kms/state/internal/msgpack kms/state/stateerr kms/state/stored",
+	"kms/state/issued":              "client/redact kms/state/internal/msgpack kms/state/stateerr",
+	"kms/state/logentry":            "",
+	"kms/state/stateerr":            "",
+	"kms/state/stored":              "client/redact kms/state/internal/msgpack kms/state/stateerr",
+	"kms/state/tombstone":           "kms/state/issued kms/state/stored",
+
+	// Packages that know nothing of kms.
+	"audit":                      "client/redact",
+	"client":                     "client/savedtext client/wire",
+	"client/redact":              "",
+	"client/savedtext":           "",
+	"client/wire":                "",
+	"raftstore":                  "client/redact raftstore/internal/logfile raftstore/lease",
+	"raftstore/internal/logfile": "",
+	"raftstore/lease":            "",
+	"seal":                       "client/redact seal/barrier seal/shamir",
+	"seal/barrier":               "client/redact",
+	"seal/shamir":                "",
+	"seal/wrap":                  "client/redact client/savedtext seal",
+
+	// Test support and tools.
+	"api/apitest":          "api/apitest/daemon audit client client/wire",
+	"api/apitest/daemon":   "",
+	"kms/internal/kmstest": "$base $state $core $areas kms kms/jose",
+	"scripts/archtest":     "",
+	"scripts/benchfloor":   "",
+	"scripts/benchtable":   "api/apitest/daemon cmd/signet/loadgen",
+	"scripts/es256verify":  "",
+	"scripts/faultrun":     "",
+	"scripts/jwtverify":    "",
+	"scripts/releasedata":  "api/apitest/daemon",
+	"scripts/tryout":       "api/apitest/daemon",
+}
 
 var groups = map[string]string{
 	"sdk": "client client/wire client/savedtext",
@@ -34,6 +135,7 @@ var restricted = []struct {
 			"kms/internal/keyring/",
 			"kms/internal/clusterca/",       // the key of the cluster CA
 			"raftstore/identity.go",         // the node's TLS key
+			"client/import.go",              // wraps a user's key for import
 			"client/savedtext/file.go",      // TLS keys of listeners and clients
 			"cmd/signet/keyfile/formats.go", // a user's key, before it is wrapped for import
 			"scripts/benchfloor/",           // throwaway keys

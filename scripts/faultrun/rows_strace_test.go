@@ -68,7 +68,7 @@ func slowLeader(r *run) {
 	before := len(n.Log())
 	r.slowSync(n, logFile(r, n), 500*time.Millisecond, 10*time.Second)
 	r.res.notes = "it remained leader"
-	if strings.Contains(n.Log()[before:], "gave the lead away") {
+	if strings.Contains(n.Log()[before:], "cannot lead and transferred leadership") {
 		r.res.notes = "it transferred leadership"
 	}
 }

@@ -39,7 +39,7 @@ content. Exits with 4 if it is not valid. Without TOKEN, reads from stdin.`,
 func requirementFlags(cmd *cobra.Command, req *wire.JWTVerifyRequest) {
 	flags := cmd.Flags()
 	flags.StringVar(&req.Audience, "aud", "", "required `audience`")
-	flags.StringVar(&req.Typ, "typ", "", "required `type` (default: the type of any of the issuer's profiles)")
+	flags.StringVar(&req.Typ, "typ", "", "required `type` (default: any)")
 	flags.StringVar(&req.Profile, "profile", "", "`profile` that the token must match: type, audiences, subject, scopes and forced claims")
 	flags.StringVar(&req.Scope, "scope", "", "required `scopes`, space-separated")
 	flags.Var(cli.DurationFlag{To: &req.MaxAge}, "max-age", "maximum time since the token was issued")

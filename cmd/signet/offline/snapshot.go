@@ -46,7 +46,7 @@ func InspectSnapshot(r io.Reader) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	roster, err := raftstore.ParseMemberList(b.Roster)
+	memberList, err := raftstore.ParseMemberList(b.Roster)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func InspectSnapshot(r io.Reader) (*Snapshot, error) {
 		Node: m.Node, Software: m.Software, Shares: record.Shares, Threshold: record.Threshold, ShareGeneration: record.Generation,
 		StateSize: m.StateSize, SHA256: hex.EncodeToString(whole.Sum(nil)),
 	}
-	for _, member := range roster.Members {
+	for _, member := range memberList.Members {
 		if !member.Removed {
 			out.Members = append(out.Members, member.NodeID)
 		}

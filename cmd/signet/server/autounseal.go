@@ -18,7 +18,7 @@ import (
 func (c *serverConfig) startAutoUnseal(ctx context.Context, logger hclog.Logger, service *kms.Service) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	running.Go(func() { service.Sealing.UnsealUnattended(ctx) })
+	running.Go(func() { service.Sealing.AutoUnseal(ctx) })
 	for _, t := range c.renewed {
 		running.Go(func() { t.KeepToken(ctx, tokenLogger(logger.With("name", t.Name()))) })
 	}

@@ -53,7 +53,7 @@ func trackConnections(web *http.Server) {
 	}
 	web.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
 		if c := asLimitedConn(conn); c != nil && c.reserved {
-			return api.ForHealthAlone(ctx)
+			return api.WithHealthOnly(ctx)
 		}
 		return ctx
 	}

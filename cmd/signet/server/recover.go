@@ -99,11 +99,11 @@ func recoverCluster(c *cli.Env, r *members.Recovery, preview bool) error {
 	if err != nil {
 		return cli.WithHints(err, "nothing was changed")
 	}
-	roster, err := r.Give(dead)
+	memberList, err := r.RemoveDead(dead)
 	if err != nil {
 		return cli.WithHints(err, "run the same command again: it resumes where it stopped")
 	}
-	out = describeSurvivor(found, servers, roster)
+	out = describeSurvivor(found, servers, memberList)
 	out.GivenUp, out.Changed = dead, true
 	if err := c.Print(out, recoveredTable(out)); err != nil {
 		return err
@@ -137,14 +137,14 @@ func readNodeIDs(c *cli.Env) ([]string, error) {
 	return slices.Compact(ids), nil
 }
 
-func describeSurvivor(found raftstore.Survivor, servers []raftstore.Server, roster *raftstore.MemberList) recoveryReport {
+func describeSurvivor(found raftstore.Survivor, servers []raftstore.Server, memberList *raftstore.MemberList) recoveryReport {
 	out := recoveryReport{NodeID: found.NodeID, LastIndex: found.LastIndex, LastTerm: found.LastTerm, Servers: []recoveredServer{}, GivenUp: []string{}}
-	if roster != nil {
-		out.ClusterID, out.Epoch = roster.ClusterID, roster.Epoch
+	if memberList != nil {
+		out.ClusterID, out.Epoch = memberList.ClusterID, memberList.Epoch
 	}
 	for _, s := range servers {
 		at := ""
-		if m := roster.Member(s.NodeID); m != nil {
+		if m := memberList.Member(s.NodeID); m != nil {
 			at = m.Address
 		}
 		out.Servers = append(out.Servers, recoveredServer{s.NodeID, at, s.Voter})

@@ -111,7 +111,7 @@ func applyRestore(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, 
 	if err := openBackup(ctx, c, r, f.DryRun, out); err != nil {
 		return err
 	}
-	if r.Open() {
+	if r.IsOpen() {
 		changes, err := r.Prepare(f.Tombstones == "")
 		if err != nil {
 			return err
@@ -132,7 +132,7 @@ func applyRestore(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, 
 	}
 	out.Restored = true
 	out.New = &restoredCluster{
-		NodeID: done.NodeID, Epoch: done.Epoch, Generation: done.Generation, Index: done.Index, Term: done.Term, RootToken: wire.SecretOf(done.RootToken.Reveal()),
+		NodeID: done.NodeID, Epoch: done.Epoch, Generation: done.Generation, Index: done.Index, Term: done.KeyVersion, RootToken: wire.SecretOf(done.RootToken.Reveal()),
 	}
 	if err := c.PrintOnce(out, restoreTable(out), "the root token is lost: empty the data directory and restore again"); err != nil {
 		return err
@@ -150,7 +150,7 @@ func applyRestore(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, 
 // openBackup unlocks the backup with the configured seals, or else with shares. A dry run
 // continues even if there are too few shares.
 func openBackup(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, dryRun bool, out *restoreReport) error {
-	if r.Unattended() {
+	if r.CanUnwrap() {
 		err := r.Unwrap(ctx)
 		if err == nil {
 			return nil
@@ -165,13 +165,13 @@ func openBackup(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, dr
 		if err != nil {
 			return err
 		}
-		progress, info, err := r.Share(share.Reveal())
+		progress, info, err := r.SubmitShare(share.Reveal())
 		if err != nil {
 			c.Note("this share does not count: " + cli.Printable(err.Error()))
 			continue
 		}
 		out.Given = append(out.Given, info.Index)
-		if r.Open() {
+		if r.IsOpen() {
 			return nil
 		}
 		c.Note(fmt.Sprintf("share %d is good: %d of %d", info.Index, progress.Submitted, progress.Threshold))

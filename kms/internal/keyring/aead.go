@@ -9,7 +9,7 @@ import (
 // ciphertext || 16-byte tag. The nonce is always random: 12 bytes for AES-GCM (SP 800-38D) and
 // ChaCha20-Poly1305 (RFC 8439), 24 for XChaCha20-Poly1305 (draft-irtf-cfrg-xchacha-03). With
 // 12-byte nonces, the caller must limit each version to 2^32 encryptions across all nodes.
-// Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrUnsupported, ErrDamaged.
+// Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrUnsupported, ErrDamaged.
 func (u *Use) Encrypt(v *stored.KeyVersion, plaintext, aad []byte) ([]byte, error) {
 	x, err := u.cipher(pass.Encrypt, v, "encryption")
 	if err != nil {

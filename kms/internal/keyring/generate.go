@@ -29,7 +29,7 @@ type Generated struct {
 //
 // An RSA-4096 key takes seconds of CPU but blocks no other operation. The key is not cached, so a
 // version that is never committed leaves no trace.
-// Errors means that pass.ErrRedeemed, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrKeySize, ErrSealed,
+// Errors: pass.ErrRedeemed, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrKeySize, ErrSealed,
 // ErrDamaged.
 func (k *Keyring) Generate(p *pass.Pass, mount, name string, number uint32, typ stored.KeyType, size int) (*Generated, error) {
 	if err := p.Redeem(pass.Generate, mount+"/"+name); err != nil {

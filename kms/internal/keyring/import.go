@@ -63,7 +63,7 @@ func CheckWrapHash(name string) error {
 // Import redeems p, unwraps a key of type typ and seals it under the given mount, name and version
 // number. The public key is derived from the private key. size is an HMAC key's length in bytes,
 // and 0 for other types. The key is not cached.
-// Errors means that pass.ErrRedeemed, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrHash, ErrSealed, ErrDamaged
+// Errors: pass.ErrRedeemed, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrHash, ErrSealed, ErrDamaged
 // (for the wrapping key), ErrUnwrap, ErrImport.
 func (k *Keyring) Import(p *pass.Pass, mount, name string, number uint32, typ stored.KeyType, i *Imported) (g *Generated, size int, err error) {
 	if err := p.Redeem(pass.Import, mount+"/"+name); err != nil {

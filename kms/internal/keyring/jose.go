@@ -42,7 +42,7 @@ func algKty(t stored.KeyType) string {
 // ECDSA yields fixed-width R || S (RFC 7518, section 3.4). The PSS salt is as long as the hash
 // (section 3.5). HS algorithms need a key of type hmac that is at least as long as the hash
 // (section 3.2).
-// Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrAlg, ErrShortKey, ErrDamaged.
+// Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrAlg, ErrShortKey, ErrDamaged.
 func (u *Use) SignJOSE(v *stored.KeyVersion, alg jose.Alg, input []byte) ([]byte, error) {
 	s, err := u.admit(pass.Sign, v)
 	if err != nil {

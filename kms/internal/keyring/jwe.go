@@ -38,7 +38,7 @@ func FitsJWE(t stored.KeyType, alg jose.KeyAlg) bool { return CheckJWE(t, alg, d
 
 // DecryptJWE decrypts e with v. alg must come from the key's configuration, not from the token.
 // Decryption authenticates the sender only with dir.
-// Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrDamaged, ErrAlg if alg does not
+// Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrDamaged, ErrAlg if alg does not
 // match v's type, and ErrJWE for any problem with e.
 func (u *Use) DecryptJWE(v *stored.KeyVersion, alg jose.KeyAlg, e *jose.Encrypted) ([]byte, error) {
 	s, err := u.admit(pass.Decrypt, v)

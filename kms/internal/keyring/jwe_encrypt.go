@@ -14,7 +14,7 @@ import (
 // RSA-OAEP-256, and returns the compact JWE. It uses no stored key. The content key and IV are
 // fresh, and nothing is compressed. The header includes the recipient's kid and cty if they are
 // set.
-// Errors means that ErrRecipient, jose.ErrKeyUse.
+// Errors: ErrRecipient, jose.ErrKeyUse.
 func EncryptTo(recipient *jose.JWK, alg jose.KeyAlg, enc jose.Enc, cty string, plaintext []byte) (string, error) {
 	allowed := jose.ServerAllowed()
 	if alg == jose.Dir || !slices.Contains(allowed.Algs, alg) || !slices.Contains(allowed.Encs, enc) {
@@ -45,7 +45,7 @@ func EncryptTo(recipient *jose.JWK, alg jose.KeyAlg, enc jose.Enc, cty string, p
 
 // EncryptJWE encrypts plaintext with the AES key v, using alg dir, and returns the compact JWE. The
 // nonce is random, so the caller must count this against the same limit as Encrypt.
-// Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrAlg, ErrDamaged.
+// Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrAlg, ErrDamaged.
 func (u *Use) EncryptJWE(v *stored.KeyVersion, enc jose.Enc, cty string, plaintext []byte) (string, error) {
 	s, err := u.admit(pass.Encrypt, v)
 	if err != nil {

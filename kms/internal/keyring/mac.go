@@ -95,7 +95,7 @@ func (h Hash) CheckVerifyMAC() error {
 }
 
 // HMAC returns the untruncated HMAC (RFC 2104) of input under v's HMAC key. Every key type has one.
-// Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrNoHMACKey, ErrHash, ErrSHA1,
+// Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrNoHMACKey, ErrHash, ErrSHA1,
 // ErrDamaged.
 func (u *Use) HMAC(v *stored.KeyVersion, h Hash, input []byte) ([]byte, error) {
 	k, err := u.macKey(pass.HMAC, v, h.CheckMAC())

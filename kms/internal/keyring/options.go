@@ -48,7 +48,7 @@ type Options struct {
 }
 
 // Check validates the options for verification with key type t.
-// Errors means that ErrKeyType, ErrUnsupported, ErrHash, ErrHashNone, ErrPrehashedEd25519, ErrSalt.
+// Errors: ErrKeyType, ErrUnsupported, ErrHash, ErrHashNone, ErrPrehashedEd25519, ErrSalt.
 func (o Options) Check(t stored.KeyType) error {
 	switch {
 	case !t.Known():

@@ -16,7 +16,7 @@ import (
 	"github.com/tink-crypto/tink-go/v2/insecurecleartextkeyset"
 	"github.com/tink-crypto/tink-go/v2/keyset"
 
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -31,7 +31,7 @@ const recordFile = "SIGNET_TEST_KEYRING_RECORD"
 //
 // where form is keyset (Tink's, serialized), pkcs8, sec1, ecdsa-d, ed25519-seed,
 // pkcs1, rsa-d, rsa-p, rsa-q, aes, chacha20 or hmac.
-func record(b *barrier.Barrier, v *state.KeyVersion, h *keyset.Handle) error {
+func record(b *barrier.Barrier, v *stored.KeyVersion, h *keyset.Handle) error {
 	path := os.Getenv(recordFile)
 	if path == "" {
 		return nil

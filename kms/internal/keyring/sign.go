@@ -14,7 +14,7 @@ import (
 // Sign signs input with v and returns the raw signature. ECDSA signatures are ASN.1 DER, or R || S
 // with o.JWS. Ed25519 signatures are 64 bytes (RFC 8032), and RSA signatures are as long as the
 // modulus.
-// Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrDigestLength, ErrDamaged, or an error from
+// Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrDigestLength, ErrDamaged, or an error from
 // Options.CheckSign.
 func (u *Use) Sign(v *stored.KeyVersion, o Options, input []byte) ([]byte, error) {
 	s, err := u.admit(pass.Sign, v)

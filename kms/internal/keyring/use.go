@@ -21,7 +21,7 @@ type Use struct {
 }
 
 // Open redeems p for action on the key identified by id (see state.KeyVersion.ID).
-// Errors means that pass.ErrRedeemed, pass.ErrWrongUse, ErrSealed.
+// Errors: pass.ErrRedeemed, pass.ErrWrongUse, ErrSealed.
 func (k *Keyring) Open(p *pass.Pass, action pass.Action, id string) (*Use, error) {
 	if err := p.Redeem(action, id); err != nil {
 		return nil, err
@@ -36,7 +36,7 @@ func (k *Keyring) Open(p *pass.Pass, action pass.Action, id string) (*Use, error
 func (u *Use) Close() { u.closed.Store(true) }
 
 // admit checks that u permits action on v and returns the current session.
-// Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed.
+// Errors: ErrClosed, pass.ErrWrongUse, ErrSealed.
 func (u *Use) admit(action pass.Action, v *stored.KeyVersion) (*session, error) {
 	if u.closed.Load() {
 		return nil, ErrClosed

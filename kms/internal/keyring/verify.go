@@ -11,7 +11,7 @@ import (
 
 // Verify reports whether sig is v's signature of input, in exactly the encoding that o selects. A
 // malformed signature yields false, not an error. The private key is not decrypted.
-// Errors means that ErrClosed, pass.ErrWrongUse, ErrSealed, ErrDigestLength, ErrDamaged, or an error from
+// Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrDigestLength, ErrDamaged, or an error from
 // Options.Check.
 func (u *Use) Verify(v *stored.KeyVersion, o Options, input, sig []byte) (bool, error) {
 	s, err := u.admit(pass.Verify, v)

@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 )
 
-// RoleAt is the path prefix of AppRole roles.
-const RoleAt = "auth/approle/role/"
+// RolePrefix is the path prefix of AppRole roles.
+const RolePrefix = "auth/approle/role/"
 
 // Grant creates or replaces the policy named "p".
 func (n *Node) Grant(text string) {
@@ -67,7 +67,7 @@ func (n *Node) Block(name string, blocked bool) {
 
 // WriteRole creates or updates an AppRole role.
 func (n *Node) WriteRole(name string, change wire.AppRoleRequest) error {
-	return n.Auth.WriteAppRole(n.T.Context(), n.RootCall(RoleAt+name), name, change)
+	return n.Auth.WriteAppRole(n.T.Context(), n.RootCall(RolePrefix+name), name, change)
 }
 
 // Role creates or updates an AppRole role and returns its role id.
@@ -82,7 +82,7 @@ func (n *Node) Role(name string, change wire.AppRoleRequest) string {
 // SecretID creates a secret id for a role and returns its text and properties.
 func (n *Node) SecretID(role string, req auth.SecretIDRequest) (string, auth.SecretIDInfo) {
 	n.T.Helper()
-	text, info, err := n.Auth.CreateSecretID(n.T.Context(), n.RootCall(RoleAt+role+"/secret-id"), role, req)
+	text, info, err := n.Auth.CreateSecretID(n.T.Context(), n.RootCall(RolePrefix+role+"/secret-id"), role, req)
 	if err != nil {
 		n.T.Fatal(err)
 	}
@@ -92,6 +92,6 @@ func (n *Node) SecretID(role string, req auth.SecretIDRequest) (string, auth.Sec
 // Login performs an AppRole login from the loopback address and returns the new token.
 func (n *Node) Login(roleID, secretID string) (string, auth.TokenInfo, error) {
 	n.T.Helper()
-	token, info, err := n.Auth.LoginAppRole(n.T.Context(), n.Stranger("127.0.0.1"), roleID, secretID)
+	token, info, err := n.Auth.LoginAppRole(n.T.Context(), n.LoginCall("127.0.0.1"), roleID, secretID)
 	return token.Reveal(), info, err
 }

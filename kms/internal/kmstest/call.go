@@ -37,8 +37,8 @@ func (n *Node) Call(token, method, path string) *node.Call {
 // RootCall starts a POST request with the root token.
 func (n *Node) RootCall(path string) *node.Call { return n.Call(n.Root, "POST", path) }
 
-// Stranger starts an unauthenticated request to the AppRole login path.
-func (n *Node) Stranger(remote string) *node.Call {
+// LoginCall starts an unauthenticated request to the AppRole login path.
+func (n *Node) LoginCall(remote string) *node.Call {
 	n.T.Helper()
 	return n.Begin("POST", stored.LoginPath, remote)
 }

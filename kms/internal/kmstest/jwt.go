@@ -44,8 +44,8 @@ func (n *Node) Profile(issuer, name, definition string) {
 	}
 }
 
-// Rotated starts a rotation of an issuer and returns the pending version.
-func (n *Node) Rotated(issuer string) *stored.KeyVersion {
+// StartRotation starts a rotation of an issuer and returns the pending version.
+func (n *Node) StartRotation(issuer string) *stored.KeyVersion {
 	n.T.Helper()
 	plan, err := n.JWT.RotateIssuer(n.T.Context(), n.RootCall("jwt/rotate/"+issuer), issuer, wire.RotateIssuerRequest{})
 	if err != nil || plan.PendingVersion == 0 {
@@ -55,15 +55,15 @@ func (n *Node) Rotated(issuer string) *stored.KeyVersion {
 }
 
 // Subject returns a request for a JWT with subject s and audience "api://orders".
-func Subject(s string) jwt.JWTRequest {
-	return jwt.JWTRequest{Subject: &s, Audience: []string{"api://orders"}}
+func Subject(s string) jwt.SignRequest {
+	return jwt.SignRequest{Subject: &s, Audience: []string{"api://orders"}}
 }
 
-// Jwt issues a JWT with the profile "access".
-func (n *Node) Jwt(issuer string, req jwt.JWTRequest) (jwt.IssuedJWT, error) {
-	out, err := n.JWT.Sign(n.RootCall("jwt/sign/"+issuer+"/access"), issuer, "access", []jwt.JWTRequest{req}, nil, false)
+// Issue issues a JWT with the profile "access".
+func (n *Node) Issue(issuer string, req jwt.SignRequest) (jwt.SignResult, error) {
+	out, err := n.JWT.Sign(n.RootCall("jwt/sign/"+issuer+"/access"), issuer, "access", []jwt.SignRequest{req}, nil, false)
 	if err != nil {
-		return jwt.IssuedJWT{}, err
+		return jwt.SignResult{}, err
 	}
 	return out[0], nil
 }
@@ -71,7 +71,7 @@ func (n *Node) Jwt(issuer string, req jwt.JWTRequest) (jwt.IssuedJWT, error) {
 // MustIssue returns a JWT for the subject sub, issued with the profile "access".
 func (n *Node) MustIssue(issuer, sub string) string {
 	n.T.Helper()
-	got, err := n.Jwt(issuer, Subject(sub))
+	got, err := n.Issue(issuer, Subject(sub))
 	if err != nil {
 		n.T.Fatal(err)
 	}
@@ -79,10 +79,10 @@ func (n *Node) MustIssue(issuer, sub string) string {
 }
 
 // Nested issues a JWT for the subject "user:1" with the given profile, usually one that encrypts.
-func (n *Node) Nested(issuer, profile string) (jwt.IssuedJWT, error) {
-	out, err := n.JWT.Sign(n.RootCall("jwt/sign/"+issuer+"/"+profile), issuer, profile, []jwt.JWTRequest{Subject("user:1")}, nil, false)
+func (n *Node) Nested(issuer, profile string) (jwt.SignResult, error) {
+	out, err := n.JWT.Sign(n.RootCall("jwt/sign/"+issuer+"/"+profile), issuer, profile, []jwt.SignRequest{Subject("user:1")}, nil, false)
 	if err != nil {
-		return jwt.IssuedJWT{}, err
+		return jwt.SignResult{}, err
 	}
 	return out[0], nil
 }

@@ -83,8 +83,8 @@ func (n *Node) Restart() {
 	n.Unseal()
 }
 
-// PushTime moves replicated time to d ahead of the node's clock.
-func (n *Node) PushTime(d time.Duration) {
+// AdvanceTime moves replicated time to d ahead of the node's clock.
+func (n *Node) AdvanceTime(d time.Duration) {
 	n.T.Helper()
 	// Use a new epoch, so that the command does not collide with the node's sequence numbers.
 	plain, err := state.Encode(&state.Numbered{Epoch: n.Core.Replica.View().Epoch + 1, At: time.Now().Add(d).UnixNano(), Proposal: random.ProposalID(), Command: &state.Epoch{}})

@@ -22,8 +22,8 @@ func (n *Node) WriteQuota(q Quota) error {
 	})
 }
 
-// WantQuota is like WriteQuota, but fails the test on error.
-func (n *Node) WantQuota(q Quota) {
+// MustWriteQuota is like WriteQuota, but fails the test on error.
+func (n *Node) MustWriteQuota(q Quota) {
 	n.T.Helper()
 	if err := n.WriteQuota(q); err != nil {
 		n.T.Fatal(err)

@@ -69,7 +69,7 @@ func TestNoOtherRequestHashesAGuess(t *testing.T) {
 	note("policy check", c, nil)
 	c = n.RootCall("sys/policies/check")
 	text := pin
-	if _, err = n.Auth.CheckPolicy(c, auth.PolicyQuestion{Path: "a", Text: &text}); err == nil {
+	if _, err = n.Auth.CheckPolicy(c, auth.PolicyCheck{Path: "a", Text: &text}); err == nil {
 		t.Error("invalid policy text was accepted")
 	}
 	note("policy check with a path", c, nil)
@@ -77,10 +77,10 @@ func TestNoOtherRequestHashesAGuess(t *testing.T) {
 		c = n.RootCall("jwt/sign/" + issuer + "/access")
 		req := kmstest.Subject("customer-4711")
 		req.Audience = []string{issuer}
-		_, err = n.JWT.Sign(c, issuer, "access", []jwt.JWTRequest{req}, nil, false)
+		_, err = n.JWT.Sign(c, issuer, "access", []jwt.SignRequest{req}, nil, false)
 		note("a token of "+issuer, c, err)
 		c = n.RootCall("jwt/verify/" + issuer)
-		_, err = n.JWT.Verify(c, issuer, jwt.Demand{}, []string{pin}, false)
+		_, err = n.JWT.Verify(c, issuer, jwt.VerifyOptions{}, []string{pin}, false)
 		note("verifying at "+issuer, c, err)
 	}
 }
@@ -147,13 +147,13 @@ func TestRecordsOfOneKeyAreComparable(t *testing.T) {
 	same("a ciphertext", made, done(c, err).Input)
 
 	c = n.RootCall("jwt/sign/acme/access")
-	token, err := n.JWT.Sign(c, "acme", "access", []jwt.JWTRequest{kmstest.Subject("customer-4711")}, nil, false)
+	token, err := n.JWT.Sign(c, "acme", "access", []jwt.SignRequest{kmstest.Subject("customer-4711")}, nil, false)
 	issued := done(c, err)
 	c = n.RootCall("jwt/verify/acme")
-	_, err = n.JWT.Verify(c, "acme", jwt.Demand{}, []string{string(token[0].Token)}, false)
+	_, err = n.JWT.Verify(c, "acme", jwt.VerifyOptions{}, []string{string(token[0].Token)}, false)
 	same("a token", issued.Output, done(c, err).Input)
 	c = n.RootCall("jwt/revoke/acme")
-	_, err = n.JWT.RevokeJWT(t.Context(), c, "acme", []jwt.JWTRevocation{{Subject: "customer-4711"}}, false)
+	_, err = n.JWT.Revoke(t.Context(), c, "acme", []jwt.RevokeRequest{{Subject: "customer-4711"}}, false)
 	same("a subject", issued.Claims[0].Value, done(c, err).Claims[0].Value)
 	if bytes.Contains(n.AuditLog(), []byte("customer-4711")) {
 		t.Error("the audit log contains the plaintext value")

@@ -28,7 +28,7 @@ func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 	ref := n.Key("web", "ed25519")
 	sub := "u"
 	mint := func(c *node.Call) error {
-		made, err := n.JWT.Sign(c, "acme", "access", []jwt.JWTRequest{{Subject: &sub, Audience: []string{"a"}}}, nil, false)
+		made, err := n.JWT.Sign(c, "acme", "access", []jwt.SignRequest{{Subject: &sub, Audience: []string{"a"}}}, nil, false)
 		if signer := signingVersion(n, "acme"); err == nil && made[0].KID != signer.KID {
 			t.Error("the token was not signed by the current signing version")
 		}
@@ -160,14 +160,14 @@ func TestNoVerdictLeavesUnderAVersionThatIsOver(t *testing.T) {
 			_, err := n.JWT.CompromiseVersion(ctx, n.RootCall("jwt/compromise/"+issuer), issuer, wire.CompromiseRequest{KID: wire.StringOf(kid)})
 			return err
 		}, errs.VersionState},
-		"older": {func(issuer, _ string) error { n.Rotated(issuer); return nil }, nil},
+		"older": {func(issuer, _ string) error { n.StartRotation(issuer); return nil }, nil},
 	} {
 		for _, active := range []bool{true, false} {
 			issuer := fmt.Sprintf("%s-%t", name, active)
 			n.Issuer(issuer, "", `{}`)
 			token := n.MustIssue(issuer, "user:1")
 			i := signingVersion(n, issuer)
-			d, want := jwt.Demand{}, tc.want
+			d, want := jwt.VerifyOptions{}, tc.want
 			if !active {
 				d.Audience, want = "another", nil
 			}

@@ -27,7 +27,7 @@ func TestRulesOfOthersAreWithheldWithTheRightToReadThem(t *testing.T) {
 	n.Grant(`path "sys/*" { capabilities = ["update", "sudo"] }`)
 	token, _ := n.Token(auth.TokenRequest{Policies: []string{"p"}, NoDefaultPolicy: true})
 	check, other, own := n.Call(token, "POST", "sys/policies/check"), n.Call(token, "POST", "sys/capabilities"), n.Call(token, "POST", "sys/capabilities")
-	_, err := n.Auth.CheckPolicy(check, auth.PolicyQuestion{Path: "x", Policies: []string{"default"}})
+	_, err := n.Auth.CheckPolicy(check, auth.PolicyCheck{Path: "x", Policies: []string{"default"}})
 	n.Succeeds(err)
 	_, err = n.Auth.Capabilities(other, auth.TokenRef{Token: credential.TokenFrom(n.Root)}, []string{"x"})
 	n.Succeeds(err)
@@ -47,7 +47,7 @@ func TestIntrospectionIsWithheldWithItsAudience(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
-	issued, err := n.Jwt("acme", jwt.JWTRequest{Subject: kmstest.Ptr("u"), Audience: []string{"a"}})
+	issued, err := n.Issue("acme", jwt.SignRequest{Subject: kmstest.Ptr("u"), Audience: []string{"a"}})
 	n.Succeeds(err)
 	c := n.BasicCall("jwt/introspect/acme", wire.AppRoleRequest{})
 	n.Introspect(c, string(issued.Token), "")
@@ -64,7 +64,7 @@ func TestADecryptedTokenIsWithheldWithItsProfile(t *testing.T) {
 	const encrypted = `{"encrypt":{"transit_key":"aes","alg":"dir","enc":"A256GCM"}}`
 	n.Issuer("acme", "", encrypted)
 	c := n.RootCall("jwt/decrypt/acme")
-	_, err := n.JWT.Decrypt(c, "acme", jwt.Demand{}, n.MustNest("acme", "access"))
+	_, err := n.JWT.Decrypt(c, "acme", jwt.VerifyOptions{}, n.MustNest("acme", "access"))
 	n.Succeeds(err)
 	n.Profile("acme", "access", `{}`)
 	n.WantConfirm(c, "no profile names the key", errs.Busy)
@@ -173,7 +173,7 @@ func TestTheLastUseOfASecretIDKeepsItsLimits(t *testing.T) {
 		n.Role("shop", wire.AppRoleRequest{SecretIDBoundCIDRs: tc.secret, TokenBoundCIDRs: tc.token})
 		n.WantConfirm(c, fmt.Sprint("binding to ", tc.secret, tc.token), tc.want)
 	}
-	n.PushTime(2 * time.Minute)
+	n.AdvanceTime(2 * time.Minute)
 	n.WantConfirm(c, "its expiry", errs.InvalidCredentials)
 }
 
@@ -182,7 +182,7 @@ func TestALoginFromAnAddressThatIsExcludedMeanwhile(t *testing.T) {
 	n := kmstest.NewNode(t)
 	id := n.Role("shop", wire.AppRoleRequest{})
 	secret, _ := n.SecretID("shop", auth.SecretIDRequest{})
-	c := n.Stranger("127.0.0.1")
+	c := n.LoginCall("127.0.0.1")
 	n.Role("shop", wire.AppRoleRequest{SecretIDBoundCIDRs: []string{"127.0.0.9/32"}})
 	if _, _, err := n.Auth.LoginAppRole(t.Context(), c, id, secret); !errors.Is(err, errs.InvalidCredentials) {
 		t.Errorf("the login: %v", err)

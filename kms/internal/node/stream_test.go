@@ -46,11 +46,11 @@ func TestAStreamEndsWithItsPermission(t *testing.T) {
 	}
 	n.Issuer("acme", "ES256", `{}`)
 	for batch := range 3 { // enough tombstones to need several writes
-		items := make([]jwt.JWTRevocation, 1000)
+		items := make([]jwt.RevokeRequest, 1000)
 		for i := range items {
-			items[i] = jwt.JWTRevocation{JTI: fmt.Sprint(batch, "-", i)}
+			items[i] = jwt.RevokeRequest{JTI: fmt.Sprint(batch, "-", i)}
 		}
-		if _, err := n.JWT.RevokeJWT(t.Context(), n.RootCall("jwt/revoke/acme"), "acme", items, true); err != nil {
+		if _, err := n.JWT.Revoke(t.Context(), n.RootCall("jwt/revoke/acme"), "acme", items, true); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -63,7 +63,7 @@ func TestAStreamEndsWithItsPermission(t *testing.T) {
 		{"unrelated policy written", func(string) error {
 			return n.Auth.WritePolicy(t.Context(), n.RootCall("sys/policies/acl/other"), "other", rules)
 		}, nil},
-		{"an hour passes", func(string) error { n.PushTime(time.Hour); return nil }, nil},
+		{"an hour passes", func(string) error { n.AdvanceTime(time.Hour); return nil }, nil},
 		{"token revoked", func(accessor string) error {
 			return n.Auth.RevokeToken(t.Context(), n.RootCall("auth/token/revoke-accessor"), auth.TokenRef{Accessor: accessor}, false)
 		}, errs.InvalidToken},

@@ -218,7 +218,7 @@ func TestNoUseWithoutItsRecord(t *testing.T) {
 func TestARateLimitSpendsNoUse(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	n.WantQuota(kmstest.Quota{Name: "slow", Per: wire.QuotaPerToken, Path: "auth/token/lookup-self", Rate: 2, Interval: time.Hour})
+	n.MustWriteQuota(kmstest.Quota{Name: "slow", Per: wire.QuotaPerToken, Path: "auth/token/lookup-self", Rate: 2, Interval: time.Hour})
 	text, info := n.Token(auth.TokenRequest{Policies: []string{"default"}, Uses: 5})
 	for i := range 4 {
 		c := n.Begin("GET", "auth/token/lookup-self", "127.0.0.1")

@@ -45,7 +45,7 @@ func (s *Scheduler) Run(ctx context.Context) {
 	timers, next := countdowns{}, int64(0)
 	for ctx.Err() == nil {
 		s.sleepUntilDue(ctx, next)
-		s.transit.EvictGone() // every node must drop destroyed keys from memory
+		s.transit.EvictUnusable() // every node must drop destroyed keys from memory
 		v := s.replica.View()
 		if v == nil || !s.proposer.Leading() {
 			next = s.runDueSteps(ctx, timers)
@@ -53,20 +53,20 @@ func (s *Scheduler) Run(ctx context.Context) {
 		}
 		now := s.replica.CheckedNow()
 		s.runDueSteps(ctx, timers)
-		s.ForgetExpired(ctx, now)
+		s.RemoveExpired(ctx, now)
 		s.transit.AutoRotate(ctx, v, now)
 		s.transit.DestroyDue(ctx, s.replica.CheckedNow()) // reread the clock: key generation is slow
 		next = s.runDueSteps(ctx, timers)                 // more steps may be due by now
 	}
 }
 
-// maxExpiryCommands limits the commands that one ForgetExpired call proposes. Each command removes
+// maxExpiryCommands limits the commands that one RemoveExpired call proposes. Each command removes
 // a bounded number of records.
 const maxExpiryCommands = 128
 
-// ForgetExpired removes expired tokens and the records kept for expired JWTs. Every command removes
+// RemoveExpired removes expired tokens and the records kept for expired JWTs. Every command removes
 // some as a side effect, so this matters only when there are no other writes.
-func (s *Scheduler) ForgetExpired(ctx context.Context, now int64) {
+func (s *Scheduler) RemoveExpired(ctx context.Context, now int64) {
 	for range maxExpiryCommands {
 		v := s.replica.View()
 		if v == nil || ctx.Err() != nil {

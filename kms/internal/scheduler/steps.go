@@ -58,7 +58,7 @@ func (s *Scheduler) runIfDue(ctx context.Context, v *replica.View, cs countdowns
 		err = s.activate(ctx, v, d)
 	case state.StepUnpublish:
 		err = s.writeAsNode(ctx, "auto-unpublish", "jwt/rotation/"+d.Issuer.Name, "jwt/unpublish", d, &state.UnpublishVersion{Issuer: d.Issuer.Name, Number: d.Number})
-		s.transit.EvictGone()
+		s.transit.EvictUnusable()
 	}
 	if err != nil && ctx.Err() == nil {
 		s.log.Warn("could not run a scheduled step for a key version, trying again", "step", d.Step, "key", d.Key.Name, "version", d.Number, "error", err)

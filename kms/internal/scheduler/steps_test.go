@@ -20,7 +20,7 @@ func TestWhatIsAheadIsWatched(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "ES256", `{}`)
-	n.Rotated("acme")
+	n.StartRotation("acme")
 	cs := scheduler.Countdowns{}
 	scheduler.Watch(&cs, n.Core.Replica.View())
 	if len(cs) != 1 {
@@ -35,8 +35,8 @@ func TestNothingIsActivatedByAClockThatJumped(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "ES256", `{}`)
-	v := n.Rotated("acme")
-	n.PushTime(time.Hour) // replicated time now allows activation, but the next unseal distrusts the clock
+	v := n.StartRotation("acme")
+	n.AdvanceTime(time.Hour) // replicated time now allows activation, but the next unseal distrusts the clock
 	n.Restart()
 	due := &state.Due{Step: state.StepActivate, At: time.Now().Add(-time.Second).UnixNano(), Key: n.Core.Replica.View().Key(n.MountUUID(), "acme"), Issuer: n.Core.Replica.View().Issuer("acme"), Number: v.Number}
 	scheduler.RunIfDue(n.Scheduler, t.Context(), n.Core.Replica.View(), scheduler.Countdowns{}, due)
@@ -50,7 +50,7 @@ func TestTheStateMachineRefusesAnEarlyActivation(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "ES256", `{}`)
-	v := n.Rotated("acme")
+	v := n.StartRotation("acme")
 	due := &state.Due{Step: state.StepActivate, At: 1, Key: n.Core.Replica.View().Key(n.MountUUID(), "acme"), Issuer: n.Core.Replica.View().Issuer("acme"), Number: v.Number}
 	if err := scheduler.Activate(n.Scheduler, t.Context(), n.Core.Replica.View(), due); !errors.Is(err, errs.BadTransition) {
 		t.Fatal(err)

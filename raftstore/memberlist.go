@@ -108,11 +108,11 @@ func (r *MemberList) check() error {
 
 // CheckLevel returns ErrLevel if an encoded MemberList has a feature level above known. It ignores
 // all other fields, because a newer build may write some that ParseMemberList rejects.
-func CheckLevel(roster []byte, known uint64) error {
+func CheckLevel(memberList []byte, known uint64) error {
 	var r struct {
 		Level uint64 `json:"level"`
 	}
-	_ = json.Unmarshal(roster, &r) // ParseMemberList reports malformed input
+	_ = json.Unmarshal(memberList, &r) // ParseMemberList reports malformed input
 	return checkLevel(r.Level, known)
 }
 

@@ -10,14 +10,14 @@ import (
 func TestOldRostersAreIgnored(t *testing.T) {
 	t.Parallel()
 	c := newMesh(t, 1)
-	old := *c.roster
+	old := *c.memberList
 	old.Version--
 	must(t, c.stores[0].SetMemberList(&old))
-	if got := c.stores[0].MemberList().Version; got != c.roster.Version {
-		t.Errorf("version %d, want %d", got, c.roster.Version)
+	if got := c.stores[0].MemberList().Version; got != c.memberList.Version {
+		t.Errorf("version %d, want %d", got, c.memberList.Version)
 	}
 	// A different list with the same version is the committed one, and replaces the stored list.
-	same := *c.roster
+	same := *c.memberList
 	same.Members = slices.Clone(same.Members)
 	same.Members[0].APIAddress = "https://elsewhere:1"
 	must(t, c.stores[0].SetMemberList(&same))
@@ -27,7 +27,7 @@ func TestOldRostersAreIgnored(t *testing.T) {
 	later := old
 	later.Epoch++
 	must(t, c.stores[0].SetMemberList(&later))
-	must(t, c.stores[0].SetMemberList(c.roster))
+	must(t, c.stores[0].SetMemberList(c.memberList))
 	if got := c.stores[0].MemberList(); got.Epoch != 2 || got.Version != old.Version {
 		t.Errorf("epoch %d, version %d", got.Epoch, got.Version)
 	}
