@@ -36,7 +36,7 @@ path "transit/*" { capabilities = ["read"] }`)
 	wantStatus(t, n.Post("transit/sign/web", token, object{"input": "aGk="}), 200)
 
 	r = wantStatus(t, n.Do(http.MethodPut, checkPath, token, object{"path": "transit/sign/web/sha2-512", "capabilities": []string{"update"}}), 200)
-	if r.At("data", "allowed") != false || !strings.Contains(r.Text("data", "reason"), "does not grant update") || !strings.Contains(fmt.Sprint(strs(r, "data", "hints")), `needs "transit/sign/web/*"`) {
+	if r.At("data", "allowed") != false || !strings.Contains(r.Text("data", "reason"), "does not grant update") || !strings.Contains(fmt.Sprint(strs(r, "data", "hints")), `need "transit/sign/web/*"`) {
 		t.Errorf("the hash in the path: %s", r)
 	}
 	wantError(t, n.Post("transit/sign/web/sha2-512", token, object{"input": "aGk="}), 403, "permission_denied")

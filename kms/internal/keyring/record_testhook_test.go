@@ -20,7 +20,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -55,8 +55,8 @@ func TestRecorderWritesEveryForm(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	versions := make(map[state.KeyType]*state.KeyVersion)
-	types := []state.KeyType{state.ECDSAP256, state.ECDSAP384, state.ECDSAP521, state.Ed25519, state.RSA2048, state.AES256GCM, state.AES128GCM, state.ChaCha20, state.XChaCha20, state.HMAC}
+	versions := make(map[stored.KeyType]*stored.KeyVersion)
+	types := []stored.KeyType{stored.ECDSAP256, stored.ECDSAP384, stored.ECDSAP521, stored.Ed25519, stored.RSA2048, stored.AES256GCM, stored.AES128GCM, stored.ChaCha20, stored.XChaCha20, stored.HMAC}
 	for i, typ := range types {
 		versions[typ] = generated(t, k, "web", uint32(i+1), typ)
 	}
@@ -83,7 +83,7 @@ func TestRecorderWritesEveryForm(t *testing.T) {
 			t.Errorf("%s: the hmac key makes another hmac", typ)
 		}
 		delete(forms, "hmac")
-		if typ == state.HMAC {
+		if typ == stored.HMAC {
 			if len(forms) != 1 {
 				t.Errorf("%s: %d forms", typ, len(forms))
 			}
@@ -104,7 +104,7 @@ func TestRecorderWritesEveryForm(t *testing.T) {
 	}
 }
 
-func opensWith(t *testing.T, typ state.KeyType, key, ct []byte) bool {
+func opensWith(t *testing.T, typ stored.KeyType, key, ct []byte) bool {
 	t.Helper()
 	aead := independent(t, typ, key)
 	n := aead.NonceSize()
@@ -112,7 +112,7 @@ func opensWith(t *testing.T, typ state.KeyType, key, ct []byte) bool {
 	return err == nil
 }
 
-func checkForms(t *testing.T, private any, v *state.KeyVersion, forms map[string][]byte) {
+func checkForms(t *testing.T, private any, v *stored.KeyVersion, forms map[string][]byte) {
 	t.Helper()
 	want := map[string][]byte{"keyset": forms["keyset"], "pkcs8": forms["pkcs8"]}
 	var public any
@@ -147,9 +147,9 @@ func checkForms(t *testing.T, private any, v *state.KeyVersion, forms map[string
 
 func TestRecorderFailsLoudly(t *testing.T) {
 	t.Setenv(recordFile, filepath.Join(t.TempDir(), "missing", "record"))
-	if _, err := unsealed(t).Generate(pass.Mint(pass.Generate, "m/k"), "m", "k", 1, state.Ed25519, 0); !errors.Is(err, os.ErrNotExist) {
+	if _, err := unsealed(t).Generate(pass.Mint(pass.Generate, "m/k"), "m", "k", 1, stored.Ed25519, 0); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("a key that could not be recorded: %v", err)
 	}
 	t.Setenv(recordFile, "")
-	generated(t, unsealed(t), "k", 1, state.Ed25519)
+	generated(t, unsealed(t), "k", 1, stored.Ed25519)
 }

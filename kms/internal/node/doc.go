@@ -7,7 +7,7 @@
 // An operation receives a [Call], describes itself with an [Operation], and does its work in a
 // callback. Look at c.View only inside the callback, because admission may replace it. A read:
 //
-//	var q *state.Quota // use it only if err is nil
+//	var q *stored.Quota // use it only if err is nil
 //	op := node.Operation{Name: "sys/quotas/read", Need: policy.Read | policy.Sudo}
 //	err := n.Read(c, op, func(a *gate.Admission) error {
 //		q = c.View.Quota(name)
