@@ -14,7 +14,8 @@ import (
 
 const variable = "SIGNET_TESTCLOCK"
 
-// An ordinary build ignores the variable, and none of its code mentions it.
+// A build without the signet_testclock tag ignores SIGNET_TESTCLOCK, and none of its code names the
+// variable.
 func TestAnOrdinaryBuildHasTheClockOfItsMachine(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "clock")
 	if err := os.WriteFile(file, []byte("1h"), 0o600); err != nil {

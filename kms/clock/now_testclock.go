@@ -32,9 +32,9 @@ func Now() time.Time {
 	return set(now, ahead.Truncate(time.Second))
 }
 
-// set shifts the wall reading of t but not its monotonic reading, for which package time has no
-// API. It relies on bits 30 to 62 of the first word holding the seconds since 1885, and verifies
-// the result.
+// set shifts the wall reading of t and leaves its monotonic reading unchanged. Package time has no
+// API for this, so set edits the first word of the time.Time, where bits 30 to 62 hold the seconds
+// since 1885. It panics if that layout has changed.
 func set(t time.Time, ahead time.Duration) time.Time {
 	moved := t
 	*(*uint64)(unsafe.Pointer(&moved)) += uint64(int64(ahead/time.Second) << 30)

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// MaxNamed limits the names listed in one warning, and the number of policy rules warned about.
+// MaxNamed is the maximum number of names in one warning. It also limits how many policy rules get
+// a warning.
 const MaxNamed = 8
 
 // WarnMissing appends one warning about the missing records in names, if there are any.

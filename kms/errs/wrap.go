@@ -53,8 +53,9 @@ func ChangedMeanwhile(kind, name string) error {
 	return Errorf(Busy, "the %s %s changed during the request; no result was returned, try again", kind, name)
 }
 
-// SpentError is IdempotencySpent with the accessor of the credential that the first request
-// created.
+// SpentError rejects a repeated request that has already created a token or secret id. The
+// credential is shown only once, so the error carries its accessor instead. It matches
+// IdempotencySpent.
 type SpentError struct{ Accessor string }
 
 func (e *SpentError) Error() string {

@@ -16,7 +16,8 @@ type aclCache struct {
 	bySet sync.Map // "a\x00b" → *policy.ACL
 }
 
-// Carry is the OnView hook that shares the ACL cache between views while policies are unchanged.
+// Carry sets the ACL cache of a new state view. It reuses the cache of the previous view if no
+// policy has changed. Register it with Replica.OnView.
 func Carry(prev, next *replica.View) {
 	if prev != nil && prev.SamePolicies(next.State) {
 		next.ACLCache = prev.ACLCache
@@ -47,8 +48,9 @@ func (c *aclCache) bySetOf(s *state.State, set string, policies []string) *polic
 
 // ParsePolicies parses the named policies. A missing policy grants nothing, as in Vault.
 //
-// If a policy does not parse, because a different build wrote it, the error names it and no
-// policies are returned: the others might grant access that it denies.
+// A policy written by a different build may fail to parse. ParsePolicies then returns an error and
+// no policies at all, because the remaining policies might grant access that the unreadable policy
+// denies.
 func ParsePolicies(s *state.State, names []string) (parsed []*policy.Policy, missing []string, err error) {
 	for _, name := range names {
 		p := s.Policy(name)

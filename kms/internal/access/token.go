@@ -21,9 +21,11 @@ func CheckApplication(v *replica.View, name string) error {
 	return nil
 }
 
-// LookupToken returns the record of a live token, or nil. A forged token fails the MAC check and
-// costs no lookup, except on a development cluster, which allows custom tokens. If now is 0,
-// expired and exhausted tokens are returned too.
+// LookupToken returns the record of a live token, or nil. If now is 0, it also returns expired and
+// exhausted tokens.
+//
+// A token with an invalid MAC is rejected without a lookup. Development clusters ignore the MAC,
+// because they allow custom tokens.
 func LookupToken(v *replica.View, token string, now int64) *stored.Token {
 	if !credential.ValidToken(v.Cluster.TokenKey, token) && !v.Cluster.Dev {
 		return nil
@@ -36,8 +38,8 @@ func LookupToken(v *replica.View, token string, now int64) *stored.Token {
 	return t
 }
 
-// TokenAlive reports whether t and all its ancestors exist and are unexpired. An expired ancestor
-// may not have been removed yet.
+// TokenAlive reports whether t and all its ancestors exist and are unexpired. The ancestors need
+// checking because an expired token is not removed from the state immediately.
 func TokenAlive(v *replica.View, t *stored.Token, now int64) bool {
 	for ; t != nil; t = v.Token(t.Parent) {
 		if t.Expire != 0 && now >= t.Expire {
@@ -50,8 +52,8 @@ func TokenAlive(v *replica.View, t *stored.Token, now int64) bool {
 	return false
 }
 
-// AddressIn reports whether remote matches one of the addresses or prefixes in bound, which are in
-// the format of state.ParseBound. An invalid address matches nothing.
+// AddressIn reports whether remote matches one of the addresses or prefixes in bound. See
+// stored.ParseBound for their format. An invalid address matches nothing.
 func AddressIn(bound []string, remote string) bool {
 	addr, err := netip.ParseAddr(remote)
 	if err != nil {

@@ -17,8 +17,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// notAfter means "no expiry" (RFC 5280, section 4.1.2.5). Access ends through removal from the
-// membership; an expiry date would one day partition the cluster.
+// notAfter means "no expiry" (RFC 5280, section 4.1.2.5). Expiring certificates would one day
+// partition the cluster. Instead, a node loses access when it is removed from the membership.
 var notAfter = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
 
 // notBefore is far in the past, so that nodes with slow clocks accept new certificates.

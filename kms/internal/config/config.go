@@ -22,8 +22,8 @@ const MinBackupEvery = time.Second
 
 // Config configures a node. The node opens and closes the store and the audit log itself.
 type Config struct {
-	Store       raftstore.Options // Level is set by the node
-	Audit       audit.Options     // Node is set from the store's identity
+	Store       raftstore.Options // the node fills in Store.Level
+	Audit       audit.Options     // the node fills in Audit.Node with its id
 	Logger      hclog.Logger
 	Version     string // semantic version of the build
 	APIAddr     string // address advertised to clients

@@ -18,7 +18,7 @@ const (
 	SecretIDPrefix = "sgs."
 	secretIDDomain = "signet secret id mac v1"
 
-	MinCustomSecret = 16  // characters; only rate limits slow down guessing
+	MinCustomSecret = 16  // in characters; must be hard to guess, as only rate limits slow an attacker
 	MaxCustomSecret = 512 // bytes
 	MaxRoleID       = 256 // bytes
 )
@@ -39,8 +39,8 @@ func WellFormed(key stored.Secret, text string) bool {
 	return text != "" && len(text) <= MaxCustomSecret
 }
 
-// Hash returns the stored form of a role's secret id. It is keyed, because a custom secret id may
-// be guessable and its accessor reveals half of the hash.
+// Hash returns the stored form of a role's secret id. The hash is keyed to prevent offline
+// guessing: a custom secret id may be weak, and its accessor reveals half of the hash.
 func (t SecretIDText) Hash(key stored.Secret, role string) []byte {
 	m := hmac.New(sha256.New, key)
 	m.Write([]byte("signet secret id v1\x00" + role + "\x00"))

@@ -15,12 +15,12 @@ import (
 // Reveal.
 type Token struct {
 	redact.Secret
-	text *string // behind a pointer: fmt would print a string field of an enclosing struct
+	text *string // a pointer, so that fmt shows only an address if a Token is in an unexported field
 }
 
-// A token is "sgt." followed by the base64url of 24 random bytes and their 8-byte MAC under the
-// cluster's token key. The MAC only rejects forgeries without a state lookup; authentication is the
-// lookup of the whole token's hash.
+// A token is "sgt." followed by the base64url of 24 random bytes and an 8-byte MAC. The MAC is made
+// with the cluster's token key, and lets a node reject forgeries without a state lookup. A valid
+// MAC is not enough to authenticate: the token's hash must also be in the state.
 const (
 	tokenPrefix = "sgt."
 	tokenRandom = 24

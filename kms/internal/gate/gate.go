@@ -32,9 +32,9 @@ type Request struct {
 	Need       policy.Capability // the caller must have all of these
 	Action     pass.Action       // "" if no key is used
 	Key        string            // "<mount uuid>/<name>" for Action
-	Further    []Right           // additional key uses covered by the same permission
+	Further    []Right           // actions on other keys that the same policy check allows
 	Remote     string
-	DeferAudit bool // proceed even if the log is unwritable; the record follows, marked late
+	DeferAudit bool // proceed even if the audit log is unwritable, and write the record later
 }
 
 // Right is one action on one key, "<mount uuid>/<name>".
@@ -110,11 +110,13 @@ func (a *Admission) Intent(proposal string) error {
 	return nil
 }
 
-// Close records the outcome and returns once it is durable. On error, no result may be sent.
+// Close records the outcome and returns once the record is durable. If Close fails, no result may
+// be sent.
 //
-// The exception is after Intent: the write is on record and may have happened, so the client must
-// not be told that it failed. An outcome that cannot be written is then queued for later. If that
-// fails too, the error is audit.ErrLost.
+// The rule is different after a call to Intent. The write is then already in the audit log and may
+// have taken effect, so the client must not be told that it failed. Close still returns an error,
+// but queues the outcome record to be written later. If the record cannot be queued, the error is
+// audit.ErrLost.
 func (a *Admission) Close(outcome, code string) error {
 	a.Record.Outcome, a.Record.Code = outcome, code
 	a.Record.Duration = time.Since(a.started)

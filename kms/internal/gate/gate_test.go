@@ -184,8 +184,8 @@ func TestTokensInRecordsOfTokensAreScrubbed(t *testing.T) {
 	}
 }
 
-// No fragment of a secret survives, although a hex share is also valid base64 and so is the slash
-// that joins it to a path.
+// Scrub leaves no fragment of a secret in a path. The boundaries of a secret are ambiguous, because
+// hex digits and the slashes of the path are also base64 characters.
 func TestScrubLeavesNoPart(t *testing.T) {
 	t.Parallel()
 	token := "sgt." + strings.Repeat("Ab3_", 10) + "xyz"

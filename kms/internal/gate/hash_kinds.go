@@ -1,8 +1,10 @@
 package gate
 
-// Kinds of values that appear in the audit log as keyed hashes. Hashes are comparable only within
-// one kind and key. A caller that can get chosen values hashed under a kind can test guesses
-// against the log, so kinds are separated by permission.
+// Kinds of values that appear in the audit log as keyed hashes. Equal values have equal hashes only
+// within one kind and key.
+//
+// A reader of the log could test a guess by sending it in a request and comparing the hashes. To
+// limit this, guessable values get a separate kind for each permission.
 const (
 	// Inputs are guessable, so each operation has its own kind. Testing a guess requires permission
 	// for the same operation on the same key.
@@ -12,8 +14,8 @@ const (
 	HashEncrypted = "encrypted"
 	HashDecrypted = "decrypted"
 
-	// Outputs cannot be guessed without the key. Producers and consumers share a kind, so that a
-	// value can be traced across records.
+	// Outputs cannot be guessed without the key. The operations that create and accept a value,
+	// such as sign and verify, share a kind so that the value can be traced across records.
 	HashSignature  = "signature"
 	HashMAC        = "mac"
 	HashCiphertext = "ciphertext"

@@ -88,7 +88,8 @@ func LooksSecret(s string) bool {
 // shortestShare is the length of a share in base64; one in hex is longer.
 const shortestShare = 64
 
-// mayBeSecret is a cheap prefilter that spares ordinary names and paths the regular expressions.
+// mayBeSecret is a cheap prefilter. It avoids running the regular expressions on ordinary names and
+// paths.
 func mayBeSecret(s string) bool {
 	if len(s) < shortestSecret {
 		return false

@@ -74,8 +74,8 @@ func TestAttacksOnEncryptedTokens(t *testing.T) {
 	}
 }
 
-// Anyone with the public key can create a JWE. It must not be accepted as a signed token, and
-// neither may its content unless that verifies (CVE-2026-29000).
+// Anyone with the public key can create a JWE, so a JWE must not be accepted as a signed token. Its
+// decrypted content must also be rejected unless it has a valid signature (CVE-2026-29000).
 func TestAttackEncryptedIsNotSigned(t *testing.T) {
 	t.Parallel()
 	i := newVictim(t)
@@ -132,7 +132,7 @@ func TestAttackAnotherCurveInTheEPK(t *testing.T) {
 	}
 }
 
-// A key that unwraps by one algorithm is not used with another.
+// A key-wrapping key that is bound to A128KW cannot be used with A128GCMKW.
 func TestAttackKeyWrapConfusion(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
@@ -144,8 +144,8 @@ func TestAttackKeyWrapConfusion(t *testing.T) {
 	}
 }
 
-// A valid dir ciphertext is rejected if its header names another alg. Anyone allowed to encrypt
-// with chosen associated data can create one.
+// A JWE encrypted directly with the AES key (alg "dir") is rejected if its header names a different
+// algorithm. Anyone allowed to encrypt with chosen associated data can create such a JWE.
 func TestAttackAnotherAlgOverDir(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)

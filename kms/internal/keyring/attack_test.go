@@ -70,8 +70,8 @@ func newVictim(t testing.TB) *victim {
 	return &victim{w, shared(t).versions[stored.RSA2048], jose.RS256}
 }
 
-// Attacks on the header and the signature of a JWS. Each token carries the kid of
-// the issuer's key, so that nothing else stops it.
+// Tokens with a forged header or signature are rejected. Except in attacks on the kid itself, they
+// carry the issuer's real kid, so that the key lookup is not the reason for the rejection.
 func TestAttacksOnSignedTokens(t *testing.T) {
 	t.Parallel()
 	i := newVictim(t)
@@ -157,8 +157,8 @@ func (i *victim) refuses(t *testing.T, token string) {
 	}
 }
 
-// HS256 tokens are rejected if the secret is the public key in any encoding (CVE-2015-9235 and its
-// regressions), weak or empty.
+// An RS256 issuer rejects HS256 tokens. The test tries the issuer's public key in many encodings as
+// the HMAC secret (CVE-2015-9235 and its regressions), as well as weak and empty secrets.
 func TestAttackPublicKeyAsSecret(t *testing.T) {
 	t.Parallel()
 	i := newVictim(t)
@@ -186,7 +186,7 @@ func TestAttackPublicKeyAsSecret(t *testing.T) {
 	for name, secret := range secrets {
 		t.Run(name, func(t *testing.T) { i.refuses(t, mac(`{"alg":"HS256","kid":"`+i.v.KID+`"}`, secret)) })
 	}
-	// Even a caller who took the algorithm from the token would get no further.
+	// The keyring itself refuses HS256 with an RSA key, even if its caller trusts the token's alg.
 	if _, err := i.use(t, pass.Verify, i.v).VerifyJOSE(i.v, jose.HS256, []byte("x"), []byte("x")); !errors.Is(err, ErrAlg) {
 		t.Errorf("%v", err)
 	}
@@ -250,8 +250,8 @@ func TestAttackAnotherAlgOfTheKey(t *testing.T) {
 	ed.refuses(t, ed.token(t, ed.v, jose.Ed25519, claims))
 }
 
-// Covers r = s = 0 and variants (CVE-2022-21449), an Ed25519 S plus the group order, DER in place
-// of R || S, and wrong lengths.
+// Invalid signature values are rejected: ECDSA with r = s = 0 (CVE-2022-21449), Ed25519 with the
+// group order added to S, DER in place of R || S, and wrong lengths.
 func TestAttackSignatureValues(t *testing.T) {
 	t.Parallel()
 	w := &vectorKeyring{Keyring: shared(t).Keyring}

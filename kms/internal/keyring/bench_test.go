@@ -10,8 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// BenchmarkSign compares the bare primitive, with and without hashing, to signing through Sign,
-// through a Use, and with R || S output.
+// BenchmarkSign compares Keyring.Sign and Use.Sign with direct calls to crypto/ecdsa.
 func BenchmarkSign(b *testing.B) {
 	k := unsealed(b)
 	v := generated(b, k, "web", 1, stored.ECDSAP256)
@@ -59,8 +58,8 @@ func BenchmarkSign(b *testing.B) {
 	}
 }
 
-// BenchmarkOverhead measures Sign without the primitive: the pass, lookup, hash and conversion to R
-// || S.
+// BenchmarkOverhead measures everything in Sign except ECDSA itself: redeeming the Pass, looking up
+// the key, hashing and converting to R || S.
 func BenchmarkOverhead(b *testing.B) {
 	k := unsealed(b)
 	v := generated(b, k, "web", 1, stored.ECDSAP256)

@@ -15,8 +15,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// fromTinkCipher builds the AEAD for k, or returns ErrDamaged. Tink exports only its AES-GCM
-// constructor. Its ChaCha20-Poly1305 wraps x/crypto, so we use that directly.
+// fromTinkCipher builds the AEAD for k, or returns ErrDamaged. Tink exports a constructor only for
+// AES-GCM. For ChaCha20-Poly1305 we call x/crypto directly, as Tink does internally.
 func fromTinkCipher(k key.Key) (*secret, error) {
 	switch k := k.(type) {
 	case *aesgcm.Key:

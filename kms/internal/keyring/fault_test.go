@@ -10,9 +10,10 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// A single-bit fault in one half of the CRT yields a signature that reveals a factor of the modulus
-// (Boneh, DeMillo and Lipton, 1997), so crypto/rsa must check its result. It also validates keys
-// before use, so the test injects the fault into its private state.
+// A fault during RSA signing must yield an error. A single wrong bit in one half of the CRT would
+// produce a signature that reveals a factor of the modulus (Boneh, DeMillo and Lipton, 1997). The
+// test corrupts an unexported field of crypto/rsa, because a corrupted input key would fail
+// validation before signing.
 func TestAFaultInRSAYieldsNoSignature(t *testing.T) {
 	t.Parallel()
 	w := shared(t)

@@ -55,7 +55,7 @@ func (k *Keyring) Generate(p *pass.Pass, mount, name string, number uint32, typ 
 
 // checkNew validates the identity and type of a new version. It returns ErrVersion or ErrKeyType.
 func checkNew(mount, name string, number uint32, typ stored.KeyType) error {
-	// A slash in the mount would let two keys have one identity.
+	// A key's id is mount + "/" + name, so a slash in the mount would make ids ambiguous.
 	if mount == "" || strings.Contains(mount, "/") || name == "" || number == 0 {
 		return ErrVersion
 	}
@@ -74,9 +74,9 @@ func generate(b *barrier.Barrier, v *stored.KeyVersion, size int) (*Generated, e
 	return sealVersion(b, v, h)
 }
 
-// sealVersion seals keyset h as version v, keeping v.KID if it is set. sealKeyset checks that the
-// result decrypts. The public key is derived from the sealed bytes, so it is known to match before
-// it is published.
+// sealVersion encrypts keyset h as version v. It keeps v.KID if that is set. The public key is
+// derived by decrypting the result again, so the published key is certain to match the stored
+// private key.
 func sealVersion(b *barrier.Barrier, v *stored.KeyVersion, h *keyset.Handle) (*Generated, error) {
 	var err error
 	if v.Sealed, err = sealKeyset(b, v, h); err != nil {

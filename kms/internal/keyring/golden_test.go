@@ -12,8 +12,9 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// testdata/one-key-keysets.json predates companion HMAC keys. It holds barrier keys wrapped with a
-// key of all ones, versions sealed under them, and each version's output for the input "golden".
+// testdata/one-key-keysets.json was written before keysets included an HMAC key. It holds sealed
+// key versions, each version's output for the input "golden", and the barrier keys that decrypt the
+// versions. The barrier keys are wrapped with a key whose bytes are all 1.
 func TestVersionsSealedByAnEarlierBuildOpen(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("testdata/one-key-keysets.json")

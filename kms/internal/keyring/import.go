@@ -108,8 +108,8 @@ func (s *session) adoptImported(v *stored.KeyVersion, i *Imported) (*Generated, 
 		return g, 0, err
 	}
 	if i.Fingerprint {
-		// The label is essential: HMAC replaces a long key with its hash, so a bare hash would work
-		// as the key.
+		// Hash a prefix along with the key. HMAC replaces a long key with its hash, so a plain
+		// SHA-256 fingerprint could be used in place of the key.
 		sum := sha256.New()
 		sum.Write([]byte("signet key fingerprint v1\x00"))
 		sum.Write(plain)

@@ -37,7 +37,9 @@ func CheckJWE(t stored.KeyType, alg jose.KeyAlg, enc jose.Enc) error {
 func FitsJWE(t stored.KeyType, alg jose.KeyAlg) bool { return CheckJWE(t, alg, defaultEnc(t)) == nil }
 
 // DecryptJWE decrypts e with v. alg must come from the key's configuration, not from the token.
-// Decryption authenticates the sender only with dir.
+// Successful decryption authenticates the sender only if alg is "dir", since anyone can encrypt to
+// an RSA key.
+//
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrDamaged, ErrAlg if alg does not
 // match v's type, and ErrJWE for any problem with e.
 func (u *Use) DecryptJWE(v *stored.KeyVersion, alg jose.KeyAlg, e *jose.Encrypted) ([]byte, error) {
@@ -69,9 +71,9 @@ func defaultEnc(t stored.KeyType) jose.Enc {
 	return jose.A256GCM
 }
 
-// decryptDir decrypts a dir JWE without extracting the key from the cipher. Its IV, ciphertext and
-// tag, concatenated, have the format of Encrypt, with the header as associated data (RFC 7518,
-// section 5.3).
+// decryptDir decrypts a JWE with alg "dir" (RFC 7518, section 5.3). Concatenating the IV,
+// ciphertext and tag gives the format of Encrypt, so the existing AEAD can decrypt it and the raw
+// key is not needed. The JWE header is the associated data.
 func (x *secret) decryptDir(e *jose.Encrypted) ([]byte, error) {
 	sealed := make([]byte, 0, len(e.IV)+len(e.Ciphertext)+len(e.Tag))
 	sealed = append(append(append(sealed, e.IV...), e.Ciphertext...), e.Tag...)
@@ -111,9 +113,9 @@ type oaep struct {
 	enc jose.Enc
 }
 
-// DecryptKey returns a random key if encrypted does not decrypt to a key of the right length.
-// Content decryption then fails with the same work and error as for altered content (RFC 7516,
-// section 11.5).
+// DecryptKey decrypts a JWE's content key. If that fails or the key has the wrong length, it
+// returns a random key. Decrypting the content then fails, so an attacker cannot tell a bad key
+// from altered content (RFC 7516, section 11.5).
 func (o *oaep) DecryptKey(encrypted []byte, _ gojose.Header) ([]byte, error) {
 	var h hash.Hash
 	switch o.alg {

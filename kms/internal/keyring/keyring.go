@@ -11,8 +11,8 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Keyring performs key operations for callers that hold a pass. It starts sealed, is safe for
-// concurrent use and is redacted when printed.
+// Keyring performs key operations. Each needs a pass.Pass, which proves that policy allowed it. A
+// Keyring starts sealed, is safe for concurrent use and is redacted when printed.
 type Keyring struct {
 	redact.Secret
 	// session is nil while sealed. It holds all plaintext keys, so clearing it drops them without
@@ -33,14 +33,14 @@ func (k *Keyring) Unseal(b *barrier.Barrier) {
 // with ErrSealed. Call Collect afterwards unless the process is exiting.
 func (k *Keyring) Seal() { k.session.Store(nil) }
 
-// Collect runs the garbage collector and returns free pages to the OS. crypto/ecdsa and
-// crypto/ed25519 cache copies of keys until ours are collected. The cost grows with the heap. See
-// DESIGN.md for the copies that may remain.
+// Collect runs the garbage collector and returns free pages to the OS. It is needed after Seal,
+// because crypto/ecdsa and crypto/ed25519 cache a copy of each key until the original is collected.
+// The cost grows with the heap. See DESIGN.md for the copies that may remain.
 func Collect() { debug.FreeOSMemory() }
 
-// Keep evicts cached versions for which alive returns false. It catches versions that Forget
-// missed, because a request re-cached them from an old record or no request waited for their
-// destruction.
+// Keep evicts each cached version for which alive returns false. Forget alone is not enough: a
+// running request may cache a version again, and a key may be destroyed without any request on this
+// node calling Forget.
 func (k *Keyring) Keep(alive func(mount, name string, number uint32) bool) {
 	s := k.session.Load()
 	if s == nil {
@@ -98,9 +98,9 @@ type entry struct {
 	private atomic.Pointer[secret]
 }
 
-// describes reports whether e, which may be nil, was built from v. A restored snapshot can hold a
-// different key under the same identity. Records are immutable, so this usually compares a slice
-// with itself, which is fast.
+// describes reports whether e was built from v. e may be nil. The check is needed because a
+// restored snapshot can hold a different key under the same name and version number. It is usually
+// fast, since both sides share the same slice.
 func (e *entry) describes(v *stored.KeyVersion) bool {
 	return e != nil && e.typ == v.Type && bytes.Equal(e.spki, v.Public)
 }

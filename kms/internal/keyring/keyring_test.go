@@ -176,7 +176,7 @@ func TestGenerateHoldsUpNobody(t *testing.T) {
 	k := New()
 	k.Unseal(b)
 	v := generated(t, k, "web", 1, stored.ECDSAP256)
-	began := k.session.Load() // Generate has been admitted
+	began := k.session.Load() // stands in for a Generate call that has passed its checks
 	done := make(chan error, 1)
 	go func() {
 		_, err := generate(began.b, &stored.KeyVersion{Mount: mount, Name: "slow", Number: 1, Type: stored.RSA4096}, 0)

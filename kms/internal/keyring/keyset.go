@@ -79,8 +79,8 @@ func newVersionAEAD(b *barrier.Barrier, v *stored.KeyVersion) *versionAEAD {
 	}
 }
 
-// Encrypt seals a serialized keyset, checks that it decrypts, and wipes plaintext. Tink creates
-// that buffer for this call and does not read it again.
+// Encrypt seals a serialized keyset and checks that the result decrypts. It also wipes plaintext,
+// which is safe because Tink does not read that buffer again.
 func (a *versionAEAD) Encrypt(plaintext, associatedData []byte) ([]byte, error) {
 	defer clear(plaintext)
 	if !bytes.Equal(associatedData, a.label) {

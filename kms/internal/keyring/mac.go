@@ -21,7 +21,8 @@ const (
 	DefaultKeySize = 32
 )
 
-// sideKeySize is the length of the companion HMAC key stored with keys of every other type.
+// sideKeySize is the length of a companion HMAC key. Every key type except hmac stores such a key
+// next to its main key.
 const sideKeySize = 32
 
 // CheckKeySize validates a requested key size in bytes and returns the size to use, or ErrKeySize.
@@ -115,8 +116,8 @@ func (u *Use) VerifyHMAC(v *stored.KeyVersion, h Hash, input, mac []byte) (bool,
 	return hmac.Equal(k.sum(h, input), mac), nil
 }
 
-// macKey returns v's HMAC key. A non-nil hashErr is returned after the pass and key type are
-// checked.
+// macKey returns v's HMAC key. hashErr is the result of validating the requested hash. It is passed
+// in so that permission and key type errors take precedence over it.
 func (u *Use) macKey(action pass.Action, v *stored.KeyVersion, hashErr error) (*macKey, error) {
 	s, err := u.admit(action, v)
 	if err != nil {

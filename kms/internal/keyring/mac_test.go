@@ -252,7 +252,8 @@ func withoutSide(t testing.TB, b *barrier.Barrier, v *stored.KeyVersion) *stored
 	return out
 }
 
-// The only companion accepted is a single HMAC key with newKeyset's parameters.
+// Besides its main key, a keyset may hold only one HMAC key, with the parameters that newKeyset
+// uses.
 func TestOtherCompanionsAreRefused(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t)

@@ -112,8 +112,8 @@ func (o Options) digest(t stored.KeyType, input []byte) ([]byte, error) {
 		}
 		return input, nil
 	}
-	// ECDSA silently truncates its input. A message passed as a digest would share its signature
-	// with every message that has the same prefix.
+	// Accept only digest lengths, because ECDSA silently truncates longer input. If a caller passed
+	// a whole message, the signature would be valid for every message with the same prefix.
 	switch len(input) {
 	case 28, 32, 48, 64:
 		return input, nil

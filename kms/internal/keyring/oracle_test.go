@@ -92,8 +92,9 @@ func oracleSeeds(t testing.TB, add func(key uint, token string)) []*oracleKey {
 	return keys
 }
 
-// agree fails if we accept a token that go-jose and jwx both reject, or read a payload that neither
-// does. They are known to accept more tokens than we do.
+// agree reports whether we accept token. If we do, go-jose or jwx must accept it too and return the
+// same payload, or the test fails. The reverse is not checked, because those libraries are less
+// strict.
 func (w *vectorKeyring) agree(t testing.TB, k *oracleKey, token string) bool {
 	parsed, err := w.verifyVector(t, k.raw, token)
 	if err != nil {

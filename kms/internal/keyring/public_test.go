@@ -48,7 +48,8 @@ func TestPublicHalfMustBeOfTheTypeAndInOneForm(t *testing.T) {
 			}
 		}
 	}
-	// Shift the point's BIT STRING by one bit, which crypto/x509 undoes.
+	// Build a second encoding of the same key by shifting the point's BIT STRING by one bit.
+	// crypto/x509 accepts this encoding.
 	p256 := w.version(stored.ECDSAP256).Public
 	point := p256[len(p256)-65:]
 	copy(point, new(big.Int).Lsh(new(big.Int).SetBytes(point), 1).FillBytes(make([]byte, 65)))
@@ -77,8 +78,8 @@ func TestPublicHalfMustBeOfTheTypeAndInOneForm(t *testing.T) {
 	}
 }
 
-// smallPoints are the points of Edwards25519 whose order divides 8: in canonical
-// form, and in the forms with y not reduced or the sign of zero set.
+// smallPoints returns the points of Edwards25519 whose order divides 8. It includes non-canonical
+// encodings, in which y is not reduced or the sign bit is set for x = 0.
 func smallPoints(t testing.TB) [][]byte {
 	t.Helper()
 	var all [][]byte

@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// recordVariable builds the name at run time, because a literal would appear in the binary that the
-// test searches.
+// recordVariable returns the name of the environment variable that enables key recording. The test
+// searches its own binary for this name, so it must not appear as a literal.
 func recordVariable() string {
 	return strings.Join([]string{"SIGNET", "TEST", "KEYRING", "RECORD"}, "_")
 }

@@ -226,7 +226,7 @@ func TestSerializedKeysetsAreOverwritten(t *testing.T) {
 	}
 }
 
-// The read-back check requires the same plaintext under the same version.
+// opensTo succeeds only if both the plaintext and the key version match those that were sealed.
 func TestSealedBytesMustOpenToWhatWasSealed(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t)

@@ -51,8 +51,8 @@ func openSecret(b *barrier.Barrier, v *stored.KeyVersion) (*secret, error) {
 	return x, nil
 }
 
-// fromKeyset converts a keyset's keys, of which side may be nil. It returns ErrDamaged unless they
-// have the form that newKeyset creates for t.
+// fromKeyset builds a secret from a keyset's main key and its optional HMAC key, side. It returns
+// ErrDamaged unless the keys have the form that newKeyset creates for t.
 func fromKeyset(t stored.KeyType, main, side key.Key) (*secret, error) {
 	if t == stored.HMAC {
 		if side != nil {

@@ -58,7 +58,8 @@ func TestKeysetsOfTheOldTinkWork(t *testing.T) {
 	oldKeysets(t, k, b, fixture)
 }
 
-// With fresh keys, the old library accepts our output, using both its keysets and ours.
+// The old Tink library accepts our signatures, ciphertexts and MACs, whichever library generated
+// the keyset.
 func TestTheOldTinkAcceptsWhatIsMadeHere(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
@@ -96,8 +97,8 @@ func TestTheOldTinkAcceptsWhatIsMadeHere(t *testing.T) {
 	}
 }
 
-// oldKeysets seals each keyset as a version, checks its sample and returns a new one
-// made with the same key.
+// oldKeysets checks that the keyring accepts each sample from the old Tink library. It returns new
+// samples that the keyring made with the same keys.
 func oldKeysets(t *testing.T, k *Keyring, b *barrier.Barrier, samples []byte) []oldSample {
 	t.Helper()
 	dec := json.NewDecoder(bytes.NewReader(samples))
@@ -199,8 +200,7 @@ func newSample(t *testing.T, k *Keyring, v *stored.KeyVersion, serialized []byte
 	return s
 }
 
-// buildTinkOld builds the nested module, or skips the test where its modules are
-// not there and cannot be downloaded.
+// buildTinkOld builds scripts/tinkold. It skips the test if the dependencies cannot be downloaded.
 func buildTinkOld(t *testing.T) string {
 	t.Helper()
 	module := filepath.Join("..", "..", "..", "scripts", "tinkold")

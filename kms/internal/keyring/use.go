@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Use permits one action on one key for the duration of a request. It is obtained by redeeming a
-// pass. It is safe for concurrent use, and each batch item may use a different key version.
+// A Use permits one action on one key for the duration of a request. Keyring.Open returns it in
+// exchange for a pass.Pass. It is safe for concurrent use, and covers every version of the key.
 type Use struct {
 	redact.Secret
 	k      *Keyring
@@ -20,8 +20,8 @@ type Use struct {
 	closed atomic.Bool
 }
 
-// Open redeems p for action on the key identified by id (see state.KeyVersion.ID).
-// Errors: pass.ErrRedeemed, pass.ErrWrongUse, ErrSealed.
+// Open redeems p for action on the key identified by id (see stored.KeyVersion.ID). Errors:
+// pass.ErrRedeemed, pass.ErrWrongUse, ErrSealed.
 func (k *Keyring) Open(p *pass.Pass, action pass.Action, id string) (*Use, error) {
 	if err := p.Redeem(action, id); err != nil {
 		return nil, err

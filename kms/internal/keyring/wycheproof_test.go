@@ -29,9 +29,10 @@ func stricter() map[string][]int {
 	}
 }
 
-// contradicted maps signature cases marked invalid to a valid case with the same token and key. The
-// "=" padding that their comments mention is missing from the file. TestWycheproofJOSE checks that
-// they are rejected once it is added.
+// contradicted lists Wycheproof cases that are marked invalid but are identical to a valid case. It
+// maps each tcId to the tcId of the valid case. According to their comments, these tokens should
+// contain "=" padding, but the file omits it. TestWycheproofJOSE adds the padding and checks that
+// they are then rejected.
 func contradicted() map[int]int { return map[int]int{367: 357, 370: 357} }
 
 type vectorFile struct {
@@ -76,9 +77,9 @@ func vectorFiles() []string {
 	return []string{"json_web_signature_test.json", "json_web_key_test.json", "json_web_crypto_test.json", "json_web_encryption_test.json"}
 }
 
-// TestWycheproofJOSE verifies or decrypts all 649 cases. 632 give the expected result, the 15 in
-// stricter are rejected, and the 2 in contradicted behave like their valid duplicate. No other
-// invalid case is accepted.
+// TestWycheproofJOSE verifies or decrypts all 649 cases, of which 632 give the expected result. The
+// exceptions are 15 valid cases that we reject (see func stricter) and 2 mislabeled cases (see func
+// contradicted).
 func TestWycheproofJOSE(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)

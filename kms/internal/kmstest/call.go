@@ -63,9 +63,9 @@ func (n *Node) GrantRoot(c *node.Call) {
 	c.SetLogin(c.Login, c.Token, c.Caller)
 }
 
-// WantConfirm checks that confirming c returns want. Tests change the state after an operation has
-// returned and then call it, to simulate a change while the audit record is being written. The
-// after argument describes that change in the failure message.
+// WantConfirm checks that Confirm(c) returns want. To simulate a change just before a response is
+// sent, a test runs the operation, changes the state, and then calls WantConfirm. The argument
+// named after describes the change, for the failure message.
 func (n *Node) WantConfirm(c *node.Call, after string, want error) {
 	n.T.Helper()
 	if err := n.Core.Confirm(c); !errors.Is(err, want) {

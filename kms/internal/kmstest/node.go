@@ -20,9 +20,6 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// Most of these tests change something after a verb returned and then call Confirm, as the verb
-// does when the change comes while its audit record is being written.
-
 // Node is a kms.Service with its own directory, a single unseal share and a root token.
 type Node struct {
 	*kms.Service

@@ -11,9 +11,9 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// Applied is the result of a command together with the state directly after it, so that a response
-// never depends on later changes. The state may also include commands on other keys; see
-// entryGroup.
+// Applied holds a command's result and the state after the command. Responses are built from this
+// state, so later writes do not affect them. The state may also include commands on other keys that
+// were applied in the same entryGroup.
 type Applied struct {
 	Result   any
 	State    *state.State
@@ -22,7 +22,8 @@ type Applied struct {
 	Barrier BarrierWait
 }
 
-// FirstResult returns d with the original result if the command was a replay.
+// FirstResult unwraps a state.Replay. If the command had already been applied, the returned value
+// holds the result of that earlier application. Otherwise it is d.
 func (d Applied) FirstResult() Applied {
 	if again, ok := d.Result.(state.Replay); ok {
 		d.Result, d.Replayed = again.Result, again.Asked
@@ -30,7 +31,8 @@ func (d Applied) FirstResult() Applied {
 	return d
 }
 
-// BarrierWait describes the revocation barrier of a write. It is zero for writes that need none.
+// BarrierWait describes a write's revocation barrier, which is the wait until the write is
+// effective on every node. It is zero for writes that do not wait.
 type BarrierWait struct {
 	Everywhere bool          `json:"everywhere,omitempty"` // no node serves from a state older than the write
 	Took       time.Duration `json:"took,omitempty"`       // time waited after the commit
@@ -61,12 +63,12 @@ func (m *Machine) ApplyBatch(entries []raftstore.Entry) []any {
 	return r.results
 }
 
-// entryGroup applies consecutive independent entries in one transaction and publishes a single
-// state for them, so that sixty rotations copy the upper tree nodes once.
+// entryGroup applies consecutive independent entries in one transaction and publishes one state for
+// all of them. This avoids copying the upper nodes of the state's trees for every entry.
 //
-// Entries are independent if each touches exactly one key and no two touch the same key. Each
-// entry's result is then as valid in the final state as directly after the entry. A revocation
-// barrier waits for the index of the final state, which is at least that of the entry.
+// Entries are independent if each touches exactly one key and no two touch the same key. The
+// group's final state is therefore valid for each entry's response. It is also safe for a
+// revocation barrier to wait for that state, because its index is at least the entry's index.
 type entryGroup struct {
 	m       *Machine
 	results []any // of all finished entries, in log order
@@ -91,7 +93,7 @@ func (r *entryGroup) apply(e raftstore.Entry) error {
 		return err
 	}
 	if len(parts) != 1 || parts[0].Kind != logentry.PartCommand {
-		r.flush() // clear records take effect immediately, so earlier entries must be finished first
+		r.flush() // finish earlier entries, because readClearPart changes the machine immediately
 	}
 	for _, p := range parts {
 		if err := r.m.readClearPart(p); err != nil {
@@ -124,8 +126,8 @@ func (r *entryGroup) apply(e raftstore.Entry) error {
 	r.keys[key] = true
 	result, err := r.at.apply(r.m.opened, e.Index, parts, commands)
 	if refusal := stateerr.Refusal(""); err != nil && !errors.As(err, &refusal) {
-		// The earlier entries of the group are committed, but the transaction may contain part of
-		// this failed entry and must not be published.
+		// Discard the whole group, even though raft has committed its earlier entries. The shared
+		// transaction may contain part of the failed entry, so it must not be published.
 		r.keys, r.waiting = nil, nil
 		return err
 	}

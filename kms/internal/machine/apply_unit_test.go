@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// encodeEntry returns a log entry with the given commands. If again is not nil, they are marked as
-// resent with that proposal id.
+// encodeEntry returns a log entry with the given commands. To mark them as resent, pass their
+// proposal id in the parameter named again.
 func (b *fixture) encodeEntry(at int64, again []byte, commands ...state.Command) []byte {
 	b.t.Helper()
 	var parts []logentry.Part

@@ -45,7 +45,7 @@ func TestAStopDiscardsTheStateAndLosesNothing(t *testing.T) {
 func TestAStopEndsASnapshotUnderWay(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil { // so that the write cannot fail on a wiped barrier instead
+	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil { // seal now, or WriteTo would fail on wiped barrier keys instead
 		t.Fatal(err)
 	}
 	snapshot, err := n.Core.Machine.Snapshot()

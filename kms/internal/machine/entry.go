@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// CommandName is the barrier name under which commands in the log are encrypted.
+// CommandName is the name that the encryption barrier binds to each command in the raft log.
 var CommandName = barrier.Name{Kind: "command"}
 
 // Purposes of the MACs on clear records.
@@ -20,8 +20,8 @@ const (
 	MACMembership = "roster"
 )
 
-// ClearRecord is a record that must be readable while sealed, with a barrier MAC that is verified
-// at unseal.
+// ClearRecord is a record that is stored unencrypted, because a sealed node must read it. Its MAC
+// is made with a barrier key and verified at unseal.
 type ClearRecord struct {
 	Body []byte
 	MAC  []byte

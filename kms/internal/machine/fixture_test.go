@@ -54,8 +54,8 @@ func newFixture(t *testing.T) *fixture {
 	return b
 }
 
-// sealedBy applies an entry encrypted with opened to both machines, and returns the live machine's
-// result.
+// sealedBy builds a log entry, encrypting cmd with the given keys. It applies the entry to both
+// machines and returns the result from b.live.
 func (b *fixture) sealedBy(opened *seal.Opened, cmd state.Command, id []byte, clearParts ...logentry.Part) any {
 	b.t.Helper()
 	parts := clearParts
@@ -119,7 +119,7 @@ func (b *fixture) rotate() {
 	}
 }
 
-// checkAgreement unseals the late machine and checks that it matches the live one.
+// checkAgreement unseals b.late and checks that it matches b.live.
 func (b *fixture) checkAgreement() {
 	b.t.Helper()
 	b.unseal(b.late)

@@ -29,11 +29,11 @@ type Machine struct {
 	// onApplied, if set, receives the log index and outcome of each command applied while unsealed.
 	onApplied func(index uint64, n *state.Numbered, done Applied, refusal error)
 
-	// parsed is the active seal record. It is readable without mu, which is held for as long as a
-	// large state takes to encrypt or decrypt.
+	// parsed is the active seal record. It is atomic so that readers need not wait for mu, which is
+	// held while the whole state is encrypted or decrypted.
 	parsed atomic.Pointer[seal.Record]
-	// newest is the last seal record in the log. A sealed node cannot tell whether it took effect,
-	// so it is used only to find wrappings for auto-unseal.
+	// newest is the last seal record in the log. A sealed node cannot tell whether that record took
+	// effect, and uses it only to find the wrapped root key for auto-unseal.
 	newest atomic.Pointer[seal.Record]
 
 	// UnconfirmedIndex is the log index of the last unconfirmed membership, or 0.
@@ -43,8 +43,8 @@ type Machine struct {
 	closed atomic.Bool
 
 	mu          sync.Mutex              // held for one batch of entries, Restore, unseal or seal
-	record      ClearRecord             // active seal record; while sealed, as of base
-	membership  ClearRecord             // active membership; while sealed, as of base
+	record      ClearRecord             // active seal record; ignores the entries in tail
+	membership  ClearRecord             // active membership; ignores the entries in tail
 	base        sealedState             // the state at the last seal or restore
 	tail        []tailEntry             // committed after base, not yet applied
 	unconfirmed []unconfirmedMembership // memberships found in tail; see noteUnconfirmed
@@ -84,7 +84,8 @@ func (m *Machine) AwaitCallbacks() {
 	defer m.mu.Unlock()
 }
 
-// readClearPart validates a clear record, and adopts it if it is the first of its kind.
+// readClearPart validates an unencrypted seal or membership record. It adopts the record only if
+// the machine has no record of that kind yet.
 func (m *Machine) readClearPart(p logentry.Part) error {
 	switch p.Kind {
 	case logentry.PartSeal:
@@ -97,8 +98,8 @@ func (m *Machine) readClearPart(p logentry.Part) error {
 			return err
 		}
 		if m.record.Body != nil {
-			// A record of a different seal would invalidate every share. A record of this seal
-			// takes effect only if its command does; see position.apply.
+			// A later seal record must keep the existing unseal shares valid. It is not adopted
+			// here: position.apply does that if the entry's command succeeds.
 			if err := parsed.SameShares(m.SealRecord()); err != nil {
 				return fmt.Errorf("a second seal record: %w", err)
 			}
@@ -118,9 +119,9 @@ func (m *Machine) readClearPart(p logentry.Part) error {
 	return nil
 }
 
-// Unseal verifies the clear records, decrypts the base state and applies the buffered entries. On
-// error the machine is unchanged and the caller must wipe opened, which may have advanced to a
-// later seal record.
+// Unseal verifies the unencrypted records, decrypts the base state and applies the buffered
+// entries. On error the machine is unchanged, but the keys passed in may have advanced to a later
+// seal record. The caller must then wipe them.
 func (m *Machine) Unseal(opened *seal.Opened) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -128,7 +129,8 @@ func (m *Machine) Unseal(opened *seal.Opened) error {
 		return raftstore.ErrClosed
 	}
 	at := position{record: m.record, membership: m.membership, parsed: m.SealRecord()}
-	// The shares may have opened the record of an earlier snapshot.
+	// A snapshot may have replaced the seal record since the shares were submitted. Bring the keys
+	// up to date with it.
 	if err := opened.AdvanceTo(at.parsed); err != nil {
 		return err
 	}
@@ -165,7 +167,7 @@ func (m *Machine) Unseal(opened *seal.Opened) error {
 	if at.parsed.Revision != s.SealRevision {
 		return &raftstore.Fatal{Err: fmt.Errorf("the seal record holds wrappings of revision %d, the state has revision %d", at.parsed.Revision, s.SealRevision)}
 	}
-	if at.unreported, err = raftstore.ParseMemberList(at.membership.Body); err != nil { // report it even if unchanged since base
+	if at.unreported, err = raftstore.ParseMemberList(at.membership.Body); err != nil { // always report the membership at unseal
 		return &raftstore.Fatal{Err: err}
 	}
 	m.opened, m.base, m.tail = opened, sealedState{}, nil
@@ -204,17 +206,18 @@ func (m *Machine) Seal() (*seal.Opened, error) {
 	}
 	bar := opened.Barrier()
 	base, err := sealState(bar, bar.KeyVersion(), m.state)
-	// Drop the state even if encryption failed: the keys will be wiped, so the node must not look
-	// unsealed. The caller stops the node, and the log on disk is complete.
+	// Drop the state even if encryption failed. The keys are about to be wiped, so the node must
+	// not look unsealed. After a failure the caller stops the node. Nothing is lost, because the
+	// log on disk is complete.
 	m.closed.Store(err != nil)
 	m.base, m.tail, m.opened, m.state = base, nil, nil, nil
 	m.publish(nil)
 	return opened, err
 }
 
-// Close replaces Seal at shutdown. It discards the state in constant time, since the log on disk is
-// complete. Afterwards the machine refuses to unseal or to take a snapshot, which would replace
-// that log with an empty state.
+// Close is called instead of Seal at shutdown. It discards the state without encrypting it, since
+// the log on disk is complete. A closed machine refuses to unseal. It also refuses to take a
+// snapshot, because raft would replace the log with an empty state.
 func (m *Machine) Close() *seal.Opened {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -225,8 +228,8 @@ func (m *Machine) Close() *seal.Opened {
 	return opened
 }
 
-// sealState encrypts s. keyVersion must be the barrier key version that was active at s, because
-// the seal record stored with s contains no later one.
+// sealState encrypts s. keyVersion must be the barrier key version that was active in s. A later
+// version would be missing from the seal record stored with s, so s could not be decrypted.
 func sealState(bar *barrier.Barrier, keyVersion uint64, s *state.State) (sealedState, error) {
 	base := sealedState{epoch: s.Epoch, seq: s.Seq, index: s.Index, stream: &blockBuffer{}}
 	w, err := bar.SealStreamUnder(keyVersion, base.stream, base.name())

@@ -42,9 +42,9 @@ func (m *Machine) initMembership(c ClearRecord) error {
 	return nil
 }
 
-// noteUnconfirmed remembers the membership records of a buffered entry. They have no effect until
-// ConfirmMembership: the entry's command may be refused, and its version number reused for a
-// different membership.
+// noteUnconfirmed remembers the membership records of an entry that is buffered while sealed. They
+// have no effect until ConfirmMembership. The entry's command may have been refused, in which case
+// a different membership can reuse the same version number.
 func (m *Machine) noteUnconfirmed(index uint64, parts []logentry.Part) error {
 	if !slices.ContainsFunc(parts, func(p logentry.Part) bool { return p.Kind == logentry.PartCommand }) {
 		return nil // without a command the record never takes effect
@@ -69,12 +69,14 @@ func (m *Machine) noteUnconfirmed(index uint64, parts []logentry.Part) error {
 // errMembershipAhead means that the reported membership is beyond this node's log, or forged.
 var errMembershipAhead = errors.New("the active membership is not in this node's log yet")
 
-// ConfirmMembership tells a sealed machine the SHA-256 of the membership that is active at index
-// upTo, as reported by an unsealed member. The machine adopts it only if it is in its own log, so a
-// peer cannot inject one, and then drops the candidates up to that index.
+// ConfirmMembership tells a sealed machine which membership is active at index upTo. sum is the
+// SHA-256 of that membership, as reported by an unsealed member.
 //
-// For an unknown hash it returns errMembershipAhead and keeps all candidates, since one of them may
-// be the predecessor of the reported membership.
+// The machine adopts the membership only if its own log contains the record, so a peer cannot
+// inject members. It then drops the unconfirmed records up to that index.
+//
+// If the hash is unknown, the error is errMembershipAhead. All unconfirmed records are kept, since
+// one of them may be the predecessor of the reported membership.
 func (m *Machine) ConfirmMembership(sum [sha256.Size]byte, upTo uint64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -19,7 +19,7 @@ import (
 type position struct {
 	applier    *state.Applier
 	record     ClearRecord
-	parsed     *seal.Record // record, parsed
+	parsed     *seal.Record // parsed form of the record field
 	membership ClearRecord
 
 	unreported *raftstore.MemberList // a newly active membership still to be reported, or nil

@@ -30,8 +30,9 @@ const (
 	fieldEnd        = 6
 )
 
-// maxSnapshotField rejects absurd lengths. It is not a memory limit: buffers grow only with the
-// bytes actually read, and any state that could be written must be readable.
+// maxSnapshotField only rejects absurd lengths. It is this large because every state that can be
+// written must also be readable. A false length cannot exhaust memory, since buffers grow only with
+// the bytes actually read.
 const maxSnapshotField = 1 << 40
 
 // Snapshot is the machine at one index. Its values are shared with the
@@ -226,7 +227,7 @@ func (m *Machine) scanEntry(index uint64, entry []byte) error {
 	}
 	for _, p := range parts {
 		if p.Kind != logentry.PartSeal || m.record.Body == nil {
-			continue // not a seal record, or the log still starts at genesis, which Unseal reads
+			continue // skip other parts; Unseal reads a log that still starts at genesis
 		}
 		if err := m.readClearPart(p); err != nil {
 			return err

@@ -12,13 +12,13 @@ import (
 type Operation struct {
 	Name       string            // for the audit record, such as "transit/sign"
 	Need       policy.Capability // required on the path of the call
-	Action     pass.Action       // use of Key; "" if no key is used
+	Action     pass.Action       // the action to perform with Key; "" if no key is used
 	Key        string            // "<mount uuid>/<name>"
 	DeferAudit bool              // proceed even if the audit log is unwritable, and record later
 
 	// These optional lookups run after Admit has moved the call to the latest view.
 	FindKey func() string       // overrides Key; returns "" if no key is used
-	Further func() []gate.Right // additional uses of other keys
+	Further func() []gate.Right // returns actions on other keys that the operation also needs
 }
 
 // CheckPath refuses a caller that has no capability at all on the request path. It runs before the

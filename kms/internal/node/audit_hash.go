@@ -5,8 +5,8 @@ import (
 )
 
 // Hash returns the keyed hash of a sensitive value for the audit log. key names the key, issuer or
-// policy that the value belongs to. It returns "" if b is nil (absent) or kind is empty (never
-// compared).
+// policy that the value belongs to. Hash returns "" if b is nil or kind is empty. Pass an empty
+// kind for a value that never needs to be compared.
 func (n *Node) Hash(kind, key string, b []byte) string {
 	if b == nil || kind == "" {
 		return ""

@@ -38,7 +38,7 @@ type Call struct {
 	View          *replica.View
 	Fenced        bool   // View includes every write acknowledged before the call; see Fence
 	missed        bool   // the response reports a missing record; see NeedsLatest
-	servingPeriod uint64 // the replica's serving period at Begin
+	servingPeriod uint64 // Replica.ServingPeriod at Begin; detects a seal during the call
 	deferAudit    bool   // proceed even if the audit log is unwritable
 
 	// Authentication.
@@ -47,15 +47,15 @@ type Call struct {
 	Login       Login         // credentials sent in place of a token, or nil
 	UseConsumed bool          // the request consumed one use of a limited token or secret id
 	RateChecked bool          // the request was counted against the caller's quotas
-	authView    *replica.View // where the caller was last looked up; nil if not yet in this attempt
-	useErr      error         // why consuming a use failed; see Reauthenticate
+	authView    *replica.View // the view in which the caller was last checked; nil until this attempt checks it
+	useErr      error         // error from consuming a token or secret id use; see Reauthenticate
 
 	// Details of a failed authentication, for the audit record.
 	RefusalFields map[string]string // describes refused credentials
 	refusedToken  *stored.Token     // a known token that was refused, for example for its address
 
 	// Preconditions of the response, which Confirm checks again.
-	Profile    *stored.Profile      // under which tokens were issued, or nil
+	Profile    *stored.Profile      // the profile used to issue JWTs, or nil
 	Accepted   []*stored.KeyVersion // see AcceptsWith
 	produced   []*stored.KeyVersion // see ProducesWith
 	needs      policy.Capability    // capabilities required on Path
@@ -68,8 +68,9 @@ type Call struct {
 	barrier       machine.BarrierWait // see Everywhere
 }
 
-// Begin starts an unauthenticated call on the current view. The node must hold a lease, and its
-// state must be as recent as the lease requires; see raftstore/lease.
+// Begin starts an unauthenticated call on the current view of the state. The node must hold a
+// serving lease from the leader, and its state must have reached the index that the lease requires.
+// See raftstore/lease.
 //
 // Errors: errs.NotInitialized, errs.Sealed, errs.NoLeader, errs.NoLease, errs.AuditUnavailable.
 func (n *Node) Begin(o Origin) (*Call, error) {
@@ -110,7 +111,7 @@ func (n *Node) BeginAsNode(name, method, path string) (*Call, error) {
 	c, err := n.Begin(Origin{RequestID: random.UUID(), Method: method, Path: path})
 	if err == nil {
 		c.Caller = policy.Caller{Root: true, DisplayName: name}
-		c.Fenced = true // the leader applied all earlier entries before it opened its epoch
+		c.Fenced = true // a leader applies all earlier entries before it accepts writes
 	}
 	return c, err
 }
@@ -119,9 +120,9 @@ func (n *Node) BeginAsNode(name, method, path string) (*Call, error) {
 // before replicated time, so setting the clock back does not revive expired tokens.
 func (c *Call) Now() int64 { return max(clock.Now().UnixNano(), c.View.Time) }
 
-// ReleaseState replaces the call's view with an empty one at the same index. The seal operation
-// needs this: its reference would keep the clear state alive through the garbage collection after
-// sealing, and marking that state would take as long as encrypting it.
+// ReleaseState drops the call's reference to the decrypted state, keeping only its index. The seal
+// operation calls it so that the garbage collection after sealing can free the state. Scanning a
+// state that is still referenced would also take as long as encrypting it.
 func (c *Call) ReleaseState() {
 	empty := &replica.View{State: state.New()}
 	empty.Index = c.View.Index

@@ -37,7 +37,8 @@ func (n *Node) Identify(c *Call, token string) error {
 	}
 	t := access.LookupToken(c.View, token, c.Now())
 	if t == nil {
-		// A token without this cluster's MAC cannot exist in a newer state either.
+		// This node may be behind, so retry on the latest state. Skip the retry if the MAC is
+		// invalid, because such a token cannot exist in any state.
 		if credential.ValidToken(c.View.Cluster.TokenKey, token) && n.NeedsLatest(c, errs.InvalidToken) {
 			return errs.Stale(errs.InvalidToken)
 		}
@@ -62,12 +63,12 @@ func (n *Node) Authenticate(c *Call, token string) error {
 	return n.Reauthenticate(c)
 }
 
-// Reauthenticate moves the call to the latest view and checks the caller there. Call it once the
+// Reauthenticate moves the call to the latest view and checks the caller again. Call it once the
 // body is read. The check is skipped if nothing has changed or expired. Errors are those of
 // Identify.
 //
-// If the token or secret id has limited uses, the first call for a request consumes one. That is a
-// replicated write, so it can also return the errors of a write and *errs.Limited.
+// If the token or secret id has a use limit, Reauthenticate consumes one use per request. Consuming
+// a use is a replicated write, so the errors of a write and *errs.Limited are also possible.
 func (n *Node) Reauthenticate(c *Call) error {
 	if c.Token == nil { // the node itself, or unauthenticated
 		return c.useErr
@@ -141,11 +142,13 @@ func callerWith(v *replica.View, t *stored.Token, remote string) policy.Caller {
 }
 
 // Authority returns the hash of the token that must still exist when this call's command is
-// applied, or nil if there is none, as for a login.
+// applied. Normally this is the caller's token. It returns nil if no token is required, as for a
+// login.
 //
-// Below exhaustedLevel a limited token is deleted on its last use, possibly while requests with
-// earlier uses are still running, so its parent (if any) is returned instead. From that level on
-// the token is kept for a while, after which its writes are refused as if it were revoked.
+// Limited-use tokens are special below feature level exhaustedLevel. There, the last use deletes
+// the token while its requests may still be running, so Authority returns the token's parent, if
+// any. From exhaustedLevel on, an exhausted token is kept for a while. Once it is removed, its
+// pending writes are refused.
 func (c *Call) Authority() []byte {
 	switch {
 	case c.Token == nil:

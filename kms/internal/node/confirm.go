@@ -12,12 +12,13 @@ import (
 // a copy of the call on a newer view, and returns an error if the response is no longer allowed.
 type condition func(now *Call) error
 
-// Require registers a condition that holds now, for Confirm to check again.
+// Require registers a condition for Confirm to check again before the response is sent. The caller
+// must already have checked it on the current view.
 func (c *Call) Require(holds condition) { c.conditions = append(c.conditions, holds) }
 
-// Confirm checks that a result may still be sent: the node has a lease and was not sealed since
-// Begin, the caller is still authorized, and the key versions used are still usable. On error the
-// result must be withheld.
+// Confirm checks that a result may still be sent. The node must hold a serving lease and must not
+// have been sealed since Begin. The caller must still be authorized, and the call's key versions
+// must still be usable. On error the result must be withheld.
 //
 // Errors: errs.Sealed, errs.NoLease, errs.NoLeader, errs.KeyDeleted, errs.VersionState,
 // errs.VersionTooOld, errs.Busy, and those of stillAllowed.
@@ -66,9 +67,10 @@ func (n *Node) confirmCredentials(c *Call) error {
 	return n.Confirm(c)
 }
 
-// ConfirmSecret is the last check before sending a secret created by a committed write. It waits
-// out an election, because the secret cannot be requested again. It fails with errs.OutcomeUnknown,
-// since the errors of Confirm would tell the client that nothing was written.
+// ConfirmSecret is the last check before sending a secret that a committed write created. If an
+// election is in progress it waits, because the client cannot request the secret again. Every
+// failure is reported as errs.OutcomeUnknown. The errors of Confirm would wrongly suggest that
+// nothing was written.
 func (n *Node) ConfirmSecret(c *Call, kind string) error {
 	err := n.ConfirmWaiting(c)
 	if err == nil {
@@ -81,8 +83,8 @@ func (n *Node) ConfirmSecret(c *Call, kind string) error {
 // leaseWaitTimeout is how long ConfirmWaiting waits for a lease.
 const leaseWaitTimeout = 15 * time.Second
 
-// ConfirmWaiting is like Confirm but waits for a lost lease to return, so that an election does not
-// abort a partly sent response.
+// ConfirmWaiting is like Confirm, but waits for the node to regain its serving lease. This keeps an
+// election from aborting a partly sent response.
 func (n *Node) ConfirmWaiting(c *Call) error {
 	for deadline := time.Now().Add(leaseWaitTimeout); ; {
 		err := n.Confirm(c)

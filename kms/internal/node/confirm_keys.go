@@ -11,8 +11,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// retirementGrace is how long after an issuer's key version is retired a token signed with it may
-// still be sent. state.State.Lifetime includes a larger margin.
+// retirementGrace lets requests finish during an issuer's key rotation. A token may still be sent
+// this long after the version that signed it was retired. state.State.Lifetime includes a larger
+// margin.
 const retirementGrace = 3 * time.Second
 
 // ProducesWith notes that v signed or encrypted part of the response. Confirm withholds the
@@ -30,8 +31,8 @@ func (c *Call) AcceptsWith(v *stored.KeyVersion) {
 	}
 }
 
-// stillUsable checks that v still permits every use of a key version by the call, and would issue
-// the same tokens.
+// stillUsable checks that the call's key versions are still usable in v. If the call issued tokens,
+// it also checks that their claims would be the same in v.
 func (c *Call) stillUsable(v *replica.View) error {
 	if v == c.View {
 		return nil
@@ -68,8 +69,8 @@ func (c *Call) stillIssues(v *replica.View) error {
 	return nil
 }
 
-// mayProduce checks that output of version u may still be sent. now is the same version in v, or
-// nil.
+// mayProduce checks that a signature or ciphertext made with version u may still be sent. The
+// argument named now is that version's record in v, or nil if it is gone.
 func mayProduce(v *replica.View, u, now *stored.KeyVersion) error {
 	k := v.Key(u.Mount, u.Name)
 	switch {
@@ -87,8 +88,7 @@ func mayProduce(v *replica.View, u, now *stored.KeyVersion) error {
 	return nil
 }
 
-// mayAccept checks that a result decrypted or verified by version u may still be sent. now is the
-// same version in v, or nil.
+// mayAccept is like mayProduce, for a result that version u decrypted or verified.
 func mayAccept(v *replica.View, u, now *stored.KeyVersion) error {
 	k := v.Key(u.Mount, u.Name)
 	switch {

@@ -5,7 +5,8 @@
 // # Writing an operation
 //
 // An operation receives a [Call], describes itself with an [Operation], and does its work in a
-// callback. Look at c.View only inside the callback, because admission may replace it. A read:
+// callback. c.View is the immutable state that the call sees. Use it only inside the callback,
+// because the checks before the callback may replace it with a newer state. A read:
 //
 //	var q *stored.Quota // use it only if err is nil
 //	op := node.Operation{Name: "sys/quotas/read", Need: policy.Read | policy.Sudo}
@@ -52,7 +53,7 @@
 //   - Start: [Node.Begin], [Node.BeginUnaudited], or [Node.BeginAt] with [BeginOptions].
 //   - Before the body: [Node.Identify], or [Call.SetLogin] with a [Login]; then [Node.LimitToken]
 //     and [Node.CheckPath].
-//   - After the body: [Node.Reauthenticate], [Call.Idempotent]. Without one: [Node.Authenticate].
+//   - After the body: [Node.Reauthenticate], [Call.Idempotent]. With no body: [Node.Authenticate].
 //   - Respond: [Call.StateIndex], [Call.Everywhere]. If the error satisfies errs.IsStale, start
 //     again with BeginOptions.Latest.
 //   - Audit requests that reach no operation: [Node.Reject], [Node.Count].

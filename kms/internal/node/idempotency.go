@@ -13,15 +13,16 @@ import (
 // maxIdempotencyKey is the maximum length of an idempotency key, in bytes.
 const maxIdempotencyKey = 255
 
-// Idempotent makes the call's write take effect at most once: the same key, caller and request
-// return the first result. Results are kept for a day, up to 10,000 per caller. Refused writes are
-// not kept and may be retried under the same key. Reads are unaffected.
+// Idempotent makes the call's write take effect at most once. If the same caller repeats the
+// request with the same key, it gets the original result. Results are kept for a day, up to 10,000
+// per caller. Refused writes are not kept and may be retried under the same key. Reads are
+// unaffected.
 //
-// key must be 1 to 255 printable ASCII characters, or the error is errs.BadRequest. request holds
-// all the parts that identify the request.
+// key must be 1 to 255 printable ASCII characters, or the error is errs.BadRequest. The remaining
+// arguments are the parts that identify the request, such as its path and body.
 //
-// Write then returns errs.IdempotencyMismatch if the key was used for a different request, and
-// errs.IdempotencySpent if the first request created a token.
+// Node.Write later returns errs.IdempotencyMismatch if the key was used for a different request,
+// and errs.IdempotencySpent if the original request created a token.
 func (c *Call) Idempotent(key string, request ...[]byte) error {
 	if len(key) == 0 || len(key) > maxIdempotencyKey {
 		return errs.Errorf(errs.BadRequest, "an idempotency key has 1 to %d characters", maxIdempotencyKey)

@@ -156,8 +156,8 @@ func TestARepeatedRenewalOfATokenThatIsGone(t *testing.T) {
 	}
 }
 
-// A caller with only the create capability can repeat a request although the key now exists. The
-// repeat is denied once the caller loses that capability.
+// A caller with only the create capability can repeat an idempotent request to create a transit
+// key, although that key now exists. The repeat is denied once the caller loses the capability.
 func TestARepeatIsAskedOfPolicyAgain(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -23,11 +23,11 @@ type keyLock struct {
 }
 
 // LockToWrite locks the record named id and moves the call to the latest view. Hold the lock from
-// reading the record until its change is applied, so that concurrent changes do not undo each
-// other. The lock is local; state.Basis detects changes made through other nodes.
+// reading the record until the change is applied, so that concurrent changes do not undo each
+// other. The lock covers only this node; state.Basis detects changes made through other nodes.
 //
-// A caller with none of the capabilities in needs is refused before it queues, because auditing its
-// refusal under the lock would delay legitimate writers. Write checks policy again.
+// The caller must have at least one of the listed capabilities. This is checked before taking the
+// lock, so that auditing a refusal does not delay legitimate writers. Write checks policy again.
 //
 // Errors are already audited: errs.PermissionDenied, errs.Busy, and those of Fence.
 func (n *Node) LockToWrite(ctx context.Context, c *Call, operation, id string, needs ...policy.Capability) (unlock func(), err error) {

@@ -69,9 +69,9 @@ func (n *Node) NewRecord(o Origin, operation string) *audit.Record {
 	return &audit.Record{Type: audit.TypeNode, RequestID: o.RequestID, Operation: operation, Method: o.Method, Path: o.Path, Remote: o.Remote}
 }
 
-// WarnUnrecorded handles an error from Record after action has taken effect. If the record will be
-// written later, it adds a warning and returns nil. If the record is lost, it returns err, which is
-// errs.OutcomeUnknown.
+// WarnUnrecorded handles an error from Record when the operation has already taken effect. If the
+// audit record is only delayed, it returns nil and adds a warning that names the action. If the
+// record is lost, it returns err, which is errs.OutcomeUnknown.
 func (c *Call) WarnUnrecorded(action string, err error) error {
 	if errors.Is(err, errs.OutcomeUnknown) {
 		return err

@@ -37,8 +37,8 @@ func barriersPassed(t *testing.T, s *kms.Service) uint64 {
 	return 0
 }
 
-// Scripts treat an "already in that state" error as success, so it also waits for the revocation
-// barrier.
+// Suspending or compromising a version twice returns an error, which scripts treat as success. The
+// second request must therefore also wait for the revocation barrier.
 func TestAlreadyOutOfUseIsToldWhenItIsSoEverywhere(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -69,7 +69,8 @@ func TestAlreadyOutOfUseIsToldWhenItIsSoEverywhere(t *testing.T) {
 	}
 }
 
-// A secret id that has expired by this node's clock may still log in at another node.
+// A secret id is destroyed even if it has expired by this node's clock, because another node may
+// still accept it.
 func TestASecretIDThatExpiredHereAloneIsDestroyed(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

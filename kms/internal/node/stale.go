@@ -12,15 +12,17 @@ import (
 
 // Stale reads
 //
-// A follower, or a deposed leader that has not noticed, may lack a write that another node just
-// acknowledged. Its lease lets it use the records that it has. But it may report a record as
-// missing only after catching up with a leader that a majority confirmed after the request arrived.
-// So the first such refusal is marked with errs.Stale and is not audited, and the transport retries
-// the request with BeginOptions.Latest.
+// A follower may lack a write that another node just acknowledged. So may a leader that does not
+// know it was deposed. The serving lease lets such a node use the records that it has, but not
+// claim that a record is missing.
+//
+// When a request finds a record missing, its error is marked with errs.Stale and is not audited.
+// The transport retries the request with BeginOptions.Latest. The node then catches up with the
+// leader, whose leadership a majority must have confirmed after the request arrived.
 
 // BeginOptions are the options of BeginAt.
 type BeginOptions struct {
-	Index      uint64 // minimum state index; 0 accepts any that the lease allows
+	Index      uint64 // minimum state index; 0 for no minimum beyond that of the serving lease
 	Latest     bool   // require every write acknowledged by any node before this call
 	DeferAudit bool   // begin as BeginUnaudited does
 	Previous   *Call  // the previous attempt at the same request, or nil
@@ -29,9 +31,9 @@ type BeginOptions struct {
 // fenceTimeout bounds the wait in Fence.
 const fenceTimeout = 4 * time.Second
 
-// missingErrors lists the errors that mean a record is missing and may exist in a newer state.
-// Records created only by barrier-class commands need no entry, because no node serves from a state
-// older than such a command.
+// missingErrors lists the errors that mean a record is missing here but may exist in a newer state.
+// Some records are created only by commands that wait for the revocation barrier. Their errors need
+// not be listed, because every serving node has such a record once the write is acknowledged.
 var missingErrors = []*errs.Error{
 	errs.InvalidToken, errs.InvalidCredentials, errs.TokenNotFound, errs.NotFound, errs.NoMount, errs.KeyNotFound, errs.KeyDeleted, errs.VersionTooNew,
 	errs.IssuerNotFound, errs.ProfileNotFound, errs.NoSigningKey,
@@ -86,8 +88,8 @@ func (n *Node) BeginAt(ctx context.Context, o Origin, opts BeginOptions) (*Call,
 // passes it as BeginOptions.Index sees at least that state, on any node.
 func (c *Call) StateIndex() uint64 { return c.View.Index }
 
-// MoveTo advances the call to a view that includes its own command done, and therefore every write
-// acknowledged before the call.
+// MoveTo advances the call to the latest view after the call has committed a command. That view
+// includes the command, and therefore every write acknowledged before the call.
 func (n *Node) MoveTo(c *Call, done machine.Applied) {
 	if v := n.Replica.View(); v != nil && done.State != nil && v.Index >= done.State.Index {
 		c.View, c.Fenced = v, true

@@ -16,7 +16,7 @@ func (n *Node) Stream(c *Call, w io.Writer, write func(io.Writer) error) error {
 	if err == nil {
 		return nil
 	}
-	if refusal := n.Confirm(c); refusal != nil { // the better explanation, such as errs.Sealed when write found no key
+	if refusal := n.Confirm(c); refusal != nil { // prefer Confirm's error, which names the cause, such as errs.Sealed
 		err = refusal
 	}
 	n.Withhold(c, translate.Error(err))

@@ -43,9 +43,10 @@ func (n *Node) countUse(c *Call) error {
 	return nil
 }
 
-// spendUse commits one use of a token before the request runs, whether or not the request then
-// succeeds. If the outcome is unknown the request is refused, so n uses admit at most n requests
-// despite concurrency and crashes.
+// spendUse decrements a token's remaining uses through raft, before the request runs. The use
+// counts even if the request then fails. If it is unknown whether the decrement committed, the
+// request is refused. A token with n uses therefore admits at most n requests, despite concurrency
+// and crashes.
 //
 // Errors: errs.InvalidToken if another request took the last use, errs.OutcomeUnknown, and those of
 // a write.

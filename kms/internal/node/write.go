@@ -50,8 +50,8 @@ func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *g
 		err = n.Replica.AwaitLevel(ctx, cmd)
 	}
 	if cmd == nil && err == nil {
-		// "Nothing to revoke or delete" needs the latest state: a deposed leader may have missed
-		// the record's creation.
+		// There seems to be nothing to change, but a deposed leader may have missed the creation of
+		// the record to revoke or delete. Decide again on the latest state.
 		c.NoteMissing()
 	}
 	if err = translate.Error(err); n.NeedsLatest(c, err) {
@@ -63,13 +63,13 @@ func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *g
 	if err != nil {
 		return nil, n.Finish(c, a, err)
 	}
-	unchanged := cmd == nil // an earlier identical change may still be in its revocation barrier
+	unchanged := cmd == nil // must still wait: an earlier identical write may not have reached every node
 	if unchanged && c.Once == nil {
 		return nil, n.Finish(c, a, n.AwaitBarrier(ctx, c))
 	}
 	if unchanged {
-		// Store the idempotency key anyway, so that a retry cannot undo another caller's later
-		// change.
+		// Commit a no-op to store the idempotency key. Without the key, a retry would run again and
+		// could undo another caller's later change.
 		cmd = &state.Tick{}
 	}
 	id := random.ProposalID()
@@ -111,10 +111,12 @@ func (c *Call) Everywhere() (took time.Duration, everywhere bool) {
 	return c.barrier.Took, c.barrier.Everywhere
 }
 
-// AwaitBarrier waits until no node serves from a state older than the call's view. A request that
-// finds its work already done, such as a second revocation of a token, must not return before the
-// first one is effective everywhere. The first command is not known, so all such requests wait,
-// even if that command needed no barrier.
+// AwaitBarrier waits for the revocation barrier: it returns once no node serves from a state older
+// than the call's view.
+//
+// It is for requests that find their work already done. For example, a second revocation of a token
+// must not return before the original revocation is effective everywhere. The node does not know
+// which command did the work, so every such request waits.
 func (n *Node) AwaitBarrier(ctx context.Context, c *Call) error {
 	if err := n.Confirm(c); err != nil {
 		return err // the response would be withheld anyway
@@ -136,10 +138,14 @@ func (n *Node) AfterBarrier(ctx context.Context, c *Call, err error) error {
 // abandonAfter is the age from which a write is dropped if its client has disconnected.
 const abandonAfter = time.Second
 
-// checkAbandoned returns errs.Busy for an old, not yet proposed write whose client has
-// disconnected. A paused node, such as a migrating virtual machine, resumes requests whose clients
-// have timed out and moved on to other nodes; it must not undo their later changes. A recent write
-// proceeds, because its client may only have half-closed the connection.
+// checkAbandoned returns errs.Busy if a write is older than abandonAfter and its client has
+// disconnected. It runs before the write is proposed.
+//
+// This matters when a node is paused, as during a virtual machine migration. Its clients time out
+// and continue on other nodes. When the node resumes, their old requests must not undo their newer
+// changes.
+//
+// A recent write always proceeds, because its client may only have half-closed the connection.
 func checkAbandoned(ctx context.Context, began time.Duration) error {
 	if raftstore.BootTime()-began < abandonAfter {
 		return nil

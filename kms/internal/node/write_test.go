@@ -50,7 +50,8 @@ func TestAWriteThatWaitedTooLongIsNotBegun(t *testing.T) {
 	}
 }
 
-// A client that timed out may since have changed the same record through another node.
+// A delayed write is dropped if its client has disconnected. The client may since have changed the
+// same record through another node.
 func TestAWriteWhoseClientGaveUpIsNotBegun(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for a timeout in real time")

@@ -14,7 +14,8 @@ const (
 	// leaderPollInterval is how often AskLeader checks for a new leader.
 	leaderPollInterval = 500 * time.Millisecond
 	// leaderChangePolls is how many consecutive polls must find a new leader before AskLeader gives
-	// up. After an orderly transfer, the old leader responds shortly after the new one is known.
+	// up. One poll is not enough: after an orderly transfer, the old leader's response may still be
+	// on its way.
 	leaderChangePolls = 3
 )
 

@@ -13,8 +13,8 @@ import (
 const maxClockOffset = raftstore.MaxClockOffset
 
 // CheckClock returns an error if this node is the leader and its clock is too far off to timestamp
-// commands. Two voters cannot tell which clock is wrong, so neither leads while they differ by
-// twice maxClockOffset.
+// commands. A cluster of two voters cannot tell which clock is wrong. Neither voter can lead while
+// their clocks differ by more than twice maxClockOffset.
 func (r *Replica) CheckClock() error {
 	off := r.clockOffset()
 	switch {

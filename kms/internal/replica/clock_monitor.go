@@ -42,10 +42,14 @@ func (k *clockMonitor) advance(wall, monotonic time.Duration, now time.Time) tim
 	return jump
 }
 
-// begin starts monitoring at unseal. known is the replicated time. A clock far ahead of it starts a
-// holdoff, because a long downtime and a wrong clock look the same. leapt is when replicated time
-// last jumped forward; it keeps a restart from ending the holdoff of a node that has already
-// written with a wrong clock.
+// begin starts monitoring at unseal. It suspends irreversible work in two cases.
+//
+// The first is a clock far ahead of the replicated time (the argument known). The node cannot tell
+// a long downtime from a wrong clock.
+//
+// The second is a recent forward jump of the replicated time (at the time leapt). A node that has
+// written with a wrong clock agrees with the replicated time, so without this check a restart would
+// end its holdoff.
 func (k *clockMonitor) begin(now, known, leapt time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -17,8 +17,9 @@ import (
 // an error.
 const clockOffsetsTimeout = 600 * time.Millisecond
 
-// OpenEpoch waits until everything committed before is applied here, commits an
-// epoch command above all epochs seen, and begins to serve.
+// OpenEpoch lets a new leader start accepting writes. An epoch is a period in which one leader
+// numbers the commands. OpenEpoch waits until all committed entries are applied locally, commits a
+// command that starts the next epoch, and begins granting serving leases.
 func (p *Proposer) OpenEpoch(ctx context.Context) (err error) {
 	defer func() {
 		if err != nil {
@@ -65,9 +66,9 @@ func (p *Proposer) EndEpoch() {
 	p.store.Leases().StopGranting()
 }
 
-// startLeading begins granting leases and numbering commands. index is that of the epoch command,
-// and term is the raft term in which this node led before proposing it. A leader with peers first
-// collects their clock offsets.
+// startLeading begins granting serving leases and numbering commands. If the node has peers, it
+// collects their clock offsets between these two steps. index is the log index of the command that
+// opened the epoch. term is the raft term read before that command was proposed.
 func (p *Proposer) startLeading(ctx context.Context, term, epoch, index uint64) error {
 	p.numbering.Lock()
 	defer p.numbering.Unlock()
@@ -119,9 +120,9 @@ func (p *Proposer) Leading() bool {
 	return p.leadingLocked()
 }
 
-// leadingLocked is Leading with the numbering lock held. It compares terms because leadership may
-// have been lost and regained unnoticed, and the intervening leader will have opened a higher
-// epoch.
+// leadingLocked is Leading with the numbering lock held. It compares raft terms because this node
+// may have lost and regained leadership without noticing. Its epoch is then obsolete, since the
+// leader in between will have opened a higher epoch.
 func (p *Proposer) leadingLocked() bool {
 	return p.numbering.epoch != 0 && p.leadsIn(p.numbering.term)
 }

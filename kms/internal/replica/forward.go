@@ -36,19 +36,20 @@ func (h localOutcome) result(b machine.BarrierWait) (machine.Applied, error) {
 // Nothing was appended, so it can commit the command itself.
 var errBecameLeader = errors.New("this node leads now")
 
-// forwardedName is the barrier name of forwarded commands. They are not numbered yet, so they must
-// not decrypt as log entries.
+// forwardedName is the name that the encryption barrier binds to forwarded commands. It differs
+// from machine.CommandName, so that a command without a sequence number cannot be decrypted as a
+// log entry.
 var forwardedName = barrier.Name{Kind: "forwarded"}
 
 // forwardResponse is the leader's response to a forwarded proposal.
 type forwardResponse struct {
 	Index   uint64              `json:"index"`             // applying the log up to here yields the outcome
-	Barrier machine.BarrierWait `json:"barrier,omitempty"` // set for a barrier-class command
+	Barrier machine.BarrierWait `json:"barrier,omitempty"` // set if the command waited for the revocation barrier
 }
 
-// forward asks the leader to commit a command, and takes the outcome from the local machine.
-// Results therefore need no encoding, and the response is built from a state that includes the
-// write.
+// forward asks the leader to commit a command, then waits for the local state machine to apply it
+// and produce the result. The leader therefore does not have to send results, and the response is
+// built from a state that includes the write.
 func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered) (machine.Applied, error) {
 	outcome := make(chan localOutcome, 1)
 	p.replica.waiters.Store(string(n.Proposal), outcome)
@@ -198,7 +199,8 @@ func (p *Proposer) handlePropose(ctx context.Context, _ string, message []byte) 
 	}
 	n, err := p.openForwarded(message)
 	if corruption := (*stateerr.Corruption)(nil); errors.As(err, &corruption) {
-		// Members propose only commands of the cluster's feature level, so this one is beyond it.
+		// The leader cannot decode the command. It knows every command of the cluster's feature
+		// level, so the command must need a higher level.
 		return nil, PeerError(errs.Errorf(errs.ClusterLevel, "the leader does not know this change: %s", corruption.Err))
 	}
 	if err != nil {

@@ -7,7 +7,8 @@ import (
 // Hooks are registered before the first unseal. They run in log order under the machine's lock,
 // so they must not block.
 
-// OnView registers a hook that sets a cache of next before requests see it. prev is nil at unseal.
+// OnView registers a hook that fills in a cache of each new view, before requests see that view.
+// prev is the previous view, or nil at unseal.
 func (r *Replica) OnView(hook func(prev, next *View)) { r.onView = append(r.onView, hook) }
 
 // OnState registers a hook for each state that requests have begun to see.

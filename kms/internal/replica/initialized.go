@@ -31,8 +31,8 @@ func (r *Replica) CheckInitialized() error {
 
 var errRemoved = errs.Errorf(errs.NoLeader, "this node was removed from the cluster permanently and the others refuse it; give it an empty data directory to join as a new node")
 
-// errRefused is for a node that was down during its removal or a recovery, and cannot tell which of
-// the two happened.
+// errRefused is returned by a node whose peers reject it. While it was down, either it was removed
+// or the cluster was recovered without it. The node cannot tell which.
 var errRefused = errs.Errorf(errs.NoLeader, "the other members refuse this node's certificate: it was removed, or the cluster was recovered without it; look at 'signet operator raft list' there, and give this node an empty data directory to join as a new node")
 
 // refusedByPeers reports whether this node has no leader because its peers reject it, rather than
@@ -42,8 +42,9 @@ func (r *Replica) refusedByPeers() bool {
 	return leader == "" && r.store.RefusedByPeers()
 }
 
-// removed reports whether this node knows that it was removed; it may have been disconnected before
-// learning so. A joining node is also absent from the configuration, but has a leader.
+// removed reports whether this node knows that it was removed from the cluster. A node that was
+// disconnected at the time may not know. Absence from the raft configuration counts only if there
+// is no leader, because a joining node is absent too.
 func (r *Replica) removed() bool {
 	id := r.store.Identity().NodeID
 	if m := r.store.MemberList().Member(id); m != nil && m.Removed {

@@ -9,7 +9,7 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// mayServe checks that the lease allows a request to begin on v.
+// mayServe checks that the node's serving lease allows a request to begin on v.
 func (r *Replica) mayServe(v *View) error {
 	if v == nil {
 		return errs.Sealed
@@ -20,8 +20,9 @@ func (r *Replica) mayServe(v *View) error {
 // lagTimeout is how long a request waits for the local state to reach a required index.
 const lagTimeout = 250 * time.Millisecond
 
-// LeasedView returns v if the lease allows serving from it, and otherwise waits briefly for a newer
-// view. Errors: errs.Sealed, errs.NoLease, errs.NoLeader.
+// LeasedView returns a view that the node's serving lease allows it to use. That is normally v. If
+// v is too old, LeasedView waits briefly for a newer view. Errors: errs.Sealed, errs.NoLease,
+// errs.NoLeader.
 func (r *Replica) LeasedView(v *View) (*View, error) {
 	err := r.mayServe(v)
 	if errors.Is(err, raftstore.ErrNoLease) && r.store.Leading() {
@@ -39,8 +40,8 @@ func (r *Replica) LeasedView(v *View) (*View, error) {
 	return v, nil
 }
 
-// awaitOwnLease waits for one renewal. A new leader drops the lease of its predecessor, and has
-// its own one round trip later.
+// awaitOwnLease waits for one renewal of the serving lease. A new leader is briefly without a
+// lease: it drops the lease granted by its predecessor, and needs a round trip to get a new lease.
 func (r *Replica) awaitOwnLease() {
 	ctx, cancel := context.WithTimeout(context.Background(), lagTimeout)
 	defer cancel()

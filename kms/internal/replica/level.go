@@ -45,8 +45,8 @@ func (r *Replica) levelAllows(cmd state.Command) error {
 	return nil
 }
 
-// levelRaiseTimeout is how long a write waits for a level that all members support. A leader raises
-// the level as soon as it is elected.
+// levelRaiseTimeout is how long a write waits for the leader to raise the feature level, once all
+// members support the required level. A leader does this as soon as it is elected.
 const levelRaiseTimeout = 3 * time.Second
 
 // AwaitLevel checks that the cluster's feature level allows cmd, waiting briefly if the level is

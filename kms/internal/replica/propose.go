@@ -22,7 +22,8 @@ const WriteTimeout = 10 * time.Second
 // electionTimeout is how long a write waits for an election.
 const electionTimeout = 4 * time.Second
 
-// resubmitFor is half of the time for which the state remembers a proposal.
+// resubmitFor limits how long a proposal is retried. The state remembers proposal ids twice as
+// long, so a retry is always recognized as a duplicate.
 const resubmitFor = 5 * time.Minute
 
 // Propose commits a command under a proposal id and returns the state machine's result. If
@@ -35,9 +36,9 @@ func (p *Proposer) Propose(ctx context.Context, id []byte, cmd state.Command) (m
 	return p.ProposeFor(ctx, &state.Numbered{Proposal: id, Command: cmd})
 }
 
-// ProposeFor is Propose on behalf of a caller. n carries Proposal, Command, optionally Once, and
-// Caller, the authorizing token. It returns errs.InvalidToken if that token is gone when the
-// command is applied.
+// ProposeFor is like Propose, but acts on behalf of a caller. Set n.Proposal, n.Command and
+// optionally n.Once. n.Caller is the hash of the authorizing token. If that token is gone when the
+// command is applied, the error is errs.InvalidToken.
 func (p *Proposer) ProposeFor(ctx context.Context, n *state.Numbered) (machine.Applied, error) {
 	return resubmit(ctx, p.awaitLeader, func(again bool) (machine.Applied, error) {
 		attempt := *n
@@ -46,11 +47,12 @@ func (p *Proposer) ProposeFor(ctx context.Context, n *state.Numbered) (machine.A
 	})
 }
 
-// resubmit calls try until the outcome is known or ctx ends. await blocks until a retry makes
-// sense, or returns false to give up.
+// resubmit calls try until the outcome is known or ctx ends. Between attempts it calls await, which
+// blocks until a retry makes sense or returns false to give up.
 //
-// It also stops before the state forgets the proposal id, after which a retry could take effect
-// twice. ctx cannot ensure that, since deadlines do not advance while the host is suspended.
+// Retries also stop after resubmitFor. Once the state has forgotten the proposal id, a retry could
+// apply the command twice. A deadline on ctx is not enough, because its timer stops while the host
+// is suspended.
 func resubmit(ctx context.Context, await func(context.Context) bool, try func(again bool) (machine.Applied, error)) (machine.Applied, error) {
 	began := raftstore.BootTime()
 	done, err := try(false)
@@ -122,7 +124,7 @@ func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Appli
 	}
 	numbered := *n
 	if v := p.replica.View(); v == nil || v.Membership.Level < state.CallerLevel {
-		numbered.Caller = nil // a rollback to a build that cannot decode it is still possible
+		numbered.Caller = nil // at this feature level, a node may run a build that cannot decode Caller
 	}
 	p.numbering.Lock()
 	if p.numbering.bar == nil || p.replica.Sealing.Load() {
@@ -202,8 +204,9 @@ func Detach(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithDeadline(context.WithoutCancel(ctx), deadline)
 }
 
-// datedUntilNow extends a command that revokes all existing tokens to cover those issued by nodes
-// whose clocks are ahead of now, the leader's time. Other commands are returned unchanged.
+// datedUntilNow adjusts a command that revokes all tokens issued so far. A node whose clock is
+// ahead may have issued tokens dated later than the leader's time, so the command is extended to
+// cover them. Other commands are returned unchanged.
 func (p *Proposer) datedUntilNow(cmd state.Command, now int64) state.Command {
 	d, ok := cmd.(state.Dating)
 	if !ok || p.replica.levelAllows(d.DatedUntil(1)) != nil {

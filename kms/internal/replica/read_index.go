@@ -49,9 +49,9 @@ func (r *Replica) AwaitFresh(ctx context.Context, index uint64, latest bool) err
 	return nil
 }
 
-// indexMayExist reports whether the cluster may have reached index. It has not if a freshly
-// confirmed leader has a shorter log, because that log contains every acknowledged write, applied
-// or not.
+// indexMayExist reports whether the cluster may have reached index. It returns false only if a
+// freshly confirmed leader's log ends before index. That is proof, because the leader's log
+// contains every acknowledged write, even those it has not applied yet.
 func (r *Replica) indexMayExist(ctx context.Context, index uint64) bool {
 	for {
 		leaderIndex, err := r.LeaderIndex(ctx)

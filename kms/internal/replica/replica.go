@@ -20,7 +20,7 @@ import (
 // Replica is this node's copy of the replicated state, and its right to serve from it. It is
 // safe for concurrent use.
 type Replica struct {
-	Replayed      atomic.Bool   // the startup log is applied, so no seal record means not initialized
+	Replayed      atomic.Bool   // the log was replayed at startup; see CheckInitialized
 	ServingPeriod atomic.Uint64 // counts unseals; 0 while sealed
 	Sealing       atomic.Bool   // the node is about to seal, and proposes nothing more
 	Closing       atomic.Bool   // the node is about to stop, and waits for no election
@@ -38,8 +38,8 @@ type Replica struct {
 	metrics     clusterMetrics
 
 	clockMonitor clockMonitor
-	clockJumped  atomic.Bool          // the clock jumped and was not compared with the voters' since
-	clockOffset  func() time.Duration // how far a leader's clock is behind its voters'
+	clockJumped  atomic.Bool          // the clock jumped and has not yet been compared with the voters' clocks
+	clockOffset  func() time.Duration // on the leader, how far its clock is behind the voters' clocks
 
 	onView    []func(prev, next *View)
 	onState   []func(*state.State)
@@ -62,7 +62,7 @@ func Open(cfg config.Config, log hclog.Logger) (*Replica, error) {
 	r.store, r.clockOffset = store, store.Leases().ClockOffset
 	early.connect(r.applyMembership)
 	r.catchUp(context.Background())
-	if err := store.Err(); errors.Is(err, raftstore.ErrLevel) { // before the node looks ready
+	if err := store.Err(); errors.Is(err, raftstore.ErrLevel) { // this build is too old; fail before the node looks ready
 		return nil, errors.Join(err, store.Close())
 	}
 	return r, nil
@@ -128,9 +128,8 @@ func (e *membershipRelay) connect(to func(*raftstore.MemberList)) {
 	}
 }
 
-// catchUpTime is how long Open waits for the log to be replayed. A lone voter
-// needs one election; a node with peers needs a leader, which it may not have
-// before others start, so it does not wait.
+// catchUpTime is how long Open waits for a single-node cluster to elect itself and replay its log.
+// A node with peers does not wait, because there may be no leader until the other nodes start.
 const catchUpTime = 5 * time.Second
 
 // catchUp waits for the log to be replayed at startup. Until then an existing cluster must not look

@@ -12,8 +12,9 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// runRevocationBarrier waits, on the leader, until no node serves from a state older than index.
-// After errs.OutcomeUnknown the proposal may be retried: it has no second effect and waits again.
+// runRevocationBarrier waits, on the leader, until no node serves from a state older than index. If
+// it returns errs.OutcomeUnknown, the proposal may be retried. The retry does not apply the command
+// again, but repeats this wait.
 func (p *Proposer) runRevocationBarrier(ctx context.Context, index uint64) (machine.BarrierWait, error) {
 	p.replica.metrics.waiting.Inc()
 	took, err := p.store.Leases().Barrier(ctx, index)

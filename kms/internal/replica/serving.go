@@ -9,8 +9,8 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// StartServing is the last step of an unseal. It waits until the node has a lease.
-// Error: errs.NoLeader; the node stays unsealed.
+// StartServing is the last step of an unseal. It waits until the node has a serving lease. On a
+// timeout it returns errs.NoLeader, and the node stays unsealed.
 func (p *Proposer) StartServing(ctx context.Context, bar *barrier.Barrier) error {
 	p.replica.clockMonitor.begin(clock.Now(), time.Unix(0, p.replica.View().Time), time.Unix(0, p.replica.View().Leapt))
 	p.epochErr.Store(nil) // left over from an earlier unseal
@@ -38,7 +38,8 @@ func (p *Proposer) StartServing(ctx context.Context, bar *barrier.Barrier) error
 	return nil
 }
 
-// EndServing ends responses and proposals. It reports whether the node was unsealed.
+// EndServing stops the node from answering requests and proposing commands. It reports whether the
+// node was unsealed.
 func (p *Proposer) EndServing() bool {
 	p.numbering.Lock()
 	bar := p.numbering.bar
@@ -49,7 +50,7 @@ func (p *Proposer) EndServing() bool {
 	return bar != nil
 }
 
-// Barrier returns the barrier, or nil while the node is sealed.
+// Barrier returns the encryption barrier, or nil while the node is sealed.
 func (p *Proposer) Barrier() *barrier.Barrier {
 	p.numbering.Lock()
 	defer p.numbering.Unlock()

@@ -17,8 +17,8 @@ type View struct {
 	ACLCache, IssuerCache, QuotaCache any
 }
 
-// WithState returns a view of st, the result of a write that was decided on v. It shares the
-// caches of v, so it is good for building the response and not for authorization.
+// WithState returns a copy of v that holds st, the state after a write. The copy keeps the caches
+// of v, which may be outdated. Use it to build the response, never for authorization.
 func (v *View) WithState(st *state.State) *View {
 	next := *v
 	next.State = st
@@ -70,8 +70,9 @@ func (r *Replica) publish(st *state.State) {
 	for _, hook := range r.onView {
 		hook(old, next)
 	}
-	// After a recovery, another survivor's snapshot may be older than this node's state. Restart
-	// the lease, so that the index reported to the leader earlier no longer counts.
+	// The state can move backwards after a quorum recovery, if this node receives an older snapshot
+	// from another survivor. Restart the serving lease, so that the higher index reported to the
+	// leader earlier no longer counts.
 	regressed := old != nil && st.Index < old.Index && r.ServingPeriod.Load() != 0
 	if regressed {
 		r.store.Leases().StopServing()

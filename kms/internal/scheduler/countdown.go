@@ -35,10 +35,12 @@ func (cs countdowns) expired(d *state.Due, now time.Time, stateTime int64) bool 
 	return cs.remaining(d, now, stateTime) <= 0
 }
 
-// ready reports whether d should run now. Activating and unpublishing require both clocks to have
-// reached the due time, with no recent clock jump. A rotation only publishes a version, so a steady
-// wall clock is enough. This matters because the monotonic clock stops while a machine is
-// suspended.
+// ready reports whether d should run now. To activate or unpublish a version, both the wall clock
+// and the monotonic clock must have reached the due time, with no recent clock jump.
+//
+// A rotation only publishes a new version, so it may also run by the wall clock alone if that has
+// not jumped recently. This keeps rotations on time after the host was suspended, which stops the
+// monotonic clock.
 func (cs countdowns) ready(d *state.Due, now time.Time, stateTime int64, steady bool) bool {
 	if d.Step == state.StepRotate {
 		return cs.expired(d, now, stateTime) || steady && now.UnixNano() >= d.At
@@ -72,9 +74,9 @@ func (cs countdowns) remaining(d *state.Due, now time.Time, stateTime int64) tim
 	return max(left, min(propagationDelay(d)-passed, time.Duration(d.Since-now.UnixNano())+maxCommitDelay+propagationDelay(d)))
 }
 
-// propagationDelay returns how long the old state can have effects after the command that scheduled
-// d commits. A partitioned node serves until its lease ends, and its responses remain valid for
-// d.Lasts.
+// propagationDelay returns how long clients may still rely on the old state after d was scheduled,
+// counted from the commit. A partitioned node serves the old state until its lease ends, and its
+// responses then remain valid for d.Lasts.
 func propagationDelay(d *state.Due) time.Duration {
 	return raftstore.LongestLease + time.Duration(d.Lasts)
 }

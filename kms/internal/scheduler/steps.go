@@ -43,7 +43,7 @@ func (s *Scheduler) runDueSteps(ctx context.Context, cs countdowns) (next int64)
 
 func (s *Scheduler) runIfDue(ctx context.Context, v *replica.View, cs countdowns, d *state.Due) {
 	now := clock.Now()
-	s.replica.CheckedNow() // must follow clock.Now, so that a jump affecting now is detected
+	s.replica.CheckedNow() // detects clock jumps; must run after the clock is read above
 	if !cs.ready(d, now, v.Time, s.replica.ClockSteady()) {
 		return
 	}

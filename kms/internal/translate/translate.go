@@ -55,8 +55,8 @@ func Refusal(err error) stateerr.Refusal {
 	return refusal
 }
 
-// conflicts lists the refusals caused by a concurrent write through another node. Writes on one
-// node are serialized by a lock; across nodes, the loser is retried on the latest state.
+// conflicts lists the refusals caused by a concurrent write through another node. The refused write
+// is retried on the latest state. Writes through the same node are serialized by a lock instead.
 var conflicts = []stateerr.Refusal{
 	stateerr.ErrStale, stateerr.ErrVersionConflict, stateerr.ErrKeyExists, stateerr.ErrKeyDeleted, stateerr.ErrIssuerExists, stateerr.ErrIssuerDeleted,
 	stateerr.ErrProfileMissing, stateerr.ErrApplicationMissing, stateerr.ErrRoleChanged, stateerr.ErrBadTerm, stateerr.ErrBadSeal,
@@ -138,7 +138,7 @@ var translations = []struct {
 	{stateerr.ErrNewerBackup, errs.ClusterLevel},
 	{stateerr.ErrForeignBackup, errs.BadSnapshot},
 	{stateerr.ErrMembershipChanged, errs.Busy},
-	{stateerr.ErrLevelFalls, errs.Busy}, // another leader raised it
+	{stateerr.ErrLevelFalls, errs.Busy}, // another leader has already raised the feature level
 	{raftstore.ErrLevel, errs.ClusterLevel},
 	{stateerr.ErrJoinToken, errs.InvalidCredentials},
 	{stateerr.ErrTooManyJoinToken, errs.BadRequest},
