@@ -10,8 +10,8 @@ import (
 // Params configures Create.
 type Params struct {
 	ClusterID string // random and never reused; up to 128 letters, digits, dots, hyphens or underscores
-	Shares    int    // n, 1 to 255
-	Threshold int    // k, 2 to n, or 1 of 1
+	Shares    int    // number of shares, 1 to 255
+	Threshold int    // shares needed to unseal: 2 to Shares, or 1 if there is only one share
 	Now       int64  // unix nanoseconds
 }
 
@@ -85,7 +85,8 @@ func buildRecord(p Params, ts *barrier.KeyStore) (*Record, []Share, error) {
 }
 
 // readBack rehearses an unseal using only the serialized record and shares. It checks every share
-// in both encodings, then unseals with the first k and with the last k. The result must match ts.
+// in hex and base64. It then unseals twice, with the first r.Threshold shares and with the last.
+// Both attempts must yield the active key of ts.
 func readBack(r *Record, shares []Share, ts *barrier.KeyStore) (*Opened, error) {
 	stored, err := r.Marshal()
 	if err != nil {

@@ -9,8 +9,9 @@
 //
 // Invariant: a share counts toward the threshold only if it is verified to belong to this cluster
 // and generation and was not already submitted. Any other input is rejected immediately with a
-// specific error and changes nothing. k valid shares open only their own record and its successors,
-// because every field is bound to the wrapped key store.
+// specific error and changes nothing. Valid shares open only the record they were issued for and
+// its successors. An altered record does not open, because its fields are the associated data of
+// the encrypted key store.
 //
 // Start reading at Create, then Unsealing.Submit, Record.verify and Opened.NextKeyVersion. For
 // auto-unseal, see Opened.Wrap and Record.Unwrap.

@@ -2,8 +2,9 @@ package seal
 
 import "errors"
 
-// Errors for a rejected share. The wrapping error adds the actual and expected values, but never
-// secret parts of the share. A rejected share does not affect unseal progress.
+// Errors for a rejected share. They are returned with details such as the actual and expected
+// values, but never with secret parts of the share. A rejected share does not affect unseal
+// progress.
 var (
 	// ErrShareEncoding means that a character is neither hex nor base64.
 	ErrShareEncoding = errors.New("seal: the share is neither hex nor base64: look for a stray or mistyped character")
@@ -27,27 +28,29 @@ var (
 )
 
 var (
-	// ErrParams means that the seal parameters are invalid. The wrapping error gives the reason.
+	// ErrParams means that the seal parameters are invalid. It is returned with the reason
+	// appended.
 	ErrParams = errors.New("seal: invalid seal parameters")
-	// ErrReadBack means that a new record failed its read-back check.
+	// ErrReadBack means that a newly created record failed its self-test: it could not be parsed
+	// and opened again.
 	ErrReadBack = errors.New("seal: the new seal record does not open again: nothing was stored, suspect this machine's memory and try again")
-	// ErrRecord means that a seal record is invalid or not canonical. The wrapping error gives the
-	// reason.
+	// ErrRecord means that a seal record is invalid or not canonical. It is returned with the
+	// reason appended.
 	ErrRecord = errors.New("seal: not a usable seal record")
-	// ErrNotSuccessor means that a record is not a later state of the current seal. The wrapping
-	// error names the difference.
+	// ErrNotSuccessor means that a record is not a later state of the current seal. It is returned
+	// with the difference appended.
 	ErrNotSuccessor = errors.New("seal: the seal record does not continue the current one")
-	// ErrRecordDamaged means that k valid shares failed to open the record. Unseal progress is
-	// reset.
+	// ErrRecordDamaged means that the record did not open although enough valid shares were
+	// submitted. Unseal progress is reset.
 	ErrRecordDamaged = errors.New("seal: the shares are right but the seal record does not open: it was altered or damaged, take it from another node or a backup")
 )
 
 // Auto-unseal errors. Unsealing with shares still works after any of them.
 var (
-	// ErrNoWrapping means that the record has no wrapping from this wrapper.
+	// ErrNoWrapping means that the record holds no copy of the root key encrypted by this Wrapper.
 	ErrNoWrapping = errors.New("seal: the seal record has no wrapping from this seal: unseal with shares, then run 'signet operator migrate-seal'")
-	// ErrWrapping means that a wrapper failed to produce a wrapping that it can unwrap. The message
-	// names the wrapper and the reason.
+	// ErrWrapping means that a Wrapper's output was unusable, for example because it did not
+	// decrypt back to the root key. The message names the Wrapper and the reason.
 	ErrWrapping = errors.New("seal: the root key could not be wrapped, and nothing was changed")
 	// ErrUnwrapDamaged means that the unwrapped data is not an encoded root key.
 	ErrUnwrapDamaged = errors.New("seal: the unwrapped data is not a Signet root key: the wrapping provider returned different or modified data")

@@ -9,9 +9,11 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Opened is an unsealed seal: the root key, the current record and its Barrier. It is the only
-// place that keeps the root key in memory. The key stays while the node is unsealed, so that
-// barrier rotations need no shares. Opened is safe for concurrent use and is redacted when printed.
+// Opened is the state of an unsealed node: the root key, the current seal record and the encryption
+// barrier. Nothing else keeps the root key in memory. It is kept until the node seals, so that the
+// barrier key can be rotated without shares.
+//
+// Opened is safe for concurrent use and is redacted when printed.
 type Opened struct {
 	redact.Secret
 	hidden func() *opened
@@ -50,10 +52,12 @@ func openRecord(r *Record, root []byte) (*Opened, error) {
 // Barrier returns the barrier. The pointer never changes, because rotations extend it in place.
 func (o *Opened) Barrier() *barrier.Barrier { return o.opened().bar }
 
-// NextKeyVersion returns a copy of the current record with one more random key version. Only
-// Wrapped differs, so the shares stay valid. The record is read back as a check, and takes effect
-// only when passed to Adopt. now is in Unix nanoseconds. Errors: barrier.ErrWiped, ErrReadBack, or
-// barrier.ErrKeyStore if the key store is full.
+// NextKeyVersion prepares a rotation of the barrier key. It returns a copy of the current record
+// with one more random key version, after checking that the copy opens. The rotation takes effect
+// only when the copy is passed to Adopt.
+//
+// Only the Wrapped field changes, so the shares stay valid. The time, now, is in Unix nanoseconds.
+// Errors: barrier.ErrWiped, ErrReadBack, or barrier.ErrKeyStore if the key store is full.
 func (o *Opened) NextKeyVersion(now int64) (*Record, error) {
 	s := o.opened()
 	s.mu.Lock()
@@ -137,8 +141,9 @@ func (s *opened) check(r *Record) (*barrier.KeyStore, error) {
 	return next, nil
 }
 
-// OpenSeparately opens r, which must have the same shares and root key as o, as an independent
-// Opened with its own Barrier. Errors: ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
+// OpenSeparately opens r with o's root key and leaves o unchanged. The result is independent of o
+// and has its own Barrier. Both records must have the same shares.
+// Errors: ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
 func (o *Opened) OpenSeparately(r *Record) (*Opened, error) {
 	s := o.opened()
 	s.mu.Lock()
@@ -157,8 +162,9 @@ func (o *Opened) OpenSeparately(r *Record) (*Opened, error) {
 	return out, err
 }
 
-// AdvanceTo makes r the current record. Unlike Adopt, it accepts a record that is any number of
-// rotations and migrations ahead, including none, as a snapshot's may be. On error, o is unchanged.
+// AdvanceTo makes r the current record. Unlike with Adopt, r may be ahead by any number of key
+// rotations and seal migrations, or by none. This suits a record taken from a snapshot. On error, o
+// is unchanged.
 // Errors: ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
 func (o *Opened) AdvanceTo(r *Record) error {
 	s := o.opened()

@@ -163,7 +163,7 @@ func TestAdoptRefuses(t *testing.T) {
 			t.Fatalf("%s changed the Opened", desc)
 		}
 	}
-	other := nextTerm(t, opened) // made from the same record, with the same number
+	other := nextTerm(t, opened) // a competing rotation: also key version 2, but with a different key
 	if err := opened.Adopt(good); err != nil {
 		t.Fatal(err)
 	}

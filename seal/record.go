@@ -15,7 +15,7 @@ const (
 	TypeShamir = "shamir"
 
 	recordFormat    = 1
-	recordFormat2   = 2 // with a revision or with wrappings
+	recordFormat2   = 2 // format of a record that sets Revision or Wrappings
 	firstGeneration = 1
 	maxClusterID    = 128
 	maxRecord       = 5 << 20 // bytes; fits a full key store of 65,536 versions
@@ -24,16 +24,16 @@ const (
 )
 
 // Record holds the public data that a node needs to unseal: the share parameters, commitments for
-// verifying shares, and the wrapped key store. All other fields are associated data of the key
-// store, so an altered record does not open.
+// verifying shares, and the encrypted key store (Wrapped). The key store is encrypted with every
+// other field as associated data, so an altered record does not open.
 type Record struct {
 	Format      int        `json:"format"`              // 1, or 2 with a revision or wrappings
 	Type        string     `json:"type"`                // TypeShamir, or the type of the first wrapping
 	ClusterID   string     `json:"cluster_id"`          // letters, digits, dot, hyphen, underscore; up to 128
 	Generation  uint32     `json:"generation"`          // starts at 1; incremented by a rekey
 	Revision    uint64     `json:"revision,omitempty"`  // number of changes to Wrappings since init
-	Shares      int        `json:"shares"`              // n
-	Threshold   int        `json:"threshold"`           // k
+	Shares      int        `json:"shares"`              // number of shares issued
+	Threshold   int        `json:"threshold"`           // number of shares needed to unseal
 	Created     int64      `json:"created"`             // unix nanoseconds
 	Commitments [][]byte   `json:"commitments"`         // Commitments[i] is the SHA-256 commitment to share i+1
 	Wrappings   []Wrapping `json:"wrappings,omitempty"` // root key wrapped by each provider; nil for TypeShamir
@@ -68,8 +68,8 @@ func ParseRecord(b []byte) (*Record, error) {
 	return r, nil
 }
 
-// MAC authenticates the whole record with b, the barrier obtained by unsealing it. It returns
-// ErrRecord or a barrier error.
+// MAC authenticates the whole record. b must be the encryption barrier obtained by unsealing the
+// record. It returns ErrRecord or an error from package barrier.
 func (r *Record) MAC(b *barrier.Barrier) ([]byte, error) {
 	msg, err := r.Marshal()
 	if err != nil {

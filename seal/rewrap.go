@@ -10,8 +10,9 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Wrap wraps the root key with each wrapper and checks that the result unwraps correctly. It holds
-// no lock while waiting for them. It returns ErrWrapping, barrier.ErrWiped or a wrapper's error.
+// Wrap encrypts the root key with each wrapper and checks that each result decrypts correctly. It
+// holds no lock while calling the wrappers. It returns ErrWrapping, barrier.ErrWiped or a wrapper's
+// error.
 func (o *Opened) Wrap(ctx context.Context, wrappers []Wrapper) ([]Wrapping, error) {
 	s := o.opened()
 	s.mu.Lock()
@@ -67,8 +68,8 @@ func inClear(blob, secret []byte) bool {
 	return err != nil || bytes.Contains(blob, secret) || bytes.Contains(blob, raw[offValue:min(n, offSum)])
 }
 
-// FirstSeal adds one or more wrappings to a seal returned by Create, before it is stored. The
-// shares are unchanged.
+// FirstSeal enables auto-unseal at initialization. It adds the wrappings to the record made by
+// Create, and returns the record to store in its place. The shares are unchanged.
 // Errors: ErrReadBack, ErrRecord, barrier.ErrWiped.
 func (o *Opened) FirstSeal(wrappings []Wrapping) (*Record, error) {
 	s := o.opened()
@@ -81,9 +82,11 @@ func (o *Opened) FirstSeal(wrappings []Wrapping) (*Record, error) {
 	return next, err
 }
 
-// NextSeal returns the next revision of the current record, with the given wrappings. An empty list
-// disables auto-unseal. Shares and key versions are unchanged. The record is read back as a check,
-// and takes effect only when passed to AdoptSeal.
+// NextSeal prepares a seal migration. It returns the next revision of the current record with the
+// given wrappings, after checking that the new record opens. The migration takes effect only when
+// that record is passed to AdoptSeal.
+//
+// An empty list disables auto-unseal. Shares and key versions are unchanged.
 // Errors: ErrReadBack, ErrRecord, barrier.ErrWiped.
 func (o *Opened) NextSeal(wrappings []Wrapping) (*Record, error) {
 	s := o.opened()
@@ -140,8 +143,9 @@ func (s *opened) withWrappings(wrappings []Wrapping, revision uint64) (*Record, 
 	return read, nil
 }
 
-// AdoptSeal makes a record from NextSeal current. It must have the same shares and key versions and
-// the next revision. On error, o is unchanged.
+// AdoptSeal completes a seal migration by making r, a result of NextSeal, the current record. The
+// shares and key versions must be unchanged, and the revision must be one higher. On error, o is
+// unchanged.
 // Errors: ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
 func (o *Opened) AdoptSeal(r *Record) error {
 	s := o.opened()

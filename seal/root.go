@@ -23,8 +23,8 @@ func rootKey(secret []byte, clusterID string) ([]byte, error) {
 	return hkdf.Key(sha256.New, secret, []byte(clusterID), infoRoot, rootSize)
 }
 
-// open unseals r with k verified shares (index → share). Each share has matched its commitment, so
-// any failure is reported as ErrRecordDamaged.
+// open unseals r with a threshold of shares, keyed by share index. The shares have already matched
+// their commitments, so any failure is blamed on the record (ErrRecordDamaged).
 func (r *Record) open(values map[int]*shareBytes) (*Opened, error) {
 	indexes := make([]int, 0, len(values))
 	scalars := make([][]byte, 0, len(values))

@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/seal/shamir"
 )
 
-// Layout of a share. 48 bytes are 96 characters of hex, or 64 of base64 without
-// padding or spare bits, so every character counts and no two texts are equal.
+// Layout of a share. Its 48 bytes encode to 96 hex or 64 base64 characters. The base64 form has no
+// padding or spare bits, so changing any character changes the decoded share.
 //
 //	byte  0       version: 1
 //	bytes 1..6    cluster tag
@@ -69,7 +69,7 @@ func (s Share) raw() *shareBytes {
 	return s.hidden()
 }
 
-// Index returns the number of the share, from 1; 0 after Wipe.
+// Index returns the share's number, starting at 1. It returns 0 after Wipe.
 func (s Share) Index() int { return int(s.raw()[offIndex]) }
 
 // Hex returns the share as 96 lower-case hex characters.
@@ -113,8 +113,8 @@ func decodeShare(text string) (*shareBytes, error) {
 	return raw, nil
 }
 
-// firstStray returns the position, from 1, of the first character outside the
-// alphabet, 0 if there is none.
+// firstStray returns the 1-based position of the first character outside the alphabet, or 0 if
+// there is none.
 func firstStray(text string, in func(rune) bool) int {
 	for i, r := range []rune(text) {
 		if !in(r) {
@@ -159,9 +159,11 @@ func checksum(raw *shareBytes) []byte {
 	return h.Sum(nil)[:shareSize-offSum]
 }
 
-// commitment returns a hash that verifies a share without revealing it. The value has over 250 bits
-// of entropy, so it cannot be guessed. The cluster ID is length-prefixed and the other fields have
-// fixed widths.
+// commitment returns a hash that verifies a share without revealing it. The share's value has over
+// 250 bits of entropy, so it cannot be found by guessing.
+//
+// The hash input is unambiguous: the cluster ID is length-prefixed, and the other fields have fixed
+// widths.
 func commitment(clusterID string, generation uint32, index int, value []byte) []byte {
 	b := make([]byte, 0, len(domainCommitment)+8+len(clusterID)+4+1+len(value))
 	b = append(b, domainCommitment...)

@@ -12,8 +12,8 @@ import (
 // Progress is the state of an unseal attempt.
 type Progress struct {
 	Submitted int    // distinct valid shares so far
-	Threshold int    // k
-	Shares    int    // n
+	Threshold int    // number of shares needed to unseal
+	Shares    int    // number of shares issued
 	Nonce     string // attempt ID, 32 hex characters; empty until the first valid share
 }
 

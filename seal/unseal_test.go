@@ -185,7 +185,7 @@ func TestBadSharesAreNamedAndNotCounted(t *testing.T) {
 	}
 }
 
-// TestEveryCharacterCounts flips each character of both texts.
+// Replacing or removing any character of a share, in hex or base64, gets the share rejected.
 func TestEveryCharacterCounts(t *testing.T) {
 	t.Parallel()
 	r, shares, _ := create(t, 5, 3)
@@ -332,7 +332,7 @@ func TestSharesAreOverwritten(t *testing.T) {
 	}
 }
 
-// When all holders submit concurrently, exactly k shares count.
+// When every share is submitted twice concurrently, the record opens exactly once.
 func TestConcurrentHolders(t *testing.T) {
 	t.Parallel()
 	r, shares, _ := create(t, 6, 6)

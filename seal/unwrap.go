@@ -11,9 +11,11 @@ import (
 	"fmt"
 )
 
-// wrappedVersion starts the encoded root key that is passed to a wrapper. The layout mirrors a
-// share's, but a different version byte and checksum domain keep the two apart. It holds the root
-// key, not the shared secret, so a seal migration needs no shares and no extra secret in memory.
+// wrappedVersion is the first byte of the encoded root key that is passed to a Wrapper. The layout
+// mirrors a share's, but the version byte and checksum domain differ, so the two cannot be
+// confused. The encoding holds the root key rather than the Shamir secret that the key is derived
+// from. An unsealed node already has the root key, so it can migrate its seal without asking for
+// shares.
 //
 //	byte  0       version: 0x81
 //	bytes 1..6    cluster tag
@@ -80,9 +82,13 @@ func (r *Record) root(unwrapped []byte) ([]byte, error) {
 	return bytes.Clone(raw[offValue:offSum]), nil
 }
 
-// Unwrap unwraps the root key with w and opens r. The wrapping comes from newest, which is r or a
-// later record with the same shares that a sealed node has seen but cannot apply yet. The key is
-// trusted only if it opens r.
+// Unwrap auto-unseals: it has w decrypt the root key, and opens r with that key. The key is trusted
+// only if it opens r.
+//
+// The encrypted key is taken from the record passed as newest. That is usually r itself. It may
+// also be a later record with the same shares, which the node has received but cannot apply while
+// sealed.
+//
 // Errors: ErrNoWrapping, the ErrUnwrap errors, ErrNotSuccessor, barrier.ErrWiped, or an error from
 // w.
 func (r *Record) Unwrap(ctx context.Context, w Wrapper, newest *Record) (*Opened, error) {

@@ -14,8 +14,8 @@ type ShareInfo struct {
 }
 
 // Check verifies that text is one of the record's shares, without counting it toward an unseal. It
-// accepts base64 or hex in either case, and ignores surrounding white space. It returns ErrRecord
-// or any ErrShare error except ErrShareRepeated.
+// accepts base64 and upper- or lower-case hex, and ignores surrounding white space. It returns
+// ErrRecord or any ErrShare error except ErrShareRepeated.
 func (r *Record) Check(text string) (ShareInfo, error) {
 	raw, err := r.verify(text)
 	if err != nil {

@@ -19,16 +19,19 @@ type Wrapping struct {
 	Type    string `json:"type"`              // provider type: "transit" or "exec"
 	Name    string `json:"name"`              // identifies the provider's key; see CheckName
 	Version uint32 `json:"version,omitempty"` // provider's key version, informational; 0 if unknown
-	Bound   bool   `json:"bound,omitempty"`   // the provider also authenticates the binding
+	Bound   bool   `json:"bound,omitempty"`   // the provider authenticates the cluster ID and generation
 	Blob    []byte `json:"blob"`              // provider-specific format; 1 byte to 16 KiB
 }
 
 // Wrapper is a wrapping provider, which encrypts the root key with a transit engine or a command.
 // The implementations are in seal/wrap. They must be safe for concurrent use and honor ctx.
 //
-// secret is an opaque 64-character string, which must not be retained or appear in errors. binding
-// is public and identifies the cluster and generation. Providers that support associated data pass
-// it along, so that they reject another cluster's wrapping themselves.
+// The secret argument is an opaque 64-character string. It must not be retained or appear in
+// errors.
+//
+// The binding argument is public and identifies the cluster and generation. It is sent as
+// associated data where that is supported, so that the external KMS itself rejects another
+// cluster's wrapping.
 type Wrapper interface {
 	// Type is "transit" or "exec".
 	Type() string
@@ -49,7 +52,7 @@ func CheckName(s string) error {
 	return nil
 }
 
-// plain reports whether s contains only ASCII letters, digits and characters from also.
+// plain reports whether s contains only ASCII letters, digits and the given extra characters.
 func plain(s, also string) bool {
 	return !strings.ContainsFunc(s, func(c rune) bool {
 		return (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && (c < '0' || c > '9') && !strings.ContainsRune(also, c)

@@ -109,8 +109,9 @@ func (a Alg) MinKeySize() int {
 	return a.Hash().Size()
 }
 
-// Check returns ErrAlg unless the header names a, the algorithm bound to the key that the token's
-// kid selects (RFC 8725, section 3.1). Call it before using the key.
+// Check returns ErrAlg if the header names an algorithm other than the receiver. The receiver must
+// be the algorithm of the key that the token's kid selects. Call Check before using that key (RFC
+// 8725, section 3.1).
 func (a Alg) Check(h *Header) error {
 	if !a.Known() || h.Alg != a {
 		return ErrAlg

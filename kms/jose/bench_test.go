@@ -19,7 +19,7 @@ func BenchmarkParse(b *testing.B) {
 	}
 }
 
-// The header is one that this verifier wrote.
+// Measures the fast path: the verifier wrote the token's header itself and need not parse it.
 func BenchmarkParseKnown(b *testing.B) {
 	p, token := benchToken()
 	headers := map[string]*Header{p.Segment(): p.Header()}

@@ -48,9 +48,12 @@ type AuditClaim struct {
 // errFacts indicates a bug in the server rather than a bad request.
 var errFacts = errors.New("issuer, jti and client id of a token must be text in UTF-8, and the time between 1970 and 2^53 seconds later")
 
-// Build creates the claims that q requests, if the profile allows them. The caller's claims follow
-// the server's and the forced ones, and keep their order and exact bytes. Only strings from q and f
-// are retained. A profile violation is a *ClaimError; any other error is a server bug.
+// Build creates the claims set for the request q, if the profile allows it. It writes the reserved
+// claims, then the profile's forced claims, then the caller's claims. The caller's claims keep
+// their order, and their values are copied byte for byte. The result shares no mutable memory with
+// q or f.
+//
+// A profile violation is a *ClaimError; any other error is a server bug.
 func (r *Rules) Build(q *Request, f *Facts) (*Issued, error) {
 	if !validTokenText(f.Issuer) || !validTokenText(f.JTI) || !validTokenText(f.ClientID) || f.Now < 1 || f.Now > MaxDate/2 {
 		return nil, errFacts
@@ -135,7 +138,8 @@ func (r *Rules) writeCustomClaims(w *payload, claims []byte, f *Facts) error {
 	}
 }
 
-// checkClaimName checks that the caller may send this claim, given the ones before it.
+// checkClaimName checks that the caller may send a claim with this name. The parameter before lists
+// the caller's claims that have already been written.
 func (r *Rules) checkClaimName(name string, before []mark) error {
 	key := foldName(name)
 	if why, closed := r.closed[key]; closed {
@@ -164,7 +168,7 @@ func (r *Rules) checkPayload(w *payload, f *Facts) error {
 			return refuse(name, "is required by the profile")
 		}
 	}
-	// RFC 4648, section 3.2, without padding: four characters for three bytes.
+	// Unpadded base64url encodes three bytes as four characters (RFC 4648, section 3.2).
 	if size := int64(f.Overhead) + (int64(len(w.buf))*4+2)/3; size > r.maxToken {
 		return refuse("token", fmt.Sprintf("would be %d bytes long, and the profile allows %d", size, r.maxToken))
 	}

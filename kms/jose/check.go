@@ -15,9 +15,12 @@ type Requirements struct {
 	Now      int64  // seconds since 1970
 }
 
-// Check returns the first reason, in the order of Reasons, why the claims do not satisfy d, or
-// ReasonNone. It does not check the signature, token type or revocation. To report revocation in
-// the right order, call CheckValidity, check revocation, and then call HasScope.
+// Check returns the reason why the claims do not satisfy d, or ReasonNone if they do. If several
+// reasons apply, it returns the one that Reasons lists first.
+//
+// It does not check the signature, token type or revocation. Revocation must be reported ahead of a
+// missing scope. A caller that checks revocation should therefore do so between CheckValidity and
+// HasScope, and not call Check.
 func (c *Claims) Check(d *Requirements) Reason {
 	if r := c.CheckValidity(d); r != ReasonNone {
 		return r
@@ -29,8 +32,8 @@ func (c *Claims) Check(d *Requirements) Reason {
 }
 
 // CheckValidity checks the issuer, audience and times. A token is valid from nbf inclusive to exp
-// exclusive (RFC 7519, sections 4.1.4 and 4.1.5). A token with iat in the future is not yet valid,
-// because its issuer's clock is off by more than the leeway.
+// exclusive (RFC 7519, sections 4.1.4 and 4.1.5). If iat is further in the future than the leeway
+// allows, the token is also reported as not yet valid.
 func (c *Claims) CheckValidity(d *Requirements) Reason {
 	if d.Issuer == "" || c.Issuer != d.Issuer {
 		return ReasonWrongIssuer

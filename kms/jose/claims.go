@@ -46,8 +46,9 @@ func ParseClaims(payload []byte) (*Claims, error) {
 	if !c.Expires.Set() {
 		return nil, fmt.Errorf("%w: exp is missing", ErrClaims)
 	}
-	// Some issuers put scopes in scp. Ignore it in Signet's own tokens, where it is an ordinary
-	// custom claim that callers could use to grant themselves scopes.
+	// Some issuers put scopes in a claim named scp. In Signet's own tokens, scp is an ordinary
+	// custom claim that the requester can set. It is ignored there, so that requesters cannot grant
+	// themselves scopes.
 	if c.Scope == "" && scp != nil && !issuedHere(c.JTI) {
 		c.Scope, _ = scopesOf(scp)
 	}

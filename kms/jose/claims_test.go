@@ -97,7 +97,8 @@ func TestParseClaimsRefuses(t *testing.T) {
 	}
 }
 
-// All common scope formats are accepted, but scp only if a Signet caller cannot have set it.
+// All common scope formats are accepted. The scp claim is ignored in Signet's own tokens, because
+// the requester could have set it.
 func TestScopesAsOtherIssuersWriteThem(t *testing.T) {
 	t.Parallel()
 	ours := `,"jti":"` + NewJTI(new([16]byte)) + `"`

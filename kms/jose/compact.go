@@ -18,8 +18,9 @@ type Token struct {
 	SigningInput []byte
 }
 
-// b64 rejects padding and non-zero trailing bits (RFC 4648, section 3.5), which would give a token
-// several encodings. It skips line breaks, so split rejects those first. It is never reassigned.
+// b64 is strict base64url and is never reassigned. It rejects padding and non-zero trailing bits
+// (RFC 4648, section 3.5), so that a token has only one encoding. It still ignores line breaks, so
+// the split function rejects them before decoding.
 var b64 = base64.RawURLEncoding.Strict()
 
 // Parse parses a compact JWS. It requires three unpadded base64url segments, a valid [Header] and a
@@ -29,9 +30,12 @@ func Parse(token string) (*Token, error) {
 	return ParseKnown(token, nil)
 }
 
-// ParseKnown is like Parse, but skips parsing headers that the caller itself wrote. known receives
-// the token's first segment and returns the Header of the Protected with exactly that segment, or
-// nil to have the header parsed. The result is the same as from Parse. known may be nil.
+// ParseKnown returns the same result as Parse, but skips parsing headers that the caller itself
+// wrote.
+//
+// The optional callback, known, receives the token's first segment. If that equals the Segment of
+// one of the caller's Protected values, the callback returns that value's Header. If the callback
+// returns nil, the header is parsed as usual.
 func ParseKnown(token string, known func(segment string) *Header) (*Token, error) {
 	var parts [3][]byte
 	text, err := split(token, parts[:])
@@ -54,9 +58,11 @@ func ParseKnown(token string, known func(segment string) *Header) (*Token, error
 	return t, nil
 }
 
-// split decodes the token's len(parts) segments into parts and returns a copy of the token, or
-// ErrMalformed. The parts share one buffer but have capped capacities, so appending to one cannot
-// overwrite the next.
+// split decodes the token's segments into parts and returns a copy of the undecoded token. It
+// returns ErrMalformed unless there are exactly len(parts) valid segments.
+//
+// The parts share one buffer. Their capacities are limited, so appending to a part cannot overwrite
+// the next.
 func split(token string, parts [][]byte) ([]byte, error) {
 	if len(token) > MaxToken {
 		return nil, malformed("it is longer than 64 KiB")

@@ -20,7 +20,7 @@ type Rules struct {
 	required, audited []string
 	allowed           []string
 	anyClaim          bool              // there is no allow-list
-	closed            map[string]string // folded name → why callers may not send it
+	closed            map[string]string // case-folded claim name → why callers may not send that claim
 	schema            *schema           // nil if there is none
 	encrypt           *Encrypt          // nil if tokens are only signed
 }
@@ -167,8 +167,8 @@ func validTokenText(s string) bool {
 	return plainText(s) || utf8.ValidString(s) && !strings.ContainsFunc(s, unicode.IsControl)
 }
 
-// checkList validates a list in a profile and rejects duplicates. why returns the problem with an
-// element, or "" if it is valid.
+// checkList validates a list in a profile and rejects duplicates. It calls why(element) for each
+// element, which must describe the problem or return "" if there is none.
 func checkList(field string, list []string, why func(string) string) error {
 	if len(list) > maxProfileList {
 		return profileError(field, "must not have more than %d members", maxProfileList)

@@ -22,8 +22,9 @@ func EncryptionAlgs() []string { return []string{"ECDH-ES", "ECDH-ES+A256KW", "R
 // EncryptionEncs returns the content encryption algorithms that a profile may use.
 func EncryptionEncs() []string { return []string{"A128GCM", "A256GCM", "A256CBC-HS512"} }
 
-// check validates only the structure. Callers validate the recipient's key and its fit with alg
-// through ParseJWK, and check that the transit key exists.
+// check validates the structure of the settings, but not the keys. Callers must parse the
+// recipient's key with ParseJWK and check that it suits Alg. They must also check that a named
+// transit key exists.
 func (e *Encrypt) check() error {
 	if e == nil {
 		return nil

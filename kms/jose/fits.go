@@ -5,10 +5,12 @@ import (
 	"slices"
 )
 
-// Fits reports whether the claims could have been issued under this profile: the audiences, scopes
-// and subject are allowed, all forced claims are present, and those without templates have the
-// forced values. Profiles with the same rules are indistinguishable, and narrowing a profile can
-// exclude tokens it issued earlier.
+// Fits reports whether the claims could have been issued under this profile. The profile must allow
+// the audiences, scopes and subject. Every forced claim must be present and, unless it uses a
+// template, have the forced value.
+//
+// Fits cannot tell apart profiles with the same rules. If a profile is made stricter, tokens that
+// it issued earlier may no longer fit.
 func (r *Rules) Fits(c *Claims) bool {
 	for _, a := range c.Audience {
 		if len(r.audience) > 0 && !slices.Contains(r.audience, a) {
@@ -41,7 +43,7 @@ func (f *forced) fits(payload []byte) bool {
 			continue
 		}
 		if slices.ContainsFunc(f.pieces, func(p piece) bool { return p.source != sourceNone }) {
-			return true // a templated value depends on the original caller
+			return true // the value depends on who requested the token, so it cannot be compared
 		}
 		want, _ := appendForced(nil, f.name, f.pieces, nil)
 		return bytes.Equal(value, want)

@@ -14,11 +14,15 @@ const (
 	MaxKID         = 256      // bytes of kid, typ and cty
 )
 
-// Header is the protected header of a JWS. It must be one UTF-8 JSON object with no duplicate names
-// at any level after unescaping; names are case-sensitive. alg is required and must be known. kid,
-// typ and cty must be strings without control characters. crit, b64 and zip request unsupported
-// features and are rejected. Other members are ignored, notably jku, jwk, x5u and x5c, because a
-// token must not supply its own key (RFC 8725, section 3.10).
+// Header is the protected header of a JWS. It must be one UTF-8 JSON object. Names are
+// case-sensitive, and after unescaping they must be unique at every level.
+//
+// "alg" is required and must be a known algorithm. "kid", "typ" and "cty" must be strings without
+// control characters. "crit", "b64" and "zip" request unsupported features and are rejected. So is
+// "enc", which belongs in a JWE.
+//
+// Other members are ignored. This includes "jku", "jwk", "x5u" and "x5c", because a token must not
+// supply its own key (RFC 8725, section 3.10).
 type Header struct {
 	Alg Alg
 	KID string // KID, Typ and Cty are empty if absent
@@ -72,8 +76,8 @@ func commonMember(name []byte, value jsontext.Value, kid, typ, cty *string) erro
 	case "cty":
 		*cty, err = nameMember("cty", value)
 	case "crit":
-		// No extensions are supported, and an empty list or one with duplicates is invalid anyway
-		// (RFC 7515, section 4.1.11).
+		// No value of crit is acceptable. It lists required extensions, and none are supported. An
+		// empty list is invalid too (RFC 7515, section 4.1.11).
 		err = malformed("its header has crit, but no extensions are supported")
 	case "zip":
 		err = malformed("it is compressed, which is not supported")
@@ -116,8 +120,8 @@ func shortType(t string) string {
 	return t
 }
 
-// isASCII guards case-insensitive comparisons against Unicode folding, under which the Kelvin sign
-// equals k.
+// isASCII reports whether s is all ASCII. TypeEqual needs this because strings.EqualFold applies
+// Unicode folding, which would let the Kelvin sign match "k".
 func isASCII(s string) bool {
 	for i := range len(s) {
 		if s[i] >= 0x80 {

@@ -64,8 +64,8 @@ func (a KeyAlg) kty() string {
 
 func (a KeyAlg) gcmWrap() bool { return a == A128GCMKW || a == A192GCMKW || a == A256GCMKW }
 
-// keyLen returns the length of the encrypted key for a content key of cek bytes, or -1 if it
-// depends on the RSA modulus.
+// keyLen returns the length of the JWE encrypted key, given the content key length cek, both in
+// bytes. It returns -1 for RSA, where the length depends on the modulus.
 func (a KeyAlg) keyLen(cek int) int {
 	switch {
 	case a == Dir || a == ECDHES:

@@ -9,8 +9,8 @@ import (
 	"math/big"
 )
 
-// Accepted sizes of third-party RSA keys, in bits. crypto/rsa does not verify with larger keys,
-// whose cost grows cubically.
+// Accepted sizes of third-party RSA keys, in bits. The upper limit bounds the cost of an operation,
+// which grows steeply with key size.
 const (
 	minRSA = 2048
 	maxRSA = 8192
@@ -89,9 +89,11 @@ func (m *members) rsa() (any, error) {
 	return &rsa.PublicKey{N: n, E: int(e.Int64())}, nil
 }
 
-// HasROCAFingerprint reports whether the modulus n has the ROCA fingerprint (CVE-2017-15361). The
-// flawed generator chose primes k*M + (65537^a mod M), where M is a product of small primes, so n
-// is a power of 65537 modulo each of them. The false positive rate is about 1 in 2^27.
+// HasROCAFingerprint reports whether the modulus n has the ROCA fingerprint (CVE-2017-15361).
+//
+// The flawed generator chose primes of the form k*M + (65537^a mod M), where M is a product of
+// small primes. An affected n is therefore a power of 65537 modulo each of those small primes. The
+// false positive rate is about 1 in 2^27.
 func HasROCAFingerprint(n *big.Int) bool {
 	rest := new(big.Int)
 	for _, p := range [...]int64{3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37, 41, 43, 47, 53, 59, 61, 67, 71, 73, 79, 83,
@@ -99,7 +101,7 @@ func HasROCAFingerprint(n *big.Int) bool {
 		want, power := rest.Mod(n, big.NewInt(p)).Int64(), int64(1)
 		for power != want {
 			if power = power * 65537 % p; power == 1 {
-				return false // every power was tried
+				return false // the powers of 65537 have cycled without reaching n mod p
 			}
 		}
 	}

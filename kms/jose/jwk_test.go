@@ -170,7 +170,8 @@ func num(t testing.TB, s string) *big.Int {
 
 func enc(n *big.Int) string { return base64.RawURLEncoding.EncodeToString(n.Bytes()) }
 
-// Checks a modulus with the CVE-2017-15361 structure, and variants with a factor that breaks it.
+// A modulus with the CVE-2017-15361 structure is detected. The same modulus plus 2 is not, and
+// neither is an ordinary one.
 func TestROCA(t *testing.T) {
 	t.Parallel()
 	m := big.NewInt(1)
@@ -245,7 +246,8 @@ func TestWhatAKeyIsFor(t *testing.T) {
 			t.Errorf("P-256 for %q: %v", alg, err)
 		}
 	}
-	// A dir key's alg may be dir or its content encryption algorithm.
+	// A key for direct encryption may have either "dir" or the content encryption algorithm as its
+	// alg.
 	for alg, want := range map[string]bool{"": true, "dir": true, "A128GCM": true, "A256GCM": false, "A128KW": false} {
 		p, err := ReadJWK([]byte(jwkOf(t, "oct", map[string]any{"alg": orNil(alg)})))
 		if err != nil {

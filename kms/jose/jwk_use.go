@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// checkConsistent checks that use, key_ops and alg agree with each other and with kty and crv. A
-// key without them is unrestricted, and ParseJWK's callers decide its use. It returns ErrJWK or
-// ErrUnsupportedKey.
+// checkConsistent checks that the members "use", "key_ops" and "alg" agree with each other and with
+// the key's type and curve. All three are optional. If they are absent, the caller of ParseJWK
+// decides the key's purpose. It returns ErrJWK or ErrUnsupportedKey.
 func (p *Params) checkConsistent() error {
 	switch p.KTY {
 	case KtyEC, KtyRSA, KtyOKP, KtyOct:
@@ -26,8 +26,8 @@ func (p *Params) checkConsistent() error {
 	return p.checkKeyOps(signs, encrypts)
 }
 
-// checkKeyOps rejects key_ops that contradict use or alg. It ignores unknown operations (RFC 7517,
-// section 4.3).
+// checkKeyOps rejects "key_ops" that contradict the key's "use" or "alg". It ignores unknown
+// operations (RFC 7517, section 4.3).
 func (p *Params) checkKeyOps(signs, encrypts bool) error {
 	for _, op := range p.KeyOps {
 		signing := op == "sign" || op == "verify"
@@ -46,9 +46,9 @@ func encryptsWith(alg, kty string) bool {
 	return KeyAlg(alg).kty() == kty
 }
 
-// CheckVerify returns ErrKeyUse unless the key's alg, type, curve, use and key_ops permit verifying
-// alg signatures. A key without alg passes for any compatible algorithm, so the caller must pin
-// one.
+// CheckVerify returns ErrKeyUse unless the key's parameters permit verifying signatures made with
+// alg. A key with no "alg" member is accepted for every compatible algorithm, so the caller must
+// bind such a key to a single algorithm.
 func (p *Params) CheckVerify(alg Alg) error {
 	if err := alg.checkKeyType(p.KTY, p.Crv); err != nil {
 		return err
@@ -61,7 +61,8 @@ func (p *Params) CheckEncrypt(alg KeyAlg) error {
 	return p.checkCrypt(alg, "encrypt", "wrapKey", "deriveKey", "deriveBits")
 }
 
-// CheckDecrypt is like CheckEncrypt for decryption. A dir key may name enc as its alg.
+// CheckDecrypt is like CheckEncrypt for decryption. With direct encryption (Dir), the key's "alg"
+// member may also name the content encryption algorithm, enc.
 func (p *Params) CheckDecrypt(alg KeyAlg, enc Enc) error {
 	if alg == Dir && p.Alg == string(enc) {
 		alg = KeyAlg(p.Alg)

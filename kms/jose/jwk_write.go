@@ -46,7 +46,7 @@ func Thumbprint(spki []byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	// Omitting alg, kid and use leaves exactly the members that section 3.2 requires.
+	// Omitting "alg", "kid" and "use" leaves exactly the members required by RFC 7638, section 3.2.
 	sum := sha256.Sum256(k.write("", "", ""))
 	return b64.EncodeToString(sum[:]), nil
 }

@@ -17,10 +17,12 @@ type Entry struct {
 	Raw []byte
 }
 
-// ReadJWKS parses the parameters of every key in a set, including private and symmetric keys,
-// without loading the keys. It skips unsupported types and algorithms (RFC 7517, section 5). It
-// returns ErrJWK if "keys" is missing, a key is inconsistent, a kid is duplicated, or symmetric and
-// asymmetric keys are mixed, which could let a public key be used as an HMAC secret.
+// ReadJWKS parses the parameters of every key in a set, including private and symmetric keys. It
+// does not load the keys, and skips unsupported types and algorithms (RFC 7517, section 5).
+//
+// It returns ErrJWK if "keys" is missing, a key is inconsistent or a kid is duplicated. It also
+// rejects a mix of symmetric and asymmetric keys, because a public key could then be used as an
+// HMAC secret.
 func ReadJWKS(raw []byte) ([]Entry, error) {
 	if len(raw) > MaxJWKS {
 		return nil, badJWK("the set is longer than 256 KiB")

@@ -22,8 +22,8 @@ var (
 	errLongName  = errors.New("has a name longer than 256 bytes")
 )
 
-// checkObject checks that text is a JSON object within the limits. The walkers below assume that it
-// has passed, and do no error checking.
+// checkObject checks that text is a valid JSON object within the limits. Call it before memberWalk
+// or valueEnd, which assume valid input.
 func checkObject(text []byte) error {
 	if len(text) > MaxClaimsText {
 		return errTooLong
@@ -39,15 +39,15 @@ func checkObject(text []byte) error {
 	return nil
 }
 
-// checkShape limits nesting depth and name length. It runs first because it needs no stack and
-// tolerates invalid JSON.
+// checkShape limits nesting depth and name length. It does not recurse or need valid JSON, so it
+// can reject overly deep input before the parser sees it.
 func checkShape(text []byte, depth int) error {
 	level := 0
 	for i := 0; i < len(text); {
 		switch text[i] {
 		case '"':
 			end := stringEnd(text, i)
-			// Only look for the colon that marks a name if the string is too long.
+			// The limit applies only to member names. A string is a name if a colon follows it.
 			if end-i > MaxClaimName+2 {
 				if next := skipSpace(text, end); next < len(text) && text[next] == ':' {
 					return errLongName

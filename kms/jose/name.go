@@ -87,7 +87,8 @@ func foldName(name string) string {
 	return name
 }
 
-// foldRune returns the smallest rune that folds to r, or its lower case if that is an ASCII letter.
+// foldRune maps all case variants of r to the same rune. That is the lower-case ASCII variant if
+// there is one, or else the variant with the smallest code point.
 func foldRune(r rune) rune {
 	least := r
 	for other := unicode.SimpleFold(r); other != r; other = unicode.SimpleFold(other) {

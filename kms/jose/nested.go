@@ -9,10 +9,12 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// CheckReplicated checks claims replicated in the plaintext JWE header against the inner token's
-// claims (RFC 7519, section 5.3), and returns ErrMalformed on a mismatch. Values must be equal
-// token by token, including number spelling and member order. A reserved claim may not appear only
-// in the header. Registered header parameters, such as kid and typ, are not claims.
+// CheckReplicated compares the claims copied into the unencrypted JWE header with those of the
+// inner token (RFC 7519, section 5.3). It returns ErrMalformed on a mismatch.
+//
+// Values may differ only in whitespace and string escapes. A reserved claim in the header must also
+// be in the inner token. Registered header parameters, such as kid and typ, are not claims and are
+// skipped.
 func (h *EncHeader) CheckReplicated(c *Claims) error {
 	return readHeader(h.Raw, func(name []byte, value jsontext.Value) error {
 		if isJWEParameter(string(name)) {
@@ -50,7 +52,7 @@ func (c *Claims) find(name []byte) ([]byte, bool) {
 	return nil, false
 }
 
-// sameValue reports whether two JSON texts hold the same tokens.
+// sameValue reports whether two JSON texts are equal apart from whitespace and string escapes.
 func sameValue(a, b []byte) bool {
 	x, y := jsontext.NewDecoder(bytes.NewReader(a)), jsontext.NewDecoder(bytes.NewReader(b))
 	for {

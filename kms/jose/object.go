@@ -8,8 +8,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// readHeader enforces the header limits and calls member for each member. It returns ErrMalformed
-// or member's error.
+// readHeader enforces the header limits and passes each member of the header to the callback. It
+// returns ErrMalformed or the callback's error.
 func readHeader(raw []byte, member func(name []byte, value jsontext.Value) error) error {
 	if len(raw) > MaxHeader {
 		return malformed("its header is longer than 16 KiB")
@@ -21,9 +21,11 @@ func readHeader(raw []byte, member func(name []byte, value jsontext.Value) error
 	return err
 }
 
-// readObject calls member with each unescaped name and value in a JSON object; both are valid only
-// during the call. It stops at the first error from member. ok is false if raw is not an object, is
-// not UTF-8, has duplicate names at any level, nests deeper than depth or has trailing data.
+// readObject passes each member of a JSON object to the callback, and stops at the callback's first
+// error. The name is unescaped. Name and value are valid only during the call.
+//
+// The result ok is false if raw is not an object, is not UTF-8, has duplicate names at any level,
+// nests too deeply or has trailing data.
 func readObject(raw []byte, depth int, member func(name []byte, value jsontext.Value) error) (ok bool, err error) {
 	if !withinDepth(raw, depth) {
 		return false, nil
@@ -63,8 +65,8 @@ func readObject(raw []byte, depth int, member func(name []byte, value jsontext.V
 	return errors.Is(err, io.EOF), nil
 }
 
-// withinDepth reports whether objects and arrays nest at most depth levels. It makes one pass
-// without a stack, before the decoder runs.
+// withinDepth reports whether objects and arrays nest at most depth levels. It does not recurse, so
+// it can reject overly deep input before the decoder sees it.
 func withinDepth(raw []byte, depth int) bool {
 	level, quoted := 0, false
 	for i := 0; i < len(raw); i++ {

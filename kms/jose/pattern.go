@@ -7,8 +7,9 @@ import (
 	"regexp/syntax"
 )
 
-// Limits on regular expressions. Matching time is proportional to program size times input length,
-// and a short pattern such as "(a{1000}){10}" can compile to a large program, so both are limited.
+// Limits on a regular expression's length and on the size of its compiled program. Matching time is
+// proportional to program size times input length. Limiting the length alone is not enough, because
+// a short expression with repetition counts can compile to a large program.
 const (
 	maxPattern      = 1024
 	maxPatternSteps = 2048

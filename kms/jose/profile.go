@@ -13,7 +13,7 @@ const (
 	DefaultType     = "at+jwt" // an RFC 9068 access token
 	DefaultTTL      = 15 * 60
 	DefaultMaxTTL   = 60 * 60
-	MaxTTL          = 10 * 366 * 24 * 60 * 60 // keys stay published as long as their tokens live
+	MaxTTL          = 10 * 366 * 24 * 60 * 60 // limited because a key stays published until its tokens expire
 	MaxNBF          = 366 * 24 * 60 * 60
 	DefaultMaxToken = 8 << 10 // the header size limit of common web servers
 	LargestMaxToken = 64 << 10
@@ -32,8 +32,8 @@ type Profile struct {
 	// DefaultTTL and DefaultMaxTTL.
 	TTL    int64 `json:"ttl"`
 	MaxTTL int64 `json:"max_ttl"`
-	// Audience lists the allowed audiences. If it is empty, any is allowed, and the request must
-	// name one if Typ requires it.
+	// Audience lists the allowed audiences. An empty list allows any audience. In that case, a
+	// request for an access token (at+jwt) must still name an audience.
 	Audience []string `json:"audience"`
 	// Subject is an RE2 expression that sub must match. It is not implicitly anchored. Empty allows
 	// any subject.

@@ -48,7 +48,8 @@ func TestProfileJSONIsCanonical(t *testing.T) {
 	}
 }
 
-// An absent allow-list allows every claim and an empty one none, so encoding must keep them apart.
+// An absent allow-list allows every claim, while an empty list allows none. Encoding must preserve
+// the difference.
 func TestAbsentAndEmptyAllowedSurvive(t *testing.T) {
 	t.Parallel()
 	for text, absent := range map[string]bool{`{}`: true, `{"claims":{}}`: true, `{"claims":{"allowed":null}}`: true, `{"claims":{"allowed":[]}}`: false, `{"claims":{"allowed":["a"]}}`: false} {

@@ -191,8 +191,8 @@ func acceptsItself(got *Issued, f *Facts) error {
 	return nil
 }
 
-// Conversely, a request that satisfies its profile succeeds, and its claims appear byte for byte
-// after the server's.
+// A request that satisfies its profile succeeds. Its claims appear byte for byte after the claims
+// that the server writes.
 func TestWhatFitsIsBuilt(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

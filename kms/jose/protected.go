@@ -53,7 +53,7 @@ func appendMember(dst []byte, name, value string) []byte {
 	}
 	dst = append(dst, '"')
 	dst = append(append(dst, name...), '"', ':')
-	dst, _ = jsontext.AppendQuote(dst, value) // an error means invalid UTF-8, which it replaces
+	dst, _ = jsontext.AppendQuote(dst, value) // fails only on invalid UTF-8, and then still appends valid JSON
 	return dst
 }
 

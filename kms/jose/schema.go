@@ -123,9 +123,11 @@ func (s *schema) check(payload []byte) error {
 	return refuse(claim, why)
 }
 
-// firstCause picks the validation failure to report: the leaf cause that sorts first by location
-// and keyword, so that the result does not depend on map order. An object-level failure about one
-// member is reported at that member.
+// firstCause picks one failure to report from a tree of validation errors. It takes the leaf that
+// sorts first by location and then keyword, so that the result does not depend on map order.
+//
+// If an object fails because of one member, such as a missing required property, the location
+// returned is the member's.
 func firstCause(e *jsonschema.ValidationError) (at []string, rule string) {
 	if k, ok := e.ErrorKind.(*kind.PropertyNames); ok {
 		return append(slices.Clone(e.InstanceLocation), k.Property), "propertyNames"

@@ -48,8 +48,8 @@ func tooCostly(at string) error {
 	return schemaError(at, "could evaluate one value too often: use fewer or smaller patterns, lists and references (cost above %d)", maxSchemaCost)
 }
 
-// visit appends n after its inPlace subschemas. Recursion depth is at most the number of
-// subschemas, which MaxClaimsText limits.
+// visit is one step of a topological sort: it appends n's inPlace subschemas to order, and then n.
+// It recurses at most once per subschema, and MaxClaimsText limits their number.
 func (n *schemaNode) visit(order []*schemaNode) ([]*schemaNode, error) {
 	switch n.state {
 	case visitDone:

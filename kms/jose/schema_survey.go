@@ -26,9 +26,11 @@ const (
 	holdsPatterns             // an object of subschemas keyed by regular expression
 )
 
-// keyword classifies a draft 2020-12 keyword. Unlisted keywords are rejected: $id, $anchor and
-// $dynamicRef, which local references do not need; the content keywords, which validate nothing;
-// "definitions", which $defs replaced; and typos, which the draft would ignore.
+// keyword classifies a draft 2020-12 keyword. It returns holdsUnknown for unlisted names, which
+// causes the schema to be rejected. This catches typos, which the draft would ignore.
+//
+// Some keywords are left out on purpose. Local references do not need $id, $anchor or $dynamicRef.
+// The content keywords validate nothing, and $defs has replaced "definitions".
 func keyword(name string) keywordKind {
 	switch name {
 	case "$schema", "$comment", "$ref", "title", "description", "default", "examples", "deprecated", "readOnly", "writeOnly",
@@ -106,7 +108,7 @@ func schemaError(at, format string, args ...any) error {
 	return fmt.Errorf("%s %s", place, fmt.Sprintf(format, args...))
 }
 
-// schema surveys the schema at a pointer.
+// schema surveys one subschema, given its JSON pointer and its text.
 func (s *survey) schema(at string, text []byte) (*schemaNode, error) {
 	n := &schemaNode{at: at, weight: 1}
 	s.nodes[at], s.order = n, append(s.order, n)

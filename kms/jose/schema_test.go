@@ -222,7 +222,7 @@ func TestSchemaFetchesNothing(t *testing.T) {
 	}
 }
 
-// The computed cost is at least a manual count of evaluations for the worst-case value.
+// The computed cost matches the number of subschemas that evaluate the worst-case value.
 func TestCostBoundsTheLooks(t *testing.T) {
 	t.Parallel()
 	s := &survey{nodes: map[string]*schemaNode{}}
@@ -233,8 +233,9 @@ func TestCostBoundsTheLooks(t *testing.T) {
 	if err := s.checkCost(); err != nil {
 		t.Fatal(err)
 	}
-	// At depth 0: the schema and its two allOf entries. At depth 1: the two items under allOf,
-	// items with its anyOf, prefixItems with its not, and contains.
+	// Depth 0 costs 3: the root schema and its two "allOf" entries.
+	// Depth 1 costs 8: the "items" of both "allOf" entries (2), the root's "items" with its "anyOf"
+	// entries (3), the second "prefixItems" entry with its "not" (2), and "contains" (1).
 	cost := func(level int) int {
 		for l := range level + 1 {
 			for _, n := range reversed(s.order) {

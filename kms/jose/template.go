@@ -64,7 +64,7 @@ func compileTemplate(value []byte) ([]piece, error) {
 			if list, err = cutTemplates(list, text); err != nil {
 				return nil, err
 			}
-			done = end - 1 // the closing quote
+			done = end - 1 // the next literal piece starts at the closing quote
 		}
 		i = end
 	}

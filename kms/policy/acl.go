@@ -45,8 +45,8 @@ type Decision struct {
 	// Pattern is the rule's path as written, without a leading slash. It is empty for root and if
 	// no rule matched.
 	Pattern string
-	// Policy names the policy that contains the rule. If several share the pattern, it is a
-	// comma-separated list, limited to the denying policies if there are any.
+	// Policy names the policy that contains the rule. If several policies have the pattern, their
+	// names are joined with commas. If any of them denies, only those that deny are listed.
 	Policy string
 }
 
@@ -57,7 +57,8 @@ func rootGrant() Decision { return Decision{Capabilities: rootAll, Policy: RootN
 func RootACL() *ACL { return &ACL{root: true} }
 
 // Compile builds an ACL from a token's policies. Their order does not affect access, and nil
-// policies are skipped. An empty set allows nothing, and no set compiles to root.
+// policies are skipped. With no policies, the ACL allows nothing. The result is never the root ACL;
+// see RootACL.
 func Compile(ps ...*Policy) *ACL {
 	merged := map[string]*grant{} // pattern → rule
 	for _, p := range ps {
@@ -109,13 +110,16 @@ func (a *ACL) Decide(path string) Decision {
 	return a.find(path).decision()
 }
 
-// DecideList finds the rule for listing path, which may have a trailing slash. Exact rules come
-// first, as always. A listing reveals the path's children, so rules that match the path with the
-// slash decide, and rules that match it without are only a fallback. However, a higher-priority
-// rule that matches without the slash and does not allow listing still blocks it.
+// DecideList finds the rule for listing path, which may have a trailing slash. The path is tried
+// both with and without the slash.
 //
-// For example, listing "a/b" is denied by a deny on "a/b/*" even if "a/*" allows it, and by a deny
-// on "a/*" even if "a/+" allows it.
+// An exact rule always wins, and the form with the slash is tried first. Without an exact rule, the
+// best wildcard rule for either form is checked. If it does not allow listing, it decides. If it
+// does, it yields to the best rule for the form with the slash, if any, because a listing reveals
+// the path's children.
+//
+// For example, a deny on "a/b/*" blocks listing "a/b" even if "a/*" allows it. A deny on "a/*"
+// blocks it even if "a/+" allows it.
 func (a *ACL) DecideList(path string) Decision {
 	if a != nil && a.root {
 		return rootGrant()
@@ -132,8 +136,9 @@ func (a *ACL) Capabilities(path string) Capability {
 	return a.Decide(path).Capabilities
 }
 
-// Allow reports whether the ACL grants every capability in need on path. If need includes List,
-// path is treated as a listing. Allow allocates only to list a path without a trailing slash.
+// Allow reports whether the ACL grants all the needed capabilities on path. If they include List,
+// path is treated as a listing. Allow does not allocate, except for a listing whose path has no
+// trailing slash.
 func (a *ACL) Allow(path string, need Capability) bool {
 	if a == nil {
 		return false

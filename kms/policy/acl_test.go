@@ -263,8 +263,9 @@ func TestAllowDoesNotAllocate(t *testing.T) {
 	}
 }
 
-// Rules for an endpoint's original path also apply to its alias, because an older policy may allow
-// sys/* and restrict only the original.
+// Some endpoints gained a second path (an alias) in a later release. Rules for the original path
+// also apply to the alias, because an older policy may allow sys/* and restrict only the original
+// path.
 func TestRulesOfTheFormerPathHold(t *testing.T) {
 	t.Parallel()
 	const all = `path "sys/*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] } `

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// manyRules returns an ACL with n prefix rules and n exact rules.
+// manyRules returns an ACL with n rules, half of them prefix rules and half exact.
 func manyRules(tb testing.TB, n int) *ACL {
 	tb.Helper()
 	var b strings.Builder

@@ -23,7 +23,7 @@ type Caller struct {
 	ACL *ACL
 }
 
-// Allow reports whether the caller has every capability in need on path; see ACL.Allow.
+// Allow reports whether the caller has all the needed capabilities on path; see ACL.Allow.
 func (c Caller) Allow(path string, need Capability) bool {
 	if c.Root {
 		return rootAll.Has(need)
@@ -39,7 +39,8 @@ func (c Caller) Capabilities(path string) Capability {
 	return c.ACL.limitByOriginal(path, c.ACL.Capabilities(path))
 }
 
-// limitByOriginal removes from caps anything that the rules for an alias's original path disallow.
+// limitByOriginal restricts caps if path is an alias (see originalPath). It removes the
+// capabilities that the rules disallow on the original path.
 func (a *ACL) limitByOriginal(path string, caps Capability) Capability {
 	if other, _ := originalPath(path, 0); other == "" {
 		return caps
@@ -52,8 +53,8 @@ func (a *ACL) limitByOriginal(path string, caps Capability) Capability {
 	return caps
 }
 
-// allowOriginal reports whether the rules for an alias's original path also allow need. It returns
-// true if path is not an alias or no rule matches the original.
+// allowOriginal reports whether a request to an alias would also be allowed on the endpoint's
+// original path. It returns true if path is not an alias or no rule matches the original path.
 func (a *ACL) allowOriginal(path string, need Capability) bool {
 	path, need = originalPath(path, need)
 	if path == "" {
@@ -66,9 +67,11 @@ func (a *ACL) allowOriginal(path string, need Capability) bool {
 	return d.Pattern == "" || d.Capabilities.Has(need)
 }
 
-// originalPath maps an alias to the endpoint's original path, and returns "" if path is not an
-// alias. A policy that predates the alias may allow sys/* and restrict only the original, so the
-// original's rules apply to both.
+// originalPath maps an alias, a second path added to an endpoint later, to the endpoint's original
+// path and the capability needed there. It returns "" if path is not an alias.
+//
+// An older policy may allow sys/* and restrict only the original path. The rules for that path also
+// apply to the alias, so that the alias cannot bypass the restriction.
 func originalPath(path string, need Capability) (string, Capability) {
 	rest, ok := strings.CutPrefix(path, "sys/")
 	switch {

@@ -38,8 +38,9 @@ var words = [...]struct {
 	{Patch, "patch"}, {Read, "read"}, {Sudo, "sudo"}, {Update, "update"},
 }
 
-// Has reports whether c includes all of need. It returns false if either contains Deny, or if need
-// is empty, which would be a bug in the caller.
+// Has reports whether c includes all the needed capabilities. It returns false if either set
+// contains Deny. It also returns false if nothing is needed, because that would be a bug in the
+// caller.
 func (c Capability) Has(need Capability) bool {
 	return need != 0 && c&Deny == 0 && c&need == need
 }

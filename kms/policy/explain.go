@@ -14,8 +14,8 @@ const (
 
 // Rule is one rule of an Explanation.
 type Rule struct {
-	// Policy names the policy that holds the rule, or, where several share the
-	// pattern, all of them, separated by commas; see Decision.Policy.
+	// Policy names the policy that contains the rule. It can be a comma-separated list; see
+	// Decision.Policy.
 	Policy string
 	// Pattern is the path of the rule as it was written, without a leading slash.
 	Pattern string
@@ -44,8 +44,8 @@ type Explanation struct {
 	Rule Rule
 	// Reason is the decision as a sentence.
 	Reason string
-	// Others lists up to 32 other matching rules in priority order, separately for each policy.
-	// More is the number omitted.
+	// Others lists up to 32 other matching rules in priority order. Rules from different policies
+	// are not merged. The More field counts the rules that did not fit.
 	Others []OverriddenRule
 	More   int
 	// Hints describes up to 8 near misses: rules that would match after a small change to the path
@@ -62,9 +62,11 @@ func ExplainRoot(path string, need Capability) Explanation {
 	}
 }
 
-// Explain decides path under the policies ps, skipping nil ones, and explains the result. path is
-// treated as a listing if need includes List or, as in ACL.Capabilities, if need is empty and path
-// has a trailing slash.
+// Explain decides access to path under the policies ps and explains the result. Nil policies are
+// skipped.
+//
+// The path is treated as a listing if List is needed. As in ACL.Capabilities, it is also a listing
+// if it has a trailing slash and no capability is asked for.
 //
 // The decision comes from the compiled ACL. The explanation comes from a scan of all rules.
 func Explain(ps []*Policy, path string, need Capability) Explanation {
@@ -144,8 +146,8 @@ func (x *explainer) findOthers() (runnerUp *grant) {
 	}
 	var losers []*grant
 	for _, g := range x.rules {
-		// A rule with the deciding pattern is part of the decision, unless another policy's deny
-		// overrode it.
+		// Rules with the winning pattern were merged into the decision, so they are not losers. The
+		// exception is a grant that another policy's deny cancelled.
 		cancelled := x.Rule.Capabilities&Deny != 0 && g.caps&Deny == 0
 		if (g.pattern != x.Rule.Pattern || cancelled) && slices.ContainsFunc(x.spellings, g.matchesAll) {
 			losers = append(losers, g)
@@ -184,8 +186,8 @@ const (
 	lastInBytes
 )
 
-// criteria describes each criterion from the losing and the winning rule's side. The winner's text
-// is followed by the loser's pattern.
+// criteria holds two phrases per criterion: why a rule lost, and why a rule won. The caller appends
+// the losing rule's pattern to the second phrase.
 var criteria = [...]struct{ lost, won string }{
 	samePattern:   {"the same path, and the deny of another policy cancels it", ""},
 	noWildcard:    {"less specific: it has a wildcard, and an exact rule matches this path", "it has no wildcard, unlike"},
@@ -200,7 +202,7 @@ var criteria = [...]struct{ lost, won string }{
 // decidedBy returns the criterion by which winner outranks another matching rule.
 func decidedBy(winner, other *grant) criterion {
 	order, by := compare(winner, other)
-	if order > 0 { // see ACL.DecideList
+	if order > 0 { // a lower-ranked rule can win only in a listing; see ACL.DecideList
 		return withSlash
 	}
 	return by

@@ -189,8 +189,9 @@ func checkExplanation(tb interface{ Fatalf(string, ...any) }, ps []*Policy, path
 	checkOthers(tb, ps, e, spellings)
 }
 
-// checkOthers checks against the reference that Others has exactly the other matching rules, in
-// priority order, and that none outranks the winner.
+// checkOthers checks e.Others against the reference implementation. It must list exactly the
+// matching rules that did not decide, in priority order. None of them may outrank the deciding
+// rule.
 func checkOthers(tb interface{ Fatalf(string, ...any) }, ps []*Policy, e Explanation, spellings []string) {
 	want := 0
 	for i, p := range ps {

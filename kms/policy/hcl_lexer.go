@@ -100,7 +100,8 @@ func (h *hclReader) quoted() error {
 			}
 			return h.errorAt(at, "the string has no end on its line: a quote is missing")
 		case '$':
-			// HCL 1 would read on to the closing brace, even past quotes.
+			// Reject "${". HCL 1 treats it as an interpolation that runs to the closing brace, even
+			// past quotes, so Vault could see the string end elsewhere.
 			if strings.HasPrefix(h.text[i:], "${") {
 				return h.errorAt(i, "%s", refusedText(h.text[i:]))
 			}

@@ -10,9 +10,9 @@ import (
 //
 //	{"path": {"<path>": {"capabilities": ["<word>", …]}, …}}
 //
-// It accepts only this structure, which bounds nesting, and rejects duplicate members, on which
-// JSON parsers disagree. As in Vault, a list of objects may replace an object, because HCL-to-JSON
-// converters emit blocks that way.
+// It accepts only this structure, so nesting is bounded. It rejects duplicate members, because JSON
+// parsers disagree on their meaning. As in Vault, a list of objects may replace an object, because
+// HCL-to-JSON converters emit blocks that way.
 func (p *parser) parseJSON() error {
 	j := &jsonReader{parser: p, dec: json.NewDecoder(strings.NewReader(p.text))}
 	err := j.objects("a policy", func(at int, key string) error {
@@ -92,7 +92,8 @@ func (j *jsonReader) capabilities() (Capability, error) {
 	return caps, err
 }
 
-// objects reads an object, or a list of such objects, and calls member after each name.
+// objects reads an object or a list of objects. After reading each member's name, it invokes the
+// callback, which must read the value.
 func (j *jsonReader) objects(desc string, member func(at int, key string) error) error {
 	at, tok, err := j.next()
 	if err != nil {
@@ -137,7 +138,8 @@ func (j *jsonReader) members(at int, tok json.Token, desc string, member func(at
 	return err
 }
 
-// str parses one string. allowed, if set, lists the valid values for the error message.
+// str parses one string. The parameters are used only in the error message, to describe the value
+// and optionally list the valid choices.
 func (j *jsonReader) str(desc, allowed string) (int, string, error) {
 	at, tok, err := j.next()
 	if err != nil {

@@ -22,7 +22,8 @@ func newWildcard(pattern string) wildcard {
 
 func (w *wildcard) exact() bool { return !w.glob && len(w.literals) == 0 }
 
-// matches reports whether rest, the part of a path after head, matches the rest of the pattern.
+// matches reports whether a path matches the pattern. The caller has already matched w.head and
+// passes only the rest of the path.
 func (w *wildcard) matches(rest string) bool {
 	for i, lit := range w.literals {
 		if slash := strings.IndexByte(rest, '/'); slash >= 0 {
@@ -82,11 +83,12 @@ func (n *node) fill(rules []*grant, up *node) {
 		for same < len(rest) && rest[same].wild.head[n.depth] == c {
 			same++
 		}
-		// The rules are sorted, so all share the common prefix of the first and the last.
+		// The heads are sorted, so a prefix shared by the first and last in this group is shared by
+		// all.
 		depth := commonPrefix(rest[0].wild.head, rest[same-1].wild.head)
 		child := &node{edge: rest[0].wild.head[n.depth:depth], depth: depth}
 		child.fill(rest[:same], up)
-		n.first += string(rune(c)) // ASCII: see inPath
+		n.first += string(rune(c)) // adds exactly one byte, because patterns are ASCII (see inPath)
 		n.children = append(n.children, child)
 		rest = rest[same:]
 	}
@@ -107,8 +109,8 @@ func comparePriority(a, b *grant) int {
 	)
 }
 
-// findWild finds the best rule with a wildcard that matches path or bare, where
-// bare is path or path without its trailing slash.
+// findWild returns the highest-priority wildcard rule that matches either argument. For a listing,
+// bare is the path without its trailing slash. For other requests, the two arguments are equal.
 func (a *ACL) findWild(path, bare string) *grant {
 	for n := a.wild.deepest(path); n != nil; n = n.up {
 		for _, g := range n.rules {

@@ -34,7 +34,8 @@ func CanonicalName(name string) (string, error) {
 	return strings.ToLower(s), nil
 }
 
-// nameByte accepts upper case too: CanonicalName lowers it afterwards.
+// nameByte reports whether c is valid in a policy name. It accepts upper case, which CanonicalName
+// then converts to lower case.
 func nameByte(c byte, first bool) bool {
 	switch {
 	case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', '0' <= c && c <= '9':

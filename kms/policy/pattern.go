@@ -10,8 +10,8 @@ import (
 // MaxPattern is the maximum length of a rule's path, in bytes.
 const MaxPattern = 512
 
-// inPath is a read-only table of the bytes allowed in a path: "/" and RFC 3986 pchar (section 3.3),
-// except "%", because paths are matched after decoding.
+// inPath is a read-only table of the bytes allowed in a path: "/" and RFC 3986 pchar (section 3.3).
+// It excludes "%" because paths are matched after percent-decoding.
 var inPath = func() (t [256]bool) {
 	for c := range t {
 		b := byte(c)
@@ -21,8 +21,9 @@ var inPath = func() (t [256]bool) {
 	return t
 }()
 
-// canonicalPattern validates a rule's path and, like Vault, strips one leading slash. It rejects
-// patterns that can match no request, since a deny on one would silently protect nothing.
+// canonicalPattern validates a rule's path and, like Vault, strips one leading slash. It rejects a
+// pattern that no request can match, because a deny rule with such a pattern would silently protect
+// nothing.
 func canonicalPattern(pattern string) (string, error) {
 	p := strings.TrimPrefix(pattern, "/")
 	switch {

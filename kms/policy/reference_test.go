@@ -63,8 +63,9 @@ func refDecide(patterns []string, spellings ...string) string {
 	return slices.MaxFunc(matching, refCompare)
 }
 
-// refDecideList is the reference for ACL.DecideList. It follows Vault's current order, unless the
-// top rule across both forms of the path does not allow listing.
+// refDecideList is the reference for ACL.DecideList. It finds the best rule for the path with or
+// without a trailing slash. That rule decides if it is exact or does not allow listing. In all
+// other cases a rule that matches with the slash is preferred, as in Vault.
 func refDecideList(patterns []string, caps map[string]Capability, path string) string {
 	bare := strings.TrimSuffix(path, "/")
 	first := refDecide(patterns, bare+"/", bare)

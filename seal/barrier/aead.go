@@ -44,8 +44,9 @@ func appendOpened(dst []byte, k *key, sealed, ad []byte) ([]byte, error) {
 // (draft-irtf-cfrg-xchacha-03, section 2.3). The first 16 nonce bytes derive a per-message key, and
 // the last 8 form the new nonce.
 //
-// chacha20poly1305.NewX is equivalent, as a test checks, but keeps a copy of the long-lived key
-// that cannot be wiped. The key left in memory here decrypts only one message.
+// A test checks that this is equivalent to chacha20poly1305.NewX. We avoid NewX because it keeps a
+// copy of the long-lived key that cannot be wiped. The cipher returned here also keeps its key, but
+// that key decrypts only one message.
 func messageCipher(k *key, nonce []byte) (cipher.AEAD, [chacha20poly1305.NonceSize]byte) {
 	var short [chacha20poly1305.NonceSize]byte
 	copy(short[4:], nonce[16:nonceSize])

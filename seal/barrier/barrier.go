@@ -46,7 +46,8 @@ type state struct {
 	versions map[uint64]*versionKeys // key version → keys; nil once wiped
 }
 
-// versionKeys holds the two keys of a key version, so that no key is used with two algorithms.
+// versionKeys holds the keys of one key version. Derivation and encryption have separate keys, so
+// that no key is used with two algorithms.
 type versionKeys struct {
 	base    key // HKDF input for MAC and Derive
 	sealing key // XChaCha20-Poly1305
@@ -161,7 +162,8 @@ func (s *state) acquire(number uint64) (k *versionKeys, err error) {
 	return s.acquireLocked(number)
 }
 
-// acquireLocked is like acquire but takes ownership of the caller's read lock.
+// acquireLocked is like acquire, but the caller already holds the read lock. On error,
+// acquireLocked releases the lock.
 func (s *state) acquireLocked(number uint64) (k *versionKeys, err error) {
 	if s.versions == nil {
 		s.mu.RUnlock()
@@ -181,7 +183,8 @@ func (s *state) bindValue(number uint64, n Name) []byte {
 	return bind(domainValue).text(s.clusterID).number(number).name(n)
 }
 
-// derive is HKDF-SHA256 (RFC 5869) without salt: the input is a uniform key.
+// derive derives a subkey with HKDF-SHA256 (RFC 5869). No salt is needed, because the base key is
+// uniformly random.
 func (k *versionKeys) derive(info binding) ([]byte, error) {
 	return hkdf.Key(sha256.New, k.base[:], nil, string(info), keySize)
 }

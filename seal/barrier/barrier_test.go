@@ -49,7 +49,7 @@ func TestMovedBlobDoesNotOpen(t *testing.T) {
 	n := Name{"key-version", "payments", 7}
 	sealed := seal(t, b, n, []byte("secret"))
 	for _, m := range []Name{
-		{"key-versio", "npayments", 7}, // same concatenation
+		{"key-versio", "npayments", 7}, // Kind+Name is the same string as in n
 		{"key-versionp", "ayments", 7},
 		{"key-version", "payments", 8},
 		{"key-version", "Payments", 7},

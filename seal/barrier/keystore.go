@@ -16,9 +16,11 @@ const (
 	storeLimit  = maxVersions * versionSize // bytes
 )
 
-// KeyStore is the key store: a cluster's barrier key versions, one of which is active. It is
-// redacted when printed, and Wrap is the only way to export it. It is not safe for concurrent use.
-// Typically one goroutine creates it, wraps it, passes it to New and wipes it.
+// KeyStore holds all versions of a cluster's encryption barrier key. The newest version is active.
+// A KeyStore is redacted when printed and can be exported only through Wrap.
+//
+// It is not safe for concurrent use. Typically one goroutine creates it, wraps it, passes it to New
+// and wipes it.
 type KeyStore struct {
 	redact.Secret
 	hidden func() *versions // nil once wiped

@@ -20,9 +20,10 @@ const (
 	domainStore   = "signet barrier term store v1"
 )
 
-// binding is an injective encoding: strings carry their length, numbers have a
-// fixed width, and each domain has one fixed sequence of fields. Joining with a
-// separator instead would let ("a/b", "c") pass for ("a", "b/c").
+// binding encodes a sequence of fields as associated data or HKDF info. Different fields never give
+// the same bytes: strings carry their length, numbers have a fixed width, and each domain has a
+// fixed sequence of fields. Joining with a separator would not distinguish ("a/b", "c") from ("a",
+// "b/c").
 type binding []byte
 
 func bind(domain string) binding { return make(binding, 0, bindingCapacity).text(domain) }

@@ -51,9 +51,11 @@ func (b *Barrier) SealStream(w io.Writer, n Name) (io.WriteCloser, error) {
 	return b.SealStreamUnder(b.KeyVersion(), w, n)
 }
 
-// SealStreamUnder is like SealStream with an explicit key version. A snapshot of earlier state
-// needs this, because it must use the version that is active in the key store saved with it. It can
-// also return ErrUnknownKeyVersion.
+// SealStreamUnder is like SealStream with an explicit key version, and can also return
+// ErrUnknownKeyVersion.
+//
+// Snapshots need this. A snapshot must be readable with the key store saved alongside it, but the
+// barrier key may have been rotated since that state was captured.
 func (b *Barrier) SealStreamUnder(keyVersion uint64, w io.Writer, n Name) (io.WriteCloser, error) {
 	s, err := b.newSealer(keyVersion, w, n)
 	if err != nil {
@@ -138,7 +140,7 @@ func (s *sealer) flush(last bool) error {
 		return err
 	}
 	s.sealed = appendSealed(s.sealed[:0], &k.sealing, s.plain, s.binding(last))
-	s.s.release() // release first, so that Wipe does not wait for a slow writer
+	s.s.release() // release the key before writing, so that a slow writer cannot block Wipe
 	s.next++
 	s.plain = s.plain[:0]
 	_, err = s.w.Write(s.sealed)

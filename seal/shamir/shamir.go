@@ -31,8 +31,9 @@ var (
 	ErrZero = errors.New("shamir: the shares give an empty secret")
 )
 
-// Check requires 1 ≤ k ≤ n ≤ 255. It allows k = 1 only if n = 1, since otherwise every holder would
-// have the whole secret. Errors wrap ErrParams.
+// Check validates the number of shares n and the threshold k: 1 ≤ k ≤ n ≤ 255. It rejects a
+// threshold of 1 with several shares, because every holder would have the whole secret. Errors wrap
+// ErrParams.
 func Check(n, k int) error {
 	switch {
 	case n < 1 || n > MaxShares:
@@ -53,8 +54,8 @@ func Split(n, k int) (secret []byte, values [][]byte, err error) {
 	if err := Check(n, k); err != nil {
 		return nil, nil, err
 	}
-	// Both readers are nil because this group ignores them and uses crypto/rand. TestSplitIsFresh
-	// would catch a predictable source.
+	// The two library calls below get nil as their random source, because Ristretto255 ignores that
+	// argument and uses crypto/rand. TestSplitIsFresh would catch a predictable source.
 	s := group.Ristretto255.RandomNonZeroScalar(nil)
 	defer s.SetUint64(0)
 	if secret, err = s.MarshalBinary(); err != nil {

@@ -26,8 +26,8 @@ func encode(n *big.Int) []byte {
 	return b
 }
 
-// interpolate evaluates at x the polynomial through the points, with math/big:
-// an implementation that shares nothing with the library.
+// interpolate returns the value at x of the polynomial through the given points. It uses math/big,
+// so that it is independent of the library under test.
 func interpolate(x int64, xs []int64, ys []*big.Int) *big.Int {
 	sum := new(big.Int)
 	for j := range xs {

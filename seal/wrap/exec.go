@@ -26,8 +26,9 @@ type ExecConfig struct {
 	Wrap    []string
 	Unwrap  []string
 	Timeout time.Duration // per run; default 10 s
-	// DataDir lets root read the configuration of a server that runs as another user:
-	// NewExec then accepts commands of the directory's owner. They are never run as root.
+	// DataDir is the server's data directory. It matters only when root loads the configuration of
+	// a server that runs as another user. NewExec then also accepts commands that belong to the
+	// directory's owner. Such commands pass validation, but are never run as root.
 	DataDir string
 }
 
@@ -95,7 +96,8 @@ func (e *Exec) Unwrap(ctx context.Context, w seal.Wrapping, _ []byte) ([]byte, e
 }
 
 func (e *Exec) run(caller context.Context, verb string, command []string, stdin []byte) ([]byte, error) {
-	// Check again, because a migration may run months after startup.
+	// NewExec checked the command's owner and permissions at startup. Check again, because a seal
+	// migration may run it months later.
 	if err := checkCommand(command, trustedUsers()); err != nil {
 		return nil, &Failure{text: fmt.Sprintf("its %s command was not run: %v", verb, err)}
 	}

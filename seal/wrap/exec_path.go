@@ -12,8 +12,9 @@ import (
 // maxLinks bounds the symbolic links in one path, as Linux does.
 const maxLinks = 40
 
-// trustedUsers returns the users who can read the root key anyway: root, this process's
-// user, and the owner of /, which is how root appears inside a user namespace.
+// trustedUsers returns the users who may own a command, because they can read the root key anyway.
+// They are root and this process's user. The owner of / is included too, because root may have a
+// different ID inside a user namespace.
 func trustedUsers() []int { return withOwnerOf("/", []int{0, os.Geteuid()}) }
 
 func withOwnerOf(path string, users []int) []int {
@@ -23,7 +24,7 @@ func withOwnerOf(path string, users []int) []int {
 	return users
 }
 
-// checkCommand refuses a command that anyone but the trusted users can replace.
+// checkCommand rejects a command that an untrusted user could replace.
 func checkCommand(command []string, trusted []int) error {
 	if len(command) == 0 || !filepath.IsAbs(command[0]) {
 		return errors.New("want a list: the absolute path of a command, from /, then its arguments")
@@ -38,8 +39,9 @@ func checkCommand(command []string, trusted []int) error {
 	return checkPath(command[0], trusted)
 }
 
-// checkPath resolves an absolute path as the kernel does and checks every entry on the way.
-// Checking the result of filepath.EvalSymlinks would miss the middle of a chain of links.
+// checkPath resolves an absolute path as the kernel does and checks every directory, link and file
+// on the way. filepath.EvalSymlinks is not enough: it returns only the final target, so
+// intermediate links would go unchecked.
 func checkPath(path string, trusted []int) error {
 	dir, rest := "/", strings.Split(path, "/") // the first, empty, element stands for /
 	for links := 0; len(rest) > 0; {
@@ -73,7 +75,8 @@ func checkPath(path string, trusted []int) error {
 
 func checkEntry(path string, info os.FileInfo, trusted []int) error {
 	perm := info.Mode().Perm()
-	// In a sticky directory only the owner of an entry can replace it, and that is checked next.
+	// A sticky directory, such as /tmp, may be writable by others, because they cannot replace
+	// entries that they do not own. checkPath checks the owner of the entry in its next step.
 	plainDir := info.IsDir() && info.Mode()&os.ModeSticky == 0
 	switch {
 	case !slices.Contains(trusted, owner(info)):

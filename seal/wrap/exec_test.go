@@ -20,7 +20,7 @@ func wantError(t *testing.T, err error, text string) {
 	}
 }
 
-// linkedCommand makes a/cmd, a link to b/cmd, a link to the script c/cmd.
+// linkedCommand creates a script behind two symbolic links: a/cmd → b/cmd → c/cmd.
 func linkedCommand(t *testing.T) (string, ExecConfig) {
 	dir := t.TempDir()
 	must(t, os.Chmod(dir, 0o700))
@@ -62,7 +62,8 @@ func TestExecRefusesOtherOwners(t *testing.T) {
 		_, err := NewExec(config)
 		wantError(t, err, "belongs to user 4321")
 
-		// Root may check the configuration of that user's server, but not run its command.
+		// If user 4321 also owns the data directory, root accepts the configuration but still
+		// refuses to run the command.
 		config.DataDir = t.TempDir()
 		must(t, os.Chown(config.DataDir, 4321, -1))
 		e, err := NewExec(config)
@@ -95,7 +96,7 @@ func TestExecKillsTheChildrenOfAFailedCommand(t *testing.T) {
 		defer close(written)
 		if f, err := os.Open(fifo); err == nil {
 			defer f.Close()
-			b, _ := io.ReadAll(f) // until the child is gone
+			b, _ := io.ReadAll(f) // blocks until the child process exits
 			written <- b
 		}
 	}()

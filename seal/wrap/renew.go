@@ -12,14 +12,15 @@ import (
 
 const (
 	minRenewWait  = 250 * time.Millisecond
-	maxRenewWait  = time.Hour // so that a revoked token is noticed
+	maxRenewWait  = time.Hour // check at least this often, so that a revoked token is noticed
 	maxRenewRetry = 30 * time.Second
 	tokenFilePoll = time.Second
 )
 
 const replaceToken = "; replace it with a periodic orphan token"
 
-// TokenStatus returns the last result of KeepToken. ok is false before the first one.
+// TokenStatus returns the result of KeepToken's latest renewal attempt. It returns false until the
+// first attempt has finished.
 func (t *Transit) TokenStatus() (status seal.TokenStatus, ok bool) {
 	if s := t.status.Load(); s != nil {
 		return *s, true
@@ -27,12 +28,13 @@ func (t *Transit) TokenStatus() (status seal.TokenStatus, ok bool) {
 	return seal.TokenStatus{}, false
 }
 
-// KeepToken renews the token until ctx ends: at half its remaining lifetime, at least
-// hourly, and when the token file changes. It calls report after each attempt. Run it once.
+// KeepToken keeps renewing the external KMS's token until ctx ends. It renews when half the
+// remaining lifetime has passed, at least hourly, and whenever the token file changes. It calls
+// report after each attempt. Call KeepToken only once per Transit.
 func (t *Transit) KeepToken(ctx context.Context, report func(seal.TokenStatus)) {
 	r := renewer{transit: t}
 	for ctx.Err() == nil {
-		file, _ := os.Stat(t.token.file) // nil without a file
+		file, _ := os.Stat(t.token.file) // nil if there is no token file
 		r.attempt(ctx)
 		if ctx.Err() != nil {
 			return
@@ -45,7 +47,8 @@ func (t *Transit) KeepToken(ctx context.Context, report func(seal.TokenStatus)) 
 	}
 }
 
-// changed reports whether the file at path was created, replaced or written since before.
+// changed reports whether the file at path was created, replaced or written since the given
+// FileInfo was taken. A nil FileInfo means that the file did not exist.
 func changed(path string, before os.FileInfo) bool {
 	now, err := os.Stat(path)
 	return err == nil && (before == nil || !os.SameFile(before, now) || !now.ModTime().Equal(before.ModTime()))
@@ -57,7 +60,7 @@ type renewer struct {
 	status  seal.TokenStatus
 	retry   time.Duration // back-off; 0 after a success
 
-	accessor string // identifies the token that granted and capped describe
+	accessor string // accessor of the current token; the two fields below are reset when it changes
 	granted  int64  // lifetime in seconds from the last renewal, or from creation
 	capped   bool   // the last renewal granted less time than the previous one
 }
@@ -66,7 +69,7 @@ type renewer struct {
 type tokenInfo struct {
 	Accessor    string `json:"accessor"`
 	TTL         int64  `json:"ttl"`         // 0 if the token never expires or is in its last second
-	ExpireTime  string `json:"expire_time"` // on the clock of the KMS, so only its presence is used
+	ExpireTime  string `json:"expire_time"` // only checked for presence, since the KMS's clock may differ
 	CreationTTL int64  `json:"creation_ttl"`
 	ExplicitMax int64  `json:"explicit_max_ttl"`
 	Period      int64  `json:"period"`
@@ -138,8 +141,9 @@ func (r *renewer) renew(ctx context.Context) error {
 	case out.Auth == nil:
 		return errBadResponse
 	}
-	// Rounding and latency can shorten the granted lifetime by seconds. Ignore that unless the
-	// lifetime was already shrinking.
+	// A renewal that grants less time than the previous one suggests that the token is nearing its
+	// maximum lifetime. Rounding and latency can also take off a few seconds, so allow some slack.
+	// Once r.capped is set, any further decrease keeps it set.
 	granted, slack := out.Auth.LeaseDuration, 1+int64(time.Since(began)/time.Second)
 	r.capped = granted < r.granted-slack || r.capped && (granted < r.granted || granted <= 1)
 	r.granted = granted

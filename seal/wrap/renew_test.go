@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// served returns a Transit whose KMS is handler.
+// served returns a Transit that talks to a test server with the given handler.
 func served(t *testing.T, handler http.HandlerFunc) *Transit {
 	t.Helper()
 	server := httptest.NewServer(handler)
@@ -82,7 +82,8 @@ func TestThePublicWarningNamesNoAddressAndNoFile(t *testing.T) {
 	}
 }
 
-// Signet reports the lifetime remaining at the time of its response.
+// A Signet acting as the external KMS reports the lifetime left when it responds, so a slow renewal
+// appears to grant less time. That must not be mistaken for a token nearing its maximum lifetime.
 func TestASlowRenewalIsNotACappedOne(t *testing.T) {
 	t.Parallel()
 	r := renewer{granted: 600, transit: served(t, func(w http.ResponseWriter, _ *http.Request) {

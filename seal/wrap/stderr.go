@@ -9,18 +9,20 @@ import (
 
 const (
 	maxLines   = 3
-	maxText    = 300 // bytes of all lines
+	maxText    = 300 // maximum bytes kept, across all lines
 	maxWord    = 20
-	secretPart = 12 // a match of this many characters is not a coincidence
+	secretPart = 12 // this many consecutive characters of a secret count as a leak
 )
 
 // sanitizeStderr returns the part of a command's stderr that is safe to log. A traced or careless
 // command may print its input or output there.
 //
-// If stderr contains a fragment of a known secret in hex or base64, however it is split into groups
-// and lines, all of it is withheld. Otherwise at most three lines are kept, minus any word that
-// could be part of a key dump: one that contains a digit, exceeds 20 characters, is all hex digits,
-// or has a lower-case letter followed by a capital. The exit status is reported separately.
+// All of stderr is withheld if it contains a fragment of a known secret in hex or base64, even one
+// split into groups or lines.
+//
+// If no such fragment is found, up to three lines are kept, and words that could be part of a key
+// are masked. A word is masked if it contains a digit, exceeds 20 characters, is all hex digits, or
+// has a lower-case letter followed by a capital.
 func sanitizeStderr(stderr []byte, known ...[]byte) string {
 	if len(bytes.TrimSpace(stderr)) == 0 {
 		return ""

@@ -101,17 +101,19 @@ func (t *Transit) Type() string { return "transit" }
 // Name returns the configured name, or "<mount path>/<key name>".
 func (t *Transit) Name() string { return t.name }
 
-// MaxWrapTime is the longest that Cluster, Wrap and Unwrap take together: whichever form the
-// key takes, they make at most five calls.
+// MaxWrapTime is the longest that Cluster, Wrap and Unwrap take together. They make at most five
+// calls to the external KMS, whatever the type of its key.
 func (t *Transit) MaxWrapTime() time.Duration { return 5 * t.timeout }
 
-// form identifies the parameters sent along with the plaintext. It is stored in the blob, before
-// the ciphertext.
+// form identifies which optional parameters were sent with an encrypt request. Decryption needs the
+// same ones, so the form is stored in Wrapping.Blob, before the ciphertext.
 type form string
 
-// AEAD keys take associated data, derived keys also need a context, and RSA keys take neither. The
-// plaintext identifies its own cluster and generation (see package seal), so formPlain bypasses no
-// check.
+// The form depends on the external KMS's key. AEAD keys take associated data, derived keys also
+// need a context, and RSA keys take neither.
+//
+// formPlain is safe without associated data: the plaintext itself identifies the cluster and
+// generation, and package seal checks both.
 const (
 	formBound   form = "ad"
 	formDerived form = "ad+context"
@@ -173,8 +175,9 @@ func (t *Transit) Wrap(ctx context.Context, secret, binding []byte) (seal.Wrappi
 	return seal.Wrapping{}, t.failure(first, "encrypt")
 }
 
-// ignoredAD reports whether a ciphertext decrypts without its associated data. Vault 1.12 and
-// older ignore the field, and after an upgrade refuse the ciphertext if it is sent.
+// ignoredAD reports whether the KMS ignored the associated data when encrypting, by trying to
+// decrypt without it. Vault 1.12 and older ignore the field. Once upgraded, Vault decrypts such a
+// ciphertext only if no associated data is sent.
 func (t *Transit) ignoredAD(ctx context.Context, ciphertext string, secret []byte) bool {
 	plaintext, err := t.decrypt(ctx, cryptRequest{Ciphertext: ciphertext})
 	defer clear(plaintext)
@@ -197,8 +200,9 @@ func (t *Transit) Unwrap(ctx context.Context, w seal.Wrapping, binding []byte) (
 	in.Ciphertext = string(ciphertext)
 	plaintext, err := t.decrypt(ctx, in)
 	if statusOf(err) == http.StatusBadRequest && in.AD != nil {
-		// The KMS may have ignored the associated data before an upgrade. Asking without it
-		// weakens nothing: a ciphertext that was made with it does not decrypt that way.
+		// Retry without associated data, because an older version of the KMS may have ignored it
+		// when encrypting. This is safe: a ciphertext that really is bound to associated data fails
+		// the retry too.
 		in.AD = nil
 		if plaintext, err := t.decrypt(ctx, in); err == nil {
 			return plaintext, nil
@@ -225,7 +229,7 @@ func (t *Transit) Cluster(ctx context.Context) (string, error) {
 	return out.ClusterID, nil
 }
 
-// versionOf reads the key's version from "vault:v3:…", 0 if it is not there.
+// versionOf returns the key version in a ciphertext such as "vault:v3:…", or 0 if there is none.
 func versionOf(ciphertext string) uint32 {
 	parts := strings.SplitN(ciphertext, ":", 3)
 	if len(parts) != 3 || !strings.HasPrefix(parts[1], "v") {

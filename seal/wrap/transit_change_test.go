@@ -28,8 +28,9 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// vault returns a Transit backed by a fake Vault, which behaves like releases before 1.13 if
-// ignoresAD is set. Its ciphertext is just the request.
+// vault returns a Transit backed by a fake Vault. If ignoresAD is set, the fake ignores associated
+// data, as Vault did before 1.13. The fake does not encrypt: it returns the JSON request as the
+// ciphertext.
 func vault(t *testing.T, ignoresAD, derived bool) *Transit {
 	return served(t, func(w http.ResponseWriter, r *http.Request) {
 		var in, made cryptRequest
@@ -58,7 +59,8 @@ func TestVaultUpgradeToAssociatedData(t *testing.T) {
 		if err != nil || w.Bound != derived {
 			t.Errorf("derived %t: bound %t, %v", derived, w.Bound, err)
 		}
-		// Earlier releases stored "ad" without checking.
+		// Also try the blob as earlier Signet releases stored it. They labelled it "ad" even if the
+		// KMS had ignored the associated data.
 		for _, w.Blob = range [][]byte{w.Blob, bytes.Replace(w.Blob, []byte("plain|"), []byte("ad|"), 1)} {
 			for _, kms := range []*Transit{old, upgraded} {
 				if got, err := kms.Unwrap(t.Context(), w, binding); err != nil || !bytes.Equal(got, secret) {

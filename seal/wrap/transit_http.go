@@ -26,7 +26,7 @@ const maxResponse = 64 << 10
 func baseURL(address string) (string, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.Hostname() == "" || (u.Scheme != "https" && u.Scheme != "http") || u.User != nil || u.RawQuery != "" || u.Fragment != "" || strings.Trim(u.Path, "/") != "" {
-		return "", fieldError("address", "want a URL of scheme, host and port, such as https://vault.example:8200") // not quoted: it may contain a password
+		return "", fieldError("address", "want a URL of scheme, host and port, such as https://vault.example:8200") // omit the address, which may contain a password
 	}
 	if u.Scheme == "http" && !loopback(u.Hostname()) {
 		return "", fieldError("address", "http is for loopback addresses only, because the token would be sent unencrypted: use https")
@@ -42,9 +42,9 @@ func loopback(host string) bool {
 // tlsFiles are the TLS fields of a TransitConfig.
 type tlsFiles struct{ CACert, ClientCert, ClientKey, ServerName string }
 
-// httpClient reads the files and returns a client for one request, so that renewed
-// certificates need no restart. It follows no redirect, which would carry the token
-// elsewhere, and keeps no connection. Errors: *FieldError.
+// httpClient returns a client for a single request, with keep-alives disabled. It rereads the TLS
+// files each time, so that renewed certificates need no restart. The client does not follow
+// redirects, because they could send the token to another host. Errors: *FieldError.
 func (c tlsFiles) httpClient() (*http.Client, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: c.ServerName}
 	if c.CACert != "" {
@@ -90,8 +90,8 @@ func statusOf(err error) int {
 // errBadResponse means that the response is not the expected JSON.
 var errBadResponse = errors.New("returned a response that is not the JSON of a transit engine")
 
-// request makes one attempt for call. It returns a *statusError, errBadResponse, a *Failure for bad
-// TLS files, or a token file, context or network error.
+// request sends one HTTP request; Transit.call adds the retries. It returns a *statusError,
+// errBadResponse, a *tokenError, a *Failure for bad TLS files, or a context or network error.
 func (t *Transit) request(ctx context.Context, method, path string, in, out any) error {
 	client, err := t.tls.httpClient()
 	if err != nil {
@@ -152,8 +152,8 @@ func (t *Transit) fail(format string, args ...any) error {
 	return &Failure{text: t.base + " " + fmt.Sprintf(format, args...)}
 }
 
-// failure converts an error from call into a message that an operator can act on. verb is
-// "encrypt", "decrypt", or "" for other requests.
+// failure converts an error from Transit.call into a message that an operator can act on. The verb
+// is "encrypt", "decrypt", or "" for other requests.
 func (t *Transit) failure(err error, verb string) error {
 	path := t.mount + "/" + verb + "/" + t.key
 	var (

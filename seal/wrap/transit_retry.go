@@ -8,14 +8,16 @@ import (
 	"time"
 )
 
-// The waits between attempts triple. Together they outlast a rate limit of one second.
+// Each wait between attempts is three times the previous one. The waits total 1.3 s, long enough
+// for a per-second rate limit to reset.
 const (
 	maxAttempts    = 4
 	firstRetryWait = 100 * time.Millisecond
 )
 
 // call sends a request and retries on 429 and 5xx within the timeout. All seal requests are safe to
-// retry. in may be nil. It returns the last attempt's error, or a *Failure if ctx is done.
+// retry. The request body, in, may be nil. The result is the last attempt's error, or a *Failure if
+// ctx is done.
 func (t *Transit) call(ctx context.Context, method, path string, in, out any) error {
 	began := time.Now()
 	timed, cancel := context.WithTimeout(ctx, t.timeout)
@@ -38,7 +40,8 @@ func (t *Transit) call(ctx context.Context, method, path string, in, out any) er
 	}
 }
 
-// retryAfter reads the header in either form of RFC 9110, 10.2.3; 0 without one.
+// retryAfter returns the delay in the Retry-After header, or 0 if there is none. The header may
+// hold seconds or a date (RFC 9110, section 10.2.3).
 func retryAfter(h http.Header) time.Duration {
 	text := h.Get("Retry-After")
 	if seconds, err := strconv.ParseUint(text, 10, 32); err == nil {
