@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -267,5 +268,34 @@ func TestAnOlderCopyOfAVoterIsNoticed(t *testing.T) {
 	keeps.Start()
 	if code := keeps.Exit(); code != 1 {
 		t.Errorf("started again: %d, %s", code, keeps.Log())
+	}
+}
+
+// A recovery that cannot write to the data directory reports the error and audits its failure.
+func TestAFailedRecoveryIsAudited(t *testing.T) {
+	skipIfShort(t, needsCluster)
+	t.Parallel()
+	c := apitest.NewCluster(t, 3)
+	survivor, lost := c.Leader(), c.Followers()
+	for _, n := range c.Nodes {
+		n.Kill()
+	}
+	// The recovery cannot rename its first file over a directory.
+	must(t, os.Mkdir(filepath.Join(survivor.DataDir(), "raft", "recovered"), 0o700))
+	code, out := recoverNode(t, survivor, lost[0].ID()+"\n"+lost[1].ID()+"\n")
+	survivor.NoteOfflineCommand()
+	if code != 1 || !strings.Contains(out, "rename") {
+		t.Errorf("exit code %d, want 1 and the rename error: %s", code, out)
+	}
+	recs, err := survivor.Audit()
+	must(t, err)
+	var got []string
+	for _, r := range recs {
+		if r.Operation == "node/recover" {
+			got = append(got, r.Outcome+" in epoch "+r.Fields["cluster_epoch"])
+		}
+	}
+	if want := []string{"begun in epoch 2", "failed in epoch 2"}; !slices.Equal(got, want) {
+		t.Errorf("audit records: %q, want %q", got, want)
 	}
 }

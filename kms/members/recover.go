@@ -44,7 +44,7 @@ func (r *Recovery) Plan(dead []string) ([]raftstore.Server, *raftstore.MemberLis
 // RemoveDead removes the dead nodes. It opens the node's audit log to write one record before the change
 // and one with the outcome.
 func (r *Recovery) RemoveDead(dead []string) (_ *raftstore.MemberList, err error) {
-	_, membership, err := r.store.Plan(dead)
+	_, planned, err := r.store.Plan(dead)
 	if err != nil {
 		return nil, err
 	}
@@ -55,13 +55,13 @@ func (r *Recovery) RemoveDead(dead []string) (_ *raftstore.MemberList, err error
 	defer func() { err = errors.Join(err, log.Close()) }()
 	record := func(outcome string) *audit.Record {
 		return &audit.Record{Type: audit.TypeNode, Operation: "node/recover", Outcome: outcome, Fields: map[string]string{
-			"given_up": strings.Join(dead, ", "), "cluster_epoch": fmt.Sprint(membership.Epoch),
+			"given_up": strings.Join(dead, ", "), "cluster_epoch": fmt.Sprint(planned.Epoch),
 		}}
 	}
 	if err := log.Append(record("begun")); err != nil {
 		return nil, translate.Error(err)
 	}
-	membership, err = r.store.RemoveDead(dead)
+	membership, err := r.store.RemoveDead(dead)
 	if err != nil {
 		return nil, errors.Join(err, log.Append(record(audit.OutcomeFailed)))
 	}
