@@ -42,7 +42,7 @@ type body struct {
 func (rq *request) readBody(from *budget) (*body, error) {
 	r, limit := rq.r, rq.route.body
 	if r.ContentLength > limit {
-		return nil, errTooLarge
+		return nil, bodyTooLarge(limit)
 	}
 	if r.ContentLength > smallBody {
 		rq.extendDeadlines()
@@ -64,7 +64,7 @@ func (rq *request) readBody(from *budget) (*body, error) {
 		b.buf = b.buf[:len(b.buf)+n]
 		switch {
 		case int64(len(b.buf)) > limit:
-			err = errTooLarge
+			err = bodyTooLarge(limit)
 		case err == io.EOF:
 			rq.bodyRead = true
 			if rq.route.timeout > quick || len(b.buf) > tiny {

@@ -2,6 +2,7 @@ package api
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"strconv"
 
@@ -18,7 +19,6 @@ var (
 	errNamespace               = errs.New(http.StatusBadRequest, wire.NamespaceUnsupported, "namespaces other than root are not supported")
 	errWrapping                = errs.New(http.StatusBadRequest, wire.WrappingUnsupported, "response wrapping is not supported; refusing to send the response unwrapped")
 	errHost                    = errs.New(http.StatusForbidden, wire.BadRequest, "a development node answers only to a loopback host name, such as 127.0.0.1 or localhost")
-	errTooLarge                = errs.New(http.StatusRequestEntityTooLarge, wire.BodyTooLarge, "the body is too large: 1 MiB without a token, 32 MiB with one")
 	errOverloaded              = errs.New(http.StatusServiceUnavailable, wire.Overloaded, "too many large requests at once; try again shortly")
 	errNotObject               = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not a JSON object")
 	errTooDeep                 = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is nested too deep")
@@ -28,6 +28,15 @@ var (
 	errOutsideBatch            = errs.New(http.StatusBadRequest, wire.BadRequest, "with batch_input, per-token fields must be inside its items")
 	errInternalMsg             = "internal error"
 )
+
+// bodyTooLarge returns the error for a body that exceeds its route's limit, given in bytes.
+func bodyTooLarge(limit int64) error {
+	size := fmt.Sprintf("%d KiB", limit>>10)
+	if limit%(1<<20) == 0 {
+		size = fmt.Sprintf("%d MiB", limit>>20)
+	}
+	return errs.New(http.StatusRequestEntityTooLarge, wire.BodyTooLarge, "the body is too large: this endpoint accepts at most "+size)
+}
 
 // describeError returns the HTTP status, code and messages for err. Errors other than errs.Error
 // become "internal error"; their details belong in the server log.
