@@ -46,7 +46,9 @@ func writePolicyLegacy(rq *request, in *wire.OlderPolicyRequest) (nothing, error
 	case !in.Policy.Set:
 		in.Policy = in.Rules
 	case in.Rules.Set && in.Rules != in.Policy:
-		return nothing{}, errs.New(http.StatusBadRequest, wire.BadRequest, "'rules' is the older name of 'policy', and their values differ: send only one")
+		err := errs.New(http.StatusBadRequest, wire.BadRequest, "'rules' is the older name of 'policy', and their values differ: send only one")
+		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
+		return nothing{}, err
 	}
 	return writePolicy(rq, &wire.PolicyRequest{Policy: in.Policy})
 }

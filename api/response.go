@@ -83,6 +83,7 @@ func (rq *request) page(list *wire.Keys) error {
 	if text := q.Get("limit"); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil {
+			rq.s.kms.Core.Withhold(rq.call, errLimit) // the listing is already audited as a success
 			return errLimit
 		}
 		limit = n

@@ -208,3 +208,23 @@ func TestStrangersWhoAskForAJoinDoNotFillTheLog(t *testing.T) {
 		t.Errorf("400 requests of a stranger wrote %d records, at most %d are expected", wrote, most)
 	}
 }
+
+// A follower audits a failed admission itself, because the request may never reach the leader.
+func TestAFollowerAuditsAFailedAdmission(t *testing.T) {
+	skipIfShort(t, needsCluster)
+	t.Parallel()
+	follower := apitest.NewCluster(t, 3).Followers()[0]
+	r := follower.DoRetrying("POST", "sys/storage/raft/admit", "", object{"token_id": "unknown", "node_id": "n9"})
+	if r.Code() != "invalid_credentials" {
+		t.Fatalf("got %s, want invalid_credentials", r)
+	}
+	follower.Stop() // flushes the audit log
+	recs, err := follower.Audit()
+	must(t, err)
+	for _, rec := range recs {
+		if rec.RequestID == r.RequestID() && rec.Code == r.Code() {
+			return
+		}
+	}
+	t.Error("the follower has no audit record of the refusal")
+}

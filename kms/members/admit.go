@@ -56,7 +56,11 @@ func (s *Service) Admit(ctx context.Context, o node.Origin, req *AdmitRequest) (
 		return nil, err
 	}
 	if leader := s.replica.RemoteLeader(); leader != "" {
-		return s.relayAdmit(ctx, o, leader, req)
+		out, err := s.relayAdmit(ctx, o, leader, req)
+		if err != nil { // the leader has no record if the request did not reach it
+			s.node.Reject(o, nil, err)
+		}
+		return out, err
 	}
 	return s.admitAsLeader(ctx, o, req)
 }

@@ -36,13 +36,15 @@ func (s *Service) RestoredKeys(c *node.Call) (*wire.RestoredKeys, error) {
 // returns their number. Versions that were suspended before the restore stay suspended. It needs
 // update and sudo on sys/storage/raft/restored/enable.
 //
-// Errors: errs.KeyNotFound, errs.KeyDeleted, and errs.BadTransition if there are no such versions.
+// Errors: errs.BadRequest, errs.KeyNotFound, errs.KeyDeleted, and errs.BadTransition if there are
+// no such versions.
 func (s *Service) EnableRestored(ctx context.Context, c *node.Call, req wire.RestoredKey) (*wire.RestoredKey, error) {
+	op := node.Operation{Name: "sys/storage/raft/restored/enable", Need: policy.Update | policy.Sudo}
 	if req.Issuer != "" || req.Versions != 0 {
-		return nil, errs.Errorf(errs.BadRequest, "send only mount and name: all versions of the key that the restore suspended are enabled")
+		return nil, s.node.Refuse(c, op, errs.Errorf(errs.BadRequest, "send only mount and name: all versions of the key that the restore suspended are enabled"))
 	}
 	ref := transit.KeyRef{Mount: cmp.Or(req.Mount, "transit"), Name: req.Name}
-	result, err := s.node.Write(ctx, c, node.Operation{Name: "sys/storage/raft/restored/enable", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
+	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		k, err := transit.FindKey(c, ref, errs.KeyNotFound)
 		if err != nil {
