@@ -29,107 +29,9 @@ func (n *Node) CheckAll(t testing.TB) {
 func (n *Node) Problems() []string {
 	var out []string
 	if n.Running() {
-		out = n.liveProblems()
+		out = checker{n}.liveProblems()
 	}
-	return append(out, n.fileProblems()...)
-}
-
-// liveProblems runs the checks that need a running node.
-func (n *Node) liveProblems() []string {
-	out := n.healthProblems()
-	if sealed, _ := n.Get("sys/seal-status", "").At("sealed").(bool); sealed {
-		return out
-	}
-	return append(out, n.lostEffects()...)
-}
-
-// lostEffects returns the registered effects whose Still check fails.
-func (n *Node) lostEffects() []string {
-	n.mu.Lock()
-	effects := append([]Effect(nil), n.effects...)
-	n.mu.Unlock()
-	var out []string
-	for _, e := range effects {
-		if e.Verify == nil {
-			continue
-		}
-		if err := e.Verify(n); err != nil {
-			out = append(out, fmt.Sprintf("%s was acknowledged and is lost: %v", e.Description, err))
-		}
-	}
-	return out
-}
-
-// healthProblems checks that sys/health, sys/seal-status and sys/init agree.
-func (n *Node) healthProblems() []string {
-	health, seal, status := n.Get("sys/health", ""), n.Get("sys/seal-status", ""), n.Get("sys/init", "")
-	var out []string
-	want := func(ok bool, format string, args ...any) {
-		if !ok {
-			out = append(out, fmt.Sprintf(format, args...)+fmt.Sprintf(" (health %s; seal-status %s; init %s)", health, seal, status))
-		}
-	}
-	initialized, sealed := health.At("initialized") == true, health.At("sealed") == true
-	want(seal.Status == 200 && status.Status == 200, "seal-status and init always answer")
-	want(seal.At("sealed") == sealed, "health and seal-status disagree on sealed")
-	want(seal.At("initialized") == initialized && status.At("initialized") == initialized, "health, seal-status and init disagree on initialized")
-	code := http.StatusOK
-	switch {
-	case !initialized:
-		code = http.StatusNotImplemented
-	case sealed:
-		code = http.StatusServiceUnavailable
-	case health.At("standby") == true:
-		code = http.StatusTooManyRequests
-	}
-	reason, _ := health.At("reason").(string)
-	if n.clusterAddr != "" && code == http.StatusOK && (reason == "no_leader" || reason == "no_lease") {
-		code = http.StatusServiceUnavailable // the other nodes may have been stopped first
-	}
-	want(health.Status == code, "health should be %d", code)
-	// A standby may give a reason too, to explain why it cannot become leader.
-	want(reason == "" || code != http.StatusOK, "health returns 200 with a failure reason")
-	want(reason != "" || code == http.StatusOK || code == http.StatusTooManyRequests, "health fails without a reason")
-	return out
-}
-
-// fileProblems checks the node's output, audit log and data files.
-func (n *Node) fileProblems() []string {
-	out := n.logProblems()
-	if _, err := os.Stat(n.o.dataDir); errors.Is(err, fs.ErrNotExist) && (n.o.dev || len(n.lives) == 0) {
-		return out // development nodes and nodes that never started leave no files
-	}
-	out = append(out, modeProblems(n.o.dataDir, n.o.auditDir)...)
-	out = append(out, n.secretProblems()...)
-	recs, err := n.Audit()
-	if err != nil {
-		return append(out, err.Error())
-	}
-	n.mu.Lock()
-	effects, replies := n.effects, n.replies
-	n.mu.Unlock()
-	out = append(out, missingRecords(recs, effects, replies, strings.Contains(n.Log(), logFailed))...)
-	if n.Running() {
-		recs = withoutPendingIntents(recs)
-	}
-	return append(out, openIntents(recs, n.lives)...)
-}
-
-// withoutPendingIntents drops recent intents whose outcome may not have been written yet.
-func withoutPendingIntents(recs []audit.Parsed) []audit.Parsed {
-	outcomes := map[string]bool{}
-	for _, r := range recs {
-		if r.Type == audit.TypeOutcome {
-			outcomes[r.RequestID+" "+r.Proposal] = true
-		}
-	}
-	var out []audit.Parsed
-	for _, r := range recs {
-		if r.Type != audit.TypeIntent || outcomes[r.RequestID+" "+r.Proposal] || time.Since(r.Time) > time.Minute {
-			out = append(out, r)
-		}
-	}
-	return out
+	return append(out, checker{n}.fileProblems()...)
 }
 
 // Audit verifies and returns the audit log, including files rotated by logrotate. Every line must
@@ -154,18 +56,118 @@ func (n *Node) Audit() ([]audit.Parsed, error) {
 	return recs, report.Err()
 }
 
-func (n *Node) killed() bool { return len(n.lives) > 0 && n.lives[len(n.lives)-1] }
+// checker compares a node's ledger with its state, files and log. Each method returns the
+// violations that it finds.
+type checker struct{ node *Node }
+
+// liveProblems runs the checks that need a running node.
+func (c checker) liveProblems() []string {
+	out := c.healthProblems()
+	if sealed, _ := c.node.Get("sys/seal-status", "").At("sealed").(bool); sealed {
+		return out
+	}
+	return append(out, c.lostEffects()...)
+}
+
+// lostEffects returns the registered effects whose Verify check fails.
+func (c checker) lostEffects() []string {
+	c.node.mu.Lock()
+	effects := append([]Effect(nil), c.node.effects...)
+	c.node.mu.Unlock()
+	var out []string
+	for _, e := range effects {
+		if e.Verify == nil {
+			continue
+		}
+		if err := e.Verify(c.node); err != nil {
+			out = append(out, fmt.Sprintf("%s was acknowledged and is lost: %v", e.Description, err))
+		}
+	}
+	return out
+}
+
+// healthProblems checks that sys/health, sys/seal-status and sys/init agree.
+func (c checker) healthProblems() []string {
+	health, seal, status := c.node.Get("sys/health", ""), c.node.Get("sys/seal-status", ""), c.node.Get("sys/init", "")
+	var out []string
+	want := func(ok bool, format string, args ...any) {
+		if !ok {
+			out = append(out, fmt.Sprintf(format, args...)+fmt.Sprintf(" (health %s; seal-status %s; init %s)", health, seal, status))
+		}
+	}
+	initialized, sealed := health.At("initialized") == true, health.At("sealed") == true
+	want(seal.Status == 200 && status.Status == 200, "seal-status and init always answer")
+	want(seal.At("sealed") == sealed, "health and seal-status disagree on sealed")
+	want(seal.At("initialized") == initialized && status.At("initialized") == initialized, "health, seal-status and init disagree on initialized")
+	code := http.StatusOK
+	switch {
+	case !initialized:
+		code = http.StatusNotImplemented
+	case sealed:
+		code = http.StatusServiceUnavailable
+	case health.At("standby") == true:
+		code = http.StatusTooManyRequests
+	}
+	reason, _ := health.At("reason").(string)
+	if c.node.clusterAddr != "" && code == http.StatusOK && (reason == "no_leader" || reason == "no_lease") {
+		code = http.StatusServiceUnavailable // the other nodes may have been stopped first
+	}
+	want(health.Status == code, "health should be %d", code)
+	// A standby may give a reason too, to explain why it cannot become leader.
+	want(reason == "" || code != http.StatusOK, "health returns 200 with a failure reason")
+	want(reason != "" || code == http.StatusOK || code == http.StatusTooManyRequests, "health fails without a reason")
+	return out
+}
+
+// fileProblems checks the node's output, audit log and data files.
+func (c checker) fileProblems() []string {
+	out := c.logProblems()
+	if _, err := os.Stat(c.node.o.dataDir); errors.Is(err, fs.ErrNotExist) && (c.node.o.dev || len(c.node.lives) == 0) {
+		return out // development nodes and nodes that never started leave no files
+	}
+	out = append(out, modeProblems(c.node.o.dataDir, c.node.o.auditDir)...)
+	out = append(out, c.secretProblems()...)
+	recs, err := c.node.Audit()
+	if err != nil {
+		return append(out, err.Error())
+	}
+	c.node.mu.Lock()
+	effects, replies := c.node.effects, c.node.replies
+	c.node.mu.Unlock()
+	out = append(out, missingRecords(recs, effects, replies, strings.Contains(c.node.Log(), logFailed))...)
+	if c.node.Running() {
+		recs = withoutPendingIntents(recs)
+	}
+	return append(out, openIntents(recs, c.node.lives)...)
+}
+
+// withoutPendingIntents drops recent intents whose outcome may not have been written yet.
+func withoutPendingIntents(recs []audit.Parsed) []audit.Parsed {
+	outcomes := map[string]bool{}
+	for _, r := range recs {
+		if r.Type == audit.TypeOutcome {
+			outcomes[r.RequestID+" "+r.Proposal] = true
+		}
+	}
+	var out []audit.Parsed
+	for _, r := range recs {
+		if r.Type != audit.TypeIntent || outcomes[r.RequestID+" "+r.Proposal] || time.Since(r.Time) > time.Minute {
+			out = append(out, r)
+		}
+	}
+	return out
+}
 
 // alarms returns the strings that never appear in a healthy node's log.
 func alarms() []string {
 	return []string{"panic", "internal error", "a request failed", "fatal error", "DATA RACE", "goroutine ", "does not encode", "audit record is lost"}
 }
 
-func (n *Node) logProblems() []string {
+func (c checker) logProblems() []string {
 	var out []string
-	for line := range strings.Lines(n.Log()) {
+	for line := range strings.Lines(c.node.Log()) {
 		for _, alarm := range alarms() {
-			if strings.Contains(line, alarm) && alarm != n.expected {
+			if strings.Contains(line, alarm) && alarm != c.node.expected {
 				out = append(out, "the log has: "+strings.TrimSpace(line))
 				break
 			}
@@ -174,13 +176,13 @@ func (n *Node) logProblems() []string {
 	return out
 }
 
-func (n *Node) secretProblems() []string {
-	s := n.Scanner()
-	found, _, err := s.Files(n.o.dataDir, n.o.auditDir)
+func (c checker) secretProblems() []string {
+	s := c.node.Scanner()
+	found, _, err := s.Files(c.node.o.dataDir, c.node.o.auditDir)
 	if err != nil {
 		found = append(found, err.Error())
 	}
-	for _, label := range s.Find([]byte(n.Log())) {
+	for _, label := range s.Find([]byte(c.node.Log())) {
 		found = append(found, label+" in the log")
 	}
 	for i := range found {

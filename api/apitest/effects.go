@@ -2,7 +2,6 @@ package apitest
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/signet-kms/signet/audit"
 )
@@ -16,69 +15,11 @@ type Effect struct {
 	Verify      func(*Node) error // checks on an unsealed node that the effect persists; optional
 }
 
-// Acked registers an effect. CheckAll then requires its audit record, and that Still returns nil.
-// Send already registers every response for the audit check.
-func (n *Node) Acked(e Effect) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.effects = append(n.effects, e)
-}
-
-// Effects returns the number of effects registered with Acked.
-func (n *Node) Effects() int {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return len(n.effects)
-}
-
-// Forget drops all registered responses and effects. Call it after deliberately destroying the
-// audit log.
-func (n *Node) Forget() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.effects, n.replies, n.lives = nil, nil, nil
-}
-
 // replied is a response received by Send.
 type replied struct {
 	method, path string // the path without /v1/
 	id           string // request ID; "" if the response had no body
 	code         string // error code; "" on success
-}
-
-func (n *Node) register(method, path string, r Reply) {
-	id, code := r.RequestID(), r.Code()
-	ok := r.Status >= 200 && r.Status <= 299
-	token, secretID := "", ""
-	if ok {
-		token, secretID = r.Text("auth", "client_token"), r.Text("data", "secret_id")
-	}
-	// Responses without an envelope, and those to HEAD and OPTIONS, have no audit record to match.
-	// A partly failed batch is skipped too, as it is neither a success nor an error.
-	bare := id == "" && len(r.Body) > 0 || method == "HEAD" || method == "OPTIONS"
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if token != "" {
-		n.handedOut("a token", token)
-	}
-	if secretID != "" {
-		n.handedOut("a secret id", secretID)
-	}
-	if bare || ok != (code == "") {
-		return
-	}
-	path, _, _ = strings.Cut(strings.TrimPrefix(path, "/v1/"), "?")
-	if id == "" {
-		for secret := range n.secrets {
-			if strings.Contains(path, secret) {
-				return // the audit log omits a path that contains a secret
-			}
-		}
-	}
-	if strings.HasPrefix(path, "sys/polic") {
-		path = strings.ToLower(path) // the audit log uses the lower-case policy name
-	}
-	n.replies = append(n.replies, replied{method, path, id, code})
 }
 
 // missingRecords finds responses whose audit record is missing or disagrees. failed indicates that

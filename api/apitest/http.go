@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"testing"
 	"time"
 )
 
@@ -23,19 +24,27 @@ type Reply struct {
 	Body   []byte
 }
 
+// httpClient sends a test's requests to one node, across its restarts.
+type httpClient struct {
+	t       testing.TB
+	http    *http.Client
+	baseURL func() string                      // returns "" while the node is stopped
+	observe func(method, path string, r Reply) // called with every response
+}
+
 // Send sends one request and reads the response. path is relative to /v1/, or sent verbatim if it
 // starts with a slash. A string, []byte or io.Reader body is sent as is, and any other non-nil body
 // as JSON. headers alternates names and values.
 //
 // Send registers the response and any token or secret ID in it, so that CheckAll can find its audit
 // record and scan for leaks.
-func (n *Node) Send(method, path, token string, body any, headers ...string) (Reply, error) {
-	return n.SendContext(context.Background(), method, path, token, body, headers...)
+func (c *httpClient) Send(method, path, token string, body any, headers ...string) (Reply, error) {
+	return c.SendContext(context.Background(), method, path, token, body, headers...)
 }
 
 // SendContext is like Send with a context.
-func (n *Node) SendContext(ctx context.Context, method, path, token string, body any, headers ...string) (Reply, error) {
-	base := n.url()
+func (c *httpClient) SendContext(ctx context.Context, method, path, token string, body any, headers ...string) (Reply, error) {
+	base := c.baseURL()
 	if base == "" {
 		return Reply{}, errDown
 	}
@@ -66,7 +75,7 @@ func (n *Node) SendContext(ctx context.Context, method, path, token string, body
 		}
 		req.Header.Add(headers[i], headers[i+1])
 	}
-	resp, err := n.http.Do(req)
+	resp, err := c.http.Do(req)
 	if err != nil {
 		return Reply{}, err
 	}
@@ -76,7 +85,7 @@ func (n *Node) SendContext(ctx context.Context, method, path, token string, body
 		return Reply{}, err
 	}
 	r := Reply{Status: resp.StatusCode, Header: resp.Header, Body: all}
-	n.register(method, path, r)
+	c.observe(method, path, r)
 	return r, nil
 }
 
@@ -97,48 +106,41 @@ func encode(body any) (io.Reader, error) {
 
 // Do is like Send, but fails the test if there is no response. Call it only from the test's
 // goroutine.
-func (n *Node) Do(method, path, token string, body any, headers ...string) Reply {
-	n.t.Helper()
-	r, err := n.Send(method, path, token, body, headers...)
+func (c *httpClient) Do(method, path, token string, body any, headers ...string) Reply {
+	c.t.Helper()
+	r, err := c.Send(method, path, token, body, headers...)
 	if err != nil {
-		n.t.Fatalf("%s %s: %v", method, path, err)
+		c.t.Fatalf("%s %s: %v", method, path, err)
 	}
 	return r
 }
 
 // Get sends a GET request.
-func (n *Node) Get(path, token string) Reply {
-	n.t.Helper()
-	return n.Do(http.MethodGet, path, token, nil)
+func (c *httpClient) Get(path, token string) Reply {
+	c.t.Helper()
+	return c.Do(http.MethodGet, path, token, nil)
 }
 
 // Post sends a POST request.
-func (n *Node) Post(path, token string, body any) Reply {
-	n.t.Helper()
-	return n.Do(http.MethodPost, path, token, body)
+func (c *httpClient) Post(path, token string, body any) Reply {
+	c.t.Helper()
+	return c.Do(http.MethodPost, path, token, body)
 }
 
 // DoRetrying is like Do, but retries no_lease and no_leader for up to 30 s, as real clients do.
 // Both codes mean that the request had no effect, and both occur on a busy machine.
-func (n *Node) DoRetrying(method, path, token string, body any) Reply {
-	n.t.Helper()
+func (c *httpClient) DoRetrying(method, path, token string, body any) Reply {
+	c.t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
-		r := n.Do(method, path, token, body)
+		r := c.Do(method, path, token, body)
 		if r.Status != http.StatusServiceUnavailable || r.Code() != "no_lease" && r.Code() != "no_leader" || time.Now().After(deadline) {
 			return r
 		}
 	}
 }
 
-// Must posts as root with DoRetrying, and expects success.
-func (n *Node) Must(path string, body any) Reply {
-	n.t.Helper()
-	r := n.DoRetrying(http.MethodPost, path, n.root, body)
-	if r.Status >= 300 {
-		n.t.Fatalf("POST %s: %s", path, r)
-	}
-	return r
-}
+// CloseIdle closes the connections that the harness keeps open.
+func (c *httpClient) CloseIdle() { c.http.CloseIdleConnections() }
 
 // String returns the status and body, for failure messages.
 func (r Reply) String() string {

@@ -21,6 +21,9 @@ import (
 // Methods fail the test on harness errors. Send and Acked may be called from any goroutine, all
 // others only from the test's.
 type Node struct {
+	httpClient // Send, Do, Get, Post
+	ledger     // Acked, TrackSecret, Scanner
+
 	t    testing.TB
 	o    options
 	dir  string // holds the configuration, the key record and, by default, data and audit log
@@ -32,20 +35,14 @@ type Node struct {
 	place       int      // index in its Network, starting at 1
 	namespace   *os.File // network namespace; nil outside a Network
 
-	log  *buffer // stderr and stdout of all processes
-	http *http.Client
+	log *buffer // stderr and stdout of all processes
 
 	binary string // overrides the default binary
 
 	expected string // an alarm that the log may contain; see Expect
 
-	lives []bool // for each process started, whether it was killed
-
-	mu      sync.Mutex      // guards the fields below
-	proc    *daemon.Process // nil while stopped
-	effects []Effect
-	replies []replied
-	secrets map[string]string // issued secret → description
+	procMu sync.Mutex      // guards proc
+	proc   *daemon.Process // nil while stopped
 }
 
 // New starts, initializes and unseals a node, and checks it when the test ends. By default the node
@@ -83,7 +80,7 @@ func Dev(t testing.TB) *Node {
 
 func newNode(t testing.TB, opts []Option) *Node {
 	t.Helper()
-	n := &Node{t: t, dir: t.TempDir(), log: &buffer{}, secrets: map[string]string{}}
+	n := &Node{t: t, dir: t.TempDir(), log: &buffer{}, ledger: ledger{secrets: map[string]string{}}}
 	for _, opt := range opts {
 		opt(&n.o)
 	}
@@ -92,6 +89,7 @@ func newNode(t testing.TB, opts []Option) *Node {
 	if n.o.clocked {
 		n.SetClock(0)
 	}
+	n.httpClient = httpClient{t: t, baseURL: n.url, observe: n.register}
 	n.http = &http.Client{
 		Transport:     n.Transport(),
 		Timeout:       2 * time.Minute,
@@ -124,10 +122,10 @@ func (n *Node) Transport() *http.Transport {
 func (n *Node) finish() {
 	defer n.http.CloseIdleConnections()
 	if n.Running() {
-		n.report(n.liveProblems())
+		n.report(checker{n}.liveProblems())
 		n.Stop()
 	}
-	n.report(n.fileProblems())
+	n.report(checker{n}.fileProblems())
 	n.log.PrintIfFailed(n.t, cmp.Or(n.id, "the node"))
 }
 
@@ -159,9 +157,6 @@ func (n *Node) DataDir() string { return n.o.dataDir }
 // KeyRecord returns the file to which a node with the RecordKeys option writes its keys.
 func (n *Node) KeyRecord() string { return filepath.Join(n.dir, "key-record") }
 
-// NoteOfflineCommand tells the harness that an offline command opened the audit log and exited cleanly.
-func (n *Node) NoteOfflineCommand() { n.lives = append(n.lives, false) }
-
 // ConfigFile returns the path of the configuration file.
 func (n *Node) ConfigFile() string { return filepath.Join(n.dir, "signet.hcl") }
 
@@ -192,6 +187,3 @@ func (n *Node) Configure(lines ...string) {
 		n.t.Fatal(err)
 	}
 }
-
-// CloseIdle closes the connections that the harness keeps open.
-func (n *Node) CloseIdle() { n.http.CloseIdleConnections() }

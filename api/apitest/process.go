@@ -112,22 +112,22 @@ func (n *Node) findDevDirs() {
 
 // Running reports whether the node has been started and not stopped.
 func (n *Node) Running() bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.procMu.Lock()
+	defer n.procMu.Unlock()
 	return n.proc != nil
 }
 
 func (n *Node) setProcess(p *daemon.Process) (old *daemon.Process) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.procMu.Lock()
+	defer n.procMu.Unlock()
 	old, n.proc = n.proc, p
 	return old
 }
 
 // url returns the API's URL, or "" while the node is stopped.
 func (n *Node) url() string {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.procMu.Lock()
+	defer n.procMu.Unlock()
 	if n.proc == nil {
 		return ""
 	}
@@ -153,8 +153,8 @@ func (n *Node) Address() string {
 
 // Pid returns the ID of the running process.
 func (n *Node) Pid() int {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.procMu.Lock()
+	defer n.procMu.Unlock()
 	return n.proc.Pid()
 }
 
@@ -176,8 +176,8 @@ func (n *Node) Expect(alarm string) { n.expected = alarm }
 
 // Exited reports whether the process has exited on its own. Exit returns its status.
 func (n *Node) Exited() bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.procMu.Lock()
+	defer n.procMu.Unlock()
 	return n.proc != nil && n.proc.State() != nil
 }
 
@@ -224,14 +224,6 @@ func (n *Node) Kill() {
 	n.markKilled()
 	p.Kill()
 	n.CloseIdle()
-}
-
-// markKilled records that the last process did not shut down cleanly, and so may have left an
-// intent without an outcome.
-func (n *Node) markKilled() {
-	if last := len(n.lives) - 1; last >= 0 {
-		n.lives[last] = true
-	}
 }
 
 // Restart stops and starts the node. Except in development mode, it comes back sealed.

@@ -143,46 +143,6 @@ func (s *Scanner) Files(dirs ...string) (found []string, files int, err error) {
 	return found, files, nil
 }
 
-// TrackSecret registers a share, token or secret ID issued by the node. It must not appear in any
-// file or in the log.
-func (n *Node) TrackSecret(label, secret string) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.handedOut(label, secret)
-}
-
-func (n *Node) handedOut(label, secret string) {
-	if _, known := n.secrets[secret]; !known {
-		n.secrets[secret] = fmt.Sprintf("%s (#%d handed out)", label, len(n.secrets)+1)
-	}
-}
-
-// Scanner returns a scanner for every secret that the node has issued, both as text and decoded.
-func (n *Node) Scanner() *Scanner {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	s := &Scanner{}
-	for text, label := range n.secrets {
-		s.Add(label, []byte(text))
-		if raw, err := hex.DecodeString(text); err == nil {
-			s.Add(label, raw)
-			if len(raw) == shareBytes {
-				s.Add(label+", its value", raw[shareValue:shareValue+32])
-			}
-		}
-		if raw, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(strings.TrimPrefix(text, "sgt."), "sgs.")); err == nil {
-			s.Add(label, raw)
-		}
-	}
-	return s
-}
-
-// A share is 48 bytes long. Its secret value is the 32 bytes at offset 12.
-const (
-	shareBytes = 48
-	shareValue = 12
-)
-
 func randomHex(n int) string {
 	b := make([]byte, n)
 	_, _ = rand.Read(b) // never fails

@@ -87,3 +87,13 @@ func (n *Node) Allow(name, path string, capabilities ...string) string {
 	n.Policy(name, fmt.Sprintf("path %q {\n  capabilities = [\"%s\"]\n}\n", path, strings.Join(capabilities, `", "`)))
 	return n.NewToken(name)
 }
+
+// Must posts as root with DoRetrying, and expects success.
+func (n *Node) Must(path string, body any) Reply {
+	n.t.Helper()
+	r := n.DoRetrying(http.MethodPost, path, n.root, body)
+	if r.Status >= 300 {
+		n.t.Fatalf("POST %s: %s", path, r)
+	}
+	return r
+}

@@ -1,0 +1,131 @@
+package apitest
+
+import (
+	"encoding/base64"
+	"encoding/hex"
+	"fmt"
+	"strings"
+	"sync"
+)
+
+// ledger holds the harness's observations of a node. The checker compares them with the node's
+// state, files and log.
+type ledger struct {
+	lives []bool // for each process started, whether it was killed
+
+	mu      sync.Mutex // guards the fields below
+	effects []Effect
+	replies []replied
+	secrets map[string]string // issued secret → description
+}
+
+// Acked registers an effect. CheckAll then requires its audit record, and that Verify returns nil.
+// Send already registers every response for the audit check.
+func (l *ledger) Acked(e Effect) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.effects = append(l.effects, e)
+}
+
+// Effects returns the number of effects registered with Acked.
+func (l *ledger) Effects() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.effects)
+}
+
+// Forget drops all registered responses and effects. Call it after deliberately destroying the
+// audit log.
+func (l *ledger) Forget() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.effects, l.replies, l.lives = nil, nil, nil
+}
+
+func (l *ledger) register(method, path string, r Reply) {
+	id, code := r.RequestID(), r.Code()
+	ok := r.Status >= 200 && r.Status <= 299
+	token, secretID := "", ""
+	if ok {
+		token, secretID = r.Text("auth", "client_token"), r.Text("data", "secret_id")
+	}
+	// Responses without an envelope, and those to HEAD and OPTIONS, have no audit record to match.
+	// A partly failed batch is skipped too, as it is neither a success nor an error.
+	bare := id == "" && len(r.Body) > 0 || method == "HEAD" || method == "OPTIONS"
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if token != "" {
+		l.handedOut("a token", token)
+	}
+	if secretID != "" {
+		l.handedOut("a secret id", secretID)
+	}
+	if bare || ok != (code == "") {
+		return
+	}
+	path, _, _ = strings.Cut(strings.TrimPrefix(path, "/v1/"), "?")
+	if id == "" {
+		for secret := range l.secrets {
+			if strings.Contains(path, secret) {
+				return // the audit log omits a path that contains a secret
+			}
+		}
+	}
+	if strings.HasPrefix(path, "sys/polic") {
+		path = strings.ToLower(path) // the audit log uses the lower-case policy name
+	}
+	l.replies = append(l.replies, replied{method, path, id, code})
+}
+
+// TrackSecret registers a share, token or secret ID issued by the node. It must not appear in any
+// file or in the log.
+func (l *ledger) TrackSecret(label, secret string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.handedOut(label, secret)
+}
+
+func (l *ledger) handedOut(label, secret string) {
+	if _, known := l.secrets[secret]; !known {
+		l.secrets[secret] = fmt.Sprintf("%s (#%d handed out)", label, len(l.secrets)+1)
+	}
+}
+
+// Scanner returns a scanner for every secret that the node has issued, both as text and decoded.
+func (l *ledger) Scanner() *Scanner {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	s := &Scanner{}
+	for text, label := range l.secrets {
+		s.Add(label, []byte(text))
+		if raw, err := hex.DecodeString(text); err == nil {
+			s.Add(label, raw)
+			if len(raw) == shareBytes {
+				s.Add(label+", its value", raw[shareValue:shareValue+32])
+			}
+		}
+		if raw, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(strings.TrimPrefix(text, "sgt."), "sgs.")); err == nil {
+			s.Add(label, raw)
+		}
+	}
+	return s
+}
+
+// NoteOfflineCommand tells the harness that an offline command opened the audit log and exited cleanly.
+func (l *ledger) NoteOfflineCommand() { l.lives = append(l.lives, false) }
+
+// markKilled records that the last process did not shut down cleanly, and so may have left an
+// intent without an outcome.
+func (l *ledger) markKilled() {
+	if last := len(l.lives) - 1; last >= 0 {
+		l.lives[last] = true
+	}
+}
+
+func (l *ledger) killed() bool { return len(l.lives) > 0 && l.lives[len(l.lives)-1] }
+
+// A share is 48 bytes long. Its secret value is the 32 bytes at offset 12.
+const (
+	shareBytes = 48
+	shareValue = 12
+)
