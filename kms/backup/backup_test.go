@@ -85,7 +85,8 @@ func TestTheToolsOfASystemReadIt(t *testing.T) {
 	}
 }
 
-// skipOffset thins out byte-by-byte tests under -short, keeping the gzip header and trailer.
+// skipOffset reports whether a byte-by-byte test should skip offset i. With -short most offsets are
+// skipped, but never those in the gzip header or trailer.
 func skipOffset(i, size int) bool {
 	return testing.Short() && i > 40 && i < size-40 && i%13 != 0
 }
@@ -191,7 +192,8 @@ func unpack(t *testing.T, raw []byte) []file {
 	}
 }
 
-// Tampered archives are rejected even when their checksums have been recomputed.
+// An archive that was unpacked, modified and repacked is rejected, although its gzip and tar
+// checksums are valid.
 func TestAnotherArchiveIsRefused(t *testing.T) {
 	t.Parallel()
 	raw := written(t, content())

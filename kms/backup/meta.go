@@ -29,7 +29,7 @@ type Meta struct {
 	Term          uint64    `json:"term"`          // barrier key version that encrypts the state
 	Time          time.Time `json:"time"`          // replicated time of the state, UTC
 	StateSize     int64     `json:"state_size"`    // size of the encrypted state in bytes
-	Made          time.Time `json:"made,omitzero"` // start time by the writer's clock, UTC, whole seconds; zero in early backups
+	Made          time.Time `json:"made,omitzero"` // when the backup began, by the node's clock (UTC, whole seconds); zero if an early build wrote it
 	Node          string    `json:"node"`          // node that wrote the backup
 	Software      string    `json:"software"`      // version of the build that wrote it
 }

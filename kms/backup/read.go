@@ -28,9 +28,9 @@ type Reader struct {
 	left  int64 // unread bytes of the state
 }
 
-// Checksums holds the data the caller needs to authenticate a backup with the barrier.
+// Checksums holds the data the caller needs to authenticate a backup with the encryption barrier.
 type Checksums struct {
-	Sums   []byte // one line per preceding file
+	Sums   []byte // one checksum line for each file that precedes SHA256SUMS
 	Sealed []byte // Sums, sealed by the barrier
 }
 
@@ -126,7 +126,7 @@ func (b *Reader) Read(p []byte) (int, error) {
 }
 
 // Close reads the rest of the archive and verifies the checksums. The caller must still
-// authenticate them with the barrier. It returns ErrFormat or an I/O error.
+// authenticate the checksums with the encryption barrier. Close returns ErrFormat or an I/O error.
 func (b *Reader) Close() (*Checksums, error) {
 	if _, err := io.Copy(io.Discard, struct{ io.Reader }{b}); err != nil {
 		return nil, err

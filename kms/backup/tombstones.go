@@ -122,7 +122,7 @@ func parseTombstonesMeta(b []byte) (*TombstonesMeta, error) {
 }
 
 // Tombstones holds everything in a tombstones file except the records. The caller must use the
-// barrier to check that Signed authenticates Sum.
+// encryption barrier to check that the Signed field is the sealed form of Sum.
 type Tombstones struct {
 	Meta   *TombstonesMeta
 	Seal   []byte // the seal record's body
@@ -132,8 +132,10 @@ type Tombstones struct {
 }
 
 // ReadTombstones reads a whole tombstones file and calls fn for every record. Do not act on the
-// records until it has returned and the barrier has authenticated the result. It returns an error
-// from r or ErrTombstones, which includes the text of any error from fn.
+// records until the caller has authenticated the result with the encryption barrier.
+//
+// Read errors from r are returned unchanged. All other errors wrap ErrTombstones. If fn fails, the
+// error includes fn's message.
 func ReadTombstones(r io.Reader, fn func(line []byte) error) (*Tombstones, error) {
 	from := &source{r: r}
 	in := &lines{r: bufio.NewReaderSize(from, 64<<10), from: from}

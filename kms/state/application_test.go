@@ -25,7 +25,8 @@ func secretID(role, name string, uses, expire int64) *CreateSecretID {
 	}}
 }
 
-// login returns a command that logs in with the given secret ID and creates the token name.
+// login returns a command that logs in with the given secret ID and creates a token with the given
+// name.
 func login(role, secret, name, app string) *LoginAppRole {
 	c := &LoginAppRole{Role: role, RoleID: "id-" + role, Token: stored.Token{Hash: hash(name), Accessor: "acc-" + name, Application: app}}
 	if secret != "" {
@@ -144,7 +145,7 @@ func TestADeletedApplicationLeavesNoTokenBehind(t *testing.T) {
 	if m.s.Token(hash("other")) == nil || m.s.Application("web2") == nil {
 		t.Error("another application was affected")
 	}
-	// An in-flight request can no longer create a token for it.
+	// An in-flight request can no longer create a token for the deleted application.
 	m.refused(&CreateToken{Token: stored.Token{Hash: hash("late"), Accessor: "acc-late", Application: "web"}}, stateerr.ErrApplicationMissing)
 	m.refused(approle("role", "web"), stateerr.ErrApplicationMissing)
 	if n := m.ok(&DeleteApplication{Name: "web"}); n != 0 {
@@ -165,7 +166,7 @@ func TestRolesAndTheirRoleIDs(t *testing.T) {
 	if m.s.AppRoleByID("id-a") != nil || m.s.AppRoleByID("other").Name != "a" {
 		t.Fatal("the old role id still leads there")
 	}
-	m.ok(taken) // it is free now
+	m.ok(taken) // the role ID "id-a" is free now
 	if m.ok(&DeleteAppRole{Name: "b"}) != true || m.ok(&DeleteAppRole{Name: "b"}) != false || m.s.AppRoleByID("id-a") != nil {
 		t.Fatal("deleting a role")
 	}
@@ -305,8 +306,8 @@ func TestCredentialsSentTwiceHaveOneEffect(t *testing.T) {
 	}
 }
 
-// Deleting an application revokes its JWTs, because it can no longer be blocked and its name can be
-// reused.
+// Deleting an application revokes its JWTs. After the deletion there is no application to block,
+// and a new one could reuse the name.
 func TestADeletedApplicationHasNoTokensOfIssuers(t *testing.T) {
 	t.Parallel()
 	m, acme := issuing(t, "acme")

@@ -31,12 +31,13 @@ func NewApplier(s *State) *Applier { return &Applier{newTxn(s)} }
 
 // Apply applies one command at the given log index and returns its result.
 //
-// A duplicate, recognised by its proposal ID or idempotency key, has no effect. Apply returns a
-// Replay holding the original result, or the original refusal.
+// A duplicate, recognised by its proposal ID or idempotency key, has no effect. Apply returns a Replay holding the
+// original result, or the original refusal.
 //
-// A stateerr.Refusal is a normal outcome. The command changes no record, but the index, command
-// number and time advance, and the proposal is recorded. After ErrOvertaken only the index and
-// TermUses advance. After a *stateerr.Corruption the Applier is unusable and the node must stop.
+// A stateerr.Refusal is a normal outcome. The command changes no record, but the index, command number and time
+// advance, and the proposal is recorded. ErrOvertaken is an exception: only Index and TermUses advance.
+//
+// After a *stateerr.Corruption the Applier is unusable and the node must stop.
 func (a *Applier) Apply(index uint64, n *Numbered) (any, error) {
 	tx := a.tx
 	if err := checkOrder(&tx.next, n); err != nil {
@@ -67,7 +68,7 @@ func (a *Applier) Apply(index uint64, n *Numbered) (any, error) {
 	return nil, err
 }
 
-// Term returns the barrier's active key version.
+// Term returns the encryption barrier's active key version. It is not a raft term.
 func (a *Applier) Term() uint64 { return a.tx.next.Term }
 
 // MembershipVersion returns the version of the current membership record.
@@ -96,17 +97,16 @@ func (tx *txn) begin(index uint64, n *Numbered) {
 	tx.expireStaging()
 }
 
-// Leap is the largest step of replicated time, in nanoseconds, that is not recorded in State.Leapt.
-// A larger step means that the cluster was idle or that a clock was changed.
+// Leap is a threshold in nanoseconds. If replicated time advances by more than this between two commands, the jump is
+// recorded in State.Leapt. Such a jump means that the cluster was idle or that a clock was changed.
 const Leap = 10 * 60 * 1e9
 
-// checkOrder requires n's number to be greater than the previous command's. Gaps are allowed,
-// because a leader may lose a proposal after numbering it.
+// checkOrder requires n's number (Epoch, Seq) to be greater than the previous command's. Each new leader opens a new
+// epoch. Gaps are allowed, because a leader may lose a proposal after numbering it.
 //
-// A command from a past epoch, or one that opens an epoch that is already open, is refused rather
-// than treated as corruption. A node can lose and regain leadership between numbering a command and
-// handing it to raft, and that must not stop the cluster permanently. Commands are sealed, so only
-// a member can produce one.
+// A node can lose and regain leadership between numbering a command and handing it to raft. The command then belongs
+// to a past epoch, or opens an epoch that is already open. That must not stop the cluster, so it is a refusal rather
+// than corruption. It cannot be a forgery: commands are sealed, so only a member can produce one.
 func checkOrder(s *State, n *Numbered) error {
 	_, genesis := n.Command.(*Genesis)
 	if s.Cluster.ID == "" && !genesis {

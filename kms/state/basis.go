@@ -11,10 +11,11 @@ import (
 // basisLevel is the feature level that introduced Basis.
 const basisLevel uint64 = 2
 
-// Basis identifies the record a command was built from, for optimistic concurrency control. A
-// request reads a record and then writes it back modified, or grants something the record allows.
-// If the record changes in between, the command is refused with ErrStale and the request must be
-// evaluated again. The zero value skips the check, as all commands did below feature level 2.
+// Basis identifies the record a command was built from, for optimistic concurrency control. A request reads a record
+// and builds a command that modifies it or grants something it allows. If the record changes before the command is
+// applied, the command is refused with ErrStale and the request must be evaluated again.
+//
+// The zero value skips the check. Below feature level 2, no command carries a Basis.
 type Basis struct {
 	Sum []byte `codec:"f,omitempty"` // SHA-256 of the record's canonical encoding, or of no bytes if it did not exist
 }
@@ -51,5 +52,5 @@ func (b Basis) minLevel() uint64 {
 	return basisLevel
 }
 
-// mountBasisLevel is the feature level that introduced mounts as a Basis.
+// mountBasisLevel is the first feature level at which a command's Basis can refer to a mount.
 const mountBasisLevel uint64 = 3

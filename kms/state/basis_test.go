@@ -13,7 +13,7 @@ type basisCase struct {
 	name   string
 	make   func(b Basis) Command
 	read   func(s *State) Basis
-	change []Command // each command changes the record
+	change []Command // commands that each modify the record
 }
 
 func basedCommands() []basisCase {

@@ -5,15 +5,13 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// checkCaller checks that the token that authorised a command is still valid. A write may be
-// applied seconds after it was authorised, for example across an election, and a revocation applied
-// in between must stop it. Policies are not compiled in this package, so they are not evaluated
-// again. If one has changed, the command is refused with ErrStale and its node authorises the
-// request again.
+// checkCaller checks that the token that authorised a command is still valid. A write may be applied seconds after it
+// was authorised, for example across an election. A revocation applied in between must stop the write.
 //
-// A token that this request exhausted still exists and passes the check.
+// This package cannot evaluate policies. If one of the token's policies has changed, the command is refused with
+// ErrStale and its node authorises the request again. A token whose last use went to this request is accepted.
 //
-// Duplicates are not checked, or a caller that revokes its own token could not get the response.
+// Apply skips this check for duplicates, so that a caller that revoked its own token still gets the response.
 // Internal commands, logins, joins and all commands written below feature level 1 have no caller.
 // Errors: ErrCallerGone, ErrApplicationBlocked, ErrStale.
 func (tx *txn) checkCaller(n *Numbered) error {
@@ -38,8 +36,8 @@ func (tx *txn) checkCaller(n *Numbered) error {
 	return nil
 }
 
-// CheckCaller runs Apply's caller check against s for a token hash and policy revision; see
-// Numbered. It is used for changes that start outside the state machine.
+// CheckCaller runs checkCaller against s, for changes that start outside the state machine. The arguments are a token
+// hash and a policy revision, as in Numbered.Caller and Numbered.Rights.
 func (s *State) CheckCaller(caller []byte, rights uint64) error {
 	return newTxn(s).checkCaller(&Numbered{Caller: caller, Rights: rights})
 }
@@ -48,8 +46,8 @@ func (s *State) CheckCaller(caller []byte, rights uint64) error {
 // deleted. It is never 0. See Numbered.Rights.
 func (s *State) Rights(t *stored.Token) uint64 { return policyRevision(s.policies.Get, t.Policies) }
 
-// policyRevision combines the number of named policies that exist with the latest log index at
-// which one was written. A deletion lowers the number, and a write raises the index.
+// policyRevision packs two values into one number: how many of the named policies exist, and the log index of the
+// latest write to any of them. A deletion lowers the count, and a write raises the index.
 func policyRevision(get func([]byte) (*stored.Policy, bool), names []string) uint64 {
 	there, last := uint64(1), uint64(0)
 	for _, name := range names {

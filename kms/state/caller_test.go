@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// A command is refused once its caller's token is revoked. Here it would create an orphan token
-// that outlives the revocation.
+// A command is refused once its caller's token is revoked. Without that check, the command in this
+// test would create an orphan token that outlives the revocation.
 func TestACommandNeedsItsCaller(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
@@ -99,8 +99,8 @@ func TestGoldenCaller(t *testing.T) {
 	}
 }
 
-// A command is refused as stale if its caller's policies have changed, since its effect could
-// outlive them. Changes to other policies do not matter.
+// A command is refused as stale if its caller's policies changed after it was authorised, because
+// they may no longer allow it. Changes to other policies do not matter.
 func TestACommandNeedsThePoliciesThatAllowedIt(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
@@ -176,7 +176,7 @@ func TestTheLastUseOfARevokedTokenWritesNothing(t *testing.T) {
 		t.Errorf("of a blocked application: %v", err)
 	}
 	m = begin()
-	m.now += 150 * 1e9 // longer than a minute to run plus a minute to respond
+	m.now += 150 * 1e9 // longer than the usual request limit: a minute to run and a minute to respond
 	m.ok(&Tick{})
 	if err := write(m); err != nil {
 		t.Errorf("a last use that takes long: %v", err)

@@ -10,7 +10,7 @@ import (
 // Numbered is a command with its metadata: the number and time assigned by the leader, the proposal
 // ID, and the caller.
 type Numbered struct {
-	Epoch    uint64       // epoch of the leader that numbered the command
+	Epoch    uint64       // increases with each new leader; see the Epoch command
 	Seq      uint64       // position in the epoch; the Epoch command itself is 0
 	At       int64        // the leader's time, unix nanoseconds
 	Proposal []byte       // 16 random bytes

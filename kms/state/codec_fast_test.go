@@ -56,8 +56,8 @@ func refuses(t *testing.T, blank func() msgpack.FastCodec, desc string, b []byte
 	}
 }
 
-// refusesOthers requires a map of fields to decode, and to be rejected with reordered, missing,
-// repeated or extra fields, or a longer header.
+// refusesOthers checks that the canonical encoding of fields decodes. It then checks that variants
+// are rejected: reordered, missing, repeated or extra fields, a longer header and trailing data.
 func refusesOthers(t *testing.T, blank func() msgpack.FastCodec, fields []field, place func(record []byte) []byte) {
 	t.Helper()
 	good := encodeFields(fields...)
@@ -179,7 +179,7 @@ func TestByHandIsWhatCodecWrites(t *testing.T) {
 			if err := msgpack.DecodeReflect(want, codec); err != nil {
 				t.Fatal(err)
 			}
-			if !reflect.DeepEqual(hand, codec) { // v itself may differ: omitted empty fields decode as nil
+			if !reflect.DeepEqual(hand, codec) { // not compared with v, whose empty fields may decode as nil
 				t.Fatalf("%+v became\n%+v by hand and\n%+v by codec", v, hand, codec)
 			}
 			if e, ok := hand.(*envelope); ok { // Body aliases the input

@@ -7,9 +7,9 @@ type Kind uint16
 
 // Command is one change to the state.
 //
-// Fields are never renamed, retyped or removed. A new field needs a new codec name, "omitempty",
-// and a zero value that keeps the old behaviour, so that old encodings stay canonical. Like a new
-// command, it also needs a feature level, or older members would stop on it; see LevelOf.
+// Fields are never renamed, retyped or removed. A new field needs a new codec name and "omitempty", so that old
+// encodings stay canonical. Its zero value must keep the old behaviour. It also needs a feature level, because older
+// members stop when they meet an unknown field; see LevelOf.
 //
 // A command may also implement validator, replayer, onceRecorder and downgrader.
 type Command interface {
@@ -90,7 +90,7 @@ const (
 type kindInfo struct {
 	new     func() Command // returns an empty command to decode into
 	level   uint64         // the feature level that introduced the command
-	barrier bool           // see BarrierClass
+	barrier bool           // requests wait for the revocation barrier; see BarrierClass
 }
 
 const withBarrier, noBarrier = true, false
@@ -152,7 +152,7 @@ var kinds = [...]kindInfo{
 	KindMigrateSeal:         {empty[MigrateSeal], 1, noBarrier},
 	KindAbortRestore:        {empty[AbortRestore], 1, noBarrier},
 	KindEnableRestored:      {empty[EnableRestored], 1, withBarrier},
-	KindSetClusterLevel:     {empty[SetClusterLevel], 0, noBarrier}, // every build with peers knows it
+	KindSetClusterLevel:     {empty[SetClusterLevel], 0, noBarrier}, // level 0 is safe: every multi-node build knows this command
 	KindStageRestore:        {empty[StageRestore], 1, noBarrier},
 	KindCommitRestore:       {empty[CommitRestore], 1, withBarrier},
 	KindConfigMount:         {empty[ConfigMount], 2, noBarrier},
@@ -238,9 +238,8 @@ func newCommand(k Kind) (Command, bool) {
 // from an earlier state.
 func BarrierClass(k Kind) bool { return int(k) < len(kinds) && kinds[k].barrier }
 
-// SingleKeyID returns the ID of the key that c operates on, if both its effect and its response
-// depend on that key alone. Otherwise it returns "". Such commands can be applied in one batch when
-// their keys differ, since neither can observe the other.
+// SingleKeyID returns the ID of the only key that c's effect and response depend on, or "" if c is not limited to one
+// key. Commands with different IDs cannot observe each other, so they can be applied in one batch.
 func SingleKeyID(c Command) string {
 	switch c := c.(type) {
 	case *RotateKey:

@@ -48,7 +48,7 @@ func (c *PutTokenRole) apply(tx *txn) error {
 	return nil
 }
 
-// Roles gained TokenType and mixed-case policy names at basisLevel.
+// minLevel also checks TokenType, which was added at the same feature level as Basis.
 
 func (c *PutTokenRole) minLevel() uint64 {
 	return max(c.Basis.minLevel(), levelIf(c.Role.TokenType != "", basisLevel))

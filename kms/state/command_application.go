@@ -6,8 +6,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// PutApplication creates or updates an application. It preserves the creation time, first login and
-// block. Basis: the previous application. Result: *Application.
+// PutApplication creates or updates an application. An update keeps the times of creation and first login, and a
+// blocked application stays blocked. Basis: the previous application. Result: *Application.
 type PutApplication struct {
 	Application stored.Application `codec:"a"`
 	Basis
@@ -67,13 +67,12 @@ func (c *SetApplicationState) apply(tx *txn) error {
 
 func (c *SetApplicationState) replayResult(tx *txn) any { return tx.applicationResult(c.Name) }
 
-// DeleteApplication removes an application that no role refers to, and revokes its auth tokens and
-// JWTs. Otherwise deletion would lift a block, and a new application with the same name would
-// inherit the tokens. A missing application is not an error. Result: int, the number of auth tokens
-// removed.
+// DeleteApplication removes an application that no role refers to, and revokes its auth tokens and JWTs. If those
+// stayed valid, deleting a blocked application would unblock them, and a new application with the same name would
+// inherit them. A missing application is not an error. Result: int, the number of auth tokens removed.
 type DeleteApplication struct {
 	Name  string `codec:"n"`
-	Dated int64  `codec:"d,omitempty"` // see Dating
+	Dated int64  `codec:"d,omitempty"` // latest iat that an existing JWT can have; see Dating
 }
 
 // apply scans all tokens. An index would slow down every login and every unseal, and applications
@@ -85,7 +84,7 @@ func (c *DeleteApplication) apply(tx *txn) error {
 	_, existed := tx.applications.Delete([]byte(c.Name))
 	if tx.atLevel(2) {
 		if !existed {
-			tx.result = 0 // no token can belong to it; see insertToken
+			tx.result = 0 // a missing application has no tokens; see insertToken
 			return nil
 		}
 		tx.revokeApplicationJWTs(c.Name, tx.issuedBefore(c.Dated)+stored.RetirementLag)
@@ -137,8 +136,8 @@ func (tx *txn) revokeApplicationJWTs(name string, before int64) {
 	if !tx.atLevel(3) {
 		return
 	}
-	// A destroyed issuer can be recreated with the same key. Its URL is no longer known, so add one
-	// entry that is not tied to an issuer.
+	// A destroyed issuer's JWTs verify again if its key is imported into a new issuer. The destroyed issuer's URL is
+	// no longer known, so add one revocation entry that is not tied to any issuer.
 	tx.tombstones.Root().Walk(func(_ []byte, t *stored.Tombstone) bool {
 		if len(t.KIDs) == 0 {
 			return false

@@ -7,8 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Epoch is a new leader's first command. Later commands are numbered from 1 in the new, higher
-// epoch.
+// Epoch is a new leader's first command. It opens a higher epoch, in which later commands are numbered from 1.
 type Epoch struct{}
 
 func (*Epoch) apply(*txn) error { return nil }
@@ -64,9 +63,9 @@ func (c *SetAutopilot) downgrade(uint64) Command { d := *c; d.Basis = Basis{}; r
 // MaxJoinTokens limits the number of stored join tokens.
 const MaxJoinTokens = 64
 
-// SetMembership activates the membership record in the same log entry. Version must be the current
-// version plus one. If JoinToken is set, the token is marked as used by Incarnation, and only that
-// node may use it again. Result: nil.
+// SetMembership activates the membership record that its log entry also carries. Version must be the current version
+// plus one. If JoinToken is set, the token is marked as used by the node that Incarnation identifies. Only that node
+// may use the token again. Result: nil.
 type SetMembership struct {
 	Version     uint64        `codec:"v"`
 	CAKey       stored.Secret `codec:"k,omitempty"` // set only if the cluster has no CA key yet
@@ -89,7 +88,7 @@ func (c *SetMembership) apply(tx *txn) error {
 		tokens[i].Used = c.Incarnation
 	}
 	if len(c.CAKey) != 0 && len(m.CAKey) != 0 {
-		return stateerr.ErrMembershipChanged // another leader created a CA key first; earlier builds stopped here
+		return stateerr.ErrMembershipChanged // another leader created a CA key first (earlier builds treated this as fatal)
 	}
 	m.Version, m.JoinTokens = c.Version, tokens
 	if len(c.CAKey) != 0 {
@@ -129,9 +128,9 @@ func (c *DeleteJoinToken) apply(tx *txn) error {
 	return nil
 }
 
-// SetClusterLevel raises the cluster's feature level once every member supports it. The same log
-// entry carries a new membership record with that level, so that a sealed node that is too old also
-// stops. Result: nil.
+// SetClusterLevel raises the cluster's feature level once every member supports it. A sealed node cannot read
+// commands, so the log entry also carries a plaintext membership record with the new level. That record stops a
+// sealed node whose build is too old. Result: nil.
 type SetClusterLevel struct {
 	Level   uint64 `codec:"l"`
 	Version uint64 `codec:"v"` // the current membership version plus one
@@ -140,7 +139,7 @@ type SetClusterLevel struct {
 func (c *SetClusterLevel) apply(tx *txn) error {
 	m := &tx.next.Membership
 	switch {
-	case c.Version != m.Version+1: // a member whose level was not checked may have joined
+	case c.Version != m.Version+1: // a member may have joined since the leader checked their feature levels
 		return stateerr.ErrMembershipChanged
 	case c.Level <= m.Level:
 		return stateerr.ErrLevelFalls

@@ -5,8 +5,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// AwaitsEnable reports whether v is waiting for EnableRestored. Automatic rotation is paused
-// meanwhile, so that a disabled key does not gain a usable version.
+// AwaitsEnable reports whether a disaster-recovery restore suspended v and it is still waiting for EnableRestored.
+// Automatic rotation is paused meanwhile, so that a disabled key does not gain a usable version.
 func (s *State) AwaitsEnable(v *stored.KeyVersion) bool { return s.DisasterRecovery.Suspended(v) }
 
 // EnableRestored re-enables the versions of a key that a disaster-recovery restore suspended,

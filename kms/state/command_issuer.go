@@ -58,7 +58,7 @@ func (c *CreateIssuer) apply(tx *txn) error {
 	i.Revision, i.Marks, i.Deleted, i.ByURL = 0, i.BaseMarks(), 0, tx.atLevel(2)
 	tx.putVersion(&v)
 	if v.Imported && tx.atLevel(2) {
-		tx.extendRevokedBefore(&i) // an earlier issuer with this URL may have left some
+		tx.extendRevokedBefore(&i) // an earlier issuer with this URL may have left revoked-before entries
 	}
 	tx.keys.Insert(path, &k)
 	tx.putIssuer(&i)
@@ -75,9 +75,8 @@ func (c *CreateIssuer) downgrade(level uint64) Command {
 	return &older
 }
 
-// urlTaken reports whether any issuer, even a deleted one, has this URL, ignoring a trailing slash.
-// Two such issuers would publish their documents at the same address, and only the kid would
-// distinguish their tokens.
+// urlTaken reports whether any issuer, even a deleted one, has this URL, ignoring a trailing slash. Two issuers with
+// one URL would publish their documents at the same address, and only the kid would tell their tokens apart.
 func urlTaken(issuers *btree.Node[*stored.Issuer], url string) bool {
 	url = strings.TrimSuffix(url, "/")
 	taken := false
@@ -244,7 +243,7 @@ func (c *DeleteProfile) apply(tx *txn) error {
 	if _, existed := tx.profiles.Delete(stored.ProfilePath(c.Issuer, c.Name)); !existed {
 		return stateerr.ErrProfileMissing
 	}
-	i := *old // keep the marks: tokens from the profile may still be valid
+	i := *old // i.Marks keeps the profile's limits, because its tokens may still be valid
 	tx.putIssuer(&i)
 	return nil
 }

@@ -134,7 +134,8 @@ func (c *ConfigKey) apply(tx *txn) error {
 	if c.MinDecryption != nil {
 		k.MinDecryption = max(*c.MinDecryption, k.MinAvailable)
 		if *c.MinDecryption != 0 && tx.atLevel(2) && k.MinAvailable == tx.firstVersion(k.Mount, k.Name) {
-			// Nothing was trimmed. MinAvailable can exceed 1 only because the name was reused.
+			// No version was trimmed, so keep the requested value even if it is below MinAvailable. That can happen
+			// when the key continues the version numbers of a destroyed key with the same name.
 			k.MinDecryption = *c.MinDecryption
 		}
 	}
@@ -161,9 +162,8 @@ func (c *ConfigKey) apply(tx *txn) error {
 
 func (c *ConfigKey) replayResult(tx *txn) any { return tx.keyResult(c.Mount, c.Name) }
 
-// DeleteKey takes a key out of use. With a grace period, the key can be undeleted until it is
-// destroyed. Without one it is destroyed immediately, as it was before grace periods existed.
-// Result: *Key, or nil if the key was destroyed.
+// DeleteKey takes a key out of use. With a grace period, the key can be undeleted until it is destroyed. If Grace is
+// 0, as in logs from older builds, the key is destroyed immediately. Result: *Key, or nil if it was destroyed.
 type DeleteKey struct {
 	Mount string `codec:"m"`
 	Name  string `codec:"n"`
@@ -228,8 +228,8 @@ func (c *UndeleteKey) apply(tx *txn) error {
 
 func (c *UndeleteKey) replayResult(tx *txn) any { return tx.keyResult(c.Mount, c.Name) }
 
-// DestroyKey erases a deleted key and its versions once the grace period is over, and leaves a
-// tombstone. Early skips the wait at an operator's request. Result: nil.
+// DestroyKey erases a deleted key and its versions once the grace period is over, and leaves a tombstone. If Early is
+// set, an operator has asked to skip the wait. Result: nil.
 type DestroyKey struct {
 	Mount string `codec:"m"`
 	Name  string `codec:"n"`

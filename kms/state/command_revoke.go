@@ -9,8 +9,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// A revocation entry outlives its tokens by the sum of these, in seconds: the largest leeway an
-// issuer can have, and a margin for clock skew.
+// A revocation entry is kept after its tokens expire, for issuedLeeway plus issuedMargin seconds. issuedLeeway is the
+// largest leeway an issuer can have, and issuedMargin allows for clock skew.
 const (
 	issuedLeeway = 60
 	issuedMargin = 5 * 60
@@ -28,7 +28,7 @@ func secondsToNanos(seconds int64) int64 {
 	return min(seconds, math.MaxInt64/1_000_000_000) * 1_000_000_000
 }
 
-// retentionForToken returns the expiry of an entry for a token that expires at exp.
+// retentionForToken returns when a JWT's revocation entry may be dropped, given the JWT's exp claim.
 func retentionForToken(exp int64) uint32 {
 	return issued.CeilMinutes(secondsToNanos(exp + issuedLeeway + issuedMargin))
 }
@@ -40,7 +40,7 @@ type RevokeIssued struct {
 	Issuer  string       `codec:"i"`
 	UUID    string       `codec:"u"`           // the issuer's UUID
 	Entries []Revocation `codec:"e"`           // 1 to MaxRevocations
-	Dated   int64        `codec:"d,omitempty"` // see Dating
+	Dated   int64        `codec:"d,omitempty"` // latest iat that an existing JWT can have; see Dating
 }
 
 // Revocation is one entry of RevokeIssued.
@@ -153,7 +153,7 @@ func (c *SpendIssued) apply(tx *txn) error {
 		return err
 	}
 	if tx.next.Time >= secondsToNanos(c.Exp+issuedLeeway) {
-		return stateerr.ErrIssuedOver // its entry may already have been removed
+		return stateerr.ErrIssuedOver // the record of an earlier use may already have been dropped
 	}
 	id := issued.ID(c.ID)
 	switch _, mark, _ := tx.issued.Table().Get(&id); {
@@ -177,9 +177,9 @@ func (c *SpendIssued) validate() error {
 	return nil
 }
 
-// Dating is implemented by commands that revoke all JWTs issued so far, based on their iat. The iat
-// comes from the leader's clock, and a new leader's clock may be behind the old one's. The leader
-// therefore supplies the latest iat that an existing token could have.
+// Dating is implemented by commands that revoke all JWTs issued so far, by comparing their iat with a time. The
+// current time is not enough: a previous leader whose clock was ahead may have issued JWTs with a later iat. The
+// leader therefore supplies the latest iat that an existing token could have.
 type Dating interface {
 	Command
 	// DatedUntil returns a copy of the command that covers tokens with an iat up to the given Unix
@@ -203,9 +203,9 @@ func (tx *txn) issuerWithUUID(name, uuid string) (*stored.Issuer, error) {
 	return i, err
 }
 
-// lastAccepted returns the last time, in Unix nanoseconds, at which a token issued so far could be
-// accepted. It considers the signing version, retired versions, and imported versions that their
-// former signer may still be using.
+// lastAccepted returns the last time, in Unix nanoseconds, at which a token issued so far could be accepted. It
+// considers the signing version and retired versions. It also considers imported versions, because the system they
+// came from may still be signing with them.
 func (tx *txn) lastAccepted(i *stored.Issuer) int64 {
 	last := addSaturating(tx.next.Time, tx.next.Lifetime(i, &stored.KeyVersion{}))
 	for _, v := range tx.versionsOf(i.Mount, i.Name) {
@@ -217,13 +217,13 @@ func (tx *txn) lastAccepted(i *stored.Issuer) int64 {
 	return last
 }
 
-// retentionForIssuer returns the expiry of an entry that must outlive all existing tokens of i.
+// retentionForIssuer returns the expiry of a revocation entry that must outlive all existing tokens of i.
 func (tx *txn) retentionForIssuer(i *stored.Issuer) uint32 {
 	return issued.CeilMinutes(addSaturating(tx.lastAccepted(i), (issuedLeeway+issuedMargin)*1e9))
 }
 
-// retentionForRevocation is like retentionForIssuer, for a new revocation. Until an imported
-// version retires it accepts even tokens that outlive its FormerTTL, so the maximum applies.
+// retentionForRevocation returns the expiry of a new revocation entry for i. If i has an imported version that has
+// not retired, this is at least maxRetention: such a version also accepts tokens that outlive its FormerTTL.
 func (tx *txn) retentionForRevocation(i *stored.Issuer) uint32 {
 	until := tx.retentionForIssuer(i)
 	for _, v := range tx.versionsOf(i.Mount, i.Name) {
@@ -234,20 +234,20 @@ func (tx *txn) retentionForRevocation(i *stored.Issuer) uint32 {
 	return until
 }
 
-// maxRetention returns the expiry of an entry for tokens whose lifetime is unknown.
+// maxRetention returns the expiry of a revocation entry for tokens whose lifetime is unknown.
 func (tx *txn) maxRetention() uint32 {
 	return issued.CeilMinutes(addSaturating(tx.next.Time, stored.Nanos(stored.MaxFormerTTL)))
 }
 
-// extendRevokedBefore keeps revoked-before entries until the tokens of a newly imported key have
-// expired. The former signer's tokens may live longer than was known when an entry was added.
-// Entries do not reveal their issuer, so those of all issuers are extended.
+// extendRevokedBefore keeps revoked-before entries until the tokens of a newly imported key have expired. Tokens that
+// the key signed before the import may outlive the existing entries. An entry does not reveal its issuer, so the
+// entries of all issuers are extended.
 func (tx *txn) extendRevokedBefore(i *stored.Issuer) {
 	tx.issued.ExtendRevokedBefore(tx.retentionForIssuer(i))
 }
 
-// extendRevokedBeforeForImports calls extendRevokedBefore for keys imported below feature level 2,
-// when entries were kept only for the token lifetimes allowed by profiles.
+// extendRevokedBeforeForImports calls extendRevokedBefore for every issuer with an imported version. It runs on
+// upgrade, because imports below feature level 2 did not extend revocation entries.
 func (tx *txn) extendRevokedBeforeForImports() {
 	tx.issuers.Root().Walk(func(_ []byte, i *stored.Issuer) bool {
 		if slices.ContainsFunc(tx.versionsOf(i.Mount, i.Name), func(v *stored.KeyVersion) bool { return v.Imported }) {

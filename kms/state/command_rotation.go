@@ -5,9 +5,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// RotateIssuer publishes the next version of an issuer's key, which stays pending for the issuer's
-// lead time. Like every change to these versions, it increments the issuer's revision. Result:
-// *Issuer.
+// RotateIssuer publishes the next version of an issuer's key. The version stays pending for the issuer's lead time.
+// Like every change to an issuer's key versions, this increments the issuer's revision. Result: *Issuer.
 type RotateIssuer struct {
 	Issuer  string            `codec:"i"`
 	Version stored.KeyVersion `codec:"v"`
@@ -135,8 +134,8 @@ func (c *UnpublishVersion) apply(tx *txn) error {
 	return nil
 }
 
-// CompromiseVersion marks a version as compromised. If it is the signing version, the pending
-// version takes over immediately, or Next if none is pending. Result: *Issuer.
+// CompromiseVersion marks a version as compromised. If it is the signing version, the pending version takes over
+// immediately. If no version is pending, the one in the Next field takes over. Result: *Issuer.
 type CompromiseVersion struct {
 	Issuer string             `codec:"i"`
 	Number uint32             `codec:"v"`
@@ -173,7 +172,7 @@ func (c *CompromiseVersion) apply(tx *txn) error {
 	bad := *v
 	bad.State, bad.Compromised, bad.RemoveAt = stored.Compromised, tx.next.Time, tx.next.Time+tx.next.Lifetime(&i, v)
 	if v.RemoveAt != 0 {
-		bad.RemoveAt = v.RemoveAt // already retired, so it has signed nothing since
+		bad.RemoveAt = v.RemoveAt // keep the removal time: the version has signed nothing since it retired
 	}
 	tx.putVersion(&bad)
 	tx.banKID(&i, &bad)
@@ -219,8 +218,8 @@ func (tx *txn) retire(i *stored.Issuer, v *stored.KeyVersion) {
 	tx.putVersion(&r)
 }
 
-// postponeRemovals delays every scheduled removal of i's versions by more nanoseconds, because
-// their tokens are now accepted for longer than when they retired.
+// postponeRemovals delays every scheduled removal of i's versions by the given nanoseconds. It is called when the
+// leeway is raised, because tokens of retired versions are then accepted for longer.
 func (tx *txn) postponeRemovals(i *stored.Issuer, more int64) {
 	for _, v := range tx.versionsOf(i.Mount, i.Name) {
 		if v.RemoveAt != 0 && v.State != stored.Destroyed {

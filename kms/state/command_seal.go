@@ -5,10 +5,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// MigrateSeal changes which wrapping providers, if any, protect the root key, by activating the
-// seal record in the same log entry. Revision must be the current revision plus one, and Term the
-// current barrier key version. So if two seal records are derived from the same one, the second is
-// refused. Result: nil.
+// MigrateSeal changes which wrapping providers, if any, protect the root key. It activates the seal record that its
+// log entry also carries. Revision must be the current revision plus one, and Term the current barrier key version.
+// These checks refuse the second of two concurrent changes to the seal record. Result: nil.
 type MigrateSeal struct {
 	Revision uint64 `codec:"r"`
 	Term     uint64 `codec:"t"`
@@ -22,8 +21,8 @@ func (c *MigrateSeal) apply(tx *txn) error {
 	return nil
 }
 
-// RotateTerm activates the barrier's next key version. Term must be the current version plus one.
-// The key itself is in the seal record of the same log entry. Result: nil.
+// RotateTerm activates the encryption barrier's next key version. Term must be the current version plus one. The key
+// itself is in the seal record of the same log entry. Result: nil.
 type RotateTerm struct {
 	Term uint64 `codec:"t"`
 	Seal uint64 `codec:"s,omitempty"` // seal revision that the new seal record was derived from

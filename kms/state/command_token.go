@@ -62,9 +62,8 @@ func (c *RenewToken) replayResult(tx *txn) any { return tx.tokenResult(c.Hash) }
 
 func (c *RenewToken) downgrade(uint64) Command { d := *c; d.Basis, d.Role = Basis{}, ""; return &d }
 
-// UseToken consumes one use of a limited-use token. After the last use, the token is valid only for
-// the current request and is removed after three minutes or Keep, whichever is longer. Result: the
-// updated *Token.
+// UseToken consumes one use of a limited-use token. After the last use, the token is valid only for the current
+// request. It is removed after three minutes, or after the Keep duration if longer. Result: the updated *Token.
 type UseToken struct {
 	Hash []byte `codec:"h"`
 	Keep int64  `codec:"k,omitempty"` // nanoseconds; 0 for three minutes
@@ -157,7 +156,7 @@ func (tx *txn) tokenResult(hash []byte) any {
 	switch {
 	case !ok:
 		return nil
-	case t.Exhausted(): // match the result of the last UseToken
+	case t.Exhausted(): // stored with Uses -1, but the last UseToken returned 0
 		last := *t
 		last.Uses = 0
 		return &last
@@ -165,8 +164,8 @@ func (tx *txn) tokenResult(hash []byte) any {
 	return t
 }
 
-// exhaust marks a token as used up but keeps it for kept nanoseconds, so that revoking it or
-// blocking its application still stops the last request's writes. See checkCaller.
+// exhaust marks a token as used up, and keeps it for the given nanoseconds while its last request finishes. If the
+// token is revoked or its application blocked meanwhile, checkCaller still refuses that request's writes.
 func (tx *txn) exhaust(t stored.Token, kept int64) {
 	if t.Expire != 0 {
 		tx.tokens.Expiries.Delete(stored.TimePath(t.Expire, t.Hash))

@@ -5,8 +5,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// SetVersionState changes a version's state, subject to Key.CheckMove. Issuer names the key's
-// issuer, or is "" for a transit key. Result: *Issuer or *Key respectively.
+// SetVersionState changes a version's state, subject to Key.CheckMove. Issuer names the key's issuer, or is "" for a
+// transit key. Result: *Issuer if Issuer is set, otherwise *Key.
 type SetVersionState struct {
 	Mount  string              `codec:"m"`
 	Name   string              `codec:"n"`

@@ -24,7 +24,7 @@ type DisasterRestoreParams struct {
 	DisasterRecovery  stored.DisasterRecovery
 }
 
-// Position is a position in the former cluster's history.
+// Position is a point in the history of the cluster that was lost.
 type Position struct {
 	Generation uint64
 	Index      uint64
@@ -32,8 +32,8 @@ type Position struct {
 	Time       int64  // replicated time in Unix nanoseconds
 }
 
-// indexStep is the multiple that a restored cluster's index is rounded up to. Indexes that clients
-// got from the former cluster are then already in the past, so no request waits for one.
+// A restored cluster's log index is rounded up to a multiple of indexStep. Clients may ask a node to wait for an
+// index that they got from the lost cluster. After the jump, such an index has already been reached.
 const indexStep = 1_000_000_000
 
 // restoredGrace is the minimum grace period, in nanoseconds, for deleted keys after a restore
@@ -48,7 +48,7 @@ type DisasterRestoreReport struct {
 	Names     []string `json:"disabled_key_names"`
 	Kept      int      `json:"suspended_before"` // versions already suspended, which EnableRestored skips
 
-	Cancelled  int `json:"pending_erased"`      // versions erased within their lead time; they never signed
+	Cancelled  int `json:"pending_erased"`      // pending versions erased because they were not yet due to sign
 	Marked     int `json:"encryptions_spent"`   // versions marked exhausted because their encryption count is unknown
 	Tokens     int `json:"tokens_revoked"`      // auth tokens
 	SecretIDs  int `json:"secret_ids_revoked"`  // AppRole secret IDs
@@ -111,9 +111,9 @@ type restorer struct {
 // used.
 func (b *restorer) begin(backup *State, known Position) {
 	s := &b.tx.next
-	suspended := max(backup.Time+1, known.Time+1, b.params.Now) // later than every past suspension
-	s.Time = suspended + 1                                      // future suspensions are later still, even with a slow clock
-	s.Leapt = s.Time                                            // delays irreversible steps
+	suspended := max(backup.Time+1, known.Time+1, b.params.Now) // identifies this restore's suspensions; later than all earlier ones
+	s.Time = suspended + 1                                      // later suspensions get a different time, even if the clock is behind
+	s.Leapt = s.Time                                            // recording a time jump makes the node delay irreversible steps
 	s.Index = (max(backup.Index, known.Index)/indexStep + 1) * indexStep
 	s.Epoch, s.Seq = max(backup.Epoch, known.Epoch)+1, 0
 	s.Generation = max(backup.Generation, known.Generation) + 1
@@ -148,9 +148,9 @@ func (b *restorer) dropCredentials(backup *State) {
 	})
 }
 
-// suspendAll suspends every usable version. Versions that an operator suspended keep their
-// timestamp, which is how EnableRestored knows to skip them. Versions still waiting after an
-// earlier restore get the new timestamp.
+// suspendAll suspends every usable version and stamps it with the restore's time. EnableRestored enables only
+// versions with that timestamp. Versions that an operator suspended therefore keep their own timestamp, while
+// versions still suspended by an earlier restore get the new one.
 func (b *restorer) suspendAll() {
 	now := b.tx.next.Time
 	last := ""
@@ -184,7 +184,7 @@ func (b *restorer) suspendAll() {
 	if b.params.Tombstones != nil {
 		return
 	}
-	for _, old := range b.allKeys() { // a deleted key may have been undeleted after the backup
+	for _, old := range b.allKeys() { // extend grace periods: a key may have been undeleted after the backup
 		if old.Deleted != 0 && old.DestroyAt < now+restoredGrace {
 			k := *old
 			k.DestroyAt = now + restoredGrace
@@ -193,16 +193,16 @@ func (b *restorer) suspendAll() {
 	}
 }
 
-// retiredIfDue returns a retired copy of v if v is pending and its lead time is over, and v itself
-// otherwise. The lost cluster may have activated it, in which case it is needed to decrypt and
-// verify. i is the issuer with the key's name, or nil.
+// retiredIfDue returns a retired copy of v if v is pending and its lead time is over. The lost cluster may have
+// activated and used such a version, so it is needed to decrypt and verify. Any other v is returned unchanged. The
+// argument i is the issuer with the same name as the key, or nil.
 func (tx *txn) retiredIfDue(i *stored.Issuer, v *stored.KeyVersion) *stored.KeyVersion {
 	if v.State != stored.Pending || tx.next.Time < v.ActiveAt {
 		return v
 	}
 	r := *v
 	r.State, r.Activated = stored.Retired, v.ActiveAt
-	if r.Retired == 0 { // otherwise the tombstones supplied the time
+	if r.Retired == 0 { // the tombstones may already have supplied the time
 		r.Retired = tx.next.Time
 	}
 	if i != nil && i.Mount == v.Mount && r.RemoveAt == 0 {

@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
-// disasterRestore calls DisasterRestore with standard parameters, using the tombstones of the state
-// of unless it is nil.
+// disasterRestore calls DisasterRestore with standard parameters. The last argument is the state to
+// take tombstones from, or nil for no tombstones.
 func disasterRestore(t testing.TB, backup *State, of *State) (*State, *DisasterRestoreReport) {
 	t.Helper()
 	r := &DisasterRestoreParams{
@@ -339,8 +339,9 @@ func TestNothingIsMoreAliveThanItsTombstones(t *testing.T) {
 	})
 }
 
-// If the new node's clock is far behind, replicated time stands still. EnableRestored must not undo
-// a suspension made during that time.
+// If the restored node's clock is far behind, replicated time stands still. An operator's
+// suspension must still get a different timestamp from the restore's, so that EnableRestored does
+// not undo it.
 func TestASlowClockHidesNoSuspension(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

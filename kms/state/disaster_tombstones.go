@@ -58,8 +58,7 @@ func (b *restorer) blockApplications(t *tombstone.Set) {
 // lostBlock is the block reason for an application known only from the tombstones.
 const lostBlock = "made and blocked after the backup that was restored; its settings are lost"
 
-// applyDestroyedKey records the tombstone d, and destroys the key with that name unless it was
-// created later.
+// applyDestroyedKey records the tombstone d and destroys its key. A newer key that reuses the name is kept.
 func (b *restorer) applyDestroyedKey(d *stored.Tombstone) {
 	tx := b.tx
 	path := stored.AppendKeyPath(nil, d.Mount, d.Name)
@@ -102,7 +101,7 @@ func (b *restorer) applyKeyHistory(l *tombstone.Key, ended []*tombstone.EndedVer
 		d := stored.Tombstone{Mount: l.Mount, Name: l.Name, Last: l.Latest, Destroyed: now}
 		if l.Issuer != "" {
 			for _, v := range ended {
-				if v.KID != "" { // the kid of a dropped record is unknown
+				if v.KID != "" { // empty if the lost cluster had already dropped the version's record
 					d.KIDs = append(d.KIDs, v.KID)
 				}
 			}
@@ -134,7 +133,7 @@ func (b *restorer) applyKeyHistory(l *tombstone.Key, ended []*tombstone.EndedVer
 	if i, ok := tx.issuers.Get([]byte(k.Issuer)); ok {
 		next := *i
 		next.Deleted = l.Deleted
-		if l.Marks != nil { // later tokens may outlive the limits in the backup's profiles
+		if l.Marks != nil { // tokens issued after the backup may live longer than its profiles allow
 			next.Marks = next.Marks.Max(*l.Marks)
 		}
 		tx.issuers.Insert([]byte(next.Name), &next)
@@ -152,7 +151,7 @@ func (b *restorer) endVersion(k *stored.Key, e *tombstone.EndedVersion) {
 	}
 	next := *v
 	if next.KID == "" {
-		next.KID = e.KID // the version is a placeholder for a lost one
+		next.KID = e.KID // v is a placeholder for a version created after the backup
 	}
 	set := func(to *int64, from int64) {
 		if *to == 0 {

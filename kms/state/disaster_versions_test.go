@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// An issuer drops old records of destroyed versions. The minimum version cannot exclude them while
-// an even older version remains, as an imported one may for years.
+// A compromised and destroyed version stays destroyed after a restore, even if its record has been
+// dropped. MinAvailable cannot exclude it here, because an older, imported version still exists.
 func TestACompromisedVersionStaysDeadWithoutItsRecord(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
@@ -40,7 +40,8 @@ func TestACompromisedVersionStaysDeadWithoutItsRecord(t *testing.T) {
 	}
 }
 
-// Dropped versions have no kid. They must not push known kids out of a lost issuer's tombstone.
+// The tombstone of an issuer that the backup lacks holds a limited number of kids. Versions whose
+// records were dropped have no known kid, and must not take up those slots.
 func TestALostIssuerKeepsItsKIDsAfterManyRotations(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
@@ -57,8 +58,8 @@ func TestALostIssuerKeepsItsKIDsAfterManyRotations(t *testing.T) {
 	}
 }
 
-// A version that is pending in a backup may have been in use since. Erasing it would lose its
-// ciphertexts although the backup has the key.
+// A version that is pending in a backup may have been activated and used since. A restore must keep
+// the version, so that its ciphertexts can still be decrypted.
 func TestAVersionActivatedAfterTheBackupIsKept(t *testing.T) {
 	t.Parallel()
 	m := upgraded(t)

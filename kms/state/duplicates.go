@@ -18,8 +18,8 @@ type replayer interface {
 	replayResult(tx *txn) any
 }
 
-// onceRecorder is implemented by commands that fill in their own idempotency record. For other
-// commands the record keeps the result if that is a key.
+// onceRecorder is implemented by commands that fill in their own idempotency record. For any other command, the
+// record holds the result only if the result is a *stored.Key.
 type onceRecorder interface {
 	recordOnce(r *stored.OnceRecord)
 }

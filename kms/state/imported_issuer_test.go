@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// importIssuer creates an issuer with an imported key. ttl is the lifetime of the former signer's
-// tokens in seconds, or 0 if unknown.
+// importIssuer creates an issuer with an imported key. ttl is the lifetime in seconds of the tokens
+// that the key signed before the import, or 0 if unknown.
 func (m *machine) importIssuer(name, url, kid string, ttl int64) *stored.Issuer {
 	m.t.Helper()
 	v := version(name, m.s.FirstVersion(testMount, name))
@@ -43,7 +43,8 @@ func TestHowLongTokensLiveIsLeftOutDuringAnUpgrade(t *testing.T) {
 	}
 }
 
-// Revocations last as long as the former signer's tokens, which profiles do not limit.
+// Revocations must outlive the tokens that a key signed before it was imported. The issuer's
+// profiles do not limit the lifetime of those tokens.
 func TestRevocationsOfAFormerSignersTokensHold(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ ttl, lives int64 }{
@@ -78,7 +79,7 @@ func TestRevocationsOfAFormerSignersTokensHold(t *testing.T) {
 	}
 }
 
-// An imported version is kept until the former signer's tokens have expired.
+// An imported version is kept until the tokens it signed before the import have expired.
 func TestAFormerSignersTokensOutliveTheRotation(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ ttl, lives int64 }{{3600, 3600 * second}, {0, 9 * 365 * day}} {
@@ -231,7 +232,7 @@ func TestATransitKeyFreesNoKID(t *testing.T) {
 	m.refused(m.issuerWith("https://b.example", v), stateerr.ErrKIDTaken)
 }
 
-// A far-future expiry must not overflow and make the entry appear due.
+// A far-future token expiry must not overflow and make the revocation entry appear expired.
 func TestAnEntryOfATokenWithoutAnEnd(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
@@ -280,7 +281,8 @@ func TestTheKeyOfAnOlderIssuerWaitsForItsTokens(t *testing.T) {
 	m.ok(m.issuerWith("https://a.example", v))
 }
 
-// Importing a key extends existing revoked-before entries to cover the former signer's tokens.
+// Importing a key extends existing revoked-before entries, so that they outlive the tokens that the
+// key signed before the import.
 func TestACutOffOutlivesTheTokensOfALaterKey(t *testing.T) {
 	t.Parallel()
 	m := upgraded(t)

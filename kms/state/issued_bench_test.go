@@ -15,8 +15,8 @@ func million(tb testing.TB, oneIn int) (*machine, *issued.Key) {
 	return revocations(tb, 1_000_000, oneIn)
 }
 
-// revocations returns a state with count entries. Every oneIn'th revokes a subject and the rest
-// revoke tokens. If oneIn is 0, all revoke tokens.
+// revocations returns a state with count revocation entries. If oneIn is 10, for example, every
+// tenth entry revokes a subject and the rest revoke tokens. If oneIn is 0, all revoke tokens.
 func revocations(tb testing.TB, count, oneIn int) (*machine, *issued.Key) {
 	m, i := issuing(tb, "acme")
 	key, a := m.key(i), NewApplier(m.s)

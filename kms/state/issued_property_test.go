@@ -132,8 +132,8 @@ func randomIssued(rt *rapid.T, s *State) Command {
 	return nil
 }
 
-// checkIssued verifies a table's layout and derived data. Read rejects misplaced and invalid
-// entries and rebuilds everything else from scratch.
+// checkIssued verifies a table's layout and derived data by comparing it with a copy read from a
+// snapshot. Read rejects misplaced and invalid entries, and recomputes the derived data.
 func checkIssued(t interface{ Fatalf(string, ...any) }, table *issued.Table) {
 	s := New()
 	s.issued = table

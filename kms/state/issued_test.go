@@ -192,8 +192,8 @@ func TestOneUseOfAToken(t *testing.T) {
 	m.refusedNow(&SpendIssued{Issuer: i.Name, UUID: i.UUID, ID: gone[:], Exp: exp}, stateerr.ErrIssuedRevoked)
 }
 
-// When proposals are resent after a leader change, the first use still succeeds and the second
-// still fails.
+// Two proposals consume the same single-use JWT. When they are resent after a leader change, the
+// first still succeeds and the second still fails.
 func TestAUseThatComesAgain(t *testing.T) {
 	t.Parallel()
 	m, i := issuing(t, "acme")
@@ -293,7 +293,7 @@ func TestAnApplierGoesOnWithoutItsStates(t *testing.T) {
 	var taken []*State
 	for n := range 5 {
 		id := key.Token(fmt.Sprint(n))
-		id[0] = 9 // put all IDs in one node
+		id[0] = 9 // put all IDs in one node of the revocation table
 		m.seq++
 		m.index++
 		if _, err := a.Apply(m.index, &Numbered{Seq: m.seq, At: m.now, Command: revoking(i, Revocation{ID: id[:]})}); err != nil {

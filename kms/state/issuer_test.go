@@ -149,7 +149,7 @@ func TestEveryChangeRaisesTheRevision(t *testing.T) {
 	if i.Leeway != 7 || i.JWKSURI != "https://x" || i.Period != 90 || i.Deleted != 0 || m.s.Issuer("other") != other {
 		t.Errorf("%+v", i)
 	}
-	// The marks keep a deleted profile's limits, because its tokens are still valid.
+	// Issuer.Marks keeps a deleted profile's limits, because that profile's tokens are still valid.
 	if i.Marks != (stored.Marks{TTL: 3600, NotBefore: 60, Leeway: 7, MaxAge: 10}) {
 		t.Errorf("marks %+v", i.Marks)
 	}

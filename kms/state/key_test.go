@@ -110,7 +110,7 @@ func TestTrim(t *testing.T) {
 	}
 	m.refused(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 3}, stateerr.ErrBadTrim)
 	m.ok(&ConfigKey{Mount: testMount, Name: "web", MinDecryption: ptr(uint32(3))})
-	m.refused(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 3}, stateerr.ErrBadTrim) // min_encryption_version 0
+	m.refused(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 3}, stateerr.ErrBadTrim) // min_encryption_version is still 0
 	m.ok(&ConfigKey{Mount: testMount, Name: "web", MinEncryption: ptr(uint32(4))})
 	m.refused(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 4}, stateerr.ErrBadTrim)
 	if k := m.ok(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 3}).(*stored.Key); k.MinAvailable != 3 {
@@ -152,7 +152,7 @@ func TestKeyLife(t *testing.T) {
 		t.Fatal("deleting web took web2 along")
 	}
 	m.refused(&DeleteKey{Mount: testMount, Name: "web"}, stateerr.ErrKeyMissing)
-	m.refused(createKey("web", 1), stateerr.ErrVersionConflict) // version numbers are never reused (invariant 8)
+	m.refused(createKey("web", 1), stateerr.ErrVersionConflict) // version numbers are never reused
 	if n := m.s.FirstVersion(testMount, "web"); n != 3 {
 		t.Fatalf("first version after the tombstone: %d, want 3", n)
 	}

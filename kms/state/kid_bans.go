@@ -52,8 +52,8 @@ func (tx *txn) banKey(v *stored.KeyVersion) {
 	}
 }
 
-// banCompromisedKeys bans the key of every compromised version. Below feature level 2, compromised
-// keys were not banned.
+// banCompromisedKeys bans the key of every compromised version. It catches up on versions compromised below feature
+// level 2, when no ban was recorded.
 func (tx *txn) banCompromisedKeys(versions *btree.Node[*stored.KeyVersion]) {
 	versions.Walk(func(_ []byte, v *stored.KeyVersion) bool {
 		if v.Compromised != 0 {
@@ -92,9 +92,9 @@ func (tx *txn) checkBans(i *stored.Issuer, v *stored.KeyVersion) error {
 	return nil
 }
 
-// banIssuerKIDs runs when an issuer is destroyed. It bans each kid whose reimport would make
-// invalid tokens valid again: those of compromised versions, or all of them if the issuer's
-// revocations are keyed by its UUID and so are lost with it.
+// banIssuerKIDs runs when an issuer is destroyed, so that reimporting its keys cannot make invalid tokens valid
+// again. It always bans the kids of compromised versions. If the issuer's revocations are keyed by its UUID, they are
+// lost with the issuer, so all its kids are banned.
 func (tx *txn) banIssuerKIDs(i *stored.Issuer) {
 	for _, v := range tx.versionsOf(i.Mount, i.Name) {
 		if v.Compromised != 0 || !i.ByURL {

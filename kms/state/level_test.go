@@ -20,7 +20,8 @@ func TestTheLevelOnlyRises(t *testing.T) {
 	m.ok(&SetClusterLevel{Level: 1, Version: 1})
 	m.refused(&SetClusterLevel{Level: 1, Version: 2}, stateerr.ErrLevelFalls)
 	m.refused(&SetClusterLevel{Level: 0, Version: 2}, stateerr.ErrLevelFalls)
-	// A membership change invalidates the command: the new member's level was not checked.
+	// A membership change invalidates a SetClusterLevel built before it, because a new member might
+	// not support the feature level.
 	m.ok(&SetMembership{Version: 2})
 	m.refused(&SetClusterLevel{Level: 2, Version: 2}, stateerr.ErrMembershipChanged)
 	if got := m.s.Membership; got.Level != 1 || got.Version != 2 {
@@ -33,14 +34,14 @@ func TestTheLevelOnlyRises(t *testing.T) {
 	if again, err := Read(&buf, Sequential); err != nil || again.Membership.Level != 1 {
 		t.Errorf("a snapshot has another level (%v)", err)
 	}
-	// An unknown level stops the node.
+	// An unknown feature level stops the node.
 	n := &Numbered{Epoch: m.s.Epoch, Seq: m.s.Seq + 1, At: m.s.Time, Command: &SetClusterLevel{Level: Level + 1, Version: 3}}
 	if corruption := (*stateerr.Corruption)(nil); !func() bool { _, _, err := Apply(m.s, m.s.Index+1, n); return errors.As(err, &corruption) }() {
 		t.Error("a level that this build does not know was taken")
 	}
 }
 
-// Released commands keep their level. A new command needs this build's Level.
+// The feature level of a released command never changes. A new command needs this build's Level.
 func TestEveryCommandHasALevel(t *testing.T) {
 	t.Parallel()
 	for k := KindGenesis; k < 1000; k++ {
@@ -99,8 +100,8 @@ func TestFormatsGoByTheLevel(t *testing.T) {
 	}
 }
 
-// A level 2 member would stop on an unknown field in a command or backup, so it must never receive
-// one.
+// A member at feature level 2 stops if a command or backup has an unknown field. Fields added at
+// level 3 must therefore never reach it.
 func TestFieldsOfLevel3ReachNoMemberOfLevel2(t *testing.T) {
 	t.Parallel()
 	basis := BasedOn(&stored.Mount{})

@@ -50,13 +50,13 @@ const (
 	OfSettings     = "settings"
 )
 
-// Merge returns the result of restoring a backup into s, a state of the same cluster. Missing
-// records are restored and definitions revert to the backup. Destruction, revocation, compromise,
-// blocks and restrictions are never undone. Records created after the backup are kept, except
-// credentials. The token with the hash caller is kept, along with its ancestors.
+// Merge returns the result of restoring a backup into s, a state of the same cluster. Missing records are restored,
+// and definitions such as policies revert to the backup. Destruction, revocation, compromise, blocks and restrictions
+// are never undone. Records created after the backup are kept, except credentials. The caller argument is the hash of
+// the requesting token, which is always kept along with its ancestors.
 //
-// The state's index, command number, time and generation do not change. Merge is deterministic and
-// idempotent. DESIGN.md lists the rule for each record type.
+// The state's index, command number, time and generation do not change. Merge is deterministic and idempotent.
+// DESIGN.md lists the rule for each record type.
 func Merge(s, backup *State, caller []byte) (*State, []Change) {
 	tx := newTxn(s)
 	changes := merge(tx, backup, caller)
@@ -130,7 +130,7 @@ func (m *merger) mergeMounts() {
 	m.txn.mounts.Root().Walk(note)
 	m.backup.Mounts(func(o *stored.Mount) {
 		own, taken := m.txn.mounts.Get([]byte(o.Path))
-		if taken && own.UUID == o.UUID && graceOf(o) > graceOf(own) { // the safer setting wins
+		if taken && own.UUID == o.UUID && graceOf(o) > graceOf(own) { // the longer grace period is safer, so it wins
 			kept := *own
 			kept.Grace = o.Grace
 			m.txn.mounts.Insert([]byte(o.Path), &kept)
@@ -175,7 +175,7 @@ func (m *merger) mergeTombstones() {
 	})
 }
 
-// mergeKIDs combines two kid lists. If the result is too long, it drops the oldest of others first.
+// mergeKIDs combines two kid lists. If the result is too long, the second list's oldest kids are dropped first.
 func mergeKIDs(own, others []string) []string {
 	t := stored.Tombstone{KIDs: own}
 	var all []string
@@ -188,10 +188,10 @@ func mergeKIDs(own, others []string) []string {
 	return all[max(0, len(all)-stored.MaxTombstoneKIDs):]
 }
 
-// destroyUpTo erases k's versions up to last, and destroys k if no later version exists.
+// destroyUpTo erases k's versions up to and including the given number. If no later version exists, it destroys k.
 func (m *merger) destroyUpTo(k *stored.Key, last uint32) {
 	if k.Latest <= last {
-		kept := *m.tombstone(k) // destroy overwrites it using only this state's version numbers
+		kept := *m.tombstone(k) // save the merged tombstone, which destroyKey overwrites
 		m.destroyKey(k)
 		t := *m.tombstone(k)
 		t.Last, t.Destroyed = max(t.Last, kept.Last), kept.Destroyed

@@ -65,7 +65,7 @@ func (m *merger) mergeApplications() {
 	m.backup.applications.Root().Walk(func(path []byte, o *stored.Application) bool {
 		a := *o
 		own, there := m.applications.Get(path)
-		held := there && own.Blocked != 0 && o.Blocked == 0 // it stays blocked
+		held := there && own.Blocked != 0 && o.Blocked == 0 // blocked after the backup, and stays blocked
 		switch {
 		case there:
 			a.Created, a.Updated = own.Created, own.Updated
@@ -92,9 +92,9 @@ func (m *merger) mergeApplications() {
 	})
 }
 
-// mergeAppRoles restores roles without reopening access. A changed or reassigned role ID is not
-// reverted. A role that was deleted, or that now requires a secret ID, requires one afterwards. A
-// role stays in a blocked application, or its secret IDs could log in again.
+// mergeAppRoles restores AppRoles without reopening access. A changed or reassigned role ID is not reverted. A role
+// allows login without a secret ID only if it does so in both states. A role is never moved out of a blocked
+// application, because its secret IDs could then log in again.
 func (m *merger) mergeAppRoles() {
 	m.backup.approles.Root().Walk(func(path []byte, o *stored.AppRole) bool {
 		r := *o
@@ -152,8 +152,7 @@ func (m *merger) mergeSecretIDs() {
 	})
 }
 
-// mergeTokens keeps tokens that exist in both states, unchanged, plus the caller's token and its
-// ancestors.
+// mergeTokens revokes tokens created after the backup, except the caller's and its ancestors. It restores none.
 func (m *merger) mergeTokens() {
 	chain := map[string]bool{}
 	for hash := m.caller; len(hash) != 0 && !chain[string(hash)]; {

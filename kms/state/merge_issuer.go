@@ -45,8 +45,8 @@ func (m *merger) restoreIssuer(k *stored.Key) bool {
 	return true
 }
 
-// mergeIssuer restores an issuer's settings and profiles; its versions were merged with its key.
-// Removal times and marks are extended just as ConfigIssuer and PutProfile would extend them.
+// mergeIssuer restores an issuer's settings and profiles. mergeKeys has already merged its key versions. Like
+// ConfigIssuer and PutProfile, mergeIssuer raises Issuer.Marks and postpones version removals where needed.
 func (m *merger) mergeIssuer(own, o *stored.Issuer) {
 	i := *own
 	if o.MaxAge < i.MaxAge {

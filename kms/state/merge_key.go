@@ -65,8 +65,8 @@ func (m *merger) restoreVersion(o *stored.KeyVersion) {
 	m.report(OfVersions).Restored.add(m.versionName(&v))
 }
 
-// disableAsRestored disables a version that predates the disaster-recovery restore r, as r itself
-// would have done. Its later history in the former cluster is unknown.
+// disableAsRestored disables v as the disaster-recovery restore r would have done. v comes from a backup taken before
+// r, so it is unknown whether the lost cluster later ended its use.
 func disableAsRestored(v *stored.KeyVersion, r *stored.DisasterRecovery, now int64) {
 	switch v.State {
 	case stored.Active, stored.Retired:
@@ -95,9 +95,9 @@ func (m *merger) mergeKey(own, o *stored.Key) {
 	m.reportShared(OfKeys, name, changed, own.Deleted != 0 && o.Deleted == 0 || limited && k.Issuer == "") // it stays deleted or restricted
 }
 
-// mergeVersions merges the versions of a key that exists in both states. Version numbers that the
-// cluster has used are never reassigned: a missing record means the version was destroyed. Newer
-// versions in the backup are restored unless the histories have diverged.
+// mergeVersions merges the versions of a key that exists in both states. If the cluster has used a version number but
+// has no record of it, that version was destroyed and is not restored. Newer versions in the backup are restored,
+// unless the states have diverged and hold different keys under one version number.
 func (m *merger) mergeVersions(k, o *stored.Key) {
 	signer, forked := m.version(k, k.SignerNumber()), false
 	m.backup.EachVersion(o, func(v *stored.KeyVersion) {
@@ -130,8 +130,8 @@ func (m *merger) mergeVersions(k, o *stored.Key) {
 	}
 }
 
-// eraseCompromised destroys issuer versions whose kid the backup has banned permanently. They were
-// compromised, and the backup has since dropped their records.
+// eraseCompromised destroys issuer versions that were compromised according to the backup, but whose records the
+// backup no longer holds. It recognises them by the permanent ban on their kid.
 func (m *merger) eraseCompromised(k *stored.Key) {
 	i := m.backup.Issuer(k.Issuer)
 	if i == nil || !m.atLevel(3) {

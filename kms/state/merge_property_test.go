@@ -35,8 +35,8 @@ func TestMergeBringsNothingBack(t *testing.T) {
 	})
 }
 
-// TestMergeLeavesSigners checks the same properties on histories that take one issuer and one
-// transit key through every version state.
+// TestMergeLeavesSigners runs mergeCheck on histories that take one issuer and one transit key
+// through every version state.
 func TestMergeLeavesSigners(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -189,8 +189,8 @@ func (l *mergeCheck) versions() {
 	})
 }
 
-// signers checks that a key can still sign with either state's signer, unless an operator ended it
-// deliberately.
+// signers checks that a key that could sign in both states can still sign after the merge. The
+// exception is a signing version that an operator ended deliberately.
 func (l *mergeCheck) signers() {
 	if l.cur.Membership.Level < 2 {
 		return
@@ -202,12 +202,12 @@ func (l *mergeCheck) signers() {
 		}
 		was, theirs, now := l.cur.Version(own.Mount, own.Name, own.SignerNumber()), l.b.Version(o.Mount, o.Name, o.SignerNumber()), l.got.Version(k.Mount, k.Name, k.SignerNumber())
 		if was == nil || was.State != stored.Active || theirs == nil || theirs.State != stored.Active {
-			return // one of them could not sign before
+			return // the key could not sign in one of the two states
 		}
 		ended := l.b.Version(own.Mount, own.Name, was.Number)
 		onPurpose := ended != nil && ended.KID == was.KID && !survivesBackup(was, own, ended) && (ended.Retired != 0 || ended.Compromised != 0)
 		if v := l.got.Version(o.Mount, o.Name, theirs.Number); onPurpose && (v == nil || v.KID != theirs.KID || v.State != stored.Active) {
-			return // its successor belongs to the other history
+			return // the signer was ended deliberately, and the backup's replacement is not usable here
 		}
 		if now == nil || now.State != stored.Active {
 			l.rt.Fatalf("%s does not sign any more: version %d is %+v; it was %+v, and %+v in the backup", k.Name, k.SignerNumber(), now, was, theirs)

@@ -2,12 +2,11 @@ package state
 
 import "github.com/signet-kms/signet/kms/state/stored"
 
-// mergeSigner picks the signing version: the most recently activated one of either state, or the
-// other state's if that one is no longer usable. own is the cluster's signing version before the
-// merge.
+// mergeSigner picks the signing version after a merge. The candidates are the cluster's signing version (own) and the
+// backup's. The newer candidate wins, unless it is no longer usable.
 //
-// Below feature level 2 a merge never changed the signer. That left an issuer unable to sign if the
-// backup contained an activation that the cluster had lost.
+// Below feature level 2 a merge skipped this step. That left an issuer unable to sign if the backup contained an
+// activation that the cluster had lost.
 func (m *merger) mergeSigner(k *stored.Key, own *stored.KeyVersion, o *stored.Key) {
 	signer, n := own.Number, o.SignerNumber()
 	theirs, v := m.backup.Version(o.Mount, o.Name, n), m.version(k, n)
@@ -23,7 +22,7 @@ func (m *merger) mergeSigner(k *stored.Key, own *stored.KeyVersion, o *stored.Ke
 		case usable && ended && n >= max(k.MinDecryption, k.MinEncryption):
 			signer = n
 		}
-		if n == signer { // the backup's history may have signed longer-lived tokens with it
+		if n == signer { // keep the backup's Marks: this version may have signed longer-lived tokens there
 			m.ahead[k.Issuer] = true
 		}
 	}
@@ -32,17 +31,17 @@ func (m *merger) mergeSigner(k *stored.Key, own *stored.KeyVersion, o *stored.Ke
 	}
 }
 
-// keepInactive handles a newer version from before a disaster-recovery restore. It is waiting to be
-// enabled or is exhausted, so it must not replace a working signer. An issuer's version is retired,
-// because an issuer has only one signer.
+// keepInactive handles the backup's signing version v when it cannot replace the cluster's working signer, because v
+// waits for EnableRestored or has reached its encryption limit. If v belongs to an issuer it is retired, since an
+// issuer has only one active version.
 func (m *merger) keepInactive(k *stored.Key, v *stored.KeyVersion) {
 	if i := m.backup.Issuer(k.Issuer); i != nil && v.Retired == 0 {
 		m.retire(i, v)
 	}
 }
 
-// retireSigner retires an issuer's previous signing version. It honours the backup's removal time,
-// which covers tokens signed in the history that the cluster lost.
+// retireSigner retires an issuer's previous signing version. If the backup has a later removal time for it, that time
+// is used: the version may have signed tokens that the cluster no longer knows about.
 func (m *merger) retireSigner(k *stored.Key, signer uint32, o *stored.Key) {
 	i, ok := m.issuers.Get([]byte(k.Issuer))
 	before := m.version(k, signer)
@@ -57,10 +56,9 @@ func (m *merger) retireSigner(k *stored.Key, signer uint32, o *stored.Key) {
 	}
 }
 
-// survivesBackup reports whether v stays in use although its copy o in the backup has ended. That
-// is the case when o ended as a side effect of history that the cluster lost: another version was
-// activated, or the rotation to o was cancelled. A version that an operator ended deliberately does
-// not survive.
+// survivesBackup reports whether the cluster's version v stays in use although the backup's copy, o, is retired or
+// destroyed. v stays in use if a rotation ended o: another version was activated, or the rotation to o was cancelled.
+// v does not stay in use if an operator ended o deliberately.
 func survivesBackup(v *stored.KeyVersion, k *stored.Key, o *stored.KeyVersion) bool {
 	switch {
 	case o.Compromised != 0 || v.State == stored.Pending:
@@ -75,8 +73,8 @@ func survivesBackup(v *stored.KeyVersion, k *stored.Key, o *stored.KeyVersion) b
 	return o.Retired != 0
 }
 
-// withBackupLimits returns a copy of v with the encryption count of o, its copy in the backup, and
-// with o's removal time if v is retired.
+// withBackupLimits returns a copy of v that takes its encryption count from o, the same version in the backup. If v
+// is retired, the copy also takes o's removal time.
 func withBackupLimits(v *stored.KeyVersion, o *stored.KeyVersion) *stored.KeyVersion {
 	next := *v
 	next.Encryptions = o.Encryptions

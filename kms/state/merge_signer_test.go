@@ -36,9 +36,9 @@ func TestARestoredActivationSigns(t *testing.T) {
 	next.ok(&RotateIssuer{Issuer: "acme", Version: version("acme", 3)})
 }
 
-// After a disaster-recovery restore, merging a newer backup of the former cluster does not disable
-// re-enabled keys. The added versions wait for EnableRestored, including those already waiting in
-// the backup.
+// A cluster is rebuilt by a disaster-recovery restore and its keys are re-enabled. Merging a newer
+// backup of the lost cluster must not disable them again. The versions that the merge adds wait for
+// EnableRestored, whether they were in use or already waiting in that backup.
 func TestALaterBackupOfTheFormerClusterStopsNoKey(t *testing.T) {
 	t.Parallel()
 	m := upgraded(t)

@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// A role moved into an application after the backup stays there while it is blocked. Only the block
-// stops its old secret IDs from logging in.
+// After the backup, a role is moved into an application, which is then blocked. A restore must not
+// move the role back, because only the block stops the role's old secret IDs from logging in.
 func TestARestoreTakesNoRoleOutOfABlockedApplication(t *testing.T) {
 	t.Parallel()
 	m := upgraded(t)

@@ -8,8 +8,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Replaying a feature level 2 log gives the same state as on a level 2 build, which produced these
-// hashes. If one differs, gate the change on a new level; do not update the hash.
+// A log written at feature level 2 must replay to the same state as it did on a level 2 build. The
+// expected hashes come from such a build. If a hash differs, do not update it: gate the change in
+// behaviour on a new feature level.
 func TestLogsOfLevel2ReplayUnchanged(t *testing.T) {
 	t.Parallel()
 	for name, log := range map[string]struct {

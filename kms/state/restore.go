@@ -21,8 +21,7 @@ const (
 	piecesAtLevel1  = 1024      // the limit at feature level 1
 )
 
-// MaxRestorable returns the largest output of Restorable, in bytes, that a cluster at the given
-// level can stage.
+// MaxRestorable returns the size limit, in bytes, for the output of Restorable at the given feature level.
 func MaxRestorable(level uint64) int64 {
 	if level < 2 {
 		return piecesAtLevel1 * StagedPiece
@@ -31,8 +30,8 @@ func MaxRestorable(level uint64) int64 {
 }
 
 const (
-	// stagedExclusive is how long a restore excludes others after its latest piece, in nanoseconds
-	// of replicated time. After that its initiator is presumed dead.
+	// stagedExclusive is how long an upload blocks other restores after its latest piece arrived, in nanoseconds of
+	// replicated time. After that the upload counts as abandoned.
 	stagedExclusive = 15 * 1e9
 	// stagedKept is how long the pieces of an abandoned restore are kept.
 	stagedKept = 60 * 60 * 1e9
@@ -156,8 +155,8 @@ func (c *CommitRestore) apply(tx *txn) error {
 	if !bytes.Equal(sum.Sum(nil), c.Sum) {
 		return stateerr.ErrRestoreGone
 	}
-	// The proposer has decoded these same bytes. A node that cannot is running an incompatible
-	// build and must stop.
+	// The proposer has already decoded these bytes. If decoding fails here, this node runs an incompatible build and
+	// must stop.
 	b, err := Read(io.MultiReader(readers...), Sequential)
 	if err != nil {
 		return err
@@ -184,12 +183,13 @@ func (c *CommitRestore) validate() error {
 func MayRestore(s, backup *State, force bool) error {
 	err := mayMerge(s, backup, force)
 	if err == nil && backup.Membership.Level > max(1, s.Membership.Level) {
-		return stateerr.ErrNewerBackup // its records may have newer fields in the same format
+		return stateerr.ErrNewerBackup // the snapshot format is readable, but records may have newer fields
 	}
 	return err
 }
 
-// mayMerge is the part of MayRestore that Apply repeats, so it must behave the same in every build.
+// mayMerge holds the checks that MayRestore shares with CommitRestore. It runs on every node when the command is
+// applied, so it must behave the same in every build.
 func mayMerge(s, backup *State, force bool) error {
 	switch c, o := &s.Cluster, &backup.Cluster; {
 	case c.ID != o.ID || !bytes.Equal(c.TokenKey, o.TokenKey) || !bytes.Equal(c.AuditKey, o.AuditKey):
@@ -206,7 +206,7 @@ func mayMerge(s, backup *State, force bool) error {
 // membership, and keeps only the IDs of join tokens.
 func (s *State) Restorable(w io.Writer) error {
 	part := *s
-	part.Membership, part.staging = stored.Membership{Level: s.Membership.Level}, nil // the level selects the format
+	part.Membership, part.staging = stored.Membership{Level: s.Membership.Level}, nil // Write picks the snapshot format by feature level
 	for _, t := range s.Membership.JoinTokens {
 		part.Membership.JoinTokens = append(part.Membership.JoinTokens, stored.JoinToken{ID: t.ID})
 	}

@@ -131,7 +131,8 @@ func TestWhatIsStagedDoesNotStay(t *testing.T) {
 	}
 }
 
-// An unreadable backup stops the node, since it would diverge from nodes that can read it.
+// A node that cannot decode a staged backup stops. If it continued, its state would diverge from
+// that of nodes that can decode the backup.
 func TestAnUnreadableRestoreIsCorruption(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
@@ -158,7 +159,7 @@ func TestAnUnreadableRestoreIsCorruption(t *testing.T) {
 	}
 }
 
-// Level 1 members accept 1,024 pieces, so a larger restore requires an upgrade.
+// Members at feature level 1 accept at most 1,024 pieces, so a larger restore requires an upgrade.
 func TestALongRestoreNeedsALevel(t *testing.T) {
 	t.Parallel()
 	for pieces, want := range map[uint32]uint64{1: 1, 1024: 1, 1025: 2, MaxStagedPieces: 2} {
@@ -346,7 +347,7 @@ func TestMergeIntoAClusterThatLostWrites(t *testing.T) {
 }
 
 // A restore keeps the caller's token and its ancestors even if they are newer than the backup. All
-// other new tokens are revoked, including their children.
+// other new tokens are revoked, including the caller's children and siblings.
 func TestARestoreKeepsWhoAsks(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

@@ -38,7 +38,7 @@ type simToken struct {
 
 // simCache is one verifier's JWKS cache.
 type simCache struct {
-	skew  int64 // thousandths of the leeway, -1000 to 1000
+	skew  int64 // the verifier's clock offset in thousandths of the leeway, -1000 to 1000
 	kids  []string
 	until int64
 }
@@ -79,7 +79,7 @@ func (l *simulation) note() {
 	}
 }
 
-// staleState returns a random state that was current within the last most nanoseconds.
+// staleState returns a random recent state, out of date by no more than the given nanoseconds.
 func (l *simulation) staleState(most int64) *State {
 	first := 0
 	for first+1 < len(l.past) && l.past[first+1].from <= l.m.now-most {
@@ -184,8 +184,8 @@ func (l *simulation) issued(t simToken) {
 	l.tokens, l.made = append(l.tokens, t), l.made+1
 }
 
-// signAsFormer adds a token that an imported key's former signer issued at or before the current
-// time.
+// signAsFormer adds a token signed by the system that an imported key came from. Its iat is the
+// current time or earlier.
 func (l *simulation) signAsFormer() {
 	v := l.m.s.Version(testMount, "acme", l.key().SignerNumber())
 	if !v.Imported || !v.State.Produces() {
@@ -225,8 +225,8 @@ func (l *simulation) checkRevocations() {
 	}
 }
 
-// fetch fills c from a lagging node. The lag is at most the shortest recent max-age, which every
-// lead time allows for.
+// fetch fills c with the JWKS of a lagging node. The lag is capped at the shortest recent max-age.
+// A lead time is at least twice the max-age, so it covers both this lag and the caching.
 func (l *simulation) fetch(c *simCache) {
 	behind := (stored.RetirementLag - 1) * second
 	for _, p := range l.past {
@@ -322,10 +322,10 @@ func (l *simulation) step() {
 	l.check()
 }
 
-// Under any mix of rotations, cancellations, setting changes and lagging nodes, every token
-// verifies for its whole lifetime, provided verifiers honour max-age and their clocks are within
-// the leeway (invariant 6). A pending version never signs, and a revocation lasts as long as its
-// token. The same holds for a former signer's tokens.
+// Every token verifies for its whole lifetime, under any mix of rotations, cancellations, setting
+// changes and lagging nodes. This assumes that verifiers honour max-age and that their clocks are
+// within the leeway. The test also checks that a pending version never signs and that a revocation
+// lasts as long as its token. It includes tokens that an imported key signed elsewhere.
 func TestEveryTokenVerifiesForItsWholeLife(t *testing.T) {
 	t.Parallel()
 	tokens, versions := 0, uint32(0)

@@ -42,10 +42,10 @@ func TestRotationOfAnIssuer(t *testing.T) {
 	m.now = v.ActiveAt - 1
 	m.refused(&ActivateIssuer{Issuer: "acme", Number: 2}, stateerr.ErrTooEarly)
 	m.refused(&ActivateIssuer{Issuer: "acme", Number: 1}, stateerr.ErrNotPending)
-	m.now = v.ActiveAt + 7 // late
+	m.now = v.ActiveAt + 7 // activate slightly after the due time
 	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
 	old := m.s.Version(testMount, "acme", 1)
-	// Removal follows retirement by the sum of RetirementLag, TTL, nbf, leeway and max-age.
+	// The version is removed RetirementLag + TTL + nbf offset + leeway + max-age after it retires.
 	if want := m.now + (4+60+3+5+10)*second; old.State != stored.Retired || old.Retired != m.now || old.RemoveAt != want {
 		t.Fatalf("%+v, want removal at %d", old, want)
 	}
@@ -77,8 +77,8 @@ func TestARotationIsRolledBack(t *testing.T) {
 	}
 }
 
-// Marks hold the highest settings since the version's activation, not the settings at its
-// retirement.
+// A version's removal time depends on the highest settings since its activation (Issuer.Marks), not
+// on the settings at its retirement.
 func TestMarksKeepTheHighest(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

@@ -21,10 +21,10 @@ type Due struct {
 	Issuer *stored.Issuer // nil for a transit key
 	Number uint32         // the affected version; for StepRotate, the signing version
 
-	// Since is the time of the command that scheduled the step, or 0 if no verifier depends on it.
-	// A node that has not yet applied that command can still serve a JWKS or sign a token, which
-	// stays valid for Lasts nanoseconds. The step must wait that long after the last node has
-	// applied the command.
+	// A lagging node may still serve an old JWKS or sign with an old version. The step must therefore wait until all
+	// nodes have applied the command that scheduled it, and then until that JWKS or token has expired.
+	// Since is the time of that command, or 0 if no verifier depends on the step.
+	// Lasts is how long that JWKS or token stays valid, in nanoseconds.
 	Since, Lasts int64
 }
 
@@ -49,8 +49,8 @@ func (s *State) issuerDues(i *stored.Issuer, k *stored.Key, fn func(Due)) {
 	s.EachVersion(k, func(v *stored.KeyVersion) {
 		switch {
 		case v.State == stored.Pending:
-			// Ignore a max-age raised after publication. Older caches live for at most half the
-			// lead time.
+			// Only a JWKS served before v was published lacks v, and its max-age was at most half the lead time. Cap
+			// the wait at that value, in case max-age has been raised since.
 			fn(Due{StepActivate, v.ActiveAt, k, i, v.Number, v.Created, min(i.CacheLifetime(v.Created), (v.ActiveAt-v.Created)/2)})
 		case v.RemoveAt != 0 && (v.State == stored.Retired || v.State == stored.Compromised): // a suspended version waits for an operator
 			d := Due{Step: StepUnpublish, At: v.RemoveAt, Key: k, Issuer: i, Number: v.Number}

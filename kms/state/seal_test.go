@@ -7,7 +7,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// If a rotation and a migration derive from the same seal record, only the first is applied.
+// If a barrier key rotation and a seal migration are built from the same seal record, only the one
+// that reaches the log first is applied.
 func TestMigrationsAndRotationsExcludeEachOther(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

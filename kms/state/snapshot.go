@@ -136,8 +136,8 @@ func writeVersions(w io.Writer, t *btree.Tree[*stored.KeyVersion]) (err error) {
 	return err
 }
 
-// Read is the inverse of Write. Although the seal has authenticated the input, Read rejects unknown
-// fields, duplicate records and wrong counts with a *stateerr.Corruption. run may be Sequential.
+// Read is the inverse of Write. Although the input is already authenticated, Read rejects unknown fields, duplicate
+// records and wrong counts with a *stateerr.Corruption. Pass Sequential to decode on one goroutine.
 func Read(r io.Reader, run Runner) (*State, error) {
 	dec := msgpack.NewDecoder(bufio.NewReaderSize(r, 64<<10))
 	var h header

@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// withTokens returns a state with orphan and sibling tokens whose expiries are a mix of equal,
-// distinct and unset.
+// withTokens returns a state with count tokens, and its snapshot. Five tokens are orphans and the
+// rest are their children. Some tokens share an expiry, and some have none.
 func withTokens(t testing.TB, count int) (s *State, snapshot []byte) {
 	hash := func(i int) []byte { sum := sha256.Sum256(fmt.Append(nil, i)); return sum[:] }
 	tx := newTxn(New())
@@ -165,8 +165,8 @@ func TestASnapshotOfFormat3Opens(t *testing.T) {
 	}
 }
 
-// TestSnapshotIsTheState checks with random commands that two machines agree byte for byte
-// (invariant 10), even after one is reloaded from a snapshot.
+// TestSnapshotIsTheState checks with random commands that two machines agree byte for byte, even
+// after one is reloaded from a snapshot.
 func TestSnapshotIsTheState(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {

@@ -14,15 +14,15 @@ import (
 // State is the replicated state at one log index. It is immutable, so readers need no lock.
 type State struct {
 	Index   uint64 // index of the last applied log entry
-	Epoch   uint64 // epoch of the last command
+	Epoch   uint64 // leader epoch of the last command; see the Epoch command
 	Seq     uint64 // number of the last command within its epoch
 	Time    int64  // replicated time in Unix nanoseconds; never decreases
-	Leapt   int64  // Time just after it last jumped by more than Leap, or 0
+	Leapt   int64  // value of Time after its last jump of more than Leap, or 0
 	Cluster stored.Cluster
 
 	Membership stored.Membership
 
-	Term      uint64          // the barrier's active key version
+	Term      uint64          // the encryption barrier's active key version, not a raft term
 	TermSince int64           // when it became active, unix nanoseconds
 	TermUses  uint64          // commands sealed with that key version
 	Rotation  stored.Rotation // as configured; see RotationNow

@@ -30,7 +30,7 @@ func (s *State) Quotas(fn func(*stored.Quota)) {
 	s.quotas.Root().Walk(func(_ []byte, q *stored.Quota) bool { fn(q); return false })
 }
 
-// SameQuotas reports whether s and o share their rate limits.
+// SameQuotas reports whether no rate limit was written or deleted between states s and o.
 func (s *State) SameQuotas(o *State) bool { return s.quotas.Root() == o.quotas.Root() }
 
 // Once returns the record for a caller's idempotency key, or nil if the key is new or has expired.
@@ -84,8 +84,7 @@ func (s *State) PolicyNames() []string {
 	return names
 }
 
-// SamePolicies reports whether s and o share their policies, so that compiled policies can be
-// reused.
+// SamePolicies reports whether no policy changed between states s and o, so that compiled policies can be reused.
 func (s *State) SamePolicies(o *State) bool { return s.policies.Root() == o.policies.Root() }
 
 // Token returns the token with the given hash, or nil. It may have expired.

@@ -19,7 +19,7 @@ func (s *State) IssuerCount() int { return s.issuers.Len() }
 // IssuerURLTaken reports whether url conflicts with an existing issuer.
 func (s *State) IssuerURLTaken(url string) bool { return urlTaken(s.issuers.Root(), url) }
 
-// SameIssuers reports whether s and o share their issuers, profiles and issuer key versions.
+// SameIssuers reports whether no issuer, profile or issuer key version changed between states s and o.
 func (s *State) SameIssuers(o *State) bool { return s.issuers.Root() == o.issuers.Root() }
 
 // Profile returns a profile of an issuer, or nil.
@@ -46,11 +46,11 @@ func (s *State) PendingVersion(i *stored.Issuer) *stored.KeyVersion {
 	return nil
 }
 
-// Lifetime returns how long from now, in nanoseconds, a verifier may still accept a token already
-// signed by v, a version of i's key. A token's exp is at most one TTL after its nbf.
+// Lifetime returns how much longer, in nanoseconds, a verifier may accept the tokens that version v of i's key has
+// signed so far. It adds the nbf offset to the TTL, because a token's TTL counts from its nbf.
 func (s *State) Lifetime(i *stored.Issuer, v *stored.KeyVersion) int64 {
 	ttl := i.Marks.TTL
-	if v.Imported && s.Membership.Level >= 2 { // profiles did not limit the former signer's tokens
+	if v.Imported && s.Membership.Level >= 2 { // profiles did not limit tokens signed before the import
 		former := v.FormerTTL
 		if former == 0 {
 			former = stored.MaxFormerTTL

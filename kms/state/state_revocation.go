@@ -15,8 +15,8 @@ func (s *State) deletedApplicationID(name string) issued.ID {
 	return all.Application(name)
 }
 
-// ApplicationDeleted returns the revoked-before time of a deleted application in Unix seconds, or
-// 0. It applies to issuers created later with an imported key.
+// ApplicationDeleted returns the revoked-before time of a deleted application in Unix seconds, or 0. This time is not
+// tied to an issuer, so it also covers an issuer that was created from an imported key after the deletion.
 func (s *State) ApplicationDeleted(name string) int64 {
 	if name == "" || s.issued.Counts().Applications == 0 {
 		return 0
@@ -24,8 +24,8 @@ func (s *State) ApplicationDeleted(name string) int64 {
 	return s.RevokedBefore(s.deletedApplicationID(name))
 }
 
-// NeedsKID reports whether tokens signed by v must carry a kid. They must if an earlier issuer with
-// the same URL used the same key and its revocations were lost when it was destroyed.
+// NeedsKID reports whether tokens signed by v must carry a kid. They must if a destroyed issuer with the same URL
+// used the same key, and that issuer's revocations were lost. A token without a kid could be one it had revoked.
 func (s *State) NeedsKID(k *issued.Key, v *stored.KeyVersion) bool {
 	barred, _ := s.Issued(k.NeedsKID(v.Public))
 	return barred

@@ -28,7 +28,7 @@ func (s *State) Tombstones() *tombstone.Set {
 		t.AddDropped(previous, v)
 		previous = v
 		is, suspended := v.State, v.Suspended
-		if s.AwaitsEnable(v) { // not an operator's suspension: the next restore must be able to enable it
+		if s.AwaitsEnable(v) { // omit a suspension made by a restore, or the next restore would take it for an operator's
 			is, suspended = v.StateWhenEnabled(), 0
 		}
 		if tombstone.Ended(is) {

@@ -62,8 +62,9 @@ func TestADeletedTokenRoleEndsRenewals(t *testing.T) {
 	}
 }
 
-// tokenTree creates a token with wide children, each with ten children of its own, and a chain of
-// deep descendants.
+// tokenTree creates a token with many descendants. The argument wide is its number of children,
+// each with ten children of its own. The argument deep is the length of one further chain of
+// descendants.
 func tokenTree(tb testing.TB, wide, deep int) (m *machine, parent string, size int) {
 	tb.Helper()
 	m = newMachine(tb)
@@ -231,7 +232,7 @@ func TestExpiredTokensGoByReplicatedTimeOnly(t *testing.T) {
 func TestExpiredTokenIsNotRenewed(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
-	for i := range expireBatch + 1 { // one more than a command removes
+	for i := range expireBatch + 1 { // one more expired token than a single command removes
 		m.ok(token(fmt.Sprint("t", i), "", 500+int64(i)))
 	}
 	m.now = 1 << 40

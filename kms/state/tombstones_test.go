@@ -24,7 +24,7 @@ func readLines(lines ...string) (*tombstone.Set, error) {
 	return t, t.Done()
 }
 
-// entries returns a line with n token entries, numbered from from.
+// entries returns a line with n token entries, whose IDs count up from the first argument.
 func entries(from, n int) string {
 	var b []byte
 	for i := range n {

@@ -61,7 +61,8 @@ func TestAFingerprintIsLeftOutDuringAnUpgrade(t *testing.T) {
 	}
 }
 
-// Below feature level 2, entries only outlive the profiles' tokens. The upgrade extends them.
+// Below feature level 2, revocation entries were kept only for the token lifetimes that profiles
+// allow. The upgrade extends them to cover tokens that a key signed before it was imported.
 func TestTheUpgradeKeepsRevocationsForAFormerSignersTokens(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

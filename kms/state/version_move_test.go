@@ -98,8 +98,8 @@ var legal = map[bool]map[stored.VersionState][]stored.VersionState{
 	},
 }
 
-// Each of the 6 × 6 transitions, for transit and issuer keys, either succeeds and records its time
-// or is refused with a reason and no effect.
+// The test tries all 6 × 6 state transitions, for transit and issuer keys. A legal transition
+// succeeds and records its time. An illegal one is refused with a reason and has no effect.
 func TestEveryMoveOfAVersion(t *testing.T) {
 	t.Parallel()
 	for _, issuer := range []bool{false, true} {
@@ -226,7 +226,7 @@ func TestATransitKeyWithALeadTime(t *testing.T) {
 	}
 }
 
-// A destroyed version's key is absent from snapshots, and no command restores it (invariant 8).
+// A destroyed version's key is absent from snapshots, and no command restores it.
 func TestADestroyedVersionIsInNoSnapshot(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

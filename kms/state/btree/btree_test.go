@@ -76,8 +76,8 @@ func check(t *testing.T, tree *Tree[int], model map[string]int, probes ...string
 	}
 }
 
-// Trees grow, shrink and branch from earlier ones; all are checked at the end, so that a
-// change to a committed one is noticed.
+// The test grows and shrinks trees, and sometimes continues from an earlier tree. It checks them
+// all at the end, to detect any change to a tree that was already committed.
 func TestEveryCommittedTreeEqualsItsMap(t *testing.T) {
 	t.Parallel()
 	for _, space := range []int{20, 300, 4000} {
@@ -139,7 +139,8 @@ func TestFromSortedAndEmptiedFromEitherEnd(t *testing.T) {
 	}
 }
 
-// Compiled policies are reused for as long as the root is the same.
+// The root pointer must change exactly when the tree does. Callers compare it to decide whether
+// cached data, such as compiled policies, is still valid.
 func TestTheRootChangesExactlyWithTheContent(t *testing.T) {
 	t.Parallel()
 	tx := New[int]().Txn()

@@ -24,8 +24,8 @@ func (n *Node[T]) isLeaf() bool { return len(n.entries) == 0 || n.entries[0].chi
 // link returns the entry that points to n from its parent.
 func (n *Node[T]) link() entry[T] { return entry[T]{key: n.entries[0].key, child: n} }
 
-// search returns the position of the last entry whose key is not greater than key, -1
-// if there is none, and whether the two are equal.
+// search returns the position of the last entry that sorts at or before key, or -1 if there is
+// none. The second result reports an exact match.
 func (n *Node[T]) search(key []byte) (i int, equal bool) {
 	low, high := 0, len(n.entries)
 	for low < high {
@@ -85,7 +85,7 @@ func (n *Node[T]) Maximum() (key []byte, value T, ok bool) {
 // Walk calls fn for each entry in the order of the keys, until it returns true.
 func (n *Node[T]) Walk(fn func(key []byte, value T) (stop bool)) { n.walk(nil, fn) }
 
-// WalkFrom is Walk over the keys that are not less than first.
+// WalkFrom is like Walk, but skips the keys that sort before the given key.
 func (n *Node[T]) WalkFrom(first []byte, fn func(key []byte, value T) (stop bool)) { n.walk(first, fn) }
 
 // WalkPrefix is Walk over the keys that begin with prefix.

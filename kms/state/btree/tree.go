@@ -9,8 +9,8 @@ type Tree[T any] struct {
 // New returns an empty tree.
 func New[T any]() *Tree[T] { return &Tree[T]{root: &Node[T]{}} }
 
-// FromSorted builds a tree of count entries in linear time. at returns the i'th entry. Keys must be
-// strictly increasing; this is not checked.
+// FromSorted builds a tree of count entries in linear time. It calls at(i) to get entry i. Keys
+// must be strictly increasing; this is not checked.
 func FromSorted[T any](count int, at func(i int) (key []byte, value T)) *Tree[T] {
 	if count == 0 {
 		return New[T]()

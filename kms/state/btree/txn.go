@@ -78,8 +78,8 @@ func (t *Txn[T]) Delete(key []byte) (old T, existed bool) {
 	return old, true
 }
 
-// delete removes key from the writable node n, which must contain it, and may leave n one entry
-// short.
+// delete removes key from the writable node n, which must contain it. This may leave n one entry
+// below minEntries.
 func (t *Txn[T]) delete(n *Node[T], key []byte) {
 	i, _ := n.search(key)
 	if n.isLeaf() {
@@ -127,8 +127,8 @@ func (t *Txn[T]) writable(n *Node[T]) *Node[T] {
 	return t.newNode(n.entries)
 }
 
-// newNode copies entries into a new node with room for one more, which is all most transactions
-// add.
+// newNode copies entries into a new node. It leaves room for one more entry, because most
+// transactions add only one.
 func (t *Txn[T]) newNode(entries []entry[T]) *Node[T] {
 	return &Node[T]{owner: t.owner, entries: append(make([]entry[T], 0, len(entries)+1), entries...)}
 }

@@ -23,7 +23,8 @@ func NewKey(secret []byte, owner string) Key {
 	return Key{key: [32]byte(h.Sum(nil))}
 }
 
-// id hashes value. Up to 22 bytes, the length of our jti, fit in one SHA-256 block.
+// id derives an entry ID from value. A value of up to 22 bytes, such as a jti that Signet
+// generates, needs only one SHA-256 block.
 func (k *Key) id(about Kind, kind byte, value string) ID {
 	var buf [256]byte
 	b := append(append(append(buf[:0], k.key[:]...), kind), value...)
@@ -43,8 +44,9 @@ func (k *Key) Payload(payload []byte) ID {
 // Banned returns the ID of the entry that bans importing kid.
 func (k *Key) Banned(kid string) ID { return k.id(KindToken, 'k', kid) }
 
-// NeedsKID returns the ID of the entry that makes a kid mandatory for a public key's tokens. All
-// shared secrets map to one ID, because those imported below feature level 3 cannot be compared.
+// NeedsKID returns the ID of the entry that makes a kid mandatory in tokens signed by a key. Shared
+// secrets have no public key and all map to one ID. They cannot be told apart, because secrets
+// imported below feature level 3 have no fingerprint.
 func (k *Key) NeedsKID(public []byte) ID { return k.id(KindToken, 'n', string(public)) }
 
 // Subject returns the entry ID for a subject's revoked-before time.

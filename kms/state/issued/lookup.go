@@ -15,9 +15,9 @@ type Status struct {
 	RevokedBefore int64 // latest revoked-before time of its subject and application, in Unix seconds, or 0
 }
 
-// Lookup returns the status of a token from the issuer with key k. It runs on every verification,
-// so it skips hashing for kinds that have no entries, and it starts all searches before finishing
-// any so that their cache misses overlap.
+// Lookup returns the status of a token from the issuer with key k. It runs on every verification
+// and must be fast. It computes no hash for a Kind that has no entries. It also starts all three
+// searches before finishing any, so that their cache misses overlap.
 func (t *Table) Lookup(k *Key, c *Claims) (out Status) {
 	var token, subject, application search
 	if t.counts[KindToken] != 0 {

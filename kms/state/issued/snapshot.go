@@ -19,7 +19,8 @@ func (t *Table) Blocks() (n int) {
 	return n
 }
 
-// Write appends t to a snapshot as one block per node, each holding its entries in ID order.
+// Write appends t to a snapshot as one block per tableNode. Each block holds its entries in ID
+// order.
 func (t *Table) Write(enc *codec.Encoder) error {
 	var buf []byte
 	for _, node := range t.nodes {
@@ -37,8 +38,9 @@ func (t *Table) Write(enc *codec.Encoder) error {
 	return nil
 }
 
-// Read loads count blocks written by Table.Write into an empty table, using run to parse them in
-// parallel. It returns a *stateerr.Corruption for entries that are out of order or invalid.
+// Read loads count blocks written by Table.Write into an empty table. The run function may parse
+// them in parallel. Read returns a *stateerr.Corruption for entries that are out of order or
+// invalid.
 func (x *Txn) Read(dec *codec.Decoder, count int, run func(...func())) error {
 	if count < 0 || count > 256 {
 		return stateerr.Corruptf("invalid number of revocation blocks: %d", count)

@@ -111,7 +111,7 @@ func NanosOf(until uint32) int64 {
 // entry only on a match, which saves cache misses because almost every lookup finds nothing.
 type entryPage struct {
 	rows []byte
-	keys []uint32 // keyOf each entry
+	keys []uint32 // keys[i] is keyOf(entry i)
 }
 
 // newPage returns a page backed by rows, which must be sorted and must not be modified later.
@@ -147,8 +147,8 @@ func keyOf(id []byte) uint32 { return binary.BigEndian.Uint32(id[1:]) << 5 }
 // guess estimates the position of a key, assuming a uniform distribution. p must not be empty.
 func (p *entryPage) guess(want uint32) int { return int(uint64(len(p.keys)) * uint64(want) >> 32) }
 
-// find returns the position of id, or its insertion point. It interpolates twice and then scans the
-// remaining step or two.
+// find returns the position of id, or its insertion point. It estimates the position by
+// interpolation, refines the estimate once, and then scans the neighbouring entries.
 func (p *entryPage) find(id *ID) (at int, found bool) {
 	n, want := len(p.keys), keyOf(id[:])
 	if n == 0 {
@@ -158,7 +158,7 @@ func (p *entryPage) find(id *ID) (at int, found bool) {
 	return p.findFrom(id, at, p.keys[at])
 }
 
-// findFrom continues a search from the first estimate, at, whose key has already been loaded.
+// findFrom continues a search from an estimated position. The key argument must be p.keys[at].
 func (p *entryPage) findFrom(id *ID, at int, key uint32) (int, bool) {
 	n, want := len(p.keys), keyOf(id[:])
 	ahead := int64(want) - int64(key)
@@ -216,8 +216,8 @@ type tableNode struct {
 	earliest [nodePages]uint32 // earliest expiry on each page
 }
 
-// Table is an immutable set of entries. It tracks the earliest expiry at each level to find expired
-// entries quickly. Everything except the pages is derived data.
+// Table is an immutable set of entries. To find expired entries quickly, it tracks the earliest
+// expiry per page, per node and overall. These expiries and the counts are derived from the pages.
 type Table struct {
 	nodes    [256]*tableNode // indexed by the first byte of the ID; nil if empty
 	earliest [256]uint32     // earliest expiry in each node

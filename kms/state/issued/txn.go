@@ -139,7 +139,7 @@ func (x *Txn) Expire(nanos int64) {
 	}
 }
 
-// FloorMinutes converts Unix nanoseconds to the latest entry expiry that has passed at that time.
+// FloorMinutes converts Unix nanoseconds to minutes, the unit of entry expiries, rounding down.
 func FloorMinutes(nanos int64) uint32 {
 	return uint32(min(max(nanos, 0)/nanosPerMinute, int64(never)-1))
 }

@@ -13,8 +13,8 @@ type PartKind byte
 // because a sealed node needs them to unseal and to find its peers.
 const (
 	PartCommand    PartKind = 1 // a sealed state.Numbered
-	PartSeal       PartKind = 2 // the seal record, in plaintext, MACed by the barrier
-	PartMembership PartKind = 3 // the membership record, in plaintext, MACed by the barrier
+	PartSeal       PartKind = 2 // the seal record, in plaintext, MACed by the encryption barrier
+	PartMembership PartKind = 3 // the membership record, in plaintext, MACed by the encryption barrier
 )
 
 // Part is one part of a log entry.

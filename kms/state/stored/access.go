@@ -12,8 +12,8 @@ type Policy struct {
 // TokenRole sets defaults and limits for the tokens created with it.
 type TokenRole struct {
 	Name            string   `codec:"n"`
-	Allowed         []string `codec:"a,omitempty"` // policies; if this and AllowedGlobs are empty, the caller's policies
-	Disallowed      []string `codec:"d,omitempty"` // policies
+	Allowed         []string `codec:"a,omitempty"` // allowed policies; if this and AllowedGlobs are empty, the caller's are allowed
+	Disallowed      []string `codec:"d,omitempty"` // forbidden policies
 	AllowedGlobs    []string `codec:"g,omitempty"` // policy patterns; '*' matches any text
 	DisallowedGlobs []string `codec:"h,omitempty"` // policy patterns; '*' matches any text
 	Orphan          bool     `codec:"o,omitempty"`

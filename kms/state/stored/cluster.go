@@ -36,7 +36,7 @@ type Autopilot struct {
 	Cleanup       bool   `codec:"c,omitempty"` // remove dead nodes
 	DeadAfter     int64  `codec:"d"`           // a node is dead after being unreachable this long
 	LastContact   int64  `codec:"l"`           // a node is unhealthy after this long without a leader
-	MaxTrailing   uint64 `codec:"t"`           // a node is unhealthy if it lags by more log entries
+	MaxTrailing   uint64 `codec:"t"`           // a node is unhealthy if it lags by more than this many log entries
 	MinQuorum     uint64 `codec:"q,omitempty"` // Cleanup leaves at least this many voters
 	Stabilization int64  `codec:"s"`           // how long a node must be healthy to become a voter
 }
@@ -53,9 +53,9 @@ func (r *DisasterRecovery) Suspended(v *KeyVersion) bool {
 	return r != nil && v.State == Suspended && v.Suspended == r.Time
 }
 
-// Membership is the replicated part of the cluster configuration. The member list itself (the
-// membership record) is stored in plaintext next to the command that set it, so that sealed nodes
-// can read it.
+// Membership is the part of the cluster configuration that is kept in the encrypted state. The
+// member list is not here, because sealed nodes must be able to read it. It is in the membership
+// record, a plaintext part of the log entry that changed the list.
 type Membership struct {
 	Version    uint64      `codec:"v"`           // version of the current membership record; 0 at genesis
 	CAKey      Secret      `codec:"k,omitempty"` // signs member certificates; PKCS #8 (RFC 5208)
@@ -72,7 +72,7 @@ type JoinToken struct {
 	Suffrage string `codec:"s"`           // the node's intended role: voter or replica
 	Created  int64  `codec:"c"`           // unix nanoseconds
 	Expire   int64  `codec:"e"`           // unix nanoseconds
-	Used     string `codec:"u,omitempty"` // incarnation of the node that used it; "" if unused
+	Used     string `codec:"u,omitempty"` // incarnation (data directory ID) of the node that used the token; "" if unused
 	Maker    string `codec:"m,omitempty"` // display name of its creator
 }
 
@@ -87,12 +87,12 @@ type Rotation struct {
 // an empty data directory. The first unseal writes it to the audit log.
 type DisasterRecovery struct {
 	At       uint64 `codec:"a"` // index of the restored state; equals State.Index until a command is applied
-	Time     int64  `codec:"t"` // suspension time of the versions it disabled, in Unix nanoseconds
+	Time     int64  `codec:"t"` // timestamp given to the key versions that the restore suspended, in Unix nanoseconds
 	Backup   []byte `codec:"b"` // SHA-256 of the backup's file
 	Index    uint64 `codec:"i"` // log index of the backup
 	Taken    int64  `codec:"m"` // replicated time of the backup, unix nanoseconds
 	Epoch    uint64 `codec:"e"` // the cluster's new epoch
-	Accepted bool   `codec:"r"` // no tombstones: the operator accepted that later revocations are lost
+	Accepted bool   `codec:"r"` // the operator restored without tombstones, accepting that later revocations are lost
 
 	TombstonesIndex uint64 `codec:"x,omitempty"` // log index of the tombstones; 0 if there were none
 	TombstonesTime  int64  `codec:"y,omitempty"` // unix nanoseconds

@@ -37,7 +37,8 @@ type Issuer struct {
 	MaxAgeUntil  int64 `codec:"f,omitempty"`
 }
 
-// Marks are high-water marks, in seconds.
+// Marks holds the highest values reached by the settings that decide how long an issuer's tokens
+// are accepted. All are in seconds.
 type Marks struct {
 	TTL       int64 `codec:"t,omitempty" json:"ttl,omitempty"`        // longest TTL allowed by any profile
 	NotBefore int64 `codec:"n,omitempty" json:"not_before,omitempty"` // largest nbf offset allowed by any profile
@@ -50,8 +51,9 @@ func (m Marks) Max(o Marks) Marks {
 	return Marks{max(m.TTL, o.TTL), max(m.NotBefore, o.NotBefore), max(m.Leeway, o.Leeway), max(m.MaxAge, o.MaxAge)}
 }
 
-// RetirementLag is how many seconds a node may keep signing with a version after it retires: the
-// longest lease, plus one second for rounding.
+// RetirementLag is how many seconds a lagging node may keep signing with a version that has
+// retired. A node serves from its local state until its lease from the leader runs out. The value
+// is the longest such lease, plus one second for rounding.
 const RetirementLag = 4
 
 // maxSeconds caps each duration in a schedule at 34 years, so that sums cannot overflow.
@@ -80,8 +82,8 @@ func (i *Issuer) LeadTime(now int64) int64 {
 	return Nanos(lead)
 }
 
-// CacheLifetime returns how long, in nanoseconds, a verifier may cache a JWKS fetched at or after t
-// from a node that has not yet seen the pending version.
+// CacheLifetime returns how long, in nanoseconds, a verifier may cache a JWKS that lacks a version
+// published at time t. If MaxAge was lowered shortly before t, the earlier value applies.
 func (i *Issuer) CacheLifetime(t int64) int64 {
 	if t < i.MaxAgeUntil {
 		return Nanos(max(i.MaxAge, i.MaxAgeBefore))
@@ -112,9 +114,11 @@ type Profile struct {
 // BaseMarks returns the marks implied by the issuer's current settings, ignoring its profiles.
 func (i *Issuer) BaseMarks() Marks { return Marks{Leeway: i.Leeway, MaxAge: i.MaxAge} }
 
-// ServedMaxAge returns the max-age in seconds for a JWKS served at now. pending is the issuer's
-// pending version, or nil. The result never exceeds the time until activation, and is 0 in the last
-// second. Once activation is due the full max-age applies again, even if activation is late,
+// ServedMaxAge returns the max-age in seconds for a JWKS served at now. The first argument is the
+// issuer's pending version, or nil.
+//
+// While a version is pending, the result is capped at the whole seconds left until its activation.
+// Once activation is due, the full max-age applies again. That is safe even if activation is late,
 // because the JWKS contains both keys.
 func (i *Issuer) ServedMaxAge(pending *KeyVersion, now int64) int64 {
 	if pending == nil || now >= pending.ActiveAt {

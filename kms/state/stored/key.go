@@ -28,16 +28,17 @@ type Key struct {
 	Created         int64   `codec:"c"` // unix nanoseconds
 
 	// Issuer names the issuer that owns the key, or is "" for a transit key. Only that issuer may
-	// use it; otherwise permission to sign raw bytes would allow forging any claims.
+	// use the key. If transit could use it too, anyone allowed to sign raw bytes could forge JWTs.
 	Issuer string `codec:"i,omitempty"`
-	// Signer is the signing version if that is not Latest, because Latest is pending or was
-	// destroyed.
+	// Signer is the number of the signing version, or 0 to use Latest. It differs from Latest when
+	// the latest version is pending or was destroyed.
 	Signer uint32 `codec:"g,omitempty"`
 
-	// Imported is set if the key was imported and has not been rotated here since. Only then can
-	// further versions be imported. For an issuer's key it describes the latest version.
+	// Imported is set if the key was imported and Signet has not generated a version since. A
+	// transit key accepts further imports only while this is set. For an issuer's key, it only
+	// records whether the latest version was imported.
 	Imported bool `codec:"j,omitempty"`
-	// ImportRotation allows an imported key to be rotated here.
+	// ImportRotation allows Signet to generate new versions of an imported key.
 	ImportRotation bool `codec:"q,omitempty"`
 
 	// Lead is the lead time of a transit key: how many seconds a new version stays pending. An
@@ -75,9 +76,9 @@ type Tombstone struct {
 // MaxTombstoneKIDs is the number of kids kept in the tombstone of an issuer's key.
 const MaxTombstoneKIDs = 256
 
-// AcceptOrigin checks that k accepts an imported or a generated next version, and records its
-// origin and size. Once an imported key is rotated here, it counts as generated. Errors:
-// ErrImportedKey, ErrNotImported.
+// AcceptOrigin checks that k accepts a next version of the given origin, imported or generated. It
+// then records the origin and size in k. After one generated version, the key no longer counts as
+// imported. Errors: ErrImportedKey, ErrNotImported.
 func (k *Key) AcceptOrigin(imported bool, size uint32) error {
 	switch {
 	case imported && !k.Imported:
@@ -102,8 +103,8 @@ func (k *Key) CheckNext(v *KeyVersion) error {
 	return nil
 }
 
-// MergeSettings sets k's settings from the backup's key o, except where that would allow more than
-// the cluster's key own does.
+// MergeSettings sets k's settings during a restore, from the cluster's copy of the key (own) and
+// the backup's (o). The backup's settings win, except where the cluster's are more restrictive.
 func (k *Key) MergeSettings(own, o *Key) {
 	k.AutoRotate, k.Lead = o.AutoRotate, o.Lead
 	k.DeletionAllowed = own.DeletionAllowed && o.DeletionAllowed

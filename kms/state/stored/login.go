@@ -57,8 +57,8 @@ func (r *AppRole) Grants(a *Application, s *SecretID, t *Token) bool {
 		withinLimit(t.ExplicitMax, r.ExplicitMax) && withinLimit(t.TTL, r.ExplicitMax) && withinLimit(t.Uses, r.Uses)
 }
 
-// boundWithin reports whether the CIDR list bound is at least as strict as allowed. An empty list
-// matches every address.
+// boundWithin reports whether the first CIDR list is at least as strict as the second. An empty
+// list matches every address.
 func boundWithin(bound, allowed []string) bool {
 	return len(allowed) == 0 || len(bound) != 0 && BoundsInside(bound, allowed)
 }

@@ -37,8 +37,8 @@ func (r *OnceRecord) Result(tokens interface{ Token(hash []byte) *Token }) (any,
 	return nil, nil
 }
 
-// Validate rejects a malformed Once; nil is valid. It runs before a command is proposed, because in
-// the log such a value would stop every node.
+// Validate rejects a malformed Once; nil is valid. It runs before a command is proposed, because a
+// malformed Once in the log would stop every node.
 func (o *Once) Validate() error {
 	if o != nil && (len(o.Key) != 32 || len(o.Request) != 32 || o.Caller == "") {
 		return stateerr.Corruptf("idempotent command lacks a caller or hashes")

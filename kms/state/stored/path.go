@@ -17,8 +17,8 @@ func AppendKeyPath(dst []byte, mount, name string) []byte {
 	return append(dst, name...)
 }
 
-// AppendVersionPath appends a key version's tree key to dst. Names cannot contain a zero byte, so
-// it separates the versions of "a" from those of "ab".
+// AppendVersionPath appends a key version's tree key to dst. A zero byte follows the name, so that
+// a prefix search for key "a" does not match key "ab". Names cannot contain that byte.
 func AppendVersionPath(dst []byte, mount, name string, number uint32) []byte {
 	dst = append(AppendKeyPath(dst, mount, name), 0)
 	return binary.BigEndian.AppendUint32(dst, number)
@@ -29,8 +29,8 @@ func OncePath(caller string, key []byte) []byte {
 	return append(append([]byte(caller), 0), key...)
 }
 
-// SecretPath returns a secret ID's tree key. Names cannot contain a zero byte, so it separates role
-// "a" from role "ab".
+// SecretPath returns a secret ID's tree key. A zero byte follows the role name, so that a prefix
+// search for role "a" does not match role "ab". Names cannot contain that byte.
 func SecretPath(role string, hash []byte) []byte {
 	path := make([]byte, 0, len(role)+1+len(hash))
 	return append(append(append(path, role...), 0), hash...)

@@ -8,8 +8,8 @@ import (
 )
 
 // Secret is a cluster secret, such as a MAC key. It is redacted when printed and refuses text
-// encodings. Only msgpack, which is always sealed before it is written, carries the bytes. It
-// cannot embed redact.Secret because it must encode as a byte string.
+// encodings. Only its msgpack encoding contains the bytes, and that is always sealed before it is
+// written. Secret must encode as a byte string, so it cannot be a struct that embeds redact.Secret.
 type Secret []byte
 
 func (Secret) String() string { return redact.Text }

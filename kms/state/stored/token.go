@@ -54,8 +54,8 @@ func (t *Token) Root() bool {
 	return false
 }
 
-// Expired reports whether the token is exhausted or now, in Unix nanoseconds, is at or after its
-// expiry.
+// Expired reports whether the token has no uses left or has reached its expiry. The time now is in
+// Unix nanoseconds.
 func (t *Token) Expired(now int64) bool { return t.Exhausted() || t.Expire != 0 && now >= t.Expire }
 
 // Exhausted reports whether the token has no uses left. It is kept for a few minutes so that its

@@ -121,7 +121,7 @@ func (r *pageReader) number() int64 {
 	return n
 }
 
-// length reads a length or string index that must not exceed most.
+// length reads a length or string index. It sets r.bad if the value exceeds the given maximum.
 func (r *pageReader) length(most int) int {
 	n, width := binary.Uvarint(r.buf)
 	if width <= 0 || n > uint64(most) {

@@ -9,7 +9,7 @@ type KeyVersion struct {
 	State   VersionState `codec:"s"`
 	KID     string       `codec:"i"` // RFC 7638 thumbprint; random for symmetric keys
 	Public  []byte       `codec:"p"` // SPKI DER; empty for symmetric keys
-	Sealed  []byte       `codec:"x"` // the private key, sealed by the barrier
+	Sealed  []byte       `codec:"x"` // the private key, sealed by the encryption barrier
 	Created int64        `codec:"c"` // unix nanoseconds
 
 	// Encryptions is the number of encryptions that nodes have reserved, an upper bound on the
@@ -72,8 +72,8 @@ func (v *KeyVersion) StateWhenEnabled() VersionState {
 	return Active
 }
 
-// Identity returns a value that is equal for all imports of the same key, or an empty one if they
-// cannot be compared.
+// Identity returns a value that is equal for all imports of the same key. It is empty for a
+// symmetric key without a fingerprint, which cannot be compared.
 func (v *KeyVersion) Identity() []byte {
 	if len(v.Public) != 0 {
 		return v.Public

@@ -2,8 +2,9 @@ package stored
 
 import "github.com/signet-kms/signet/kms/state/internal/msgpack"
 
-// readVersionState and readKeyType return the constants rather than copies of the input. Copies
-// would add garbage to every rotation, and cache misses to responses that list a key's versions.
+// readVersionState and readKeyType return the constants instead of allocating a string. Separate
+// strings would create garbage on every rotation, and cause cache misses when a key's versions are
+// listed.
 
 func readVersionState(r *msgpack.Reader) VersionState {
 	b := r.TextView()

@@ -61,8 +61,8 @@ func (s VersionState) Accepts() bool { return s == Active || s == Retired }
 // Published reports whether an issuer's version in state s appears in the JWKS.
 func (s VersionState) Published() bool { return s == Pending || s == Active || s == Retired }
 
-// CheckMove checks that an operator may move v, a version of k, to the state to. Transitions that
-// belong to the schedule, to rotation or to jwt/compromise are not allowed. The error wraps
+// CheckMove checks that an operator may move version v of k to the given state. It refuses
+// transitions that only the scheduler, a rotation or jwt/compromise may make. The error wraps
 // ErrBadMove and gives the reason.
 func (k *Key) CheckMove(v *KeyVersion, to VersionState) error {
 	no := func(why string) error {

@@ -63,8 +63,9 @@ type BlockedApplication struct {
 // Ended reports whether a Set lists versions in state s.
 func Ended(s stored.VersionState) bool { return s != stored.Active && s != stored.Pending }
 
-// AddDropped lists as destroyed the versions between two consecutive records of a key. The state
-// drops old records of destroyed versions, but a backup may still hold their keys.
+// AddDropped fills the gap in version numbers between two consecutive records of a key, listing
+// each missing version as destroyed. The state drops old records of destroyed versions, but a
+// backup may still hold their private keys.
 func (t *Set) AddDropped(previous, next *stored.KeyVersion) {
 	if previous == nil || previous.Mount != next.Mount || previous.Name != next.Name {
 		return

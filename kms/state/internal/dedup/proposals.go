@@ -7,9 +7,10 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// Page holds up to PageSize recent proposals in the order they were applied. Every command adds one
-// and only rare retries look one up, so pages are cheap to append to, drop and load, and are
-// searched linearly. A Txn copies the last page once per batch and then appends in place.
+// Page holds up to PageSize recent proposals in the order they were applied. Every command adds a
+// proposal, but only the rare retry looks one up. The layout therefore favours appending, dropping
+// and loading, and lookups are linear. A Txn copies the last page once per batch and then appends
+// in place.
 //
 // Each record is an 8-byte big-endian time, a one-byte ID length, the ID, a uvarint refusal length,
 // and the refusal text, which is empty on success.
@@ -47,8 +48,8 @@ func (tx *Txn) AddProposal(now int64, id []byte, refusal stateerr.Refusal) {
 // proposalSize is the typical size of a proposal record in bytes.
 const proposalSize = 8 + 1 + 16 + 1
 
-// nextPage returns a writable page: a copy of the last page, which readers may hold, or a new page
-// if that one is full.
+// nextPage returns a writable page. If the last page has room, nextPage copies it, because readers
+// may hold the original. If the last page is full, nextPage starts a new one.
 func (tx *Txn) nextPage() *Page {
 	page := &Page{Number: 1, Records: make([]byte, 0, PageSize*proposalSize)}
 	if _, last, ok := tx.Proposals.Root().Maximum(); ok {

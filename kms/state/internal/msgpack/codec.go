@@ -10,14 +10,14 @@ import (
 )
 
 // FastCodec is implemented by types with a hand-written encoding, which avoids reflection on the
-// write path: a leader encodes each rotation four times and decodes it three times. Property tests
-// check that the bytes match the reflective encoder's.
+// write path. The cost adds up there: a leader encodes each key rotation four times and decodes it
+// three times. Property tests check that the bytes match the reflective encoder's.
 type FastCodec interface {
 	// AppendTo appends the same bytes that EncodeReflect returns.
 	AppendTo(b []byte) []byte
-	// DecodeFrom decodes b and reports whether it is exactly in AppendTo's form. If not, the
-	// receiver is unchanged and DecodeReflect diagnoses the input. It does not retain b, except for
-	// a command envelope's Body.
+	// DecodeFrom decodes b and reports whether b is exactly as AppendTo would write it. On failure
+	// the receiver is unchanged, and Decode calls DecodeReflect to get an error message. The
+	// decoded value does not alias b, except for a command envelope's Body.
 	DecodeFrom(b []byte) bool
 }
 

@@ -42,7 +42,7 @@ func (r *Reader) number(width int) uint64 {
 // Fields tracks progress through one map.
 type Fields struct {
 	left uint64
-	seen uint32 // a bit for each letter
+	seen uint32 // the one-letter field names read so far, one bit each
 }
 
 // MapHeader reads a map header.
@@ -85,8 +85,8 @@ func (r *Reader) Require(f Fields, names string) {
 // Done reports whether all input was consumed without error.
 func (r *Reader) Done() bool { return !r.Bad && len(r.Buf) == 0 }
 
-// length reads a number of width bytes. It must exceed shorter, the maximum of the next shorter
-// form.
+// length reads a number of width bytes. It sets Bad if the number would have fit a shorter
+// encoding, whose maximum value is the second argument.
 func (r *Reader) length(width int, shorter uint64) uint64 {
 	n := r.number(width)
 	r.Bad = r.Bad || n <= shorter
@@ -182,8 +182,7 @@ func (r *Reader) Signed() int64 {
 	return 0
 }
 
-// requireOutside returns n, and sets Bad if n would have fit the shorter form that spans least to
-// most.
+// requireOutside returns n. It sets Bad if n is in [least, most], the range of a shorter encoding.
 func (r *Reader) requireOutside(n, least, most int64) int64 {
 	r.Bad = r.Bad || n >= least && n <= most
 	return n

@@ -33,8 +33,8 @@ func Write(enc *codec.Encoder, t *btree.Tree[*stored.Token]) (err error) {
 }
 
 // Read replaces the contents of tx with count tokens from a snapshot in the given format. Unsealing
-// may have to load hundreds of thousands, so run decodes pages in parallel and the trees are built
-// from sorted keys.
+// may have to load hundreds of thousands of tokens. To be fast, Read decodes pages in parallel
+// through the run function, and builds the trees from sorted keys.
 func (tx *Txn) Read(dec *codec.Decoder, format, count int, run func(...func())) error {
 	read := readTokenPages
 	if format == 1 {
@@ -75,7 +75,8 @@ func (tx *Txn) Read(dec *codec.Decoder, format, count int, run func(...func())) 
 	return nil
 }
 
-// tokenIndex builds an index over all. path returns a token's unique key, or nil to omit the token.
+// tokenIndex builds an index of the given tokens. The path function returns a token's unique key,
+// or nil to omit the token.
 func tokenIndex(all []*stored.Token, path func(*stored.Token) []byte) *btree.Txn[struct{}] {
 	type sortKey struct {
 		head uint64 // the first bytes of path: they decide most comparisons without a cache miss
