@@ -19,8 +19,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// maxResponseBytes limits a response body. The largest request is 32 MiB, and base64 and the
-// envelope add to that.
+// maxResponseBytes limits a response body. It is above the 32 MiB request limit, because base64 and
+// the envelope can make a response larger than its request.
 const maxResponseBytes = 64 << 20
 
 // call describes one API call, which may take several attempts.
@@ -115,8 +115,9 @@ func lastServerError(lastErr *Error, err error) *Error {
 	return lastErr
 }
 
-// bestError picks the error to report when every attempt has failed. If the last attempt could not
-// reach its node, an earlier node's explanation of why it is not serving is more useful.
+// bestError picks the error to report when every attempt has failed. Normally this is err, from the
+// last attempt. But if that attempt could not reach its node, bestError prefers lastErr, an earlier
+// response that explains why a node is not serving.
 func bestError(lastErr *Error, err error, uncertain bool) error {
 	network := (*NetworkError)(nil)
 	if lastErr == nil || lastErr.Code == "" || !errors.As(err, &network) || isTerminal(network.Err) || misconfigured(network.Err) {
@@ -126,8 +127,9 @@ func bestError(lastErr *Error, err error, uncertain bool) error {
 	return lastErr
 }
 
-// carryUncertainty marks err as having an unknown outcome if an earlier attempt may have taken
-// effect and err does not settle the question. It reports whether the outcome is still unknown.
+// carryUncertainty reports whether the outcome of a call is unknown after an attempt failed with
+// err. The uncertain argument is true if an earlier attempt may have taken effect. In that case err
+// is marked to match [ErrOutcomeUnknown], unless it shows that the server knows the outcome.
 func carryUncertainty(err error, uncertain bool) bool {
 	if network := (*NetworkError)(nil); errors.As(err, &network) {
 		network.mayHaveHappened = network.mayHaveHappened || uncertain
@@ -140,7 +142,8 @@ func carryUncertainty(err error, uncertain bool) bool {
 	switch code := serverErr.Code; {
 	case !uncertain:
 	case code.NothingHappened(), code == "", code == wire.InvalidToken, code == wire.PermissionDenied, code == wire.IndexUnknown:
-		// The server rejected this attempt before looking up the result of earlier ones.
+		// These rejections come before the server looks up the idempotency key, so they say nothing
+		// about earlier attempts.
 		serverErr.mayHaveHappened = true
 	}
 	return serverErr.mayHaveHappened
@@ -160,8 +163,8 @@ func (c *Client) tokenFor(ctx context.Context, cl call) (Secret, error) {
 	return checkToken(token.Reveal())
 }
 
-// attempt sends the request once. reached reports whether a connection was established; if not, the
-// server cannot have seen the request.
+// attempt sends the request once. The reached result is false if no connection was established, in
+// which case the server cannot have seen the request.
 func (c *Client) attempt(ctx context.Context, cl call, base *url.URL, token Secret, idemKey string, body []byte) (got *response, reached bool, err error) {
 	var connected atomic.Bool // net/http may call the hook from another goroutine
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
@@ -247,7 +250,8 @@ func withoutURL(err error) error {
 	return err
 }
 
-// do sends a call and decodes the response into the pointer out. A nil out discards it.
+// do sends a call and decodes the response into out, which must be a pointer. If out is nil, the
+// response is discarded.
 func (c *Client) do(ctx context.Context, cl call, out any) error {
 	got, err := c.send(ctx, cl)
 	if err != nil || out == nil {

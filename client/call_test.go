@@ -192,8 +192,8 @@ func TestEveryCall(t *testing.T) {
 	}
 }
 
-// A 200 response that lacks its verdict, token, shares or plaintext must be an error. Otherwise the
-// caller would mistake the zero value for a result.
+// A 200 response that lacks its verdict, token, shares or plaintext must be an error, so that the
+// caller does not mistake a zero value for a result.
 func TestIncompleteAnswersAreRefused(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()

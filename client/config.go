@@ -39,8 +39,9 @@ type Config struct {
 	// AnyOrder prefers a random address instead of the first, so that many programs with the same
 	// configuration spread over the nodes. It does not affect node-specific calls.
 	AnyOrder bool
-	// NoIndex stops the client from sending its state index. A call may then be served by a node
-	// that has not yet applied the client's earlier writes; see [Client.Index].
+	// NoIndex turns off read-your-writes consistency: the client no longer sends [Client.Index]
+	// with its calls. A call may then be served by a node that has not yet applied the client's
+	// earlier writes.
 	NoIndex bool
 	// Token is called once for each call that needs a token.
 	Token TokenSource
@@ -55,9 +56,9 @@ type Config struct {
 	Timeout time.Duration
 	// Retry limits retries.
 	Retry Retry
-	// IdleConnections is the number of idle connections kept per node; the default is 64. Set it to
-	// the number of concurrent calls, since each call beyond it opens a new connection. It matters
-	// only for HTTP/1.1, which plaintext addresses use; over TLS, calls share connections.
+	// IdleConnections is the number of idle connections kept per node. The default is 64. It
+	// matters only for http:// addresses, which use HTTP/1.1; over TLS, calls share connections.
+	// Set it to the number of concurrent calls, so that every call can reuse a connection.
 	IdleConnections int
 	// Warn is called for each warning in a response, for example when a key to be created already
 	// exists. If it is nil, warnings are dropped.
@@ -73,9 +74,9 @@ type Retry struct {
 	// MinWait is the initial backoff, which doubles each time and is jittered. The default is 100
 	// ms. There is no wait before trying a different address.
 	MinWait time.Duration
-	// MaxWait caps each wait, including one requested by a Retry-After header. The default is 5 s.
-	// A rate-limited call is never retried before its Retry-After, so it fails if that is longer
-	// than MaxWait.
+	// MaxWait caps each wait, even if a Retry-After header asks for more. The default is 5 s. Rate
+	// limits are the exception: if their Retry-After exceeds MaxWait, the call fails instead of
+	// retrying early.
 	MaxWait time.Duration
 }
 
@@ -118,8 +119,8 @@ func New(cfg Config) (*Client, error) {
 	}
 	dial, handshake := 10*time.Second, 10*time.Second
 	if len(addresses) > 1 {
-		// With another node to fail over to, give up on a dead one quickly. Two seconds still allow
-		// for a lost packet, which is retransmitted after one.
+		// There is another node to fail over to, so give up on a dead node quickly. A two-second
+		// dial timeout still tolerates a lost packet, which TCP resends after one second.
 		dial, handshake = 2*time.Second, 4*time.Second
 	}
 	c.http = &http.Client{

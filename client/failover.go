@@ -60,8 +60,8 @@ func (f *failover) begin() {
 	f.at = f.choose(true)
 }
 
-// next returns how long to wait after err and whether to try again. got is the response, or nil if
-// there was none.
+// next decides how to continue after an attempt failed with err. It returns how long to wait and
+// whether to try again. The got argument is the attempt's response, or nil if none arrived.
 //
 // If a rate limit requires a wait longer than MaxWait, the call fails and the caller finds the
 // delay in [Error.RetryAfter].
@@ -97,8 +97,9 @@ func (f *failover) pause() (time.Duration, bool) {
 	r := f.c.retry
 	wait := backOff(r, f.rounds)
 	if f.everyLimited() {
-		// An earlier retry would be rejected and might count against the limit. Add jitter, because
-		// all clients that share a token were given the same Retry-After.
+		// Wait for the whole Retry-After: retrying sooner would be rejected and might count against
+		// the limit. Add jitter, because all clients that share a token were given the same
+		// Retry-After.
 		return min(f.rateLimitWait+wait, max(f.rateLimitWait, r.MaxWait)), f.rateLimitWait <= r.MaxWait
 	}
 	if f.minRetryAfter > wait {
@@ -138,7 +139,7 @@ var errNoResponse = errors.New("no answer")
 // attemptTimeout returns the timeout for one attempt. If the call can fail over, this is a third of
 // the remaining time, so that a hung node cannot use up the whole deadline.
 func (c *Client) attemptTimeout(ctx context.Context, cl call) time.Duration {
-	deadline, _ := ctx.Deadline() // send sets one
+	deadline, _ := ctx.Deadline() // Client.send always sets a deadline
 	left := time.Until(deadline)
 	if len(c.nodes.all) == 1 || cl.pinned || cl.mutates && !cl.keyed() {
 		return left
@@ -152,7 +153,7 @@ const minAttemptTimeout = 250 * time.Millisecond
 // recordAttempt updates a node's health from the result of an attempt.
 func (c *Client) recordAttempt(cl call, at int, err error, took time.Duration) {
 	if cl.pinned {
-		return // even a sealed node serves node-specific calls
+		return // no evidence of health: even a sealed node serves node-specific calls
 	}
 	network, serverErr := (*NetworkError)(nil), (*Error)(nil)
 	switch {

@@ -8,17 +8,19 @@ import (
 // contextKey is the context key under which the idempotency key is stored.
 type contextKey struct{}
 
-// WithIdempotencyKey returns a context that attaches key to a write. The write takes effect once,
-// however often it is sent with the same token, key and request, whether by this process after a
-// timeout or by its successor after a crash. A repeat returns the original result. If that result
-// was a token, which is shown only once, the repeat returns an [*Error] with the code
-// [wire.IdempotencySpent] and the token's accessor. The server remembers each caller's last 10,000
-// keys for up to a day.
+// WithIdempotencyKey returns a context that attaches an idempotency key to a write. The write takes
+// effect once, however often it is sent with the same token, key and request. A program can
+// therefore repeat it after a timeout, or even after a crash. The server remembers each caller's
+// last 10,000 keys for up to a day.
+//
+// A repeated write returns the original result. The exception is a write that created a token,
+// because a token is shown only once. Repeating such a write returns an [*Error] with the code
+// [wire.IdempotencySpent] and the token's accessor.
 //
 // By default each call gets a random key, which covers only that call's own retries.
 //
-// key must be 1 to 255 printable ASCII characters. Reusing it for a different request fails with
-// [wire.IdempotencyMismatch].
+// The key must be 1 to 255 printable ASCII characters. Reusing it for a different request fails
+// with [wire.IdempotencyMismatch].
 func WithIdempotencyKey(ctx context.Context, key string) context.Context {
 	return context.WithValue(ctx, contextKey{}, key)
 }

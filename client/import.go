@@ -20,9 +20,11 @@ import (
 var ErrWrappingKey = errors.New("the wrapping key is not a 4096-bit RSA public key in PEM")
 
 // WrapKey encrypts a private key for import, using the server's public key from
-// [Transit.WrappingKey]. key is PKCS #8 DER, or the raw bytes of a symmetric key. WrapKey does not
-// modify key; the caller should erase it and its source. Anyone with the result and permission to
-// import can use the key, so discard both once the import is done.
+// [Transit.WrappingKey]. The key argument is PKCS #8 DER, or the raw bytes of a symmetric key.
+// WrapKey does not erase it.
+//
+// Once the import is done, erase the plaintext key and its source. Discard the wrapped key too:
+// anyone with permission to import could import it again and use it.
 func WrapKey(wrappingKey string, key []byte) (wire.KeyImport, error) {
 	block, rest := pem.Decode([]byte(wrappingKey))
 	if block == nil || block.Type != "PUBLIC KEY" || len(rest) != 0 {

@@ -9,8 +9,10 @@ import (
 )
 
 // Index returns the highest state index this client has seen in a response, or 0 if it has seen
-// none. Pass it to another client's [Client.AtLeast], for example in a queue message, and that
-// client will see all of this client's acknowledged writes on any node.
+// none. A state index is a position in the cluster's raft log.
+//
+// To let another client see this client's acknowledged writes on any node, pass the index to that
+// client's [Client.AtLeast]. The index can travel in a queue message, for example.
 func (c *Client) Index() uint64 { return c.index.Load() }
 
 // AtLeast requires later calls to be served from state at or after index. It has no effect if the
@@ -35,7 +37,8 @@ func (c *Client) setIndexHeader(cl call, h http.Header) {
 	}
 }
 
-// forgetIndex resets the client's index if it is at or above one the cluster rejected as unknown.
+// forgetIndex is called after the cluster rejected the demanded index as unknown. It resets the
+// client's index to 0, unless that is already below the rejected index.
 func (c *Client) forgetIndex(demanded uint64) {
 	for {
 		seen := c.index.Load()

@@ -11,9 +11,12 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Revoke revokes one JWT, given by value or by jti, or all JWTs issued for a subject or to an
-// application before a given time (by default, now). req.BatchInput must be nil. When Revoke
-// returns, the revocation is durable and enforced on every node. Revoking twice is not an error.
+// Revoke revokes JWTs. It can revoke a single token, given by value or by jti. It can also revoke
+// all tokens of a subject or an application that were issued before a given time (by default, now).
+// req.BatchInput must be nil.
+//
+// When Revoke returns, the revocation is durable and enforced on every node. Revoking twice is not
+// an error.
 func (j JWT) Revoke(ctx context.Context, issuer string, req wire.JWTRevokeRequest) (wire.JWTRevokeData, error) {
 	cl, err := j.token(req, "revoke", issuer)
 	if err != nil {

@@ -40,9 +40,9 @@ func (j JWT) rotate(ctx context.Context, body any, prefix string, names ...strin
 	return fetch[wire.RotationData](ctx, j.c, call{method: http.MethodPost, path: path, body: body, mutates: true})
 }
 
-// Compromise immediately and permanently marks the issuer's key version kid as compromised. Every
-// token it signed is rejected from then on, and another version takes over signing. It requires
-// sudo. With dryRun, it only reports the impact.
+// Compromise marks the key version identified by kid as compromised, immediately and permanently.
+// Every token that version signed is rejected from then on, and another version takes over signing.
+// The call requires sudo. With dryRun, it only reports the impact.
 func (j JWT) Compromise(ctx context.Context, issuer, kid string, dryRun bool) (wire.CompromiseData, error) {
 	path, err := join("jwt/compromise", issuer)
 	if err != nil {
@@ -52,9 +52,9 @@ func (j JWT) Compromise(ctx context.Context, issuer, kid string, dryRun bool) (w
 	return fetch[wire.CompromiseData](ctx, j.c, call{method: http.MethodPost, path: path, body: body, mutates: true})
 }
 
-// SetIssuerVersionState suspends the issuer's key version kid, resumes it ([wire.StateActive] or
-// [wire.StateRetired]), or destroys it. Destroying requires sudo and a retired or compromised
-// version. The optional reason goes to the audit log.
+// SetIssuerVersionState suspends, resumes or destroys the key version identified by kid. To resume
+// a version, pass [wire.StateActive] or [wire.StateRetired]. Destroying requires sudo and a retired
+// or compromised version. The optional reason goes to the audit log.
 func (j JWT) SetIssuerVersionState(ctx context.Context, issuer, kid, state, reason string) (wire.IssuerData, error) {
 	path, err := join("jwt/issuers", issuer, "state")
 	if err != nil {

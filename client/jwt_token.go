@@ -8,8 +8,8 @@ import (
 )
 
 // Sign issues a token under a profile. req.BatchInput must be nil. If the profile does not allow a
-// claim, audience or lifetime, Sign returns an [*Error] that names it, with the code
-// [wire.ClaimNotAllowed].
+// claim, audience or lifetime, Sign returns an [*Error] with the code [wire.ClaimNotAllowed]. The
+// message names the rejected item.
 func (j JWT) Sign(ctx context.Context, issuer, profile string, req wire.JWTSignRequest) (wire.JWTSignData, error) {
 	cl, err := j.token(req, "sign", issuer, profile)
 	if err != nil {
@@ -61,7 +61,8 @@ func (j JWT) VerifyBatch(ctx context.Context, issuer string, req wire.JWTVerifyR
 	return tokenBatch[wire.JWTVerifyResult](ctx, j, cl, len(req.BatchInput), err)
 }
 
-// token builds a read-only call under jwt/. Callers that revoke or consume a token set mutates.
+// token builds a call to an endpoint under jwt/. The call counts as read-only, so callers that
+// revoke or consume a JWT must set call.mutates.
 func (j JWT) token(req any, names ...string) (call, error) {
 	path, err := join("jwt", names...)
 	return call{method: http.MethodPost, path: path, body: req}, err

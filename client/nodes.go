@@ -40,8 +40,9 @@ func newNodes(addresses []*url.URL, anyOrder bool) *nodes {
 	return ns
 }
 
-// Cooldowns for a failed node, doubled after each failed probe. A node that fails quickly is cheap
-// to try again soon; one that times out is not.
+// A failed node is avoided for a cooldown period, which doubles each time the node fails again. The
+// cooldown is longer after a timeout, because another timeout would delay a call far more than
+// another quick rejection.
 var (
 	cooldownQuick = Retry{MinWait: 500 * time.Millisecond, MaxWait: 30 * time.Second}
 	cooldownSlow  = Retry{MinWait: 10 * time.Second, MaxWait: 2 * time.Minute}
@@ -49,7 +50,7 @@ var (
 
 // Node ranks, best first.
 const (
-	rankProbe   = iota // the preferred node, due for a probe
+	rankProbe   = iota // the preferred node failed earlier; time to check whether it has recovered
 	rankCurrent        // healthy and currently in use
 	rankServing        // believed healthy
 	rankExpired        // failed, but its cooldown is over
@@ -58,11 +59,11 @@ const (
 	rankNone
 )
 
-// pick returns the index of the best node not yet tried, or -1 if there is none. A call that
-// mutates state is never used to probe the preferred node.
+// pick returns the index of the best node not yet tried, or -1 if there is none. Only reads are
+// used to probe whether the preferred node has recovered.
 //
-// A node cooling down after a timeout is picked only as a last resort at the start of a round, so
-// that a dead node costs one timeout rather than one per round.
+// A node that is cooling down after a timeout is a last resort, and is picked only at the start of
+// a failover round (first == true). This keeps a dead node from costing a timeout in every round.
 func (ns *nodes) pick(tried []bool, mutates, first bool) int {
 	ns.mu.Lock()
 	defer ns.mu.Unlock()
@@ -82,7 +83,8 @@ func (ns *nodes) pick(tried []bool, mutates, first bool) int {
 		return -1
 	}
 	if rank == rankProbe {
-		// Only this call probes. Other calls stay on the current node until it succeeds.
+		// Extend the cooldown, so that only this call probes the node. Other calls stay on the
+		// current node until a probe succeeds.
 		ns.all[best].until, ns.all[best].probing = now.Add(cooldownQuick.MinWait), true
 	}
 	return best

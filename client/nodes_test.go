@@ -129,7 +129,7 @@ func TestAWriteGoesOnUnderItsKey(t *testing.T) {
 			t.Errorf("broken connection, then %s: %v", name, err)
 		}
 	}
-	// A write without a key does not fail over.
+	// A write without an idempotency key does not fail over.
 	broken, other := serve(t, hangUp), serve(t, reply(204, ""))
 	c, _, _ = connectAt(t, Config{}, broken, other)
 	if err := c.Raft().StepDown(context.Background(), ""); !errors.Is(err, ErrOutcomeUnknown) || len(other.requests()) != 0 {

@@ -13,8 +13,8 @@ const quotaPath = "sys/quotas/rate-limit"
 
 // Quota is a rate limit. A request must be within every quota that covers its path.
 type Quota struct {
-	// Path selects the requests to limit: "" for all, a mount or path for itself and everything
-	// below it, or a prefix followed by "*".
+	// Path selects the requests to limit. An empty path covers all requests. A mount or path covers
+	// itself and everything below it. A trailing "*" matches any suffix.
 	Path string
 	// PerToken counts requests per token, after authentication. By default they are counted per
 	// source address, before authentication.
@@ -27,7 +27,8 @@ type Quota struct {
 	Rate float64
 	// Interval is 1 ms to 24 h; 0 means 1 s.
 	Interval time.Duration
-	// Block is how long all of a caller's requests are rejected after it exceeds the limit.
+	// Block is the penalty for exceeding the limit: all of the caller's requests are rejected for
+	// this long.
 	Block time.Duration
 }
 

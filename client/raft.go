@@ -20,8 +20,8 @@ func (r Raft) CreateJoinToken(ctx context.Context, req wire.JoinTokenRequest) (w
 	return fetch[wire.JoinTokenData](ctx, r.c, call{method: http.MethodPost, path: raftPath + "join-token", mutates: true, body: req})
 }
 
-// Join tells the node at the first configured address, which must have no data, to join the cluster
-// that issued the join token. It needs no token.
+// Join tells a node to join the cluster that issued the join token in req. The call goes to the
+// first configured address, and that node must have no data. No auth token is needed.
 func (r Raft) Join(ctx context.Context, req wire.JoinRequest) error {
 	var out wire.JoinResponse
 	cl := call{method: http.MethodPost, path: raftPath + "join", pinned: true, noToken: true, mutates: true, body: req}

@@ -11,8 +11,9 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Covers the whole retry policy. times is the number of requests a server receives if it always
-// responds this way (at most 4); unknown is whether the error matches ErrOutcomeUnknown.
+// Covers the whole retry policy. In each case the server always gives the same response. want.times
+// is the number of requests it receives (at most 4), and want.unknown is whether the error matches
+// ErrOutcomeUnknown.
 func TestWhoIsRepeated(t *testing.T) {
 	t.Parallel()
 	type want struct {
@@ -251,7 +252,8 @@ func TestAnAnswerSaysMoreThanARefusedConnection(t *testing.T) {
 			}
 		}
 	}
-	// That preference must not hide an attempt that may have taken effect.
+	// If the attempt whose connection broke may have taken effect, the live node's error must still
+	// report an unknown outcome.
 	alive, breaks := serve(t, refuse(503, wire.NoLeader)), serve(t, hangUp)
 	c, _ := connect(t, Config{Retry: Retry{Attempts: 2}}, alive, breaks)
 	if err := doWrite(c); !errors.Is(err, ErrOutcomeUnknown) {

@@ -7,13 +7,14 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// BarrierStatus describes the active barrier key version, which encrypts all new data.
+// BarrierStatus describes the active version of the barrier key, which encrypts the data that the
+// server stores.
 func (s Sys) BarrierStatus(ctx context.Context) (wire.BarrierStatus, error) {
 	return fetch[wire.BarrierStatus](ctx, s.c, call{method: http.MethodGet, path: "sys/key-status"})
 }
 
-// RotateBarrier creates and activates a new barrier key version. Shares and other keys are
-// unaffected. It requires sudo on sys/rotate.
+// RotateBarrier creates and activates a new version of the encryption barrier's key. Unseal shares
+// and other keys are unaffected. It requires sudo on sys/rotate.
 func (s Sys) RotateBarrier(ctx context.Context) error {
 	return s.c.run(ctx, call{method: http.MethodPost, path: "sys/rotate", mutates: true})
 }

@@ -7,8 +7,11 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// MigrateSeal rewraps the root key under the server's configured seals of type to, or under all of
-// them if to is empty. "shamir" removes all wrappings, so that only shares can unseal the server.
+// MigrateSeal changes how the root key is wrapped for auto-unseal. By default it wraps the key with
+// every seal in the node's configuration. If the to argument names a seal type, only seals of that
+// type are used. The type "shamir" removes all wrappings, so that only shares can unseal the
+// server.
+//
 // The call goes to the first configured address, because nodes may be configured differently. It
 // requires sudo on sys/migrate-seal.
 func (s Sys) MigrateSeal(ctx context.Context, to string) (wire.SealMigration, error) {

@@ -203,7 +203,7 @@ func saltLength(n int) (wire.String, error) {
 	}
 }
 
-// fitsHash reports whether digest has the size of hash. It checks the range first, because
+// fitsHash reports whether digest has the output size of hash. The range check is needed because
 // crypto.Hash.Size panics for unknown hashes.
 func fitsHash(digest []byte, hash crypto.Hash) bool {
 	return hash <= crypto.BLAKE2b_512 && len(digest) == hash.Size()

@@ -23,10 +23,12 @@ import (
 // maxSnapshotList is the maximum size in bytes of a snapshot's checksum file.
 const maxSnapshotList = 64 << 10
 
-// Snapshot streams an encrypted backup of the cluster to w; the unseal shares decrypt it. It
-// requires read and sudo on sys/storage/raft/snapshot. Only ctx limits its duration. If the
-// response is truncated or fails its checksums, Snapshot returns an error and the data written to w
-// must be discarded.
+// Snapshot streams an encrypted backup of the cluster to w. The unseal shares decrypt the backup.
+// The call requires read on sys/storage/raft/snapshot. It is limited only by ctx, not by
+// [Config.Timeout].
+//
+// If the response is truncated or fails its checksums, Snapshot returns an error and the data
+// written to w must be discarded.
 func (r Raft) Snapshot(ctx context.Context, w io.Writer) error {
 	cl := call{method: http.MethodGet, path: raftPath + "snapshot"}
 	resp, err := r.c.openStream(ctx, cl, nil)
@@ -48,10 +50,12 @@ func (r Raft) Snapshot(ctx context.Context, w io.Writer) error {
 	return nil
 }
 
-// Tombstones streams to w the list of keys, versions and revoked items that a restore into an empty
-// directory must not bring back. The list contains no secrets. It requires read and sudo on
-// sys/storage/raft/tombstones. If the response is truncated, Tombstones returns an error and the
-// data written to w must be discarded.
+// Tombstones streams a tombstone file to w. The file lists destroyed keys and versions, and
+// revocations, so that a disaster-recovery restore from an older backup does not undo them. It
+// contains no secrets. The call requires read and sudo on sys/storage/raft/tombstones.
+//
+// If the response is truncated, Tombstones returns an error and the data written to w must be
+// discarded.
 func (r Raft) Tombstones(ctx context.Context, w io.Writer) error {
 	cl := call{method: http.MethodGet, path: raftPath + "tombstones"}
 	resp, err := r.c.openStream(ctx, cl, nil)

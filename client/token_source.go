@@ -127,7 +127,7 @@ const maxToken = 4096
 var errBadToken = errors.New("a token is one line of printable characters")
 
 // checkToken rejects a token that is not a valid header value (a pasted line break, a binary file).
-// Otherwise net/http would include it in an error message.
+// Such a token must not reach net/http, which might quote it in an error message.
 func checkToken(text string) (Secret, error) {
 	if text == "" {
 		return Secret{}, ErrNoToken

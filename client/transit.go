@@ -122,7 +122,8 @@ func (t Transit) DecryptBatch(ctx context.Context, key string, req wire.DecryptR
 	return batch[wire.DecryptResult](ctx, t, req, len(req.BatchInput), "decrypt", key)
 }
 
-// path validates and joins the mount, which may have several segments, and names.
+// path builds a request path from the mount and the given names, and validates each segment. The
+// mount may have several segments.
 func (t Transit) path(names ...string) (string, error) {
 	return join("", append(strings.Split(t.mount, "/"), names...)...)
 }

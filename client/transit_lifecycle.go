@@ -15,8 +15,9 @@ func (t Transit) ReadKeyVersion(ctx context.Context, name string, version int) (
 	return t.readKey(ctx, name, url.Values{"version": {strconv.Itoa(version)}})
 }
 
-// ReadKeyVersions describes a key and up to limit (1 to 1000) versions numbered above after. To
-// page through all versions, start with 0 and continue from the highest version returned.
+// ReadKeyVersions describes a key and one page of its versions, starting at version after+1. The
+// page size is limit (1 to 1000). To read all versions, start with after = 0 and then pass the
+// highest version of each page.
 func (t Transit) ReadKeyVersions(ctx context.Context, name string, after, limit int) (wire.KeyData, error) {
 	return t.readKey(ctx, name, url.Values{"after": {strconv.Itoa(after)}, "limit": {strconv.Itoa(limit)}})
 }
@@ -42,7 +43,8 @@ func (t Transit) DeleteKey(ctx context.Context, name string) error {
 }
 
 // DeleteKeyAfter is like DeleteKey with a custom grace period. A period shorter than seven days
-// requires sudo. 0 destroys the key immediately and permanently, even if it is already deleted.
+// requires sudo. A period of 0 destroys the key immediately and permanently, even if the key is
+// already deleted.
 func (t Transit) DeleteKeyAfter(ctx context.Context, name string, grace time.Duration) error {
 	return t.deleteKey(ctx, name, url.Values{"grace": {grace.String()}})
 }

@@ -14,12 +14,13 @@ const Text = "[redacted]"
 // ErrEncode is returned by every attempt to encode a secret as JSON, text or binary.
 var ErrEncode = errors.New("a secret is never encoded")
 
-// Secret is embedded as the first field of every struct that holds a secret. The struct then
-// prints as Text under fmt and slog, refuses to be encoded, and cannot be compared with ==.
+// Secret is embedded as the first field of every struct that holds a secret. The struct then prints
+// as [Text] under fmt and slog, refuses to be encoded, and cannot be compared with ==.
 //
-// Keep the secret itself behind a pointer: fmt prints an unexported field of an enclosing
-// struct without calling its methods. A closure is safer still, because with a mismatched verb
-// such as %s, fmt follows one pointer.
+// There is one gap: if the struct is an unexported field of another struct, fmt prints its contents
+// without calling these methods. So keep the secret value behind a pointer, which prints as an
+// address. A closure is safer still, because fmt follows one pointer when given a mismatched verb
+// such as %s.
 type Secret struct{ _ [0]func() }
 
 func (Secret) String() string                 { return Text }

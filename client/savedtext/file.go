@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// ExpandHome expands a leading "~" in path to the home directory, which a shell does not do in
-// quotes, after "=" or inside files. An existing directory named "~" takes precedence.
+// ExpandHome expands a leading "~" in path to the home directory. This covers paths that no shell
+// has expanded: those in quotes, after "=" or in a file. If a directory named "~" exists, path is
+// returned unchanged.
 func ExpandHome(path string) string {
 	rest, ok := strings.CutPrefix(path, "~")
 	if !ok || rest != "" && !os.IsPathSeparator(rest[0]) {

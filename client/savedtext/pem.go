@@ -2,9 +2,10 @@ package savedtext
 
 import "bytes"
 
-// PEM restores the RFC 7468 line format of PEM text that is indented (from YAML), has escaped line
-// breaks (from JSON or an environment variable), or is quoted. Clean PEM and other text are
-// returned unchanged. The text may be a private key, so the result is the only copy made.
+// PEM repairs PEM text so that it has the line format of RFC 7468. It undoes indentation (from
+// YAML), escaped line breaks (from JSON or an environment variable) and enclosing quotes. Clean PEM
+// and other text are returned unchanged. It makes no intermediate copies, because the text may be a
+// private key.
 func PEM(text []byte) []byte {
 	if !bytes.Contains(text, []byte("-----BEGIN ")) {
 		return text

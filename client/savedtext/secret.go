@@ -41,7 +41,8 @@ func JWT(text string) string {
 			found = append(found, part)
 		}
 	}
-	// A continuation line may happen to start like a token. Exactly two dots still mean one token.
+	// Check whether the text holds a single token. Counting token starts is not enough, because a
+	// wrapped line may begin like a token by chance. So also count dots: a signed token has two.
 	one := heads == 1 || strings.Count(text, ".") == 2
 	if joined := strings.Join(strings.Fields(text), ""); one && isLineWrapped(text) && jwt.MatchString(joined) {
 		return joined

@@ -43,7 +43,7 @@ type AutopilotServer struct {
 	NodeStatus  string    `json:"node_status"`  // "alive", or "failed" if unreachable
 	NodeType    string    `json:"node_type"`    // "voter" or "non-voter"
 	Status      string    `json:"status"`       // "leader", "voter" or "non-voter"
-	LastContact string    `json:"last_contact"` // Go duration since the node heard from a leader or, if it is unreachable, since it last responded
+	LastContact string    `json:"last_contact"` // time since the node heard from a leader, as a Go duration. For an unreachable node, time since its last response
 	LastTerm    uint64    `json:"last_term"`
 	LastIndex   uint64    `json:"last_index"`
 	Healthy     bool      `json:"healthy"`

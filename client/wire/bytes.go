@@ -18,9 +18,9 @@ import (
 // one bad batch item does not affect the others.
 type Bytes struct {
 	_ [0]func() // forbids ==, which is not constant-time
-	// value is nil if the field is absent. It is a function because fmt prints an unexported field
-	// of an enclosing struct without calling its methods. That would expose a slice, even behind a
-	// pointer, whereas a function prints as an address.
+	// value is nil if the field is absent. It is a function so that fmt can print only an address.
+	// When a Bytes is an unexported field of another struct, fmt bypasses its redacting methods. A
+	// slice would then be exposed, even behind a pointer.
 	value func() ([]byte, error)
 }
 

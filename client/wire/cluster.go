@@ -18,8 +18,8 @@ type JoinTokenData struct {
 	ExpiresAt time.Time `json:"expires_at"`
 }
 
-// JoinRequest is the body of POST sys/storage/raft/join, sent to the empty node that is joining. It
-// needs no token. It has Vault's fields, but those for client certificates and discovery are
+// JoinRequest is the body of POST sys/storage/raft/join, sent to the empty node that is joining. No
+// auth token is needed. It has Vault's fields, but those for client certificates and discovery are
 // rejected.
 type JoinRequest struct {
 	LeaderAPIAddr    string `json:"leader_api_addr,omitzero"` // URL of any node in the cluster
@@ -96,7 +96,7 @@ type RaftServer struct {
 	WillVote   bool   `json:"will_vote"` // the node becomes a voter once it has caught up
 	Reachable  bool   `json:"reachable"` // if false, the remaining fields are unknown
 	Sealed     bool   `json:"sealed"`
-	Serving    bool   `json:"serving"` // the node holds a lease
+	Serving    bool   `json:"serving"` // the node holds a lease from the leader, which allows it to serve requests
 	Healthy    bool   `json:"healthy"` // the node can write its audit log
 	Version    string `json:"version"`
 
@@ -130,7 +130,7 @@ type HANode struct {
 	ActiveNode     bool       `json:"active_node"`     // true for the leader; the other nodes serve requests too
 	LastEcho       *time.Time `json:"last_echo"`       // time of the last response; null for the leader and for unreachable nodes
 	Version        string     `json:"version"`         // empty if the node is unreachable
-	FeatureLevel   uint64     `json:"feature_level"`   // highest level the node's build supports; 0 if unreachable
+	FeatureLevel   uint64     `json:"feature_level"`   // highest feature level the node's build supports; 0 if the node is unreachable
 }
 
 // JoinTokenList is the response data for LIST sys/storage/raft/join-token, which requires sudo. It

@@ -177,8 +177,8 @@ const (
 	// NotAdmitted (502): the joining node could not reach the cluster, or the cluster cannot admit
 	// it now; the message says which. The node has not joined.
 	NotAdmitted Code = "not_admitted"
-	// NoLease (503): the node is not currently allowed to serve requests. Any result it had
-	// computed was withheld.
+	// NoLease (503): the node is not currently allowed to serve requests, for example because its
+	// lease from the leader has expired. Any result it had computed was withheld.
 	NoLease Code = "no_lease"
 	// AuditUnavailable (503): the audit log cannot be written (disk full, directory missing), and
 	// every operation needs an audit record.

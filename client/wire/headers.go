@@ -11,13 +11,15 @@ const (
 	HeaderNamespace = "X-Vault-Namespace"
 	// HeaderWrapTTL asks for response wrapping, which is refused with a 400.
 	HeaderWrapTTL = "X-Vault-Wrap-Ttl"
-	// HeaderIdempotencyKey makes a write take effect once, however often it is
-	// sent by one caller: 1 to 255 printable ASCII characters.
+	// HeaderIdempotencyKey makes a write take effect once, however often the same caller sends it.
+	// The value is 1 to 255 printable ASCII characters.
 	HeaderIdempotencyKey = "Idempotency-Key"
-	// HeaderIndex is a state index in decimal. In a response, it is the index the request was
-	// served from, or the index of the write. In a request, it requires state at or after that
-	// index. A node that does not catch up within a second returns 503 no_lease, or 412
-	// index_unknown if the cluster itself has not reached the index.
+	// HeaderIndex holds a state index (a position in the raft log) in decimal. In a response, it is
+	// the index the request was served from, or the index of the write.
+	//
+	// In a request, it asks for state at or after that index. A node that does not catch up within
+	// a second returns 503 no_lease. If the cluster itself has not reached the index, the node
+	// returns 412 index_unknown.
 	HeaderIndex = "X-Signet-Index"
 	// HeaderConsistency set to "strict" requests a response that reflects every write that any node
 	// acknowledged before the request.
@@ -25,8 +27,8 @@ const (
 	// HeaderEffective is "everywhere" after a write that revokes or restricts something: every node
 	// applies the write to all requests that start after this response.
 	HeaderEffective = "X-Signet-Effective"
-	// HeaderBarrierMS is the time such a write spent in the revocation barrier after its commit, in
-	// milliseconds, rounded up.
+	// HeaderBarrierMS is how long a committed write waited to be enforced on every node, in
+	// milliseconds, rounded up. This wait is called the revocation barrier.
 	HeaderBarrierMS = "X-Signet-Barrier-Ms"
 	// HeaderWarning carries [Warnings] for a response that is a file, or has no envelope or body.
 	HeaderWarning = "X-Signet-Warning"

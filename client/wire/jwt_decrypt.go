@@ -14,9 +14,9 @@ type JWTDecryptRequest struct {
 	SingleUse bool     `json:"single_use,omitzero"` // accept the token only once
 }
 
-// JWTDecryptData is the result of decrypting and verifying a token. For an active token, Signed and
-// Encrypted report the checks made (only the signature proves its origin), and Claims and Header
-// are the exact bytes from the inner token. For an inactive token, only Reason is set.
+// JWTDecryptData is the result of decrypting and verifying a token. For an inactive token, only
+// Reason is set. For an active token, Claims and Header are the exact bytes from the inner token.
+// Signed and Encrypted report which checks were made. Only the signature proves the token's origin.
 type JWTDecryptData struct {
 	Active    bool           `json:"active"`
 	Reason    JWTReason      `json:"reason,omitzero"`

@@ -10,7 +10,7 @@ import (
 // updates the given fields of an existing one. Issuer, Alg and KeyType are immutable. The response
 // data is [IssuerData].
 type IssuerRequest struct {
-	Issuer          String         `json:"issuer,omitzero"`       // exact URL for the iss claim; required on creation. With import, any string the previous signer used
+	Issuer          String         `json:"issuer,omitzero"`       // exact URL for the iss claim; required on creation. With an imported key, it may be any string that the previous signer used
 	Alg             String         `json:"alg,omitzero"`          // JOSE algorithm; default ES256
 	KeyType         String         `json:"key_type,omitzero"`     // derived from alg by default; rsa-2048 for RSA
 	JWKSURI         String         `json:"jwks_uri,omitzero"`     // defaults to the issuer URL followed by /jwks.json
@@ -45,7 +45,7 @@ type IssuerData struct {
 	Issuer          string          `json:"issuer"`
 	Alg             string          `json:"alg"`
 	KeyType         string          `json:"key_type"`
-	JWKSURI         string          `json:"jwks_uri,omitzero"` // as published in discovery; absent for HMAC algorithms, whose JWKS is empty, and for an imported issuer that is not an https URL
+	JWKSURI         string          `json:"jwks_uri,omitzero"` // as published in discovery. Absent for HMAC algorithms (their JWKS is empty), and if an imported issuer's iss is not an https URL
 	JWKSMaxAge      Duration        `json:"jwks_max_age"`      // seconds, like the durations below
 	Leeway          Duration        `json:"leeway"`
 	Rotation        IssuerRotation  `json:"rotation"`
@@ -68,7 +68,7 @@ type IssuerVersion struct {
 	ActivationTime  time.Time `json:"activation_time,omitzero"`
 	SuspensionTime  time.Time `json:"suspension_time,omitzero"`
 	RetirementTime  time.Time `json:"retirement_time,omitzero"`
-	RemoveAt        time.Time `json:"remove_at,omitzero"` // when its last token has expired and it leaves the JWKS
+	RemoveAt        time.Time `json:"remove_at,omitzero"` // when the version is removed from the JWKS, after its last token has expired
 	CompromiseTime  time.Time `json:"compromise_time,omitzero"`
 	DestructionTime time.Time `json:"destruction_time,omitzero"`
 	Imported        bool      `json:"imported,omitzero"` // the private key was generated outside Signet

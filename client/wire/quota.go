@@ -12,10 +12,10 @@ const (
 )
 
 // QuotaRequest is the body of PUT sys/quotas/rate-limit/:name, which replaces the whole quota. Rate
-// is required. The fields after Per are Vault's, and are rejected unless they match Signet's
-// behaviour: ignoring them would enforce a different limit than the caller intended.
+// is required. The fields after Per exist for Vault compatibility. Values that Signet cannot honour
+// are rejected, because ignoring them would enforce a different limit than the caller intended.
 type QuotaRequest struct {
-	Path          String   `json:"path,omitzero"`           // "" for all requests, a mount or path for itself and everything below it, or a prefix followed by "*"
+	Path          String   `json:"path,omitzero"`           // "" covers all requests. A mount or path covers itself and everything below it. A trailing "*" matches any suffix
 	Rate          Float    `json:"rate,omitzero"`           // requests per interval
 	Interval      Duration `json:"interval,omitzero"`       // default 1 s
 	BlockInterval Duration `json:"block_interval,omitzero"` // default none

@@ -6,8 +6,9 @@ type RestoredKeys struct {
 	Keys []RestoredKey `json:"keys"`
 }
 
-// RestoredKey is an entry in [RestoredKeys]. It is also the request (Mount and Name only) and the
-// response data of POST sys/storage/raft/restored/enable, where Versions is the number enabled.
+// RestoredKey is an entry in [RestoredKeys]. POST sys/storage/raft/restored/enable also uses it:
+// the request sets only Mount and Name, and the response gives the number of enabled versions in
+// Versions.
 type RestoredKey struct {
 	Mount    string `json:"mount,omitzero"` // without a slash; transit if absent
 	Name     string `json:"name"`

@@ -5,7 +5,7 @@ import "time"
 // BarrierStatus is the response data for GET sys/key-status. It describes the active barrier key
 // version, which encrypts all new data.
 type BarrierStatus struct {
-	Term        uint64    `json:"term"`         // barrier key version, starting at 1
+	Term        uint64    `json:"term"`         // version of the encryption barrier's key, starting at 1; not a raft term
 	InstallTime time.Time `json:"install_time"` // RFC 3339 with nanoseconds
 	Encryptions uint64    `json:"encryptions"`  // number of changes encrypted under this version
 }

@@ -22,8 +22,8 @@ var ErrNotForLogs = errors.New("this value holds a secret and is encoded only as
 // stable types.
 type Secret struct {
 	_ [0]func() // forbids ==, which is not constant-time
-	// text is a pointer because fmt prints an unexported field of an enclosing struct without
-	// calling its methods, which would expose a plain string.
+	// text is a pointer so that fmt prints only an address. When a Secret is an unexported field of
+	// another struct, fmt bypasses its redacting methods and would expose a plain string.
 	text *string
 }
 

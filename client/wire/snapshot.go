@@ -9,7 +9,7 @@ type SnapshotReport struct {
 	ClusterEpoch    uint64    `json:"cluster_epoch"`
 	Generation      uint64    `json:"generation"` // number of restores before the backup was taken
 	Index           uint64    `json:"index"`      // index of the last log entry included
-	Term            uint64    `json:"term"`       // barrier key version
+	Term            uint64    `json:"term"`       // version of the encryption barrier's key; not a raft term
 	Time            time.Time `json:"time"`       // time of the last change included
 	Made            time.Time `json:"made"`       // when the backup was written, by the writing node's clock
 	Node            string    `json:"node"`       // node that wrote the backup
@@ -59,7 +59,8 @@ type SnapshotStatus struct {
 	Restoring  *SnapshotStaging `json:"restoring"`  // null unless a restore is in progress
 }
 
-// SnapshotStaging is the progress of staging a restore. Nothing changes until all pieces arrive.
+// SnapshotStaging is the progress of a restore, which the cluster stages in pieces. Nothing changes
+// until all pieces have arrived.
 type SnapshotStaging struct {
 	Pieces  uint32    `json:"pieces"`
 	Of      uint32    `json:"of"`

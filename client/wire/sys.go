@@ -52,8 +52,9 @@ type SealStatus struct {
 	StorageType  string `json:"storage_type"` // "raft"
 	// Waiting explains why auto-unseal has not succeeded yet.
 	Waiting string `json:"waiting,omitzero"`
-	// SealTokenTTL is the number of seconds until the first of this node's transit seal tokens
-	// expires unless renewed, or 0 if one has expired. It is absent if no expiry is known.
+	// SealTokenTTL is the remaining lifetime, in seconds, of the token that this node's transit
+	// seal uses. With several seals, it is the shortest such lifetime. It is 0 if a token has
+	// expired, and absent if no expiry is known.
 	SealTokenTTL *int64 `json:"seal_token_ttl,omitzero"`
 	// SealWarning explains why a transit seal token will expire or could not be renewed.
 	SealWarning string `json:"seal_warning,omitzero"`
@@ -63,9 +64,10 @@ type SealStatus struct {
 // base64. The response to the final share is sent once the node is unsealed. A bad share is not
 // counted and gets a 400 with one of the share_ codes.
 //
-// Reset discards the shares submitted so far. It gets a 403 unless it comes from an address that
-// submitted one of them, includes a share in Key (which becomes the first share), or arrives at
-// least ten minutes after the last share.
+// Reset discards the shares submitted so far. It is allowed in three cases: the request comes from
+// an address that submitted one of those shares, it includes a share in Key, or no share has
+// arrived for ten minutes. Any other reset gets a 403. An included share counts as the first share
+// after the reset.
 type UnsealRequest struct {
 	Key     Secret `json:"key,omitzero"`
 	Reset   Bool   `json:"reset,omitzero"`

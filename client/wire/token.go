@@ -52,7 +52,7 @@ type TokenData struct {
 	Path           string            `json:"path"` // API path that created the token
 	Meta           map[string]string `json:"meta"`
 	DisplayName    string            `json:"display_name"`
-	NumUses        int64             `json:"num_uses"` // remaining uses; 0 means unlimited, -1 that this request was the last
+	NumUses        int64             `json:"num_uses"` // remaining uses; 0 means unlimited, and -1 means that this request used up the token
 	Orphan         bool              `json:"orphan"`
 	CreationTime   int64             `json:"creation_time"` // unix seconds
 	CreationTTL    int64             `json:"creation_ttl"`  // seconds

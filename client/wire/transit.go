@@ -106,10 +106,10 @@ type SignData struct {
 	KeyVersion int    `json:"key_version"`
 }
 
-// BatchData is the response data for a batch: one result per item, in order. If an item fails,
-// encrypt and decrypt return this data with status 400, or with PartialFailureResponseCode if it is
-// set and some items succeeded. Other operations return 200 with per-item errors; rewrap also
-// accepts PartialFailureResponseCode.
+// BatchData is the response data for a batch: one result per item, in order, each with its own
+// error. If an item fails, the status is 400 for encrypt and decrypt, and 200 for other operations.
+// PartialFailureResponseCode overrides that status for rewrap. It does so for encrypt and decrypt
+// only if at least one item succeeded.
 type BatchData[T any] struct {
 	BatchResults []T `json:"batch_results"`
 }

@@ -117,8 +117,9 @@ type KeyData struct {
 	RotationLeadTime     int64       `json:"rotation_lead_time,omitzero"` // seconds; absent if new versions are active immediately
 	Issuer               string      `json:"issuer,omitzero"`             // issuer that owns the key; absent for a transit key
 
-	// VersionStates gives the state of each inactive version of a symmetric key, which Keys cannot
-	// express: one of the State constants, or VersionSpent. It is absent if all are active.
+	// VersionStates lists the versions of a symmetric key that are not active, since Keys holds
+	// only their creation times. Each value is one of the State constants, or VersionSpent. The
+	// field is absent if all versions are active.
 	VersionStates map[string]string `json:"version_states,omitzero"`
 }
 
@@ -132,8 +133,8 @@ type KeyExport struct {
 	Keys map[string]string `json:"keys"` // public keys by version, formatted as in a key read unless ?format= is der or pem
 }
 
-// VersionSpent marks an active version that still decrypts but no longer encrypts, because it
-// reached its safe limit of encryptions or a restore made the count unknown.
+// VersionSpent marks an active version that still decrypts but no longer encrypts. Either it has
+// reached its safe limit of encryptions, or its encryption count is unknown after a restore.
 const VersionSpent = "spent"
 
 // KeyVersions maps decimal version numbers to versions.

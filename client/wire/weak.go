@@ -20,10 +20,11 @@ var (
 	ErrWantBase64   = errors.New("want base64 text")
 )
 
-// Int is an integer that decodes from a JSON number or a decimal string. Null and "" are the same
-// as an absent field: Set is false and Value is 0. (Where these values reset a setting, the server
-// inspects the raw JSON.) A "+" sign, leading zeros, a fraction or an exponent is rejected, because
-// clients disagree on their meaning.
+// Int is an integer that decodes from a JSON number or a decimal string. A "+" sign, leading zeros,
+// a fraction or an exponent is rejected, because clients disagree on their meaning.
+//
+// Null and "" decode like an absent field: Set is false and Value is 0. Endpoints on which null or
+// "" resets a setting must therefore inspect the raw JSON.
 type Int struct {
 	Value int64
 	Set   bool

@@ -172,7 +172,7 @@ func FuzzStringList(f *testing.F) {
 		_ = a.UnmarshalJSON(raw)
 		a = nil
 		if json.Unmarshal(raw, &a) != nil || a == nil {
-			return // nil encodes as [], which only a field with omitzero avoids
+			return // a nil list encodes as [], so it does not survive a round trip
 		}
 		out, err := json.Marshal(a)
 		if err != nil || json.Unmarshal(out, &b) != nil || !reflect.DeepEqual(a, b) {

@@ -19,7 +19,8 @@ import (
 // completionTimeout limits how long a shell waits for names from the server.
 const completionTimeout = 2 * time.Second
 
-// A lister returns the candidates for an argument or flag. before holds the preceding arguments.
+// A lister returns the completion candidates for an argument or flag, given the arguments that were
+// typed before it.
 type lister func(ctx context.Context, cl *client.Client, cmd *cobra.Command, before []string) ([]string, error)
 
 // addCompletion sets up shell completion for cmd and its subcommands. Candidates are either fixed

@@ -36,7 +36,8 @@ func TestEveryArgumentMayBeginWithADash(t *testing.T) {
 	walk(root)
 }
 
-// zsh does not split $flags, and no shell splits "$flags".
+// Several flags can arrive as one word, from "$flags" in any shell or from $flags in zsh. Such a
+// word must not be mistaken for a positional argument.
 func TestFlagsInOneWordAreNoArgument(t *testing.T) {
 	t.Parallel()
 	for _, word := range []string{"-o json", "--dry-run --output json", "--dry-run\r", "-force\r"} {

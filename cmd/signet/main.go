@@ -60,8 +60,8 @@ decrypts with them on request, and records every use of a key.`,
 			root.AddCommand(cmd)
 		}
 	}
-	// Commands that need the server's packages are passed into their groups from here, so that
-	// the *cmd packages depend only on the SDK.
+	// Some subcommands need the server's packages. They are created here and passed to their parent
+	// commands, so that jwtcmd and operatorcmd depend only on the SDK.
 	jwt := jwtcmd.NewCommand(c, offline.NewJWTDecodeCommand(c))
 	audit := operatorcmd.NewAuditCommand(c, offline.NewAuditVerifyCommand(c))
 	operator := operatorcmd.NewCommand(c, offline.NewSnapshotInspectCommand(c), server.Restore)

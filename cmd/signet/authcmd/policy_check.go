@@ -96,8 +96,9 @@ func checkPolicy(ctx context.Context, c *cli.Env, q *policyCheck) error {
 	return cli.ErrVerdict
 }
 
-// invalidPolicy reports a policy file that the server rejected as a negative verdict, with the
-// position in the file. Other errors are returned unchanged.
+// invalidPolicy handles an error from checking a policy file. If the server could not parse the
+// policy, invalidPolicy prints the problem with its position in the file and returns
+// cli.ErrVerdict. Other errors are returned unchanged.
 func invalidPolicy(c *cli.Env, file string, err error) error {
 	apiErr := (*client.Error)(nil)
 	if file == "" || !errors.As(err, &apiErr) || apiErr.Code != wire.BadPolicy {

@@ -18,8 +18,8 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/transitcmd"
 )
 
-// Limits on the flags. Beyond them the benchmark would measure the client instead of the server, or
-// an extra zero would keep a server busy for a day.
+// Limits on the flags. They keep the client from becoming the bottleneck, and keep a mistyped value
+// from loading a server for a day.
 const (
 	maxBenchDuration    = time.Hour
 	maxBenchConcurrency = 1024
@@ -170,8 +170,9 @@ func runBench(ctx context.Context, c *cli.Env, op benchOp, o benchOptions) error
 	return report.failure(cmp.Or(run.FirstError, ctx.Err(), errNothingMeasured), c.Note)
 }
 
-// failure returns the error first if no operation succeeded or most failed, because the figures
-// then describe errors and not the operation. Otherwise it returns nil.
+// failure decides whether the whole run failed. It returns the run's first error if no operation
+// succeeded or most operations failed, and nil in all other cases. The figures of such a run would
+// measure error handling instead of the operation.
 func (b *benchReport) failure(first error, note func(string)) error {
 	if b.Operations > 0 && b.Operations >= b.ErrorCount {
 		return nil

@@ -39,7 +39,7 @@ func TestBenchCountsErrorsByCodeAndGoesOn(t *testing.T) {
 			return nil, proxy
 		case 5:
 			return nil, item
-		case 8: // 1 was the warm-up; 6 and 7 are counted
+		case 8: // operation 1 was the warm-up, so only 6 and 7 count as successes
 			cancel()
 			return nil, ctx.Err()
 		}
@@ -58,7 +58,8 @@ func TestBenchCountsErrorsByCodeAndGoesOn(t *testing.T) {
 	}
 }
 
-// A worker whose warm-up fails is checked at its first success, which is not counted.
+// If a worker's warm-up operation fails, its first successful response is checked instead. That
+// response is not counted.
 func TestBenchChecksTheFirstAnswerOfEachWorker(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -104,7 +105,7 @@ func TestBenchEndsOnAWrongAnswer(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	var n atomic.Int64 // after the warm-up too
+	var n atomic.Int64 // a wrong answer after the warm-up also ends the run
 	r := newRun(2, benchWork{do: func(context.Context) ([]string, error) {
 		if n.Add(1) > 10 {
 			return nil, errWrongAnswer

@@ -38,7 +38,8 @@ func newBenchRun(work benchWork, o benchOptions, warn func(string)) *loadgen.Run
 	return &loadgen.Run{Config: cfg}
 }
 
-// verify checks a worker's first results. If the token may not, it calls onDenied and accepts them.
+// verify checks a worker's first results. If the token lacks permission for the check, verify calls
+// onDenied and accepts the results unchecked.
 func (w benchWork) verify(ctx context.Context, results []string, onDenied func()) error {
 	err := w.check(ctx, results)
 	if errors.Is(err, client.ErrPermissionDenied) {

@@ -37,8 +37,8 @@ func read() buildInfo {
 	return out
 }
 
-// from takes the commit from the VCS settings or, after `go install …@version`, from the module
-// version.
+// from fills in the commit and its time, using the VCS settings in info. A binary built by `go
+// install …@version` has no such settings, so the module version is used instead.
 func (b *buildInfo) from(info *debug.BuildInfo) {
 	for _, s := range info.Settings {
 		switch s.Key {
@@ -51,7 +51,7 @@ func (b *buildInfo) from(info *debug.BuildInfo) {
 		}
 	}
 	moduleVersion := info.Main.Version
-	if b.Commit != "" || !strings.HasPrefix(moduleVersion, "v") { // "(devel)"
+	if b.Commit != "" || !strings.HasPrefix(moduleVersion, "v") { // an unversioned build reports "(devel)"
 		return
 	}
 	b.Commit = moduleVersion

@@ -40,8 +40,8 @@ func (c *Env) ConnectWith(cfg client.Config) (*client.Client, error) {
 // Note writes a progress message or warning to stderr.
 func (c *Env) Note(text string) { _, _ = io.WriteString(c.Stderr, "signet: "+text+"\n") }
 
-// Action adds the -o flag to cmd, makes do its action and returns cmd. The output format and
-// the idempotency key are validated before do sends anything.
+// Action sets the function that cmd runs, adds the -o flag and returns cmd. The output format and
+// the idempotency key are validated before the function is called.
 func (c *Env) Action(cmd *cobra.Command, do func(ctx context.Context, args []string) error) *cobra.Command {
 	cmd.Flags().StringVarP(&c.output, "output", "o", "", "`format`: table or json (default: SIGNET_FORMAT, or table)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -101,7 +101,8 @@ func (c *Env) Execute(root *cobra.Command, args []string) int {
 
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		// Flags are parsed first, so the real problem may be an unknown subcommand.
+		// Cobra reports a bad flag before it checks the arguments, so the real problem may be an
+		// unknown subcommand.
 		if args := cmd.Flags().Args(); cmd.HasSubCommands() && len(args) > 0 {
 			return unknownCommand(cmd, args[0])
 		}

@@ -8,9 +8,12 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// WithDashValues moves the positional arguments behind "--" if one of them starts with a dash, as
-// one kid in 64 does. Such a word counts as an argument if it does not look like a flag and the
-// command accepts another argument. Other command lines are returned unchanged.
+// WithDashValues lets a positional argument start with a dash, as one in 64 key IDs (kids) does. If
+// the command line has such an argument, all positional arguments are moved behind "--". Other
+// command lines are returned unchanged.
+//
+// A word with a leading dash counts as an argument if it does not look like a flag and the command
+// accepts another argument.
 func WithDashValues(root *cobra.Command, line []string) []string {
 	cmd, words, err := root.Find(line)
 	if err != nil || cmd.HasSubCommands() || cmd.DisableFlagParsing {
@@ -34,7 +37,7 @@ func WithDashValues(root *cobra.Command, line []string) []string {
 			flags = append(flags, word)
 		case !known && !looksLikeFlag(word):
 			args, found = append(args, word), true
-		case found: // a bad flag: make the error name it, not the earlier value
+		case found: // a bad flag: drop the earlier dash argument, so that the error names this flag
 			return slices.Concat(path, flags, words[i:])
 		default:
 			return line
@@ -67,8 +70,8 @@ func lookUpFlag(cmd *cobra.Command, word string) (known, takesNext bool) {
 	return true, false
 }
 
-// flagForm matches words that were probably meant as flags. A random identifier is long and
-// mixes cases or digits: fewer than one kid in 10^15 matches.
+// flagForm matches words that were probably meant as flags. Random key IDs are long and mix cases
+// and digits, so fewer than one in 10^15 matches.
 var flagForm = regexp.MustCompile(`^(?:` +
 	`-[a-z_-]+=?$` + // -dry-run, --dry_run, -ttl=$UNSET
 	`|-\S*\s` + // "-o json" in one word

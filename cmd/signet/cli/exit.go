@@ -56,7 +56,8 @@ func CodeOf(err error) wire.Code {
 	return ""
 }
 
-// ErrUnsupportedOS is returned on other platforms by commands that run a node or open its files.
+// ErrUnsupportedOS is returned by commands that run a node or open its files, on platforms other
+// than Linux and macOS.
 var ErrUnsupportedOS = WithHints(errors.New("a node runs only on Linux and macOS"),
 	"every other command works here: set SIGNET_ADDR to the node's address")
 

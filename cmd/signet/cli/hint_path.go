@@ -17,8 +17,8 @@ type KeyPath struct {
 	rest  string // after the name: "", "config"
 }
 
-// parseKeyPath parses a path such as transit/keys/web/config. The first segment always belongs to the
-// mount, which may have the same name as a verb.
+// parseKeyPath parses a path such as transit/keys/web/config. The first segment is never taken as
+// the verb, because a mount may itself be named "keys" or "sign".
 func parseKeyPath(path string) KeyPath {
 	parts := strings.Split(path, "/")
 	if parts[0] == "sys" || parts[0] == "auth" || parts[0] == "identity" || parts[0] == "jwt" {
@@ -115,8 +115,8 @@ func listHint(path string) string {
 	return ""
 }
 
-// loginCapability returns the capability required on application, AppRole and token role paths,
-// or "" if the general rule applies.
+// loginCapability returns the capability required on application, AppRole and token role paths, or
+// "" if it follows from the HTTP method alone.
 func loginCapability(err *client.Error) string {
 	for _, prefix := range []string{"identity/applications", "auth/approle/role", "auth/token/roles"} {
 		rest, ok := strings.CutPrefix(err.Path, prefix)

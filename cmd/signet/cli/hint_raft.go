@@ -53,8 +53,8 @@ func snapshotHints(err *client.Error) []string {
 	return nil
 }
 
-// raftCapability returns the capability required on raft paths, or "" if the general rule
-// applies.
+// raftCapability returns the capability required on raft paths, or "" if it follows from the HTTP
+// method alone.
 func raftCapability(err *client.Error) string {
 	endpoint, ok := strings.CutPrefix(err.Path, raftPaths)
 	switch reading := err.Method == http.MethodGet; {

@@ -29,14 +29,16 @@ func (c *Env) Format() (string, error) {
 	return "", fmt.Errorf("%s is table or json, not %q", from, format)
 }
 
-// Print writes a result to stdout. It encodes value for JSON output and calls table otherwise.
+// Print writes a result to stdout. With JSON output it encodes value. With table output it calls
+// the table function.
 func (c *Env) Print(value any, table func(io.Writer) error) error {
 	format, err := c.Format()
 	if err != nil {
 		return err
 	}
 	if format == "json" {
-		// This encoder reveals wire secrets, which is needed for new tokens and shares.
+		// Unlike encoding/json, this encoder writes wire.Secret values in the clear. New tokens and
+		// shares could not be printed without that.
 		out, err := json.Marshal(value, json.Deterministic(true), jsontext.WithIndent("  "))
 		if err != nil {
 			return err
@@ -125,7 +127,7 @@ func Cell(cell any) string {
 	}
 }
 
-// Seconds formats n seconds as a duration, or returns none if n is 0.
+// Seconds formats n seconds as a duration. If n is 0, it returns the placeholder text in none.
 func Seconds(n int64, none string) string {
 	if n == 0 {
 		return none

@@ -31,9 +31,11 @@ type DeleteResult struct {
 	Destroyed   bool       `json:"destroyed"`
 }
 
-// PrintDeleted reports a successful delete. The server also accepts deleting a missing object, which
-// would hide a typo, so the caller reads the object first and passes the error as readErr. Only
-// "not found" changes the output, since the caller may lack read permission.
+// PrintDeleted reports a successful delete, or that there was nothing to delete.
+//
+// The server also accepts deleting a missing object, which would hide a mistyped name. So the
+// caller reads the object before deleting it, and passes the error from that read as readErr.
+// Errors other than "not found" are ignored, since the token may lack read permission.
 func (c *Env) PrintDeleted(name, kind string, readErr error) error {
 	if errors.Is(readErr, client.ErrNotFound) {
 		return c.Print(map[string]string{"missing": name}, Line("there was no "+kind+" named "+Printable(name)))

@@ -11,8 +11,9 @@ import (
 )
 
 // PrintOnce is like Print, for a secret that the server returns only once. If stdout fails, for
-// example on a full disk or closed pipe, it shows the secret on the terminal. Without a terminal
-// the secret is lost, and the hint lost explains how to clean up.
+// example on a full disk or closed pipe, it shows the secret on the terminal. If there is no
+// terminal either, it returns an error with the lost argument as its hint. That hint should explain
+// how to clean up.
 func (c *Env) PrintOnce(value any, table func(io.Writer) error, lost string) error {
 	signal.Ignore(syscall.SIGPIPE) // get a write error instead of being killed
 	err := c.Print(value, table)

@@ -28,8 +28,8 @@ func SecretFromStdin(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// ReadSecret reads one secret, from a hidden prompt if stdin is a terminal and otherwise from its
-// only line. kind names the secret in messages, such as "share".
+// ReadSecret reads one secret. On a terminal it prompts without echo. Piped input must hold exactly
+// one secret. The kind argument, such as "share", names the secret in messages.
 func (c *Env) ReadSecret(ctx context.Context, kind string) (client.Secret, error) {
 	if c.Interactive() {
 		return c.PromptSecret(ctx, kind)
@@ -47,8 +47,8 @@ func (c *Env) ReadSecret(ctx context.Context, kind string) (client.Secret, error
 // Interactive reports whether stdin is a terminal.
 func (c *Env) Interactive() bool { return term.IsTerminal(int(c.Stdin.Fd())) }
 
-// PipedSecrets reads at least one secret from stdin. The input is either one secret per line or
-// the output of "operator init", from which the lines labelled kind are taken.
+// PipedSecrets reads one or more secrets from stdin, one per line. It also accepts the whole output
+// of "operator init", and then takes the lines whose label matches kind, such as "share".
 func (c *Env) PipedSecrets(kind string) ([]client.Secret, error) {
 	raw, err := c.ReadText("-", 256*maxSecret)
 	if err != nil {
@@ -124,7 +124,7 @@ func parseSecret(kind, line string) string {
 	return savedtext.Secret(line)
 }
 
-// Confirm prints a warning and asks the user to type word. Any other input is an error.
+// Confirm prints a warning and asks the user to type the given word. Any other input is an error.
 func (c *Env) Confirm(ctx context.Context, warning, word string) error {
 	_, _ = fmt.Fprintf(c.Stderr, "signet: %s\ntype %s to continue: ", warning, Printable(word))
 	typed := make(chan string, 1)

@@ -26,8 +26,9 @@ func vaultEquivalent(command string) string {
 	return ""
 }
 
-// synonymCommand returns the subcommand of cmd that corresponds to a verb from other tools, such as "ls",
-// or "". Removal verbs never suggest an irreversible command when a reversible one exists.
+// synonymCommand maps a verb from other tools to a subcommand of cmd, such as "ls" to "list". It
+// returns "" if there is no match. For verbs like "rm", it prefers a reversible command to an
+// irreversible one.
 func synonymCommand(cmd *cobra.Command, word string) string {
 	for _, synonym := range []struct {
 		words      []string

@@ -22,7 +22,7 @@ func NewIssuerCommand(c *cli.Env) *cobra.Command {
 		newIssuerRotateCommand(c), newIssuerRotationCommand(c), newIssuerCancelCommand(c), newIssuerCompromiseCommand(c), newIssuerStateCommand(c))
 }
 
-// onJWT sets cmd's action to do, which receives a JWT client.
+// onJWT makes cmd connect to the server and run the given function with a JWT client.
 func onJWT(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, j client.JWT, args []string) error) *cobra.Command {
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
 		cl, err := c.Connect()

@@ -13,8 +13,9 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/keyfile"
 )
 
-// noteIssuerImported tells the user to verify an old token before destroying the file. Only that proves
-// that the key and kid match the previous signer's, which may have base64-decoded a text secret.
+// noteIssuerImported tells the user to verify a token from the previous signer before destroying
+// the key file. Nothing else proves that the right key and kid were imported. For example, the
+// previous signer may have base64-decoded the secret before using it.
 func noteIssuerImported(c *cli.Env, issuer, file string) {
 	if file == "-" {
 		file = "its source"
@@ -36,9 +37,11 @@ func (f *importFlags) add(c *cli.Env, cmd *cobra.Command) {
 	cmd.Flags().Var(cli.DurationFlag{To: &f.ttl}, "token-ttl", "with --import: maximum lifetime of the tokens signed elsewhere, such as 24h (default 10 years)")
 }
 
-// wrapped returns the wrapped key, or nil without --import. raw reports whether the file holds an
-// HMAC secret. --idempotency-key is rejected: wrapping is randomized, so the server would not
-// recognize a retry.
+// wrapped reads the --import file and returns its key, wrapped for the server. It returns nil
+// without --import. The raw callback reports whether the file holds an HMAC secret.
+//
+// An import cannot use --idempotency-key. Wrapping is randomized, so the server would not recognize
+// a repeated command as the same request.
 func (f *importFlags) wrapped(ctx context.Context, cmd *cobra.Command, j client.JWT, raw func() (bool, error)) (*wire.IssuerImport, error) {
 	switch {
 	case f.file == "" && !cmd.Flags().Changed("import"):

@@ -101,7 +101,7 @@ func rotationTable(d wire.RotationData, now time.Time) func(io.Writer) error {
 	}
 }
 
-// fromNow formats at relative to now, such as "in 5m" or "3 days ago".
+// fromNow formats a time relative to now, such as "in 5m" or "3 days ago".
 func fromNow(at, now time.Time) string {
 	d := at.Sub(now)
 	word := func(d time.Duration) string {

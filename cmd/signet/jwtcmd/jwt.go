@@ -34,8 +34,8 @@ func TokenArgs(names ...string) cobra.PositionalArgs {
 	}
 }
 
-// ReadToken returns the token in args[at], which may also name a file or stdin. It defaults to
-// stdin, and trims surrounding whitespace.
+// ReadToken returns the JWT that args[at] refers to, without surrounding whitespace. The argument
+// is the token itself, a file name, or "-" for stdin. If it is missing, stdin is read.
 func ReadToken(c *cli.Env, args []string, at int) (string, error) {
 	text := "-"
 	if len(args) > at {

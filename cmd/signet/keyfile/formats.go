@@ -196,9 +196,11 @@ func parseKID(content []byte) string {
 	return key.KeyID
 }
 
-// parseSecret returns the symmetric key in content: either the k value of a JWK, in which case exact
-// is true, or the file's bytes with Windows text encodings undone. It rejects content that would
-// silently import the wrong key. The result may alias content.
+// parseSecret returns the symmetric key in content. The result may alias content.
+//
+// For a JWK, the key is its "k" member, and exact is true: the caller must not trim the key. For
+// any other file, the key is the file's bytes, with Windows text encodings undone. Content that is
+// probably not a bare key, such as PEM or NAME=value, is rejected.
 func parseSecret(content []byte) (secret []byte, exact bool, err error) {
 	text := decodeTextSecret(content)
 	line := strings.TrimRight(string(text), "\r\n")

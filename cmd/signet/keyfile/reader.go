@@ -38,9 +38,9 @@ func NewReader(c *cli.Env, cmd *cobra.Command) *Reader {
 	return r
 }
 
-// readKeyFile returns a symmetric secret if raw is set, and otherwise a private key as PKCS #8
-// DER. The caller must clear it. kid is set if the file is a JWK that has one. Errors never quote
-// the file's content.
+// readKeyFile returns the key in a file: a symmetric secret if raw is true, or else a private key
+// as PKCS #8 DER. If the file is a JWK, it also returns the kid. The caller must zero the key after
+// use. Errors never quote the file's content.
 func (r *Reader) readKeyFile(ctx context.Context, name string, raw bool) (key []byte, kid string, err error) {
 	if info, err := os.Stat(savedtext.ExpandHome(name)); name != "-" && err == nil && info.Mode().IsRegular() && cli.OpenToOthers(info) {
 		r.env.Note("warning: others on this machine may read " + cli.Printable(name) + "; chmod 600 it, and consider whether the key is still a secret")
@@ -67,8 +67,8 @@ func (r *Reader) readKeyFile(ctx context.Context, name string, raw bool) (key []
 }
 
 // withoutLineBreak removes the trailing newline from a text secret, if the user agrees. It never
-// guesses: a wrong guess imports a different key, which goes unnoticed until a token is rejected,
-// and by then the file may be destroyed.
+// guesses, because a wrong guess would import a different key. Nobody would notice until a token
+// was rejected, and by then the file may have been destroyed.
 func (r *Reader) withoutLineBreak(ctx context.Context, name string, secret []byte) ([]byte, error) {
 	bare := bytes.TrimSuffix(bytes.TrimSuffix(secret, []byte("\n")), []byte("\r"))
 	if len(bare) == len(secret) || !utf8.Valid(secret) {
@@ -88,8 +88,8 @@ func (r *Reader) withoutLineBreak(ctx context.Context, name string, secret []byt
 	return bare, nil
 }
 
-// Wrap reads a key file and wraps the key for the server. raw selects a symmetric key. kid is
-// set if the file is a JWK that has one.
+// Wrap reads a key file and wraps the key for the server. Set raw to read a symmetric key. If the
+// file is a JWK, Wrap also returns its kid.
 func (r *Reader) Wrap(ctx context.Context, to Wrapper, name string, raw bool) (wrapped wire.KeyImport, kid string, err error) {
 	key, kid, err := r.readKeyFile(ctx, name, raw)
 	if err != nil {

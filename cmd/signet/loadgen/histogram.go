@@ -28,7 +28,7 @@ func bucketOf(d time.Duration) int {
 	if n < subBuckets {
 		return int(n)
 	}
-	octave := bits.Len64(n) - subBits // 1 for 64 to 127
+	octave := bits.Len64(n) - subBits // which power-of-two range holds n: 1 for 64-127, 2 for 128-255
 	// The top bit selects the octave, and the next 6 bits the bucket within it.
 	return min(octave*subBuckets+int(n>>(octave-1))&(subBuckets-1), histogramBuckets-1)
 }

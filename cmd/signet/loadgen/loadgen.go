@@ -28,8 +28,8 @@ type Config struct {
 	// limit.
 	Grace time.Duration
 
-	// Do performs one operation. verify is true until the worker's first success, and asks Do to
-	// check the response in full. That first success is not counted.
+	// Do performs one operation. If verify is true, Do must check the response in full. Each worker
+	// sets verify until its first success, and that success is not counted.
 	Do func(ctx context.Context, worker int, verify bool) error
 	// Fatal reports whether an error from Do aborts the run. Other errors are only counted.
 	Fatal func(error) bool
@@ -149,7 +149,8 @@ func (r *Run) awaitSlot(ctx context.Context, required bool) (due time.Time, ok b
 	return due, true
 }
 
-// attempt performs one operation and records its outcome. due is zero before the measurement.
+// attempt performs one operation and records its outcome. Latency is measured from the due time.
+// During warm-up that time is zero, and no latency is recorded.
 func (r *Run) attempt(ctx context.Context, worker int, due time.Time) {
 	err := r.Do(ctx, worker, !r.verified[worker])
 	switch {

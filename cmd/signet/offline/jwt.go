@@ -18,7 +18,7 @@ type DecodedJWT struct {
 	Header    []byte
 	Claims    []byte
 	Encrypted bool     // a JWE: its claims cannot be read without a key
-	Malformed bool     // not a token: it lacks 3 or 5 segments, or an object is unreadable
+	Malformed bool     // not a token: it has neither 3 nor 5 segments, or its header or claims are unreadable
 	Problems  []string // violated format rules
 }
 
@@ -115,8 +115,9 @@ func (d *DecodedJWT) claims() {
 	d.object(d.Claims, check, "exp", `"exp":1`)
 }
 
-// object checks a JSON object. If that fails, it checks each member separately to find all
-// problems. must names the required member, and good is a valid instance of it.
+// object records the problems of a JSON object. The check function stops at the first problem, so
+// after a failure each member is checked in an object of its own. Those objects need the one
+// required member too: "must" is its name, and "good" is a valid example.
 func (d *DecodedJWT) object(raw []byte, check func([]byte) error, must, good string) {
 	if raw == nil {
 		return

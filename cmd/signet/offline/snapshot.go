@@ -17,7 +17,7 @@ type Snapshot struct {
 	ClusterID       string    `json:"cluster_id"`
 	ClusterEpoch    uint64    `json:"cluster_epoch"`
 	Index           uint64    `json:"index"`
-	Term            uint64    `json:"term"` // barrier key version
+	Term            uint64    `json:"term"` // version of the encryption barrier's key; not a raft term
 	Time            time.Time `json:"time"` // last state change
 	Made            time.Time `json:"made"` // start of the backup, by Node's clock
 	Node            string    `json:"node"` // node that wrote the backup

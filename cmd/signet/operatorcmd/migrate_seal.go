@@ -60,8 +60,9 @@ func migrationText(m wire.SealMigration) string {
 	return "the server unseals by itself with " + strings.Join(names, ", or ") + "; the shares still unseal it"
 }
 
-// connectForWrapping returns a client whose timeout covers the slowest possible seals: three
-// seals, each with five calls of a minute. The server's own timeouts end the request first.
+// connectForWrapping returns a client for requests that wrap the root key with an external KMS. In
+// the worst case, three seals each make five calls that take a minute each. The client waits longer
+// than that, so that the server times out before the client does.
 func connectForWrapping(c *cli.Env) (*client.Client, error) {
 	cfg := client.FromEnvironment()
 	cfg.Timeout = 16 * time.Minute

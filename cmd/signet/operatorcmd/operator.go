@@ -6,8 +6,8 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// NewCommand returns "signet operator". inspect and restore are the parts of its snapshot
-// subcommand that do not use the API.
+// NewCommand returns "signet operator". The caller supplies the two snapshot operations that work
+// without a server: inspecting a backup, and restoring it into an empty directory.
 func NewCommand(c *cli.Env, inspect *cobra.Command, restore RestoreFunc) *cobra.Command {
 	statusCommand := NewStatusCommand(c)
 	return cli.Group("operator", "initialize, unseal and seal a server, and run a cluster",

@@ -24,7 +24,8 @@ to any other node of the cluster.`,
 	})
 }
 
-// removeNode removes a node. If the request reaches that node itself, it tries the next address.
+// removeNode removes a node from the cluster. A node refuses to remove itself, so if the request
+// reaches that node, removeNode tries the next address.
 func removeNode(ctx context.Context, c *cli.Env, r client.Raft, nodeID string) error {
 	err := r.Remove(ctx, nodeID)
 	nodes := client.FromEnvironment()
@@ -61,8 +62,8 @@ func newRaftDemoteCommand(c *cli.Env) *cobra.Command {
 	}), "demoted", client.Raft.Demote)
 }
 
-// memberCommand sets cmd's action to a membership change for one node. done labels the result,
-// such as "removed".
+// memberCommand makes cmd apply a membership change to one node. The done argument is the word
+// printed on success, such as "removed".
 func memberCommand(c *cli.Env, cmd *cobra.Command, done string, change func(r client.Raft, ctx context.Context, nodeID string) error) *cobra.Command {
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
 		cl, err := c.Connect()

@@ -26,7 +26,7 @@ func saveFile(path string, write func(io.Writer) error) (size int64, err error) 
 	}
 	dir := filepath.Dir(path)
 	removeStale(path + ".partial-")
-	f, err := os.CreateTemp(dir, filepath.Base(path)+".partial-*") // 0600
+	f, err := os.CreateTemp(dir, filepath.Base(path)+".partial-*") // CreateTemp uses mode 0600
 	if errors.Is(err, os.ErrNotExist) {
 		return 0, fmt.Errorf("there is no directory %s", cli.Printable(dir))
 	}
@@ -52,8 +52,9 @@ func saveFile(path string, write func(io.Writer) error) (size int64, err error) 
 	if err := f.Sync(); err != nil {
 		return 0, err
 	}
-	// Keep the file open until it is renamed, or another process could remove it as stale.
-	// Windows cannot rename open files, but stale files are not removed there.
+	// Closing the file releases its lock, and another process could then remove it as stale. So the
+	// file stays open until it is renamed. The exception is Windows, which cannot rename an open
+	// file. Closing early is safe there, because removeStale does nothing on Windows.
 	if runtime.GOOS == "windows" {
 		if err := f.Close(); err != nil {
 			return 0, err

@@ -240,7 +240,6 @@ type RestoreFlags struct {
 	DryRun     bool
 }
 
-// register registers the flags on cmd.
 func (f *RestoreFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.Config, "config", "", "configuration `file` of a node with an empty data directory, which becomes the cluster's first member")
 	cmd.Flags().StringVar(&f.Tombstones, "tombstones", "", "with --config: `file` written by 'operator snapshot tombstones'")

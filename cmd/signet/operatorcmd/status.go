@@ -92,7 +92,8 @@ func (s status) role() string {
 	return "follower"
 }
 
-// lease describes whether the node holds the lease it needs to serve requests.
+// lease describes whether the node holds a lease from the leader, without which it cannot serve
+// requests.
 func (s status) lease() string {
 	switch {
 	case s.Health.Sealed || !s.Health.Initialized:

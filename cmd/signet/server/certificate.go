@@ -16,9 +16,9 @@ const (
 	// certificateCheckInterval is how often the validity period is checked. A single timer for
 	// the expiry would miss clock changes and system sleep.
 	certificateCheckInterval = 15 * time.Second
-	// longestExpiryNotice caps the warning period, which is a quarter of the certificate's
-	// lifetime. Automatic renewal usually happens with a third left, and should not cause a
-	// warning.
+	// longestExpiryNotice caps how long before expiry the warnings begin. Normally they begin when
+	// a quarter of the certificate's lifetime is left. Automatic renewal usually happens earlier,
+	// with a third left, and so causes no warning.
 	longestExpiryNotice = 30 * 24 * time.Hour
 )
 
@@ -41,9 +41,9 @@ func (s *servedCertificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) 
 	return s.current.Load().tls, nil
 }
 
-// replace serves p to new connections. If mayReplace rejects p, it is kept pending and check
-// installs it once it is valid: a new certificate may be seconds ahead of this clock, and no
-// second SIGHUP will come.
+// replace starts serving p to new connections. If p is rejected because of its validity period, it
+// is saved in s.pending, and s.check installs it once it becomes valid. This matters when the
+// issuer's clock is a few seconds ahead of ours, because no second SIGHUP will come.
 func (s *servedCertificate) replace(logger hclog.Logger, p *keyPair, now time.Time) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,8 +92,8 @@ func (s *servedCertificate) check(logger hclog.Logger, now time.Time) {
 	s.warn(logger, now)
 }
 
-// warn logs each certificate in the chain that is invalid or about to expire: daily, and hourly
-// from its last day. The caller holds mu.
+// warn logs each certificate in the chain that is invalid or about to expire. The message repeats
+// daily, or hourly if the certificate is invalid or has less than a day left. The caller holds mu.
 func (s *servedCertificate) warn(logger hclog.Logger, now time.Time) {
 	if s.warned == nil {
 		s.warned = map[*x509.Certificate]expiryWarning{}

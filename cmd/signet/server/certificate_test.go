@@ -28,8 +28,8 @@ func noErrors(t *testing.T, errs ...error) {
 	}
 }
 
-// writeKeyPair writes a key and a certificate whose validity is relative to now. others are
-// appended to the chain.
+// writeKeyPair writes a key and a certificate that is valid between now+from and now+to. The
+// certificates of any other key pairs are appended to its chain.
 func writeKeyPair(t *testing.T, from, to time.Duration, others ...*keyPair) *keyPair {
 	t.Helper()
 	public, private, err := ed25519.GenerateKey(nil)
@@ -125,7 +125,7 @@ func TestCertificateWarnings(t *testing.T) {
 		{90*oneDay + time.Minute, "has expired", 1},
 		{90*oneDay + 2*time.Minute, "", 0},
 		{869 * oneDay, "has expired", 1},
-		{871 * oneDay, "expires soon", 2}, // the intermediate
+		{871 * oneDay, "expires soon", 2}, // the intermediate now causes a second warning
 	} {
 		logger, log := recordingLogger()
 		s.check(logger, time.Now().Add(step.ahead))

@@ -104,7 +104,7 @@ func (c *serverConfig) read() error {
 		return fmt.Errorf("configuration: %w", err)
 	}
 	if decoded, err := savedtext.Decode(text); err == nil {
-		text = decoded // on failure HCL reports the position, and accepts any encoding in comments
+		text = decoded // undecodable text is left to HCL, which allows it in comments and reports it elsewhere
 	}
 	if !bytes.Contains(text, []byte("\n")) {
 		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n")) // classic Mac OS line endings

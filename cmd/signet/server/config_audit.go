@@ -31,8 +31,8 @@ type auditConfig struct {
 	parsed audit.Options
 }
 
-// Limits for the audit block. Segments are capped because requests wait while a segment that
-// logrotate moved is copied.
+// Size limits for the audit block. Segments have a maximum size because the node copies a segment
+// that logrotate has moved, and requests wait during that copy.
 const (
 	minSegment = 64 << 10
 	maxSegment = 1 << 30
@@ -63,7 +63,7 @@ func (c *serverConfig) completeAudit() error {
 		found = errors.Join(found, fieldErrorf("keep_size", "%q is less than 1MiB", a.KeepSize))
 	}
 	if o.GID != nil && a.Mode == "" {
-		o.Mode = 0o640 // setting a group only makes sense if it can read
+		o.Mode = 0o640 // a configured group is meant to read the log
 	}
 	return found
 }

@@ -27,7 +27,7 @@ func checkConfig(f serverFlags, stdout io.Writer) error {
 	c := &serverConfig{file: savedtext.ExpandHome(f.config)}
 	found := c.read()
 	if c.body == nil || c.incomplete {
-		return found // the file names may be incomplete
+		return found // decoding failed, so the paths to check may be missing
 	}
 	if err := c.collectErrors(nil, errors.Join(found, c.checkFiles())); err != nil {
 		return err
@@ -40,12 +40,12 @@ func checkConfig(f serverFlags, stdout io.Writer) error {
 func (c *serverConfig) checkFiles() error {
 	dataDir := c.checkDirectory("data_dir", c.DataDir)
 	found := []error{c.refuseDevData(), c.checkNodeID(), dataDir}
-	if dataDir == nil || filepath.Dir(c.Audit.Path) != filepath.Clean(c.DataDir) { // otherwise this would repeat the data_dir error
+	if dataDir == nil || filepath.Dir(c.Audit.Path) != filepath.Clean(c.DataDir) { // do not repeat a data_dir error for its subdirectory
 		found = append(found, c.checkDirectory("path", c.Audit.Path))
 	}
 	if l := c.listener; !l.TLSDisable && l.TLSCertFile != "" && l.TLSKeyFile != "" {
 		err := c.loadTLS()
-		if err == nil { // stricter than startup, which allows an expired certificate to be replaced later
+		if err == nil { // unlike startup, --check rejects an expired certificate
 			err = checkDates(clock.Now(), c.cert.current.Load().chain[0])
 		}
 		found = append(found, err)

@@ -85,8 +85,9 @@ func (c *serverConfig) withLine(err error) error {
 	return &lineError{c.file, line, err}
 }
 
-// lineIn returns the line of the first attribute or block named field, or 0. Unless inside is
-// set, it searches only within the block of the given type and label.
+// lineIn returns the line of the first attribute or block whose name equals field, or 0 if there is
+// none. If inside is true, it searches all of body. If false, it searches only within blocks of the
+// given type and label.
 func lineIn(body *hclsyntax.Body, field string, block [2]string, inside bool) int {
 	first := 0
 	found := func(line int) {
@@ -106,9 +107,9 @@ func lineIn(body *hclsyntax.Body, field string, block [2]string, inside bool) in
 	return first
 }
 
-// collectErrors combines syntax errors with the joined errors in err, sorted by line. If there are
-// syntax errors, it drops other errors on the same line or without a line, since they may be
-// consequences.
+// collectErrors merges the syntax errors and the validation errors joined in err into one list,
+// sorted by line. It drops validation errors that a syntax error may have caused: those on the same
+// line, and those without a line.
 func (c *serverConfig) collectErrors(syntax []error, err error) error {
 	all := slices.Clone(syntax)
 	for _, one := range flattenErrors(err) {

@@ -20,7 +20,7 @@ type limitedConn struct {
 	l        *limitedListener
 	source   netip.Prefix
 	accepted int64        // time of Accept
-	reserved bool         // in the reserve: serves only health checks
+	reserved bool         // accepted over the limit, so it may serve only health checks
 	idle     atomic.Int64 // time it became idle; 0 while serving a request
 }
 

@@ -14,11 +14,14 @@ import (
 // available for the raft log and the audit log.
 const defaultConnections = 4096
 
-// limitedListener limits the number of open connections. A source may hold at most perSource, and
-// no more than remain free for others: one source gets half, two get a third each, so there is
-// always room for a new one. At the limit, the longest-idle connection is evicted.
+// limitedListener limits the number of open connections, in total and per source address.
 //
-// If none is idle, the new connection goes into a small reserve that serves only health checks.
+// A source may hold at most perSource connections. It also may not take more than it leaves free,
+// which keeps room for new sources. So a single source gets half of the total, and two sources get
+// a third each.
+//
+// A new connection that exceeds a limit evicts the longest-idle connection. If none is idle, the
+// new connection goes into a small reserve that serves only health checks.
 type limitedListener struct {
 	net.Listener
 	limit, perSource int
@@ -67,8 +70,8 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-// register registers c. It returns the connection evicted to make room, if any, for the caller to
-// close.
+// register adds c to the open connections or to the reserve. If it evicts another connection to
+// make room, it returns that connection, and the caller must close it.
 func (l *limitedListener) register(c *limitedConn) (evicted *limitedConn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

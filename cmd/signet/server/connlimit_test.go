@@ -101,8 +101,8 @@ func TestNoSourcesTakeAllTheRoom(t *testing.T) {
 	}
 }
 
-// The longest-idle connection is evicted: from the same source if it is at its limit, otherwise
-// from the largest source.
+// A new connection evicts the longest-idle connection. A source at its own limit loses one of its
+// own. When the whole listener is full, the source with the most idle connections loses one.
 func TestIdleConnectionsMakeRoom(t *testing.T) {
 	t.Parallel()
 	l, _, dial := limited(t, 8, 4)
@@ -116,7 +116,7 @@ func TestIdleConnectionsMakeRoom(t *testing.T) {
 		t.Error("an idle connection of its own made no room")
 	}
 	isClosed(t, clients[3])
-	for i := 3; i < 7; i++ { // until it is full
+	for i := 3; i < 7; i++ { // fill the listener
 		if _, c := dial("127.0.0." + string(rune('0'+i))); c.reserved {
 			t.Errorf("no room for source %d", i)
 		}

@@ -14,9 +14,11 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// makeDataDir creates the data directory if needed. An existing one keeps its mode, since it may
-// be shared and the node's own files are private. The exception is a world-writable, non-sticky
-// directory that we own, where anyone could replace the node's files.
+// makeDataDir creates the data directory if needed. An existing directory normally keeps its mode:
+// it may be shared, and the node's own files are private anyway.
+//
+// In a world-writable directory without the sticky bit, however, anyone could replace those files.
+// Such a directory is changed to mode 0700 if this user owns it.
 func (c *serverConfig) makeDataDir() error {
 	if err := os.MkdirAll(c.DataDir, 0o700); err != nil {
 		return fieldErrorf("data_dir", "%w", err)
@@ -41,9 +43,11 @@ func (c *serverConfig) warnAboutDataDir(logger hclog.Logger) {
 	}
 }
 
-// checkOwner stops command from running as root on another user's data, where it would create files
-// that user cannot read. It also checks the raft directory, because a mounted volume is often
-// owned by root and the service's group.
+// checkOwner returns an error if the process runs as root and another user owns the data directory.
+// Root would create files there that the owner cannot read.
+//
+// The raft subdirectory is checked too, because a mounted volume often belongs to root even though
+// the service runs as another user.
 func (c *serverConfig) checkOwner(command string) error {
 	if os.Geteuid() != 0 {
 		return nil

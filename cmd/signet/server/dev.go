@@ -72,8 +72,8 @@ func (c *serverConfig) refuseDevData() error {
 	return nil
 }
 
-// openDev initializes and unseals a development node, and returns its root token
-// if it is new. It does nothing on a configured node.
+// openDev initializes and unseals a development node. It returns the root token only on the node's
+// first start. It does nothing on a production node.
 func (c *serverConfig) openDev(ctx context.Context, service *kms.Service, logger hclog.Logger) (kms.Token, error) {
 	if !c.dev {
 		return kms.Token{}, nil

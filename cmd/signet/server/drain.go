@@ -15,18 +15,18 @@ import (
 )
 
 const (
-	// drainTime is how long in-flight requests get to finish at shutdown.
+	// drainTimeout is how long in-flight requests get to finish at shutdown.
 	drainTimeout = 15 * time.Second
-	// parting is how long a stopping cluster node keeps serving while its responses tell clients
-	// to go elsewhere. Closing a connection without notice would lose a request already in
-	// transit.
+	// lameDuckPeriod is how long a cluster node keeps serving after shutdown begins. During this
+	// time its responses tell clients to go elsewhere. Closing a connection without notice would
+	// lose a request already in transit.
 	lameDuckPeriod = time.Second
 )
 
 // drain shuts the node down without failing client requests. It announces the shutdown, transfers
-// leadership, keeps serving while clients move away, then stops accepting and finishes in-flight
-// requests. The node holds its lease and forwards writes throughout. A fatal error aborts the
-// drain and is returned.
+// leadership and keeps serving while clients move away. It then stops accepting connections and
+// finishes in-flight requests. Throughout, the node keeps its serving lease and forwards writes to
+// the leader. A fatal error aborts the drain and is returned.
 func drain(logger hclog.Logger, service *kms.Service, server *api.Server, web *http.Server, fatal <-chan error) error {
 	server.Drain()
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)

@@ -11,17 +11,22 @@ import (
 	"time"
 )
 
-// GC targets, as the percentage by which the heap may outgrow the live data. A fresh node has a
-// few megabytes live, and collecting hundreds of times a minute reduces signing throughput. With
-// 100,000 tokens it has about 100 MB live, and a heap four times that size wastes memory.
+// Settings for tuning the GC target (GOGC), the percentage by which the heap may outgrow the live
+// data. There are four cases.
 //
-// A write produces about 30 KiB of garbage, hundreds of megabytes a second under load, and the
-// cost of a collection depends on the live heap, not on the garbage. A busy node therefore gets
-// gcBusyRoom of headroom (about that of a quiet node with 50 MiB live), unless its quiet target
-// is larger. The target drops again when the load ends.
+// A small heap gets the high target gcSmallHeap. A fresh node has only a few megabytes live, and
+// collecting hundreds of times a minute would reduce signing throughput.
 //
-// Above 200 MiB live, headroom is fixed at gcHugeRoom, but is at least gcHugeHeap percent, so
-// that a machine sized for a large state does not need a multiple of it under load.
+// A larger heap gets the lower target gcLargeHeap, to save memory. A node with 100,000 tokens has
+// about 100 MB live.
+//
+// A busy node gets gcBusyRoom bytes of headroom until the load ends, unless its normal target gives
+// it more. Each write produces about 30 KiB of garbage, or hundreds of megabytes a second under
+// load. The cost of a collection depends on the live heap and not on the garbage, so collecting
+// less often saves CPU.
+//
+// Above 200 MiB live, the headroom is gcHugeRoom bytes or gcHugeHeap percent, whichever is more. A
+// node with a large state then does not need several times that much memory under load.
 const (
 	smallHeap    = 48 << 20 // bytes live
 	gcSmallHeap  = 300
@@ -66,7 +71,8 @@ func tuneGC() (stop func()) {
 			if ticked {
 				before = cycles
 			} else {
-				// React to a burst of writes now, to avoid many collections before the next tick.
+				// A collection has just finished. If it closely followed the previous collection,
+				// treat the node as busy now instead of waiting for the next tick.
 				soon := time.Since(last) < gcInterval/gcBusy
 				if last = time.Now(); !soon {
 					continue
@@ -82,8 +88,8 @@ func tuneGC() (stop func()) {
 	return func() { close(done) }
 }
 
-// watchCollections does a non-blocking send on collected after each garbage collection, until
-// watched is set to false.
+// watchCollections signals the given channel after each garbage collection, without blocking. To
+// stop it, set the returned flag to false.
 func watchCollections(collected chan<- struct{}) (watched *atomic.Bool) {
 	watched = new(atomic.Bool)
 	watched.Store(true)
@@ -115,7 +121,7 @@ func gcPercent(current int, live, cycles uint64) int {
 	}
 	busy := int(min(gcBusyHeap, 100*gcBusyRoom/max(live, 1)))
 	switch {
-	case cycles*uint64(current) < gcBusy*uint64(quiet) || busy <= quiet: // the quiet target would cause fewer than gcBusy collections
+	case cycles*uint64(current) < gcBusy*uint64(quiet) || busy <= quiet: // not busy even at the quiet target, or the busy target is no higher
 		return quiet
 	case current > quiet && max(current-busy, busy-current) < gcStep:
 		return current

@@ -25,12 +25,13 @@ func harden() []string {
 	return warnings
 }
 
-// lockIfUnlimited lets lock succeed only if the process may lock any amount of memory.
-// Under a finite limit MCL_FUTURE makes mmap fail once the heap has grown to it, and the
-// Go runtime crashes.
+// lockIfUnlimited calls lock, but lets it succeed only if the process may lock any amount of
+// memory. Locking under a finite RLIMIT_MEMLOCK is dangerous: once the heap reaches the limit,
+// MCL_FUTURE makes mmap fail and the Go runtime crashes.
 //
-// lock then runs with a limit of 0, which only CAP_IPC_LOCK overrides. So the kernel
-// decides: capget(2) also shows the capability in a user namespace, where it has no effect.
+// A process with CAP_IPC_LOCK is exempt from the limit. To test for this, a finite limit is lowered
+// to 0 during the call, so that only an exempt process succeeds. Asking capget(2) would not work:
+// it also reports the capability in a user namespace, where it has no effect.
 func lockIfUnlimited(lock func() error) error {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_MEMLOCK, &limit); err != nil {
@@ -39,7 +40,7 @@ func lockIfUnlimited(lock func() error) error {
 	during := unix.Rlimit{Cur: limit.Max, Max: limit.Max}
 	if limit.Max != unix.RLIM_INFINITY {
 		during.Cur = 0
-		defer func() { _ = unix.Setrlimit(unix.RLIMIT_MEMLOCK, &limit) }() // exec seals inherit the limit
+		defer func() { _ = unix.Setrlimit(unix.RLIMIT_MEMLOCK, &limit) }() // restore the limit, which the commands of exec seals inherit
 	}
 	if err := unix.Setrlimit(unix.RLIMIT_MEMLOCK, &during); err != nil {
 		return err

@@ -69,8 +69,8 @@ func (c *serverConfig) admitter() api.Admitter {
 	if c.Raft == nil || len(c.Raft.RetryJoin) == 0 {
 		return admit
 	}
-	// Join requests to an uninitialized node are unauthenticated. With retry_join configured,
-	// contact only the addresses listed there.
+	// Anyone can ask an uninitialized node to join an address, because join requests are
+	// unauthenticated. So if retry_join is configured, contact only the addresses it lists.
 	return func(ctx context.Context, address, caCert string, req *members.AdmitRequest) (*members.AdmitResponse, error) {
 		for _, at := range c.Raft.RetryJoin {
 			if strings.EqualFold(strings.TrimRight(at.LeaderAPIAddr, "/"), strings.TrimRight(address, "/")) {

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// loadTLS loads the certificate if TLS is enabled. It runs first, so that a bad certificate
-// leaves no data directory behind.
+// loadTLS loads the certificate if TLS is enabled. It runs before the data directory is created, so
+// that a start with a bad certificate leaves nothing behind.
 func (c *serverConfig) loadTLS() error {
 	if c.listener.TLSDisable {
 		return nil

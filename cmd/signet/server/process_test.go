@@ -89,8 +89,9 @@ func TestANodeOutlivesTheReaderOfItsOutput(t *testing.T) {
 	p.stop()
 }
 
-// The configuration file is a named pipe, which blocks the node early in startup. It is removed
-// before the reload, and the audit log must still rotate.
+// A SIGHUP during startup is handled once the node is ready. To hold the node in startup, the test
+// makes its configuration file a named pipe. The pipe is then removed, so reloading the
+// configuration fails. The audit log must rotate anyway.
 func TestAHangupDuringTheStart(t *testing.T) {
 	t.Parallel()
 	p := newServerProcess(t, t.TempDir(), "--config", "signet.hcl")

@@ -13,11 +13,12 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 )
 
-// catchSignals keeps SIGHUP and SIGPIPE from killing the process, including during startup and
-// shutdown, because systemd does not restart a service killed by either. A SIGHUP during startup
-// is buffered in the returned channel.
+// catchSignals keeps SIGHUP and SIGPIPE from killing the process, even during startup and shutdown.
+// systemd would not restart a service killed by either signal. The returned channel delivers
+// SIGHUP, and buffers a signal that arrives during startup.
 func catchSignals() <-chan os.Signal {
-	// signal.Ignore would be inherited by exec seals.
+	// Use Notify rather than Ignore. Child processes, such as the commands of exec seals, would
+	// inherit an ignored signal.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)

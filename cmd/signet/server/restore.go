@@ -60,7 +60,7 @@ func Restore(ctx context.Context, c *cli.Env, cmd *cobra.Command, f *operatorcmd
 		return err
 	}
 	err = applyRestore(ctx, c, r, f, &out)
-	if out.Restored && os.Geteuid() == 0 { // a new or root-owned directory does not reveal the service's user
+	if out.Restored && os.Geteuid() == 0 { // we cannot tell which user will run the node, so remind the operator
 		c.Note("the files belong to root: if the node runs as another user, first run chown -R USER " + cli.Printable(cfg.DataDir))
 	}
 	return err

@@ -71,7 +71,7 @@ func versionRows(key wire.KeyData) []cli.Row {
 	})
 	for _, name := range names {
 		v := key.Keys[name]
-		if v.State == "" { // symmetric keys list only their inactive versions
+		if v.State == "" { // a symmetric key: versions missing from VersionStates are active
 			v.State = cmp.Or(key.VersionStates[name], wire.StateActive)
 		}
 		rows = append(rows, cli.Row{name, v.CreationTime, v.State, v.KID})

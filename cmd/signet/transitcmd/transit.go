@@ -18,8 +18,7 @@ func CryptoCommands(c *cli.Env) []*cobra.Command {
 	}
 }
 
-// onTransit adds --mount to cmd and sets its action to do, which receives a client for that
-// mount.
+// onTransit adds --mount to cmd, and makes cmd run the given function with a client for that mount.
 func onTransit(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, t client.Transit, args []string) error) *cobra.Command {
 	mount := MountFlag(cmd)
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
@@ -41,8 +40,8 @@ type result struct {
 	verdict error                 // cli.ErrVerdict for a negative result
 }
 
-// onInput sets up a command with the arguments KEY and FILE. Its action reads at most limit bytes
-// from the file or stdin, runs call and prints the result.
+// onInput sets up a command with the arguments KEY and FILE. The command reads at most limit bytes
+// from the file or stdin, passes them to the given function and prints the result.
 func onInput(c *cli.Env, cmd *cobra.Command, limit int64, call func(ctx context.Context, t client.Transit, key string, input []byte) (result, error)) *cobra.Command {
 	cmd.Args = cli.ExactArgs("KEY", "FILE or - (stdin)")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
