@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	archivePeriod = time.Minute        // interval between rounds; a rotation triggers an extra one
+	archivePeriod = time.Minute        // interval between calls of archiver.round; a rotation adds a call
 	recheckPeriod = 7 * 24 * time.Hour // interval between checks of the same compressed segment
 
 	// Compression is deferred while more than busyRate records per second are written, to leave the
@@ -21,7 +21,7 @@ const (
 	shortSpace = 1 << 30
 )
 
-// archiver checks, compresses and prunes closed segments in a background goroutine. Requests never
+// archiver checks, compresses and prunes rotated segments in a background goroutine. Requests never
 // wait for it and are unaffected by its failures.
 type archiver struct {
 	log    *Log
@@ -32,9 +32,9 @@ type archiver struct {
 	done   chan struct{}
 
 	mu      sync.Mutex
-	active  uint64         // first seq of the active segment; earlier segments are closed
+	active  uint64         // first seq of the active segment; earlier segments have been rotated
 	rotated bool           // the log has rotated since the last round
-	fresh   []freshSegment // see restoreCut
+	fresh   []freshSegment // recently rotated segments, kept for restoreCut
 	totals  archiveTotals
 
 	working sync.Mutex           // held during a round; guards the rest
@@ -44,7 +44,7 @@ type archiver struct {
 	short   bool // the low-space warning has been logged
 }
 
-// archiveTotals describe the closed segments as of the last round.
+// archiveTotals describe the rotated segments as of the archiver's last round.
 type archiveTotals struct {
 	segments, damaged int
 	size              int64
@@ -138,7 +138,7 @@ func (a *archiver) round(ctx context.Context, busy, recheck bool) (deferred bool
 	return deferred
 }
 
-// list returns the closed segments, excluding one that is still being rotated.
+// list returns the segments whose rotation is complete.
 func (a *archiver) list() ([]segment, error) {
 	a.mu.Lock()
 	active := a.active
@@ -169,11 +169,12 @@ func (a *archiver) urgent(segments []segment) bool {
 	return short || backlog > maxBacklog || a.o.KeepSize > 0 && sizeOf(segments) > a.o.KeepSize
 }
 
-// compress compresses s and returns its new state, or a zero segment if another program emptied it.
+// compress compresses s and returns its updated description. If another program has emptied the
+// file, the result is the zero segment.
 func (a *archiver) compress(ctx context.Context, s segment) segment {
 	need := s.size
 	if s.has(plainSuffix) {
-		need = s.size/4 + min(s.size/4, shortSpace) // batch records are mostly hashes and compress worst
+		need = s.size/4 + min(s.size/4, shortSpace) // allow for batch records, whose hashes compress poorly
 	}
 	if free, err := a.dir.free(); err == nil && free < need+resumeSpace {
 		a.failed("not compressing an audit log segment: the remaining space is reserved for new records", syscall.ENOSPC)
@@ -190,8 +191,8 @@ func (a *archiver) compress(ctx context.Context, s segment) segment {
 	return s
 }
 
-// recheck verifies the least recently checked segment among those that are due or damaged, and
-// rebuilds its index if necessary.
+// recheck verifies one segment and rebuilds its index if necessary. The candidates are the damaged
+// segments and those not checked for recheckPeriod. It picks the least recently checked.
 func (a *archiver) recheck(ctx context.Context, segments []segment) {
 	due := slices.DeleteFunc(slices.Clone(segments), func(s segment) bool {
 		return a.uncompressed(s) || !a.damaged[s.first] && time.Since(a.checked[s.first]) < recheckPeriod

@@ -6,22 +6,25 @@ import (
 	"time"
 )
 
-// The last lines of a closed segment stay in memory for freshTime, up to freshSize bytes in total.
+// After a rotation, the old segment's last lines stay in memory for freshTime. freshSize limits the
+// bytes kept for all such segments together.
 const (
 	freshTime = time.Minute
 	freshSize = 3 * recentSize
 )
 
-// freshSegment is a recently closed segment that is not compressed yet. It has the inode of the
-// former audit.log, so a copytruncate that started before the rotation will still empty it.
+// freshSegment is a recently rotated segment that is not compressed yet. It still has the inode of
+// the former audit.log. If logrotate's copytruncate opened that file before the rotation, it will
+// empty this segment.
 type freshSegment struct {
 	first  uint64
 	lines  recent
 	closed time.Time
 }
 
-// noteRotation notifies the archiver of a rotation. active and closed are the first seqs of the new
-// and the closed segment (0 if none was closed). lines is the tail of the closed segment.
+// noteRotation notifies the archiver of a rotation. The argument active is the first seq of the new
+// segment. The argument closed is the first seq of the old segment, or 0 if there was none, and
+// lines holds the old segment's tail.
 func (a *archiver) noteRotation(active, closed uint64, lines recent) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -45,8 +48,8 @@ func (a *archiver) forgetFresh(first uint64) {
 	a.fresh = slices.DeleteFunc(a.fresh, func(s freshSegment) bool { return s.first == first })
 }
 
-// restoreCut restores from memory the tail of each fresh segment that another program emptied. It
-// returns the original first seqs of those segments.
+// restoreCut looks for recently rotated segments that another program has emptied, and rewrites
+// their last lines from memory. It returns the original first seqs of those segments.
 func (a *archiver) restoreCut() (cut []uint64) {
 	a.mu.Lock()
 	fresh := slices.Clone(a.fresh)

@@ -223,7 +223,8 @@ func TestARecordFromTheFutureStopsNoPruning(t *testing.T) {
 	}
 }
 
-// copytruncate empties a segment that the node closed just before it stopped.
+// The node rotates a segment and stops. logrotate's copytruncate then empties that segment. The
+// next start must not report it as damaged.
 func TestAClosedSegmentIsCutWhileDown(t *testing.T) {
 	t.Parallel()
 	for compressed, missing := range map[bool]uint64{false: 1, true: 0} {

@@ -84,9 +84,8 @@ func BenchmarkAppendOS(b *testing.B) {
 	}
 }
 
-// BenchmarkAppendSync appends from 16 goroutines that sign between appends, as
-// the server does, and reports how much auditing adds to the CPU time of the process
-// for each record.
+// BenchmarkAppendSync reports the CPU time that auditing adds per record. It appends from 16
+// goroutines that sign between appends, as the server does.
 func BenchmarkAppendSync(b *testing.B) { benchLoad(b, DurabilitySync) }
 
 // BenchmarkAppendOSLoad is the same without waiting for the disk.
@@ -139,8 +138,8 @@ func cpuTime() time.Duration {
 	return time.Duration(ru.Utime.Nano() + ru.Stime.Nano())
 }
 
-// BenchmarkCompress checks and compresses records of signatures. Its baseline is
-// BenchmarkAppendOS, which writes them.
+// BenchmarkCompress measures verifying and compressing the records of sign requests. Compare it
+// with BenchmarkAppendOS, which measures writing them.
 func BenchmarkCompress(b *testing.B) {
 	l := mustOpen(b, Options{RotateSize: 1 << 40})
 	l.archive.stop()

@@ -23,15 +23,15 @@ type journal struct {
 	// mu is held for copying into memory, never across a system call.
 	mu      sync.Mutex
 	idle    sync.Cond    // signalled when writing becomes false
-	writing bool         // a goroutine owns file and spare
+	writing bool         // a goroutine has exclusive use of j.file and j.spare
 	buf     []byte       // lines of the pending group, without seqs
 	n       int          // records in buf
 	pending *commitGroup // the pending group; nil until an appender joins
 	freed   *commitGroup // a finished group, kept for reuse
 	spare   []byte       // second buffer, owned by the current writer
 	stamp   stamper
-	end     mark      // copy of file.end as of the last release
-	began   time.Time // copy of file.began as of the last release
+	end     mark      // copy of file.end, updated by journal.release
+	began   time.Time // copy of file.began, updated by journal.release
 
 	err        error // why appends are refused (wraps ErrUnavailable); nil when healthy
 	recovering error // previous value of err while recovery writes its first group
@@ -40,7 +40,7 @@ type journal struct {
 	refused    int64 // requests refused since the failure began
 	failedAt   time.Time
 
-	late      []lateRecord // oldest first
+	late      []lateRecord // records that AppendLate buffered during a failure, oldest first
 	lateBytes int
 	lateLost  int64 // late records that had to be dropped
 
@@ -49,16 +49,16 @@ type journal struct {
 
 // commitGroup is the state shared by the appenders whose records are written together.
 type commitGroup struct {
-	hasLeader  bool          // the group has a leader
+	hasLeader  bool          // an appender has taken on writing this group
 	wakeLeader chan struct{} // cap 1: passes the file to the waiting leader
-	done       chan struct{} // closed once err is final; nil without followers
+	done       chan struct{} // closed once err is final; nil if no appender waits for the leader
 	err        error
 	first      uint64    // seq of the first record; valid after a successful commit
 	requests   int64     // Append calls in the group
 	rotation   *rotation // rotation requested after this group, or nil
 }
 
-// rotation is a request to close the active segment, and its result.
+// rotation is a request to rotate the active segment, and its result.
 type rotation struct {
 	reason Reason
 	active uint64 // first seq of the active segment afterwards
@@ -68,9 +68,9 @@ type rotation struct {
 // keepBuffer is the largest capacity at which a group's buffer is reused.
 const keepBuffer = 1 << 20
 
-// append commits the bodies in p consecutively. It sets Seq, Time and Node in recs, which is either
-// parallel to the bodies or empty. On failure it adds requests to the count of refused requests;
-// the log passes 0 for its own records.
+// append commits the encoded records in p consecutively and sets Seq, Time and Node in recs. recs
+// holds either the same records as p or none. A failure adds the requests argument to the count of
+// refused requests. The log passes 0 for its own records.
 func (j *journal) append(p *pack, recs []*Record, requests int64) error {
 	j.mu.Lock()
 	if err := j.refusal(); err != nil {
@@ -93,7 +93,7 @@ func (j *journal) append(p *pack, recs []*Record, requests int64) error {
 	return nil
 }
 
-// rotate closes the active segment after the pending group is written.
+// rotate starts a new segment after the pending group is written.
 func (j *journal) rotate(reason Reason) (active uint64, err error) {
 	j.mu.Lock()
 	if err := j.refusal(); err != nil {
@@ -165,9 +165,9 @@ func (j *journal) join(requests int64) *commitGroup {
 	return j.pending
 }
 
-// gatherYields is how many times a leader yields before an fdatasync (about 60 µs of CPU), so that
-// more appenders can share it. Yielding is free if no other goroutine is runnable. See DESIGN.md
-// for measurements.
+// gatherYields is how many times a group's leader yields so that more appenders can join the group.
+// They then share one fdatasync, which costs about 60 µs of CPU. Yielding is free if no other
+// goroutine is runnable. See DESIGN.md for measurements.
 const gatherYields = 2
 
 // commit writes group t. The caller must be its leader and own the file.
@@ -179,7 +179,7 @@ func (j *journal) commit(t *commitGroup) (first uint64, err error) {
 	}
 	j.mu.Lock()
 	b, n := j.takePending()
-	if err = j.err; err == nil { // otherwise the previous group failed and recovery must run first
+	if err = j.err; err == nil { // after a failed group, nothing is written until recovery has run
 		first, err = j.write(b, n, t.rotation)
 	}
 	if err != nil {
@@ -188,7 +188,7 @@ func (j *journal) commit(t *commitGroup) (first uint64, err error) {
 	}
 	j.release(b)
 	t.first, t.err = first, err
-	if t.done == nil { // no followers, so t can be reused
+	if t.done == nil { // no other appender waits on t, so it can be reused
 		*t = commitGroup{}
 		j.freed = t
 		j.mu.Unlock()
@@ -232,7 +232,7 @@ func (j *journal) write(b []byte, n int, asked *rotation) (first uint64, err err
 	if err != nil {
 		return 0, j.fail(err)
 	}
-	if j.dead || n == 0 { // dead means that a background sync failed during the write
+	if j.dead || n == 0 { // j.dead is set here if a background sync failed during the write
 		return 0, j.err
 	}
 	j.stats.Records += uint64(n)
@@ -272,8 +272,9 @@ func (j *journal) wakeHousekeeper() {
 	}
 }
 
-// tryAcquire gives the housekeeper ownership of the file until release. It fails if a write is in
-// progress, in which case the writer runs the same checks. The caller must hold mu.
+// tryAcquire gives the housekeeper ownership of the file until it calls release. It fails if a
+// write is in progress. The housekeeper can then skip checking the file, because every write does
+// so. The caller must hold mu.
 func (j *journal) tryAcquire() bool {
 	if j.writing || j.dead || j.closed != nil {
 		return false

@@ -17,9 +17,9 @@ const memberLines = 1000
 // errChanged means that another program modified a segment during compression.
 var errChanged = errors.New("the segment changed while it was compressed")
 
-// compress verifies a closed segment, writes a compressed copy and an index, and only then removes
-// the uncompressed file. It also rebuilds the missing index of a compressed segment. It returns
-// ErrCorrupt, errChanged, or a context or file system error.
+// compress verifies a rotated segment and writes a compressed copy and an index. Only then does it
+// remove the uncompressed file. It also rebuilds the missing index of a compressed segment. It
+// returns ErrCorrupt, errChanged, or a context or file system error.
 func (d *directory) compress(ctx context.Context, first uint64) (segment, error) {
 	plain, zipped, indexed := segmentName(first, plainSuffix), segmentName(first, gzipSuffix), segmentName(first, indexSuffix)
 	before := d.size(plain)

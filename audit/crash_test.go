@@ -102,8 +102,8 @@ func TestEveryStepOfARotationIsInterrupted(t *testing.T) {
 	}
 }
 
-// The page cache is dropped before the log is checked. Each file is synced before it is renamed,
-// and each rename before the next step or acknowledgement.
+// The page cache is dropped before the log is checked. Each file is synced before it is renamed.
+// After each rename the directory is synced, before the next step or acknowledgement.
 func TestOrderOfCallsInARotation(t *testing.T) {
 	dir := t.TempDir()
 	must(t, mustOpen(t, Options{Dir: dir}).Close())

@@ -122,7 +122,7 @@ func (d *directory) sync() error { return d.self.Sync() }
 func (d *directory) syncOwnName() error {
 	parent, err := os.Open(filepath.Dir(filepath.Clean(d.path)))
 	if err != nil {
-		return nil // an unreadable parent implies that we did not create the directory
+		return nil // we cannot read the parent, so assume that someone else created the directory
 	}
 	defer parent.Close()
 	return parent.Sync()

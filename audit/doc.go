@@ -14,6 +14,6 @@
 // records are always counted, and the count is recorded.
 //
 // Start reading at [Record], then journal.append in commit.go, which every request goes through.
-// file.go writes the active segment and rotate.go closes it. open.go handles startup, recover.go
-// failures, and archive.go closed segments. verify.go reads a whole log.
+// file.go writes the active segment and rotate.go rotates it. open.go handles startup and
+// recover.go handles failures. archive.go maintains rotated segments. verify.go reads a whole log.
 package audit

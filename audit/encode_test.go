@@ -125,8 +125,8 @@ func jsonText(s string) string {
 	return back
 }
 
-// checkLine fails unless b is one line of printable ASCII within MaxRecord that
-// parses and encodes to itself.
+// checkLine checks that b is one line of printable ASCII of at most MaxRecord bytes. The line must
+// also parse and re-encode to the same bytes.
 func checkLine(t testing.TB, b []byte) Parsed {
 	t.Helper()
 	if len(b) > MaxRecord || len(b) == 0 || b[len(b)-1] != '\n' {

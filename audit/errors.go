@@ -40,7 +40,7 @@ var (
 // segment. It triggers a rotation and does not fail any request.
 var errTaken = errors.New("the audit log file was moved, removed or emptied")
 
-// errEmpty means that a closed segment contains no records.
+// errEmpty means that a rotated segment contains no records.
 var errEmpty = errors.New("the file is empty")
 
 // CorruptError names the first bad record of a log. It matches ErrCorrupt.

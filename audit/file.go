@@ -22,7 +22,7 @@ type file struct {
 	archive *archiver
 	events  events
 
-	swap sync.Mutex // held to replace log and fd, and by flush while it uses them
+	swap sync.Mutex // held while f.log and f.fd are replaced, and during flush
 	log  *os.File   // O_APPEND
 	fd   int        // descriptor of log
 	dev  uint64     // dev and ino identify the file uniquely while it is open
@@ -32,30 +32,31 @@ type file struct {
 	synced   mark                 // end of the last record known to be on disk
 	flushed  atomic.Pointer[mark] // end of the last record synced by flush
 	began    time.Time            // time of the first record, without a monotonic reading
-	tail     int64                // bytes that a failed write left after end, to be truncated
+	tail     int64                // number of bytes that a failed write left after f.end
 	full     bool                 // the last failure was a full disk
 	group    []byte               // buffer for numbered lines
 	recent   recent
 	position positionFile
 
-	startupHeader  header    // if its reason is set, Open requires a rotation before the first write
-	skipTo         uint64    // highest seq that may be in a file moved by another program
+	startupHeader  header    // has a reason if Open scheduled a rotation for before the first write
+	skipTo         uint64    // highest seq that lost records may have used; numbering resumes after it
 	rotationFailed time.Time // when a size, age or manual rotation last failed
 }
 
-// A log that filled the disk stays unavailable until resumeSpace bytes are free, so that it does
-// not flap on the last bytes of a block. Below lowSpace, unauthenticated requests are only counted.
+// After the disk fills, the log stays unavailable until resumeSpace bytes are free. This keeps it
+// from failing and recovering repeatedly on the last few bytes. With less than lowSpace free,
+// unauthenticated requests are counted instead of recorded.
 const (
 	resumeSpace = 256 << 10
 	lowSpace    = 64 << 20
 )
 
-// commit assigns seqs to lines, appends them to the log and, if sync is set, waits for the disk. It
-// succeeds, returning the first seq, only once they are in a segment. After an error, either the
-// file is unchanged or f.tail is the number of bytes that heal must truncate.
+// commit assigns seqs to lines, appends them to the log and returns the first seq. If sync is set,
+// it waits for the disk. It succeeds only once the lines are in a segment. After an error, either
+// the file is unchanged or f.tail is the number of bytes that heal must truncate.
 //
-// The file is checked after the write, so that the check covers these records. Because it is opened
-// with O_APPEND, a change by another program shows up in its size.
+// The file is checked after the write, so that the check covers these records. The file is opened
+// with O_APPEND, so a change by another program shows up in its size.
 func (f *file) commit(lines []byte, sync bool) (first uint64, err error) {
 	if f.startupHeader.reason != "" {
 		if err := f.inspect(); err != nil {
@@ -92,7 +93,8 @@ func (f *file) commit(lines []byte, sync bool) (first uint64, err error) {
 	return first, err
 }
 
-// number returns the lines with their seqs, and the end of the segment after them.
+// number prefixes each line with its seq. It also returns where the segment will end once the lines
+// are written.
 func (f *file) number(lines []byte) ([]byte, mark) {
 	b, end := f.group[:0], f.end
 	for line := range bytes.Lines(lines) {
@@ -106,8 +108,9 @@ func (f *file) number(lines []byte) ([]byte, mark) {
 	return b, end
 }
 
-// savePosition must be called before writing records up to seq numbered. While a startup rotation
-// is pending it keeps the old position, which is the only trace of the missing records.
+// savePosition updates the position file. Call it before a write, with the highest seq that the
+// write will use. It saves nothing while a startup rotation is pending, because until then the old
+// position is the only trace of the missing records.
 func (f *file) savePosition(numbered uint64) {
 	if m := f.flushed.Load(); m != nil && m.seq > f.synced.seq {
 		f.synced = *m
@@ -117,7 +120,7 @@ func (f *file) savePosition(numbered uint64) {
 	}
 }
 
-// use makes log the active segment and closes the previous one.
+// use makes the given file the active segment and closes the previous file.
 func (f *file) use(log *os.File) error {
 	f.swap.Lock()
 	defer f.swap.Unlock()
@@ -131,8 +134,8 @@ func (f *file) use(log *os.File) error {
 	return err
 }
 
-// flush syncs all records up to written. It may run concurrently with a write. Any failure is
-// fatal.
+// flush syncs all records up to the given mark. It may run concurrently with a write. Any failure
+// is fatal.
 func (f *file) flush(written mark) error {
 	f.swap.Lock()
 	defer f.swap.Unlock()
@@ -210,9 +213,10 @@ func (f *file) check(size int64) error {
 	}
 }
 
-// emptied reports whether an unexpected size means that the file was truncated to zero just before
-// or after the last write. Any other truncation leaves records that may exist nowhere else, so the
-// file must not be replaced.
+// emptied reports whether an unexpected size means that the file was truncated to zero. The size is
+// then 0 if the truncation followed the last write, or the length of that write if it came first.
+// After a partial truncation the file must not be replaced, because the records left in it may
+// exist nowhere else.
 func emptied(size, written int64) bool { return size == 0 || size == written }
 
 // inspect ensures that the active segment is at its path, rotating if necessary.
@@ -227,8 +231,9 @@ func (f *file) inspect() error {
 	return err
 }
 
-// rollback truncates a failed write. If the size shows that another program changed the file, other
-// than by emptying it, the file is left alone and the next Open reports the bad line.
+// rollback removes the bytes of a failed write, even if another program emptied the file just
+// before that write. If the size shows any other outside change, rollback leaves the file alone and
+// the next Open reports the bad line.
 func (f *file) rollback() {
 	var st unix.Stat_t
 	if f.tail == 0 || unix.Fstat(f.fd, &st) != nil {
@@ -251,8 +256,8 @@ func (f *file) heal() error {
 	return f.inspect()
 }
 
-// finish syncs the log and saves the position before closing. If another program has just moved or
-// emptied the file, it first recovers those records.
+// finish syncs the log and saves the position at shutdown. If another program has just moved or
+// emptied the file, finish rotates first to preserve the file's records.
 func (f *file) finish() error {
 	if err := f.inspect(); isFatal(err) {
 		return err

@@ -58,9 +58,10 @@ func (f *flood) init() {
 // Refuse records a request from the given address that was refused before authentication. The
 // record is written asynchronously, because a refusal discloses nothing of value.
 //
-// Records are limited to 10 per second and 1 MiB per hour for each source, and to 100 and 16 MiB
-// overall. Further requests are counted in one summary per second. With less than 64 MiB free, all
-// are only counted, and the count is written once there is space again.
+// Each source is limited to 10 records per second and 1 MiB per hour. All sources together are
+// limited to 100 records per second and 16 MiB per hour. Further requests are counted in one
+// summary per second. With less than 64 MiB free, requests are only counted, and the count is
+// written once there is space again.
 func (l *Log) Refuse(rec *Record, from string) {
 	now := l.now()
 	f := &l.flood

@@ -30,8 +30,8 @@ type hashKey struct {
 	states sync.Pool // holds *hashState
 }
 
-// hashState is one HMAC with the scratch space that keeps Hash to a single
-// allocation, its result.
+// hashState is one HMAC and its scratch space. Reusing it means that Hash allocates only its
+// result.
 type hashState struct {
 	mac    hash.Hash
 	domain []byte
@@ -39,8 +39,8 @@ type hashState struct {
 	text   [len(HashPrefix) + 2*sha256.Size]byte
 }
 
-// newHashKey derives the hashing key from the audit key. The audit key is not used directly because
-// release 0.4 hashes arbitrary text under it, so an old node could be used to compute current
+// newHashKey derives the hashing key from the audit key. Release 0.4 hashes arbitrary text directly
+// under the audit key. If we used the same key, an attacker could have an old node compute our
 // hashes during a rolling upgrade.
 //
 // Sealing does not wipe the derived key, because a concurrent Hash may still be reading it. It is

@@ -68,7 +68,7 @@ func TestDomainsOfHashesAreApart(t *testing.T) {
 	}
 }
 
-// Pooled states do not mix, also while the key changes.
+// Concurrent calls of Hash return correct results, even while the key is being replaced.
 func TestHashConcurrent(t *testing.T) {
 	t.Parallel()
 	l := mustOpen(t, Options{})
@@ -92,7 +92,7 @@ func TestHashConcurrent(t *testing.T) {
 	wg.Wait()
 }
 
-// TestKeyDoesNotShow prints everything that holds the key in every way.
+// The key never appears when a value that holds it is formatted, logged or marshaled.
 func TestKeyDoesNotShow(t *testing.T) {
 	secret := []byte("0123456789abcdef0123456789ABCDEF")
 	l := mustOpen(t, Options{})

@@ -9,7 +9,7 @@ import (
 // Operations of the records that the log writes about its segments.
 const (
 	opSegment = "audit/segment" // header: the first line of every segment except the first
-	opCut     = "audit/cut"     // a segment was emptied just after it was closed
+	opCut     = "audit/cut"     // a segment was emptied just after its rotation
 	opPrune   = "audit/prune"
 	opDamaged = "audit/damaged"
 )
@@ -17,7 +17,7 @@ const (
 // segmentFormat is the field "format" of a header.
 const segmentFormat = "1"
 
-// Reason is why a segment was closed, in the header of the next one.
+// Reason is the cause of a rotation. It is recorded in the new segment's header.
 type Reason string
 
 // Reasons passed to Log.Rotate.
@@ -43,7 +43,7 @@ func (s Span) String() string { return fmt.Sprintf("%d-%d", s.From, s.To) }
 // spans is a list of ranges; in a record it is written as "3-7,12-12".
 type spans []Span
 
-// with returns a copy with one more range, unless that is empty.
+// with returns a copy of s with the given range appended. An empty range is ignored.
 func (s spans) with(from, to uint64) spans {
 	if from > to {
 		return s
@@ -80,9 +80,9 @@ func parseSpans(text string) (s spans) {
 // header is the content of the first line of a segment.
 type header struct {
 	reason   Reason
-	previous uint64 // first seq of the segment just closed; 0 if there was none
+	previous uint64 // first seq of the preceding segment; 0 if there was none
 	missing  spans  // seqs that are in no segment
-	foreign  string // new name of a foreign file found at the log's path
+	foreign  string // new name of a file that another program put at the log's path
 }
 
 const missingDetail = "the missing records are in no segment: another program moved or cut the file, and only its copy can have them"

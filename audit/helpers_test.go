@@ -155,7 +155,7 @@ func must(t testing.TB, errs ...error) {
 
 func logDir(l *Log) string { return l.journal.file.dir.path }
 
-// takeAway makes the log fail until putBack.
+// takeAway renames the log's directory, which makes appends fail until putBack is called.
 func takeAway(t *testing.T, l *Log) { t.Helper(); must(t, os.Rename(logDir(l), logDir(l)+".away")) }
 func putBack(t *testing.T, l *Log)  { t.Helper(); must(t, os.Rename(logDir(l)+".away", logDir(l))) }
 
@@ -177,7 +177,8 @@ func readDir(t testing.TB, dir string, copies ...string) []Parsed {
 	return recs
 }
 
-// withGaps reads a log whose gaps the node has recorded.
+// withGaps reads a log that may have gaps. It fails the test if the log does not record one of
+// them.
 func withGaps(t testing.TB, dir string, copies ...string) []Parsed {
 	t.Helper()
 	recs, r := verified(t, dir, copies...)

@@ -28,9 +28,9 @@ type Log struct {
 // last line, which was never acknowledged, is truncated and reported. Every Open is recorded as
 // "audit/open".
 //
-// It returns ErrLocked, a file system error, or a *CorruptError for the first bad record, in which
-// case the file is left untouched. A full disk is not an error: the log opens but is unavailable;
-// see Err.
+// It returns ErrLocked, a file system error, or a *CorruptError for the first bad record. A corrupt
+// file is left untouched. On a full disk Open succeeds, but Err reports that the log is
+// unavailable.
 func Open(o Options) (*Log, error) {
 	if err := o.complete(); err != nil {
 		return nil, err
@@ -116,9 +116,9 @@ func (l *Log) AppendLate(rec *Record) (kept bool) {
 	return kept
 }
 
-// Rotate closes the active segment, unless it contains only its header, and returns the first seq
-// of the segment that is then active. It does not cause appends to fail. Errors wrap
-// ErrUnavailable; call Err to learn whether the log still works.
+// Rotate starts a new segment, unless the active segment contains only its header. It returns the
+// first seq of the segment that is active afterwards. Rotating does not cause appends to fail.
+// Errors wrap ErrUnavailable; call Err to learn whether the log still works.
 func (l *Log) Rotate(reason Reason) (first uint64, err error) { return l.journal.rotate(reason) }
 
 // Err returns nil while the log works, and otherwise an error wrapping ErrUnavailable. The message

@@ -12,8 +12,8 @@ import (
 	"slices"
 )
 
-// merger reads files whose seqs may overlap as one log. A file is opened when its
-// first seq is reached, so only the active segment and those that overlap are open.
+// merger reads several files as one log. Their seqs may overlap. To keep few files open, it opens a
+// rotated segment only when it reaches that segment's first seq.
 type merger struct {
 	report  *Report
 	waiting []*part
@@ -23,7 +23,7 @@ type merger struct {
 // part is one file of a merger.
 type part struct {
 	kind  partKind
-	path  string // file path, or the directory for a closed segment not yet opened
+	path  string // file path; for a rotated segment not yet opened, its directory
 	first uint64 // first seq; 0 until known
 	file  io.ReadCloser
 	*scanner
@@ -88,7 +88,7 @@ func (m *merger) open(p *part) (ok bool, err error) {
 		var name string
 		p.file, name, err = openSegment(os.DirFS(p.path), p.first)
 		if p.path = filepath.Join(p.path, name); errors.Is(err, fs.ErrNotExist) {
-			return false, nil // just pruned, or a gap
+			return false, nil // pruned since the listing, or else reported later as a gap
 		}
 	} else {
 		p.file, err = os.Open(p.path)

@@ -53,8 +53,8 @@ func openFile(o Options) (_ *file, torn int64, err error) {
 	return f, torn, errors.Join(f.sync(), dir.sync(), dir.syncOwnName())
 }
 
-// openActive opens or creates the active segment. It is locked too, since it may be
-// moved into another directory with its writer still running.
+// openActive opens or creates the active segment and locks the file. The directory's lock is not
+// enough, because the file may be moved to another directory while a node is still writing to it.
 func (f *file) openActive() error {
 	if there, err := f.dir.Lstat(fileName); err == nil && isEmptyFile(there) {
 		_ = f.dir.Remove(fileName) // logrotate may have created it with another owner
@@ -69,8 +69,8 @@ func (f *file) openActive() error {
 	return f.sync()
 }
 
-// finishRotation completes an interrupted rotation if the closed segment was already renamed, and
-// discards it otherwise. See rotate.
+// finishRotation handles a rotation that a crash interrupted. If the old segment already has its
+// final name, the rotation is completed. If not, the rotation is discarded. See rotate.
 func (f *file) finishRotation() error {
 	_, _ = f.dir.Remove(closingName), f.dir.Remove(scratchName)
 	if !f.dir.has(nextName) {
@@ -111,8 +111,8 @@ func (f *file) firstRecord(name string) Parsed {
 	return s.rec
 }
 
-// resume finds the end of the log. If the active segment changed while the node was down, it
-// schedules a rotation whose header records that.
+// resume finds the end of the log. If the active segment changed while the node was down, resume
+// schedules a rotation. The new segment's header then records the change.
 func (f *file) resume(saved position, segments []segment) (torn int64, err error) {
 	var newest uint64
 	if len(segments) > 0 {
@@ -122,7 +122,7 @@ func (f *file) resume(saved position, segments []segment) (torn int64, err error
 	if first.is(opSegment) && first.Fields["format"] != segmentFormat {
 		return 0, errors.New("a later release wrote it; start that one, or move the directory away")
 	}
-	if first.Seq != 0 && (first.Seq <= newest || first.Seq < saved.synced.segment) { // its seqs are already used
+	if first.Seq != 0 && (first.Seq <= newest || first.Seq < saved.synced.segment) { // the file repeats seqs of earlier segments
 		if f.startupHeader.foreign, err = f.setAside(); err == nil {
 			err = f.openActive()
 		}
@@ -136,7 +136,8 @@ func (f *file) resume(saved position, segments []segment) (torn int64, err error
 			return 0, err
 		}
 	}
-	// A kill right after copytruncate leaves a file that begins with the last group.
+	// The file may start later than expected. That happens if copytruncate emptied it, and the node
+	// wrote one more group and was killed before it noticed.
 	begins := expected
 	if first.Seq > expected && (newest != 0 || saved != position{}) {
 		begins = first.Seq
@@ -175,8 +176,8 @@ func (f *file) expectedStart(saved position, newest uint64) (seq uint64, err err
 	return seq, err
 }
 
-// scan checks the tail of the active segment, including everything after offset unsynced. It
-// truncates a torn last line and sets f.end.
+// scan checks the tail of the active segment, truncates a torn last line and sets f.end. The
+// unsynced argument is the offset at which unsynced data starts. All of that data is checked.
 func (f *file) scan(first uint64, unsynced int64) (torn int64, err error) {
 	info, err := f.log.Stat()
 	if err != nil {

@@ -33,9 +33,9 @@ type Options struct {
 	Mode fs.FileMode // file mode; default 0600
 	GID  *int        // group of the files and the directory; nil for the system default
 
-	RotateSize  int64         // size in bytes at which a segment is closed; default 64 MiB
-	RotateEvery time.Duration // age at which a segment is closed; default 24 hours
-	KeepSize    int64         // total bytes of closed segments to retain; 0 for no limit
+	RotateSize  int64         // size in bytes at which a segment is rotated; default 64 MiB
+	RotateEvery time.Duration // age at which a segment is rotated; default 24 hours
+	KeepSize    int64         // total bytes of rotated segments to retain; 0 for no limit
 	KeepFor     time.Duration // retention after a segment's newest record; 0 for no limit
 }
 

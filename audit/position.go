@@ -24,7 +24,8 @@ type position struct {
 	numbered uint64 // no record with a higher seq was written
 }
 
-// positionSize is the size of the file: one line, padded, so that one write replaces it.
+// positionSize is the size of the position file. Its single line is padded to this length, so that
+// each write fully replaces the last.
 const positionSize = 160
 
 func (p position) encode(b []byte) []byte {
@@ -74,7 +75,7 @@ func (f *positionFile) load() position {
 	return decodePosition(b[:n])
 }
 
-// save writes to the page cache, which survives the process.
+// save writes the position without syncing. That is enough to survive a process crash.
 func (f *positionFile) save(p position) {
 	f.buf = p.encode(f.buf)
 	_, _ = f.file.WriteAt(f.buf, 0)

@@ -9,8 +9,9 @@ import (
 
 // prune removes the oldest segments that exceed KeepSize or KeepFor and returns the rest.
 func (a *archiver) prune(segments []segment) []segment {
-	// Count an uncompressed segment at its estimated compressed size, unless the disk is nearly
-	// full. Otherwise it would displace many times more records than it holds.
+	// Count an uncompressed segment at its estimated compressed size. At its full size it would
+	// cause several older segments to be pruned needlessly. When the disk is nearly full, the full
+	// size does count.
 	free, err := a.dir.free()
 	weigh := func(s segment) int64 {
 		if s.has(plainSuffix) && (err != nil || free >= lowSpace) {
@@ -40,8 +41,8 @@ func (a *archiver) prune(segments []segment) []segment {
 	return segments
 }
 
-// expired reports whether segments[0] is older than KeepFor. A segment dated in the future by a
-// wrong clock takes the age of the next one.
+// expired reports whether segments[0] is older than KeepFor. If a wrong clock dated that segment in
+// the future, the age of the next segment is used instead.
 func (a *archiver) expired(segments []segment, now time.Time) bool {
 	for _, s := range segments {
 		if newest := a.newest(s); !newest.After(now) {

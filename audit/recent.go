@@ -23,7 +23,7 @@ type block struct {
 	lines []byte
 }
 
-// add copies lines that begin with seq first.
+// add copies lines into the buffer. The argument first is the seq of their first line.
 func (r *recent) add(first uint64, lines []byte) {
 	r.size += len(lines)
 	if n := len(r.blocks); n > 0 {

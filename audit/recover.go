@@ -17,8 +17,8 @@ type lateRecord struct {
 	at   time.Time
 }
 
-// appendLate commits one record or, if the log is failing, buffers late() until recovery. It
-// returns false if the record was dropped.
+// appendLate commits the record in p. If the log is failing, it calls late to encode the record as
+// a late record, and buffers the result until recovery. It returns false if the record was dropped.
 func (j *journal) appendLate(p *pack, late func() []byte) bool {
 	at := j.now()
 	for j.append(p, nil, 0) != nil {
@@ -62,8 +62,8 @@ func (j *journal) recover() {
 		j.release(nil)
 		return
 	}
-	// The pending group is empty. Appenders cannot join while err is set, and those queued behind
-	// the failed group were refused before writing became false.
+	// The pending group is empty here. No appender can join it while j.err is set. Those that
+	// joined earlier were refused before tryAcquire could succeed.
 	j.recovering, j.err = j.err, nil
 	queued := j.queueBacklog()
 	b, n := j.takePending()

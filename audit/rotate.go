@@ -14,7 +14,7 @@ import (
 // retryRotation is the delay before a failed size or age rotation is retried.
 const retryRotation = 10 * time.Second
 
-// due returns why the active segment should be closed now, or "".
+// due returns why the active segment should be rotated now, or "".
 func (f *file) due() Reason {
 	var reason Reason
 	switch {
@@ -37,7 +37,7 @@ func (f *file) due() Reason {
 // size or age limit. After a non-fatal error the segment stays active.
 func (f *file) rotateIfDue(reason Reason) error {
 	if reason = cmp.Or(reason, f.due()); reason == "" || f.end.seq == f.end.segment && f.end.seq > 1 {
-		return nil // never close a segment that has only a header
+		return nil // nothing is due, or the segment has only its header
 	}
 	err := f.rotate(reason, f.end, nil)
 	if err != nil {
@@ -53,19 +53,21 @@ func (f *file) follow(end mark, group []byte) error {
 	if !f.dir.inPlace() {
 		return errDirectory
 	}
-	// logrotate creates a file right after its rename, and fails if ours is there first.
+	// Give logrotate time to create the new file after its rename. It fails if we create the file
+	// first.
 	for wait := 0; wait < 10 && !f.dir.has(fileName); wait++ {
 		time.Sleep(5 * time.Millisecond)
 	}
 	return f.rotate(reasonMoved, end, group)
 }
 
-// rotate closes the active segment at end and starts a new one with a header. group holds the lines
-// between f.end and end, which are written but not yet acknowledged.
+// rotate finishes the active segment at the mark end and starts a new segment with a header. The
+// group argument holds the lines after f.end that are written but not yet acknowledged. A non-fatal
+// error leaves the log unchanged.
 //
-// Both files are complete and synced before either is renamed, and the closed segment is renamed
-// first. After a crash, Open finishes the rotation if it finds the closed segment and discards it
-// otherwise. A non-fatal error leaves the log unchanged.
+// Both segments are complete and synced under temporary names before either is renamed. The old
+// segment is renamed first. After a crash, Open finishes the rotation if that rename happened, and
+// discards the rotation if it did not.
 func (f *file) rotate(reason Reason, end mark, group []byte) error {
 	if !f.dir.inPlace() {
 		return errDirectory
@@ -115,7 +117,7 @@ func (f *file) begin(h header, seq uint64, at time.Time, line []byte) {
 	f.end = mark{segment: seq, seq: seq, size: int64(len(line))}
 	f.synced, f.began, f.recent, f.startupHeader, f.tail = f.end, at.Round(0), recent{}, header{}, 0
 	f.recent.add(seq, line)
-	_ = f.position.open(f.dir) // recreate it if removed; on failure keep the open file
+	_ = f.position.open(f.dir) // recreates a deleted position file; on failure the old descriptor stays in use
 	f.savePosition(seq)
 	f.events.rotations.Add(1)
 	f.o.Logger.Info("rotated the audit log", "reason", h.reason, "first_seq", seq)
@@ -171,7 +173,8 @@ func (f *file) preserve(h *header, end mark, group []byte) error {
 	})
 }
 
-// publish renames the closed segment (unless previous is 0) and the new segment into place.
+// publish gives the old and the new segment their final names. The arguments are their first seqs;
+// previous is 0 if there is no old segment.
 func (f *file) publish(previous, next uint64) (err error) {
 	defer func() {
 		if err != nil && !isFatal(err) {
@@ -200,7 +203,7 @@ func (f *file) publish(previous, next uint64) (err error) {
 	return asFatal(withoutPath(f.dir.sync()))
 }
 
-// setAside renames a foreign file found at the log's path.
+// setAside renames a file that another program put at the log's path.
 func (f *file) setAside() (name string, err error) {
 	name = "foreign-" + time.Now().UTC().Format("20060102T150405.000000000Z")
 	if err := f.dir.Rename(fileName, name); err != nil {

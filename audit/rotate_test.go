@@ -33,7 +33,8 @@ func appendBytes(t *testing.T, l *Log, size int) {
 	}
 }
 
-// copyTruncate copies a file, calls between, and empties the file that it had opened.
+// copyTruncate imitates logrotate: it copies a file and then empties it, even if the file was
+// renamed meanwhile. The callback runs between the two steps.
 func copyTruncate(t *testing.T, path string, between func()) (copied string) {
 	t.Helper()
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
@@ -107,7 +108,7 @@ func TestRotationByAge(t *testing.T) {
 	wantRotations(1)
 	c.add(100 * time.Hour)
 	mustRotate(t, l)
-	wantRotations(1) // a segment with only a header is not closed
+	wantRotations(1) // a segment with only a header is not rotated
 	c.add(-1000 * time.Hour)
 	mustAppend(t, l, &Record{})
 	wantRotations(2)
@@ -163,8 +164,8 @@ func TestTheFileIsTakenAway(t *testing.T) {
 	}
 }
 
-// Lines written between the copy and the truncation are restored from memory, even if the segment
-// was closed in between. The log lists the seqs that exist only in the copy.
+// Lines written between logrotate's copy and its truncation are restored from memory, even if the
+// node rotated in between. The log lists the seqs that exist only in the copy.
 func TestCopyTruncate(t *testing.T) {
 	t.Parallel()
 	for _, closed := range []bool{false, true} {

@@ -25,12 +25,12 @@ const (
 	indexSuffix = ".idx"
 )
 
-// segmentName returns a file name for the closed segment that starts at seq first.
+// segmentName returns the file name of a rotated segment, given its first seq.
 func segmentName(first uint64, suffix string) string {
 	return fmt.Sprintf("audit-%020d%s", first, suffix)
 }
 
-// segment describes the files of a closed segment.
+// segment describes the files of a rotated segment. Messages call this a closed segment.
 type segment struct {
 	first uint64
 	files []string // file names, index first
@@ -41,7 +41,7 @@ func (s segment) has(suffix string) bool {
 	return slices.Contains(s.files, segmentName(s.first, suffix))
 }
 
-// listSegments returns the closed segments of a directory, oldest first.
+// listSegments returns the rotated segments of a directory, oldest first.
 func listSegments(dir fs.FS) ([]segment, error) {
 	entries, err := fs.ReadDir(dir, ".")
 	if err != nil {
@@ -68,8 +68,8 @@ func listSegments(dir fs.FS) ([]segment, error) {
 	return slices.DeleteFunc(all, func(s segment) bool { return !s.has(plainSuffix) && !s.has(gzipSuffix) }), nil
 }
 
-// openSegment opens a closed segment. It tries the uncompressed file first, because that file is
-// removed only after the compressed one exists.
+// openSegment opens a rotated segment. It tries the uncompressed file first, so that it finds the
+// segment even during compression: that file is removed only after the compressed file exists.
 func openSegment(dir fs.FS, first uint64) (f fs.File, name string, err error) {
 	for _, suffix := range []string{plainSuffix, gzipSuffix} {
 		name = segmentName(first, suffix)
@@ -89,7 +89,7 @@ func uncompressed(r io.Reader) (io.Reader, error) {
 	return gzip.NewReader(br)
 }
 
-// readSegment calls fn for each record of a closed segment. The line includes its newline. It
+// readSegment calls fn for each record of a rotated segment. The line includes its newline. It
 // returns ErrCorrupt for any bad content, or the error from opening the file or from fn.
 func readSegment(dir fs.FS, first uint64, fn func(line []byte, rec *Parsed) error) error {
 	f, name, err := openSegment(dir, first)

@@ -5,10 +5,12 @@ import (
 	"unicode/utf8"
 )
 
-// shrink returns a copy of r with strings limited to limit bytes and lists to limit/32 entries, and
-// reports whether anything was removed. The caller lowers limit until the record fits, so the
-// longest fields shrink first. A limit of 32 always fits: about twenty 32-byte strings stay far
-// below MaxRecord, even if escaping makes them six times longer.
+// shrink returns a shortened copy of r and reports whether anything was removed. Strings keep at
+// most limit bytes, and lists at most limit/32 entries.
+//
+// The caller lowers the limit until the record fits, so the longest fields shrink first. A limit of
+// 32 always fits: about twenty 32-byte strings stay far below MaxRecord, even if escaping makes
+// them six times longer.
 func shrink(r *Record, limit int) (*Record, bool) {
 	c := cutter{limit: limit, list: limit / 32}
 	out := *r

@@ -21,13 +21,13 @@ type Stats struct {
 	Size     int64     // bytes of all segments and indexes
 	Free     int64     // bytes available on the file system
 	Oldest   time.Time // time of the first record in the oldest segment
-	Segments int       // closed segments
-	Damaged  int       // closed segments that did not pass their last check
+	Segments int       // rotated segments
+	Damaged  int       // rotated segments that failed their last check
 
 	Rotations uint64
 	Pruned    uint64 // segments pruned
 	Missing   uint64 // records that another program moved or truncated away
-	Foreign   uint64 // foreign files found at the log's path
+	Foreign   uint64 // files that another program put at the log's path
 	Failures  uint64 // rotation, compression and pruning errors; these fail no request
 }
 

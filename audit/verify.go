@@ -46,7 +46,8 @@ func (r *Report) Err() error {
 func Verify(dir string, copies []string, fn func(line []byte, rec Parsed) error) (*Report, error) {
 	m := &merger{report: new(Report)}
 	defer m.close()
-	// This order ensures that a concurrent rotation cannot hide a segment.
+	// Read the position, then open the active segment, then list the rotated segments. In this
+	// order a concurrent rotation cannot hide a segment.
 	synced := syncedIn(dir)
 	if err := m.addActive(filepath.Join(dir, fileName)); err != nil {
 		return nil, err

@@ -7,8 +7,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The first append after a snapshot is repeated if its response is lost, or sent with different
-// entries by the next leader. Either way its previous entry exists only in the snapshot.
+// A follower must accept the first append after a snapshot more than once. The leader repeats it if
+// the response is lost, and the next leader may send it with different entries. Either way, the
+// append's previous entry exists only in the snapshot.
 func TestTheFirstAppendAfterASnapshotComesAgain(t *testing.T) {
 	t.Parallel()
 	c, leader := newScripted(t)

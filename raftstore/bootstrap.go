@@ -59,9 +59,10 @@ func (s *Store) createCluster() error {
 	return s.start()
 }
 
-// undoPartialBootstrap rolls back a bootstrap that was interrupted by a crash. Raft writes the term
-// and then the first entry. If it finds only the term, it permanently treats the node as a member
-// of an unknown cluster. A node that has voted really is a member, and is left alone.
+// undoPartialBootstrap rolls back a bootstrap that was interrupted by a crash. Raft's bootstrap
+// writes the term and then the first entry. With only the term on disk, raft would assume that the
+// node belongs to a cluster and refuse to bootstrap again. A node that has voted does belong to a
+// cluster, and is left alone.
 func (r *logStore) undoPartialBootstrap() error {
 	last, err := r.LastIndex()
 	if err != nil || last > 0 {

@@ -6,13 +6,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// commitNotifier tells followers about new commits immediately. Raft only tells them with the next
-// append, which they must store and sync first, or after CommitTimeout. Until then they delay
-// everything that waits for them, especially revocation barriers.
+// commitNotifier tells followers about new commits immediately. On its own, raft tells them only
+// after CommitTimeout or with the next append, which they must sync first. That delay would slow
+// everything that waits for followers to apply an entry, especially revocation barriers.
 //
 // A notification is an ordinary empty AppendEntries request. It names an entry that the follower
-// has, in a term in which this node was the leader. It therefore stays true if it is delayed,
-// duplicated or lost, or if the sender has been deposed.
+// has, and carries a term in which this node was the leader. It is therefore safe even if it is
+// delayed, duplicated or lost, or if the sender has been deposed.
 type commitNotifier struct {
 	send    func(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error
 	senders *sync.WaitGroup // sender goroutines
@@ -104,7 +104,7 @@ func (c *commitNotifier) sendTo(id raft.ServerID, f *followerProgress) bool {
 	err := c.send(id, address, &request, &answer)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err != nil || !answer.Success { // raft's next append will tell it
+	if err != nil || !answer.Success { // no retry: raft's next append carries the commit index
 		f.sending = false
 		return false
 	}

@@ -69,8 +69,8 @@ func childCommand(dir string, prefix ...string) *exec.Cmd {
 	return cmd
 }
 
-// Invariant I1 on a single node: after a kill at any moment, every acknowledged entry is present
-// exactly once and in order.
+// After a single node is killed at any moment, every acknowledged entry is present exactly once and
+// in order.
 func TestKillLosesNothing(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -11,12 +11,13 @@ import (
 )
 
 // appliedFile holds a lower bound on the index that this node has applied. Raft does not persist
-// that: after a restart it trusts the next leader, even one that was rolled back to older data.
+// that index. Without this file, a restarted node would follow even a leader that was rolled back
+// to older data.
 const appliedFile = "applied"
 
-// recoveredFile holds the last log index at the time an operator ran a recovery on this node. A
-// survivor with a shorter log may become the leader; applied entries up to this index may then be
-// discarded, as the operator decided.
+// recoveredFile holds the last log index at the time an operator ran a quorum recovery on this
+// node. Afterwards, another survivor with a shorter log may become the leader. This node may then
+// discard applied entries up to this index, because the operator accepted that loss.
 const recoveredFile = "recovered"
 
 // persistApplied writes the applied index every second until the store stops. The file is not
@@ -48,11 +49,12 @@ func (s *Store) persistApplied() {
 // appliedMark tracks the applied index on disk and the latest one seen by this process.
 type appliedMark struct{ stored, seen uint64 }
 
-// update takes the current applied index and reports whether it must be written. An index below the
-// stored one is normally ignored, because raft replays the log after a restart. But if the index
-// falls while the process runs, another survivor's older snapshot has replaced the state after a
-// recovery. The mark must follow, or the node would stop when a leader next overwrites entries that
-// it has not applied.
+// update takes the current applied index and reports whether to write it to disk. An index below
+// the stored index is normally ignored, because raft replays the log after a restart.
+//
+// An index that falls while the process runs is written. It means that an older snapshot from
+// another survivor has replaced the state after a recovery. Keeping the higher index would make the
+// node mistake a later, legitimate log truncation for divergence.
 func (m *appliedMark) update(i uint64) bool {
 	fell := i < m.seen
 	m.seen = i
@@ -88,19 +90,19 @@ func readMark(d *dataDir, file string) uint64 {
 	return binary.BigEndian.Uint64(b)
 }
 
-// diverged returns the error for a leader that overwrites applied entries, starting at index from.
-// There are two causes: the other nodes were rolled back to older data and only this node has the
-// acknowledged writes, or this node ran a release that let raft apply uncommitted entries. A
-// restart usually distinguishes them, because the second is detected before appliedFile is next
-// written.
+// diverged returns the error for a leader that overwrites applied entries, starting at the given
+// index. There are two possible causes. The other nodes may have been rolled back to older data,
+// leaving only this node with the acknowledged writes. Or this node ran a release that let raft
+// apply uncommitted entries. A restart usually cures the second case, because the node stopped
+// before it recorded those entries in appliedFile.
 func (r *logStore) diverged(from uint64) error {
 	return fmt.Errorf("%w: entries %d to %d in %s; start this node again; if it stops again, keep its data and compare it with the other nodes before anything is wiped: either side may hold the only copy of acknowledged writes; the audit logs list them",
 		ErrDiverged, from, r.applied(), r.path)
 }
 
-// checkLogComplete returns ErrLogLost if held, the last index in the log or snapshot, is below the
-// index that this node has applied. Entries are on disk before they are applied, so files must have
-// been lost or replaced by older copies, and the node has forgotten entries that it acknowledged.
+// checkLogComplete returns ErrLogLost if this node has applied entries that it no longer stores.
+// The argument is the last index in the log or snapshot. Entries reach the disk before they are
+// applied, so this happens only if files were lost or replaced by older copies.
 func (d *dataDir) checkLogComplete(held uint64) error {
 	applied := readApplied(d)
 	if held >= applied {
@@ -110,9 +112,10 @@ func (d *dataDir) checkLogComplete(held uint64) error {
 		ErrLogLost, held, d.path, applied, startOver)
 }
 
-// checkSnapshotInstall rejects a leader's snapshot that is older than this node's applied state,
-// and stops the node with ErrDiverged: the leader must have been rolled back to older data.
-// Requests from past terms pass, because raft ignores them.
+// checkSnapshotInstall stops the node with ErrDiverged if a leader's snapshot is older than this
+// node's applied state. Such a leader must have been rolled back to older data, unless a recovery
+// explains it (see recoveredFile). Requests from past terms are let through, because raft ignores
+// them.
 func (s *Store) checkSnapshotInstall(req *raft.InstallSnapshotRequest) error {
 	applied := s.logStore.applied()
 	if req.Term < s.Term() || req.LastLogIndex >= applied {
@@ -126,9 +129,9 @@ func (s *Store) checkSnapshotInstall(req *raft.InstallSnapshotRequest) error {
 	return err
 }
 
-// lowerApplied resets the applied mark to index before a snapshot replaces recovered state, so that
-// the discarded entries are not reported as diverged or lost later. The write is synced: the
-// snapshot survives a power failure, so the old mark must not.
+// lowerApplied lowers the index in appliedFile before an older snapshot replaces recovered state.
+// This keeps the discarded entries from being reported as diverged or lost later. The write is
+// synced, so that a power failure cannot leave the new snapshot next to the old, higher index.
 func (s *Store) lowerApplied(index uint64) error {
 	if err := s.dir.replace(appliedFile, encodeMark(index)); err != nil {
 		return err

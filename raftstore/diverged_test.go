@@ -43,8 +43,8 @@ func TestTheMarkOfWhatIsApplied(t *testing.T) {
 	}
 }
 
-// A leader that was rolled back to older data and has since compacted its log sends a snapshot
-// older than the follower's state. The follower must stop.
+// A follower must stop if it is sent a snapshot older than its own state. That happens when the
+// leader was rolled back to older data and has since compacted its log.
 func TestASnapshotOfLessThanIsApplied(t *testing.T) {
 	t.Parallel()
 	c := newMesh(t, 2)

@@ -155,9 +155,9 @@ func TestFailedWriteStopsTheNode(t *testing.T) {
 	}
 }
 
-// Raft panics if it cannot write a term, which would crash the process without an explanation. The
-// injected failure hits Bootstrap's goroutines first, and in later rounds raft's own during the
-// election.
+// A failure to write the term must stop the node with an error; raft alone would panic. The first
+// iteration fails a write in Bootstrap. Later iterations fail raft's own writes, such as those of
+// the election.
 func TestFailedTermStopsTheNode(t *testing.T) {
 	t.Parallel()
 	for _, good := range []int{0, 1, 2, 3} {

@@ -10,7 +10,8 @@ import (
 // When a node installs a snapshot, raft keeps the tail of its old log. Those entries are older than
 // the snapshot, may be uncommitted, and are followed by a gap.
 
-// catchUpBySnapshot starts a closed node after the leader, node0, has compacted its log.
+// catchUpBySnapshot makes the leader, node0, compact its log. It then restarts stopped node i and
+// waits until that node has caught up.
 func (c *mesh) catchUpBySnapshot(i int) {
 	c.t.Helper()
 	must(c.t, c.stores[0].Snapshot(testContext(c.t)))
@@ -22,7 +23,7 @@ func (c *mesh) catchUpBySnapshot(i int) {
 	waitFor(c.t, "it has the snapshot", func() bool { return slices.Equal(c.machines[i].read(), c.machines[0].read()) })
 }
 
-// leaveUncommitted appends entries to the log of a closed node.
+// leaveUncommitted appends entries to the log of a stopped node.
 func (c *mesh) leaveUncommitted(node int, entries uint64) {
 	c.t.Helper()
 	r, err := OpenRecovery(c.stores[node].opts, newRecorder())

@@ -17,7 +17,7 @@ type leadership struct {
 	since   time.Time     // when leadership was gained; zero if not the leader
 	changed chan struct{} // closed and replaced at each change
 
-	leaderless atomic.Pointer[time.Time] // since when no leader is known; nil if one is
+	leaderless atomic.Pointer[time.Time] // when this node first found no leader; nil while it knows a leader
 }
 
 func (l *leadership) set(leading bool, term uint64) {
@@ -38,8 +38,8 @@ func (l *leadership) get() (leading bool, term uint64, since time.Time, changed 
 }
 
 // watchLeadership receives raft's leadership notifications until the store stops. Raft blocks until
-// each is received, so none is lost. The term read here is either the notification's term or a
-// later one in which this node is not the leader.
+// each is received, so none is lost. A notification carries no term, so the term is read
+// afterwards. If it has advanced by then, this node is not the leader of the newer term.
 func (s *Store) watchLeadership(r *raft.Raft, notices <-chan bool) {
 	for {
 		select {
@@ -51,8 +51,9 @@ func (s *Store) watchLeadership(r *raft.Raft, notices <-chan bool) {
 	}
 }
 
-// leaderState reports whether this node is the leader, in which term and since when. Notifications
-// lag slightly, so it also asks raft: if leadership was lost and regained, the terms differ.
+// leaderState reports whether this node is the leader, in which term and since when. The last
+// notification may be slightly out of date, so it is checked against raft's current state.
+// Comparing the terms detects leadership that was lost and regained.
 func (s *Store) leaderState() (term uint64, since time.Time, leads bool, changed <-chan struct{}) {
 	leading, term, since, changed := s.leader.get()
 	r := s.raft.Load()

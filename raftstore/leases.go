@@ -35,7 +35,7 @@ type Leases struct {
 	life     lease.Life // 0 while the node is not serving
 	holder   lease.Holder
 	inFlight *renewal // the request in flight
-	next     *renewal // the next request, shared by callers that arrived since
+	next     *renewal // the next request, shared by callers that arrived during inFlight
 
 	leader *leaseLeader // nil unless this node is granting leases
 
@@ -53,9 +53,9 @@ type renewal struct {
 	err   error
 }
 
-// Serve starts requesting leases; call it after unsealing. index returns the state index that new
-// requests see, which must not decrease until StopServing is called. reach waits until the state
-// reaches a given index.
+// Serve starts requesting serving leases; call it after unsealing. The index function returns the
+// state index that new requests see, which must not decrease until StopServing is called. The reach
+// function waits until the state reaches a given index.
 func (l *Leases) Serve(index func() uint64, reach func(context.Context, uint64) error) {
 	var life [8]byte
 	_, _ = rand.Read(life[:]) // never fails
@@ -89,8 +89,8 @@ func (l *Leases) renewSoon() {
 	}
 }
 
-// LongestLease is how long a node may keep serving from older state after a barrier-class command
-// (one that needs a revocation barrier).
+// LongestLease is the longest time that a node may keep serving from older state after a command
+// that needs a revocation barrier.
 const LongestLease = lease.Booking
 
 // Errors returned by Valid.
@@ -108,8 +108,9 @@ func (l *Leases) Valid(index uint64) error {
 	return l.cell.Valid(bootTime, index)
 }
 
-// Held reports whether the response to a request that passed Valid may still be sent. It ignores
-// the state index: any revocation since then was concurrent with the request.
+// Held reports whether the node still has its serving lease. Call it before responding to a request
+// that Valid admitted. It ignores the state index, because a revocation that arrived after Valid is
+// concurrent with the request and need not affect it.
 func (l *Leases) Held() bool { return l.Valid(^uint64(0)) == nil }
 
 // Remaining returns the time until the lease expires.

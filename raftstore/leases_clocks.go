@@ -8,9 +8,10 @@ import (
 )
 
 // KnowsClocks reports whether this leader has enough clock offsets to decide which wall clocks are
-// wrong. It does if a majority of the voters (counting itself) agree, if all have reported, or if a
-// majority has reported and the rest were silent for a lease duration. Until then, two differing
-// clocks out of three are not enough: the third may be the median.
+// wrong. Two differing clocks out of three are not enough at first, because the third decides which
+// is right. The leader can decide once all voters have reported, or once a majority agrees
+// (counting itself). After waiting for one lease duration, it settles for reports from any
+// majority.
 func (l *Leases) KnowsClocks() bool {
 	g := l.currentLeader()
 	if g == nil {
@@ -38,7 +39,8 @@ func (g *leaseLeader) knowsClocks(voters []string, now lease.Instant) bool {
 }
 
 // CorrectClocks returns the voters whose wall clocks this leader considers correct, or nil if it
-// cannot decide yet (see KnowsClocks). all is true if every voter has reported its clock.
+// cannot decide yet (see KnowsClocks). The second result is true if every voter has reported its
+// clock.
 func (l *Leases) CorrectClocks() (right []string, all bool) {
 	g := l.currentLeader()
 	if g == nil {
@@ -74,8 +76,8 @@ const MaxClockOffset = 5 * time.Second
 const codeClock = "clock_wrong"
 
 // excessiveOffset returns a node's clock offset from the voters' median if it is known to exceed
-// MaxClockOffset, and 0 otherwise. It returns 0 for the leader itself, which transfers leadership
-// instead. mu must be held.
+// MaxClockOffset, and 0 otherwise. It always returns 0 for the leader: a leader with a wrong clock
+// transfers leadership instead of losing its lease. mu must be held.
 func (g *leaseLeader) excessiveOffset(node string) time.Duration {
 	_, voters, err := g.members()
 	if err != nil || node == g.self {
@@ -108,8 +110,8 @@ func (l *Leases) ForgetClocks() {
 }
 
 // ClockOffset returns how far this leader's wall clock is behind the voters' median, or 0 on a
-// follower. It is not cached: a value from before the other nodes reported would be 0, and would
-// let a clock that was just stepped timestamp a command.
+// follower. The result must not be cached. It is 0 until the other nodes report, and a stale 0
+// would let the leader timestamp a command with a clock that has just jumped.
 func (l *Leases) ClockOffset() time.Duration {
 	if l.sole.Load() {
 		return 0 // there is no other clock

@@ -8,8 +8,9 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// A leader judges clocks only once it has enough offsets. If it knows only its own clock and a
-// wrong one, it must not blame its own and transfer leadership to the other node.
+// A leader judges clocks only once it has enough offsets. Suppose it knows only its own clock and
+// one wrong clock. It must not conclude that its own is wrong, or it would transfer leadership to
+// the faulty node.
 func TestALeaderNamesRightClocksWhenItCanTell(t *testing.T) {
 	t.Parallel()
 	const h = time.Hour

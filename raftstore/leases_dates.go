@@ -6,9 +6,9 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// Nodes timestamp everything they issue with the leader's clock, so that a revocation, which the
-// leader timestamps, is later than everything issued before it. Each lease carries a reading of
-// that clock, which is valid as long as the lease.
+// Nodes timestamp everything they issue with the leader's clock. The leader timestamps revocations
+// with the same clock, so a revocation is always dated after everything issued before it. Each
+// serving lease carries a reading of that clock, which expires with the lease.
 
 // leaderClock is a reading of a leader's wall clock.
 type leaderClock struct {
@@ -18,8 +18,8 @@ type leaderClock struct {
 	received lease.Instant // local time after the reading
 }
 
-// earliest returns a lower bound on the leader's clock at now. The local clock may run up to 10%
-// faster.
+// earliest returns a lower bound on the leader's clock at the given instant. It allows for a local
+// clock that runs up to 10% faster.
 func (c *leaderClock) earliest(now lease.Instant) int64 {
 	passed := int64(max(0, now-c.received))
 	return c.wall + passed - passed/10
@@ -48,8 +48,9 @@ func (l *Leases) LeaderTime() (int64, error) {
 	return c.earliest(now), nil
 }
 
-// DatedUntil returns the latest timestamp, in Unix nanoseconds, that any node may have issued under
-// a previous leader or before this leader's clock was set back.
+// DatedUntil returns an upper bound, in Unix nanoseconds, on the timestamps that nodes may have
+// taken from an earlier clock. An earlier clock is a previous leader's, or this leader's before it
+// was set back.
 func (l *Leases) DatedUntil() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -69,9 +70,9 @@ func (l *Leases) ownClock(term uint64) *leaderClock {
 // synchronization makes small corrections.
 const clockSlack = 50 * time.Millisecond
 
-// compareClock compares a new reading with the previous one. If the leader changed or its clock
-// went back, it raises datedUntil, because nodes may use the old clock until their leases expire.
-// mu must be held.
+// compareClock compares a new reading of the leader's clock with the previous reading. It raises
+// datedUntil if the leader changed or the clock went back, because nodes may use the old clock
+// until their leases expire. mu must be held.
 func (l *Leases) compareClock(c *leaderClock) {
 	old := l.lastClock.Load()
 	over := c.received + lease.Instant(lease.Booking)

@@ -33,15 +33,16 @@ type barrierWait struct {
 	err   error
 }
 
-// StartGranting starts granting leases. Call it once the leader has applied the first command of
-// its term, at index epoch. term must come from a LeadingTerm call made before that command was
-// proposed: if leadership was lost and regained since, another leader may have committed later
-// entries.
+// StartGranting starts granting serving leases. Call it once the leader has applied the first
+// command of its term, and pass that command's index as epoch.
 //
-// alone means that no other node was ever a member before that command. No other node can then have
-// changed the state, so this node needs no lease until a member is added. Error: ErrNotLeader.
+// Read the term from LeadingTerm before proposing that command. If leadership was lost since, even
+// briefly, another leader may have committed later entries, and the call fails with ErrNotLeader.
+//
+// Set alone if no other node was ever a member before that command. No other node can then have
+// changed the state, so this node needs no lease until a member is added.
 func (l *Leases) StartGranting(term, epoch uint64, alone bool) error {
-	gained := bootTime() // later than the election, which is safe
+	gained := bootTime() // any time after the election is safe for Leadership.Gained
 	if now, leads := l.store.LeadingTerm(); !leads || now != term {
 		return ErrNotLeader
 	}
@@ -65,14 +66,14 @@ func (l *Leases) StartGranting(term, epoch uint64, alone bool) error {
 	g.grantor.Open(epoch, alone)
 	l.leader = g
 	l.sole.Store(alone && len(members) == 1)
-	if alone { // there was no other clock
+	if alone { // no other leader's clock has ever been used
 		l.lastClock.Store(l.ownClock(term))
 	}
 	l.renewSoon()
 	return nil
 }
 
-// StopGranting stops granting leases. Pending barriers finish normally.
+// StopGranting stops granting leases. Pending revocation barriers finish normally.
 func (l *Leases) StopGranting() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -86,8 +87,8 @@ func (l *Leases) currentLeader() *leaseLeader {
 	return l.leader
 }
 
-// Raise makes every later lease require a state at index or newer. Call it with the index of each
-// barrier-class command once it is applied.
+// Raise makes every later lease require a state at index or newer. Call it after applying each
+// command that needs a revocation barrier.
 func (l *Leases) Raise(index uint64) {
 	if g := l.currentLeader(); g != nil {
 		g.mu.Lock()
@@ -121,8 +122,8 @@ func (g *leaseLeader) members() (all, voters []string, err error) {
 	return all, voters, err
 }
 
-// handleRequest serves a lease request on the leader. from is the holder as authenticated by its
-// connection. It waits for a round that confirms the leadership.
+// handleRequest serves a lease request on the leader. It waits until a majority of the voters has
+// confirmed the leadership. The from argument is the sender's authenticated node id.
 func (l *Leases) handleRequest(ctx context.Context, from string, r lease.Request) (leaseResponse, error) {
 	g := l.currentLeader()
 	if term, leads := l.store.LeadingTerm(); g == nil || !leads || term != g.term {
@@ -192,7 +193,7 @@ func (g *leaseLeader) beginRound() {
 	}
 }
 
-// handleEcho records an echo and delivers the grants if it completes the round.
+// handleEcho records a voter's answer. If that completes a majority, it delivers the grants.
 func (g *leaseLeader) handleEcho(voter string, e lease.Echo) {
 	g.mu.Lock()
 	grants, err := g.grantor.Echo(voter, e, bootTime())
@@ -212,10 +213,12 @@ func (g *leaseLeader) handleEcho(voter string, e lease.Echo) {
 // errNotLeading is returned by Barrier on a node that is not granting leases.
 var errNotLeading = errors.New("this node is not the leader, so it cannot confirm that a change is in force everywhere")
 
-// Barrier waits until no node can serve from a state older than index, and returns how long that
-// took. index is a barrier-class command that this or an earlier leader proposed and this node has
-// applied. If ctx ends first, the change may not be in force everywhere yet. Barrier also fails on
-// a deposed leader, which knows nothing about its successor's leases.
+// Barrier is the revocation barrier. It waits until no node can serve from a state older than
+// index, and returns how long that took. This or an earlier leader must have proposed the command
+// at index, and this node must have applied it.
+//
+// If ctx ends first, the change may not be in force everywhere yet. Barrier also fails on a deposed
+// leader, which knows nothing about its successor's leases.
 func (l *Leases) Barrier(ctx context.Context, index uint64) (time.Duration, error) {
 	g := l.currentLeader()
 	if g == nil {
@@ -264,9 +267,9 @@ func (l *Leases) Barrier(ctx context.Context, index uint64) (time.Duration, erro
 	}
 }
 
-// finishBarriers completes the barriers that are done, and requests reports from the holders that
-// block the rest. Barriers finish in index order, so it stops at the first unfinished one; many may
-// be waiting. It returns the maximum delay before the next call. mu must be held.
+// finishBarriers completes the revocation barriers that are done. They finish in index order, so it
+// stops at the first unfinished barrier and requests reports from the holders that block it. It
+// returns the maximum delay before the next call. mu must be held.
 func (g *leaseLeader) finishBarriers() time.Duration {
 	now := bootTime()
 	for len(g.waits) > 0 {
@@ -274,7 +277,7 @@ func (g *leaseLeader) finishBarriers() time.Duration {
 		wait, err := g.grantor.Barrier(lease.Command{Term: g.grantor.Term(), Index: w.index}, now)
 		if err == nil && !wait.Done {
 			for _, holder := range wait.Pending {
-				g.requestReport(holder, g.waits[len(g.waits)-1].index) // one report covers all barriers
+				g.requestReport(holder, g.waits[len(g.waits)-1].index) // the highest index covers all waiting barriers
 			}
 			return time.Duration(wait.Until-now) + time.Millisecond
 		}

@@ -104,8 +104,8 @@ func TestEveryNodeServesUnderALease(t *testing.T) {
 	waitFor(t, "an old state is refused", func() bool { return errors.Is(c.stores[2].Leases().Valid(29), ErrBehind) })
 }
 
-// A barrier finishes despite an unreachable node. Without a majority all leases expire, including
-// the leader's.
+// A revocation barrier finishes despite an unreachable node. Without a majority all serving leases
+// expire, including the leader's.
 func TestLeasesEndWithoutAMajority(t *testing.T) {
 	t.Parallel()
 	skipIfShort(t, "waits for leases to expire")
@@ -124,7 +124,7 @@ func TestLeasesEndWithoutAMajority(t *testing.T) {
 	}
 }
 
-// A new leader finishes no barrier until its predecessor's leases have expired.
+// A new leader finishes no revocation barrier until its predecessor's leases have expired.
 func TestANewLeaderOutwaitsTheOldLeases(t *testing.T) {
 	t.Parallel()
 	c, states := leased(t, 3)
@@ -145,7 +145,7 @@ func TestANewLeaderOutwaitsTheOldLeases(t *testing.T) {
 	}
 }
 
-// A single node serves immediately and its barriers do not wait.
+// A single node serves immediately and its revocation barriers do not wait.
 func TestALoneNodeNeedsNobody(t *testing.T) {
 	t.Parallel()
 	c, states := leased(t, 1)
@@ -178,8 +178,8 @@ func (unreachable) RoundTrip(*http.Request) (*http.Response, error) {
 	return nil, errors.New("nobody is there")
 }
 
-// A leader that receives no echoes grants no leases, not even to itself, although raft still
-// considers it the leader.
+// If the voters do not confirm its term, a leader grants no leases, not even to itself. This holds
+// although raft still considers it the leader.
 func TestALeaseNeedsTheWordOfAMajority(t *testing.T) {
 	t.Parallel()
 	skipIfShort(t, "waits for leases to expire")

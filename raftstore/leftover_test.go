@@ -38,8 +38,8 @@ func appendOf(term, prev, prevTerm, commit uint64, entries ...string) *raft.Appe
 	return a
 }
 
-// A follower must not apply uncommitted entries left by an old leader when the new leader has
-// committed different entries at those indexes but not sent them yet.
+// An old leader left uncommitted entries on a follower. The new leader has committed different
+// entries at those indexes but has not sent them yet. The follower must not apply the old entries.
 func TestALeftoverIsNotCommitted(t *testing.T) {
 	t.Parallel()
 	for name, send := range map[string]func(*transport) appendFunc{
@@ -93,7 +93,7 @@ func TestANodeThatAppliedALeftoverStartsAgain(t *testing.T) {
 		t.Errorf("it advises: %v", err)
 	}
 	must(t, c.stores[1].Close())
-	must(t, writeMark(c.stores[1].dir, appliedFile, 1)) // the mark lags, and is not written after a failure
+	must(t, writeMark(c.stores[1].dir, appliedFile, 1)) // appliedFile lags, and is not updated after a failure
 	c.open(1)
 	c.admit(1)
 	c.publishMemberList()

@@ -9,8 +9,9 @@ type cachedLog struct {
 	store *Store
 }
 
-// GetLog implements raft.LogStore. Entries before a gap are reported as compacted. Raft keeps them
-// when it installs a snapshot, even if uncommitted, and as leader would send them as committed.
+// GetLog implements raft.LogStore. It reports entries before a gap in the log as compacted. Raft
+// leaves such entries behind when it installs a snapshot, and they may never have been committed.
+// If this node became the leader, raft would replicate them as committed.
 func (c cachedLog) GetLog(index uint64, l *raft.Log) error {
 	if index < c.store.logStore.runStart.Load() {
 		return raft.ErrLogNotFound
@@ -21,9 +22,9 @@ func (c cachedLog) GetLog(index uint64, l *raft.Log) error {
 // StoreLog implements raft.LogStore.
 func (c cachedLog) StoreLog(l *raft.Log) error { return c.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs implements raft.LogStore. It caches copies because on the leader each entry is a field
-// of raft's future. A pointer to it would keep the state machine's result alive, and with it a
-// whole plaintext state, even after the node is sealed.
+// StoreLogs implements raft.LogStore. It caches copies of the entries. On the leader, each original
+// is a field of raft's future, which also holds the state machine's result. Caching the original
+// would keep that result and its whole plaintext state in memory, even after the node is sealed.
 func (c cachedLog) StoreLogs(logs []*raft.Log) error {
 	copies := make([]*raft.Log, len(logs))
 	for i, l := range logs {

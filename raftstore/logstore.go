@@ -15,8 +15,9 @@ import (
 )
 
 // logStore is raft's log store and stable store. It adds checksums and failure handling to the log
-// file. Raft panics if it cannot read a record or write a term, and carries on if it cannot write
-// an entry. logStore reports all three to fail, and never writes again after a failed write.
+// file. On its own, raft panics if it cannot read a record or write a term, and carries on if it
+// cannot write an entry. In all three cases logStore calls its fail callback to stop the node. It
+// never writes again after a failed write.
 type logStore struct {
 	db      storage
 	path    string
@@ -105,8 +106,9 @@ func catchPanic(f func() error) (err error) {
 	return f()
 }
 
-// write runs one write transaction, unless an earlier one failed. After a failure the file may hold
-// either state, and a later sync may report success for pages that the kernel has dropped.
+// write runs one write transaction, unless an earlier one failed. A failed transaction may or may
+// not be in the file. Continuing would be unsafe, because a later sync may report success for pages
+// that the kernel has dropped.
 func (r *logStore) write(f func() error) error {
 	if r.broken.Load() {
 		return ErrStorageFailed
@@ -120,9 +122,9 @@ func (r *logStore) write(f func() error) error {
 	return err
 }
 
-// halt ends the calling raft goroutine where raft would otherwise panic and crash the process.
-// Deferred calls still run, so pending proposals fail with lost leadership. Callers outside raft's
-// goroutines must use runIsolated.
+// halt ends the calling goroutine. It is used instead of returning an error on which raft would
+// panic. Deferred calls still run, so pending proposals fail with lost leadership. Callers outside
+// raft's goroutines must use runIsolated.
 func (r *logStore) halt() { runtime.Goexit() }
 
 // runIsolated runs f in its own goroutine and waits for it, so that halt does not end the caller.
@@ -154,8 +156,8 @@ func (r *logStore) LastIndex() (i uint64, err error) {
 	return i, err
 }
 
-// GetLog implements raft.LogStore. An entry that exists but cannot be read stops the node. Raft
-// would either panic or wrongly conclude that a follower is behind.
+// GetLog implements raft.LogStore. An entry that exists but cannot be read stops the node. Given
+// the error, raft would either panic or wrongly conclude that a follower is behind.
 func (r *logStore) GetLog(index uint64, l *raft.Log) error {
 	err := catchPanic(func() error {
 		if err := r.db.GetLog(index, l); err != nil {
@@ -200,8 +202,8 @@ func (r *logStore) StoreLogs(logs []*raft.Log) error {
 }
 
 // DeleteRange implements raft.LogStore. Raft deletes either a prefix covered by a snapshot or a
-// suffix that conflicts with the leader. Such a suffix includes applied entries only if a majority
-// has lost them, and then the node stops.
+// suffix that conflicts with the leader. If the suffix includes applied entries, a majority must
+// have lost them. DeleteRange then keeps the entries and stops the node.
 func (r *logStore) DeleteRange(min, max uint64) error {
 	if min <= r.applied() {
 		if last, err := r.LastIndex(); err == nil && max >= last {

@@ -50,8 +50,8 @@ type Snapshot interface {
 }
 
 // adapter implements raft's FSM on top of a Machine. After a failure, every call returns the same
-// error without reaching the machine: nothing may be applied after a partly applied entry, and a
-// snapshot would claim entries that it does not contain.
+// error without reaching the machine. The failed entry may be partly applied, so neither applying
+// more entries nor taking a snapshot would be safe.
 type adapter struct {
 	machine   Machine
 	fail      func(*Fatal)

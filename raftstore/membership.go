@@ -129,7 +129,7 @@ func (s *Store) Join(r *MemberList, certificate []byte) error {
 	if err := s.SetCertificate(certificate, r.CA); err != nil {
 		return err
 	}
-	if err := s.SetMemberList(r); err != nil { // last, because this write commits the join
+	if err := s.SetMemberList(r); err != nil { // must come last, because this write commits the join
 		return err
 	}
 	return s.start()
@@ -162,7 +162,7 @@ func (s *Store) Servers() ([]Server, error) {
 // AddReplica adds a non-voting node and waits until the change is committed. It is idempotent and
 // works only on the leader. Errors: ErrNotLeader, ErrUnknownOutcome, ctx.Err().
 func (s *Store) AddReplica(ctx context.Context, nodeID string) error {
-	s.leases.sole.Store(false) // before the second member can exist
+	s.leases.sole.Store(false) // require a serving lease before a second member can exist
 	return s.reconfigure(ctx, func(r *raft.Raft) raft.IndexFuture {
 		return r.AddNonvoter(raft.ServerID(nodeID), raft.ServerAddress(nodeID), 0, membershipTimeout)
 	})

@@ -21,7 +21,7 @@ func newCollector() (prometheus.Collector, error) {
 	}
 	conf := metrics.DefaultConfig("signet")
 	conf.EnableHostname = false
-	conf.EnableRuntimeMetrics = false // client_golang has its own, and these would leak a goroutine
+	conf.EnableRuntimeMetrics = false // client_golang reports these already, and enabling them leaks a goroutine
 	// raft-boltdb samples this for every entry, which is costly. The mean size follows from
 	// logBatchSize and logsPerBatch.
 	conf.BlockedPrefixes = []string{"signet.raft.boltdb.logSize"}

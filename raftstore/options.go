@@ -136,9 +136,9 @@ func (o Options) raftConfig(nodeID string, notify chan<- bool, logger hclog.Logg
 	// DESIGN.md, "How long an election takes".
 	c.HeartbeatTimeout, c.ElectionTimeout = o.heartbeat(), o.heartbeat()
 
-	// Callers number their entries and therefore submit them one at a time. With an unbuffered
-	// channel each would be written and synced separately (BenchmarkPropose: 2.5 ms per entry
-	// instead of 0.15 ms).
+	// Buffer raft's apply channel. Callers number their entries and therefore submit them one at a
+	// time. Without the buffer, each entry would be written and synced separately
+	// (BenchmarkPropose: 2.5 ms per entry instead of 0.15 ms).
 	c.BatchApplyCh = true
 
 	if o.Dev {

@@ -9,8 +9,9 @@ import (
 	"strings"
 )
 
-// ALPN protocols of the cluster port. The handshake also checks the server name, which holds the
-// cluster id and epoch, so a node that was declared dead is rejected if it comes back.
+// ALPN protocols of the cluster port. The handshake also checks the TLS server name, which holds
+// the cluster id and epoch. A quorum recovery advances the epoch, so the nodes that it declared
+// dead are rejected if they come back.
 const (
 	alpnRaft = "signet-raft/1" // raft RPCs
 	alpnPeer = "signet-peer/1" // peer requests: see CallPeer

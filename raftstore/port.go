@@ -240,10 +240,10 @@ func (p *port) dial(ctx context.Context, id, protocol string) (net.Conn, error) 
 		return nil, err
 	}
 	if tcp, ok := conn.(*net.TCPConn); ok && protocol == alpnPeer {
-		// A request that times out closes its connection, but by default the kernel keeps
-		// retransmitting for minutes. A write already reported as "outcome unknown" could then be
-		// executed when the network recovers, overwriting later writes. The responding side keeps
-		// the default.
+		// Discard unsent data when the connection is closed, as it is when a request times out. By
+		// default the kernel keeps retransmitting for minutes. A write already reported as "outcome
+		// unknown" could then arrive when the network recovers, and overwrite later writes. Only
+		// the requesting side needs this.
 		if err := tcp.SetLinger(0); err != nil {
 			_ = conn.Close()
 			return nil, err

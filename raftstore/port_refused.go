@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// refusals tracks whether other members accept this node's certificate. This is the only way for a
-// node to learn that it was removed while it was down, or dropped in a recovery: its peers
-// disconnect it before it can receive the new member list.
+// refusals tracks whether other members accept this node's certificate. A node may have been
+// removed while it was down, or dropped in a recovery. Its peers then disconnect it before it can
+// receive the new member list, so their refusals are its only way to find out.
 type refusals struct {
 	mu       sync.Mutex
 	verdicts map[string]verdict // node id → latest verdict

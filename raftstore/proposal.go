@@ -64,8 +64,8 @@ func (s *Store) Full() bool {
 	return err != nil || free < s.reserve
 }
 
-// beginOperation registers a proposal or barrier, unless the store has failed or is closing. On
-// success the caller must call s.proposals.Done.
+// beginOperation registers a pending raft operation for Close to wait on. It returns an error if
+// the store has failed or is closing. On success the caller must call s.proposals.Done.
 func (s *Store) beginOperation() (*node, error) {
 	if err := s.Err(); err != nil {
 		return nil, err

@@ -8,11 +8,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// queue batches entries before they go to raft. Raft starts writing as soon as an entry arrives, so
-// of fifteen simultaneous entries it would sync one or two separately. The queue first yields to
-// other proposers, which is free if there are none, and holds back each batch until the previous
-// one is applied. Entries would wait just as long inside raft, which has one append in flight per
-// follower, but in smaller batches, and every batch costs each node its syncs.
+// queue batches entries before they go to raft, because every batch costs each node its disk syncs.
+// On its own, raft starts writing as soon as an entry arrives, so it would sync the first one or
+// two entries of a burst separately.
+//
+// The queue yields to other proposers before it sends a batch, which is free if there are none. It
+// also holds back each batch until the previous batch is applied. Entries would wait just as long
+// inside raft, which has only one append in flight per follower.
 type queue struct {
 	mu      sync.Mutex // guards entries and running
 	entries []queued   // in append order
@@ -71,9 +73,10 @@ func (q *queue) run() {
 	}
 }
 
-// flush passes all queued entries to raft, so that anything submitted afterwards is ordered after
-// them. It returns the last proposal passed, or nil. The whole batch shares one enqueueTimeout,
-// because the caller may hold a contended lock; entries that miss it fail with ErrNotProposed.
+// flush hands all queued entries to raft, so that anything submitted afterwards is ordered after
+// them. It returns the last proposal handed over, or nil. The whole batch shares one
+// enqueueTimeout, because the caller may hold a contended lock. Entries that raft does not accept
+// in time fail with ErrNotProposed.
 func (q *queue) flush() (last *Proposal) {
 	q.order.Lock()
 	defer q.order.Unlock()
@@ -91,7 +94,7 @@ func (q *queue) flush() (last *Proposal) {
 			continue
 		}
 		future := e.raft.Apply(e.data, left)
-		go func() { // one each: raft never resolves some futures when it stops
+		go func() { // one goroutine per future, because some never resolve when raft stops
 			defer store.proposals.Done()
 			e.proposal.finish(outcome(future))
 		}()

@@ -56,7 +56,7 @@ func TestWhatComesTogetherIsAppliedTogether(t *testing.T) {
 	}
 }
 
-// A barrier is ordered after earlier Enqueue calls, even if their entries have not reached raft
+// Store.Barrier is ordered after earlier Enqueue calls, even if their entries have not reached raft
 // yet.
 func TestABarrierComesAfterWhatIsQueued(t *testing.T) {
 	t.Parallel()

@@ -71,8 +71,8 @@ func (r *Recovery) open() (err error) {
 	if err != nil {
 		return err
 	}
-	// Open would still reject an incomplete log after the recovery. The missing entries were
-	// acknowledged and may include revocations, which a recovery must preserve.
+	// Refuse to recover from an incomplete log. The missing entries were acknowledged and may
+	// include revocations, which a recovery must preserve. Open would also reject the result.
 	if err := s.dir.checkLogComplete(max(summary.Last, index)); err != nil {
 		return err
 	}
@@ -86,8 +86,9 @@ func (r *Recovery) open() (err error) {
 	return r.scan()
 }
 
-// scan finds raft's latest configuration, in the newest snapshot or a later entry. It skips earlier
-// entries: if the snapshot came from a leader, they are outdated and followed by a gap.
+// scan finds raft's latest configuration, in the newest snapshot or a later entry. It skips the
+// entries before the snapshot. If the snapshot came from a leader, those entries are outdated and
+// followed by a gap.
 func (r *Recovery) scan() error {
 	metas, err := r.store.snapshots.List()
 	if err != nil {
@@ -119,10 +120,10 @@ func (r *Recovery) scan() error {
 // Survivor describes the directory. The caller must not modify the result.
 func (r *Recovery) Survivor() Survivor { return r.survivor }
 
-// Plan is a dry run of RemoveDead. It returns the new raft configuration and the member list of the
-// next epoch, whose nodes reject those of the previous epoch. If no voter is left, this node
-// becomes one. dead must not include this node. Errors: ErrNoDeadNodes, ErrNoMember,
-// ErrMajoritySurvives.
+// Plan is a dry run of RemoveDead. It returns the new raft configuration and member list. The list
+// has the next cluster epoch, so recovered nodes reject peers that are still in the old epoch. If
+// no voter is left, this node becomes a voter. This node must not be listed as dead. Errors:
+// ErrNoDeadNodes, ErrNoMember, ErrMajoritySurvives.
 func (r *Recovery) Plan(dead []string) ([]Server, *MemberList, error) {
 	config, memberList, err := r.plan(dead)
 	if err != nil {
@@ -226,7 +227,8 @@ func (r *Recovery) RemoveDead(dead []string) (*MemberList, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Write recoveredFile first, so that a survivor with a shorter log never counts as diverged.
+	// Write recoveredFile before anything else. Without it, this node would stop with ErrDiverged
+	// if a survivor with a shorter log became the leader.
 	last, err := r.store.logStore.LastIndex()
 	if err != nil {
 		return nil, err

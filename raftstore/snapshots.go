@@ -23,9 +23,11 @@ const (
 	snapshotStateFile = "state.bin"
 )
 
-// snapshots wraps raft's file snapshot store. It ends each stream with a SHA-256 of the stream and
-// raft's metadata. Raft would skip an unreadable snapshot, use an older one, and then panic or lose
-// entries. So this store lists only the newest snapshot, and reports damage as an error.
+// snapshots wraps raft's file snapshot store. It appends a SHA-256 checksum to each snapshot,
+// covering the contents and raft's metadata.
+//
+// It lists only the newest snapshot and reports damage as an error. Given the choice, raft would
+// skip an unreadable snapshot, use an older one, and then panic or lose entries.
 type snapshots struct {
 	raft.SnapshotStore
 	dir       string
@@ -154,7 +156,8 @@ func (s *snapshots) Create(version raft.SnapshotVersion, index, term uint64, ser
 		return nil, err
 	}
 	dir := filepath.Join(s.dir, inner.ID()+tempSuffix)
-	// Raft creates these with wider modes. Until now the 0700 parent directory protected them.
+	// Raft creates these with wider modes. That exposes nothing, because the parent directory is
+	// 0700.
 	err = errors.Join(
 		os.Chmod(dir, 0o700),
 		os.Chmod(filepath.Join(dir, snapshotMetaFile), 0o600),

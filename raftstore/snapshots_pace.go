@@ -9,16 +9,16 @@ import (
 
 // The cost of a snapshot grows with the state. For a large state, one snapshot per 8,192 entries
 // costs more than processing those entries. So the next snapshot waits until the log is about as
-// large as the last one. The number of entries is capped so that replay after a crash takes about a
-// second.
+// large as the previous snapshot. The number of entries is capped so that replay after a crash
+// takes about a second.
 const (
 	typicalEntrySize = 1024    // bytes
 	maxEntries       = 1 << 16 // between two snapshots
 )
 
-// snapshotThreshold returns the number of entries after which the next snapshot is due. size is the
-// size of the last snapshot and logged the bytes appended since. The result is least if the state
-// is small or the log has outgrown it.
+// snapshotThreshold returns the number of entries after which the next snapshot is due. It takes
+// the configured minimum, the size of the last snapshot, and the bytes logged since that snapshot.
+// It returns the minimum if the state is small or the log has outgrown the snapshot.
 func snapshotThreshold(least uint64, size, logged int64) uint64 {
 	if logged > size {
 		return least

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// Checking free space is a system call that costs more than the rest of Enqueue. So a result at
-// least spaceMargin above the reserve is cached for spaceCacheTTL. Using up the margin in that time
-// takes over a gigabyte per second, and would still leave the reserve. Closer to the reserve, every
-// entry checks.
+// Checking free space is a system call that costs more than the rest of Enqueue. So the result is
+// cached for spaceCacheTTL if free space exceeds the reserve by at least spaceMargin. Using up that
+// margin before the cache expires would take over a gigabyte per second. With less free space, the
+// check runs for every entry.
 const (
 	spaceCacheTTL = 50 * time.Millisecond
 	spaceMargin   = 64 << 20 // bytes above the reserve
@@ -20,7 +20,7 @@ type spaceCache struct {
 	start       time.Time
 }
 
-// hasRoom reports whether at least reserve bytes are free. Errors come from free.
+// hasRoom reports whether at least reserve bytes are free. It fails only if the callback fails.
 func (s *spaceCache) hasRoom(reserve uint64, free func() (uint64, error)) (bool, error) {
 	now := time.Since(s.start)
 	if int64(now) < s.plentyUntil.Load() {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Far from the reserve, a result is cached for exactly spaceCacheTTL. Near it, every entry checks,
-// and the first to find too little space is rejected.
+// With plenty of free space, the result is cached for exactly spaceCacheTTL. Near the reserve,
+// space is checked for every entry, so a shortage is detected at once.
 func TestRoomIsAskedForOftenWhereItIsLittle(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

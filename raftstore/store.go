@@ -34,7 +34,7 @@ type Store struct {
 	appliedAtOpen atomic.Uint64        // lower bound on the applied index at Open
 	leader        leadership
 
-	transferring atomic.Int64 // boot time when a transfer first blocked a barrier, or 0
+	transferring atomic.Int64 // bootTime when a leadership transfer first blocked raft.Barrier, or 0
 
 	queue          queue // proposals waiting for raft
 	pacer          *snapshotPacer
@@ -175,8 +175,8 @@ func (s *Store) openTransport() (err error) {
 func (s *Store) start() error {
 	notify := make(chan bool) // unbuffered, so raft waits until each change is received
 	conf := s.opts.raftConfig(s.identity.NodeID, notify, s.log)
-	// Start with slightly longer timeouts. electIfSoleVoter then loads the real ones, and raft
-	// reacts to a shortened heartbeat timeout immediately.
+	// Start with slightly longer timeouts, so that electIfSoleVoter can shorten them to the real
+	// values. Shortening the heartbeat timeout makes raft check for a leader immediately.
 	timings := raft.ReloadableConfig{
 		TrailingLogs:      conf.TrailingLogs,
 		SnapshotInterval:  conf.SnapshotInterval,
@@ -187,7 +187,8 @@ func (s *Store) start() error {
 	conf.HeartbeatTimeout += time.Millisecond
 	conf.ElectionTimeout += time.Millisecond
 
-	// The leader reads each entry once per follower, and a follower reads it once to apply it.
+	// Cache recent entries: the leader reads each entry once per follower, and a follower reads it
+	// once to apply it.
 	recent, err := raft.NewLogCache(recentLogs, s.logStore)
 	if err != nil {
 		return err
@@ -221,7 +222,7 @@ func (s *Store) start() error {
 		}
 		return false
 	}))
-	if s.Err() != nil { // fail ran before s.raft was set
+	if s.Err() != nil { // s.fail may have run before s.raft was set, and so missed the shutdown
 		n.shutdown()
 	}
 	if err := s.electIfSoleVoter(r, timings); err != nil {

@@ -18,7 +18,7 @@ import (
 func bootTime() lease.Instant {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(clockSinceBoot, &ts); err != nil {
-		return 0 // precedes every lease, so nothing is served
+		return 0 // no lease is valid at time 0, so the node stops serving
 	}
 	return lease.Instant(ts.Nano())
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// transport carries raft RPCs between members. Raft trusts the sender named in a request, and its
-// own transport does not reveal which connection the request came from. So each member gets its own
-// receiver, which rejects requests that name a different sender. No member can lead, request votes
-// or send a snapshot as another.
+// transport carries raft RPCs between members and keeps them from impersonating each other. Raft
+// trusts the sender named in a request, and raft's own transport does not reveal which connection
+// the request came from. So each member gets its own receiver, which rejects requests that name a
+// different sender.
 type transport struct {
 	*raft.NetworkTransport // outgoing RPCs only
 	streams                streams
@@ -109,7 +109,7 @@ func (t *transport) receive(member string, conns chan net.Conn) {
 		case <-t.closing:
 		}
 	}
-	from.SetHeartbeatHandler(func(rpc raft.RPC) { // bypasses requests that wait for the disk
+	from.SetHeartbeatHandler(func(rpc raft.RPC) { // heartbeats skip the queue of requests waiting for the disk
 		if fn := t.heartbeat.Load(); !authentic(rpc) {
 			return
 		} else if fn != nil && *fn != nil && t.isFollowerIn(rpc.Command.(*raft.AppendEntriesRequest).Term) {
@@ -128,7 +128,7 @@ func (t *transport) receive(member string, conns chan net.Conn) {
 			case *raft.AppendEntriesRequest: // older releases do not cap the commit index
 				req.LeaderCommitIndex = cappedCommitIndex(req)
 				if t.followsSnapshot(req) {
-					req.PrevLogEntry, req.PrevLogTerm = 0, 0 // already checked; raft would only search the log
+					req.PrevLogEntry, req.PrevLogTerm = 0, 0 // skip raft's own check, which would not find the entry
 				}
 			case *raft.InstallSnapshotRequest:
 				if err := t.store.checkSnapshotInstall(req); err != nil {
@@ -143,9 +143,12 @@ func (t *transport) receive(member string, conns chan net.Conn) {
 	}
 }
 
-// followsSnapshot reports whether the append's previous entry is the snapshot's last entry, by
-// index and term, and the log starts right after it. Raft 1.7.3 looks for that entry only in the
-// log and rejects the append, no matter how often the leader resends the snapshot.
+// followsSnapshot reports whether an append continues directly from this node's snapshot. The
+// append's previous entry must match the snapshot's last index and term, and the log must start
+// right after that entry.
+//
+// Raft 1.7.3 looks for the previous entry only in the log. It would reject such an append, no
+// matter how often the leader resends the snapshot.
 func (t *transport) followsSnapshot(a *raft.AppendEntriesRequest) bool {
 	if a.PrevLogEntry == 0 || a.PrevLogEntry+1 != t.store.logStore.runStart.Load() {
 		return false
@@ -154,16 +157,18 @@ func (t *transport) followsSnapshot(a *raft.AppendEntriesRequest) bool {
 	return err == nil && len(metas) > 0 && metas[0].Index == a.PrevLogEntry && metas[0].Term == a.PrevLogTerm
 }
 
-// isFollowerIn reports whether this node is a follower in term. Only then may a heartbeat bypass
-// raft's main loop. Any other heartbeat changes the role or term, and raft 1.7.3 would do so while
-// a deposed leader's loop is still appending entries, which would then carry the new term.
+// isFollowerIn reports whether this node is a follower in the given term. Only then may a heartbeat
+// bypass raft's main loop. Other heartbeats can change the node's role or term. Raft 1.7.3 would
+// make that change while a deposed leader's main loop is still appending entries. Those entries
+// would wrongly carry the new leader's term.
 func (t *transport) isFollowerIn(term uint64) bool {
 	r := t.store.raft.Load()
 	return r != nil && r.CurrentTerm() == term && r.State() == raft.Follower
 }
 
-// checkSender returns an error unless rpc names member as its sender. It checks both the id and the
-// address, which are equal here, because raft uses either to count votes and follow leaders.
+// checkSender returns an error unless rpc names the given member as its sender. Raft identifies a
+// sender sometimes by id and sometimes by address, so both are checked. In this package a raft
+// address is the node id.
 func checkSender(rpc raft.RPC, member string) error {
 	command, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok {
@@ -175,9 +180,9 @@ func checkSender(rpc raft.RPC, member string) error {
 	return nil
 }
 
-// cappedCommitIndex limits an append's commit index to the last entry that it names or carries.
-// Raft 1.7.3 lets a follower commit up to the end of its own log, which may hold uncommitted
-// entries from an older term.
+// cappedCommitIndex limits an append's commit index to its last entry, or to PrevLogEntry if it has
+// no entries. Without the cap, raft 1.7.3 lets a follower commit up to the end of its own log,
+// which may hold uncommitted entries from an older term.
 func cappedCommitIndex(a *raft.AppendEntriesRequest) uint64 {
 	return min(a.LeaderCommitIndex, a.PrevLogEntry+uint64(len(a.Entries)))
 }

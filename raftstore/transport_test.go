@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A member cannot impersonate another. Raft alone would trust the sender named in a request, both
-// as leader and for votes.
+// A member cannot impersonate another. Raft alone would trust the sender named in a request,
+// whether the sender claims to be the leader or asks for a vote.
 func TestNobodySpeaksForAnotherMember(t *testing.T) {
 	t.Parallel()
 	c := newMesh(t, 3)

@@ -2,11 +2,11 @@ package lease
 
 import "slices"
 
-// Limits on bookings. A node that restarts too often within Booking gets no lease until its earlier
-// bookings expire.
+// Limits on bookings, the leader's records of granted leases. Each restart of a node begins a new
+// Life. A node that exceeds maxLives gets no lease until its earlier bookings expire.
 const (
-	maxLives  = 4 // per holder
-	maxLeases = 8 // per life, with distinct indexes; more are merged
+	maxLives  = 4 // Life values booked per holder
+	maxLeases = 8 // bookings per Life; beyond this, the oldest are merged
 )
 
 // lifeBookings holds the bookings of one holder during one Life.
@@ -17,13 +17,15 @@ type lifeBookings struct {
 	leases   []booking // sorted by min
 }
 
-// booking is the leader's record of a lease that a holder may have. until is on the leader's clock.
+// booking is the leader's record of a lease that a holder may have: the lease's minimum index, and
+// its expiry on the leader's clock.
 type booking struct {
 	min   uint64
 	until Instant
 }
 
-// book records a lease before its grant is sent. It returns false if the holder has too many lives.
+// book records a lease before its grant is sent. It returns false if the holder has restarted too
+// often (see maxLives).
 func (g *Grantor) book(a arrival, b booking) bool {
 	i := slices.IndexFunc(g.booked, func(l lifeBookings) bool { return l.holder == a.holder && l.life == a.request.Nonce.Life })
 	if i < 0 {
@@ -74,18 +76,20 @@ func (g *Grantor) Forget(now Instant) {
 	g.booked = slices.DeleteFunc(g.booked, func(l lifeBookings) bool { return len(l.leases) == 0 })
 }
 
-// Wait is the status of a barrier.
+// Wait is the status of a revocation barrier.
 type Wait struct {
 	Done    bool     // no node can still serve from a state without the command
-	Until   Instant  // if not done: the latest time at which it will be
+	Until   Instant  // if not done: when the barrier will finish even without reports
 	Pending []string // if not done: the holders whose reports could finish it sooner
 }
 
-// Barrier reports whether any node can still serve from a view that lacks command b. This or an
-// earlier leader must have committed b, and this node must have applied it. Barrier also raises the
-// minimum index of later grants to b.Index, so that new leases cannot prolong the wait. Call it
-// again after each report and at Until. The result stays correct after leadership is lost. Error:
-// ErrLaterTerm.
+// Barrier checks the revocation barrier for command b. The barrier is done once no node can serve
+// from a state that lacks b. This or an earlier leader must have committed b, and this node must
+// have applied it.
+//
+// Barrier also raises the minimum index of later grants to b.Index, so that new leases cannot
+// prolong the wait. Call it again after each report and at Wait.Until. The result stays correct
+// after leadership is lost. Error: ErrLaterTerm.
 func (g *Grantor) Barrier(b Command, now Instant) (Wait, error) {
 	if b.Term > g.leadership.Term {
 		return Wait{}, ErrLaterTerm

@@ -7,15 +7,15 @@ var (
 	// ErrNoLease means that this node has no lease or that it has expired.
 	ErrNoLease = errors.New("this node holds no serving lease: ask another node, or try again")
 
-	// ErrBehind means that the lease is valid but the view of the state is too old. A newer view
-	// may pass.
+	// ErrBehind means that the lease is valid but the caller's state is older than the lease
+	// allows. A retry with newer state may succeed.
 	ErrBehind = errors.New("this node's view of the state is older than its lease allows: try again")
 )
 
 // Errors returned by Holder.Grant. The holder keeps its previous lease.
 var (
-	// ErrUnknownNonce means that the grant matches no outstanding request: it is for another Life,
-	// or a later request was already granted.
+	// ErrUnknownNonce means that the grant matches no outstanding request. Either the request
+	// predates a restart or unseal (see Life), or a later request was already granted.
 	ErrUnknownNonce = errors.New("the grant answers no outstanding request")
 
 	// ErrLowerTerm means that the holder has already had a lease from a later leader.

@@ -16,7 +16,7 @@ func TestMain(m *testing.M) {
 
 func long() bool { return os.Getenv("SIGNET_TEST_LONG") == "1" }
 
-// origin records the step by which a world was first reached.
+// origin records the step by which a model state was first reached.
 type origin struct {
 	from uint64
 	by   action
@@ -26,13 +26,13 @@ type origin struct {
 type result struct {
 	states     int
 	depth      int
-	exhaustive bool // the search was exhaustive
+	exhaustive bool
 	bad        string
 	trace      []string
 }
 
-// explore searches all reachable worlds in the scope breadth-first, until one violates an invariant
-// or limit worlds have been visited.
+// explore searches the model's states breadth-first, within scope s. It stops early if a state
+// violates an invariant or the number of states reaches the limit.
 func explore(s *scope, r rules, limit int) result {
 	seed := maphash.MakeSeed()
 	first := newWorld(s, r)
@@ -76,7 +76,8 @@ func explore(s *scope, r rules, limit int) result {
 	return result{}
 }
 
-// trace describes the steps that lead to the world at, followed by last.
+// trace describes a counterexample: the steps that lead to the state with the given hash, and then
+// the final action.
 func trace(s *scope, r rules, seen map[uint64]origin, at uint64, last action) []string {
 	acts := []action{last}
 	for c := seen[at]; c != (origin{}); c = seen[at] {

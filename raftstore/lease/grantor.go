@@ -6,7 +6,7 @@ import "slices"
 type Leadership struct {
 	Self   string
 	Term   uint64
-	Gained Instant // read after the election was won; later is safe, earlier is not
+	Gained Instant // must not be earlier than the election win; later is safe
 }
 
 // Grantor is the leader's side of the protocol. Create a new one after every election, and guard it
@@ -25,15 +25,16 @@ type Grantor struct {
 	offsets    []offset
 }
 
-// arrival is a request waiting for a round. Grantor.waiting and round.serves each hold at most one
-// per holder.
+// arrival is a lease request waiting for a round to confirm leadership. Grantor.waiting and
+// round.serves each hold at most one arrival per holder.
 type arrival struct {
 	holder  string
 	request Request
 	at      Instant
 }
 
-// round is the current round. voters is empty if none is running.
+// round is one attempt to confirm leadership by asking the voters for their terms. The voters field
+// is empty if no round is running.
 type round struct {
 	nonce  RoundNonce
 	began  Instant
@@ -45,12 +46,13 @@ type round struct {
 // NewGrantor returns a Grantor, which grants nothing until Open is called.
 func NewGrantor(l Leadership) Grantor { return Grantor{leadership: l} }
 
-// Open enables grants. Call it once the state machine has applied this term's first command, at
-// index epoch. All commands of earlier leaders precede that one, so every grant requires them.
+// Open enables grants. Call it once the state machine has applied this term's first command, and
+// pass that command's index as epoch. Every grant requires at least that index, and so covers all
+// commands of earlier leaders.
 //
-// Set alone only if no other node, voter or replica, was ever a member up to that command, and this
-// node's Holder dropped its lease after the election. No lease from an earlier term can then exist,
-// and barriers need not wait for one.
+// The alone flag lets revocation barriers skip the wait for leases from earlier terms. Set it only
+// if two conditions hold. No other node, voter or replica, was ever a member up to that command.
+// And this node's Holder dropped its lease after the election.
 func (g *Grantor) Open(epoch uint64, alone bool) {
 	g.open, g.alone = true, alone
 	g.Raise(epoch)
@@ -69,8 +71,8 @@ func (g *Grantor) member(id string) bool {
 	return ok
 }
 
-// Raise makes every later grant require at least index. Call it when a barrier-class command is
-// applied. It never lowers the minimum.
+// Raise makes every later grant require at least index. Call it after applying a command that needs
+// a revocation barrier. It never lowers the minimum.
 func (g *Grantor) Raise(index uint64) { g.min = max(g.min, index) }
 
 // MinIndex returns the minimum index that the next grant will carry.
@@ -79,9 +81,10 @@ func (g *Grantor) MinIndex() uint64 { return g.min }
 // Term returns the leader's term.
 func (g *Grantor) Term() uint64 { return g.leadership.Term }
 
-// Arrive queues a lease request, replacing any waiting request from the same holder. holder must
-// come from the peer's certificate, not from the request. now must be read after the request was
-// received; wall is the leader's wall clock. Errors: ErrNotMember, ErrDeposed.
+// Arrive queues a lease request, replacing any waiting request from the same holder. Take the
+// holder's id from the peer's certificate, not from the request. Read the time for the now argument
+// after receiving the request. The wall argument is the leader's wall clock. Errors: ErrNotMember,
+// ErrDeposed.
 func (g *Grantor) Arrive(holder string, r Request, now Instant, wall int64) error {
 	if !g.member(holder) {
 		return ErrNotMember
@@ -100,13 +103,13 @@ func (g *Grantor) Arrive(holder string, r Request, now Instant, wall int64) erro
 	return nil
 }
 
-// Begin starts a round for all queued requests and returns the voters to ask. voters must be raft's
-// latest configuration, committed or not, read after the last Arrive: hold the lock from that read
-// until this call.
+// Begin starts a round for all queued requests and returns the voters to ask. Pass the voters of
+// raft's latest configuration, committed or not. Hold the lock from reading them until this call,
+// so that no request arrives in between.
 //
-// Begin returns false before Open, after the leader was deposed, if no request is waiting, or if a
-// round with the same voters has run for less than RoundTimeout. Any other running round is
-// abandoned, and the new one takes over its requests.
+// Begin returns false before Open, after the leader was deposed, or if no request is waiting. It
+// also returns false while a round with the same voters has run for less than RoundTimeout. Any
+// other running round is abandoned, and the new round takes over its requests.
 func (g *Grantor) Begin(voters []string, now Instant) (Round, bool) {
 	voters = sorted(voters)
 	if !g.open || g.deposed || len(voters) == 0 {
@@ -150,10 +153,11 @@ func (g *Grantor) running() bool { return len(g.round.voters) > 0 }
 // Waiting reports whether a request is waiting for a round to start.
 func (g *Grantor) Waiting() bool { return len(g.waiting) > 0 }
 
-// Echo records a voter's answer to the current round. The leader must pass its own echo too, with a
-// term read after the round began, since it may have voted for another node by then. Once a
-// majority has answered, Echo books the grants and returns them for sending. Errors: ErrStaleEcho,
-// ErrDeposed.
+// Echo records a voter's answer to the current round. Once a majority has answered, it books the
+// grants and returns them for sending.
+//
+// The leader is not counted automatically, because it may have voted for another node. It must call
+// Echo for itself, with a term read after the round began. Errors: ErrStaleEcho, ErrDeposed.
 func (g *Grantor) Echo(voter string, e Echo, now Instant) ([]Grant, error) {
 	i, ok := slices.BinarySearch(g.round.voters, voter)
 	if !ok || e.Round != g.round.nonce {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// leading returns an open Grantor for node a, long the leader of term 3, with its first command at
-// index 10. The members are the first n of a to g.
+// leading returns a Grantor that is ready to grant. Its node "a" has led term 3 for a minute, and
+// the term's first command is at index 10. There are n members, named "a", "b" and so on.
 func leading(n int) (Grantor, []string) {
 	g := NewGrantor(Leadership{"a", 3, at(-time.Minute)})
 	members := []string{"a", "b", "c", "d", "e", "f", "g"}[:n]

@@ -22,10 +22,10 @@ type sent struct {
 // NewHolder returns a Holder that has no lease yet.
 func NewHolder(life Life) Holder { return Holder{life: life} }
 
-// Request returns the next request to send to the presumed leader. The resulting lease counts from
-// now, so now must be read before sending. at must describe the view that the node is already
-// serving from; the request makes the same promise as Report. wall is the node's wall clock in Unix
-// nanoseconds.
+// Request returns the next request to send to the presumed leader. The request makes the same
+// promise as Report, so pass the position of the state that the node already serves from. The lease
+// will count from the now argument, so read that time before sending. The wall argument is the
+// node's wall clock in Unix nanoseconds.
 func (h *Holder) Request(at At, now Instant, wall int64) Request {
 	if len(h.sent) == maxSent {
 		h.sent = h.sent[1:]
@@ -36,9 +36,9 @@ func (h *Holder) Request(at At, now Instant, wall int64) Request {
 	return Request{Nonce: Nonce{h.life, h.seq}, Index: r.Index, Wall: wall}
 }
 
-// Report returns a message telling the leader that the state has reached at. From then on, Valid
-// rejects views older than at.Barrier, even for requests already in progress. The leader relies on
-// that when it finishes a barrier.
+// Report returns a message telling the leader that the state has reached the given position. From
+// then on, Valid rejects any state older than at.Barrier, even for client requests already in
+// progress. The leader relies on this promise when it finishes a revocation barrier.
 func (h *Holder) Report(at At) Report {
 	h.floor = max(h.floor, min(at.Barrier, at.Index))
 	return Report{Life: h.life, Index: at.Index}
@@ -64,7 +64,7 @@ func (h *Holder) Grant(g Grant, now Instant) error {
 	if now < from || now >= from.after(Duration) {
 		return ErrLate
 	}
-	// Grants for older requests could only shorten the lease.
+	// Forget this request and all older requests, whose grants could only shorten the lease.
 	h.sent = h.sent[i+1:]
 	h.term, h.floor = g.Term, max(h.floor, g.MinIndex)
 	h.lease = Lease{term: g.Term, from: from, until: from.after(Duration)}
@@ -72,7 +72,7 @@ func (h *Holder) Grant(g Grant, now Instant) error {
 }
 
 // Drop discards the lease and all outstanding requests, so that a grant in flight cannot restore
-// it. Lower terms and older views are still rejected.
+// the lease. The Holder keeps enforcing its highest term and its minimum index.
 func (h *Holder) Drop() {
 	h.lease, h.sent = Lease{}, nil
 }

@@ -11,8 +11,8 @@ type Lease struct {
 	until Instant
 }
 
-// Valid returns nil if the node may respond from a view of the state at index. now must be read
-// after the lease was loaded. Errors: ErrNoLease, ErrBehind.
+// Valid returns nil if the node may respond from the state at index. The caller must load the lease
+// first and read the time afterwards. Errors: ErrNoLease, ErrBehind.
 func (l *Lease) Valid(now Instant, index uint64) error {
 	// If now precedes the lease, the clock went backwards and cannot be trusted.
 	if l == nil || now < l.from || now >= l.until {
@@ -36,8 +36,8 @@ func (l *Lease) Until() Instant { return l.until }
 // Cell publishes a Holder's lease to request goroutines. The zero Cell holds no lease.
 type Cell struct{ p atomic.Pointer[Lease] }
 
-// Publish makes l the current lease. Call it after every Holder method that can change the lease,
-// and before sending a Request or Report, so that the message's promise is already enforced.
+// Publish makes l the current lease. Call it after every Holder method that can change the lease. A
+// Request or Report promises that older state is rejected, so publish before sending either.
 func (c *Cell) Publish(l Lease) { c.p.Store(&l) }
 
 // Load returns the last published lease, or the zero Lease. It never returns nil.

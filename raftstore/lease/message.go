@@ -11,10 +11,10 @@ type Nonce struct {
 	Seq  uint64
 }
 
-// At is the log position of a view of the state. Both fields must come from the same view.
+// At is the log position of one version of the state. Both fields must come from the same version.
 type At struct {
-	Index   uint64 // last command in the view
-	Barrier uint64 // last barrier-class command in the view; at most Index
+	Index   uint64 // last command applied
+	Barrier uint64 // last applied command that needs a revocation barrier; at most Index
 }
 
 // Request asks the leader for a lease. Like Report, it also carries the holder's state index.
@@ -24,8 +24,9 @@ type Request struct {
 	Wall  int64 // the holder's wall clock in Unix nanoseconds
 }
 
-// Report promises the leader two things for the rest of this Life: new views of the state are at
-// Index or later, and Valid rejects any view that lacks a barrier-class command up to Index.
+// Report makes two promises to the leader, which hold for the rest of this Life. New client
+// requests see the state at Index or later. And if a command up to Index needs a revocation
+// barrier, Valid rejects every state that lacks the command.
 type Report struct {
 	Life  Life
 	Index uint64
@@ -51,8 +52,8 @@ type Round struct {
 	Ask   []string // voters that have not answered yet, which may include the leader
 }
 
-// Echo is a voter's answer to a round: its current term. The voter must read the term after the
-// request arrives, from a source that is updated before any vote in a later term is sent.
+// Echo is a voter's answer to a round: its current raft term. The voter must read the term after
+// the leader's request arrives. The term must be at least as high as that of any vote it has sent.
 type Echo struct {
 	Round RoundNonce
 	Term  uint64

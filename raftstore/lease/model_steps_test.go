@@ -20,7 +20,7 @@ const (
 	doElect                 // node a wins an election with the votes of the set b
 	doCrash                 // node a restarts from a snapshot at index b
 	doReport                // node a reports to leader b
-	doTake                  // node a starts a client request: checks the lease, takes a view
+	doTake                  // node a starts a client request: checks the lease, reads the state
 	doAnswer                // node a rechecks the lease and responds to the client
 	doTick                  // clocks advance by steps[a] at rates[b]; if a is -1, to the next expiry
 	doDrop                  // node a drops its lease (walks only)
@@ -165,8 +165,8 @@ func upToDate(a, b []entry) bool {
 	return x > y || x == y && len(a) >= len(b)
 }
 
-// do performs one step. Elections are atomic, since casting a vote earlier would only stop that
-// voter's echoes sooner.
+// do performs one step. An election is modeled as a single step. This hides no violation, because a
+// voter that voted earlier would only stop confirming the old leader sooner.
 func (w *world) do(a action) {
 	i := int(a.a)
 	switch a.kind {
@@ -220,11 +220,13 @@ func (w *world) do(a action) {
 	w.normalize()
 }
 
-// settle immediately performs the steps whose delay cannot cause a violation, which prunes most of
-// the search. Starting a round on arrival, with the current voters, lets them read their terms as
-// early as possible. Terms only grow, so the earliest matching echo stays usable longest, and an
-// echo with a later term only deposes the leader. Learning of a commit later only delays barriers.
-// Replacing a round remains a separate step.
+// settle prunes most of the search. It immediately performs the steps for which a delay cannot
+// cause a violation.
+//
+// A round starts as soon as a request arrives, and the voters read their terms as early as
+// possible. This is the worst case: terms only grow, so waiting could only turn a confirming echo
+// into one that deposes the leader. The leader also learns of commits at once, since a delay would
+// only postpone revocation barriers. Replacing a round remains a separate step.
 func (w *world) settle() {
 	for i := range w.nodes {
 		n := &w.nodes[i]
@@ -283,7 +285,7 @@ func (w *world) replicate(leader, to int) {
 	n.match[to] = len(n.log)
 }
 
-// startRequest starts a client request on the current view; answer finishes it.
+// startRequest starts a client request on the node's current state. world.answer finishes it.
 func (w *world) startRequest(i int) {
 	n := &w.nodes[i]
 	if l := n.holder.Lease(); l.Valid(n.clock, uint64(n.applied)) == nil {
@@ -300,7 +302,7 @@ func (w *world) answer(i int) {
 	n.slot = -1
 }
 
-// at returns a node's log position. Every command in the model is barrier-class.
+// at returns a node's log position. Every command in the model needs a revocation barrier.
 func (w *world) at(n *node) At { return At{uint64(n.applied), uint64(n.applied)} }
 
 func (w *world) unfloor(n *node, floor uint64) {
@@ -357,8 +359,8 @@ func (w *world) tick(s int, rates []int) {
 	}
 }
 
-// nextEnd returns the tenths of a second until the next lease, booking or new leader's wait expires
-// at these rates, or 0 if none is pending.
+// nextEnd returns the time until the next expiry at these clock rates, in tenths of a second, or 0
+// if nothing is pending. It considers leases, bookings and a new leader's initial wait.
 func (w *world) nextEnd(rates []int) int {
 	next := 0
 	see := func(i int, t Instant) {
@@ -407,8 +409,9 @@ func (w *world) barriers() {
 	}
 }
 
-// check verifies the invariants. Valid must reject every view that lacks a command whose barrier
-// has finished, including earlier views that a request in progress may still hold.
+// check verifies the invariants. Once a command's revocation barrier has finished, Valid must
+// reject every state that lacks the command. This includes a node's earlier states, which a request
+// in progress may still hold.
 func (w *world) check() {
 	for i := range w.nodes {
 		n := &w.nodes[i]

@@ -14,12 +14,12 @@ type rules struct {
 	noWait     bool // a new leader does not wait for older leases
 	lowerTerms bool // a holder accepts grants from lower terms
 	once       bool // the lease is not rechecked before responding
-	staleMin   bool // grants carry the index of the epoch command only
+	staleMin   bool // grants require only the term's first command
 	selfEcho   bool // the leader counts itself without reading its term
 	anyLife    bool // a report counts for all lives of its sender
 	noFloor    bool // a report does not affect requests in progress
 	laterTerm  bool // a deposed leader finishes its successor's barriers
-	noEpoch    bool // grants before the epoch command is applied
+	noEpoch    bool // a leader grants before its term's first command is applied
 	anyEcho    bool // echoes of earlier rounds count
 	keepLease  bool // a sole member keeps the lease from its previous term
 	oldVoters  bool // rounds use the voters from the time of the election
@@ -32,7 +32,7 @@ type scope struct {
 	nodes     int
 	asks      int   // lease requests per node
 	elections int   // not counting the first
-	commands  int   // barrier-class commands, besides each leader's first
+	commands  int   // commands that need a revocation barrier, besides each leader's first
 	changes   int   // promotions and demotions
 	crashes   int   // restarts
 	ticks     int   // clock advances
@@ -44,8 +44,8 @@ type scope struct {
 	targets   []int // nodes that receive requests; nil means all
 	elects    []int // nodes that can be elected; nil means all voters
 	early     bool  // requests may go to nodes that are not the leader yet
-	alone     bool  // leaders pass alone to Open
-	free      bool  // disable settle, and keep obsolete messages
+	alone     bool  // leaders call Open with alone set
+	free      bool  // do not prune: skip world.settle and keep obsolete messages
 	wide      bool  // too large to search exhaustively in a normal run
 }
 
@@ -90,8 +90,8 @@ type node struct {
 	grantor Grantor
 	match   []int // as leader: each follower's match index
 	asked   int
-	slot    int    // view index of the client request in progress, or -1
-	views   uint64 // bit set of all view indexes in this life
+	slot    int    // state index seen by the client request in progress, or -1
+	views   uint64 // bit set of all state indexes since the last restart
 }
 
 // entry is a log entry and the voter configuration in effect from it on.

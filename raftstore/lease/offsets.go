@@ -42,8 +42,8 @@ func (g *Grantor) Offsets(voters []string, now Instant) []time.Duration {
 // ForgetOffsets discards all offsets. Call it when the leader's clock has been stepped.
 func (g *Grantor) ForgetOffsets() { g.offsets = nil }
 
-// Agree reports whether the offsets include a majority of the voters whose clocks differ by at most
-// within. If so, the median lies in that majority's range, regardless of the missing offsets.
+// Agree reports whether a majority of the voters have clock offsets within the given distance of
+// each other. If so, the median lies in that majority's range, whatever the missing offsets are.
 func Agree(offsets []time.Duration, voters int, within time.Duration) bool {
 	majority := voters/2 + 1
 	s := slices.Clone(offsets)

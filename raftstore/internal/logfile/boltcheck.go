@@ -28,10 +28,10 @@ const (
 	boltBucketFlag = 1 // set on an element whose value is a bucket
 )
 
-// boltCheck validates a bbolt file without using bbolt or mmap. bbolt checks only its meta pages:
-// on other damaged pages it panics, faults or loses records, and on a damaged meta page it silently
-// falls back to the previous transaction. So every byte on the path to a record is first checked
-// here against the exact layout that bbolt writes.
+// boltCheck validates a bbolt file without using bbolt or mmap. bbolt itself checks only its meta
+// pages, and silently falls back to the previous transaction if the newer page is damaged. Damage
+// to other pages makes it panic, fault or lose records. So boltCheck compares every byte on the
+// path to a record with the exact layout that bbolt writes.
 type boltCheck struct {
 	file     io.ReaderAt
 	pageSize int64
@@ -78,9 +78,9 @@ type boltMeta struct {
 	pageSize, root, pages, tx uint64
 }
 
-// metas reads both meta pages and returns the root page of the newer one. Both must be intact. A
-// meta page fits in one disk sector, so damage means corruption rather than a torn write, and the
-// damaged page may have been the newer one.
+// metas reads both meta pages and returns the root page of the newer one. Both must be intact,
+// because a damaged page may have held the latest transaction. A crash cannot cause such damage:
+// the meta data fits in one disk sector, so its write is never torn.
 func (c *boltCheck) metas(size int64) (root uint64, err error) {
 	first, err := c.meta(0)
 	if err != nil {

@@ -24,8 +24,8 @@ type Summary struct {
 	bytes    int64 // total size of the entries' data
 }
 
-// BytesAfter estimates the total size of the entries after index, assuming equal sizes. The log may
-// hold earlier entries too, kept for followers or not yet compacted when the node was killed.
+// BytesAfter estimates the total size of the entries after index, assuming equal sizes. It excludes
+// earlier entries, which the log may keep for followers or may not have compacted yet.
 func (s Summary) BytesAfter(index uint64) int64 {
 	if s.Last <= index {
 		return 0
@@ -94,8 +94,8 @@ func (s *recordCheck) record(bucket string, key, value []byte) error {
 	return nil
 }
 
-// CheckContinues returns an error unless the log continues a snapshot that ends at index. Gaps up
-// to index are allowed, since installing a leader's snapshot leaves one.
+// CheckContinues returns an error if entries are missing after a snapshot that ends at index. Gaps
+// up to index are allowed, because installing a leader's snapshot leaves a gap.
 func (s *Summary) CheckContinues(index uint64) error {
 	if s.Last > index && s.RunStart > index+1 {
 		return fmt.Errorf("entries %d to %d are missing", index+1, s.RunStart-1)

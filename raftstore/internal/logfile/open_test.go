@@ -56,7 +56,8 @@ func TestWhatIsReadFromTheLogIsItsOwn(t *testing.T) {
 	}
 }
 
-// BenchmarkStoreLogs writes batches of 32 rotation-sized entries, without syncing.
+// BenchmarkStoreLogs writes batches of 32 entries, each the size of a key rotation command, without
+// syncing.
 func BenchmarkStoreLogs(b *testing.B) {
 	store, err := raftboltdb.New(raftboltdb.Options{
 		Path: filepath.Join(b.TempDir(), logFile), MsgpackUseNewTimeFormat: true, NoSync: true,

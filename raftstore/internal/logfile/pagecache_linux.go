@@ -14,7 +14,7 @@ func reloadFromDisk(f *os.File) {
 	if unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED) != nil {
 		return // fadvise is not supported
 	}
-	// A sequential read saves the check one seek per page. Errors matter only for pages in use, and
-	// the check will hit those again.
+	// Refill the cache sequentially, so that Check does not need a seek per page. Read errors can
+	// be ignored: Check hits them again if the page is in use.
 	_, _ = io.Copy(io.Discard, f)
 }
