@@ -151,8 +151,8 @@ func TestEverySignatureVerifiesElsewhere(t *testing.T) {
 	}
 }
 
-// otherType returns the type to use for the wrong key. It avoids generating a second large RSA key,
-// which takes seconds.
+// otherType returns the type of a second key, which must reject signatures made by a key of type
+// typ. For RSA it is always rsa-2048, because larger keys take seconds to generate.
 func otherType(typ string) string {
 	if strings.HasPrefix(typ, "rsa") {
 		return "rsa-2048"
@@ -264,7 +264,7 @@ func TestEveryJOSEAlgorithmVerifiesInGoJose(t *testing.T) {
 		t.Run(c.alg, func(t *testing.T) {
 			n.Must("transit/keys/"+c.typ, object{"type": c.typ})
 			key := publicKey(t, n.Get("transit/keys/"+c.typ, n.Root()), 1)
-			for i := range 10 { // R or S occasionally has leading zeros
+			for i := range 10 { // repeat, because R or S only occasionally has leading zeros
 				input := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"`+c.alg+`"}`)) + "." + base64.RawURLEncoding.EncodeToString([]byte(strconv.Itoa(i)))
 				body := object{"input": b64(input), "marshaling_algorithm": "jws"}
 				maps.Copy(body, c.options)
@@ -281,8 +281,8 @@ func TestEveryJOSEAlgorithmVerifiesInGoJose(t *testing.T) {
 	}
 }
 
-// After a rotation the new version signs, and old versions verify until the minimum is raised. Each
-// version verifies only its own signatures.
+// After a rotation the new version signs. Old versions still verify until min_decryption_version is
+// raised. Each version verifies only its own signatures.
 func TestRotationKeepsOldSignaturesUntilTheMinimum(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

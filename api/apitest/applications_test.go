@@ -21,8 +21,8 @@ func TestApplications(t *testing.T) {
 	wantError(t, n.Do("LIST", "identity/applications", root, nil), 404, "not_found")
 	wantError(t, n.Get(appAt+"web", root), 404, "not_found")
 	wantStatus(t, n.Do("DELETE", appAt+"web", root, nil), 204)
-	// Naming a missing policy produces a warning, as it does for tokens in Vault. Otherwise the
-	// response has no body.
+	// A write normally returns no body. This one names a missing policy, so it returns a warning,
+	// as Vault does for tokens.
 	if r := wantStatus(t, n.Do("PUT", appAt+"early", root, object{"policies": "b"}), 200); !strings.Contains(fmt.Sprint(r.At("warnings")), `no policy of the name "b"`) {
 		t.Errorf("%s", r)
 	}

@@ -179,8 +179,8 @@ func TestSecretIDs(t *testing.T) {
 	wantError(t, m.login(n), 400, "invalid_credentials") // secret IDs were deleted with the original role
 }
 
-// Every failed login returns the same response, whatever the cause (attack 52). Malformed requests
-// are rejected before any credential lookup (attack 51).
+// Every failed login returns the same response, so an attacker cannot find out which role IDs
+// exist. Malformed requests are rejected before any credential lookup.
 func TestFailedLoginsTellNothing(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -239,8 +239,8 @@ func TestFailedLoginsTellNothing(t *testing.T) {
 	}
 }
 
-// Policies on role paths cannot be bypassed: deny wins, names have a single spelling, and access to
-// one role's credentials gives no access to another's (attacks 47, 48 and 50).
+// Policies on role paths cannot be bypassed. A deny rule wins over a wildcard grant, even if the
+// path is spelled differently. Access to one role's credentials gives no access to another role's.
 func TestPoliciesOnRoles(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -268,7 +268,7 @@ path "auth/approle/role/Web*" { capabilities = ["create", "update", "read", "lis
 	// Role names are case-sensitive: writing "Web" does not change "web".
 	wantStatus(t, n.Post(roleAt+"Web", token, object{"token_policies": "default"}), 204)
 	wantData(t, "web", n.Get(roleAt+"web", n.Root()), map[string]string{"token_policies": "[]"})
-	// As in Vault, a new role needs create and an existing role needs update.
+	// As in Vault, writing a new role needs the "create" capability, and an existing role "update".
 	for capability, want := range map[string][2]int{"create": {204, 403}, "update": {403, 204}} {
 		token := n.Allow("only-"+capability, roleAt+"*", capability)
 		for i, name := range []string{"new-" + capability, "web"} {
@@ -279,8 +279,8 @@ path "auth/approle/role/Web*" { capabilities = ["create", "update", "read", "lis
 	}
 }
 
-// No caller can attach the root policy to a role or an application under any spelling, so a login
-// never grants it (attack 49).
+// A login never grants the root policy. No caller can attach that policy to a role or an
+// application, however its name is spelled.
 func TestNoLoginGivesRoot(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)

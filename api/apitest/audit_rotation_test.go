@@ -26,9 +26,9 @@ func rotations(t *testing.T, n *apitest.Node) map[string]int {
 	return reasons
 }
 
-// The real logrotate runs while clients sign and the node rotates by size. No request may be
-// refused. CheckAll verifies that each signature has a record and that the segments and logrotate's
-// copies agree.
+// The real logrotate runs while clients sign and the node also rotates its audit log by size. No
+// request may be refused. CheckAll verifies that each signature has a record, and that the node's
+// own log segments agree with logrotate's copies.
 func TestLogrotateUnderLoad(t *testing.T) {
 	skipIfShort(t, needsLoad)
 	t.Parallel()
@@ -48,8 +48,8 @@ func TestLogrotateUnderLoad(t *testing.T) {
 			for i := range times {
 				next := s.signed.Load() + int64(20+i*97%450)
 				eventually(t, "the clients sign", func() bool { return s.signed.Load() > next })
-				// logrotate complains if the node rotates at the same moment. No record may be lost
-				// then either.
+				// logrotate complains if the node rotates at the same moment. That is tolerated,
+				// because CheckAll detects lost records.
 				if out, err := exec.Command("logrotate", "--force", "--state", config+".state", config).CombinedOutput(); err != nil || len(out) > 0 {
 					t.Logf("logrotate: %v: %s", err, out)
 				}

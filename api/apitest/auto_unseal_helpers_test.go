@@ -129,7 +129,8 @@ func (s *externalKMS) lastKey() []byte {
 	return bytes.Clone(s.wrapped)
 }
 
-// watch adds the wrapped root key to both nodes' leak checks, and the seal token to n's.
+// watch registers secrets for the leak checks. The root key that n sent for wrapping must not leak
+// from n or from the external KMS. The seal's token must not leak from n.
 func (s *externalKMS) watch(n *apitest.Node) {
 	s.t.Helper()
 	raw := s.lastKey()
@@ -180,14 +181,14 @@ func execHCL(wrap, unwrap []string, fields ...string) string {
 	return fmt.Sprintf("seal \"exec\" {\n  wrap = [%s]\n  unwrap = [%s]\n  %s\n}\n", list(wrap), list(unwrap), strings.Join(fields, "\n  "))
 }
 
-// rot13 returns an exec seal block that wraps with ROT13, which is enough to pass the plaintext
-// check.
+// rot13 returns an exec seal block that wraps with ROT13. The server refuses a wrap command that
+// outputs the key in plaintext, and ROT13 is enough to pass that check.
 func rot13() string {
 	tr := []string{"/usr/bin/tr", "A-Za-z", "N-ZA-Mn-za-m"}
 	return execHCL(tr, tr)
 }
 
-// awaitUnsealError waits until the node reports why as the reason that it cannot auto-unseal.
+// awaitUnsealError waits until the node reports an auto-unseal error that contains the given text.
 func awaitUnsealError(t *testing.T, n *apitest.Node, why string) {
 	t.Helper()
 	var r apitest.Reply
@@ -206,7 +207,8 @@ func awaitUnsealError(t *testing.T, n *apitest.Node, why string) {
 	t.Fatalf("want it to wait for %q: %s", why, r)
 }
 
-// unsealedBy counts the audited auto-unseals by seal, and the failed attempts by any seal.
+// unsealedBy counts auto-unseal attempts in the audit log. It returns the successes of the named
+// seal and the failures of all seals.
 func unsealedBy(t *testing.T, n *apitest.Node, seal string) (ok, failed int) {
 	t.Helper()
 	recs, err := n.Audit()

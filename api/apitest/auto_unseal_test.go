@@ -113,7 +113,7 @@ func TestTheOtherSideIsDownAtTheStart(t *testing.T) {
 	}
 }
 
-// Recovery shares unseal the node while the external KMS is down (attack 37).
+// Recovery shares unseal the node while the external KMS is down.
 func TestSharesUnsealWhileTheOtherSideIsDown(t *testing.T) {
 	t.Parallel()
 	external := newExternalKMS(t)
@@ -174,8 +174,9 @@ func TestWrongKeyWrongTokenWrongCluster(t *testing.T) {
 	again(external.hclOf("unseal", fmt.Sprintf("token_file = %q", loose)), "can be read by others (mode 0644)")
 	again(external.hclOf("unseal", `token_file = "/nonexistent"`), "no such file")
 
-	// Another cluster's wrapped root key must not unseal this one. A KMS that supports associated
-	// data rejects it; otherwise the node does.
+	// Another cluster's root key must not unseal this cluster. Normally the KMS prevents that by
+	// checking the associated data. Here the KMS does not support associated data, so the node
+	// itself must reject the key.
 	plain := external.hclOf("plain", inline(external.seal("plain")))
 	external.on(refusesAD)
 	other := apitest.New(t, apitest.SealedBy(plain))

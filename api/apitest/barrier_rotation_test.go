@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// barrierVersion returns the barrier's active key version, which the API calls "term".
+// barrierVersion returns the encryption barrier's active key version, which the API calls "term".
 func barrierVersion(t *testing.T, n *apitest.Node) int64 {
 	t.Helper()
 	r := wantStatus(t, n.Get("sys/key-status", n.Root()), 200)
@@ -55,9 +55,9 @@ func (r *rotator) run(n *apitest.Node) {
 	}
 }
 
-// The node is killed repeatedly while the barrier key rotates and clients write and sign. The same
-// shares still unseal it, and every acknowledged rotation and write survives, whichever key version
-// encrypted it (invariant I1).
+// The node is killed repeatedly while the encryption barrier's key rotates and clients write and
+// sign. The same shares must still unseal the node. Every acknowledged rotation and write must
+// survive, whichever key version encrypted it.
 func TestKillAmongRotationsLosesNothing(t *testing.T) {
 	skipIfShort(t, needsProcesses)
 	t.Parallel()

@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Concurrent 20 MiB encrypt requests all succeed, some after a retry, and the node's memory stays
-// in proportion to its body budgets.
+// Concurrent 20 MiB encrypt requests all succeed, some after a retry. The node's peak memory stays
+// in proportion to its memory budget for request bodies.
 func TestLargeRequestsTakeTheMemoryThatTheyBooked(t *testing.T) {
 	skipIfShort(t, needsLoad)
 	t.Parallel()
@@ -71,7 +71,8 @@ func peakMemoryOfEncrypts(t *testing.T, body string) int {
 				if err == nil && status == 200 {
 					return
 				}
-				// A refused upload that is too slow to drain ends in a connection error.
+				// Connection errors are retried too. The server closes the connection if it refuses
+				// an upload and cannot drain the body in time.
 				if err == nil && status != 503 || time.Now().After(end) {
 					t.Errorf("status %d, %v", status, err)
 					return

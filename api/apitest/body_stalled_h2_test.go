@@ -12,9 +12,11 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Body limits also apply to the streams of one HTTP/2 connection: stalled bodies block no other
-// client, and a refusal arrives while the body is still being sent. The target is a follower, so it
-// must also be able to forward the revocation.
+// Body limits also apply to the streams of one HTTP/2 connection. Stalled bodies block no other
+// client, and a refusal arrives while the body is still being sent.
+//
+// The test ends by revoking the stalling client's token. It uses a follower, to show that
+// forwarding to the leader still works too.
 func TestHalfSentBodiesOverHTTP2(t *testing.T) {
 	skipIfShort(t, needsLoad)
 	t.Parallel()

@@ -113,7 +113,7 @@ func (c checker) healthProblems() []string {
 		code = http.StatusServiceUnavailable // the other nodes may have been stopped first
 	}
 	want(health.Status == code, "health should be %d", code)
-	// A standby may give a reason too, to explain why it cannot become leader.
+	// A standby may also report a reason, which explains why it cannot become leader.
 	want(reason == "" || code != http.StatusOK, "health returns 200 with a failure reason")
 	want(reason != "" || code == http.StatusOK || code == http.StatusTooManyRequests, "health fails without a reason")
 	return out
@@ -141,7 +141,8 @@ func (c checker) fileProblems() []string {
 	return append(out, openIntents(recs, c.node.lives)...)
 }
 
-// withoutPendingIntents drops recent intents whose outcome may not have been written yet.
+// withoutPendingIntents drops the intent records that are less than a minute old and have no
+// outcome record. On a running node, those writes may still be in progress.
 func withoutPendingIntents(recs []audit.Parsed) []audit.Parsed {
 	outcomes := map[string]bool{}
 	for _, r := range recs {

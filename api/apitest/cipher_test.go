@@ -23,7 +23,8 @@ func ciphers() []string {
 	return []string{"aes128-gcm96", "aes256-gcm96", "chacha20-poly1305", "xchacha20-poly1305"}
 }
 
-// referenceAEAD builds an independent AEAD from version 1 of a recorded key.
+// referenceAEAD builds an AEAD without Signet's code, from version 1 of the key named typ. The keys
+// map comes from recordedKeys.
 func referenceAEAD(t *testing.T, typ string, keys map[string][]byte) cipher.AEAD {
 	t.Helper()
 	var aead cipher.AEAD
@@ -143,7 +144,8 @@ func checkRewrap(t *testing.T, n *apitest.Node, typ string) {
 	n.Must("transit/keys/"+typ+"/config", object{"min_decryption_version": 1})
 }
 
-// operationRecords returns a request's audit records, excluding encryption reservations that it triggered.
+// operationRecords returns a request's audit records. It omits the extra records written when the
+// request made the node reserve encryptions against the key's nonce limit.
 func operationRecords(t *testing.T, n *apitest.Node, r apitest.Reply) []audit.Parsed {
 	t.Helper()
 	return records(t, n, func(rec audit.Parsed) bool {
@@ -186,7 +188,8 @@ func dataKeys(t *testing.T, n *apitest.Node, typ string) {
 	wantError(t, n.Post("transit/datakey/else/"+typ, n.Root(), nil), 404, "unsupported_path")
 }
 
-// Ciphers reserve encryptions against their nonce limit, except those with 192-bit nonces.
+// A key version with 96-bit nonces may encrypt only a limited number of times, so the node reserves
+// encryptions before it performs them. XChaCha20 has 192-bit nonces and needs no reservations.
 func TestShortNoncesAreBooked(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

@@ -114,7 +114,8 @@ func (c *Cluster) Join(n *Node, replica bool) {
 	c.Admitted(n)
 }
 
-// Admitted unseals a node that joined without a call to Join.
+// Admitted completes the setup of a node that the test joined without calling Join. It gives n the
+// cluster's shares and root token, and unseals it.
 func (c *Cluster) Admitted(n *Node) {
 	c.t.Helper()
 	n.adoptSecrets(c.Nodes[0])
@@ -131,8 +132,8 @@ func (n *Node) adoptSecrets(from *Node) {
 	}
 }
 
-// Unseal unseals n, retrying until n has learned that it is a member. If n uses auto-unseal, it
-// only waits.
+// Unseal submits shares until n is unsealed. It retries because a new node first has to learn that
+// it is a member. If n uses auto-unseal, Unseal only waits.
 func (c *Cluster) Unseal(n *Node) {
 	c.t.Helper()
 	if n.o.seal != "" {

@@ -19,10 +19,11 @@ func TestNodesWithWrongClocks(t *testing.T) {
 	newIssuerWithProfile(leader, "clocks", "ES256", object{"audience": []string{"api://a"}, "max_ttl": "30m", "ttl": "30m"})
 	canary := leader.Must("auth/token/create", object{"policies": "default", "ttl": "30m"}).Text("auth", "client_token")
 
-	// These two tokens will have expired by the follower's clock, but not by the other clocks.
+	// Once the follower's clock is advanced below, these two tokens look expired to that node only.
 	token := leader.Must("auth/token/create", object{"policies": "default", "ttl": "30m"}).Text("auth", "client_token")
 	signed := leader.Must("jwt/sign/clocks/access", object{"sub": "u", "aud": "api://a"}).Text("data", "token")
-	// The follower keeps its lease briefly. It may report success only if it really revoked them.
+	// The follower keeps serving for a moment after its clock jumps. It may refuse the revocations
+	// with 503, but must not report success just because the tokens look expired.
 	f[0].SetClock(2 * time.Hour)
 	a, b := f[0].Post("auth/token/revoke", root, object{"token": token}), f[0].Post("jwt/revoke/clocks", root, object{"token": signed})
 	f[0].SetClock(0)
@@ -43,7 +44,8 @@ func TestNodesWithWrongClocks(t *testing.T) {
 		}
 	}
 
-	// The follower then gets no new lease, because it would check expiry against the wrong time.
+	// A follower with a wrong clock would misjudge expiry. It therefore gets no new read lease from
+	// the leader, and stops serving.
 	for _, off := range []time.Duration{time.Hour, -time.Hour} {
 		f[0].SetClock(off)
 		c.Eventually("it does not answer by a wrong clock", func() bool {
@@ -78,9 +80,9 @@ func TestNodesWithWrongClocks(t *testing.T) {
 	}
 }
 
-// A leader with a wrong clock can reach only one follower, so it cannot tell which clock is wrong.
-// That follower reaches both peers and keeps following. The leader must still eventually transfer
-// leadership.
+// A leader with a wrong clock must eventually transfer leadership, even if it can reach only one
+// follower. With only two clocks to compare, the leader cannot tell which is wrong. No election
+// replaces it, because that follower keeps following.
 func TestALeaderWithAWrongClockThatHearsOneOther(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -89,7 +91,7 @@ func TestALeaderWithAWrongClockThatHearsOneOther(t *testing.T) {
 	root := c.Nodes[0].Root()
 	leader, f := c.Leader(), c.Followers()
 	w.Isolate(leader, f[1])
-	time.Sleep(6 * time.Second) // clock offsets are remembered for five seconds
+	time.Sleep(6 * time.Second) // the leader forgets the isolated node's clock offset after five seconds
 	leader.SetClock(time.Hour)
 	c.Eventually("somebody leads whose clock is right", func() bool {
 		a, err := f[0].Send("POST", "auth/token/create", root, object{"policies": "default", "ttl": "24h"})

@@ -20,8 +20,8 @@ type encryptions struct {
 	other []string    // all other errors
 }
 
-// encrypt sends batches of the given size to all nodes. Each client stops when the key is exhausted
-// or reaches version last.
+// encrypt runs clients that send batches of the given size to all nodes. Each client stops when the
+// key is exhausted, or when it sees a key version >= last.
 func encrypt(ctx context.Context, c *apitest.Cluster, key string, many, last int) *encryptions {
 	var batch []object
 	for range many {
@@ -69,9 +69,10 @@ func (e *encryptions) note(r apitest.Reply, last int) (over bool) {
 	return over
 }
 
-// Three nodes encrypt with one key concurrently. They reserve encryptions, so the nonce limit holds
-// across the cluster. At the rotation threshold the key rotates exactly once, before any request is
-// refused, even if the leader is killed.
+// Three nodes encrypt with one key concurrently. Each node reserves encryptions before it performs
+// them, so together they never exceed the nonce limit. A version that reaches the rotation
+// threshold is rotated exactly once, and early enough that no request is refused. This holds even
+// if the leader is killed.
 func TestNodesDoNotUseAKeyUpTogether(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()

@@ -36,7 +36,7 @@ func TestWhatIsDueIsDoneOnce(t *testing.T) {
 	for _, n := range c.Nodes {
 		n.SetClock(61 * time.Minute)
 	}
-	// Deleting a key wakes the leader's scheduler.
+	// look wakes the leader's scheduler by creating and deleting a key.
 	look := func(name string) {
 		t.Helper()
 		c.Eventually("the leader looks at what is due", func() bool {
@@ -70,7 +70,8 @@ func TestWhatIsDueIsDoneOnce(t *testing.T) {
 		}
 	}
 	for _, what := range []string{"auto-rotate auto", "auto-destroy gone-0", "auto-destroy gone-1", "auto-destroy gone-2"} {
-		// If the leader died between intent and outcome, no log has the outcome.
+		// A destruction may be counted zero times: the killed leader may have written its intent
+		// record but not its outcome record.
 		if done[what] > 1 || done[what] == 0 && what == "auto-rotate auto" {
 			t.Errorf("%s: done %d times", what, done[what])
 		}

@@ -8,7 +8,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A lagging node never reports that a token or key just created on another node does not exist.
+// A token or key is created on one node and used at once on the others. A lagging node may return
+// 503, but must never claim that the token or key does not exist.
 func TestNoNodeDeniesWhatAnotherMade(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()

@@ -54,7 +54,8 @@ func noFalseNegative(t *testing.T, c *apitest.Cluster) {
 			wantStatus(t, f.Post("auth/approle/login", "", object{"role_id": id, "secret_id": secret}), 200)
 		}
 	}
-	// A request for a missing object is refused and audited once, despite the stale-read retry.
+	// A follower that finds no object retries internally, in case its state was stale. If the
+	// object really is missing, the request must still be audited only once.
 	f := c.Followers()[0]
 	for _, gone := range []struct {
 		reply apitest.Reply
@@ -86,8 +87,8 @@ func indexesOnTheWire(t *testing.T, c *apitest.Cluster) {
 	leader, root := c.Leader(), c.Nodes[0].Root()
 	for round := range 10 {
 		for _, f := range c.Followers() {
-			// A stale list is not an error and is never retried, so only the header can make it
-			// fresh.
+			// A follower catches up by itself only when a request fails. A LIST on stale state
+			// succeeds, so it needs one of the headers below to be sure of seeing the write.
 			name := fmt.Sprintf("index-%d-%s", round, f.ID())
 			w := leader.Must("transit/keys/"+name, object{"type": "aes256-gcm96"})
 			at := indexOf(t, w)

@@ -29,8 +29,9 @@ func sign(n *apitest.Node, key string) apitest.Reply {
 	return n.Post("transit/sign/"+key, n.Root(), object{"input": b64("hi")})
 }
 
-// A lost cluster is rebuilt from a backup. Keys and tokens destroyed, compromised or revoked since
-// the backup stay that way. Keys are unusable until re-enabled, and new nodes join normally.
+// A lost cluster is rebuilt from a backup and a newer tombstone file. Keys that were destroyed or
+// compromised after the backup stay that way, and all old tokens are invalid. The remaining keys
+// are unusable until re-enabled. New nodes join normally.
 func TestALostClusterComesBack(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -73,8 +74,8 @@ func TestALostClusterComesBack(t *testing.T) {
 	wantError(t, back.Post("transit/verify/bad", back.Root(), object{"input": b64("hi"), "signature": signedBad}), 400, "version_state")
 	wantError(t, setVersion(back, "web", 2, "active"), 400, "bad_transition")
 
-	// Re-enabled versions work again, but cannot encrypt because the backup's encryption count is
-	// stale.
+	// Re-enabled versions verify and decrypt again. They cannot encrypt, because the backup does
+	// not show how many encryptions they performed after it was taken.
 	wantStatus(t, setVersion(back, "web", 1, "active"), 200)
 	wantStatus(t, setVersion(back, "box", 1, "active"), 200)
 	if r := wantStatus(t, back.Post("transit/verify/web", back.Root(), object{"input": b64("hi"), "signature": signed}), 200); r.At("data", "valid") != true {
@@ -127,8 +128,8 @@ func TestALostClusterComesBack(t *testing.T) {
 	}
 }
 
-// A restored node and its former cluster reject each other, even if it reuses a member's ID and
-// address.
+// A restored node and its former cluster reject each other, even if the node reuses a member's ID
+// and address.
 func TestTheFormerClusterIsRefused(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -173,8 +174,8 @@ func TestTheFormerClusterIsRefused(t *testing.T) {
 	}
 }
 
-// The configured auto-unseal provider opens a backup without shares. If it is unavailable, recovery
-// shares do.
+// Restoring a backup needs no shares if the configured auto-unseal provider is available. Without
+// the provider, recovery shares can be used instead.
 func TestASealThatSomebodyHoldsComesBack(t *testing.T) {
 	skipIfShort(t, needsProcesses)
 	t.Parallel()
@@ -247,8 +248,9 @@ func TestTombstonesAskForTheirRight(t *testing.T) {
 	wantError(t, n.Get("sys/storage/raft/tombstones", n.Root()), 503, "sealed")
 }
 
-// Revocations hold after a disaster-recovery restore even if the backup predates their target: an
-// application created later, or tokens that outlive every profile in the backup.
+// After a disaster-recovery restore, revocations also cover JWTs that the backup cannot account
+// for. The test uses two: one of an application that was created and blocked after the backup, and
+// one with a longer TTL than any profile in the backup allows.
 func TestTombstonesTellWhatTheBackupDoesNotKnow(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()

@@ -44,7 +44,7 @@ type signers struct {
 	other           atomic.Pointer[string]
 }
 
-// startSigners starts count clients that each wait for pause after every signature.
+// startSigners starts count clients. Each sleeps for the given duration after every signature.
 func startSigners(n *apitest.Node, count int, pause time.Duration) *signers {
 	s := &signers{}
 	for range count {
@@ -294,12 +294,12 @@ func appendTo(t *testing.T, path, text string) {
 func TestAFullDiskUnderTheData(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()
-	mount := tmpfs(t, "40m") // the store keeps a reserve
+	mount := tmpfs(t, "40m") // large enough for the free space that the raft store keeps in reserve
 	n := nodeWithKeys(t, apitest.DataDir(filepath.Join(mount, "data")))
 	free := fillDisk(t, mount)
 	made := []string{}
 	refusedAt := -1
-	for i := range 200 { // the store's file has some preallocated space
+	for i := range 200 { // early writes may still fit in the store's preallocated space
 		name := "k" + strconv.Itoa(i)
 		r := n.Post("transit/keys/"+name, n.Root(), object{"type": "ed25519"})
 		if r.Status == 200 {

@@ -8,10 +8,10 @@ import (
 
 // Effect is an operation that the server has acknowledged.
 type Effect struct {
-	Description string            // description for failure messages
+	Description string            // for failure messages
 	RequestID   string            // from the response; may be empty
 	Operation   string            // operation name in the audit log; "" matches any
-	Output      bool              // the record must hold the keyed hash of a result
+	Output      bool              // whether the audit record must contain a keyed hash of the output
 	Verify      func(*Node) error // checks on an unsealed node that the effect persists; optional
 }
 
@@ -22,8 +22,8 @@ type replied struct {
 	code         string // error code; "" on success
 }
 
-// missingRecords finds responses whose audit record is missing or disagrees. failed indicates that
-// the audit log failed during the test; see checkErrorRecord.
+// missingRecords reports responses whose audit record is missing or does not match. The failed
+// argument is true if the audit log became unwritable during the test.
 func missingRecords(recs []audit.Parsed, effects []Effect, replies []replied, failed bool) []string {
 	var out []string
 	type place struct{ method, path string }
@@ -59,10 +59,13 @@ func missingRecords(recs []audit.Parsed, effects []Effect, replies []replied, fa
 	return out
 }
 
-// checkErrorRecord compares an error response with its audit records. There may be none, because
-// records of unauthenticated requests are rate-limited and a failed log records nothing. A
-// permission_denied is authenticated and must be recorded. When the log fails during a write, the
-// record may be on disk although the client got an error.
+// checkErrorRecord compares an error response with its audit records.
+//
+// Most errors may have no record, because records of unauthenticated requests are rate-limited. A
+// permission_denied error must have one, because its caller was authenticated.
+//
+// If the audit log failed during the test, the two error codes that this causes are not checked.
+// The record may be missing, or may have reached the disk although the client got an error.
 func (r *replied) checkErrorRecord(recs []audit.Parsed, failed bool) []string {
 	if failed && (r.code == "audit_unavailable" || r.code == "outcome_unknown") {
 		return nil
@@ -91,8 +94,9 @@ func (e *Effect) recordedIn(recs []audit.Parsed) bool {
 	return false
 }
 
-// openIntents finds intents without an outcome, which only a killed process may leave. lives holds,
-// for each audit/open record in order, whether that process was killed.
+// openIntents reports intent records that have no outcome record. Only a killed process may leave
+// such records. Each process writes one audit/open record when it starts, and lives[i] is true if
+// the i-th process was killed.
 func openIntents(recs []audit.Parsed, lives []bool) []string {
 	open := map[string]string{} // request and proposal ID → operation
 	life := -1

@@ -111,8 +111,8 @@ func awaitExit(t *testing.T, file string) {
 	}
 }
 
-// badWraps checks that migration rejects a wrap command that returns its input unchanged, and one
-// whose output does not unwrap to the same key.
+// badWraps checks that a seal migration rejects two faulty configurations. In the first, the wrap
+// command returns the key unchanged. In the second, unwrapping does not return the original key.
 func badWraps(t *testing.T, n *apitest.Node, wrap string) {
 	t.Helper()
 	n.SealBy(execHCL([]string{"/bin/cat"}, []string{"/bin/cat"}))

@@ -61,7 +61,8 @@ func TestRollingUpgrade(t *testing.T) {
 		}
 		wantStatus(t, limit(old), 204) // the old command still works
 	}
-	// Try an old and a new leader. Each must learn the other nodes' levels from their reports.
+	// Let a node with the old build lead, then one with the new build. Each must learn the other
+	// nodes' feature levels from their reports.
 	for _, n := range []*apitest.Node{c.Nodes[2], c.Nodes[0]} {
 		c.TransferTo(n)
 		load.awaitCalls(30)
@@ -103,8 +104,9 @@ func TestRollingUpgrade(t *testing.T) {
 	c.Settle()
 }
 
-// A single node raises its feature level immediately. It has no membership file, so an older build
-// detects the level from the raft log.
+// A standalone node raises its feature level as soon as it is upgraded, and the older build then
+// refuses to start. Such a node has no membership file, so the older build must find the level in
+// the raft log.
 func TestUpgradeOfANodeAlone(t *testing.T) {
 	skipIfShort(t, needsBuild)
 	t.Parallel()

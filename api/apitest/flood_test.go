@@ -88,8 +88,9 @@ func floodWhileSigning(t *testing.T, floods []floodRequest) {
 		}
 		return true
 	})
-	// The bound allows a burst of 10 records, then 10 records and one summary per second, plus the
-	// signer's records and the node's once-a-minute records.
+	// The flood may add a burst of 10 records, then 10 records and one summary per second. The
+	// bound also leaves room for the signer's records and for those that the node writes once a
+	// minute.
 	seconds := int64(time.Since(start).Seconds()) + 1
 	grown := int64(len(records(t, n, func(audit.Parsed) bool { return true })) - before)
 	if bound := 25 + 12*seconds + signed; grown > bound {

@@ -24,8 +24,8 @@ func setUpGateway(t *testing.T, n *apitest.Node) (gateway string) {
 	return newToken(t, n, n.Root(), object{"policies": "gateway", "no_default_policy": true}).Text("auth", "client_token")
 }
 
-// mintJWT returns a JWT from "acme" for api://orders with scope orders:read. Fields in more override
-// these defaults.
+// mintJWT returns a JWT from "acme" for api://orders. With the "access" profile it has the scope
+// orders:read. The last argument adds or overrides request fields.
 func mintJWT(n *apitest.Node, profile string, more object) string {
 	body := object{"sub": "user:1", "aud": "api://orders"}
 	if profile == "access" {
@@ -77,7 +77,8 @@ func TestAGatewayIsToldWhoAsks(t *testing.T) {
 			t.Errorf("%v for %s", r.Header, claims)
 		}
 	}
-	// An empty header is still sent, so that it overwrites a forged one.
+	// This token has no scope. The scope header is sent anyway, empty, so that the gateway
+	// overwrites any value forged by the end user.
 	r := wantStatus(t, n.Do("GET", "jwt/authorize/acme", gateway, nil, "Authorization", "Bearer "+mintJWT(n, "id", nil)), 200)
 	if got, there := r.Header["X-Signet-Scope"]; !there || got[0] != "" {
 		t.Errorf("headers %v", r.Header)
@@ -169,8 +170,9 @@ func TestAGatewayLetsNobodyElsePass(t *testing.T) {
 	}
 }
 
-// A gateway authenticates only with X-Vault-Token and needs a policy. A misconfiguration returns
-// neither 2xx nor 401, which would blame the end user.
+// A gateway authenticates only with X-Vault-Token and needs a policy. A misconfigured gateway must
+// not get 2xx, which would admit the end user. It must not get 401 either, which would blame the
+// end user's token.
 func TestAGatewayHasToBeOne(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -206,8 +208,8 @@ func TestAGatewayHasToBeOne(t *testing.T) {
 	wantStatus(t, ask("jwt/authorize/acme", gateway), 200)
 }
 
-// envoy sends a request as Envoy's HTTP ext_authz filter does: the end user's path appended to the
-// endpoint, the end user's method and Host, the given headers, and no body.
+// envoy sends a request as Envoy's HTTP ext_authz filter does. It appends the end user's path to
+// the authorize endpoint, keeps the end user's method and Host, and sends no body.
 func envoy(t *testing.T, n *apitest.Node, method, asked string, headers ...string) *http.Response {
 	t.Helper()
 	conn, err := net.Dial("tcp", n.Address())
@@ -252,8 +254,8 @@ func TestTheWireOfEnvoy(t *testing.T) {
 			t.Errorf("what an end user asks for is in the record: %+v", rec)
 		}
 	}
-	// Reject paths that a proxy could normalize to another endpoint, and forms that would let the
-	// end user control the requirements.
+	// The end user chooses the appended path. It is rejected if a proxy could normalize it to
+	// another endpoint, or if it would let the end user choose the required audience or scope.
 	for asked, want := range map[string]int{
 		"/../../../sys/health": 400, "/%2e%2E/x": 400, "/..": 400, "/.": 400, "/a%2Fb": 400, `/a\b`: 400, "/a%5Cb": 400, "/%0d%0a": 400, "/%00": 400,
 		"": 405, "?audience=api://orders": 405, "*": 400, "%2f": 400, "/../acme": 400,

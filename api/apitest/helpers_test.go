@@ -38,8 +38,8 @@ const (
 	needsProcesses = "starts many processes"
 )
 
-// skipIfShort skips a slow test under -short, which runs the quick single-node tests and two
-// cluster tests.
+// skipIfShort skips a slow test under -short. Only the quick single-node tests and two cluster
+// tests run in that mode.
 func skipIfShort(t *testing.T, reason string) {
 	t.Helper()
 	if testing.Short() {

@@ -22,8 +22,8 @@ type write struct {
 	ends        bool // revokes the caller's own token
 }
 
-// prepareWrite creates the prerequisites of a write route and returns a valid request. Each number gets
-// its own objects.
+// prepareWrite creates the prerequisites of a write route and returns a valid request. The number
+// goes into the names of the objects that it creates, so that calls do not collide.
 func prepareWrite(t *testing.T, n *apitest.Node, r tableRoute, method string, number int) write {
 	t.Helper()
 	name := fmt.Sprintf("once-%d", number)
@@ -174,8 +174,8 @@ func writeRoutes(t *testing.T) []tableRoute {
 	})
 }
 
-// Every write is sent twice with the same idempotency key. The second request has no effect and
-// returns the first response (invariant I2).
+// Every write is sent twice with the same idempotency key. The second request has no effect. It
+// returns the first response, unless the write issued a credential or revoked the caller's token.
 func TestEveryWriteSentTwiceHasOneEffect(t *testing.T) {
 	skipIfShort(t, needsRSA)
 	t.Parallel()

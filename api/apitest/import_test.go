@@ -233,7 +233,7 @@ func TestAnIssuerGoesOnWithAnImportedKey(t *testing.T) {
 	t.Parallel()
 	n := newImportNode(t)
 	o := importer{t, n}
-	var afterActivation []func() // run last, so that the lead times overlap
+	var afterActivation []func() // checks that run after the loop, so that all rotation lead times elapse together
 	for _, c := range []struct {
 		alg, kid string
 		key      any

@@ -13,9 +13,9 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Tokens signed before their key was imported verify with any typ, without a matching profile.
-// Their revocations last until they expire, even across a kill and if the issuer is recreated under
-// another name.
+// Tokens signed before their key was imported verify with any typ, and need no matching profile.
+// Once revoked, such a token stays revoked until it expires. This holds after the node is killed,
+// and after the issuer is recreated under another name.
 func TestTokensOfAFormerSigner(t *testing.T) {
 	skipIfShort(t, needsRSA)
 	t.Parallel()
@@ -147,8 +147,9 @@ func TestTokensAsOtherLibrariesWriteThem(t *testing.T) {
 	}
 }
 
-// A token without a kid is checked only against imported keys, which remain valid for the lifetime
-// of their tokens. The token cannot choose the key or the algorithm.
+// A token without a kid is checked only against imported keys. After a rotation, those keys keep
+// verifying for as long as their tokens can live. A token cannot select a different key or
+// algorithm.
 func TestWhichKeySignedATokenWithoutAKID(t *testing.T) {
 	skipIfShort(t, needsRSA)
 	t.Parallel()
@@ -216,8 +217,8 @@ func TestNobodyGivesHimselfScopes(t *testing.T) {
 	}
 }
 
-// An imported issuer keeps its iss, which is often a plain name or an internal URL. A new issuer
-// needs an https URL.
+// An issuer with an imported key may keep its previous "iss" value, which is often a plain name or
+// an internal URL. An issuer with a generated key needs an https URL.
 func TestAFormerSignerMayHaveAnyIssuer(t *testing.T) {
 	skipIfShort(t, needsRSA)
 	t.Parallel()

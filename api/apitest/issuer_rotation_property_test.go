@@ -26,8 +26,8 @@ type verifier struct {
 }
 
 // get refreshes the JWKS if the cached copy has expired, and reports whether a fresh copy is
-// available. It measures age from the response's arrival, which caches for longest (RFC 9111,
-// section 4.2.3, ignoring Age and response delay).
+// available. To model the worst case, it counts max-age from the response's arrival. It does not
+// subtract the Age header or the response delay (RFC 9111, section 4.2.3).
 func (v *verifier) get() bool {
 	if time.Now().Before(v.until) {
 		return true
@@ -142,8 +142,8 @@ func (b *issuerLoad) change(ctx context.Context) {
 	}
 }
 
-// While keys rotate and the node is killed and restarted, every token verifies for its whole
-// lifetime at any verifier that follows HTTP caching rules (invariant I6, attack 26).
+// Keys rotate while the node is killed and restarted. Every token must still verify for its whole
+// lifetime at any verifier that caches the JWKS according to HTTP's rules.
 func TestEveryTokenVerifiesWhileKeysRotate(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()

@@ -121,14 +121,14 @@ func TestARotationFromPublicationToRemoval(t *testing.T) {
 	if v := n.Must("jwt/verify/acme", object{"token": old, "audience": "api"}); v.At("data", "active") == false && v.Text("data", "reason") != "expired" {
 		t.Errorf("an earlier token: %s", v)
 	}
-	awaitState(t, n, "acme", 1, "destroyed") // 4 + 2 + 1 s later
+	awaitState(t, n, "acme", 1, "destroyed") // takes about seven seconds
 	if served, _ := published(t, n, "acme"); served[kid] || !served[kids[2]] {
 		t.Errorf("served %v", served)
 	}
 	for _, operation := range []string{"jwt/rotate", "jwt/activate", "jwt/unpublish"} {
 		var types []string
 		for deadline := time.Now().Add(10 * time.Second); len(types) < 2 && time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-			types = nil // the outcome record is written after the change is visible
+			types = nil // poll, because the outcome record is written after the change becomes visible
 			for _, rec := range records(t, n, func(r audit.Parsed) bool { return r.Operation == operation && r.Outcome != audit.OutcomeRefused }) {
 				types = append(types, rec.Type)
 			}
@@ -139,8 +139,8 @@ func TestARotationFromPublicationToRemoval(t *testing.T) {
 	}
 }
 
-// A node that is down or sealed at activation time activates the version when it returns, and never
-// early.
+// A pending key version becomes due while the node is down or sealed. The node activates the
+// version once it serves again, but never before the scheduled time.
 func TestAnActivationIsDoneWhenTheNodeIsBack(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()
@@ -208,8 +208,8 @@ func TestAnIssuerRotatesByItself(t *testing.T) {
 	awaitState(t, n, "acme", 3, "active")
 }
 
-// Once a kid is marked compromised, it neither signs nor verifies, regardless of iat. A dry run is
-// audited and changes nothing (invariant I8, attack 27).
+// A key version that is marked compromised no longer signs. All its tokens are rejected regardless
+// of iat, which an attacker with the key could backdate. A dry run is audited and changes nothing.
 func TestACompromisedVersionIsOver(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)

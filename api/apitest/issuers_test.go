@@ -193,9 +193,9 @@ func TestIssuerSettingsChangeAlone(t *testing.T) {
 			t.Errorf("age %d, lead %d, period %d, want %d, %d, %d", a, l, p, age, lead, period)
 		}
 	}
-	want(put(object{"jwks_max_age": "10m"}), 600, 1200, 0)                     // raises the default lead time
-	want(put(object{"jwks_max_age": "1m"}), 60, 1200, 0)                       // but never lowers it
-	wantError(t, put(object{"jwks_max_age": "11m"}), 400, "bad_request")       // or raises one that is no longer the default
+	want(put(object{"jwks_max_age": "10m"}), 600, 1200, 0)                     // the default lead time grows to twice the max age
+	want(put(object{"jwks_max_age": "1m"}), 60, 1200, 0)                       // a lower max age leaves the lead time unchanged
+	wantError(t, put(object{"jwks_max_age": "11m"}), 400, "bad_request")       // the lead time now counts as custom, and is too short
 	want(put(object{"rotation": object{"period": "720h"}}), 60, 1200, 2592000) // changes only the period
 	want(put(object{"rotation": object{"lead_time": "2m"}, "deletion_allowed": true}), 60, 120, 2592000)
 	r := put(object{"jwks_uri": "https://cdn.example/k?v=1", "rotation": object{"period": 0}})

@@ -147,7 +147,7 @@ func TestAUsedJoinTokenBringsNobodyBack(t *testing.T) {
 	n.Start()
 	n.Stop()
 	identity := t.TempDir()
-	must(t, os.CopyFS(identity, os.DirFS(n.DataDir()))) // before it joined
+	must(t, os.CopyFS(identity, os.DirFS(n.DataDir()))) // save the data directory before the node joins
 	n.Start()
 	token := c.JoinToken("n2", true)
 	live := func(token string) {

@@ -164,7 +164,7 @@ func TestADeletedKeyComesBackWhole(t *testing.T) {
 }
 
 // A key is permanently destroyed when its grace period ends, even if the node is killed around that
-// time. A key that was undeleted in time survives (invariant I8).
+// time. A key that was undeleted in time survives.
 func TestDestroyedStaysDestroyed(t *testing.T) {
 	skipIfShort(t, needsBuild)
 	t.Parallel()
@@ -191,11 +191,11 @@ func TestDestroyedStaysDestroyed(t *testing.T) {
 		t.Error("a grace period of 0 left something")
 	}
 	wantStatus(t, deleteKey(n, "transit/keys/before?grace=1s", n.Root()), 204)
-	kill() // before it is destroyed
+	kill() // the key "before" is still in its grace period
 	eventually(t, "before is destroyed", func() bool { return gone("before") })
 	wantStatus(t, deleteKey(n, "transit/keys/after?grace=10ms", n.Root()), 204)
 	eventually(t, "after is destroyed", func() bool { return gone("after") })
-	kill() // right after it is destroyed
+	kill() // the key "after" has just been destroyed
 	for _, name := range []string{"before", "after", "now"} {
 		if !gone(name) {
 			t.Errorf("%s is there again", name)

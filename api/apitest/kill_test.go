@@ -19,9 +19,9 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// The node is killed repeatedly while several clients write and sign (invariants I1 and I4). Every
-// acknowledged write must survive with the same public keys, in-flight writes must be atomic, and
-// every returned signature must have an audit record.
+// The node is killed repeatedly while several clients write and sign. Every acknowledged write must
+// survive, with the same public keys. In-flight writes must be atomic. Every returned signature
+// must have an audit record.
 func TestKillLosesNothingThatWasAcknowledged(t *testing.T) {
 	skipIfShort(t, needsProcesses)
 	t.Parallel()
@@ -45,8 +45,8 @@ func TestKillLosesNothingThatWasAcknowledged(t *testing.T) {
 	}
 }
 
-// Stopping or sealing under the same load loses nothing either. Every intent record must also have
-// an outcome; CheckAll excuses a missing outcome only after a kill.
+// Stopping or sealing a node under load loses no acknowledged write. Because the node is never
+// killed, CheckAll also requires an outcome record for every intent record.
 func TestStopAndSealLoseNothingThatWasAcknowledged(t *testing.T) {
 	skipIfShort(t, needsProcesses)
 	t.Parallel()
@@ -68,8 +68,8 @@ func TestStopAndSealLoseNothingThatWasAcknowledged(t *testing.T) {
 	t.Logf("acknowledged: %v", done)
 }
 
-// interrupt runs clients, calls act, which must leave the node sealed, then unseals the node and
-// checks all acknowledged writes.
+// interrupt starts clients and calls act while they work. It then unseals the node and checks all
+// acknowledged writes. The act function must leave the node running and sealed.
 func interrupt(t *testing.T, n *apitest.Node, round int, done map[string]int, act func()) {
 	t.Helper()
 	var acknowledged atomic.Int64

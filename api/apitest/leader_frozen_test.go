@@ -21,7 +21,8 @@ func TestAWriteGoesOnWhenTheLeaderFreezes(t *testing.T) {
 		wantStatus(t, n.Get("auth/token/lookup-self", token), 200)
 	}
 
-	// With the third node frozen, the leader cannot respond until that node's lease expires.
+	// Freeze the third node to keep the revocation in flight. That node cannot confirm the
+	// revocation, so the leader delays its response until the node's read lease expires.
 	third.Signal(syscall.SIGSTOP)
 	defer third.Signal(syscall.SIGCONT)
 	answers := make(chan apitest.Reply, 1)

@@ -19,8 +19,8 @@ func transferQuickly(t *testing.T, c *apitest.Cluster, through, n *apitest.Node)
 	})
 }
 
-// wantStillServing writes through n and checks that all nodes still serve after earlier leases have
-// expired.
+// wantStillServing writes through n, waits for the existing read leases to expire, and checks that
+// all nodes still serve.
 func wantStillServing(t *testing.T, c *apitest.Cluster, n *apitest.Node, key string) {
 	t.Helper()
 	alive := func() {
@@ -40,8 +40,8 @@ func wantStillServing(t *testing.T, c *apitest.Cluster, n *apitest.Node, key str
 	c.Settle()
 }
 
-// A node loses and regains leadership before it notices, with no writes in between. It must treat
-// this as a new leadership and grant leases under the new term.
+// A node loses and regains leadership so quickly that it does not notice, and no write happens in
+// between. It must still act as a new leader and grant read leases under the new raft term.
 func TestTheLeadComesBackAtOnce(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -54,9 +54,9 @@ func TestTheLeadComesBackAtOnce(t *testing.T) {
 	}
 }
 
-// A frozen leader is replaced, then regains leadership as soon as it resumes. It must number its
-// commands above the interim leader's. Otherwise every node would halt on them, even after a
-// restart.
+// A frozen leader is replaced, then regains leadership as soon as it resumes. Its next commands
+// must have higher sequence numbers than those of the interim leader. A command with a stale number
+// would halt every node, even after a restart.
 func TestTheLeadComesBackToOneThatWasStopped(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()

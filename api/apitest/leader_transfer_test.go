@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A new leader drops the lease from its predecessor and gets its own one round trip later. Requests
-// wait for the new lease instead of failing.
+// A node that becomes leader drops the read lease that the previous leader granted it. It gets a
+// new lease one round trip later. Requests that arrive in between wait instead of failing.
 func TestANewLeaderRefusesNoRequest(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()

@@ -19,8 +19,9 @@ type ledger struct {
 	secrets map[string]string // issued secret → description
 }
 
-// Acked registers an effect. CheckAll then requires its audit record, and that Verify returns nil.
-// Send already registers every response for the audit check.
+// Acked registers an operation that the server acknowledged. CheckAll then looks for its audit
+// record and calls e.Verify. If a test only needs some audit record to exist, it can omit Acked:
+// Send registers every response for that check.
 func (l *ledger) Acked(e Effect) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -49,8 +50,9 @@ func (l *ledger) register(method, path string, r Reply) {
 	if ok {
 		token, secretID = r.Text("auth", "client_token"), r.Text("data", "secret_id")
 	}
-	// Responses without an envelope, and those to HEAD and OPTIONS, have no audit record to match.
-	// A partly failed batch is skipped too, as it is neither a success nor an error.
+	// Some responses cannot be matched to an audit record: those to HEAD and OPTIONS, and those
+	// whose body has no request ID. A partly failed batch is also skipped below, because it is
+	// neither a success nor an error.
 	bare := id == "" && len(r.Body) > 0 || method == "HEAD" || method == "OPTIONS"
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -54,7 +54,7 @@ path "jwt/*" { capabilities = ["create"] }`})
 	remove := func(node int, path string) racer { return racer{node, root, "DELETE", path, nil} }
 	type race struct {
 		name string
-		path string // %d is the attempt number, if each attempt has its own record
+		path string // %d, if present, stands for the attempt number
 		at   func(i int) (before object, one, two racer)
 		want map[string]string // expected data fields; dots separate nested names
 		gone bool              // a deleted record is also acceptable

@@ -24,7 +24,8 @@ func fastKeyTypes() []string {
 	return []string{"ecdsa-p256", "ecdsa-p384", "ecdsa-p521", "ed25519", "rsa-2048", "aes256-gcm96", "aes128-gcm96", "chacha20-poly1305", "xchacha20-poly1305", "hmac"}
 }
 
-// recordedKeys parses the node's key record into a map from "name/version form" to key bytes.
+// recordedKeys returns the private keys that a node with the RecordKeys option has generated. The
+// map is indexed by "name/version form", such as "mac/1 hmac".
 func recordedKeys(t *testing.T, n *apitest.Node) map[string][]byte {
 	t.Helper()
 	content, err := os.ReadFile(n.KeyRecord())
@@ -44,8 +45,8 @@ func recordedKeys(t *testing.T, n *apitest.Node) map[string][]byte {
 	return out
 }
 
-// For every key type and hash, single and batched HMACs match the standard library's result for the
-// recorded key.
+// For every key type and hash, single and batched HMACs match those that the standard library
+// computes with the same key.
 func TestEveryHMACIsTheStandardLibrarys(t *testing.T) {
 	skipIfShort(t, needsBuild)
 	t.Parallel()

@@ -102,7 +102,7 @@ func TestTheLeadIsHandedOver(t *testing.T) {
 	}
 	c.Unseal(f[1])
 	c.Settle()
-	wantStatus(t, leader.DoRetrying("POST", "sys/step-down", root, serverID(f[1].ID())), 204) // this node is now a follower
+	wantStatus(t, leader.DoRetrying("POST", "sys/step-down", root, serverID(f[1].ID())), 204) // the former leader forwards this request
 	if now := c.Leader(); now != f[1] {
 		t.Errorf("%s leads, want %s", now.ID(), f[1].ID())
 	}

@@ -28,8 +28,8 @@ func wantMigrated(t *testing.T, r apitest.Reply, typ string, revision int, names
 	}
 }
 
-// A serving node migrates from Shamir to transit, to two wrapping providers, to one of them, and
-// back to Shamir.
+// A serving node migrates its seal four times: from Shamir to transit, to transit plus exec, to
+// exec alone, and back to Shamir.
 func TestMigrations(t *testing.T) {
 	skipIfShort(t, needsProcesses)
 	t.Parallel()
@@ -121,13 +121,13 @@ func migrationsAreRecorded(t *testing.T, n *apitest.Node) {
 		"transit to transit transit/unseal, exec exec; transit to exec exec; exec to shamir" {
 		t.Errorf("recorded migrations: %s", got)
 	}
-	if len(wraps) != 5 { // one failed
+	if len(wraps) != 5 { // four successful attempts and one failed attempt
 		t.Errorf("recorded wrappings: %q", wraps)
 	}
 }
 
-// A transit seal that points back at this cluster through a proxy is detected by its cluster
-// identity.
+// A cluster cannot be its own transit seal. Even behind a proxy, the node recognises its own
+// cluster's identity and refuses the migration.
 func TestASealThatLeadsBackIsRefused(t *testing.T) {
 	t.Parallel()
 	external := newExternalKMS(t)

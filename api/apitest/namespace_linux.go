@@ -27,9 +27,11 @@ func newNamespace() (*os.File, error) {
 	return ns, err
 }
 
-// inNamespace calls do on a thread that has entered ns, so sockets and processes created by do
-// belong to ns. The thread is then restored rather than discarded, because its exit would kill the
-// processes it started.
+// inNamespace runs the callback on a thread that has entered ns. Sockets and processes that the
+// callback creates belong to ns.
+//
+// Afterwards the thread returns to its original namespace. It must not exit instead, because the
+// processes that it started would receive their parent-death signal.
 func inNamespace(ns *os.File, do func() error) error {
 	if ns == nil {
 		return do()

@@ -136,8 +136,9 @@ func (n *Node) dial(ctx context.Context, network, address string) (conn net.Conn
 	return conn, err
 }
 
-// apiFrom returns a URL at which n can reach other's API. Within a Network this is a proxy on n's
-// loopback, since tokens are sent in plaintext.
+// apiFrom returns a URL at which n can reach the other node's API. Within a Network, that API is
+// plaintext and listens only on its own namespace's loopback, so apiFrom starts a proxy on n's
+// loopback.
 func (n *Node) apiFrom(other *Node) string {
 	n.t.Helper()
 	if n.namespace == nil {
@@ -175,9 +176,9 @@ func (n *Node) apiFrom(other *Node) string {
 	return "http://" + l.Addr().String()
 }
 
-// Proxy proxies one node's connections to another's cluster port. carry must copy between the two
-// ends and return when both are closed. Open connections break when Through is called, and again
-// when stop is called.
+// Proxy intercepts one node's connections to another node's cluster port. It passes both ends of
+// each connection to the carry function, which must copy between them and return when both are
+// closed. Open connections break when Proxy is called, and again when stop is called.
 func (w *Network) Proxy(from, to *Node, carry func(in, out net.Conn)) (stop func()) {
 	w.t.Helper()
 	host := networkHost(to.place)

@@ -176,13 +176,13 @@ func TestNginxInFront(t *testing.T) {
 	x.refuses("no scope", 403, "", "/?scope=orders:write", bearer(mintJWT(n, "access", object{"scope": "orders:write"})))
 	x.refuses("forged", 401, noToken, "/", "X-Signet-Subject: root", "X-Vault-Token: "+n.Root())
 	x.refuses("the question itself", 404, "", "/_signet", bearer(good))
-	// Given two Authorization headers, nginx forwards neither, the first, or both joined, but never
-	// only the second.
+	// A valid second Authorization header must not override an invalid first one. nginx may forward
+	// neither, the first, or both joined, but never only the second.
 	if r, seen := x.ask("GET", "/", bearer("x"), bearer(good)); r.StatusCode < 400 || seen != nil {
 		t.Errorf("two headers: status %d", r.StatusCode)
 	}
 
-	// Operational failures return neither 2xx nor 401, which would blame the end user.
+	// Operational failures must deny the request, but not with 401, which would blame the end user.
 	n.Must("sys/policies/acl/gateway", object{"policy": `path "jwt/authorize/acme" { capabilities = ["deny"] }`})
 	x.refuses("a gateway without its policy", 403, "", "/", bearer(good))
 	n.Must("sys/policies/acl/gateway", object{"policy": `path "jwt/authorize/acme" { capabilities = ["update"] }`})

@@ -26,7 +26,7 @@ type Node struct {
 
 	t    testing.TB
 	o    options
-	dir  string // holds the configuration, the key record and, by default, data and audit log
+	dir  string // holds ConfigFile, KeyRecord and, by default, the data and audit directories
 	root string
 	keys []string // unseal shares in hex
 
@@ -39,7 +39,7 @@ type Node struct {
 
 	binary string // overrides the default binary
 
-	expected string // an alarm that the log may contain; see Expect
+	expected string // an error string that CheckAll tolerates in the log; see Expect
 
 	procMu sync.Mutex      // guards proc
 	proc   *daemon.Process // nil while stopped
@@ -99,7 +99,8 @@ func newNode(t testing.TB, opts []Option) *Node {
 	return n
 }
 
-// Transport returns a new transport to the node. Responses received through it are not registered.
+// Transport returns a new transport to the node. Its requests bypass Send, so CheckAll does not
+// look for their audit records.
 func (n *Node) Transport() *http.Transport {
 	tr := &http.Transport{
 		MaxIdleConnsPerHost: 32, DisableCompression: true, DialContext: n.dial,

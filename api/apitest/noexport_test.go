@@ -53,7 +53,7 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 			body = object{"key": n.Shares()[0]} // Signet-specific routes reject unknown fields
 		}
 		if path == "sys/policies/check" {
-			body = object{"path": "transit/keys/x"} // likewise
+			body = object{"path": "transit/keys/x"} // this route also rejects unknown fields
 		}
 		if own := prepareAppRoleRoute(t, n, path); own != nil {
 			body = own
@@ -175,7 +175,8 @@ func keyScanner(t *testing.T, n *apitest.Node) *apitest.Scanner {
 	return s
 }
 
-// privateForms detects unrecorded private keys by their format: PEM, JWK or base64-encoded DER.
+// privateForms detects private keys by their format: PEM, JWK or base64-encoded DER. Unlike
+// keyScanner, it does not need to know the keys.
 func privateForms(body []byte) []string {
 	var found []string
 	if strings.Contains(string(body), "PRIVATE KEY") {

@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// Introspection follows RFC 7662 (requirements INT-01 to INT-05).
+// Introspection follows RFC 7662.
 func TestIntrospectionByTheRFC(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -22,8 +22,8 @@ func TestIntrospectionByTheRFC(t *testing.T) {
 		return postForm(n, path, n.Root(), form, headers...)
 	}
 
-	// INT-01: requests are POSTed forms. The token is required and never read from the URL. The
-	// hint is ignored.
+	// Requests are POSTed forms. The token is required and never read from the URL. token_type_hint
+	// is ignored.
 	for _, method := range []string{"GET", "PUT", "DELETE", "HEAD"} {
 		if r := n.Do(method, path+"?token="+token, n.Root(), nil); r.Status != 405 || r.Header.Get("Allow") != "POST" {
 			t.Errorf("%s: %s", method, r)
@@ -50,7 +50,7 @@ func TestIntrospectionByTheRFC(t *testing.T) {
 		t.Error(r)
 	}
 
-	// INT-02: the caller is authenticated.
+	// The caller must authenticate.
 	for name, headers := range map[string][]string{
 		"nobody": nil, "a wrong token": {"Authorization", "Bearer sgt.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"}, "not base64": {"Authorization", "Basic %"},
 		"wrong credentials": basic("a", "b"), "another scheme": {"Authorization", "Digest x"},
@@ -78,7 +78,7 @@ func TestIntrospectionByTheRFC(t *testing.T) {
 		t.Error(r)
 	}
 
-	// INT-03: the response for an inactive token does not reveal the cause.
+	// The response for an inactive token does not reveal the cause.
 	expired := n.Must("jwt/sign/acme/access", object{"sub": "user:1", "aud": "api://orders", "ttl": 1}).Text("data", "token")
 	foreign := n.Must("jwt/sign/other/access", object{"sub": "user:1", "aud": "api://orders"}).Text("data", "token")
 	revoked := issue(n, "user:9")
@@ -100,8 +100,7 @@ func TestIntrospectionByTheRFC(t *testing.T) {
 		t.Error(r)
 	}
 
-	// INT-04 and INT-05: the response for an active token has the standard fields and is not
-	// cacheable.
+	// The response for an active token has the standard fields and is not cacheable.
 	r := ask(url.Values{"token": {token}})
 	for member, want := range map[string]any{
 		"active": true, "token_type": "Bearer", "sub": "user:1", "iss": "https://acme.example", "scope": "orders:read",
@@ -120,7 +119,7 @@ func TestIntrospectionByTheRFC(t *testing.T) {
 	}
 }
 
-// Revocation follows RFC 7009 (requirements REV-01 to REV-03).
+// Revocation follows RFC 7009.
 func TestRevocationByTheRFC(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -197,8 +196,9 @@ func TestBasicGoesByTheAddressesOfTokens(t *testing.T) {
 	}
 }
 
-// When audit log space is low, HTTP Basic is refused like a login: before the credentials are
-// checked, and without consuming a use. Token authentication still works.
+// When audit log space is low, HTTP Basic authentication is refused, as logins are. The refusal
+// comes before the credentials are checked, so the secret ID keeps its remaining uses. Token
+// authentication still works.
 func TestBasicOnAnAlmostFullDisk(t *testing.T) {
 	t.Parallel()
 	mount := tmpfs(t, "48m")

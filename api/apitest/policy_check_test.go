@@ -106,7 +106,8 @@ path "sys/capabilities-accessor" { capabilities = ["update"] }
 			wantError(t, n.Post(checkPath, asker, q), status, want)
 		}
 	}
-	// Checking named policies needs read access only to those. A token may always check itself.
+	// To check policies by name, the caller needs read access to just those policies. A token may
+	// always check its own access.
 	half := n.NewToken("half")
 	wantStatus(t, n.Post(checkPath, half, object{"path": "a", "policies": "secret"}), 200)
 	wantError(t, n.Post(checkPath, half, object{"path": "a", "policies": "secret,root"}), 403, "permission_denied")

@@ -171,10 +171,12 @@ func (n *Node) Stop() {
 	}
 }
 
-// Expect allows one alarm in the log, for a test that provokes it, for example with a failing disk.
+// Expect lets the node's log contain one of the strings that normally fail CheckAll (see alarms).
+// Use it in a test that provokes the error, for example with a failing disk.
 func (n *Node) Expect(alarm string) { n.expected = alarm }
 
-// Exited reports whether the process has exited on its own. Exit returns its status.
+// Exited reports whether the process has exited on its own. Call [Node.Exit] to get the exit
+// status.
 func (n *Node) Exited() bool {
 	n.procMu.Lock()
 	defer n.procMu.Unlock()

@@ -104,7 +104,8 @@ func wantExit(t *testing.T, status int, text string, args ...string) {
 	}
 }
 
-// configFor writes a configuration file for dataDir, appends more, and returns its path.
+// configFor writes a configuration file for dataDir, with any extra HCL appended, and returns its
+// path.
 func configFor(t *testing.T, dataDir, more string) string {
 	t.Helper()
 	return writeFile(t, filepath.Join(t.TempDir(), "signet.hcl"), fmt.Appendf(nil,

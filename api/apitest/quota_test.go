@@ -26,7 +26,7 @@ const (
 	flooder          = "127.0.0.2"
 	floodTime        = 3 * time.Second
 	floodRequests    = 3000
-	floodConnections = 24 // connections
+	floodConnections = 24
 	floodRate        = 100
 )
 
@@ -221,9 +221,9 @@ func TestAFloodFromOneAddress(t *testing.T) {
 	}
 }
 
-// checkFloodAudit waits until every flood request is recorded or counted, then checks the audit limits
-// for one address: a burst of ten records, then ten records and one summary per second, all of
-// bounded size.
+// checkFloodAudit waits until every flood request has its own audit record or is counted in a
+// summary record. It then checks the number and size of those records. One address may cause a
+// burst of ten records, then ten records and one summary per second.
 func checkFloodAudit(t *testing.T, n *apitest.Node, sent int64) {
 	t.Helper()
 	var single, summaries, counted int64

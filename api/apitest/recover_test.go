@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// recoverNode runs "signet operator recover" on a node's files, with typed as its stdin.
+// recoverNode runs "signet operator recover" on a node's files, with the given text on stdin.
 func recoverNode(t *testing.T, n *apitest.Node, typed string, more ...string) (code int, out string) {
 	t.Helper()
 	args := append([]string{"operator", "recover", "--config", n.ConfigFile()}, more...)
@@ -104,8 +104,8 @@ func TestASurvivorRecoversTheCluster(t *testing.T) {
 	}
 	survivor.Must("transit/keys/after", object{"type": "ed25519"})
 
-	// The lost nodes return with their data. They belong to the old epoch, so the survivor ignores
-	// them.
+	// The lost nodes return with their data. Recovery started a new cluster epoch, and they are
+	// still in the old one, so the survivor ignores them.
 	for _, n := range lost {
 		n.Start()
 	}
@@ -120,7 +120,7 @@ func TestASurvivorRecoversTheCluster(t *testing.T) {
 		n.Stop()
 	}
 
-	// A new node can join in the new epoch.
+	// A new node can join the recovered cluster.
 	fresh := c.Add("fresh")
 	c.Join(fresh, false)
 	c.Eventually("the new node serves", func() bool { return fresh.Get("sys/health?standbyok=true", "").Status == 200 })
@@ -142,9 +142,11 @@ func TestAnEmptyDirectoryIsNotRecovered(t *testing.T) {
 	}
 }
 
-// Three of five nodes are lost permanently, and one survivor has a longer log than the other.
-// Recovering both with the same list of lost nodes preserves the longer log. The test then recovers
-// one survivor alone, which refuses the other until that node is wiped.
+// Three of five nodes are lost permanently, and one survivor has a longer raft log than the other.
+// Recovering both with the same list of lost nodes preserves the longer log.
+//
+// The test then runs a second recovery that keeps only one survivor. The excluded node is refused
+// until its data is wiped.
 func TestTwoSurvivorsRecoverTheCluster(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -280,7 +282,7 @@ func TestAFailedRecoveryIsAudited(t *testing.T) {
 	for _, n := range c.Nodes {
 		n.Kill()
 	}
-	// The recovery cannot rename its first file over a directory.
+	// Make the recovery fail by putting a directory where it will rename its first file.
 	must(t, os.Mkdir(filepath.Join(survivor.DataDir(), "raft", "recovered"), 0o700))
 	code, out := recoverNode(t, survivor, lost[0].ID()+"\n"+lost[1].ID()+"\n")
 	survivor.NoteOfflineCommand()

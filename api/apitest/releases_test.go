@@ -193,8 +193,8 @@ func (a *recordedExchange) again(t *testing.T, n *apitest.Node) {
 	}
 }
 
-// missing returns the path of a field of want that is absent or different in have, or "" if there
-// is none.
+// missing compares two JSON values. It returns the path of an expected field that is absent or
+// different in the actual value, or "" if all expected fields match.
 func missing(want, have any) string {
 	object, ok := want.(map[string]any)
 	if !ok {

@@ -63,7 +63,7 @@ func TestHangupReloadsTheLogLevel(t *testing.T) {
 	n := apitest.New(t)
 	n.Configure(`log_level = "error"`)
 	must(t, syscall.Kill(n.Pid(), syscall.SIGHUP))
-	// The reload message is itself suppressed at the new level.
+	// Each reload logs a message at level info. Once the new level applies, SIGHUP logs nothing.
 	eventually(t, "nothing is logged at level error", func() bool {
 		before := n.Log()
 		must(t, syscall.Kill(n.Pid(), syscall.SIGHUP))

@@ -22,9 +22,9 @@ func (n *Node) Command(stdin string, args ...string) (code int, stdout, stderr s
 	return cmd.ProcessState.ExitCode(), out.String(), err.String()
 }
 
-// RestoreFrom restores a backup into n's empty data directory, using the shares of the node from. It
-// starts and unseals n and returns the new one-node cluster. more holds additional flags for the
-// restore command.
+// RestoreFrom restores a backup into n's empty data directory, starts and unseals n, and returns
+// the new one-node cluster. The first argument is a node of the backed-up cluster, which supplies
+// the unseal shares. Trailing arguments are passed to the restore command.
 func (n *Node) RestoreFrom(from *Node, backup string, more ...string) *Cluster {
 	n.t.Helper()
 	n.adoptSecrets(from)

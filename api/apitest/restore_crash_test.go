@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/client"
 )
 
-// fillState writes large policies until the state spans at least the given number of restore
-// pieces.
+// fillState writes large policies until a restore of the state needs at least the given number of
+// pieces. A restore stages the state through the raft log in pieces of 256 KiB.
 func fillState(n *apitest.Node, pieces int) {
 	text := `path "a" { capabilities = ["read"] }` + "\n#" + strings.Repeat("x", 60<<10)
 	for i := range pieces*256/60 + 1 {

@@ -58,8 +58,8 @@ func sameOnAll(t *testing.T, c *apitest.Cluster) {
 	})
 }
 
-// Restoring an old backup brings back lost definitions. It never undoes a revocation or destruction
-// on any node, even with force.
+// Restoring an old backup brings back deleted definitions, such as policies, roles and profiles. It
+// never undoes a revocation or destruction on any node, even with force.
 func TestARestoreBringsNothingBackThatWasTakenAway(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -272,8 +272,8 @@ path "sys/storage/raft/snapshot-force" { capabilities = ["sudo"] }`})
 	wantError(t, restore(n, raw), 503, "sealed")
 }
 
-// A backup taken before an earlier restore requires force. A restore never revokes the caller's
-// token.
+// Once a cluster has been restored, backups taken before that restore can only be restored with
+// force. A restore never revokes the caller's token.
 func TestABackupOfAnOlderGenerationNeedsForce(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -368,7 +368,7 @@ func TestTheRightToRestoreIsAskedAgain(t *testing.T) {
 		n.Must("sys/policies/acl/restorer", may)
 		raw = save(t, n)
 		token := make()
-		if uses != 1 { // the request itself consumes a single-use token
+		if uses != 1 { // a single-use token is already used up by the request, so there is nothing to revoke
 			if code := send(token, func() { n.Must("auth/token/revoke", object{"token": token}) }); code != 403 {
 				t.Errorf("%s, revoked meanwhile: %d", what, code)
 			}

@@ -13,7 +13,7 @@ import (
 )
 
 // Clients retry unanswered requests with the same idempotency key while the node is killed
-// repeatedly. Every request takes effect exactly once (invariant I2).
+// repeatedly. Every request takes effect exactly once.
 func TestRetriesThroughKillsHaveOneEffect(t *testing.T) {
 	skipIfShort(t, needsProcesses)
 	t.Parallel()

@@ -8,8 +8,9 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A retry of an in-flight revocation waits for the revocation barrier too. It must not return while
-// a partitioned node still accepts the token under its lease.
+// A revocation returns only when every node has applied it or lost its read lease. This wait is the
+// revocation barrier. A retry of an in-flight revocation must wait too, because a partitioned node
+// may still accept the token.
 func TestARepeatedRevocationWaitsToo(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -58,14 +59,14 @@ func TestARevocationThatFindsNothingWaitsToo(t *testing.T) {
 	root, leader, cut, other := c.Nodes[0].Root(), c.Leader(), c.Followers()[0], c.Followers()[1]
 	token := leader.NewToken("default")
 	wantStatus(t, cut.Get("auth/token/lookup-self", token), 200)
-	time.Sleep(2300 * time.Millisecond) // let any previous leader's leases expire
+	time.Sleep(2300 * time.Millisecond) // let read leases granted by any previous leader expire
 	net.Isolate(cut, c.Nodes...)
 	first := make(chan apitest.Reply, 1)
 	go func() {
 		r, _ := leader.Send("POST", "auth/token/revoke", root, object{"token": token})
 		first <- r
 	}()
-	// Send the second revocation once the first has committed and is waiting at the barrier.
+	// Wait until the first revocation has committed. It is then held at the revocation barrier.
 	for end := time.Now().Add(time.Second); time.Now().Before(end) && other.Get("auth/token/lookup-self", token).Status == 200; {
 		time.Sleep(5 * time.Millisecond)
 	}

@@ -43,7 +43,7 @@ func jwtRevocations() (rows []revocationCase) {
 	for _, state := range []string{"active", "suspended", "pending", "retired", "encrypted"} {
 		for way, revoke := range ways {
 			if state == "encrypted" && way == "by itself" {
-				continue // the API refuses this and names the alternative
+				continue // jwt/revoke does not accept an encrypted token
 			}
 			rows = append(rows, revocationCase{way: "a JWT (" + state + ") revoked " + way, give: func(w *caseEnv) (func(*apitest.Node), func(*apitest.Node) bool) {
 				w.n.Must("jwt/issuers/"+w.name, object{"issuer": "https://" + w.name + ".example", "jwks_max_age": 1, "rotation": object{"lead_time": 2}})

@@ -7,15 +7,15 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// revocationCase is one way to revoke a credential, key or permission in a particular state. give creates
-// the object and returns two functions: take revokes it through a node, and there reports whether a
-// node still accepts it.
+// revocationCase is one way to revoke a credential, key or permission in a particular state. Its
+// give function creates the object and returns two functions. The first revokes the object through
+// a node. The second reports whether a node still accepts the object.
 type revocationCase struct {
 	way  string
 	give func(w *caseEnv) (take func(n *apitest.Node), there func(n *apitest.Node) bool)
 
-	// comesBack marks definitions, such as policies and roles, which a restore resets to their
-	// backed-up values (kms/state/DESIGN.md). Credentials and keys never come back.
+	// comesBack is true if restoring a backup undoes the revocation. That applies to definitions
+	// such as policies and roles, but never to credentials or keys (kms/state/DESIGN.md).
 	comesBack bool
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Revoking a subject or client ID rejects all earlier tokens on every node and no later ones, as
-// long as clock skew is within tolerance.
+// After a subject or client ID is revoked, every node rejects its earlier tokens and accepts its
+// later ones. This also holds when the nodes' clocks differ within the tolerated skew.
 func TestRevocationsWhileClocksDiffer(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -29,7 +29,8 @@ func TestRevocationsWhileClocksDiffer(t *testing.T) {
 		})
 		return token
 	}
-	// round issues a token on every node, calls between, and revokes through the leader.
+	// round issues a token on every node, runs the callback, and then revokes the tokens through
+	// the leader by the given claim.
 	round := func(what, by string, between func()) {
 		t.Helper()
 		var before []string

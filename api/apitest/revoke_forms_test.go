@@ -8,8 +8,9 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Revoking an unknown credential succeeds, so a real one must be recognised even with the quotes,
-// prefixes or byte order mark that it has when copied from a file.
+// A credential copied from a file may come with quotes, a prefix or a byte order mark. Revocation
+// must still recognise it. A failure to do so could go unnoticed, because revoking an unknown
+// credential also succeeds.
 func TestCredentialsAreRevokedAsFilesHoldThem(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

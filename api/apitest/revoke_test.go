@@ -41,8 +41,8 @@ func reasonOf(t *testing.T, n *apitest.Node, token string) string {
 
 const inactive = `{"active":false}` + "\n"
 
-// A revoked token is rejected immediately, and still after a kill, a restart and loading a snapshot
-// (REV-02, REV-03, attack 21).
+// A revoked token is rejected immediately. It stays rejected after a kill, after a restart, and
+// after the node loads a raft snapshot.
 func TestRevokedTokensStayRevoked(t *testing.T) {
 	skipIfShort(t, needsLoad)
 	t.Parallel()
@@ -96,7 +96,7 @@ func TestRevokedTokensStayRevoked(t *testing.T) {
 	}
 }
 
-// A revocation does not affect other issuers, or a later issuer with the same name (attack 22).
+// A revocation does not affect other issuers, or a later issuer with the same name.
 func TestRevocationsBelongToOneIssuer(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -164,7 +164,7 @@ func TestNoKillGivesASecondUse(t *testing.T) {
 			ask()
 		}
 		switch active.Load() {
-		case 0: // the winning response was lost in the kill
+		case 0: // the one response that said "active" was lost in the kill
 			unknown++
 		case 1:
 			first++

@@ -14,9 +14,9 @@ import (
 type tableRoute struct {
 	methods []string
 	pattern string // below /v1/, with {mount}, {name}, {hash}, {policy}, {role}, {kind}, {version}, {source}, {bytes}
-	auth    string // "public" or "token"
+	auth    string // the constant's name, such as "public" or "token"
 	action  string
-	timeout string // the constant's name: "quick", "commit" or "making"
+	timeout string // the constant's name, such as "quick" or "commit"
 }
 
 // routeTable parses the route table from the source of package api, so that tests cover new routes
@@ -95,8 +95,8 @@ func textOf(t *testing.T, e ast.Expr, texts map[string]string) string {
 	return ""
 }
 
-// fill returns a path for the route. names are placeholder and value pairs that override the
-// defaults.
+// fill returns the route's path with its placeholders filled in. The arguments alternate between
+// placeholder and value, and override the default values.
 func (r tableRoute) fill(names ...string) string {
 	return strings.NewReplacer(append(names, "{mount}", "transit", "{hash}", "sha2-256", "{policy}", "default", "{role}", "ci", "{version}", "1", "{source}", "platform", "{bytes}", "16", "{issuer}", "acme", "{profile}", "access")...).Replace(r.pattern)
 }

@@ -62,7 +62,8 @@ func TestTheSDKThroughARollingRestart(t *testing.T) {
 }
 
 // signUntilDrained signs on one node, without retries, until a response carries "Connection:
-// close". The channel receives nil then, or the error of a request that failed first.
+// close". It then sends nil on the returned channel. If a request fails before that, it sends the
+// error instead.
 func signUntilDrained(n *apitest.Node, key string) <-chan error {
 	url, root, told, begun := n.URL(), n.Root(), make(chan error, 1), make(chan struct{})
 	go func() {

@@ -68,8 +68,9 @@ func TestSealTokenLifetime(t *testing.T) {
 	})
 }
 
-// retryStep calls act and polls check, starting over every ten seconds. On a busy machine a short
-// token can expire unrenewed, and a slow renewal can hide that the granted lifetime shrank.
+// retryStep calls act and polls check, starting over every ten seconds. A step can fail by chance
+// on a busy machine: a short-lived token may expire before it is renewed, or a slow renewal may
+// hide that the granted lifetime shrank.
 func retryStep(t *testing.T, act func(), check func() error) {
 	t.Helper()
 	var err error

@@ -10,7 +10,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A sealed node tracks membership changes by asking which configurations in its log are in effect.
+// A sealed node learns of a member that joins, and remembers it across a restart. It has to ask the
+// cluster which of the membership records in its raft log is current.
 func TestASealedNodeFollowsTheMembers(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -35,7 +36,8 @@ func TestASealedNodeFollowsTheMembers(t *testing.T) {
 	c.Settle()
 }
 
-// A replica that was removed while down learns of its removal, although it never requests votes.
+// A non-voting replica that was removed while down learns of its removal after it restarts. Unlike
+// a voter, it cannot find out from refused vote requests.
 func TestARemovedReplicaHearsOfIt(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()

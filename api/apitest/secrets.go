@@ -59,8 +59,9 @@ func (s *Scanner) add(label string, b []byte) {
 	}
 }
 
-// inBase64 returns the base64 characters that depend only on secret, when it is encoded at the byte
-// offset before in a longer text.
+// inBase64 returns the characters that secret produces inside a longer base64 text. The last
+// argument is the number of bytes that precede secret. Characters at either end that also depend on
+// neighbouring bytes are left out.
 func inBase64(enc *base64.Encoding, secret []byte, before int) []byte {
 	text := enc.EncodeToString(append(make([]byte, before), secret...))
 	head := (before*8 + 5) / 6             // skip characters that include preceding bits

@@ -254,7 +254,7 @@ func (w *watcher) logins(ok func(apitest.Reply) apitest.Reply) {
 		}
 		w.do("DELETE", roleAt+"web/secret-id/destroy?secret_id="+s+"x", root, nil)
 		if s == custom {
-			continue // a custom secret ID is indistinguishable from a name
+			continue // the server cannot tell a custom secret ID from a name, so it cannot redact it
 		}
 		w.do("GET", roleAt+s, root, nil)
 		w.do("POST", roleAt+s, root, object{"role_id": s, "token_policies": s, "application": s})

@@ -7,8 +7,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Writing "" resets a setting to its default on every configuration route. Silently keeping a
-// period or a permission would mislead the operator.
+// Writing "" resets a setting to its default on every configuration route. If "" were ignored, an
+// operator could believe that a period or permission was removed while it still applied.
 func TestASettingIsTakenBack(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -18,7 +18,7 @@ func TestASettingIsTakenBack(t *testing.T) {
 	n.Must("auth/token/roles/r", nil)
 	n.Must("auth/approle/role/r", nil)
 	for _, c := range []struct {
-		path, read string // read defaults to path
+		path, read string // paths for writing and reading; the second defaults to the first
 		set        object
 	}{
 		{"auth/token/roles/r", "", object{

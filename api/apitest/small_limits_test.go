@@ -6,10 +6,11 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Encryption limits of smallLimits. The real values are 2^32, 2^31 and blocks of 2^12 to 2^20.
+// Encryption limits of the smallLimits build. In production, a key version allows 2^32 encryptions
+// and rotates at 2^31, and nodes reserve encryptions in blocks of 2^12 to 2^20.
 const (
 	encryptionLimit = 1 << 15
-	rotateThreshold = 1 << 11 // well below half, because rotation is no faster in this build
+	rotateThreshold = 1 << 11 // far below the limit, to leave time for the rotation to finish
 	encryptionBlock = 256
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// forge repacks a snapshot with one string in meta.json replaced and the checksums recomputed,
-// which is possible without the barrier key.
+// forge repacks a snapshot with one string in meta.json replaced, and recomputes the checksums. An
+// attacker could do the same without knowing any key.
 func forge(t *testing.T, raw []byte, old, replacement string) []byte {
 	t.Helper()
 	z, err := gzip.NewReader(bytes.NewReader(raw))

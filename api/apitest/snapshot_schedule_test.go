@@ -64,7 +64,7 @@ func TestScheduledSnapshotsAreKept(t *testing.T) {
 		n.Must("transit/keys/web", object{"type": "ed25519"}) // advance the index between snapshots
 		n.Must("sys/policies/acl/p", object{"policy": fmt.Sprintf(`path "p%d" { capabilities = ["read"] }`, len(seen))})
 		whole, all := scheduledIn(t, dir)
-		if all > 8 { // two unrelated files, plus two retained snapshots and a new one with their tombstones
+		if all > 8 { // 2 unrelated files, 3 snapshots (2 retained, 1 new) and their 3 tombstone files
 			t.Fatalf("there are %d files: %v", all, whole)
 		}
 		for _, path := range whole {
@@ -162,7 +162,8 @@ func TestNothingIsScheduledWithoutAChange(t *testing.T) {
 	eventually(t, "a change is backed up", func() bool { whole, _ := scheduledIn(t, dir); return len(whole) > before || len(whole) == 2 })
 }
 
-// Snapshots with future timestamps, left by a fast clock, are pruned before newer backups.
+// A clock that ran ahead can leave snapshots dated in the future. Retention must delete those
+// rather than the snapshots that were really taken later.
 func TestScheduledSnapshotsAfterAClockWasAhead(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()

@@ -56,14 +56,14 @@ func TestThreeMonths(t *testing.T) {
 			age := today - 15*i
 			check(fmt.Sprintf("JWT of %d days", age), c.Nodes[1].Must("jwt/verify/acme", object{"token": tokens[i], "audience": "api"}).At("data", "active"), age < 20)
 			check("signature", c.Nodes[2].Must("transit/verify/web", object{"input": "aGk=", "signature": signature.Text("data", "signature")}).At("data", "valid"), true)
-			if age != 45 { // its segment may end with a record from after the jump
+			if age != 45 { // at this age the record may still exist, if its log segment also has a later record
 				check("its record", len(records(t, n, ofRequest(signature))) == 1, age < 40)
 			}
 		}
 		t.Logf("day %d: %s; rotations %v", today, strings.Join(seen, ", "), rotations(t, n))
 	}
-	// Restart every node, then replace the audit logs because CheckAll does not support pruned
-	// logs.
+	// Check that every node still restarts. Then start fresh audit logs, because CheckAll does not
+	// support pruned logs.
 	for _, node := range c.Nodes {
 		node.Stop()
 		node.Start()

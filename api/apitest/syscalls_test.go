@@ -62,7 +62,8 @@ func TestDurabilityByTheOrderOfSystemCalls(t *testing.T) {
 					step{"write", "TCP", r.RequestID()},
 				)
 			}
-			// Match without the method, because net/http reads its first byte separately.
+			// The patterns omit the HTTP method, because net/http reads a request's first byte in a
+			// separate system call.
 			tr.want(t, "sign", " /v1/transit/sign/web ", one(sign))
 			tr.want(t, "create", " /v1/transit/keys/traced ", two(create))
 			tr.want(t, "rotate", " /v1/transit/keys/traced/rotate ", two(rotate))

@@ -42,7 +42,7 @@ func TestATokenOfCountedUses(t *testing.T) {
 	wantText(t, r, "permission denied")
 	wantError(t, n.Post("auth/token/lookup-accessor", n.Root(), object{"accessor": accessor}), 400, "token_not_found")
 	uses := records(t, n, func(rec audit.Parsed) bool { return rec.Operation == "auth/token/use" && rec.Accessor == accessor })
-	if len(uses) != 10 { // intent and outcome
+	if len(uses) != 10 { // an intent record and an outcome record for each of the five uses
 		t.Errorf("%d records of 5 uses", len(uses))
 	}
 	again := newToken(t, n, n.Root(), object{"policies": "default", "num_uses": "2", "ttl": "1h"}).Text("auth", "client_token")
@@ -107,7 +107,7 @@ func TestPeriodsAndExplicitEnds(t *testing.T) {
 	for _, c := range []struct {
 		body            object
 		lease, warnings int64
-		renewed, more   int64 // lease and warning count after renewing for 1,000 hours
+		renewed, more   int64 // lease_duration and number of warnings after asking to renew for 1,000 hours
 	}{
 		{object{"ttl": "1h"}, 3600, 0, longest, 1},
 		{object{"ttl": "500ms"}, 1, 0, longest, 1},
@@ -216,7 +216,7 @@ func TestWhatOnlySudoMayAskOfATOken(t *testing.T) {
 }
 
 // An accessor cannot authenticate and does not reveal its token. Each accessor operation needs its
-// own permission (attack 50).
+// own permission.
 func TestAccessorsAreNoWayIn(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)

@@ -173,7 +173,7 @@ func TestRevocationTakesTheChildrenAtOnce(t *testing.T) {
 	wantError(t, n.Get("sys/mounts", n.Root()), 403, "invalid_token")
 }
 
-// A request that starts after a revocation has returned is never accepted (invariant I7).
+// A request that starts after a revocation has returned is never accepted.
 func TestNothingIsAcceptedAfterARevocation(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)

@@ -207,7 +207,7 @@ func TestInitHappensOnce(t *testing.T) {
 	n.Unseal()
 }
 
-// A sealed node returns 503 on all but a few routes, regardless of the token (invariant I11).
+// A sealed node returns 503 on all but a few routes, regardless of the token.
 func TestASealedNodeAnswersNothingElse(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)

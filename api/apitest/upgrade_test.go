@@ -9,8 +9,9 @@ import (
 // released is the 0.4.0 daemon, which supports feature level 1.
 var released = apitest.Commit("f64d2e785be1109ea78ef70d40530a131fc6762a")
 
-// A cluster is upgraded from the last release node by node, under load. Old and new nodes accept
-// every write that both support, under an old or a new leader, and their states stay identical.
+// A cluster is upgraded from the last release node by node, under load. Every write that both
+// releases support must succeed, whichever release the receiving node and the leader run. All nodes
+// must keep identical state.
 func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -53,7 +54,7 @@ type everyWrite struct {
 	number int
 }
 
-// under transfers leadership to leader, sends each write once, and compares the nodes' states.
+// under makes the given node the leader, sends each write once, and compares the nodes' states.
 func (w *everyWrite) under(leader *apitest.Node) {
 	t, c := w.t, w.c
 	t.Helper()
@@ -72,7 +73,7 @@ func (w *everyWrite) under(leader *apitest.Node) {
 			what := method + " " + route.pattern + " at " + n.ID() + " while " + leader.ID() + " leads"
 			request := prepareWrite(t, n, route, method, w.number)
 			answer := n.DoRetrying(method, request.path, request.token, request.body)
-			if code := answer.Code(); answer.Status > 299 && code != "unsupported_path" && code != "cluster_level" { // new in this release
+			if code := answer.Code(); answer.Status > 299 && code != "unsupported_path" && code != "cluster_level" { // both codes mean that the write is new in this release
 				t.Errorf("%s: %s", what, answer)
 			}
 		}

@@ -11,8 +11,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Each subtest covers a detail of the HTTP API that an existing Vault client depends on. The
-// numbers follow the list of traps in the HTTP contract.
+// Each subtest covers a detail of the HTTP API that an existing Vault client depends on.
 func TestTraps(t *testing.T) {
 	t.Parallel()
 	n := apitest.Dev(t)

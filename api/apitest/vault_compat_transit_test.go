@@ -78,7 +78,7 @@ func compatKeyMap(t *testing.T, n *apitest.Node) {
 
 func compatJWSMarshaling(t *testing.T, n *apitest.Node) {
 	for key, length := range map[string]int{"ec": 86, "ed": 86, "rsa": 342} { // unpadded base64 of 64, 64 and 256 bytes
-		for range 8 { // only some signatures reveal the base64 alphabet
+		for range 8 { // repeat, because a signature may lack the characters that distinguish base64url
 			body := object{"input": "aGk=", "marshaling_algorithm": "jws"}
 			signature := n.Must("transit/sign/"+key, body).Text("data", "signature")
 			text := strings.TrimPrefix(signature, "vault:v1:")
@@ -125,7 +125,7 @@ func compatSignaturePrefix(t *testing.T, n *apitest.Node) {
 
 func compatRSADefaults(t *testing.T, n *apitest.Node) {
 	signature := n.Must("transit/sign/rsa", object{"input": "aGk="}).Text("data", "signature")
-	for salt, valid := range map[string]bool{"auto": true, "222": true, "hash": false, "221": false} { // 256 - 32 - 2
+	for salt, valid := range map[string]bool{"auto": true, "222": true, "hash": false, "221": false} { // longest salt: 256 (modulus) - 32 (hash) - 2 = 222 bytes
 		r := n.Must("transit/verify/rsa", object{"input": "aGk=", "signature": signature, "salt_length": salt})
 		if r.At("data", "valid") != valid {
 			t.Errorf("salt %s: %s", salt, r)

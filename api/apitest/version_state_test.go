@@ -237,7 +237,7 @@ func TestStatesThatAreRefused(t *testing.T) {
 		t.Log(what)
 		wantError(t, n.Post(c.path+"/state", n.Root(), c.body), 400, c.code)
 	}
-	// To destroy needs sudo beside update.
+	// Destroying a version needs the "sudo" capability as well as "update".
 	n.Must("transit/keys/web/rotate", nil)
 	n.Must("transit/keys/web/state", object{"version": 1, "state": "retired"})
 	keeper := n.Allow("keeper", "transit/keys/web/state", "update")
@@ -245,8 +245,8 @@ func TestStatesThatAreRefused(t *testing.T) {
 	wantStatus(t, n.Post("transit/keys/web/state", keeper, object{"version": 1, "state": "suspended"}), 200)
 }
 
-// No request that starts after a suspension has returned gets a signature, even under concurrent
-// load (attack 27).
+// Once the call that suspends a key version has returned, no new request gets a signature from that
+// version, even under concurrent load.
 func TestNothingIsSignedAfterASuspension(t *testing.T) {
 	skipIfShort(t, needsLoad)
 	t.Parallel()

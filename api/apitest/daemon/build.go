@@ -76,9 +76,11 @@ func ModuleRoot() (string, error) {
 	return "", errors.New("the working directory is not inside a Signet checkout")
 }
 
-// TrackSources makes the sources of packages, given relative to the module root, inputs of the
-// running test. The go test cache ignores files that only a child process reads, and would
-// otherwise report a stale pass after the server has changed.
+// TrackSources makes go test rerun the current test when the sources of the given packages change.
+// Package paths are relative to the module root.
+//
+// The test cache tracks only files that the test process itself accesses, not those that a child
+// such as go build reads. TrackSources therefore calls os.Stat on every source file.
 func TrackSources(packages ...string) error {
 	root, err := ModuleRoot()
 	if err != nil {

@@ -28,7 +28,8 @@ func NewClient(url, token string) *Client {
 	}}
 }
 
-// CloseIdle closes idle connections. One that was never used delays a server's shutdown by seconds.
+// CloseIdle closes idle connections. An open connection that never carried a request delays a
+// server's shutdown by seconds.
 func (c *Client) CloseIdle() { c.http.CloseIdleConnections() }
 
 // A StatusError is a response with a status other than 2xx.
@@ -96,7 +97,7 @@ func (c *Client) Call(ctx context.Context, method, path string, in, out any) err
 	return nil
 }
 
-// Init initializes a new cluster with n shares, of which threshold unseal it.
+// Init initializes a new cluster with n shares and the given unseal threshold.
 func (c *Client) Init(ctx context.Context, n, threshold int) (shares []string, rootToken string, err error) {
 	var out struct {
 		Keys      []string `json:"keys"`
@@ -109,7 +110,8 @@ func (c *Client) Init(ctx context.Context, n, threshold int) (shares []string, r
 	return out.Keys, out.RootToken, err
 }
 
-// Unseal submits shares in order. It returns an error unless exactly the last one unseals the node.
+// Unseal submits shares in order. It returns an error if the node unseals before the last share, or
+// is still sealed after it.
 func (c *Client) Unseal(ctx context.Context, shares ...string) error {
 	for i, share := range shares {
 		var out struct {

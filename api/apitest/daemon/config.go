@@ -69,9 +69,9 @@ func DevArgs(rootToken string) []string {
 // ReserveAddress returns a free loopback address for a server that must keep its port across
 // restarts.
 //
-// The port stays available while that server is down. It is below the range that the kernel assigns
-// automatically (32768 and up), and this process holds the UDP port of the same number until it
-// exits, as a lock against other calls of ReserveAddress in any process.
+// Two measures keep the port free while that server is down. The port is below 32768, so the kernel
+// never assigns it automatically. This process also binds the UDP port of the same number until it
+// exits, which makes ReserveAddress skip the port in every process.
 func ReserveAddress() (address string, err error) {
 	for range 1000 {
 		var b [2]byte

@@ -41,7 +41,8 @@ func TestReadyLineSplitAcrossWrites(t *testing.T) {
 	}
 }
 
-// Not parallel: a child that another test is forking briefly holds copies of our sockets.
+// This test is not parallel. A child forked by another test briefly inherits this process's
+// sockets, which could keep the reserved port busy.
 func TestFreeAddresses(t *testing.T) {
 	address, err := ReserveAddress()
 	if err != nil {

@@ -125,7 +125,8 @@ func (p *Process) Wait(timeout time.Duration) error {
 	return fmt.Errorf("the server did not exit within %s", timeout)
 }
 
-// Kill sends SIGKILL and waits for the process to exit. It does nothing if it already has.
+// Kill sends SIGKILL and waits for the process to exit. It is safe to call after the process has
+// exited.
 func (p *Process) Kill() {
 	_ = p.cmd.Process.Kill()
 	<-p.exited

@@ -16,7 +16,8 @@ func StartForTest(t testing.TB, args ...string) *Process {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	// t.Context would kill the server before the cleanup could stop it.
+	// Avoid t.Context: it is canceled before cleanups run, which would kill the server before it
+	// can be stopped cleanly.
 	p, err := Start(context.Background(), Options{Binary: binary, Args: args, Dir: dir, Env: []string{"TMPDIR=" + dir}})
 	if err != nil {
 		t.Fatal(err)
@@ -30,8 +31,8 @@ func StartForTest(t testing.TB, args ...string) *Process {
 	return p
 }
 
-// PrintIfFailed prints the log if t has failed. Without -v it bypasses the test's output buffer, so
-// that the test's own messages are printed after the log and are easy to find.
+// PrintIfFailed prints the log if t has failed. Without -v it writes directly to stderr. The test's
+// own messages are buffered, so they then appear after the log, where they are easy to find.
 func (l *Log) PrintIfFailed(t testing.TB, name string) {
 	if !t.Failed() {
 		return

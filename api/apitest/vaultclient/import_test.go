@@ -42,7 +42,7 @@ func TestImport(t *testing.T) {
 	public, _ := must[*secret](t)(l.Read("transit/wrapping_key")).Data["public_key"].(string)
 	key := func() []byte {
 		text := must[[]byte](t)(exec.Command("openssl", "genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256").Output())
-		block, _ := pem.Decode(text) // -outform DER would produce SEC 1
+		block, _ := pem.Decode(text) // the PEM holds PKCS #8, whereas -outform DER would produce SEC 1
 		return block.Bytes
 	}
 	one := key()

@@ -21,8 +21,8 @@ const (
 	ignoreErrors  = api.RenewBehaviorIgnoreErrors
 )
 
-// newClient returns a client that never retries. It overrides the address, token and namespace from
-// the environment.
+// newClient returns a client that never retries. Any address, token or namespace set in the
+// environment is ignored.
 func newClient(address, token string) (*client, error) {
 	config := api.DefaultConfig()
 	if config.Error != nil {
