@@ -12,7 +12,8 @@ import (
 // one line of the table. Pick the one with the method's signature. A route that needs more, such
 // as query parameters or a special status, passes a function of its own to handle.
 
-// objectName identifies the object in a path: a transit key, or else the pattern's only variable.
+// objectName is the type of the name that an adapter takes from the path. A transit.KeyRef is built
+// from {mount} and {name}. A string is the value of the pattern's only variable.
 type objectName interface{ string | transit.KeyRef }
 
 func nameInPath[Name objectName](rq *request) (name Name) {
@@ -37,14 +38,15 @@ func read[Resp any](method func(*kms.Call) (Resp, error)) handler {
 	})
 }
 
-// readNamed is read for the object named in the path.
+// readNamed is like [read], but also passes the name from the path to the method.
 func readNamed[Name objectName, Resp any](method func(*kms.Call, Name) (Resp, error)) handler {
 	return handle(func(rq *request, _ *nothing) (Resp, error) {
 		return method(rq.call, nameInPath[Name](rq))
 	})
 }
 
-// list adapts a method that returns names. The response honours ?after= and ?limit=.
+// list adapts a method that returns names. Clients can ask for one page of them with ?after= and
+// ?limit=. Pages are in string order ("10" before "2"), whatever order the method returns.
 func list(method func(*kms.Call) ([]string, error)) handler {
 	return handle(func(rq *request, _ *nothing) (*wire.Keys, error) {
 		names, err := method(rq.call)
@@ -52,7 +54,8 @@ func list(method func(*kms.Call) ([]string, error)) handler {
 	})
 }
 
-// listNamed is list for the children of the object named in the path.
+// listNamed is like [list], but also passes the name from the path to the method. Its pages are in
+// string order too ("10" before "2").
 func listNamed[Name objectName](method func(*kms.Call, Name) ([]string, error)) handler {
 	return handle(func(rq *request, _ *nothing) (*wire.Keys, error) {
 		names, err := method(rq.call, nameInPath[Name](rq))
@@ -69,7 +72,7 @@ func write[Req, Resp any](method func(context.Context, *kms.Call, Req) (Resp, er
 	})
 }
 
-// writeNamed is write for the object named in the path.
+// writeNamed is like [write], but also passes the name from the path to the method.
 func writeNamed[Name objectName, Req, Resp any](method func(context.Context, *kms.Call, Name, Req) (Resp, error)) handler {
 	return handle(func(rq *request, in *Req) (Resp, error) {
 		ctx, cancel := rq.context()
@@ -87,7 +90,7 @@ func update[Req any](method func(context.Context, *kms.Call, Req) error) handler
 	})
 }
 
-// updateNamed is update for the object named in the path.
+// updateNamed is like [update], but also passes the name from the path to the method.
 func updateNamed[Name objectName, Req any](method func(context.Context, *kms.Call, Name, Req) error) handler {
 	return handle(func(rq *request, in *Req) (nothing, error) {
 		ctx, cancel := rq.context()
@@ -96,8 +99,8 @@ func updateNamed[Name objectName, Req any](method func(context.Context, *kms.Cal
 	})
 }
 
-// trigger adapts an action without parameters, such as a rotation, on the object named in the
-// path. Any field in the body is an unknown field.
+// trigger adapts a method that needs only the name from the path, such as a key rotation. The body
+// is still decoded, and any field in it is treated as unknown.
 func trigger[Name objectName, Resp any](method func(context.Context, *kms.Call, Name) (Resp, error)) handler {
 	return handle(func(rq *request, _ *struct{}) (Resp, error) {
 		ctx, cancel := rq.context()

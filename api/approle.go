@@ -13,7 +13,7 @@ func login(rq *request, in *wire.LoginRequest) (issued, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
 	token, info, err := rq.s.kms.Auth.LoginAppRole(ctx, call, in.RoleID.Value, in.SecretID.Reveal())
-	rq.call = call // for the warnings
+	rq.call = call // lets the response include the call's warnings
 	if err != nil {
 		return issued{}, err
 	}

@@ -77,8 +77,8 @@ func destroySecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wir
 	return nothing{}, rq.s.kms.Auth.DestroySecretID(ctx, rq.call, rq.vars["role"], ref)
 }
 
-// bySecretID and bySecretIDAccessor each accept only the identifier that their path expects. For a
-// DELETE, Vault clients send it in the query.
+// bySecretID reads the secret id from the request and ignores any accessor. For a DELETE it falls
+// back to the query, which is where Vault clients send the secret id.
 func bySecretID(rq *request, in *wire.SecretIDRef) (auth.SecretIDRef, error) {
 	text := in.SecretID.Reveal()
 	if text == "" && rq.r.Method == http.MethodDelete {

@@ -22,14 +22,15 @@ const (
 	dataBody    = 32 << 20 // routes that take inputs and batches
 	maxDepth    = 64       // JSON nesting levels
 
-	bodyBudget        = 544 << 20 // all bodies in flight; one address, such as a proxy, gets 256 MiB for large ones
-	smallBodyBudget   = 32 << 20  // the part reserved for small bodies
-	publicBudget      = 32 << 20  // separate, so that unauthenticated clients cannot starve the others
+	bodyBudget        = 544 << 20 // all authenticated bodies in flight; one address gets up to 256 MiB for large bodies
+	smallBodyBudget   = 32 << 20  // the part of bodyBudget that is reserved for small bodies
+	publicBudget      = 32 << 20  // all unauthenticated bodies; separate, so that they cannot use up bodyBudget
 	smallPublicBudget = 8 << 20
 )
 
-// Decoder options. Vault clients send unknown fields and, through proxies, duplicate fields.
-// Signet's own paths refuse both. Field names are always case-sensitive.
+// Decoder options. Vault-compatible paths accept unknown and duplicate fields, because Vault
+// clients and their proxies send them. Signet's own paths refuse both. Field names are always
+// case-sensitive.
 var (
 	lenient = json.JoinOptions(jsontext.AllowDuplicateNames(true))
 	known   = json.JoinOptions(lenient, json.RejectUnknownMembers(true))
@@ -52,7 +53,8 @@ func decodeBody(body []byte, into any, own bool) (warning string, err error) {
 	if own {
 		err = json.Unmarshal(body, into, strict)
 	} else if err = json.Unmarshal(body, into, known); errors.Is(err, json.ErrUnknownName) {
-		// Unknown fields are rare, so only these requests pay for a second pass.
+		// The body has unknown fields. Decode it again, ignoring them, and list them in a warning.
+		// Such requests are rare, so the extra work is acceptable.
 		in := reflect.ValueOf(into).Elem()
 		in.SetZero()
 		if err = json.Unmarshal(body, into, lenient); err == nil {

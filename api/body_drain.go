@@ -17,29 +17,34 @@ func (rq *request) beforeBody() error {
 		if rq.route.timeout > quick {
 			rq.clearReadDeadline()
 		}
-	case rq.route.body == 0: // keep the deadline: net/http reads part of an unused body before responding
+	case rq.route.body == 0: // keep the read deadline: net/http still reads from a body that the route ignores
 	case rq.call != nil && rq.held == nil:
 		return rq.s.kms.Core.CheckPath(rq.call, rq.route.action)
 	}
 	return nil
 }
 
-// Many clients read the response only after sending the whole body, and lose it if the connection
-// closes first. So the rest of a refused body is read and discarded, within these limits.
+// Limits on draining, which reads and discards the rest of a refused body. Many clients read the
+// response only after sending the whole body. They would miss the error if we closed the connection
+// during the upload.
 const (
 	maxDrain  = dataBody
 	drainTime = 5 * time.Second
 	// maxKeepAliveDrain is the largest unread body that we let net/http consume to keep the
 	// connection open.
 	maxKeepAliveDrain = 16 << 10
-	// streamDrainTime is drainTime for HTTP/2. It is short because Go's client stops sending
-	// at a refusal and waits for the end of the stream.
+	// streamDrainTime replaces drainTime for HTTP/2. Go's client stops sending when it sees an
+	// error status, and then waits for the stream to end. A long drain would only delay that
+	// client.
 	streamDrainTime = 100 * time.Millisecond
 )
 
-// abandonBody prepares to refuse a request whose body was not fully read. Over HTTP/1, a long
-// remainder closes the connection. Over HTTP/2 only the stream is reset, after a short delay: curl
-// 7.88 drops a response body that arrives together with the reset.
+// abandonBody prepares to refuse a request whose body was not fully read. If the body may be long,
+// it schedules a drain.
+//
+// Over HTTP/1, the connection is closed after the drain. Over HTTP/2, only the stream is reset, and
+// the drain serves to delay the reset. curl 7.88 drops a response body that arrives together with
+// the reset.
 func (rq *request) abandonBody() {
 	if rq.bodyRead || rq.r.Body == nil || rq.r.Body == http.NoBody {
 		return

@@ -79,8 +79,8 @@ func TestABodyThatNeverComes(t *testing.T) {
 	wantResponse(t, conn, http.StatusNoContent)
 }
 
-// A client that is refused mid-upload after 100 Continue, as curl uses, can still read the error
-// once it has finished sending.
+// The server sends 100 Continue and then refuses the request in the middle of the upload. A client
+// that keeps sending must still be able to read the error afterwards.
 func TestARefusalInTheMiddleOfABody(t *testing.T) {
 	t.Parallel()
 	_, dial := listen(t, nil)
@@ -167,8 +167,8 @@ func TestNoBodyIsReadWithoutACapability(t *testing.T) {
 	}
 }
 
-// A small body that stalls is refused after the server's read timeout, which is shorter than
-// the time for a large one.
+// A small body that stalls is refused after the server's read timeout. It does not get the extra
+// time that large bodies get.
 func TestASmallBodyThatStalls(t *testing.T) {
 	t.Parallel()
 	_, dial := listen(t, func(web *http.Server) {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// The first two reservation sizes for a body. Memory is reserved as bytes arrive, so a
-// Content-Length that is never delivered costs almost nothing.
+// A body's memory reservation grows as bytes arrive, and these are its first two sizes. A client
+// that declares a large Content-Length but sends nothing therefore holds almost no memory.
 const (
 	tiny  = 4 << 10
 	block = 32 << 10 // the largest reservation from the small pool
@@ -89,15 +89,17 @@ func (b *body) step(length int64) int64 {
 	case b.reserved == tiny:
 		return block - tiny
 	case b.reserved >= length/4 && rest > b.reserved/2:
-		// A quarter has arrived, so trust the declared length. Growing in steps would copy the body
-		// three more times, and the copies would live until the next garbage collection.
+		// A quarter of the body has arrived, so trust the declared length and reserve the rest.
+		// Growing in steps would copy the body three more times, and the copies would live until
+		// the next garbage collection.
 		return rest
 	}
 	return max(block, b.reserved/2)
 }
 
-// reserve reserves step more bytes and reports whether it succeeded. A body that may be small
-// starts in the small pool and moves to the large pool if it outgrows one block.
+// reserve adds step bytes to the body's reservation and reports whether it succeeded. If small is
+// true, it tries the small pool. The whole reservation moves to the large pool when the body
+// outgrows one block or the small pool has no room.
 func (b *body) reserve(step int64, of *budget, small bool) bool {
 	before := int64(0) // bytes to move out of the small pool
 	if b.from != &of.large {
@@ -133,7 +135,8 @@ func (b *body) grow() *body {
 	return larger
 }
 
-// drop releases the reservation. It zeroes pooled buffers, which may contain inputs or shares.
+// drop releases the body's reservation. A buffer that will be reused is zeroed, because it may
+// contain plaintext or unseal shares.
 func (b *body) drop() {
 	if b.reserved != 0 {
 		b.from.release(b.reserved, b.by)

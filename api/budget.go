@@ -17,12 +17,15 @@ func newBudget(capacity, small int64) *budget {
 	return &budget{small: pool{capacity: small}, large: pool{capacity: capacity - small}}
 }
 
-// pool accounts for reserved memory. No holder may reserve more than remains free: one gets at most
-// half, two get a third each, and some is always left for a new client.
+// pool accounts for reserved memory and shares it among holders. A holder is a source address or a
+// token.
+//
+// A reservation is refused if its holder would then have more memory than is left free. A single
+// holder can therefore take at most half of the pool, which leaves room for new clients.
 type pool struct {
 	capacity int64
 	used     atomic.Int64
-	held     [holderEntries]atomic.Int64 // bytes by holder hash; a collision matters only while one holder floods
+	held     [holderEntries]atomic.Int64 // hash of holder → bytes reserved; holders that collide share a limit
 }
 
 const holderEntries = 4096
@@ -69,18 +72,18 @@ func (s *Server) entry(holder string) uint16 {
 }
 
 // workLimiter is a weighted semaphore that limits how many large requests are processed at once.
-// Such a request uses several times its body size until the response is written. Units are acquired
-// one at a time.
+// Processing such a request takes several times its body size in memory.
 type workLimiter struct {
-	next  chan struct{} // held while acquiring units, so that two partial holders cannot deadlock
+	next  chan struct{} // lets one request at a time collect units; two collecting at once could deadlock
 	units chan struct{}
 }
 
 const (
 	workUnit     = 256 << 10 // body bytes per unit
 	maxWorkUnits = dataBody / workUnit
-	// bypassBudget lets bodies of up to 1 MiB skip the workLimiter while it has room. Otherwise
-	// they could wait many seconds behind a batch of a thousand signatures.
+	// bypassBudget is the total size, in bytes, of the bodies that may skip the workLimiter at
+	// once. Only bodies of up to 1 MiB qualify. The bypass saves them from waiting many seconds
+	// behind a batch of a thousand signatures.
 	bypassBudget = 16 << 20
 )
 

@@ -9,11 +9,14 @@ type reservation struct {
 	bypass int64 // bytes from Server.bypass
 }
 
-// retainMemory moves the body's reservation to the request, which holds it until the response is
-// sent: the decoded request and the response are about as large as the body. Large requests then
-// wait for the workLimiter. It returns errOverloaded on timeout.
+// retainMemory keeps the body's memory reserved until the response is sent, by moving the
+// reservation from b to the request. That accounts for the decoded request and the response, which
+// are about as large as the body.
+//
+// For a large body, retainMemory also waits for the workLimiter. It returns errOverloaded if that
+// wait times out.
 func (rq *request) retainMemory(b *body) error {
-	if b.reserved == 0 || rq.call == nil { // a retry, or an unauthenticated body, which is freed after decoding
+	if b.reserved == 0 || rq.call == nil { // an earlier attempt moved the reservation, or the route is public
 		return nil
 	}
 	n := b.reserved
@@ -34,9 +37,11 @@ func (rq *request) retainMemory(b *body) error {
 	return err
 }
 
-// reserveResponse reserves memory for a large response, or returns errOverloaded. The response
-// reuses the body's reservation and may exceed it by an eighth, so that finished work is not
-// discarded just because other uploads have started since.
+// reserveResponse reserves memory for a large response, or returns errOverloaded.
+//
+// The response reuses the memory that the request already holds, and may exceed it by an eighth.
+// Most responses therefore need no new reservation. A new reservation could fail if other uploads
+// have filled the pool, and the finished work would be wasted.
 func (rq *request) reserveResponse(length int) error {
 	n := int64(length) - rq.large - rq.large/8
 	if n <= 0 {
@@ -54,7 +59,8 @@ func (rq *request) reserve(n int64) error {
 	return nil
 }
 
-// doneWorking lets the next large request start once this one has only its response left to send.
+// doneWorking releases the request's work units and any retained body, so that the next large
+// request can start. Call it when only the response is left to send.
 func (rq *request) doneWorking() {
 	if rq.held != nil {
 		rq.held.drop()

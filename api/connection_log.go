@@ -8,9 +8,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// connectionLog rate-limits net/http's error log, which any client can trigger. It logs one line
-// per minute and category as a warning, and the rest at debug level. Each category has its own
-// limit, so that client errors cannot hide a failing listener.
+// connectionLog rate-limits net/http's error log, which any client could flood. Lines fall into
+// three categories: handshake errors, accept errors and all others. In each category, one line per
+// minute is a warning and the rest are logged at debug level. The limits are separate so that
+// client errors cannot hide a failing listener.
 type connectionLog struct {
 	log hclog.Logger
 
@@ -44,7 +45,7 @@ func (c *connectionLog) admit(line string, now time.Time) (warn bool, suppressed
 	switch {
 	case strings.HasPrefix(line, "http: TLS handshake error"):
 		if strings.HasSuffix(line, ": EOF") || strings.HasSuffix(line, "connection reset by peer") {
-			return false, 0 // such as a load balancer's TCP check
+			return false, 0 // the peer just disconnected, as a load balancer's TCP check does
 		}
 		limit = &c.handshake
 	case strings.HasPrefix(line, "http: Accept error"):

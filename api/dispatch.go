@@ -16,8 +16,8 @@ var (
 	errConsistency = errs.New(http.StatusBadRequest, wire.BadRequest, wire.HeaderConsistency+" must be strict")
 )
 
-// run serves a routed request. If the result may be due to stale state (see errs.IsStale), it
-// retries on the latest state.
+// run serves a routed request. A request can fail just because this node's state lags behind the
+// leader's (see errs.IsStale). In that case, run retries it on the latest state.
 func (s *Server) run(rq *request, observe observeFunc) {
 	start, returned := time.Now(), false
 	defer func() {
@@ -91,8 +91,8 @@ func (s *Server) attempt(rq *request) error {
 	return err
 }
 
-// authenticate takes a view of the state and identifies the caller. It uses only the headers, so
-// the body of a request that fails authentication is never read.
+// authenticate starts the request's kms.Call and identifies the caller. It uses only the headers,
+// so a request that fails authentication never has its body buffered.
 func (s *Server) authenticate(rq *request) error {
 	if rq.route.auth == public {
 		return nil
@@ -110,13 +110,13 @@ func (s *Server) authenticate(rq *request) error {
 	return rq.authenticateToken()
 }
 
-// begin starts a call on a view that satisfies the consistency headers. For deferAudit, see
-// kms.BeginOptions.
+// begin starts a kms.Call on a state that is as recent as the consistency headers require. If
+// deferAudit is true, the call starts even while the audit log is unwritable.
 func (rq *request) begin(deferAudit bool) (*kms.Call, error) {
 	d := rq.consistency
 	d.DeferAudit, d.Previous = deferAudit, rq.call
 	ctx := rq.r.Context()
-	if d.Latest || d.Index > 0 { // the only cases that can block
+	if d.Latest || d.Index > 0 { // BeginAt may wait for the node to catch up, so it needs a timeout
 		var cancel context.CancelFunc
 		ctx, cancel = rq.context()
 		defer cancel()

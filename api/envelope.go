@@ -27,7 +27,7 @@ func (rq *request) enveloped(out any) any {
 		return e
 	}
 	both := map[string]jsontext.Value{}
-	for _, part := range []any{out, e} { // envelope fields win: a queried path may be named "data"
+	for _, part := range []any{out, e} { // e goes last, so that a field of out named "data" cannot replace the envelope's
 		raw, err := json.Marshal(part)
 		if err == nil {
 			err = json.Unmarshal(raw, &both)

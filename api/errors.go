@@ -50,7 +50,7 @@ func describeError(err error) (status int, code wire.Code, texts []string) {
 	case code == wire.NotFound && errors.Is(err, errs.NotFound) && err.Error() == errs.NotFound.Error():
 		return status, code, []string{} // Vault clients read an empty list as "not found"
 	case code == wire.TokenNotFound && err.Error() == errs.TokenNotFound.Error():
-		return http.StatusForbidden, code, []string{err.Error()} // Vault uses 403 here, for auth/token/lookup only
+		return http.StatusForbidden, code, []string{err.Error()} // Vault's auth/token/lookup returns 403 for an unknown token
 	case code == wire.InvalidToken:
 		return status, code, []string{"permission denied", "invalid token"}
 	}

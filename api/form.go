@@ -89,8 +89,8 @@ func formJSON(body []byte) ([]byte, error) {
 	return out, nil
 }
 
-// readForm reads and parses the body. Pass any error to the operation, which reports it after the
-// policy check.
+// readForm reads the body and parses it as a form. Callers should hand an error to the kms
+// operation instead of returning it. The operation checks policy before it reports the error.
 func (rq *request) readForm() (map[string]string, error) {
 	typ, _, err := mime.ParseMediaType(rq.r.Header.Get("Content-Type"))
 	if err != nil || typ != "application/x-www-form-urlencoded" {

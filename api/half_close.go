@@ -10,9 +10,11 @@ import (
 // disconnect. It is shorter than typical client timeouts.
 const halfCloseWindow = 250 * time.Millisecond
 
-// ignoringHalfClose returns a context that is canceled when the client disconnects, unless that
-// happens within window. Some HTTP/1 clients, such as nc -N, close their write side and then wait
-// for the response. Only the timing distinguishes them from clients that have left.
+// ignoringHalfClose returns a context that is canceled when the client disconnects. Over HTTP/1, it
+// ignores a disconnect that happens before window has elapsed.
+//
+// Some clients, such as nc -N, close their write side right after the request and then wait for the
+// response. net/http reports that as a disconnect. Only the timing tells the two apart.
 func ignoringHalfClose(r *http.Request, window time.Duration) (context.Context, context.CancelFunc) {
 	if r.ProtoMajor != 1 {
 		return context.WithCancel(r.Context())

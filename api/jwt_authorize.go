@@ -13,14 +13,18 @@ import (
 
 // This file implements the authorization endpoint for gateways: nginx (auth_request), Traefik
 // (ForwardAuth) and Envoy (ext_authz over HTTP). They call it for each end-user request and act on
-// the status. End users must not be able to weaken the token requirements, so there are two forms:
+// the status.
 //
-//   - Without a path suffix, the gateway's configuration fixes the URL and the requirements are in
-//     the query. Headers may come from the end user. X-Signet-Audience is refused, because it
-//     indicates a request of the other form that arrived without a path.
-//   - With a suffix, the end user controls the suffix, query and method, and the requirements are
-//     in headers that the gateway sets. X-Signet-Audience is mandatory, so a gateway that selects
-//     this form by accident, for example with a trailing slash, denies every request.
+// The gateway states its requirements for the token, such as the audience. They must travel in a
+// part of the request that the end user cannot change. Some gateways append the end user's path to
+// the URL as a suffix, so there are two forms:
+//
+//   - Without a suffix, the requirements are in the query. The gateway's configuration fixes the
+//     URL, but headers may come from the end user. A request with X-Signet-Audience is refused,
+//     because its gateway probably meant to use the other form.
+//   - With a suffix, the requirements are in headers that the gateway sets. The end user controls
+//     the suffix, query and method. X-Signet-Audience is mandatory. A gateway that selects this
+//     form by accident, for example with a trailing slash, lacks that header and is refused.
 
 const (
 	gatewayPath = "/v1/jwt/authorize/"
@@ -39,9 +43,12 @@ var (
 	errDemandHeader = errs.New(http.StatusBadRequest, wire.BadRequest, "with a path after the issuer's name, the gateway must set the header X-Signet-Audience, and may set X-Signet-Scope and X-Signet-Type, each once")
 )
 
-// cutGatewayPath removes the end user's path that a gateway appended, and reports whether there was
-// one. The suffix does not affect the decision, so it need not be canonical. ok is false if another
-// proxy could interpret it as path traversal.
+// cutGatewayPath removes the suffix after /v1/jwt/authorize/{issuer} from r's path. The suffix is
+// the end user's path, which some gateways append. It does not affect the decision, so it need not
+// be canonical.
+//
+// cut reports whether a suffix was removed. ok is false if the request must be refused, because a
+// proxy could interpret the suffix as path traversal.
 func cutGatewayPath(r *http.Request) (cut, ok bool) {
 	rest, found := strings.CutPrefix(r.URL.EscapedPath(), gatewayPath)
 	issuer, suffix, slash := strings.Cut(rest, "/")
@@ -200,9 +207,9 @@ func setClaims(h http.Header, p *jwt.Decision) {
 	h["X-Signet-Claims"] = []string{base64.RawURLEncoding.EncodeToString(p.Claims)}
 }
 
-// plainHeader returns s if a header can carry it unchanged, and "" otherwise. Encoding s, or
-// letting a proxy trim it, could make it equal to another user's value. The claim is always
-// available in X-Signet-Claims.
+// plainHeader returns the claim value s if a header can carry it unchanged, and "" otherwise. A
+// value that we escaped, or that a proxy trimmed, could end up equal to another user's value. The
+// gateway can still find an omitted claim in X-Signet-Claims.
 func plainHeader(s string) string {
 	if strings.Trim(s, " ") != s {
 		return ""

@@ -107,8 +107,8 @@ func FuzzGatewayPath(f *testing.F) {
 	})
 }
 
-// A non-canonical gateway path is refused, because normalizing it could change where the
-// requirements are read from.
+// A non-canonical gateway path is refused instead of normalized. The path decides whether the token
+// requirements come from the query or the headers, and removing a slash could change that.
 func TestGatewayPathsHaveOneSpelling(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

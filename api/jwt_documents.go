@@ -8,9 +8,9 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
-// documentRoutes returns the routes for issuers' public documents. The patterns are absolute paths,
-// as required by RFC 8414, section 3, and OpenID Connect Discovery 1.0, section 4, for an issuer
-// URL that ends in /issuers/:issuer.
+// documentRoutes returns the routes for issuers' public documents. These paths are not below /v1/.
+// Clients derive the discovery paths from the issuer URL, which is expected to end in
+// /issuers/{issuer} (RFC 8414, section 3; OpenID Connect Discovery 1.0, section 4).
 func documentRoutes() []*route {
 	at := func(pattern, action, doc, mediaType string, kind jwt.DocumentKind) *route {
 		return &route{methods: "GET HEAD OPTIONS", pattern: pattern, timeout: quick, auth: public, action: action, doc: doc, serve: serveDocument(mediaType, kind)}
@@ -60,9 +60,9 @@ func serveDocument(mediaType string, kind jwt.DocumentKind) func(rq *request) er
 	}
 }
 
-// matchesETag reports whether the If-None-Match lines match the strong etag under weak comparison
-// (RFC 9110, sections 8.8.3.2 and 13.1.2). The rest of a malformed line is ignored, which errs on
-// the side of sending the document.
+// matchesETag reports whether any If-None-Match header line matches etag. It uses weak comparison,
+// so a W/ prefix in the header is ignored (RFC 9110, sections 8.8.3.2 and 13.1.2). After a syntax
+// error it skips the rest of the line. At worst, the document is then sent unnecessarily.
 func matchesETag(lines []string, etag string) bool {
 	for _, line := range lines {
 		if strings.Trim(line, " \t") == "*" {

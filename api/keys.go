@@ -82,7 +82,7 @@ func deleteKey(rq *request, _ *nothing) (nothing, error) {
 		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nothing{}, err
 	}
-	// With ?undelete=true the key stays recoverable, regardless of the mount's grace period.
+	// ?undelete=true asks that the key stay recoverable, even if the mount's grace period is zero.
 	least := time.Duration(0)
 	if rq.r.URL.Query().Get("undelete") == "true" {
 		least = transit.DefaultGrace
@@ -160,8 +160,8 @@ func backupKey(rq *request, _ *nothing) (nothing, error) {
 	return nothing{}, rq.s.kms.Transit.ExportKey(rq.call, rq.key())
 }
 
-// publicText formats a public key as Vault does: PEM-encoded SPKI, except for ed25519, which is
-// base64 of the raw key, the last 32 bytes of the SPKI (RFC 8410, section 4).
+// publicText formats a public key as Vault does. Most types are PEM-encoded SPKI. An ed25519 key is
+// the raw key in base64; the raw key is the last 32 bytes of the SPKI (RFC 8410, section 4).
 func publicText(typ string, spki []byte) string {
 	if typ == wire.KeyEd25519 && len(spki) > 32 {
 		return base64.StdEncoding.EncodeToString(spki[len(spki)-32:])

@@ -30,7 +30,8 @@ func ask(t *testing.T, s *Server, method, path, body string, status int) map[str
 	return response.Data
 }
 
-// Clients publish the keys that a plain read returns, so it must omit withdrawn versions.
+// A read without query parameters must omit versions below min_decryption_version, because clients
+// publish every key that such a read returns.
 func TestAPlainReadListsTheVersionsInUse(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -126,8 +127,8 @@ func TestAMinimumIsTakenOrRefused(t *testing.T) {
 		t.Errorf("0: %s", w.Body)
 	}
 
-	// A recreated key continues the old version numbers. A minimum of 1 must still be accepted and
-	// read back.
+	// A recreated key continues the old version numbers, so it has no version 1. Setting
+	// min_decryption_version to 1 must still succeed, and a read must return 1.
 	ask(t, s, "POST", key+"/config", `{"deletion_allowed":true}`, 200)
 	ask(t, s, "DELETE", key+"?grace=0", ``, 204)
 	ask(t, s, "POST", key, ``, 200)

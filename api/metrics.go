@@ -15,8 +15,9 @@ import (
 // unrouted is the operation label for requests refused before routing.
 const unrouted = "unrouted"
 
-// Outcome labels for failures whose responses carry no error code. Rejected end-user tokens have
-// separate labels, to distinguish them from problems with the gateway's token.
+// Outcome labels for failures whose responses carry no error code. The last two mean that
+// jwt/authorize rejected an end user's token. A problem with the gateway's own token is counted
+// under its usual error code.
 const (
 	outcomeAborted           wire.Code = "aborted"
 	outcomeUnauthorized      wire.Code = "unauthorized"

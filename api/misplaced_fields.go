@@ -35,9 +35,9 @@ func (rq *request) warnOfQuery(in any) {
 	}
 }
 
-// refuseInBody refuses query parameters that were sent in the body instead. It is for requests
-// that cannot be undone, where a warning would come too late. Other content is ignored: some
-// clients send a body with every request.
+// refuseInBody returns an error if one of the named query parameters was sent in the body instead
+// of the query. It is for requests that cannot be undone, where a warning would come too late.
+// Anything else in the body is ignored, because some clients send a body with every request.
 func (rq *request) refuseInBody(names ...string) error {
 	if rq.r.Body == nil || rq.r.Body == http.NoBody {
 		return nil

@@ -118,7 +118,8 @@ func TestTheGracePeriodOfAMount(t *testing.T) {
 			t.Errorf("%s: %d %s", body, w.Code, w.Body)
 		}
 	}
-	// That also applies above the default, both for the mount and for a single key.
+	// Shortening requires sudo even if the new period is longer than the default. This holds for
+	// the mount's setting and for ?grace= on a single key.
 	ask(t, s, "POST", config, `{"deletion_grace_period":"240h"}`, 200)
 	if w := do(s, "POST", "/v1/"+config, made.Auth.Client_token, `{"deletion_grace_period":"200h"}`); w.Code != 403 {
 		t.Errorf("shortened without sudo: %d %s", w.Code, w.Body)

@@ -6,8 +6,9 @@ import (
 )
 
 // canonical returns the form of the path that routing, policy and the audit log use. It removes
-// duplicate and trailing slashes, and reports false for any other non-canonical spelling. We never
-// redirect, because clients drop the token or the body when they follow.
+// duplicate and trailing slashes, and reports false for any other non-canonical spelling. The
+// server never redirects to the canonical path, because clients drop the token or the body on a
+// redirect.
 func canonical(r *http.Request) (string, bool) {
 	p := r.URL.Path
 	// RawPath is set only if the path has unnecessary escapes or an escaped slash.

@@ -16,7 +16,7 @@ const keyMount = "transit"
 func (t *router) serves(rule string) bool {
 	rest, glob := strings.CutSuffix(rule, "*")
 	if auth.PolicyPath(rest) != rest {
-		return false // policy names in request paths are always lower case
+		return false // request paths have their policy name lower-cased, so this rule can never match
 	}
 	words := strings.Split(rest, "/")
 	if last := len(words) - 1; !glob && words[last] == "" {
@@ -37,8 +37,9 @@ func (t *router) serves(rule string) bool {
 	return !known || slices.Contains(place, "+")
 }
 
-// matchesRule reports whether some path below /v1/ matches both p and the rule whose segments are
-// words. If glob is set, the last word is a prefix.
+// matchesRule reports whether some path below /v1/ matches both p and a policy rule. The words
+// argument is the rule's path, split at slashes. If glob is true, the rule ended in "*", so its
+// last segment matches as a prefix.
 func (p *pattern) matchesRule(words []string, glob bool) bool {
 	if p.segments[0] != "v1" {
 		return false

@@ -12,14 +12,16 @@ import (
 	"github.com/signet-kms/signet/kms/auth"
 )
 
-// escapedRule matches a rule after an escaped line break. In a valid policy, such a rule is inside
-// a comment.
+// escapedRule matches a path rule that follows a backslash and an "n" instead of a real line break.
+// If such a policy parses, the rule is part of a comment and has no effect.
 var escapedRule = regexp.MustCompile(`\\n(?:\\t|[ \t])*path[ \t]*\\?"`)
 
 // policyText extracts the policy text from the value a client sent. Like Vault, it accepts base64.
-// It also accepts common tool output: a JSON string, a JSON object with a policy field, and text
-// whose line breaks are still escaped, which would otherwise parse as one long comment. None of
-// these forms is a policy in its own right.
+// It also accepts the common output of tools: a JSON string, a JSON object with a policy field, or
+// text whose line breaks are still escaped.
+//
+// None of these forms defines any rule as it stands, so decoding them cannot alter a working
+// policy.
 func policyText(sent string) string {
 	text := strings.TrimSpace(sent)
 	if raw, err := base64.StdEncoding.DecodeString(text); err == nil && len(raw) > 0 {

@@ -169,8 +169,8 @@ func TestOverTheLimitOfAToken(t *testing.T) {
 	}
 }
 
-// Refusing a short body keeps the connection open. Refusing a long one closes it, because net/http
-// would otherwise read the body before responding.
+// When a request is refused, the connection stays open if the body is short and is closed if the
+// body is long. To keep a connection open, net/http has to read the body before responding.
 func TestLongBodiesEndTheConnection(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -212,7 +212,8 @@ func TestAQuotaIsWrittenOnce(t *testing.T) {
 	}
 }
 
-// isRemainder reports whether retryAfter is the rest of an interval that started after began.
+// isRemainder reports whether retryAfter, in seconds, could be the time left in a rate-limit
+// interval. The interval started at some point between the time in began and now.
 func isRemainder(retryAfter string, interval time.Duration, began time.Time) bool {
 	seconds, err := strconv.Atoi(retryAfter)
 	left := time.Duration(seconds) * time.Second

@@ -27,7 +27,7 @@ func childToken(t *testing.T, s *Server, request string) string {
 	return response.Auth.Token
 }
 
-// stalledWriter runs meanwhile during each write, as if the client were slow to read.
+// stalledWriter simulates a client that reads slowly. It runs a callback before each write.
 type stalledWriter struct {
 	*httptest.ResponseRecorder
 	meanwhile func()
@@ -38,7 +38,7 @@ func (w stalledWriter) Write(b []byte) (int, error) {
 	return w.ResponseRecorder.Write(b)
 }
 
-// stalledBody runs meanwhile during each read, as if the client were slow to send.
+// stalledBody simulates a client that sends slowly. It runs a callback before each read.
 type stalledBody struct {
 	io.Reader
 	meanwhile func()
@@ -64,7 +64,8 @@ func TestTheLastPartOfALongAnswerIsConfirmed(t *testing.T) {
 	s.ServeHTTP(w, r)
 }
 
-// An OAuth client gets a new token after a 401, and gives up after a 403.
+// If the caller's token is used up while the form is arriving, the status must be 401. An OAuth
+// client gets a new token after a 401, but gives up after a 403.
 func TestAFormWhoseTokenIsUsedUpMeanwhile(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

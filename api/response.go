@@ -17,8 +17,8 @@ import (
 // Limits that protect against clients that read large responses slowly.
 const (
 	largeResponse     = 64 << 10         // bytes; longer responses count against the memory budget
-	largeResponseTime = 10 * time.Second // base time allowed for writing one
-	minReadRate       = 256 << 10        // bytes per second; determines the additional time
+	largeResponseTime = 10 * time.Second // base time allowed for writing a large response
+	minReadRate       = 256 << 10        // a response gets one more second for each multiple of this size, in bytes
 )
 
 // mayWithhold reports whether the response may be dropped, for example for lack of memory. That is
@@ -45,7 +45,7 @@ func (rq *request) reply(out any) {
 		}
 		rq.writeHeader(http.StatusNoContent)
 	case transit.KeyInfo:
-		if rq.route.own { // withEffect may add fields
+		if rq.route.own { // on Signet's own paths, rq.enveloped may add fields to the data (see withEffect)
 			rq.write(status, rq.enveloped(jsontext.Value(v.AppendJSON(nil))))
 			return
 		}
@@ -72,8 +72,8 @@ func (rq *request) reply(out any) {
 
 func (b bare[T]) bareValue() any { return b.value }
 
-// page applies ?after= and ?limit= to list, as OpenBao does. An empty page is a 404, like an empty
-// list.
+// page applies ?after= and ?limit= to list, as OpenBao does. Pages are in string order. An empty
+// page is a 404, like an empty list.
 func (rq *request) page(list *wire.Keys) error {
 	if rq.r.URL.RawQuery == "" {
 		return nil
@@ -83,7 +83,7 @@ func (rq *request) page(list *wire.Keys) error {
 	if text := q.Get("limit"); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil {
-			rq.s.kms.Core.Withhold(rq.call, errLimit) // the listing is already audited as a success
+			rq.s.kms.Core.Withhold(rq.call, errLimit) // the listing was audited as a success, so record that it was not sent
 			return errLimit
 		}
 		limit = n
@@ -136,7 +136,7 @@ func (rq *request) send(status int, out []byte) {
 		_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(min(timeout, writeTimeout)))
 		rq.doneWorking()
 	}
-	if rq.needsDrain { // lets the client see the response end while we drain its body
+	if rq.needsDrain { // with a Content-Length, the client need not wait for the drain to finish
 		rq.w.Header().Set("Content-Length", strconv.Itoa(len(out)+1))
 	}
 	rq.writeHeader(status)
@@ -150,7 +150,8 @@ func (rq *request) send(status int, out []byte) {
 }
 
 // sendChunks writes a large response except for the last chunk, which it returns. Sending can take
-// a minute, so if the response may be withheld, authorization is rechecked before each chunk.
+// a minute, and the caller may lose access in that time. For read-only operations (see
+// mayWithhold), authorization is therefore checked again before each chunk.
 func (rq *request) sendChunks(out []byte) (end []byte) {
 	for {
 		if rq.mayWithhold() {
@@ -159,7 +160,7 @@ func (rq *request) sendChunks(out []byte) (end []byte) {
 				rq.s.kms.Core.Withhold(rq.call, err)
 				rq.abort()
 			}
-			if time.Since(began) > time.Second { // don't charge the client for time spent waiting for a lease
+			if time.Since(began) > time.Second { // the node waited for its serving lease; restart the client's deadline
 				_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(writeTimeout))
 			}
 		}

@@ -7,14 +7,16 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 )
 
-// Revoking an unknown credential succeeds, in both RFC 7009 and Vault, so stray text around a
-// credential would silently leave it valid. Revocation therefore extracts the credential from
-// surrounding text, such as a header name or file contents. Authentication does not.
+// The functions in this file extract a credential from stray text around it, such as a header name
+// or the rest of a file. They are used for revocation only, never for authentication.
+//
+// Revoking an unknown credential succeeds, in both RFC 7009 and Vault. Without the extraction, a
+// badly pasted credential would be reported as revoked but stay valid.
 
 const byteOrderMark = "\ufeff"
 
-// generatedCredential matches a server-generated auth token or secret id. A custom secret id cannot
-// contain one, because it would be refused at registration.
+// generatedCredential matches a server-generated auth token or secret id. It never matches part of
+// a custom secret id, because registration refuses ids that contain this pattern.
 var generatedCredential = regexp.MustCompile(`sg[ts]\.[\w-]{43,}`)
 
 // credentialToRevoke returns the auth token or secret id in text if there is exactly one, and

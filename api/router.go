@@ -14,7 +14,8 @@ type router struct {
 	byRoute map[*mux.Route]*pattern
 }
 
-// routeGroup is shared by a pattern and all the paths that match it.
+// routeGroup is the key that selects a group's mux.Router. A pattern and every path that matches it
+// have the same key.
 type routeGroup struct {
 	word     string // the third segment, such as "sign" in /v1/{mount}/sign/{name}; never a variable
 	segments int
@@ -79,9 +80,11 @@ func (t *router) patternFor(template string) *pattern {
 	return t.byRoute[r]
 }
 
-// find returns the first pattern that matches the request's path, or nil, and the values of its
-// variables. The caller checks them with validName, which is far cheaper than a regular expression
-// that counts to 128.
+// find returns the first pattern that matches the request's path, and the values of its variables.
+// It returns nil if no pattern matches.
+//
+// The caller must check the values with validName. Enforcing the 128-character limit in mux's
+// regular expressions would be far slower.
 func (t *router) find(r *http.Request) (*pattern, map[string]string) {
 	var match mux.RouteMatch
 	if group := t.groups[routeGroupOf(r.URL.Path)]; group == nil || !group.Match(r, &match) {

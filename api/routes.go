@@ -24,12 +24,13 @@ type route struct {
 	timeout time.Duration // how long the operation may wait
 	auth    authKind
 	own     bool   // signetAPI or vaultAPI
-	action  string // name of the operation in metrics, and in the audit record of an early refusal
+	action  string // names the operation in metrics, and in the audit log if the body is refused unread
 	doc     string // for docs/api.md
 	serve   handler
 }
 
-// handler serves a routed, authenticated request. It writes a success itself and returns an error.
+// handler serves a routed, authenticated request. On success it writes the response itself. On
+// failure it returns the error, and its caller writes the error response.
 type handler func(rq *request) error
 
 // Values of route.own.
@@ -81,7 +82,7 @@ func (s *Server) routes() []*route {
 		{"POST PUT", "{mount}/datakey/plaintext/{name}", controlBody, quick, token, vaultAPI, "transit/datakey", "Generate a data key and return it both encrypted and in plaintext.", handle(dataKeyPlaintext)},
 		{"POST PUT", "{mount}/datakey/wrapped/{name}", controlBody, quick, token, vaultAPI, "transit/datakey", "Generate a data key and return it encrypted only.", handle(dataKeyWrapped)},
 
-		// Health, initialization, the seal and the barrier.
+		// Health, initialization, the seal and the encryption barrier.
 		{"GET", "sys/health", noBody, quick, public, vaultAPI, "sys/health", "Report this node's health, in both the body and the HTTP status.", handle(health)},
 		{"HEAD", "sys/health", noBody, quick, public, vaultAPI, "sys/health", "Report this node's health in the HTTP status only.", handle(health)},
 		{"GET", "sys/init", noBody, quick, public, vaultAPI, "sys/init-status", "Report whether the cluster is initialized.", handle(initStatus)},

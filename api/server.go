@@ -120,7 +120,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	err := s.normalize(rq)
 	if limited := s.limitSource(rq); limited != nil {
-		err = limited // malformed requests count against the limit too
+		err = limited // takes precedence over an error from normalize
 	}
 	if err == nil {
 		err = rq.checkHealthOnly()
@@ -181,7 +181,7 @@ func (s *Server) normalize(rq *request) error {
 	}
 	path, ok := canonical(r)
 	if !ok || strings.HasPrefix(path, gatewayPath) && path != r.URL.Path {
-		return errBadPath // normalizing a gateway path could change where its requirements are read from
+		return errBadPath // gateway paths must be exact, because a slash selects the form (see jwt_authorize.go)
 	}
 	if below, ok := strings.CutPrefix(path, "/v1/"); ok {
 		if spelled := auth.PolicyPath(below); spelled != below {

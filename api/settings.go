@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// defaultsOf returns a value of the request's type that holds its non-zero defaults, or nil if the
-// request does not change settings.
+// defaultsOf returns the default settings for a request, as a struct of the request's type. Fields
+// whose default is zero are left unset. It returns nil for requests that do not change settings.
 func defaultsOf(in any) any {
 	switch in.(type) {
 	case *wire.TokenRoleRequest:
@@ -42,9 +42,11 @@ func defaultsOf(in any) any {
 	return nil
 }
 
-// resetEmptySettings sets each field of in to its default if body gives it as "", which is how
-// `vault write … token_period=` resets a setting. The decoder treats "" as absent, which is right
-// for all other requests. null always means absent, because clients send it for unset fields.
+// resetEmptySettings resets each setting that body gives as "" to its default in the decoded
+// request. Vault users reset a setting that way, as in `vault write … token_period=`.
+//
+// This is a separate step because the decoder treats "" as absent. A null does not reset a setting,
+// because clients send null for fields that they leave unset.
 func resetEmptySettings(body []byte, in any) {
 	defaults := reflect.ValueOf(defaultsOf(in))
 	if !defaults.IsValid() { // the common case

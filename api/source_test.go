@@ -144,7 +144,7 @@ func (s *source) responses(handler string) (out []string) {
 	if f == nil || f.Type.Results == nil || len(f.Type.Results.List) != 2 {
 		return nil
 	}
-	if _, names := f.Type.Results.List[0].Type.(*ast.ArrayType); names { // see list
+	if _, names := f.Type.Results.List[0].Type.(*ast.ArrayType); names { // the list adapters send a slice as wire.Keys
 		return []string{"wire.Keys"}
 	}
 	if name := exprName(f.Type.Results.List[0].Type); name != "any" {
@@ -245,7 +245,8 @@ func (s *source) words(t ast.Expr, within func(string) string) string {
 	return "object"
 }
 
-// exprName returns a type's name without pointers, type arguments or the bare wrapper.
+// exprName returns a type's name without pointers or type arguments. For bare[T], it returns the
+// name of T.
 func exprName(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.Ident:

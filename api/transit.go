@@ -132,9 +132,11 @@ func decrypt(rq *request, in *wire.DecryptRequest) (any, error) {
 	return out, nil
 }
 
-// setBatchStatus sets the HTTP status of a batch with failed items: asked (the request's
-// partial_failure_response_code) if valid, or else otherwise. If every item failed, only rewrap
-// honours asked.
+// setBatchStatus sets the HTTP status of a batch in which items failed. The last argument is the
+// default status. The client can override it with partial_failure_response_code, which is passed as
+// asked.
+//
+// If every item failed, the override applies only when the default is 200, as it is for rewrap.
 func (rq *request) setBatchStatus(results []transit.Result, asked wire.Int, otherwise int) {
 	failed := 0
 	for _, r := range results {
@@ -156,6 +158,6 @@ func (rq *request) setBatchStatus(results []transit.Result, asked wire.Int, othe
 		rq.status = int(status)
 	}
 	if rq.status < http.StatusBadRequest {
-		rq.outcome = "" // count it as a success
+		rq.outcome = "" // the metrics count the request as a success
 	}
 }

@@ -156,7 +156,7 @@ var impure = regexp.MustCompile(`^go$|^(net|log)\.|^fmt\.(Print|Scan)` +
 	`|^log/slog\.(Debug|Info|Warn|Error|Default|New)` +
 	`|^golang.org/x/(sys|term|time)|^github.com/(hashicorp/go-hclog|prometheus)`)
 
-// Size limits, without tests. Split along a real boundary before you reach one.
+// Size limits. Test files do not count. When code nears a limit, split it by responsibility.
 const (
 	maxFileLines    = 500
 	maxPackageLines = 6000

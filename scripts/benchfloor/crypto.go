@@ -125,8 +125,8 @@ func (k *keys) hmac(input []byte) string {
 	return prefix + base64.StdEncoding.EncodeToString(m.Sum(nil))
 }
 
-// signRaw makes n signatures on all cores, as a busy server would. The parent process divides this
-// one's CPU time by n.
+// signRaw makes n signatures, spread over all cores as on a busy server. benchtable divides this
+// process's CPU time by n to get the cost of one signature.
 func (k *keys) signRaw(n int) error {
 	workers := runtime.GOMAXPROCS(0)
 	errs := make([]error, workers)

@@ -4,7 +4,7 @@
 //	benchfloor [-life 20m]   serve on a free port of 127.0.0.1; "benchfloor ready addr=…" says which
 //	benchfloor -raw N        make N signatures with ecdsa.Sign on every processor, and end
 //	benchfloor -raft ID -raft-dir DIR …
-//	                         answer writes: a synced line, a proposal to raft, a synced line
+//	                         serve writes; each commits a raft entry and syncs two mock audit records
 //
 // It generates its keys at startup. It has no tokens, policies or audit log, and must stay that
 // way: any work added here makes the node look better.

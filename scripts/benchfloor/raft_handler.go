@@ -15,8 +15,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// writer performs only the I/O of a Signet write: sync a log line, propose to raft, sync another
-// line.
+// writer performs only the I/O of a Signet write. It syncs a line to a file, proposes an entry to
+// raft, and syncs another line. The lines stand in for the write's two audit records.
 type writer struct {
 	raft   *raft.Raft
 	log    *lines
@@ -95,7 +95,7 @@ func (l *lines) append(b []byte) error {
 	l.mu.Lock()
 	l.buf = append(l.buf, b...)
 	g := l.group
-	if g != nil { // the group's first member does the write
+	if g != nil { // the caller that created the group writes our line too
 		l.mu.Unlock()
 		<-g.done
 		return g.err

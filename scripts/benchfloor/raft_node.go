@@ -22,7 +22,7 @@ type raftFlags struct {
 	dir    string
 	cert   string // file with the shared certificate and key; unused without peers
 	entry  int    // bytes per proposal
-	record int    // bytes per log line
+	record int    // bytes per simulated audit record
 }
 
 // openRaft starts a voter with the same timeouts, queue, bolt options, TLS and snapshot settings as

@@ -74,8 +74,8 @@ func leaderOf(t *testing.T, writers []*writer) *writer {
 	return nil
 }
 
-// A write reaches every node's raft log and appends two lines. entrySize reports the proposal's
-// size.
+// A write reaches every node's raft log and appends two simulated audit records on the leader.
+// entrySize reports the size of the raft entry.
 func TestWritesAreReplicated(t *testing.T) {
 	t.Parallel()
 	writers := openWriters(t, "a", "b", "c")

@@ -22,7 +22,8 @@ type aim struct {
 	limit float64
 }
 
-// pair is one measurement of the node and one of the floor, in µs of CPU per item.
+// pair holds one measurement of the node and one of the bare handler (the floor), in µs of CPU per
+// item.
 type pair struct {
 	Server float64 `json:"server_us"`
 	Floor  float64 `json:"floor_us"`

@@ -13,7 +13,8 @@ import (
 
 const barrierLimit = 50 // ms
 
-// barrier measures how long it takes until a key is disabled on every node.
+// barrier measures the revocation barrier: the time until a key's suspension has taken effect on
+// every node.
 func (b *bench) barrier(ctx context.Context) error {
 	b.progress("barrier: starting a cluster")
 	c, err := startCluster(ctx, b.signet, filepath.Join(b.dir, "barrier"), "sync", `path "transit/*" { capabilities = ["create", "read", "update"] }`)

@@ -15,13 +15,13 @@ import (
 
 const (
 	firstWriteLimit = 3000 // ms after the leader is killed
-	gapLimit        = 2000 // ms without a signature; equals the lease duration
+	gapLimit        = 2000 // ms without a signature; equals the duration of a serving lease
 )
 
 // failoverTimes holds the times measured after one leader kill, in ms.
 type failoverTimes struct {
 	write   float64 // until the first successful write
-	removal float64 // until the first write that must wait for the old leases to expire
+	removal float64 // until the first key rotation, which waits for the old serving leases to expire
 	gaps    []float64
 }
 
@@ -97,8 +97,9 @@ func (c *cluster) killLeader(ctx context.Context, round int) (failoverTimes, err
 	return l, c.settle(ctx)
 }
 
-// firstWrites returns the ms from begin until a key creation and a key rotation succeed. Each
-// client tries the survivors in turn. The rotation has to wait for the old leases to expire.
+// firstWrites retries a key creation and a key rotation concurrently, on each survivor in turn. It
+// returns the time until each succeeded, in ms since begin. The first result is for the creation.
+// The second is for the rotation, which must wait for the old serving leases to expire.
 func firstWrites(ctx context.Context, survivors []*node, begin time.Time, round int) (write, removal float64, err error) {
 	paths := []string{fmt.Sprintf("transit/keys/after-%d", round), "transit/keys/" + signingKey + "/rotate"}
 	took, failed := make([]float64, 2), make([]error, 2)
@@ -137,7 +138,8 @@ func longestGap(ctx context.Context, n *node) float64 {
 	return longest(at, time.Since(begin))
 }
 
-// longest returns the largest gap in ms in the sequence 0, at..., end.
+// longest returns the longest time without an event, in ms, between time 0 and end. The event times
+// must be in ascending order.
 func longest(at []time.Duration, end time.Duration) float64 {
 	var gap, before time.Duration
 	for _, t := range append(slices.Clip(at), end) {

@@ -78,7 +78,7 @@ const (
 	minSignRatio = 0.9              // signatures per CPU second, relative to a standalone node
 	signAudit    = "os"             // audit durability: signing does not wait for the disk
 	idleSettle   = 2 * time.Second  // pause between the load and the idle measurement
-	idleTime     = 10 * time.Second // 1,000 ticks of /proc
+	idleTime     = 10 * time.Second // long enough for the 10 ms resolution of CPU times in /proc
 )
 
 // clusterSign compares the CPU cost of a signature on a standalone node and on a cluster, then

@@ -62,7 +62,7 @@ func TestClusterStandsForItsRows(t *testing.T) {
 	}
 }
 
-// Every row runs over real nodes, and leaves nothing behind.
+// Every cluster benchmark runs against real nodes and leaves no files behind.
 func TestRowsOfAClusterOverRealNodes(t *testing.T) {
 	t.Parallel()
 	want := map[string][]string{
@@ -76,8 +76,8 @@ func TestRowsOfAClusterOverRealNodes(t *testing.T) {
 		t.Run(part, func(t *testing.T) {
 			t.Parallel()
 			text, err := runWith(t.Context(), t, t.Output(), "-part", part)
-			// On a busy machine a node can lose its lease. That rightly fails a benchmark, but says
-			// nothing about this program.
+			// Retry after a 503. On a busy machine a node can lose its serving lease, which fails
+			// the benchmark but is not a bug in benchtable.
 			for try := 0; try < 3 && err != nil && strings.Contains(err.Error(), "status 503"); try++ {
 				text, err = runWith(t.Context(), t, t.Output(), "-part", part)
 			}

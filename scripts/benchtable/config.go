@@ -23,11 +23,11 @@ type config struct {
 	load                 load
 	pairs                int
 	versions             int
-	rotations            int // rotations per turn in the "versions" part
+	rotations            int // rotations per measurement in the "versions" part
 	keys, tokens         int
-	restarts             int // restarts of each kind
+	restarts             int // number of restarts after a stop, and again after a kill
 	kills                int // leader kills
-	disables             int // key suspensions at each of two nodes
+	disables             int // number of key suspensions at the leader, and again at a follower
 	jsonFile             string
 	markdown             bool
 }

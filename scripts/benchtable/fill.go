@@ -11,7 +11,8 @@ import (
 func (b *bench) fillNodes(ctx context.Context) error {
 	begin := time.Now()
 	var parts []func(context.Context) error
-	// Start the nodes with the run's context. The one from repeat would kill them when it returns.
+	// Start the nodes here, outside the call to repeat below. That function cancels its context
+	// when it returns, which would kill any node started with that context.
 	if b.has("versions") {
 		n, err := startNode(ctx, b.signet, b.dir+"/versions", "os", versionsPolicy())
 		if err != nil {

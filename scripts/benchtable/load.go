@@ -35,7 +35,7 @@ type load struct {
 	warm    time.Duration // warm-up time, not measured
 	length  time.Duration
 
-	minOps int // requests per connection, even if they take longer than length; at least 1
+	minOps int // minimum requests per connection, even if the time is up; 0 means 1
 }
 
 // result is the outcome of one load. An operation is one request.

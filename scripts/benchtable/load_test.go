@@ -121,7 +121,7 @@ func TestOneAnswerForAllGetsNoFigure(t *testing.T) {
 			if first := old.Load(); armed.Load() && first != nil {
 				return *first
 			}
-			old.Store(&body) // ends up as the response to prepare's trial of the first request
+			old.Store(&body) // the last body stored here answers the trial request that prepare sends
 			return body
 		})
 		exchanges, err := prepare(t.Context(), server, o)

@@ -15,7 +15,7 @@ type operation struct {
 	version int    // signing key version; 0 means the latest
 	batch   int    // items per request; 0 means no batching
 	audit   []string
-	aims    []aim // indexed like audit
+	aims    []aim // aims[i] is the goal with audit durability audit[i]
 }
 
 const batchSize = 100

@@ -29,8 +29,7 @@ type opFigures struct {
 	Pairs  []pair  `json:"pairs,omitempty"`
 }
 
-// operationsPart measures the chosen operations, first with durability os, then
-// with sync.
+// operationsPart measures the chosen operations with audit durability "os", then with "sync".
 func (b *bench) operationsPart(ctx context.Context) error {
 	floor, err := start(ctx, b.dir+"/floor", b.floor, "-life", "30m")
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// tick is the unit of CPU times in /proc/PID/stat, 1/USER_HZ, which is the same
-// on every platform that Go runs Linux on (proc_pid_stat(5), sysconf(3)).
+// tick is the unit of CPU times in /proc/PID/stat. It is 1/USER_HZ, which is the same on all Linux
+// architectures that Go supports. See proc_pid_stat(5) and sysconf(3).
 const tick = 10 * time.Millisecond
 
 var errProc = errors.New("unexpected format in /proc")
@@ -25,8 +25,9 @@ func cpuTime(pid int) (time.Duration, error) {
 	return parseStat(string(text))
 }
 
-// parseStat reads utime and stime, the fields 14 and 15. The second field is the
-// name of the program, in parentheses, and may hold spaces and parentheses.
+// parseStat returns the sum of utime and stime, which are fields 14 and 15 of /proc/PID/stat. It
+// counts fields from the last ")", because the program name in field 2 may itself contain spaces
+// and parentheses.
 func parseStat(text string) (time.Duration, error) {
 	fields := strings.Fields(text[strings.LastIndexByte(text, ')')+1:])
 	if len(fields) < 13 {

@@ -19,7 +19,8 @@ var floorBinary = sync.OnceValues(func() (string, error) {
 	return daemon.Build(daemon.BuildOptions{Package: "./scripts/benchfloor"})
 })
 
-// program returns the path from build, or skips the test if servers cannot or should not run.
+// program builds a binary and returns its path. It skips the test with -short, or if there is no
+// /proc.
 func program(t *testing.T, build func() (string, error)) string {
 	t.Helper()
 	if testing.Short() {

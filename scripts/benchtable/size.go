@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	sizeMemoryLimit = 1.5 // peak memory during writes, relative to after a restart
+	sizeMemoryLimit = 1.5 // peak memory during writes, as a multiple of the memory after a restart
 	sizeTimeLimit   = 5   // seconds to seal or stop
-	sizeWriteShare  = 14  // write one token per 14 stored; with a million, that triggers a snapshot
-	sizeLastWrites  = 600 // writes before the stop, so that it takes a snapshot
+	sizeWriteShare  = 14  // create one token per 14 stored, enough to trigger a snapshot at a million tokens
+	sizeLastWrites  = 600 // writes just before stopping, so that the node takes a snapshot at shutdown
 )
 
 // sizeAccess holds the credentials of the populated node. It is saved last, and so marks the
@@ -29,8 +29,8 @@ type sizeAccess struct {
 	Keys, Tokens       int
 }
 
-// sizePart measures memory, unseal, seal and stop of a large node, once each, on a copy
-// of the filled directory.
+// sizePart measures a large node's memory and the time it takes to unseal, seal and stop. It works
+// on a copy of the populated data directory, so that later runs can reuse the original.
 func (b *bench) sizePart(ctx context.Context) error {
 	filled := cmp.Or(b.keep, b.dir+"/filled")
 	access, err := b.sizeFilled(ctx, filled)
@@ -64,7 +64,8 @@ func (b *bench) sizePart(ctx context.Context) error {
 	return nil
 }
 
-// sizeFilled fills a node in dir and stops it, unless an earlier run has.
+// sizeFilled populates a node in dir, stops it and returns its credentials. If an earlier run
+// already populated dir, it only reads the saved credentials.
 func (b *bench) sizeFilled(ctx context.Context, dir string) (access sizeAccess, err error) {
 	file := filepath.Join(dir, "access.json")
 	text, err := os.ReadFile(file)
@@ -104,7 +105,8 @@ func (b *bench) sizeWriting(ctx context.Context, n *node) error {
 	if err := b.sizeTimed(n, fmt.Sprintf("creating %d tokens", writes), 0, func() error { return fill(ctx, n, 0, writes) }); err != nil {
 		return err
 	}
-	// Any snapshot that is now due starts within ten seconds, and must be included.
+	// The writes may have made a raft snapshot due, which starts within ten seconds. Wait, so that
+	// the peak includes the snapshot's memory.
 	if err := loadgen.Sleep(ctx, min(12*time.Second, time.Duration(writes)*time.Millisecond)); err != nil {
 		return err
 	}
@@ -118,7 +120,7 @@ func (b *bench) sizeWriting(ctx context.Context, n *node) error {
 	return nil
 }
 
-// sizeTimed reports the wall time of do, and the node's CPU time meanwhile.
+// sizeTimed runs one step and adds its elapsed time and the node's CPU time to the report.
 func (b *bench) sizeTimed(n *node, name string, aim float64, do func() error) error {
 	b.progress("%s", name)
 	before, err := cpuTime(n.Pid())

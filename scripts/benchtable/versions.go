@@ -15,7 +15,8 @@ const (
 	versionConns = 4
 )
 
-// versionsPart compares a key with two versions with one that has many.
+// versionsPart measures whether operations cost more on a key with many versions than on a key with
+// two.
 func (b *bench) versionsPart(ctx context.Context) error {
 	n := b.versionsNode
 	small := func(i int) string { return fmt.Sprintf("small-%04d", i) }

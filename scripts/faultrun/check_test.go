@@ -61,7 +61,7 @@ func (r *run) checkNothingLost() {
 		}
 		for _, v := range r.revoked {
 			alive, known, reply := v.use(n)
-			for try := 0; !known && try < 50; try++ { // it may be waiting for a leader
+			for try := 0; !known && try < 50; try++ { // the node may be waiting for a leader
 				time.Sleep(100 * time.Millisecond)
 				alive, known, reply = v.use(n)
 			}

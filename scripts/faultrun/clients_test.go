@@ -47,8 +47,8 @@ func (c *client) send(n *apitest.Node, method, path, token string, body any, hea
 // errUnknown is returned for a write whose outcome could not be determined.
 var errUnknown = errors.New("the outcome of the write is unknown")
 
-// write retries a write on random nodes, with one Idempotency-Key, until its outcome is known. once
-// is true if no earlier attempt can have taken effect.
+// write retries a write on random nodes, with one Idempotency-Key, until its outcome is known. The
+// result named once is true if only the final attempt can have taken effect.
 func (c *client) write(path string, body any) (reply apitest.Reply, by *apitest.Node, once bool, err error) {
 	c.seq++
 	key := fmt.Sprintf("%d-%d-%d", c.r.h.began.UnixNano(), c.id, c.seq)
@@ -61,7 +61,7 @@ func (c *client) write(path string, body any) (reply apitest.Reply, by *apitest.
 		case err == nil && reply.Status < 300:
 			c.r.h.acknowledged(n, reply, path)
 			return reply, n, !maybe, nil
-		case err == nil && code == wire.TokenNotFound && c.r.restoring.Load() > 0: // a restore revoked it
+		case err == nil && code == wire.TokenNotFound && c.r.restoring.Load() > 0: // a restore already revoked the token
 			return reply, n, !maybe, nil
 		case err != nil && !errors.Is(err, context.DeadlineExceeded) && !n.Running(): // the node died before or during the request
 			maybe = true
@@ -113,7 +113,7 @@ func (c *client) change(key, kind string, arg int64) {
 	if err == nil {
 		o.ret, o.node = c.r.h.now(), by.ID()
 		o.version, o.min = number(r, "data", "latest_version"), number(r, "data", "min_decryption_version")
-		o.shown = once && o.version > 0 // a replayed response shows the key's current state instead
+		o.shown = once && o.version > 0 // a replayed response may show a later state than this write produced
 		c.r.seen(key, o.version)
 	}
 	c.r.h.add(o)
@@ -191,7 +191,8 @@ func (c *client) revokeWorkload() {
 			}
 		}
 		if n := c.any(); dated && c.r.clockIsCorrect(by) && c.r.clockIsCorrect(n) {
-			// A restore revokes all tokens created after the backup.
+			// The new token must be accepted, unless a restore ran at any time since it was
+			// requested. A restore revokes all tokens created after the backup.
 			if alive, known, r := use(n); known && !alive && c.r.clockIsCorrect(n) && restores%2 == 0 && restores == c.r.restoring.Load() {
 				c.r.h.violated("%s rejects a valid token (%s): %s", n.ID(), path, r)
 			}
@@ -263,7 +264,8 @@ func (g *gaps) add(node string, s success) {
 	g.at[node] = append(g.at[node], s)
 }
 
-// firstAfter returns the time from t until a request started after t first succeeded.
+// firstAfter considers the successful requests that started after t. It returns the time from t
+// until the first of them finished, or false if there are none.
 func (g *gaps) firstAfter(t time.Time) (time.Duration, bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// direct sends requests without registering the responses with the harness. It is for scenarios
-// that send tens of thousands.
+// direct sends requests without going through apitest, which keeps every response for its audit and
+// leak checks. It is for scenarios that send tens of thousands of requests.
 type direct struct {
 	r     *run
 	http  map[*apitest.Node]*http.Client

@@ -8,7 +8,8 @@
 //   - Creations, rotations and configuration changes are linearizable (checked with porcupine),
 //     with each key modeled as a register of {version, min_decryption_version}.
 //   - No read on any node returns a value that was never written, or that was overwritten before
-//     the read began. These writes wait for the revocation barrier.
+//     the read began. This holds because key changes wait for the revocation barrier: they return
+//     only once no node serves from an older state.
 //   - No node accepts a token or jti after its revocation has returned, or rejects a valid one.
 //   - Every node verifies every other node's signatures.
 //   - Every acknowledged write is present on every node, and state digests match at equal indexes.

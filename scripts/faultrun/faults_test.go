@@ -140,8 +140,8 @@ func printTable(w io.Writer, table []result) {
 	_ = tw.Flush()
 }
 
-// A short version of the fault table: kill the leader, then pause its successor for longer than its
-// lease.
+// A short version of TestFaults: kill the leader, then pause its successor until that node's
+// serving lease has expired.
 func TestAClusterSurvivesTheLossOfItsLeader(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {

@@ -19,7 +19,7 @@ type op struct {
 	kind   string // create, rotate, config, read, save, restore
 	arg    int64  // min_decryption_version, for config
 
-	call, ret    int64 // ns since the run began; ret is the constant never if the outcome is unknown
+	call, ret    int64 // start and end, in ns since the run began; ret == never if the outcome is unknown
 	version, min int64 // from the response; valid if shown is set
 	shown        bool
 	node         string
@@ -66,11 +66,11 @@ func (h *history) violated(format string, args ...any) {
 type register struct {
 	exists       bool
 	version, min int64
-	saved        int64 // the minimum in the backup; 0 if the backup lacks the key
+	saved        int64 // min_decryption_version in the backup; 0 if the backup lacks the key
 }
 
 // writes returns the porcupine model of a key. Restoring the backup keeps the key's latest version
-// and can only raise its minimum.
+// and never lowers its min_decryption_version.
 func writes() porcupine.Model {
 	return porcupine.Model{
 		Partition: func(all []porcupine.Operation) [][]porcupine.Operation {
@@ -219,7 +219,8 @@ func restoredConfigs(configs, writes []op) []op {
 	return out
 }
 
-// overwritten reports whether another configuration change started after o and finished before r.
+// overwritten reports whether o's value was certainly replaced before r began. That is the case if
+// another configuration change ran entirely between the end of o and the start of r.
 func (o op) overwritten(configs []op, r op) bool {
 	for _, w := range configs {
 		if w.call > o.ret && w.ret < r.call {

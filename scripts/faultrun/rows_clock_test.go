@@ -9,8 +9,9 @@ import (
 // clocked gives the nodes adjustable clocks.
 func clocked(*run) []apitest.Option { return []apitest.Option{apitest.Clocked()} }
 
-// clocks sets one node's clock an hour ahead, then an hour behind. This must not expire a 30-minute
-// token on any node. The skewed node's own time-based responses are not checked meanwhile.
+// clocks sets one node's clock an hour ahead, then an hour behind. Afterwards, a 30-minute token
+// must still be valid on every node. While its clock is wrong, the node is allowed to reject valid
+// tokens.
 func clocks(r *run, leads bool) {
 	canary := r.leader().Must("auth/token/create", object{"policies": "default", "ttl": "30m"}).Text("auth", "client_token")
 	for _, ahead := range []time.Duration{time.Hour, -time.Hour} {

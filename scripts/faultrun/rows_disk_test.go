@@ -89,8 +89,8 @@ func (r *run) restartIfExited(n *apitest.Node) {
 	r.restart(n)
 }
 
-// damage kills a follower, corrupts one of its files and restarts it. The node must either recover,
-// or refuse to start with a clear error, in which case it is removed.
+// damage kills a follower, corrupts one of its files and restarts it. The node must either recover
+// or refuse to start with a clear error. A node that refuses is removed from the cluster.
 func (r *run) damage(file func(*run, *apitest.Node) string, inject func(path string, size int64) error) {
 	n := r.others(r.leader())[0]
 	n.Kill()

@@ -13,7 +13,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// formerIssuer is the lost cluster's issuer. The workload uses a different one.
+// formerIssuer names the issuer of the original cluster, whose backup is restored. The workload
+// uses a different issuer.
 const formerIssuer = "former"
 
 // recovered makes the scenario start from a disaster-recovery restore.
@@ -34,7 +35,7 @@ func recoverCluster(r *run, opts []apitest.Option) *apitest.Cluster {
 	n.Must("jwt/issuers/"+formerIssuer+"/profiles/access", object{"max_ttl": "2h"})
 	b := newBackup(r)
 	b.revokeSome()
-	n.Must("auth/token/revoke", object{"token": b.tokens["alive"]}) // this kind of restore reinstates no tokens
+	n.Must("auth/token/revoke", object{"token": b.tokens["alive"]}) // a disaster-recovery restore brings back no tokens anyway
 	var tombstones bytes.Buffer
 	if err := n.Client(r.root).Raft().Tombstones(context.Background(), &tombstones); err != nil {
 		r.t.Fatal(err)
@@ -70,8 +71,8 @@ func recoverCluster(r *run, opts []apitest.Option) *apitest.Cluster {
 	return fresh
 }
 
-// interruptRestore starts a restore and kills it. It returns 1 if that interrupted the restore, and 0
-// if it had finished.
+// interruptRestore starts the restore command and kills it. It returns 1 if the restore was still
+// in progress, and 0 if it had already finished.
 func (b *backup) interruptRestore(n, from *apitest.Node, backup, tombstones string) int {
 	b.t.Helper()
 	cmd := exec.Command(apitest.Binary(b.t), "operator", "snapshot", "restore", backup, "--config", n.ConfigFile(), "--tombstones", tombstones, "-o", "json")
@@ -93,7 +94,7 @@ func (b *backup) interruptRestore(n, from *apitest.Node, backup, tombstones stri
 	if !begun {
 		b.t.Fatalf("the restore does not begin: %s", out.String())
 	}
-	if _, err := os.Stat(mark); err != nil { // it finished, so empty the directory for the next attempt
+	if _, err := os.Stat(mark); err != nil { // the restore finished, so empty the directory for the next attempt
 		if err := os.RemoveAll(n.DataDir()); err != nil {
 			b.t.Fatal(err)
 		}
@@ -102,12 +103,12 @@ func (b *backup) interruptRestore(n, from *apitest.Node, backup, tombstones stri
 	return 1
 }
 
-// checkRecovered checks that the lost cluster's revocations hold on all nodes, while leaders are killed
-// and a restored key is re-enabled.
+// checkRecovered checks that revocations made on the original cluster hold on all nodes of the
+// restored cluster. Meanwhile it kills leaders and re-enables a restored key.
 func checkRecovered(r *run) {
 	b := r.recovered
 	b.watchRevoked()
-	for _, key := range []string{"kept", "off"} { // surviving keys must exist, or the rejections would prove nothing
+	for _, key := range []string{"kept", "off"} { // if these keys were missing, rejecting their signatures would prove nothing
 		if reply := r.get(r.leader(), "transit/keys/"+key); reply.Status != 200 {
 			r.h.violated("%s did not come back: %s", key, reply)
 		}

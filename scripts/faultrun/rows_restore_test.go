@@ -20,7 +20,8 @@ const (
 	forcePath    = snapshotPath + "-force"
 )
 
-// restoreTimeout bounds the retries of a restore. One abandoned by a dead node blocks others for 15 s.
+// restoreTimeout bounds the retries of a restore. If a node dies during a restore, new restores are
+// blocked for 15 s.
 const restoreTimeout = time.Minute
 
 // oldBackup saves a backup under load, revokes some of its contents, and restores it: first
@@ -55,7 +56,7 @@ func oldBackup(r *run) {
 type backup struct {
 	*run
 	raw          []byte
-	pieces       int // approximate number of chunks in its state
+	pieces       int // approximate number of chunks in which the backup is restored
 	revokedItems []revoked
 	tokens       map[string]string // label → token
 	restores     int
@@ -123,7 +124,7 @@ func (b *backup) revokeAndWatch() {
 	b.watchRevoked()
 }
 
-// take revokes, disables or destroys some of the tokens and keys in the backup.
+// revokeSome revokes, disables or destroys some of the tokens and keys in the backup.
 func (b *backup) revokeSome() {
 	n, issuer := b.leader(), b.issuer
 	signed := map[string]string{}
@@ -219,7 +220,7 @@ func (b *backup) restore(path string, kill int) {
 	from := b.others(leader)[b.rand.IntN(2)]
 	before := b.generation()
 	key, o := fmt.Sprintf("restore-%d-%d", b.seed, b.restores), op{kind: "restore", client: 91, call: b.h.now(), ret: never}
-	b.restoring.Add(1) // now odd: tokens may be revoked at any moment
+	b.restoring.Add(1) // an odd count tells the workloads that a restore may revoke their tokens
 	type outcome struct {
 		reply apitest.Reply
 		err   error
@@ -253,7 +254,7 @@ func (b *backup) restore(path string, kill int) {
 		b.h.violated("the generation went from %d to %d with one restore", before, after)
 	}
 	if changes, _ := last.reply.At("data", "changes").([]any); changes == nil {
-		return // a replay of an earlier attempt whose response was lost
+		return // an earlier attempt did the restore, and the replayed response lists no changes
 	}
 	for _, want := range [][3]string{{"policies", "restored", "lost"}, {"policies", "changed", "other"}, {"keys", "withheld", "gone"}, {"key_versions", "withheld", "transit/over:1"}} {
 		if !listsChange(last.reply, want) {

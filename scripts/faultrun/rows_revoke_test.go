@@ -26,7 +26,7 @@ type storm struct {
 	tokens []string
 }
 
-// revocations makes count revocations under a changing leader.
+// revocations revokes the given number of JWTs while the leader keeps changing.
 func revocations(r *run, count int) {
 	s := &storm{direct: newDirect(r), count: int64(count)}
 	var wg sync.WaitGroup
@@ -155,7 +155,7 @@ func (s *storm) verify(n *apitest.Node, tokens []string) []verdict {
 }
 
 // churn forces leader changes until all tokens are revoked. In turn, the leader steps down, is
-// killed, or is paused for longer than its lease.
+// killed, or is paused for longer than its serving lease.
 func (s *storm) churn() (changes int) {
 	for s.done.Load() < s.count && !s.r.t.Failed() {
 		leader := s.r.leader()

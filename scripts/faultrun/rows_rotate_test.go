@@ -83,14 +83,15 @@ func killAndRestart(r *run, n *apitest.Node) {
 	r.settle()
 }
 
-// cutOff isolates a node from its peers for longer than its lease. Clients can still reach it.
+// cutOff isolates a node from its peers for longer than its serving lease. Clients can still reach
+// the node.
 func cutOff(r *run, n *apitest.Node) { r.isolate(n, 5*time.Second) }
 
-// rotate keeps rotating one issuer until the total across issuers is reached.
+// rotate keeps rotating one issuer until all issuers together have made o.wanted rotations.
 func (o *rotating) rotate(name string, random *rand.Rand) {
 	for i := 0; o.rotations.Load() < o.wanted && !o.r.over(); i++ {
 		key := fmt.Sprintf("rotate-%d-%s-%d", o.r.seed, name, i)
-		for try := 0; !o.r.over(); try++ { // rejected while the previous rotation is pending
+		for try := 0; !o.r.over(); try++ { // a rotation is refused while the previous one is pending
 			status, _, _ := o.send(o.any(random), "POST", "/v1/jwt/rotate/"+name, nil, "Idempotency-Key", key)
 			if status >= 200 && status < 300 {
 				o.rotations.Add(1)
@@ -150,8 +151,8 @@ func (v *verifier) step() {
 	v.held = kept
 }
 
-// fresh refetches the JWKS if it has expired, and reports whether it is now current. Its age counts
-// from the request, as in RFC 9111, section 4.2.3.
+// fresh refetches the JWKS if the cached copy has expired, and reports whether the cache is now
+// current. The max-age counts from when the request was sent (RFC 9111, section 4.2.3).
 func (v *verifier) fresh() bool {
 	for try := 0; try < 50; try++ {
 		if time.Now().Before(v.until) {
@@ -164,7 +165,7 @@ func (v *verifier) fresh() bool {
 			if v.keys, err = parseJWKS(raw); err == nil {
 				v.fetched.Add(1)
 				v.until = asked.Add(time.Duration(age) * time.Second)
-				if age == 0 { // valid for this use only
+				if age == 0 { // not cacheable: keep the keys just long enough for this verification
 					v.until = time.Now().Add(10 * time.Millisecond)
 				}
 				continue

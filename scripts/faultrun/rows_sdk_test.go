@@ -77,8 +77,8 @@ func (p *programs) call(label string, err error) bool {
 	return false
 }
 
-// work creates keys, and rotates, signs and verifies with one of them. It is their only writer, so
-// it can predict every response.
+// work runs one application. It keeps creating keys, and rotates, signs and verifies with its first
+// key. No other client changes these keys, so their version numbers are predictable.
 func (p *programs) work(i int, over func() bool) {
 	ctx, keys := context.Background(), p.c.Transit("")
 	name := fmt.Sprintf("program-%d", i)

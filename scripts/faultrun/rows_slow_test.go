@@ -15,11 +15,11 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// slowNetwork puts a delaying proxy between every pair of nodes. Over TCP, packet loss appears as
-// delay or as a broken connection.
+// slowNetwork puts a delaying proxy between every pair of nodes. The delays also simulate packet
+// loss, which TCP turns into delay.
 //
-// This tests safety, not progress: a round trip takes at least a second, and a leader steps down
-// after half a second without a majority.
+// The cluster must stay correct, but is not expected to make progress. A round trip takes at least
+// a second, and a leader steps down after half a second without a majority.
 func slowNetwork(r *run) {
 	at := time.Now()
 	var stops []func()
@@ -89,8 +89,8 @@ func delayed(from, to net.Conn, late func() time.Duration) {
 	}
 }
 
-// lag pauses a follower until the leader has compacted its log, so that it needs a snapshot to
-// catch up.
+// lag pauses a follower until the leader has compacted its log. The follower then needs a snapshot
+// to catch up.
 func lag(r *run) {
 	n := r.others(r.leader())[0]
 	at := time.Now()
@@ -168,7 +168,9 @@ func lagCut(r *run) {
 		r.t.Fatal("the leader changed; run the scenario again")
 	}
 	cuts := &atomic.Int64{}
-	// The reverse direction must be proxied too; see Through.
+	// Proxy the follower's connections to the leader too. The proxy below puts the follower's
+	// address on the leader's loopback, so replies on a direct connection would not reach the
+	// follower.
 	stopBack := r.net.Proxy(n, leader, func(in, out net.Conn) { forward(in, out) })
 	stop := r.net.Proxy(leader, n, func(in, out net.Conn) {
 		if cuts.Load() >= 4 {

@@ -9,10 +9,12 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// stalling is a server patched for precise disk faults, such as in the millisecond when a new
-// leader stores its first entry. While the file raft.db.stalls exists, log writes block and create
-// raft.db.waits. If raft.db.dies exists, the process kills itself after storing an entry, before
-// replicating it.
+// stalling is a server that is patched to inject disk faults at an exact point, such as when a new
+// leader stores its first entry. Marker files control the faults.
+//
+// While raft.db.stalls exists, writes to the raft log block. A blocked write creates raft.db.waits,
+// which the test can watch for. If raft.db.dies exists, the process kills itself after storing an
+// entry and before replicating it.
 var stalling = apitest.Changed(
 	apitest.Edit{File: "raftstore/logstore.go", Old: "\t\"runtime/debug\"\n", New: "\t\"os\"\n\t\"runtime/debug\"\n\t\"syscall\"\n"},
 	apitest.Edit{File: "raftstore/logstore.go", Old: "return r.db.StoreLogs(summed) })\n", New: `
@@ -33,9 +35,10 @@ func stallingDisks(r *run) []apitest.Option {
 	return []apitest.Option{apitest.Runs(stalling.Path(r.t))}
 }
 
-// returningLeader kills a leader that has unreplicated entries, and stalls its successor's disk
-// until the old leader is back. The successor then commits different entries at those indexes, and
-// the old leader learns the commit index before it receives them.
+// returningLeader checks that a former leader does not mistake its unreplicated entries for
+// committed ones. It kills a leader that has such entries, and stalls the new leader's disk until
+// the old leader is back. The new leader then commits different entries at the same indexes. The
+// old leader learns the new commit index while its log still holds the outdated entries.
 func returningLeader(r *run) {
 	stopped := 0
 	for range *kills {

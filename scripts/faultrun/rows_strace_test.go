@@ -62,7 +62,7 @@ func (r *run) slowSync(n *apitest.Node, file string, takes, lasts time.Duration)
 	r.settle()
 }
 
-// slowLeader slows the leader's disk for long enough that it should transfer leadership.
+// slowLeader slows the leader's disk for long enough that the node should transfer leadership.
 func slowLeader(r *run) {
 	n := r.leader()
 	before := len(n.Log())
@@ -82,8 +82,9 @@ func logFile(r *run, n *apitest.Node) string {
 	return found[0]
 }
 
-// syncFails makes one sync fail with EIO. The file's contents are then unknown, so the node must
-// exit or, for the audit log, release its lease.
+// syncFails makes one fsync of file fail with EIO, which leaves the file's contents unknown. If the
+// file is the raft log, the node must exit. If it is the audit log, the node may instead give up
+// its serving lease.
 func syncFails(r *run, n *apitest.Node, file string) {
 	n.Expect("audit record is lost") // for requests in flight
 	at := time.Now()
@@ -93,7 +94,7 @@ func syncFails(r *run, n *apitest.Node, file string) {
 	})
 	detach()
 	r.measureRecovery(at, r.others(n))
-	if !n.Exited() { // it stays unavailable until restarted or repaired
+	if !n.Exited() { // the node stays unavailable until it is restarted or repaired
 		n.Kill()
 		r.res.notes = "the node gave up its lease"
 		r.restart(n)

@@ -110,7 +110,8 @@ func (r *run) pause(n *apitest.Node, d time.Duration) {
 	r.settle()
 }
 
-// during waits until a fault has lasted d, then heals everything.
+// during measures recovery from a network fault that began at the given time. It heals the network
+// once the fault has lasted for d.
 func (r *run) during(at time.Time, d time.Duration, survivors []*apitest.Node) {
 	r.measureRecovery(at, survivors)
 	time.Sleep(time.Until(at.Add(d)))
@@ -142,7 +143,8 @@ func (r *run) dropOutbound(n *apitest.Node, d time.Duration) {
 	r.during(at, d, r.others(n))
 }
 
-// bridge cuts the leader from one follower; the other one reaches both.
+// bridge cuts the link between the leader and one follower. The other follower can still reach
+// both.
 func bridge(r *run) {
 	leader := r.leader()
 	cut := r.others(leader)[r.rand.IntN(2)]

@@ -20,11 +20,11 @@ type run struct {
 	seed uint64
 	rand *rand.Rand // for the scenario's goroutine only
 	c    *apitest.Cluster
-	net  *apitest.Network // nil: loopback
+	net  *apitest.Network // nil if the nodes run on loopback
 	root string
 	h    *history
 
-	disks string // see mounts
+	disks string // parent directory of the file systems that mounts creates
 
 	newCluster func(*run, []apitest.Option) *apitest.Cluster // creates the cluster; default: three new nodes
 	recovered  *backup                                       // see recoverCluster
@@ -33,7 +33,7 @@ type run struct {
 
 	writes, signatures gaps
 	ended              atomic.Bool
-	restoring          atomic.Int64 // incremented when a restore starts and ends, so odd during one
+	restoring          atomic.Int64 // incremented at the start and at the end of a restore; odd while a restore runs
 	wg                 sync.WaitGroup
 
 	mu       sync.Mutex
@@ -54,7 +54,7 @@ type result struct {
 	operations          int
 	acked, unknown      int
 	lost, violations    int
-	recovery, gap       time.Duration // time to the first write; longest signing outage on a survivor
+	recovery, gap       time.Duration // recovery: time from a fault to the next write; gap: longest signing outage
 	settled             time.Duration
 	linearizable, notes string
 	failures            []string

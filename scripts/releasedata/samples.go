@@ -29,8 +29,8 @@ func encrypts(typ string) bool {
 	return strings.Contains(typ, "gcm") || strings.Contains(typ, "poly1305")
 }
 
-// signOptions returns the signature formats to sample for a key type. A few suffice, since only the
-// key is stored.
+// signOptions returns the signature formats to sample for a key type. A few suffice, because the
+// stored key is the same for all formats.
 func signOptions(typ string) []map[string]any {
 	switch {
 	case strings.HasPrefix(typ, "ecdsa-"):

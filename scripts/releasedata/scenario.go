@@ -205,8 +205,8 @@ func (d *server) createAndDestroy(path, typ string, versions int) error {
 	return err
 }
 
-// fill writes minimal entries until a snapshot is due. Raft takes it within a minute, so it also
-// includes the writes that follow.
+// fill writes minimal raft entries until a snapshot is due. Raft may take up to a minute to start
+// the snapshot, so the snapshot also includes the scenario's next writes.
 func (d *server) fill() error {
 	jobs := make(chan struct{}, dueEntries)
 	for range dueEntries {
@@ -260,7 +260,7 @@ func (d *server) writeAfterSnapshot() error {
 	return err
 }
 
-// rotateAudit leaves a compressed segment of the audit log.
+// rotateAudit rotates the audit log and waits until the rotated segment is compressed.
 func (d *server) rotateAudit() error {
 	if _, err := d.must(http.MethodPost, "sys/audit-rotate", nil); err != nil {
 		return err

@@ -2,7 +2,7 @@
 // Signet can read that library's keysets, and the other way round.
 //
 //	tinkold make    # print fresh keysets, each with a sample made by the old library, as JSON
-//	tinkold check   # read the same form from stdin: does the old library accept each sample
+//	tinkold check   # read such JSON from stdin, and fail unless the old library accepts each sample
 //
 // It is a nested module because the old and new libraries register the same protobuf files, so a
 // program that links both panics. It exchanges JSON with Signet's tests and imports nothing from
@@ -19,7 +19,7 @@
 //	ecdsa-p384          yes   yes      SHA-384, DER
 //	ecdsa-p521          yes   yes      SHA-512, DER
 //	ed25519             yes   yes
-//	rsa-2048/3072/4096  no    no       it has PKCS #1 v1.5 alone; Signet keeps RSA keys as PSS keysets
+//	rsa-2048/3072/4096  no    no       the old library has only PKCS #1 v1.5; Signet keeps RSA keys as PSS keysets
 //	aes128-gcm96        yes   yes
 //	aes256-gcm96        yes   yes
 //	chacha20-poly1305   yes   yes

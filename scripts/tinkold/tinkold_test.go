@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The check command accepts the output of make, and rejects it after a bit flip.
+// "tinkold check" accepts the output of "tinkold make", and rejects it after a bit flip.
 func TestCheckAcceptsWhatMakeMade(t *testing.T) {
 	t.Parallel()
 	var out, said bytes.Buffer

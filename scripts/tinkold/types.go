@@ -44,7 +44,7 @@ func types() []keyType {
 
 var errPlaintext = errors.New("the ciphertext decrypts to something else")
 
-// use makes the output of a sample.
+// use returns the signature, ciphertext or MAC of the sample's input.
 func (t keyType) use(h *keyset.Handle, s *sample) ([]byte, error) {
 	switch t.kind {
 	case signer:

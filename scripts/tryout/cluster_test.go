@@ -74,8 +74,9 @@ func TestClusterUsage(t *testing.T) {
 	}
 }
 
-// With --dir, start and stop find the cluster automatically, starting a removed node fails at once,
-// and the next run prints instructions for the remaining nodes.
+// After scripts/cluster --dir, the "start" and "stop" subcommands find the cluster without that
+// flag. Starting a removed node fails at once. A second run on the same directory prints
+// instructions for the remaining nodes only.
 func TestClusterOfADirectory(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {

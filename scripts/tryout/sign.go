@@ -25,7 +25,7 @@ type signature struct {
 
 // sign sends one request, POST /v1/transit/sign/KEY. An empty input is legal.
 func sign(addr, token, key string, input []byte) (signature, error) {
-	body, err := json.Marshal(map[string][]byte{"input": append([]byte{}, input...)}) // never null
+	body, err := json.Marshal(map[string][]byte{"input": append([]byte{}, input...)}) // the copy makes a nil input encode as "", not null
 	if err != nil {
 		return signature{}, err
 	}

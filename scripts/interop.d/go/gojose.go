@@ -9,7 +9,8 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 )
 
-// lacksEd25519 is the lacks entry for libraries that know Ed25519 only as EdDSA.
+// lacksEd25519 returns the value of library.lacks for a library that accepts the algorithm name
+// "EdDSA" but not "Ed25519".
 func lacksEd25519() map[string]string {
 	return map[string]string{"Ed25519": "knows it as EdDSA only"}
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-// golangJWT cannot parse a JWKS, so go-jose extracts the key for it.
+// golangJWT returns the verifier for golang-jwt. That library cannot parse a JWKS, so go-jose
+// extracts the key for it.
 func golangJWT() library {
 	return library{
 		name: "golang-jwt", version: versionOf("github.com/golang-jwt/jwt/v5"), lacks: lacksEd25519(),

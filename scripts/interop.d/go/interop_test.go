@@ -95,10 +95,10 @@ func judgeTamperedSamples(t *testing.T, node *server, made string) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			change(of, fresh.Issuers[(i+1)%9]) // the first nine use ECDSA or RSA
+			change(of, fresh.Issuers[(i+1)%9]) // borrow from another issuer; the first nine use ECDSA or RSA
 			for _, l := range libraries() {
 				if l.discovers && of.Issuer == fresh.Issuers[i].Issuer && of.Tokens[good] == fresh.Issuers[i].Tokens[good] {
-					continue // discovery ignores the swapped keys
+					continue // this library fetches the real JWKS through discovery, so it never sees the swap
 				}
 				if v := l.judge(t.Context(), s, *of)[0]; v.Verdict == accepted {
 					t.Errorf("%s accepts the %s token with %s", l.name, of.Alg, name)

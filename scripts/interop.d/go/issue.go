@@ -54,7 +54,8 @@ func (s *server) issue(ctx context.Context) (*samples, error) {
 		}
 		out.Issuers = append(out.Issuers, of)
 	}
-	// Libraries disagree on whether a token is valid during its last second.
+	// Wait until two seconds after the last expiry, because libraries disagree on whether a token
+	// is valid during its last second.
 	select {
 	case <-time.After(time.Until(last.Add(2 * time.Second))):
 		return out, nil

@@ -9,7 +9,8 @@ import (
 	"github.com/lestrrat-go/jwx/v3/jwt"
 )
 
-// jwxLibrary takes the algorithm from the key, never from the token.
+// jwxLibrary returns the verifier for jwx, which takes the algorithm from the key, never from the
+// token.
 func jwxLibrary() library {
 	return library{
 		name: "jwx", version: versionOf("github.com/lestrrat-go/jwx/v3"),

@@ -91,8 +91,8 @@ func (v verdict) wrong() string {
 	return ""
 }
 
-// refusals returns a cell of the second table: for how many supported algorithms the library
-// correctly rejected this kind of token.
+// refusals returns a cell of the rejection table in INTEROP.md. The cell counts the algorithms for
+// which the library correctly rejected this kind of token.
 func (c *column) refusals(kind string) string {
 	n, all := 0, 0
 	for _, of := range c.verdicts {
@@ -167,7 +167,8 @@ func render(w *strings.Builder, columns []*column) []string {
 	return faults
 }
 
-// versionRow begins the one line that may differ between machines.
+// versionRow is the label of the table row with the library versions. Only that row may differ
+// between machines.
 const versionRow = "version"
 
 func (c *column) title() string {

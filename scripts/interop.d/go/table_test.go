@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// verdictsOf returns the verdicts of a flawless library, modified by change.
+// verdictsOf returns the verdicts of a flawless library. The optional callback may edit each
+// verdict, or drop it by returning false.
 func verdictsOf(t *testing.T, change func(v *verdict) bool) string {
 	t.Helper()
 	var out strings.Builder
@@ -32,7 +33,8 @@ func verdictsOf(t *testing.T, change func(v *verdict) bool) string {
 	return out.String()
 }
 
-// only restricts change to the verdict on one kind of ES256 token.
+// only returns a callback for verdictsOf that edits a single verdict: the one for the ES256 token
+// of the given kind.
 func only(kind string, change func(v *verdict)) func(v *verdict) bool {
 	return func(v *verdict) bool {
 		if v.Alg == "ES256" && v.Kind == kind {

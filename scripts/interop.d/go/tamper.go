@@ -27,8 +27,8 @@ func tamper(token string, segment int, change func(b []byte) error) (string, err
 	return strings.Join(parts, "."), nil
 }
 
-// flipSignature flips one bit three quarters into the signature. That is the middle of S, so the
-// signature stays well-formed.
+// flipSignature flips one bit three quarters into the signature. In an ECDSA or EdDSA signature (R,
+// S), that is the middle of S, so the signature stays well-formed.
 func flipSignature(token string) (string, error) {
 	return tamper(token, 2, func(b []byte) error {
 		if len(b) == 0 {
