@@ -119,9 +119,9 @@ func checkMetadata(meta map[string]string) error {
 	return nil
 }
 
-// loginPolicies normalizes the names of the policies that a login grants. As in Vault, root is
-// refused for every caller, because logins are for machines whose credentials other people hand
-// out.
+// loginPolicies normalizes the names of the policies that a login grants. As in Vault, it refuses
+// the root policy, whoever the caller is. Login credentials are handed out to machines and must not
+// lead to root.
 func loginPolicies(field string, names []string) ([]string, error) {
 	policies, err := canonicalList(names, policy.CanonicalName)
 	if err != nil {
@@ -135,9 +135,9 @@ func loginPolicies(field string, names []string) ([]string, error) {
 	return policies, nil
 }
 
-// BlockApplication rejects an application's tokens, logins and credentials from the next request
-// until UnblockApplication. Blocking it again updates the reason. It needs update. Errors:
-// errs.NotFound, errs.BadRequest without a reason.
+// BlockApplication blocks an application until UnblockApplication is called. Its tokens, logins and
+// credentials are rejected, starting with the next request. Blocking it again updates the reason.
+// It needs update. Errors: errs.NotFound, errs.BadRequest without a reason.
 func (s *Service) BlockApplication(ctx context.Context, c *node.Call, name string, req wire.BlockRequest) error {
 	return s.setBlocked(ctx, c, "identity/applications/block", &state.SetApplicationState{Name: name, Blocked: true, Reason: req.Reason})
 }

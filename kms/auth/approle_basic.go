@@ -69,8 +69,9 @@ func (l *login) CallerIn(v *replica.View, c *node.Call) (*stored.Token, policy.C
 	return loginCaller(&at, found)
 }
 
-// loginCaller returns the caller for verified credentials. The token is a placeholder that is never
-// stored and cannot create others: see node.Call.UseConsumed. Error: errs.InvalidCredentials.
+// loginCaller returns the caller for verified AppRole credentials, along with a placeholder token.
+// The placeholder is never stored and cannot create child tokens: see node.Call.UseConsumed.
+// Error: errs.InvalidCredentials.
 func loginCaller(c *node.Call, found *credentials) (*stored.Token, policy.Caller, error) {
 	role := found.role
 	// Apply the address binding that a login token would have.

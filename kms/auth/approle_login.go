@@ -31,8 +31,8 @@ type credentials struct {
 }
 
 // checkCredentials verifies an unauthenticated client's role id and secret id. On failure it
-// returns nil and the cause, which is only for the audit log. It does the same work whether or not
-// the role id exists, so timing does not reveal that either.
+// returns nil and the cause, which goes to the audit log but never to the client. It does the same
+// work for known and unknown role ids, so that timing does not reveal which exist.
 func checkCredentials(c *node.Call, roleID, secretID string) (*credentials, string) {
 	roleID = strings.TrimSpace(roleID)
 	text := credential.SecretIDFrom(secretID)
@@ -166,9 +166,9 @@ func (s *Service) credentialRecord(c *node.Call, found *credentials, operation s
 	return rec
 }
 
-// commitWithCredentials commits cmd with intent and outcome records, like [node.Node.Write], but
-// authorized by credentials instead of a policy. It returns write errors, or the errors of
-// authenticate if the credentials have become unusable since.
+// commitWithCredentials commits cmd and audits its intent and outcome, like [node.Node.Write]. The
+// write is authorized by AppRole credentials instead of a policy. If the credentials became
+// unusable after they were checked, it returns the same errors as Service.authenticate.
 func (s *Service) commitWithCredentials(ctx context.Context, c *node.Call, rec *audit.Record, found *credentials, cmd state.Command) error {
 	id := random.ProposalID()
 	rec.Proposal = hex.EncodeToString(id)
@@ -186,7 +186,7 @@ func (s *Service) commitWithCredentials(ctx context.Context, c *node.Call, rec *
 		done, err = s.proposer.Propose(ctx, id, cmd)
 	}
 	if errors.Is(err, errs.InvalidCredentials) {
-		err = errs.InvalidCredentials // invalid since the view was taken; hide the cause as usual
+		err = errs.InvalidCredentials // drop the details, as for any failed login
 	}
 	rec.Type, rec.Outcome, rec.Code, rec.Duration = audit.TypeOutcome, translate.Outcome(err), errs.Code(err), time.Since(began)
 	if after, ok := done.Result.(*stored.SecretID); err == nil && ok && found.secret.Uses != 0 {
@@ -207,9 +207,9 @@ func (s *Service) commitWithCredentials(ctx context.Context, c *node.Call, rec *
 	return err
 }
 
-// confirmAddress checks the caller's address against the newest state of a role, which may have
-// changed while the intent was written. The state machine rechecks the rest of a login, but does
-// not see the address. Errors: errs.InvalidCredentials, errs.Sealed.
+// confirmAddress checks the caller's address again, because the role may have changed while the
+// intent was written to the audit log. The state machine rechecks everything else about a login,
+// but does not see the address. Errors: errs.InvalidCredentials, errs.Sealed.
 func (s *Service) confirmAddress(c *node.Call, role string) error {
 	v := s.replica.View()
 	if v == nil {

@@ -197,8 +197,8 @@ func TestNUsesAreNLogins(t *testing.T) {
 	}
 }
 
-// A login that read its role before the role was narrowed fails with a retryable error. It creates
-// no token and consumes no use.
+// If a role's settings are tightened while a login is in progress, the login fails with a retryable
+// error. It creates no token and does not consume a use of the secret id.
 func TestALoginWhileItsRoleIsNarrowed(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -229,7 +229,8 @@ func TestALoginWhileItsRoleIsNarrowed(t *testing.T) {
 	}
 }
 
-// A login whose intent cannot be audited fails without consuming a use.
+// If the intent record cannot be written to the audit log, the login fails without consuming a use
+// of the secret id.
 func TestALoginThatWasNotRecordedDoesNothing(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

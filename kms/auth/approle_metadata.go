@@ -8,10 +8,13 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// secretIDMetadata returns the metadata for a new secret id of role r. Forced JWT claims can depend
-// on it, so callers need sudo to choose it for their own role or application. Without sudo, the
-// secret id inherits the metadata of the caller's login. An orphan token that does not descend from
-// a login passes on none.
+// secretIDMetadata returns the metadata for a new secret id of role r, which is normally the
+// requested metadata.
+//
+// Metadata can end up in forced JWT claims, so callers must not choose their own. If r is the
+// caller's own role or belongs to the caller's application, choosing metadata needs sudo. Without
+// sudo, the secret id inherits the metadata of the login that the caller's token descends from. If
+// there is no such login, it gets no metadata.
 func secretIDMetadata(c *node.Call, r *stored.AppRole, requested map[string]string) map[string]string {
 	login := c.Token
 	for login != nil && login.Path != stored.LoginPath {

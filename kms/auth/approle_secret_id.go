@@ -241,8 +241,9 @@ func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string
 	return err
 }
 
-// TidySecretIDs removes expired records. It exists only for Vault compatibility: every command does
-// the same, and expired secret ids are rejected anyway. It needs update.
+// TidySecretIDs removes expired records from the state. It needs update. It exists only for Vault
+// compatibility: every write already removes expired records, and expired secret ids are rejected
+// even before removal.
 func (s *Service) TidySecretIDs(ctx context.Context, c *node.Call) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/approle/tidy", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
 		return &state.Tick{}, nil

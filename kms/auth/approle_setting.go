@@ -13,8 +13,8 @@ import (
 // Most settings of a role also have a path of their own, where GET reads the setting, POST sets it
 // and DELETE resets it. A setting is identified by its JSON name, such as "token_ttl".
 
-// ReadAppRoleSetting returns one setting of a role, also under its older name if ReadAppRole
-// returns that. It needs read. Error: errs.NotFound.
+// ReadAppRoleSetting returns one setting of a role. Like ReadAppRole, it repeats some settings
+// under their deprecated Vault names. It needs read. Error: errs.NotFound.
 func (s *Service) ReadAppRoleSetting(c *node.Call, name, setting string) (map[string]any, error) {
 	role, err := s.ReadAppRole(c, name)
 	if err != nil {

@@ -16,8 +16,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// legacyPolicyPath is Vault's predecessor of sys/policies/acl. As in Vault, it has its own ACL
-// rules, and a GET lists the policies. Rules for the newer path also apply: see policy.Caller.
+// legacyPolicyPath is Vault's predecessor of sys/policies/acl. As in Vault, a GET on it lists the
+// policies. Access is governed by ACL rules for this path and also by rules for the newer path: see
+// policy.Caller.
 const legacyPolicyPath = "sys/policy"
 
 // WritePolicy stores a named policy. It needs update. Errors: errs.BadPolicy with the position of
@@ -74,10 +75,12 @@ func HasRules(text string) bool {
 	return err == nil && len(p.Paths()) > 0
 }
 
-// PolicyPath normalizes the policy name in a request path, given without /v1/. The transport calls
+// PolicyPath normalizes the policy name in a request path, given without /v1/. The HTTP layer calls
 // it before anything else sees the path, so that another spelling cannot bypass a rule or a rate
-// limit. A name that looks like a token or a share is left unchanged, because redaction would not
-// recognize it in lower case and it would reach the audit log.
+// limit.
+//
+// A name that looks like a token or a share is left unchanged. In lower case, the secret would
+// escape redaction and reach the audit log.
 func PolicyPath(path string) string {
 	for _, prefix := range []string{"sys/policies/acl/", legacyPolicyPath + "/"} {
 		name, ok := strings.CutPrefix(path, prefix)

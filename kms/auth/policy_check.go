@@ -85,8 +85,8 @@ func (s *Service) CheckPolicyText(c *node.Call, text string) (rules int, err err
 	return rules, err
 }
 
-// parseDraft parses an unnamed policy, which errors and explanations call "policy". Parsing costs
-// CPU and is open to every caller, so long texts need sudo or permission to write policies.
+// parseDraft parses a draft policy under the placeholder name "policy". Parsing costs CPU and is
+// open to every caller, so long texts need sudo or permission to write policies.
 func parseDraft(c *node.Call, text string) (*policy.Policy, error) {
 	if len(text) > maxCheckedText && !c.Caller.Allow(c.Path, policy.Sudo) && !c.Caller.Allow("sys/policies/acl/policy", policy.Update) {
 		return nil, errs.Errorf(errs.BadRequest, "'policy' is longer than %d bytes, which needs update on sys/policies/acl/* or sudo on this path", maxCheckedText)

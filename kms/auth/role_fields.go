@@ -35,9 +35,12 @@ var olderNames = []struct{ name, older string }{
 	{"token_policies", "policies"},
 }
 
-// resolveOlderNames copies each setting that a role request has only under its older name to the
-// current one. If the two differ, the current name wins, with a warning. A read returns both
-// names, so this happens when a role is read, edited and written back.
+// resolveOlderNames handles deprecated setting names in a role request. A value sent only under the
+// deprecated name is copied to the current name.
+//
+// If both names are sent with different values, the current name wins and the caller gets a
+// warning. This happens when a client reads a role, which returns both names, edits one and writes
+// the role back.
 func resolveOlderNames(c *node.Call, req any) {
 	fields := fieldsOf(req)
 	for _, pair := range olderNames {
@@ -68,7 +71,8 @@ func warnOfOtherSettings(c *node.Call, in *wire.AppRoleRequest, setting string) 
 }
 
 // warnOfValue warns about an ignored value. Some clients send 0 or an empty list for every unset
-// field, so for those values the warning goes in a header and the status stays 204.
+// field. The warning for such a value goes in a header, so that the response remains a 204 without
+// a body.
 func warnOfValue(c *node.Call, v reflect.Value, warning string) {
 	if v.Kind() == reflect.Slice && v.Len() == 0 || v.Kind() == reflect.Struct && v.FieldByName("Value").IsZero() {
 		c.MinorWarnings = append(c.MinorWarnings, warning)

@@ -51,8 +51,8 @@ func infoOf(t *stored.Token, now int64) TokenInfo {
 	return i
 }
 
-// describe is like infoOf, but reports -1 uses if this request consumed the token's last one, since
-// 0 would mean unlimited.
+// describe is like infoOf, but sets Uses to -1 if this request consumed the token's last use. A
+// value of 0 would mean unlimited.
 func describe(c *node.Call, t *stored.Token) TokenInfo {
 	info := infoOf(t, c.Now())
 	if c.LastUse() && t.ID() == c.Token.ID() {
@@ -72,8 +72,9 @@ func (s *Service) resolve(c *node.Call, ref TokenRef) (*stored.Token, error) {
 	return s.resolveAt(c, ref, c.Now())
 }
 
-// resolveAt looks up a token that is valid at now, in Unix nanoseconds. If now is 0, it also finds
-// expired tokens, and exhausted ones, whose last request may still be running.
+// resolveAt looks up a token that is valid at the given time, in Unix nanoseconds. With a time of
+// 0, it also finds tokens that have expired or have no uses left. The last request of such a token
+// may still be running.
 func (s *Service) resolveAt(c *node.Call, ref TokenRef, now int64) (*stored.Token, error) {
 	var t *stored.Token
 	switch {

@@ -38,10 +38,12 @@ type TokenRequest struct {
 // maxUses is a sanity limit on use counts.
 const maxUses = 1 << 31
 
-// CreateToken creates a token. It needs update on the request's path. A periodic or orphan token
-// also needs sudo, unless a role or the create-orphan path allows it; otherwise the error is
-// errs.BadRequest. Without sudo, a caller can grant only its own policies or those that the role
-// allows. A token with limited uses cannot create tokens, since they would escape the limit.
+// CreateToken creates a token. It needs update on the request's path.
+//
+// A periodic or orphan token also needs sudo, unless a role or the create-orphan path allows it. A
+// caller that lacks the required sudo gets errs.BadRequest. Without sudo, a caller can grant only
+// its own policies or those that the role allows. A token with limited uses cannot create tokens,
+// since they would escape the limit.
 func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenRequest) (credential.Token, TokenInfo, error) {
 	var role *stored.TokenRole
 	if req.Role != "" {
@@ -179,7 +181,8 @@ func newTokenRecord(c *node.Call, req *TokenRequest, role *stored.TokenRole, pol
 		Period: int64(period / time.Second), ExplicitMax: int64(explicit / time.Second), Uses: req.Uses,
 		// A token inherits its creator's address binding, unless a role overrides it below.
 		BoundCIDRs: c.Token.BoundCIDRs,
-		// Even orphans inherit the application, so that blocking it reaches every token.
+		// Even orphans inherit the application, so that blocking the application blocks all its
+		// tokens.
 		Application: c.Caller.Application,
 	}
 	switch {

@@ -16,9 +16,10 @@ import (
 // grantable returns the sorted policies for a new token, or an error if the caller may not grant
 // them.
 //
-// If the role lists allowed policies, the caller's own do not matter. Otherwise the caller can
-// grant its own policies, or any policy with sudo on the path. The role's disallowed policies are
-// refused in both cases. Only root can grant root, and never through a glob.
+// If the role lists allowed policies, the caller can grant those, whether or not it holds them.
+// Without such a list, the caller can grant the policies that it holds, or any policy if it has
+// sudo on the path. The role's disallowed policies are always refused. Only root can grant root,
+// and never through a glob.
 func grantable(c *node.Call, req *TokenRequest, role *stored.TokenRole) ([]string, error) {
 	if role == nil {
 		role = &stored.TokenRole{}
@@ -58,9 +59,11 @@ func grantable(c *node.Call, req *TokenRequest, role *stored.TokenRole) ([]strin
 	return policies, nil
 }
 
-// applyDefaultPolicy adds or removes the default policy before the set is checked. It is added
-// unless the request or the role opts out. A caller that lacks default passes it on only through a
-// role with allowed policies, or by listing the policies explicitly with sudo.
+// applyDefaultPolicy adds or removes the "default" policy before the set is checked. The policy is
+// normally added, unless the request or the role opts out.
+//
+// If the caller does not hold "default" itself, the policy is added in only two cases: the role
+// lists allowed policies, or the caller has sudo and names the token's policies explicitly.
 func applyDefaultPolicy(c *node.Call, req *TokenRequest, role *stored.TokenRole, set map[string]bool) {
 	listed := len(role.Allowed)+len(role.AllowedGlobs) != 0
 	has := listed || req.Policies != nil && maySudo(c) || slices.Contains(c.Caller.Policies, policy.DefaultName)

@@ -26,18 +26,21 @@ const (
 	maxExplicit = 100 * 365 * 24 * time.Hour
 )
 
-// grantTTL returns the remaining lifetime to grant a token of the given age, by Vault's rules. The
-// requested TTL is capped so that the total lifetime exceeds neither MaxTTL nor the explicit max
-// TTL. A period replaces the requested TTL and lifts the MaxTTL cap on the total. A result of zero
-// or less means that no time is left. The warnings describe any capping.
+// grantTTL returns the remaining lifetime to grant a token of the given age, by Vault's rules. A
+// result of zero or less means that no time is left. The warnings describe any capping.
 //
-// The result is not rounded: a token's last second must not become 0, which elsewhere means "never
-// expires".
+// The requested TTL is capped so that the total lifetime exceeds neither MaxTTL nor the explicit
+// max TTL. A periodic token gets its period instead, and only the explicit max TTL limits its total
+// lifetime.
+//
+// The result is not rounded to seconds. A fraction of a second could round to 0, which elsewhere
+// means "never expires".
 func grantTTL(requested, period, explicit, age time.Duration) (ttl time.Duration, warnings []string) {
 	return grantTTLWithin(0, requested, period, explicit, age)
 }
 
-// grantTTLWithin is like grantTTL, but uses limit instead of MaxTTL if it is nonzero and lower.
+// grantTTLWithin is like grantTTL with a custom max TTL. A limit of 0, or above MaxTTL, means
+// MaxTTL.
 func grantTTLWithin(limit, requested, period, explicit, age time.Duration) (ttl time.Duration, warnings []string) {
 	longest := MaxTTL
 	if limit > 0 {
@@ -131,9 +134,10 @@ type renewalLimits struct {
 	role                *stored.AppRole // the source of the limits; nil unless the token came from a login
 }
 
-// renewalLimitsOf returns the limits stored in the token. A login token uses its role's current
-// limits instead, so that narrowing or deleting a role also affects clients that are logged in.
-// Their policies do not change. Both rules match Vault.
+// renewalLimitsOf returns the limits for renewing t, which are normally stored in the token. A
+// token from an AppRole login uses its role's current limits instead, as in Vault. Tightening or
+// deleting a role therefore also affects clients that are already logged in. A renewal never
+// changes a token's policies.
 func renewalLimitsOf(c *node.Call, t *stored.Token) (renewalLimits, error) {
 	limits := renewalLimits{ttl: t.TTL, period: t.Period}
 	if t.Path != stored.LoginPath {

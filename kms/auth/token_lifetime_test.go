@@ -19,8 +19,9 @@ import (
 
 const day = 24 * time.Hour
 
-// Creation and expiry use the later of the node's clock and replicated time, so setting the clock
-// back neither restores an expired token nor extends a new one.
+// Token creation and expiry use the node's clock or the time in the replicated state, whichever is
+// later. Setting the clock back therefore neither restores an expired token nor extends a new
+// token's life.
 func TestLifetimesGoByTheLaterClock(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -165,8 +166,8 @@ func TestRenewalOfALogin(t *testing.T) {
 	within(info, err, time.Hour, time.Hour)
 }
 
-// A renewal computed before its role was narrowed must be retried, and does not grant the old
-// lifetime.
+// If a role's max TTL is lowered while a renewal is in progress, the renewal must be retried. It
+// does not grant the old lifetime.
 func TestARenewalWhileItsRoleIsNarrowed(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

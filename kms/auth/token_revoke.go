@@ -49,7 +49,7 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 		}
 		a.Record.Fields = map[string]string{"accessor": t.Accessor}
 		if c.View.Token(t.Hash) == nil {
-			return nil, nil // at older feature levels, consuming the last use already removed it
+			return nil, nil // at older feature levels, a token is removed as soon as its last use begins
 		}
 		proposed = true
 		return &state.RevokeToken{Hash: t.Hash, Orphan: orphan}, nil

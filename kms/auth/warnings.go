@@ -11,12 +11,14 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// warnOfPolicies warns about policies that do not exist, which would otherwise silently leave a
-// token with less access than intended. Call it only after checking that the caller may grant them.
-// It then reveals nothing that the caller could not learn by using such a token.
+// warnOfPolicies warns about named policies that do not exist. Such a policy leaves a token with
+// less access than intended.
 //
-// The warning is appended to the call's Warnings, or to MinorWarnings for a role. Roles are often
-// written before their policies, and some Vault clients expect a response without a body there.
+// Call it only after checking that the caller may grant the policies. The warning then reveals
+// nothing that the caller could not learn by using the token.
+//
+// Pass &c.Warnings as the destination, or &c.MinorWarnings when writing a role. Roles are often
+// written before their policies, and some Vault clients expect no response body from a role write.
 func warnOfPolicies(c *node.Call, to *[]string, names []string) {
 	var missing []string
 	for _, name := range names {
@@ -27,9 +29,9 @@ func warnOfPolicies(c *node.Call, to *[]string, names []string) {
 	errs.WarnMissing(to, "policy", missing, "grants nothing until it is written")
 }
 
-// WarnOfRules warns about policy rules that match no route, and so would silently do nothing.
-// served is called with each rule's path, which may contain wildcards. Pass the call's Warnings as
-// to, or its MinorWarnings if the response has no body.
+// WarnOfRules warns about policy rules that match no route, and so would silently do nothing. The
+// callback reports whether any route matches a rule's path, which may contain wildcards. Pass
+// &c.Warnings as the destination, or &c.MinorWarnings if the response has no body.
 func WarnOfRules(c *node.Call, to *[]string, text string, served func(path string) bool) {
 	p, err := policy.Parse("policy", text)
 	if err != nil {

@@ -17,8 +17,10 @@ import (
 const maxClearClaim = 1024
 
 // auditClaims returns a token's claims for its audit record. Claims listed in the profile's
-// audit_claims come first, in clear; the rest follow as keyed hashes of their JSON. Claims set by
-// the server are omitted unless listed, because other fields of the record cover them.
+// audit_claims come first, in clear. The rest follow as keyed hashes of their JSON.
+//
+// Claims that the server sets, such as iss and jti, appear only if audit_claims lists them. Other
+// fields of the record already cover them.
 func (s *Service) auditClaims(issuer string, claims []jose.AuditClaim) []audit.Claim {
 	out := make([]audit.Claim, 0, len(claims))
 	for i := range claims {
@@ -54,7 +56,7 @@ func (s *Service) clearClaim(issuer string, c *jose.AuditClaim) string {
 	return text
 }
 
-// chunkBytes is the approximate size limit of a chunk record.
+// chunkBytes is the approximate size limit of a chunk, an audit record that lists items of a batch.
 const chunkBytes = audit.MaxRecord / 2
 
 // recordItems splits the audit entries of a batch into chunk records.
@@ -75,7 +77,7 @@ func recordItems(c *node.Call, a *gate.Admission, items []audit.ItemHash) {
 	}
 }
 
-// itemSize returns an upper bound on an item's encoded size. An escaped byte takes up to six.
+// itemSize returns an upper bound on an item's size in JSON. Escaping can turn one byte into six.
 func itemSize(it *audit.ItemHash) int {
 	size := 128 + len(it.Input) + len(it.Output) + len(it.Code) + len(it.JTI)
 	for i := range it.Claims {

@@ -17,8 +17,9 @@ func callerFacts(c *node.Call, i *issuerView) *jose.Facts {
 		Issuer: i.URL, Backdate: i.Leeway, ClientID: c.Caller.Application, Application: c.Caller.Application,
 	}
 	if c.Token.Path == stored.LoginPath {
-		// Only a login's metadata is trusted, since it comes from the role or the secret id. The
-		// creator of any other token picks its metadata, and could thereby control forced claims.
+		// Token metadata can end up in a profile's forced claims, so the caller must not control
+		// it. An AppRole login takes its metadata from the role and the secret id. Any other token
+		// has whatever metadata its creator chose.
 		f.TokenMetadata = c.Token.Meta
 	}
 	if f.ClientID == "" {

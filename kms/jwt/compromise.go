@@ -18,12 +18,14 @@ import (
 )
 
 // CompromiseVersion immediately and permanently marks a version of an issuer's key as compromised.
-// The version leaves the JWKS, and all tokens with its kid are rejected regardless of iat, which an
-// attacker with the key can choose. If it was the signing version, the pending version or a newly
-// generated one takes over. A dry run is audited but changes nothing. It needs update and sudo.
+// The version leaves the JWKS, and all tokens with its kid are rejected. That includes older
+// tokens, because an attacker with the key can backdate iat.
 //
-// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest for an unknown kid,
-// errs.BadTransition if the version is already compromised or destroyed.
+// If the compromised version was signing, the pending version takes over. If none is pending, a new
+// version is generated. A dry run is audited but changes nothing.
+//
+// It needs update and sudo. Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest for an
+// unknown kid, errs.BadTransition if the version is already compromised or destroyed.
 func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name string, req wire.CompromiseRequest) (wire.CompromiseData, error) {
 	const operation = "jwt/compromise"
 	var out wire.CompromiseData
@@ -65,7 +67,8 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 	if _, err := s.finishScheduleChange(c, name, err); err != nil {
 		return wire.CompromiseData{}, err
 	}
-	// Build the response from the resulting state, so that a retry gets the same one.
+	// Build the response from the state after the write. An idempotent retry skips the callback
+	// above, but must get the same response.
 	iv, err := findIssuer(c.View, name)
 	if err != nil {
 		return wire.CompromiseData{}, err
@@ -78,7 +81,8 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 	return compromiseImpact(c, iv, v), nil
 }
 
-// findCompromised returns the version with kid and its issuer, if it can be marked compromised.
+// findCompromised looks up an issuer and its key version with the given kid. It fails if that
+// version cannot be marked compromised.
 func findCompromised(c *node.Call, a *gate.Admission, name, kid string) (*issuerView, *stored.KeyVersion, error) {
 	a.Record.Key = name
 	if kid == "" {

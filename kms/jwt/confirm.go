@@ -14,8 +14,8 @@ type activeToken struct {
 	claims *jose.Claims
 }
 
-// requireActive withholds the response if the token becomes inactive before it is sent. All tokens
-// of a batch share one precondition.
+// requireActive arranges for the token to be checked again just before the response is sent. If the
+// token has become inactive, the response is withheld. One callback checks all tokens of a batch.
 func (w *verifier) requireActive(t *checkedToken) {
 	if w.active == nil {
 		w.c.Require(w.stillActive)
@@ -23,12 +23,12 @@ func (w *verifier) requireActive(t *checkedToken) {
 	w.active = append(w.active, activeToken{cmp.Or(t.token.Header.Typ, "JWT"), t.claims})
 }
 
-// stillActive rechecks the active tokens against the revocations and the required profile in a
-// newer state. See noLongerActive for the errors.
+// stillActive checks the accepted tokens again in a newer state. It fails if any has been revoked
+// or no longer fits the required profile. See noLongerActive for the errors.
 func (w *verifier) stillActive(now *node.Call) error {
 	i, err := findIssuer(now.View, w.issuer.Name)
 	if err != nil {
-		return nil // the issuer's key is deleted too, which the node's key check reports
+		return nil // the node's own recheck of the key reports the deletion
 	}
 	rules := w.rules
 	if rules != nil {
@@ -49,18 +49,19 @@ func (w *verifier) stillActive(now *node.Call) error {
 	return nil
 }
 
-// revokedSince reports whether a token has since been revoked, or used up by another request.
+// revokedSince reports whether a token was revoked, or used up by another request, after this
+// request verified it.
 func (w *verifier) revokedSince(now *node.Call, i *issuerView, claims *jose.Claims) bool {
 	reason := w.s.revoked(now, i, claims)
-	if reason == jose.ReasonReplayed && w.singleUse { // this request consumed the use itself
+	if reason == jose.ReasonReplayed && w.singleUse { // it was this request that used the token up
 		return issuedBefore(claims, i.revokedBefore(now.View, claims.Subject, claims.ClientID))
 	}
 	return reason != jose.ReasonNone
 }
 
-// noLongerActive returns errs.Busy, so that the client retries and gets the new verdict. Busy
-// promises that nothing changed, so once a single use is consumed it returns errs.OutcomeUnknown
-// instead.
+// noLongerActive returns the error for a token that became inactive during the request. Normally
+// this is errs.Busy, so that the client retries and gets the new verdict. But errs.Busy promises
+// that nothing changed, so a request that used up a single-use token gets errs.OutcomeUnknown.
 func (w *verifier) noLongerActive() error {
 	if w.singleUse {
 		return errs.Errorf(errs.OutcomeUnknown, "the token was used up, but became inactive during the request; do not accept it")

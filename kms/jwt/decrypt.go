@@ -79,9 +79,10 @@ func (w *verifier) decrypt(a *gate.Admission, text string) (checkedToken, error)
 	})
 }
 
-// decryptJWE decrypts e with the transit key that its kid names, consuming the admission's
-// single-use pass for that key. An invalid JWE gives ReasonUnknownKey or ReasonBadSignature; an
-// error means that the node failed.
+// decryptJWE decrypts e with the transit key that its kid names. It can be called only once per
+// request, because the admission allows that key to be opened only once.
+//
+// An invalid JWE gives ReasonUnknownKey or ReasonBadSignature. An error means that the node failed.
 func (s *Service) decryptJWE(c *node.Call, a *gate.Admission, i *issuerView, e *jose.Encrypted) (string, jose.Reason, error) {
 	from, err := i.findDecryptionVersion(c.View, e.Header.KID)
 	if err != nil || from == nil {
@@ -144,8 +145,8 @@ func listDecryptionKeys(i *issuerView) ([]decryptionKey, error) {
 	return slices.Compact(out), nil
 }
 
-// decryptRights returns the rights that decryption needs in addition to the issuer's key. The
-// token's kid determines which one is used.
+// decryptRights returns a right to decrypt with each transit key that the issuer's profiles name. A
+// request uses at most one of these keys, selected by the token's kid.
 func decryptRights(c *node.Call, issuer string) []gate.Right {
 	i, err := findIssuer(c.View, issuer)
 	if err != nil {
@@ -162,9 +163,9 @@ func decryptRights(c *node.Call, issuer string) []gate.Right {
 	return out
 }
 
-// stillDecrypts checks that one of the issuer's profiles still names the transit key, since only
-// that entitles the issuer's callers to use it. Errors: errs.Busy, errs.IssuerNotFound,
-// errs.KeyDeleted.
+// stillDecrypts checks that one of the issuer's profiles still names the transit key. Callers need
+// no capability on that key, so the profile is their only authorization to use it.
+// Errors: errs.Busy, errs.IssuerNotFound, errs.KeyDeleted.
 func stillDecrypts(v *replica.View, issuer string, with decryptionKey) error {
 	i, err := findIssuer(v, issuer)
 	if err != nil {
@@ -206,8 +207,8 @@ func (i *issuerView) findDecryptionVersion(v *replica.View, kid string) (*decryp
 	return nil, nil
 }
 
-// kidIndex indexes a transit key's versions by kid. It is valid for one key record; adding or
-// removing a version replaces that record.
+// kidIndex indexes a transit key's versions by kid. Adding or removing a version replaces the
+// *stored.Key, so a different pointer means that the index is out of date.
 type kidIndex struct {
 	key   *stored.Key
 	byKID map[string]uint32 // kid → version number

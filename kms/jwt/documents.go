@@ -34,8 +34,9 @@ type Document struct {
 // documents holds the documents of one issuer revision, indexed by DocumentKind.
 type documents [3]Document
 
-// IssuerDocument returns a public document. The request is unauthenticated, and the audit log only
-// counts it. A Call is still required, because only a serving node knows which keys are published.
+// IssuerDocument returns one of an issuer's public documents. The request is unauthenticated, and
+// is counted in the audit log without a record of its own. It still takes a node.Call, which
+// ensures that the node is serving and so knows which keys are currently published.
 //
 // Errors: errs.NotFound for a missing or deleted issuer, possibly marked with errs.Stale; errors
 // from [node.Node.Confirm].
@@ -55,13 +56,14 @@ func (s *Service) IssuerDocument(c *node.Call, name string, kind DocumentKind) (
 	return d, s.node.Confirm(c)
 }
 
-// maxAge returns the cache lifetime in seconds of a document served at now, in Unix nanoseconds. It
-// never extends past an upcoming activation, so verifiers that lack the new key fetch it before it
-// signs.
+// maxAge returns how many seconds a document may be cached. now is in Unix nanoseconds. The cached
+// copy expires no later than the activation of a pending key version, so that verifiers fetch the
+// new key before it signs.
 func (i *issuerView) maxAge(now int64) int64 { return i.ServedMaxAge(i.pending, now) }
 
-// jwksURI returns the URL of the JWKS. It returns "" if none is configured and the issuer's iss is
-// not a safe URL to fetch keys from, which can happen with an imported issuer.
+// jwksURI returns the configured URL of the JWKS, or else derives a URL from the issuer's iss. An
+// imported issuer's iss may not be a safe URL to fetch keys from. In that case nothing is derived,
+// and the result is "".
 func (i *issuerView) jwksURI() string {
 	if i.JWKSURI != "" || checkWebURL("issuer", i.URL, false) != nil {
 		return i.JWKSURI
@@ -94,9 +96,9 @@ func (i *issuerView) jwks() []byte {
 	return jose.AppendJWKS(nil, keys...)
 }
 
-// metadata encodes a discovery document. Users do not log in at Signet, so it has only the fields
-// that verifiers need, plus the mandatory response_types_supported and, for OpenID,
-// subject_types_supported.
+// metadata encodes a discovery document. Users do not log in at Signet, so the document has only
+// the fields that verifiers need. The exceptions are response_types_supported and OpenID's
+// subject_types_supported, which the specifications require.
 func (i *issuerView) metadata(openID bool) []byte {
 	m := map[string]any{"issuer": i.URL, "response_types_supported": []string{"none"}}
 	if at := i.jwksURI(); at != "" {

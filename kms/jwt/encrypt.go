@@ -44,8 +44,8 @@ func newRecipient(e *jose.Encrypt) (*recipient, error) {
 	return to, err
 }
 
-// encryptRights returns the right to encrypt with the profile's AES key, which Sign needs in
-// addition to the issuer's key. Encrypting to a public key needs no right.
+// encryptRights returns the extra right that Sign needs if the profile encrypts tokens with an AES
+// transit key. It returns nil for other profiles, including those that encrypt to a public key.
 func encryptRights(c *node.Call, issuer, profile string) []gate.Right {
 	i, err := findIssuer(c.View, issuer)
 	if err != nil || i.profiles[profile] == nil {

@@ -35,8 +35,8 @@ func checkKID(kid string) error {
 	return nil
 }
 
-// issuerVersion imports a version of an issuer's key from i, or generates one of size bytes if i is
-// nil. It also returns the key's actual size.
+// issuerVersion creates a version of an issuer's key. It imports the key from i or, if i is nil,
+// generates a key of the given size in bytes. It also returns the key's actual size.
 func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, typ stored.KeyType, alg jose.Alg, size int, i *wire.IssuerImport) (*stored.KeyVersion, int, error) {
 	if i == nil {
 		v, err := s.transit.Generate(ctx, a, at.Mount, at.Name, at.Number, typ, size)

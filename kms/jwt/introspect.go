@@ -21,8 +21,9 @@ type Form struct {
 	Err      error  // error from parsing the form, reported only after the policy check
 }
 
-// check validates the form and trims white space from the token. Otherwise a token read from a file
-// with its newline would be invalid, and revoking it would silently do nothing.
+// check validates the form and trims white space from the token. A token read from a file often
+// ends in a newline. Without trimming, it would count as invalid and its revocation would silently
+// do nothing.
 func (f *Form) check() error {
 	f.Token = strings.TrimSpace(f.Token)
 	switch {
@@ -34,9 +35,9 @@ func (f *Form) check() error {
 	return nil
 }
 
-// AudienceMetadata is the application metadata key that restricts introspection to tokens for a
-// space-separated list of audiences. Applications without the key, and callers without an
-// application, are unrestricted.
+// AudienceMetadata is a key in an application's metadata. Its value is a space-separated list of
+// audiences, and the application may introspect only tokens for those audiences. Applications
+// without the key, and callers without an application, are unrestricted.
 const AudienceMetadata = "introspect_audience"
 
 // Introspect returns the response body defined in RFC 7662, section 2.2. If the token is inactive
@@ -60,7 +61,7 @@ func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error
 		}
 		if t.reason == jose.ReasonNone && !mayIntrospect(c, t.claims) {
 			t.reason = jose.ReasonWrongAudience
-			w.active, c.Accepted = nil, nil // a withheld response would reveal that the token was active
+			w.active, c.Accepted = nil, nil // skip the recheck, whose failure would reveal an active token
 		}
 		a.Record.Alg, a.Record.Input = i.Alg, s.node.Hash(gate.HashToken, i.UUID, []byte(f.Token))
 		a.Record.KID, a.Record.KeyVersion, a.Record.JTI = t.kid(), t.number(), t.jti()
@@ -96,10 +97,10 @@ func mayIntrospect(c *node.Call, claims *jose.Claims) bool {
 	return false
 }
 
-// requireAudience withholds the response if the caller's application loses access to the token's
-// audience before it is sent.
+// requireAudience repeats the mayIntrospect check just before the response is sent, and withholds
+// the response if the check fails.
 func requireAudience(c *node.Call, claims *jose.Claims) {
-	if c.Caller.Application == "" && c.Login == nil { // a role can gain an application later; a token cannot
+	if c.Caller.Application == "" && c.Login == nil { // a token, unlike an AppRole, never gains an application
 		return
 	}
 	c.Require(func(now *node.Call) error {
@@ -110,10 +111,12 @@ func requireAudience(c *node.Call, claims *jose.Claims) {
 	})
 }
 
-// introspection builds the response for an active token: active and token_type, followed by the
-// token's claims, whose names already match RFC 7662. Claims named active or token_type are
-// dropped, since only the server may set them. Scopes become one string and times whole seconds, as
-// the RFC requires, even if a former signer encoded them differently.
+// introspection builds the response for an active token. It starts with the fields "active" and
+// "token_type". The token's claims follow, except any with those two names, which only the server
+// may set.
+//
+// RFC 7662 requires scopes as one string and times in whole seconds. Both are re-encoded, because a
+// token that was signed outside Signet may use another form.
 func introspection(claims *jose.Claims) []byte {
 	const own = `{"active":true,"token_type":"Bearer"`
 	out := append(make([]byte, 0, len(own)+len(claims.Raw)+len(claims.Scope)+16), own...)

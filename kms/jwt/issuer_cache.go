@@ -38,14 +38,15 @@ type profileView struct {
 	compiled func() (*compiledProfile, error) // built on first use
 }
 
-// issuerCache caches issuer views. Every revision replaces the issuer's record, and a cached view
-// is used only if it points to the record being looked up. Different states can therefore share a
-// cache without invalidation.
+// issuerCache caches an issuerView for each issuer. Any change to an issuer replaces its
+// *stored.Issuer, and a cached entry is used only if that pointer matches. Older and newer states
+// can therefore share a cache without invalidating it.
 type issuerCache struct {
 	byName sync.Map // name → *issuerView
 }
 
-// carryIssuers gives a new view the cached issuers that are unchanged.
+// carryIssuers sets up the issuer cache of the next state view, keeping the entries of unchanged
+// issuers.
 func carryIssuers(prev, next *replica.View) {
 	switch {
 	case prev == nil:
@@ -85,7 +86,8 @@ func findIssuer(v *replica.View, name string) (*issuerView, error) {
 	return viewOf(v, i), nil
 }
 
-// viewOf returns the view of issuer i, which must come from v and may be deleted.
+// viewOf returns the issuerView for i, which must come from the state in v. It also accepts a
+// deleted issuer.
 func viewOf(v *replica.View, i *stored.Issuer) *issuerView {
 	cache, ok := v.IssuerCache.(*issuerCache)
 	if !ok {
@@ -127,7 +129,8 @@ func newIssuerView(st *state.State, i *stored.Issuer) *issuerView {
 }
 
 // maxTokenLifetime returns how many more seconds an existing token can remain valid. With an
-// imported key this is effectively unlimited, since the former signer may have set any exp.
+// imported key this is effectively unlimited, since the system that held the key before may have
+// set any exp.
 func (i *issuerView) maxTokenLifetime() int64 {
 	for _, v := range i.versions {
 		if v.Imported && v.State != stored.Compromised && v.State != stored.Destroyed {

@@ -73,7 +73,8 @@ func TestViewsOfIssuersFollowTheirRecords(t *testing.T) {
 	if old, _ := findIssuer(&before, "acme"); old.Revision != first.Revision || old.pending != nil {
 		t.Error("a request with an earlier state sees a later one")
 	}
-	// A write reads its resulting state through the previous state's cache.
+	// After a write, a request pairs the new state with the old cache. It must still see the new
+	// issuer.
 	if i, _ := findIssuer((&replica.View{State: v.State, IssuerCache: before.IssuerCache}), "acme"); i.Revision != next.Revision || i.pending == nil {
 		t.Error("a later state sees an earlier record")
 	}
@@ -96,7 +97,8 @@ func TestViewsOfIssuersFollowTheirRecords(t *testing.T) {
 	}
 }
 
-// The cache lifetime shrinks as an activation approaches, and returns to normal once it is due.
+// The JWKS cache lifetime shrinks as the activation of a pending key version approaches. It returns
+// to normal at the activation time.
 func TestMaxAgeNeverPassesAnActivation(t *testing.T) {
 	t.Parallel()
 	v, do := issuerState(t, 300)

@@ -32,7 +32,7 @@ func writtenIssuer(c *node.Call, name string, result any) (wire.IssuerData, erro
 	return describeIssuer(viewOf(c.View, i)), nil
 }
 
-// lockIssuer locks an issuer and its key, and moves the call to the newest view. It returns the
+// lockIssuer locks an issuer and its key, and updates c.View to the latest state. It returns the
 // UUID of the key's mount.
 func (s *Service) lockIssuer(ctx context.Context, c *node.Call, name, operation string) (mount string, unlock func(), err error) {
 	return s.transit.LockKey(ctx, c, transit.KeyRef{Mount: issuerMount, Name: name}, operation)
@@ -60,7 +60,7 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 	if old == nil {
 		v.Action, v.Key = transit.VersionAction(req.Import), mount+"/"+name
 	}
-	// A caller with only create may retry the request that created the issuer.
+	// The create capability is also enough to retry the request that created the issuer.
 	if (old == nil || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
 		v.Need = policy.Create
 	}

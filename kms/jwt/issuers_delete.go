@@ -26,10 +26,11 @@ func deletedIssuer(v *replica.View, i *stored.Issuer) error {
 }
 
 // DeleteIssuer disables an issuer with its profiles and documents, provided that deletion_allowed
-// is set. The issuer and its key are destroyed after the grace period. A nil grace selects the
-// mount's period, but at least transit.DefaultGrace. Deleting an issuer twice changes nothing. It
-// needs delete, and also sudo for a grace period below that default.
+// is set. The issuer and its key are destroyed after the grace period. If grace is nil, the period
+// defaults to the longer of the mount's grace period and transit.DefaultGrace. Deleting an issuer
+// twice changes nothing.
 //
+// It needs delete, and also sudo for a grace period below the default.
 // Errors: errs.IssuerNotFound, errs.DeletionNotAllowed, errs.BadRequest.
 func (s *Service) DeleteIssuer(ctx context.Context, c *node.Call, name string, grace *time.Duration) error {
 	need := policy.Delete

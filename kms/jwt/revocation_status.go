@@ -7,8 +7,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/issued"
 )
 
-// entryOf returns the ID of a token's revocation or single-use entry. It derives from the jti, or
-// from the payload if there is no jti, as can happen with an imported key.
+// entryOf returns the ID under which the state records that a token is revoked or used up. The ID
+// is derived from the jti. A token signed outside Signet may lack a jti, and is then identified by
+// its payload.
 func (i *issuerView) entryOf(claims *jose.Claims) issued.ID {
 	if claims.JTI != "" {
 		return i.issued.Token(claims.JTI)
@@ -16,12 +17,12 @@ func (i *issuerView) entryOf(claims *jose.Claims) issued.ID {
 	return i.issued.Payload(claims.Raw)
 }
 
-// revoked checks whether a correctly signed token is used up or revoked, either individually or
-// through its subject or application. It looks up at most three entries, all in the local view.
+// revoked checks whether a correctly signed token is used up or revoked. A token can be revoked
+// individually, by subject or by application. All lookups use this node's copy of the state.
 func (s *Service) revoked(c *node.Call, i *issuerView, claims *jose.Claims) jose.Reason {
 	if claims.ClientID != "" {
 		if app := c.View.Application(claims.ClientID); app != nil && app.Blocked != 0 {
-			return jose.ReasonRevoked // only while the block lasts
+			return jose.ReasonRevoked // until the application is unblocked
 		}
 	}
 	found := i.revocationStatus(c.View, &issued.Claims{
@@ -38,7 +39,8 @@ func (s *Service) revoked(c *node.Call, i *issuerView, claims *jose.Claims) jose
 	return jose.ReasonNone
 }
 
-// issuedBefore reports whether a token predates a revoked-before time. A time of 0 means none.
+// issuedBefore reports whether a token was issued before the Unix time revokedBefore, which is 0 if
+// nothing is revoked. A token without iat counts as issued before.
 func issuedBefore(claims *jose.Claims, revokedBefore int64) bool {
 	return revokedBefore != 0 && (!claims.IssuedAt.Set() || claims.IssuedAt.Unix() < revokedBefore)
 }

@@ -42,12 +42,12 @@ type RevokeResult struct {
 }
 
 // Revoke revokes tokens of an issuer. It needs update. Once it returns, no new request sees them as
-// active, even after a crash or a snapshot. In a batch, each invalid item gets its own error and
-// the rest are revoked in one command. Otherwise the item's error is returned directly.
+// active, even after a crash or a snapshot. For a single request it returns the item's error. In a
+// batch, each invalid item gets its own error and the rest are revoked in one command.
 //
-// Revoking by subject or client sets a revoked-before time, which rejects tokens with an earlier
-// iat. If IssuedBefore is 0, that time is the start of the next second, so that it covers the
-// current one. Requests for new tokens wait until then.
+// Revoking by subject or client sets a revoked-before time, and tokens with an earlier iat are
+// rejected. If IssuedBefore is 0, that time is the start of the next second, which covers tokens
+// issued in the current second. Requests for new tokens wait until then.
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest; errors from [node.Node.Write].
 func (s *Service) Revoke(ctx context.Context, c *node.Call, issuer string, items []RevokeRequest, batch bool) ([]RevokeResult, error) {
@@ -65,7 +65,7 @@ func (s *Service) Revoke(ctx context.Context, c *node.Call, issuer string, items
 	if err != nil {
 		return nil, err
 	}
-	if r.issuer == nil { // a retry: resolve the items only to build the response
+	if r.issuer == nil { // an idempotent retry skips r.command, but the response needs the items
 		if err := r.find(issuer, nil); err != nil {
 			return nil, err
 		}
@@ -223,8 +223,8 @@ func expiredEverywhere(c *node.Call, exp int64) bool {
 	return exp != 0 && exp+jose.MaxLeeway <= c.View.Time/int64(time.Second)
 }
 
-// findToken resolves a token with a valid signature. Suspended versions count, because they may be
-// reactivated. Error: errs.BadRequest.
+// findToken checks a token's signature and fills in f with its revocation. It accepts tokens signed
+// by a suspended key version, because the version may be reactivated. Error: errs.BadRequest.
 func (f *revocation) findToken(r *revoker, u *keyring.Use, text string) error {
 	f.audited.Input = r.s.node.Hash(gate.HashToken, r.issuer.UUID, []byte(text))
 	t, err := r.issuer.signedBy(u, text)
@@ -253,8 +253,8 @@ func (f *revocation) findToken(r *revoker, u *keyring.Use, text string) error {
 }
 
 // rejectOtherIssuer returns errs.BadRequest if the token's iss names another issuer in this
-// cluster. Both may have imported the same key, and revoking the token here would leave it active
-// there.
+// cluster. Two issuers may have imported the same key, so the signature does not tell them apart.
+// Revoking the token at the wrong issuer would leave it active.
 func rejectOtherIssuer(c *node.Call, i *issuerView, claims *jose.Claims) error {
 	if claims.Issuer == i.URL || !c.View.IssuerURLTaken(claims.Issuer) {
 		return nil
@@ -291,13 +291,13 @@ func (r *revoker) results() []RevokeResult {
 		if out[n] = f.out; len(f.entry.ID) == 0 {
 			continue
 		}
-		if expiredEverywhere(r.c, f.exp) { // the write advanced replicated time
+		if expiredEverywhere(r.c, f.exp) { // check again, because the write advanced replicated time
 			out[n].Expired = true
 			continue
 		}
 		out[n].IssuedBefore = r.c.View.RevokedBefore(f.id)
 		until := r.c.View.KeptUntil(f.id)
-		if until == 0 { // a retry, and the item was refused or its entry has expired
+		if until == 0 { // only on a retry: the item was refused originally, or its entry has expired
 			out[n] = RevokeResult{Err: errs.Errorf(errs.BadRequest, "no revocation is stored for this item; try again with another idempotency key")}
 			continue
 		}
@@ -306,8 +306,8 @@ func (r *revoker) results() []RevokeResult {
 	return out
 }
 
-// warnOfClients warns about client ids that match no application. Permission to revoke must not
-// reveal which applications exist, so the caller needs read on the application to be warned. Ids
+// warnOfClients warns about client ids that match no application. The warning reveals which
+// applications exist, so it is given only if the caller may read an application of that name. Ids
 // with a colon are skipped: they belong to callers without an application.
 func warnOfClients(c *node.Call, ids []string) {
 	var missing []string

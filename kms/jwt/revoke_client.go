@@ -56,7 +56,8 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 		if t != nil {
 			err = rejectOtherIssuer(c, i, t.claims)
 		}
-		// A token without a kid might still verify under another import of the same secret.
+		// A token signed by a compromised version needs no revocation, unless it lacks a kid.
+		// Without a kid, it might still verify under another import of the same secret.
 		if err != nil || t == nil || t.version.State == stored.Compromised && t.token.Header.KID != "" {
 			return nil, err // a permanently invalid token counts as success (RFC 7009, section 2.2)
 		}
@@ -67,7 +68,8 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 		c.Require(func(now *node.Call) error { return mayRevoke(now, issuer, t.claims) })
 		exp := t.claims.Expires.Unix() + 1 // round a fractional exp up
 		id := i.entryOf(t.claims)
-		// An earlier revocation by jti may expire before the token does.
+		// Skip an already revoked token only if the stored entry outlasts it. A revocation by jti
+		// may have been stored with too early an expiry.
 		revoked, _ := c.View.Issued(id)
 		if revoked && c.View.KeptUntil(id)/int64(time.Second) >= exp+jose.MaxLeeway || expiredEverywhere(c, exp) {
 			return nil, nil

@@ -82,7 +82,8 @@ func TestAClientRevokesAnEncryptedToken(t *testing.T) {
 			t.Errorf("%s: another one: %+v", profile, v)
 		}
 	}
-	// A JWE for an external recipient may hold one of our tokens, so success would be misleading.
+	// Signet cannot decrypt a JWE for an external recipient. The token inside would stay active, so
+	// the revocation must not report success.
 	if err := revokedByClient(n, encrypted(n, "elsewhere", "JWT", "x", nil)); !errors.Is(err, errs.Unsupported) {
 		t.Errorf("encrypted to a key that is not here: %v", err)
 	}

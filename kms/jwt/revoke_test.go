@@ -97,7 +97,7 @@ func TestWhatARevocationRefuses(t *testing.T) {
 	}
 }
 
-// A request whose view predates the issuer catches up and finds it.
+// A revocation succeeds even if the issuer was created after the request began.
 func TestARevocationAtAnIssuerThatIsNew(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -194,7 +194,8 @@ func TestARevocationSentTwice(t *testing.T) {
 	}
 }
 
-// Revocations and single uses survive restarts and snapshots.
+// Revoked and used-up tokens stay inactive after a restart, whether from the log or from a
+// snapshot.
 func TestRevocationsSurvive(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

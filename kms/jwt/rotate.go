@@ -23,8 +23,8 @@ func (s *Service) RotateIssuer(ctx context.Context, c *node.Call, name string, r
 	return s.RotateFrom(ctx, c, name, 0, req.Import)
 }
 
-// RotateFrom is like RotateIssuer, but if from is nonzero, it does nothing unless from is the
-// signing version and no other is pending.
+// RotateFrom is a conditional RotateIssuer. It rotates only if version "from" is still the signing
+// version and no version is pending. Passing 0 removes the condition.
 func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, from uint32, i *wire.IssuerImport) (wire.RotationData, error) {
 	const operation = "jwt/rotate"
 	mount, unlock, err := s.lockIssuer(ctx, c, name, operation)
@@ -77,8 +77,9 @@ func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string)
 	return s.finishScheduleChange(c, name, err)
 }
 
-// finishScheduleChange wakes the scheduler and returns the issuer's new schedule. If the preceding
-// write failed with err, it only returns err.
+// finishScheduleChange follows a write that changed an issuer's rotation schedule. It returns the
+// write's error, err, if there is one. On success it wakes the scheduler and returns the new
+// schedule.
 func (s *Service) finishScheduleChange(c *node.Call, name string, err error) (wire.RotationData, error) {
 	if err != nil {
 		return wire.RotationData{}, err

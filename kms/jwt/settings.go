@@ -169,8 +169,9 @@ func checkURI(field, text string) error {
 	return nil
 }
 
-// checkFormerIssuer validates the iss of an imported issuer. It has to match the former signer's
-// tokens exactly, so it need not be a URL. Error: errs.BadRequest.
+// checkFormerIssuer validates the iss of an issuer whose key is imported. The value need not be a
+// URL, because it has to match the iss in tokens that were signed before the import. Error:
+// errs.BadRequest.
 func checkFormerIssuer(text string) error {
 	switch {
 	case gate.LooksSecret(text):

@@ -126,7 +126,7 @@ func (w *minter) mint(req *SignRequest, out *SignResult) (audit.ItemHash, error)
 	}
 	if req.TTL != nil {
 		if q.TTL = int64(*req.TTL / time.Second); q.TTL == 0 {
-			q.TTL = -1 // 0 would mean unset
+			q.TTL = -1 // have the profile reject it; 0 would select the default TTL
 		}
 	}
 	if req.NotBefore%time.Second != 0 || req.TTL != nil && *req.TTL%time.Second != 0 {
@@ -178,9 +178,9 @@ func notAllowed(err error, req *SignRequest) error {
 	return &refusedClaim{claim: claim.Claim, text: text}
 }
 
-// quoteTarget quotes an audience or a scope for an error message. It shows longer URLs than
-// [stateerr.Quote] does, except those with user info, a query or a fragment, which may hold a
-// secret.
+// quoteTarget quotes an audience or a scope for an error message. These are often URLs too long for
+// [stateerr.Quote] to show, so plain URLs of up to 128 bytes are shown in full. A URL with user
+// info, a query or a fragment may hold a secret, and still goes through stateerr.Quote.
 func quoteTarget(value string) string {
 	if len(value) > 128 || !strings.Contains(value, "://") || strings.ContainsAny(value, "@?#") || gate.LooksSecret(value) {
 		return stateerr.Quote(value)
@@ -238,10 +238,14 @@ func (s *Service) dateNow(c *node.Call) (int64, error) {
 	return max(min(clock.Now().UnixNano(), leader), c.View.Time), nil
 }
 
-// issueAt returns the iat for a token requested at now. Since iat has whole seconds, a token issued
-// in the same second as a revocation of its subject or application would count as revoked. issueAt
-// then waits for the next second on the leader's clock; it never postdates a token. It returns
-// errs.Busy if the wait would be longer, which happens when the previous leader's clock was ahead.
+// issueAt returns the iat for a new token, which is normally the argument now.
+//
+// Revoking a subject or application covers the whole current second, because iat has no finer
+// resolution. A token issued later in that second would already count as revoked. In that case
+// issueAt waits for the next second on the leader's clock; it never postdates a token.
+//
+// It returns errs.Busy if the wait would exceed 1.5 seconds. That happens when the revocation was
+// dated by a previous leader whose clock was ahead.
 func (s *Service) issueAt(i *issuerView, c *node.Call, now int64, subject, clientID string) (int64, error) {
 	earliest := i.revokedBefore(c.View, subject, clientID)
 	if earliest <= now {

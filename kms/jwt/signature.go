@@ -35,15 +35,18 @@ func (t *checkedToken) jti() string {
 	return t.claims.JTI
 }
 
-// signed finds the eligible version of the issuer's key that signed a compact JWS. Verification,
-// introspection and revocation all start here, so they agree on which tokens are the issuer's. If u
-// is nil, the signature is assumed valid. An invalid token gives the reason malformed, unknown_key
-// or bad_signature; an error means that the node failed.
+// signed parses a compact JWS and finds the version of the issuer's key that signed it. It tries
+// only versions for which the eligible callback returns true. If u is nil, the signature is assumed
+// valid. Verification, introspection and revocation all start here, so they agree on which tokens
+// are the issuer's.
 //
-// The kid selects the version. Signet always sets one, so a token without a kid was signed
-// elsewhere and is tried against each imported key. This is safe for three reasons: each key is
-// already trusted under its kid; all use the issuer's algorithm, which the header must name; and
-// the signature covers the kid, so it cannot be stripped.
+// An invalid token gives the reason malformed, unknown_key or bad_signature. An error means that
+// the node failed.
+//
+// The kid selects the version. Signet always sets a kid, so a token without a kid was signed
+// elsewhere and is tried against each imported key. This is safe for three reasons. Each of those
+// keys is already trusted under its kid. All of them use the issuer's algorithm, which the header
+// must name. And an attacker cannot strip a kid, because the signature covers it.
 func (i *issuerView) signed(u *keyring.Use, text string, eligible func(*stored.KeyVersion) bool) (t checkedToken, reason jose.Reason, err error) {
 	if t.token, err = jose.Parse(text); err != nil {
 		return t, jose.ReasonMalformed, nil
@@ -83,9 +86,10 @@ func (i *issuerView) signed(u *keyring.Use, text string, eligible func(*stored.K
 	return t, jose.ReasonNone, nil
 }
 
-// checkOtherImports rejects a token without a kid if another import of its key is suspended or
-// compromised. A shared secret may be imported under several kids, and such a token belongs to all
-// of them. t must have a valid signature. An error means that the node failed.
+// checkOtherImports is an extra check for a token that has a valid signature but no kid. The same
+// shared secret may have been imported as several versions, and such a token matches all of them.
+// The token is rejected if any of those versions is suspended or compromised. An error means that
+// the node failed.
 func (w *verifier) checkOtherImports(t *checkedToken) (jose.Reason, error) {
 	if w.c.View.NeedsKID(&w.issuer.issued, t.version) {
 		return jose.ReasonUnknownKey, nil
@@ -99,7 +103,7 @@ func (w *verifier) checkOtherImports(t *checkedToken) (jose.Reason, error) {
 			continue
 		}
 		same := v.SameKey(t.version)
-		if !same && v.State != stored.Destroyed { // imports below feature level 3 have no fingerprint
+		if !same && v.State != stored.Destroyed { // SameKey misses imports made below feature level 3
 			var err error
 			if same, err = w.use.VerifyJOSE(v, alg, t.token.SigningInput, t.token.Signature); err != nil {
 				return jose.ReasonNone, err

@@ -16,10 +16,10 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// consumeUse marks a single-use token as used. It commits a command, with intent and outcome
-// records, before the verdict is sent. At most one request therefore sees the token as active,
-// despite concurrency or crashes. If it is unknown whether this use was the first, it returns an
-// error.
+// consumeUse marks a single-use token as used. The mark is audited and committed through raft
+// before the verdict is sent. At most one request therefore sees the token as active, despite
+// concurrency or crashes. consumeUse returns an error if it cannot tell whether this request was
+// the first to use the token.
 func (s *Service) consumeUse(c *node.Call, i *issuerView, t *checkedToken) (jose.Reason, error) {
 	id := i.entryOf(t.claims)
 	if _, used := c.View.Issued(id); used {
@@ -46,9 +46,9 @@ func (s *Service) consumeUse(c *node.Call, i *issuerView, t *checkedToken) (jose
 	case errors.Is(err, stateerr.ErrIssuedSpent):
 		reason, err = jose.ReasonReplayed, nil
 	case errors.Is(err, stateerr.ErrIssuedRevoked):
-		reason, err = jose.ReasonRevoked, nil // revoked since the view was taken
+		reason, err = jose.ReasonRevoked, nil // revoked after this request checked it
 	case errors.Is(err, stateerr.ErrIssuedOver):
-		reason, err = jose.ReasonExpired, nil // expired since the view was taken
+		reason, err = jose.ReasonExpired, nil // expired after this request checked it
 	case err == nil && done.Result != true:
 		err = errs.Errorf(errs.OutcomeUnknown, "the token is used up, but it is unknown whether this was its first use")
 	}

@@ -57,7 +57,7 @@ func TestOneOfManyUsesIsTheFirst(t *testing.T) {
 	}
 }
 
-// If a single use cannot be committed, Verify returns an error instead of a verdict.
+// If a single-use token cannot be marked as used, Verify returns an error instead of a verdict.
 func TestAnUnknownUseIsNoVerdict(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

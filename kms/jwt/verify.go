@@ -120,8 +120,8 @@ func (s *Service) newVerifier(c *node.Call, i *issuerView, u *keyring.Use, d *Ve
 // An error, such as errs.Sealed, means that the node failed, not that the token is invalid.
 func (w *verifier) verify(text string) (checkedToken, error) { return w.verifyAnd(text, nil) }
 
-// verifyAnd is like verify, with an optional extra check that runs after the signature is verified
-// and before a single use is consumed.
+// verifyAnd is like verify, with an optional extra check. That check runs after the signature is
+// verified and before a single-use token is marked as used.
 func (w *verifier) verifyAnd(text string, more func(t *checkedToken) jose.Reason) (checkedToken, error) {
 	t, reason, err := w.signed(text)
 	if err == nil && reason == jose.ReasonNone && more != nil {
@@ -131,7 +131,7 @@ func (w *verifier) verifyAnd(text string, more func(t *checkedToken) jose.Reason
 		reason, err = w.checkClaims(&t)
 	}
 	if err == nil && reason == jose.ReasonNone {
-		w.c.AcceptsWith(t.version) // only an active verdict is unsafe once the version is disabled
+		w.c.AcceptsWith(t.version) // withhold the verdict if the key version is disabled meanwhile
 		w.requireActive(&t)
 	}
 	t.reason = reason
@@ -140,8 +140,8 @@ func (w *verifier) verifyAnd(text string, more func(t *checkedToken) jose.Reason
 
 // signed checks a token's format, key and signature.
 func (w *verifier) signed(text string) (checkedToken, jose.Reason, error) {
-	// Include compromised versions in order to report key_compromised. Pending versions have signed
-	// nothing and give unknown_key; suspended ones are treated the same.
+	// Compromised versions are tried too, so that their tokens get the reason key_compromised.
+	// Pending and suspended versions are not tried, which gives unknown_key.
 	t, reason, err := w.issuer.signed(w.use, text, func(v *stored.KeyVersion) bool { return v.State.Accepts() || v.State == stored.Compromised })
 	if reason == jose.ReasonUnknownKey && w.issuer.byKID[t.token.Header.KID] == nil {
 		w.c.NoteMissing()
@@ -177,9 +177,9 @@ func (w *verifier) checkClaims(t *checkedToken) (jose.Reason, error) {
 	return jose.ReasonNone, nil
 }
 
-// typeMatches reports whether typ is the required type. If none is required, any type passes: a
-// legitimate token may come from a deleted profile or a former signer, and match no current
-// profile.
+// typeMatches reports whether typ is the type that the request requires. If the request requires
+// none, any type passes, even a type that no current profile uses. The token may come from a
+// deleted profile, or may have been signed before the key was imported.
 func (w *verifier) typeMatches(typ string) bool {
 	if typ == "" {
 		typ = "JWT" // typ is optional (RFC 7519, section 5.1), although Signet always sets it

@@ -41,8 +41,9 @@ type AdmitResponse struct {
 	Proof       []byte `json:"proof"` // proves that the cluster knows the join token
 }
 
-// Admit adds a node with a valid join token to the cluster. The node starts as a replica; a future
-// voter is promoted once it has caught up. A follower relays the request to the leader.
+// Admit adds a node with a valid join token to the cluster. Every node starts as a non-voting
+// replica. If the token is for a voter, the node is promoted once it has caught up. A follower
+// relays the request to the leader.
 //
 // Errors: errs.InvalidCredentials for any invalid join token, errs.ClusterLevel if the node's build
 // is too old, errs.BadRequest, errs.Sealed, errs.NoLeader, errs.NoLease.
@@ -57,7 +58,7 @@ func (s *Service) Admit(ctx context.Context, o node.Origin, req *AdmitRequest) (
 	}
 	if leader := s.replica.RemoteLeader(); leader != "" {
 		out, err := s.relayAdmit(ctx, o, leader, req)
-		if err != nil { // the leader has no record if the request did not reach it
+		if err != nil { // audit the failure here, since the request may not have reached the leader
 			s.node.Reject(o, nil, err)
 		}
 		return out, err
@@ -132,7 +133,7 @@ func (s *Service) admitAsLeader(ctx context.Context, o node.Origin, req *AdmitRe
 		if err != nil {
 			return nil, err
 		}
-		if req.Level < membership.Level { // use the record being replaced; see raiseLevel
+		if req.Level < membership.Level { // checked here to avoid a race with raiseLevel
 			return nil, errs.Errorf(errs.ClusterLevel, "the cluster is at feature level %d, and node %s knows levels up to %d: upgrade it to the version that the other nodes run", membership.Level, req.NodeID, req.Level)
 		}
 		m := raftstore.Member{

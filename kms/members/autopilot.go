@@ -55,9 +55,10 @@ func evaluateHealth(before []memberHealth, seen []MemberInfo, leader replica.Mem
 	return out
 }
 
-// planChanges returns the members to promote and at most one dead member to remove, so that each
-// removal takes the previous one into account. It removes a voter only if a majority of voters
-// respond and at least cfg.MinQuorum would remain. It does not read the clock.
+// planChanges decides which members to promote and which dead member to remove. It picks at most
+// one removal per poll, so that the next decision sees the reduced cluster. A voter is removed only
+// if a majority of voters respond and at least cfg.MinQuorum would remain. It does not read the
+// clock.
 func planChanges(members []memberHealth, cfg stored.Autopilot, now time.Time) (promote []string, remove *memberHealth) {
 	voters, alive := 0, 0
 	for i := range members {
@@ -106,7 +107,7 @@ type MemberHealth struct {
 	Alive       bool          `json:"alive"` // responded to the last poll
 	Healthy     bool          `json:"healthy"`
 	Since       time.Time     `json:"since"`        // when Healthy last changed, by the leader's clock
-	LastContact time.Duration `json:"last_contact"` // time since it heard from the leader or, if not Alive, last responded
+	LastContact time.Duration `json:"last_contact"` // time since it heard from the leader; if not Alive, since its last response
 	Term        uint64        `json:"term"`
 	LastIndex   uint64        `json:"last_index"`
 	Version     string        `json:"version"`

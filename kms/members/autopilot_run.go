@@ -33,7 +33,7 @@ type autopilot struct {
 	node    *node.Node
 	service *Service // changes the membership
 
-	published atomic.Pointer[[]memberHealth] // the last health check, for requests
+	published atomic.Pointer[[]memberHealth] // result of the last health check, read by API requests
 
 	// Only the goroutine of Service.Run uses these.
 	lastPoll          time.Time      // time of the last health check
@@ -54,7 +54,7 @@ func (p *autopilot) step(ctx context.Context, v *replica.View) {
 	if since < wait {
 		return
 	}
-	if since > maxPollGap { // this node was suspended or sealed
+	if since > maxPollGap { // the process was paused or the node was sealed
 		p.reset()
 	}
 	p.lastPoll = now
@@ -100,10 +100,10 @@ func (p *autopilot) pollMembers(ctx context.Context, v *replica.View, before []m
 	return evaluateHealth(before, list, p.node.Replica.OwnStatus(false), v.AutopilotNow(), now), nil
 }
 
-// promote makes a replica a voter, unless it was demoted or removed since the last poll. Without
-// that check, raft would add a removed node back.
+// promote makes a replica a voter, unless it was demoted or removed since the last poll. Promoting
+// a removed node would add it back to raft's configuration.
 func (p *autopilot) promote(ctx context.Context, id string) {
-	if !p.service.changeMu.TryLock() { // a membership change is in progress and may be waiting for Run
+	if !p.service.changeMu.TryLock() { // do not block: the lock holder may be waiting for this goroutine
 		return
 	}
 	defer p.service.changeMu.Unlock()
@@ -190,7 +190,8 @@ func (p *autopilot) handleState(ctx context.Context, _ string, _ []byte) ([]byte
 	return json.Marshal(out)
 }
 
-// reset discards the health history, so that each period of leadership starts without one.
+// reset discards the members' health history, so that it does not carry over to the next time this
+// node is leader.
 func (p *autopilot) reset() {
 	p.members, p.promotionPending = nil, false
 	p.published.Store(nil)

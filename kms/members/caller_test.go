@@ -65,7 +65,7 @@ func TestAWriteOfARevokedToken(t *testing.T) {
 	} else if _, err := n.Core.Replica.AnswerPeer(t.Context(), "another", members.OpMember, sealed); errs.Code(err) == "" || err.Error() != errs.InvalidToken.Error() {
 		t.Errorf("a forwarded leadership transfer: %v", err)
 	}
-	// The last use deletes a use-limited token, but requests that consumed earlier uses complete.
+	// The four requests use the token up, which deletes it. They must still be able to complete.
 	_, rotate, _, _, _ = begin(4)
 	if _, err := n.Transit.RotateKey(t.Context(), rotate, ref); err != nil {
 		t.Errorf("a request with a use-limited token: %v", err)
@@ -91,7 +91,8 @@ func TestAPolicyOvertakesAMembershipChange(t *testing.T) {
 	}
 }
 
-// Token expiry writes no command, so an expired token remains in the state of an idle cluster.
+// Nothing is written to raft when a token expires, so an idle cluster still has the token in its
+// state. Membership changes must reject the token anyway.
 func TestAnExpiredTokenChangesNoMember(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -107,7 +108,8 @@ func TestAnExpiredTokenChangesNoMember(t *testing.T) {
 	}
 }
 
-// A change may queue behind other changes, so its caller is checked under the lock.
+// A membership change may wait for the lock behind other changes. Its caller must be checked after
+// that wait.
 func TestAWaitingMemberChangeNeedsItsCaller(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

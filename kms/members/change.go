@@ -99,7 +99,8 @@ func (s *Service) checkCaller(m *memberChange) error {
 	if v == nil {
 		return errs.Sealed
 	}
-	// Check the clock too: the state's time advances only with commands, and expiry writes none.
+	// Check expiry against the local clock too. The time in the state advances only with writes, so
+	// it falls behind on an idle cluster.
 	if len(m.Caller) != 0 && !access.TokenAlive(v, v.Token(m.Caller), max(clock.Now().UnixNano(), v.Time)) {
 		return stateerr.ErrCallerGone
 	}
@@ -175,7 +176,8 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 }
 
 // checkMajority returns errs.BadRequest unless a majority of the remaining voters respond. Without
-// one the cluster could commit nothing, not even a change that restores the vote.
+// that majority the cluster could commit nothing, so the removal or demotion could not even be
+// undone.
 func (s *Service) checkMajority(ctx context.Context, left []string, without string) error {
 	if len(left) == 0 {
 		return fmt.Errorf("%w: node %s is the only voter: let another node join first", errs.BadRequest, without)

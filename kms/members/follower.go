@@ -14,9 +14,10 @@ import (
 // probeAfter is how long a node goes without a leader before it probes its peers.
 const probeAfter = 2 * time.Second
 
-// announceOrProbe announces a follower's addresses if they differ from those in the membership.
-// Otherwise, if there is no leader, it probes a peer. A replica never requests votes, so without
-// the probe it would not notice that its peers reject it.
+// announceOrProbe tells the leader this follower's addresses if the membership has outdated ones.
+//
+// If the addresses are current but no leader is known, it probes a peer instead. A non-voter never
+// requests votes, so without the probe it would not notice that its peers reject it.
 func (s *Service) announceOrProbe(ctx context.Context) {
 	membership := s.store.MemberList()
 	if membership == nil || s.store.Leading() {
@@ -55,8 +56,9 @@ func (s *Service) announceOrProbe(ctx context.Context) {
 	}
 }
 
-// pickPeer returns the leader or, if none is known, each other member in turn. A node that has
-// moved may never hear from the leader, which still dials its old address.
+// pickPeer chooses a peer to contact: the leader if known, or else each other member in turn. The
+// fallback matters for a node whose address has changed. The leader still dials the old address, so
+// the node may never learn who leads.
 func (s *Service) pickPeer(membership *raftstore.MemberList, own string) string {
 	if peer := s.replica.RemoteLeader(); peer != "" {
 		return peer

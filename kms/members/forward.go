@@ -50,8 +50,8 @@ type changeResponse struct {
 // leaderWaitTimeout is how long a membership change waits for a leader.
 const leaderWaitTimeout = 6 * time.Second
 
-// runOnLeader forwards m to the leader, or calls local if no other node is the leader. It retries
-// on errs.NoLeader, which guarantees that nothing was done.
+// runOnLeader forwards m to the leader. If this node is the leader, or none is known, it runs the
+// callback instead. It retries on errs.NoLeader, which guarantees that nothing was done.
 func (s *Service) runOnLeader(ctx context.Context, m *memberChange, local func(*memberChange) error) error {
 	for started := time.Now(); ; {
 		leader := s.replica.RemoteLeader()
@@ -104,8 +104,10 @@ func (s *Service) forwardChange(ctx context.Context, leader string, m *memberCha
 }
 
 // handleChange serves opMember. The forwarding member has already authenticated the caller, checked
-// policy and written its own audit records. The message is encrypted under the barrier, which
-// proves that the sender is unsealed. A stolen disk is thus not enough to change the membership.
+// policy and written its own audit records.
+//
+// The message is encrypted with the barrier key, which proves that the sender is unsealed. A node's
+// TLS key, taken from a stolen disk, is thus not enough to change the membership.
 func (s *Service) handleChange(ctx context.Context, from string, sealed []byte) ([]byte, error) {
 	body, err := s.proposer.OpenMessage(changeMessageName, sealed)
 	if err != nil {

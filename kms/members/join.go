@@ -16,17 +16,18 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// Join makes this node, which must have no data, a member of a cluster. send delivers the request
-// to a node of that cluster. Join returns once the membership is on disk; the leader then
-// replicates the rest.
+// Join makes this node, which must have no data, a member of a cluster. The send callback delivers
+// the request to a node of that cluster. Join returns once the membership is on disk; the leader
+// then replicates the rest.
 //
-// Join is unauthenticated, and the caller may name a target that never responds. It therefore holds
-// no lock during send (see joinLimiter), and a concurrent init takes precedence.
+// Join is unauthenticated, and the caller may name a target that never responds. Join therefore
+// holds no lock while it waits for the response; see joinLimiter. If the node is initialized during
+// that wait, the join fails.
 //
-// Errors: errs.Initialized, errs.BadRequest, errs.Busy, and the errors of send.
+// Errors: errs.Initialized, errs.BadRequest, errs.Busy, and the callback's errors.
 func (s *Service) Join(ctx context.Context, o node.Origin, token string, send func(context.Context, *AdmitRequest) (*AdmitResponse, error)) error {
 	err := s.join(ctx, o.Source(), token, send)
-	if err != nil { // audit as a rejection, since anyone can cause any number of failures
+	if err != nil { // anyone can cause failures, so use Reject, whose audit records are rate limited
 		s.node.Reject(o, nil, err)
 		return err
 	}

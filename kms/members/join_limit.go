@@ -17,8 +17,8 @@ const (
 	joinEvictAfter    = time.Second
 )
 
-// joinLimiter bounds a node's concurrent join attempts. An unauthenticated client can start
-// attempts that hang, but cannot hold a contended slot for longer than joinEvictAfter. The zero
+// joinLimiter bounds a node's concurrent join attempts. An unauthenticated client could fill all
+// slots with attempts that hang, so a new attempt may evict any older than joinEvictAfter. The zero
 // value is ready to use.
 type joinLimiter struct {
 	mu       sync.Mutex

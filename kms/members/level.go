@@ -11,10 +11,10 @@ import (
 )
 
 // raiseLevel raises the cluster's feature level to the highest that all members support. Every
-// member must respond, because a silent one may run an older build.
+// member must report its level, because an unreachable member may run an older build.
 //
-// If a member joins during the poll, the membership version changes and the command is refused. A
-// member that is later restarted with an older build stops at the command.
+// If a node joins during the poll, the membership version changes and the state machine refuses the
+// raise. A member that is later downgraded stops when it reaches the raise in its log.
 func (s *Service) raiseLevel(ctx context.Context, v *replica.View) error {
 	if v.Membership.Level >= state.Level || time.Since(s.loop.lastLevelPoll) < levelPollInterval {
 		return nil

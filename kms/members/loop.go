@@ -16,18 +16,19 @@ type loopState struct {
 	lastTransfer       time.Time // last automatic attempt to transfer leadership
 	lastConfirmFailure time.Time // last failure of confirmMembership
 	lastSlowTransfer   time.Time // last attempt to transfer leadership because of a slow disk
-	wrongClockSince    time.Time // start of leading with a wrong clock and no known correct one, or zero
+	wrongClockSince    time.Time // since when this leader's clock is wrong with no better voter known, or zero
 	lastClockWarning   time.Time // last warning about the wrong clock
 	lastSuccessor      string    // node to which this one last transferred leadership
 	peerCursor         int       // round-robin position of pickPeer
 
 	lastLevelPoll time.Time // last poll of the members' feature levels
-	levelBlockers string    // members last logged as holding the level back
+	levelBlockers string    // members last logged as blocking a higher feature level
 }
 
 // Run tracks leadership and does the background work of a leader or follower until ctx ends.
-// Whenever the node becomes an unsealed leader, Run opens a command epoch, which the proposer needs
-// before it can number commands.
+//
+// A leader numbers its commands within a command epoch, and cannot write until it has opened such
+// an epoch. Run does that whenever the node becomes an unsealed leader.
 func (s *Service) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		if !s.replica.Replayed.Load() && s.store.Leading() && s.store.Barrier(ctx) == nil {
@@ -48,23 +49,23 @@ func (s *Service) Run(ctx context.Context) {
 			s.awaitLeadershipChange(ctx)
 			continue
 		}
-		s.proposer.EndEpoch() // an epoch may remain open from an earlier term
+		s.proposer.EndEpoch() // a command epoch may remain open from an earlier raft term
 		s.autopilot.reset()
 		if err := s.proposer.OpenEpoch(ctx); err == nil {
 			s.node.WakeScheduler() // work may have become due while there was no leader
 		} else if ctx.Err() == nil {
 			s.log.Warn("could not take up leadership, trying again", "error", err)
 			s.transferIfUnfit(ctx)
-			if !errors.Is(translate.Error(err), errs.NoLeader) { // NoLeader needs no delay: leadership may be back
+			if !errors.Is(translate.Error(err), errs.NoLeader) { // retry NoLeader at once: this node may lead again
 				clock.Sleep(ctx, time.Second)
 			}
 		}
 	}
 }
 
-// leadershipPoll bounds the delay in noticing a leadership change. Most changes, and unseals, wake
-// Run immediately. Safety does not depend on this, because every proposal and response checks the
-// leader's term with raft.
+// leadershipPoll bounds the delay in noticing a leadership change. It is a fallback: an unseal and
+// most leadership changes wake Run immediately. A delay is safe, because every proposal and
+// response checks the leader's raft term.
 const leadershipPoll = 100 * time.Millisecond
 
 func (s *Service) awaitLeadershipChange(ctx context.Context) {

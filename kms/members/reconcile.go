@@ -22,7 +22,7 @@ func (s *Service) membershipCommand(next *raftstore.MemberList, change state.Set
 	return s.attachMembership(next, &change)
 }
 
-// attachMembership attaches next to cmd as a clear record with a MAC.
+// attachMembership attaches the new membership to cmd, as an unencrypted record with a MAC.
 func (s *Service) attachMembership(next *raftstore.MemberList, cmd state.Command) (*machine.WithMembership, error) {
 	body, err := next.Marshal()
 	if err != nil {
@@ -74,7 +74,7 @@ func (s *Service) ensureCA(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	v := s.replica.View() // read second, so that it has the key of any CA in the membership
+	v := s.replica.View() // read after the membership, so that v has the key of the membership's CA
 	if v == nil {
 		return errs.Sealed
 	}

@@ -71,8 +71,9 @@ func (r *Recovery) RemoveDead(dead []string) (_ *raftstore.MemberList, err error
 // Close unlocks the directory.
 func (r *Recovery) Close() error { return r.store.Close() }
 
-// ensureRecovered commits the new epoch and the removals that a Recovery wrote to this node's local
-// files. The files are not authenticated, so they can only remove members, never add one.
+// ensureRecovered completes a quorum recovery. A Recovery writes the new cluster epoch and the
+// removed members only to this node's files, and ensureRecovered commits them through raft. The
+// files are not authenticated, so any members that they add are ignored.
 func (s *Service) ensureRecovered(ctx context.Context) error {
 	local := s.store.MemberList()
 	committed, err := s.machine.Membership()

@@ -14,12 +14,12 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// RemoveMember removes a node permanently. The node can rejoin only as a new incarnation, with a
-// join token. The call returns once the removed node can no longer serve. Any other node accepts
-// it. It needs update and sudo on sys/storage/raft/remove-peer.
+// RemoveMember removes a node permanently. To rejoin, the node needs an empty data directory and a
+// join token. The call returns once the removed node can no longer serve. The request may be sent
+// to any node except the one being removed.
 //
-// Errors: errs.NotFound; errs.NoLeader; errs.BadRequest if the target is the last voter, is needed
-// for a majority, or is this node.
+// It needs update and sudo on sys/storage/raft/remove-peer. Errors: errs.NotFound; errs.NoLeader;
+// errs.BadRequest if the target is the last voter, is needed for a majority, or is this node.
 func (s *Service) RemoveMember(ctx context.Context, c *node.Call, req wire.MemberRequest) error {
 	return s.changeMember(ctx, c, "sys/storage/raft/remove-peer", memberRemove, req.ServerID)
 }
@@ -94,5 +94,5 @@ func (s *Service) TransferLeadership(ctx context.Context, c *node.Call, req wire
 		return s.transferForCaller(ctx, m)
 	})
 	err = translate.Error(err)
-	return errs.First(s.node.Record(a, err), err) // leadership has moved, so there is no result to withhold
+	return errs.First(s.node.Record(a, err), err) // no recheck of the caller: the response has no data to withhold
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// checkCanLead returns an error if this node is unable to act as leader. It ignores the clock.
+// checkCanLead returns an error if this node is unable to act as leader. planTransfer checks for a
+// wrong clock separately.
 func (s *Service) checkCanLead() error {
 	if !s.proposer.Unsealed() {
 		return errs.Sealed
@@ -37,10 +38,13 @@ type transferPlan struct {
 
 // planTransfer decides whether this leader should step down.
 //
-// A leader with a wrong clock stays until it knows of a voter with a correct one. A new leader that
-// has compared clocks with only one peer cannot tell which of the two is wrong, so stepping down at
-// once would bounce leadership between them. If this persists and some voters are unreachable, it
-// tries the voters in turn, since another node may reach more of them.
+// A leader whose clock seems wrong stays until it knows of a voter with a correct clock. A new
+// leader may have compared clocks with only one peer, and then cannot tell whose clock is wrong.
+// Stepping down at once would bounce leadership between the two.
+//
+// If no correct clock is known after roundRobinAfter and some voters are unreachable, the leader
+// steps down anyway and tries the voters in turn. Another node may be able to compare its clock
+// with more peers.
 func (s *Service) planTransfer() transferPlan {
 	p := &s.loop
 	preferred, all := s.store.Leases().CorrectClocks()
@@ -71,9 +75,9 @@ func (s *Service) planTransfer() transferPlan {
 	return transferPlan{reason: clockErr, roundRobin: true}
 }
 
-// transferIfUnfit transfers leadership to an unsealed, healthy voter if this leader cannot write,
-// which blocks all writes in the cluster. It also does so if this node's disk is slow and the
-// voter's is not.
+// transferIfUnfit transfers leadership to an unsealed, healthy voter in two cases. One is that this
+// leader cannot write, which blocks all writes in the cluster. The other is that its disk is slow
+// and the voter's disk is not.
 func (s *Service) transferIfUnfit(ctx context.Context) {
 	if !s.store.Leading() {
 		s.loop.wrongClockSince = time.Time{}
@@ -139,8 +143,9 @@ func (plan transferPlan) order(servers []raftstore.Server, last string) (out []r
 // leadership from circulating when all disks are slow.
 const slowTransferInterval = time.Minute
 
-// A leader that knows of no correct clock tries the voters in turn after roundRobinAfter, and logs
-// a warning every clockWarningInterval.
+// Timing for a leader whose clock is wrong and that knows of no voter with a correct clock. After
+// roundRobinAfter, it offers leadership to the voters in turn. It logs a warning every
+// clockWarningInterval.
 const (
 	roundRobinAfter      = 10 * time.Second
 	clockWarningInterval = time.Minute

@@ -14,8 +14,10 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// quotaSet holds the limiters for a state's quotas. Views with the same quotas share one set. Each
-// list is sorted by name. The lock order is field order, then list order.
+// quotaSet holds a limiter for each quota. Successive states share one set until a quota changes.
+//
+// Each list is sorted by quota name. To avoid deadlock, limiters must be locked in the order of the
+// fields below, and then by name.
 type quotaSet struct {
 	source      []*limiter
 	token       []*limiter
@@ -24,13 +26,13 @@ type quotaSet struct {
 
 func (q *quotaSet) all() []*limiter { return slices.Concat(q.source, q.token, q.application) }
 
-// quotasOf returns the quotas of a view, or nil if it has none.
+// quotasOf returns the limiters for the state in v, or nil if there are no quotas.
 func quotasOf(v *replica.View) *quotaSet {
 	set, _ := v.QuotaCache.(*quotaSet)
 	return set
 }
 
-// carryQuotas gives a new view its quotas, and keeps the counters of unchanged ones.
+// carryQuotas sets up the limiters of the next state view. Unchanged quotas keep their counters.
 func carryQuotas(prev, next *replica.View) {
 	switch {
 	case prev == nil:

@@ -57,9 +57,9 @@ func newLimiter(q stored.Quota, bucketLimit int) *limiter {
 	}
 }
 
-// bucket returns the bucket for key, creating it if necessary. If the map is at its limit, it drops
-// refilled buckets, which loses no information. If that frees no space, it returns the overflow
-// bucket. l.mu must be held.
+// bucket returns the bucket for key, creating it if necessary. If the map is at its limit, buckets
+// that have completely refilled are dropped, since they are the same as new ones. If there is still
+// no room, the shared overflow bucket is returned. l.mu must be held.
 func (l *limiter) bucket(key string, now int64) *bucket {
 	if b := l.buckets[key]; b != nil {
 		return b
@@ -93,7 +93,7 @@ func (l *limiter) wait(b *bucket, now int64) int64 {
 	return max(max(b.fullAt, now)+l.cost-l.capacity-now, b.blockedUntil-now, 0)
 }
 
-// consume charges one request to b, after wait has returned 0. l.mu must be held.
+// consume charges one request to b. Call it only if l.wait returned 0. l.mu must be held.
 func (l *limiter) consume(b *bucket, now int64) { b.fullAt = max(b.fullAt, now) + l.cost }
 
 // startBlock starts the block interval for a caller that exceeded the limit, and returns the new

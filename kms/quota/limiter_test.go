@@ -100,8 +100,8 @@ func TestNoWindowHoldsMoreThanItsQuota(t *testing.T) {
 	}
 }
 
-// checkEveryWindow checks the limit in every window that starts and ends with a request. Any other
-// window holds the same requests over a longer time.
+// checkEveryWindow checks the rate limit in every time window that starts and ends with a request.
+// Other windows need no check, because they only add time without adding requests.
 func checkEveryWindow(t *testing.T, name string, q stored.Quota, passed []int64) {
 	t.Helper()
 	burst := math.Ceil(q.Rate)

@@ -25,10 +25,9 @@ const (
 )
 
 // Write creates or replaces a rate limit, effective from the next request. A request must pass
-// every quota that covers its path, so two quotas on one path enforce two windows. It requires the
-// update and sudo capabilities.
+// every quota that covers its path, so one path can have both a per-second and a per-hour limit.
 //
-// Errors: errs.BadRequest, errs.Unsupported.
+// It requires the update and sudo capabilities. Errors: errs.BadRequest, errs.Unsupported.
 func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire.QuotaRequest) error {
 	if err := checkSupported(name, &req); err != nil {
 		s.node.Reject(c.Origin, c, err)

@@ -69,7 +69,8 @@ func (s *Service) AutoUnseal(ctx context.Context) {
 		s.awaitRecord(ctx, newest, wait)
 		wait = min(2*wait, maxUnwrapWait)
 	}
-	// Clear the reason, unless a concurrent Seal has set its own.
+	// Clear the waiting reason in the seal status, unless a concurrent call to Seal has replaced
+	// it.
 	if reason := s.autoUnseal.reason.Load(); s.replica.View() != nil && !s.autoUnseal.disabled.Load() {
 		s.autoUnseal.reason.CompareAndSwap(reason, nil)
 	}
@@ -84,8 +85,8 @@ func (s *Service) logUnsealFailure(err error, wait time.Duration) {
 	s.log.Warn("auto-unseal failed, retrying; the node can also be unsealed with shares", args...)
 }
 
-// awaitRecord sleeps for wait. It returns early if a new seal record arrives, or if the node is
-// unsealed or sealed by an operator.
+// awaitRecord sleeps for the given duration. It returns early if a new seal record arrives, the
+// node is unsealed, or an operator seals it.
 func (s *Service) awaitRecord(ctx context.Context, record *seal.Record, wait time.Duration) {
 	for end := time.Now().Add(wait); time.Now().Before(end) && ctx.Err() == nil; {
 		if s.machine.NewestRecord() != record || s.replica.View() != nil || s.autoUnseal.disabled.Load() {
@@ -113,9 +114,10 @@ func (s *Service) tryAutoUnseal(ctx context.Context) error {
 	return errs.SealFailures(failures)
 }
 
-// unwrap asks w for the root key, trying the newest seal record in the log and then base, from
-// which replay starts. A sealed node cannot tell whether the newest record took effect, but both
-// wrap the same root key.
+// unwrap asks the external KMS w to unwrap the root key. It tries the newest seal record in the
+// log, and falls back to the base record, from which log replay starts. A sealed node cannot tell
+// whether the newest record took effect. Either record will do, because both wrap the same root
+// key.
 func (s *Service) unwrap(ctx context.Context, w seal.Wrapper, base, newest *seal.Record) (*seal.Opened, error) {
 	opened, err := base.Unwrap(ctx, w, newest)
 	if err == nil {

@@ -24,9 +24,9 @@ const (
 	// maxKeyVersions limits the number of barrier key versions. Each rotation writes all of them in
 	// one log entry, and 6,000 take 384 KiB of the 512 KiB that raft allows.
 	maxKeyVersions = 6000
-	// autoRotationBurst is the initial budget of key versions for automatic rotation. The budget
-	// grows by one a day. Without it, a busy cluster with a small max_operations would reach
-	// maxKeyVersions within days.
+	// autoRotationBurst limits automatic rotation to this many barrier key versions, plus one for
+	// each day of the cluster's age. Without the limit, a busy cluster with a small max_operations
+	// would reach maxKeyVersions within days.
 	autoRotationBurst = 64
 )
 
@@ -51,12 +51,13 @@ func (s *Service) RotateBarrierKey(ctx context.Context, c *node.Call) (wire.Barr
 	return s.rotateIfDue(ctx, c, nil)
 }
 
-// rotateIfDue rotates the barrier key if due is nil or returns true for the latest state.
+// rotateIfDue rotates the barrier key if the callback returns true for the latest state. A nil
+// callback always rotates.
 //
-// Rotations run one at a time, and each first waits for raft to apply all pending entries. That
-// resolves any earlier rotation with an unknown outcome. The log can therefore hold two rotations
-// to the same version only after a leadership change, and the state machine then refuses the second
-// one along with its seal record.
+// Two rotations must not create the same key version. They therefore run one at a time, and each
+// waits for raft to apply all pending entries, including any earlier rotation with an unknown
+// outcome. A leadership change can still put a duplicate in the log. The state machine then refuses
+// the duplicate along with its seal record.
 func (s *Service) rotateIfDue(ctx context.Context, c *node.Call, due func(*state.State) bool) (wire.BarrierStatus, error) {
 	release := func() {}
 	defer func() { release() }()
@@ -98,8 +99,9 @@ func (s *Service) lockSealRecord(ctx context.Context) (release func(), err error
 		return func() {}, errs.Errorf(errs.Busy, "another change of the seal is under way; nothing was done, try again shortly")
 	}
 	if s.replica.RemoteLeader() != "" {
-		// A follower cannot use raft's barrier, and has already caught up in Node.Fence. If another
-		// change is in progress, the state machine's version check refuses this one.
+		// Only the leader can call raft.Barrier. A follower has already caught up in Node.Fence. If
+		// its change races with another node's, the state machine's version check refuses the later
+		// one.
 		return release, nil
 	}
 	if err := s.store.Barrier(ctx); err != nil {

@@ -11,8 +11,9 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// rotationDue reports whether the barrier key has reached its age or usage limit and the budget
-// allows an automatic rotation. now is in Unix nanoseconds.
+// rotationDue reports whether the barrier key should be rotated automatically. The key must have
+// reached its age or usage limit, and autoRotationBurst must allow another version. now is in Unix
+// nanoseconds.
 func rotationDue(st *state.State, now int64) bool {
 	r := st.RotationNow()
 	old := r.Interval > 0 && now-st.TermSince >= r.Interval
@@ -46,7 +47,7 @@ func (s *Service) RunBarrierRotation(ctx context.Context) {
 		}
 		if err := s.autoRotate(ctx); err != nil && ctx.Err() == nil {
 			s.log.Warn("automatic barrier key rotation failed, retrying", "error", err)
-			clock.Sleep(ctx, rotationCheckInterval) // otherwise every write would trigger a retry
+			clock.Sleep(ctx, rotationCheckInterval) // without this pause, every write would trigger a retry
 		}
 	}
 }

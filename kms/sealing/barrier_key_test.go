@@ -167,7 +167,8 @@ func TestConcurrentRotations(t *testing.T) {
 	}
 }
 
-// A rotation whose caller timed out is resolved before the next one is built.
+// A rotation whose caller timed out may still commit. The next rotation waits for that outcome
+// before it picks a key version.
 func TestRotationAfterOneOfUnknownOutcome(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -43,14 +43,12 @@ type InitResult struct {
 
 // Init creates the cluster: the seal record, the shares, the first barrier key version, the default
 // policy and the root token. It writes a single log entry, so it is atomic across a crash. The node
-// stays sealed.
-//
-// If seals are configured, each wraps the root key before anything is written, and the shares are
-// recovery shares.
+// stays sealed. If auto-unseal is configured, each seal wraps the root key before anything is
+// written, and the shares are recovery shares.
 //
 // Errors: errs.Initialized, errs.BadRequest, errs.AuditUnavailable, errs.OutcomeUnknown,
-// errs.SealUnavailable, and errs.Busy if ctx ended or the node stopped first. The last two
-// guarantee that no cluster was created.
+// errs.SealUnavailable, and errs.Busy if ctx ended or the node stopped before the entry was
+// written. After errs.SealUnavailable or errs.Busy, no cluster has been created.
 func (s *Service) Init(ctx context.Context, o node.Origin, req InitRequest) (*InitResult, error) {
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
@@ -90,8 +88,8 @@ func (s *Service) Init(ctx context.Context, o node.Origin, req InitRequest) (*In
 	return result, err
 }
 
-// checkShareKind refuses recovery shares without auto-unseal, and unseal shares with it. The error
-// text matches Vault's.
+// checkShareKind requires recovery shares if auto-unseal is configured, and unseal shares if it is
+// not. The error text matches Vault's.
 func (s *Service) checkShareKind(req InitRequest) error {
 	if auto := len(s.cfg.Seals) > 0; req.Recovery == auto || req.Shares == 0 && req.Threshold == 0 {
 		return nil
@@ -105,7 +103,7 @@ func (s *Service) checkShareKind(req InitRequest) error {
 
 func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitRequest) (*InitResult, error) {
 	if s.cfg.Dev {
-		ctx = context.WithoutCancel(ctx) // the caller is this process, which stores the share even if it is stopping
+		ctx = context.WithoutCancel(ctx) // a dev server stores its own share, so there is no response to lose
 	}
 	now := clock.Now().UnixNano()
 	cluster := stored.Cluster{
@@ -150,8 +148,9 @@ func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitReques
 	return &InitResult{Shares: shares, Recovery: record.AutoUnseal(), RootToken: root}, nil
 }
 
-// commitGenesis writes the first entry. It gives up if the request has ended, because the response
-// is the only copy of the shares. Raft calls are not cancelled, so that the outcome is known.
+// commitGenesis writes the cluster's first log entry. It gives up if the request has already ended:
+// the response carries the only copy of the shares, so nobody could unseal the cluster. A raft call
+// that has started is not cancelled with the request, so that its outcome is known.
 func (s *Service) commitGenesis(request context.Context, entry []byte) error {
 	if err := initAbandoned(request); err != nil {
 		return err
@@ -194,7 +193,7 @@ func initAbandoned(request context.Context) error {
 func (s *Service) firstSeal(ctx context.Context, o node.Origin, created *seal.Record, opened *seal.Opened) (*seal.Record, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(s.node.Running, cancel)() // do not delay a shutdown, after which no response is sent
+	defer context.AfterFunc(s.node.Running, cancel)() // cancel at shutdown, when the shares could not be returned
 	wrappings, err := s.wrap(ctx, s.node.NewRecord(o, "seal/wrap"), opened, s.cfg.Seals, created.ClusterID)
 	if err = errs.First(initAbandoned(ctx), err); err != nil {
 		return nil, err

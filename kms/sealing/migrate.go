@@ -42,9 +42,9 @@ type clusterIdentifier interface {
 	Cluster(ctx context.Context) (string, error)
 }
 
-// wrap wraps the root key with each wrapper. It writes rec durably before the key leaves the
-// process. Errors: errs.AuditUnavailable, errs.SealUnavailable, and errs.BadRequest if a wrapper
-// points at this cluster.
+// wrap wraps the root key with each wrapper. The audit record rec is made durable before the key
+// leaves the process. Errors: errs.AuditUnavailable, errs.SealUnavailable, and errs.BadRequest if a
+// wrapper points at this cluster.
 func (s *Service) wrap(ctx context.Context, rec *audit.Record, opened *seal.Opened, wrappers []seal.Wrapper, clusterID string) ([]seal.Wrapping, error) {
 	for _, w := range wrappers {
 		l, ok := w.(clusterIdentifier)
@@ -84,9 +84,10 @@ func sealNames(wrappers []seal.Wrapper) string {
 	return strings.Join(names, ", ")
 }
 
-// MigrateSeal replaces all wrappings of the root key with fresh ones from this node's configured
-// seals. A non-empty to selects the seals of that type; seal.TypeShamir removes all wrappings. The
-// shares do not change and work throughout the migration.
+// MigrateSeal wraps the root key with this node's configured seals, and discards all earlier
+// wrappings. If the argument "to" names a seal type, only seals of that type are used.
+// seal.TypeShamir turns auto-unseal off. The shares do not change and work throughout the
+// migration.
 //
 // It needs update and sudo on sys/migrate-seal. Errors: errs.BadRequest, errs.Busy, and
 // errs.SealUnavailable if an external KMS fails, in which case nothing has changed.

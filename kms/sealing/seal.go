@@ -10,12 +10,12 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// stopSnapshotThreshold is the number of entries since the last snapshot at which a stopping node
-// takes a new one. The next unseal would otherwise have to decrypt and apply each entry.
+// A node takes a raft snapshot at shutdown if it has applied at least stopSnapshotThreshold entries
+// since the last snapshot. This saves the next unseal from decrypting and applying each of them.
 const stopSnapshotThreshold = 512
 
-// stopSnapshotTimeout bounds shutdown time regardless of the state's size. A longer snapshot would
-// cost more than the replay it saves.
+// stopSnapshotTimeout limits how long the snapshot may delay shutdown. A snapshot that takes longer
+// would cost more time than it saves at the next start.
 const stopSnapshotTimeout = 3 * time.Second
 
 // snapshotAtStop takes a snapshot to shorten the next start. A failure loses no data.

@@ -30,9 +30,12 @@ func (s *Service) sealTokens() iter.Seq2[seal.Wrapper, seal.TokenStatus] {
 	}
 }
 
-// SealTokens returns the shortest known TTL of the seals' tokens in seconds, or nil if there is
-// none, and their combined warnings. It does not contact any KMS. The result is public, so it omits
-// the seals' names, which default to their key paths.
+// SealTokens reports on the tokens that the configured seals use to authenticate to their external
+// KMS. It returns the shortest known TTL in seconds, or nil if there is none, and all warnings. It
+// does not contact any KMS.
+//
+// The result is public. It omits the seals' names, because by default a name is the path of the
+// seal's key.
 func (s *Service) SealTokens() (ttl *int64, warning string) {
 	var warnings []string
 	for w, status := range s.sealTokens() {

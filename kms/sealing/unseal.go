@@ -18,8 +18,8 @@ import (
 )
 
 // wrongShares rate-limits invalid shares. Beyond maxWrongShares in a minute, they get neither a
-// specific error nor their own audit record. Valid shares are always accepted; otherwise an
-// unauthenticated client could keep the node sealed.
+// specific error nor their own audit record. The limit never applies to valid shares, so an
+// unauthenticated client cannot use it to keep the node sealed.
 type wrongShares struct {
 	since time.Time
 	count int
@@ -136,8 +136,9 @@ func (s *Service) VerifyShare(o node.Origin, share string) (seal.ShareInfo, erro
 	return info, err
 }
 
-// auditDisasterRestore records a disaster-recovery restore at the first unseal after it, when no
-// later command has been applied. The record is written or queued before the node can propose one.
+// auditDisasterRestore writes the audit record of a disaster-recovery restore, at the first unseal
+// after that restore. It recognizes that unseal by the state still being at the restore's index.
+// The record is written or queued before the node can propose any command.
 func (s *Service) auditDisasterRestore(st *state.State) {
 	r := st.DisasterRecovery
 	if r == nil || st.Index != r.At {

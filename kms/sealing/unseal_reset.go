@@ -9,9 +9,9 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 )
 
-// shareSources tracks the addresses that submitted shares to the unseal in progress. Only those
-// addresses and shareholders may reset it; otherwise anyone who can reach the port could keep the
-// node sealed.
+// shareSources tracks the addresses that submitted shares to the unseal in progress. A reset must
+// come from one of those addresses or include a valid share. Without this rule, anyone who can
+// reach the port could keep the node sealed by resetting it repeatedly.
 type shareSources struct {
 	seen map[string]bool // keyed by node.Origin.Source, like quotas
 	last time.Time       // when the last new valid share arrived
@@ -50,8 +50,8 @@ func (s *Service) ResetUnseal(o node.Origin, nonce, share string) (SealStatus, e
 		return SealStatus{}, err
 	}
 	if s.ceremony.unsealing == nil || s.ceremony.unsealing.Progress().Submitted == 0 {
-		// Unauthenticated clients can repeat this no-op freely, so count it without a record of its
-		// own.
+		// There is nothing to reset. Unauthenticated clients can repeat this request freely, so
+		// only count it instead of writing an audit record.
 		s.node.Count("sys/unseal-reset")
 		return s.SealStatus(), nil
 	}

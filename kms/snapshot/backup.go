@@ -19,15 +19,15 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Barrier names for the encrypted parts of a backup. They differ from the names used in raft
-// snapshots, so that one cannot be substituted for the other.
+// Names to which the encryption barrier binds the encrypted parts of a backup. Raft snapshots use
+// different names, so their ciphertext cannot be passed off as a backup, or vice versa.
 const (
 	backupState = "backup state"
 	backupSums  = "backup checksums"
 )
 
-// Backup is the whole state at one index, ready to be written once. The output is encrypted. It is
-// as sensitive as the data directory, and the same shares open it.
+// Backup holds the whole state at one raft index, ready for a single call to Write. The output is
+// encrypted, and the cluster's unseal shares decrypt it. It is as sensitive as the data directory.
 type Backup struct {
 	s    *Service
 	c    *node.Call // nil for a scheduled backup
@@ -85,9 +85,11 @@ func (b *Backup) Name() string {
 	return fmt.Sprintf("signet-%s-%d"+backupSuffix, b.meta.Time.Format("20060102T150405Z"), b.meta.Index)
 }
 
-// Write streams the backup to w. To avoid buffering the state, it encodes it twice, first to
-// measure its length. It fails if the node is sealed or the caller loses access meanwhile. A
-// failure is audited, and the partial output is not a valid backup.
+// Write streams the backup to w. To avoid buffering, the state is encoded twice: once to measure
+// its length, and once to send it.
+//
+// Write fails if the node is sealed or the caller loses access meanwhile. A failure is audited, and
+// the partial output is not a valid backup.
 func (b *Backup) Write(w io.Writer) error { return b.s.node.Stream(b.c, w, b.write) }
 
 func (b *Backup) write(w io.Writer) error {
@@ -113,8 +115,8 @@ func (b *Backup) write(w io.Writer) error {
 	return backup.Write(w, content)
 }
 
-// encrypt encrypts the output of write to w, under the barrier key version that is active in the
-// backup's own seal record.
+// encrypt encrypts the callback's output and sends it to w. It uses the barrier key version that is
+// active in the seal record stored with the backup.
 func (b *Backup) encrypt(w io.Writer, name barrier.Name, write func(io.Writer) error) error {
 	stream, err := b.snap.Barrier.SealStreamUnder(b.snap.KeyVersion, w, name)
 	if err != nil {
@@ -152,9 +154,10 @@ func (b *Backup) Warning() string {
 	return sizeWarning(b.snap.State, size, b.snap.State.Membership.Level)
 }
 
-// sizeWarning implements Warning for a cluster at the given feature level. size is an upper bound
-// on the state's size. Measuring the restorable part costs a full encoding, so it is done only if
-// size exceeds the limit.
+// sizeWarning implements Warning for a cluster at the given feature level. The limit applies only
+// to the part of the state that a restore replicates, which is expensive to measure. The size
+// argument is an upper bound on that part, so the measurement is skipped if size is within the
+// limit.
 func sizeWarning(st *state.State, size int64, level uint64) string {
 	limit := state.MaxRestorable(level)
 	if size <= limit {

@@ -24,12 +24,12 @@ import (
 )
 
 // DisasterRestore restores a backup into an empty data directory. The new cluster has the same keys
-// and shares, a new CA, a later epoch and this node as its only member. Its keys start out
+// and shares, a new CA, a later cluster epoch and this node as its only member. Its keys start out
 // suspended.
 //
-// After NewDisasterRestore, call ReadTombstones if there is a tombstones file, then Share or Unwrap
-// until the backup is open, then Prepare and Commit. Always call Wipe. It is not safe for
-// concurrent use.
+// After NewDisasterRestore, call ReadTombstones if there is a tombstones file. Then call
+// SubmitShare or Unwrap until IsOpen reports true, and finish with Prepare and Commit. Always call
+// Wipe. A DisasterRestore is not safe for concurrent use.
 type DisasterRestore struct {
 	cfg        config.Config
 	now        time.Time
@@ -143,7 +143,7 @@ func (r *DisasterRestore) ReadTombstones(file io.Reader) (*TombstonesFile, error
 	return &TombstonesFile{Index: m.Index, Time: m.Time, Node: m.Node, Counts: t.set.Counts()}, nil
 }
 
-// IsOpen reports whether Share or Unwrap has recovered the root key.
+// IsOpen reports whether SubmitShare or Unwrap has recovered the root key.
 func (r *DisasterRestore) IsOpen() bool { return r.opened != nil }
 
 // SubmitShare submits one share. An invalid share returns an errs.Share* error and does not count.
@@ -177,8 +177,9 @@ func (r *DisasterRestore) CanUnwrap() bool { return len(r.cfg.Seals) > 0 && r.re
 // Prepare decrypts and verifies the backup, authenticates the tombstones, and returns the changes
 // that Commit would make. It writes nothing.
 //
-// accept acknowledges that revocations and deletions since the backup will be undone. It must be
-// true exactly when there are no tombstones. Errors: errs.BadSnapshot, errs.BadRequest.
+// Without a tombstones file, the restore undoes all revocations and deletions since the backup. The
+// caller must acknowledge this by passing true. With a tombstones file, it must pass false.
+// Errors: errs.BadSnapshot, errs.BadRequest.
 func (r *DisasterRestore) Prepare(accept bool) (*Changes, error) {
 	switch {
 	case r.opened == nil:
@@ -196,7 +197,7 @@ func (r *DisasterRestore) Prepare(accept bool) (*Changes, error) {
 	if err := from.classify(err); err != nil {
 		return nil, err
 	}
-	if !bytes.Equal(sum.Sum(nil), r.info.SHA256) { // the seal record and membership came from the first pass
+	if !bytes.Equal(sum.Sum(nil), r.info.SHA256) { // must be the bytes that NewDisasterRestore read
 		return nil, errs.Errorf(errs.BadSnapshot, "it changed while it was read")
 	}
 	if level := b.state.Membership.Level; level > state.Level {
@@ -257,8 +258,8 @@ func (r *DisasterRestore) Commit() (*RestoredCluster, error) {
 	if r.state == nil {
 		return nil, errs.Sealed
 	}
-	// Rotate the barrier key. The former cluster then cannot decrypt new data, and this cluster
-	// cannot decrypt data under key versions that the former one added later.
+	// Rotate the barrier key, so that the former cluster cannot decrypt this cluster's new data.
+	// Nor can this cluster decrypt data under key versions that the former cluster added later.
 	record, err := r.opened.NextKeyVersion(r.now.UnixNano())
 	if err != nil {
 		return nil, err

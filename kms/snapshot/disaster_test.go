@@ -24,8 +24,8 @@ func (s *swappedFile) Seek(offset int64, whence int) (int64, error) {
 	return s.Reader.Seek(offset, whence)
 }
 
-// The seal record and membership come from the first pass over the file, and the state from the
-// second. Both passes must see the same bytes.
+// A disaster-recovery restore reads the file twice: once for the seal record and membership, and
+// once for the state. It must fail if the file changes in between.
 func TestABackupThatChangesWhileItIsRead(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -82,7 +82,8 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 	return job.run(ctx)
 }
 
-// describeChanges converts the result of a merge. Nil, which means "not known", stays nil.
+// describeChanges converts the result of a merge to its API form. A nil slice means that the
+// changes are unknown, and is returned as nil.
 func describeChanges(changes []state.Change) []wire.SnapshotChange {
 	if changes == nil {
 		return nil
@@ -195,8 +196,8 @@ func (j *restoreJob) encode(ctx context.Context) error {
 	return j.s.replica.AwaitLevel(ctx, &state.StageRestore{Of: uint32(len(j.pieces))})
 }
 
-// caller returns the hash of the token that survives the restore. That is the caller's token, or
-// its parent if this request consumed its last use.
+// caller returns the hash of the token that survives the restore. Normally that is the caller's
+// token. If this request used that token up, its parent survives instead.
 func (j *restoreJob) caller() []byte {
 	t := j.c.Token
 	if j.c.View.Token(t.Hash) == nil && len(t.Parent) == len(t.Hash) {
@@ -205,7 +206,7 @@ func (j *restoreJob) caller() []byte {
 	return t.Hash
 }
 
-// run stages the pieces and commits them.
+// run replicates the pieces of the backup through raft, then commits the command that applies them.
 func (j *restoreJob) run(ctx context.Context) (*wire.SnapshotRestore, error) {
 	s, c, a := j.s, j.c, j.a
 	proposal := random.ProposalID()
@@ -286,8 +287,8 @@ func (j *restoreJob) abort(ctx context.Context, id []byte) {
 	}
 }
 
-// RestoreStatus returns the cluster's generation and the progress of any restore. It needs read on
-// sys/storage/raft/snapshot-status.
+// RestoreStatus returns the progress of any running restore, and the cluster's generation, a number
+// that increases with each restore. It needs read on sys/storage/raft/snapshot-status.
 func (s *Service) RestoreStatus(c *node.Call) (*wire.SnapshotStatus, error) {
 	var out *wire.SnapshotStatus
 	err := s.node.Read(c, node.Operation{Name: "sys/storage/raft/snapshot-status", Need: policy.Read}, func(*gate.Admission) error {

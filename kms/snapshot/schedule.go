@@ -76,7 +76,7 @@ func (s *Service) scheduledBackup() (name string, size int64, err error) {
 	s.scheduled.tooLong.Store(warning != "")
 	path, t := filepath.Join(dir, name), b.tombstones()
 	if isIntact(path, readBack) && isIntact(filepath.Join(dir, t.Name()), readTombstonesBack) {
-		return name, 0, errNothingNew // the name includes the index, so the state is the same
+		return name, 0, errNothingNew // the file name includes the raft index, so nothing has changed
 	}
 	record := &audit.Record{
 		Type: audit.TypeNode, Operation: "node/snapshot", Outcome: audit.OutcomeOK, Fields: map[string]string{"index": fmt.Sprint(b.meta.Index)},
@@ -87,7 +87,8 @@ func (s *Service) scheduledBackup() (name string, size int64, err error) {
 	if size, err = writeVerified(path, b.write, readBack); err != nil {
 		return "", 0, err
 	}
-	// The newest tombstones file is the best one to use with any backup, including older ones.
+	// Save tombstones with every backup. A restore should use the newest tombstones file, even with
+	// an older backup.
 	if _, err := writeVerified(filepath.Join(dir, t.Name()), t.write, readTombstonesBack); err != nil {
 		return "", 0, err
 	}

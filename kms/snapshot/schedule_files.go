@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
-// isIntact reports whether the file exists and read accepts it.
+// isIntact reports whether the file exists and the callback reads it without error.
 func isIntact(path string, read func(io.Reader) error) bool {
 	f, err := os.Open(path)
 	if err != nil {
@@ -142,7 +142,8 @@ func (s *Service) prune(dir, written, clusterID string) error {
 	// Do not sort by name: a clock that was once ahead leaves names with future times.
 	slices.SortStableFunc(others, func(a, b file) int { return comparePositions(a.meta, b.meta) })
 	for ; len(others) > max(0, s.cfg.Snapshots.Keep-1); others = others[1:] {
-		// Remove the tombstones first, since they would never be pruned without their backup.
+		// Remove the tombstones file before its backup. Pruning only lists backups, so a tombstones
+		// file left on its own would never be removed.
 		oldest := filepath.Join(dir, others[0].name)
 		tombstones := strings.TrimSuffix(oldest, backupSuffix) + tombstonesSuffix
 		if err := os.Remove(tombstones); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -155,8 +156,9 @@ func (s *Service) prune(dir, written, clusterID string) error {
 	return nil
 }
 
-// comparePositions orders the backups of one cluster from oldest to newest. Each quorum recovery
-// and disaster-recovery restore starts a new epoch, and within an epoch the index increases.
+// comparePositions orders the backups of one cluster from oldest to newest. Raft indexes are
+// comparable only within a cluster epoch. Each quorum recovery or disaster-recovery restore starts
+// a new epoch.
 func comparePositions(a, b *backup.Meta) int {
 	return cmp.Or(cmp.Compare(a.ClusterEpoch, b.ClusterEpoch), cmp.Compare(a.Generation, b.Generation), cmp.Compare(a.Index, b.Index))
 }

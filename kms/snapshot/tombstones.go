@@ -21,15 +21,15 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// sealedTombstones is the barrier name for the encrypted checksum of a tombstones file.
+// sealedTombstones is the name to which the encryption barrier binds a tombstones file's checksum.
 const sealedTombstones = "tombstones"
 
 func tombstonesName(m *backup.TombstonesMeta) barrier.Name {
 	return barrier.Name{Kind: sealedTombstones, Name: fmt.Sprintf("%d.%d", m.CommandEpoch, m.CommandSeq), Version: m.Index}
 }
 
-// Tombstones lists the revocations and deletions, up to one index, that a restore must not undo. It
-// can be written once. It holds no secrets, only names, numbers, times and keyed hashes.
+// Tombstones lists the revocations and deletions that a restore must not undo, as of one raft
+// index. It holds no secrets, only names, numbers, times and keyed hashes. Call Write only once.
 type Tombstones struct {
 	b   *Backup
 	set *tombstone.Set
@@ -142,8 +142,9 @@ func (t *parsedTombstones) olderThan(m *backup.Meta) bool {
 	return own.Generation < m.Generation || own.Generation == m.Generation && own.Index < m.Index
 }
 
-// authenticate returns errs.BadSnapshot unless the cluster wrote the tombstones. opened must hold
-// the same root key, and is advanced to the barrier key versions in their seal record.
+// authenticate verifies that the backup's cluster wrote the tombstones, and returns
+// errs.BadSnapshot if not. The argument must hold that cluster's root key. As a side effect, it is
+// updated with the barrier key versions from the seal record in the tombstones file.
 func (t *parsedTombstones) authenticate(opened *seal.Opened) error {
 	if err := opened.AdvanceTo(t.record); err != nil {
 		if t.record.Generation != 0 && errors.Is(err, seal.ErrNotSuccessor) {

@@ -9,13 +9,13 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 )
 
-// Health is a node's status for load balancers. Reason and Why are the code and message of the
-// error that requests currently get. Both are empty on a healthy node.
+// Health is a node's status for load balancers. If requests currently fail, Reason is their error
+// code and Why is the error message. Both are empty on a healthy node.
 type Health struct {
 	Initialized bool
 	Sealed      bool
 	Serving     bool
-	Standby     bool // serving, but not the leader or its clock is wrong
+	Standby     bool // serving as a follower, or serving with a wrong clock
 	Reason      string
 	Why         string
 	Now         time.Time

@@ -18,7 +18,7 @@ type Field struct {
 }
 
 // Item is the input of a single request, or one element of a batch. Each operation reads only some
-// of the fields.
+// of the fields, and the field comments name those operations.
 type Item struct {
 	Input      Field  // sign, verify, hmac, hash: the message; encrypt: the plaintext
 	Signature  string // verify
@@ -57,8 +57,9 @@ type keyOperation struct {
 	process   func(u *keyring.Use, k *stored.Key, it *Item) (Result, [2][]byte, error) // also returns the input and output to audit
 }
 
-// run processes all items with one Pass and one audit commit. For a single request it returns the
-// item's error. In a batch, each Result carries its own error.
+// run performs the operation t on all of its items, with one policy check and one write to the
+// audit log. For a single request it returns the item's error. In a batch, each Result carries its
+// own error.
 func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 	m, err := FindMount(c, t.ref)
 	if err != nil {
@@ -149,8 +150,8 @@ func (s *Service) runBatch(c *node.Call, a *gate.Admission, items []Item, result
 	return stopped
 }
 
-// checkedInput validates the fields common to all operations and returns the input. missing is the
-// error message if there is no input.
+// checkedInput validates the fields common to all operations and returns the input. If there is no
+// input, it returns an error whose message is the argument.
 func (it *Item) checkedInput(missing string) ([]byte, error) {
 	if it.Context.Set && len(it.Context.Bytes) > 0 || it.Context.Err != nil {
 		return nil, errs.Errorf(errs.Unsupported, "this key is not derived, and takes no context")

@@ -38,8 +38,8 @@ func TestWrappedDataKeysAndRewrapsHaveNoPlaintext(t *testing.T) {
 	}
 }
 
-// A caller without access is denied regardless of the request, so the error reveals nothing about
-// the mount, the items or the source.
+// A caller without access gets "permission denied" even if the request is invalid. The error
+// therefore does not reveal whether the mount exists or the parameters are valid.
 func TestKeylessVerbsAskPolicyFirst(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

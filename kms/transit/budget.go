@@ -18,10 +18,12 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Sizes of reservation blocks. Encryptions with random 96-bit nonces (stored.KeyType.ShortNonce)
-// are counted across the cluster for the life of a key version (NIST SP 800-38D, section 8.3). A
-// node reserves a block through raft and then uses it locally. It never encrypts without a
-// reservation, so a crash can make the count too high but never too low.
+// The smallest and largest number of encryptions that a node reserves at a time.
+//
+// A key version with random 96-bit nonces (stored.KeyType.ShortNonce) may encrypt only a limited
+// number of messages (NIST SP 800-38D, section 8.3), so the cluster counts them. A node reserves a
+// block of encryptions through raft and then draws on the block locally. It never encrypts without
+// a reservation, so a crash can make the count too high but never too low.
 const (
 	firstBlock = 1 << 12
 	maxBlock   = 1 << 20
@@ -31,8 +33,8 @@ const (
 type budget struct {
 	left atomic.Int64
 
-	reserveMu sync.Mutex // held while reserving a block, so that concurrent callers share it
-	block     uint64     // size of the last block; grows with use
+	reserveMu sync.Mutex // ensures that concurrent callers reserve only one new block
+	block     uint64     // size of the last block; doubles each time, up to maxBlock
 }
 
 func (b *budget) tryConsume() bool {
@@ -73,7 +75,7 @@ func (s *Service) ReserveEncryption(c *node.Call, v *stored.KeyVersion) error {
 	if err := s.reserveBlock(c, v, b.block); err != nil {
 		return err
 	}
-	b.left.Add(int64(b.block) - 1) // the caller uses one
+	b.left.Add(int64(b.block) - 1) // minus the encryption that the caller is about to perform
 	return nil
 }
 
@@ -94,8 +96,9 @@ func (s *Service) reserveBlock(c *node.Call, v *stored.KeyVersion, count uint64)
 	return err
 }
 
-// onReservation makes the leader rotate a key once a version has used half of its encryptions,
-// whichever node reserved them. The state machine calls it, so it must not block.
+// onReservation watches the encryption reservations of all nodes. Once a key version has reached
+// half of its encryption limit, the leader rotates the key. The state machine calls this function,
+// which therefore must not block.
 func (s *Service) onReservation(n *state.Numbered, result any) {
 	if n.Command.Kind() != state.KindReserveEncryptions || s.replica.Closing.Load() {
 		return

@@ -28,7 +28,7 @@ func TestEncryptionIsBookedBeforeItIsMade(t *testing.T) {
 	if reserved() != transit.FirstBlock {
 		t.Fatalf("reserved %d, want %d", reserved(), transit.FirstBlock)
 	}
-	n.Restart() // loses the rest of the block
+	n.Restart() // discards the node's unused reserved encryptions
 	if err := encrypt(); err != nil {
 		t.Fatal(err)
 	}

@@ -18,8 +18,8 @@ func (s *Service) Evict(mount, name string) {
 }
 
 // EvictUnusable drops decrypted key versions from memory if they were trimmed, destroyed or
-// compromised, or if their key is deleted. It reads the state, so it covers changes made through
-// any node.
+// compromised, or if their key is deleted. It consults the replicated state, so it also covers
+// changes that were requested on other nodes.
 func (s *Service) EvictUnusable() {
 	v := s.replica.View()
 	if v == nil {

@@ -24,7 +24,8 @@ func withoutIssuer(i wire.KeyImport) *wire.IssuerImport {
 	return &wire.IssuerImport{Ciphertext: i.Ciphertext, HashFunction: i.HashFunction}
 }
 
-// VersionAction returns the action that creates a key version: an import, unless i is nil.
+// VersionAction returns the keyring action needed to create a key version: pass.Generate if i is
+// nil, and pass.Import otherwise.
 func VersionAction(i *wire.IssuerImport) pass.Action {
 	if i == nil {
 		return pass.Generate
@@ -88,8 +89,9 @@ func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admis
 	}, size, nil
 }
 
-// checkNotDuplicate rejects a public key that matches an existing version of the key. Otherwise a
-// compromised or destroyed version could return under a new number. Error: errs.BadRequest.
+// checkNotDuplicate returns errs.BadRequest if an existing version of the key has the same public
+// key. This prevents a compromised or destroyed version from being imported again under a new
+// number.
 func checkNotDuplicate(c *node.Call, at VersionID, public []byte) (err error) {
 	k := c.View.Key(at.Mount, at.Name)
 	if k == nil || len(public) == 0 {
@@ -197,7 +199,7 @@ func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef
 		}
 		return &state.RotateKey{Version: *v, KeySize: uint32(size)}, nil
 	})
-	s.node.WakeScheduler() // the new version may be pending
+	s.node.WakeScheduler() // the scheduler activates the new version if it is pending
 	if err != nil {
 		return KeyInfo{}, err
 	}

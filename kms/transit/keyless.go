@@ -31,8 +31,9 @@ type keylessOperation struct {
 	process   func(it *Item) (Result, error)
 }
 
-// runKeyless is like run for an operation without a key. The audit record has no hashes: these
-// endpoints are often open to everyone, and hashes would reveal which inputs were equal.
+// runKeyless is like Service.run, for an operation without a key. Its audit record has no hashes of
+// the inputs or outputs. These endpoints are often open to everyone, and hashes would reveal which
+// inputs were equal.
 func (s *Service) runKeyless(c *node.Call, t *keylessOperation) ([]Result, error) {
 	results := make([]Result, len(t.items))
 	err := s.node.Read(c, node.Operation{Name: t.operation, Need: policy.Update}, func(a *gate.Admission) error {

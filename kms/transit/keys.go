@@ -38,7 +38,7 @@ func FindKey(c *node.Call, ref KeyRef, notFound error) (*stored.Key, error) {
 	return nil, notFound
 }
 
-// LockKey locks a key for writing and moves the call to the latest view. It returns the mount's
+// LockKey locks a key for writing and updates c.View to the latest state. It returns the mount's
 // UUID.
 func (s *Service) LockKey(ctx context.Context, c *node.Call, ref KeyRef, operation string) (mount string, unlock func(), err error) {
 	m, err := FindMount(c, ref)

@@ -14,7 +14,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// MaxLeadTime is the maximum time for which a new key version can be set to stay pending.
+// MaxLeadTime is the upper limit for a key's lead time: the time that a new version stays pending
+// before it becomes the default.
 const MaxLeadTime = 90 * 24 * time.Hour
 
 // ConfigKey changes a key's settings. It requires the update capability.
@@ -45,9 +46,11 @@ func (s *Service) ConfigKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	return out, err
 }
 
-// checkNotTrimmed rejects a min_decryption_version that names a trimmed version and so could not
-// take effect. A recreated key also starts above version 1, but has lost no versions. It accepts a
-// lower minimum, because some clients always send 1. Error: errs.BadRequest.
+// checkNotTrimmed returns errs.BadRequest if the requested min_decryption_version names a trimmed
+// version, because the setting could not take effect.
+//
+// A key that was destroyed and recreated starts above version 1 without having been trimmed. For
+// such a key a lower minimum is accepted, because some clients always send 1.
 func checkNotTrimmed(c *node.Call, k *stored.Key, minimum int64) error {
 	if minimum <= 0 || minimum >= int64(k.MinAvailable) || k.MinAvailable == c.View.FirstVersion(k.Mount, k.Name) {
 		return nil

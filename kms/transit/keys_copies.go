@@ -10,9 +10,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// WarnOfCopies adds a warning that lists other imports of a compromised key. They remain usable,
-// because the caller may lack permission to change them. The warning names only keys that the
-// caller may read, and counts the rest.
+// WarnOfCopies warns if the key material of a compromised version was also imported elsewhere.
+// Those copies are not disabled automatically, because the caller may lack permission to change
+// them. The warning names only keys that the caller may read, and counts the rest.
 func WarnOfCopies(c *node.Call, compromised *stored.KeyVersion) {
 	if compromised == nil || !compromised.Imported {
 		return

@@ -119,9 +119,9 @@ func (s *Service) Generate(ctx context.Context, a *gate.Admission, mount, name s
 	}, nil
 }
 
-// acquireKeygenSlot waits for a slot to generate an RSA key or unwrap an import. RSA generation
-// occupies a CPU for seconds, so more concurrency would only take CPU time from signing. Other key
-// types are too fast to be worth queueing. Error: errs.Busy.
+// acquireKeygenSlot waits for a slot to generate an RSA key or unwrap an imported key. Slots are
+// limited because RSA generation occupies a CPU for seconds and would starve signing. Other key
+// types are quick to generate and need no slot. Error: errs.Busy.
 func (s *Service) acquireKeygenSlot(ctx context.Context) (release func(), err error) {
 	select {
 	case s.keygenSlots <- struct{}{}:

@@ -20,16 +20,15 @@ const (
 	MaxGrace     = 365 * 24 * time.Hour
 )
 
-// DeleteKey disables a key and schedules its destruction for the end of the grace period. The key
+// DeleteKey disables a key and schedules its destruction for the end of a grace period. The key
 // must have deletion_allowed set.
 //
-// A nil grace means the mount's period or minGrace, whichever is longer, and has no effect on a key
-// that is already deleted. A zero grace destroys the key immediately and permanently, even if it is
-// already deleted.
+// If grace is nil, the period is the longer of the mount's grace period and minGrace, and deleting
+// an already deleted key does nothing. If grace is zero, the key is destroyed immediately and
+// permanently, even if it is already deleted.
 //
-// It requires the delete capability, and sudo for a period below DefaultGrace or the mount's.
-//
-// Errors: errs.KeyNotFound, errs.DeletionNotAllowed, errs.BadRequest.
+// It requires the delete capability. Requesting less than DefaultGrace or the mount's grace period
+// also requires sudo. Errors: errs.KeyNotFound, errs.DeletionNotAllowed, errs.BadRequest.
 func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace *time.Duration, minGrace time.Duration) error {
 	need := policy.Delete
 	if grace != nil && *grace < DefaultGrace {
@@ -65,7 +64,7 @@ func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace
 	if err == nil && mount != "" {
 		s.Evict(mount, ref.Name)
 	}
-	s.node.WakeScheduler() // the grace period may end before its next run; it also calls EvictUnusable
+	s.node.WakeScheduler() // so that it notices a short grace period and runs EvictUnusable
 	return err
 }
 
@@ -110,11 +109,10 @@ func (s *Service) DeletedKeys(c *node.Call, mount string) ([]*stored.Key, error)
 	return keys, err
 }
 
-// TrimKey permanently erases the versions below min_available_version. That value cannot decrease,
-// and cannot exceed min_decryption_version or min_encryption_version, so raise those first. It
-// requires the update capability.
+// TrimKey permanently erases the versions below min_available_version. That setting can never be
+// lowered, and must not exceed min_decryption_version or min_encryption_version.
 //
-// Errors: errs.KeyNotFound, errs.BadRequest.
+// It requires the update capability. Errors: errs.KeyNotFound, errs.BadRequest.
 func (s *Service) TrimKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyTrimRequest) (KeyInfo, error) {
 	minAvailable := req.MinAvailableVersion.Value
 	var mount string
@@ -157,9 +155,11 @@ func checkTrim(k *stored.Key, to int64) error {
 	return nil
 }
 
-// DestroyDue destroys deleted keys whose grace period has ended by both replicated time and the
-// local clock. It does nothing shortly after a clock jump, because correcting the clock would not
-// bring a destroyed key back.
+// DestroyDue destroys deleted keys whose grace period has ended. Both the local clock and the time
+// in the replicated state must have passed the deadline.
+//
+// It does nothing shortly after a clock jump: the new time may be wrong, and a destroyed key cannot
+// be brought back.
 func (s *Service) DestroyDue(ctx context.Context, now int64) {
 	for ctx.Err() == nil {
 		v := s.replica.View()

@@ -16,8 +16,9 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// beforeProposal is a context that runs hook when its deadline is read. A write reads it after
-// building its command and logging its intent, just before proposing.
+// beforeProposal is a context that lets a test run a hook just before a write is proposed to raft.
+// The hook runs in Deadline, which a write calls after building its command and auditing its
+// intent.
 type beforeProposal struct {
 	context.Context
 	hook func()

@@ -22,9 +22,11 @@ func (k KeyInfo) JSONSize() int {
 	return 512 + len(k.Name) + perVersion*len(k.Versions)
 }
 
-// AppendJSON appends the key encoded as a wire.KeyData. It is written by hand because every
-// rotation and read returns one, and encoding the map of versions by reflection took as long as
-// generating the key. A test in package api compares the two encodings.
+// AppendJSON appends the key encoded as a wire.KeyData.
+//
+// The encoder avoids reflection for speed. Every rotation and read returns a KeyData, and encoding
+// its map of versions by reflection took as long as generating the key. A test in package api
+// checks that both encodings agree.
 func (k KeyInfo) AppendJSON(b []byte) []byte {
 	encrypts := k.Type.Encrypts()
 	b = appendQuoted(append(b, `{"name":`...), k.Name)
@@ -63,8 +65,9 @@ func (k KeyInfo) AppendJSON(b []byte) []byte {
 	return append(b, '}')
 }
 
-// appendVersions appends the members of "keys". hasStates reports whether any version needs an
-// entry in "version_states". Most keys have none and can skip that second loop.
+// appendVersions appends the members of the JSON object "keys". hasStates reports whether any
+// version needs an entry in "version_states". It is false for most keys, which saves a second loop
+// over the versions.
 func (k KeyInfo) appendVersions(b []byte) (_ []byte, hasStates bool) {
 	asymmetric, name := k.Type.Asymmetric(), ""
 	if asymmetric {

@@ -41,8 +41,8 @@ type VersionRange struct {
 	Only  uint32 // if nonzero, select only this version
 	After *uint32
 	Limit int // page size; 0 means MaxVersions
-	// InUse omits versions below min_decryption_version, as Vault does. Those versions are
-	// withdrawn, and clients publish every key in the response.
+	// InUse omits versions below min_decryption_version, as Vault does. Clients publish every key
+	// in the response, and those versions must no longer be trusted.
 	InUse bool
 	// Signer selects only the default version for signing and encryption.
 	Signer bool
@@ -56,8 +56,8 @@ func (r VersionRange) first(k *stored.Key) uint32 {
 	return k.MinAvailable
 }
 
-// Default limits on the versions in a response. A key with 10,000 versions must cost no more time
-// or memory than a key with two, while Vault clients still see all versions of a typical key.
+// Default limits on the number of versions in a response. They make a key with 10,000 versions as
+// cheap to read as a key with two. Vault clients still see all versions of a typical key.
 const (
 	MaxVersions    = 100 // a key with more versions is truncated
 	NewestVersions = 2   // versions shown for a truncated key
@@ -145,8 +145,8 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 	return out, err
 }
 
-// keepPublished removes unpublished versions from key. It also registers a precondition, so that
-// Node.Confirm checks that the rest are still published.
+// keepPublished removes unpublished versions from key. It also arranges for Node.Confirm to check,
+// just before the response is sent, that the remaining versions are still published.
 func keepPublished(c *node.Call, key KeyInfo, r VersionRange) KeyInfo {
 	key.Versions = slices.DeleteFunc(key.Versions, func(v *stored.KeyVersion) bool { return !v.State.Published() })
 	c.Require(func(now *node.Call) error {
@@ -205,7 +205,8 @@ func (s *Service) describeAfterWrite(c *node.Call, ref KeyRef, result any) (KeyI
 	return out, nil
 }
 
-// warnOmitted adds a paging hint to the response if its versions start later than first.
+// warnOmitted adds a paging hint to the response if older versions were left out. The argument
+// first is the oldest version that could have been shown.
 func warnOmitted(c *node.Call, i KeyInfo, first uint32) {
 	if len(i.Versions) > 0 && i.Versions[0].Number > first {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("this shows the versions from %d on; read the key with ?after=%d for those from %d on",

@@ -22,7 +22,8 @@ func (s *Service) RotateKey(ctx context.Context, c *node.Call, ref KeyRef) (KeyI
 	return s.rotate(ctx, c, ref, 0)
 }
 
-// rotate rotates a key. If from is nonzero, it does so only if from is still the latest version.
+// rotate rotates a key. A nonzero "from" makes the rotation conditional: it happens only if that
+// version is still the latest.
 func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, from uint32) (KeyInfo, error) {
 	mount, unlock, err := s.LockKey(ctx, c, ref, "transit/keys/rotate")
 	if err != nil {
@@ -56,7 +57,7 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, from uin
 	}
 	out, err := s.describeAfterWrite(c, ref, result)
 	if n := len(out.Versions); n == 0 || out.Versions[n-1].State == stored.Pending {
-		s.node.WakeScheduler() // only when needed, because the scheduler scans every key
+		s.node.WakeScheduler() // not after every rotation, because the scheduler scans all keys
 	}
 	return out, err
 }
@@ -87,8 +88,8 @@ func (s *Service) AutoRotate(ctx context.Context, v *replica.View, now int64) {
 	})
 }
 
-// rotateAsNode rotates a key on the node's own authority, because its rotation period has elapsed
-// or its default version has used half of its encryptions.
+// rotateAsNode rotates a key with the node itself as the caller. It is used when the rotation
+// period has elapsed, or when the default version has reached half of its encryption limit.
 func (s *Service) rotateAsNode(ctx context.Context, v *replica.View, k *stored.Key) {
 	mount := MountPath(v, k)
 	c, err := s.node.BeginAsNode("auto-rotate", "POST", mount+"/keys/"+k.Name+"/rotate")

@@ -96,9 +96,9 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 	return s.describeAfterWrite(c, ref, result)
 }
 
-// AwaitIfBadTransition returns err, first waiting for the revocation barrier if it is
-// errs.BadTransition. That error reveals the version's state, and scripts treat "already suspended"
-// as success.
+// AwaitIfBadTransition returns err. If err is errs.BadTransition, it waits for the revocation
+// barrier before returning. Scripts treat an error such as "already suspended" as success, so the
+// earlier change must have taken effect on every node by then.
 func (s *Service) AwaitIfBadTransition(ctx context.Context, c *node.Call, err error) error {
 	if err = translate.Error(err); errors.Is(err, errs.BadTransition) {
 		return s.node.AfterBarrier(ctx, c, err)

@@ -15,10 +15,11 @@ type VersionID struct {
 	Number      uint32
 }
 
-// ProducingVersion returns the version to sign or encrypt with. If requested is 0, that is the
-// default version: the latest one that is not pending. If the version is suspended, retired or
-// compromised, the call fails. It never falls back to an older version, whose output clients no
-// longer expect.
+// ProducingVersion returns the key version to sign or encrypt with. Requesting version 0 selects
+// the default, which is the latest version that is not pending.
+//
+// It fails if the selected version is suspended, retired or compromised. It never falls back to an
+// older version, whose output clients no longer expect.
 func ProducingVersion(c *node.Call, k *stored.Key, requested int64, purpose string) (*stored.KeyVersion, error) {
 	switch {
 	case requested < 0:
@@ -26,7 +27,8 @@ func ProducingVersion(c *node.Call, k *stored.Key, requested int64, purpose stri
 	case requested > int64(k.Latest):
 		return nil, errs.Errorf(errs.VersionTooNew, "requested version for %s is higher than the latest key version", purpose)
 	case requested != 0 && requested < int64(max(k.MinEncryption, k.MinDecryption, k.MinAvailable)):
-		// MinDecryption applies too, since the output could not be decrypted.
+		// MinDecryption counts too: nobody could decrypt or verify the output of a version below
+		// it.
 		return nil, errs.Errorf(errs.VersionTooOld, "requested version for %s is less than the minimum encryption key version", purpose)
 	}
 	number := uint32(requested)
