@@ -48,8 +48,7 @@ func readMountTune(rq *request, _ *nothing) (*wire.MountTune, error) {
 	if err != nil {
 		return nil, err
 	}
-	longest := int64(auth.MaxTTL.Seconds())
-	return &wire.MountTune{Description: m.Description, MountConfig: wire.MountConfig{DefaultLeaseTTL: longest, MaxLeaseTTL: longest}}, nil
+	return &wire.MountTune{Description: m.Description, MountConfig: wire.MountConfig{DefaultLeaseTTL: int64(auth.DefaultTTL.Seconds()), MaxLeaseTTL: int64(auth.MaxTTL.Seconds())}}, nil
 }
 
 func tuneMount(rq *request, in *wire.MountTuneRequest) (nothing, error) {

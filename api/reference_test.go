@@ -215,6 +215,7 @@ const errorsHead = `# Error codes
 Generated from the codes of the server: ` + "`go test ./api -run Reference -update`" + `.
 
 Every response with status 400 and above has ` + "`errors`" + ` (human-readable messages, which may change), ` + "`code`" + ` (stable, for programs) and ` + "`request_id`" + `, which also appears in the audit record.
+A JWT that does not verify is not an error: [Verifying tokens](verifying-tokens.md) lists those reasons.
 `
 
 // codeLink matches Go doc links, which are removed from the generated page.

@@ -51,7 +51,7 @@ func (t Transit) ConfigureKey(ctx context.Context, name string, req wire.KeyConf
 	return t.writeKey(ctx, req, name, "config")
 }
 
-// RotateKey makes a new version, which signs and encrypts from now on.
+// RotateKey makes a new version, which signs and encrypts at once, or after the key's lead time.
 func (t Transit) RotateKey(ctx context.Context, name string) (wire.KeyData, error) {
 	return t.writeKey(ctx, struct{}{}, name, "rotate")
 }

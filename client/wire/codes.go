@@ -53,7 +53,7 @@ const (
 	MethodNotAllowed Code = "method_not_allowed"
 	// NotFound (404): the resource does not exist, or a LIST has no results.
 	NotFound Code = "not_found"
-	// BodyTooLarge (413): the body exceeds 32 MiB, or 1 MiB for a request without a token.
+	// BodyTooLarge (413): the body exceeds the endpoint's limit: 256 KiB, 1 MiB or 32 MiB.
 	BodyTooLarge Code = "body_too_large"
 	// NamespaceUnsupported (400): the request names a namespace other than root.
 	NamespaceUnsupported Code = "namespace_unsupported"

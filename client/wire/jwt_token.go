@@ -95,7 +95,7 @@ const (
 	ReasonMalformed         JWTReason = "malformed"          // not a signed token, or its claims are malformed
 	ReasonBadSignature      JWTReason = "bad_signature"      // wrong signature or algorithm for the key it names
 	ReasonUnknownKey        JWTReason = "unknown_key"        // its kid matches no issuer key version that still verifies
-	ReasonWrongType         JWTReason = "wrong_type"         // typ is not the required type
+	ReasonWrongType         JWTReason = "wrong_type"         // typ is not the required type, or the claims do not fit the required profile
 	ReasonWrongIssuer       JWTReason = "wrong_issuer"       // iss is not the issuer
 	ReasonWrongAudience     JWTReason = "wrong_audience"     // aud lacks the required audience
 	ReasonExpired           JWTReason = "expired"            // past exp, or older than max_age

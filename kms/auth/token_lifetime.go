@@ -17,10 +17,13 @@ import (
 
 // Lifetimes of tokens.
 const (
-	// DefaultTTL applies if no TTL is requested, and MaxTTL limits the total lifetime including
-	// renewals. Both are Vault's defaults. For a periodic token, MaxTTL limits only the period.
+	// DefaultTTL is the default lease time (default_lease_ttl): the lifetime of a token that
+	// requests no TTL. It must not exceed MaxTTL.
 	DefaultTTL = 32 * 24 * time.Hour
-	MaxTTL     = 32 * 24 * time.Hour
+
+	// MaxTTL (max_lease_ttl) limits a token's lifetime including renewals. For a periodic token it
+	// limits only the period. Both values are Vault's defaults.
+	MaxTTL = 32 * 24 * time.Hour
 
 	// maxExplicit limits the explicit max TTL, keeping timestamps well clear of overflow.
 	maxExplicit = 100 * 365 * 24 * time.Hour

@@ -21,6 +21,7 @@ const (
 )
 
 // Reasons returns all reasons in the order they are checked. The first that applies is reported.
+// One check comes later: claims that do not fit a profile give ReasonWrongType after the times.
 func Reasons() []Reason {
 	return []Reason{
 		ReasonMalformed, ReasonBadSignature, ReasonUnknownKey, ReasonWrongType, ReasonWrongIssuer, ReasonWrongAudience,

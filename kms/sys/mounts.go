@@ -126,7 +126,9 @@ func (s *Service) Tune(c *node.Call, kind MountKind, path string, req wire.Mount
 		switch m, exists := mountAt(c, kind, path); {
 		case !exists:
 			return noMountError(kind, path)
-		case req.Description.Set && req.Description.Value != m.Description, req.DefaultLeaseTTL.Value != 0 && req.DefaultLeaseTTL.Value != auth.MaxTTL, req.MaxLeaseTTL.Value != 0 && req.MaxLeaseTTL.Value != auth.MaxTTL:
+		case req.Description.Set && req.Description.Value != m.Description,
+			req.DefaultLeaseTTL.Value != 0 && req.DefaultLeaseTTL.Value != auth.DefaultTTL,
+			req.MaxLeaseTTL.Value != 0 && req.MaxLeaseTTL.Value != auth.MaxTTL:
 			return errs.Errorf(errs.Unsupported, "mounts cannot be tuned yet; set token lifetimes on roles")
 		}
 		return nil

@@ -9,12 +9,13 @@ import (
 // leader's clock runs 10% faster than the holder's.
 const (
 	// Duration is how long a lease lasts on the holder's clock, counted from just before the
-	// request.
+	// request. All nodes must use the same value, and stored.RetirementLag depends on it, so a
+	// change needs a new feature level.
 	Duration = 2 * time.Second
 
 	// Booking is how long the leader assumes that a lease lasts, counted on its own clock from the
 	// request's arrival. A new leader also waits this long for its predecessors' leases to expire.
-	Booking = 2200 * time.Millisecond
+	Booking = Duration + Duration/10
 
 	// Renewal is the interval between a holder's requests.
 	Renewal = 500 * time.Millisecond

@@ -218,7 +218,7 @@ func (c *client) expectRejectedEverywhere(v revoked) {
 	for _, n := range c.r.members() {
 		wg.Go(func() {
 			if alive, _, r := v.use(n); alive {
-				c.r.h.violated("I7: %s accepts a revoked token (%s): %s", n.ID(), v.label, r)
+				c.r.h.violated("%s accepts a revoked token (%s): %s", n.ID(), v.label, r)
 			}
 		})
 	}

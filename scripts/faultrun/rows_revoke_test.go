@@ -108,7 +108,7 @@ func (s *storm) expectRejected(n *apitest.Node, tokens []string) {
 		verdicts := s.verify(n, tokens)
 		for _, v := range verdicts {
 			if v == accepted {
-				s.r.h.violated("I7: %s accepts a token that was revoked (try %d)", n.ID(), try)
+				s.r.h.violated("%s accepts a token that was revoked (try %d)", n.ID(), try)
 			}
 		}
 		switch {

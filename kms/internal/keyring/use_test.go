@@ -92,7 +92,7 @@ func TestARefusedOperationSpendsThePass(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := w.Sign(p, v, Options{}, nil); !errors.Is(err, pass.ErrRedeemed) {
-		t.Fatalf("%v, want ErrSpent", err)
+		t.Fatalf("%v, want ErrRedeemed", err)
 	}
 }
 

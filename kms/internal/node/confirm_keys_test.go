@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -196,4 +197,13 @@ func TestNoVerdictLeavesUnderAVersionThatIsOver(t *testing.T) {
 func signingVersion(n *kmstest.Node, issuer string) *stored.KeyVersion {
 	v, mount := n.Core.Replica.View(), n.MountUUID()
 	return v.Version(mount, issuer, v.Key(mount, issuer).SignerNumber())
+}
+
+// RetirementLag is part of the replicated state's rules, so it cannot be derived from these values.
+func TestRetirementLagCoversLeaseAndGrace(t *testing.T) {
+	t.Parallel()
+	const rounding = time.Second
+	if need := max(raftstore.LongestLease, node.RetirementGrace) + rounding; stored.RetirementLag*time.Second < need {
+		t.Errorf("RetirementLag is %d s, want at least %v", stored.RetirementLag, need)
+	}
 }

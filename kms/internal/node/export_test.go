@@ -19,3 +19,5 @@ var (
 func (n *Node) LockRecord(ctx context.Context, id string) (func(), error) {
 	return n.keyLocks.lock(ctx, id)
 }
+
+const RetirementGrace = retirementGrace

@@ -14,7 +14,7 @@ func TestRedeemOnceOnly(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := p.Redeem(Sign, "m/k"); !errors.Is(err, ErrRedeemed) {
-		t.Fatalf("second redeem: %v, want ErrSpent", err)
+		t.Fatalf("second redeem: %v, want ErrRedeemed", err)
 	}
 }
 
@@ -49,7 +49,7 @@ func TestRedeemForAnotherUseSpendsThePass(t *testing.T) {
 				t.Fatalf("got %v, want ErrWrongUse", err)
 			}
 			if err := p.Redeem(Sign, "m/k"); !errors.Is(err, ErrRedeemed) {
-				t.Fatalf("after misuse: %v, want ErrSpent", err)
+				t.Fatalf("after misuse: %v, want ErrRedeemed", err)
 			}
 		})
 	}
