@@ -42,7 +42,7 @@ func TestDecodeTellsEachBrokenRule(t *testing.T) {
 		encode(`{"alg":"ES256","alg":"ES256"}`) + "." + c + ".c2ln":                                            {"distinct names"},
 		encode(`not json`) + "." + c + ".c2ln":                                                                 {"header"},
 		h + "." + encode(`{"sub":1,"aud":1,"iat":"x","nbf":-1}`) + ".c2ln":                                     {"sub must be", "aud must be", "iat must be", "nbf must be", "exp is missing"},
-		h + "." + encode(`{"exp":1,"exp":2}`) + ".c2ln":                                                        {"twice"},
+		h + "." + encode(`{"exp":1,"exp":2}`) + ".c2ln":                                                        {"duplicate names"},
 		h + "." + encode(`[]`) + ".c2ln":                                                                       {"payload"},
 		strings.Repeat("A", 70000):                                                                             {"64 KiB"},
 		encode(`{"alg":"dir","enc":"A256GCM","zip":"DEF"}`) + "..AAAAAAAAAAAAAAAA.AAAA.AAAAAAAAAAAAAAAAAAAAAA": {"compressed"},

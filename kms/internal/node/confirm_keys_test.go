@@ -16,8 +16,8 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state/stored"
-	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/kms/transit"
+	"github.com/signet-kms/signet/raftstore"
 )
 
 // A key version that is suspended or compromised during a request must not sign for it. Otherwise a
