@@ -22,9 +22,9 @@ func (t Transit) HMACBatch(ctx context.Context, key string, req wire.HMACRequest
 	return batch[wire.HMACResult](ctx, t, req, len(req.BatchInput), "hmac", key)
 }
 
-// VerifyHMAC reports whether mac, in the format [Transit.HMAC] returns, is the HMAC of req.Input
-// under the hash algorithm in req. It ignores KeyVersion and BatchInput. A malformed mac is an
-// error.
+// VerifyHMAC reports whether mac is the HMAC of req.Input, using the hash algorithm in req. It
+// returns an error if mac is not in the format that [Transit.HMAC] returns. It ignores
+// req.KeyVersion and req.BatchInput.
 func (t Transit) VerifyHMAC(ctx context.Context, key, mac string, req wire.HMACRequest) (bool, error) {
 	return t.Verify(ctx, key, wire.VerifyRequest{
 		SignOptions: wire.SignOptions{HashAlgorithm: req.HashAlgorithm, Algorithm: req.Algorithm},

@@ -22,8 +22,8 @@ func (t Transit) ReadKeyVersions(ctx context.Context, name string, after, limit 
 	return t.readKey(ctx, name, url.Values{"after": {strconv.Itoa(after)}, "limit": {strconv.Itoa(limit)}})
 }
 
-// ReadKeyNewest describes a key and up to limit (1 to 1000) of its newest versions. It does not
-// warn if there are more.
+// ReadKeyNewest describes a key and up to limit (1 to 1000) of its newest versions. Older versions
+// are left out without a warning.
 func (t Transit) ReadKeyNewest(ctx context.Context, name string, limit int) (wire.KeyData, error) {
 	return t.readKey(ctx, name, url.Values{"limit": {strconv.Itoa(limit)}})
 }
@@ -39,7 +39,7 @@ func (t Transit) readKey(ctx context.Context, name string, query url.Values) (wi
 // DeleteKey takes a key out of service. It requires deletion_allowed. The key is destroyed after a
 // grace period of at least seven days, during which [Transit.UndeleteKey] can restore it.
 func (t Transit) DeleteKey(ctx context.Context, name string) error {
-	return t.deleteKey(ctx, name, url.Values{"undelete": {"true"}}) // keeps a grace period even if the server's default is none
+	return t.deleteKey(ctx, name, url.Values{"undelete": {"true"}}) // undelete=true forces a grace period even if the server has none configured
 }
 
 // DeleteKeyAfter is like DeleteKey with a custom grace period. A period shorter than seven days

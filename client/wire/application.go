@@ -7,18 +7,18 @@ import "time"
 type ApplicationRequest struct {
 	Owner       String     `json:"owner,omitzero"`
 	Description String     `json:"description,omitzero"`
-	Policies    StringList `json:"policies,omitzero"` // added to the role's policies in each of the application's tokens
-	Metadata    Map        `json:"metadata,omitzero"` // replaces all existing metadata
+	Policies    StringList `json:"policies,omitzero"` // policies that the application's tokens get in addition to their role's policies
+	Metadata    Map        `json:"metadata,omitzero"` // new metadata, which replaces all existing metadata
 }
 
 // BlockRequest is the body of POST identity/applications/:name/block.
 type BlockRequest struct {
-	Reason string `json:"reason,omitzero"` // required; shown to rejected callers
+	Reason string `json:"reason,omitzero"` // explanation shown to the blocked application's callers; required
 }
 
 // The states of an application.
 const (
-	ApplicationStateRegistered = "registered" // nobody has logged in yet
+	ApplicationStateRegistered = "registered" // the application exists but has never logged in
 	ApplicationStateActive     = "active"
 	ApplicationStateBlocked    = "blocked"
 )
@@ -35,6 +35,6 @@ type ApplicationData struct {
 	Created     time.Time         `json:"creation_time"`
 	Updated     time.Time         `json:"last_updated_time"`
 	Activated   *time.Time        `json:"activation_time"` // time of the first login; null if there was none
-	Blocked     *time.Time        `json:"block_time"`      // null unless blocked
+	Blocked     *time.Time        `json:"block_time"`      // when the application was blocked; null if it is not blocked
 	Reason      string            `json:"block_reason"`
 }

@@ -2,15 +2,15 @@ package wire
 
 import "time"
 
-// AppRoleRequest is the body of POST auth/approle/role/:role and of the single-setting paths below
-// it. Absent fields are left unchanged. If both the old and the new name of a setting are given,
-// the one prefixed with "token_" or "secret_id_" wins.
+// AppRoleRequest is the body of POST auth/approle/role/:role and of its subpaths that each update
+// one setting. Absent fields are left unchanged. Some settings also have an old name. If a request
+// uses both names, the new one wins.
 type AppRoleRequest struct {
 	// Application is the application that owns the role's tokens. It is a Signet extension.
 	Application String `json:"application,omitzero"`
 
-	RoleID             String     `json:"role_id,omitzero"`        // random by default
-	BindSecretID       Bool       `json:"bind_secret_id,omitzero"` // default true
+	RoleID             String     `json:"role_id,omitzero"`        // role ID to log in with; generated randomly by default
+	BindSecretID       Bool       `json:"bind_secret_id,omitzero"` // whether a login needs a secret ID; default true
 	SecretIDBoundCIDRs StringList `json:"secret_id_bound_cidrs,omitzero"`
 	BoundCIDRList      StringList `json:"bound_cidr_list,omitzero"` // old name for secret_id_bound_cidrs
 	SecretIDNumUses    Int        `json:"secret_id_num_uses,omitzero"`
@@ -51,7 +51,7 @@ type AppRoleData struct {
 	TokenNumUses         int64    `json:"token_num_uses"`
 	TokenPeriod          int64    `json:"token_period"`
 	Period               int64    `json:"period"`
-	TokenType            string   `json:"token_type"` // as configured; "default" if unset
+	TokenType            string   `json:"token_type"` // the role's configured token type; "default" if unset
 }
 
 // RoleIDData is the response data for GET auth/approle/role/:role/role-id.
@@ -63,19 +63,19 @@ type RoleIDData struct {
 // the latter takes SecretID.
 type SecretIDRequest struct {
 	SecretID        Secret     `json:"secret_id,omitzero"`
-	Metadata        KeyValues  `json:"metadata,omitzero"`          // attached to the issued tokens
+	Metadata        KeyValues  `json:"metadata,omitzero"`          // metadata for the tokens issued with this secret ID
 	CIDRList        StringList `json:"cidr_list,omitzero"`         // source addresses allowed to log in
-	TokenBoundCIDRs StringList `json:"token_bound_cidrs,omitzero"` // overrides the role's setting
-	TTL             Duration   `json:"ttl,omitzero"`               // defaults to the role's setting
-	NumUses         Int        `json:"num_uses,omitzero"`          // defaults to the role's setting
+	TokenBoundCIDRs StringList `json:"token_bound_cidrs,omitzero"` // addresses allowed to use the issued tokens; overrides the role's setting
+	TTL             Duration   `json:"ttl,omitzero"`               // lifetime of the secret ID; defaults to the role's setting
+	NumUses         Int        `json:"num_uses,omitzero"`          // number of logins allowed; defaults to the role's setting
 }
 
 // SecretIDCreated is the response data for a [SecretIDRequest]. The secret ID is never shown again.
 type SecretIDCreated struct {
 	SecretID Secret `json:"secret_id"`
 	Accessor string `json:"secret_id_accessor"`
-	NumUses  int64  `json:"secret_id_num_uses"` // 0 means unlimited
-	TTL      int64  `json:"secret_id_ttl"`      // seconds; 0 means no expiry
+	NumUses  int64  `json:"secret_id_num_uses"` // number of logins allowed; 0 means unlimited
+	TTL      int64  `json:"secret_id_ttl"`      // lifetime of the secret ID in seconds; 0 means no expiry
 }
 
 // SecretIDRef identifies a secret ID, by value for POST secret-id/lookup and secret-id/destroy, or
@@ -85,14 +85,14 @@ type SecretIDRef struct {
 	Accessor string `json:"secret_id_accessor,omitzero"`
 }
 
-// SecretIDData is the response data for both secret ID lookups. LIST secret-id returns the
-// accessors as [Keys].
+// SecretIDData is the response data for a secret ID lookup, by value or by accessor. LIST secret-id
+// returns the accessors as [Keys].
 type SecretIDData struct {
 	Accessor        string            `json:"secret_id_accessor"`
 	NumUses         int64             `json:"secret_id_num_uses"` // remaining uses; 0 means unlimited
 	TTL             int64             `json:"secret_id_ttl"`      // original TTL in seconds
 	CreationTime    time.Time         `json:"creation_time"`
-	ExpirationTime  time.Time         `json:"expiration_time"` // the zero time (year 1) if it never expires
+	ExpirationTime  time.Time         `json:"expiration_time"` // when the secret ID expires; the zero time (year 1) means never
 	LastUpdatedTime time.Time         `json:"last_updated_time"`
 	Metadata        map[string]string `json:"metadata"`
 	CIDRList        []string          `json:"cidr_list"`

@@ -6,10 +6,10 @@ import "time"
 // same fields as in Vault. It requires update and sudo. Absent fields are left unchanged.
 type AutopilotConfigRequest struct {
 	CleanupDeadServers             Bool     `json:"cleanup_dead_servers,omitzero"`
-	DeadServerLastContactThreshold Duration `json:"dead_server_last_contact_threshold,omitzero"` // at least one minute
+	DeadServerLastContactThreshold Duration `json:"dead_server_last_contact_threshold,omitzero"` // how long a node must be unreachable to count as dead; at least one minute
 	LastContactThreshold           Duration `json:"last_contact_threshold,omitzero"`
 	MaxTrailingLogs                Int      `json:"max_trailing_logs,omitzero"`
-	MinQuorum                      Int      `json:"min_quorum,omitzero"` // at least 3 if cleanup_dead_servers is set
+	MinQuorum                      Int      `json:"min_quorum,omitzero"` // minimum number of voters that cleanup must leave; at least 3 if cleanup_dead_servers is set
 	ServerStabilizationTime        Duration `json:"server_stabilization_time,omitzero"`
 }
 
@@ -38,7 +38,7 @@ type AutopilotState struct {
 // AutopilotServer is the status of one node in [AutopilotState].
 type AutopilotServer struct {
 	ID          string    `json:"id"`
-	Name        string    `json:"name"` // same as id
+	Name        string    `json:"name"` // the node ID, repeated
 	Address     string    `json:"address"`
 	NodeStatus  string    `json:"node_status"`  // "alive", or "failed" if unreachable
 	NodeType    string    `json:"node_type"`    // "voter" or "non-voter"

@@ -17,10 +17,10 @@ import (
 // Invalid base64 does not fail the whole message. [Bytes.Value] returns the error instead, so that
 // one bad batch item does not affect the others.
 type Bytes struct {
-	_ [0]func() // forbids ==, which is not constant-time
-	// value is nil if the field is absent. It is a function so that fmt can print only an address.
-	// When a Bytes is an unexported field of another struct, fmt bypasses its redacting methods. A
-	// slice would then be exposed, even behind a pointer.
+	_ [0]func() // makes == a compile error, because secrets must be compared in constant time
+	// value returns the decoded bytes, and is nil if the JSON field was absent. It is a function
+	// because fmt prints only a function's address. A slice, even behind a pointer, could leak: fmt
+	// does not call the redacting methods of a Bytes held in an unexported field.
 	value func() ([]byte, error)
 }
 
@@ -57,7 +57,7 @@ func (b *Bytes) UnmarshalJSON(raw []byte) error {
 	}
 	text := raw
 	if bytes.IndexByte(raw, '\\') < 0 && len(raw) >= 2 {
-		text = raw[1 : len(raw)-1] // no escapes, so avoid copying up to 32 MiB
+		text = raw[1 : len(raw)-1] // a string without escapes is used in place, which avoids copying up to 32 MiB
 	} else {
 		var err error
 		if text, err = jsontext.AppendUnquote(nil, raw); err != nil {
@@ -74,8 +74,8 @@ func (b *Bytes) UnmarshalJSON(raw []byte) error {
 	return nil
 }
 
-// MarshalJSONTo writes a base64 string. An absent value is written as "", so a response always has
-// its plaintext field. It fails if the value was invalid base64.
+// MarshalJSONTo writes a base64 string, or "" for an absent value. It fails if b was decoded from
+// invalid base64.
 func (b Bytes) MarshalJSONTo(enc *jsontext.Encoder) error {
 	raw, err := b.Value()
 	if err != nil {

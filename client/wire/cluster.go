@@ -5,13 +5,13 @@ import "time"
 // JoinTokenRequest is the body of POST sys/storage/raft/join-token. It requires update and sudo.
 type JoinTokenRequest struct {
 	NodeID   string   `json:"node_id"`
-	NonVoter Bool     `json:"non_voter,omitzero"` // join as a replica, which serves requests but does not vote
-	TTL      Duration `json:"ttl,omitzero"`       // one minute to one day; default one hour
+	NonVoter Bool     `json:"non_voter,omitzero"` // if true, the node joins as a replica, which serves requests but does not vote
+	TTL      Duration `json:"ttl,omitzero"`       // lifetime of the join token: one minute to one day; default one hour
 }
 
 // JoinTokenData is the response data for a [JoinTokenRequest].
 type JoinTokenData struct {
-	JoinToken Secret    `json:"join_token"` // shown once
+	JoinToken Secret    `json:"join_token"` // the secret token, which cannot be read again later
 	ID        string    `json:"id"`
 	NodeID    string    `json:"node_id"`
 	NonVoter  bool      `json:"non_voter"`
@@ -23,13 +23,13 @@ type JoinTokenData struct {
 // rejected.
 type JoinRequest struct {
 	LeaderAPIAddr    string `json:"leader_api_addr,omitzero"` // URL of any node in the cluster
-	LeaderCACert     string `json:"leader_ca_cert,omitzero"`  // PEM; the system's roots if absent
+	LeaderCACert     string `json:"leader_ca_cert,omitzero"`  // PEM CA certificate for verifying leader_api_addr; defaults to the system's roots
 	JoinToken        Secret `json:"join_token,omitzero"`
 	LeaderClientCert string `json:"leader_client_cert,omitzero"`
 	LeaderClientKey  Secret `json:"leader_client_key,omitzero"`
 	AutoJoin         string `json:"auto_join,omitzero"`
 	Retry            Bool   `json:"retry,omitzero"`     // ignored; the response reports whether the node joined
-	NonVoter         Bool   `json:"non_voter,omitzero"` // ignored; the join token determines this
+	NonVoter         Bool   `json:"non_voter,omitzero"` // ignored; the join token determines whether the node votes
 }
 
 // JoinResponse is the response to a [JoinRequest]. It has no envelope.
@@ -54,7 +54,7 @@ type AdmitRequest struct {
 
 // AdmitData is the response data for an [AdmitRequest]. It contains no secrets.
 type AdmitData struct {
-	Certificate []byte `json:"certificate"` // DER, signed by the cluster's CA
+	Certificate []byte `json:"certificate"` // the joining node's certificate in DER, signed by the cluster's CA
 	Roster      []byte `json:"roster"`
 	Proof       []byte `json:"proof"` // HMAC-SHA-256 over this response and the request, keyed with the token's hash
 }
@@ -68,7 +68,7 @@ type MemberRequest struct {
 // StepDownRequest is the body of PUT sys/step-down. It requires update and sudo. Any node accepts
 // it.
 type StepDownRequest struct {
-	ServerID string `json:"server_id,omitzero"` // the new leader; defaults to the most up-to-date node
+	ServerID string `json:"server_id,omitzero"` // ID of the node that should become leader; defaults to the most up-to-date node
 }
 
 // RaftConfiguration is the response data for GET sys/storage/raft/configuration.
@@ -93,19 +93,19 @@ type RaftServer struct {
 	Voter           bool   `json:"voter"`
 
 	APIAddress string `json:"api_address"`
-	WillVote   bool   `json:"will_vote"` // the node becomes a voter once it has caught up
-	Reachable  bool   `json:"reachable"` // if false, the remaining fields are unknown
+	WillVote   bool   `json:"will_vote"` // true if the node will become a voter once it has caught up
+	Reachable  bool   `json:"reachable"` // whether the node responded; if not, the values of the fields below are unknown
 	Sealed     bool   `json:"sealed"`
-	Serving    bool   `json:"serving"` // the node holds a lease from the leader, which allows it to serve requests
-	Healthy    bool   `json:"healthy"` // the node can write its audit log
+	Serving    bool   `json:"serving"` // true if the node holds a lease from the leader, which it needs to serve requests
+	Healthy    bool   `json:"healthy"` // true if the node can write its audit log
 	Version    string `json:"version"`
 
 	FeatureLevel uint64 `json:"feature_level"` // highest feature level the node's build supports
 
 	LastIndex  uint64 `json:"last_index"`  // index of the node's last log entry
-	StateIndex uint64 `json:"state_index"` // index of the state the node serves requests from
-	// Digest is the hex SHA-256 of the state at StateIndex, which is equal on all nodes at the same
-	// index. It is returned only with ?digest=true.
+	StateIndex uint64 `json:"state_index"` // raft index of the state from which the node serves requests
+	// Digest is the hex SHA-256 of the node's state at StateIndex. Nodes at the same index have the
+	// same digest. It is returned only with ?digest=true.
 	Digest string `json:"digest,omitzero"`
 }
 
@@ -126,10 +126,10 @@ type HANodes struct {
 type HANode struct {
 	Hostname       string     `json:"hostname"` // the node ID
 	APIAddress     string     `json:"api_address"`
-	ClusterAddress string     `json:"cluster_address"` // a URL
+	ClusterAddress string     `json:"cluster_address"` // URL of the node's cluster port
 	ActiveNode     bool       `json:"active_node"`     // true for the leader; the other nodes serve requests too
-	LastEcho       *time.Time `json:"last_echo"`       // time of the last response; null for the leader and for unreachable nodes
-	Version        string     `json:"version"`         // empty if the node is unreachable
+	LastEcho       *time.Time `json:"last_echo"`       // when the node last responded; null for the leader and for unreachable nodes
+	Version        string     `json:"version"`         // the node's software version; empty if the node is unreachable
 	FeatureLevel   uint64     `json:"feature_level"`   // highest feature level the node's build supports; 0 if the node is unreachable
 }
 
@@ -137,7 +137,7 @@ type HANode struct {
 // describes the unexpired join tokens, without their secrets.
 type JoinTokenList struct {
 	Keys    []string                 `json:"keys"`     // join token IDs
-	KeyInfo map[string]JoinTokenInfo `json:"key_info"` // details by ID
+	KeyInfo map[string]JoinTokenInfo `json:"key_info"` // details of each join token, by ID
 }
 
 // JoinTokenInfo describes one join token.
@@ -146,6 +146,6 @@ type JoinTokenInfo struct {
 	NonVoter  bool      `json:"non_voter"`
 	CreatedAt time.Time `json:"created_at"`
 	ExpiresAt time.Time `json:"expires_at"`
-	CreatedBy string    `json:"created_by"`       // display name of the token that made it
-	UsedBy    string    `json:"used_by,omitzero"` // incarnation of the node that joined with it
+	CreatedBy string    `json:"created_by"`       // display name of the auth token that created this join token
+	UsedBy    string    `json:"used_by,omitzero"` // data directory ID (incarnation) of the node that used this join token
 }

@@ -30,8 +30,8 @@ const (
 	// BadRequest (400): a field is missing, of the wrong type or out of range; the message names
 	// it.
 	BadRequest Code = "bad_request"
-	// InvalidJSON (400): the body is not a JSON object, is nested too deeply, or has a duplicate
-	// field where that is not allowed.
+	// InvalidJSON (400): the body is not a JSON object, is nested too deeply, or repeats a field on
+	// an endpoint that forbids duplicates.
 	InvalidJSON Code = "invalid_json"
 	// UnknownField (400): a Signet-specific endpoint received an unknown field; the message names
 	// it. Vault-compatible endpoints ignore unknown fields.
@@ -39,10 +39,11 @@ const (
 	// Unsupported (400): the request uses a feature that this server does not support; the message
 	// names it.
 	Unsupported Code = "unsupported"
-	// BadPath (400): encoded slashes, "." or "..", or another non-canonical path.
+	// BadPath (400): the path is not canonical; for example, it contains an encoded slash, "." or
+	// "..".
 	BadPath Code = "bad_path"
-	// BadTransition (400): the operation is not allowed in the current state; the message explains
-	// why.
+	// BadTransition (400): the resource's current state does not allow the operation; the message
+	// explains why.
 	BadTransition Code = "bad_transition"
 	// BadSnapshot (400): the upload is damaged, belongs to another cluster, or is not a snapshot;
 	// the message says which.
@@ -74,8 +75,8 @@ const (
 	KeyDeleted Code = "key_deleted"
 	// DeletionNotAllowed (400): set deletion_allowed in the configuration first.
 	DeletionNotAllowed Code = "deletion_not_allowed"
-	// ExportRefused (400): the request asks for an export, a plaintext backup, or a key that allows
-	// them. Private keys can never be exported.
+	// ExportRefused (400): the request tries to export a key, back it up in plaintext, or enable
+	// either feature. Private keys can never be exported.
 	ExportRefused Code = "export_refused"
 	// VersionTooNew (400): this version of the key does not exist (yet).
 	VersionTooNew Code = "version_too_new"
@@ -121,8 +122,8 @@ const (
 	// ClaimNotAllowed (400): the profile does not allow a claim, audience, scope or lifetime; the
 	// message names it.
 	ClaimNotAllowed Code = "claim_not_allowed"
-	// VersionState (400): the key version's state does not allow signing and encryption, or
-	// verification and decryption; the message says which.
+	// VersionState (400): the key version is in a state, such as suspended, that does not allow the
+	// operation; the message gives details.
 	VersionState Code = "version_state"
 	// BadPolicy (400): the policy does not parse; the message gives the position.
 	BadPolicy Code = "bad_policy"
@@ -135,18 +136,18 @@ const (
 // build is too old. The message lists the nodes to upgrade. Nothing was changed.
 const ClusterLevel Code = "cluster_level"
 
-// IndexUnknown (412): the request requires a state index that, according to the leader, the cluster
-// has not reached. The index was lost in a recovery or restore, or comes from another cluster.
-// Resend the request without it. Nothing was changed.
+// IndexUnknown (412): the request's X-Signet-Index header names a raft index that the cluster has
+// not reached. The index was lost in a recovery or restore, or comes from another cluster. Resend
+// the request without the header. Nothing was changed.
 const IndexUnknown Code = "index_unknown"
 
-// Init and unseal errors (400). A rejected share is not counted.
+// Init and unseal errors (400). A rejected share does not count towards the unseal threshold.
 const (
 	// AlreadyInitialized: the server can be initialized only once.
 	AlreadyInitialized Code = "already_initialized"
 	// NotInitialized: run init first. The status is 503 except on unseal and verify-share.
 	NotInitialized Code = "not_initialized"
-	// SealUnavailable (502): a configured seal that init or a migration needs has failed; the
+	// SealUnavailable (502): an auto-unseal provider failed during init or a seal migration; the
 	// message includes its error. Nothing was changed.
 	SealUnavailable Code = "seal_unavailable"
 	// ShareEncoding: the share is neither hex nor base64.
@@ -157,7 +158,8 @@ const (
 	ShareDamaged Code = "share_damaged"
 	// ShareForeign: the share is intact, but belongs to another cluster.
 	ShareForeign Code = "share_foreign"
-	// ShareGeneration: the share belongs to this cluster, but to a different rekey generation.
+	// ShareGeneration: the share belongs to this cluster, but not to its current set of shares.
+	// Each rekey creates a new set.
 	ShareGeneration Code = "share_generation"
 	// ShareIndex: the share's number is outside the range that was issued.
 	ShareIndex Code = "share_index"
@@ -196,8 +198,8 @@ const (
 
 // Unknown outcomes, idempotency conflicts and internal errors.
 const (
-	// OutcomeUnknown (409): the write was started and may or may not take effect. Read before
-	// retrying.
+	// OutcomeUnknown (409): the write was started and may or may not take effect. Read the resource
+	// to check before retrying.
 	OutcomeUnknown Code = "outcome_unknown"
 	// IdempotencyMismatch (409): the idempotency key was already used for a different request. Use
 	// a new key for each request.

@@ -4,9 +4,10 @@ package wire
 // and of the [HeaderEffective] header.
 const Everywhere = "everywhere"
 
-// Effective is embedded in the response data of Signet-specific writes that revoke or restrict
-// something. Vault-compatible endpoints report the same in HeaderEffective and HeaderBarrierMS.
+// Effective confirms that a revocation or restriction is enforced on every node. Signet-specific
+// endpoints embed it in their response data. Vault-compatible endpoints send HeaderEffective and
+// HeaderBarrierMS instead.
 type Effective struct {
-	Effective string `json:"effective,omitzero"` // every node applies the write to all requests that start after this response
-	BarrierMS int64  `json:"barrier_ms"`         // milliseconds, rounded up, that the committed write waited to be enforced on every node (the revocation barrier)
+	Effective string `json:"effective,omitzero"` // "everywhere": every node enforces the write for requests that start after this response
+	BarrierMS int64  `json:"barrier_ms"`         // time from the write's commit until every node enforced it, in milliseconds, rounded up
 }

@@ -2,15 +2,16 @@ package wire
 
 import "github.com/go-json-experiment/json/jsontext"
 
-// Envelope wraps every response except a few, mostly in sys.go. All fields are always present. T is
-// a pointer or map type; nil is encoded as null, as in a response that carries only Auth.
+// Envelope is the outer JSON object of most responses; the exceptions are mainly in sys.go. All
+// fields are always present. T is a pointer or map type, so that Data can be null, as it is in a
+// login response.
 type Envelope[T any] struct {
 	RequestID     string    `json:"request_id"`
 	LeaseID       string    `json:"lease_id"`       // always ""
-	Renewable     bool      `json:"renewable"`      // always false; see Auth
-	LeaseDuration int       `json:"lease_duration"` // always 0; see Auth
+	Renewable     bool      `json:"renewable"`      // always false; a token's renewability is in Auth
+	LeaseDuration int       `json:"lease_duration"` // always 0; a token's TTL is in Auth
 	Data          T         `json:"data"`
-	WrapInfo      *struct{} `json:"wrap_info"` // always null: no response wrapping
+	WrapInfo      *struct{} `json:"wrap_info"` // always null, because response wrapping is not supported
 	Warnings      Warnings  `json:"warnings"`
 	Auth          *Auth     `json:"auth"`
 }
@@ -35,11 +36,11 @@ type Auth struct {
 	TokenPolicies    []string          `json:"token_policies"`
 	IdentityPolicies []string          `json:"identity_policies"`
 	Metadata         map[string]string `json:"metadata"`
-	LeaseDuration    int64             `json:"lease_duration"` // seconds; 0 means no expiry
+	LeaseDuration    int64             `json:"lease_duration"` // the token's TTL in seconds; 0 means no expiry
 	Renewable        bool              `json:"renewable"`
 	Orphan           bool              `json:"orphan"`
 	EntityID         string            `json:"entity_id"`
-	TokenType        string            `json:"token_type"`      // "service"
+	TokenType        string            `json:"token_type"`      // always "service"
 	NumUses          int64             `json:"num_uses"`        // remaining uses; 0 means unlimited
 	MFARequirement   *struct{}         `json:"mfa_requirement"` // always null
 }
@@ -52,10 +53,10 @@ type ErrorBody struct {
 	// Code is stable and machine-readable. It is empty only in a response from an intermediary,
 	// such as a proxy.
 	Code Code `json:"code"`
-	// RequestID matches the audit record.
+	// RequestID is the ID under which the request appears in the audit log.
 	RequestID string `json:"request_id"`
-	// Accessor identifies the token that the original request created. It is set only with the code
-	// [IdempotencySpent].
+	// Accessor is set only with the code [IdempotencySpent], which rejects a repeated request. It
+	// identifies the credential that the first request created.
 	Accessor string `json:"accessor,omitzero"`
 }
 

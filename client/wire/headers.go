@@ -21,8 +21,8 @@ const (
 	// a second returns 503 no_lease. If the cluster itself has not reached the index, the node
 	// returns 412 index_unknown.
 	HeaderIndex = "X-Signet-Index"
-	// HeaderConsistency set to "strict" requests a response that reflects every write that any node
-	// acknowledged before the request.
+	// HeaderConsistency set to "strict" asks for a linearizable read: the response reflects all
+	// writes acknowledged earlier, by any node.
 	HeaderConsistency = "X-Signet-Consistency"
 	// HeaderEffective is "everywhere" after a write that revokes or restricts something: every node
 	// applies the write to all requests that start after this response.
@@ -30,8 +30,9 @@ const (
 	// HeaderBarrierMS is how long a committed write waited to be enforced on every node, in
 	// milliseconds, rounded up. This wait is called the revocation barrier.
 	HeaderBarrierMS = "X-Signet-Barrier-Ms"
-	// HeaderWarning carries [Warnings] for a response that is a file, or has no envelope or body.
+	// HeaderWarning carries [Warnings] when the response has no [Envelope] to hold them, as in a
+	// file download.
 	HeaderWarning = "X-Signet-Warning"
-	// HeaderRetryAfter holds whole seconds, on 429 and 503.
+	// HeaderRetryAfter is the number of seconds to wait before retrying after a 429 or 503.
 	HeaderRetryAfter = "Retry-After"
 )

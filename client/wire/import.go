@@ -1,10 +1,11 @@
 package wire
 
-// KeyImport is an external private key wrapped for [WrappingKey]. The ciphertext is a fresh AES-256
-// key encrypted with RSA-OAEP, followed by the private key wrapped under that AES key with AES-KWP
-// (RFC 5649). The private key is PKCS #8 DER, or raw bytes for symmetric types.
+// KeyImport is an external private key, encrypted for import. The ciphertext has two parts. The
+// first is a fresh AES-256 key, encrypted to the [WrappingKey] with RSA-OAEP. The second is the
+// private key, wrapped under that AES key with AES-KWP (RFC 5649). The private key is PKCS #8 DER,
+// or raw bytes for symmetric types.
 type KeyImport struct {
-	Ciphertext   Bytes  `json:"ciphertext,omitzero"`    // required
+	Ciphertext   Bytes  `json:"ciphertext,omitzero"`    // the wrapped key; required
 	HashFunction String `json:"hash_function,omitzero"` // OAEP hash: SHA1, SHA224, SHA256 (default), SHA384 or SHA512
 }
 
@@ -17,12 +18,12 @@ type WrappingKey struct {
 // response data is [KeyData].
 type KeyImportRequest struct {
 	KeyImport
-	Type                 string   `json:"type,omitzero"`           // default aes256-gcm96
-	AllowRotation        Bool     `json:"allow_rotation,omitzero"` // lets Signet generate later versions; once it does, the key no longer counts as imported
+	Type                 string   `json:"type,omitzero"`           // key type; default aes256-gcm96
+	AllowRotation        Bool     `json:"allow_rotation,omitzero"` // whether Signet may rotate the key; a rotated key no longer counts as imported
 	Derived              Bool     `json:"derived,omitzero"`        // true is rejected with a 400
 	Exportable           Bool     `json:"exportable,omitzero"`     // true is rejected with a 400
 	AllowPlaintextBackup Bool     `json:"allow_plaintext_backup,omitzero"`
-	AutoRotatePeriod     Duration `json:"auto_rotate_period,omitzero"` // requires allow_rotation
+	AutoRotatePeriod     Duration `json:"auto_rotate_period,omitzero"` // time between automatic rotations; requires allow_rotation
 	PublicKey            String   `json:"public_key,omitzero"`         // rejected: importing only a public key is not supported
 }
 

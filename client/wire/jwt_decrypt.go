@@ -11,7 +11,7 @@ type JWTDecryptRequest struct {
 	Profile   string   `json:"profile,omitzero"`
 	Scope     string   `json:"scope,omitzero"`
 	MaxAge    Duration `json:"max_age,omitzero"`
-	SingleUse bool     `json:"single_use,omitzero"` // accept the token only once
+	SingleUse bool     `json:"single_use,omitzero"` // if true, the token is accepted only once
 }
 
 // JWTDecryptData is the result of decrypting and verifying a token. For an inactive token, only
@@ -20,8 +20,8 @@ type JWTDecryptRequest struct {
 type JWTDecryptData struct {
 	Active    bool           `json:"active"`
 	Reason    JWTReason      `json:"reason,omitzero"`
-	Signed    bool           `json:"signed,omitzero"`    // the issuer signed the token
-	Encrypted bool           `json:"encrypted,omitzero"` // the token was encrypted with a Signet key named by one of the issuer's profiles
+	Signed    bool           `json:"signed,omitzero"`    // true if the issuer signed the inner token
+	Encrypted bool           `json:"encrypted,omitzero"` // true if the token was encrypted with the transit key of one of the issuer's profiles
 	Claims    jsontext.Value `json:"claims,omitzero"`
 	Header    jsontext.Value `json:"header,omitzero"`
 }

@@ -10,32 +10,33 @@ import (
 // updates the given fields of an existing one. Issuer, Alg and KeyType are immutable. The response
 // data is [IssuerData].
 type IssuerRequest struct {
-	Issuer          String         `json:"issuer,omitzero"`       // exact URL for the iss claim; required on creation. With an imported key, it may be any string that the previous signer used
+	Issuer          String         `json:"issuer,omitzero"`       // exact URL for the iss claim; required on creation. An issuer with an imported key may keep its existing iss, even if that is not a URL
 	Alg             String         `json:"alg,omitzero"`          // JOSE algorithm; default ES256
-	KeyType         String         `json:"key_type,omitzero"`     // derived from alg by default; rsa-2048 for RSA
-	JWKSURI         String         `json:"jwks_uri,omitzero"`     // defaults to the issuer URL followed by /jwks.json
+	KeyType         String         `json:"key_type,omitzero"`     // type of the signing key; by default derived from alg (rsa-2048 for RSA algorithms)
+	JWKSURI         String         `json:"jwks_uri,omitzero"`     // public URL of the JWKS; defaults to the issuer URL followed by /jwks.json
 	JWKSMaxAge      Duration       `json:"jwks_max_age,omitzero"` // how long verifiers may cache the JWKS: 1 s to 24 h, default 5 min
 	Leeway          Duration       `json:"leeway,omitzero"`       // clock skew tolerated by verify: at most 60 s, default 30 s
 	Rotation        IssuerRotation `json:"rotation,omitzero"`
 	DeletionAllowed Bool           `json:"deletion_allowed,omitzero"`
-	Import          *IssuerImport  `json:"import,omitzero"` // on creation, use this key instead of generating one
+	Import          *IssuerImport  `json:"import,omitzero"` // existing key for a new issuer; if absent, a key is generated
 }
 
 // IssuerImport is an external private key for an issuer, wrapped as in [KeyImport].
 type IssuerImport struct {
-	Ciphertext   Bytes  `json:"ciphertext,omitzero"`    // required
-	HashFunction String `json:"hash_function,omitzero"` // default SHA256
-	KID          String `json:"kid,omitzero"`           // defaults to the RFC 7638 thumbprint; use the previous signer's kid to keep its tokens valid
+	Ciphertext   Bytes  `json:"ciphertext,omitzero"`    // the wrapped key; required
+	HashFunction String `json:"hash_function,omitzero"` // hash used for RSA-OAEP; default SHA256
+	KID          String `json:"kid,omitzero"`           // key ID; defaults to the RFC 7638 thumbprint. Keep the key's existing kid so that tokens signed before the import stay valid
 
-	// TokenTTL is the maximum lifetime of the previous signer's tokens. The key stays published and
-	// verifies them for this long after the next rotation. The default and maximum is 10 years.
+	// TokenTTL is the maximum lifetime of tokens signed before the import. After the next rotation,
+	// the imported key stays published for this long, so that those tokens still verify. The
+	// default and maximum is 10 years.
 	TokenTTL Duration `json:"token_ttl,omitzero"`
 }
 
 // IssuerRotation is an issuer's key rotation schedule.
 type IssuerRotation struct {
 	Period   Duration `json:"period,omitzero"`    // time between automatic rotations; 0 disables them
-	LeadTime Duration `json:"lead_time,omitzero"` // time from publication to the first signature; default and minimum is twice jwks_max_age
+	LeadTime Duration `json:"lead_time,omitzero"` // how long a new version is published before it signs; default and minimum is twice jwks_max_age
 }
 
 // IssuerData is the response data for GET jwt/issuers/:issuer and for requests that modify an
@@ -45,16 +46,16 @@ type IssuerData struct {
 	Issuer          string          `json:"issuer"`
 	Alg             string          `json:"alg"`
 	KeyType         string          `json:"key_type"`
-	JWKSURI         string          `json:"jwks_uri,omitzero"` // as published in discovery. Absent for HMAC algorithms (their JWKS is empty), and if an imported issuer's iss is not an https URL
-	JWKSMaxAge      Duration        `json:"jwks_max_age"`      // seconds, like the durations below
+	JWKSURI         string          `json:"jwks_uri,omitzero"` // JWKS URL in the discovery documents. Absent if the issuer uses HMAC, or was imported with an iss that is not an https URL
+	JWKSMaxAge      Duration        `json:"jwks_max_age"`      // how long verifiers may cache the JWKS; this and the durations below are in seconds
 	Leeway          Duration        `json:"leeway"`
 	Rotation        IssuerRotation  `json:"rotation"`
 	DeletionAllowed bool            `json:"deletion_allowed"`
 	CreationTime    time.Time       `json:"creation_time"`
-	ActiveVersion   int             `json:"active_version"` // the signing version; 0 if there is none
+	ActiveVersion   int             `json:"active_version"` // key version that currently signs; 0 if there is none
 	LatestVersion   int             `json:"latest_version"`
-	Versions        []IssuerVersion `json:"versions"` // in ascending order
-	Revision        uint64          `json:"revision"` // increases with every change to the issuer, its profiles or its versions
+	Versions        []IssuerVersion `json:"versions"` // the issuer's key versions, oldest first
+	Revision        uint64          `json:"revision"` // counter that increases with every change to the issuer, its profiles or its key versions
 	Documents       IssuerDocuments `json:"documents"`
 }
 
@@ -71,7 +72,7 @@ type IssuerVersion struct {
 	RemoveAt        time.Time `json:"remove_at,omitzero"` // when the version is removed from the JWKS, after its last token has expired
 	CompromiseTime  time.Time `json:"compromise_time,omitzero"`
 	DestructionTime time.Time `json:"destruction_time,omitzero"`
-	Imported        bool      `json:"imported,omitzero"` // the private key was generated outside Signet
+	Imported        bool      `json:"imported,omitzero"` // true if the private key was generated outside Signet
 }
 
 // IssuerDocuments are the paths of an issuer's public documents on this server.
@@ -93,16 +94,16 @@ type DeletedIssuers = DeletedKeys
 // Profile is the body of PUT jwt/issuers/:issuer/profiles/:profile, and part of the GET response. A
 // PUT replaces the whole profile; absent fields take their defaults.
 type Profile struct {
-	Typ           String          `json:"typ,omitzero"`      // default at+jwt
-	TTL           Duration        `json:"ttl,omitzero"`      // default 15 min
-	MaxTTL        Duration        `json:"max_ttl,omitzero"`  // default 1 h
+	Typ           String          `json:"typ,omitzero"`      // typ header of issued tokens; default at+jwt
+	TTL           Duration        `json:"ttl,omitzero"`      // token lifetime if the request sets none; default 15 min
+	MaxTTL        Duration        `json:"max_ttl,omitzero"`  // longest token lifetime that a request may set; default 1 h
 	Audience      []string        `json:"audience,omitzero"` // allowed audiences; empty allows any
 	Subject       String          `json:"subject,omitzero"`  // regular expression (RE2) for allowed subjects; empty allows any
 	Scopes        []string        `json:"scopes,omitzero"`   // allowed scopes
 	Claims        ProfileClaims   `json:"claims,omitzero"`
 	MaxNBF        Duration        `json:"max_nbf,omitzero"`         // how far in the future nbf may be; default 0
-	MaxTokenBytes Int             `json:"max_token_bytes,omitzero"` // default 8192
-	Encrypt       *ProfileEncrypt `json:"encrypt,omitzero"`         // if absent, tokens are signed but not encrypted
+	MaxTokenBytes Int             `json:"max_token_bytes,omitzero"` // maximum size of an issued token; default 8192
+	Encrypt       *ProfileEncrypt `json:"encrypt,omitzero"`         // encryption settings; if absent, tokens are only signed
 	AuditClaims   []string        `json:"audit_claims,omitzero"`    // claims audited in plaintext; all others are recorded as keyed hashes
 }
 
@@ -110,13 +111,13 @@ type Profile struct {
 type ProfileClaims struct {
 	Forced    map[string]jsontext.Value `json:"forced,omitzero"` // claims the server sets; strings may contain templates
 	Required  []string                  `json:"required,omitzero"`
-	Allowed   []string                  `json:"allowed,omitzero"` // nil allows any claim that is not reserved, forced or forbidden; empty allows none
+	Allowed   []string                  `json:"allowed,omitzero"` // claims that callers may set; nil allows any that is not reserved, forced or forbidden; empty allows none
 	Forbidden []string                  `json:"forbidden,omitzero"`
-	Schema    jsontext.Value            `json:"schema,omitzero"` // a JSON Schema of the final claims
+	Schema    jsontext.Value            `json:"schema,omitzero"` // JSON Schema that a token's complete claims must satisfy
 }
 
-// ProfileEncrypt configures the encryption of signed tokens, either to Recipient, a public JWK, or
-// with TransitKey.
+// ProfileEncrypt configures how tokens are encrypted after signing. The encryption key is either
+// Recipient (a public JWK) or TransitKey.
 type ProfileEncrypt struct {
 	Recipient  jsontext.Value `json:"recipient,omitzero"`
 	TransitKey String         `json:"transit_key,omitzero"`

@@ -17,16 +17,16 @@ type JWTRevokeRequest struct {
 type JWTRevocation struct {
 	Token        Secret `json:"token,omitzero"`
 	JTI          string `json:"jti,omitzero"`
-	Expires      Int    `json:"exp,omitzero"`           // with jti: the token's expiry in Unix seconds, if known
+	Expires      Int    `json:"exp,omitzero"`           // expiry of the token named by jti, in Unix seconds; optional
 	Subject      string `json:"sub,omitzero"`           // revokes all tokens issued for this subject
 	ClientID     string `json:"client_id,omitzero"`     // revokes all tokens issued to this client
-	IssuedBefore Int    `json:"issued_before,omitzero"` // with sub or client_id: the revoked-before time in Unix seconds; default now
+	IssuedBefore Int    `json:"issued_before,omitzero"` // limits a revocation by sub or client_id to tokens issued before this Unix time; default now
 }
 
 // JWTRevokeItem is one revocation in a batch.
 type JWTRevokeItem struct {
 	JWTRevocation
-	Reference string `json:"reference,omitzero"` // echoed in the result
+	Reference string `json:"reference,omitzero"` // caller's label for this item, echoed in its result
 }
 
 // EffectiveEverywhere means that no node accepts the token any more.
@@ -35,10 +35,10 @@ const EffectiveEverywhere = "everywhere"
 // JWTRevokeData describes a completed revocation.
 type JWTRevokeData struct {
 	JTI          string     `json:"jti,omitzero"`           // ID of the revoked token
-	IssuedBefore int64      `json:"issued_before,omitzero"` // tokens with an earlier iat are rejected; Unix seconds
-	KeptUntil    *time.Time `json:"kept_until,omitzero"`    // when the revocation can be dropped, because all affected tokens have expired
-	Expired      bool       `json:"expired,omitzero"`       // the token had already expired, so nothing was recorded
-	Effective    string     `json:"effective"`              // "everywhere"
+	IssuedBefore int64      `json:"issued_before,omitzero"` // Unix time; the revocation covers tokens issued before it
+	KeptUntil    *time.Time `json:"kept_until,omitzero"`    // when the server may forget the revocation, because all affected tokens will have expired
+	Expired      bool       `json:"expired,omitzero"`       // true if the token had already expired, so no revocation was stored
+	Effective    string     `json:"effective"`              // always "everywhere": every node enforces the revocation
 }
 
 // JWTRevokeBatch is the response data for a batch of revocations.
@@ -64,9 +64,9 @@ type Introspection struct {
 	ClientID  string   `json:"client_id,omitzero"`
 	Scope     string   `json:"scope,omitzero"`
 	JTI       string   `json:"jti,omitzero"`
-	Expires   int64    `json:"exp,omitzero"` // seconds since 1970
+	Expires   int64    `json:"exp,omitzero"` // the token's expiry in Unix seconds
 	NotBefore int64    `json:"nbf,omitzero"`
 	IssuedAt  int64    `json:"iat,omitzero"`
 
-	Claims jsontext.Value `json:"-"` // the full response, filled in by the SDK
+	Claims jsontext.Value `json:"-"` // raw JSON of the whole response, filled in by the Go client
 }

@@ -24,14 +24,14 @@ type JWTSignInput struct {
 	Audience  Audience       `json:"aud,omitzero"`
 	Scope     string         `json:"scope,omitzero"`  // space-separated scopes
 	TTL       Duration       `json:"ttl,omitzero"`    // time from nbf to exp; defaults to the profile's ttl
-	NotBefore Duration       `json:"nbf,omitzero"`    // offset from now
-	Claims    jsontext.Value `json:"claims,omitzero"` // a JSON object, preserved byte for byte
+	NotBefore Duration       `json:"nbf,omitzero"`    // delay from now until the token becomes valid
+	Claims    jsontext.Value `json:"claims,omitzero"` // additional claims as a JSON object, copied into the token byte for byte
 }
 
 // JWTSignItem is one token in a batch.
 type JWTSignItem struct {
 	JWTSignInput
-	Reference string `json:"reference,omitzero"` // echoed in the result
+	Reference string `json:"reference,omitzero"` // caller's label for this item, echoed in its result
 }
 
 // JWTSignData is a token that was issued.
@@ -56,19 +56,19 @@ type JWTSignResult struct {
 // present. The other fields apply to every token.
 type JWTVerifyRequest struct {
 	Token      Secret               `json:"token,omitzero"`
-	Audience   string               `json:"audience,omitzero"`   // must be in aud
-	Typ        string               `json:"typ,omitzero"`        // required type; defaults to the profile's, or any type without a profile
+	Audience   string               `json:"audience,omitzero"`   // audience that the token's aud claim must contain
+	Typ        string               `json:"typ,omitzero"`        // typ header that the token must have; defaults to the profile's typ. If neither is given, any typ is accepted
 	Profile    string               `json:"profile,omitzero"`    // profile whose typ, aud, sub, scope and forced claims the token must match
-	Scope      string               `json:"scope,omitzero"`      // required scopes
-	MaxAge     Duration             `json:"max_age,omitzero"`    // maximum time since iat
-	SingleUse  bool                 `json:"single_use,omitzero"` // accept the token only once
+	Scope      string               `json:"scope,omitzero"`      // scopes that the token must have
+	MaxAge     Duration             `json:"max_age,omitzero"`    // maximum age of the token, measured from its iat claim
+	SingleUse  bool                 `json:"single_use,omitzero"` // if true, the token is accepted only once
 	BatchInput Batch[JWTVerifyItem] `json:"batch_input,omitzero"`
 }
 
 // JWTVerifyItem is one token in a batch.
 type JWTVerifyItem struct {
 	Token     Secret `json:"token,omitzero"`
-	Reference string `json:"reference,omitzero"` // echoed in the result
+	Reference string `json:"reference,omitzero"` // caller's label for this item, echoed in its result
 }
 
 // JWTVerifyData is the result of verifying a token. An active token comes with the exact bytes of
@@ -90,17 +90,17 @@ type JWTVerifyResult struct {
 // JWTReason explains why a token is not active. Later releases may add reasons.
 type JWTReason string
 
-// Reasons, in the order they are checked.
+// Reasons for rejecting a token, in the order they are checked.
 const (
-	ReasonMalformed         JWTReason = "malformed"          // not a signed token, or its claims are malformed
-	ReasonBadSignature      JWTReason = "bad_signature"      // wrong signature or algorithm for the key it names
-	ReasonUnknownKey        JWTReason = "unknown_key"        // its kid matches no issuer key version that still verifies
+	ReasonMalformed         JWTReason = "malformed"          // the input is not a signed token, or its claims are malformed
+	ReasonBadSignature      JWTReason = "bad_signature"      // the signature or algorithm does not match the key named by kid
+	ReasonUnknownKey        JWTReason = "unknown_key"        // kid names none of the issuer's usable key versions
 	ReasonWrongType         JWTReason = "wrong_type"         // typ is not the required type, or the claims do not fit the required profile
-	ReasonWrongIssuer       JWTReason = "wrong_issuer"       // iss is not the issuer
+	ReasonWrongIssuer       JWTReason = "wrong_issuer"       // the iss claim does not match this issuer
 	ReasonWrongAudience     JWTReason = "wrong_audience"     // aud lacks the required audience
-	ReasonExpired           JWTReason = "expired"            // past exp, or older than max_age
-	ReasonNotYetValid       JWTReason = "not_yet_valid"      // before nbf, or issued in the future
-	ReasonRevoked           JWTReason = "revoked"            // revoked by jti, subject or client
+	ReasonExpired           JWTReason = "expired"            // the token is past its exp, or older than max_age
+	ReasonNotYetValid       JWTReason = "not_yet_valid"      // the token's nbf or iat is in the future
+	ReasonRevoked           JWTReason = "revoked"            // the token was revoked by jti, subject or client
 	ReasonKeyCompromised    JWTReason = "key_compromised"    // the signing key is compromised, so the token may be forged
 	ReasonInsufficientScope JWTReason = "insufficient_scope" // a required scope is missing
 	ReasonReplayed          JWTReason = "replayed"           // a single-use token was already used

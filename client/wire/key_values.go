@@ -12,9 +12,9 @@ import (
 // ErrWantKeyValues is returned when a [KeyValues] cannot be decoded.
 var ErrWantKeyValues = errors.New("want an object with string values, its JSON as a string, or comma-separated name=value pairs")
 
-// KeyValues is a string map. It decodes from a JSON object, or from the strings that Vault clients
-// send: a JSON object, the same in base64, or pairs such as "a=b,c=d". An absent field, null and ""
-// decode to nil.
+// KeyValues is a string map. It decodes from a JSON object or, for Vault clients, from a string.
+// The string may hold a JSON object, a base64-encoded JSON object, or pairs such as "a=b,c=d". An
+// absent field, null and "" decode to nil.
 type KeyValues map[string]string
 
 // UnmarshalJSON returns [ErrWantKeyValues] for unsupported forms and duplicate names.

@@ -132,7 +132,7 @@ func TestBatchInputPresence(t *testing.T) {
 	}
 }
 
-// One bad item must not spoil the others.
+// Invalid base64 in one batch item must not prevent the other items from decoding.
 func TestBadBase64InABatchIsTheItemsOwn(t *testing.T) {
 	t.Parallel()
 	var r EncryptRequest
@@ -179,7 +179,7 @@ func TestCodesAreCompleteAndSnakeCase(t *testing.T) {
 	}
 }
 
-// Clients retry writes on these codes, so a wrong entry would duplicate writes.
+// Clients retry a write if NothingHappened is true, so a misclassified code would duplicate writes.
 func TestNothingHappened(t *testing.T) {
 	t.Parallel()
 	var got []Code
@@ -203,7 +203,7 @@ func FuzzSignRequest(f *testing.F) {
 		}
 		out, err := json.Marshal(a)
 		if err != nil {
-			return // the input is not base64
+			return // a field with invalid base64 decodes, but cannot be encoded again
 		}
 		if err := json.Unmarshal(out, &b); err != nil {
 			t.Fatalf("%q → %s: %v", raw, out, err)

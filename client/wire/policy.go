@@ -2,7 +2,7 @@ package wire
 
 // PolicyRequest is the body of PUT sys/policies/acl/:name. Policy is required.
 type PolicyRequest struct {
-	Policy String `json:"policy,omitzero"` // HCL, in Vault's syntax
+	Policy String `json:"policy,omitzero"` // policy text in Vault's HCL syntax
 }
 
 // PolicyData is the response data for GET sys/policies/acl/:name. LIST returns [Keys].
@@ -14,7 +14,7 @@ type PolicyData struct {
 // OlderPolicyRequest is the body of PUT sys/policy/:name, Vault's legacy policy endpoint. One of
 // the two fields is required.
 type OlderPolicyRequest struct {
-	Policy String `json:"policy,omitzero"` // HCL, in Vault's syntax
+	Policy String `json:"policy,omitzero"` // policy text in Vault's HCL syntax
 	Rules  String `json:"rules,omitzero"`  // old name for policy
 }
 
@@ -22,13 +22,13 @@ type OlderPolicyRequest struct {
 type OlderPolicyData struct {
 	Name   string `json:"name"`
 	Rules  string `json:"rules"`
-	Policy string `json:"policy"` // same as rules
+	Policy string `json:"policy"` // copy of the rules field
 }
 
 // OlderPolicyNames is the response data for GET sys/policy.
 type OlderPolicyNames struct {
 	Keys     []string `json:"keys"`
-	Policies []string `json:"policies"` // same as keys
+	Policies []string `json:"policies"` // copy of the keys field
 }
 
 // CapabilitiesRequest is the body of POST sys/capabilities-self, which checks the caller's own

@@ -4,36 +4,36 @@ package wire
 // Policies and Policy selects the policies to check; the default is the caller's token. Unknown
 // fields are rejected.
 type PolicyCheckRequest struct {
-	Path         string     `json:"path,omitzero"` // without /v1/; omit it to check only the syntax of policy
+	Path         string     `json:"path,omitzero"` // API path to check, without /v1/; if omitted, only the syntax of the policy field is checked
 	Capability   StringList `json:"capability,omitzero"`
-	Capabilities StringList `json:"capabilities,omitzero"` // combined with capability; if both are empty, checks for any access
+	Capabilities StringList `json:"capabilities,omitzero"` // capabilities to check, added to those in the capability field; if both are empty, any access passes
 	Token        Secret     `json:"token,omitzero"`
 	Accessor     String     `json:"accessor,omitzero"`
-	Policies     StringList `json:"policies,omitzero"` // policy names; default is included only if listed
+	Policies     StringList `json:"policies,omitzero"` // names of stored policies; the "default" policy is included only if listed
 	Policy       String     `json:"policy,omitzero"`   // policy text, which does not have to be stored
 }
 
 // PolicyCheckData is the response data for a [PolicyCheckRequest] with a path.
 type PolicyCheckData struct {
-	Allowed      bool          `json:"allowed"` // whether access is allowed; if needed is empty, any capability counts
+	Allowed      bool          `json:"allowed"` // whether access is allowed; if the request named no capabilities, any capability is enough
 	Path         string        `json:"path"`
 	Needed       []string      `json:"needed"`
-	Capabilities []string      `json:"capabilities"` // granted by the deciding rule; ["deny"] for none, ["root"] for root
-	Rule         *PolicyRule   `json:"rule"`         // the deciding rule; null if no rule matches
+	Capabilities []string      `json:"capabilities"` // capabilities granted on the path; ["deny"] if there are none, ["root"] for the root policy
+	Rule         *PolicyRule   `json:"rule"`         // the matching rule with the highest priority, which decides access; null if no rule matches
 	Reason       string        `json:"reason"`       // human-readable explanation
-	Others       []PolicyOther `json:"others"`       // matching rules with lower priority, highest first, at most 32
-	More         int           `json:"more"`         // number of further matching rules omitted
+	Others       []PolicyOther `json:"others"`       // up to 32 matching rules that were overridden, highest priority first
+	More         int           `json:"more"`         // number of overridden rules beyond the 32 listed
 	Hints        []string      `json:"hints"`        // human-readable suggestions
 }
 
 // PolicyRule is a rule in [PolicyCheckData].
 type PolicyRule struct {
-	Policy       string   `json:"policy"` // policy name; comma-separated if several policies have this path
-	Path         string   `json:"path"`   // as written in the policy; empty for root
+	Policy       string   `json:"policy"` // name of the policy that contains the rule; a comma-separated list if several do
+	Path         string   `json:"path"`   // path pattern as written in the policy; empty for the root policy
 	Capabilities []string `json:"capabilities"`
 }
 
-// PolicyOther is a rule that matches but is overridden by the deciding rule.
+// PolicyOther is a rule that matches the path but is overridden by a rule with higher priority.
 type PolicyOther struct {
 	PolicyRule
 	Why string `json:"why"`

@@ -5,21 +5,21 @@ const QuotaType = "rate-limit"
 
 // Values of QuotaRequest.Per, which selects how requests are grouped for counting.
 const (
-	QuotaPerSource = "source" // per source address (per /64 for IPv6), before authentication
-	QuotaPerToken  = "token"  // per token
+	QuotaPerSource = "source" // each source address (each /64 for IPv6) has its own limit, checked before authentication
+	QuotaPerToken  = "token"  // each token has its own limit
 
-	QuotaPerApplication = "application" // per application, across all its tokens
+	QuotaPerApplication = "application" // all tokens of an application share one limit
 )
 
 // QuotaRequest is the body of PUT sys/quotas/rate-limit/:name, which replaces the whole quota. Rate
 // is required. The fields after Per exist for Vault compatibility. Values that Signet cannot honour
 // are rejected, because ignoring them would enforce a different limit than the caller intended.
 type QuotaRequest struct {
-	Path          String   `json:"path,omitzero"`           // "" covers all requests. A mount or path covers itself and everything below it. A trailing "*" matches any suffix
+	Path          String   `json:"path,omitzero"`           // mount or path to limit, including everything below it. "" covers all requests, and a trailing "*" matches any suffix
 	Rate          Float    `json:"rate,omitzero"`           // requests per interval
-	Interval      Duration `json:"interval,omitzero"`       // default 1 s
-	BlockInterval Duration `json:"block_interval,omitzero"` // default none
-	Per           String   `json:"per,omitzero"`            // "source" (default), "token" or "application"
+	Interval      Duration `json:"interval,omitzero"`       // period that the rate refers to; default 1 s
+	BlockInterval Duration `json:"block_interval,omitzero"` // how long a caller is blocked after exceeding the rate; default 0
+	Per           String   `json:"per,omitzero"`            // how requests are grouped for counting: "source" (default), "token" or "application"
 
 	Name          String `json:"name,omitzero"`
 	Type          String `json:"type,omitzero"`
@@ -51,8 +51,8 @@ type QuotaData struct {
 	Path          string   `json:"path"`
 	Per           string   `json:"per"`
 	Rate          float64  `json:"rate"`
-	Interval      Duration `json:"interval"`       // a number for whole seconds, otherwise a duration string
-	BlockInterval Duration `json:"block_interval"` // same format as interval; 0 for none
+	Interval      Duration `json:"interval"`       // period that the rate refers to: a number if it is whole seconds, otherwise a duration string
+	BlockInterval Duration `json:"block_interval"` // how long a caller is blocked after exceeding the rate, in the same format as interval
 	Role          string   `json:"role"`           // always ""
 	Inheritable   bool     `json:"inheritable"`    // true for a global quota
 }

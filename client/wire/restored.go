@@ -1,7 +1,8 @@
 package wire
 
-// RestoredKeys is the response data for GET sys/storage/raft/restored: the keys waiting to be
-// enabled after a restore into an empty directory.
+// RestoredKeys is the response data for GET sys/storage/raft/restored. After a backup is restored
+// into an empty data directory, an operator must re-enable its keys. RestoredKeys lists those still
+// waiting.
 type RestoredKeys struct {
 	Keys []RestoredKey `json:"keys"`
 }
@@ -10,8 +11,8 @@ type RestoredKeys struct {
 // the request sets only Mount and Name, and the response gives the number of enabled versions in
 // Versions.
 type RestoredKey struct {
-	Mount    string `json:"mount,omitzero"` // without a slash; transit if absent
+	Mount    string `json:"mount,omitzero"` // path of the key's mount, without a slash; default "transit"
 	Name     string `json:"name"`
-	Issuer   string `json:"issuer,omitzero"` // absent for a transit key
+	Issuer   string `json:"issuer,omitzero"` // issuer that owns the key; absent for a transit key
 	Versions int    `json:"versions,omitzero"`
 }

@@ -21,9 +21,9 @@ var ErrNotForLogs = errors.New("this value holds a secret and is encoded only as
 // Secret and [Bytes] do not embed redact.Secret, which would add an exported field to these
 // stable types.
 type Secret struct {
-	_ [0]func() // forbids ==, which is not constant-time
-	// text is a pointer so that fmt prints only an address. When a Secret is an unexported field of
-	// another struct, fmt bypasses its redacting methods and would expose a plain string.
+	_ [0]func() // makes == a compile error, because secrets must be compared in constant time
+	// text is a pointer so that fmt prints only an address. A plain string could leak: fmt does not
+	// call the redacting methods of a Secret held in an unexported field.
 	text *string
 }
 

@@ -14,7 +14,7 @@ import (
 
 const canary = "canary-7f3a9c"
 
-// leaks lists the forms in which the canary could appear in output.
+// leaks lists the encodings in which the test secret, canary, could appear in output.
 var leaks = []string{canary, "Y2FuYXJ5LTdmM2E5Yw", "63616e6172792d3766336139", "99 97 110 97 114 121"}
 
 type nested struct {
@@ -22,8 +22,8 @@ type nested struct {
 	binary Bytes
 }
 
-// secretCarriers returns every message that carries a secret, and a struct with one in an
-// unexported field.
+// secretCarriers returns a sample of every message type that holds a secret. It adds a struct that
+// holds a secret in an unexported field.
 func secretCarriers() map[string]any {
 	s, b := SecretOf(canary), BytesOf([]byte(canary))
 	return map[string]any{
@@ -63,7 +63,7 @@ func TestSecretsAreNotPrinted(t *testing.T) {
 		slog.New(slog.NewTextHandler(&log, nil)).Info("x", "v", v)
 		slog.New(slog.NewJSONHandler(&log, nil)).Info("x", "v", v)
 		check(t, name+" slog", log.String())
-		out, _ := stdjson.Marshal(v) // as hclog does for JSON output
+		out, _ := stdjson.Marshal(v) // hclog encodes values this way for JSON logs
 		check(t, name+" encoding/json", string(out))
 	}
 }

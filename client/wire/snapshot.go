@@ -7,17 +7,17 @@ import "time"
 type SnapshotReport struct {
 	ClusterID       string    `json:"cluster_id"`
 	ClusterEpoch    uint64    `json:"cluster_epoch"`
-	Generation      uint64    `json:"generation"` // number of restores before the backup was taken
-	Index           uint64    `json:"index"`      // index of the last log entry included
+	Generation      uint64    `json:"generation"` // number of times the cluster had been restored when the backup was taken
+	Index           uint64    `json:"index"`      // index of the last raft log entry in the backup
 	Term            uint64    `json:"term"`       // version of the encryption barrier's key; not a raft term
-	Time            time.Time `json:"time"`       // time of the last change included
+	Time            time.Time `json:"time"`       // time of the last change in the backup
 	Made            time.Time `json:"made"`       // when the backup was written, by the writing node's clock
 	Node            string    `json:"node"`       // node that wrote the backup
 	Software        string    `json:"software"`
 	Shares          int       `json:"shares"`
-	Threshold       int       `json:"threshold"` // number of shares needed to decrypt it
+	Threshold       int       `json:"threshold"` // number of shares needed to decrypt the backup
 	ShareGeneration uint32    `json:"share_generation"`
-	SameShares      bool      `json:"same_shares"` // the cluster's current shares can decrypt it
+	SameShares      bool      `json:"same_shares"` // true if the cluster's current shares can decrypt the backup
 	Keys            int       `json:"keys"`
 	Versions        int       `json:"key_versions"`
 	Tokens          int       `json:"tokens"`
@@ -30,7 +30,7 @@ type SnapshotReport struct {
 // changes without making them.
 type SnapshotRestore struct {
 	DryRun     bool           `json:"dry_run"`
-	Generation uint64         `json:"generation"` // the cluster's generation after the restore
+	Generation uint64         `json:"generation"` // number of times the cluster has been restored, including this restore
 	SHA256     string         `json:"sha256"`     // checksum of the backup file
 	Snapshot   SnapshotReport `json:"snapshot"`
 	// Changes lists the changes, most important first. It is null if an earlier request with the
@@ -40,29 +40,29 @@ type SnapshotRestore struct {
 
 // SnapshotChange describes the effect of a restore on one kind of record.
 type SnapshotChange struct {
-	What     string        `json:"what"`     // "keys", "policies", …
+	What     string        `json:"what"`     // kind of record, such as "keys" or "policies"
 	Restored SnapshotNames `json:"restored"` // missing records that are recreated
 	Changed  SnapshotNames `json:"changed"`  // records reverted to their backed-up values
 	Revoked  SnapshotNames `json:"revoked"`  // credentials revoked because they were created after the backup
-	Withheld SnapshotNames `json:"withheld"` // records not restored because they were since destroyed, revoked or restricted
+	Withheld SnapshotNames `json:"withheld"` // records left out because they were destroyed, revoked or restricted after the backup
 }
 
 // SnapshotNames holds a record count and the first few names.
 type SnapshotNames struct {
 	Count int      `json:"count"`
-	Names []string `json:"names,omitempty"` // at most 50
+	Names []string `json:"names,omitempty"` // names of up to 50 of the records
 }
 
 // SnapshotStatus is the response data for GET sys/storage/raft/snapshot-status.
 type SnapshotStatus struct {
 	Generation uint64           `json:"generation"` // number of completed restores
-	Restoring  *SnapshotStaging `json:"restoring"`  // null unless a restore is in progress
+	Restoring  *SnapshotStaging `json:"restoring"`  // progress of the running restore; null if there is none
 }
 
-// SnapshotStaging is the progress of a restore, which the cluster stages in pieces. Nothing changes
-// until all pieces have arrived.
+// SnapshotStaging is the progress of a restore. The backup is replicated in pieces, and takes
+// effect only once all pieces have arrived.
 type SnapshotStaging struct {
 	Pieces  uint32    `json:"pieces"`
 	Of      uint32    `json:"of"`
-	Touched time.Time `json:"touched"` // when the last piece arrived
+	Touched time.Time `json:"touched"` // when the most recent piece arrived
 }

@@ -24,7 +24,7 @@ type InitRequest struct {
 // InitResponse is the response to PUT sys/init. It has no envelope. These secrets are never shown
 // again. The node stays sealed.
 type InitResponse struct {
-	Keys       []Secret `json:"keys"`        // the shares, hex
+	Keys       []Secret `json:"keys"`        // the unseal shares, hex-encoded
 	KeysBase64 []Secret `json:"keys_base64"` // the same shares, standard base64
 	// With auto-unseal, recovery shares replace keys and keys_base64. They can unseal the server
 	// even if the external KMS is lost.
@@ -36,20 +36,20 @@ type InitResponse struct {
 // SealStatus is the response to GET sys/seal-status and PUT sys/unseal, which need no token. It has
 // no envelope. T, N and Progress are 0 before init.
 type SealStatus struct {
-	Type         string `json:"type"` // "shamir", "transit", "exec"
+	Type         string `json:"type"` // seal type: "shamir", "transit" or "exec"
 	Initialized  bool   `json:"initialized"`
 	Sealed       bool   `json:"sealed"`
-	T            int    `json:"t"`        // shares needed
+	T            int    `json:"t"`        // number of shares needed to unseal
 	N            int    `json:"n"`        // total shares
 	Progress     int    `json:"progress"` // valid shares submitted since the last reset
 	Nonce        string `json:"nonce"`    // identifies the unseal in progress; empty if there is none
-	Version      string `json:"version"`  // semantic version
+	Version      string `json:"version"`  // the server's software version, in semver format
 	BuildDate    string `json:"build_date"`
-	Migration    bool   `json:"migration"`     // the root key's wrapping differs from the configuration, so a seal migration is needed
-	RecoverySeal bool   `json:"recovery_seal"` // the server uses auto-unseal, and the shares are recovery shares
+	Migration    bool   `json:"migration"`     // true if the configured seals differ from those that protect the root key, so a seal migration is needed
+	RecoverySeal bool   `json:"recovery_seal"` // true if the server uses auto-unseal, so its shares are recovery shares
 	ClusterName  string `json:"cluster_name"`
 	ClusterID    string `json:"cluster_id"`
-	StorageType  string `json:"storage_type"` // "raft"
+	StorageType  string `json:"storage_type"` // always "raft"
 	// Waiting explains why auto-unseal has not succeeded yet.
 	Waiting string `json:"waiting,omitzero"`
 	// SealTokenTTL is the remaining lifetime, in seconds, of the token that this node's transit
@@ -71,7 +71,7 @@ type SealStatus struct {
 type UnsealRequest struct {
 	Key     Secret `json:"key,omitzero"`
 	Reset   Bool   `json:"reset,omitzero"`
-	Nonce   string `json:"nonce,omitzero"`   // with reset: the nonce of the unseal to reset, from the seal status
+	Nonce   string `json:"nonce,omitzero"`   // nonce of the unseal attempt to reset, as shown by sys/seal-status; used only with reset
 	Migrate Bool   `json:"migrate,omitzero"` // true is rejected with a 400; use sys/migrate-seal
 }
 
@@ -83,8 +83,8 @@ type VerifyShareRequest struct {
 
 // VerifyShareData is the response data for a [VerifyShareRequest].
 type VerifyShareData struct {
-	Index      int    `json:"index"`      // 1 to n
-	Generation uint64 `json:"generation"` // 1 after init, incremented by each rekey
+	Index      int    `json:"index"`      // the share's number, from 1 to the total number of shares
+	Generation uint64 `json:"generation"` // number of the set that the share belongs to: 1 after init, incremented by each rekey
 }
 
 // Health is the response to GET and HEAD sys/health, which need no token. It has no envelope. The
@@ -95,20 +95,22 @@ type Health struct {
 	Sealed             bool   `json:"sealed"`
 	Standby            bool   `json:"standby"`
 	PerformanceStandby bool   `json:"performance_standby"`
-	ServerTimeUTC      int64  `json:"server_time_utc"` // unix seconds
+	ServerTimeUTC      int64  `json:"server_time_utc"` // the server's current time in Unix seconds
 	Version            string `json:"version"`
 	ClusterName        string `json:"cluster_name"`
 	ClusterID          string `json:"cluster_id"`
-	// Reason is the error code that requests currently get, or empty if they are served. It is
-	// "stopping" on a node that still serves but is about to shut down.
+	// Reason is the error code with which the node currently rejects requests. If the node serves
+	// requests, Reason is empty, or "stopping" shortly before a shutdown.
 	Reason Code `json:"reason,omitzero"`
 	// Why is a human-readable explanation of Reason.
 	Why string `json:"why,omitzero"`
 	// FeatureLevel is the cluster's feature level. It is absent while the node is sealed.
 	FeatureLevel uint64 `json:"feature_level,omitzero"`
-	// SealTokenTTL is as in sys/seal-status.
+	// SealTokenTTL is the remaining lifetime of the transit seal's token in seconds, as in
+	// sys/seal-status.
 	SealTokenTTL *int64 `json:"seal_token_ttl,omitzero"`
-	// SealWarning is as in sys/seal-status. It does not change the status code.
+	// SealWarning explains why the transit seal's token will expire or could not be renewed. It
+	// does not affect the HTTP status.
 	SealWarning string `json:"seal_warning,omitzero"`
 }
 
@@ -116,7 +118,7 @@ type Health struct {
 type Leader struct {
 	HAEnabled            bool      `json:"ha_enabled"`
 	IsSelf               bool      `json:"is_self"`
-	ActiveTime           time.Time `json:"active_time,omitzero"` // RFC 3339, or absent
+	ActiveTime           time.Time `json:"active_time,omitzero"` // when this node became the leader, in RFC 3339; absent on a follower
 	LeaderAddress        string    `json:"leader_address"`
 	LeaderClusterAddress string    `json:"leader_cluster_address"`
 	RaftCommittedIndex   uint64    `json:"raft_committed_index"`
@@ -150,7 +152,7 @@ type MountTuneRequest struct {
 
 // Mount is one entry of [Mounts].
 type Mount struct {
-	Type        string            `json:"type"` // "transit", "system", "token"
+	Type        string            `json:"type"` // mount type, such as "transit", "system" or "token"
 	Description string            `json:"description"`
 	Accessor    string            `json:"accessor"`
 	UUID        string            `json:"uuid"`

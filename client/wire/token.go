@@ -8,7 +8,7 @@ type TokenCreateRequest struct {
 	// ID would set a custom token value. It is rejected, because ignoring it would give the caller
 	// a different token than it expects.
 	ID              Secret     `json:"id,omitzero"`
-	Policies        StringList `json:"policies,omitzero"` // defaults to the parent's policies
+	Policies        StringList `json:"policies,omitzero"` // the new token's policies; defaults to those of the parent token
 	Meta            Map        `json:"meta,omitzero"`
 	TTL             Duration   `json:"ttl,omitzero"`
 	Lease           Duration   `json:"lease,omitzero"` // old name for ttl
@@ -16,10 +16,10 @@ type TokenCreateRequest struct {
 	Period          Duration   `json:"period,omitzero"`
 	NoParent        Bool       `json:"no_parent,omitzero"`
 	NoDefaultPolicy Bool       `json:"no_default_policy,omitzero"`
-	Renewable       Bool       `json:"renewable,omitzero"` // default true
+	Renewable       Bool       `json:"renewable,omitzero"` // whether the token can be renewed; default true
 	DisplayName     string     `json:"display_name,omitzero"`
-	NumUses         Int        `json:"num_uses,omitzero"` // 0 or absent: no limit
-	Type            string     `json:"type,omitzero"`     // "", "service", "default-service"
+	NumUses         Int        `json:"num_uses,omitzero"` // number of requests the token may make; 0 or absent means unlimited
+	Type            string     `json:"type,omitzero"`     // token type: "", "service" or "default-service"
 	EntityAlias     string     `json:"entity_alias,omitzero"`
 }
 
@@ -39,7 +39,7 @@ type AccessorRequest struct {
 type RenewRequest struct {
 	Token     Secret   `json:"token,omitzero"`
 	Accessor  string   `json:"accessor,omitzero"`
-	Increment Duration `json:"increment,omitzero"` // if absent or 0, the token's original TTL
+	Increment Duration `json:"increment,omitzero"` // requested TTL; if absent or 0, the token's original TTL is used
 }
 
 // TokenData is the response data for lookup, lookup-self and lookup-accessor.
@@ -54,13 +54,13 @@ type TokenData struct {
 	DisplayName    string            `json:"display_name"`
 	NumUses        int64             `json:"num_uses"` // remaining uses; 0 means unlimited, and -1 means that this request used up the token
 	Orphan         bool              `json:"orphan"`
-	CreationTime   int64             `json:"creation_time"` // unix seconds
-	CreationTTL    int64             `json:"creation_ttl"`  // seconds
+	CreationTime   int64             `json:"creation_time"` // when the token was created, in Unix seconds
+	CreationTTL    int64             `json:"creation_ttl"`  // the token's original TTL in seconds
 	ExpireTime     *time.Time        `json:"expire_time"`   // null if the token never expires
 	IssueTime      time.Time         `json:"issue_time"`
-	TTL            int64             `json:"ttl"` // seconds left; 0 means no expiry
+	TTL            int64             `json:"ttl"` // remaining lifetime in seconds; 0 means no expiry
 	ExplicitMaxTTL int64             `json:"explicit_max_ttl"`
-	Period         int64             `json:"period,omitzero"` // seconds that each renewal grants
+	Period         int64             `json:"period,omitzero"` // TTL in seconds that a periodic token gets on each renewal
 	Role           string            `json:"role,omitzero"`   // role the token was created with
 	BoundCIDRs     []string          `json:"bound_cidrs,omitempty"`
 	Application    string            `json:"application,omitzero"` // application that owns the token
@@ -68,6 +68,6 @@ type TokenData struct {
 	// LastRenewalTime is LastRenewal in unix seconds.
 	LastRenewalTime int64  `json:"last_renewal_time,omitzero"`
 	EntityID        string `json:"entity_id"`
-	Type            string `json:"type"` // "service"
+	Type            string `json:"type"` // always "service"
 	Renewable       bool   `json:"renewable"`
 }

@@ -3,13 +3,13 @@ package wire
 // TokenRoleRequest is the body of POST auth/token/roles/:name. Absent fields are left unchanged. If
 // both the old and the new name of a setting are given, the one prefixed with "token_" wins.
 type TokenRoleRequest struct {
-	AllowedPolicies        StringList `json:"allowed_policies,omitzero"` // if this and allowed_policies_glob are empty, the creator's policies are allowed
+	AllowedPolicies        StringList `json:"allowed_policies,omitzero"` // policies that the role's tokens may have; if this and allowed_policies_glob are empty, the policies of the calling token
 	DisallowedPolicies     StringList `json:"disallowed_policies,omitzero"`
-	AllowedPoliciesGlob    StringList `json:"allowed_policies_glob,omitzero"` // '*' matches any string
+	AllowedPoliciesGlob    StringList `json:"allowed_policies_glob,omitzero"` // patterns for allowed policy names, in which '*' matches any string
 	DisallowedPoliciesGlob StringList `json:"disallowed_policies_glob,omitzero"`
 	Orphan                 Bool       `json:"orphan,omitzero"`
-	Renewable              Bool       `json:"renewable,omitzero"`   // default true
-	PathSuffix             String     `json:"path_suffix,omitzero"` // appended to the creation path of the role's tokens
+	Renewable              Bool       `json:"renewable,omitzero"`   // whether the role's tokens can be renewed; default true
+	PathSuffix             String     `json:"path_suffix,omitzero"` // suffix for the path that a token lookup reports for the role's tokens
 	TokenType              String     `json:"token_type,omitzero"`  // "service" or "default-service"
 
 	TokenTTL             Duration   `json:"token_ttl,omitzero"` // default TTL of the role's tokens
@@ -18,7 +18,7 @@ type TokenRoleRequest struct {
 	TokenPeriod          Duration   `json:"token_period,omitzero"`
 	Period               Duration   `json:"period,omitzero"` // old name for token_period
 	TokenNumUses         Int        `json:"token_num_uses,omitzero"`
-	TokenBoundCIDRs      StringList `json:"token_bound_cidrs,omitzero"` // addresses and prefixes
+	TokenBoundCIDRs      StringList `json:"token_bound_cidrs,omitzero"` // IP addresses and CIDR ranges allowed to use the role's tokens
 	BoundCIDRs           StringList `json:"bound_cidrs,omitzero"`       // old name for token_bound_cidrs
 	TokenNoDefaultPolicy Bool       `json:"token_no_default_policy,omitzero"`
 
@@ -41,7 +41,7 @@ type TokenRoleData struct {
 	Orphan                 bool     `json:"orphan"`
 	Renewable              bool     `json:"renewable"`
 	PathSuffix             string   `json:"path_suffix"`
-	TokenType              string   `json:"token_type"` // as configured; "default-service" if unset
+	TokenType              string   `json:"token_type"` // the role's configured token type; "default-service" if unset
 	TokenTTL               int64    `json:"token_ttl"`
 	TokenExplicitMaxTTL    int64    `json:"token_explicit_max_ttl"`
 	ExplicitMaxTTL         int64    `json:"explicit_max_ttl"`

@@ -9,25 +9,25 @@ import (
 
 // Option values for sign, verify, encrypt and decrypt.
 const (
-	HashSHA1     = "sha1" // verify only
+	HashSHA1     = "sha1" // allowed for verification, but not for signing
 	HashSHA2_224 = "sha2-224"
-	HashSHA2_256 = "sha2-256" // the default
+	HashSHA2_256 = "sha2-256" // the default hash
 	HashSHA2_384 = "sha2-384"
 	HashSHA2_512 = "sha2-512"
 	HashSHA3_224 = "sha3-224"
 	HashSHA3_256 = "sha3-256"
 	HashSHA3_384 = "sha3-384"
 	HashSHA3_512 = "sha3-512"
-	HashNone     = "none" // pkcs1v15 and prehashed only
+	HashNone     = "none" // allowed only for prehashed input with pkcs1v15 padding
 
-	PaddingPSS      = "pss" // the default
+	PaddingPSS      = "pss" // the default padding for RSA signatures
 	PaddingPKCS1v15 = "pkcs1v15"
 
-	MarshalingASN1 = "asn1" // the default: DER for ECDSA, standard base64
-	MarshalingJWS  = "jws"  // R||S for ECDSA, unpadded base64url for every type
+	MarshalingASN1 = "asn1" // the default signature format: standard base64, with ECDSA signatures in DER
+	MarshalingJWS  = "jws"  // unpadded base64url, with ECDSA signatures as R||S
 
-	SaltAuto = "auto" // the default: maximum length when signing, detected when verifying
-	SaltHash = "hash" // same length as the hash
+	SaltAuto = "auto" // the default PSS salt length: the maximum when signing, detected when verifying
+	SaltHash = "hash" // the PSS salt is as long as the hash
 )
 
 // MaxBatch is the maximum number of items in batch_input.
@@ -79,7 +79,7 @@ type SignOptions struct {
 	Prehashed           Bool   `json:"prehashed,omitzero"`
 	SignatureAlgorithm  string `json:"signature_algorithm,omitzero"`
 	MarshalingAlgorithm string `json:"marshaling_algorithm,omitzero"`
-	SaltLength          String `json:"salt_length,omitzero"` // "auto", "hash" or a number of bytes
+	SaltLength          String `json:"salt_length,omitzero"` // RSA-PSS salt length: "auto", "hash" or a number of bytes
 }
 
 // SignRequest is the body of POST <mount>/sign/:name[/:hash]. Input is required unless BatchInput
@@ -97,7 +97,7 @@ type SignItem struct {
 	Input      Bytes  `json:"input,omitzero"`
 	Context    Bytes  `json:"context,omitzero"`
 	KeyVersion Int    `json:"key_version,omitzero"` // defaults to the request's key_version
-	Reference  string `json:"reference,omitzero"`   // echoed in the result
+	Reference  string `json:"reference,omitzero"`   // caller's label for this item, echoed in its result
 }
 
 // SignData is the response data for a single sign request.
@@ -107,9 +107,9 @@ type SignData struct {
 }
 
 // BatchData is the response data for a batch: one result per item, in order, each with its own
-// error. If an item fails, the status is 400 for encrypt and decrypt, and 200 for other operations.
-// PartialFailureResponseCode overrides that status for rewrap. It does so for encrypt and decrypt
-// only if at least one item succeeded.
+// error. If an item fails, the HTTP status is 400 for encrypt and decrypt, and 200 for other
+// operations. An encrypt, decrypt or rewrap request can choose another status with
+// PartialFailureResponseCode. Encrypt and decrypt ignore that field if every item failed.
 type BatchData[T any] struct {
 	BatchResults []T `json:"batch_results"`
 }

@@ -26,23 +26,23 @@ const (
 
 // States of a key version.
 const (
-	StatePending     = "pending"     // published, does not sign yet
-	StateActive      = "active"      // signs, verifies, encrypts, decrypts
-	StateSuspended   = "suspended"   // unusable until resumed
-	StateRetired     = "retired"     // verifies and decrypts only
-	StateCompromised = "compromised" // permanently unusable
+	StatePending     = "pending"     // the version is published, but does not sign yet
+	StateActive      = "active"      // the version can sign, verify, encrypt and decrypt
+	StateSuspended   = "suspended"   // the version is unusable until resumed
+	StateRetired     = "retired"     // the version can only verify and decrypt
+	StateCompromised = "compromised" // the version is permanently unusable
 	StateDestroyed   = "destroyed"   // the private key is erased
 )
 
 // KeyCreateRequest is the body of POST <mount>/keys/:name. The response data is [KeyData]. An
 // existing key is returned unchanged, with a warning.
 type KeyCreateRequest struct {
-	Type                 string   `json:"type,omitzero"` // default aes256-gcm96
+	Type                 string   `json:"type,omitzero"` // key type; default aes256-gcm96
 	Derived              Bool     `json:"derived,omitzero"`
 	ConvergentEncryption Bool     `json:"convergent_encryption,omitzero"`
 	Exportable           Bool     `json:"exportable,omitzero"`             // true is rejected with a 400
 	AllowPlaintextBackup Bool     `json:"allow_plaintext_backup,omitzero"` // true is rejected with a 400
-	AutoRotatePeriod     Duration `json:"auto_rotate_period,omitzero"`     // 0, or at least an hour
+	AutoRotatePeriod     Duration `json:"auto_rotate_period,omitzero"`     // time between automatic rotations: at least an hour, or 0 to disable them
 	KeySize              Int      `json:"key_size,omitzero"`               // size of an hmac key in bytes: 32 (default) to 512
 	Context              Bytes    `json:"context,omitzero"`
 }
@@ -51,7 +51,7 @@ type KeyCreateRequest struct {
 // The response data is [KeyData].
 type KeyConfigRequest struct {
 	MinDecryptionVersion Int      `json:"min_decryption_version,omitzero"`
-	MinEncryptionVersion Int      `json:"min_encryption_version,omitzero"` // 0 means the latest version
+	MinEncryptionVersion Int      `json:"min_encryption_version,omitzero"` // oldest version allowed to sign or encrypt; 0 sets no minimum
 	DeletionAllowed      Bool     `json:"deletion_allowed,omitzero"`
 	Exportable           Bool     `json:"exportable,omitzero"`             // true is rejected with a 400
 	AllowPlaintextBackup Bool     `json:"allow_plaintext_backup,omitzero"` // true is rejected with a 400
@@ -61,28 +61,28 @@ type KeyConfigRequest struct {
 
 // KeyTrimRequest is the body of POST <mount>/keys/:name/trim. The response data is [KeyData].
 type KeyTrimRequest struct {
-	MinAvailableVersion Int `json:"min_available_version,omitzero"` // earlier versions are erased
+	MinAvailableVersion Int `json:"min_available_version,omitzero"` // oldest version to keep; earlier versions are erased
 }
 
 // KeysConfigRequest is the body of POST <mount>/config/keys. Absent fields are left unchanged. The
 // response data is [KeysConfig].
 type KeysConfigRequest struct {
 	DisableUpsert       Bool     `json:"disable_upsert,omitzero"`        // false is rejected with a 400
-	DeletionGracePeriod Duration `json:"deletion_grace_period,omitzero"` // applies to future deletions; 0 destroys keys immediately
+	DeletionGracePeriod Duration `json:"deletion_grace_period,omitzero"` // time from a key's deletion to its destruction, which may be 0; keys already deleted are not affected
 }
 
 // KeysConfig is the response data for GET <mount>/config/keys: settings that all keys of a mount
 // share.
 type KeysConfig struct {
 	DisableUpsert       bool  `json:"disable_upsert"`        // always true: encrypt never creates a key
-	DeletionGracePeriod int64 `json:"deletion_grace_period"` // seconds
+	DeletionGracePeriod int64 `json:"deletion_grace_period"` // seconds from a key's deletion to its destruction
 }
 
 // DeletedKeys is the response data for LIST <mount>/keys?deleted=true: the keys that are deleted
 // and not destroyed yet.
 type DeletedKeys struct {
 	Keys    []string              `json:"keys"`
-	KeyInfo map[string]DeletedKey `json:"key_info"` // by name
+	KeyInfo map[string]DeletedKey `json:"key_info"` // deletion details, by key name
 }
 
 // DeletedKey holds a key's deletion time and the earliest time it may be destroyed.
@@ -91,35 +91,35 @@ type DeletedKey struct {
 	DestroyTime  time.Time `json:"destroy_time"`
 }
 
-// KeyData is the response data for GET <mount>/keys/:name and for create, config and rotate.
-// Vault's standard fields are always present, and versions are always numbers.
+// KeyData is the response data for GET <mount>/keys/:name and for creating, configuring or rotating
+// a key. Vault's standard fields are always present, and version fields are always JSON numbers.
 type KeyData struct {
 	Name                 string      `json:"name"`
 	Type                 string      `json:"type"`
 	Keys                 KeyVersions `json:"keys"`
 	LatestVersion        int         `json:"latest_version"`
-	DefaultVersion       int         `json:"default_version,omitzero"` // version that signs and encrypts by default; release 0.4 does not send it
+	DefaultVersion       int         `json:"default_version,omitzero"` // version that signs and encrypts by default; Signet 0.4 servers omit this field
 	MinAvailableVersion  int         `json:"min_available_version"`
 	MinDecryptionVersion int         `json:"min_decryption_version"`
 	MinEncryptionVersion int         `json:"min_encryption_version"`
-	AutoRotatePeriod     int64       `json:"auto_rotate_period"` // seconds
+	AutoRotatePeriod     int64       `json:"auto_rotate_period"` // seconds between automatic rotations
 	DeletionAllowed      bool        `json:"deletion_allowed"`
 	Derived              bool        `json:"derived"`
 	Exportable           bool        `json:"exportable"`                           // always false
 	AllowPlaintextBackup bool        `json:"allow_plaintext_backup"`               // always false
-	ImportedKey          bool        `json:"imported_key"`                         // the key was imported and has not been rotated since
-	ImportedKeyRotates   Bool        `json:"imported_key_allow_rotation,omitzero"` // imported keys only
+	ImportedKey          bool        `json:"imported_key"`                         // true if the key was imported and has not been rotated since
+	ImportedKeyRotates   Bool        `json:"imported_key_allow_rotation,omitzero"` // whether Signet may rotate the key; present only for imported keys
 	SupportsEncryption   bool        `json:"supports_encryption"`
 	SupportsDecryption   bool        `json:"supports_decryption"`
 	SupportsSigning      bool        `json:"supports_signing"`
 	SupportsDerivation   bool        `json:"supports_derivation"`
 	KeySize              int         `json:"key_size,omitzero"`           // size in bytes; hmac keys only
-	RotationLeadTime     int64       `json:"rotation_lead_time,omitzero"` // seconds; absent if new versions are active immediately
+	RotationLeadTime     int64       `json:"rotation_lead_time,omitzero"` // seconds that a new version stays pending; absent if new versions are active immediately
 	Issuer               string      `json:"issuer,omitzero"`             // issuer that owns the key; absent for a transit key
 
-	// VersionStates lists the versions of a symmetric key that are not active, since Keys holds
-	// only their creation times. Each value is one of the State constants, or VersionSpent. The
-	// field is absent if all versions are active.
+	// VersionStates gives the state of each non-active version of a symmetric key, because Keys
+	// shows no states for symmetric keys. Each value is one of the State constants, or
+	// VersionSpent. The field is absent if all versions are active.
 	VersionStates map[string]string `json:"version_states,omitzero"`
 }
 
@@ -130,7 +130,7 @@ const ExportPublicKey = "public-key"
 type KeyExport struct {
 	Name string            `json:"name"`
 	Type string            `json:"type"`
-	Keys map[string]string `json:"keys"` // public keys by version, formatted as in a key read unless ?format= is der or pem
+	Keys map[string]string `json:"keys"` // public keys by version, in the same format as GET <mount>/keys/:name unless ?format= is der or pem
 }
 
 // VersionSpent marks an active version that still decrypts but no longer encrypts. Either it has
@@ -143,11 +143,11 @@ type KeyVersions map[string]KeyVersion
 // KeyVersion describes one key version. A symmetric version has no Name, and is encoded as just its
 // creation time in Unix seconds.
 type KeyVersion struct {
-	Name             string    // P-256, P-384, P-521, ed25519, rsa-2048, rsa-3072, rsa-4096
-	PublicKey        string    // SPKI PEM; for ed25519 32 bytes in standard base64
-	CertificateChain string    // empty if there is none
-	CreationTime     time.Time // RFC 3339 with nanoseconds
-	KID              string    // as in JOSE headers; by default the RFC 7638 thumbprint
+	Name             string    // curve or key type: P-256, P-384, P-521, ed25519, rsa-2048, rsa-3072 or rsa-4096
+	PublicKey        string    // public key as SPKI PEM; for ed25519, the raw 32 bytes in standard base64
+	CertificateChain string    // empty if the version has no certificate
+	CreationTime     time.Time // encoded as RFC 3339 with nanoseconds
+	KID              string    // key ID used in JOSE headers; by default the RFC 7638 thumbprint
 	State            string    // one of the State constants
 }
 
