@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// Types of internal packages that the server and the API need.
+// Aliases that make types of internal packages available to the server and the API.
 type (
 	Config       = config.Config
 	BackupPlan   = config.BackupPlan
@@ -21,10 +21,10 @@ type (
 // MinBackupEvery is the shortest interval between scheduled backups.
 const MinBackupEvery = config.MinBackupEvery
 
-// TokenFrom wraps a token from a request body.
+// TokenFrom converts a string from a request body to a Token.
 func TokenFrom(text string) Token { return credential.TokenFrom(text) }
 
-// SecretIDFrom wraps a secret id from a request body.
+// SecretIDFrom converts a string from a request body to a SecretIDText.
 func SecretIDFrom(text string) SecretIDText { return credential.SecretIDFrom(text) }
 
 // Quote formats a caller-supplied value for an error message. It hides a value that may be a secret

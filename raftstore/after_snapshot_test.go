@@ -7,9 +7,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A follower must accept the first append after a snapshot more than once. The leader repeats it if
-// the response is lost, and the next leader may send it with different entries. Either way, the
-// append's previous entry exists only in the snapshot.
+// The first AppendEntries after a snapshot refers to a previous entry that exists only in the
+// snapshot. A follower must accept such a request more than once: the leader resends it if the
+// response is lost, and a new leader may send it with different entries.
 func TestTheFirstAppendAfterASnapshotComesAgain(t *testing.T) {
 	t.Parallel()
 	c, leader := newScripted(t)
@@ -29,7 +29,7 @@ func TestTheFirstAppendAfterASnapshotComesAgain(t *testing.T) {
 	for i, a := range []*raft.AppendEntriesRequest{
 		first, first,
 		appendOf(6, meta.Index, meta.Term+1, meta.Index+1, "of another history"),
-		appendOf(6, meta.Index, meta.Term, meta.Index+1), // must not commit the leftover
+		appendOf(6, meta.Index, meta.Term, meta.Index+1), // this empty append must not commit the entry left by the previous leader
 		appendOf(6, meta.Index, meta.Term, meta.Index+1, "two"),
 	} {
 		var answer raft.AppendEntriesResponse

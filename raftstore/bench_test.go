@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// BenchmarkPropose runs 64 callers that enqueue under one lock, like callers that number their
-// entries.
+// BenchmarkPropose runs 64 concurrent proposers. They enqueue under one lock, as real callers do to
+// give their entries sequence numbers.
 func BenchmarkPropose(b *testing.B) {
 	s, err := Open(Options{Dir: b.TempDir(), Dev: true}, newRecorder())
 	if err != nil {

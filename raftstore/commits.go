@@ -6,20 +6,20 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// commitNotifier tells followers about new commits immediately. On its own, raft tells them only
-// after CommitTimeout or with the next append, which they must sync first. That delay would slow
-// everything that waits for followers to apply an entry, especially revocation barriers.
+// commitNotifier tells followers about new commits immediately. Without it, a follower learns of a
+// commit only after raft's CommitTimeout, or after syncing the next append to disk. That delay
+// would slow revocations, which wait until all followers have applied them.
 //
 // A notification is an ordinary empty AppendEntries request. It names an entry that the follower
 // has, and carries a term in which this node was the leader. It is therefore safe even if it is
 // delayed, duplicated or lost, or if the sender has been deposed.
 type commitNotifier struct {
 	send    func(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error
-	senders *sync.WaitGroup // sender goroutines
+	senders *sync.WaitGroup // tracks the goroutines that send notifications
 
 	mu        sync.Mutex // guards the fields below; never held while sending
-	closed    bool       // no new sends may start
-	term      uint64     // latest term as leader, taken from raft's requests
+	closed    bool       // true once close was called; no new sends may start
+	term      uint64     // latest term in which this node was the leader, as seen in its AppendEntries requests
 	newest    *raft.Log  // newest committed entry, or nil
 	followers map[raft.ServerID]*followerProgress
 }
@@ -27,8 +27,8 @@ type commitNotifier struct {
 // followerProgress is the leader's view of one follower during one term.
 type followerProgress struct {
 	address     raft.ServerAddress
-	template    raft.AppendEntriesRequest // sender and term for notifications
-	matchIndex  uint64                    // the follower's log matches ours up to here
+	template    raft.AppendEntriesRequest // base request for notifications, holding the leader's identity and term
+	matchIndex  uint64                    // highest index at which the follower's log is known to match the leader's
 	commitIndex uint64                    // commit index known to the follower
 	sending     bool
 }
@@ -77,7 +77,8 @@ func (c *commitNotifier) due(id raft.ServerID, f *followerProgress) bool {
 	return c.newest != nil && c.followers[id] == f && f.commitIndex < c.newest.Index && c.newest.Index <= f.matchIndex
 }
 
-// notify starts a sender for the follower if one is needed and none is running. mu must be held.
+// notify starts a goroutine that sends notifications to the follower, if a notification is due and
+// no such goroutine is running. mu must be held.
 func (c *commitNotifier) notify(id raft.ServerID, f *followerProgress) {
 	if f.sending || c.closed || !c.due(id, f) {
 		return
@@ -104,7 +105,7 @@ func (c *commitNotifier) sendTo(id raft.ServerID, f *followerProgress) bool {
 	err := c.send(id, address, &request, &answer)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err != nil || !answer.Success { // no retry: raft's next append carries the commit index
+	if err != nil || !answer.Success { // the send failed; raft's next append will carry the commit index anyway
 		f.sending = false
 		return false
 	}

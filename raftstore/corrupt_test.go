@@ -76,7 +76,8 @@ func TestCorruptLogFile(t *testing.T) {
 	}
 }
 
-// forgeMetas sets one field in both meta pages and fixes their checksums.
+// forgeMetas writes n at the given offset in both of bbolt's meta pages, and recomputes their
+// checksums.
 func forgeMetas(file []byte, at int, n uint64) []byte {
 	const boltHeaderSize, boltMetaSize = 16, 64
 	for page := range 2 {

@@ -16,8 +16,8 @@ import (
 	"time"
 )
 
-// childEnv holds the data directory of a child process, which proposes numbered entries and prints
-// each number once it is acknowledged.
+// childEnv names the environment variable that passes a data directory to a child process. The
+// child proposes numbered entries and prints each number once it is acknowledged.
 const childEnv = "RAFTSTORE_TEST_CHILD"
 
 func child(dir string) int {
@@ -46,7 +46,8 @@ func child(dir string) int {
 	}
 	limit, _ := strconv.Atoi(os.Getenv(childEnv + "_LIMIT"))
 	for n := len(b.read()); limit == 0 || n < limit; n++ {
-		// Propose two at a time, so that kills also hit batches.
+		// Propose two entries at a time, so that the process is sometimes killed while writing a
+		// batch.
 		p, q := s.Enqueue(fmt.Appendf(nil, "n:%d", n)), s.Enqueue(fmt.Appendf(nil, "n:%d", n+1))
 		for _, p := range []*Proposal{p, q} {
 			if _, err := p.Wait(ctx); err != nil {
@@ -88,8 +89,9 @@ func TestKillLosesNothing(t *testing.T) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		// Every third kill is timed from the launch, so that some land during startup. The others
-		// wait for an acknowledgement, so that the children make progress on a busy machine too.
+		// In every third round, the kill timer starts at launch, so that some children die during
+		// startup. In other rounds it starts at the first acknowledgement, so that entries get
+		// written even on a busy machine.
 		delay := time.Duration(20+rand.IntN(400)) * time.Millisecond
 		kill := time.AfterFunc(testTimeout, func() { cmd.Process.Kill() })
 		startCountdown := sync.OnceFunc(func() { kill.Reset(delay) })

@@ -26,7 +26,7 @@ const (
 // dataDir is a data directory that this process has locked.
 type dataDir struct {
 	path string
-	lock *os.File // flock held while open
+	lock *os.File // the lock file, on which this process holds an flock until close
 }
 
 // openDataDir creates path if necessary, locks it, removes temporary files left by a crash and
@@ -39,7 +39,7 @@ func openDataDir(path string) (_ *dataDir, err error) {
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return nil, fmt.Errorf("creating the data directory: %w", err)
 	}
-	// Do this before opening the lock file, so that no other user can plant one.
+	// Restrict the directory first, so that no other user can plant a lock file in it.
 	if err := os.Chmod(path, 0o700); err != nil {
 		return nil, fmt.Errorf("restricting the data directory's permissions (this user must own it): %w", err)
 	}
@@ -66,8 +66,8 @@ func (d *dataDir) file(name string) string { return filepath.Join(d.path, name) 
 
 func (d *dataDir) close() { closeLock(d.lock) }
 
-// removeTempFiles removes partial files and snapshots left by a crash. The lock is held, so none is
-// still being written. Temporary files with other names belong to other packages.
+// removeTempFiles removes partial files and snapshots left by a crash. The directory is locked, so
+// no other process can be writing them. Temporary files of other packages are left alone.
 func (d *dataDir) removeTempFiles() error {
 	for _, name := range []string{logFile, nodeKeyFile, nodeIDFile, incarnationFile, nodeCertFile, memberListFile} {
 		if err := os.RemoveAll(d.file(name + tempSuffix)); err != nil {

@@ -6,7 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The duplicate descriptor stands in for a child process between fork and exec.
+// Closing the directory must release its lock even if a forked child still has the lock file open.
+// A duplicated descriptor simulates that child.
 func TestCloseUnlocksDespiteAnInheritedDescriptor(t *testing.T) {
 	t.Parallel()
 	dir, err := openDataDir(t.TempDir())

@@ -10,14 +10,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// appliedFile holds a lower bound on the index that this node has applied. Raft does not persist
-// that index. Without this file, a restarted node would follow even a leader that was rolled back
-// to older data.
+// appliedFile holds a lower bound on this node's applied index, which raft does not persist. With
+// it, a restarted node can detect a leader whose data was rolled back to before that index.
 const appliedFile = "applied"
 
-// recoveredFile holds the last log index at the time an operator ran a quorum recovery on this
-// node. Afterwards, another survivor with a shorter log may become the leader. This node may then
-// discard applied entries up to this index, because the operator accepted that loss.
+// recoveredFile holds this node's last log index at the time of a quorum recovery. After a
+// recovery, a node with a shorter log may become the leader. This node may then discard applied
+// entries up to the recorded index, because the operator accepted that loss.
 const recoveredFile = "recovered"
 
 // persistApplied writes the applied index every second until the store stops. The file is not
@@ -46,15 +45,16 @@ func (s *Store) persistApplied() {
 	}
 }
 
-// appliedMark tracks the applied index on disk and the latest one seen by this process.
+// appliedMark holds two values of the applied index: the one in appliedFile (stored), and the one
+// last passed to update (seen).
 type appliedMark struct{ stored, seen uint64 }
 
 // update takes the current applied index and reports whether to write it to disk. An index below
 // the stored index is normally ignored, because raft replays the log after a restart.
 //
-// An index that falls while the process runs is written. It means that an older snapshot from
-// another survivor has replaced the state after a recovery. Keeping the higher index would make the
-// node mistake a later, legitimate log truncation for divergence.
+// The exception is an index that has decreased since the previous call. That happens after a quorum
+// recovery, when another node's older snapshot replaces the state. The lower index must be written,
+// or the node would mistake a later, legitimate log truncation for divergence.
 func (m *appliedMark) update(i uint64) bool {
 	fell := i < m.seen
 	m.seen = i
@@ -90,19 +90,22 @@ func readMark(d *dataDir, file string) uint64 {
 	return binary.BigEndian.Uint64(b)
 }
 
-// diverged returns the error for a leader that overwrites applied entries, starting at the given
-// index. There are two possible causes. The other nodes may have been rolled back to older data,
-// leaving only this node with the acknowledged writes. Or this node ran a release that let raft
-// apply uncommitted entries. A restart usually cures the second case, because the node stopped
-// before it recorded those entries in appliedFile.
+// diverged returns the error to report when a leader tries to overwrite applied entries, starting
+// at index "from". There are two possible causes.
+//
+// The other nodes may have been rolled back to older data, so that only this node has the
+// acknowledged writes.
+//
+// Or this node ran an old release with a bug that applied uncommitted entries. A restart usually
+// fixes that case, because the node stops before it records those entries in appliedFile.
 func (r *logStore) diverged(from uint64) error {
 	return fmt.Errorf("%w: entries %d to %d in %s; start this node again; if it stops again, keep its data and compare it with the other nodes before anything is wiped: either side may hold the only copy of acknowledged writes; the audit logs list them",
 		ErrDiverged, from, r.applied(), r.path)
 }
 
-// checkLogComplete returns ErrLogLost if this node has applied entries that it no longer stores.
-// The argument is the last index in the log or snapshot. Entries reach the disk before they are
-// applied, so this happens only if files were lost or replaced by older copies.
+// checkLogComplete returns ErrLogLost if this node's applied index exceeds held, the last index in
+// its log or snapshot. Entries reach the disk before they are applied, so this happens only if
+// files were lost or replaced by older copies.
 func (d *dataDir) checkLogComplete(held uint64) error {
 	applied := readApplied(d)
 	if held >= applied {
@@ -129,9 +132,10 @@ func (s *Store) checkSnapshotInstall(req *raft.InstallSnapshotRequest) error {
 	return err
 }
 
-// lowerApplied lowers the index in appliedFile before an older snapshot replaces recovered state.
-// This keeps the discarded entries from being reported as diverged or lost later. The write is
-// synced, so that a power failure cannot leave the new snapshot next to the old, higher index.
+// lowerApplied lowers the index in appliedFile. It runs after a quorum recovery, just before the
+// node installs a snapshot older than its state. Otherwise the discarded entries would later be
+// reported as diverged or lost. The write is synced, so that a power failure cannot bring back the
+// higher index.
 func (s *Store) lowerApplied(index uint64) error {
 	if err := s.dir.replace(appliedFile, encodeMark(index)); err != nil {
 		return err

@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The applied mark does not fall during replay after a restart, but does fall when an older
-// snapshot replaces the state.
+// The applied index on disk must not decrease while the log is replayed after a restart. It must
+// decrease when an older snapshot replaces the state.
 func TestTheMarkOfWhatIsApplied(t *testing.T) {
 	t.Parallel()
 	m := appliedMark{stored: 1000}
@@ -20,8 +20,8 @@ func TestTheMarkOfWhatIsApplied(t *testing.T) {
 		applied uint64
 		moves   bool
 	}{
-		{0, false}, {500, false}, {1000, false}, {1001, true}, {1001, false}, {1010, true}, // snapshot, replay, new entries
-		{990, true}, {990, false}, {995, true}, {1020, true}, // an older snapshot, and new entries
+		{0, false}, {500, false}, {1000, false}, {1001, true}, {1001, false}, {1010, true}, // the node restarts, replays its log and applies new entries
+		{990, true}, {990, false}, {995, true}, {1020, true}, // the node installs an older snapshot and applies new entries
 	} {
 		if m.update(c.applied) != c.moves {
 			t.Errorf("step %d: %d is written down: %t", i, c.applied, !c.moves)
@@ -63,7 +63,7 @@ func TestASnapshotOfLessThanIsApplied(t *testing.T) {
 			t.Errorf("term %d, index %d: %v", fine.Term, fine.LastLogIndex, err)
 		}
 	}
-	// State that came from a recovery may be replaced by an older snapshot.
+	// After a quorum recovery, the node accepts a snapshot that is older than its state.
 	must(t, writeMark(victim.dir, recoveredFile, at))
 	must(t, writeMark(victim.dir, appliedFile, at))
 	must(t, victim.checkSnapshotInstall(request(victim.Term(), at-1)))

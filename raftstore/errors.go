@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Outcomes of a write that the state machine neither applied nor rejected.
+// Errors for a write that got no result from the state machine.
 var (
 	// ErrNotLeader means that this node is not the leader. The entry was not appended and never
 	// will be.
@@ -20,7 +20,8 @@ var (
 	ErrUnknownOutcome = errors.New("the outcome of the write is unknown, read the state before trying again")
 )
 
-// Causes of ErrNotProposed, and errors of calls other than proposals.
+// General errors of the store. A proposal returns them wrapped in ErrNotProposed; other calls
+// return them directly.
 var (
 	ErrBootstrapped    = errors.New("this node already holds cluster state: use another data directory to start a new cluster")
 	ErrNotBootstrapped = errors.New("this node holds no cluster state: initialize it first")
@@ -42,7 +43,8 @@ var (
 	ErrPortMissing = errors.New("this node belongs to a cluster but was started without its cluster port: set cluster_addr to its previous value")
 
 	// ErrIdentity means that an identity file does not parse, or is missing although the node has
-	// state. It is never regenerated, because the other nodes know the old identity.
+	// state. The file is never regenerated, because the other nodes would not recognise a new
+	// identity.
 	ErrIdentity = errors.New("the identity of this node is damaged: restore the file from a copy of this data directory; without one, " + startOver)
 
 	// ErrLevel means that the cluster's feature level is too high for this build. The directory is

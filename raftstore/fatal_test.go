@@ -63,7 +63,7 @@ func TestFatalStopsTheMachine(t *testing.T) {
 	}
 }
 
-// After a failure the adapter blocks every call to the machine, even if raft keeps calling.
+// After a fatal error, the FSM adapter passes no further calls from raft to the state machine.
 func TestFailedAdapterIsDeaf(t *testing.T) {
 	t.Parallel()
 	b := newRecorder()
@@ -88,7 +88,7 @@ func TestRestoreThatFailsIsFatal(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	s := openLeader(t, dir, newRecorder())
-	for range 2 { // an older snapshot must not be tried instead
+	for range 2 { // take two snapshots, to check that Open does not fall back to the older one
 		propose(t, s, "a")
 		if err := s.Snapshot(testContext(t)); err != nil {
 			t.Fatal(err)
@@ -103,7 +103,7 @@ func TestRestoreThatFailsIsFatal(t *testing.T) {
 		t.Errorf("Open: %v", err)
 	}
 	b.refuse = nil
-	openLeader(t, dir, b) // the lock was released
+	openLeader(t, dir, b) // this works only if the failed Open released the directory lock
 }
 
 // faultyStorage wraps the log file and fails writes on demand.
@@ -143,7 +143,7 @@ func TestFailedWriteStopsTheNode(t *testing.T) {
 	_, err := s.Propose(testContext(t), []byte("lost"))
 	wantErr(t, err, ErrUnknownOutcome, ErrStorageFailed, errDisk)
 	wantErr(t, fatalOf(t, s), ErrStorageFailed, errDisk)
-	disk.logs = false // the next write would succeed, and must not be tried
+	disk.logs = false // the disk works again, but the store must still refuse to write
 	if err := s.logStore.StoreLog(&raft.Log{Index: 99, Term: 9}); !errors.Is(err, ErrStorageFailed) {
 		t.Errorf("a write after a failed one: %v", err)
 	}
@@ -168,12 +168,13 @@ func TestFailedTermStopsTheNode(t *testing.T) {
 		wantErr(t, fatalOf(t, s), ErrStorageFailed, errDisk)
 		closeStore(t, s)
 		b := newRecorder()
-		s = openLeader(t, dir, b) // recovers once the disk works
+		s = openLeader(t, dir, b) // the node starts normally once the disk works again
 		propose(t, s, "a")
 	}
 }
 
-// A write that fails on a really full disk, with the reserve disabled, stops the node.
+// A node stops if a write fails because the disk is full. The test disables the free-space reserve,
+// which would otherwise refuse the write earlier.
 func TestFullDiskWhileWriting(t *testing.T) {
 	t.Parallel()
 	mount := tmpfs(t, "4m")
@@ -203,7 +204,7 @@ func TestFullDiskWhileWriting(t *testing.T) {
 	} else if wantErr(t, err, ErrStorageFailed); errors.Is(err, ErrCorruptStore) {
 		t.Errorf("a full disk is called corruption: %v", err)
 	}
-	// On a larger disk, every acknowledged entry is present.
+	// After the data is copied to a larger disk, every acknowledged entry must be present.
 	bigger := filepath.Join(t.TempDir(), "data")
 	if err := os.CopyFS(bigger, os.DirFS(filepath.Join(mount, "data"))); err != nil {
 		t.Fatal(err)
@@ -219,7 +220,7 @@ func TestRaftThatStopsByItself(t *testing.T) {
 	t.Parallel()
 	b := newRecorder()
 	s := openLeader(t, t.TempDir(), b)
-	s.raft.Load().Raft.Shutdown() // as raft does when the node was removed
+	s.raft.Load().Raft.Shutdown() // simulate raft shutting itself down after the node's removal from the cluster
 	wantErr(t, fatalOf(t, s), ErrStopped)
 	_, err := s.Propose(testContext(t), []byte("x"))
 	wantErr(t, err, ErrNotProposed, ErrStopped)
@@ -274,8 +275,8 @@ func TestRottenEntryWhileRunning(t *testing.T) {
 	}
 }
 
-// The adapter passes only commands to the machine and maps each result to its entry. After a fatal
-// result, all remaining commands fail.
+// From a batch of log entries, the FSM adapter passes only the commands to the state machine, and
+// returns each result at its entry's position. After a fatal result, all remaining commands fail.
 func TestABatchOfTheAdapter(t *testing.T) {
 	t.Parallel()
 	b := newRecorder()

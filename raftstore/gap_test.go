@@ -104,8 +104,8 @@ func TestALeaderSendsNothingFromBeforeAGap(t *testing.T) {
 	waitFor(t, "the new node has everything", func() bool { return slices.Equal(b.read(), c.machines[0].read()) })
 }
 
-// A follower whose uncommitted entries extend past its installed snapshot rejects appends until it
-// gets a later snapshot.
+// A follower can have uncommitted entries beyond the snapshot that it installs. It then rejects
+// appends, and must recover once it gets a later snapshot.
 func TestALaterSnapshotFreesAFollowerWithLongLeftovers(t *testing.T) {
 	t.Parallel()
 	c := newMesh(t, 3)
@@ -113,7 +113,7 @@ func TestALaterSnapshotFreesAFollowerWithLongLeftovers(t *testing.T) {
 	c.waitApplied("one")
 	must(t, c.stores[2].Close())
 	c.leaveUncommitted(2, 40)
-	must(t, c.stores[0].TransferLeadership(testContext(t), "node1")) // to advance the term
+	must(t, c.stores[0].TransferLeadership(testContext(t), "node1")) // transfer leadership away and back to advance the term
 	waitFor(t, "node1 leads", c.stores[1].Leading)
 	must(t, c.stores[1].TransferLeadership(testContext(t), "node0"))
 	waitFor(t, "node0 leads", c.stores[0].Leading)

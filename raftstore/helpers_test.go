@@ -37,9 +37,9 @@ type recorder struct {
 	applies  int // number of Apply calls
 	restores int
 	released int
-	block    chan struct{} // a "block:" entry waits on this
-	blocked  chan struct{} // signaled when a "block:" entry starts waiting
-	refuse   error         // returned by Restore
+	block    chan struct{} // channel that Apply waits on when it gets a "block:" entry
+	blocked  chan struct{} // channel that Apply signals before it waits on block
+	refuse   error         // error for Restore to return, if any
 }
 
 func newRecorder() *recorder {

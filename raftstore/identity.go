@@ -21,8 +21,8 @@ import (
 
 // Identity identifies a node to its peers. It holds no secrets.
 type Identity struct {
-	NodeID      string // stable name in the cluster
-	Incarnation string // random per data directory: a wiped node that reuses its id gets a new one
+	NodeID      string // the node's permanent name in the cluster
+	Incarnation string // random ID of the data directory; it changes if the node is wiped, even if NodeID does not
 	Public      []byte // TLS public key, as a DER SubjectPublicKeyInfo (RFC 5280, section 4.1)
 }
 
@@ -91,8 +91,8 @@ func (i Identity) check(d *dataDir, wantID string) error {
 	return nil
 }
 
-// line and parseLine convert between a name and the contents of a one-line file. parseLine returns
-// "" for any other contents.
+// line returns the contents of a file that holds name as its only line. parseLine is the inverse,
+// and returns "" for malformed contents.
 func line(name string) []byte { return []byte(name + "\n") }
 
 func parseLine(data []byte) string {
@@ -104,8 +104,8 @@ func parseLine(data []byte) string {
 }
 
 // nodeKey is the node's private TLS key. It is stored unencrypted in node.key, mode 0600, because a
-// sealed node must be able to talk to its peers. Open reads it to validate it and derive the public
-// key. Only the cluster port, if there is one, keeps it in memory.
+// sealed node must be able to talk to its peers. The key stays in memory only if the node has a
+// cluster port. Otherwise Open just validates it and derives the public key.
 type nodeKey struct {
 	redact.Secret
 	key *ecdsa.PrivateKey

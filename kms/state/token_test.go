@@ -62,9 +62,8 @@ func TestADeletedTokenRoleEndsRenewals(t *testing.T) {
 	}
 }
 
-// tokenTree creates a token with many descendants. The argument wide is its number of children,
-// each with ten children of its own. The argument deep is the length of one further chain of
-// descendants.
+// tokenTree creates a parent token with many descendants. The parent gets "wide" children, each
+// with ten children of its own, plus a single chain that is "deep" tokens long.
 func tokenTree(tb testing.TB, wide, deep int) (m *machine, parent string, size int) {
 	tb.Helper()
 	m = newMachine(tb)
@@ -232,7 +231,7 @@ func TestExpiredTokensGoByReplicatedTimeOnly(t *testing.T) {
 func TestExpiredTokenIsNotRenewed(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
-	for i := range expireBatch + 1 { // one more expired token than a single command removes
+	for i := range expireBatch + 1 { // create one token more than a single command can expire
 		m.ok(token(fmt.Sprint("t", i), "", 500+int64(i)))
 	}
 	m.now = 1 << 40

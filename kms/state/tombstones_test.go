@@ -24,7 +24,7 @@ func readLines(lines ...string) (*tombstone.Set, error) {
 	return t, t.Done()
 }
 
-// entries returns a line with n token entries, whose IDs count up from the first argument.
+// entries returns a tombstone line that revokes n JWTs with consecutive IDs, starting at "from".
 func entries(from, n int) string {
 	var b []byte
 	for i := range n {

@@ -6,8 +6,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// The upgrade makes tokens of deleted roles non-renewable, so that a recreated role cannot renew
-// them.
+// Raising the feature level makes tokens of deleted roles non-renewable, so that a recreated role
+// cannot renew them.
 func TestTheUpgradeEndsRenewalsOfDeletedRoles(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
@@ -30,8 +30,9 @@ func TestTheUpgradeEndsRenewalsOfDeletedRoles(t *testing.T) {
 	}
 }
 
-// An issuer created below feature level 2 loses its revocations when destroyed. Banning its kids
-// does not stop tokens without a kid, so those are refused separately.
+// An issuer created below feature level 2 loses its revocations when destroyed, so importing its
+// key again could make revoked tokens valid. Tokens with a kid stay invalid, because the old kids
+// cannot be reused. Tokens without a kid must be refused separately.
 func TestTheKeyOfAnOlderIssuerComesBackForTokensWithAKID(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
@@ -61,8 +62,9 @@ func TestAFingerprintIsLeftOutDuringAnUpgrade(t *testing.T) {
 	}
 }
 
-// Below feature level 2, revocation entries were kept only for the token lifetimes that profiles
-// allow. The upgrade extends them to cover tokens that a key signed before it was imported.
+// Below feature level 2, a revocation was kept only for the longest lifetime that a profile allows.
+// Tokens signed before their key was imported can live longer, so the upgrade must extend the
+// revocations.
 func TestTheUpgradeKeepsRevocationsForAFormerSignersTokens(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

@@ -164,7 +164,7 @@ func TestMovesThatAreNone(t *testing.T) {
 	m.refused(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 1, State: stored.Suspended}, stateerr.ErrIssuerDeleted)
 }
 
-// A version that was retired while it was suspended comes back retired, and never
+// If a suspended version is replaced by a rotation, it can be re-enabled only as retired, and never
 // signs again.
 func TestASuspendedVersionThatRetiredComesBackRetired(t *testing.T) {
 	t.Parallel()

@@ -15,7 +15,7 @@ type Health struct {
 	Initialized bool
 	Sealed      bool
 	Serving     bool
-	Standby     bool // serving as a follower, or serving with a wrong clock
+	Standby     bool // true if the node serves requests but is a follower or has a wrong clock
 	Reason      string
 	Why         string
 	Now         time.Time

@@ -15,8 +15,8 @@ func (s *Service) MayReadMetrics(c *node.Call) error {
 	return s.node.Read(c, node.Operation{Name: "sys/metrics", Need: policy.Read, DeferAudit: true}, func(*gate.Admission) error { return nil })
 }
 
-// Collectors returns the node's metrics. A sealed node serves only the public ones, without
-// authentication.
+// Collectors returns the node's metrics in two groups. A sealed node cannot check tokens, so it
+// serves only the public group, without authentication.
 func (s *Service) Collectors() (public, private []prometheus.Collector) {
 	gauge := func(name, help string, value func() float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value)

@@ -26,8 +26,8 @@ const (
 // MountInfo describes a mount.
 type MountInfo struct{ *stored.Mount }
 
-// mountsOf returns the built-in mounts of a kind and, for Engines, the mounts in the state. Mounts
-// cannot be added or removed yet.
+// mountsOf returns the built-in mounts of the given kind. For Engines, it adds the mounts stored in
+// the replicated state. Mounts cannot be added or removed yet.
 func mountsOf(c *node.Call, kind MountKind) []MountInfo {
 	switch kind {
 	case AuthMethods:
@@ -109,7 +109,7 @@ func (s *Service) Enable(c *node.Call, kind MountKind, path string) error {
 // path. It requires the delete capability.
 func (s *Service) Disable(c *node.Call, kind MountKind, path string) error {
 	return s.node.Read(c, node.Operation{Name: "sys/mounts/delete", Need: policy.Delete}, func(*gate.Admission) error {
-		builtIn := kind == Engines && (path == "jwt" || path == "identity" || path == "auth") // served but not listed
+		builtIn := kind == Engines && (path == "jwt" || path == "identity" || path == "auth") // these paths are served although the mount table omits them
 		if _, exists := mountAt(c, kind, path); exists || builtIn {
 			return errs.Errorf(errs.Unsupported, "%s/ is built in and cannot be disabled", path)
 		}
@@ -117,8 +117,8 @@ func (s *Service) Disable(c *node.Call, kind MountKind, path string) error {
 	})
 }
 
-// Tune accepts a request only if it matches the mount's current settings. It requires the update
-// capability.
+// Tune changes nothing, because mount settings are fixed. It succeeds only if req matches the
+// current settings. It requires the update capability.
 //
 // Errors: errs.NoMount, errs.Unsupported.
 func (s *Service) Tune(c *node.Call, kind MountKind, path string, req wire.MountTuneRequest) error {

@@ -17,29 +17,29 @@ type Field struct {
 	Err   error // the base64 decoding error, if any
 }
 
-// Item is the input of a single request, or one element of a batch. Each operation reads only some
-// of the fields, and the field comments name those operations.
+// Item is the input of a single request, or one element of a batch. Each operation reads only the
+// fields that it needs.
 type Item struct {
-	Input      Field  // sign, verify, hmac, hash: the message; encrypt: the plaintext
-	Signature  string // verify
-	HMAC       string // verify: the alternative to Signature
-	Ciphertext string // decrypt, rewrap
+	Input      Field  // message to sign, verify, HMAC or hash, or plaintext to encrypt
+	Signature  string // signature to verify
+	HMAC       string // HMAC to verify instead of a signature
+	Ciphertext string // ciphertext to decrypt or rewrap
 	AAD        Field
-	CMAC       bool   // verify: the request has a CMAC, which is not supported
+	CMAC       bool   // true if the caller asked to verify a CMAC, which is not supported
 	Context    Field  // must be empty: derived keys are not supported
 	Nonce      Field  // must be empty: the server chooses nonces
-	Version    int64  // sign, hmac, encrypt, rewrap: the key version, or 0 for the default
-	Count      int64  // random: the number of bytes
-	Format     string // random: "", "base64" or "hex"
+	Version    int64  // key version to sign, HMAC, encrypt or rewrap with; 0 selects the default
+	Count      int64  // number of random bytes to generate
+	Format     string // encoding of the random bytes: "base64" (the default) or "hex"
 }
 
 // Result is the output for one Item.
 type Result struct {
-	Text    string // "vault:v<N>:<base64>", or the encoded output of hash or random
-	Plain   []byte // decrypt, datakey: the plaintext
-	Valid   bool   // verify: whether the signature or HMAC is valid
+	Text    string // signature, HMAC or ciphertext as "vault:v<N>:<base64>", or an encoded hash or random bytes
+	Plain   []byte // plaintext returned by Decrypt or DataKey
+	Valid   bool   // whether Verify accepted the signature or HMAC
 	Version uint32
-	Err     error // wraps a sentinel error; if set, the other fields are zero
+	Err     error // the item's error; if set, the other fields are zero
 }
 
 // MaxBatch is the maximum number of items in a batch.
@@ -52,9 +52,9 @@ type keyOperation struct {
 	items     []Item
 	batch     bool
 	notFound  string    // error message if the key does not exist
-	hashKinds [2]string // audit hash kinds for an item's input and output
+	hashKinds [2]string // labels for hashing an item's input and output in the audit log
 	check     func(k *stored.Key) error
-	process   func(u *keyring.Use, k *stored.Key, it *Item) (Result, [2][]byte, error) // also returns the input and output to audit
+	process   func(u *keyring.Use, k *stored.Key, it *Item) (Result, [2][]byte, error) // handles one item; the array holds the input and output to hash for the audit log
 }
 
 // run performs the operation t on all of its items, with one policy check and one write to the
@@ -119,7 +119,8 @@ func checkBatch(items []Item, batch bool) error {
 	return nil
 }
 
-// runBatch processes each item, stores its result, and adds its hashes to the audit records in a.
+// runBatch calls process on each item and stores the outcomes in results. It adds each item's
+// hashes to the request's audit records.
 func (s *Service) runBatch(c *node.Call, a *gate.Admission, items []Item, results []Result, process func(it *Item) (Result, audit.ItemHash, error)) error {
 	a.Record.Items = len(items)
 	hashes := make([]audit.ItemHash, len(items))
@@ -150,8 +151,8 @@ func (s *Service) runBatch(c *node.Call, a *gate.Admission, items []Item, result
 	return stopped
 }
 
-// checkedInput validates the fields common to all operations and returns the input. If there is no
-// input, it returns an error whose message is the argument.
+// checkedInput validates the fields common to all operations and returns the item's input. missing
+// is the error message to use if there is no input.
 func (it *Item) checkedInput(missing string) ([]byte, error) {
 	if it.Context.Set && len(it.Context.Bytes) > 0 || it.Context.Err != nil {
 		return nil, errs.Errorf(errs.Unsupported, "this key is not derived, and takes no context")

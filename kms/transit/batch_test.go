@@ -12,7 +12,8 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// Neither a wrapped-only data key nor a rewrap exposes plaintext, even to the HTTP layer.
+// Rewrap, and DataKey without the Plaintext option, must not return plaintext, even to the HTTP
+// layer.
 func TestWrappedDataKeysAndRewrapsHaveNoPlaintext(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

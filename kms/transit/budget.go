@@ -34,7 +34,7 @@ type budget struct {
 	left atomic.Int64
 
 	reserveMu sync.Mutex // ensures that concurrent callers reserve only one new block
-	block     uint64     // size of the last block; doubles each time, up to maxBlock
+	block     uint64     // number of encryptions last reserved; doubles with each reservation, up to maxBlock
 }
 
 func (b *budget) tryConsume() bool {
@@ -55,7 +55,7 @@ func (b *budget) tryConsume() bool {
 // Errors: errs.EncryptionsSpent, or any error from a write.
 func (s *Service) ReserveEncryption(c *node.Call, v *stored.KeyVersion) error {
 	if !v.Type.ShortNonce() {
-		return nil // 192-bit random nonces have no practical limit
+		return nil // with 192-bit nonces, encryptions need not be counted
 	}
 	id := VersionID{v.Mount, v.Name, v.Number}
 	found, ok := s.budgets.Load(id)
@@ -75,7 +75,7 @@ func (s *Service) ReserveEncryption(c *node.Call, v *stored.KeyVersion) error {
 	if err := s.reserveBlock(c, v, b.block); err != nil {
 		return err
 	}
-	b.left.Add(int64(b.block) - 1) // minus the encryption that the caller is about to perform
+	b.left.Add(int64(b.block) - 1) // the caller uses one encryption of the new block right away
 	return nil
 }
 
@@ -96,9 +96,9 @@ func (s *Service) reserveBlock(c *node.Call, v *stored.KeyVersion, count uint64)
 	return err
 }
 
-// onReservation watches the encryption reservations of all nodes. Once a key version has reached
-// half of its encryption limit, the leader rotates the key. The state machine calls this function,
-// which therefore must not block.
+// onReservation is called by the state machine after each command, and must not block. If the
+// command reserved encryptions and the key version has now used half of its limit, the leader
+// rotates the key.
 func (s *Service) onReservation(n *state.Numbered, result any) {
 	if n.Command.Kind() != state.KindReserveEncryptions || s.replica.Closing.Load() {
 		return
@@ -112,8 +112,9 @@ func (s *Service) onReservation(n *state.Numbered, result any) {
 	}
 }
 
-// rotateHalfUsed starts a background rotation if halfUsed is still the key's default version and no
-// newer version is pending.
+// rotateHalfUsed rotates a key in the background after one of its versions has used half of its
+// encryption limit. It does nothing if that version is no longer the default, or a newer one is
+// pending.
 func (s *Service) rotateHalfUsed(halfUsed *stored.KeyVersion) {
 	v := s.replica.View()
 	if v == nil {

@@ -14,9 +14,9 @@ import (
 
 // DataKeyRequest holds the parameters of DataKey.
 type DataKeyRequest struct {
-	Bits      int64 // 128, 256 or 512; 0 means 256
-	Plaintext bool  // also return the data key in plaintext
-	Item      Item  // only AAD, Version, Context and Nonce are read
+	Bits      int64 // size of the data key: 128, 256 or 512; 0 means 256
+	Plaintext bool  // whether to return the data key in plaintext too
+	Item      Item  // encryption options; only AAD, Version, Context and Nonce are read
 }
 
 // DataKey generates a random key for the caller and encrypts it with the transit key. Result.Plain
@@ -47,7 +47,7 @@ func (s *Service) DataKey(c *node.Call, ref KeyRef, req DataKeyRequest) (Result,
 		},
 	})
 	if err != nil || !req.Plaintext {
-		clear(plain) // auditing is done, and the plaintext is not returned
+		clear(plain) // wipe the data key, since the caller will not get it
 	}
 	if err != nil {
 		return Result{}, err

@@ -84,7 +84,7 @@ func requireEncryption(purpose string) func(k *stored.Key) error {
 // parseCiphertext decodes an item's ciphertext and finds its key version. It returns the decoded
 // bytes even if the version is unusable, and nil if decoding fails.
 func parseCiphertext(c *node.Call, k *stored.Key, it *Item, missing string) (*stored.KeyVersion, []byte, error) {
-	it.Input = Field{Set: true} // these operations take no input; validate only the other fields
+	it.Input = Field{Set: true} // decrypt and rewrap have no Input, so keep checkedInput from requiring one
 	if _, err := it.checkedInput(""); err != nil {
 		return nil, nil, err
 	}

@@ -39,7 +39,8 @@ func TestNothingIsKeptOfADeletedKey(t *testing.T) {
 	}
 }
 
-// EvictUnusable drops a deleted key from memory even if no request saw the deletion succeed.
+// EvictUnusable drops a deleted key from memory even if the DeleteKey request timed out and so did
+// not evict it.
 func TestClearVersionsOfAGoneKeyDoNotStay(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -4,7 +4,7 @@ import (
 	"sync"
 )
 
-// Internals for the tests that run on a whole node.
+// This file exports internals to the tests in package transit_test.
 
 const FirstBlock = firstBlock
 

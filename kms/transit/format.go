@@ -19,7 +19,7 @@ func formatResult(version uint32, raw []byte, jws bool) string {
 		enc = base64.RawURLEncoding
 	}
 	// Encode in pieces through a stack buffer, so that the result is the only allocation.
-	const piece = 192 // bytes; a multiple of three, to avoid padding
+	const piece = 192 // input bytes per piece; a multiple of three, so that base64 adds no padding
 	var text [piece / 3 * 4]byte
 	var out strings.Builder
 	out.Grow(len(resultPrefix) + 11 + enc.EncodedLen(len(raw)))

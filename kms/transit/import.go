@@ -18,8 +18,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// withoutIssuer converts a transit key import to the argument of ImportVersion, leaving the kid and
-// token lifetime unset.
+// withoutIssuer converts a transit key import to the IssuerImport that ImportVersion takes. The
+// issuer-only fields, KID and TokenTTL, stay unset.
 func withoutIssuer(i wire.KeyImport) *wire.IssuerImport {
 	return &wire.IssuerImport{Ciphertext: i.Ciphertext, HashFunction: i.HashFunction}
 }
@@ -53,7 +53,7 @@ func checkWrappedKey(i *wire.IssuerImport) error {
 //
 // Errors: errs.BadRequest, errs.UnwrapFailed, errs.KeyRejected.
 func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admission, at VersionID, typ stored.KeyType, minSize int, i *wire.IssuerImport) (v *stored.KeyVersion, size int, err error) {
-	ciphertext, _ := i.Ciphertext.Value() // checkWrappedKey reports bad base64
+	ciphertext, _ := i.Ciphertext.Value() // checkWrappedKey below reports the error
 	a.Record.Input = s.node.Hash(gate.HashWrappedKey, at.Mount+"/"+at.Name, ciphertext)
 	a.Note("imported", "true")
 	if err := checkWrappedKey(i); err != nil {
@@ -70,7 +70,7 @@ func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admis
 	defer release()
 	g, size, err := s.keys.Import(a.Pass(), at.Mount, at.Name, at.Number, typ, &keyring.Imported{
 		Wrapping: wrapping, Ciphertext: ciphertext, Hash: i.HashFunction.Value, MinSize: minSize, KID: i.KID.Value,
-		Fingerprint: minSize != 0, // only an issuer's shared secret has a minimum size
+		Fingerprint: minSize != 0, // only issuers' HMAC keys need a fingerprint, and only they have a minSize
 	})
 	if err != nil {
 		return nil, 0, err

@@ -17,8 +17,8 @@ import (
 
 // Limits on the output of Random, in bytes.
 const (
-	MaxRandom      = 128 << 10 // per item
-	MaxRandomBatch = 1 << 20   // per batch
+	MaxRandom      = 128 << 10 // limit for one item
+	MaxRandomBatch = 1 << 20   // limit for all items of a batch together
 )
 
 // keylessOperation describes an operation that uses no key, for Service.runKeyless.
@@ -62,8 +62,9 @@ func (s *Service) runKeyless(c *node.Call, t *keylessOperation) ([]Result, error
 	return results, nil
 }
 
-// Random returns encoded random bytes. They come from the operating system for every supported
-// source. The audit record contains the byte count. It requires the update capability.
+// Random returns encoded random bytes. They always come from the operating system, whichever source
+// the caller names. The audit record contains the byte count. Random requires the update
+// capability.
 //
 // Errors: errs.BadRequest, errs.Unsupported.
 func (s *Service) Random(c *node.Call, mount, source string, items []Item, batch bool) ([]Result, error) {

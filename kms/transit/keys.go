@@ -80,7 +80,8 @@ func checkUnbound(k *stored.Key) error {
 	return errs.Errorf(errs.KeyBound, "the key %s serves the issuer %s and cannot be used or changed through transit; see jwt/issuers/%s", k.Name, k.Issuer, k.Issuer)
 }
 
-// checkVisible returns errs.NotFound if k is deleted. Reads use it in place of CheckUsable.
+// checkVisible returns errs.NotFound if k is deleted. Unlike CheckUsable it accepts issuer keys,
+// because transit may read them.
 func checkVisible(k *stored.Key) error {
 	if k.Deleted == 0 {
 		return nil

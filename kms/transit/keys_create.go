@@ -18,7 +18,8 @@ import (
 )
 
 // CreateKey creates a key with one version. If the key exists, it changes nothing and adds a
-// warning. It requires the update capability, as in Vault; create is enough for a new key.
+// warning. It requires the update capability, as in Vault. If the key does not exist yet, the
+// create capability is also accepted.
 //
 // Errors: errs.UnknownKeyType, errs.ExportRefused, errs.Unsupported, errs.BadRequest.
 func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyCreateRequest) (KeyInfo, error) {
@@ -30,7 +31,8 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	old := c.View.Key(mount, ref.Name)
 	exists := old != nil
 	need := policy.Update
-	// The create capability is also enough to retry the request that created the key.
+	// The create capability is enough for a new key, and for a retry of the request that created
+	// it.
 	if (!exists || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
 		need = policy.Create
 	}

@@ -64,7 +64,7 @@ func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace
 	if err == nil && mount != "" {
 		s.Evict(mount, ref.Name)
 	}
-	s.node.WakeScheduler() // so that it notices a short grace period and runs EvictUnusable
+	s.node.WakeScheduler() // the scheduler must learn the destruction time, which may be soon; it also runs EvictUnusable
 	return err
 }
 

@@ -16,9 +16,8 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// beforeProposal is a context that lets a test run a hook just before a write is proposed to raft.
-// The hook runs in Deadline, which a write calls after building its command and auditing its
-// intent.
+// beforeProposal is a context that runs a hook just before a write is proposed to raft. It relies
+// on the write calling Deadline between building its command and proposing it.
 type beforeProposal struct {
 	context.Context
 	hook func()
@@ -137,7 +136,7 @@ func TestAKeyIsDestroyedWhenItsGracePeriodIsOver(t *testing.T) {
 	if err != nil || info.Latest != 2 {
 		t.Fatalf("recreating the key: %+v, %v", info.Key, err)
 	}
-	// The outcome record is written after the destruction becomes visible.
+	// Poll the audit log, because the destruction's outcome is logged only after the key is gone.
 	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
 		if bytes.Count(n.AuditLog(), []byte(`"operation":"transit/keys/destroy"`)) == 2 {
 			return

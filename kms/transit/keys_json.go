@@ -12,7 +12,7 @@ import (
 
 // JSONSize estimates how many bytes AppendJSON appends.
 func (k KeyInfo) JSONSize() int {
-	perVersion := 24 // a version number and its creation time
+	perVersion := 24 // a symmetric version needs room only for its number and creation time
 	if k.Type.Asymmetric() {
 		perVersion = 256
 		if len(k.Versions) > 0 {
@@ -66,8 +66,8 @@ func (k KeyInfo) AppendJSON(b []byte) []byte {
 }
 
 // appendVersions appends the members of the JSON object "keys". hasStates reports whether any
-// version needs an entry in "version_states". It is false for most keys, which saves a second loop
-// over the versions.
+// version needs an entry in "version_states". If none does, the caller can skip a second loop over
+// the versions.
 func (k KeyInfo) appendVersions(b []byte) (_ []byte, hasStates bool) {
 	asymmetric, name := k.Type.Asymmetric(), ""
 	if asymmetric {
@@ -143,6 +143,6 @@ func versionName(typ string) string {
 }
 
 func appendQuoted(b []byte, text string) []byte {
-	b, _ = jsontext.AppendQuote(b, text) // the only error is invalid UTF-8, which it replaces
+	b, _ = jsontext.AppendQuote(b, text) // AppendQuote fails only on invalid UTF-8, and still appends a valid string
 	return b
 }

@@ -35,14 +35,14 @@ func (k KeyInfo) SymmetricState(i int) string {
 	return ""
 }
 
-// VersionRange selects the versions in a KeyInfo. The zero value selects all of them, or only the
-// last NewestVersions if the key has more than MaxVersions.
+// VersionRange selects the versions in a KeyInfo. The zero value selects all versions. If there are
+// more than MaxVersions, it selects only the newest few (NewestVersions).
 type VersionRange struct {
 	Only  uint32 // if nonzero, select only this version
 	After *uint32
 	Limit int // page size; 0 means MaxVersions
-	// InUse omits versions below min_decryption_version, as Vault does. Clients publish every key
-	// in the response, and those versions must no longer be trusted.
+	// InUse omits versions below min_decryption_version, as Vault does. Those versions must no
+	// longer be trusted, and clients would publish them if they were in the response.
 	InUse bool
 	// Signer selects only the default version for signing and encryption.
 	Signer bool
@@ -59,8 +59,8 @@ func (r VersionRange) first(k *stored.Key) uint32 {
 // Default limits on the number of versions in a response. They make a key with 10,000 versions as
 // cheap to read as a key with two. Vault clients still see all versions of a typical key.
 const (
-	MaxVersions    = 100 // a key with more versions is truncated
-	NewestVersions = 2   // versions shown for a truncated key
+	MaxVersions    = 100 // a key with up to this many versions is shown in full
+	NewestVersions = 2   // number of versions shown for a key that has more than MaxVersions
 )
 
 // ReadKey describes a key. It requires the read capability.
@@ -145,8 +145,9 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 	return out, err
 }
 
-// keepPublished removes unpublished versions from key. It also arranges for Node.Confirm to check,
-// just before the response is sent, that the remaining versions are still published.
+// keepPublished removes the suspended, compromised and destroyed versions from key. It also
+// registers a check that runs just before the response is sent, in case a remaining version has
+// been withdrawn by then.
 func keepPublished(c *node.Call, key KeyInfo, r VersionRange) KeyInfo {
 	key.Versions = slices.DeleteFunc(key.Versions, func(v *stored.KeyVersion) bool { return !v.State.Published() })
 	c.Require(func(now *node.Call) error {
@@ -162,7 +163,8 @@ func keepPublished(c *node.Call, key KeyInfo, r VersionRange) KeyInfo {
 	return key
 }
 
-// describeKey returns k with the versions that r selects from st. k may be older than st.
+// describeKey returns k together with the versions that r selects. The versions are read from st,
+// which may be newer than the state that k came from.
 func describeKey(st *state.State, k *stored.Key, r VersionRange) KeyInfo {
 	limit := uint32(MaxVersions)
 	if r.Limit > 0 {

@@ -40,7 +40,7 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, from uin
 			return nil, err
 		}
 		if from != 0 && k.Latest != from {
-			return nil, nil // another request has already rotated it
+			return nil, nil // another request has already rotated the key
 		}
 		if err := errs.First(checkRotationAllowed(k), checkNotPending(c, k)); err != nil {
 			return nil, err
@@ -52,12 +52,12 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, from uin
 		return &state.RotateKey{Version: *v}, nil
 	})
 	if err != nil {
-		s.node.WakeScheduler() // the write may have committed despite the error
+		s.node.WakeScheduler() // despite the error, a pending version may have been committed and need activating
 		return KeyInfo{}, err
 	}
 	out, err := s.describeAfterWrite(c, ref, result)
 	if n := len(out.Versions); n == 0 || out.Versions[n-1].State == stored.Pending {
-		s.node.WakeScheduler() // not after every rotation, because the scheduler scans all keys
+		s.node.WakeScheduler() // a pending version needs activating; other rotations avoid the scheduler's scan of all keys
 	}
 	return out, err
 }

@@ -96,9 +96,9 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 	return s.describeAfterWrite(c, ref, result)
 }
 
-// AwaitIfBadTransition returns err. If err is errs.BadTransition, it waits for the revocation
-// barrier before returning. Scripts treat an error such as "already suspended" as success, so the
-// earlier change must have taken effect on every node by then.
+// AwaitIfBadTransition returns err. If err is errs.BadTransition, it first waits until every node
+// enforces all earlier changes (the revocation barrier). The wait is needed because scripts treat
+// an error such as "already suspended" as success.
 func (s *Service) AwaitIfBadTransition(ctx context.Context, c *node.Call, err error) error {
 	if err = translate.Error(err); errors.Is(err, errs.BadTransition) {
 		return s.node.AfterBarrier(ctx, c, err)

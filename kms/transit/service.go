@@ -21,7 +21,7 @@ type Service struct {
 	audit    *audit.Log
 	log      hclog.Logger
 
-	budgets     sync.Map      // VersionID → *budget: reserved encryptions
+	budgets     sync.Map      // maps each VersionID to the *budget of encryptions that this node has reserved
 	keygenSlots chan struct{} // semaphore for RSA key generation and imports
 }
 
@@ -37,6 +37,6 @@ func New(n *node.Node) *Service {
 		keygenSlots: make(chan struct{}, max(1, runtime.NumCPU()/2)),
 	}
 	n.Replica.OnCommand(s.onReservation)
-	n.Replica.OnSeal(s.budgets.Clear) // sealing discards reservations, as a restart does
+	n.Replica.OnSeal(s.budgets.Clear) // sealing discards this node's reserved encryptions, as a restart does
 	return s
 }

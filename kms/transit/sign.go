@@ -13,11 +13,11 @@ import (
 
 // SignOptions holds the unparsed options of a sign or verify request.
 type SignOptions struct {
-	Hash       string // "" means sha2-256
+	Hash       string // hash algorithm; "" means sha2-256
 	Prehashed  bool
-	Padding    string // "", "pss", "pkcs1v15"; RSA only
-	Marshaling string // "", "asn1", "jws"
-	Salt       string // "", "auto", "hash", a number
+	Padding    string // RSA padding: "pss" (the default) or "pkcs1v15"
+	Marshaling string // signature format: "asn1" (the default) or "jws"
+	Salt       string // PSS salt length: "auto" (the default), "hash" or a number of bytes
 }
 
 // parse converts o to keyring options. Its errors use Vault's wording.

@@ -27,8 +27,8 @@ func ProducingVersion(c *node.Call, k *stored.Key, requested int64, purpose stri
 	case requested > int64(k.Latest):
 		return nil, errs.Errorf(errs.VersionTooNew, "requested version for %s is higher than the latest key version", purpose)
 	case requested != 0 && requested < int64(max(k.MinEncryption, k.MinDecryption, k.MinAvailable)):
-		// MinDecryption counts too: nobody could decrypt or verify the output of a version below
-		// it.
+		// Versions below MinDecryption are refused too, because nobody could decrypt or verify
+		// their output.
 		return nil, errs.Errorf(errs.VersionTooOld, "requested version for %s is less than the minimum encryption key version", purpose)
 	}
 	number := uint32(requested)

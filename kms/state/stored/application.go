@@ -5,24 +5,24 @@ import (
 	"encoding/hex"
 )
 
-// Application is a machine client, as opposed to the user it acts for. Its name is the client_id of
-// the JWTs issued to it.
+// Application is the identity of a service that logs in to Signet. Its name is the client_id of the
+// JWTs issued to it.
 type Application struct {
 	Name        string            `codec:"n"`
 	Owner       string            `codec:"o,omitempty"`
 	Description string            `codec:"d,omitempty"`
-	Policies    []string          `codec:"p,omitempty"` // sorted; added to the role's policies at login
+	Policies    []string          `codec:"p,omitempty"` // sorted policy names, added to the AppRole's policies at login
 	Metadata    map[string]string `codec:"m,omitempty"`
-	Created     int64             `codec:"c,omitempty"` // unix nanoseconds, like all times here
+	Created     int64             `codec:"c,omitempty"` // creation time; all times in this struct are Unix nanoseconds
 	Updated     int64             `codec:"u,omitempty"`
 	Activated   int64             `codec:"a,omitempty"` // time of the first login, or 0
-	Blocked     int64             `codec:"b,omitempty"` // when it was blocked, or 0
-	Reason      string            `codec:"r,omitempty"` // why it was blocked
+	Blocked     int64             `codec:"b,omitempty"` // when the application was blocked; 0 if it is not blocked
+	Reason      string            `codec:"r,omitempty"` // the operator's reason for the block
 }
 
 // The states of an application.
 const (
-	ApplicationRegistered = "registered" // no login yet
+	ApplicationRegistered = "registered" // the application has never logged in
 	ApplicationActive     = "active"
 	ApplicationBlocked    = "blocked"
 )
@@ -42,44 +42,45 @@ func (a *Application) State() string {
 // AppRole defines the token that a client gets by logging in with a role ID and a secret ID.
 type AppRole struct {
 	Name        string   `codec:"n"`
-	RoleID      string   `codec:"i"`           // unique across roles
+	RoleID      string   `codec:"i"`           // ID that clients log in with; unique across roles
 	Application string   `codec:"a,omitempty"` // the application that owns the role's tokens
-	NoSecretID  bool     `codec:"b,omitempty"` // the role ID alone can log in, subject to SecretCIDRs
+	NoSecretID  bool     `codec:"b,omitempty"` // if true, a login needs only the role ID; SecretCIDRs still applies
 	SecretCIDRs []string `codec:"s,omitempty"` // addresses allowed to log in; empty allows all
 	SecretUses  int64    `codec:"v,omitempty"` // default and maximum uses of a secret ID; 0 means unlimited
 	SecretTTL   int64    `codec:"w,omitempty"` // default and maximum secret ID lifetime in seconds; 0 means unlimited
-	Policies    []string `codec:"p,omitempty"` // in their original case; see LoginPolicies
-	NoDefault   bool     `codec:"f,omitempty"` // do not add the "default" policy
-	TTL         int64    `codec:"t,omitempty"` // seconds; 0 means the system default
-	MaxTTL      int64    `codec:"l,omitempty"` // seconds, including renewals; 0 means the system limit
-	ExplicitMax int64    `codec:"x,omitempty"` // seconds; 0 means no limit
-	Period      int64    `codec:"q,omitempty"` // seconds; 0 if not periodic
+	Policies    []string `codec:"p,omitempty"` // policy names as the operator wrote them; they are lower-cased at login
+	NoDefault   bool     `codec:"f,omitempty"` // if true, tokens do not get the "default" policy
+	TTL         int64    `codec:"t,omitempty"` // initial token lifetime in seconds; 0 means the system default
+	MaxTTL      int64    `codec:"l,omitempty"` // maximum token lifetime in seconds, including renewals; 0 means the system limit
+	ExplicitMax int64    `codec:"x,omitempty"` // hard limit on token lifetime in seconds, even for periodic tokens; 0 means none
+	Period      int64    `codec:"q,omitempty"` // seconds that each renewal grants a periodic token; 0 if tokens are not periodic
 	Uses        int64    `codec:"u,omitempty"` // uses per token; 0 means unlimited
 	TokenCIDRs  []string `codec:"k,omitempty"` // addresses allowed to use the tokens; empty allows all
-	TokenType   string   `codec:"y,omitempty"` // only echoed on reads; there is one token type
+	TokenType   string   `codec:"y,omitempty"` // Vault's token_type setting, which is reported on reads but has no effect
 }
 
 // SecretID describes an AppRole secret ID. Only its keyed hash is stored.
 type SecretID struct {
 	Role       string            `codec:"r"`
-	Hash       []byte            `codec:"h"`           // 32 bytes
-	Accessor   string            `codec:"a"`           // see SecretIDAccessor
-	Created    int64             `codec:"c"`           // unix nanoseconds
-	Updated    int64             `codec:"u"`           // time of the last counted use, or Created
-	TTL        int64             `codec:"t,omitempty"` // seconds granted; 0 means no expiry
-	Expire     int64             `codec:"e,omitempty"` // Unix nanoseconds; 0 means no expiry
+	Hash       []byte            `codec:"h"`           // 32-byte keyed hash of the secret ID
+	Accessor   string            `codec:"a"`           // non-secret identifier, made by SecretIDAccessor
+	Created    int64             `codec:"c"`           // creation time in Unix nanoseconds
+	Updated    int64             `codec:"u"`           // when Uses was last decremented; initially equal to Created
+	TTL        int64             `codec:"t,omitempty"` // original lifetime in seconds; 0 means no expiry
+	Expire     int64             `codec:"e,omitempty"` // expiry time in Unix nanoseconds; 0 means never
 	Uses       int64             `codec:"n,omitempty"` // remaining uses; 0 means unlimited
-	Metadata   map[string]string `codec:"m,omitempty"` // copied to tokens at login
-	CIDRs      []string          `codec:"s,omitempty"` // addresses allowed to log in; empty defers to the role
-	TokenCIDRs []string          `codec:"k,omitempty"` // overrides AppRole.TokenCIDRs
+	Metadata   map[string]string `codec:"m,omitempty"` // metadata that each login copies to its token
+	CIDRs      []string          `codec:"s,omitempty"` // addresses allowed to log in; if empty, only the role's list applies
+	TokenCIDRs []string          `codec:"k,omitempty"` // addresses allowed to use the tokens; overrides AppRole.TokenCIDRs
 }
 
 // Expired reports whether now, in Unix nanoseconds, is at or after the secret ID's expiry.
 func (s *SecretID) Expired(now int64) bool { return s.Expire != 0 && now >= s.Expire }
 
-// A secret ID's accessor starts with a prefix of its hash, so it can be found without an index. The
-// hash is keyed, so the prefix does not help to guess a user-chosen secret ID.
-const secretAccessorHash = 8 // bytes
+// secretAccessorHash is the number of hash bytes at the start of a secret ID's accessor. They allow
+// a lookup by accessor without an index. The hash is keyed, so these bytes do not help to guess the
+// secret ID.
+const secretAccessorHash = 8
 
 // SecretIDAccessor returns a secret ID's accessor, formatted as a UUID. tail must be 8 random
 // bytes.

@@ -23,8 +23,8 @@ func ParseBound(text string) (netip.Prefix, error) {
 	return p, nil
 }
 
-// BoundsInside reports whether every address or prefix in list lies within an allowed one. An empty
-// allowed list permits everything.
+// BoundsInside reports whether every address or CIDR range in list is contained in some entry of
+// allowed. If allowed is empty, it returns true.
 func BoundsInside(list, allowed []string) bool {
 	if len(allowed) == 0 {
 		return true

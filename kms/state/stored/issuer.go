@@ -1,44 +1,44 @@
 package stored
 
-// Issuer is a JWT issuer: one iss value, one algorithm and one dedicated Key, which has the same
-// name and lives on Mount. Its profiles define the tokens it may issue.
+// Issuer is a JWT issuer, with one iss value, one algorithm and its own signing key. The key has
+// the same name as the issuer. The issuer's profiles define the tokens it may issue.
 type Issuer struct {
 	Name    string `codec:"n"`
-	UUID    string `codec:"u"` // distinguishes issuers that reuse a name
-	Mount   string `codec:"m"` // UUID of its key's mount
+	UUID    string `codec:"u"` // unique ID, which differs even if an issuer is recreated under the same name
+	Mount   string `codec:"m"` // UUID of the mount that holds the issuer's key
 	URL     string `codec:"i"` // the exact iss claim
 	Alg     string `codec:"a"` // JOSE algorithm
 	JWKSURI string `codec:"j,omitempty"`
 
 	MaxAge int64 `codec:"x"`           // seconds a verifier may cache the JWKS
 	Leeway int64 `codec:"l,omitempty"` // seconds of clock skew tolerated in verification; at most 60
-	Lead   int64 `codec:"d"`           // seconds a version is published before it signs, at least twice MaxAge
+	Lead   int64 `codec:"d"`           // lead time: seconds from publishing a key version to signing with it; at least twice MaxAge
 	Period int64 `codec:"p,omitempty"` // seconds between automatic rotations; 0 disables them
 
 	DeletionAllowed bool  `codec:"b,omitempty"`
-	Created         int64 `codec:"c"`           // unix nanoseconds
+	Created         int64 `codec:"c"`           // creation time in Unix nanoseconds
 	Deleted         int64 `codec:"y,omitempty"` // deletion time in Unix nanoseconds; 0 if not deleted
 
-	// ByURL is set if the issuer's revocations are keyed by its URL, so that a recreated issuer
-	// inherits them even under another name. Issuers created below feature level 2 key them by
-	// UUID.
+	// ByURL is true if the issuer's revocations are stored under its URL, so that a later issuer
+	// with the same URL inherits them. It is false for issuers created below feature level 2, whose
+	// revocations are stored under their UUID.
 	ByURL bool `codec:"k,omitempty"`
 
 	// Revision increases with every change to the issuer, its profiles or its key versions, so
 	// derived data can be cached per revision.
 	Revision uint64 `codec:"r"`
 
-	// Marks are the highest settings in effect since the current version was activated. They bound
-	// the lifetime of its tokens.
+	// Marks holds the highest lifetime settings since the current key version was activated. They
+	// determine how long tokens signed by that version can stay valid.
 	Marks Marks `codec:"h"`
-	// After MaxAge is lowered, verifiers may still hold a JWKS served with a max-age of
-	// MaxAgeBefore seconds. Those caches expire by MaxAgeUntil, in Unix nanoseconds.
+	// MaxAgeBefore is the value that MaxAge had before it was lowered. JWKS responses cached under
+	// that value expire by MaxAgeUntil, in Unix nanoseconds.
 	MaxAgeBefore int64 `codec:"e,omitempty"`
 	MaxAgeUntil  int64 `codec:"f,omitempty"`
 }
 
-// Marks holds the highest values reached by the settings that decide how long an issuer's tokens
-// are accepted. All are in seconds.
+// Marks holds high-water marks of the settings that affect how long an issuer's tokens stay valid.
+// All are in seconds.
 type Marks struct {
 	TTL       int64 `codec:"t,omitempty" json:"ttl,omitempty"`        // longest TTL allowed by any profile
 	NotBefore int64 `codec:"n,omitempty" json:"not_before,omitempty"` // largest nbf offset allowed by any profile
@@ -46,14 +46,14 @@ type Marks struct {
 	MaxAge    int64 `codec:"a,omitempty" json:"max_age,omitempty"`
 }
 
-// Max returns the higher of m and o for each mark.
+// Max returns the field-by-field maximum of m and o.
 func (m Marks) Max(o Marks) Marks {
 	return Marks{max(m.TTL, o.TTL), max(m.NotBefore, o.NotBefore), max(m.Leeway, o.Leeway), max(m.MaxAge, o.MaxAge)}
 }
 
-// RetirementLag is how many seconds a lagging node may keep signing with a version that has
-// retired. A node serves from its local state until its lease from the leader runs out. The value
-// is the longest such lease, plus one second for rounding.
+// RetirementLag is how many seconds a lagging node may keep signing with a retired key version.
+// Such a node stops serving when its lease from the leader expires, so the value is the maximum
+// lease duration plus one second for rounding.
 const RetirementLag = 4
 
 // maxSeconds caps each duration in a schedule at 34 years, so that sums cannot overflow.
@@ -82,8 +82,9 @@ func (i *Issuer) LeadTime(now int64) int64 {
 	return Nanos(lead)
 }
 
-// CacheLifetime returns how long, in nanoseconds, a verifier may cache a JWKS that lacks a version
-// published at time t. If MaxAge was lowered shortly before t, the earlier value applies.
+// CacheLifetime returns how long, in nanoseconds, verifiers may take to see a key version published
+// at time t. This is normally MaxAge. If MaxAge was lowered shortly before t, it is the earlier
+// value.
 func (i *Issuer) CacheLifetime(t int64) int64 {
 	if t < i.MaxAgeUntil {
 		return Nanos(max(i.MaxAge, i.MaxAgeBefore))
@@ -105,21 +106,22 @@ type Profile struct {
 	Issuer     string `codec:"i"`
 	Name       string `codec:"n"`
 	Definition []byte `codec:"d"` // a jose.Profile as JSON
-	MaxTTL     int64  `codec:"t"` // seconds, as in Definition
-	MaxNBF     int64  `codec:"f"` // seconds, as in Definition
-	Created    int64  `codec:"c"` // unix nanoseconds
-	Updated    int64  `codec:"u"` // unix nanoseconds
+	MaxTTL     int64  `codec:"t"` // longest token lifetime in seconds, copied from Definition
+	MaxNBF     int64  `codec:"f"` // largest nbf offset in seconds, copied from Definition
+	Created    int64  `codec:"c"` // creation time in Unix nanoseconds
+	Updated    int64  `codec:"u"` // time of the last change in Unix nanoseconds
 }
 
-// BaseMarks returns the marks implied by the issuer's current settings, ignoring its profiles.
+// BaseMarks returns Marks with the issuer's current Leeway and MaxAge. The fields that depend on
+// profiles are zero.
 func (i *Issuer) BaseMarks() Marks { return Marks{Leeway: i.Leeway, MaxAge: i.MaxAge} }
 
-// ServedMaxAge returns the max-age in seconds for a JWKS served at now. The first argument is the
-// issuer's pending version, or nil.
+// ServedMaxAge returns the Cache-Control max-age, in seconds, for a JWKS served at time now.
+// pending is the issuer's pending key version, or nil.
 //
-// While a version is pending, the result is capped at the whole seconds left until its activation.
-// Once activation is due, the full max-age applies again. That is safe even if activation is late,
-// because the JWKS contains both keys.
+// Before a pending version's activation time, the result is capped so that caches expire by then.
+// After that time the full MaxAge applies, even if activation is late. This is safe because the
+// JWKS already contains both the old and the new version.
 func (i *Issuer) ServedMaxAge(pending *KeyVersion, now int64) int64 {
 	if pending == nil || now >= pending.ActiveAt {
 		return i.MaxAge

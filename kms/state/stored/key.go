@@ -6,26 +6,26 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// Limits on encryptions under one version with random 96-bit nonces (NIST SP
-// 800-38D, section 8.3, allows 2^32 over all nodes together).
+// Limits on the number of encryptions by one key version, summed over all nodes. NIST SP 800-38D,
+// section 8.3, allows 2^32 with random 96-bit nonces.
 const (
 	MaxEncryptions    = 1 << 32
 	RotateEncryptions = 1 << 31 // the key rotates automatically at this count
 )
 
-// Key holds the settings shared by all versions of a key. MergeSettings decides how a restore
-// treats each of them.
+// Key holds the settings shared by all versions of a key. When adding a setting, also decide in
+// MergeSettings how a restore treats it.
 type Key struct {
 	Mount           string  `codec:"m"` // the mount's UUID
 	Name            string  `codec:"n"`
 	Type            KeyType `codec:"t"`
 	Latest          uint32  `codec:"l"` // the newest version
 	MinAvailable    uint32  `codec:"a"` // the oldest version that is kept
-	MinDecryption   uint32  `codec:"d"` // older versions neither verify nor decrypt
-	MinEncryption   uint32  `codec:"e"` // older versions neither sign nor encrypt; 0 allows any version on request
+	MinDecryption   uint32  `codec:"d"` // the oldest version that may verify or decrypt
+	MinEncryption   uint32  `codec:"e"` // the oldest version that may sign or encrypt; 0 sets no minimum
 	DeletionAllowed bool    `codec:"x"`
 	AutoRotate      int64   `codec:"r"` // seconds between automatic rotations; 0 disables them
-	Created         int64   `codec:"c"` // unix nanoseconds
+	Created         int64   `codec:"c"` // creation time in Unix nanoseconds
 
 	// Issuer names the issuer that owns the key, or is "" for a transit key. Only that issuer may
 	// use the key. If transit could use it too, anyone allowed to sign raw bytes could forge JWTs.
@@ -47,7 +47,7 @@ type Key struct {
 
 	KeySize   uint32 `codec:"z,omitempty"` // size of an HMAC key in bytes; 0 for other types
 	Deleted   int64  `codec:"y,omitempty"` // deletion time in Unix nanoseconds; 0 if not deleted
-	DestroyAt int64  `codec:"w,omitempty"` // end of the grace period in Unix nanoseconds
+	DestroyAt int64  `codec:"w,omitempty"` // when a deleted key is due to be destroyed, in Unix nanoseconds
 }
 
 // SignerNumber returns the version that signs and encrypts by default.
@@ -66,19 +66,18 @@ type Tombstone struct {
 	Mount     string `codec:"m"`
 	Name      string `codec:"n"`
 	Last      uint32 `codec:"l"` // the highest version number ever used
-	Destroyed int64  `codec:"d"` // unix nanoseconds
+	Destroyed int64  `codec:"d"` // when the key was destroyed, in Unix nanoseconds
 
-	// KIDs lists the kids used by an issuer's key, oldest first. A later issuer with the same name
-	// cannot reuse them.
+	// KIDs lists the JOSE key IDs of a destroyed issuer key, oldest first. A later issuer with the
+	// same name cannot reuse them.
 	KIDs []string `codec:"k,omitempty"`
 }
 
 // MaxTombstoneKIDs is the number of kids kept in the tombstone of an issuer's key.
 const MaxTombstoneKIDs = 256
 
-// AcceptOrigin checks that k accepts a next version of the given origin, imported or generated. It
-// then records the origin and size in k. After one generated version, the key no longer counts as
-// imported. Errors: ErrImportedKey, ErrNotImported.
+// AcceptOrigin checks whether k may get a new version that is imported (if imported is true) or
+// generated. If so, it updates k.Imported and k.KeySize. Errors: ErrImportedKey, ErrNotImported.
 func (k *Key) AcceptOrigin(imported bool, size uint32) error {
 	switch {
 	case imported && !k.Imported:
@@ -113,7 +112,7 @@ func (k *Key) MergeSettings(own, o *Key) {
 	if k.MinEncryption != 0 {
 		k.MinEncryption = max(k.MinEncryption, k.MinDecryption)
 	}
-	// The minimum versions must not exclude the signing version.
+	// If the merged minimum versions would exclude the signing version, keep the cluster's own.
 	if signer := k.SignerNumber(); k.MinDecryption > signer || k.MinEncryption > signer {
 		k.MinDecryption, k.MinEncryption = own.MinDecryption, own.MinEncryption
 	}

@@ -8,14 +8,14 @@ import (
 // LoginPath is the Token.Path of tokens created by an AppRole login.
 const LoginPath = "auth/approle/login"
 
-// LoginRole is the Token.Meta key that holds the login's role name.
+// LoginRole is the key in Token.Meta that names the AppRole used to log in.
 const LoginRole = "role_name"
 
 // defaultPolicy is attached to every login unless the role opts out.
 const defaultPolicy = "default"
 
-// LoginPolicies returns the sorted policies that a login receives from the role and its
-// application. a is nil if the role has no application.
+// LoginPolicies returns the sorted policies for a token issued by this role. They include the
+// policies of the role's application a, which may be nil.
 func (r *AppRole) LoginPolicies(a *Application) []string {
 	policies := LowerPolicyNames(r.Policies)
 	if a != nil {
@@ -49,7 +49,7 @@ func (r *AppRole) Grants(a *Application, s *SecretID, t *Token) bool {
 	if !boundWithin(t.BoundCIDRs, r.TokenCIDRs) || s != nil && !boundWithin(t.BoundCIDRs, s.TokenCIDRs) {
 		return false
 	}
-	// Without a period, the role's TTL limits the token's lifetime.
+	// A non-periodic role grants neither a periodic token nor a TTL above its own.
 	if r.Period == 0 && (t.Period != 0 || !withinLimit(t.TTL, r.TTL)) {
 		return false
 	}

@@ -5,21 +5,21 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// Once makes a request idempotent. A retried request produces a new command with the same Once, and
-// only the first takes effect.
+// Once identifies a request that has an idempotency key. If several commands carry the same Once,
+// as they do after a retry, only the first takes effect.
 type Once struct {
 	Caller  string `codec:"c"` // the accessor of the caller's token
-	Key     []byte `codec:"k"` // 32 bytes: hash of the caller's idempotency key
-	Request []byte `codec:"r"` // 32 bytes: hash of the request
+	Key     []byte `codec:"k"` // 32-byte hash of the caller's idempotency key
+	Request []byte `codec:"r"` // 32-byte hash of the request
 }
 
 // OnceRecord stores the result of an idempotent request, to answer its retries.
 type OnceRecord struct {
 	Once     Once   `codec:"o"`
-	Time     int64  `codec:"t"`           // replicated time in Unix nanoseconds
-	Key      *Key   `codec:"k,omitempty"` // the key just after the command
+	Time     int64  `codec:"t"`           // when the command was applied, in Unix nanoseconds of the replicated clock
+	Key      *Key   `codec:"k,omitempty"` // the key that the command changed, as the command left it
 	Token    []byte `codec:"h,omitempty"` // hash of the token that was renewed
-	Accessor string `codec:"a,omitempty"` // accessor of the created token or secret ID, which is never shown again
+	Accessor string `codec:"a,omitempty"` // accessor of the token or secret ID that the command created
 }
 
 // Result returns the original command's result: a *Key, a *Token looked up in tokens, or nil. It

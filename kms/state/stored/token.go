@@ -8,28 +8,28 @@ import (
 
 // Token describes an auth token. Only the token's hash is stored.
 type Token struct {
-	Hash        []byte            `codec:"h"` // 32 bytes
+	Hash        []byte            `codec:"h"` // 32-byte hash of the token
 	Accessor    string            `codec:"a"`
-	Parent      []byte            `codec:"p"` // hash of the parent; empty for an orphan
-	Policies    []string          `codec:"o"` // sorted; includes "default" unless opted out
+	Parent      []byte            `codec:"p"` // hash of the parent token; empty for an orphan
+	Policies    []string          `codec:"o"` // sorted policy names, including "default" if the token has it
 	Meta        map[string]string `codec:"m"`
 	DisplayName string            `codec:"n"`
-	Path        string            `codec:"w"` // the path that created it
-	Created     int64             `codec:"c"` // unix nanoseconds
-	TTL         int64             `codec:"l"` // seconds granted at creation; 0 means no expiry
+	Path        string            `codec:"w"` // API path that created the token
+	Created     int64             `codec:"c"` // creation time in Unix nanoseconds
+	TTL         int64             `codec:"l"` // original lifetime in seconds; 0 means no expiry
 	Renewed     int64             `codec:"r"` // last renewal in Unix nanoseconds; 0 if never renewed
-	Expire      int64             `codec:"e"` // Unix nanoseconds; 0 means no expiry
+	Expire      int64             `codec:"e"` // expiry time in Unix nanoseconds; 0 means never
 	Renewable   bool              `codec:"b"`
 
-	Period      int64    `codec:"q,omitempty"` // seconds granted by each renewal, indefinitely; 0 if not periodic
+	Period      int64    `codec:"q,omitempty"` // seconds that each renewal grants a periodic token; 0 if the token is not periodic
 	ExplicitMax int64    `codec:"x,omitempty"` // maximum lifetime in seconds; 0 means the system limit
 	Uses        int64    `codec:"u,omitempty"` // remaining uses; 0 means unlimited, -1 exhausted
-	Role        string   `codec:"k,omitempty"` // the token role used to create it
+	Role        string   `codec:"k,omitempty"` // token role that the token was created with, if any
 	BoundCIDRs  []string `codec:"s,omitempty"` // allowed client addresses; empty allows all
-	Application string   `codec:"i,omitempty"` // the application it belongs to
+	Application string   `codec:"i,omitempty"` // application that owns the token, if any
 
-	policySet string // derived: the policies joined by zero bytes
-	id        string // derived: the hash in hex
+	policySet string // Policies joined by zero bytes; set by Derive
+	id        string // Hash in hex; set by Derive
 }
 
 // PolicySet returns a string that is equal for tokens with the same policies. It is precomputed
@@ -58,8 +58,8 @@ func (t *Token) Root() bool {
 // Unix nanoseconds.
 func (t *Token) Expired(now int64) bool { return t.Exhausted() || t.Expire != 0 && now >= t.Expire }
 
-// Exhausted reports whether the token has no uses left. It is kept for a few minutes so that its
-// last request can finish; see state.UseToken.
+// Exhausted reports whether the token has no uses left. Such a token stays in the state for a few
+// minutes, so that its last request can finish; see state.UseToken.
 func (t *Token) Exhausted() bool { return t.Uses < 0 }
 
 // An accessor starts with the first bytes of its token's hash, so the token can be found without an
@@ -67,8 +67,8 @@ func (t *Token) Exhausted() bool { return t.Uses < 0 }
 // reveals nothing, because the hash covers 192 random bits. Tokens created by earlier builds have
 // other accessor formats.
 const (
-	accessorHash   = 8                  // bytes of the hash
-	accessorLength = 2*accessorHash + 8 // hex digits, then 8 characters chosen by the caller
+	accessorHash   = 8                  // number of hash bytes in an accessor
+	accessorLength = 2*accessorHash + 8 // the hash bytes in hex, followed by 8 random characters
 )
 
 // AccessorFor returns the accessor for a token hash. tail must be 8 random characters.
@@ -76,8 +76,8 @@ func AccessorFor(hash []byte, tail string) string {
 	return hex.EncodeToString(hash[:accessorHash]) + tail
 }
 
-// AccessorEmbedsHash reports whether accessor starts with a prefix of hash, so that it needs no
-// index entry.
+// AccessorEmbedsHash reports whether accessor starts with a prefix of hash. If so, the token can be
+// found by its accessor without an index entry.
 func AccessorEmbedsHash(accessor string, hash []byte) bool {
 	prefix, ok := AccessorPrefix(accessor)
 	return ok && bytes.HasPrefix(hash, prefix)

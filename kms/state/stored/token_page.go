@@ -23,8 +23,8 @@ const (
 // TokenPageWriter encodes a page of tokens. The zero value is an empty page.
 type TokenPageWriter struct {
 	buf    []byte
-	texts  map[string]uint64 // string → its 1-based index
-	parent string            // the previous token's parent, to avoid a copy per sibling
+	texts  map[string]uint64 // maps each string already on the page to its 1-based index
+	parent string            // the previous token's parent hash, cached so that siblings need no new string
 }
 
 func (w *TokenPageWriter) number(n int64) { w.buf = binary.AppendVarint(w.buf, n) }
@@ -33,7 +33,7 @@ func (w *TokenPageWriter) length(n int) { w.buf = binary.AppendUvarint(w.buf, ui
 
 func (w *TokenPageWriter) bytes(b []byte) { w.length(len(b)); w.buf = append(w.buf, b...) }
 
-func (w *TokenPageWriter) literal(s string) { w.length(len(s)); w.buf = append(w.buf, s...) } // not interned
+func (w *TokenPageWriter) literal(s string) { w.length(len(s)); w.buf = append(w.buf, s...) } // unlike text, literal does not deduplicate s
 
 func (w *TokenPageWriter) list(l []string) { w.length(len(l)); w.each(l) }
 
@@ -104,11 +104,11 @@ type pageReader struct {
 	buf    []byte
 	texts  []string
 	bad    bool
-	format int // snapshot format
+	format int // version of the snapshot format
 
-	policies []string // the previous token's policies, shared if equal
+	policies []string // the previous token's policies, reused if the next token has the same
 	set      string   // the previous token's policySet
-	parent   []byte   // the previous token's parent, shared if equal
+	parent   []byte   // the previous token's parent hash, reused if the next token has the same
 }
 
 func (r *pageReader) number() int64 {

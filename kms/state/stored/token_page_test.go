@@ -52,8 +52,8 @@ func TestTokensSurviveTheirPage(t *testing.T) {
 	})
 }
 
-// A new field of Token that the page does not carry would be lost at the next
-// unseal.
+// The snapshot page encoding must include every Token field. A missing field would be lost at the
+// next unseal.
 func TestThePageCarriesEveryField(t *testing.T) {
 	t.Parallel()
 	const carried = 18

@@ -4,16 +4,16 @@ package stored
 type KeyVersion struct {
 	Mount   string       `codec:"m"` // the mount's UUID
 	Name    string       `codec:"n"`
-	Number  uint32       `codec:"v"` // from 1
+	Number  uint32       `codec:"v"` // version number, starting at 1
 	Type    KeyType      `codec:"t"`
 	State   VersionState `codec:"s"`
-	KID     string       `codec:"i"` // RFC 7638 thumbprint; random for symmetric keys
-	Public  []byte       `codec:"p"` // SPKI DER; empty for symmetric keys
+	KID     string       `codec:"i"` // key ID: by default the RFC 7638 thumbprint, or random for symmetric keys
+	Public  []byte       `codec:"p"` // public key as SPKI DER; empty for symmetric keys
 	Sealed  []byte       `codec:"x"` // the private key, sealed by the encryption barrier
-	Created int64        `codec:"c"` // unix nanoseconds
+	Created int64        `codec:"c"` // creation time in Unix nanoseconds
 
-	// Encryptions is the number of encryptions that nodes have reserved, an upper bound on the
-	// number performed.
+	// Encryptions is an upper bound on the number of encryptions made with this version. Nodes
+	// raise it in blocks before they encrypt.
 	Encryptions uint64 `codec:"u,omitempty"`
 
 	// Lifecycle timestamps in Unix nanoseconds, or 0 if the event has not happened. Activated may
@@ -22,27 +22,27 @@ type KeyVersion struct {
 	Activated   int64 `codec:"b,omitempty"`
 	Suspended   int64 `codec:"h,omitempty"`
 	Retired     int64 `codec:"r,omitempty"`
-	RemoveAt    int64 `codec:"w,omitempty"` // issuer keys only: when its last token expires; see State.Lifetime
+	RemoveAt    int64 `codec:"w,omitempty"` // when the last JWT signed by this version expires; issuer keys only
 	Compromised int64 `codec:"y,omitempty"`
 	Destroyed   int64 `codec:"z,omitempty"`
 
-	Imported bool `codec:"j,omitempty"` // the private key was generated elsewhere
-	// FormerTTL is the maximum lifetime, in seconds, of the tokens that an imported issuer key
-	// signed before the import. It is 0 if unknown.
-	FormerTTL int64 `codec:"l,omitempty"` // since feature level 2
-	// Fingerprint is a hash of an issuer's imported shared secret, used to recognise a second
-	// import. It never appears in responses or logs.
-	Fingerprint []byte `codec:"f,omitempty"` // since feature level 3
+	Imported bool `codec:"j,omitempty"` // true if the private key was generated outside Signet
+	// FormerTTL applies to imported issuer keys. It is the maximum lifetime, in seconds, of tokens
+	// signed before the import, or 0 if unknown.
+	FormerTTL int64 `codec:"l,omitempty"` // field added in feature level 2
+	// Fingerprint applies to imported HMAC keys of issuers. It is a hash of the key, used to detect
+	// that the same key is imported again. It never appears in responses or logs.
+	Fingerprint []byte `codec:"f,omitempty"` // field added in feature level 3
 }
 
-// MarkPending schedules v to become active after a lead time given in nanoseconds. It clears any
-// other lifecycle timestamps that the command carried.
+// MarkPending schedules v to become active lead nanoseconds after now. It sets Created to now and
+// clears the other lifecycle timestamps.
 func (v *KeyVersion) MarkPending(now, lead int64) {
 	v.State, v.Created, v.ActiveAt = Pending, now, now+lead
 	v.Activated, v.Suspended, v.Retired, v.RemoveAt, v.Compromised, v.Destroyed = 0, 0, 0, 0, 0, 0
 }
 
-// MinLevel returns the feature level of the newest field that is set.
+// MinLevel returns the lowest cluster feature level that supports every field set in v.
 func (v *KeyVersion) MinLevel() uint64 {
 	switch {
 	case len(v.Fingerprint) != 0:
@@ -63,8 +63,8 @@ func (v *KeyVersion) DropFieldsAbove(level uint64) {
 	}
 }
 
-// StateWhenEnabled returns the state that a version suspended by a restore has once it is
-// re-enabled.
+// StateWhenEnabled applies to a version that a restore has suspended. It returns the state that v
+// will have once an operator re-enables it.
 func (v *KeyVersion) StateWhenEnabled() VersionState {
 	if v.Retired != 0 {
 		return Retired
@@ -72,8 +72,8 @@ func (v *KeyVersion) StateWhenEnabled() VersionState {
 	return Active
 }
 
-// Identity returns a value that is equal for all imports of the same key. It is empty for a
-// symmetric key without a fingerprint, which cannot be compared.
+// Identity returns bytes that identify v's key material: the public key, or else the fingerprint.
+// The result is empty if v has neither.
 func (v *KeyVersion) Identity() []byte {
 	if len(v.Public) != 0 {
 		return v.Public

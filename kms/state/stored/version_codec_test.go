@@ -29,7 +29,7 @@ func TestWordsAreRead(t *testing.T) {
 	for _, k := range KeyTypes() {
 		read(true, string(k), typ)
 	}
-	for _, word := range []string{"", "other"} { // unknown values pass through
+	for _, word := range []string{"", "other"} { // unknown values must decode unchanged
 		read(false, word, state)
 		read(false, word, typ)
 	}

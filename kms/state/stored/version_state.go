@@ -9,14 +9,14 @@ import (
 // VersionState is the lifecycle state of a key version (NIST SP 800-57 Part 1, section 7).
 type VersionState string
 
-// The version states. Rotating a transit key leaves older versions active, subject to its minimum
-// versions, as Vault clients expect. An issuer has one active version.
+// The version states. An issuer's key has one active version. A transit key can have many: as in
+// Vault, rotation leaves the older versions active.
 const (
-	Pending     VersionState = "pending"     // published, does not sign yet
-	Active      VersionState = "active"      // fully usable
-	Suspended   VersionState = "suspended"   // unusable until re-enabled
-	Retired     VersionState = "retired"     // verifies and decrypts, neither signs nor encrypts
-	Compromised VersionState = "compromised" // permanently unusable and removed from the JWKS
+	Pending     VersionState = "pending"     // the version is published, but does not sign yet
+	Active      VersionState = "active"      // the version is fully usable
+	Suspended   VersionState = "suspended"   // the version is unusable until re-enabled
+	Retired     VersionState = "retired"     // the version can only verify and decrypt
+	Compromised VersionState = "compromised" // the version is permanently unusable and not in the JWKS
 	Destroyed   VersionState = "destroyed"   // the private key is erased
 )
 

@@ -21,21 +21,21 @@ type Set struct {
 	Allowed   []string // names of the applications that are not blocked
 	Issued    *issued.Table
 
-	adding *issued.Txn // builds Issued until Done is called
-	last   position    // position of the last line added
+	adding *issued.Txn // open transaction that collects parsed revocations; Done commits it to Issued
+	last   position    // sort key of the last line parsed, for checking the order of lines
 }
 
-// Key holds the limits of a key that has not been destroyed.
+// Key holds the version limits and deletion status of a key that has not been destroyed.
 type Key struct {
 	Mount         string        `json:"mount"` // the mount's UUID
 	Name          string        `json:"name"`
-	Issuer        string        `json:"issuer,omitempty"` // "" for a transit key
+	Issuer        string        `json:"issuer,omitempty"` // issuer that owns the key; "" for a transit key
 	Latest        uint32        `json:"latest"`           // the highest version number ever used
-	MinAvailable  uint32        `json:"min_available"`    // older versions are erased
+	MinAvailable  uint32        `json:"min_available"`    // the oldest version that has not been erased
 	MinDecryption uint32        `json:"min_decryption"`
 	MinEncryption uint32        `json:"min_encryption"`
 	Deleted       int64         `json:"deleted,omitempty"`    // deletion time in Unix nanoseconds; 0 if not deleted
-	DestroyAt     int64         `json:"destroy_at,omitempty"` // unix nanoseconds
+	DestroyAt     int64         `json:"destroy_at,omitempty"` // when a deleted key is due to be destroyed, in Unix nanoseconds
 	Marks         *stored.Marks `json:"marks,omitempty"`      // the issuer's bounds on token lifetime
 }
 
@@ -54,18 +54,19 @@ type EndedVersion struct {
 	Destroyed   int64               `json:"destroyed,omitempty"`
 }
 
-// BlockedApplication records an application's block.
+// BlockedApplication records that an operator has blocked an application.
 type BlockedApplication struct {
 	Name  string `json:"name"`
-	Since int64  `json:"since"` // unix nanoseconds
+	Since int64  `json:"since"` // when the application was blocked, in Unix nanoseconds
 }
 
-// Ended reports whether a Set lists versions in state s.
+// Ended reports whether s is suspended, retired, compromised or destroyed. A Set lists only
+// versions in these states.
 func Ended(s stored.VersionState) bool { return s != stored.Active && s != stored.Pending }
 
-// AddDropped fills the gap in version numbers between two consecutive records of a key, listing
-// each missing version as destroyed. The state drops old records of destroyed versions, but a
-// backup may still hold their private keys.
+// AddDropped lists every version between previous and next as destroyed, if both belong to the same
+// key. Such gaps arise because the state drops old records of destroyed versions. The Set must list
+// those versions, because a backup may still hold their private keys.
 func (t *Set) AddDropped(previous, next *stored.KeyVersion) {
 	if previous == nil || previous.Mount != next.Mount || previous.Name != next.Name {
 		return
@@ -78,11 +79,11 @@ func (t *Set) AddDropped(previous, next *stored.KeyVersion) {
 
 // Counts summarises a Set.
 type Counts struct {
-	Destroyed    int // names of destroyed keys
-	Keys         int // existing keys
-	Versions     int // their destroyed, compromised, retired or suspended versions
-	Applications int // blocked applications
-	Issued       int // revocation entries
+	Destroyed    int // number of destroyed keys
+	Keys         int // number of existing keys
+	Versions     int // number of destroyed, compromised, retired or suspended versions of existing keys
+	Applications int // number of blocked applications
+	Issued       int // number of JWT revocation entries
 }
 
 // Counts returns the number of records of each type.
@@ -92,8 +93,7 @@ func (t *Set) Counts() Counts {
 	return n
 }
 
-// VersionsOf returns a key's ended versions in order. They are adjacent because Versions is sorted
-// by tree key.
+// VersionsOf returns the entries of t.Versions that belong to one key, in version order.
 func (t *Set) VersionsOf(mount, name string) []*EndedVersion {
 	from, _ := slices.BinarySearchFunc(t.Versions, stored.AppendVersionPath(nil, mount, name, 0), func(v *EndedVersion, path []byte) int {
 		return slices.Compare(stored.AppendVersionPath(nil, v.Mount, v.Name, v.Number), path)

@@ -14,7 +14,8 @@ import (
 )
 
 // The text format has one JSON object per line, with a single member that names the record type.
-// Types appear in a fixed order and records in tree order, so each Set has exactly one encoding.
+// Lines are sorted by type and then by the record's path in the state, so each Set has exactly one
+// encoding.
 
 // MaxLine is the maximum length of a line in bytes, excluding the newline.
 const MaxLine = 64 << 10
@@ -28,7 +29,7 @@ type tombstoneLine struct {
 	Version   *EndedVersion       `json:"version,omitempty"`
 	Blocked   *BlockedApplication `json:"blocked,omitempty"`
 	Allowed   string              `json:"application,omitempty"` // an application that is not blocked
-	Issued    string              `json:"issued,omitempty"`      // base64 of whole entries in ascending order
+	Issued    string              `json:"issued,omitempty"`      // JWT revocation entries, sorted, concatenated and base64-encoded
 }
 
 // destroyedKey is the JSON form of a stored.Tombstone.
@@ -53,8 +54,8 @@ func badLine(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrInvalid, fmt.Sprintf(format, args...))
 }
 
-// Each calls fn for each line, without the newline. The slice is valid only during the call. Each
-// fails if fn does or if a record exceeds MaxLine.
+// Each encodes the Set and passes each line to fn, without the newline. The line is valid only
+// during the call. Each returns an error if fn fails or a line exceeds MaxLine.
 func (t *Set) Each(fn func(line []byte) error) error {
 	write := func(l *tombstoneLine) error {
 		b, err := json.Marshal(l)
@@ -186,8 +187,8 @@ func (t *Set) addRecord(l *tombstoneLine) (position, error) {
 	return t.addIssued(l.Issued)
 }
 
-// validNames reports whether mount and name can identify a key. Neither may contain a tree key
-// separator.
+// validNames reports whether mount and name can identify a key. Neither may contain a slash or zero
+// byte, which separate the parts of a stored path.
 func validNames(mount, name string) bool {
 	return mount != "" && name != "" && len(mount)+len(name) < 1024 && !strings.ContainsAny(mount+name, "/\x00")
 }
@@ -215,8 +216,8 @@ func (t *Set) addIssued(text string) (position, error) {
 	return position{6, string(rows)}, nil
 }
 
-// Done finishes parsing. It fails if a version's key is missing or its number exceeds the key's
-// latest.
+// Done finishes parsing. It fails if a listed version belongs to no listed key, or is newer than
+// that key's latest version.
 func (t *Set) Done() error {
 	if t.adding != nil {
 		t.Issued, t.adding = t.adding.Commit(), nil
