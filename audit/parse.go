@@ -11,10 +11,10 @@ import (
 // Parsed is a record read back from a log.
 type Parsed struct {
 	Record
-	Truncated bool // fields were cut to fit MaxRecord
+	Truncated bool // true if fields were shortened so that the line fits in MaxRecord bytes
 }
 
-// timeLayout is the format of a record's time; see stamper.
+// timeLayout is the format of a record's "time" field.
 const timeLayout = stampSeconds + ".000000000Z"
 
 // parse parses one line, without its newline. It accepts only the canonical encoding written by
@@ -116,7 +116,8 @@ func (c *cursor) uint(limit uint64) uint64 {
 	return v
 }
 
-// int reads an optional integer field. An explicit zero is an error.
+// int reads an optional integer field. The encoder omits zero values, so an explicit zero is an
+// error.
 func (c *cursor) int(name string, low, high int64) int64 {
 	if !c.lit(name) {
 		return 0
@@ -149,7 +150,8 @@ func (c *cursor) time() time.Time {
 	return t
 }
 
-// text reads an optional string field. An explicit empty string is an error.
+// text reads an optional string field. The encoder omits empty strings, so an explicit one is an
+// error.
 func (c *cursor) text(name string) string {
 	if !c.lit(name) {
 		return ""

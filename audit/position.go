@@ -11,8 +11,8 @@ import (
 
 // mark is a record boundary in the active segment.
 type mark struct {
-	segment uint64 // first seq of the segment
-	seq     uint64 // seq of the preceding record
+	segment uint64 // sequence number of the segment's first record
+	seq     uint64 // sequence number of the record that ends at the boundary
 	size    int64  // byte offset of the boundary
 }
 
@@ -20,8 +20,8 @@ type mark struct {
 // segment. It is a hint, not audit evidence: Open works without it, and it may be stale after a
 // power failure.
 type position struct {
-	synced   mark   // everything before it is on the disk
-	numbered uint64 // no record with a higher seq was written
+	synced   mark   // boundary up to which the segment is synced to disk
+	numbered uint64 // upper bound on the sequence numbers written so far
 }
 
 // positionSize is the size of the position file. Its single line is padded to this length, so that
@@ -41,7 +41,8 @@ func (p position) encode(b []byte) []byte {
 	return append(b, '\n')
 }
 
-// decodePosition returns the zero position for anything that encode did not write.
+// decodePosition parses the content of the position file. It returns the zero position if b is
+// invalid.
 func decodePosition(b []byte) (p position) {
 	_, err := fmt.Sscanf(string(b), "segment=%d offset=%d seq=%d numbered=%d", &p.synced.segment, &p.synced.size, &p.synced.seq, &p.numbered)
 	if err != nil || !bytes.Equal(b, p.encode(nil)) {
@@ -50,7 +51,8 @@ func decodePosition(b []byte) (p position) {
 	return p
 }
 
-// positionFile stores the position. Its errors never fail a request.
+// positionFile is the file that stores the log's position. Failing to write it never fails a
+// request.
 type positionFile struct {
 	file *os.File // nil if it could not be opened
 	buf  []byte

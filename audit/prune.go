@@ -9,9 +9,9 @@ import (
 
 // prune removes the oldest segments that exceed KeepSize or KeepFor and returns the rest.
 func (a *archiver) prune(segments []segment) []segment {
-	// Count an uncompressed segment at its estimated compressed size. At its full size it would
-	// cause several older segments to be pruned needlessly. When the disk is nearly full, the full
-	// size does count.
+	// An uncompressed segment will soon be compressed, so count it at an eighth of its size.
+	// Otherwise older segments would be pruned needlessly. If the disk is nearly full, count the
+	// full size.
 	free, err := a.dir.free()
 	weigh := func(s segment) int64 {
 		if s.has(plainSuffix) && (err != nil || free >= lowSpace) {
@@ -52,8 +52,8 @@ func (a *archiver) expired(segments []segment, now time.Time) bool {
 	return false
 }
 
-// newest returns the time of a segment's newest record, or its modification time if it has no
-// index. It returns zero if neither is known.
+// newest returns the time of a segment's newest record, read from the segment's index file. Without
+// an index, it returns the file modification time, or zero if that is unknown too.
 func (a *archiver) newest(s segment) time.Time {
 	if x, err := readIndex(a.dir.FS(), s.first); err == nil {
 		return x.newest()
@@ -64,8 +64,8 @@ func (a *archiver) newest(s segment) time.Time {
 	return time.Time{}
 }
 
-// remove records the pruning of a segment, then deletes it. On a full disk the record is written
-// afterwards, into the freed space.
+// remove writes an audit record saying that s is pruned, then deletes s. If the disk is full, the
+// record is written after the deletion has freed some space.
 func (a *archiver) remove(s segment, rule string) error {
 	last, err := a.lastSeq(s)
 	if err != nil {
@@ -92,8 +92,8 @@ func (a *archiver) remove(s segment, rule string) error {
 	return nil
 }
 
-// lastSeq returns the last seq of a segment, from its index or else from the start of the next
-// segment.
+// lastSeq returns the sequence number of a segment's last record. If the segment has no index file,
+// the number is derived from the start of the next segment.
 func (a *archiver) lastSeq(s segment) (uint64, error) {
 	if x, err := readIndex(a.dir.FS(), s.first); err == nil {
 		return x.Last, nil
@@ -110,8 +110,8 @@ func (a *archiver) lastSeq(s segment) (uint64, error) {
 	return active - 1, err
 }
 
-// Pruning by age pauses for settleTime after startup and after a clock step larger than maxStep. A
-// wrong clock that is corrected within that time deletes nothing.
+// Pruning by age pauses for settleTime after startup, and after the clock jumps by more than
+// maxStep. This leaves time to correct a wrong clock before it causes segments to be deleted.
 const (
 	settleTime = 10 * time.Minute
 	maxStep    = time.Minute
@@ -120,13 +120,14 @@ const (
 // steadyClock detects clock steps by comparing wall time with monotonic time. The zero value is
 // ready to use.
 type steadyClock struct {
-	wall   time.Time // last observation, without a monotonic reading
-	seen   time.Time // last observation, with a monotonic reading
+	wall   time.Time // wall time of the last call to observe
+	seen   time.Time // monotonic time of the last call to observe
 	since  time.Time // time of the last clock step
 	steady bool
 }
 
-// observe records the current time and reports whether the clock has just become steady.
+// observe records the current time and reports whether the clock has just become steady. The clock
+// is steady once it has run for settleTime without a step.
 func (c *steadyClock) observe(now time.Time) bool {
 	now = now.Round(0)
 	if c.seen.IsZero() || (now.Sub(c.wall)-time.Since(c.seen)).Abs() > maxStep {

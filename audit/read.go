@@ -7,9 +7,9 @@ import (
 	"io"
 )
 
-// Read calls fn for each record in one uncompressed file that starts at seq 1. The line excludes
-// the newline and is valid only during the call. Records must be canonical and numbered without
-// gaps. Use Verify for a log with several segments.
+// Read calls fn for each record in r, an uncompressed log file. Records must be canonically encoded
+// and numbered from 1 without gaps. The line passed to fn excludes the newline and is valid only
+// during the call. Use Verify for a log with several segments.
 //
 // Read returns a *CorruptError for the first bad line, or the first error from fn or r. If the file
 // ends in a partial line, it returns ErrTorn after calling fn for every complete record.
@@ -26,13 +26,13 @@ func Read(r io.Reader, fn func(line []byte, rec Parsed) error) error {
 // scanner reads and validates the records of one file.
 type scanner struct {
 	in     *bufio.Reader
-	next   uint64 // seq of the next record; 0 accepts any
-	lines  int64  // records read
-	offset int64  // bytes of the records read
+	next   uint64 // sequence number that the next record must have, or 0 to accept any
+	lines  int64  // number of records read so far
+	offset int64  // total size in bytes of the records read so far
 
 	line []byte // current line, with its newline; valid until the next scan
 	rec  Parsed
-	err  error // why scan returned false (see Read); nil at EOF
+	err  error // error that stopped the scan; nil at EOF
 }
 
 func newScanner(r io.Reader, first uint64) *scanner {
@@ -72,7 +72,8 @@ func (s *scanner) refuse(why string) bool {
 	return false
 }
 
-// readLine reads through the next newline. If the line exceeds the buffer, only size is valid.
+// readLine returns the next line, including its newline, and the line's size. If the line is longer
+// than the read buffer, the size is correct but the returned line is incomplete.
 func (s *scanner) readLine() (line []byte, size int64, err error) {
 	for {
 		line, err = s.in.ReadSlice('\n')

@@ -6,15 +6,15 @@ import (
 )
 
 const (
-	recentSize = 16 << 20 // bytes of lines kept
+	recentSize = 16 << 20 // capacity of the buffer of recent lines, in bytes
 	blockSize  = 64 << 10
 )
 
 // recent buffers the last lines of a segment. logrotate's copytruncate copies the file, syncs the
 // copy and then empties the file, so lines written in between survive only in this buffer.
 type recent struct {
-	blocks []block // oldest first
-	size   int     // bytes of lines in all blocks
+	blocks []block // buffered lines, oldest block first
+	size   int     // total size of the buffered lines, in bytes
 }
 
 // block holds consecutive complete lines.
@@ -23,7 +23,7 @@ type block struct {
 	lines []byte
 }
 
-// add copies lines into the buffer. The argument first is the seq of their first line.
+// add copies lines into the buffer. Their sequence numbers start at first.
 func (r *recent) add(first uint64, lines []byte) {
 	r.size += len(lines)
 	if n := len(r.blocks); n > 0 {

@@ -5,9 +5,9 @@ import "time"
 // Values of the "type" field.
 const (
 	TypeRequest = "request" // an operation and its outcome, in one record
-	TypeIntent  = "intent"  // a write about to be proposed
+	TypeIntent  = "intent"  // a write that is about to be proposed to raft
 	TypeOutcome = "outcome" // the result of the intent with the same request_id
-	TypeChunk   = "chunk"   // items of a batch, following its request record
+	TypeChunk   = "chunk"   // some items of a batch request; follows that request's record
 	TypeSummary = "summary" // a count of events not recorded individually
 	TypeNode    = "node"    // an action initiated by the node
 )
@@ -15,10 +15,10 @@ const (
 // Values of the "outcome" field. Intents have no outcome.
 const (
 	OutcomeOK       = "ok"
-	OutcomeRefused  = "refused"  // the caller's fault: not allowed, malformed
-	OutcomeFailed   = "failed"   // the node's fault; nothing was changed
-	OutcomeUnknown  = "unknown"  // proposed, and it may yet be applied
-	OutcomeWithheld = "withheld" // completed, but the result was not returned
+	OutcomeRefused  = "refused"  // the request was not allowed or was malformed
+	OutcomeFailed   = "failed"   // the request failed through the node's fault and changed nothing
+	OutcomeUnknown  = "unknown"  // the write was proposed to raft and may still be applied
+	OutcomeWithheld = "withheld" // the operation completed, but the caller was not given the result
 )
 
 const (
@@ -38,12 +38,12 @@ const (
 // Everything here is written in clear. A token, share, key, plaintext, header or
 // body never belongs in a record: pass it through Log.Hash.
 type Record struct {
-	Seq  uint64    // from 1, without gaps; 0 when the record was refused
-	Time time.Time // UTC
+	Seq  uint64    // sequence number, from 1 without gaps; 0 if the log refused the record
+	Time time.Time // timestamp of the record, in UTC
 
 	Type      string // one of the Type constants
 	Node      string // node that wrote the record
-	RequestID string // binds intent, outcome and chunks together
+	RequestID string // ID shared by all records of one request
 	Operation string // the action, such as "transit/sign"
 	Method    string
 	Path      string
@@ -55,13 +55,13 @@ type Record struct {
 	Remote      string // address the request came from
 
 	Key        string // name of the key
-	KID        string // JSON name kid
+	KID        string // key ID of the key version; "kid" in JSON
 	KeyVersion uint32
 	Alg        string
 
 	Issuer  string  // issuer of the token that was issued or verified
 	Profile string  // issuer profile
-	JTI     string  // JSON name jti
+	JTI     string  // ID of the JWT; "jti" in JSON
 	Claims  []Claim // token claims, most important first; names must be unique
 
 	Outcome  string        // one of the Outcome constants
@@ -69,32 +69,32 @@ type Record struct {
 	Detail   string        // short human-readable text; never client-controlled
 	Duration time.Duration // time the operation took
 
-	Input  string // keyed hash made by Log.Hash
-	Output string // keyed hash made by Log.Hash
+	Input  string // keyed hash of the operation's input, from Log.Hash
+	Output string // keyed hash of the operation's output, from Log.Hash
 
 	Items  int        // total number of items in the batch
 	Chunk  int        // chunk number within the batch, from 1
 	Hashes []ItemHash // items in this chunk
 
-	Proposal string            // identifies a proposed command
+	Proposal string            // ID of the raft proposal that carries the write
 	Count    int64             // number of events in a summary
-	Late     bool              // written after the fact; Time is when it happened
+	Late     bool              // true if writing the record was delayed; Time is still that of the event
 	Fields   map[string]string // additional operation-specific values
 }
 
 // ItemHash is the audit data for one batch item.
 type ItemHash struct {
 	Index      int    // position in the caller's batch, from 0
-	Input      string // keyed hash made by Log.Hash
-	Output     string // keyed hash made by Log.Hash
+	Input      string // keyed hash of the item's input, from Log.Hash
+	Output     string // keyed hash of the item's output, from Log.Hash
 	Code       string // error code of an item that failed
 	KeyVersion uint32
 	JTI        string  // token ID
 	Claims     []Claim // token claims, as in Record
 }
 
-// Claim is one claim of a token. Its value is a Log.Hash unless the issuer's profile marks it as
-// readable. A list of claims is encoded as a JSON object.
+// Claim is one claim of a JWT. Its value is hashed with Log.Hash, unless the issuer's profile
+// allows the claim to be logged in clear. A list of claims is encoded as a JSON object.
 type Claim struct {
 	Name, Value string
 }

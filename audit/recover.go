@@ -5,20 +5,21 @@ import (
 	"time"
 )
 
-// Limits on the late records buffered while the log is unavailable.
+// Limits on the records that are buffered in memory while the log is unavailable.
 const (
 	maxLate      = 10_000
 	maxLateBytes = 16 << 20
 )
 
-// lateRecord is a record that waits for the log to recover.
+// lateRecord is a record that could not be written. It is kept in memory until the log recovers.
 type lateRecord struct {
 	body []byte
 	at   time.Time
 }
 
-// appendLate commits the record in p. If the log is failing, it calls late to encode the record as
-// a late record, and buffers the result until recovery. It returns false if the record was dropped.
+// appendLate writes the record in p or, if the log is unavailable, buffers it until the log
+// recovers. The late callback encodes the record for buffering. appendLate returns false if the
+// record was dropped.
 func (j *journal) appendLate(p *pack, late func() []byte) bool {
 	at := j.now()
 	for j.append(p, nil, 0) != nil {
@@ -45,9 +46,9 @@ func (j *journal) bufferLate(r lateRecord) bool {
 	return true
 }
 
-// recover tries to return a failed log to service. It commits an ordinary group containing the late
-// records and a count of refused requests. Concurrent appends queue behind that group and fail if
-// it fails. Until it succeeds, j.recovering makes Err keep reporting the failure.
+// recover tries to return a failed log to service. In one group commit, it writes the buffered late
+// records and the number of requests refused during the failure. Concurrent appends wait for that
+// commit and share its failure. Err keeps reporting the original error until the commit succeeds.
 func (j *journal) recover() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -62,8 +63,8 @@ func (j *journal) recover() {
 		j.release(nil)
 		return
 	}
-	// The pending group is empty here. No appender can join it while j.err is set. Those that
-	// joined earlier were refused before tryAcquire could succeed.
+	// No records are waiting to be committed here. New appends are refused while j.err is set, and
+	// earlier appends had already failed by the time tryAcquire succeeded.
 	j.recovering, j.err = j.err, nil
 	queued := j.queueBacklog()
 	b, n := j.takePending()
@@ -83,7 +84,8 @@ type backlog struct {
 	since         time.Time
 }
 
-// queueBacklog moves the backlog into the pending group. The caller must hold mu.
+// queueBacklog queues the backlog for the next group commit. It returns the backlog, so that the
+// caller can put it back if the commit fails. The caller must hold mu.
 func (j *journal) queueBacklog() backlog {
 	d := backlog{late: j.late, bytes: j.lateBytes, refused: j.refused, lost: j.lateLost, since: j.failedAt}
 	for _, r := range d.late {
@@ -117,14 +119,15 @@ func (j *journal) restore(d backlog) {
 	j.failedAt = d.since
 }
 
-// inspect checks whether an idle log's file was moved, was changed or is old enough to rotate.
+// inspect checks the file of an idle log. It detects a file that was moved or changed, or that is
+// old enough to rotate.
 func (j *journal) inspect() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.err != nil || !j.tryAcquire() {
 		return
 	}
-	_, _ = j.write(nil, 0, nil) // any error is stored in j.err
+	_, _ = j.write(nil, 0, nil) // an empty write runs the checks and stores any error in j.err
 	j.release(nil)
 }
 

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// retryRotation is the delay before a failed size or age rotation is retried.
+// retryRotation is how long automatic rotation pauses after a rotation has failed.
 const retryRotation = 10 * time.Second
 
 // due returns why the active segment should be rotated now, or "".
@@ -22,7 +22,7 @@ func (f *file) due() Reason {
 		return ""
 	case f.end.size >= f.o.RotateSize:
 		reason = reasonSize
-	case f.o.Now().Sub(f.began).Abs() >= f.o.RotateEvery: // Abs covers a clock that was set back
+	case f.o.Now().Sub(f.began).Abs() >= f.o.RotateEvery: // the segment is too old, or the clock was set far back
 		reason = reasonAge
 	default:
 		return ""
@@ -53,8 +53,8 @@ func (f *file) follow(end mark, group []byte) error {
 	if !f.dir.inPlace() {
 		return errDirectory
 	}
-	// Give logrotate time to create the new file after its rename. It fails if we create the file
-	// first.
+	// After renaming the log, logrotate creates a new file, and fails if one already exists. Give
+	// logrotate time to create it first.
 	for wait := 0; wait < 10 && !f.dir.has(fileName); wait++ {
 		time.Sleep(5 * time.Millisecond)
 	}
@@ -74,7 +74,7 @@ func (f *file) rotate(reason Reason, end mark, group []byte) error {
 	}
 	if f.synced != end {
 		if err := f.sync(); err != nil {
-			return asFatal(err) // the unsynced records may already be acknowledged
+			return asFatal(err) // fatal, because the unsynced records may already have been acknowledged
 		}
 	}
 	h := f.startupHeader
@@ -112,7 +112,7 @@ func (f *file) rotate(reason Reason, end mark, group []byte) error {
 	return nil
 }
 
-// begin sets the state for a segment that has only its header.
+// begin resets f for a new active segment that so far contains only its header line.
 func (f *file) begin(h header, seq uint64, at time.Time, line []byte) {
 	f.end = mark{segment: seq, seq: seq, size: int64(len(line))}
 	f.synced, f.began, f.recent, f.startupHeader, f.tail = f.end, at.Round(0), recent{}, header{}, 0
@@ -127,7 +127,8 @@ func (f *file) begin(h header, seq uint64, at time.Time, line []byte) {
 	}
 }
 
-// preserve links or copies the active segment to closingName and records in h which seqs it holds.
+// preserve saves the active segment under the temporary name closingName, as a hard link or a copy.
+// It updates h, the next segment's header, to say which records were saved and which are missing.
 func (f *file) preserve(h *header, end mark, group []byte) error {
 	if end.size == 0 {
 		return nil
@@ -143,8 +144,8 @@ func (f *file) preserve(h *header, end mark, group []byte) error {
 			return syscall.ENOSPC // fail early instead of filling the disk on every attempt
 		}
 	}
-	// Copy a file that another program has renamed instead of linking it. logrotate refuses to
-	// compress a file with two hard links, and may shred it.
+	// Fall back to copying. A file that logrotate has renamed must not be hard-linked: logrotate
+	// refuses to compress a file with two links, and may shred its contents.
 	err := f.dir.write(closingName, func(w *os.File) error {
 		n, err := io.Copy(w, io.NewSectionReader(f.log, 0, end.size+1))
 		if err == nil && n != end.size {
@@ -173,8 +174,8 @@ func (f *file) preserve(h *header, end mark, group []byte) error {
 	})
 }
 
-// publish gives the old and the new segment their final names. The arguments are their first seqs;
-// previous is 0 if there is no old segment.
+// publish renames the old and the new segment to their final names. Each argument is the first
+// sequence number of one segment; previous is 0 if there is no old segment.
 func (f *file) publish(previous, next uint64) (err error) {
 	defer func() {
 		if err != nil && !isFatal(err) {
@@ -196,7 +197,7 @@ func (f *file) publish(previous, next uint64) (err error) {
 	f.savePosition(next)
 	if err := f.dir.Rename(nextName, fileName); err != nil {
 		if previous != 0 && (f.dir.Remove(closed) != nil || f.dir.sync() != nil) {
-			return asFatal(withoutPath(err)) // half done; only Open can finish it
+			return asFatal(withoutPath(err)) // the rotation is half done, and only Open can finish it
 		}
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lastHeader returns the fields of the newest header.
+// lastHeader returns the fields of the last segment header in recs.
 func lastHeader(t *testing.T, recs []Parsed) map[string]string {
 	t.Helper()
 	headers := find(recs, opSegment)
@@ -94,7 +94,7 @@ func TestRotationByAge(t *testing.T) {
 	c := newClock()
 	o := Options{Dir: t.TempDir(), Now: c.Now}
 	must(t, mustOpen(t, o).Close())
-	c.add(23 * time.Hour) // a restart does not make the segment younger
+	c.add(23 * time.Hour) // time that passes while the log is closed counts towards the segment's age
 	l := mustOpen(t, o)
 	wantRotations := func(n uint64) {
 		t.Helper()
@@ -164,13 +164,14 @@ func TestTheFileIsTakenAway(t *testing.T) {
 	}
 }
 
-// Lines written between logrotate's copy and its truncation are restored from memory, even if the
-// node rotated in between. The log lists the seqs that exist only in the copy.
+// Lines written after logrotate copies the file but before it truncates the file are restored from
+// memory, even if the node rotated in between. Records that survive only in logrotate's copy are
+// listed as missing.
 func TestCopyTruncate(t *testing.T) {
 	t.Parallel()
 	for _, closed := range []bool{false, true} {
 		dir := t.TempDir()
-		must(t, mustOpen(t, Options{Dir: dir}).Close()) // seq 1 is not in memory
+		must(t, mustOpen(t, Options{Dir: dir}).Close()) // write record 1 in an earlier run, so it is not in memory
 		l := mustOpen(t, Options{Dir: dir})
 		l.archive.working.Lock()
 		copied := copyTruncate(t, logPath(l), func() {
@@ -243,7 +244,8 @@ func TestMovedOnAFullDisk(t *testing.T) {
 	readDir(t, logDir(l), logPath(l)+".1")
 }
 
-// Open records changes made while the node was down, and never reuses a seq.
+// If the log file was changed while the node was down, Open records that and reuses no sequence
+// number.
 func TestChangedWhileDown(t *testing.T) {
 	t.Parallel()
 	keep := func(from, to int) func(string) error {
@@ -306,7 +308,8 @@ func TestALaterFormatIsRefused(t *testing.T) {
 	}
 }
 
-// Open checks the tail of a long file and all unsynced data. The archiver finds earlier damage.
+// In a long file, Open checks only the tail and any unsynced data. Damage nearer the start is found
+// later, by the archiver.
 func TestAStartReadsTheEnd(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -15,9 +15,9 @@ import (
 // File names in the log directory. Files with other names are left alone.
 const (
 	fileName     = "audit.log"      // the active segment
-	nextName     = "audit.log.next" // its successor, during a rotation
+	nextName     = "audit.log.next" // the next active segment, while a rotation prepares it
 	positionName = "position"
-	closingName  = ".audit-closing"   // temporary file of a rotation
+	closingName  = ".audit-closing"   // the old segment, while a rotation closes it
 	scratchName  = ".audit-archiving" // temporary file of the archiver
 
 	plainSuffix = ".log"
@@ -30,10 +30,11 @@ func segmentName(first uint64, suffix string) string {
 	return fmt.Sprintf("audit-%020d%s", first, suffix)
 }
 
-// segment describes the files of a rotated segment. Messages call this a closed segment.
+// segment describes the files of a rotated segment, which user-facing messages call a "closed
+// segment".
 type segment struct {
 	first uint64
-	files []string // file names, index first
+	files []string // names of the segment's files, starting with its index file
 	size  int64    // total size in bytes
 }
 
@@ -68,8 +69,9 @@ func listSegments(dir fs.FS) ([]segment, error) {
 	return slices.DeleteFunc(all, func(s segment) bool { return !s.has(plainSuffix) && !s.has(gzipSuffix) }), nil
 }
 
-// openSegment opens a rotated segment. It tries the uncompressed file first, so that it finds the
-// segment even during compression: that file is removed only after the compressed file exists.
+// openSegment opens a rotated segment. It tries the uncompressed file first, then the compressed
+// one. This order cannot miss a segment that is being compressed, because the archiver creates the
+// compressed file before it removes the original.
 func openSegment(dir fs.FS, first uint64) (f fs.File, name string, err error) {
 	for _, suffix := range []string{plainSuffix, gzipSuffix} {
 		name = segmentName(first, suffix)
@@ -80,7 +82,8 @@ func openSegment(dir fs.FS, first uint64) (f fs.File, name string, err error) {
 	return f, name, err
 }
 
-// uncompressed returns a reader for r that decompresses it if it starts with the gzip magic number.
+// uncompressed returns a reader for the contents of r, decompressing them if they are in gzip
+// format.
 func uncompressed(r io.Reader) (io.Reader, error) {
 	br := bufio.NewReaderSize(r, 2*MaxRecord)
 	if magic, _ := br.Peek(2); string(magic) != "\x1f\x8b" {
@@ -89,8 +92,9 @@ func uncompressed(r io.Reader) (io.Reader, error) {
 	return gzip.NewReader(br)
 }
 
-// readSegment calls fn for each record of a rotated segment. The line includes its newline. It
-// returns ErrCorrupt for any bad content, or the error from opening the file or from fn.
+// readSegment calls fn with each record of a rotated segment and its raw line, including the
+// newline. It returns ErrCorrupt for invalid content, and passes on errors from opening the file
+// and from fn.
 func readSegment(dir fs.FS, first uint64, fn func(line []byte, rec *Parsed) error) error {
 	f, name, err := openSegment(dir, first)
 	if err != nil {

@@ -65,8 +65,9 @@ func (c *cutter) entries(n int) int {
 	return n
 }
 
-// fields truncates a map. Keys that become equal through truncation or the replacement of invalid
-// UTF-8 collapse into one. If there are too many entries, an arbitrary subset is kept.
+// fields returns a copy of m with its keys and values truncated and invalid UTF-8 in keys replaced.
+// If that makes two keys equal, only one is kept. If m has too many entries, an arbitrary subset is
+// kept.
 func (c *cutter) fields(m map[string]string) map[string]string {
 	room := c.entries(len(m))
 	out := make(map[string]string, room)

@@ -8,30 +8,30 @@ import (
 // Stats holds the log's metrics. Counters start at Open.
 type Stats struct {
 	Records  uint64        // records written
-	Groups   uint64        // writes to the file
+	Groups   uint64        // group commits, each of which is one write to the file
 	Syncs    uint64        // fdatasync calls
 	LastSync time.Duration // duration of the last write and its fdatasync
-	Unsynced uint64        // records acknowledged but not yet synced (DurabilityOS)
+	Unsynced uint64        // records acknowledged but not yet synced; only with DurabilityOS
 
 	Refused     uint64 // Append calls that failed
-	LatePending int    // late records buffered until recovery
-	LateLost    int64  // late records dropped during the current failure
-	Suppressed  uint64 // unauthenticated requests that were only counted
+	LatePending int    // records held in memory until the log recovers
+	LateLost    int64  // records dropped instead of held in memory during the current failure
+	Suppressed  uint64 // unauthenticated requests counted in a summary instead of logged individually
 
 	Size     int64     // bytes of all segments and indexes
 	Free     int64     // bytes available on the file system
 	Oldest   time.Time // time of the first record in the oldest segment
 	Segments int       // rotated segments
-	Damaged  int       // rotated segments that failed their last check
+	Damaged  int       // rotated segments that failed their last integrity check
 
 	Rotations uint64
 	Pruned    uint64 // segments pruned
-	Missing   uint64 // records that another program moved or truncated away
+	Missing   uint64 // records lost because another program moved or truncated the file
 	Foreign   uint64 // files that another program put at the log's path
-	Failures  uint64 // rotation, compression and pruning errors; these fail no request
+	Failures  uint64 // errors in rotation, compression or pruning, which do not fail requests
 }
 
-// events are the counters of Stats that are kept outside the journal's lock.
+// events holds the Stats counters that are updated atomically, without the journal's lock.
 type events struct{ rotations, pruned, missing, foreign, failures atomic.Uint64 }
 
 // Stats returns the current metrics.

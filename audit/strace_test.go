@@ -18,8 +18,8 @@ import (
 // Top-level tests that start a process must not call t.Parallel. Between fork and exec the child
 // shares every open log's flock, so a test that closes and reopens its log would get ErrLocked.
 
-// childEnv makes the test binary run child instead of the tests. Its value is the
-// directory of the log, a space and the durability.
+// childEnv names the environment variable that makes the test binary run the child function instead
+// of the tests. Its value is "<log directory> <durability>".
 const childEnv = "SIGNET_AUDIT_TEST_CHILD"
 
 // child appends two records, prints "ready" and waits for a line of input. It then continues while
@@ -37,11 +37,10 @@ func child() {
 	select {
 	case err := <-l.Fatal():
 		fmt.Println("fatal", err)
-		time.Sleep(4 * probePeriod) // long enough for any recovery to happen
+		time.Sleep(4 * probePeriod) // give the log time to recover, which it must not do
 		after = l.Append(&Record{RequestID: "after"})
 	default:
-		// strace counts calls by thread, so each thread of the runtime may meet
-		// the injected error once.
+		// Keep retrying: strace injects the error once per thread, so several appends may fail.
 		for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 			if after = l.Append(&Record{RequestID: "after"}); after == nil {
 				break
@@ -185,7 +184,7 @@ func TestShortWrite(t *testing.T) {
 	l := mustOpen(t, Options{Dir: mount})
 	free := fill(t, mount)
 	size := fileSize(t, l)
-	recs := make([]*Record, 40) // more than fits in the last page
+	recs := make([]*Record, 40) // enough records to overflow the file's last allocated page
 	for i := range recs {
 		recs[i] = &Record{RequestID: "refused", Path: strings.Repeat("x", 200)}
 	}

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// maxNames is the number of distinct names in a tally. Further names count as "other".
+// maxNames limits the number of distinct names in a tally. Further names are counted under "other".
 const maxNames = 32
 
-// tally counts by name, with a bound on the names. Its zero value is ready.
+// tally counts events by name, for up to maxNames distinct names. The zero value is ready to use.
 type tally map[string]int64
 
 func (t *tally) add(name string, n int64) {
@@ -26,7 +26,7 @@ func (t tally) fields(since time.Time) map[string]string {
 	m := map[string]string{"since": since.UTC().Format(time.RFC3339Nano)}
 	for name, n := range t {
 		if name == "since" {
-			name = "other since" // "since" is reserved
+			name = "other since" // do not overwrite the "since" timestamp
 		}
 		m[name] = strconv.FormatInt(n, 10)
 	}

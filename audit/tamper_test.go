@@ -20,7 +20,8 @@ func mustRefuse(t *testing.T, l *Log, reason error) {
 	}
 }
 
-// resumed waits for recovery, then checks that refused requests were counted but not written.
+// resumed waits for the log to recover, then checks that refused requests were counted but not
+// written.
 func resumed(t *testing.T, l *Log, refused int64) {
 	t.Helper()
 	eventually(t, "service resumes", func() bool { return l.Err() == nil })
@@ -60,7 +61,7 @@ func TestTheDirectoryIsTakenAway(t *testing.T) {
 	}
 }
 
-// A deleted directory never comes back by itself; a restart opens a new log.
+// A running log does not recreate its directory if that is deleted. A restart opens a new log.
 func TestTheDirectoryIsDeleted(t *testing.T) {
 	t.Parallel()
 	l := mustOpen(t, Options{})

@@ -13,19 +13,19 @@ import (
 // Report is the result of Verify.
 type Report struct {
 	Files       int
-	Records     uint64  // number of distinct seqs
+	Records     uint64  // number of records, not counting duplicates
 	First, Last uint64  // lowest and highest seq; 0 if there are no records
-	Pruned      uint64  // the node has pruned the records up to this seq
+	Pruned      uint64  // highest sequence number that the node has pruned
 	Missing     []Gap   // seqs that were neither found nor pruned
 	Damage      []error // first error in each damaged file; wraps ErrCorrupt and names the file
-	Torn        bool    // the active segment ends within a record, which was not acknowledged
-	Rotated     bool    // the log rotated during Verify, so a gap may disappear on retry
+	Torn        bool    // true if the active segment ends in a partial, unacknowledged record
+	Rotated     bool    // true if the log rotated during Verify; a reported gap may then be spurious
 }
 
-// Gap is a range of missing seqs.
+// Gap is a range of missing sequence numbers.
 type Gap struct {
 	Span
-	Recorded bool // the log records that another program moved or truncated them
+	Recorded bool // true if the log itself notes that another program removed these records
 }
 
 // Err is nil for a log without damage or gaps, and otherwise wraps ErrCorrupt.
@@ -46,7 +46,7 @@ func (r *Report) Err() error {
 func Verify(dir string, copies []string, fn func(line []byte, rec Parsed) error) (*Report, error) {
 	m := &merger{report: new(Report)}
 	defer m.close()
-	// Read the position, then open the active segment, then list the rotated segments. In this
+	// Read the position file, then open the active segment, then list the rotated segments. In this
 	// order a concurrent rotation cannot hide a segment.
 	synced := syncedIn(dir)
 	if err := m.addActive(filepath.Join(dir, fileName)); err != nil {
@@ -92,7 +92,8 @@ func Verify(dir string, copies []string, fn func(line []byte, rec Parsed) error)
 	return r, err
 }
 
-// syncedIn returns how far the log in a directory is synced, or a zero mark.
+// syncedIn returns the point up to which the log in dir is synced to disk, or the zero mark if
+// unknown.
 func syncedIn(dir string) mark {
 	text, _ := os.ReadFile(filepath.Join(dir, positionName))
 	return decodePosition(text).synced

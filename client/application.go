@@ -34,18 +34,19 @@ func (a Application) List(ctx context.Context) ([]string, error) {
 	return list(ctx, a.c, applicationPath)
 }
 
-// Delete removes an application and revokes its tokens. No role may still refer to it.
+// Delete removes an application and revokes its tokens. It fails if a role still refers to the
+// application.
 func (a Application) Delete(ctx context.Context, name string) error {
 	return a.change(ctx, http.MethodDelete, name, "", nil)
 }
 
-// Block denies all access to an application: once Block returns, every new request from it fails
-// until Unblock is called. Rejected callers are shown the reason.
+// Block suspends an application's access. Once Block returns, every new request from the
+// application fails until Unblock is called. Rejected callers are shown the reason.
 func (a Application) Block(ctx context.Context, name, reason string) error {
 	return a.change(ctx, http.MethodPost, name, "/block", wire.BlockRequest{Reason: reason})
 }
 
-// Unblock ends a block.
+// Unblock restores the access of a blocked application.
 func (a Application) Unblock(ctx context.Context, name string) error {
 	return a.change(ctx, http.MethodPost, name, "/unblock", nil)
 }

@@ -26,14 +26,14 @@ const maxResponseBytes = 64 << 20
 // call describes one API call, which may take several attempts.
 type call struct {
 	method  string
-	path    string // relative to /v1/; join has validated every segment
+	path    string // request path relative to /v1/, already validated
 	query   url.Values
-	body    any  // nil for no body; url.Values is sent as a form
-	mutates bool // changes server state; see retry.go
-	noToken bool // unauthenticated endpoint: no token is sent
+	body    any  // request body or nil; url.Values is sent as a form, anything else as JSON
+	mutates bool // true if the call changes server state, which restricts retries
+	noToken bool // true if the endpoint is unauthenticated, so no token is sent
 
-	unkeyed bool // the endpoint does not support idempotency keys
-	pinned  bool // node-specific: sent only to the first configured address
+	unkeyed bool // true if the endpoint does not support idempotency keys
+	pinned  bool // true if the call goes only to the first configured address, without failover
 	// accept reports whether a response with a status above 299 is a result rather than an error.
 	accept func(status int, body []byte) bool
 }
@@ -42,7 +42,7 @@ type call struct {
 type response struct {
 	status     int
 	retryAfter time.Duration
-	warnings   []string // from the warning header
+	warnings   []string // warnings sent in the response headers
 	body       []byte
 }
 
@@ -127,9 +127,9 @@ func bestError(lastErr *Error, err error, uncertain bool) error {
 	return lastErr
 }
 
-// carryUncertainty reports whether the outcome of a call is unknown after an attempt failed with
-// err. The uncertain argument is true if an earlier attempt may have taken effect. In that case err
-// is marked to match [ErrOutcomeUnknown], unless it shows that the server knows the outcome.
+// carryUncertainty reports whether a call's outcome is unknown after its latest attempt failed with
+// err. The uncertain argument is true if an earlier attempt may have taken effect. Unless err
+// settles that question, err is then marked to match [ErrOutcomeUnknown].
 func carryUncertainty(err error, uncertain bool) bool {
 	if network := (*NetworkError)(nil); errors.As(err, &network) {
 		network.mayHaveHappened = network.mayHaveHappened || uncertain
@@ -166,7 +166,7 @@ func (c *Client) tokenFor(ctx context.Context, cl call) (Secret, error) {
 // attempt sends the request once. The reached result is false if no connection was established, in
 // which case the server cannot have seen the request.
 func (c *Client) attempt(ctx context.Context, cl call, base *url.URL, token Secret, idemKey string, body []byte) (got *response, reached bool, err error) {
-	var connected atomic.Bool // net/http may call the hook from another goroutine
+	var connected atomic.Bool // atomic because net/http may call the trace hook from another goroutine
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
 	})
@@ -230,14 +230,14 @@ func (cl call) responseError(got *response) error {
 	if err := json.Unmarshal(got.body, &body); err == nil && body.Code != "" {
 		out.Code, out.Errors, out.RequestID, out.Accessor = body.Code, body.Errors, body.RequestID, body.Accessor
 	} else if text := oneLine(string(got.body)); text != "" {
-		out.Errors = []string{text} // from a proxy, or from a port that expects TLS
+		out.Errors = []string{text} // the body may come from a proxy, or from a port that expects TLS
 	}
 	out.mayHaveHappened = cl.mutates && (out.Code == wire.OutcomeUnknown || (got.status >= 500 && !isRefusal(out.Code)))
 	return out
 }
 
-// isRefusal reports whether code is known to mean that the request was rejected. An empty code, or
-// an unknown one from a newer server, proves nothing.
+// isRefusal reports whether code is known to mean that the request was rejected. It returns false
+// for an empty code, and for an unknown code from a newer server.
 func isRefusal(code wire.Code) bool {
 	return code != wire.Internal && code != wire.OutcomeUnknown && slices.Contains(wire.Codes(), code)
 }
@@ -260,8 +260,8 @@ func (c *Client) do(ctx context.Context, cl call, out any) error {
 	return cl.decode(got, out)
 }
 
-// fetch sends a call, reports the warnings in the response envelope and returns its data. Missing
-// data is an error.
+// fetch sends a call and returns the "data" field of the response, which must be present. It passes
+// any warnings to [Config.Warn].
 func fetch[T any](ctx context.Context, c *Client, cl call) (T, error) {
 	var env wire.Envelope[*T]
 	var zero T

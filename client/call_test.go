@@ -32,7 +32,7 @@ func TestEveryCall(t *testing.T) {
 		response http.HandlerFunc
 		do       func(*Client) (any, error)
 		want     seen
-		result   string // formatted with %v
+		result   string // expected result of the do function, formatted with %v
 	}{
 		{"init status", reply(200, `{"initialized":true}`), func(c *Client) (any, error) { return c.Sys().InitStatus(ctx) }, seen{"GET", "/v1/sys/init", "", ""}, "true"},
 		{"init", reply(200, `{"keys":["aa","bb"],"keys_base64":["qg==","uw=="],"root_token":"hvs.r"}`),

@@ -36,14 +36,15 @@ type Config struct {
 	// unavailable, and return to it when it recovers. Node-specific calls, such as Unseal and
 	// Health, go only to the first address.
 	Addresses []string
-	// AnyOrder prefers a random address instead of the first, so that many programs with the same
-	// configuration spread over the nodes. It does not affect node-specific calls.
+	// AnyOrder makes the client prefer a randomly chosen address instead of the first, so that
+	// programs with the same configuration spread over the nodes. Node-specific calls still go to
+	// the first address.
 	AnyOrder bool
 	// NoIndex turns off read-your-writes consistency: the client no longer sends [Client.Index]
 	// with its calls. A call may then be served by a node that has not yet applied the client's
 	// earlier writes.
 	NoIndex bool
-	// Token is called once for each call that needs a token.
+	// Token supplies the auth token. It is invoked once for each authenticated API call.
 	Token TokenSource
 	// CACert is the path of a PEM file whose certificates replace the system's roots.
 	CACert string
@@ -54,7 +55,7 @@ type Config struct {
 	// Timeout limits a call, including all retries, unless its context ends sooner. The default is
 	// 30 s.
 	Timeout time.Duration
-	// Retry limits retries.
+	// Retry sets the number of attempts per call and the waits between them.
 	Retry Retry
 	// IdleConnections is the number of idle connections kept per node. The default is 64. It
 	// matters only for http:// addresses, which use HTTP/1.1; over TLS, calls share connections.
@@ -90,7 +91,7 @@ type Client struct {
 	warn    func(string)
 	sleep   func(context.Context, time.Duration) error
 	noIndex bool
-	index   atomic.Uint64 // highest state index seen in a response; see index.go
+	index   atomic.Uint64 // highest raft log index seen in a response; see Client.Index
 }
 
 // New returns a client. It reads the TLS files and opens no connection. It
@@ -132,12 +133,12 @@ func New(cfg Config) (*Client, error) {
 			ForceAttemptHTTP2:     true,
 			HTTP2:                 &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 5 * time.Second}, // detects silently dropped connections
 			MaxIdleConnsPerHost:   orDefault(cfg.IdleConnections, 64),
-			IdleConnTimeout:       30 * time.Second, // shorter than the server's, so the server rarely closes first
+			IdleConnTimeout:       30 * time.Second, // below the server's idle timeout, so the client usually closes first
 			ExpectContinueTimeout: time.Second,
-			// A compressed response could expand past the size limit.
+			// Disable compression, because a compressed response could expand past the size limit.
 			DisableCompression: true,
 		},
-		// A redirect could carry the token to another host.
+		// Never follow a redirect, because it could carry the token to another host.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	return c, nil
@@ -231,5 +232,5 @@ func orDefault[T int | time.Duration](v, def T) T {
 	return v
 }
 
-// Secret is a token or a share; see [wire.Secret].
+// Secret holds a sensitive value, such as a token or an unseal share; see [wire.Secret].
 type Secret = wire.Secret

@@ -110,7 +110,8 @@ func TestTokenFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, TokenFileName)
 	old := filepath.Join(dir, "old")
-	// A planted link must be replaced, not written through.
+	// If the path is a symlink, WriteTokenFile must replace the link and leave its target
+	// unchanged.
 	writeFile(t, old, []byte("victim"))
 	if err := os.Symlink(old, path); err != nil {
 		t.Fatal(err)

@@ -26,9 +26,10 @@ var (
 	ErrNotInitialized = errors.New("the server is not initialized")
 	// ErrUnavailable: the server is unreachable or temporarily not serving.
 	ErrUnavailable = errors.New("the server is not available")
-	// ErrRateLimited: over a rate limit; see [Error.RetryAfter].
+	// ErrRateLimited: the call exceeded a rate limit; see [Error.RetryAfter].
 	ErrRateLimited = errors.New("too many requests")
-	// ErrOutcomeUnknown: the call may or may not have taken effect. Read before retrying.
+	// ErrOutcomeUnknown: the call may or may not have taken effect. Check with a read before
+	// retrying.
 	ErrOutcomeUnknown = errors.New("the call may or may not have taken effect")
 	// ErrBadAnswer: the response does not follow the Signet protocol, or is too long.
 	ErrBadAnswer = errors.New("not a valid Signet response")
@@ -39,15 +40,15 @@ type Error struct {
 	Method    string    // request method
 	Path      string    // request path, without /v1/
 	Status    int       // HTTP status
-	Code      wire.Code // empty if the response did not come from a Signet server
+	Code      wire.Code // Signet error code; empty if the response came from another server
 	Errors    []string  // human-readable messages; may be empty
-	RequestID string    // matches the audit record
-	Accessor  string    // with [wire.IdempotencySpent], the accessor of the token already created
+	RequestID string    // ID of the request in the server's audit log
+	Accessor  string    // accessor of the token already created, if Code is [wire.IdempotencySpent]
 
 	// RetryAfter is the delay the server requested before a retry, or 0 if it gave none.
 	RetryAfter time.Duration
 
-	mayHaveHappened bool // the call is a write and may have taken effect
+	mayHaveHappened bool // true if the call is a write that may have taken effect
 }
 
 // Error returns a one-line message that contains neither the token nor the request body.
@@ -108,9 +109,9 @@ func (e *Error) Is(target error) bool {
 // server.
 type NetworkError struct {
 	Method  string
-	Path    string // without /v1/
+	Path    string // request path, without /v1/
 	Address string // scheme and host of the last attempt
-	Err     error  // the cause: net, tls, x509 or context
+	Err     error  // underlying error from package net, tls, x509 or context
 
 	mayHaveHappened bool
 }

@@ -22,7 +22,7 @@ import (
 // Sign a file's bytes with the latest version of a key, and ask the server
 // whether the signature is good.
 func Example() {
-	cl, err := client.New(client.FromEnvironment()) // SIGNET_ADDR, SIGNET_TOKEN, …
+	cl, err := client.New(client.FromEnvironment()) // reads SIGNET_ADDR, SIGNET_TOKEN and related variables
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func ExampleNew_cluster() {
 		Addresses: []string{"https://signet-1.example:8200", "https://signet-2.example:8200", "https://signet-3.example:8200"},
 		Token:     client.EnvironmentToken(),
 		CACert:    "/etc/signet/ca.pem",
-		Timeout:   20 * time.Second, // per call, including retries
+		Timeout:   20 * time.Second, // time limit for each call, including its retries
 	})
 	if err != nil {
 		log.Fatal(err)
@@ -67,9 +67,9 @@ func ExampleNew_cluster() {
 	}
 	fmt.Println(rotated.LatestVersion)
 
-	// Given this index, another program sees the new version on any node.
+	// Pass this raft log index to another client, so that it sees the new key version on any node.
 	index := cl.Index()
-	other, err := client.New(client.FromEnvironment()) // SIGNET_ADDR=https://…,https://…,https://…
+	other, err := client.New(client.FromEnvironment()) // SIGNET_ADDR may list several addresses, separated by commas
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -21,12 +21,12 @@ type failover struct {
 
 	attempts      int           // attempts made so far
 	rounds        int           // completed rounds
-	tried         []bool        // by node index: skip for the rest of this round
-	limited       []bool        // by node index: the call was rate-limited there
+	tried         []bool        // tried[i] is true if node i is skipped for the rest of this round
+	limited       []bool        // limited[i] is true if node i rate-limited the call
 	rateLimitWait time.Duration // longest Retry-After from a rate limit
 
-	// Reset at the start of each round.
-	sawTransient  bool          // at least one failure was transient
+	// The fields below are reset at the start of each round.
+	sawTransient  bool          // true if at least one failure was transient
 	minRetryAfter time.Duration // shortest Retry-After among transient failures, or noWait
 }
 
@@ -50,7 +50,8 @@ func (f *failover) choose(first bool) int {
 	return -1
 }
 
-// begin starts a round. Nodes that rate-limited the call are skipped while any other remains.
+// begin starts a round of attempts. The round skips nodes that rate-limited the call, unless all
+// nodes did.
 func (f *failover) begin() {
 	f.sawTransient, f.minRetryAfter = false, noWait
 	if f.everyLimited() {
@@ -147,13 +148,13 @@ func (c *Client) attemptTimeout(ctx context.Context, cl call) time.Duration {
 	return max(left/3, min(left, minAttemptTimeout))
 }
 
-// minAttemptTimeout is the lower bound on an attempt's share of the remaining time.
+// minAttemptTimeout is the shortest timeout for one attempt, unless the call's deadline is sooner.
 const minAttemptTimeout = 250 * time.Millisecond
 
 // recordAttempt updates a node's health from the result of an attempt.
 func (c *Client) recordAttempt(cl call, at int, err error, took time.Duration) {
 	if cl.pinned {
-		return // no evidence of health: even a sealed node serves node-specific calls
+		return // a node-specific call says nothing about health: even a sealed node answers it
 	}
 	network, serverErr := (*NetworkError)(nil), (*Error)(nil)
 	switch {
@@ -163,7 +164,7 @@ func (c *Client) recordAttempt(cl call, at int, err error, took time.Duration) {
 		switch {
 		case errors.Is(err, context.Canceled), errors.Is(err, ErrBadAnswer):
 		case errors.Is(err, context.DeadlineExceeded) && took < time.Second:
-			// The caller's deadline was short, which is no evidence against the node.
+			// The caller's deadline was too short to show that the node is unhealthy.
 		default:
 			c.nodes.markFailed(at, slow)
 		}

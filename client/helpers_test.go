@@ -26,13 +26,13 @@ type seen struct {
 type server struct {
 	*httptest.Server
 	mu   sync.Mutex
-	seen []seen // guarded by mu
+	seen []seen // requests received so far; guarded by mu
 }
 
 func (s *server) requests() []seen {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clip(s.seen) // append-only, so safe to share
+	return slices.Clip(s.seen) // no copy is needed, because s.seen is only appended to
 }
 
 func serve(t *testing.T, steps ...http.HandlerFunc) *server {
@@ -106,7 +106,7 @@ func connect(t *testing.T, cfg Config, servers ...*server) (*Client, *[]time.Dur
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	// The clock is frozen, so cooldowns never expire.
+	// Freeze the clock, so that a failed node's cooldown never expires.
 	now := time.Unix(1_700_000_000, 0)
 	c.nodes.now = func() time.Time { return now }
 	var waits []time.Duration

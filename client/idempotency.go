@@ -36,5 +36,5 @@ func (cl call) idempotencyKey(ctx context.Context) string {
 	if key, ok := ctx.Value(contextKey{}).(string); ok {
 		return key
 	}
-	return rand.Text() // 128 bits
+	return rand.Text() // the key has 128 random bits
 }

@@ -69,7 +69,8 @@ func TestTheCallersOwnKeyIsSent(t *testing.T) {
 	}
 }
 
-// A retry that certainly had no effect does not settle the outcome of an earlier attempt.
+// If an attempt may have taken effect, the call's outcome stays unknown even if the retry had no
+// effect.
 func TestAnEarlierAttemptKeepsTheOutcomeUnknown(t *testing.T) {
 	t.Parallel()
 	for name, last := range map[string]http.HandlerFunc{

@@ -15,12 +15,12 @@ import (
 // client's [Client.AtLeast]. The index can travel in a queue message, for example.
 func (c *Client) Index() uint64 { return c.index.Load() }
 
-// AtLeast requires later calls to be served from state at or after index. It has no effect if the
-// client has already seen a higher index, or if [Config.NoIndex] is set.
+// AtLeast ensures that later calls see all writes up to the given raft log index. It has no effect
+// if the client has already seen a higher index, or if [Config.NoIndex] is set.
 //
-// A cluster that was recovered after losing its quorum, or restored from a backup, may have lost
-// the state at index. When the server reports this, the client drops its index and resends the call
-// without it, so later calls see the cluster's current state.
+// A cluster may have lost those writes if it was restored from a backup or recovered after losing
+// its quorum. When the server reports this, the client drops its index and resends the call. Later
+// calls then see the cluster's current state.
 func (c *Client) AtLeast(index uint64) {
 	for {
 		seen := c.index.Load()
@@ -30,15 +30,16 @@ func (c *Client) AtLeast(index uint64) {
 	}
 }
 
-// setIndexHeader adds the client's state index to a request.
+// setIndexHeader adds [Client.Index] to a request, so that the call sees the client's earlier
+// writes.
 func (c *Client) setIndexHeader(cl call, h http.Header) {
 	if index := c.index.Load(); index > 0 && !c.noIndex && !cl.pinned {
 		h.Set(wire.HeaderIndex, strconv.FormatUint(index, 10))
 	}
 }
 
-// forgetIndex is called after the cluster rejected the demanded index as unknown. It resets the
-// client's index to 0, unless that is already below the rejected index.
+// forgetIndex resets the client's index to 0 after the cluster has rejected the demanded index as
+// unknown. It does nothing if another call has already lowered the client's index.
 func (c *Client) forgetIndex(demanded uint64) {
 	for {
 		seen := c.index.Load()
@@ -53,7 +54,8 @@ func unknownIndex(err error) bool {
 	return errors.As(err, &serverErr) && serverErr.Code == wire.IndexUnknown
 }
 
-// noteIndex records the state index in a response. It ignores a missing or malformed header.
+// noteIndex raises the client's index to the one in a response header. It ignores a missing or
+// malformed header.
 func (c *Client) noteIndex(h http.Header) {
 	if index, err := strconv.ParseUint(h.Get(wire.HeaderIndex), 10, 64); err == nil {
 		c.AtLeast(index)

@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Each call carries the highest index seen, which can also be passed between clients.
+// Each call carries the highest log index that the client has seen or was given through AtLeast.
 func TestTheIndexGoesAlong(t *testing.T) {
 	t.Parallel()
 	var got []string
@@ -41,7 +41,7 @@ func TestTheIndexGoesAlong(t *testing.T) {
 	other.AtLeast(c.Index())
 	other.AtLeast(3)
 	_ = doWrite(other)
-	_, _ = other.Sys().Health(context.Background()) // node-specific, and the node may be sealed
+	_, _ = other.Sys().Health(context.Background()) // Health sends no index, because the node may be sealed
 	if strings.Join(got, ",") != "9," {
 		t.Errorf("sent %q", got)
 	}

@@ -11,7 +11,7 @@ import (
 // own paths. The contents are returned only if the token is signed by the issuer, is currently
 // valid and satisfies req. An inactive token is not an error; Reason gives the cause.
 func (j JWT) Decrypt(ctx context.Context, issuer string, req wire.JWTDecryptRequest) (wire.JWTDecryptData, error) {
-	// A pointer distinguishes a missing field from false.
+	// Active is a pointer, so that a response without the field is not mistaken for false.
 	type verdict struct {
 		Active *bool `json:"active"`
 		wire.JWTDecryptData

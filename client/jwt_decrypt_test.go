@@ -33,14 +33,15 @@ func TestDecryptTokens(t *testing.T) {
 	if _, err := c.JWT().Decrypt(ctx, "a/b", req); !errors.Is(err, ErrBadName) {
 		t.Error(err)
 	}
-	// An active verdict is invalid unless it confirms both signature and encryption.
+	// The client rejects an "active" response unless it also confirms both the signature and the
+	// encryption.
 	for _, body := range []string{`{}`, `{"active":true}`, `{"active":true,"encrypted":true,"claims":{}}`, `{"signed":true,"encrypted":true}`} {
 		c, _ := connect(t, Config{}, serve(t, data(body)))
 		if v, err := c.JWT().Decrypt(ctx, "acme", req); !errors.Is(err, ErrBadAnswer) || v.Active {
 			t.Errorf("%s: %+v, %v", body, v, err)
 		}
 	}
-	// A single-use call is not retried.
+	// A call that consumes a single-use token is not retried.
 	s = serve(t, hangUp, data(`{"active":false,"reason":"replayed"}`))
 	c, _ = connect(t, Config{Retry: Retry{Attempts: 3}}, s)
 	req.SingleUse = true

@@ -37,9 +37,9 @@ func (j JWT) DeletedIssuers(ctx context.Context) (wire.DeletedIssuers, error) {
 	return out, err
 }
 
-// DeleteIssuer takes an issuer and its public documents out of service. It requires
-// deletion_allowed. The issuer and its key are destroyed after a seven-day grace period, during
-// which [JWT.UndeleteIssuer] can restore them.
+// DeleteIssuer takes an issuer out of service, including its JWKS and discovery document. The
+// issuer must have deletion_allowed set. The issuer and its key are destroyed after a seven-day
+// grace period, during which [JWT.UndeleteIssuer] can restore them.
 func (j JWT) DeleteIssuer(ctx context.Context, name string) error {
 	return j.deleteIssuer(ctx, name, nil)
 }
@@ -63,7 +63,7 @@ func (j JWT) UndeleteIssuer(ctx context.Context, name string) (wire.IssuerData, 
 	return j.issuer(ctx, call{method: http.MethodPost, mutates: true, body: struct{}{}}, name, "undelete")
 }
 
-// issuer calls an endpoint under jwt/issuers that returns the issuer.
+// issuer calls an endpoint under jwt/issuers and decodes the response as an issuer description.
 func (j JWT) issuer(ctx context.Context, cl call, names ...string) (wire.IssuerData, error) {
 	path, err := join(issuerPath, names...)
 	if err != nil {

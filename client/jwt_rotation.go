@@ -7,14 +7,14 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Rotate publishes the next version of an issuer's key and returns the rotation schedule. The
-// version starts signing after the issuer's lead time, by which point every verifier has it. If a
-// rotation is already in progress, the error has the code [wire.BadTransition].
+// Rotate publishes the next version of an issuer's key and returns the rotation schedule. The new
+// version starts signing only after the issuer's lead time, a delay that lets verifiers fetch the
+// public key. If a rotation is already in progress, the error has the code [wire.BadTransition].
 func (j JWT) Rotate(ctx context.Context, issuer string) (wire.RotationData, error) {
 	return j.rotation(ctx, "jwt/rotate", issuer)
 }
 
-// Rotation describes the schedule of an issuer's versions.
+// Rotation returns the rotation schedule of an issuer's key versions.
 func (j JWT) Rotation(ctx context.Context, issuer string) (wire.RotationData, error) {
 	path, err := join("jwt/rotation", issuer)
 	if err != nil {

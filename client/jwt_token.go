@@ -32,7 +32,7 @@ func (j JWT) SignBatch(ctx context.Context, issuer, profile string, req wire.JWT
 // Verify checks that req.Token was signed by the issuer, is currently valid and satisfies req.
 // req.BatchInput must be nil. An inactive token is not an error; Reason gives the cause.
 func (j JWT) Verify(ctx context.Context, issuer string, req wire.JWTVerifyRequest) (wire.JWTVerifyData, error) {
-	// A pointer distinguishes a missing field from false.
+	// Active is a pointer, so that a response without the field is not mistaken for false.
 	type verdict struct {
 		Active *bool `json:"active"`
 		wire.JWTVerifyData

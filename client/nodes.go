@@ -10,21 +10,21 @@ import (
 type node struct {
 	base *url.URL
 
-	// Guarded by nodes.mu.
-	failures int       // consecutive cooldowns; 0 if the node is believed healthy
-	until    time.Time // end of the current cooldown
-	slow     bool      // the last failure was a timeout rather than a quick rejection
-	probing  bool      // a call is checking whether the node has recovered
+	// The fields below are guarded by nodes.mu.
+	failures int       // number of consecutive failures; 0 if the node is believed healthy
+	until    time.Time // end of the cooldown, during which calls avoid the node
+	slow     bool      // true if the last failure was a timeout rather than a quick rejection
+	probing  bool      // true while a call is checking whether the node has recovered
 }
 
 // nodes decides the order in which addresses are tried. It learns node health from ordinary calls;
 // it starts no goroutine and sends no requests of its own.
 type nodes struct {
-	all       []*node // in configuration order; the slice never changes
+	all       []*node // all nodes in configuration order; the slice never changes
 	preferred int     // index of the preferred node
 	now       func() time.Time
 
-	mu      sync.Mutex // held only briefly, never while blocking
+	mu      sync.Mutex // guards current and each node's health; never held while blocking
 	current int        // index of the node that calls currently go to
 }
 
@@ -48,14 +48,14 @@ var (
 	cooldownSlow  = Retry{MinWait: 10 * time.Second, MaxWait: 2 * time.Minute}
 )
 
-// Node ranks, best first.
+// Node ranks. A call tries the node with the lowest rank first.
 const (
-	rankProbe   = iota // the preferred node failed earlier; time to check whether it has recovered
-	rankCurrent        // healthy and currently in use
-	rankServing        // believed healthy
-	rankExpired        // failed, but its cooldown is over
-	rankCooling        // cooling down after a quick failure
-	rankSlow           // cooling down after a timeout
+	rankProbe   = iota // the preferred node failed earlier and is due for a recovery check
+	rankCurrent        // the node is healthy and currently in use
+	rankServing        // the node is believed healthy but is not in use
+	rankExpired        // the node failed, but its cooldown is over
+	rankCooling        // the node is in a cooldown after a quick failure
+	rankSlow           // the node is in a cooldown after a timeout
 	rankNone
 )
 
@@ -119,7 +119,8 @@ func (ns *nodes) markHealthy(i int) {
 	}
 }
 
-// markFailed starts a node's cooldown. Calls that fail together count as one failure.
+// markFailed starts a cooldown, during which calls avoid node i. Failures of concurrent calls count
+// as one.
 func (ns *nodes) markFailed(i int, slow bool) {
 	ns.mu.Lock()
 	defer ns.mu.Unlock()

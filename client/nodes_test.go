@@ -24,7 +24,7 @@ type clock struct{ t time.Time }
 
 func (c *clock) pass(d time.Duration) { c.t = c.t.Add(d) }
 
-// connectAt is like connect, with a manual clock that backoffs also advance.
+// connectAt is like connect, but gives the client a manual clock. Each backoff advances that clock.
 func connectAt(t *testing.T, cfg Config, servers ...*server) (*Client, *clock, *[]time.Duration) {
 	t.Helper()
 	c, waits := connect(t, cfg, servers...)
@@ -50,8 +50,8 @@ func TestWhereACallGoes(t *testing.T) {
 		name         string
 		step         http.HandlerFunc
 		read, write  bool // whether a read and a write fail over to the second node
-		aside        bool // the next call skips the first node
-		writeUnknown bool // a write that does not fail over has an unknown outcome
+		aside        bool // whether the next call skips the first node
+		writeUnknown bool // whether a write that does not fail over reports an unknown outcome
 	}
 	for _, c := range []row{
 		{"sealed", refuse(503, wire.Sealed), true, true, true, false},
@@ -137,7 +137,7 @@ func TestAWriteGoesOnUnderItsKey(t *testing.T) {
 	}
 }
 
-// A call backs off between rounds, not between nodes, and retries until its deadline.
+// A call tries every node without waiting, then backs off, and repeats this until its deadline.
 func TestRoundsGoOnUntilANodeServes(t *testing.T) {
 	t.Parallel()
 	no := refuse(503, wire.NoLeader, "Retry-After", "1")
@@ -192,8 +192,8 @@ func TestWaitsOfSeveralNodes(t *testing.T) {
 	}
 }
 
-// Calls return to the preferred node when it recovers. Only one call probes at a time, writes never
-// do, and probes back off.
+// Calls go back to the preferred node when it recovers. The client probes that node with one read
+// at a time, never with a write, and waits longer after each failed probe.
 func TestTheWayBack(t *testing.T) {
 	t.Parallel()
 	steps := make([]http.HandlerFunc, 0, 8)
@@ -232,7 +232,7 @@ func TestTheWayBack(t *testing.T) {
 	}
 }
 
-// Calls that fail together count as one failure, and only one concurrent call probes.
+// Concurrent failures on a node count as one, and only one call at a time probes the failed node.
 func TestManyCallsAreOneFailureAndOneLook(t *testing.T) {
 	t.Parallel()
 	ns := newNodes(mustAddresses(t, "http://127.0.0.1:1", "http://127.0.0.1:2"), false)
@@ -404,7 +404,7 @@ func TestAnyOrderSpreads(t *testing.T) {
 	}
 }
 
-// Concurrent calls against flapping nodes leak no goroutines.
+// No goroutine leaks when concurrent calls go to nodes that keep failing and recovering.
 func TestNoGoroutineStays(t *testing.T) {
 	flaky := func(step http.HandlerFunc) []http.HandlerFunc {
 		return append(slices.Repeat([]http.HandlerFunc{both, both, step, step}, 100), both)

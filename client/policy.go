@@ -69,7 +69,8 @@ func (s Sys) CapabilitiesOfAccessor(ctx context.Context, accessor string, paths 
 
 const checkPath = "sys/policies/check"
 
-// CheckPolicy explains which rule decides a path, and why. A denial is not an error.
+// CheckPolicy explains which policy rule allows or denies access to a path. A denial is not an
+// error.
 func (s Sys) CheckPolicy(ctx context.Context, req wire.PolicyCheckRequest) (wire.PolicyCheckData, error) {
 	return fetch[wire.PolicyCheckData](ctx, s.c, call{method: http.MethodPost, path: checkPath, body: req})
 }

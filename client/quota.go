@@ -25,7 +25,7 @@ type Quota struct {
 	// Rate is the number of requests allowed per interval, and also the burst size. Capacity
 	// refills evenly, so after an idle period one interval can admit almost twice as many.
 	Rate float64
-	// Interval is 1 ms to 24 h; 0 means 1 s.
+	// Interval is the period that Rate refers to, from 1 ms to 24 h. The default is 1 s.
 	Interval time.Duration
 	// Block is the penalty for exceeding the limit: all of the caller's requests are rejected for
 	// this long.

@@ -19,7 +19,7 @@ type failureClass int
 
 const (
 	permanent    failureClass = iota // a retry would fail the same way, or is unsafe
-	nodeSpecific                     // retry only on another node; this one needs an operator
+	nodeSpecific                     // only another node can succeed, because this one needs an operator's attention
 	transient                        // a later retry may succeed, on this node too
 )
 

@@ -114,7 +114,7 @@ func TestTimeoutOfAWriteIsUnknownAndNotRepeated(t *testing.T) {
 		}
 	})
 	defer close(release)
-	c, _ := connect(t, Config{Timeout: time.Second}, s) // long enough to connect on a busy machine
+	c, _ := connect(t, Config{Timeout: time.Second}, s) // the timeout is long enough to connect on a busy machine
 	err := doWrite(c)
 	if !errors.Is(err, ErrOutcomeUnknown) || !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("got %v", err)
@@ -192,7 +192,8 @@ func TestARateLimitIsNotAskedTooEarly(t *testing.T) {
 	}
 }
 
-// Returning the server's error now is more useful than "deadline exceeded" later.
+// If the wait before a retry would pass the deadline, the call returns the server's error
+// immediately.
 func TestNoWaitBeyondTheDeadline(t *testing.T) {
 	t.Parallel()
 	s := serve(t, refuse(503, wire.NoLeader, "Retry-After", "40"))
@@ -252,8 +253,8 @@ func TestAnAnswerSaysMoreThanARefusedConnection(t *testing.T) {
 			}
 		}
 	}
-	// If the attempt whose connection broke may have taken effect, the live node's error must still
-	// report an unknown outcome.
+	// One node refuses a write, and the other drops the connection after receiving it. The write
+	// may have taken effect, so the error must report an unknown outcome.
 	alive, breaks := serve(t, refuse(503, wire.NoLeader)), serve(t, hangUp)
 	c, _ := connect(t, Config{Retry: Retry{Attempts: 2}}, alive, breaks)
 	if err := doWrite(c); !errors.Is(err, ErrOutcomeUnknown) {

@@ -22,7 +22,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// describe responds to a key read with versions 1 and 2 of the given public key.
+// describe returns a handler for a key read. The key has versions 1 and 2, both with the given
+// public key.
 func describe(t *testing.T, keyType string, public any) http.HandlerFunc {
 	t.Helper()
 	version := wire.KeyVersion{Name: "x", PublicKey: encodePublic(t, public), KID: "kid-2", State: wire.StateActive}
@@ -76,7 +77,7 @@ func TestSignerRequests(t *testing.T) {
 		keyType string
 		digest  []byte
 		opts    crypto.SignerOpts
-		want    string // "" if refused
+		want    string // expected request body, or "" if the Signer must reject the call
 	}{
 		{wire.KeyECDSAP256, digest(32), crypto.SHA256, `{"hash_algorithm":"sha2-256","prehashed":true,"marshaling_algorithm":"asn1","input":"` + b64(32) + `","key_version":2}`},
 		{wire.KeyECDSAP256, digest(48), nil, `{"hash_algorithm":"sha2-384","prehashed":true,"marshaling_algorithm":"asn1","input":"` + b64(48) + `","key_version":2}`},

@@ -110,8 +110,8 @@ func (r Raft) VerifySnapshot(ctx context.Context, body io.Reader) (wire.Snapshot
 
 // RestoreOptions configures [Raft.Restore].
 type RestoreOptions struct {
-	DryRun bool // report the changes without making them
-	Force  bool // allow a backup that predates an earlier restore
+	DryRun bool // if true, report the changes without making them
+	Force  bool // if true, accept a backup taken before the cluster's last restore
 }
 
 // Restore restores one of this cluster's own backups. Missing records are recreated and definitions
@@ -199,7 +199,7 @@ func (c *Client) openStream(ctx context.Context, cl call, body io.Reader) (*http
 
 // sentBody tracks whether a request body was sent in full. The server never acts on a partial one.
 type sentBody struct {
-	r   io.Reader // nil if there is no body
+	r   io.Reader // request body, or nil if there is none
 	all atomic.Bool
 }
 
@@ -218,7 +218,7 @@ func (c *Client) openStreamAt(ctx context.Context, cl call, base *url.URL, token
 	target.Path, target.RawQuery = "/v1/"+cl.path, cl.query.Encode()
 	var body io.Reader
 	if sent.r != nil {
-		body = io.NopCloser(sent) // the caller closes its own reader
+		body = io.NopCloser(sent) // keep net/http from closing the caller's reader
 	}
 	req, err := http.NewRequestWithContext(ctx, cl.method, target.String(), body)
 	if err != nil {

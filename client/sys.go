@@ -47,7 +47,7 @@ func (s Sys) SealStatus(ctx context.Context) (wire.SealStatus, error) {
 }
 
 // Unseal submits one share, in hex or base64, and returns the progress. It needs no token. A bad
-// share is not counted and returns an [*Error] with one of the share_ codes.
+// share is not counted, and returns an [*Error] whose code starts with "share_".
 func (s Sys) Unseal(ctx context.Context, share Secret) (wire.SealStatus, error) {
 	return s.sealStatus(ctx, call{
 		method: http.MethodPut, path: "sys/unseal", noToken: true, pinned: true, mutates: true, body: wire.UnsealRequest{Key: share},
@@ -70,7 +70,7 @@ func (s Sys) sealStatus(ctx context.Context, cl call) (wire.SealStatus, error) {
 	return out, err
 }
 
-// VerifyShare checks a share without using it. It needs no token.
+// VerifyShare checks an unseal share without counting it towards unsealing. It needs no token.
 func (s Sys) VerifyShare(ctx context.Context, share Secret) (wire.VerifyShareData, error) {
 	return fetch[wire.VerifyShareData](ctx, s.c, call{
 		method: http.MethodPut, path: "sys/verify-share", noToken: true, pinned: true, body: wire.VerifyShareRequest{Key: share},

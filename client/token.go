@@ -77,7 +77,7 @@ func (t Token) RenewAccessor(ctx context.Context, accessor string, increment tim
 func (t Token) RevokeSelf(ctx context.Context) error {
 	err := t.c.run(ctx, call{method: http.MethodPut, path: "auth/token/revoke-self", mutates: true})
 	if refused, ok := err.(*Error); ok && refused.Code == wire.InvalidToken && refused.mayHaveHappened {
-		return nil // an earlier attempt revoked it, but the response was lost
+		return nil // an earlier attempt revoked the token, but its response was lost
 	}
 	return err
 }
@@ -89,7 +89,7 @@ func (t Token) Revoke(ctx context.Context, token Secret) error {
 	})
 }
 
-// RevokeAccessor is Revoke by accessor.
+// RevokeAccessor is like Revoke for the token with the given accessor.
 func (t Token) RevokeAccessor(ctx context.Context, accessor string) error {
 	return t.c.run(ctx, call{
 		method: http.MethodPost, path: "auth/token/revoke-accessor", mutates: true, body: wire.AccessorRequest{Accessor: accessor},
@@ -110,7 +110,7 @@ func (t Token) auth(ctx context.Context, path, method string, body any) (*wire.A
 		return nil, err
 	}
 	t.c.warnAll(env.Warnings)
-	// Renewing by accessor does not return the token, so only the accessor is always present.
+	// Check for the accessor rather than the token, because renewing by accessor returns no token.
 	if env.Auth == nil || env.Auth.Accessor == "" {
 		return nil, cl.badResponse("missing token")
 	}

@@ -121,7 +121,7 @@ func WriteTokenFile(path string, token Secret) (err error) {
 	return os.Rename(f.Name(), path)
 }
 
-// maxToken is far above the length of any token.
+// maxToken is the size limit for a token, in bytes. Real tokens are far shorter.
 const maxToken = 4096
 
 var errBadToken = errors.New("a token is one line of printable characters")

@@ -34,7 +34,7 @@ func (t Transit) CreateKey(ctx context.Context, name string, req wire.KeyCreateR
 // ReadKey describes a key and its newest 100 versions, or returns an error that matches
 // [ErrNotFound]. Use [Transit.ReadKeyVersions] for older versions.
 func (t Transit) ReadKey(ctx context.Context, name string) (wire.KeyData, error) {
-	return t.ReadKeyNewest(ctx, name, 100) // without a limit, the server returns only versions in use
+	return t.ReadKeyNewest(ctx, name, 100) // ask for 100 explicitly: by default the server lists only versions in use
 }
 
 // ListKeys returns the names of all keys, sorted.
@@ -51,7 +51,8 @@ func (t Transit) ConfigureKey(ctx context.Context, name string, req wire.KeyConf
 	return t.writeKey(ctx, req, name, "config")
 }
 
-// RotateKey makes a new version, which signs and encrypts at once, or after the key's lead time.
+// RotateKey adds a new key version. It takes over signing and encryption immediately, unless the
+// key has a lead time that delays activation.
 func (t Transit) RotateKey(ctx context.Context, name string) (wire.KeyData, error) {
 	return t.writeKey(ctx, struct{}{}, name, "rotate")
 }
@@ -74,7 +75,7 @@ func (t Transit) SignBatch(ctx context.Context, key string, req wire.SignRequest
 // Verify reports whether req.Signature is valid for req.Input. req.BatchInput must be nil. A
 // malformed signature is an error.
 func (t Transit) Verify(ctx context.Context, key string, req wire.VerifyRequest) (bool, error) {
-	// A pointer distinguishes a missing field from false.
+	// Valid is a pointer, so that a response without the field is not mistaken for false.
 	type verdict struct {
 		Valid *bool `json:"valid"`
 	}
@@ -163,7 +164,8 @@ func (t Transit) missing(field string, names ...string) error {
 	return call{method: http.MethodPost, path: t.mount + "/" + strings.Join(names, "/")}.badResponse("missing " + field)
 }
 
-// isBatch distinguishes batch results that include a failed item from an error response.
+// isBatch reports whether body contains batch results. A batch with a failed item can have an error
+// status, so the status alone does not show this.
 func isBatch(_ int, body []byte) bool {
 	var probe struct {
 		Data struct {

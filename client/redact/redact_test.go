@@ -13,7 +13,8 @@ import (
 	"testing"
 )
 
-// password exports its value, so any formatter or encoder that bypassed Secret would show it.
+// password keeps its value in an exported field, so any formatter or encoder that bypassed Secret
+// would show it.
 type password struct {
 	Secret
 	Value string

@@ -33,8 +33,8 @@ func Decode(raw []byte) ([]byte, error) {
 	return text, nil
 }
 
-// utf16Order returns the byte order of raw, or nil if it is not UTF-16, and the text after any byte
-// order mark.
+// utf16Order detects UTF-16. It returns the byte order and the text without its byte order mark.
+// The order is nil if raw is not UTF-16.
 func utf16Order(raw []byte) (binary.ByteOrder, []byte) {
 	switch {
 	case len(raw) < 2:
@@ -45,7 +45,7 @@ func utf16Order(raw []byte) (binary.ByteOrder, []byte) {
 		return binary.BigEndian, raw[2:]
 	case len(raw) < 4:
 		return nil, raw
-	// Without a mark, detect ASCII characters in UTF-16, where every other byte is 0.
+	// Without a byte order mark, recognise UTF-16 by its ASCII characters: every other byte is 0.
 	case raw[0] != 0 && raw[1] == 0 && raw[2] != 0 && raw[3] == 0:
 		return binary.LittleEndian, raw
 	case raw[0] == 0 && raw[1] != 0 && raw[2] == 0 && raw[3] != 0:

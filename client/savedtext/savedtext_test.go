@@ -174,7 +174,8 @@ func TestJWT(t *testing.T) {
 			t.Errorf("%q: %q", text, got)
 		}
 	}
-	// A continuation line may start like a token.
+	// A line-wrapped token is rejoined even if one of its later lines looks like the start of a
+	// token.
 	if got := JWT(token[:21] + "\n" + token[21:42] + "\n" + token[42:]); got != token {
 		t.Errorf("broken before the payload: %q", got)
 	}

@@ -32,7 +32,7 @@ func JWT(text string) string {
 	heads, found := 0, []string(nil)
 	for _, part := range parts {
 		if name, value, ok := strings.Cut(part, "="); ok && !strings.Contains(name, ".") {
-			part = value // JWT=eyJ…
+			part = value // keep only the value of an assignment such as JWT=eyJ…
 		}
 		if strings.HasPrefix(part, "ey") || strings.HasPrefix(part, "ew") {
 			heads++
@@ -41,8 +41,8 @@ func JWT(text string) string {
 			found = append(found, part)
 		}
 	}
-	// Check whether the text holds a single token. Counting token starts is not enough, because a
-	// wrapped line may begin like a token by chance. So also count dots: a signed token has two.
+	// The text holds a single token if only one part starts like a JWT. A wrapped line can start
+	// that way by chance, so also accept text with exactly two dots, as in one signed token.
 	one := heads == 1 || strings.Count(text, ".") == 2
 	if joined := strings.Join(strings.Fields(text), ""); one && isLineWrapped(text) && jwt.MatchString(joined) {
 		return joined
