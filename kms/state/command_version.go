@@ -5,8 +5,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// SetVersionState changes a version's state, subject to Key.CheckMove. Issuer names the key's issuer, or is "" for a
-// transit key. Result: *Issuer if Issuer is set, otherwise *Key.
+// SetVersionState changes a key version's state, if Key.CheckMove allows the transition. Issuer names the key's issuer,
+// or is "" for a transit key. Result: *Issuer if Issuer is set, otherwise *Key.
 type SetVersionState struct {
 	Mount  string              `codec:"m"`
 	Name   string              `codec:"n"`
@@ -87,7 +87,7 @@ func (c *ActivateVersion) apply(tx *txn) error {
 	}
 	next, k := *v, *old
 	next.State, next.Activated = stored.Active, tx.next.Time
-	k.Signer = 0 // 0 selects the latest version
+	k.Signer = 0 // 0 means that the latest version signs
 	tx.putVersion(&next)
 	tx.putKeyResult(&k)
 	return nil

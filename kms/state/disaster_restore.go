@@ -12,15 +12,15 @@ import (
 // DisasterRestoreParams holds the inputs to DisasterRestore other than the backup, including the
 // time and all random values.
 type DisasterRestoreParams struct {
-	Now        int64          // unix nanoseconds
-	Tombstones *tombstone.Set // if nil, keys destroyed and JWTs revoked after the backup come back
-	Known      Position       // position at which Tombstones was taken
+	Now        int64          // time of the restore, in Unix nanoseconds
+	Tombstones *tombstone.Set // destructions and revocations to apply on top of the backup, or nil
+	Known      Position       // the lost cluster's position when Tombstones was exported
 
 	Term              uint64        // new barrier key version
 	SealRevision      uint64        // revision of the new seal record
 	MembershipVersion uint64        // version of the new membership record
 	CAKey             stored.Secret // private key of the new cluster CA
-	Root              stored.Token  // the only token in the restored state
+	Root              stored.Token  // new root token, the only token in the restored state
 	DisasterRecovery  stored.DisasterRecovery
 }
 
@@ -28,40 +28,40 @@ type DisasterRestoreParams struct {
 type Position struct {
 	Generation uint64
 	Index      uint64
-	Epoch      uint64 // command epoch
+	Epoch      uint64 // leader epoch, as in State.Epoch
 	Time       int64  // replicated time in Unix nanoseconds
 }
 
-// A restored cluster's log index is rounded up to a multiple of indexStep. Clients may ask a node to wait for an
-// index that they got from the lost cluster. After the jump, such an index has already been reached.
+// A restored cluster's log index jumps to the next multiple of indexStep. Otherwise a client that saw a higher index on
+// the lost cluster would make nodes wait for that index.
 const indexStep = 1_000_000_000
 
-// restoredGrace is the minimum grace period, in nanoseconds, for deleted keys after a restore
-// without tombstones.
+// restoredGrace is the minimum delay, in nanoseconds, before deleted keys are destroyed after a restore without
+// tombstones.
 const restoredGrace = 7 * 24 * 60 * 60 * 1e9
 
 // DisasterRestoreReport reports the effects of DisasterRestore. Each list holds at most MaxNames
 // key names.
 type DisasterRestoreReport struct {
 	Keys      int      `json:"disabled_keys"`     // keys with versions that the restore suspended
-	Suspended int      `json:"disabled_versions"` // versions that now wait for EnableRestored
+	Suspended int      `json:"disabled_versions"` // versions suspended until an EnableRestored command
 	Names     []string `json:"disabled_key_names"`
-	Kept      int      `json:"suspended_before"` // versions already suspended, which EnableRestored skips
+	Kept      int      `json:"suspended_before"` // versions suspended by an operator before the restore
 
 	Cancelled  int `json:"pending_erased"`      // pending versions erased because they were not yet due to sign
 	Marked     int `json:"encryptions_spent"`   // versions marked exhausted because their encryption count is unknown
-	Tokens     int `json:"tokens_revoked"`      // auth tokens
-	SecretIDs  int `json:"secret_ids_revoked"`  // AppRole secret IDs
-	JoinTokens int `json:"join_tokens_revoked"` // node join tokens
+	Tokens     int `json:"tokens_revoked"`      // auth tokens revoked
+	SecretIDs  int `json:"secret_ids_revoked"`  // AppRole secret IDs revoked
+	JoinTokens int `json:"join_tokens_revoked"` // node join tokens revoked
 	Roles      int `json:"roles_closed"`        // roles that now require a secret ID
 
 	Destroyed     int      `json:"keys_kept_destroyed"` // keys destroyed by the tombstones
 	DestroyedKeys []string `json:"keys_kept_destroyed_names"`
 	Ended         int      `json:"versions_kept_dead"` // versions destroyed, compromised, retired or suspended by the tombstones
 	EndedKeys     []string `json:"versions_kept_dead_names"`
-	Lost          int      `json:"keys_lost"` // keys created after the backup
+	Lost          int      `json:"keys_lost"` // keys lost because they are newer than the backup
 	LostKeys      []string `json:"keys_lost_names"`
-	LostVersions  int      `json:"versions_lost"`        // versions added to the backup's keys after it was taken
+	LostVersions  int      `json:"versions_lost"`        // versions lost because they are newer than the backup
 	Blocked       int      `json:"applications_blocked"` // applications blocked by the tombstones
 	Issued        int      `json:"revocations_kept"`     // revocation entries added by the tombstones
 }
@@ -103,17 +103,16 @@ func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *Disaster
 type restorer struct {
 	tx      *txn
 	params  *DisasterRestoreParams
-	earlier *stored.DisasterRecovery // the previous such restore recorded in the backup, or nil
+	earlier *stored.DisasterRecovery // the backup's record of an earlier disaster recovery, or nil
 	report  *DisasterRestoreReport
 }
 
-// begin advances the index, epoch, generation and time past any value the former cluster may have
-// used.
+// begin advances the index, epoch, generation and time past any value the lost cluster may have used.
 func (b *restorer) begin(backup *State, known Position) {
 	s := &b.tx.next
-	suspended := max(backup.Time+1, known.Time+1, b.params.Now) // identifies this restore's suspensions; later than all earlier ones
-	s.Time = suspended + 1                                      // later suspensions get a different time, even if the clock is behind
-	s.Leapt = s.Time                                            // recording a time jump makes the node delay irreversible steps
+	suspended := max(backup.Time+1, known.Time+1, b.params.Now) // unique timestamp for the versions this restore suspends
+	s.Time = suspended + 1                                      // no later suspension can get the same timestamp
+	s.Leapt = s.Time                                            // record a time jump, so that irreversible steps are delayed
 	s.Index = (max(backup.Index, known.Index)/indexStep + 1) * indexStep
 	s.Epoch, s.Seq = max(backup.Epoch, known.Epoch)+1, 0
 	s.Generation = max(backup.Generation, known.Generation) + 1
@@ -148,9 +147,9 @@ func (b *restorer) dropCredentials(backup *State) {
 	})
 }
 
-// suspendAll suspends every usable version and stamps it with the restore's time. EnableRestored enables only
-// versions with that timestamp. Versions that an operator suspended therefore keep their own timestamp, while
-// versions still suspended by an earlier restore get the new one.
+// suspendAll suspends every usable key version. It stamps them with the restore's time, which is how EnableRestored
+// later finds them. Versions still suspended by an earlier restore get the new timestamp too. Versions suspended by an
+// operator do not, so EnableRestored leaves them suspended.
 func (b *restorer) suspendAll() {
 	now := b.tx.next.Time
 	last := ""
@@ -184,7 +183,7 @@ func (b *restorer) suspendAll() {
 	if b.params.Tombstones != nil {
 		return
 	}
-	for _, old := range b.allKeys() { // extend grace periods: a key may have been undeleted after the backup
+	for _, old := range b.allKeys() { // postpone destructions: a key may have been undeleted after the backup
 		if old.Deleted != 0 && old.DestroyAt < now+restoredGrace {
 			k := *old
 			k.DestroyAt = now + restoredGrace
@@ -193,16 +192,16 @@ func (b *restorer) suspendAll() {
 	}
 }
 
-// retiredIfDue returns a retired copy of v if v is pending and its lead time is over. The lost cluster may have
-// activated and used such a version, so it is needed to decrypt and verify. Any other v is returned unchanged. The
-// argument i is the issuer with the same name as the key, or nil.
+// retiredIfDue returns a retired copy of v if v is pending and past its activation time, and otherwise v itself. The
+// lost cluster may have activated and used such a version, so it must be kept for decryption and verification. The
+// argument i is the issuer named v.Name, or nil.
 func (tx *txn) retiredIfDue(i *stored.Issuer, v *stored.KeyVersion) *stored.KeyVersion {
 	if v.State != stored.Pending || tx.next.Time < v.ActiveAt {
 		return v
 	}
 	r := *v
 	r.State, r.Activated = stored.Retired, v.ActiveAt
-	if r.Retired == 0 { // the tombstones may already have supplied the time
+	if r.Retired == 0 { // the tombstones supplied no retirement time
 		r.Retired = tx.next.Time
 	}
 	if i != nil && i.Mount == v.Mount && r.RemoveAt == 0 {

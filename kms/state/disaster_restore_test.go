@@ -271,7 +271,8 @@ func TestTombstonesKeepTheDeadDead(t *testing.T) {
 	m2.refused(&EnableRestored{Mount: testMount, Name: "deleted"}, stateerr.ErrKeyDeleted)
 	m2.refused(&EnableRestored{Mount: testMount, Name: "none"}, stateerr.ErrKeyMissing)
 
-	// Without tombstones, destroyed keys return and deleted keys get a new grace period.
+	// Without tombstones, keys destroyed after the backup are restored, and deleted keys get a new
+	// grace period.
 	s, _ = disasterRestore(t, backup, nil)
 	if s.Key(testMount, "destroyed") == nil || s.Version(testMount, "erased", 1).State != stored.Suspended || s.Key(testMount, "undeleted").DestroyAt < s.Time+restoredGrace || s.deleted.Len() != 1 {
 		t.Error("it is not as the backup has it")
@@ -295,8 +296,8 @@ func TestTombstonesFromBeforeTheBackupAreRefused(t *testing.T) {
 	}
 }
 
-// For any history, no restored key is more usable than when the tombstones were taken, and the
-// restored state accepts commands.
+// For any sequence of commands, a restore never lifts a key restriction recorded in the tombstones.
+// The restored state also accepts new commands.
 func TestNothingIsMoreAliveThanItsTombstones(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -339,9 +340,9 @@ func TestNothingIsMoreAliveThanItsTombstones(t *testing.T) {
 	})
 }
 
-// If the restored node's clock is far behind, replicated time stands still. An operator's
-// suspension must still get a different timestamp from the restore's, so that EnableRestored does
-// not undo it.
+// EnableRestored must not undo an operator's suspension. It tells that suspension from the
+// restore's by timestamp, so the timestamps must differ even when a slow clock keeps replicated
+// time from advancing.
 func TestASlowClockHidesNoSuspension(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
@@ -353,7 +354,8 @@ func TestASlowClockHidesNoSuspension(t *testing.T) {
 	next.refused(&EnableRestored{Mount: testMount, Name: "web"}, stateerr.ErrNotRestored)
 }
 
-// Automatic rotation is paused while a key waits for EnableRestored.
+// A key suspended by a disaster-recovery restore is not rotated automatically until it is
+// re-enabled.
 func TestWhatWaitsDoesNotRotate(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

@@ -24,7 +24,7 @@ func (b *restorer) applyTombstones(t *tombstone.Set) {
 
 // blockApplications blocks applications that were blocked or deleted after the backup.
 func (b *restorer) blockApplications(t *tombstone.Set) {
-	since := make(map[string]int64, len(t.Blocked)+len(t.Allowed)) // name → time of the block, or 0
+	since := make(map[string]int64, len(t.Blocked)+len(t.Allowed)) // application → time it was blocked, or 0 if it is not
 	for _, a := range t.Blocked {
 		since[a.Name] = a.Since
 	}
@@ -45,8 +45,7 @@ func (b *restorer) blockApplications(t *tombstone.Set) {
 			b.report.Blocked++
 		}
 	}
-	// An application created after the backup is lost, but its JWTs still exist and must stay
-	// blocked.
+	// Recreate blocked applications that the backup lacks, so that their existing JWTs are still rejected.
 	for _, a := range t.Blocked {
 		if _, there := b.tx.applications.Get([]byte(a.Name)); !there {
 			b.tx.applications.Insert([]byte(a.Name), &stored.Application{Name: a.Name, Created: a.Since, Updated: b.tx.next.Time, Blocked: a.Since, Reason: lostBlock})
@@ -82,8 +81,7 @@ func (b *restorer) putTombstone(d stored.Tombstone) {
 	b.tx.tombstones.Insert(path, &d)
 }
 
-// unionKIDs returns the kids that are only in a, followed by b. It drops the oldest if there are
-// too many.
+// unionKIDs concatenates two kid lists without duplicates, and keeps the last MaxTombstoneKIDs entries.
 func unionKIDs(a, b []string) []string {
 	out := slices.DeleteFunc(slices.Clone(a), func(kid string) bool { return slices.Contains(b, kid) })
 	out = append(out, b...)
@@ -101,7 +99,7 @@ func (b *restorer) applyKeyHistory(l *tombstone.Key, ended []*tombstone.EndedVer
 		d := stored.Tombstone{Mount: l.Mount, Name: l.Name, Last: l.Latest, Destroyed: now}
 		if l.Issuer != "" {
 			for _, v := range ended {
-				if v.KID != "" { // empty if the lost cluster had already dropped the version's record
+				if v.KID != "" { // the lost cluster still knew this version's kid
 					d.KIDs = append(d.KIDs, v.KID)
 				}
 			}
@@ -133,7 +131,8 @@ func (b *restorer) applyKeyHistory(l *tombstone.Key, ended []*tombstone.EndedVer
 	if i, ok := tx.issuers.Get([]byte(k.Issuer)); ok {
 		next := *i
 		next.Deleted = l.Deleted
-		if l.Marks != nil { // tokens issued after the backup may live longer than its profiles allow
+		// Tokens issued after the backup may outlive the backup's TTL limits, so keep the higher limits.
+		if l.Marks != nil {
 			next.Marks = next.Marks.Max(*l.Marks)
 		}
 		tx.issuers.Insert([]byte(next.Name), &next)
@@ -147,7 +146,7 @@ func (b *restorer) applyKeyHistory(l *tombstone.Key, ended []*tombstone.EndedVer
 func (b *restorer) endVersion(k *stored.Key, e *tombstone.EndedVersion) {
 	v := b.tx.version(k, e.Number)
 	if v == nil {
-		return // already erased in the backup
+		return // the version was already erased when the backup was taken
 	}
 	next := *v
 	if next.KID == "" {

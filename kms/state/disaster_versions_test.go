@@ -8,8 +8,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// A compromised and destroyed version stays destroyed after a restore, even if its record has been
-// dropped. MinAvailable cannot exclude it here, because an older, imported version still exists.
+// A version that was compromised and destroyed after the backup stays destroyed after a restore,
+// even if the lost cluster had dropped its record. The test keeps an older, imported version, so
+// that the key's MinAvailable alone does not rule the destroyed version out.
 func TestACompromisedVersionStaysDeadWithoutItsRecord(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
@@ -40,8 +41,8 @@ func TestACompromisedVersionStaysDeadWithoutItsRecord(t *testing.T) {
 	}
 }
 
-// The tombstone of an issuer that the backup lacks holds a limited number of kids. Versions whose
-// records were dropped have no known kid, and must not take up those slots.
+// If the backup lacks an issuer, the restore saves a limited number of the issuer's kids in a
+// tombstone. Versions whose kid is no longer known must not count towards that limit.
 func TestALostIssuerKeepsItsKIDsAfterManyRotations(t *testing.T) {
 	t.Parallel()
 	m := raised(t)

@@ -12,14 +12,14 @@ type Replay struct {
 	Asked  bool // true if the client repeated the request, false if the node resent the proposal
 }
 
-// replayer is implemented by commands that can reconstruct their result from the state.
-// replayResult returns nil if the record no longer exists.
+// replayer is implemented by commands that can reconstruct their result from the state, to answer a duplicate.
+// replayResult returns nil if the object that the command wrote no longer exists.
 type replayer interface {
 	replayResult(tx *txn) any
 }
 
-// onceRecorder is implemented by commands that fill in their own idempotency record. For any other command, the
-// record holds the result only if the result is a *stored.Key.
+// onceRecorder is implemented by commands that choose what to store in their idempotency record. By default, a
+// *stored.Key result is stored and any other result is not.
 type onceRecorder interface {
 	recordOnce(r *stored.OnceRecord)
 }

@@ -34,7 +34,7 @@ func TestAProposalSentTwiceHasOneEffect(t *testing.T) {
 	if k := again.(Replay).Result.(*stored.Key); k.Latest != 2 || m.s.Key(testMount, "web").Latest != 2 {
 		t.Fatalf("after the second: %+v", k)
 	}
-	// A refusal is replayed too, even if the command would now succeed.
+	// A resent proposal gets its original refusal, even if the command would now succeed.
 	refused := func() *Numbered {
 		return &Numbered{Proposal: []byte("a refused one"), Again: true, Command: &DeleteKey{Mount: testMount, Name: "web"}}
 	}
@@ -65,7 +65,7 @@ func TestProposalsAreForgottenAfterTenMinutesOfReplicatedTime(t *testing.T) {
 	if known() || countProposals(m.s.dedup.Proposals) != 0 {
 		t.Fatalf("%d are kept", countProposals(m.s.dedup.Proposals))
 	}
-	for range 3 * dedup.PageSize { // a page is dropped only when all its proposals have expired
+	for range 3 * dedup.PageSize { // fill several pages, because proposals expire a page at a time
 		m.ok(&PutPolicy{stored.Policy{Name: "p", Text: "t"}})
 		m.now += 60 * 1e9
 	}
@@ -175,7 +175,8 @@ func TestOnceWithoutHashesIsCorruption(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// Decode must reject it, or a leader could propose it and stop every node permanently.
+		// Decode must reject the malformed Once. If it reached the raft log, it would stop every
+		// node permanently.
 		if _, err = Decode(b); err == nil {
 			t.Fatalf("%+v can be proposed", o)
 		}
@@ -259,7 +260,7 @@ func TestWhatWasDoneOnceIsInTheSnapshot(t *testing.T) {
 		t.Errorf("%d of the caller, %d by time, %d in order", n, read.dedup.OnceTimes.Len(), read.dedup.OnceOrder.Len())
 	}
 	m.s = read
-	for _, proposal := range []string{"p0", "p9"} { // the same proposal, then a retried request
+	for _, proposal := range []string{"p0", "p9"} { // p0 is a resent proposal; p9 is a client's retry
 		got, err := m.send(&Numbered{Proposal: []byte(proposal), Once: once("acc-root", "a", "r"), Command: createKey("web-a", 1)})
 		if r, ok := got.(Replay); err != nil || !ok || r.Result.(*stored.Key).Name != "web-a" {
 			t.Errorf("%s after a snapshot: %+v, %v", proposal, got, err)
@@ -267,7 +268,8 @@ func TestWhatWasDoneOnceIsInTheSnapshot(t *testing.T) {
 	}
 }
 
-// A proposal page is modified in place only within one batch. Published states never change.
+// Applying more commands never changes the proposals recorded in an earlier State, even though
+// pages of proposals are modified in place within a batch.
 func TestProposalsOfAStateStayAsTheyAre(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

@@ -42,7 +42,7 @@ func reread(t interface{ Fatalf(string, ...any) }, s *State) *State {
 
 const minute = int64(time.Minute)
 
-// backupOf returns s after a round trip through Restorable.
+// backupOf encodes s as a backup and returns the decoded copy.
 func backupOf(t interface{ Fatalf(string, ...any) }, s *State) *State {
 	var buf bytes.Buffer
 	if err := s.Restorable(&buf); err != nil {
@@ -79,7 +79,7 @@ func genesis() *Genesis {
 	}
 }
 
-// machine is a test harness that numbers and applies commands.
+// machine is a test harness that gives commands their sequence numbers and applies them.
 type machine struct {
 	t     testing.TB
 	s     *State
@@ -99,7 +99,7 @@ func (m *machine) do(c Command) (any, error) {
 	return m.send(&Numbered{Proposal: fmt.Appendf(nil, "proposal %07d", m.seq), Command: c})
 }
 
-// send numbers n, round-trips it through its encoding and applies it.
+// send gives n its sequence number, encodes and decodes it, and applies it.
 func (m *machine) send(n *Numbered) (any, error) {
 	m.t.Helper()
 	m.index++
@@ -138,7 +138,7 @@ func (m *machine) refused(c Command, want error) {
 	}
 	after := *m.s
 	after.Index, after.Seq, after.Time, after.TermUses = was.Index, m.seq-1, was.Time, was.TermUses
-	after.dedup.Proposals = was.dedup.Proposals // the refusal itself is remembered
+	after.dedup.Proposals = was.dedup.Proposals // ignore the proposal records, which store the refusal
 	if got, _ := after.Digest(); got != before {
 		m.t.Fatalf("%T: a refused command left a trace", c)
 	}

@@ -31,7 +31,7 @@ func (m *machine) destroyIssuer(name string) {
 	m.ok(&DestroyKey{Mount: testMount, Name: name})
 }
 
-// FormerTTL is omitted while some member does not support it.
+// Commands omit the FormerTTL field until every cluster member supports it.
 func TestHowLongTokensLiveIsLeftOutDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
 	v := version("acme", 1)
@@ -139,7 +139,7 @@ func TestACompromisedKIDDoesNotComeBack(t *testing.T) {
 	v.Number = 2
 	m.refused(&RotateIssuer{Issuer: "two", Version: v}, stateerr.ErrKIDBarred)
 	v.Name, v.Number = "three", 1
-	m.ok(m.issuerWith("https://b.example", v)) // the ban applies to one URL only
+	m.ok(m.issuerWith("https://b.example", v)) // the kid is not banned for an issuer with another URL
 }
 
 // A compromised key cannot be imported again under another kid, for another issuer, or as a transit
@@ -243,8 +243,8 @@ func TestAnEntryOfATokenWithoutAnEnd(t *testing.T) {
 	}
 }
 
-// Tombstones carry the revocations of an issuer that the backup lacks. They apply when the issuer
-// is recreated.
+// If the backup lacks an issuer, its revocations are still restored from the tombstones. They take
+// effect when the issuer is recreated.
 func TestRevocationsOutliveAnIssuerThatARestoreLost(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
@@ -281,8 +281,8 @@ func TestTheKeyOfAnOlderIssuerWaitsForItsTokens(t *testing.T) {
 	m.ok(m.issuerWith("https://a.example", v))
 }
 
-// Importing a key extends existing revoked-before entries, so that they outlive the tokens that the
-// key signed before the import.
+// An imported key may already have signed long-lived tokens. The import therefore extends existing
+// revocations of subjects and applications until those tokens have expired.
 func TestACutOffOutlivesTheTokensOfALaterKey(t *testing.T) {
 	t.Parallel()
 	m := upgraded(t)

@@ -10,7 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/issued"
 )
 
-// million returns a state with 1,000,000 entries; see revocations.
+// million returns a state with 1,000,000 revocation entries. It passes oneIn to the revocations
+// function.
 func million(tb testing.TB, oneIn int) (*machine, *issued.Key) {
 	return revocations(tb, 1_000_000, oneIn)
 }
@@ -107,7 +108,8 @@ func clientID(n int) string { return fmt.Sprintf("token:%016x", n%MaxRevocations
 
 // revocationCheck looks up tokens whose subjects are numbered from sub.
 func revocationCheck(b *testing.B, m *machine, key *issued.Key, sub int, cut bool) {
-	// Keep the inputs contiguous, since a real token's claims are already in the CPU cache.
+	// Pack the inputs together in memory to avoid cache misses. In production, the claims are
+	// already in the CPU cache.
 	const asked = 1 << 16
 	var jti, subject, client strings.Builder
 	for n := range asked {
@@ -140,7 +142,7 @@ func BenchmarkReadIssued(b *testing.B) {
 	}
 }
 
-// BenchmarkRevokeOne adds one entry to 1,000,000.
+// BenchmarkRevokeOne adds one revocation to a table of 1,000,000 entries.
 func BenchmarkRevokeOne(b *testing.B) {
 	m, key := million(b, 10)
 	s, n := m.s, 0

@@ -45,7 +45,7 @@ func TestWhatIsRememberedOfAToken(t *testing.T) {
 		m, i := issuing(t, "acme")
 		if c.entries != nil {
 			all := c.entries(m.key(i))
-			for range 2 { // in both orders
+			for range 2 { // apply the revocations in order, then in reverse
 				m.ok(revoking(i, all...))
 				slices.Reverse(all)
 			}

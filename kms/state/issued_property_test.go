@@ -14,7 +14,7 @@ import (
 
 // modelEntry is the expected content of an entry.
 type modelEntry struct {
-	until int64 // the entry must be kept until then, in Unix nanoseconds
+	until int64 // earliest time at which the entry may be dropped, in Unix nanoseconds
 	mark  issued.Mark
 }
 
@@ -92,7 +92,7 @@ type issuedModel map[issued.ID]modelEntry
 func (m issuedModel) add(now int64, id issued.ID, until int64, mark issued.Mark) {
 	e := m[id]
 	if e.until <= now {
-		e = modelEntry{} // expired, so the table may have dropped it
+		e = modelEntry{} // the entry has expired, so the table may have dropped it
 	}
 	m[id] = modelEntry{max(e.until, until), (e.mark|mark)&issued.MarkFlags | issued.Mark(max(e.mark.RevokedBefore(), mark.RevokedBefore()))}
 }
@@ -109,8 +109,8 @@ func (m issuedModel) check(t *rapid.T, s *State, now int64) {
 	}
 }
 
-// randomIssued returns a command that creates an issuer or revokes or uses one of its tokens. It
-// may return nil.
+// randomIssued returns nil or a random command that creates an issuer, revokes a JWT or consumes a
+// single-use JWT.
 func randomIssued(rt *rapid.T, s *State) Command {
 	i := s.Issuer("acme")
 	if i == nil {

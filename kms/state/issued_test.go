@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// issuing returns a machine with one issuer and its clock on a whole hour.
+// issuing returns a machine that has one issuer. The machine's clock is set to a whole hour.
 func issuing(t testing.TB, name string) (*machine, *stored.Issuer) {
 	m := newMachine(t)
 	m.now = 1_790_000_400 * int64(time.Second) / int64(time.Hour) * int64(time.Hour)
@@ -71,8 +71,8 @@ func TestRevokedTokenIsKeptUntilItIsOver(t *testing.T) {
 	}
 }
 
-// A revocation by jti alone outlives every existing token, including those from a retired version
-// and a deleted profile.
+// A revocation by jti alone does not know when the token expires. It must therefore outlive all
+// existing tokens, including those from a retired key version or a deleted profile.
 func TestRevocationOutlivesEveryTokenThatItRefuses(t *testing.T) {
 	t.Parallel()
 	m, _ := issuing(t, "acme")
@@ -101,7 +101,7 @@ func TestCutOffsRefuseWhatWasIssuedUntilNow(t *testing.T) {
 	m, i := issuing(t, "acme")
 	id := m.key(i).Subject("user:1")
 	now := m.now / 1e9
-	m.now += 999_999_999 // the last nanosecond of the second
+	m.now += 999_999_999 // advance to the last nanosecond of the current second
 	if kept := m.ok(revoking(i, Revocation{ID: id[:], CutOff: true})).([]Kept); kept[0].CutOff != now+1 {
 		t.Fatalf("cut off at %d: a token of this second, %d, would be accepted", kept[0].CutOff, now)
 	}

@@ -122,7 +122,7 @@ func TestIssuerWithTheKeyOfAnotherIsCorruption(t *testing.T) {
 	}
 }
 
-// The revision covers the issuer, its profiles and its versions.
+// An issuer's revision increases with every change to the issuer, its profiles or its key versions.
 func TestEveryChangeRaisesTheRevision(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

@@ -110,7 +110,8 @@ func TestTrim(t *testing.T) {
 	}
 	m.refused(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 3}, stateerr.ErrBadTrim)
 	m.ok(&ConfigKey{Mount: testMount, Name: "web", MinDecryption: ptr(uint32(3))})
-	m.refused(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 3}, stateerr.ErrBadTrim) // min_encryption_version is still 0
+	// Trimming is refused while min_encryption_version is still 0.
+	m.refused(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 3}, stateerr.ErrBadTrim)
 	m.ok(&ConfigKey{Mount: testMount, Name: "web", MinEncryption: ptr(uint32(4))})
 	m.refused(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 4}, stateerr.ErrBadTrim)
 	if k := m.ok(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 3}).(*stored.Key); k.MinAvailable != 3 {
@@ -143,7 +144,7 @@ func TestKeyLife(t *testing.T) {
 	if k := m.s.Key(testMount, "web"); k.Latest != 2 || k.MinDecryption != 2 || !k.DeletionAllowed {
 		t.Fatalf("key after config: %+v", k)
 	}
-	m.ok(createKey("web2", 1)) // must survive the deletion of "web", a prefix of its name
+	m.ok(createKey("web2", 1)) // "web2" must survive the deletion of "web", despite the shared prefix
 	m.ok(&DeleteKey{Mount: testMount, Name: "web"})
 	if m.s.Key(testMount, "web") != nil || m.s.Version(testMount, "web", 1) != nil || m.s.Version(testMount, "web", 2) != nil {
 		t.Fatal("a deleted key is still there")

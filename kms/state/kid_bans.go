@@ -9,9 +9,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// kidTaken reports whether any current or past version of an issuer's key has kid, including those
-// of earlier issuers with the same name. A token identifies its key by kid alone. Only imports need
-// the check, since generated kids are unique.
+// kidTaken reports whether kid was ever used by the issuer key k, or by an earlier issuer with the same name. Kids must
+// be unique, because a token names its key by kid alone. Only imported kids can collide.
 func (tx *txn) kidTaken(k *stored.Key, kid string) bool {
 	for _, v := range tx.versionsOf(k.Mount, k.Name) {
 		if v.KID == kid {
@@ -52,8 +51,8 @@ func (tx *txn) banKey(v *stored.KeyVersion) {
 	}
 }
 
-// banCompromisedKeys bans the key of every compromised version. It catches up on versions compromised below feature
-// level 2, when no ban was recorded.
+// banCompromisedKeys bans the key of every compromised version from being imported again. It is needed because clusters
+// below feature level 2 recorded no ban when a version was compromised.
 func (tx *txn) banCompromisedKeys(versions *btree.Node[*stored.KeyVersion]) {
 	versions.Walk(func(_ []byte, v *stored.KeyVersion) bool {
 		if v.Compromised != 0 {
@@ -92,9 +91,9 @@ func (tx *txn) checkBans(i *stored.Issuer, v *stored.KeyVersion) error {
 	return nil
 }
 
-// banIssuerKIDs runs when an issuer is destroyed, so that reimporting its keys cannot make invalid tokens valid
-// again. It always bans the kids of compromised versions. If the issuer's revocations are keyed by its UUID, they are
-// lost with the issuer, so all its kids are banned.
+// banIssuerKIDs bans a destroyed issuer's kids, so that importing its keys again cannot make rejected tokens valid. If
+// i.ByURL is set, the issuer's revocations survive it, so only compromised kids are banned. Otherwise the revocations
+// are lost, so all its kids are banned.
 func (tx *txn) banIssuerKIDs(i *stored.Issuer) {
 	for _, v := range tx.versionsOf(i.Mount, i.Name) {
 		if v.Compromised != 0 || !i.ByURL {

@@ -15,8 +15,8 @@ const Level uint64 = 3
 // CallerLevel is the feature level that introduced Numbered.Caller.
 const CallerLevel uint64 = 1
 
-// LevelOf returns the feature level that a cluster needs for c. Below it, a member might not know
-// the command or one of its fields, and would stop.
+// LevelOf returns the feature level that a cluster needs for c. At a lower level, a member might not know the command
+// or one of its fields, and would stop.
 func LevelOf(c Command) uint64 {
 	if c, ok := c.(downgrader); ok {
 		return max(kinds[c.Kind()].level, c.minLevel())

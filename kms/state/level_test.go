@@ -49,11 +49,11 @@ func TestEveryCommandHasALevel(t *testing.T) {
 		if !known {
 			continue
 		}
-		want := uint64(0) // commands in 0.3.0
+		want := uint64(0) // the commands of release 0.3.0 need level 0
 		if k > 48 && k != KindSetClusterLevel {
 			want = 1
 		}
-		if k > 62 { // added after 0.4.0
+		if k > 62 { // the command was added after release 0.4.0
 			want = 2
 		}
 		if got := LevelOf(c); got != want || got > Level {

@@ -18,8 +18,8 @@ func TestRostersFollowEachOther(t *testing.T) {
 	if got := m.s.Membership; got.Version != 2 || string(got.CAKey) != "ca" {
 		t.Errorf("version %d, CA key of %d bytes", got.Version, len(got.CAKey))
 	}
-	// A leader may propose a second CA key before it learns that the first was applied. That is a
-	// refusal, and does not stop the nodes.
+	// A leader may propose a second CA key before it learns that the first was applied. The second
+	// command is refused, rather than treated as corruption that stops the nodes.
 	m.refused(&SetMembership{Version: 3, CAKey: stored.Secret("another")}, stateerr.ErrMembershipChanged)
 }
 

@@ -13,8 +13,8 @@ type Change struct {
 	RecordType string
 	Restored   Names // missing records that were brought back
 	Changed    Names // records reverted to the backup's version
-	Revoked    Names // credentials created after the backup, now removed
-	Withheld   Names // not fully restored, because they were since destroyed, revoked or restricted
+	Revoked    Names // credentials, keys or key versions that the merge removed
+	Withheld   Names // records not fully restored, because they were destroyed, revoked or restricted after the backup
 }
 
 // MaxNames limits the length of Names.First.
@@ -68,7 +68,7 @@ type merger struct {
 	*txn
 	backup  *State
 	caller  []byte
-	mounts  map[string]string // UUID → path
+	mounts  map[string]string // mount UUID → mount path
 	touched map[string]bool   // names of issuers with a changed key version
 	ahead   map[string]bool   // names of issuers that have newer versions in the backup
 	changes map[string]*Change
@@ -130,7 +130,7 @@ func (m *merger) mergeMounts() {
 	m.txn.mounts.Root().Walk(note)
 	m.backup.Mounts(func(o *stored.Mount) {
 		own, taken := m.txn.mounts.Get([]byte(o.Path))
-		if taken && own.UUID == o.UUID && graceOf(o) > graceOf(own) { // the longer grace period is safer, so it wins
+		if taken && own.UUID == o.UUID && graceOf(o) > graceOf(own) { // the backup's grace period is longer, and so safer
 			kept := *own
 			kept.Grace = o.Grace
 			m.txn.mounts.Insert([]byte(o.Path), &kept)
@@ -155,8 +155,8 @@ func graceOf(m *stored.Mount) int64 {
 	return m.Grace
 }
 
-// mergeTombstones combines the tombstones of both states, keeping the higher version number, and
-// destroys keys whose destruction only the backup recorded.
+// mergeTombstones combines the tombstones of the cluster and the backup. If both have one for a key, the higher version
+// number wins. A key that only the backup records as destroyed is destroyed in the cluster too.
 func (m *merger) mergeTombstones() {
 	m.backup.tombstones.Root().Walk(func(path []byte, o *stored.Tombstone) bool {
 		t := *o

@@ -6,8 +6,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// mergeDefinitions restores policies, token roles, quotas and barrier rotation settings. None of
-// them grants access without a credential. Records created after the backup are kept.
+// mergeDefinitions restores policies, token roles, quotas and barrier rotation settings. Reverting them is safe,
+// because none grants access without a credential. Records created after the backup are kept.
 func (m *merger) mergeDefinitions() {
 	m.backup.policies.Root().Walk(func(path []byte, o *stored.Policy) bool {
 		if own, there := m.policies.Get(path); m.needsRestore(OfPolicies, o.Name, there, there && own.Text == o.Text) {
@@ -36,8 +36,8 @@ func (m *merger) needsRestore(recordType, name string, there, alike bool) bool {
 	return true
 }
 
-// reportShared adds a record that exists in both states to the report, at most once. If any part of
-// it was withheld, it is listed as withheld rather than changed.
+// reportShared adds to the report a record that exists in both the cluster and the backup. The record is listed as
+// Withheld if part of it was not restored (held), and otherwise as Changed if it changed.
 func (m *merger) reportShared(recordType, name string, changed, held bool) {
 	switch {
 	case held:
@@ -59,13 +59,13 @@ func restoreAll[T any](m *merger, recordType string, from *btree.Tree[*T], to *b
 // restoredBlock is the block reason given to a deleted application when it is restored.
 const restoredBlock = "restored from a backup after it was deleted; unblock it to have it served again"
 
-// mergeApplications restores application settings. A block in either state is kept. A deleted
-// application comes back blocked, because deleting it revoked all its access.
+// mergeApplications restores application settings. An application blocked in the cluster or the backup stays blocked. A
+// deleted application is restored as blocked, because deleting it revoked all its access.
 func (m *merger) mergeApplications() {
 	m.backup.applications.Root().Walk(func(path []byte, o *stored.Application) bool {
 		a := *o
 		own, there := m.applications.Get(path)
-		held := there && own.Blocked != 0 && o.Blocked == 0 // blocked after the backup, and stays blocked
+		held := there && own.Blocked != 0 && o.Blocked == 0 // true if the application was blocked after the backup
 		switch {
 		case there:
 			a.Created, a.Updated = own.Created, own.Updated
@@ -92,9 +92,9 @@ func (m *merger) mergeApplications() {
 	})
 }
 
-// mergeAppRoles restores AppRoles without reopening access. A changed or reassigned role ID is not reverted. A role
-// allows login without a secret ID only if it does so in both states. A role is never moved out of a blocked
-// application, because its secret IDs could then log in again.
+// mergeAppRoles restores AppRoles without reopening access. A changed or reassigned role ID is not reverted. Login
+// without a secret ID is allowed only if both the cluster and the backup allow it. A role is never moved out of a
+// blocked application, because its secret IDs could then log in again.
 func (m *merger) mergeAppRoles() {
 	m.backup.approles.Root().Walk(func(path []byte, o *stored.AppRole) bool {
 		r := *o
@@ -107,7 +107,7 @@ func (m *merger) mergeAppRoles() {
 		}
 		r.NoSecretID = o.NoSecretID && there && own.NoSecretID
 		if holder, taken := m.roleIDs.Get([]byte(r.RoleID)); taken && holder != r.Name {
-			m.report(OfAppRoles).Withheld.add(r.Name) // another role now has its role ID
+			m.report(OfAppRoles).Withheld.add(r.Name) // the role ID now belongs to another role
 			return false
 		}
 		alike := there && equalRecords(&r, own)
@@ -115,7 +115,8 @@ func (m *merger) mergeAppRoles() {
 			m.roleIDs.Insert([]byte(r.RoleID), r.Name)
 			m.approles.Insert(path, &r)
 		}
-		held := r.NoSecretID != o.NoSecretID || r.RoleID != o.RoleID || r.Application != o.Application // only partly restored
+		// held is true if some of the backup's settings for the role were not restored.
+		held := r.NoSecretID != o.NoSecretID || r.RoleID != o.RoleID || r.Application != o.Application
 		m.reportShared(OfAppRoles, r.Name, there && !alike, held)
 		if !there {
 			m.report(OfAppRoles).Restored.add(r.Name)
@@ -130,8 +131,8 @@ func (m *merger) blocked(application string) bool {
 	return there && a.Blocked != 0
 }
 
-// mergeSecretIDs keeps only secret IDs that exist in both states. A backup never brings credentials
-// back, and newer ones are revoked because their holders are unknown after a restore.
+// mergeSecretIDs keeps only the secret IDs that exist in both the cluster and the backup. Removed secret IDs are never
+// restored. Those created after the backup are revoked, because their holders are unknown after a restore.
 func (m *merger) mergeSecretIDs() {
 	var since []*stored.SecretID
 	m.secretIDs.Root().Walk(func(path []byte, s *stored.SecretID) bool {
@@ -152,7 +153,8 @@ func (m *merger) mergeSecretIDs() {
 	})
 }
 
-// mergeTokens revokes tokens created after the backup, except the caller's and its ancestors. It restores none.
+// mergeTokens revokes tokens created after the backup, except the caller's token and its ancestors. It never restores a
+// token.
 func (m *merger) mergeTokens() {
 	chain := map[string]bool{}
 	for hash := m.caller; len(hash) != 0 && !chain[string(hash)]; {
@@ -171,7 +173,7 @@ func (m *merger) mergeTokens() {
 		return false
 	})
 	for _, t := range since {
-		m.tokens.RemoveTree(t.Hash) // its descendants are newer than the backup too
+		m.tokens.RemoveTree(t.Hash) // this also removes t's descendants, which are newer than t
 		m.report(OfTokens).Revoked.add(t.Accessor)
 	}
 	m.backup.tokens.ByHash.Root().Walk(func(hash []byte, t *stored.Token) bool {
@@ -182,8 +184,8 @@ func (m *merger) mergeTokens() {
 	})
 }
 
-// mergeJoinTokens keeps join tokens that exist in both states. Used ones are also kept, since they
-// work only for a node that has already joined.
+// mergeJoinTokens revokes unused join tokens that are not in the backup. Used ones are kept, since they work only for a
+// node that has already joined.
 func (m *merger) mergeJoinTokens() {
 	var kept []stored.JoinToken
 	for _, t := range m.next.Membership.JoinTokens {
@@ -196,7 +198,7 @@ func (m *merger) mergeJoinTokens() {
 	m.next.Membership.JoinTokens = kept
 }
 
-// mergeIssued combines the revocation entries of both states, keeping the later expiry of each.
+// mergeIssued adds the backup's JWT revocations to the cluster's. If both have an entry, the later expiry wins.
 func (m *merger) mergeIssued() {
 	m.banCompromisedKeys(m.backup.versions.Root())
 	now := issued.FloorMinutes(m.next.Time)

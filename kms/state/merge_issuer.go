@@ -2,8 +2,8 @@ package state
 
 import "github.com/signet-kms/signet/kms/state/stored"
 
-// mergeIssuers merges issuers that exist in both states, leaving deleted ones unchanged. mergeKeys
-// has already handled missing issuers.
+// mergeIssuers merges the issuers that exist in both the cluster and the backup, leaving deleted ones unchanged.
+// Issuers that the cluster lacked were already restored with their keys, by mergeKeys.
 func (m *merger) mergeIssuers() {
 	m.backup.Issuers(func(o *stored.Issuer) {
 		own, there := m.issuers.Get([]byte(o.Name))
@@ -16,7 +16,7 @@ func (m *merger) mergeIssuers() {
 			m.report(OfIssuers).Withheld.add(o.Name)
 		}
 	})
-	// For the remaining issuers, only key versions changed.
+	// Give a new revision to the remaining issuers whose key versions changed.
 	for name := range m.touched {
 		if own, there := m.issuers.Get([]byte(name)); there {
 			i := *own
@@ -25,8 +25,7 @@ func (m *merger) mergeIssuers() {
 	}
 }
 
-// restoreIssuer restores the issuer and profiles of a key that the cluster lost, and reports
-// whether it could.
+// restoreIssuer restores the issuer that owns the lost key k, with its profiles. It reports whether it succeeded.
 func (m *merger) restoreIssuer(k *stored.Key) bool {
 	o := m.backup.Issuer(k.Issuer)
 	if o == nil || urlTaken(m.issuers.Root(), o.URL) {
@@ -45,8 +44,8 @@ func (m *merger) restoreIssuer(k *stored.Key) bool {
 	return true
 }
 
-// mergeIssuer restores an issuer's settings and profiles. mergeKeys has already merged its key versions. Like
-// ConfigIssuer and PutProfile, mergeIssuer raises Issuer.Marks and postpones version removals where needed.
+// mergeIssuer restores an issuer's settings and profiles from o, the backup's copy. If those settings let tokens stay
+// valid for longer, the issuer's key versions are kept for longer too.
 func (m *merger) mergeIssuer(own, o *stored.Issuer) {
 	i := *own
 	if o.MaxAge < i.MaxAge {

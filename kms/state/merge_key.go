@@ -12,11 +12,11 @@ func (m *merger) mergeKeys() {
 		t := m.tombstone(o)
 		switch {
 		case t != nil && t.Last >= o.MinAvailable:
-			m.report(OfKeys).Withheld.add(m.keyName(o.Mount, o.Name)) // destroyed; the name may have been reused
+			m.report(OfKeys).Withheld.add(m.keyName(o.Mount, o.Name)) // the key was destroyed after the backup
 		case !there:
 			m.restoreKey(o)
 		case own.Created != o.Created || own.Issuer != o.Issuer || own.Type != o.Type:
-			m.report(OfKeys).Withheld.add(m.keyName(o.Mount, o.Name)) // another key has the name
+			m.report(OfKeys).Withheld.add(m.keyName(o.Mount, o.Name)) // the name now belongs to a different key
 		default:
 			m.mergeKey(own, o)
 		}
@@ -30,8 +30,8 @@ func (m *merger) mergeKeys() {
 	})
 }
 
-// restoreKey restores a key that is missing without a tombstone, which means the cluster lost it.
-// An issuer and its key are restored together or not at all.
+// restoreKey restores a key that the cluster lost, meaning that the key is missing but was never destroyed. An issuer
+// and its key are restored together or not at all.
 func (m *merger) restoreKey(o *stored.Key) {
 	if m.mount(o.Mount) == nil || o.Issuer != "" && !m.restoreIssuer(o) {
 		m.report(OfKeys).Withheld.add(m.keyName(o.Mount, o.Name))
@@ -53,7 +53,7 @@ func (m *merger) restoreVersion(o *stored.KeyVersion) {
 		v.Encryptions = max(v.Encryptions, stored.RotateEncryptions)
 	}
 	if r := m.next.DisasterRecovery; r != nil && m.backup.Index < r.At {
-		if m.atLevel(2) && m.backup.AwaitsEnable(o) { // suspended by an earlier disaster-recovery restore
+		if m.atLevel(2) && m.backup.AwaitsEnable(o) { // an earlier disaster-recovery restore suspended o
 			v.State = o.StateWhenEnabled()
 		}
 		if m.atLevel(3) {
@@ -65,8 +65,8 @@ func (m *merger) restoreVersion(o *stored.KeyVersion) {
 	m.report(OfVersions).Restored.add(m.versionName(&v))
 }
 
-// disableAsRestored disables v as the disaster-recovery restore r would have done. v comes from a backup taken before
-// r, so it is unknown whether the lost cluster later ended its use.
+// disableAsRestored disables v as the disaster-recovery restore r would have done. Since v comes from a backup older
+// than r, it may have been compromised or destroyed before the old cluster was lost.
 func disableAsRestored(v *stored.KeyVersion, r *stored.DisasterRecovery, now int64) {
 	switch v.State {
 	case stored.Active, stored.Retired:
@@ -79,7 +79,7 @@ func disableAsRestored(v *stored.KeyVersion, r *stored.DisasterRecovery, now int
 	}
 }
 
-// mergeKey merges a key that exists in both states.
+// mergeKey merges the backup's copy of a key (o) into the cluster's copy (own).
 func (m *merger) mergeKey(own, o *stored.Key) {
 	k := *own
 	m.mergeVersions(&k, o)
@@ -92,12 +92,13 @@ func (m *merger) mergeKey(own, o *stored.Key) {
 		m.putKey(&k)
 	}
 	limited := k.MinDecryption > o.MinDecryption || k.MinEncryption > o.MinEncryption || o.DeletionAllowed && !k.DeletionAllowed
-	m.reportShared(OfKeys, name, changed, own.Deleted != 0 && o.Deleted == 0 || limited && k.Issuer == "") // it stays deleted or restricted
+	// Report the key as withheld if it stays deleted, or stays more restricted than in the backup.
+	m.reportShared(OfKeys, name, changed, own.Deleted != 0 && o.Deleted == 0 || limited && k.Issuer == "")
 }
 
-// mergeVersions merges the versions of a key that exists in both states. If the cluster has used a version number but
-// has no record of it, that version was destroyed and is not restored. Newer versions in the backup are restored,
-// unless the states have diverged and hold different keys under one version number.
+// mergeVersions merges the versions of the backup's key o into the cluster's key k. A version up to k.Latest that the
+// cluster lacks was destroyed, and is not restored. Versions above k.Latest are restored, unless the cluster and the
+// backup have diverged and hold different keys under one version number.
 func (m *merger) mergeVersions(k, o *stored.Key) {
 	signer, forked := m.version(k, k.SignerNumber()), false
 	m.backup.EachVersion(o, func(v *stored.KeyVersion) {
@@ -130,8 +131,8 @@ func (m *merger) mergeVersions(k, o *stored.Key) {
 	}
 }
 
-// eraseCompromised destroys issuer versions that were compromised according to the backup, but whose records the
-// backup no longer holds. It recognises them by the permanent ban on their kid.
+// eraseCompromised handles compromised issuer key versions whose records the backup has already dropped. The backup
+// still has a permanent ban on their kids, so the cluster's versions with those kids are destroyed.
 func (m *merger) eraseCompromised(k *stored.Key) {
 	i := m.backup.Issuer(k.Issuer)
 	if i == nil || !m.atLevel(3) {
@@ -150,8 +151,8 @@ func (m *merger) eraseCompromised(k *stored.Key) {
 	}
 }
 
-// mergeVersion merges a version that exists in both states. The later lifecycle stage wins, except
-// that a suspended version is never re-enabled.
+// mergeVersion merges the backup's copy of a key version (o) into the cluster's copy (own). The later lifecycle stage
+// wins, except that a suspended version is never re-enabled.
 func (m *merger) mergeVersion(k *stored.Key, own, o *stored.KeyVersion) {
 	v := *own
 	if lifecycleRank(o.State) > lifecycleRank(own.State) && (own.State != stored.Suspended || lifecycleRank(o.State) > lifecycleRank(stored.Retired)) {

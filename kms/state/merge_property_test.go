@@ -15,14 +15,15 @@ func applyRandom(rt *rapid.T, m *machine, label string, next func(*rapid.T, *Sta
 		c := next(rt, m.s)
 		m.now += rapid.Int64Range(0, 50).Draw(rt, "dt")
 		if rapid.IntRange(0, 15).Draw(rt, "leap") == 0 {
-			m.now += 30e9 // past an issuer's lead time
+			m.now += 30e9 // jump far enough for a pending issuer key version to become due
 		}
 		_, _ = m.do(c)
 	}
 }
 
-// TestMergeBringsNothingBack merges backups of random clusters. In half the cases the two histories
-// diverge, as after a recovery that lost writes. The cluster's revocations must hold either way.
+// TestMergeBringsNothingBack checks on random clusters that merging a backup never undoes a
+// revocation. In half the cases the backup has writes that the cluster lacks, as after a recovery
+// that lost writes.
 func TestMergeBringsNothingBack(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -168,7 +169,7 @@ func (l *mergeCheck) versions() {
 			return false
 		}
 		if t := l.b.Tombstone(own.Mount, own.Name); t != nil && own.Number <= t.Last {
-			return false // destroyed in the backup
+			return false // the backup records the version as destroyed
 		}
 		if v, there := l.got.versions.Get(path); !there || v.KID != own.KID {
 			l.rt.Fatalf("%s:%d is lost", own.Name, own.Number)
@@ -180,7 +181,7 @@ func (l *mergeCheck) versions() {
 		switch {
 		case k == nil && l.b.Tombstone(own.Mount, own.Name) == nil:
 			l.rt.Fatalf("the key %s is lost", own.Name)
-		case k == nil || k.Created != own.Created: // destroyed in the backup; the name may have been reused
+		case k == nil || k.Created != own.Created: // the backup records the key as destroyed
 		case k.Latest < own.Latest || k.MinDecryption < own.MinDecryption || k.MinEncryption < own.MinEncryption || k.MinAvailable < own.MinAvailable || own.Deleted != 0 && k.Deleted == 0:
 			l.rt.Fatalf("the key %s may do more: %+v, was %+v", own.Name, k, own)
 		case k.MinDecryption > k.SignerNumber() || k.MinEncryption > k.SignerNumber() && k.Issuer == "":
@@ -189,8 +190,8 @@ func (l *mergeCheck) versions() {
 	})
 }
 
-// signers checks that a key that could sign in both states can still sign after the merge. The
-// exception is a signing version that an operator ended deliberately.
+// signers checks that a key can sign after the merge if it could sign in both the cluster and the
+// backup. The exception is a key whose signing version an operator took out of use.
 func (l *mergeCheck) signers() {
 	if l.cur.Membership.Level < 2 {
 		return
@@ -202,12 +203,12 @@ func (l *mergeCheck) signers() {
 		}
 		was, theirs, now := l.cur.Version(own.Mount, own.Name, own.SignerNumber()), l.b.Version(o.Mount, o.Name, o.SignerNumber()), l.got.Version(k.Mount, k.Name, k.SignerNumber())
 		if was == nil || was.State != stored.Active || theirs == nil || theirs.State != stored.Active {
-			return // the key could not sign in one of the two states
+			return // the key already could not sign in the cluster or in the backup
 		}
 		ended := l.b.Version(own.Mount, own.Name, was.Number)
 		onPurpose := ended != nil && ended.KID == was.KID && !survivesBackup(was, own, ended) && (ended.Retired != 0 || ended.Compromised != 0)
 		if v := l.got.Version(o.Mount, o.Name, theirs.Number); onPurpose && (v == nil || v.KID != theirs.KID || v.State != stored.Active) {
-			return // the signer was ended deliberately, and the backup's replacement is not usable here
+			return // an operator disabled the signing version, and its replacement from the backup is unusable
 		}
 		if now == nil || now.State != stored.Active {
 			l.rt.Fatalf("%s does not sign any more: version %d is %+v; it was %+v, and %+v in the backup", k.Name, k.SignerNumber(), now, was, theirs)

@@ -22,7 +22,8 @@ func (m *merger) mergeSigner(k *stored.Key, own *stored.KeyVersion, o *stored.Ke
 		case usable && ended && n >= max(k.MinDecryption, k.MinEncryption):
 			signer = n
 		}
-		if n == signer { // keep the backup's Marks: this version may have signed longer-lived tokens there
+		// The backup's signing version won. It may have signed tokens under the backup's TTL limits, so keep those.
+		if n == signer {
 			m.ahead[k.Issuer] = true
 		}
 	}
@@ -31,9 +32,9 @@ func (m *merger) mergeSigner(k *stored.Key, own *stored.KeyVersion, o *stored.Ke
 	}
 }
 
-// keepInactive handles the backup's signing version v when it cannot replace the cluster's working signer, because v
-// waits for EnableRestored or has reached its encryption limit. If v belongs to an issuer it is retired, since an
-// issuer has only one active version.
+// keepInactive keeps v, the backup's signing version, from replacing the cluster's. It is called when v cannot be used:
+// v is suspended by a disaster-recovery restore or has reached its encryption limit. If v belongs to an issuer it is
+// retired, since an issuer has only one active version.
 func (m *merger) keepInactive(k *stored.Key, v *stored.KeyVersion) {
 	if i := m.backup.Issuer(k.Issuer); i != nil && v.Retired == 0 {
 		m.retire(i, v)
@@ -56,9 +57,9 @@ func (m *merger) retireSigner(k *stored.Key, signer uint32, o *stored.Key) {
 	}
 }
 
-// survivesBackup reports whether the cluster's version v stays in use although the backup's copy, o, is retired or
-// destroyed. v stays in use if a rotation ended o: another version was activated, or the rotation to o was cancelled.
-// v does not stay in use if an operator ended o deliberately.
+// survivesBackup reports whether the cluster's key version v stays in use although the backup's copy, o, is retired or
+// destroyed. It returns true if that happened to o through a routine or cancelled rotation, and false if an operator
+// took o out of use deliberately.
 func survivesBackup(v *stored.KeyVersion, k *stored.Key, o *stored.KeyVersion) bool {
 	switch {
 	case o.Compromised != 0 || v.State == stored.Pending:
@@ -68,7 +69,7 @@ func survivesBackup(v *stored.KeyVersion, k *stored.Key, o *stored.KeyVersion) b
 	case k.Issuer == "":
 		return false
 	case o.State == stored.Destroyed:
-		return o.RemoveAt != 0 && o.Destroyed >= o.RemoveAt // removed on schedule
+		return o.RemoveAt != 0 && o.Destroyed >= o.RemoveAt // true if o was destroyed on schedule, not early
 	}
 	return o.Retired != 0
 }

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// Merging a backup restores an activation that the cluster lost, for both issuers and transit keys.
+// If the cluster lost the write that activated a key version, merging a backup activates the
+// version again. This holds for both issuers and transit keys.
 func TestARestoredActivationSigns(t *testing.T) {
 	t.Parallel()
 	m := upgraded(t)
@@ -37,8 +38,8 @@ func TestARestoredActivationSigns(t *testing.T) {
 }
 
 // A cluster is rebuilt by a disaster-recovery restore and its keys are re-enabled. Merging a newer
-// backup of the lost cluster must not disable them again. The versions that the merge adds wait for
-// EnableRestored, whether they were in use or already waiting in that backup.
+// backup of the lost cluster must not disable those keys again. Only the versions that the merge
+// adds are suspended until EnableRestored.
 func TestALaterBackupOfTheFormerClusterStopsNoKey(t *testing.T) {
 	t.Parallel()
 	m := upgraded(t)

@@ -14,14 +14,14 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Size limits for a staged backup. A million tokens and 100,000 keys take about 200 MiB.
+// Size limits for a backup that is uploaded in pieces. A million tokens and 100,000 keys take about 200 MiB.
 const (
-	StagedPiece     = 256 << 10 // bytes in every piece except the last
-	MaxStagedPieces = 4096      // a state of 1 GiB
-	piecesAtLevel1  = 1024      // the limit at feature level 1
+	StagedPiece     = 256 << 10 // size in bytes of every piece except the last
+	MaxStagedPieces = 4096      // maximum number of pieces, 1 GiB in total
+	piecesAtLevel1  = 1024      // maximum number of pieces at feature level 1
 )
 
-// MaxRestorable returns the size limit, in bytes, for the output of Restorable at the given feature level.
+// MaxRestorable returns the size in bytes of the largest backup that a cluster at the given feature level can restore.
 func MaxRestorable(level uint64) int64 {
 	if level < 2 {
 		return piecesAtLevel1 * StagedPiece
@@ -39,7 +39,7 @@ const (
 
 // Restored is the result of CommitRestore.
 type Restored struct {
-	Generation uint64 // the cluster's new generation
+	Generation uint64 // number of restores so far, including this one
 	Changes    []Change
 }
 
@@ -53,7 +53,7 @@ type Staging struct {
 	last *stagedPiece
 }
 
-// stagedPiece is a node in a linked list of pieces, newest first, that successive states share.
+// stagedPiece is a node in a linked list of uploaded pieces, newest first. Successive States share the list.
 type stagedPiece struct {
 	before *stagedPiece
 	data   []byte
@@ -76,7 +76,7 @@ func (g *Staging) pieces() [][]byte {
 // abandoned one. Result: nil.
 type StageRestore struct {
 	ID     []byte `codec:"i"` // 16 random bytes that identify the restore
-	Number uint32 `codec:"n"` // from 0
+	Number uint32 `codec:"n"` // index of this piece, starting at 0
 	Of     uint32 `codec:"o"` // total number of pieces
 	Data   []byte `codec:"d"`
 }
@@ -105,7 +105,7 @@ func (c *StageRestore) minLevel() uint64 {
 	return 0
 }
 
-func (c *StageRestore) downgrade(uint64) Command { return c } // no field is optional
+func (c *StageRestore) downgrade(uint64) Command { return c } // there is no optional field to omit
 
 func (c *StageRestore) validate() error {
 	last := c.Number+1 == c.Of
@@ -138,8 +138,8 @@ func (tx *txn) expireStaging() {
 type CommitRestore struct {
 	ID     []byte `codec:"i"`
 	Sum    []byte `codec:"s"`           // SHA-256 of all pieces
-	Caller []byte `codec:"c"`           // hash of the caller's token, which is kept with its ancestors
-	Force  bool   `codec:"f,omitempty"` // accept a backup that predates an earlier restore
+	Caller []byte `codec:"c"`           // hash of the caller's token; the restore keeps it and its ancestors
+	Force  bool   `codec:"f,omitempty"` // if true, accept a backup taken before the last restore
 }
 
 func (c *CommitRestore) apply(tx *txn) error {
@@ -183,7 +183,7 @@ func (c *CommitRestore) validate() error {
 func MayRestore(s, backup *State, force bool) error {
 	err := mayMerge(s, backup, force)
 	if err == nil && backup.Membership.Level > max(1, s.Membership.Level) {
-		return stateerr.ErrNewerBackup // the snapshot format is readable, but records may have newer fields
+		return stateerr.ErrNewerBackup // the backup's records may have fields that some members do not know
 	}
 	return err
 }
@@ -206,7 +206,8 @@ func mayMerge(s, backup *State, force bool) error {
 // membership, and keeps only the IDs of join tokens.
 func (s *State) Restorable(w io.Writer) error {
 	part := *s
-	part.Membership, part.staging = stored.Membership{Level: s.Membership.Level}, nil // Write picks the snapshot format by feature level
+	// Keep the feature level, because Write uses it to pick the snapshot format.
+	part.Membership, part.staging = stored.Membership{Level: s.Membership.Level}, nil
 	for _, t := range s.Membership.JoinTokens {
 		part.Membership.JoinTokens = append(part.Membership.JoinTokens, stored.JoinToken{ID: t.ID})
 	}
@@ -214,8 +215,7 @@ func (s *State) Restorable(w io.Writer) error {
 	return part.Write(w)
 }
 
-// Pieces splits the output of Restorable into StageRestore payloads. b must not be longer than
-// MaxRestorable.
+// Pieces splits an encoded backup into StageRestore payloads. b must not be longer than MaxRestorable.
 func Pieces(b []byte) (out [][]byte) {
 	for len(b) > 0 {
 		n := min(len(b), StagedPiece)

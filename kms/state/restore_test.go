@@ -183,7 +183,8 @@ func changeOf(changes []Change, recordType string) Change {
 	return Change{}
 }
 
-// A deleted application is restored blocked, and a deleted role is restored requiring a secret ID.
+// A deleted application is blocked once it is restored. A deleted role requires a secret ID once it
+// is restored.
 func TestWhatWasDeletedComesBackClosed(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
@@ -218,8 +219,8 @@ func TestWhatWasDeletedComesBackClosed(t *testing.T) {
 	}
 }
 
-// After a disaster-recovery restore, versions merged from a newer backup of the former cluster also
-// wait for EnableRestored.
+// After a disaster-recovery restore, a newer backup of the lost cluster is merged. The key versions
+// that it adds are suspended until EnableRestored too.
 func TestABackupOfTheFormerClusterBringsNothingIntoUse(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
@@ -258,7 +259,8 @@ func TestABackupOfTheFormerClusterBringsNothingIntoUse(t *testing.T) {
 	}
 }
 
-// A join token gives a node the whole state, so a restore treats it like any other credential.
+// A restore revokes join tokens created after the backup, because a join token gives access to all
+// cluster data.
 func TestARestoreRevokesJoinTokensMadeSince(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
@@ -339,7 +341,8 @@ func TestMergeIntoAClusterThatLostWrites(t *testing.T) {
 	if c := changeOf(changes, OfKeys); c.Revoked.Count != 1 || c.Restored.Count != 4 {
 		t.Errorf("%+v", c)
 	}
-	// If both histories created the same version number, the cluster's version wins.
+	// If the cluster and the backup have different keys under one version number, the cluster's key
+	// wins.
 	m.ok(&RotateKey{Version: func() stored.KeyVersion { v := version("web", 2); v.KID = "another"; return v }()})
 	if s, _ = Merge(m.s, backup, hash("root")); s.Version(testMount, "web", 2).KID != "another" || s.Key(testMount, "web").Latest != 2 {
 		t.Error("a version of the cluster was replaced")

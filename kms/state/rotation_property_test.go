@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// simulation models an issuer in simulated time, with an operator who changes it, nodes that sign
-// and serve from slightly stale states, and verifiers that cache the JWKS for its max-age.
+// simulation models an issuer in simulated time. An operator changes the issuer, nodes sign tokens
+// and serve the JWKS from slightly stale states, and verifiers cache the JWKS for its max-age.
 type simulation struct {
 	rt     *rapid.T
 	m      *machine
@@ -21,7 +21,7 @@ type simulation struct {
 	tokens []simToken
 	caches []*simCache
 	made   int
-	signed map[uint32]bool // versions that have signed
+	signed map[uint32]bool // key versions that have signed at least one token
 }
 
 type moment struct {
@@ -31,7 +31,7 @@ type moment struct {
 
 type simToken struct {
 	kid           string
-	nbf, exp, iat int64 // seconds
+	nbf, exp, iat int64 // the token's time claims, in seconds
 	jti, subject  string
 	revoked       bool
 }
@@ -124,7 +124,8 @@ func (l *simulation) rotate() {
 	l.do(&RotateIssuer{Issuer: "acme", Version: l.version(l.key().Latest + 1)})
 }
 
-// tick runs the steps that are due. Like a node's scheduler, it may be late but is never early.
+// tick runs the rotation steps that are due. Like a node's scheduler, it may be late but is never
+// early.
 func (l *simulation) tick() {
 	var due []Due
 	l.m.s.EachDue(func(d Due) {
@@ -225,8 +226,9 @@ func (l *simulation) checkRevocations() {
 	}
 }
 
-// fetch fills c with the JWKS of a lagging node. The lag is capped at the shortest recent max-age.
-// A lead time is at least twice the max-age, so it covers both this lag and the caching.
+// fetch fills c with the JWKS of a node that lags by at most one max-age. Rotation must tolerate
+// that lag: a key is published at least two max-ages before it signs, one for the lag and one for
+// caching.
 func (l *simulation) fetch(c *simCache) {
 	behind := (stored.RetirementLag - 1) * second
 	for _, p := range l.past {
@@ -292,7 +294,8 @@ func (l *simulation) step() {
 	dt := rapid.SampledFrom([]int64{0, 1, 3e8, second, 2 * second, 7 * second, 40 * second}).Draw(l.rt, "dt")
 	l.m.now += dt
 	l.note()
-	if rapid.IntRange(0, 3).Draw(l.rt, "ticks") != 0 { // sometimes run late, like a node that was down
+	// Skip one tick in four, so that some steps run late, as on a node that was down.
+	if rapid.IntRange(0, 3).Draw(l.rt, "ticks") != 0 {
 		l.tick()
 	}
 	switch rapid.IntRange(0, 14).Draw(l.rt, "action") {

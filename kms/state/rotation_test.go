@@ -65,7 +65,7 @@ func TestARotationIsRolledBack(t *testing.T) {
 	m := newMachine(t)
 	m.rotIssuer("acme")
 	v := m.rotated("acme")
-	m.now = v.ActiveAt // due, but not yet activated
+	m.now = v.ActiveAt // the version is now due, but has not been activated
 	m.ok(&CancelRotation{Issuer: "acme"})
 	if k := m.s.Key(testMount, "acme"); m.stateOf("acme", 2) != stored.Destroyed || k.SignerNumber() != 1 || m.stateOf("acme", 1) != stored.Active {
 		t.Fatalf("%+v", k)
@@ -77,8 +77,8 @@ func TestARotationIsRolledBack(t *testing.T) {
 	}
 }
 
-// A version's removal time depends on the highest settings since its activation (Issuer.Marks), not
-// on the settings at its retirement.
+// A key version's removal time depends on the highest TTL, leeway and similar settings in force
+// while it was active. Lowering them before it retires does not bring the removal forward.
 func TestMarksKeepTheHighest(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
@@ -99,7 +99,7 @@ func TestMarksKeepTheHighest(t *testing.T) {
 	if got := m.s.Issuer("acme").Marks; got.TTL != 3600 {
 		t.Fatal("the marks are lowered before the version they are of has retired")
 	}
-	m.after(200) // the lead time still reflects the higher max-age
+	m.after(200) // wait out the lead time, which is still based on the earlier, higher max-age
 	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
 	if got := m.s.Version(testMount, "acme", 1).RemoveAt - m.now; got != (4+3600+300+60+100)*second {
 		t.Fatalf("removed after %d s", got/second)
@@ -109,7 +109,8 @@ func TestMarksKeepTheHighest(t *testing.T) {
 	}
 }
 
-// Activation waits for caches filled under a longer max-age, even after several changes.
+// After max-age is lowered, even repeatedly, a new version is not activated until every JWKS cached
+// under an earlier max-age has expired.
 func TestCachesOfALoweredMaxAgeAreWaitedFor(t *testing.T) {
 	t.Parallel()
 	config := func(m *machine, maxAge int64) {
@@ -120,9 +121,9 @@ func TestCachesOfALoweredMaxAgeAreWaitedFor(t *testing.T) {
 	config(m, 100)
 	config(m, 90)
 	m.after(99)
-	config(m, 1) // existing caches last another 90 s
+	config(m, 1) // a JWKS cached just before this change stays valid for 90 s
 	kept := m.now + 90*second
-	m.after(2) // the 100 s caches have expired
+	m.after(2) // every JWKS cached with a max-age of 100 s has now expired
 	if v := m.rotated("acme"); v.ActiveAt < kept {
 		t.Fatalf("active %d s before the last cache is over", (kept-v.ActiveAt)/second)
 	}
@@ -142,7 +143,7 @@ func TestARaisedLeewayKeepsRetiredVersions(t *testing.T) {
 	m.after(20)
 	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
 	before := m.s.Version(testMount, "acme", 1).RemoveAt
-	for range 2 { // the second increase adds nothing
+	for range 2 { // raising the leeway to 60 s a second time must not postpone the removal again
 		m.ok(&ConfigIssuer{Name: "acme", Leeway: ptr(int64(60))})
 		if got := m.s.Version(testMount, "acme", 1).RemoveAt - before; got != 55*second {
 			t.Fatalf("%d s longer", got/second)
@@ -174,7 +175,8 @@ func TestCompromise(t *testing.T) {
 	}
 	m.refused(give(1, nil), stateerr.ErrBadMove)
 
-	// A pending version takes over immediately, before its lead time is over.
+	// If the signing version is compromised, a pending version takes over without waiting for its
+	// lead time.
 	m.rotated("acme")
 	m.ok(give(2, nil))
 	if m.stateOf("acme", 3) != stored.Active || m.stateOf("acme", 2) != stored.Compromised || m.s.PendingVersion(m.s.Issuer("acme")) != nil {
@@ -186,7 +188,8 @@ func TestCompromise(t *testing.T) {
 	if m.stateOf("acme", 3) != stored.Active || m.stateOf("acme", 4) != stored.Compromised || m.s.Key(testMount, "acme").SignerNumber() != 3 {
 		t.Fatal("compromising a pending version changed the signer")
 	}
-	// A retired version keeps its removal time, since it has signed nothing since retiring.
+	// Compromising a retired version does not change its removal time, since it has signed nothing
+	// since retiring.
 	v := m.rotated("acme")
 	m.now = v.ActiveAt
 	m.ok(&ActivateIssuer{Issuer: "acme", Number: 5})
@@ -196,7 +199,7 @@ func TestCompromise(t *testing.T) {
 	if got := m.s.Version(testMount, "acme", 3).RemoveAt; got != end {
 		t.Fatalf("its end moved by %d", got-end)
 	}
-	// A suspended signing version is replaced too.
+	// Compromising the signing version replaces it even if it is suspended.
 	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 5, State: stored.Suspended})
 	m.refused(give(5, nil), stateerr.ErrNoNextVersion)
 	six := version("acme", 6)
@@ -257,7 +260,7 @@ func TestWhatTimeBrings(t *testing.T) {
 	if d := next(); d.Step != StepActivate || d.At != created+100*second || d.Number != 2 || d.Since != m.s.Version(testMount, "acme", 2).Created || d.Lasts != m.s.Issuer("acme").MaxAge*second {
 		t.Fatalf("%+v", d)
 	}
-	// Cancelling a rotation restarts the period.
+	// Cancelling a rotation restarts the automatic rotation period.
 	m.after(5)
 	m.ok(&CancelRotation{Issuer: "acme"})
 	if d := next(); d.Step != StepRotate || d.At != m.now+80*second {
@@ -346,7 +349,7 @@ func TestRecordsOfDestroyedVersionsAreFew(t *testing.T) {
 func TestARaisedMaxAgeHoldsNoActivationUp(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
-	m.rotIssuer("acme") // max-age 10 s, lead time 20 s
+	m.rotIssuer("acme") // this issuer has a max-age of 10 s and a lead time of 20 s
 	v := m.rotated("acme")
 	m.ok(&ConfigIssuer{Name: "acme", MaxAge: ptr(int64(3600)), Lead: ptr(int64(7200))})
 	m.s.EachDue(func(d Due) {

@@ -2,23 +2,22 @@ package state
 
 import "github.com/signet-kms/signet/kms/state/stored"
 
-// Step is a scheduled transition in a key's lifecycle. A node carries it out by proposing a
-// command.
+// Step is a scheduled transition in a key's lifecycle. A node carries it out by proposing a command.
 type Step string
 
-// The steps.
+// Values of Step.
 const (
-	StepRotate    Step = "rotate"    // an issuer's period is over: publish the next version
-	StepActivate  Step = "activate"  // a pending version's lead time is over
-	StepUnpublish Step = "unpublish" // all tokens of a retired or compromised version have expired
+	StepRotate    Step = "rotate"    // publish an issuer's next key version when rotation is due
+	StepActivate  Step = "activate"  // start signing with a pending version once its lead time is over
+	StepUnpublish Step = "unpublish" // remove a retired or compromised version once its tokens have expired
 )
 
-// Due is a Step with its target and time.
+// Due is a Step scheduled for a particular key version and time.
 type Due struct {
 	Step   Step
-	At     int64 // earliest time, in Unix nanoseconds
+	At     int64 // earliest time at which the step may run, in Unix nanoseconds
 	Key    *stored.Key
-	Issuer *stored.Issuer // nil for a transit key
+	Issuer *stored.Issuer // issuer that owns Key; nil for a transit key
 	Number uint32         // the affected version; for StepRotate, the signing version
 
 	// A lagging node may still serve an old JWKS or sign with an old version. The step must therefore wait until all
@@ -49,10 +48,11 @@ func (s *State) issuerDues(i *stored.Issuer, k *stored.Key, fn func(Due)) {
 	s.EachVersion(k, func(v *stored.KeyVersion) {
 		switch {
 		case v.State == stored.Pending:
-			// Only a JWKS served before v was published lacks v, and its max-age was at most half the lead time. Cap
-			// the wait at that value, in case max-age has been raised since.
+			// Activation waits until every cached JWKS that lacks v has expired. Those were served with a max-age of at
+			// most half the lead time, so cap the wait there, even if max-age has been raised since.
 			fn(Due{StepActivate, v.ActiveAt, k, i, v.Number, v.Created, min(i.CacheLifetime(v.Created), (v.ActiveAt-v.Created)/2)})
-		case v.RemoveAt != 0 && (v.State == stored.Retired || v.State == stored.Compromised): // a suspended version waits for an operator
+		// Suspended versions are not removed automatically; an operator must decide.
+		case v.RemoveAt != 0 && (v.State == stored.Retired || v.State == stored.Compromised):
 			d := Due{Step: StepUnpublish, At: v.RemoveAt, Key: k, Issuer: i, Number: v.Number}
 			if v.State == stored.Retired {
 				d.Since, d.Lasts = v.Retired, max(0, v.RemoveAt-v.Retired-stored.Nanos(stored.RetirementLag))
@@ -65,8 +65,8 @@ func (s *State) issuerDues(i *stored.Issuer, k *stored.Key, fn func(Due)) {
 	}
 }
 
-// RotationDue reports whether a transit key is due for automatic rotation at now, in Unix
-// nanoseconds. It is never due while a version is pending or the signer waits for EnableRestored.
+// RotationDue reports whether a transit key is due for automatic rotation at the given Unix time in nanoseconds. It is
+// never due while a version is pending, or while a disaster-recovery restore has the signing version suspended.
 func (s *State) RotationDue(k *stored.Key, now int64) bool {
 	if k.AutoRotate == 0 || k.Deleted != 0 || k.Issuer != "" {
 		return false
@@ -78,10 +78,9 @@ func (s *State) RotationDue(k *stored.Key, now int64) bool {
 	return latest != nil && latest.State != stored.Pending && now >= latest.Created+k.AutoRotate*1e9
 }
 
-// NextRotation returns when automatic rotation will publish and activate i's next version, in Unix
-// nanoseconds. Activation falls at the end of the period, and a cancelled rotation restarts the
-// period. Both results are 0 if automatic rotation is off, a version is pending, or the signer
-// waits for EnableRestored.
+// NextRotation returns when automatic rotation will publish and activate i's next key version, in Unix nanoseconds.
+// Activation falls at the end of the rotation period, which restarts if a rotation is cancelled. Both results are 0 if
+// automatic rotation is off, a version is pending, or a disaster-recovery restore has the signing version suspended.
 func (s *State) NextRotation(i *stored.Issuer) (publish, activate int64) {
 	k := s.Key(i.Mount, i.Name)
 	if i.Period == 0 || k == nil || s.PendingVersion(i) != nil {

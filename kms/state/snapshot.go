@@ -54,7 +54,7 @@ type header struct {
 	Leapt     int64           `codec:"L,omitempty"`
 	Issuers   int             `codec:"I,omitempty"`
 	Profiles  int             `codec:"F,omitempty"`
-	Issued    int             `codec:"V,omitempty"` // number of blocks, not of entries
+	Issued    int             `codec:"V,omitempty"` // number of blocks in the JWT revocation table
 
 	Applications int `codec:"A,omitempty"`
 	AppRoles     int `codec:"B,omitempty"`
@@ -123,9 +123,9 @@ func writeTree[T any](enc *codec.Encoder, t *btree.Tree[*T]) (err error) {
 	return err
 }
 
-// writeVersions is writeTree with the fast encoder. Versions are the most numerous records, and a
-// busy cluster takes a snapshot every few seconds. Writing directly to w is safe because the codec
-// encoder does not buffer.
+// writeVersions writes the key versions to a snapshot without using reflection, because they are the most numerous
+// records and a busy cluster takes a snapshot every few seconds. It bypasses the snapshot's encoder and writes to w
+// directly, which is safe because that encoder does not buffer.
 func writeVersions(w io.Writer, t *btree.Tree[*stored.KeyVersion]) (err error) {
 	var b []byte
 	t.Root().Walk(func(_ []byte, v *stored.KeyVersion) bool {

@@ -54,7 +54,8 @@ func TestReadRebuildsTheIndexesOfTokens(t *testing.T) {
 	}
 }
 
-// The number of heap objects determines how long unsealing and garbage collection take.
+// Read must allocate few heap objects per token, because their number determines how long unsealing
+// and garbage collection take.
 func TestReadAllocatesFewObjectsPerToken(t *testing.T) {
 	const count = 2000
 	_, snapshot := withTokens(t, count)
@@ -176,7 +177,7 @@ func TestSnapshotIsTheState(t *testing.T) {
 			c := randomCommand(rt, m.s)
 			m.now += rapid.Int64Range(0, 50).Draw(rt, "dt")
 			if rapid.IntRange(0, 15).Draw(rt, "leap") == 0 {
-				m.now += 30e9 // past an issuer's lead time
+				m.now += 30e9 // jump far enough for a pending issuer key version to become due
 			}
 			twin.now = m.now
 			_, err1 := m.do(c)

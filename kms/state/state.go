@@ -17,15 +17,15 @@ type State struct {
 	Epoch   uint64 // leader epoch of the last command; see the Epoch command
 	Seq     uint64 // number of the last command within its epoch
 	Time    int64  // replicated time in Unix nanoseconds; never decreases
-	Leapt   int64  // value of Time after its last jump of more than Leap, or 0
+	Leapt   int64  // when Time last jumped forward by more than the Leap threshold, or 0
 	Cluster stored.Cluster
 
 	Membership stored.Membership
 
 	Term      uint64          // the encryption barrier's active key version, not a raft term
-	TermSince int64           // when it became active, unix nanoseconds
-	TermUses  uint64          // commands sealed with that key version
-	Rotation  stored.Rotation // as configured; see RotationNow
+	TermSince int64           // when that key version became active, in Unix nanoseconds
+	TermUses  uint64          // number of commands encrypted with that key version
+	Rotation  stored.Rotation // barrier key rotation settings, without defaults; see RotationNow
 
 	SealRevision uint64 // number of seal migrations
 
@@ -44,10 +44,10 @@ type State struct {
 
 	issuers  *btree.Tree[*stored.Issuer]  // name → issuer
 	profiles *btree.Tree[*stored.Profile] // issuer / name → profile
-	issued   *issued.Table                // revoked and used JWTs
+	issued   *issued.Table                // JWTs that were revoked, and single-use JWTs that were used
 }
 
-// New returns the state of a cluster before genesis.
+// New returns the empty state of a cluster that has not been initialized.
 func New() *State {
 	return &State{
 		Term:              1,

@@ -58,7 +58,7 @@ func (s *State) TokenByAccessor(accessor string) *stored.Token {
 	return found
 }
 
-// Accessors returns the sorted accessors of all tokens that are not exhausted.
+// Accessors returns the sorted accessors of all tokens that have not reached their use limit.
 func (s *State) Accessors() []string {
 	out := make([]string, 0, s.tokens.ByHash.Len())
 	s.tokens.ByHash.Root().Walk(func(_ []byte, t *stored.Token) bool {

@@ -10,8 +10,8 @@ type applicationTables struct {
 	applications   *btree.Tree[*stored.Application] // name → application
 	approles       *btree.Tree[*stored.AppRole]     // name → role
 	roleIDs        *btree.Tree[string]              // role id → name of the role
-	secretIDs      *btree.Tree[*stored.SecretID]    // role 0x00 hash → secret id
-	secretExpiries *btree.Tree[struct{}]            // be64 expiry, role 0x00 hash → nothing
+	secretIDs      *btree.Tree[*stored.SecretID]    // (role name, secret ID hash) → secret ID
+	secretExpiries *btree.Tree[struct{}]            // index of secretIDs, ordered by expiry time
 }
 
 func newApplicationTables() applicationTables {

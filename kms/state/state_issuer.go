@@ -2,7 +2,7 @@ package state
 
 import "github.com/signet-kms/signet/kms/state/stored"
 
-// Issuer returns an issuer, or nil. It may be deleted.
+// Issuer returns the named issuer, even if it is marked as deleted, or nil if there is none.
 func (s *State) Issuer(name string) *stored.Issuer {
 	i, _ := s.issuers.Get([]byte(name))
 	return i
@@ -46,11 +46,11 @@ func (s *State) PendingVersion(i *stored.Issuer) *stored.KeyVersion {
 	return nil
 }
 
-// Lifetime returns how much longer, in nanoseconds, a verifier may accept the tokens that version v of i's key has
-// signed so far. It adds the nbf offset to the TTL, because a token's TTL counts from its nbf.
+// Lifetime returns how long, in nanoseconds, verifiers may still accept the tokens signed so far by key version v. It
+// includes the largest nbf offset, because a token's TTL counts from its nbf.
 func (s *State) Lifetime(i *stored.Issuer, v *stored.KeyVersion) int64 {
 	ttl := i.Marks.TTL
-	if v.Imported && s.Membership.Level >= 2 { // profiles did not limit tokens signed before the import
+	if v.Imported && s.Membership.Level >= 2 { // v may have signed longer-lived tokens before it was imported
 		former := v.FormerTTL
 		if former == 0 {
 			former = stored.MaxFormerTTL

@@ -10,11 +10,11 @@ import (
 // keyTables is the part of State that holds mounts, keys and their versions.
 type keyTables struct {
 	mounts     *btree.Tree[*stored.Mount]      // path → mount
-	keys       *btree.Tree[*stored.Key]        // mount uuid / name → key
-	versions   *btree.Tree[*stored.KeyVersion] // mount uuid / name 0x00 be32 number → version
-	tombstones *btree.Tree[*stored.Tombstone]  // mount uuid / name → tombstone
-	deleted    *btree.Tree[struct{}]           // be64 DestroyAt, mount uuid / name → nothing
-	wrapping   *btree.Tree[*stored.KeyVersion] // mount uuid → wrapping key for imports
+	keys       *btree.Tree[*stored.Key]        // (mount UUID, key name) → key
+	versions   *btree.Tree[*stored.KeyVersion] // (mount UUID, key name, version number) → version
+	tombstones *btree.Tree[*stored.Tombstone]  // (mount UUID, key name) → tombstone of a destroyed key
+	deleted    *btree.Tree[struct{}]           // index of deleted keys, ordered by destruction time
+	wrapping   *btree.Tree[*stored.KeyVersion] // mount UUID → wrapping key for imports
 }
 
 func newKeyTables() keyTables {
@@ -108,7 +108,7 @@ func (s *keyTables) keysOf(mount string, fn func(*stored.Key)) {
 	s.keys.Root().WalkPrefix([]byte(mount+"/"), func(_ []byte, k *stored.Key) bool { fn(k); return false })
 }
 
-// NextDestroy returns the key whose grace period ends first, or nil.
+// NextDestroy returns the deleted key that is next due for destruction, or nil.
 func (s *keyTables) NextDestroy() *stored.Key {
 	first, _, ok := s.deleted.Root().Minimum()
 	if !ok {

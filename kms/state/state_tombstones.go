@@ -5,7 +5,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
-// Tombstones returns the tombstone set of s. It shares records with s.
+// Tombstones returns the destructions, blocks and revocations recorded in s. The result shares memory with s.
 func (s *State) Tombstones() *tombstone.Set {
 	t := &tombstone.Set{Issued: s.issued}
 	s.tombstones.Root().Walk(func(_ []byte, d *stored.Tombstone) bool {
@@ -17,7 +17,8 @@ func (s *State) Tombstones() *tombstone.Set {
 			Mount: k.Mount, Name: k.Name, Issuer: k.Issuer, Latest: k.Latest, MinAvailable: k.MinAvailable,
 			MinDecryption: k.MinDecryption, MinEncryption: k.MinEncryption, Deleted: k.Deleted, DestroyAt: k.DestroyAt,
 		}
-		if i := s.Issuer(k.Issuer); i != nil && s.Membership.Level >= 2 { // 0.4.0 rejects this field
+		// Omit Marks below feature level 2, because release 0.4.0 rejects the field.
+		if i := s.Issuer(k.Issuer); i != nil && s.Membership.Level >= 2 {
 			l.Marks = &i.Marks
 		}
 		t.Keys = append(t.Keys, l)
@@ -28,7 +29,8 @@ func (s *State) Tombstones() *tombstone.Set {
 		t.AddDropped(previous, v)
 		previous = v
 		is, suspended := v.State, v.Suspended
-		if s.AwaitsEnable(v) { // omit a suspension made by a restore, or the next restore would take it for an operator's
+		// Omit a suspension made by a restore. The next restore would mistake it for an operator's suspension.
+		if s.AwaitsEnable(v) {
 			is, suspended = v.StateWhenEnabled(), 0
 		}
 		if tombstone.Ended(is) {

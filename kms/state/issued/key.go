@@ -6,8 +6,8 @@ import (
 	"github.com/signet-kms/signet/client/redact"
 )
 
-// Key derives the entry IDs of one issuer. It is secret, so clients can neither choose an ID nor
-// link one to a token or subject.
+// Key is the hash key from which one issuer's revocation entry IDs are derived. It is secret, so
+// clients can neither choose an ID nor link one to a token or subject.
 type Key struct {
 	redact.Secret
 	key [32]byte
@@ -44,9 +44,9 @@ func (k *Key) Payload(payload []byte) ID {
 // Banned returns the ID of the entry that bans importing kid.
 func (k *Key) Banned(kid string) ID { return k.id(KindToken, 'k', kid) }
 
-// NeedsKID returns the ID of the entry that makes a kid mandatory in tokens signed by a key. Shared
-// secrets have no public key and all map to one ID. They cannot be told apart, because secrets
-// imported below feature level 3 have no fingerprint.
+// NeedsKID returns the ID of the entry that requires a kid in tokens verified with the given public
+// key. Symmetric keys have no public key, so they all share one entry. Their fingerprints cannot be
+// used instead, because keys imported below feature level 3 have none.
 func (k *Key) NeedsKID(public []byte) ID { return k.id(KindToken, 'n', string(public)) }
 
 // Subject returns the entry ID for a subject's revoked-before time.

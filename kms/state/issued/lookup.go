@@ -1,23 +1,26 @@
 package issued
 
-// Claims holds the parts of a token that entries can refer to. Empty fields are not looked up.
+// Claims holds the parts of a JWT by which it can be revoked. Empty fields are not looked up.
 type Claims struct {
 	JTI         string
-	Payload     []byte // identifies the token if it has no jti
+	Payload     []byte // the token's payload, which identifies a token that has no jti
 	Subject     string
 	Application string
 }
 
 // Status is the revocation status of a token.
 type Status struct {
-	Revoked       bool
-	Spent         bool  // the single-use token has been used
-	RevokedBefore int64 // latest revoked-before time of its subject and application, in Unix seconds, or 0
+	Revoked bool
+	Spent   bool // true if the token is single-use and has been used
+	// RevokedBefore is a Unix time in seconds, or 0. The token is revoked, through its subject or its application, if
+	// it was issued before this time.
+	RevokedBefore int64
 }
 
-// Lookup returns the status of a token from the issuer with key k. It runs on every verification
-// and must be fast. It computes no hash for a Kind that has no entries. It also starts all three
-// searches before finishing any, so that their cache misses overlap.
+// Lookup returns a token's revocation status, where k is the Key of the token's issuer. It runs on
+// every verification and must be fast. It skips any Kind that has no entries. It also starts the
+// searches for token, subject and application before finishing any, so that their cache misses
+// overlap.
 func (t *Table) Lookup(k *Key, c *Claims) (out Status) {
 	var token, subject, application search
 	if t.counts[KindToken] != 0 {
@@ -43,13 +46,13 @@ func (t *Table) Lookup(k *Key, c *Claims) (out Status) {
 // search is a lookup in progress.
 type search struct {
 	id   ID
-	page *entryPage // nil if the entry cannot exist
-	at   int        // estimated position of id
-	near uint32     // the key at that position
+	page *entryPage // page that would hold id; nil if that page is empty
+	at   int        // estimated index of id in the page
+	near uint32     // prefetched value of page.keys[at]
 }
 
-// start locates id's page and loads a key from it without using the value yet, so the CPU can work
-// on the next ID while the load completes.
+// start finds id's page and prefetches the key at id's estimated position. The CPU can begin the
+// next search while that memory load completes.
 func (k *search) start(t *Table, id ID) {
 	page := t.page(&id)
 	if page == nil || len(page.keys) == 0 {

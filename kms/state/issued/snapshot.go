@@ -90,7 +90,7 @@ func readNode(b []byte) (*tableNode, error) {
 	return n, nil
 }
 
-// setNode installs a complete node.
+// setNode stores n as the node for the IDs that start with the given byte.
 func (x *Txn) setNode(first byte, n *tableNode) {
 	x.writableNode(first)
 	x.t.nodes[first] = n

@@ -16,7 +16,7 @@ import (
 // because IDs are keyed hashes, which clients cannot choose.
 const EntrySize = 28
 
-// nodePages is the number of pages in a node.
+// nodePages is the number of pages in a tableNode.
 const nodePages = 32
 
 // ID identifies an entry without revealing its token, subject or application. The leading bits
@@ -27,9 +27,9 @@ type ID [16]byte
 type Kind byte
 
 const (
-	KindToken       Kind = iota // first bit 0
-	KindSubject                 // first bits 10
-	KindApplication             // first bits 11
+	KindToken       Kind = iota // the ID starts with the bit 0
+	KindSubject                 // the ID starts with the bits 10
+	KindApplication             // the ID starts with the bits 11
 	numKinds
 )
 
@@ -83,7 +83,7 @@ func (m Mark) valid(k Kind) bool {
 	return m&MarkFlags != 0 && m&markSeconds == 0
 }
 
-// never stands for the earliest expiry of an empty page, node or table.
+// never is the sentinel used as the earliest expiry when a page, node or table has no entries.
 const never = ^uint32(0)
 
 const nanosPerMinute = 60_000_000_000
@@ -141,7 +141,8 @@ func MarkOf(entry []byte) Mark { return Mark(binary.BigEndian.Uint64(entry[20:])
 // ValidEntry reports whether a raw entry has a legal mark and expiry.
 func ValidEntry(e []byte) bool { return MarkOf(e).valid(KindOf(e[0])) && UntilOf(e) != never }
 
-// keyOf returns the 27 bits of id that follow the page's common prefix, padded with five zero bits.
+// keyOf returns id's search key within its page. It skips the first 13 bits, which select the page,
+// and returns the next 27 bits followed by five zero bits.
 func keyOf(id []byte) uint32 { return binary.BigEndian.Uint32(id[1:]) << 5 }
 
 // guess estimates the position of a key, assuming a uniform distribution. p must not be empty.
@@ -190,7 +191,8 @@ func (p entryPage) with(at int, replace bool, id *ID, until uint32, mark Mark) e
 	return newPage(append(rows, after...))
 }
 
-// withoutExpired returns a copy of p without the entries that have expired at now, in minutes.
+// withoutExpired returns a copy of p without expired entries. The time now is in minutes since the
+// Unix epoch.
 func (p entryPage) withoutExpired(now uint32) entryPage {
 	var rows []byte
 	for i := range p.len() {
@@ -219,7 +221,7 @@ type tableNode struct {
 // Table is an immutable set of entries. To find expired entries quickly, it tracks the earliest
 // expiry per page, per node and overall. These expiries and the counts are derived from the pages.
 type Table struct {
-	nodes    [256]*tableNode // indexed by the first byte of the ID; nil if empty
+	nodes    [256]*tableNode // nodes by the first byte of their IDs; an empty node is nil
 	earliest [256]uint32     // earliest expiry in each node
 	next     uint32          // earliest expiry in the table
 	counts   [numKinds]int

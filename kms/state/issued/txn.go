@@ -9,8 +9,8 @@ import (
 // place. All others are copied first, because readers may hold them.
 type Txn struct {
 	t     *Table
-	own   bool      // t was created since the last commit
-	nodes [256]bool // nodes created since the last commit
+	own   bool      // true if t is an uncommitted copy, safe to modify in place
+	nodes [256]bool // nodes[i] is true if t.nodes[i] is an uncommitted copy
 }
 
 // NewTxn starts a transaction. It never modifies t.
@@ -102,11 +102,11 @@ func (x *Txn) ExtendRevokedBefore(until uint32) {
 			continue
 		}
 		for second := range nodePages {
-			if x.t.nodes[first].earliest[second] >= until { // also skips empty pages
+			if x.t.nodes[first].earliest[second] >= until { // the page is empty, or none of its entries needs extending
 				continue
 			}
 			page := x.t.nodes[first].pages[second]
-			page.rows = slices.Clone(page.rows) // the IDs do not change, so keys can be shared
+			page.rows = slices.Clone(page.rows) // page.keys needs no copy, because the IDs do not change
 			for i := range page.len() {
 				e := page.entry(i)
 				binary.BigEndian.PutUint32(e[16:], max(until, UntilOf(e)))
@@ -119,9 +119,9 @@ func (x *Txn) ExtendRevokedBefore(until uint32) {
 // ExpirePages limits how many pages one call to Expire rewrites.
 const ExpirePages = 64
 
-// Expire removes entries that have expired at the given Unix nanoseconds. It visits pages in order,
-// so the result depends only on the entries and the time. Entries left for a later call are
-// harmless, since their tokens have expired too.
+// Expire removes entries that have expired by the given time, in Unix nanoseconds. It visits pages
+// in a fixed order, so the result is deterministic. It stops after ExpirePages pages. Any expired
+// entries that remain are harmless, since their tokens have expired too.
 func (x *Txn) Expire(nanos int64) {
 	now := FloorMinutes(nanos)
 	left := ExpirePages

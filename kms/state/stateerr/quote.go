@@ -2,10 +2,11 @@ package stateerr
 
 import "strconv"
 
-// Quote formats caller input for an error message, quoting short values and omitting long ones.
-// People paste tokens and unseal shares into the wrong field, and clients log error responses.
+// Quote formats caller input for an error message. It quotes short values and omits long ones,
+// which could be a token or unseal share pasted into the wrong field and would end up in client
+// logs.
 func Quote(word string) string {
-	const longest = 24 // a token has 47 characters, a share 64 or 96
+	const longest = 24 // shorter than a token (47 characters) or an unseal share (64 or 96)
 	if len(word) > longest {
 		return "(a value of " + strconv.Itoa(len(word)) + " characters, not repeated)"
 	}

@@ -4,11 +4,12 @@ import "github.com/signet-kms/signet/kms/state/stored"
 
 // Retention limits for idempotency records.
 const (
-	onceKept = 24 * 60 * 60 * 1e9 // nanoseconds of replicated time
-	MaxOnce  = 10_000             // records per caller; the oldest is evicted first
+	onceKept = 24 * 60 * 60 * 1e9 // how long a record is kept, in nanoseconds of replicated time
+	MaxOnce  = 10_000             // maximum number of records per caller; the oldest is evicted first
 )
 
-// AddOnce stores r, evicting the caller's oldest record if it already has MaxOnce.
+// AddOnce stores the idempotency record r. If r's caller already has MaxOnce records, the oldest is
+// evicted.
 func (tx *Txn) AddOnce(r *stored.OnceRecord) {
 	caller := []byte(r.Once.Caller)
 	path := stored.OncePath(r.Once.Caller, r.Once.Key)

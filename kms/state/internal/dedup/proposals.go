@@ -24,8 +24,8 @@ type Page struct {
 // Limits on proposal records.
 const (
 	PageSize      = 64
-	proposalKept  = 10 * 60 * 1e9 // nanoseconds; far longer than a node retries
-	MaxProposalID = 255           // bytes
+	proposalKept  = 10 * 60 * 1e9 // retention in nanoseconds; far longer than a node keeps retrying
+	MaxProposalID = 255           // maximum length of a proposal ID, in bytes
 )
 
 // PagePath returns a page's tree key.
@@ -64,7 +64,8 @@ func (tx *Txn) nextPage() *Page {
 	return page
 }
 
-// FindProposal returns the outcome of a proposal, if it is still retained at now.
+// FindProposal returns the recorded outcome of a proposal, unless the record has expired by the
+// given time.
 func (tx *Txn) FindProposal(now int64, id []byte) (refusal stateerr.Refusal, known bool) {
 	tx.Proposals.Root().Walk(func(_ []byte, page *Page) bool {
 		_ = page.Each(func(at int64, other []byte, outcome stateerr.Refusal) {

@@ -8,11 +8,11 @@ import (
 
 // Store is an immutable record of recent proposals and idempotent requests.
 type Store struct {
-	Proposals *btree.Tree[*Page]              // be64 page number → page
-	Once      *btree.Tree[*stored.OnceRecord] // caller 0x00 key hash → record
-	OnceTimes *btree.Tree[struct{}]           // be64 time, caller 0x00 key hash → nothing
-	OnceOrder *btree.Tree[struct{}]           // caller 0x00 be64 time, key hash → nothing
-	OnceCount *btree.Tree[int]                // caller → number of records
+	Proposals *btree.Tree[*Page]              // recent proposals, keyed by page number
+	Once      *btree.Tree[*stored.OnceRecord] // idempotency records, keyed by caller and idempotency key hash
+	OnceTimes *btree.Tree[struct{}]           // index of Once ordered by time, used for expiry
+	OnceOrder *btree.Tree[struct{}]           // index of Once ordered by caller and then time, used for eviction
+	OnceCount *btree.Tree[int]                // number of idempotency records of each caller
 }
 
 // New returns an empty Store.
@@ -34,7 +34,7 @@ type Txn struct {
 	OnceOrder *btree.Txn[struct{}]
 	OnceCount *btree.Txn[int]
 
-	page *Page // the last page if it was created since the last commit, or nil
+	page *Page // uncommitted last page of Proposals, safe to modify in place; may be nil
 }
 
 // Txn starts a transaction. It never modifies s.
@@ -64,7 +64,7 @@ func (tx *Txn) Commit() Store {
 // call.
 const expireBatch = 1000
 
-// Expire removes proposals and idempotency records whose retention has ended at now.
+// Expire removes proposals and idempotency records that have expired by the given time.
 func (tx *Txn) Expire(now int64) {
 	tx.expireProposals(now)
 	for range expireBatch {

@@ -9,9 +9,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// FastCodec is implemented by types with a hand-written encoding, which avoids reflection on the
-// write path. The cost adds up there: a leader encodes each key rotation four times and decodes it
-// three times. Property tests check that the bytes match the reflective encoder's.
+// FastCodec is implemented by types that encode themselves without reflection. Speed matters on the
+// write path: a leader encodes each key rotation four times and decodes it three times. Property
+// tests check that the bytes match the reflective encoder's.
 type FastCodec interface {
 	// AppendTo appends the same bytes that EncodeReflect returns.
 	AppendTo(b []byte) []byte
@@ -44,7 +44,8 @@ func Encode(v any) ([]byte, error) {
 	return EncodeReflect(v)
 }
 
-// fastBufferSize is the initial buffer size in bytes, enough for a key rotation.
+// fastBufferSize is the initial size in bytes of the encoding buffer. A key rotation command fits
+// in it.
 const fastBufferSize = 512
 
 // EncodeReflect is Encode without the FastCodec shortcut.
@@ -69,7 +70,7 @@ func Decode(b []byte, v any) (err error) {
 // DecodeReflect is Decode without the FastCodec shortcut.
 func DecodeReflect(b []byte, v any) (err error) {
 	defer func() {
-		// codec reports some malformed input by panicking inside user types.
+		// Package codec panics on some malformed input. Turn the panic into an error.
 		if r := recover(); r != nil {
 			err = stateerr.Corruptf("undecodable: %v", r)
 		}

@@ -39,7 +39,7 @@ func (r *Reader) number(width int) uint64 {
 	return n
 }
 
-// Fields tracks progress through one map.
+// Fields tracks which fields of a msgpack map have been read.
 type Fields struct {
 	left uint64
 	seen uint32 // the one-letter field names read so far, one bit each
@@ -85,8 +85,8 @@ func (r *Reader) Require(f Fields, names string) {
 // Done reports whether all input was consumed without error.
 func (r *Reader) Done() bool { return !r.Bad && len(r.Buf) == 0 }
 
-// length reads a number of width bytes. It sets Bad if the number would have fit a shorter
-// encoding, whose maximum value is the second argument.
+// length reads a number that is width bytes long. It sets r.Bad if n <= shorter, because the
+// canonical encoding of such a number uses fewer bytes.
 func (r *Reader) length(width int, shorter uint64) uint64 {
 	n := r.number(width)
 	r.Bad = r.Bad || n <= shorter
@@ -152,7 +152,6 @@ func (r *Reader) Unsigned() uint64 {
 }
 
 // Unsigned32 reads an unsigned integer that must fit in 32 bits.
-
 func (r *Reader) Unsigned32() uint32 {
 	n := r.Unsigned()
 	r.Bad = r.Bad || n != uint64(uint32(n))
@@ -182,13 +181,15 @@ func (r *Reader) Signed() int64 {
 	return 0
 }
 
-// requireOutside returns n. It sets Bad if n is in [least, most], the range of a shorter encoding.
+// requireOutside returns n. It sets r.Bad if n is in [least, most], because numbers in that range
+// must use a shorter encoding.
 func (r *Reader) requireOutside(n, least, most int64) int64 {
 	r.Bad = r.Bad || n >= least && n <= most
 	return n
 }
 
-// The methods ending in If read "omitempty" fields and reject zero values.
+// Methods whose names end in "If" read omitempty fields. They reject zero values, which are never
+// written.
 
 func (r *Reader) SignedIf() int64 {
 	n := r.Signed()

@@ -121,7 +121,7 @@ func (r *MapWriter) Signed(name byte, n int64) {
 	}
 }
 
-// The methods ending in If omit zero values, like "omitempty".
+// Methods whose names end in "If" omit zero values, like omitempty.
 
 func (r *MapWriter) SignedIf(name byte, n int64) {
 	if n != 0 {

@@ -44,7 +44,8 @@ func (tx *Txn) Read(dec *codec.Decoder, format, count int, run func(...func())) 
 	if err != nil {
 		return err
 	}
-	slices.SortFunc(all, func(a, b *stored.Token) int { return bytes.Compare(a.Hash, b.Hash) }) // linear: Write already sorted them
+	// This sort takes linear time, because snapshots store the tokens in hash order.
+	slices.SortFunc(all, func(a, b *stored.Token) int { return bytes.Compare(a.Hash, b.Hash) })
 	for i := 1; i < len(all); i++ {
 		if bytes.Equal(all[i-1].Hash, all[i].Hash) {
 			return stateerr.Corruptf("duplicate token")
@@ -79,7 +80,7 @@ func (tx *Txn) Read(dec *codec.Decoder, format, count int, run func(...func())) 
 // or nil to omit the token.
 func tokenIndex(all []*stored.Token, path func(*stored.Token) []byte) *btree.Txn[struct{}] {
 	type sortKey struct {
-		head uint64 // the first bytes of path: they decide most comparisons without a cache miss
+		head uint64 // first bytes of path, stored inline so that most comparisons avoid a cache miss
 		path []byte
 	}
 	keys := make([]sortKey, 0, len(all))
@@ -151,7 +152,7 @@ func readSingleTokens(dec *codec.Decoder, _, count int, _ func(...func())) ([]*s
 		if err := msgpack.DecodeNext(dec, t); err != nil {
 			return nil, err
 		}
-		t.Derive() // t is not shared yet
+		t.Derive() // modifying t is safe, because it is not shared yet
 		all = append(all, t)
 	}
 	return all, nil

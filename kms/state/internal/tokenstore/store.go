@@ -9,8 +9,8 @@ import (
 type Store struct {
 	ByHash     *btree.Tree[*stored.Token] // hash → token
 	ByAccessor *btree.Tree[[]byte]        // accessor → hash, for accessors that do not embed the hash
-	Children   *btree.Tree[struct{}]      // parent hash, child hash → nothing
-	Expiries   *btree.Tree[struct{}]      // be64 expiry, hash → nothing
+	Children   *btree.Tree[struct{}]      // index of child tokens, keyed by parent hash and child hash
+	Expiries   *btree.Tree[struct{}]      // index of expiring tokens, keyed by expiry time and hash
 }
 
 // New returns an empty Store.
@@ -84,8 +84,8 @@ func (tx *Txn) OrphanChildren(hash []byte) {
 	}
 }
 
-// Expire removes up to limit tokens that have expired at now, along with their descendants. This
-// only frees memory: a token is refused from its expiry on.
+// Expire removes up to limit expired tokens, along with their descendants. This only frees memory:
+// an expired token is refused whether or not it has been removed.
 func (tx *Txn) Expire(now int64, limit int) {
 	for range limit {
 		first, _, ok := tx.Expiries.Root().Minimum()
