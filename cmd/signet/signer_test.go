@@ -50,8 +50,8 @@ func TestSignerPassesAsAPrivateKey(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			// The signer must stay on its version after a rotation, since its public key is in
-			// use.
+			// After a rotation the signer must keep using the old key version, because callers hold
+			// that version's public key.
 			if _, err := transit.RotateKey(ctx, keyType); err != nil {
 				t.Fatal(err)
 			}

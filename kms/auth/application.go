@@ -22,8 +22,9 @@ const (
 	maxReason      = 256
 )
 
-// WriteApplication creates or updates an application. Its existing tokens keep their policies. It
-// needs create for a new application and update for an existing one. Error: errs.BadRequest.
+// WriteApplication creates or updates an application. Its existing tokens keep their policies. The
+// caller needs the create capability for a new application and update for an existing one. Error:
+// errs.BadRequest.
 //
 // A caller who can write an application and log in as it can obtain every policy except root.
 func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name string, req wire.ApplicationRequest) error {
@@ -119,9 +120,8 @@ func checkMetadata(meta map[string]string) error {
 	return nil
 }
 
-// loginPolicies normalizes the names of the policies that a login grants. As in Vault, it refuses
-// the root policy, whoever the caller is. Login credentials are handed out to machines and must not
-// lead to root.
+// loginPolicies normalizes the names of the policies that a login grants. As in Vault, it always
+// refuses the root policy, because login credentials are handed out to machines.
 func loginPolicies(field string, names []string) ([]string, error) {
 	policies, err := canonicalList(names, policy.CanonicalName)
 	if err != nil {
@@ -137,13 +137,13 @@ func loginPolicies(field string, names []string) ([]string, error) {
 
 // BlockApplication blocks an application until UnblockApplication is called. Its tokens, logins and
 // credentials are rejected, starting with the next request. Blocking it again updates the reason.
-// It needs update. Errors: errs.NotFound, errs.BadRequest without a reason.
+// The caller needs the update capability. Errors: errs.NotFound, errs.BadRequest without a reason.
 func (s *Service) BlockApplication(ctx context.Context, c *node.Call, name string, req wire.BlockRequest) error {
 	return s.setBlocked(ctx, c, "identity/applications/block", &state.SetApplicationState{Name: name, Blocked: true, Reason: req.Reason})
 }
 
-// UnblockApplication lifts a block, making unexpired tokens valid again. It needs update. Errors:
-// errs.NotFound, errs.BadTransition if the application is not blocked.
+// UnblockApplication lifts a block, making unexpired tokens valid again. The caller needs the
+// update capability. Errors: errs.NotFound, errs.BadTransition if the application is not blocked.
 func (s *Service) UnblockApplication(ctx context.Context, c *node.Call, name string) error {
 	return s.setBlocked(ctx, c, "identity/applications/unblock", &state.SetApplicationState{Name: name})
 }
@@ -168,7 +168,8 @@ func (s *Service) setBlocked(ctx context.Context, c *node.Call, operation string
 	return err
 }
 
-// ReadApplication describes an application. It needs read. Errors: errs.NotFound.
+// ReadApplication describes an application. The caller needs the read capability. Errors:
+// errs.NotFound.
 func (s *Service) ReadApplication(c *node.Call, name string) (wire.ApplicationData, error) {
 	var out wire.ApplicationData
 	err := s.node.Read(c, node.Operation{Name: "identity/applications/read", Need: policy.Read}, func(*gate.Admission) error {
@@ -196,8 +197,8 @@ func optionalTime(nanos int64) *time.Time {
 	return &at
 }
 
-// ListApplications returns the names of the applications, sorted; errs.NotFound if
-// there are none. It needs list.
+// ListApplications returns the names of the applications in sorted order, or errs.NotFound if there
+// are none. The caller needs the list capability.
 func (s *Service) ListApplications(c *node.Call) ([]string, error) {
 	var names []string
 	err := s.node.Read(c, node.Operation{Name: "identity/applications/list", Need: policy.List}, func(*gate.Admission) error {
@@ -210,8 +211,8 @@ func (s *Service) ListApplications(c *node.Call) ([]string, error) {
 }
 
 // DeleteApplication removes an application, if it exists. It also revokes all its tokens, so that a
-// later application with the same name does not inherit them. It needs delete. Error:
-// errs.BadRequest if a role still refers to the application.
+// later application with the same name does not inherit them. The caller needs the delete
+// capability. Error: errs.BadRequest if a role still refers to the application.
 func (s *Service) DeleteApplication(ctx context.Context, c *node.Call, name string) error {
 	const operation = "identity/applications/delete"
 	unlock, err := s.node.LockToWrite(ctx, c, operation, "identity/applications/"+name, policy.Delete)

@@ -44,7 +44,7 @@ func TestBlockedApplication(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	inFlight := n.Call(token, "POST", "auth/token/create") // started before the block
+	inFlight := n.Call(token, "POST", "auth/token/create") // this request starts before the application is blocked
 	n.Block("web", true)
 	for label, text := range tokens {
 		c, err := n.Core.Begin(node.Origin{Method: "GET", Path: "x", Remote: "127.0.0.1"})
@@ -238,7 +238,7 @@ func TestQuotasByApplication(t *testing.T) {
 	if _, _, err := n.Login(ids["a"], secrets["a"]); !errors.Is(err, errs.RateLimited) {
 		t.Errorf("the fourth login: %v", err)
 	}
-	// Basic authentication also counts, once per request.
+	// A request with Basic authentication counts once against the application's limit.
 	basic := func() error {
 		c := n.LoginCall("127.0.0.1")
 		c.Path = stored.LoginPath

@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// ReadAppRole describes a role. It needs read. Error: errs.NotFound.
+// ReadAppRole describes a role. The caller needs the read capability. Error: errs.NotFound.
 func (s *Service) ReadAppRole(c *node.Call, name string) (wire.AppRoleData, error) {
 	r, err := s.readAppRole(c, name)
 	return wire.AppRoleData{
@@ -24,7 +24,7 @@ func (s *Service) ReadAppRole(c *node.Call, name string) (wire.AppRoleData, erro
 	}, err
 }
 
-// ReadRoleID returns a role's id. It needs read. Error: errs.NotFound.
+// ReadRoleID returns a role's id. The caller needs the read capability. Error: errs.NotFound.
 func (s *Service) ReadRoleID(c *node.Call, name string) (wire.RoleIDData, error) {
 	r, err := s.readAppRole(c, name)
 	return wire.RoleIDData{RoleID: r.RoleID}, err
@@ -44,8 +44,8 @@ func (s *Service) readAppRole(c *node.Call, name string) (stored.AppRole, error)
 	return role, err
 }
 
-// ListAppRoles returns the names of the roles, sorted; errs.NotFound if there are
-// none. It needs list.
+// ListAppRoles returns the names of the roles in sorted order, or errs.NotFound if there are none.
+// The caller needs the list capability.
 func (s *Service) ListAppRoles(c *node.Call) ([]string, error) {
 	var names []string
 	err := s.node.Read(c, node.Operation{Name: "auth/approle/role/list", Need: policy.List}, func(*gate.Admission) error {
@@ -58,7 +58,7 @@ func (s *Service) ListAppRoles(c *node.Call) ([]string, error) {
 }
 
 // DeleteAppRole removes a role, if it exists, and its secret ids. Tokens from its logins remain
-// valid until they expire, but cannot be renewed. It needs delete.
+// valid until they expire, but cannot be renewed. The caller needs the delete capability.
 func (s *Service) DeleteAppRole(ctx context.Context, c *node.Call, name string) error {
 	const operation = "auth/approle/role/delete"
 	unlock, err := s.node.LockToWrite(ctx, c, operation, "auth/approle/role/"+name, policy.Delete)
@@ -73,8 +73,8 @@ func (s *Service) DeleteAppRole(ctx context.Context, c *node.Call, name string) 
 	return err
 }
 
-// RefuseAppRole fails and audits an invalid role request. It returns err, or errs.PermissionDenied
-// if the caller may not make the request at all.
+// RefuseAppRole rejects an invalid AppRole request and records the rejection in the audit log. It
+// returns err, or errs.PermissionDenied if the caller may not make the request at all.
 func (s *Service) RefuseAppRole(c *node.Call, err error) error {
 	need := policy.Update
 	if c.Method == "DELETE" {

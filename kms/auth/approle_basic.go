@@ -21,7 +21,7 @@ type login struct {
 	service *Service
 	roleID  string
 	secret  credential.SecretIDText
-	removed *stored.SecretID // set if this request consumed the secret id's last use
+	removed *stored.SecretID // the secret id's deleted record, if this request consumed its last use
 }
 
 // SpendUse implements node.Login. It consumes one use of the secret id, if its uses are limited.
@@ -45,8 +45,8 @@ func (l *login) SpendUse(c *node.Call) error {
 	return nil
 }
 
-// CallerIn implements node.Login. Errors: errs.InvalidCredentials,
-// errs.ApplicationBlocked.
+// CallerIn implements node.Login. It checks the credentials against the state in v and returns the
+// caller that they identify. Errors: errs.InvalidCredentials, errs.ApplicationBlocked.
 func (l *login) CallerIn(v *replica.View, c *node.Call) (*stored.Token, policy.Caller, error) {
 	at := *c
 	at.View = v
@@ -74,7 +74,7 @@ func (l *login) CallerIn(v *replica.View, c *node.Call) (*stored.Token, policy.C
 // Error: errs.InvalidCredentials.
 func loginCaller(c *node.Call, found *credentials) (*stored.Token, policy.Caller, error) {
 	role := found.role
-	// Apply the address binding that a login token would have.
+	// Restrict client addresses in the same way as for a token from a regular login.
 	bound, accessor, expire := role.TokenCIDRs, "approle:"+role.Name, int64(0)
 	if found.secret != nil {
 		accessor, expire = found.secret.Accessor, found.secret.Expire
@@ -105,7 +105,7 @@ func loginCaller(c *node.Call, found *credentials) (*stored.Token, policy.Caller
 // Errors: errs.InvalidCredentials, identical for every cause; errs.ApplicationBlocked;
 // errs.RateLimited; errs.AuditUnavailable.
 func (s *Service) IdentifyApplication(c *node.Call, roleID, secretID string) error {
-	if c.Token != nil { // already identified by an earlier attempt at this request
+	if c.Token != nil { // an earlier attempt at this request already identified the caller
 		return nil
 	}
 	if s.audit.LowSpace() {

@@ -57,7 +57,7 @@ func TestAuthenticateApplication(t *testing.T) {
 	}
 	// The caller has no token, so it can neither create nor renew one.
 	c.Path = "auth/token/create"
-	n.GrantRoot(c) // even if policy allows it
+	n.GrantRoot(c) // token creation must fail even with the root policy
 	if _, _, err := n.Auth.CreateToken(t.Context(), c, auth.TokenRequest{}); !errors.Is(err, errs.BadRequest) {
 		t.Errorf("it made a token: %v", err)
 	}

@@ -43,7 +43,7 @@ func checkCredentials(c *node.Call, roleID, secretID string) (*credentials, stri
 	role := c.View.AppRoleByID(roleID)
 	known := role != nil
 	if !known {
-		role = &stored.AppRole{} // a dummy role, to do the same work
+		role = &stored.AppRole{} // continue with a dummy role, so that an unknown role id takes just as long
 	}
 	secret := c.View.SecretID(role.Name, text.Hash(key, role.Name))
 	formed := credential.WellFormed(key, text.Reveal())
@@ -73,7 +73,8 @@ func mayLogInTo(c *node.Call, role *stored.AppRole) bool {
 	return len(role.SecretCIDRs) == 0 || access.AddressIn(role.SecretCIDRs, c.Remote)
 }
 
-// violatedLimit names the expiry or address restriction that rejects a secret id, or returns "".
+// violatedLimit checks a secret id's expiry and address restrictions. It returns the name of the
+// first check that fails, or "" if all pass.
 func violatedLimit(c *node.Call, role *stored.AppRole, secret *stored.SecretID) string {
 	switch {
 	case secret.Expired(c.Now()):
@@ -81,7 +82,7 @@ func violatedLimit(c *node.Call, role *stored.AppRole, secret *stored.SecretID) 
 	case !mayLogInTo(c, role) || len(secret.CIDRs) != 0 && !access.AddressIn(secret.CIDRs, c.Remote):
 		return "address"
 	case !stored.BoundsInside(secret.TokenCIDRs, role.TokenCIDRs):
-		return "token_bound_cidrs" // the role was narrowed after the secret id was created
+		return "token_bound_cidrs" // the role's address list was tightened after the secret id was created
 	}
 	return ""
 }
@@ -114,13 +115,14 @@ func (f *credentials) hash() []byte {
 }
 
 // LoginAppRole exchanges a role id and, if the role requires one, a secret id for a token. The
-// request itself needs no token. One command consumes a use of the secret id and creates the token,
-// so n uses allow exactly n logins, despite concurrency or crashes.
+// request itself needs no token. Consuming a use of the secret id and creating the token are one
+// atomic write, so n uses allow exactly n logins.
 //
-// Errors: errs.InvalidCredentials, identical for every cause; errs.ApplicationBlocked, only if the
-// credentials are valid; errs.RateLimited; write errors, marked with errs.Stale if the role or its
-// application was narrowed during the login; errs.AuditUnavailable if the audit disk is nearly
-// full, so that unauthenticated clients cannot fill it.
+// All invalid credentials give the same error, errs.InvalidCredentials. Only valid credentials can
+// give errs.ApplicationBlocked. If the audit disk is nearly full, logins fail with
+// errs.AuditUnavailable, so that unauthenticated clients cannot fill it. If the settings of the
+// role or its application are tightened during the login, the error is marked with errs.Stale.
+// Other errors: errs.RateLimited and write errors.
 func (s *Service) LoginAppRole(ctx context.Context, c *node.Call, roleID, secretID string) (credential.Token, TokenInfo, error) {
 	if s.audit.LowSpace() {
 		err := errs.Errorf(errs.AuditUnavailable, "the disk of the audit log is almost full: only requests with a token are served")
@@ -186,7 +188,7 @@ func (s *Service) commitWithCredentials(ctx context.Context, c *node.Call, rec *
 		done, err = s.proposer.Propose(ctx, id, cmd)
 	}
 	if errors.Is(err, errs.InvalidCredentials) {
-		err = errs.InvalidCredentials // drop the details, as for any failed login
+		err = errs.InvalidCredentials // drop the error's details, so that all failed logins look the same
 	}
 	rec.Type, rec.Outcome, rec.Code, rec.Duration = audit.TypeOutcome, translate.Outcome(err), errs.Code(err), time.Since(began)
 	if after, ok := done.Result.(*stored.SecretID); err == nil && ok && found.secret.Uses != 0 {
@@ -207,9 +209,10 @@ func (s *Service) commitWithCredentials(ctx context.Context, c *node.Call, rec *
 	return err
 }
 
-// confirmAddress checks the caller's address again, because the role may have changed while the
-// intent was written to the audit log. The state machine rechecks everything else about a login,
-// but does not see the address. Errors: errs.InvalidCredentials, errs.Sealed.
+// confirmAddress checks the caller's IP address against the role again, just before a login is
+// proposed. The role may have changed while the login waited for the audit log. The state machine
+// rechecks everything else about a login, but does not see the address. Errors:
+// errs.InvalidCredentials, errs.Sealed.
 func (s *Service) confirmAddress(c *node.Call, role string) error {
 	v := s.replica.View()
 	if v == nil {
@@ -228,7 +231,7 @@ func loginToken(c *node.Call, found *credentials, token credential.Token) stored
 	requested := clock.Seconds(r.TTL)
 	if requested == 0 {
 		requested = DefaultTTL
-		for _, limit := range []int64{r.MaxTTL, r.ExplicitMax} { // cap the default TTL without a warning
+		for _, limit := range []int64{r.MaxTTL, r.ExplicitMax} { // cap the default TTL here, to avoid a "TTL capped" warning later
 			if limit != 0 {
 				requested = min(requested, clock.Seconds(limit))
 			}

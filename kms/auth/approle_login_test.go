@@ -144,7 +144,7 @@ func TestAnUnknownRoleIDIsAsMuchWork(t *testing.T) {
 		c := n.LoginCall("127.0.0.1")
 		return testing.AllocsPerRun(20, func() { c.RefusalFields = nil; auth.CheckCredentials(c, id, secret) })
 	}
-	// A known role also allocates a map for its audit fields.
+	// Allow a small difference, because only a known role allocates a map for audit fields.
 	if known, unknown := steps(id), steps(random.UUID()); known-unknown > 4 {
 		t.Errorf("%v allocations for a role id that exists, %v for one that does not", known, unknown)
 	}
@@ -217,7 +217,7 @@ func TestALoginWhileItsRoleIsNarrowed(t *testing.T) {
 		narrow()
 		_, _, tokens, _ := n.Core.Replica.View().Counts()
 		_, _, err := n.Auth.LoginAppRole(t.Context(), early, id, secret)
-		if !errs.IsStale(err) { // makes the transport retry the request
+		if !errs.IsStale(err) { // without the stale mark, the server would not retry the request
 			t.Fatalf("%s: %v", name, err)
 		}
 		if _, _, now, _ := n.Core.Replica.View().Counts(); now != tokens || n.Core.Replica.View().SecretIDByAccessor("role", info.Accessor).Uses != 2 {
@@ -278,7 +278,7 @@ func TestRefusedLoginsAreBoundedInTheLog(t *testing.T) {
 			ask()
 		}
 		most := 30 + 24*int(time.Since(began).Seconds()+2)
-		time.Sleep(50 * time.Millisecond) // let records be flushed; a slow flush cannot fail the test
+		time.Sleep(50 * time.Millisecond) // give the audit log time to flush its records
 		if grown := strings.Count(string(n.AuditLog()), "\n") - before; grown > most {
 			t.Errorf("%s: 500 refusals made %d records, want at most %d", label, grown, most)
 		}

@@ -11,10 +11,10 @@ import (
 // secretIDMetadata returns the metadata for a new secret id of role r, which is normally the
 // requested metadata.
 //
-// Metadata can end up in forced JWT claims, so callers must not choose their own. If r is the
-// caller's own role or belongs to the caller's application, choosing metadata needs sudo. Without
-// sudo, the secret id inherits the metadata of the login that the caller's token descends from. If
-// there is no such login, it gets no metadata.
+// A JWT profile can copy this metadata into claims, so callers must not choose it for themselves.
+// Choosing metadata therefore needs sudo if r is the caller's own role or belongs to the caller's
+// application. Without sudo, the metadata is copied from the caller's AppRole login token, which
+// may be an ancestor of its current token. If there is no login token, the metadata is empty.
 func secretIDMetadata(c *node.Call, r *stored.AppRole, requested map[string]string) map[string]string {
 	login := c.Token
 	for login != nil && login.Path != stored.LoginPath {
@@ -27,7 +27,7 @@ func secretIDMetadata(c *node.Call, r *stored.AppRole, requested map[string]stri
 	kept := map[string]string{}
 	if login != nil {
 		maps.Copy(kept, login.Meta)
-		delete(kept, "role_name") // set again by each login
+		delete(kept, "role_name") // each login adds role_name itself
 	}
 	if len(requested) > 0 && !maps.Equal(requested, kept) {
 		c.Warnings = append(c.Warnings, "the secret id inherits the metadata of the current login: choosing metadata for your own role needs sudo")

@@ -9,8 +9,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 )
 
-// A client cannot choose the metadata of secret ids for its own role, since forced JWT claims may
-// depend on it. Other authorized callers can.
+// A client cannot choose the metadata of secret ids for its own role, since the metadata may be
+// copied into its JWT claims. Other authorized callers can choose it.
 func TestASecretIDOfOnesOwnRoleKeepsItsMetadata(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -21,13 +21,13 @@ import (
 type SecretIDInfo struct {
 	Accessor   string
 	Created    time.Time
-	Updated    time.Time         // when a use was last consumed
+	Updated    time.Time         // when the count of remaining uses last changed
 	Expires    time.Time         // zero if it never expires
 	TTL        time.Duration     // lifetime at creation; 0 if it never expires
 	Uses       int64             // remaining uses; 0 means unlimited
-	Metadata   map[string]string // copied to login tokens
-	CIDRs      []string          // allowed login addresses; if empty, only the role's apply
-	TokenCIDRs []string          // overrides the role's address binding for tokens
+	Metadata   map[string]string // metadata that each login copies to its token
+	CIDRs      []string          // addresses allowed to log in, on top of the role's check; empty adds no restriction
+	TokenCIDRs []string          // addresses allowed to use the login tokens; overrides the role's list
 }
 
 func secretInfo(s *stored.SecretID) SecretIDInfo {
@@ -43,16 +43,16 @@ func secretInfo(s *stored.SecretID) SecretIDInfo {
 
 // SecretIDRequest describes a secret id to create.
 type SecretIDRequest struct {
-	Custom     *credential.SecretIDText // nil generates a random secret id
-	Metadata   map[string]string        // see secretIDMetadata
-	CIDRs      []string                 // must be within the role's login addresses
-	TokenCIDRs []string                 // must be within the role's token addresses
-	TTL        *time.Duration           // at most the role's, which is the default
-	Uses       *int64                   // at most the role's, which is the default
+	Custom     *credential.SecretIDText // secret id chosen by the caller; if nil, a random one is generated
+	Metadata   map[string]string        // requested metadata, which secretIDMetadata may override
+	CIDRs      []string                 // addresses allowed to log in; must be a subset of the role's list
+	TokenCIDRs []string                 // addresses allowed to use the login tokens; must be a subset of the role's list
+	TTL        *time.Duration           // lifetime; the role's setting is the default and the maximum
+	Uses       *int64                   // number of logins allowed; the role's setting is the default and the maximum
 }
 
-// CreateSecretID creates a secret id for a role. It needs update. Errors: errs.NotFound if the role
-// is missing, errs.BadRequest.
+// CreateSecretID creates a secret id for a role. The caller needs the update capability. Errors:
+// errs.NotFound if the role is missing, errs.BadRequest.
 func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string, req SecretIDRequest) (credential.SecretIDText, SecretIDInfo, error) {
 	text := credential.NewSecretID(c.View.Cluster.TokenKey)
 	if req.Custom != nil {
@@ -83,13 +83,13 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 		if req.Uses != nil {
 			record.Uses = *req.Uses
 		}
-		if record.TTL = min(record.TTL, int64(MaxTTL/time.Second)); record.TTL != 0 { // capped as in Vault
+		if record.TTL = min(record.TTL, int64(MaxTTL/time.Second)); record.TTL != 0 {
 			record.Expire = now + int64(clock.Seconds(record.TTL))
 		}
 		a.Record.Fields["secret_id_accessor"] = record.Accessor
 		return &state.CreateSecretID{SecretID: record, Basis: state.BasedOn(r)}, nil
 	})
-	if err == nil && req.Custom == nil { // the caller already knows a custom secret id
+	if err == nil && req.Custom == nil { // a generated secret id is about to be revealed to the caller
 		err = s.node.ConfirmSecret(c, "secret id")
 	}
 	if err != nil {
@@ -149,8 +149,8 @@ func (q *SecretIDRequest) checkCustom() error {
 	return nil
 }
 
-// ListSecretIDs returns the accessors of a role's secret ids; errs.NotFound if it has
-// none. It needs list.
+// ListSecretIDs returns the accessors of a role's secret ids, or errs.NotFound if it has none. The
+// caller needs the list capability.
 func (s *Service) ListSecretIDs(c *node.Call, role string) ([]string, error) {
 	var accessors []string
 	err := s.node.Read(c, node.Operation{Name: "auth/approle/secret-id/list", Need: policy.List}, func(a *gate.Admission) error {
@@ -175,7 +175,7 @@ func (s *Service) ListSecretIDs(c *node.Call, role string) ([]string, error) {
 // SecretIDRef identifies a secret id by value or by accessor.
 type SecretIDRef struct {
 	Text     credential.SecretIDText
-	Accessor string // takes precedence if set
+	Accessor string // if set, Text is ignored
 }
 
 // findSecretID looks up a secret id. It returns nil for an unknown value, and errs.NotFound with a
@@ -199,8 +199,8 @@ func findSecretID(c *node.Call, role string, ref SecretIDRef, now int64) (*store
 	return id, nil
 }
 
-// LookupSecretID describes a secret id, or returns nil if the role does not have it. It needs
-// update. Error: errs.NotFound for an unknown role or accessor.
+// LookupSecretID describes a secret id, or returns nil if the role does not have it. The caller
+// needs the update capability. Error: errs.NotFound for an unknown role or accessor.
 func (s *Service) LookupSecretID(c *node.Call, role string, ref SecretIDRef) (*SecretIDInfo, error) {
 	var info *SecretIDInfo
 	err := s.node.Read(c, node.Operation{Name: "auth/approle/secret-id/lookup", Need: policy.Update}, func(a *gate.Admission) error {
@@ -218,8 +218,8 @@ func (s *Service) LookupSecretID(c *node.Call, role string, ref SecretIDRef) (*S
 }
 
 // DestroySecretID removes a secret id, if the role has it. Once it returns, no new login can use
-// the secret id; existing tokens remain valid. It needs update, or delete for a DELETE request.
-// Error: errs.NotFound for an unknown role or accessor.
+// the secret id; existing tokens remain valid. The caller needs the update capability, or delete
+// for a DELETE request. Error: errs.NotFound for an unknown role or accessor.
 func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string, ref SecretIDRef) error {
 	need := policy.Update
 	if c.Method == "DELETE" {
@@ -227,7 +227,7 @@ func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string
 	}
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/approle/secret-id/destroy", Need: need}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": role}
-		id, err := findSecretID(c, role, ref, 0) // include expired ones: this node's clock may be ahead
+		id, err := findSecretID(c, role, ref, 0) // time 0 also finds expired secret ids, in case this node's clock is ahead
 		if err != nil {
 			return nil, s.node.AfterBarrier(ctx, c, err)
 		}
@@ -241,9 +241,9 @@ func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string
 	return err
 }
 
-// TidySecretIDs removes expired records from the state. It needs update. It exists only for Vault
-// compatibility: every write already removes expired records, and expired secret ids are rejected
-// even before removal.
+// TidySecretIDs removes expired records from the state. The caller needs the update capability. It
+// exists only for Vault compatibility: every write already removes expired records, and expired
+// secret ids are rejected even before removal.
 func (s *Service) TidySecretIDs(ctx context.Context, c *node.Call) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/approle/tidy", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
 		return &state.Tick{}, nil

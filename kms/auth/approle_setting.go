@@ -14,7 +14,7 @@ import (
 // and DELETE resets it. A setting is identified by its JSON name, such as "token_ttl".
 
 // ReadAppRoleSetting returns one setting of a role. Like ReadAppRole, it repeats some settings
-// under their deprecated Vault names. It needs read. Error: errs.NotFound.
+// under their deprecated Vault names. The caller needs the read capability. Error: errs.NotFound.
 func (s *Service) ReadAppRoleSetting(c *node.Call, name, setting string) (map[string]any, error) {
 	role, err := s.ReadAppRole(c, name)
 	if err != nil {
@@ -30,8 +30,9 @@ func (s *Service) ReadAppRoleSetting(c *node.Call, name, setting string) (map[st
 	return out, nil
 }
 
-// SetAppRoleSetting changes one setting of an existing role, and warns about any others in req.
-// It needs update. Errors: errs.NotFound; a bad request if req lacks the setting.
+// SetAppRoleSetting changes one setting of an existing role, and warns about any others in req. The
+// caller needs the update capability. Errors: errs.NotFound; a bad request if req lacks the
+// setting.
 func (s *Service) SetAppRoleSetting(ctx context.Context, c *node.Call, name, setting string, req wire.AppRoleRequest) error {
 	resolved := req
 	resolveOlderNames(c, &resolved)
@@ -45,7 +46,7 @@ func (s *Service) SetAppRoleSetting(ctx context.Context, c *node.Call, name, set
 }
 
 // ClearAppRoleSetting resets one setting of a role to its default. A missing role is not an error.
-// It needs delete.
+// The caller needs the delete capability.
 func (s *Service) ClearAppRoleSetting(ctx context.Context, c *node.Call, name, setting string) error {
 	empty, unlimited, unset := wire.StringList{}, wire.IntOf(0), wire.DurationOf(0)
 	defaults := wire.AppRoleRequest{
@@ -56,7 +57,7 @@ func (s *Service) ClearAppRoleSetting(ctx context.Context, c *node.Call, name, s
 	return s.changeAppRole(ctx, c, op, name, onlySetting(defaults, setting), nil)
 }
 
-// onlySetting returns req with every other setting absent.
+// onlySetting returns a copy of req that contains only the named setting.
 func onlySetting(req wire.AppRoleRequest, setting string) (out wire.AppRoleRequest) {
 	fieldsOf(&out)[setting].Set(fieldsOf(&req)[setting])
 	return out

@@ -20,8 +20,8 @@ import (
 )
 
 // WriteAppRole creates or updates a role. Existing secret ids and tokens are unchanged, but the new
-// address and lifetime limits apply to later logins and renewals. It needs create for a new role
-// and update for an existing one.
+// address and lifetime limits apply to later logins and renewals. The caller needs the create
+// capability for a new role and update for an existing one.
 //
 // A caller who can write a role and create secret ids for it can obtain every policy except root,
 // and can impersonate any application.

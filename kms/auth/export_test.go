@@ -1,6 +1,6 @@
 package auth
 
-// Internals for the tests that run on a whole node.
+// This file exports internals to the tests in package auth_test.
 
 const (
 	MaxCheckedText = maxCheckedText

@@ -21,8 +21,8 @@ import (
 // policy.Caller.
 const legacyPolicyPath = "sys/policy"
 
-// WritePolicy stores a named policy. It needs update. Errors: errs.BadPolicy with the position of
-// the mistake, errs.PolicyProtected for root.
+// WritePolicy stores a named policy. The caller needs the update capability. Errors: errs.BadPolicy
+// with the position of the mistake, errs.PolicyProtected for root.
 func (s *Service) WritePolicy(ctx context.Context, c *node.Call, name, text string) error {
 	if err := s.requireCanonicalName(c, name); err != nil {
 		return err
@@ -52,7 +52,8 @@ func (s *Service) WritePolicy(ctx context.Context, c *node.Call, name, text stri
 	return err
 }
 
-// asWrittenLevel is the first feature level that stores policies and roles as written.
+// asWrittenLevel is the first cluster feature level that stores policies and roles exactly as the
+// client sent them. At lower levels they are converted to a form that older nodes understand.
 const asWrittenLevel = 2
 
 // policyForOlderNodes rewrites a policy in the basic syntax that nodes below asWrittenLevel
@@ -107,7 +108,8 @@ func (s *Service) requireCanonicalName(c *node.Call, name string) error {
 	return err
 }
 
-// ReadPolicy returns a policy's text as written, or just a comment for root. It needs read.
+// ReadPolicy returns a policy's stored text. The root policy has no rules, so its text is only a
+// comment. The caller needs the read capability.
 func (s *Service) ReadPolicy(c *node.Call, name string) (text string, err error) {
 	if err := s.requireCanonicalName(c, name); err != nil {
 		return "", err
@@ -127,8 +129,8 @@ func (s *Service) ReadPolicy(c *node.Call, name string) (text string, err error)
 	return text, err
 }
 
-// ListPolicies returns the names of all policies, including root. It needs list, or read for a GET
-// of legacyPolicyPath.
+// ListPolicies returns the names of all policies, including root. The caller needs the list
+// capability, or read for a GET of legacyPolicyPath.
 func (s *Service) ListPolicies(c *node.Call) ([]string, error) {
 	need := policy.List
 	if c.Path == legacyPolicyPath && c.Method == http.MethodGet {
@@ -142,8 +144,8 @@ func (s *Service) ListPolicies(c *node.Call) ([]string, error) {
 	return names, err
 }
 
-// DeletePolicy removes a policy, if it exists. It needs delete. Error: errs.PolicyProtected for
-// root and default.
+// DeletePolicy removes a policy, if it exists. The caller needs the delete capability. Error:
+// errs.PolicyProtected for root and default.
 func (s *Service) DeletePolicy(ctx context.Context, c *node.Call, name string) error {
 	if err := s.requireCanonicalName(c, name); err != nil {
 		return err

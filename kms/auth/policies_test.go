@@ -60,7 +60,8 @@ func TestLongPolicyTextsAreForThoseWhoWriteThem(t *testing.T) {
 	}
 }
 
-// During an upgrade, policies are stored in a basic syntax, which can exceed the size limit.
+// During an upgrade, a policy is rewritten in the syntax that older nodes understand. The rewritten
+// text can exceed the size limit.
 func TestAPolicyThatIsWrittenDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -16,7 +16,8 @@ func TestPolicyPath(t *testing.T) {
 			t.Errorf("%q: %q, want %q", path, got, want)
 		}
 	}
-	// Misplaced secrets keep their case, so that redaction still recognizes them.
+	// A secret pasted as a policy name is not converted to lower case, so that redaction still
+	// recognizes it.
 	for _, secret := range []string{"A" + strings.Repeat("aB1", 21), "sgt." + strings.Repeat("Ab1", 14), "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJhIn0.AAAA"} {
 		if got := PolicyPath("sys/policies/acl/" + secret); got != "sys/policies/acl/"+secret {
 			t.Errorf("%s became %s", secret, got)

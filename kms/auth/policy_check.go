@@ -34,15 +34,15 @@ type PolicyCheck struct {
 	// shows everything that is allowed.
 	Capabilities []string
 
-	Tokens   []TokenRef // another token; at most one entry
-	Policies []string   // exactly these policies; default is not added
-	Text     *string    // a draft policy, which need not be stored
+	Tokens   []TokenRef // token whose policies to check; at most one entry
+	Policies []string   // names of the policies to check; the "default" policy is not added
+	Text     *string    // text of a draft policy to check
 }
 
-// CheckPolicy explains how policies apply to a path: see [policy.Explanation]. It needs update,
-// which is enough to check the caller's own token or a draft. The response reveals rules, so
-// checking another token or named policies also needs sudo, or read on sys/policies/acl/<name> for
-// each policy. A denial does not reveal whether the token exists.
+// CheckPolicy explains how policies apply to a path: see [policy.Explanation]. The caller needs the
+// update capability, which is enough to check the caller's own token or a draft. The response
+// reveals rules, so checking another token or named policies also needs sudo, or read on
+// sys/policies/acl/<name> for each policy. A denial does not reveal whether the token exists.
 //
 // Errors: errs.BadRequest, errs.BadPolicy with the position in Text, errs.TokenNotFound.
 func (s *Service) CheckPolicy(c *node.Call, q PolicyCheck) (policy.Explanation, error) {
@@ -72,8 +72,8 @@ func (s *Service) CheckPolicy(c *node.Call, q PolicyCheck) (policy.Explanation, 
 	return out, err
 }
 
-// CheckPolicyText parses a draft policy and returns its number of rules. It needs update. Error:
-// errs.BadPolicy with the position of the mistake.
+// CheckPolicyText parses a draft policy and returns its number of rules. The caller needs the
+// update capability. Error: errs.BadPolicy with the position of the mistake.
 func (s *Service) CheckPolicyText(c *node.Call, text string) (rules int, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/policy/check", Need: policy.Update}, func(*gate.Admission) error {
 		p, err := parseDraft(c, text)
@@ -161,7 +161,7 @@ func (s *Service) tokenToCheck(c *node.Call, ref TokenRef) (*stored.Token, error
 	switch {
 	case err == nil && (bytes.Equal(t.Hash, c.Token.Hash) || requireInspect(c, t.Policies)):
 		return t, nil
-	case err != nil && requireInspect(c, nil): // true only with sudo
+	case err != nil && requireInspect(c, nil): // the lookup failed and the caller has sudo, so it may see the error
 		return nil, err
 	}
 	return nil, errs.PermissionDenied
@@ -229,9 +229,9 @@ func scrubExplanation(e *policy.Explanation) {
 	}
 }
 
-// Capabilities returns a token's capabilities on each path, by their Vault names. It needs update;
-// see [Service.CheckPolicy] for which tokens a caller may check. Errors: errs.BadRequest,
-// errs.TokenNotFound.
+// Capabilities returns a token's capabilities on each path, by their Vault names. The caller needs
+// the update capability; see [Service.CheckPolicy] for which tokens a caller may check. Errors:
+// errs.BadRequest, errs.TokenNotFound.
 func (s *Service) Capabilities(c *node.Call, ref TokenRef, paths []string) (map[string][]string, error) {
 	operation := "sys/capabilities"
 	switch {

@@ -70,9 +70,9 @@ func warnOfOtherSettings(c *node.Call, in *wire.AppRoleRequest, setting string) 
 	}
 }
 
-// warnOfValue warns about an ignored value. Some clients send 0 or an empty list for every unset
-// field. The warning for such a value goes in a header, so that the response remains a 204 without
-// a body.
+// warnOfValue adds a warning about the ignored request value v. If v is 0 or an empty list, the
+// warning goes in a header, so that the response remains a 204 without a body. Some clients send
+// such values for every unset field.
 func warnOfValue(c *node.Call, v reflect.Value, warning string) {
 	if v.Kind() == reflect.Slice && v.Len() == 0 || v.Kind() == reflect.Struct && v.FieldByName("Value").IsZero() {
 		c.MinorWarnings = append(c.MinorWarnings, warning)
@@ -96,7 +96,7 @@ func setTokenType(to *string, from wire.String) error {
 	return nil
 }
 
-// warnOfTokenType warns of a token type that the cluster cannot store yet: see state.At.
+// warnOfTokenType warns that a role's token_type is not stored until every node has been upgraded.
 func warnOfTokenType(c *node.Call, typ string) {
 	if typ != "" && c.View.Membership.Level < asWrittenLevel {
 		c.MinorWarnings = append(c.MinorWarnings, "token_type is not stored until every node is upgraded; tokens are service tokens regardless")
@@ -109,8 +109,8 @@ func setBool(to *bool, from wire.Bool, when bool) {
 	}
 }
 
-// canonicalList normalizes each entry with canon, then sorts and removes duplicates. Errors quote
-// an entry only if it cannot be a secret.
+// canonicalList normalizes each entry with canon, then sorts and removes duplicates. Error messages
+// never quote an entry that looks like a secret.
 func canonicalList(list []string, canon func(string) (string, error)) ([]string, error) {
 	if len(list) > maxPolicies {
 		return nil, fmt.Errorf("at most %d entries", maxPolicies)

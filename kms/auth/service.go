@@ -30,7 +30,8 @@ func New(n *node.Node, limits *quota.Service) *Service {
 }
 
 // writeCapability returns the capability that a write needs, as in Vault: create for a new record
-// and update for an existing one. An idempotent retry changes nothing, so create is still enough.
+// and update for an existing one. An idempotent retry may find the record that its first attempt
+// created, so the create capability is enough for a retry too.
 func writeCapability(c *node.Call, exists bool) policy.Capability {
 	if !exists || c.EarlierResult() != nil && c.Caller.Allow(c.Path, policy.Create) {
 		return policy.Create

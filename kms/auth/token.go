@@ -28,9 +28,9 @@ type TokenInfo struct {
 	Left        time.Duration // remaining lifetime, rounded up to seconds; 0 if it never expires
 	Renewed     time.Time     // zero if never renewed
 	Period      time.Duration // lifetime granted by each renewal; 0 if not periodic
-	ExplicitMax time.Duration // hard limit, measured from creation; 0 if none
+	ExplicitMax time.Duration // maximum total lifetime, including renewals; 0 if none
 	Uses        int64         // remaining uses; 0 if unlimited, -1 if this request consumed the last
-	Role        string        // the token role that it was created with
+	Role        string        // token role used to create the token, if any
 	BoundCIDRs  []string      // allowed client addresses; empty allows all
 	Application string        // the owning application, if any
 }
@@ -73,8 +73,7 @@ func (s *Service) resolve(c *node.Call, ref TokenRef) (*stored.Token, error) {
 }
 
 // resolveAt looks up a token that is valid at the given time, in Unix nanoseconds. With a time of
-// 0, it also finds tokens that have expired or have no uses left. The last request of such a token
-// may still be running.
+// 0, it also finds tokens that have expired or have no uses left.
 func (s *Service) resolveAt(c *node.Call, ref TokenRef, now int64) (*stored.Token, error) {
 	var t *stored.Token
 	switch {
@@ -92,13 +91,13 @@ func (s *Service) resolveAt(c *node.Call, ref TokenRef, now int64) (*stored.Toke
 		return nil, errs.Errorf(errs.TokenNotFound, "token not found")
 	}
 	if t.ID() == c.Token.ID() {
-		t = c.Token // reflects the use that this request consumed
+		t = c.Token // use the request's copy, whose use count already includes this request
 	}
 	return t, nil
 }
 
-// LookupToken describes a token. It needs read on a lookup-self path and update
-// on the others.
+// LookupToken describes a token. It needs the read capability for a GET of the caller's own token,
+// and the update capability otherwise.
 func (s *Service) LookupToken(c *node.Call, ref TokenRef) (TokenInfo, error) {
 	need := policy.Update
 	if ref.Self && c.Method == "GET" {
@@ -108,7 +107,7 @@ func (s *Service) LookupToken(c *node.Call, ref TokenRef) (TokenInfo, error) {
 	err := s.node.Read(c, node.Operation{Name: "auth/token/lookup", Need: need}, func(a *gate.Admission) error {
 		t, err := s.resolve(c, ref)
 		if err != nil && ref.Accessor == "" {
-			return errs.TokenNotFound // the bare sentinel maps to 403, which Vault returns here
+			return errs.TokenNotFound // the API maps this exact error to HTTP 403, as Vault does
 		}
 		if err != nil {
 			return err
@@ -120,8 +119,8 @@ func (s *Service) LookupToken(c *node.Call, ref TokenRef) (TokenInfo, error) {
 	return info, err
 }
 
-// ListAccessors returns the sorted accessors of all tokens. It needs list and sudo, because an
-// accessor is enough to revoke a token.
+// ListAccessors returns the sorted accessors of all tokens. The caller needs the list and sudo
+// capabilities, because an accessor is enough to revoke a token.
 func (s *Service) ListAccessors(c *node.Call) ([]string, error) {
 	var accessors []string
 	err := s.node.Read(c, node.Operation{Name: "auth/token/accessors", Need: policy.List | policy.Sudo}, func(*gate.Admission) error {

@@ -21,24 +21,24 @@ import (
 
 // TokenRequest describes a token to create.
 type TokenRequest struct {
-	Policies        []string // nil selects the role's policies, or else the caller's
+	Policies        []string // policies to grant; nil selects the role's policies, or else the caller's
 	Meta            map[string]string
 	DisplayName     string
 	TTL             time.Duration // 0 selects the role's TTL, or else the default
-	Period          time.Duration // 0 if not periodic; needs sudo or a role with a period
-	ExplicitMax     time.Duration // hard limit, measured from creation; 0 if none
+	Period          time.Duration // renewal period, or 0; setting it needs sudo or a role with a period
+	ExplicitMax     time.Duration // maximum total lifetime, including renewals; 0 if none
 	Uses            int64         // 0 means unlimited
 	NotRenewable    bool
 	NoDefaultPolicy bool
-	Orphan          bool   // needs sudo or OrphanPath; a role overrides it
+	Orphan          bool   // create the token without a parent; ignored if Role is set
 	OrphanPath      bool   // the request came through auth/token/create-orphan
-	Role            string // from the path auth/token/create/<role>; may be empty
+	Role            string // token role named in the path auth/token/create/<role>, if any
 }
 
 // maxUses is a sanity limit on use counts.
 const maxUses = 1 << 31
 
-// CreateToken creates a token. It needs update on the request's path.
+// CreateToken creates a token. The caller needs the update capability on the request's path.
 //
 // A periodic or orphan token also needs sudo, unless a role or the create-orphan path allows it. A
 // caller that lacks the required sudo gets errs.BadRequest. Without sudo, a caller can grant only
@@ -136,8 +136,8 @@ func (r *TokenRequest) applyRole(role *stored.TokenRole) (warnings []string) {
 }
 
 const (
-	maxMeta        = 64       // entries
-	maxMetaBytes   = 16 << 10 // total size of keys and values
+	maxMeta        = 64       // maximum number of metadata entries
+	maxMetaBytes   = 16 << 10 // maximum total size of metadata keys and values
 	maxDisplayName = 256
 	maxPolicies    = 128
 )
@@ -215,7 +215,7 @@ func lifetime(c *node.Call, req *TokenRequest, root bool) (ttl, period, explicit
 	case ttl != 0 || period != 0:
 	case !root:
 		ttl = DefaultTTL
-		if explicit > 0 { // cap the default TTL without a warning
+		if explicit > 0 { // cap the default TTL here, to avoid a "TTL capped" warning later
 			ttl = min(ttl, explicit)
 		}
 	case explicit != 0:

@@ -92,8 +92,8 @@ func checkGrant(c *node.Call, role *stored.TokenRole, listed bool, name string) 
 	return nil
 }
 
-// allows reports whether a role with allowed policies permits name. The default policy is permitted
-// unless the role opts out.
+// allows reports whether the role's lists of allowed policies permit the named policy. The
+// "default" policy is permitted unless the role opts out.
 func allows(role *stored.TokenRole, name string) bool {
 	switch {
 	case slices.Contains(role.Allowed, name):

@@ -25,7 +25,7 @@ func FuzzMatchGlob(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, glob, name string) {
 		if len(glob) > 100 || len(name) > 1000 || !utf8.ValidString(glob) || !utf8.ValidString(name) {
-			return // names are ASCII, and regexp treats invalid UTF-8 differently
+			return // skip long inputs, and invalid UTF-8, which regexp matches differently
 		}
 		if got, want := matchGlob(glob, name), globRegexp(glob).MatchString(name); got != want {
 			t.Errorf("%q on %q: %v, want %v", glob, name, got, want)
@@ -70,9 +70,9 @@ func TestWhatARoleGives(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		role      stored.TokenRole
-		caller    string // the caller's policies; "sudo" adds that capability
-		requested any    // policy names, or nil
-		want      string // "" if the request is refused
+		caller    string // the caller's policy names; the word "sudo" grants the sudo capability
+		requested any    // requested policy names as one string, or nil
+		want      string // expected policy names; "" if the request must be refused
 	}{
 		{"no lists, caller's policy", stored.TokenRole{}, "a b", "a", "a"},
 		{"no lists, policy that the caller lacks", stored.TokenRole{}, "a", "b", ""},

@@ -22,7 +22,7 @@ const (
 	DefaultTTL = 32 * 24 * time.Hour
 
 	// MaxTTL (max_lease_ttl) limits a token's lifetime including renewals. For a periodic token it
-	// limits only the period. Both values are Vault's defaults.
+	// limits only the period. DefaultTTL and MaxTTL match Vault's defaults.
 	MaxTTL = 32 * 24 * time.Hour
 
 	// maxExplicit limits the explicit max TTL, keeping timestamps well clear of overflow.
@@ -70,7 +70,7 @@ func grantTTLWithin(limit, requested, period, explicit, age time.Duration) (ttl 
 }
 
 // wholeSeconds truncates d to seconds, the unit of stored lifetimes. A positive duration below one
-// second is rounded up, since 0 has a special meaning.
+// second is rounded up, since 0 would mean that no lifetime was set.
 func wholeSeconds(d time.Duration) time.Duration {
 	if d > 0 && d < time.Second {
 		return time.Second
@@ -80,7 +80,7 @@ func wholeSeconds(d time.Duration) time.Duration {
 
 // RenewToken sets a token to expire after increment, or after its original TTL if increment is 0.
 // The total lifetime is capped by MaxTTL and the explicit max TTL. A periodic token gets its period
-// regardless of increment. It needs update.
+// regardless of increment. The caller needs the update capability.
 func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, increment time.Duration) (TokenInfo, error) {
 	result, err := s.node.Write(ctx, c, node.Operation{Name: "auth/token/renew", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		t, err := s.resolve(c, ref)
@@ -94,7 +94,7 @@ func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, in
 		return TokenInfo{}, err
 	}
 	t, ok := result.(*stored.Token)
-	if !ok { // an idempotent retry, and the token has since been removed
+	if !ok { // this request retries an earlier renewal, and the token has since been removed
 		return TokenInfo{}, errs.Errorf(errs.TokenNotFound, "token not found")
 	}
 	return describe(c, t), nil
@@ -134,7 +134,7 @@ func renewal(c *node.Call, t *stored.Token, increment time.Duration) (state.Comm
 // renewalLimits holds the durations that govern a renewal, in seconds.
 type renewalLimits struct {
 	ttl, maxTTL, period int64
-	role                *stored.AppRole // the source of the limits; nil unless the token came from a login
+	role                *stored.AppRole // role that supplied the limits; nil unless the token came from an AppRole login
 }
 
 // renewalLimitsOf returns the limits for renewing t, which are normally stored in the token. A

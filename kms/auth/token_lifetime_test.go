@@ -150,7 +150,7 @@ func TestRenewalOfALogin(t *testing.T) {
 	if _, err := renew(0); !errors.Is(err, errs.TokenNotRenewable) {
 		t.Errorf("without its role: %v", err)
 	}
-	// Recreating the role for another application does not restore renewal.
+	// The token still cannot be renewed if its role is recreated for a different application.
 	n.Application("web", wire.ApplicationRequest{})
 	n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web")})
 	if _, err := renew(0); !errors.Is(err, errs.TokenNotRenewable) {

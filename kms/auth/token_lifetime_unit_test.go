@@ -63,7 +63,7 @@ func TestNoLifetimeOutgrowsItsEnd(t *testing.T) {
 			if end := age + ttl; explicit > 0 && end > explicit || period == 0 && end > MaxTTL || ttl > MaxTTL {
 				t.Fatalf("period %s, explicit max TTL %s: at the age of %s it got %s", period, explicit, age, ttl)
 			}
-			age += time.Duration(r.Int64N(int64(ttl))) // some time later, before it expires
+			age += time.Duration(r.Int64N(int64(ttl))) // advance to a random time before the token expires
 		}
 	}
 }

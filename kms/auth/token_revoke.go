@@ -15,8 +15,8 @@ import (
 )
 
 // RevokeToken removes a token and all its descendants in one command. Once it returns, no new
-// request is accepted with any of them. If orphan is set, the children become orphans instead. It
-// needs update, and also sudo for orphan.
+// request is accepted with any of them. If orphan is set, the children become orphans instead. The
+// caller needs the update capability, and also sudo for orphan.
 //
 // Errors: errs.BadRequest if no token is given; errs.TokenNotFound, only when revoking by accessor
 // or with orphan.
@@ -40,7 +40,7 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 				case !c.View.Cluster.Dev && !credential.ValidToken(c.View.Cluster.TokenKey, text):
 					c.Warnings = append(c.Warnings, "nothing was revoked: the token is incomplete or not from this cluster")
 				}
-				return nil, nil // already gone; revoking twice is not an error
+				return nil, nil // the token does not exist; revoking twice is not an error
 			}
 			return nil, s.node.AfterBarrier(ctx, c, err)
 		}
@@ -49,27 +49,27 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 		}
 		a.Record.Fields = map[string]string{"accessor": t.Accessor}
 		if c.View.Token(t.Hash) == nil {
-			return nil, nil // at older feature levels, a token is removed as soon as its last use begins
+			return nil, nil // the token is already gone: older feature levels remove it when its last use begins
 		}
 		proposed = true
 		return &state.RevokeToken{Hash: t.Hash, Orphan: orphan}, nil
 	})
-	if proposed && errors.Is(err, errs.TokenNotFound) { // another request revoked it first
+	if proposed && errors.Is(err, errs.TokenNotFound) { // another request revoked the token first
 		s.node.Refresh(c)
 		return s.RevokeToken(ctx, c, ref, orphan)
 	}
 	return err
 }
 
-// resolveExpired finds a token that has expired by this node's clock but not by replicated time.
-// This node's clock may be ahead, so other nodes may still accept the token, and it must be
-// revoked.
+// resolveExpired looks up a token to revoke that has expired by this node's clock. That clock may
+// be ahead, so other nodes may still accept the token. The token counts as expired only if the time
+// in the replicated state agrees.
 func (s *Service) resolveExpired(ctx context.Context, c *node.Call, ref TokenRef) (*stored.Token, error) {
 	t, err := s.resolveAt(c, ref, 0)
 	if err != nil {
 		return t, err
 	}
-	done, err := s.proposer.Propose(ctx, random.ProposalID(), &state.Tick{}) // removes expired tokens
+	done, err := s.proposer.Propose(ctx, random.ProposalID(), &state.Tick{}) // a Tick removes expired tokens from the state
 	if err != nil {
 		return nil, err
 	}

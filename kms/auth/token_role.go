@@ -18,8 +18,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// WriteTokenRole creates or updates a token role. Existing tokens are unaffected. It needs create
-// for a new role and update for an existing one.
+// WriteTokenRole creates or updates a token role. Existing tokens are unaffected. The caller needs
+// the create capability for a new role and update for an existing one.
 //
 // A caller who can write and use a role can obtain every policy except root.
 func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string, req wire.TokenRoleRequest) error {
@@ -143,7 +143,8 @@ func canonicalGlob(glob string) (string, error) {
 	return strings.ToLower(strings.Trim(glob, " \t\r\n\v\f")), nil
 }
 
-// validSuffix reports whether s, which must not be empty, is a valid name in a path.
+// validSuffix reports whether s is valid as a role's path_suffix. The caller must pass a non-empty
+// string.
 func validSuffix(s string) bool {
 	if len(s) > 128 {
 		return false
@@ -165,7 +166,7 @@ func roleWarnings(r *stored.TokenRole) (out []string) {
 	return out
 }
 
-// ReadTokenRole describes a role. It needs read. Error: errs.NotFound.
+// ReadTokenRole describes a role. The caller needs the read capability. Error: errs.NotFound.
 func (s *Service) ReadTokenRole(c *node.Call, name string) (wire.TokenRoleData, error) {
 	var role wire.TokenRoleData
 	err := s.node.Read(c, node.Operation{Name: "auth/token/roles/read", Need: policy.Read}, func(*gate.Admission) error {
@@ -185,8 +186,8 @@ func (s *Service) ReadTokenRole(c *node.Call, name string) (wire.TokenRoleData, 
 	return role, err
 }
 
-// ListTokenRoles returns the names of the roles, sorted; errs.NotFound if there are
-// none. It needs list.
+// ListTokenRoles returns the names of the roles in sorted order, or errs.NotFound if there are
+// none. The caller needs the list capability.
 func (s *Service) ListTokenRoles(c *node.Call) ([]string, error) {
 	var names []string
 	err := s.node.Read(c, node.Operation{Name: "auth/token/roles/list", Need: policy.List}, func(*gate.Admission) error {
@@ -199,7 +200,7 @@ func (s *Service) ListTokenRoles(c *node.Call) ([]string, error) {
 }
 
 // DeleteTokenRole removes a role, if it exists. Tokens created with it remain valid until they
-// expire, but cannot be renewed. It needs delete.
+// expire, but cannot be renewed. The caller needs the delete capability.
 func (s *Service) DeleteTokenRole(ctx context.Context, c *node.Call, name string) error {
 	const operation = "auth/token/roles/delete"
 	unlock, err := s.node.LockToWrite(ctx, c, operation, "auth/token/roles/"+name, policy.Delete)

@@ -10,7 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 )
 
-// As with AppRole, a new token role needs create and an existing one needs update.
+// Writing a token role needs the create capability if the role is new, and the update capability if
+// it exists.
 func TestWhatATokenRoleNeeds(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

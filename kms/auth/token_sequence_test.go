@@ -79,11 +79,11 @@ func (a *attacker) span() time.Duration {
 	return spans[a.r.IntN(len(spans))]
 }
 
-// create requests a token directly, as an orphan, or through a role.
+// create requests a child token, an orphan token or a token from a role, at random.
 func (a *attacker) create() {
 	text := a.texts[a.r.IntN(len(a.texts))]
 	if a.r.IntN(3) == 0 {
-		text = a.texts[0] // the initial token, which stays valid and keeps its policies
+		text = a.texts[0] // favor the initial token, which stays valid and keeps its policies
 	}
 	req := auth.TokenRequest{
 		TTL: a.span(), Period: a.span(), ExplicitMax: a.span(), Uses: int64(a.r.IntN(4)) * int64(a.r.IntN(2)),

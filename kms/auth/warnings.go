@@ -23,7 +23,7 @@ func warnOfPolicies(c *node.Call, to *[]string, names []string) {
 	var missing []string
 	for _, name := range names {
 		if name != policy.RootName && c.View.Policy(name) == nil {
-			missing = append(missing, strconv.QuoteToASCII(name)) // safe to show: names that look like secrets were rejected
+			missing = append(missing, strconv.QuoteToASCII(name)) // the name is safe to show: secret-like names were rejected earlier
 		}
 	}
 	errs.WarnMissing(to, "policy", missing, "grants nothing until it is written")
@@ -35,7 +35,7 @@ func warnOfPolicies(c *node.Call, to *[]string, names []string) {
 func WarnOfRules(c *node.Call, to *[]string, text string, served func(path string) bool) {
 	p, err := policy.Parse("policy", text)
 	if err != nil {
-		return // the request has already failed
+		return // the parse error is reported elsewhere
 	}
 	paths := slices.DeleteFunc(p.Paths(), served)
 	for _, path := range paths[:min(len(paths), errs.MaxNamed)] {

@@ -94,7 +94,8 @@ func TestNoWarningBeforePolicy(t *testing.T) {
 	}
 }
 
-// Revoking an unknown client id warns only callers who may read that application.
+// Revoking JWTs by an unknown client id gives a warning, but only if the caller may read the
+// application of that name.
 func TestWarnsOfClientsThatAreNotThere(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

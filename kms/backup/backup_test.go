@@ -106,7 +106,7 @@ func TestEveryFlippedBitIsNoticed(t *testing.T) {
 		}
 		for bit := range 8 {
 			if i > 40 && i < len(raw)-40 && bit != i%8 {
-				continue // in the middle of the file, one bit per byte is enough
+				continue // in the middle of the file, flip only one bit per byte
 			}
 			bad := bytes.Clone(raw)
 			bad[i] ^= 1 << bit
@@ -277,7 +277,7 @@ func TestWritingFails(t *testing.T) {
 	}
 }
 
-// Rewriting an accepted backup produces the same files.
+// If Reader accepts a backup, passing its contents to Write produces the same files.
 func FuzzReader(f *testing.F) {
 	raw := written(f, content())
 	f.Add(raw)

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// Format identifies a backup. Version is incremented when older builds cannot read the output.
+// Format is the format name in a backup's metadata. Version is incremented whenever the format
+// changes so that older builds cannot read it.
 const (
 	Format  = "signet-backup"
 	Version = 1
@@ -20,18 +21,18 @@ type Meta struct {
 	Format        string    `json:"format"`
 	Version       int       `json:"format_version"`
 	ClusterID     string    `json:"cluster_id"`
-	ClusterEpoch  uint64    `json:"cluster_epoch"` // from the cluster configuration
+	ClusterEpoch  uint64    `json:"cluster_epoch"` // epoch of the cluster's member list
 	RosterVersion uint64    `json:"roster_version"`
 	Generation    uint64    `json:"generation"`    // number of restores before the backup was taken
 	Index         uint64    `json:"index"`         // index of the last log entry in the state
-	CommandEpoch  uint64    `json:"command_epoch"` // with CommandSeq, identifies the last command in the state
+	CommandEpoch  uint64    `json:"command_epoch"` // CommandEpoch and CommandSeq identify the last applied command
 	CommandSeq    uint64    `json:"command_seq"`
 	Term          uint64    `json:"term"`          // barrier key version that encrypts the state
-	Time          time.Time `json:"time"`          // replicated time of the state, UTC
+	Time          time.Time `json:"time"`          // the state machine's clock, in UTC
 	StateSize     int64     `json:"state_size"`    // size of the encrypted state in bytes
-	Made          time.Time `json:"made,omitzero"` // when the backup began, by the node's clock (UTC, whole seconds); zero if an early build wrote it
+	Made          time.Time `json:"made,omitzero"` // start time of the backup (UTC, whole seconds); zero in old backups
 	Node          string    `json:"node"`          // node that wrote the backup
-	Software      string    `json:"software"`      // version of the build that wrote it
+	Software      string    `json:"software"`      // Signet version that wrote the backup
 }
 
 // ErrFormat is wrapped by every error about a malformed backup.

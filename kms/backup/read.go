@@ -16,7 +16,7 @@ import (
 // state, and Close validates the whole archive. Do not act on any of the data until Close succeeds.
 type Reader struct {
 	Meta   *Meta
-	Seal   []byte // the seal record's body
+	Seal   []byte // encoded seal record, which is needed to decrypt the state
 	Roster []byte // the encoded cluster configuration
 
 	from  *source
@@ -25,7 +25,7 @@ type Reader struct {
 	tar   *tar.Reader
 	sums  strings.Builder // checksum lines for the files read so far
 	state hash.Hash
-	left  int64 // unread bytes of the state
+	left  int64 // number of bytes of encrypted state not yet read
 }
 
 // Checksums holds the data the caller needs to authenticate a backup with the encryption barrier.
@@ -105,7 +105,7 @@ func (b *Reader) readSmallFile(name string, limit int64) ([]byte, error) {
 	if size > limit || size == 0 {
 		return nil, formatError("%s is %d bytes long", name, size)
 	}
-	var buf bytes.Buffer // not preallocated: the declared size is untrusted
+	var buf bytes.Buffer // do not preallocate, because the size in the tar header is untrusted
 	sum := sha256.New()
 	if _, err := io.Copy(io.MultiWriter(&buf, sum), b.tar); err != nil {
 		return nil, b.classifyError(err, "its archive is damaged")
@@ -173,7 +173,7 @@ func (b *Reader) expectEOF() error {
 // source records read errors, to distinguish I/O failures from a malformed backup.
 type source struct {
 	r   io.Reader
-	err error // never io.EOF
+	err error // read error from r, other than io.EOF
 }
 
 func (s *source) Read(p []byte) (int, error) {

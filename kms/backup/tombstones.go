@@ -11,11 +11,12 @@ import (
 	"time"
 )
 
-// TombstonesFormat identifies a tombstones file. TombstonesVersion is incremented when older builds
-// cannot read the output.
+// TombstonesFormat is the format name in a tombstones file. TombstonesVersion is incremented
+// whenever the format changes so that older builds cannot read it.
 //
-// The file consists of JSON lines: metadata, the seal record, one line per record, and a final line
-// with the record count and a barrier-sealed SHA-256 of all earlier lines. It contains no secrets.
+// The file consists of JSON lines: metadata, the seal record, one line per tombstone, and a
+// trailer. The trailer holds the number of tombstones and a SHA-256 of all earlier lines, sealed by
+// the barrier. The file contains no secrets.
 const (
 	TombstonesFormat  = "signet-tombstones"
 	TombstonesVersion = 1
@@ -29,13 +30,13 @@ type TombstonesMeta struct {
 	Format       string    `json:"format"`
 	Version      int       `json:"format_version"`
 	ClusterID    string    `json:"cluster_id"`
-	ClusterEpoch uint64    `json:"cluster_epoch"` // from the cluster configuration
+	ClusterEpoch uint64    `json:"cluster_epoch"` // epoch of the cluster's member list
 	Generation   uint64    `json:"generation"`    // number of restores before the file was written
-	Index        uint64    `json:"index"`         // index of the last log entry covered
+	Index        uint64    `json:"index"`         // index of the last log entry that the file reflects
 	CommandEpoch uint64    `json:"command_epoch"`
 	CommandSeq   uint64    `json:"command_seq"`
 	Term         uint64    `json:"term"` // barrier key version that sealed the checksum
-	Time         time.Time `json:"time"` // replicated time, UTC
+	Time         time.Time `json:"time"` // the state machine's clock, in UTC
 	Node         string    `json:"node"` // node that wrote the file
 	Software     string    `json:"software"`
 }
@@ -50,7 +51,7 @@ func tombstonesError(format string, args ...any) error {
 // TombstonesContent is the input to WriteTombstones.
 type TombstonesContent struct {
 	Meta TombstonesMeta
-	Seal []byte // the seal record's body, one line
+	Seal []byte // encoded seal record; must not contain a newline
 	// Each calls fn with every record, as one line without the newline.
 	Each func(fn func(line []byte) error) error
 	// Sign seals the SHA-256 of all preceding lines.
@@ -125,8 +126,8 @@ func parseTombstonesMeta(b []byte) (*TombstonesMeta, error) {
 // encryption barrier to check that the Signed field is the sealed form of Sum.
 type Tombstones struct {
 	Meta   *TombstonesMeta
-	Seal   []byte // the seal record's body
-	Sum    []byte // SHA-256
+	Seal   []byte // encoded seal record
+	Sum    []byte // SHA-256 of all lines except the last
 	Signed []byte
 	Lines  int
 }

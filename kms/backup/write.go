@@ -34,7 +34,7 @@ const (
 // Content is the input to Write.
 type Content struct {
 	Meta   Meta
-	Seal   []byte // the seal record's body
+	Seal   []byte // encoded seal record, which is needed to decrypt the state
 	Roster []byte // the encoded cluster configuration
 	// State writes the encrypted state, which must be exactly Meta.StateSize bytes.
 	State func(w io.Writer) error
@@ -103,7 +103,7 @@ func (a *archive) file(name string, size int64, write func(io.Writer) error) {
 	}
 	sum := sha256.New()
 	if a.err = write(io.MultiWriter(a.tar, sum)); a.err == nil {
-		a.err = a.tar.Flush() // fails if fewer than size bytes were written
+		a.err = a.tar.Flush() // Flush fails if the file is shorter than its declared size
 	}
 	a.sums.WriteString(sumLine(sum, name))
 }

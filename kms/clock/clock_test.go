@@ -43,7 +43,7 @@ func TestAnOrdinaryBuildHasTheClockOfItsMachine(t *testing.T) {
 	}
 }
 
-// This runs TestASetClock, which needs the build tag.
+// This test runs TestASetClock in a separate build with the signet_testclock tag.
 func TestTheClockOfATestBuild(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {

@@ -13,8 +13,8 @@ import (
 // Build is the suffix of the program's version, so that a test build is not mistaken for a release.
 const Build = "+testclock"
 
-// Now returns the time plus the offset in the clock file. It panics if the file is unreadable, so
-// that a test cannot pass with a clock that it failed to set.
+// Now returns the current time plus the offset in the file named by SIGNET_TESTCLOCK. It panics if
+// the file is unreadable, so that a test does not silently run with the real time.
 func Now() time.Time {
 	now := time.Now()
 	file := os.Getenv("SIGNET_TESTCLOCK")

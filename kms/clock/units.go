@@ -24,5 +24,5 @@ func Sleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-// Seconds converts seconds, the unit of durations in the state, to a time.Duration.
+// Seconds converts a number of seconds to a time.Duration.
 func Seconds(n int64) time.Duration { return time.Duration(n) * time.Second }

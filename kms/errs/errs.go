@@ -26,7 +26,7 @@ func (e *Error) Code() string { return string(e.code) }
 // Status returns the HTTP status.
 func (e *Error) Status() int { return e.status }
 
-// The sentinels. Each means the same wherever it is returned.
+// Sentinel errors, to be matched with errors.Is.
 var (
 	PermissionDenied    = New(http.StatusForbidden, wire.PermissionDenied, "permission denied")
 	InvalidToken        = New(http.StatusForbidden, wire.InvalidToken, "permission denied: invalid token")

@@ -9,7 +9,8 @@ import (
 // a warning.
 const MaxNamed = 8
 
-// WarnMissing appends one warning about the missing records in names, if there are any.
+// WarnMissing appends one warning, which says that the named records do not exist. It does nothing
+// if names is empty.
 func WarnMissing(to *[]string, kind string, names []string, consequence string) {
 	if len(names) == 0 {
 		return

@@ -17,7 +17,8 @@ func (r *rephrased) Error() string { return r.text }
 
 func (r *rephrased) Unwrap() error { return r.base }
 
-// Errorf returns an error that matches base but has only the formatted text.
+// Errorf returns an error that matches base under errors.Is. The formatted text replaces base's
+// message.
 func Errorf(base *Error, format string, args ...any) error {
 	return &rephrased{base: base, text: fmt.Sprintf(format, args...)}
 }
@@ -40,7 +41,8 @@ type staleError struct{ error }
 
 func (d *staleError) Unwrap() error { return d.error }
 
-// Stale marks err as a refusal that must be decided again on the latest state.
+// Stale marks err as based on possibly outdated state, so that the request is retried on the latest
+// state.
 func Stale(err error) error { return &staleError{err} }
 
 // IsStale reports whether err was decided on a possibly outdated state: the node may be behind, or
@@ -53,9 +55,9 @@ func ChangedMeanwhile(kind, name string) error {
 	return Errorf(Busy, "the %s %s changed during the request; no result was returned, try again", kind, name)
 }
 
-// SpentError rejects a repeated request that has already created a token or secret id. The
-// credential is shown only once, so the error carries its accessor instead. It matches
-// IdempotencySpent.
+// SpentError is the response to an idempotent retry whose first attempt created a token or secret
+// id. A credential is shown only once, so the error carries the credential's accessor instead. It
+// matches IdempotencySpent.
 type SpentError struct{ Accessor string }
 
 func (e *SpentError) Error() string {
@@ -85,7 +87,8 @@ func SealFailure(w namedSeal, err error) error {
 	return &unavailable{rephrased{base: SealUnavailable, text: text}, err}
 }
 
-// unavailable is SealUnavailable with its cause, which is meant only for the log.
+// unavailable is a SealUnavailable error that also holds its cause. The cause is for the server
+// log, not for clients.
 type unavailable struct {
 	rephrased
 	cause error
@@ -111,10 +114,10 @@ type namedSeal interface {
 	Name() string
 }
 
-// Limited is RateLimited with the time to wait before a retry.
+// Limited is a RateLimited error that tells the client how long to wait before retrying.
 type Limited struct {
 	Text  string
-	After time.Duration // always positive
+	After time.Duration // time to wait before retrying; always positive
 }
 
 func (e *Limited) Error() string { return e.Text }

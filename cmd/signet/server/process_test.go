@@ -38,7 +38,7 @@ type serverProcess struct {
 	*exec.Cmd
 	t      *testing.T
 	stdout io.ReadCloser
-	log    strings.Builder // read only after stop
+	log    strings.Builder // the server's log output; do not read it until stop has returned
 }
 
 func newServerProcess(t *testing.T, dir string, args ...string) *serverProcess {

@@ -45,8 +45,9 @@ func (c *serverConfig) reloadOnHangup(hangups <-chan os.Signal, logger hclog.Log
 	return func() { close(done) }
 }
 
-// reload applies the log level and the certificate independently, so that an error elsewhere in
-// the file does not block a renewed certificate.
+// reload rereads the configuration file, and updates the log level and the TLS certificate. The two
+// updates are independent, so that an unrelated error in the file does not block a renewed
+// certificate.
 func (c *serverConfig) reload(logger hclog.Logger) {
 	fresh := &serverConfig{file: c.file}
 	fileErr := fresh.read()
@@ -66,8 +67,8 @@ func (c *serverConfig) reload(logger hclog.Logger) {
 	}
 }
 
-// reloadCertificate loads the files named in l. If there are none, as after a syntax error, it
-// reloads the current certificate's files.
+// reloadCertificate loads the TLS certificate and key files named in l. After a syntax error in the
+// configuration, l may name no files. The current certificate's files are then read again.
 func (c *serverConfig) reloadCertificate(logger hclog.Logger, l listenerConfig) error {
 	old := c.cert.current.Load()
 	if old == nil {

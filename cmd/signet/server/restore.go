@@ -49,7 +49,7 @@ func Restore(ctx context.Context, c *cli.Env, cmd *cobra.Command, f *operatorcmd
 	if err != nil {
 		return err
 	}
-	defer func() { _ = file.Close() }() // opened read-only
+	defer func() { _ = file.Close() }()
 	r, err := snapshot.NewDisasterRestore(cfg.serviceConfig(hclog.NewNullLogger()), file, c.Progress())
 	if err != nil {
 		return fmt.Errorf("%s: %w", cli.Printable(path), err)
@@ -66,8 +66,8 @@ func Restore(ctx context.Context, c *cli.Env, cmd *cobra.Command, f *operatorcmd
 	return err
 }
 
-// checkDataDirEmpty rejects a data directory that holds anything besides lost+found and an interrupted
-// restore.
+// checkDataDirEmpty returns an error unless the data directory is empty. It ignores lost+found and
+// the files left by an interrupted restore.
 func (c *serverConfig) checkDataDirEmpty() error {
 	store := filepath.Join(c.DataDir, "raft")
 	entries, err := os.ReadDir(c.DataDir)
@@ -93,7 +93,7 @@ func readTombstones(f *operatorcmd.RestoreFlags, r *snapshot.DisasterRestore, ou
 	if err != nil {
 		return err
 	}
-	defer func() { _ = file.Close() }() // opened read-only
+	defer func() { _ = file.Close() }()
 	t, err := r.ReadTombstones(file)
 	if err != nil {
 		return fmt.Errorf("%s: %w", cli.Printable(f.Tombstones), err)
@@ -147,8 +147,8 @@ func applyRestore(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, 
 	return nil
 }
 
-// openBackup unlocks the backup with the configured seals, or else with shares. A dry run
-// continues even if there are too few shares.
+// openBackup unlocks the backup with a configured external KMS, or else with unseal shares. A dry
+// run continues even if there are too few shares.
 func openBackup(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, dryRun bool, out *restoreReport) error {
 	if r.CanUnwrap() {
 		err := r.Unwrap(ctx)
@@ -160,7 +160,7 @@ func openBackup(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, dr
 	for more := shareReader(ctx, c); ; {
 		share, err := more()
 		if cli.IsUsage(err) && dryRun {
-			return nil // no more shares
+			return nil // the input has no more shares, but a dry run can continue
 		}
 		if err != nil {
 			return err

@@ -19,13 +19,13 @@ type restoreReport struct {
 	DryRun     bool               `json:"dry_run"`
 	Backup     restoreBackup      `json:"backup"`
 	Opens      restoreShares      `json:"opens_with"`
-	Given      []int              `json:"shares_given"` // indexes of the valid shares
+	Given      []int              `json:"shares_given"` // indexes of the valid unseal shares that were entered
 	Tombstones *restoreTombstones `json:"tombstones,omitzero"`
 	Accepted   bool               `json:"resurrection_accepted"`
-	Changes    any                `json:"changes,omitzero"` // nil if the backup was not decrypted
+	Changes    any                `json:"changes,omitzero"` // the restore's changes; nil if the backup was not decrypted
 	New        *restoredCluster   `json:"cluster,omitzero"`
 
-	table []cli.Row // Changes as table rows
+	table []cli.Row // the Changes field, formatted as table rows
 }
 
 type restoreBackup struct {
@@ -44,7 +44,7 @@ type restoreShares struct {
 	Generation  uint32   `json:"share_generation"`
 	Shares      int      `json:"shares"`
 	Threshold   int      `json:"threshold"`
-	Commitments []string `json:"commitments"` // first 8 hex digits of each commitment, in share order
+	Commitments []string `json:"commitments"` // first 8 hex digits of the commitment to each unseal share, in share order
 	WrappedBy   []string `json:"wrapped_by"`
 }
 

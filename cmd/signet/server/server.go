@@ -126,7 +126,7 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 	go func() { served <- web.Serve(listener) }()
 
 	_, err = fmt.Fprintf(stdout, "signet ready addr=%s sealed=%t\n", cfg.url(listener.Addr()), service.Sealing.SealStatus().Sealed)
-	if err != nil && !errors.Is(err, syscall.EPIPE) { // EPIPE means that no one is reading stdout
+	if err != nil && !errors.Is(err, syscall.EPIPE) { // a closed stdout (EPIPE) is harmless, but other errors are fatal
 		return fmt.Errorf("could not print that the node is ready: %w", err)
 	}
 	notifySystemd(logger, "READY=1")

@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// maxCiphertext is the request size limit. The server rejects a ciphertext that leaves no room
-// for the rest of the request.
+// maxCiphertext is the maximum number of ciphertext bytes that a command reads. It equals the
+// server's limit for a whole request, so the server may reject a slightly smaller ciphertext too.
 const maxCiphertext = 32 << 20
 
 func newEncryptCommand(c *cli.Env) *cobra.Command {

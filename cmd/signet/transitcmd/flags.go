@@ -35,7 +35,8 @@ func aadFlag(cmd *cobra.Command, to *wire.Bytes) {
 	cmd.Flags().Var(bytesFlag{to}, "aad", "associated data: this `text` is not encrypted, but needed again to decrypt")
 }
 
-// versionFlag accepts a key version. 0 selects the default version and leaves the field unset.
+// versionFlag is a flag that sets a request's key version. The value 0 leaves the version unset, so
+// the server uses its default.
 type versionFlag struct{ to *wire.Int }
 
 func (f versionFlag) String() string {
@@ -59,7 +60,8 @@ func (f versionFlag) Set(text string) error {
 
 func (f versionFlag) Type() string { return "N" }
 
-// bytesFlag sends its text as bytes. An empty value leaves the field unset.
+// bytesFlag is a flag that stores its text in a request field as bytes. Empty text leaves the field
+// unset.
 type bytesFlag struct{ to *wire.Bytes }
 
 func (f bytesFlag) String() string { return "" }

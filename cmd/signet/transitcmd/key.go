@@ -30,7 +30,8 @@ func keyTypes() []string {
 	}
 }
 
-// onKey sets cmd's action to a call that returns a key, and prints the key.
+// onKey sets up a command whose only argument is a key name. The command runs the callback and
+// prints the key that the callback returns.
 func onKey(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error)) *cobra.Command {
 	cmd.Args = cli.ExactArgs("NAME")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
@@ -64,8 +65,8 @@ func newKeyCreateCommand(c *cli.Env) *cobra.Command {
 		}
 		key, err := t.CreateKey(ctx, name, req)
 		if err == nil && key.Type != req.Type {
-			// For an existing key the server only warns. Fail, so that the caller does not assume
-			// the key has the requested type.
+			// The key already exists with a different type, and the server only warns about that.
+			// Fail, so that the user does not assume the key has the requested type.
 			err = fmt.Errorf("the key %s exists already and is of type %s", name, key.Type)
 		}
 		if err == nil && req.KeySize.Set && int64(key.KeySize) != req.KeySize.Value {

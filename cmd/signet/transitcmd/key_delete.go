@@ -57,7 +57,8 @@ func deleteKey(ctx context.Context, c *cli.Env, t client.Transit, name string, g
 	}
 	out := cli.DeleteResult{Deleted: name}
 	text := "deleted: " + cli.Printable(name)
-	// The delete succeeded. Ignore errors here: the caller may lack list permission.
+	// Look up when the deleted key will be destroyed. Ignore errors, because the deletion has
+	// succeeded and the caller may lack permission to list deleted keys.
 	if keys, err := t.DeletedKeys(ctx); err == nil {
 		if key, there := keys.KeyInfo[name]; there {
 			out.DestroyTime = &key.DestroyTime

@@ -74,7 +74,8 @@ func readAll(ctx context.Context, t client.Transit, name string) (wire.KeyData, 
 		for number, v := range key.Keys {
 			all[number] = v
 		}
-		// The first page starts after any trimmed versions.
+		// Advance to the last version of this page. If old versions were trimmed, the first page
+		// starts at MinAvailableVersion instead of 1.
 		if after = max(after, key.MinAvailableVersion-1) + len(key.Keys); len(key.Keys) == 0 || after >= key.LatestVersion {
 			key.Keys = all
 			return key, nil
@@ -86,7 +87,7 @@ func readAll(ctx context.Context, t client.Transit, name string) (wire.KeyData, 
 type publicKey struct {
 	Version   int    `json:"version"`
 	KID       string `json:"kid"`
-	PublicKey string `json:"public_key"` // SPKI PEM for every type
+	PublicKey string `json:"public_key"` // PEM-encoded SubjectPublicKeyInfo, whatever the key type
 }
 
 func printPublicKey(ctx context.Context, c *cli.Env, t client.Transit, name string, version int) error {

@@ -14,7 +14,8 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// The key has several pages of versions, and the oldest were trimmed.
+// readAll returns every version of a key that has several pages of versions, even if the oldest
+// were trimmed.
 func TestReadAllWalksThePages(t *testing.T) {
 	t.Parallel()
 	const oldest, latest = 1200, 3300

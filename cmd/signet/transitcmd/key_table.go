@@ -65,13 +65,13 @@ func versionRows(key wire.KeyData) []cli.Row {
 	rows := []cli.Row{{"VERSION", "CREATED", "STATE", "KID"}}
 	names := slices.SortedFunc(maps.Keys(key.Keys), func(a, b string) int {
 		if len(a) != len(b) {
-			return len(a) - len(b) // longer decimal numbers are greater
+			return len(a) - len(b) // the names are decimal numbers, so a longer one is greater
 		}
 		return strings.Compare(a, b)
 	})
 	for _, name := range names {
 		v := key.Keys[name]
-		if v.State == "" { // a symmetric key: versions missing from VersionStates are active
+		if v.State == "" { // symmetric keys report their states in VersionStates, which omits active versions
 			v.State = cmp.Or(key.VersionStates[name], wire.StateActive)
 		}
 		rows = append(rows, cli.Row{name, v.CreationTime, v.State, v.KID})

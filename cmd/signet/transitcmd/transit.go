@@ -35,9 +35,9 @@ func onTransit(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, t cl
 
 // result is the output of a command built with onInput.
 type result struct {
-	value   any                   // JSON output
-	table   func(io.Writer) error // table output
-	verdict error                 // cli.ErrVerdict for a negative result
+	value   any                   // value to print in JSON format
+	table   func(io.Writer) error // prints the result in table format
+	verdict error                 // cli.ErrVerdict if a verification failed, otherwise nil
 }
 
 // onInput sets up a command with the arguments KEY and FILE. The command reads at most limit bytes

@@ -13,7 +13,7 @@ import (
 // aclCache holds compiled ACLs by set of policy names. It is replaced whenever a policy changes, so
 // it is never stale.
 type aclCache struct {
-	bySet sync.Map // "a\x00b" → *policy.ACL
+	bySet sync.Map // policy names joined by "\x00" → *policy.ACL
 }
 
 // Carry sets the ACL cache of a new state view. It reuses the cache of the previous view if no

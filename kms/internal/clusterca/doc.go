@@ -1,4 +1,4 @@
-// Package clusterca is the certificate authority for the cluster port, and signs only member
-// certificates. Its key is part of the sealed state and is parsed only here, for one signature at a
-// time.
+// Package clusterca is the certificate authority for connections between nodes. It signs only the
+// certificates of cluster members. The CA key is stored in the encrypted state. Only this package
+// parses the key, and it does so afresh for each signature.
 package clusterca

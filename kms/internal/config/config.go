@@ -12,8 +12,8 @@ import (
 
 // BackupPlan configures scheduled backups, which the leader writes. The zero value disables them.
 type BackupPlan struct {
-	Dir   string        // created with mode 0700
-	Every time.Duration // at least MinBackupEvery
+	Dir   string        // directory for the backups; created with mode 0700
+	Every time.Duration // time between backups; at least MinBackupEvery
 	Keep  int           // number of this cluster's backups to keep; the oldest are deleted
 }
 
@@ -22,15 +22,15 @@ const MinBackupEvery = time.Second
 
 // Config configures a node. The node opens and closes the store and the audit log itself.
 type Config struct {
-	Store       raftstore.Options // the node fills in Store.Level
-	Audit       audit.Options     // the node fills in Audit.Node with its id
+	Store       raftstore.Options // options for the raft store; the node sets Store.Level itself
+	Audit       audit.Options     // options for the audit log; the node sets Audit.Node itself
 	Logger      hclog.Logger
 	Version     string // semantic version of the build
 	APIAddr     string // address advertised to clients
-	ClusterName string // used at init; defaults to "signet"
+	ClusterName string // name given to the cluster at initialization; defaults to "signet"
 	Snapshots   BackupPlan
 	Dev         bool // development mode: the caller of init may choose the root token
-	Joins       bool // with an empty store, wait to join a cluster instead of allowing init
+	Joins       bool // if true, a new node waits to join a cluster and cannot be initialized
 
 	Seals []seal.Wrapper // external KMSs for auto-unseal; if empty, only shares unseal the node
 }

@@ -18,9 +18,9 @@ const (
 	SecretIDPrefix = "sgs."
 	secretIDDomain = "signet secret id mac v1"
 
-	MinCustomSecret = 16  // in characters; must be hard to guess, as only rate limits slow an attacker
-	MaxCustomSecret = 512 // bytes
-	MaxRoleID       = 256 // bytes
+	MinCustomSecret = 16  // minimum characters in a custom secret id, so that it is hard to guess
+	MaxCustomSecret = 512 // maximum bytes in a custom secret id
+	MaxRoleID       = 256 // maximum bytes in a role id
 )
 
 // NewSecretID generates a secret id with a MAC under key.

@@ -15,7 +15,7 @@ import (
 // Reveal.
 type Token struct {
 	redact.Secret
-	text *string // a pointer, so that fmt shows only an address if a Token is in an unexported field
+	text *string // a pointer, so that fmt prints only an address when it bypasses the redacting methods
 }
 
 // A token is "sgt." followed by the base64url of 24 random bytes and an 8-byte MAC. The MAC is made
@@ -31,8 +31,8 @@ const (
 // NewToken generates a token with a MAC under key.
 func NewToken(key stored.Secret) Token { return newText(key, tokenPrefix, tokenDomain) }
 
-// newText generates a random credential with a MAC. Each kind has its own domain, so that one kind
-// cannot pass for another.
+// newText generates a random credential with a MAC. Tokens and secret ids use different MAC domain
+// strings, so that one cannot be passed off as the other.
 func newText(key stored.Secret, prefix, domain string) Token {
 	raw := make([]byte, tokenRandom, tokenRandom+tokenMAC)
 	_, _ = rand.Read(raw) // never fails; crypto/rand crashes the process instead
@@ -85,7 +85,8 @@ func (t Token) Hash() []byte {
 	return h[:]
 }
 
-// TokenHash returns the stored form of a token. An unkeyed hash suffices for 192 random bits.
+// TokenHash returns the hash under which a token is stored. The hash needs no key, because a
+// token's 192 random bits cannot be guessed.
 func TokenHash(token string) [32]byte {
 	const domain = "signet token v1\x00"
 	var buf [128]byte

@@ -16,7 +16,7 @@ func TestTokensAreForgedInVain(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	key := n.Core.Replica.View().Cluster.TokenKey
-	good := credential.NewToken(key).Reveal() // valid MAC, but never issued
+	good := credential.NewToken(key).Reveal() // this token has a valid MAC, but is not in the state
 	flipped := "A"
 	if n.Root[10:11] == flipped {
 		flipped = "B"

@@ -8,7 +8,8 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// An admission grants exactly the additional rights that were requested, each for one use.
+// An Admission has one single-use Pass for each right in Request.Further, and none for other
+// rights.
 func TestFurtherRights(t *testing.T) {
 	t.Parallel()
 	g, _ := newGate(t)

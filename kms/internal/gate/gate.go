@@ -19,7 +19,8 @@ type Gate struct {
 	log *audit.Log
 }
 
-// New returns a gate that records in log, which it does not own.
+// New returns a gate that writes audit records to log. The caller remains responsible for closing
+// log.
 func New(log *audit.Log) *Gate { return &Gate{log: log} }
 
 // Request is the input of Admit.
@@ -28,16 +29,16 @@ type Request struct {
 	RequestID  string
 	Operation  string            // name in the audit record, such as "transit/sign"
 	Method     string            // HTTP method
-	Path       string            // the policy path, without /v1/
-	Need       policy.Capability // the caller must have all of these
-	Action     pass.Action       // "" if no key is used
-	Key        string            // "<mount uuid>/<name>" for Action
-	Further    []Right           // actions on other keys that the same policy check allows
+	Path       string            // request path to check against policies, without /v1/
+	Need       policy.Capability // capabilities that the caller must have on Path
+	Action     pass.Action       // operation to perform with the key; "" if the request uses no key
+	Key        string            // key that Action applies to, as "<mount uuid>/<name>"
+	Further    []Right           // additional key operations to permit if the request is admitted
 	Remote     string
 	DeferAudit bool // proceed even if the audit log is unwritable, and write the record later
 }
 
-// Right is one action on one key, "<mount uuid>/<name>".
+// Right is permission for one action on one key. Key has the form "<mount uuid>/<name>".
 type Right struct {
 	Action pass.Action
 	Key    string
@@ -47,10 +48,10 @@ type Right struct {
 // must be durable before the response is sent. Fill in Record, then call Close.
 type Admission struct {
 	Record     audit.Record
-	Chunks     []*audit.Record // further records of a batch, appended with Record
+	Chunks     []*audit.Record // extra audit records of a batch request, written together with Record
 	gate       *Gate
 	pass       *pass.Pass
-	further    map[Right]*pass.Pass // nil if none were requested
+	further    map[Right]*pass.Pass // passes for Request.Further; nil if it was empty
 	started    time.Time
 	intent     bool
 	deferAudit bool
@@ -60,7 +61,7 @@ type Admission struct {
 // ErrDenied and audit log errors.
 func (g *Gate) Admit(r *Request) (*Admission, error) {
 	if err := g.log.Err(); err != nil && !r.DeferAudit {
-		// Fail early, so that no key is used for a result that could not be sent.
+		// The audit log is unwritable, so no result could be sent. Fail before any key is used.
 		return nil, err
 	}
 	a := &Admission{gate: g, started: time.Now(), deferAudit: r.DeferAudit}
@@ -93,8 +94,8 @@ func (g *Gate) Admit(r *Request) (*Admission, error) {
 // which the keyring rejects.
 func (a *Admission) FurtherPass(r Right) *pass.Pass { return a.further[r] }
 
-// Pass returns the Pass for Request.Action, to be redeemed in the keyring, or nil if there was no
-// action.
+// Pass returns the single-use permit that the keyring requires for Request.Action. It returns nil
+// if the request has no action.
 func (a *Admission) Pass() *pass.Pass { return a.pass }
 
 // Intent durably records that a write is about to be proposed. The write may then take effect, so

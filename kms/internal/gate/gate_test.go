@@ -51,7 +51,7 @@ func TestAdmitMintsAPassForWhatPolicyAllowed(t *testing.T) {
 func TestARefusalIsRecordedAndYieldsNothing(t *testing.T) {
 	t.Parallel()
 	g, read := newGate(t)
-	a, err := g.Admit(signRequest(&policy.Caller{Accessor: "acc"})) // no policies
+	a, err := g.Admit(signRequest(&policy.Caller{Accessor: "acc"})) // this caller has no policies
 	if !errors.Is(err, ErrDenied) || a != nil {
 		t.Fatalf("got %v, %v", a, err)
 	}
@@ -97,7 +97,8 @@ func TestIntentThenOutcome(t *testing.T) {
 	}
 }
 
-// Close distinguishes a permanently lost outcome from a delayed one.
+// The error from Close shows whether the outcome's audit record is permanently lost or will be
+// written later.
 func TestAnOutcomeThatIsLost(t *testing.T) {
 	t.Parallel()
 	g, _ := newGate(t)
@@ -148,8 +149,8 @@ func TestSecretsInTheWrongPlaceAreScrubbed(t *testing.T) {
 	}
 }
 
-// Tokens are scrubbed from claim names and values, context fields and chunks. So is a JWT used as a
-// name.
+// Tokens are redacted from an audit record's claim names, claim values, context fields and batch
+// chunks. A JWT used as a name is redacted too.
 func TestTokensInRecordsOfTokensAreScrubbed(t *testing.T) {
 	t.Parallel()
 	g, read := newGate(t)
@@ -221,8 +222,8 @@ func TestScrubLeavesNoPart(t *testing.T) {
 	}
 }
 
-// A share may contain slashes. A name parsed from the path is then a fragment of the share that
-// matches no pattern.
+// An unseal share pasted into a path may contain slashes, so a name parsed from that path may be a
+// fragment of the share. Such names must be redacted, although they do not look like secrets.
 func TestNamesOutOfAPathWithAShareAreHidden(t *testing.T) {
 	t.Parallel()
 	share := "AZk9" + strings.Repeat("Q7x", 20)

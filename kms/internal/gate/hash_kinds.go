@@ -22,11 +22,13 @@ const (
 	HashToken      = "token"
 	HashWrappedKey = "wrapped key"
 
-	// Claims are guessable, and comparable per issuer and claim name. Testing a guess requires
-	// permission to issue tokens with a chosen value, or to revoke by subject.
+	// JWT claim values are guessable. Their hashes match only for the same issuer and claim name.
+	// Testing a guess requires permission to issue tokens with a chosen value, or to revoke by
+	// subject.
 	HashClaim = "claim"
 
-	// Testing a guess requires permission to write the policy or profile.
+	// These kinds are for the contents of policies and JWT profiles. Testing a guess at the
+	// contents requires permission to write the policy or profile.
 	HashPolicy  = "policy"
 	HashProfile = "profile"
 )

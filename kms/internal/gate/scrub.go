@@ -57,7 +57,7 @@ const (
 // ScrubPath scrubs a request path and truncates it with "..." if it is too long.
 func ScrubPath(path string) string { return shorten(Scrub(path), maxPath) }
 
-// ScrubMethod is ScrubPath for the method.
+// ScrubMethod scrubs an HTTP method and truncates it if it is too long.
 func ScrubMethod(method string) string { return shorten(Scrub(method), maxMethod) }
 
 // shorten truncates s. Call it after Scrub, which would not recognize a truncated secret.
@@ -68,8 +68,8 @@ func shorten(s string, most int) string {
 	return s[:most] + "..."
 }
 
-// shareAt returns the offset of a possible base64 share in s, or -1. Single-case runs, such as hex
-// hashes, do not count.
+// shareAt returns the offset in s of text that looks like a base64 unseal share, or -1. Text that
+// is all lower case or all upper case, such as a hex hash, does not count.
 func shareAt(s string) int {
 	for _, m := range base64Share.FindAllStringIndex(s, -1) {
 		run := s[m[0]:m[1]]
@@ -106,8 +106,8 @@ func scrub(r *audit.Record) {
 	for _, name := range []*string{&r.Key, &r.Issuer, &r.Profile, &r.JTI} {
 		*name = Scrub(*name)
 		if hidden && *name != "" {
-			// A share may contain slashes, so names parsed from the path may be fragments of it
-			// that match no pattern.
+			// This name may be a fragment of a secret in the path, because unseal shares can
+			// contain slashes. Scrub would not recognize the fragment.
 			*name = redacted
 		}
 	}

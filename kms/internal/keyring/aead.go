@@ -28,9 +28,9 @@ func (u *Use) Decrypt(v *stored.KeyVersion, ciphertext, aad []byte) ([]byte, err
 	return x.decrypt(ciphertext, aad)
 }
 
-// Rewrap decrypts ciphertext with version from and re-encrypts it with version to, using the same
-// aad. Both must belong to one key and may be equal. The plaintext is never exposed. Errors are the
-// same as for Decrypt.
+// Rewrap decrypts ciphertext with one key version and re-encrypts it with another, using the same
+// aad. The two versions must belong to the same key, and may be equal. The plaintext is never
+// exposed. Errors are the same as for Decrypt.
 func (u *Use) Rewrap(from, to *stored.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
 	old, err := u.cipher(pass.Rewrap, from, "rewrapping")
 	if err != nil {
@@ -51,7 +51,7 @@ func (u *Use) Rewrap(from, to *stored.KeyVersion, ciphertext, aad []byte) ([]byt
 func (x *secret) decrypt(ciphertext, aad []byte) ([]byte, error) {
 	plaintext, err := x.aead.Decrypt(ciphertext, aad)
 	if err != nil {
-		return nil, ErrCiphertext // Tink's error would distinguish short from altered ciphertexts
+		return nil, ErrCiphertext // hide Tink's error, which would reveal why decryption failed
 	}
 	if plaintext == nil {
 		plaintext = []byte{}

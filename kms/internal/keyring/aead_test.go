@@ -23,7 +23,7 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// encrypting lists the types that encrypt.
+// encrypting returns the key types that support encryption.
 func encrypting() []stored.KeyType {
 	return slices.DeleteFunc(stored.KeyTypes(), func(t stored.KeyType) bool { return !t.Encrypts() })
 }
@@ -78,7 +78,7 @@ func independent(t testing.TB, typ stored.KeyType, key []byte) cipher.AEAD {
 	return aead
 }
 
-// cipherKey takes the key of v out of its keyset.
+// cipherKey decrypts key version v and returns its raw encryption key.
 func cipherKey(t testing.TB, b *barrier.Barrier, v *stored.KeyVersion) []byte {
 	t.Helper()
 	main, _, err := openKeyset(b, v)
@@ -285,7 +285,7 @@ func TestRewrapMovesToAnotherVersion(t *testing.T) {
 				}
 			}
 		}
-		// Both versions must belong to the pass's key.
+		// Rewrap fails if a version belongs to a key that the Pass does not cover.
 		other := generated(t, w.Keyring, "box", 1, typ)
 		old := encrypted(t, w.Keyring, v1, []byte("secret"), nil)
 		if out, err := rewrapped(w.Keyring, v1, other, old, nil); !errors.Is(err, pass.ErrWrongUse) || out != nil {

@@ -101,7 +101,7 @@ func TestAttackEncryptedIsNotSigned(t *testing.T) {
 			i.refuses(t, string(got))
 		})
 	}
-	// A nested JWE is not a signed token either.
+	// A JWE that contains another JWE must not be accepted as a signed token.
 	inner, err := EncryptTo(to, jose.RSAOAEP256, jose.A256GCM, "JWT", []byte(claims))
 	if err != nil {
 		t.Fatal(err)
@@ -109,7 +109,8 @@ func TestAttackEncryptedIsNotSigned(t *testing.T) {
 	i.refuses(t, inner)
 }
 
-// An epk on a different curve than the key is rejected. go-jose has its own check for this too.
+// A JWE is rejected if its ephemeral public key (epk) is on a different curve than the recipient's
+// key. go-jose checks this too.
 func TestAttackAnotherCurveInTheEPK(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)

@@ -57,7 +57,7 @@ func forge(header, payload string, sig []byte) string {
 	return encode([]byte(header)) + "." + encode([]byte(payload)) + "." + encode(sig)
 }
 
-// mac signs a header with a secret the attacker knows.
+// mac forges a token with the given header, signed with an HMAC secret that the attacker knows.
 func mac(header string, secret []byte) string {
 	input := encode([]byte(header)) + "." + encode([]byte(claims))
 	h := hmac.New(sha256.New, secret)
@@ -139,8 +139,8 @@ func TestAttacksOnSignedTokens(t *testing.T) {
 	}
 }
 
-// next returns the base64url character after c. At the end of a 256-byte signature, this changes
-// only unused bits.
+// next returns the base64url character after c. Applied to the last character of a 256-byte
+// signature, it changes the encoding but not the decoded bytes.
 func next(c byte) string {
 	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 	return alphabet[strings.IndexByte(alphabet, c)+1:][:1]
@@ -192,8 +192,8 @@ func TestAttackPublicKeyAsSecret(t *testing.T) {
 	}
 }
 
-// A token that brings its own key, or says where to fetch it, is checked with the
-// issuer's key, and nothing is fetched.
+// A key or key URL in a token's header is ignored. The token is verified with the issuer's key, and
+// nothing is fetched.
 func TestAttackTokenBringsItsKey(t *testing.T) {
 	t.Parallel()
 	i := newVictim(t)
@@ -223,7 +223,7 @@ func TestAttackTokenBringsItsKey(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			input := encode([]byte(`{"alg":"RS256","kid":"`+i.v.KID+`",`+member+`}`)) + "." + encode([]byte(claims))
 			i.refuses(t, input+"."+encode(w.signJOSE(t, own, i.alg, input)))
-			// With a valid signature, these header members are ignored.
+			// If the issuer signed the token, it is accepted despite the key or URL in its header.
 			if err := i.accept(t, input+"."+encode(i.signJOSE(t, i.v, i.alg, input))); err != nil {
 				t.Errorf("%v", err)
 			}
@@ -236,7 +236,7 @@ func TestAttackTokenBringsItsKey(t *testing.T) {
 	}
 }
 
-// A key accepts only its bound algorithm, even if its type supports others.
+// An issuer key accepts only its configured algorithm, even if the key type supports others.
 func TestAttackAnotherAlgOfTheKey(t *testing.T) {
 	t.Parallel()
 	i := newVictim(t)
@@ -268,7 +268,7 @@ func TestAttackSignatureValues(t *testing.T) {
 	ed := &victim{w, shared(t).versions[stored.Ed25519], jose.EdDSA}
 	good = ed.token(t, ed.v, ed.alg, claims)
 	input, sig = good[:strings.LastIndexByte(good, '.')], unb64(t, good[strings.LastIndexByte(good, '.')+1:])
-	order := unhex(t, "edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010") // little-endian
+	order := unhex(t, "edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010") // the Ed25519 group order, little-endian
 	plus := bytes.Clone(sig)
 	carry := 0
 	for n := range 32 {
@@ -281,7 +281,7 @@ func TestAttackSignatureValues(t *testing.T) {
 	}
 }
 
-// bomb is deflated zeros that inflate to many megabytes.
+// bomb returns a decompression bomb: compressed zeros that inflate to many megabytes.
 func bomb(t testing.TB) string {
 	t.Helper()
 	var out bytes.Buffer

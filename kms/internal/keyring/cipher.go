@@ -81,7 +81,8 @@ func symmetricKey(p key.Parameters, raw secretdata.Bytes) (key.Key, error) {
 	return nil, ErrKeyType
 }
 
-// symmetricBytes returns the key length for t, or 0 for HMAC keys (which vary) and asymmetric keys.
+// symmetricBytes returns the key length in bytes for type t. It returns 0 for asymmetric keys, and
+// for HMAC keys, whose length varies.
 func symmetricBytes(t stored.KeyType) int {
 	switch t {
 	case stored.ChaCha20, stored.XChaCha20:

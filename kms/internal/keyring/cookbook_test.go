@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// cookbookRefusals are the examples that are refused, and why.
+// cookbookRefusals returns the RFC examples that Signet rejects, each with the reason.
 func cookbookRefusals() map[string]string {
 	return map[string]string{
 		"jwe/5_1":             "RSA1_5 is not implemented",
@@ -31,7 +31,7 @@ type cookbook struct {
 		Alg, Enc           json.RawMessage
 		Key                json.RawMessage
 	}
-	Signing      json.RawMessage // an array if there are several signatures
+	Signing      json.RawMessage // details of the signature; a JSON array if there are several signatures
 	Reproducible bool
 	Output       struct {
 		Compact string
@@ -151,7 +151,7 @@ func (w *vectorKeyring) reproduce(t *testing.T, c *cookbook) {
 	}
 }
 
-// RFC 7520, section 6: a signed token in an encrypted one.
+// The example in RFC 7520, section 6, is a signed token nested inside an encrypted token.
 func TestCookbookNested(t *testing.T) {
 	t.Parallel()
 	dir, w := vectorsDir(t), newVectorKeyring(t)
@@ -167,7 +167,7 @@ func TestCookbookNested(t *testing.T) {
 	}
 }
 
-// The public keys of RFC 7517, appendix A, as given in RFC 7520, section 3.
+// This test covers the example public keys in RFC 7520, section 3.
 func TestCookbookKeys(t *testing.T) {
 	t.Parallel()
 	dir := vectorsDir(t)

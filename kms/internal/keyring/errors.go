@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Errors caused by a bad request. Their messages are shown to clients, and the wrapping error adds
-// any offending value.
+// Errors caused by a bad request. Clients see their messages. They may be wrapped to add the
+// invalid value.
 var (
 	// ErrKeyType means that this build does not know the key type.
 	ErrKeyType = errors.New("unknown key type")
@@ -46,13 +46,13 @@ var (
 
 // Errors about key material.
 var (
-	// ErrNoHMACKey means that the version predates per-version HMAC keys.
+	// ErrNoHMACKey means that the key version has no HMAC key, because an older build created it.
 	ErrNoHMACKey = errors.New("this key version was made before keys had an hmac key; rotate the key and use the new version")
 	// ErrUnwrap is returned for every failure to unwrap an imported key. Distinguishing the causes
 	// would create a decryption oracle (Bleichenbacher 1998, Manger 2001).
 	ErrUnwrap = errors.New("the ciphertext does not unwrap: it was altered, or wrapped for another wrapping key or with another hash_function")
-	// ErrImport means that the unwrapped key is unacceptable. The wrapping error gives the reason
-	// and reveals at most the key's type and size.
+	// ErrImport means that an imported key was decrypted but is not acceptable. It comes with a
+	// reason, which reveals at most the key's type and size.
 	ErrImport = errors.New("the key is not imported")
 	// ErrKeySize means that an HMAC key's size is outside MinKeySize to MaxKeySize, or that a size
 	// was given for another type.

@@ -15,7 +15,7 @@ import (
 
 const mount = "0d7c3a1e-5b0f-4f0e-9a55-3f1f6a2f7c11"
 
-// signing lists the types that sign.
+// signing returns the key types that support signing.
 func signing() []stored.KeyType {
 	return slices.DeleteFunc(stored.KeyTypes(), func(t stored.KeyType) bool { return !t.Signs() })
 }
@@ -41,7 +41,7 @@ func unsealed(t testing.TB) *Keyring {
 	return k
 }
 
-// generated makes a version and fails the test if it cannot.
+// generated generates a key version, or fails the test.
 func generated(t testing.TB, k *Keyring, name string, number uint32, typ stored.KeyType) *stored.KeyVersion {
 	t.Helper()
 	g, err := k.Generate(pass.Mint(pass.Generate, mount+"/"+name), mount, name, number, typ, 0)
@@ -56,7 +56,7 @@ func generated(t testing.TB, k *Keyring, name string, number uint32, typ stored.
 // slow to generate, and must not modify it.
 type fixture struct {
 	*Keyring
-	versions map[stored.KeyType]*stored.KeyVersion // type → its version 1
+	versions map[stored.KeyType]*stored.KeyVersion // key type → first version of the key of that type
 }
 
 var sharedFixture struct {
@@ -92,7 +92,7 @@ func sharedRSAKey(t testing.TB, typ stored.KeyType) *rsa.PrivateKey {
 	return x.rsa
 }
 
-// version returns a copy that a test may change.
+// version returns a copy of the fixture's key version of type typ. The test may modify the copy.
 func (w *fixture) version(typ stored.KeyType) *stored.KeyVersion {
 	v := *w.versions[typ]
 	v.Public, v.Sealed = slices.Clone(v.Public), slices.Clone(v.Sealed)
@@ -132,12 +132,12 @@ func flipped(b []byte, i int) []byte {
 	return c
 }
 
-// hashes maps every hash that signs to its length in bytes.
+// hashes returns the digest length in bytes of each hash algorithm that is allowed for signing.
 func hashes() map[Hash]int {
 	return map[Hash]int{SHA224: 28, SHA256: 32, SHA384: 48, SHA512: 64, SHA3_224: 28, SHA3_256: 32, SHA3_384: 48, SHA3_512: 64}
 }
 
-// combinations are all options that make distinct signatures with keys of typ.
+// combinations returns every distinct combination of signing options for keys of type typ.
 func combinations(typ stored.KeyType) []Options {
 	var all []Options
 	if typ == stored.Ed25519 {

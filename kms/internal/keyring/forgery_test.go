@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// forbidden returns invalid values of r and s for group order n.
+// forbidden returns values that are invalid as r or s of an ECDSA signature, on a curve of order n.
 func forbidden(n *big.Int) map[string]*big.Int {
 	one := big.NewInt(1)
 	return map[string]*big.Int{"0": new(big.Int), "n": n, "n+1": new(big.Int).Add(n, one), "-1": big.NewInt(-1)}
@@ -30,7 +30,7 @@ func TestECDSARefusesRAndSOutOfRange(t *testing.T) {
 		raw := signed(t, w.Keyring, v, Options{JWS: true}, input)
 		good := [2]*big.Int{new(big.Int).SetBytes(raw[:size]), new(big.Int).SetBytes(raw[size:])}
 		for desc, bad := range forbidden(k.Params().N) {
-			for i := range 3 { // r, s, both
+			for i := range 3 { // replace r, then s, then both with the bad value
 				pair := good
 				if i != 1 {
 					pair[0] = bad
@@ -110,7 +110,7 @@ func TestECDSARefusesOtherEncodings(t *testing.T) {
 			"a set":               slices.Concat([]byte{0x31}, der[1:]),
 		} {
 			if typ == stored.ECDSAP521 && (name == "third integer" || name == "long form of length" || name == "leading zero in R") {
-				continue // these cases assume a shorter DER header
+				continue // these cases assume a shorter DER header than P-521 signatures have
 			}
 			if verified(t, w.Keyring, v, Options{}, input, sig) {
 				t.Errorf("%s: %s passes for DER", typ, name)
@@ -131,7 +131,8 @@ func TestEd25519RefusesMalleatedAndSmallSignatures(t *testing.T) {
 	v := w.version(stored.Ed25519)
 	input := []byte("signed message")
 	sig := signed(t, w.Keyring, v, Options{}, input)
-	// S + L is the same residue: RFC 8032, section 5.1.7, demands 0 <= S < L.
+	// Add the group order L to S. The sum is congruent to S, but must be rejected: RFC 8032,
+	// section 5.1.7, requires 0 <= S < L.
 	l, _ := new(big.Int).SetString("7237005577332262213973186563042994240857116359379907606001950938285454250989", 10)
 	le := slices.Clone(sig[32:])
 	slices.Reverse(le)
@@ -164,7 +165,7 @@ func TestRSARefusesOtherLengthsAndRepresentatives(t *testing.T) {
 	input := []byte("signed message")
 	for _, o := range []Options{{}, {PKCS1v15: true}} {
 		sig := signed(t, w.Keyring, v, o, input)
-		beyond := new(big.Int).Add(new(big.Int).SetBytes(sig), publicN(t, w)).Bytes() // the same residue
+		beyond := new(big.Int).Add(new(big.Int).SetBytes(sig), publicN(t, w)).Bytes() // sig + N is congruent to sig, but out of range
 		for name, b := range map[string][]byte{
 			"empty": nil, "longer": append(slices.Clone(sig), 0), "shorter": sig[1:], "left-padded": append([]byte{0}, sig...),
 			"beyond n": beyond, "zero": make([]byte, 256), "one": append(make([]byte, 255), 1),

@@ -16,11 +16,11 @@ import (
 
 // Generated is a new key version in its stored form. It contains no plaintext secrets.
 type Generated struct {
-	Public []byte // SPKI, DER; nil for symmetric keys
+	Public []byte // public key as a DER SubjectPublicKeyInfo; nil for symmetric keys
 	Sealed []byte // private key, encrypted by the barrier
-	KID    string // RFC 7638 thumbprint; 16 random bytes in base64url for symmetric keys
+	KID    string // key ID: the RFC 7638 thumbprint, or 16 random bytes in base64url for a symmetric key
 
-	Fingerprint []byte // set if Imported.Fingerprint was true
+	Fingerprint []byte // hash of an imported HMAC key; set only if Imported.Fingerprint requested it
 }
 
 // Generate redeems p and creates a key of type typ, sealed so that it opens only under the given
@@ -53,7 +53,8 @@ func (k *Keyring) Generate(p *pass.Pass, mount, name string, number uint32, typ 
 	return g, err
 }
 
-// checkNew validates the identity and type of a new version. It returns ErrVersion or ErrKeyType.
+// checkNew validates the mount, name, number and type of a new key version. It returns ErrVersion
+// or ErrKeyType.
 func checkNew(mount, name string, number uint32, typ stored.KeyType) error {
 	// A key's id is mount + "/" + name, so a slash in the mount would make ids ambiguous.
 	if mount == "" || strings.Contains(mount, "/") || name == "" || number == 0 {
@@ -65,7 +66,7 @@ func checkNew(mount, name string, number uint32, typ stored.KeyType) error {
 	return nil
 }
 
-// generate creates key material for the identity and type in v.
+// generate creates key material of type v.Type and encrypts it as key version v.
 func generate(b *barrier.Barrier, v *stored.KeyVersion, size int) (*Generated, error) {
 	h, err := newKeyset(v.Type, size)
 	if err != nil {

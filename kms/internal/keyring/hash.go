@@ -26,7 +26,7 @@ const (
 	SHA3_384 Hash = "sha3-384"
 	SHA3_512 Hash = "sha3-512"
 	HashNone Hash = "none"
-	SHA1     Hash = "sha1" // verification only
+	SHA1     Hash = "sha1" // allowed only for verification
 )
 
 // ParseHash reads a hash algorithm from a request; "" is SHA256. Error: ErrHash.
@@ -73,7 +73,8 @@ func (h Hash) std() crypto.Hash {
 	return 0
 }
 
-// CheckSum returns ErrHash unless h may be used for plain hashing.
+// CheckSum returns ErrHash unless h is allowed for computing a standalone digest. SHA1 and HashNone
+// are not.
 func (h Hash) CheckSum() error {
 	if h.std() == 0 || h == SHA1 {
 		return fmt.Errorf("%w %s; use sha2-256 or stronger", ErrHash, stateerr.Quote(string(h)))

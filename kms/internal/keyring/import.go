@@ -19,13 +19,13 @@ import (
 // under it with AES-KWP (RFC 5649). The key material is PKCS #8 DER (RFC 5958), or raw bytes for
 // symmetric types.
 type Imported struct {
-	Wrapping   *stored.KeyVersion // the wrapping key
+	Wrapping   *stored.KeyVersion // RSA key version that decrypts Ciphertext
 	Ciphertext []byte
 	Hash       string // OAEP hash: SHA1, SHA224, SHA256 (default), SHA384 or SHA512
 	MinSize    int    // minimum HMAC key length in bytes; default MinKeySize
-	KID        string // key ID; by default chosen as in Generate
+	KID        string // key ID to assign; if empty, it is chosen as for a generated key
 
-	Fingerprint bool // for HMAC keys, return a hash that is stable across imports
+	Fingerprint bool // whether to compute Generated.Fingerprint; applies only to HMAC keys
 }
 
 // MaxImported is the maximum ciphertext length. It allows 4 KiB of key material; an RSA-4096 key
@@ -41,7 +41,7 @@ func wrapHash(name string) crypto.Hash {
 	case "", "SHA256":
 		return crypto.SHA256
 	case "SHA1":
-		return crypto.SHA1 // OAEP does not need collision resistance
+		return crypto.SHA1 // SHA-1 is safe here, because OAEP does not need collision resistance
 	case "SHA224":
 		return crypto.SHA224
 	case "SHA384":
@@ -108,8 +108,8 @@ func (s *session) adoptImported(v *stored.KeyVersion, i *Imported) (*Generated, 
 		return g, 0, err
 	}
 	if i.Fingerprint {
-		// Hash a prefix along with the key. HMAC replaces a long key with its hash, so a plain
-		// SHA-256 fingerprint could be used in place of the key.
+		// The fingerprint must not be the plain SHA-256 of the key, so add a prefix. HMAC replaces
+		// a long key with its hash, so anyone who knew the plain hash could compute valid MACs.
 		sum := sha256.New()
 		sum.Write([]byte("signet key fingerprint v1\x00"))
 		sum.Write(plain)

@@ -27,9 +27,9 @@ func importError(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrImport, fmt.Sprintf(format, args...))
 }
 
-// importedKeyset builds a keyset like newKeyset's, with plain as the primary key and a fresh
-// companion HMAC key. shortest is the minimum length for type hmac. It does not retain plain.
-// Errors wrap ErrImport.
+// importedKeyset builds a Tink keyset from the imported key material in plain, which it does not
+// retain. Like newKeyset, it adds a fresh companion HMAC key. The last argument is the minimum
+// length of an imported HMAC key. Errors wrap ErrImport.
 func importedKeyset(t stored.KeyType, plain []byte, shortest int) (*keyset.Handle, error) {
 	var k key.Key
 	var err error
@@ -52,8 +52,8 @@ func importedKeyset(t stored.KeyType, plain []byte, shortest int) (*keyset.Handl
 	return withSideKey(m)
 }
 
-// importPrivate parses a PKCS #8 key. crypto/x509 range-checks EC scalars and recomputes public
-// keys.
+// importPrivate parses a PKCS #8 private key. It relies on crypto/x509 to check the range of EC
+// scalars and to recompute the public key.
 func importPrivate(t stored.KeyType, der []byte) (key.Key, error) {
 	if !wholePKCS8(der) {
 		return nil, importError("it is not a PKCS #8 private key in DER (see 'openssl pkcs8 -topk8 -nocrypt -outform DER'), or it has trailing data")

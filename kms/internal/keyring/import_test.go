@@ -24,7 +24,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// wrapped wraps plain for import, as a client would.
+// wrapped encrypts the key material in plain for import, as a client would.
 func wrapped(t testing.TB, to *stored.KeyVersion, hash crypto.Hash, kek, plain []byte) []byte {
 	t.Helper()
 	public, err := x509.ParsePKIXPublicKey(to.Public)
@@ -365,7 +365,7 @@ func marshalled(t testing.TB, v any) []byte {
 	return der
 }
 
-// reassembled is der with another private key in it.
+// reassembled returns a copy of the PKCS #8 structure der, with its private key field replaced.
 func reassembled(t testing.TB, der, private []byte) []byte {
 	t.Helper()
 	var i info
@@ -414,7 +414,7 @@ func sec1(t testing.TB) []byte {
 // FuzzImport feeds arbitrary bytes to key parsing and unwrapping. Nothing may panic, and accepted
 // keys must have the requested type.
 func FuzzImport(f *testing.F) {
-	key, err := rsa.GenerateKey(rand.Reader, 2048) // faster than a real 4096-bit wrapping key
+	key, err := rsa.GenerateKey(rand.Reader, 2048) // a 2048-bit key is faster than the 4096-bit wrapping key used in production
 	if err != nil {
 		f.Fatal(err)
 	}
