@@ -8,19 +8,19 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// queue batches entries before they go to raft, because every batch costs each node its disk syncs.
-// On its own, raft starts writing as soon as an entry arrives, so it would sync the first one or
-// two entries of a burst separately.
+// queue batches entries before they go to raft, so that many entries share one disk sync. On its
+// own, raft starts writing as soon as an entry arrives, so it would sync the first one or two
+// entries of a burst separately.
 //
-// The queue yields to other proposers before it sends a batch, which is free if there are none. It
-// also holds back each batch until the previous batch is applied. Entries would wait just as long
-// inside raft, which has only one append in flight per follower.
+// Before it sends a batch, the queue yields the processor so that other goroutines can add entries.
+// It also holds back each batch until the previous batch is applied. This adds no latency, because
+// raft has only one append in flight per follower anyway.
 type queue struct {
 	mu      sync.Mutex // guards entries and running
-	entries []queued   // in append order
-	running bool       // the run goroutine has been started
+	entries []queued   // entries not yet passed to raft, oldest first
+	running bool       // whether a goroutine is executing queue.run
 
-	// order is held while a batch is passed to raft.
+	// order is held while a batch is passed to raft, so that batches cannot overtake each other.
 	order sync.Mutex
 }
 
@@ -30,7 +30,7 @@ type queued struct {
 	data     []byte
 }
 
-// gatherYields is how many times run yields before it flushes.
+// gatherYields is how many times queue.run yields the processor to let more entries join a batch.
 const gatherYields = 2
 
 // maxQueued is the queue length at which add blocks until raft accepts the entries.
@@ -94,7 +94,7 @@ func (q *queue) flush() (last *Proposal) {
 			continue
 		}
 		future := e.raft.Apply(e.data, left)
-		go func() { // one goroutine per future, because some never resolve when raft stops
+		go func() { // wait for each future separately, because some never resolve if raft stops
 			defer store.proposals.Done()
 			e.proposal.finish(outcome(future))
 		}()

@@ -10,7 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// batchRecorder is a recorder that also tracks batch sizes.
+// batchRecorder is a test state machine that records the applied entries and the size of each
+// batch.
 type batchRecorder struct {
 	*recorder
 	sizes []int
@@ -25,7 +26,8 @@ func (b *batchRecorder) ApplyBatch(entries []Entry) []any {
 	return results
 }
 
-// Entries proposed while a batch is being applied go to raft together and in order afterwards.
+// Entries proposed while a batch is being applied form the next batch, in the order they were
+// proposed.
 func TestWhatComesTogetherIsAppliedTogether(t *testing.T) {
 	b := &batchRecorder{recorder: newRecorder()}
 	s := openLeader(t, t.TempDir(), b)

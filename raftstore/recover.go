@@ -22,7 +22,7 @@ var (
 // lost. The caller must close it.
 type Recovery struct {
 	store      *Store
-	memberList *MemberList // as stored; nil if the node never had peers
+	memberList *MemberList // member list read from disk; nil if the node never had peers
 	config     raft.Configuration
 	survivor   Survivor
 }
@@ -37,16 +37,17 @@ type Survivor struct {
 	Snapshot   uint64 // the index of the newest snapshot
 }
 
-// OpenRecovery locks and verifies a data directory like Open, but opens no port. RemoveDead replays
-// the snapshot and log into m. Errors: ErrNotBootstrapped if there is no cluster state, and the
-// errors of Open.
+// OpenRecovery locks and verifies a data directory like Open, but opens no network port. m is the
+// state machine that a later RemoveDead call replays the log into. Errors: ErrNotBootstrapped if
+// there is no cluster state, and the errors of Open.
 func OpenRecovery(o Options, m Machine) (*Recovery, error) {
 	o.Listen = ""
 	o, err := o.withDefaults()
 	if err != nil {
 		return nil, err
 	}
-	// Without an identity there is nothing to recover, and openFiles would create one.
+	// A directory without a node id has nothing to recover. Check now, before openFiles generates a
+	// new id.
 	if _, err := os.Stat(filepath.Join(o.Dir, nodeIDFile)); errors.Is(err, os.ErrNotExist) {
 		return nil, ErrNotBootstrapped
 	}
@@ -227,8 +228,8 @@ func (r *Recovery) RemoveDead(dead []string) (*MemberList, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Write recoveredFile before anything else. Without it, this node would stop with ErrDiverged
-	// if a survivor with a shorter log became the leader.
+	// First record the recovery in recoveredFile. Another survivor with a shorter log may become
+	// the leader, and without that file this node would then stop with ErrDiverged.
 	last, err := r.store.logStore.LastIndex()
 	if err != nil {
 		return nil, err
@@ -244,7 +245,7 @@ func (r *Recovery) RemoveDead(dead []string) (*MemberList, error) {
 	err = runIsolated(func() error {
 		return raft.RecoverCluster(s.opts.raftConfig(s.identity.NodeID, nil, s.log), s.fsm, s.logStore, s.logStore, s.snapshots, transport, config)
 	})
-	if cause := s.Err(); cause != nil { // RecoverCluster ignores Apply errors
+	if cause := s.Err(); cause != nil { // the state machine failed, which RecoverCluster does not report
 		return nil, cause
 	}
 	if err != nil {

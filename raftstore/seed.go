@@ -21,9 +21,9 @@ var (
 // seedFile marks an incomplete directory. It is written first and removed last.
 const seedFile = "restore-unfinished"
 
-// Seed initializes an empty data directory from a given state, with this node as the only member.
-// After a crash the directory is either complete or marked as unfinished; Open then returns
-// ErrUnfinished and OpenSeed starts over. The caller must close the Seed.
+// Seed initializes an empty data directory from a restored state, with this node as the only
+// member. A crash midway leaves the directory marked as unfinished. Open rejects such a directory
+// with ErrUnfinished, and OpenSeed starts over in it. The caller must close the Seed.
 type Seed struct {
 	opts     Options
 	dir      *dataDir
@@ -63,7 +63,7 @@ func OpenSeed(o Options) (_ *Seed, err error) {
 	if o, err = o.withDefaults(); err != nil {
 		return nil, err
 	}
-	if err := CheckSeed(o.Dir); err != nil { // before modifying anything
+	if err := CheckSeed(o.Dir); err != nil { // reject an unsuitable directory before modifying it
 		return nil, err
 	}
 	s := &Seed{opts: o}
@@ -75,7 +75,7 @@ func OpenSeed(o Options) (_ *Seed, err error) {
 			s.Close()
 		}
 	}()
-	if err := CheckSeed(o.Dir); err != nil { // again, now under the lock
+	if err := CheckSeed(o.Dir); err != nil { // the directory changed before the lock was taken
 		return nil, err
 	}
 	if err := s.mark(); err != nil {
@@ -85,7 +85,8 @@ func OpenSeed(o Options) (_ *Seed, err error) {
 	return s, err
 }
 
-// mark makes seedFile and its parent directories durable, then removes all other contents.
+// mark durably creates seedFile to mark the directory as unfinished. It then removes any files left
+// by an earlier attempt.
 func (s *Seed) mark() error {
 	if err := syncDir(filepath.Dir(filepath.Dir(s.dir.path))); err != nil {
 		return err

@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// seedChild seeds a directory. It stays on one thread because strace counts calls per thread.
+// seedChild runs in a child process and initializes dir with a Seed. It stays on one thread,
+// because strace counts system calls per thread when it injects faults.
 func seedChild(dir string) int {
 	runtime.LockOSThread()
 	s, err := OpenSeed(Options{Dir: dir, NodeID: "first"})

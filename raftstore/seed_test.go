@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// snapshotOf returns the snapshot of a recorder that holds these entries.
+// snapshotOf returns a snapshot of the test state machine that contains the given entries.
 func snapshotOf(entries ...string) *recorderSnapshot {
 	var indexes []uint64
 	for i := range entries {
@@ -117,7 +117,7 @@ func TestAnUnfinishedSeedIsRefusedAndReplaced(t *testing.T) {
 // space.
 func TestASeedOnAFullDisk(t *testing.T) {
 	t.Parallel()
-	for _, size := range []int{120, 160, 200, 240} { // KiB already used, out of 256
+	for _, size := range []int{120, 160, 200, 240} { // KiB of the 256 KiB disk to fill beforehand
 		mount := tmpfs(t, "256k")
 		dir, hog := filepath.Join(mount, "data"), filepath.Join(mount, "hog")
 		must(t, os.WriteFile(hog, make([]byte, size<<10), 0o600))

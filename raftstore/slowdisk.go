@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// The log is slow once every write has taken at least slowWrite for a period of slowFor. A write is
-// two syncs, about 3 ms on a healthy disk. A disk that is merely busy still has some fast writes.
+// A log write is slow if it takes at least slowWrite; a healthy disk needs about 3 ms. The disk
+// counts as slow once all writes have been slow for the duration slowFor. A disk that is merely
+// busy does not count, because some of its writes are still fast.
 const (
 	slowWrite = 500 * time.Millisecond
 	slowFor   = 3 * time.Second
@@ -32,7 +33,7 @@ func (p *writeLatency) end(now time.Time) {
 	switch {
 	case now.Sub(p.started) < slowWrite:
 		p.since = time.Time{}
-	case p.since.IsZero() || p.started.Sub(p.last) > slowFor: // an idle period starts a new run
+	case p.since.IsZero() || p.started.Sub(p.last) > slowFor: // this is the first slow write after a fast write or an idle period
 		p.since = p.started
 	}
 	p.started, p.last = time.Time{}, now

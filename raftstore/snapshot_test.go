@@ -80,7 +80,7 @@ func TestSnapshotsByThemselves(t *testing.T) {
 			}
 		}
 	}
-	closeStore(t, s) // waits for the compaction that follows a snapshot
+	closeStore(t, s) // closing waits for the log compaction that follows a snapshot
 	summary, err := logfile.Check(filepath.Join(dir, logFile))
 	if err != nil {
 		t.Fatal(err)
@@ -134,7 +134,7 @@ func TestCorruptSnapshot(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		file   string
-		damage func([]byte) []byte // nil deletes the file
+		damage func([]byte) []byte // returns the file's corrupted contents; nil means delete the file
 	}{
 		"first bit of the state": {state, func(b []byte) []byte { b[0] ^= 1; return b }},
 		"last bit of the state":  {state, func(b []byte) []byte { b[len(b)-33] ^= 0x80; return b }},
@@ -184,14 +184,14 @@ func TestCorruptSnapshot(t *testing.T) {
 		})
 	}
 	b := newRecorder()
-	openLeader(t, dir, b) // all files have been restored
+	openLeader(t, dir, b) // the store opens again, now that the damage has been undone
 	if got := b.read(); !slices.Equal(got, []string{"a", "b", "tail"}) {
 		t.Errorf("entries %q", got)
 	}
 }
 
-// An operator may delete a damaged snapshot. The node starts if the log reaches back far enough,
-// and refuses to otherwise.
+// An operator may delete a damaged snapshot. The node then starts only if the log still has the
+// entries needed to rebuild the state.
 func TestSnapshotRemovedByHand(t *testing.T) {
 	t.Parallel()
 	dir, newest := withSnapshots(t)

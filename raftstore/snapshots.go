@@ -32,8 +32,8 @@ type snapshots struct {
 	raft.SnapshotStore
 	dir       string
 	last      atomic.Uint64 // index of the newest snapshot
-	size      atomic.Int64  // its size in bytes, without the checksum
-	onCreated func()        // optional; called after each snapshot; set before raft starts
+	size      atomic.Int64  // size of the newest snapshot in bytes, without the checksum
+	onCreated func()        // optional callback after each snapshot; must be set before raft starts
 }
 
 func openSnapshots(d *dataDir, log hclog.Logger) (*snapshots, error) {
@@ -156,8 +156,8 @@ func (s *snapshots) Create(version raft.SnapshotVersion, index, term uint64, ser
 		return nil, err
 	}
 	dir := filepath.Join(s.dir, inner.ID()+tempSuffix)
-	// Raft creates these with wider modes. That exposes nothing, because the parent directory is
-	// 0700.
+	// Restrict the permissions of the files that raft just created. They were not exposed in the
+	// meantime, because the parent directory has mode 0700.
 	err = errors.Join(
 		os.Chmod(dir, 0o700),
 		os.Chmod(filepath.Join(dir, snapshotMetaFile), 0o600),
@@ -245,7 +245,8 @@ func (n snapshotName) before(o snapshotName) bool {
 	return n.millis < o.millis
 }
 
-// parseSnapshotName accepts only the output of String. Other names are not snapshots.
+// parseSnapshotName parses a directory name. It returns false unless the name has exactly the
+// format of snapshotName.String.
 func parseSnapshotName(s string) (n snapshotName, ok bool) {
 	_, err := fmt.Sscanf(s, "%d-%d-%d", &n.term, &n.index, &n.millis)
 	return n, err == nil && n.String() == s

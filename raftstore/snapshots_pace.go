@@ -12,8 +12,8 @@ import (
 // large as the previous snapshot. The number of entries is capped so that replay after a crash
 // takes about a second.
 const (
-	typicalEntrySize = 1024    // bytes
-	maxEntries       = 1 << 16 // between two snapshots
+	typicalEntrySize = 1024    // assumed size of a log entry, in bytes
+	maxEntries       = 1 << 16 // maximum number of entries between two snapshots
 )
 
 // snapshotThreshold returns the number of entries after which the next snapshot is due. It takes
@@ -31,7 +31,7 @@ type snapshotPacer struct {
 	raft      *atomic.Pointer[node] // holds nil until raft runs
 	snapshots *snapshots
 	log       hclog.Logger
-	least     uint64 // Options.SnapshotThreshold
+	least     uint64 // minimum number of entries between snapshots (Options.SnapshotThreshold)
 
 	logged atomic.Int64 // approximate bytes appended since the last snapshot
 	mu     sync.Mutex   // serializes reloads of raft's configuration
@@ -40,7 +40,7 @@ type snapshotPacer struct {
 // update recomputes raft's snapshot threshold.
 func (p *snapshotPacer) update() {
 	r := p.raft.Load()
-	if r == nil { // Store.start calls update once raft is running
+	if r == nil { // raft is not running yet; Store.start will call update again
 		return
 	}
 	p.mu.Lock()

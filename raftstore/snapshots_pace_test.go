@@ -35,7 +35,7 @@ func TestSnapshotsOfALargeStateAreRarer(t *testing.T) {
 		propose(t, s, strings.Repeat("x", 16384))
 		time.Sleep(10 * time.Millisecond) // let the first snapshot happen as soon as it is due
 	}
-	least := uint64(12 * 16384 / typicalEntrySize) // some of the twenty entries are raft's own
+	least := uint64(12 * 16384 / typicalEntrySize) // the first snapshot holds at least 12 of the large entries
 	waitFor(t, "the next snapshot comes later", func() bool { return s.raft.Load().ReloadableConfig().SnapshotThreshold >= least })
 	closeStore(t, s)
 	s, err = Open(o, newRecorder())
@@ -49,11 +49,11 @@ func TestSnapshotsOfALargeStateAreRarer(t *testing.T) {
 	for range 50 {
 		propose(t, s, "y")
 	}
-	time.Sleep(100 * time.Millisecond) // twenty snapshot intervals
+	time.Sleep(100 * time.Millisecond) // give raft time for twenty checks of whether a snapshot is due
 	if now := s.Indexes().LastSnapshot; now != before {
 		t.Errorf("a snapshot at %d after one at %d, of some 400 KiB", now, before)
 	}
-	for range 30 { // few entries, but together larger than the state
+	for range 30 { // write a few entries that together are larger than the state
 		propose(t, s, strings.Repeat("z", 32768))
 	}
 	waitFor(t, "a snapshot comes once the log is as long as the state", func() bool { return s.Indexes().LastSnapshot != before })

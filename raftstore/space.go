@@ -11,12 +11,12 @@ import (
 // check runs for every entry.
 const (
 	spaceCacheTTL = 50 * time.Millisecond
-	spaceMargin   = 64 << 20 // bytes above the reserve
+	spaceMargin   = 64 << 20 // free bytes needed beyond the reserve for the result to be cached
 )
 
 // spaceCache briefly remembers that the disk is far from full.
 type spaceCache struct {
-	plentyUntil atomic.Int64 // nanoseconds since start; 0 if nothing is cached
+	plentyUntil atomic.Int64 // when the cache expires, in ns since the start field; 0 if nothing is cached
 	start       time.Time
 }
 
@@ -31,7 +31,7 @@ func (s *spaceCache) hasRoom(reserve uint64, free func() (uint64, error)) (bool,
 		return false, err
 	}
 	if n >= reserve+spaceMargin {
-		// Count from before the system call, so that a slow call does not extend the cache time.
+		// The expiry counts from before the system call, so that a slow call does not extend it.
 		s.plentyUntil.Store(int64(now + spaceCacheTTL))
 	}
 	return n >= reserve, nil

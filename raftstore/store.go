@@ -26,27 +26,27 @@ type Store struct {
 	fsm       *adapter
 	metrics   prometheus.Collector
 	transport raft.Transport
-	port      *port  // nil without a cluster port
-	peers     *peers // nil without a cluster port
+	port      *port  // listener for other nodes; nil if Options.Listen is empty
+	peers     *peers // connections to other nodes; nil if Options.Listen is empty
 	leases    *Leases
 
-	raft          atomic.Pointer[node] // nil until there is cluster state
-	appliedAtOpen atomic.Uint64        // lower bound on the applied index at Open
+	raft          atomic.Pointer[node] // running raft instance; nil until the node is part of a cluster
+	appliedAtOpen atomic.Uint64        // the node had applied at least this index before it was opened
 	leader        leadership
 
-	transferring atomic.Int64 // bootTime when a leadership transfer first blocked raft.Barrier, or 0
+	transferring atomic.Int64 // since when (by bootTime) a leadership transfer has blocked writes; 0 if none has
 
 	queue          queue // proposals waiting for raft
 	pacer          *snapshotPacer
 	enqueueTimeout time.Duration
 	drainTimeout   time.Duration
-	reserve        uint64 // bytes
+	reserve        uint64 // free disk space, in bytes, required to accept a proposal
 	space          spaceCache
 
-	failed   chan struct{} // closed once failure is set
-	failure  error         // written once, before failed is closed
+	failed   chan struct{} // closed after the first fatal error
+	failure  error         // the first fatal error; set before the failed channel is closed
 	failOnce sync.Once
-	fatal    chan error // receives failure; capacity 1
+	fatal    chan error // delivers the first fatal error to Fatal's caller; capacity 1
 
 	stopped    chan struct{} // closed once raft has shut down
 	background sync.WaitGroup
@@ -54,9 +54,9 @@ type Store struct {
 	closeOnce sync.Once
 	closeErr  error
 
-	mu        sync.Mutex // guards closing; never held while waiting for raft or the disk
+	mu        sync.Mutex // guards the closing field; never held while waiting for raft or the disk
 	closing   bool
-	proposals sync.WaitGroup // pending operations; none is added once closing is set
+	proposals sync.WaitGroup // counts pending operations; none is added after Close begins
 
 	bootstrap sync.Mutex // serializes Bootstrap and Join
 }
@@ -64,7 +64,8 @@ type Store struct {
 // node is a running raft instance.
 type node struct {
 	*raft.Raft
-	// shutdown calls Shutdown once. Only the first call's future waits for raft's goroutines.
+	// shutdown calls Raft.Shutdown once and always returns that call's future. The future of a
+	// second Raft.Shutdown call would not wait for raft's goroutines.
 	shutdown func() raft.Future
 }
 
@@ -165,7 +166,7 @@ func (s *Store) openTransport() (err error) {
 	s.peers = newPeers(s.port, s.leases)
 	t := newTransport(s, raft.NetworkTransportConfig{
 		Logger: newRaftLogger(s.log), MaxPool: 3, Timeout: rpcTimeout,
-		MaxRPCsInFlight: 1, // pipelining can deadlock: see DESIGN.md
+		MaxRPCsInFlight: 1, // disable pipelining, which can deadlock raft: see DESIGN.md
 	})
 	s.transport, s.fsm.committed = t, t.commits.committed
 	return nil
@@ -173,7 +174,7 @@ func (s *Store) openTransport() (err error) {
 
 // start runs raft on the state in the directory.
 func (s *Store) start() error {
-	notify := make(chan bool) // unbuffered, so raft waits until each change is received
+	notify := make(chan bool) // leadership changes; unbuffered, so raft waits until each is received
 	conf := s.opts.raftConfig(s.identity.NodeID, notify, s.log)
 	// Start with slightly longer timeouts, so that electIfSoleVoter can shorten them to the real
 	// values. Shortening the heartbeat timeout makes raft check for a leader immediately.
@@ -222,7 +223,7 @@ func (s *Store) start() error {
 		}
 		return false
 	}))
-	if s.Err() != nil { // s.fail may have run before s.raft was set, and so missed the shutdown
+	if s.Err() != nil { // a fatal error occurred during startup, too early for s.fail to stop raft
 		n.shutdown()
 	}
 	if err := s.electIfSoleVoter(r, timings); err != nil {
@@ -255,7 +256,7 @@ func (s *Store) electIfSoleVoter(r *raft.Raft, timings raft.ReloadableConfig) er
 		return fmt.Errorf("%w: the log in %s belongs to a cluster of %d nodes", ErrPortMissing, s.dir.path, len(servers))
 	case s.port == nil && !member:
 		return fmt.Errorf("%w: the log in %s belongs to a cluster without %q", ErrIdentity, s.dir.path, s.identity.NodeID)
-	case !alone: // wait for a heartbeat or a normal election
+	case !alone: // other voters exist, so wait for a heartbeat or a normal election
 		return nil
 	}
 	s.pacer.mu.Lock()
@@ -277,7 +278,7 @@ func (s *Store) Bootstrapped() bool { return s.raft.Load() != nil }
 // machine has not finished.
 type Indexes struct {
 	Commit       uint64 // newest entry known to be committed
-	Applied      uint64 // newest entry handed to the machine
+	Applied      uint64 // newest entry handed to the state machine
 	LastSnapshot uint64 // newest entry covered by a snapshot on disk
 }
 
@@ -324,7 +325,7 @@ func (s *Store) fail(err error) {
 		close(s.failed)
 		s.fatal <- err
 		if r := s.raft.Load(); r != nil {
-			// In a goroutine, since raft may hold its locks around this call.
+			// Shut down in a new goroutine, because our caller may be holding raft's locks.
 			go r.shutdown()
 		}
 	})
@@ -353,8 +354,8 @@ func (s *Store) close() error {
 		}
 		err = stopping.Error()
 	}
-	// If raft shut itself down, the code above did not wait for its goroutines. Cut them off from
-	// the state machine here, and from the log file below.
+	// If raft shut itself down, its goroutines may still be running. Stop them from calling the
+	// state machine.
 	s.fsm.stop()
 	close(s.stopped)
 	s.background.Wait()
@@ -373,8 +374,8 @@ func (s *Store) close() error {
 	return err
 }
 
-// drain waits for pending proposals. When raft stops, it drops the entries queued for the state
-// machine without resolving their futures.
+// drain waits, up to a timeout, for pending proposals to finish. Call it before stopping raft,
+// which would drop queued entries without resolving their futures.
 func (s *Store) drain() {
 	done := make(chan struct{})
 	go func() {

@@ -36,7 +36,7 @@ func TestAppliesInOrder(t *testing.T) {
 	if !slices.IsSorted(b.indexes) || len(slices.Compact(b.indexes)) != len(want) {
 		t.Errorf("indexes do not rise strictly: %v", b.indexes)
 	}
-	// Raft updates its applied index shortly after it responds to the proposer.
+	// Wait for raft's applied index, which is updated only after a proposal has returned.
 	if err := s.Barrier(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
@@ -152,7 +152,7 @@ func TestBootstrapAfterHalfOfOne(t *testing.T) {
 	}
 	waitReady(t, s)
 
-	// A node that has voted is a real member, not a partial bootstrap.
+	// If the node has also voted, its state must not be mistaken for an interrupted bootstrap.
 	dir = t.TempDir()
 	s = open(t, dir, newRecorder())
 	for _, key := range []string{"CurrentTerm", "LastVoteTerm"} {
@@ -189,12 +189,12 @@ func TestLeadership(t *testing.T) {
 	wantErr(t, s.WaitLeader(testContext(t)), ErrClosed)
 }
 
-// A sole voter elects itself immediately even with production timings, where the 500 ms heartbeat
-// timeout would delay it by up to a second.
+// A sole voter elects itself immediately. The test uses production timings, under which waiting for
+// the heartbeat timeout would take up to a second.
 func TestLoneVoterLeadsAtOnce(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	for range 2 { // after Bootstrap, and after a start with state
+	for range 2 { // the first round bootstraps the node, and the second restarts it
 		s, err := Open(Options{Dir: dir}, newRecorder())
 		if err != nil {
 			t.Fatal(err)
@@ -230,7 +230,7 @@ func TestModesAreTightened(t *testing.T) {
 	if err := s.Snapshot(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
-	files := wantPrivateModes(t, dir) // newly created files
+	files := wantPrivateModes(t, dir) // newly created files must be private
 	for _, want := range []string{"raft.db", "node.key", "node-id", "node-incarnation", "lock", "state.bin", "meta.json"} {
 		if !files[want] {
 			t.Errorf("no file %s", want)
@@ -256,7 +256,7 @@ func TestModesAreTightened(t *testing.T) {
 		return os.Chmod(path, mode)
 	})
 	openLeader(t, dir, newRecorder())
-	wantPrivateModes(t, dir) // existing files
+	wantPrivateModes(t, dir) // Open must have made the existing files private again
 	if info, err := os.Stat(outside); err != nil || info.Mode().Perm() != 0o644 {
 		t.Errorf("a mode was set through a link: %v, %v", info.Mode(), err)
 	}

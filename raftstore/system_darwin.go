@@ -2,6 +2,6 @@ package raftstore
 
 import "golang.org/x/sys/unix"
 
-// clockSinceBoot keeps running during sleep, unlike CLOCK_UPTIME_RAW. See clock_gettime(3) on
-// macOS.
+// clockSinceBoot is a clock that keeps running while the machine sleeps, unlike CLOCK_UPTIME_RAW.
+// See clock_gettime(3) on macOS.
 const clockSinceBoot = unix.CLOCK_MONOTONIC

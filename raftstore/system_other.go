@@ -9,8 +9,7 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// On other systems the package can parse stored data, such as member lists, but cannot open a
-// store.
+// On systems other than Linux and macOS, the package can parse stored data but cannot open a store.
 var errNoNode = errors.New("a node runs only on Linux and macOS")
 
 func bootTime() lease.Instant { return 0 }

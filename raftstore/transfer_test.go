@@ -8,7 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A leader stuck in a leadership transfer stops. Repeated short transfers do not stop it.
+// A leader that is stuck in a leadership transfer shuts down. Repeated short transfers do not cause
+// a shutdown.
 func TestALeaderThatStaysInATransferEnds(t *testing.T) {
 	t.Parallel()
 	s := openWithPort(t)
@@ -29,7 +30,7 @@ func TestALeaderThatStaysInATransferEnds(t *testing.T) {
 	}
 }
 
-// Pipelining can deadlock raft 1.7.3: see DESIGN.md.
+// The transport must not pipeline appends, because that can deadlock raft 1.7.3. See DESIGN.md.
 func TestEntriesAreNotSentInPipelines(t *testing.T) {
 	t.Parallel()
 	s := openWithPort(t)

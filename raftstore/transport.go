@@ -14,10 +14,10 @@ import (
 // the request came from. So each member gets its own receiver, which rejects requests that name a
 // different sender.
 type transport struct {
-	*raft.NetworkTransport // outgoing RPCs only
+	*raft.NetworkTransport // used only to send RPCs
 	streams                streams
 	config                 raft.NetworkTransportConfig
-	store                  *Store // consulted before requests reach raft
+	store                  *Store // provides the local state that incoming requests are checked against
 	incoming               chan raft.RPC
 	heartbeat              atomic.Pointer[func(raft.RPC)]
 	commits                commitNotifier
@@ -109,7 +109,7 @@ func (t *transport) receive(member string, conns chan net.Conn) {
 		case <-t.closing:
 		}
 	}
-	from.SetHeartbeatHandler(func(rpc raft.RPC) { // heartbeats skip the queue of requests waiting for the disk
+	from.SetHeartbeatHandler(func(rpc raft.RPC) { // heartbeats bypass other RPCs, which may be waiting for the disk
 		if fn := t.heartbeat.Load(); !authentic(rpc) {
 			return
 		} else if fn != nil && *fn != nil && t.isFollowerIn(rpc.Command.(*raft.AppendEntriesRequest).Term) {
@@ -125,10 +125,10 @@ func (t *transport) receive(member string, conns chan net.Conn) {
 				continue
 			}
 			switch req := rpc.Command.(type) {
-			case *raft.AppendEntriesRequest: // older releases do not cap the commit index
+			case *raft.AppendEntriesRequest: // cap the commit index here too, since a leader on an older release does not
 				req.LeaderCommitIndex = cappedCommitIndex(req)
 				if t.followsSnapshot(req) {
-					req.PrevLogEntry, req.PrevLogTerm = 0, 0 // skip raft's own check, which would not find the entry
+					req.PrevLogEntry, req.PrevLogTerm = 0, 0 // skip raft's check of the previous entry, which is only in the snapshot
 				}
 			case *raft.InstallSnapshotRequest:
 				if err := t.store.checkSnapshotInstall(req); err != nil {
@@ -157,10 +157,11 @@ func (t *transport) followsSnapshot(a *raft.AppendEntriesRequest) bool {
 	return err == nil && len(metas) > 0 && metas[0].Index == a.PrevLogEntry && metas[0].Term == a.PrevLogTerm
 }
 
-// isFollowerIn reports whether this node is a follower in the given term. Only then may a heartbeat
-// bypass raft's main loop. Other heartbeats can change the node's role or term. Raft 1.7.3 would
-// make that change while a deposed leader's main loop is still appending entries. Those entries
-// would wrongly carry the new leader's term.
+// isFollowerIn reports whether this node is a follower in the given term. Only then is it safe to
+// handle a heartbeat outside raft's main loop.
+//
+// On a leader, a heartbeat from a newer leader changes the term. In raft 1.7.3 the main loop could
+// still be appending entries at that moment, and would wrongly give them the new term.
 func (t *transport) isFollowerIn(term uint64) bool {
 	r := t.store.raft.Load()
 	return r != nil && r.CurrentTerm() == term && r.State() == raft.Follower

@@ -59,8 +59,8 @@ func TestNobodySpeaksForAnotherMember(t *testing.T) {
 	c.waitApplied("before", "after")
 }
 
-// A leader deposed by a heartbeat must not append under the new term. Its log would appear to match
-// the new leader's but hold different entries.
+// A leader deposed by a heartbeat must not append entries under the new term. Otherwise its log
+// would appear to match the new leader's, but hold different entries.
 func TestADeposedLeaderWritesNothingInTheNewTerm(t *testing.T) {
 	t.Parallel()
 	c := newMesh(t, 3)

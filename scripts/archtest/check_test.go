@@ -44,7 +44,7 @@ func TestViolationsAreReported(t *testing.T) {
 
 type reporter func(format string, args ...any)
 
-// check returns all violations, sorted.
+// check returns the files' violations of the rules in rules_test.go, sorted.
 func check(files []file) (problems []string) {
 	report := func(format string, args ...any) { problems = append(problems, fmt.Sprintf(format, args...)) }
 	checkImports(files, report)

@@ -5,7 +5,7 @@ import "regexp"
 // allowedImports maps each package to the packages of this module that it may import. $name
 // stands for all packages of a group.
 var allowedImports = map[string]string{
-	// The binary. Commands reach a node through the SDK alone.
+	// The signet binary. Its client commands talk to a node only through the SDK.
 	"cmd/signet": `$sdk cmd/signet/authcmd cmd/signet/benchcmd cmd/signet/buildinfo
 		cmd/signet/cli cmd/signet/jwtcmd cmd/signet/offline cmd/signet/operatorcmd
 		cmd/signet/server cmd/signet/transitcmd`,
@@ -24,10 +24,10 @@ var allowedImports = map[string]string{
 		seal/wrap`,
 	"cmd/signet/transitcmd": "$sdk cmd/signet/cli cmd/signet/keyfile",
 
-	// HTTP.
+	// The HTTP layer.
 	"api": "$areas client/savedtext client/wire kms kms/errs",
 
-	// Operations.
+	// Packages that implement the API's operations.
 	"kms": `$areas audit kms/internal/config kms/internal/credential kms/internal/node
 		kms/internal/scheduler kms/state/stateerr`,
 	"kms/auth":               "$base $state $core client/redact kms/quota",
@@ -42,7 +42,7 @@ var allowedImports = map[string]string{
 	"kms/sys":     "$base $state $core kms/auth kms/sealing",
 	"kms/transit": "$base $state $core kms/internal/keyring kms/internal/pass kms/jose",
 
-	// Below the operations.
+	// Lower-level packages that the operations are built on.
 	"kms/backup":              "",
 	"kms/clock":               "",
 	"kms/errs":                "client/wire",
@@ -123,8 +123,8 @@ var groups = map[string]string{
 // restricted lists identifiers that only some files may use.
 var restricted = []struct {
 	reason string
-	uses   string   // regular expression for "import/path.Name"
-	only   []string // path prefixes
+	uses   string   // regular expression that matches the identifiers, written as "import/path.Name"
+	only   []string // path prefixes of the files that may use the identifiers
 }{
 	{
 		"private keys stay in the keyring",
@@ -133,12 +133,12 @@ var restricted = []struct {
 			`|^golang.org/x/crypto/(ed25519|curve25519|nacl|ssh)|^github.com/(tink-crypto|google/tink|cloudflare/circl/(sign|kem|dh))`,
 		[]string{
 			"kms/internal/keyring/",
-			"kms/internal/clusterca/",       // the key of the cluster CA
-			"raftstore/identity.go",         // the node's TLS key
+			"kms/internal/clusterca/",       // handles the key of the cluster CA
+			"raftstore/identity.go",         // handles the node's TLS key
 			"client/import.go",              // wraps a user's key for import
-			"client/savedtext/file.go",      // TLS keys of listeners and clients
-			"cmd/signet/keyfile/formats.go", // a user's key, before it is wrapped for import
-			"scripts/benchfloor/",           // throwaway keys
+			"client/savedtext/file.go",      // loads the TLS keys of listeners and clients
+			"cmd/signet/keyfile/formats.go", // parses a user's key file for import
+			"scripts/benchfloor/",           // generates throwaway keys for benchmarks
 		},
 	},
 	{"only the gate checks policy first", `^kms/internal/pass\.Mint$`, []string{"kms/internal/gate/"}},
@@ -146,7 +146,7 @@ var restricted = []struct {
 	{"math/rand is predictable", `^math/rand`, []string{"client/retry.go"}},
 }
 
-// pure lists the path prefixes of packages whose results depend on their arguments alone.
+// pure lists, by path prefix, the packages that must be deterministic and free of side effects.
 var pure = []string{"kms/state/", "kms/policy/", "kms/jose/", "kms/backup/", "raftstore/lease/"}
 
 // impure matches the identifiers that pure packages may not use.
@@ -160,5 +160,5 @@ var impure = regexp.MustCompile(`^go$|^(net|log)\.|^fmt\.(Print|Scan)` +
 const (
 	maxFileLines    = 500
 	maxPackageLines = 6000
-	maxMethods      = 60 // declared on one type
+	maxMethods      = 60 // maximum number of methods on one type
 )

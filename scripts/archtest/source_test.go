@@ -17,7 +17,7 @@ const module = "github.com/signet-kms/signet/"
 type file struct {
 	path, pkg string
 	lines     int
-	imports   []string // packages of this module
+	imports   []string // imported packages that belong to this module
 	uses      []string // "import/path.Name" for each imported identifier, "go" for a go statement
 	receivers []string // the receiver type of each method
 }

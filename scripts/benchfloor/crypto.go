@@ -30,7 +30,7 @@ type keys struct {
 	ed25519 ed25519.PrivateKey
 	rsa     *rsa.PrivateKey // 2048 bits
 	aead    cipher.AEAD     // AES-256-GCM
-	mac     []byte          // 32 bytes
+	mac     []byte          // 32-byte HMAC key
 }
 
 func makeKeys() (*keys, error) {
@@ -46,7 +46,7 @@ func makeKeys() (*keys, error) {
 		return nil, err
 	}
 	secret := make([]byte, 32)
-	_, _ = rand.Read(secret) // never fails
+	_, _ = rand.Read(secret) // crypto/rand.Read never fails
 	_, _ = rand.Read(k.mac)
 	block, err := aes.NewCipher(secret)
 	if err != nil {
@@ -105,7 +105,7 @@ func (k *keys) verify(input []byte, signature string) (bool, error) {
 
 func (k *keys) encrypt(plaintext []byte) string {
 	nonce := make([]byte, k.aead.NonceSize(), k.aead.NonceSize()+len(plaintext)+k.aead.Overhead())
-	_, _ = rand.Read(nonce) // never fails
+	_, _ = rand.Read(nonce) // crypto/rand.Read never fails
 	return prefix + base64.StdEncoding.EncodeToString(k.aead.Seal(nonce, nonce, plaintext, nil))
 }
 

@@ -43,7 +43,7 @@ type results struct {
 // type, named after the type.
 type handler struct {
 	keys      *keys
-	responses map[string][]byte // key → response to GET <mount>/keys/<key>
+	responses map[string][]byte // key name → response body for GET <mount>/keys/<key>
 	jwks      []byte
 }
 
@@ -71,7 +71,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	verb, key, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/v1/transit/"), "/")
 	w.Header().Set("Content-Type", "application/json")
 	if verb == "keys" {
-		_, _ = w.Write(h.responses[key]) // the client is gone if this fails
+		_, _ = w.Write(h.responses[key]) // a write error only means that the client has disconnected
 		return
 	}
 	if r.URL.Path == "/issuers/"+issuerName+"/jwks.json" {

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// Settings of the only issuer.
+// Settings of the single JWT issuer that benchfloor serves.
 const (
-	issuerName = "jwt-es256" // signs with the ecdsa-p256 key
+	issuerName = "jwt-es256" // this issuer signs with the ecdsa-p256 key
 	issuerURL  = "https://jwt-es256.example"
 	issuerKID  = "floor"
 	tokenType  = "at+jwt"
@@ -62,7 +62,7 @@ func (k *keys) issue(body []byte) (any, error) {
 		return nil, err
 	}
 	id := make([]byte, 16)
-	_, _ = rand.Read(id) // never fails
+	_, _ = rand.Read(id) // crypto/rand.Read never fails
 	now := time.Now()
 	out := issued{JTI: base64.RawURLEncoding.EncodeToString(id), KID: issuerKID, Expires: now.Add(ttl).UTC().Truncate(time.Second)}
 	claims := map[string]any{
@@ -121,7 +121,7 @@ func (k *keys) verified(rq tokenRequest) (*answer[checked], error) {
 	if len(parts) != 3 {
 		return nil, errToken
 	}
-	var raw [2][]byte // header and claims
+	var raw [2][]byte // the token's decoded header and claims
 	for i, part := range parts[:2] {
 		var err error
 		if raw[i], err = base64.RawURLEncoding.DecodeString(part); err != nil {

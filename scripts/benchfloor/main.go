@@ -69,7 +69,8 @@ func run(args []string, stdout io.Writer) error {
 	return nil
 }
 
-// chooseHandler returns the handler for the selected mode, or nil if that mode does not serve.
+// chooseHandler returns the HTTP handler that the flags select. It returns nil with -raw, which
+// runs no server.
 func chooseHandler(rf raftFlags, raw int) (http.Handler, error) {
 	if rf.id != "" {
 		return newWriter(rf)

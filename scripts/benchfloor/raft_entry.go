@@ -8,10 +8,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// noise returns n random bytes, which are incompressible like encrypted commands.
+// noise returns n random bytes, which stand in for an encrypted raft command.
 func noise(n int) []byte {
 	b := make([]byte, n)
-	_, _ = rand.Read(b) // never fails
+	_, _ = rand.Read(b) // crypto/rand.Read never fails
 	return b
 }
 

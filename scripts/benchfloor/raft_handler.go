@@ -71,13 +71,13 @@ type lines struct {
 
 	mu      sync.Mutex // guards the fields below
 	buf     []byte
-	group   *group // the callers waiting for buf; nil if buf is empty
+	group   *group // the callers waiting for buf to be synced; nil if buf is empty
 	writing bool
 	idle    sync.Cond
 }
 
 type group struct {
-	done chan struct{} // closed once err is set
+	done chan struct{} // closed when the group's write has finished and err is set
 	err  error
 }
 
@@ -95,7 +95,7 @@ func (l *lines) append(b []byte) error {
 	l.mu.Lock()
 	l.buf = append(l.buf, b...)
 	g := l.group
-	if g != nil { // the caller that created the group writes our line too
+	if g != nil { // another caller is about to write the buffer, including our line
 		l.mu.Unlock()
 		<-g.done
 		return g.err

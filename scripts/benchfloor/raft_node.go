@@ -91,7 +91,7 @@ func openTransport(f raftFlags, peers []peer) (raft.Transport, error) {
 		return nil, err
 	}
 	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: s, Logger: hclog.NewNullLogger(), MaxPool: 3, Timeout: 10 * time.Second, MaxRPCsInFlight: 1, // same as raftstore
+		Stream: s, Logger: hclog.NewNullLogger(), MaxPool: 3, Timeout: 10 * time.Second, MaxRPCsInFlight: 1, // these settings match package raftstore
 	}), nil
 }
 

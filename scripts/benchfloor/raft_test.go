@@ -162,7 +162,7 @@ func TestStreamsAreForTheFloorAlone(t *testing.T) {
 			if err != nil {
 				return
 			}
-			_, _ = c.Write([]byte("hello")) // triggers the handshake
+			_, _ = c.Write([]byte("hello")) // writing triggers the TLS handshake
 			_ = c.Close()
 		}
 	}()

@@ -7,13 +7,13 @@ type aimKind int
 
 const (
 	noAim    aimKind = iota
-	ratioAim         // node / floor ≤ limit
-	overAim          // node ≤ floor + limit µs
-	rawAim           // node ≤ raw signature + limit µs
-	batchAim         // node ≤ batchFactor × floor + limit µs
+	ratioAim         // node CPU / floor CPU ≤ limit
+	overAim          // node CPU ≤ floor CPU + limit µs
+	rawAim           // node CPU ≤ CPU of ecdsa.Sign alone + limit µs
+	batchAim         // node CPU ≤ batchFactor × floor CPU + limit µs
 )
 
-// batchFactor is the allowed cost of a batch relative to the bare handler.
+// batchFactor is the allowed ratio of a node's CPU time to benchfloor's for batch requests.
 const batchFactor = 1.3
 
 // aim is the performance goal of an operation. The zero value means no goal.
@@ -27,7 +27,7 @@ type aim struct {
 type pair struct {
 	Server float64 `json:"server_us"`
 	Floor  float64 `json:"floor_us"`
-	Raw    float64 `json:"raw_us,omitempty"` // cost of the signature itself; rawAim only
+	Raw    float64 `json:"raw_us,omitempty"` // CPU time of ecdsa.Sign alone; measured only for rawAim
 }
 
 func (p pair) ratio() float64 {
@@ -39,7 +39,8 @@ func (p pair) ratio() float64 {
 
 func (p pair) overhead() float64 { return p.Server - p.Floor }
 
-// excess returns the amount by which p misses the aim. Zero or less means that it is met.
+// excess returns the amount by which measurement p misses the goal. Zero or less means that the
+// goal is met.
 func (a aim) excess(p pair) float64 {
 	switch a.kind {
 	case ratioAim:
@@ -54,7 +55,7 @@ func (a aim) excess(p pair) float64 {
 	return 0
 }
 
-// judge describes the aim and reports whether the median pair meets it.
+// judge returns a description of the goal, and reports whether the median measurement meets it.
 func (a aim) judge(pairs []pair) (text string, ok bool) {
 	if a.kind == noAim || len(pairs) == 0 {
 		return "", true
@@ -73,7 +74,7 @@ func (a aim) judge(pairs []pair) (text string, ok bool) {
 	return text, ok
 }
 
-// verdict returns the table cell for a met or missed aim.
+// verdict returns the table cell that shows whether a performance goal was met.
 func verdict(ok bool) string {
 	if ok {
 		return "ok"

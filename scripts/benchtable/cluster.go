@@ -77,7 +77,7 @@ func (c *cluster) join(ctx context.Context, id string, n *node) error {
 	return retry(ctx, "unsealing a node that joined", func() error { return n.unseal(ctx) })
 }
 
-// retry calls try every 10 ms until it succeeds or clusterTimeout has passed.
+// retry runs the callback every 10 ms until it succeeds or clusterTimeout has passed.
 func retry(ctx context.Context, label string, try func() error) error {
 	for end := time.Now().Add(clusterTimeout); ; {
 		err := try()

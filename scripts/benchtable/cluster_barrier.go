@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-const barrierLimit = 50 // ms
+const barrierLimit = 50 // allowed time for a key suspension to reach every node, in ms
 
 // barrier measures the revocation barrier: the time until a key's suspension has taken effect on
 // every node.

@@ -14,14 +14,14 @@ import (
 )
 
 const (
-	firstWriteLimit = 3000 // ms after the leader is killed
-	gapLimit        = 2000 // ms without a signature; equals the duration of a serving lease
+	firstWriteLimit = 3000 // allowed time from killing the leader to the first successful write, in ms
+	gapLimit        = 2000 // allowed pause in signing, in ms; equals the duration of a serving lease
 )
 
 // failoverTimes holds the times measured after one leader kill, in ms.
 type failoverTimes struct {
-	write   float64 // until the first successful write
-	removal float64 // until the first key rotation, which waits for the old serving leases to expire
+	write   float64 // time until the first successful write
+	removal float64 // time until the first key rotation, which waits for the old serving leases to expire
 	gaps    []float64
 }
 
@@ -97,9 +97,9 @@ func (c *cluster) killLeader(ctx context.Context, round int) (failoverTimes, err
 	return l, c.settle(ctx)
 }
 
-// firstWrites retries a key creation and a key rotation concurrently, on each survivor in turn. It
-// returns the time until each succeeded, in ms since begin. The first result is for the creation.
-// The second is for the rotation, which must wait for the old serving leases to expire.
+// firstWrites measures how soon writes succeed after the leader is killed. It concurrently retries
+// a key creation and a key rotation on the surviving nodes. It returns the time until the creation
+// succeeded and the time until the rotation succeeded, in ms since begin.
 func firstWrites(ctx context.Context, survivors []*node, begin time.Time, round int) (write, removal float64, err error) {
 	paths := []string{fmt.Sprintf("transit/keys/after-%d", round), "transit/keys/" + signingKey + "/rotate"}
 	took, failed := make([]float64, 2), make([]error, 2)

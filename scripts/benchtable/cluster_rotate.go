@@ -14,13 +14,14 @@ import (
 )
 
 const (
-	rotators       = 64 // concurrent writers
+	rotators       = 64 // number of clients that rotate keys concurrently
 	rotatedType    = "aes256-gcm96"
-	minRotateRatio = 0.7 // throughput relative to a bare handler on the same raft
+	minRotateRatio = 0.7 // required rotation throughput, as a fraction of benchfloor's write throughput
 )
 
-// clusterRotate compares rotation throughput with a bare handler, on one node and on three. The
-// handler syncs a log line, proposes an entry of the same size to raft, and syncs another line.
+// clusterRotate compares Signet's key rotation throughput with benchfloor's write throughput, on
+// one node and on three. benchfloor does only the I/O of a rotation: it commits one raft entry and
+// syncs two audit records.
 func (b *bench) clusterRotate(ctx context.Context) error {
 	b.progress("cluster-rotate: starting a lone node and a cluster")
 	n, c, err := b.startBoth(ctx, "cluster-rotate", "sync", `path "transit/*" { capabilities = ["create", "read", "update"] }`)
@@ -98,8 +99,8 @@ func rotation(addr, token, key string) exchange {
 	return keyExchange(target{addr: addr, token: token}, "POST", key, "/rotate", fewVersions)
 }
 
-// keysPerWriter returns the number of keys that each writer rotates in turn. Responses list a key's
-// versions, so there must be enough keys to keep those lists short.
+// keysPerWriter returns the number of keys that each client rotates in turn. A rotation's response
+// lists the key's versions, so spreading rotations over several keys keeps the responses small.
 func (b *bench) keysPerWriter() int { return max(1, min(16, int(8*b.load.length.Seconds()))) }
 
 // freshKeys makes the keys of all writers and returns the requests that rotate them.
@@ -134,7 +135,8 @@ func (b *bench) writeSizes(ctx context.Context, n *node) (entry, record int, err
 		return 0, 0, errors.New("a rotation wrote fewer than two audit records")
 	}
 	record = (after.bytes - before.bytes) / (after.lines - before.lines)
-	// Work on a copy, because the node has the file locked. The node is idle at this point.
+	// Copy the raft log, because the node has the original locked. Copying is safe while the node
+	// is idle.
 	log, err := os.ReadFile(filepath.Join(n.dir, "data", "raft", "raft.db"))
 	if err != nil {
 		return 0, 0, err
@@ -160,7 +162,7 @@ func lines(file string) (extent, error) {
 	return extent{strings.Count(string(text), "\n"), len(text)}, err
 }
 
-// raftFloor is a raft cluster of bare handlers.
+// raftFloor is a raft cluster of benchfloor processes, the baseline for write throughput.
 type raftFloor []*daemon.Process
 
 func (b *bench) startRaftFloor(ctx context.Context, size, entry, record int) (raftFloor, error) {

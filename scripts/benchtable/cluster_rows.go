@@ -10,13 +10,13 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/loadgen"
 )
 
-// clusterRow is a benchmark part that starts its own cluster.
+// clusterRow is a benchmark that starts its own cluster.
 type clusterRow struct {
 	name string
 	run  func(*bench, context.Context) error
 }
 
-// clusterRows returns the parts selected by -part cluster.
+// clusterRows returns the benchmarks that the flag "-part cluster" selects.
 func clusterRows() []clusterRow {
 	return []clusterRow{
 		{"cluster-sign", (*bench).clusterSign},
@@ -35,7 +35,7 @@ func clusterRowNames() []string {
 	return names
 }
 
-// expandCluster replaces "cluster" in names with the individual parts.
+// expandCluster replaces the entry "cluster" with the names of all cluster benchmarks.
 func expandCluster(names []string) []string {
 	if i := slices.Index(names, "cluster"); i >= 0 {
 		return slices.Concat(names[:i], clusterRowNames(), names[i+1:])
@@ -75,10 +75,10 @@ func (b *bench) startBoth(ctx context.Context, row, durability, policy string) (
 }
 
 const (
-	minSignRatio = 0.9              // signatures per CPU second, relative to a standalone node
-	signAudit    = "os"             // audit durability: signing does not wait for the disk
+	minSignRatio = 0.9              // a cluster's required signatures per CPU second, relative to a standalone node
+	signAudit    = "os"             // audit durability mode in which signing does not wait for the disk
 	idleSettle   = 2 * time.Second  // pause between the load and the idle measurement
-	idleTime     = 10 * time.Second // long enough for the 10 ms resolution of CPU times in /proc
+	idleTime     = 10 * time.Second // duration of the idle measurement; long, because /proc counts CPU in 10 ms steps
 )
 
 // clusterSign compares the CPU cost of a signature on a standalone node and on a cluster, then
@@ -121,8 +121,8 @@ func (b *bench) clusterSign(ctx context.Context) error {
 	return b.clusterIdle(ctx, n, c)
 }
 
-// signTurns alternates the same load between one standalone node, the cluster and all standalone
-// nodes.
+// signTurns runs the same signing load against three setups in turn: one standalone node, the
+// cluster, and three standalone nodes.
 func (b *bench) signTurns(ctx context.Context, o operation, lone []*node, c *cluster) ([][3]result, error) {
 	for _, n := range append(lone[:len(lone):len(lone)], c.nodes[0]) {
 		if err := n.makeKey(ctx, o.key, o.key); err != nil {
@@ -145,7 +145,7 @@ func (b *bench) signTurns(ctx context.Context, o operation, lone []*node, c *clu
 		b.progress("cluster-sign: turn %d of %d", i+1, b.pairs)
 		var t [3]result
 		l := b.load
-		l.conns *= clusterSize // each cluster node gets the usual number of connections
+		l.conns *= clusterSize // scale the number of connections with the number of nodes
 		for j := range t {
 			var err error
 			if t[j], err = l.runAll(ctx, targets[j], exchanges[j]); err != nil {
@@ -181,7 +181,7 @@ func (b *bench) clusterIdle(ctx context.Context, n *node, c *cluster) error {
 		return err
 	}
 	took := time.Since(begin)
-	var cost []float64 // ms of CPU per second
+	var cost []float64 // each node's idle CPU use, in ms per second
 	for i, n := range nodes {
 		now, err := cpuTime(n.Pid())
 		if err != nil {

@@ -57,7 +57,7 @@ func (b *bench) unseals(ctx context.Context, name string, nodes []*node) ([]floa
 		if err := n.start(ctx); err != nil {
 			return nil, err
 		}
-		if err := loadgen.Sleep(ctx, time.Second); err != nil { // let it reconnect, as it would before an operator enters a share
+		if err := loadgen.Sleep(ctx, time.Second); err != nil { // give the node time to reconnect before it is unsealed
 			return nil, err
 		}
 		took, err := n.firstSignature(ctx, signingKey)

@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-// comparison measures one operation under two conditions. The second should not cost more than the
-// first.
+// comparison holds the cost of one operation in two setups, such as an empty node and a full one.
+// The goal is that the second setup costs little more than the first.
 type comparison struct {
 	Name     string     `json:"operation"`
 	P50      [2]float64 `json:"p50_us"`
@@ -19,11 +19,11 @@ type comparison struct {
 	Note     string     `json:"note,omitempty"`
 }
 
-// turn holds consecutive measurements of the two conditions.
+// turn is one round of a comparison. It holds one measurement of each of the two setups.
 type turn [2]result
 
-// compare computes medians over turns. The aim is met if neither the latency ratio nor the CPU
-// ratio exceeds limit.
+// compare summarizes the rounds of a comparison by their medians. The goal is met if neither the
+// latency ratio nor the CPU ratio exceeds limit.
 func compare(name string, turns []turn, limit float64) comparison {
 	c := comparison{Name: name}
 	for i := range c.P50 {

@@ -11,23 +11,23 @@ import (
 	"time"
 )
 
-// config is the command line.
+// config holds the command-line options.
 type config struct {
-	signet, floor, ratio string // paths of programs
-	source               string // the checkout
-	keep                 string // where the "size" part keeps its populated node; optional
+	signet, floor, ratio string // paths of signet, benchfloor and the optional cross-check program
+	source               string // path of the Signet source tree
+	keep                 string // optional directory in which the "size" benchmark keeps its data between runs
 	about                string
-	tempDir              string // parent of the nodes' directory; "" means TMPDIR
+	tempDir              string // where to create the nodes' temporary directory; "" means TMPDIR
 	ops                  []operation
-	only                 []string // parts to run
+	only                 []string // names of the benchmarks to run
 	load                 load
 	pairs                int
 	versions             int
-	rotations            int // rotations per measurement in the "versions" part
+	rotations            int // key rotations per measurement in the "versions" benchmark
 	keys, tokens         int
-	restarts             int // number of restarts after a stop, and again after a kill
-	kills                int // leader kills
-	disables             int // number of key suspensions at the leader, and again at a follower
+	restarts             int // number of restarts to measure for each of clean stop and kill
+	kills                int // number of times the "failover" benchmark kills the leader
+	disables             int // number of key suspensions to send to each of leader and follower
 	jsonFile             string
 	markdown             bool
 }
@@ -103,7 +103,8 @@ func (c *config) absolute() error {
 	return nil
 }
 
-// choose parses -op and -part. -op without -part selects only the "operations" part.
+// choose selects the benchmarks to run from the -op and -part flags. If only -op is given, only the
+// "operations" benchmark runs.
 func (c *config) choose(ops, only string) error {
 	names := list(ops)
 	for _, o := range operations() {

@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// fillNodes starts the nodes for the "versions" and "loaded" parts. It populates them concurrently,
-// since most of the time is spent waiting for the disk.
+// fillNodes starts the nodes for the "versions" and "loaded" benchmarks. It populates them
+// concurrently, since most of the time is spent waiting for the disk.
 func (b *bench) fillNodes(ctx context.Context) error {
 	begin := time.Now()
 	var parts []func(context.Context) error
-	// Start the nodes here, outside the call to repeat below. That function cancels its context
-	// when it returns, which would kill any node started with that context.
+	// Start the nodes with the outer context. The context used for populating them is canceled
+	// afterwards, which would kill them.
 	if b.has("versions") {
 		n, err := startNode(ctx, b.signet, b.dir+"/versions", "os", versionsPolicy())
 		if err != nil {

@@ -16,9 +16,9 @@ import (
 
 const (
 	idleStarts  = 9
-	readyLimit  = 300 // ms
-	memoryLimit = 50  // MiB
-	matchLimit  = 3   // µs
+	readyLimit  = 300 // allowed startup time, in ms
+	memoryLimit = 50  // allowed memory of an idle node, in MiB
+	matchLimit  = 3   // allowed time to match a request to its route, in µs
 )
 
 // idlePart measures a development node's startup time and idle memory.

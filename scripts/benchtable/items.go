@@ -7,7 +7,7 @@ import (
 	"fmt"
 )
 
-// item is the result for one input.
+// item is the server's result for one input of a request.
 type item struct {
 	Signature  string `json:"signature"`
 	Ciphertext string `json:"ciphertext"`
@@ -45,8 +45,9 @@ func parseItems(body []byte, n int) ([]item, error) {
 
 var errWrong = errors.New("incorrect response")
 
-// requestBody builds a JSON body from shared fields and items. Items are JSON objects without their
-// braces. Without batch, the first item's fields go at the top level.
+// requestBody builds a JSON request body. params holds the fields that all items share, and each
+// item is a JSON object without its braces. If batch is false, the first item's fields go at the
+// top level.
 func requestBody(params string, items []string, batch bool) []byte {
 	var b bytes.Buffer
 	b.WriteByte('{')

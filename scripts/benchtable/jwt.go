@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-// JWT verbs, and the issuer settings that benchfloor hard-codes.
+// Names of the JWT operations, and issuer settings that must match those in benchfloor.
 const (
 	issuerName = "jwt-es256"
 	jwtSign    = "jwt/sign"

@@ -23,22 +23,22 @@ type target struct {
 // exchange is a request and the checks for its response.
 type exchange struct {
 	request []byte
-	form    []byte                  // appears once per item in a valid response
-	items   int                     // expected number of items
+	form    []byte                  // substring that a valid response contains once per item
+	items   int                     // expected number of items in the response
 	check   func(body []byte) error // verifies a response in full
 }
 
-// load describes a measurement. Each connection has one request in flight at a time.
+// load holds the settings of one load test. Each connection has one request in flight at a time.
 type load struct {
 	conns   int
-	private int           // exchanges reserved for each connection; 0 means all are shared
+	private int           // number of requests reserved for each connection; 0 means connections share all requests
 	warm    time.Duration // warm-up time, not measured
 	length  time.Duration
 
-	minOps int // minimum requests per connection, even if the time is up; 0 means 1
+	minOps int // minimum requests per connection, even if that makes the test run longer; 0 means 1
 }
 
-// result is the outcome of one load. An operation is one request.
+// result is the outcome of one load test. Each request counts as one operation.
 type result struct {
 	Ops    int64   `json:"ops"`
 	Rate   float64 `json:"ops_per_s"`
@@ -117,14 +117,15 @@ func totalCPU(targets []target) (total time.Duration, err error) {
 	return total, nil
 }
 
-// worker cycles through exchanges on one connection.
+// worker sends a list of requests on one connection, over and over.
 type worker struct {
 	conn      *httpConn
 	exchanges []exchange
 	next      int
 }
 
-// send performs the next exchange. Unless verify is set, it only counts the items in the response.
+// send sends the next request. If verify is true, it checks the response in full. Otherwise it only
+// counts the response's items.
 func (w *worker) send(verify bool) error {
 	e := &w.exchanges[w.next%len(w.exchanges)]
 	w.next++

@@ -18,7 +18,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-// startFloor builds and starts the bare handler.
+// startFloor builds and starts benchfloor, the baseline server.
 func startFloor(t *testing.T) target {
 	t.Helper()
 	p, err := start(t.Context(), t.TempDir(), program(t, floorBinary), "-life", "30m")
@@ -29,7 +29,8 @@ func startFloor(t *testing.T) target {
 	return target{addr: p.Address(), pid: p.Pid(), token: "none"}
 }
 
-// rewritingProxy returns a proxy to a server that rewrites the responses to POST requests.
+// rewritingProxy starts a proxy in front of a server. The proxy rewrites the responses to POST
+// requests.
 func rewritingProxy(t *testing.T, to target, change func(path string, body []byte) []byte) target {
 	t.Helper()
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: to.addr})
@@ -82,10 +83,10 @@ func TestWrongAnswersGetNoFigure(t *testing.T) {
 		return body
 	}
 	for _, o := range operations() {
-		if o.verb == jwks { // the proxy does not rewrite GET responses
+		if o.verb == jwks { // the JWKS is fetched with GET, which the proxy does not rewrite
 			continue
 		}
-		// Corrupt responses only after preparation.
+		// Leave responses intact until the benchmark has prepared its requests.
 		var armed atomic.Bool
 		server := rewritingProxy(t, floor, func(path string, body []byte) []byte {
 			if armed.Load() && strings.Contains(path, "/"+o.verb+"/") {
@@ -109,7 +110,7 @@ func TestOneAnswerForAllGetsNoFigure(t *testing.T) {
 	t.Parallel()
 	floor := startFloor(t)
 	for _, o := range operations() {
-		if o.verb == "verify" || o.verb == jwks { // their responses are identical anyway
+		if o.verb == "verify" || o.verb == jwks { // these operations always return the same response anyway
 			continue
 		}
 		var armed atomic.Bool
@@ -121,7 +122,7 @@ func TestOneAnswerForAllGetsNoFigure(t *testing.T) {
 			if first := old.Load(); armed.Load() && first != nil {
 				return *first
 			}
-			old.Store(&body) // the last body stored here answers the trial request that prepare sends
+			old.Store(&body) // remember the latest response, to replay it during the measurement
 			return body
 		})
 		exchanges, err := prepare(t.Context(), server, o)

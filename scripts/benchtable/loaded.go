@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	loadedLimit = 1.1                    // cost of a signature relative to an empty node
-	firstLimit  = 500 * time.Millisecond // from the unseal to the first signature
+	loadedLimit = 1.1                    // allowed cost of a signature on a full node, relative to an empty node
+	firstLimit  = 500 * time.Millisecond // allowed time from unsealing to the first signature
 	signingKey  = "ecdsa-p256"
 )
 
@@ -52,7 +52,8 @@ func (b *bench) loadedPart(ctx context.Context) error {
 	return nil
 }
 
-// restart measures several restarts of n. how is "stop" or "kill".
+// restart measures several restarts of n. The last argument, "stop" or "kill", selects how the node
+// is shut down.
 func (b *bench) restart(ctx context.Context, n *node, how string) error {
 	var ready, first, memory []float64
 	for i := range b.restarts {

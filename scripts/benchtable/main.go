@@ -13,10 +13,10 @@ import (
 	"time"
 )
 
-// bench is one run.
+// bench holds the state of one benchtable run.
 type bench struct {
 	config
-	dir      string // for the nodes; removed at the end
+	dir      string // temporary directory for the nodes' data
 	stderr   io.Writer
 	progress func(format string, args ...any)
 
@@ -24,7 +24,7 @@ type bench struct {
 
 	mu     sync.Mutex // guards out.Figures, which fillNodes appends to concurrently
 	out    report
-	errors []string // requests that failed
+	errors []string // descriptions of failed requests
 }
 
 func main() {
@@ -45,7 +45,8 @@ func main() {
 	}
 }
 
-// run measures and prints the report. A failed request is an error; a missed aim is not.
+// run runs the benchmarks and prints the report. It returns an error if a request failed, but not
+// if a performance goal was missed.
 func run(ctx context.Context, c config, stdout, stderr io.Writer) (err error) {
 	dir, err := os.MkdirTemp(c.tempDir, "signet-benchtable.")
 	if err != nil {
@@ -59,7 +60,7 @@ func run(ctx context.Context, c config, stdout, stderr io.Writer) (err error) {
 	}
 	failed := b.parts(ctx)
 	if ctx.Err() != nil {
-		failed = context.Cause(ctx) // any other error is a consequence of killing the servers
+		failed = context.Cause(ctx) // report the interruption, not the errors that it caused
 	}
 	b.out.About, b.out.How, b.out.Took = c.about, c.how(), time.Since(begin).Seconds()
 	b.out.versions, b.out.keys, b.out.tokens = c.versions, c.keys, c.tokens
@@ -76,7 +77,7 @@ func run(ctx context.Context, c config, stdout, stderr io.Writer) (err error) {
 	return failed
 }
 
-// parts runs the selected parts. Results from before an error are kept.
+// parts runs the selected benchmarks. If one fails, the earlier results stay in the report.
 func (b *bench) parts(ctx context.Context) error {
 	for _, p := range []struct {
 		name string

@@ -12,7 +12,8 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/loadgen"
 )
 
-// stopTimeout allows for the snapshot that a very large node takes when it stops.
+// stopTimeout is how long to wait for a process to exit. It is long because a large node writes a
+// snapshot when it stops.
 const stopTimeout = 5 * time.Minute
 
 // start runs a server in dir. Canceling ctx kills it.
@@ -20,14 +21,14 @@ func start(ctx context.Context, dir, binary string, args ...string) (*daemon.Pro
 	return daemon.Start(ctx, daemon.Options{Binary: binary, Args: args, Dir: dir})
 }
 
-// node is a signet server that a single share unseals.
+// node is a Signet server under test. It has a single unseal share.
 type node struct {
 	*daemon.Process
 	binary, dir      string
 	config           daemon.Config
 	share, rootToken string
-	token            string         // has the policy "bench"
-	root             *daemon.Client // sends rootToken to the current process
+	token            string         // token for the measured requests, with the policy "bench"
+	root             *daemon.Client // client that uses the root token; replaced at each restart
 }
 
 // singleNode returns a standalone node that has not been started.

@@ -5,17 +5,17 @@ import (
 	"strings"
 )
 
-// operation is a row of the operations table.
+// operation describes one kind of request to benchmark, such as an ES256 signature.
 type operation struct {
-	name    string // name for -op
+	name    string // name that selects this operation in the -op flag
 	verb    string
-	key     string // key name; equals keyType in the operations table
+	key     string // name of the key to use; usually the same as keyType
 	keyType string
-	padding string // RSA only
+	padding string // signature padding, for RSA keys only
 	version int    // signing key version; 0 means the latest
 	batch   int    // items per request; 0 means no batching
 	audit   []string
-	aims    []aim // aims[i] is the goal with audit durability audit[i]
+	aims    []aim // performance goals, one for each durability mode in the audit field
 }
 
 const batchSize = 100
@@ -59,7 +59,7 @@ func batch(name, verb, key string, aims ...aim) operation {
 	return o
 }
 
-// aimWith returns the aim for the given audit durability.
+// aimWith returns the operation's performance goal under the given audit durability mode.
 func (o *operation) aimWith(durability string) aim {
 	for i, d := range o.audit {
 		if d == durability && i < len(o.aims) {
@@ -89,8 +89,8 @@ func (o *operation) params(verb string) string {
 	return b.String()
 }
 
-// benchPolicy returns the minimal policy for ops. If ratio is set, it also covers the -ratio
-// program.
+// benchPolicy returns the minimal ACL policy that allows ops. If ratio is true, the policy also
+// allows the requests of the external cross-check program (the -ratio flag).
 func benchPolicy(ops []operation, ratio bool) string {
 	var b strings.Builder
 	seen := map[string]bool{}

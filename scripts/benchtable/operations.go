@@ -9,23 +9,23 @@ import (
 	"time"
 )
 
-// opFigures holds the cost of an operation on a node and on the bare handler, in µs of CPU per
-// item.
+// opFigures holds the cost of an operation on a node and on benchfloor, the baseline server. Costs
+// are in µs of CPU per item.
 type opFigures struct {
 	Name   string  `json:"operation"`
 	Audit  string  `json:"audit"` // durability of the node's audit log
-	Items  int     `json:"items"` // per request
+	Items  int     `json:"items"` // number of items per request
 	Server spread  `json:"server_us"`
 	Floor  spread  `json:"floor_us"`
 	Over   spread  `json:"over_us"`
 	Ratio  spread  `json:"ratio"`
 	Rate   float64 `json:"server_items_per_s"`
-	P50    float64 `json:"server_p50_us"` // per request
+	P50    float64 `json:"server_p50_us"` // median request latency
 	P99    float64 `json:"server_p99_us"`
 	Errors int64   `json:"errors"`
 	Aim    string  `json:"aim,omitempty"`
 	OK     bool    `json:"ok"`
-	Note   string  `json:"note,omitempty"` // why there are no figures
+	Note   string  `json:"note,omitempty"` // reason why the operation was not measured, if any
 	Pairs  []pair  `json:"pairs,omitempty"`
 }
 
@@ -80,7 +80,7 @@ func (b *bench) withDurability(ctx context.Context, durability string, ops []ope
 	return n.stop()
 }
 
-// measure alternates the load between a node and the bare handler.
+// measure benchmarks one operation, alternating between a node and benchfloor, the baseline server.
 func (b *bench) measure(ctx context.Context, n *node, floor target, o operation, durability string) (opFigures, error) {
 	f := opFigures{Name: o.name, Audit: durability, Items: o.itemsPerRequest(), OK: true}
 	nodeExchanges, err := b.prepareNode(ctx, n, o)
@@ -139,8 +139,8 @@ func (b *bench) prepareNode(ctx context.Context, n *node, o operation) ([]exchan
 	return prepare(ctx, n.target(), o)
 }
 
-// rawSignatures is the number of signatures per raw measurement. They take half a second of CPU, so
-// process startup is negligible.
+// rawSignatures is the number of signatures used to time ecdsa.Sign alone. They take half a second
+// of CPU, so process startup is negligible.
 const rawSignatures = 20000
 
 // raw returns the CPU time of one ecdsa.Sign in µs, with all cores signing as on a busy server.

@@ -31,7 +31,7 @@ func TestStat(t *testing.T) {
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
 		t.Skip("there is no /proc")
 	}
-	for begin := time.Now(); time.Since(begin) < time.Minute; { // spin until a tick of CPU time is used
+	for begin := time.Now(); time.Since(begin) < time.Minute; { // spin until /proc shows nonzero CPU time
 		if cpu, err := cpuTime(os.Getpid()); err != nil || cpu > 0 {
 			break
 		}

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	inputSize = 255 // bytes; a multiple of 3, so that base64 needs no padding
+	inputSize = 255 // bytes per input; a multiple of 3, so that base64 needs no padding
 	sameSize  = 240 // length of the prefix that all inputs share
 	poolSize  = 128 // number of inputs, and of distinct non-batch requests
 	poolBatch = 8   // number of distinct batch requests
@@ -22,7 +22,7 @@ const (
 // inputs returns distinct random inputs to sign or encrypt.
 func inputs() [][]byte {
 	same := make([]byte, sameSize)
-	_, _ = rand.Read(same) // never fails
+	_, _ = rand.Read(same) // crypto/rand.Read never fails
 	out := make([][]byte, poolSize)
 	for i := range out {
 		out[i] = fmt.Appendf(append([]byte{}, same...), "%0*d", inputSize-sameSize, i)
@@ -38,7 +38,7 @@ type preparer struct {
 	api    *daemon.Client
 	token  string
 	inputs [][]byte
-	items  []string // request item for each input
+	items  []string // JSON request fields for each input
 	good   []string // expected result for each input, if deterministic
 	public map[string]string
 }
@@ -55,7 +55,7 @@ func prepare(ctx context.Context, t target, o operation) ([]exchange, error) {
 	}
 	var out []exchange
 	for first := range map[bool]int{true: poolBatch, false: poolSize}[o.batch > 0] {
-		which := []int{first} // indexes into p.inputs
+		which := []int{first} // this request's inputs, as indexes into p.inputs
 		for len(which) < o.batch {
 			which = append(which, (which[len(which)-1]+1)%poolSize)
 		}
@@ -74,7 +74,7 @@ func (p *preparer) post(ctx context.Context, verb string, body []byte) ([]byte, 
 	return out, err
 }
 
-// batch applies verb to all inputs in one request.
+// batch sends all inputs in one batch request to the endpoint named by verb, such as "sign".
 func (p *preparer) batch(ctx context.Context, verb, member string) ([]item, error) {
 	items := make([]string, len(p.inputs))
 	for i, in := range p.inputs {

@@ -10,8 +10,8 @@ import (
 	"syscall"
 )
 
-// independent cross-checks es256-sign with an external program, which has its own load generator
-// and bare handler.
+// independent repeats the es256-sign benchmark with an external program, as a cross-check. That
+// program has its own load generator and baseline server.
 func (b *bench) independent(ctx context.Context, n *node, durability string) (opFigures, error) {
 	seconds := max(1, int(b.load.length.Seconds()))
 	cmd := exec.CommandContext(ctx, b.ratio, n.URL, fmt.Sprint(n.Pid()), fmt.Sprint(b.pairs), fmt.Sprint(seconds), fmt.Sprint(b.load.conns))

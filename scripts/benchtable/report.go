@@ -9,7 +9,7 @@ import (
 
 // report holds all results of a run. It is also the -json format.
 type report struct {
-	About      string       `json:"about"` // machine, commit
+	About      string       `json:"about"` // description of the machine and the commit that were measured
 	How        string       `json:"how"`
 	Took       float64      `json:"took_s"`
 	Operations []opFigures  `json:"operations,omitempty"`
@@ -27,9 +27,9 @@ type figure struct {
 	Name  string  `json:"name"`
 	Unit  string  `json:"unit"`
 	Value spread  `json:"value"`
-	Aim   float64 `json:"aim,omitempty"`       // upper limit; 0 means none
-	Least float64 `json:"aim_least,omitempty"` // lower limit; 0 means none
-	Worst bool    `json:"aim_worst,omitempty"` // Aim applies to the maximum instead of the median
+	Aim   float64 `json:"aim,omitempty"`       // highest acceptable value; 0 means no limit
+	Least float64 `json:"aim_least,omitempty"` // lowest acceptable value; 0 means no limit
+	Worst bool    `json:"aim_worst,omitempty"` // if true, Aim limits the maximum instead of the median
 	OK    bool    `json:"ok"`
 }
 

@@ -36,8 +36,8 @@ func program(t *testing.T, build func() (string, error)) string {
 	return path
 }
 
-// runWith runs benchtable with the smallest counts, overridden by args, and returns its output. It
-// fails the test if the run leaves files behind.
+// runWith runs benchtable with minimal workloads and returns its output. Flags in args override
+// those settings. It fails the test if the run leaves files behind.
 func runWith(ctx context.Context, t *testing.T, progress io.Writer, args ...string) (string, error) {
 	t.Helper()
 	c, err := parseFlags(append([]string{

@@ -16,14 +16,14 @@ import (
 )
 
 const (
-	sizeMemoryLimit = 1.5 // peak memory during writes, as a multiple of the memory after a restart
-	sizeTimeLimit   = 5   // seconds to seal or stop
-	sizeWriteShare  = 14  // create one token per 14 stored, enough to trigger a snapshot at a million tokens
-	sizeLastWrites  = 600 // writes just before stopping, so that the node takes a snapshot at shutdown
+	sizeMemoryLimit = 1.5 // allowed peak memory during writes, as a multiple of the memory after a restart
+	sizeTimeLimit   = 5   // allowed time to seal or stop the node, in seconds
+	sizeWriteShare  = 14  // the write test adds 1/14 more tokens, which triggers a snapshot at a million tokens
+	sizeLastWrites  = 600 // number of writes just before stopping, so that the node takes a snapshot at shutdown
 )
 
-// sizeAccess holds the credentials of the populated node. It is saved last, and so marks the
-// directory as complete.
+// sizeAccess holds the credentials of the node that the "size" benchmark populates. They are saved
+// to a file afterwards, so the file's presence shows that populating finished.
 type sizeAccess struct {
 	Share, Root, Token string
 	Keys, Tokens       int

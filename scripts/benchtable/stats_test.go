@@ -47,7 +47,7 @@ func TestQuantile(t *testing.T) {
 	}
 }
 
-// Each kind of aim is tested just inside and just outside its limit.
+// Each kind of performance goal is tested just inside and just outside its limit.
 func TestAims(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -67,7 +67,7 @@ func TestAims(t *testing.T) {
 		"batch missed":   {aim{batchAim, 4}, pair{Server: 17.1, Floor: 10}, false, "≤ 1.3 × floor + 4 µs"},
 		"floor of no µs": {aim{ratioAim, 1.5}, pair{Server: 10}, true, "ratio ≤ 1.5"},
 	} {
-		// The median pair decides.
+		// Add an outlier on each side. Only the median measurement may affect the verdict.
 		pairs := []pair{{Server: 1e6, Floor: 1, Raw: c.pair.Raw}, c.pair, {Server: -1e6, Floor: 1, Raw: c.pair.Raw}}
 		if text, ok := c.aim.judge(pairs); text != c.text || ok != c.ok {
 			t.Errorf("%s: %q, %v", name, text, ok)

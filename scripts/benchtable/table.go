@@ -12,7 +12,7 @@ type table struct {
 	title string
 	head  []string
 	rows  [][]string
-	notes []string // printed below the table; explain missing rows
+	notes []string // explanations of missing rows, printed below the table
 }
 
 // tables returns the report's non-empty tables.
@@ -87,7 +87,7 @@ func figuresTable(title string, figures []figure) table {
 	return t
 }
 
-// text formats a spread, as a single number if all values are equal.
+// text formats s as "median (min to max)", or as a single number if all three are equal.
 func (s spread) text(digits int) string {
 	if s.Min == s.Max {
 		return fmt.Sprintf("%.*f", digits, s.Median)

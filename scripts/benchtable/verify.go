@@ -33,14 +33,14 @@ func publicKeys(ctx context.Context, a *daemon.Client, key string, version int) 
 	if err := a.Call(ctx, "GET", path, nil, &k); err != nil {
 		return nil, err
 	}
-	out := map[string]string{} // version → PEM or base64
+	out := map[string]string{} // version → public key in PEM or base64
 	for v, p := range k.Data.Keys {
 		out[v] = p.PublicKey
 	}
 	return out, nil
 }
 
-// split takes vault:v<version>:<data> apart.
+// split parses a string of the form vault:v<version>:<data>.
 func split(text string) (version, data string, err error) {
 	rest, ok := strings.CutPrefix(text, "vault:v")
 	version, data, found := strings.Cut(rest, ":")
@@ -59,7 +59,7 @@ func checkSignature(keyType, padding, public string, message []byte, data string
 	case keyType == "ed25519":
 		algorithm = x509.PureEd25519
 	case keyType == "rsa-2048" && padding == "pss":
-		algorithm = x509.SHA256WithRSAPSS // a salt as long as the hash
+		algorithm = x509.SHA256WithRSAPSS // this algorithm expects a salt as long as the hash
 	case keyType == "rsa-2048":
 		algorithm = x509.SHA256WithRSA
 	}
@@ -84,7 +84,7 @@ func checkSignature(keyType, padding, public string, message []byte, data string
 	return nil
 }
 
-// derOf turns r and s, 32 bytes each (RFC 7518, section 3.4), into DER.
+// derOf converts an ECDSA signature from the JWS format (RFC 7518, section 3.4) to DER.
 func derOf(sig []byte) ([]byte, error) {
 	if len(sig) != 64 {
 		return nil, fmt.Errorf("%w: a signature of %d bytes, want 64", errWrong, len(sig))
@@ -92,7 +92,7 @@ func derOf(sig []byte) ([]byte, error) {
 	return asn1.Marshal(struct{ R, S *big.Int }{new(big.Int).SetBytes(sig[:32]), new(big.Int).SetBytes(sig[32:])})
 }
 
-// parsePublic reads PEM, or the bare 32 bytes of Ed25519 in base64.
+// parsePublic parses a public key, given as PEM or as a raw Ed25519 key in base64.
 func parsePublic(text string) (any, error) {
 	if block, _ := pem.Decode([]byte(text)); block != nil {
 		return x509.ParsePKIXPublicKey(block.Bytes)

@@ -10,7 +10,7 @@ import (
 
 const (
 	fewVersions  = 2
-	versionLimit = 1.2 // cost relative to a key with two versions
+	versionLimit = 1.2 // allowed cost of using a key with many versions, relative to a key with two
 	versionTurns = 5
 	versionConns = 4
 )
@@ -94,7 +94,7 @@ func (b *bench) byVersions(ctx context.Context, l load, t target, o operation, s
 	return compare(o.name, turns, versionLimit), err
 }
 
-// turns measures two conditions alternately.
+// turns runs the load test alternately against two setups, and returns the results of each round.
 func (b *bench) turns(ctx context.Context, name string, l load, targets [2]target, both [2][]exchange) ([]turn, error) {
 	var turns []turn
 	for range b.pairs {
@@ -134,7 +134,7 @@ func keyExchange(t target, method, key, suffix string, versions int) exchange {
 	}
 }
 
-// versionsPolicy returns the policy for the "versions" part.
+// versionsPolicy returns the ACL policy for the "versions" benchmark.
 func versionsPolicy() string {
 	return `path "transit/keys/+" { capabilities = ["read"] }
 path "transit/keys/+/rotate" { capabilities = ["update"] }

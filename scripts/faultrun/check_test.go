@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// finish stops the clients and checks their history. If pictures is set, porcupine's visualization
-// is written to that directory.
+// finish stops the clients and checks their history. Its argument is an optional directory for the
+// linearizability checker's visualization.
 func (r *run) finish(pictures string) {
 	r.t.Helper()
 	r.settle()
@@ -61,7 +61,7 @@ func (r *run) checkNothingLost() {
 		}
 		for _, v := range r.revoked {
 			alive, known, reply := v.use(n)
-			for try := 0; !known && try < 50; try++ { // the node may be waiting for a leader
+			for try := 0; !known && try < 50; try++ { // retry, since the node may be waiting for a leader
 				time.Sleep(100 * time.Millisecond)
 				alive, known, reply = v.use(n)
 			}
@@ -89,7 +89,7 @@ func (r *run) checkDigests() {
 				return false
 			}
 		}
-		if len(at) > 1 { // different indexes are fine; different digests at one index are not
+		if len(at) > 1 { // the nodes differ, which is fine only if they are at different log indexes
 			indexes := map[string]bool{}
 			for k := range at {
 				index, _, _ := strings.Cut(k, " ")
@@ -128,7 +128,7 @@ func (r *run) checkAudit() {
 			case rec.Type == "outcome" && rec.Outcome == "ok":
 				logs[n][rec.RequestID] |= 2
 			case rec.Outcome == "ok" && rec.Fields["idempotent"] == "repeated":
-				logs[n][rec.RequestID] = 3 // an idempotent replay; the original request has the records
+				logs[n][rec.RequestID] = 3 // count a replayed request as complete: its first attempt wrote both records
 			}
 		}
 	}

@@ -48,7 +48,7 @@ func (c *client) send(n *apitest.Node, method, path, token string, body any, hea
 var errUnknown = errors.New("the outcome of the write is unknown")
 
 // write retries a write on random nodes, with one Idempotency-Key, until its outcome is known. The
-// result named once is true if only the final attempt can have taken effect.
+// boolean result is true if all attempts before the last certainly had no effect.
 func (c *client) write(path string, body any) (reply apitest.Reply, by *apitest.Node, once bool, err error) {
 	c.seq++
 	key := fmt.Sprintf("%d-%d-%d", c.r.h.began.UnixNano(), c.id, c.seq)
@@ -113,7 +113,7 @@ func (c *client) change(key, kind string, arg int64) {
 	if err == nil {
 		o.ret, o.node = c.r.h.now(), by.ID()
 		o.version, o.min = number(r, "data", "latest_version"), number(r, "data", "min_decryption_version")
-		o.shown = once && o.version > 0 // a replayed response may show a later state than this write produced
+		o.shown = once && o.version > 0 // trust the values only if the response cannot be a replay, which may show later writes
 		c.r.seen(key, o.version)
 	}
 	c.r.h.add(o)
@@ -249,7 +249,7 @@ func (c *client) signWorkload() {
 // gaps records when requests succeeded, to measure outages.
 type gaps struct {
 	mu sync.Mutex
-	at map[string][]success // by node
+	at map[string][]success // node id → successful requests
 }
 
 // success holds the start and end of a successful request.

@@ -14,13 +14,13 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// direct sends requests without going through apitest, which keeps every response for its audit and
-// leak checks. It is for scenarios that send tens of thousands of requests.
+// direct is a lightweight HTTP client for scenarios that send tens of thousands of requests. The
+// apitest client is unsuitable for those, because it keeps every response in memory.
 type direct struct {
 	r     *run
 	http  map[*apitest.Node]*http.Client
 	nodes []*apitest.Node
-	urls  map[*apitest.Node]string // stable across restarts
+	urls  map[*apitest.Node]string // each node's base URL, which stays the same across restarts
 }
 
 func newDirect(r *run) *direct {
@@ -41,14 +41,14 @@ func (d *direct) send(n *apitest.Node, method, path string, body any, headers ..
 	if body != nil {
 		raw, err := json.Marshal(body)
 		if err != nil {
-			panic(err) // a bug in the test
+			panic(err)
 		}
 		in = bytes.NewReader(raw)
 	}
 	d.r.count()
 	req, err := http.NewRequestWithContext(context.Background(), method, d.urls[n]+path, in)
 	if err != nil {
-		panic(err) // a bug in the test
+		panic(err)
 	}
 	req.Header.Set(wire.HeaderToken, d.r.root)
 	for i := 0; i+1 < len(headers); i += 2 {
@@ -65,8 +65,8 @@ func (d *direct) send(n *apitest.Node, method, path string, body any, headers ..
 	return resp.StatusCode, resp.Header, content
 }
 
-// postUntilSuccess retries a write on random nodes, with one Idempotency-Key, until it succeeds. Timing out
-// is a violation.
+// postUntilSuccess retries a write on random nodes, with one Idempotency-Key, until it succeeds. If
+// it times out, the scenario fails.
 func (d *direct) postUntilSuccess(random *rand.Rand, key, path string, body any) (content []byte, by *apitest.Node, ok bool) {
 	last := ""
 	for end := time.Now().Add(writeTimeout); time.Now().Before(end); {

@@ -25,7 +25,7 @@ var (
 	rotations = flag.Int("rotations", 150, "rotations while nodes are killed")
 )
 
-// TestFaults runs the full fault table for scripts/faults.
+// TestFaults runs all fault scenarios. scripts/faults invokes it.
 func TestFaults(t *testing.T) {
 	if *list {
 		for _, row := range rows() {
@@ -87,7 +87,8 @@ func (r row) chosen() bool {
 	return false
 }
 
-// lineOf returns the table line of a scenario, however it ended. r is nil if it never started.
+// lineOf returns a scenario's row in the results table, even if the scenario failed or was skipped.
+// r is nil if the scenario never started.
 func lineOf(name string, r *run, failed, skipped bool) result {
 	switch {
 	case r == nil && skipped:
@@ -98,7 +99,7 @@ func lineOf(name string, r *run, failed, skipped bool) result {
 	res := r.res
 	switch {
 	case res.fault == "":
-		r.h.mu.Lock() // clients may still be running
+		r.h.mu.Lock() // lock the history, because clients may still be running
 		defer r.h.mu.Unlock()
 		res.fault, res.seed, res.operations, res.acked, res.unknown = name, r.seed, r.h.tried, len(r.h.acked), r.h.unknown
 		res.violations = len(r.h.violations)
@@ -109,7 +110,7 @@ func lineOf(name string, r *run, failed, skipped bool) result {
 	return res
 }
 
-// A failed scenario appears in the table, at whichever stage it failed.
+// A failed scenario appears in the results table, no matter how early it failed.
 func TestTheTableHasWhatFailed(t *testing.T) {
 	t.Parallel()
 	begun := &run{seed: 7, h: &history{tried: 12, violations: []string{"one"}}}

@@ -15,12 +15,12 @@ import (
 // other operations affect one.
 type op struct {
 	client int
-	key    string // "" for save and restore
-	kind   string // create, rotate, config, read, save, restore
-	arg    int64  // min_decryption_version, for config
+	key    string // name of the key; "" when saving or restoring a backup
+	kind   string // one of "create", "rotate", "config", "read", "save" and "restore"
+	arg    int64  // the min_decryption_version that a "config" operation sets
 
-	call, ret    int64 // start and end, in ns since the run began; ret == never if the outcome is unknown
-	version, min int64 // from the response; valid if shown is set
+	call, ret    int64 // start and end in ns since the run began; an unknown outcome ends at the constant never
+	version, min int64 // the response's latest_version and min_decryption_version; valid only if shown is true
 	shown        bool
 	node         string
 }
@@ -62,7 +62,7 @@ func (h *history) violated(format string, args ...any) {
 	}
 }
 
-// register is the state of a key in the model.
+// register is the state of one key in the linearizability model.
 type register struct {
 	exists       bool
 	version, min int64
@@ -114,7 +114,7 @@ func step(s register, o op) (bool, register) {
 	case "config":
 		next.min = o.arg
 	case "save":
-		next.saved = s.min // 0 if the key does not exist yet
+		next.saved = s.min // s.min is 0 if the key does not exist yet
 		return true, next
 	case "restore":
 		if s.exists {
@@ -172,7 +172,7 @@ func (h *history) staleReads() {
 
 func unreadable(r op, writes []op) string {
 	var least, most int64
-	configs := []op{{kind: "config", arg: 1, call: -1, ret: -1}} // the initial configuration
+	configs := []op{{kind: "config", arg: 1, call: -1, ret: -1}} // every key starts with min_decryption_version 1
 	for _, w := range writes {
 		switch w.kind {
 		case "config":
@@ -203,8 +203,8 @@ func unreadable(r op, writes []op) string {
 	return ""
 }
 
-// restoredConfigs returns the configurations that a restore may have reinstated: all that may have been
-// current when the backup was saved.
+// restoredConfigs returns the key configurations that a restore may have brought back. A
+// configuration qualifies if it may have been current when the backup was saved.
 func restoredConfigs(configs, writes []op) []op {
 	var out []op
 	for _, save := range writes {

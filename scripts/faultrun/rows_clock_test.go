@@ -23,7 +23,7 @@ func clocks(r *run, leads bool) {
 		at := time.Now()
 		r.skew(n, ahead)
 		r.measureRecovery(at, r.others(n))
-		if !leads { // give the skewed node a chance to become leader
+		if !leads { // the skewed node is a follower, so give it a chance to become leader
 			c := client{r: r}
 			_, _ = c.send(leader, "PUT", "sys/step-down", r.root, nil)
 			r.measureRecovery(time.Now(), r.others(n))

@@ -42,7 +42,7 @@ func mounts(r *run) []apitest.Option {
 	return []apitest.Option{apitest.Under(base)}
 }
 
-// fill uses up all space on one of a node's disks until free is called.
+// fill uses up all space on one of a node's disks. The returned function frees the space again.
 func (r *run) fill(n *apitest.Node, kind string) (free func()) {
 	r.t.Helper()
 	name := filepath.Join(r.disks, n.ID(), kind, "ballast")
@@ -67,7 +67,7 @@ func (r *run) fill(n *apitest.Node, kind string) (free func()) {
 // it exits, it is restarted afterwards.
 func (r *run) full(n *apitest.Node, kind string) {
 	if kind == "data" {
-		n.Expect("audit record is lost") // for requests in flight when the node exits
+		n.Expect("audit record is lost") // the node may log this if it exits with requests in flight
 	}
 	at := time.Now()
 	free := r.fill(n, kind)
@@ -129,7 +129,8 @@ func lastLine(text string) string {
 	return lines[len(lines)-1]
 }
 
-// snapshotFile returns a node's newest snapshot. Call fillLog first.
+// snapshotFile returns the path of a node's newest snapshot. Call fillLog first, so that a snapshot
+// exists.
 func snapshotFile(r *run, n *apitest.Node) string {
 	found, _ := filepath.Glob(filepath.Join(n.DataDir(), "*", "snapshots", "*", "state.bin"))
 	if len(found) == 0 {

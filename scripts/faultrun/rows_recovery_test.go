@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// formerIssuer names the issuer of the original cluster, whose backup is restored. The workload
-// uses a different issuer.
+// formerIssuer names a JWT issuer that is created before the backup is taken. The client workloads
+// use a different issuer.
 const formerIssuer = "former"
 
 // recovered makes the scenario start from a disaster-recovery restore.
@@ -23,9 +23,10 @@ func recovered(r *run) []apitest.Option {
 	return nil
 }
 
-// recoverCluster backs up a cluster, revokes some of its contents, and restores the backup with the
-// tombstones into an empty directory. The first attempts are killed partway. Two nodes then join,
-// and the leader is killed after each join.
+// recoverCluster builds a cluster through disaster recovery. It takes a backup, revokes some tokens
+// and keys, and restores the backup and a tombstones file into an empty directory. The first
+// restore attempts are killed partway. Two nodes then join, and the leader is killed after each
+// join.
 func recoverCluster(r *run, opts []apitest.Option) *apitest.Cluster {
 	former := apitest.NewCluster(r.t, 1, opts...)
 	n := former.Nodes[0]
@@ -35,7 +36,7 @@ func recoverCluster(r *run, opts []apitest.Option) *apitest.Cluster {
 	n.Must("jwt/issuers/"+formerIssuer+"/profiles/access", object{"max_ttl": "2h"})
 	b := newBackup(r)
 	b.revokeSome()
-	n.Must("auth/token/revoke", object{"token": b.tokens["alive"]}) // a disaster-recovery restore brings back no tokens anyway
+	n.Must("auth/token/revoke", object{"token": b.tokens["alive"]}) // revoke this token too, since no token survives disaster recovery
 	var tombstones bytes.Buffer
 	if err := n.Client(r.root).Raft().Tombstones(context.Background(), &tombstones); err != nil {
 		r.t.Fatal(err)
@@ -90,7 +91,7 @@ func (b *backup) interruptRestore(n, from *apitest.Node, backup, tombstones stri
 	}
 	time.Sleep(time.Duration(b.rand.IntN(8)) * time.Millisecond)
 	_ = cmd.Process.Kill()
-	_ = cmd.Wait() // killed or finished
+	_ = cmd.Wait() // the exit status is irrelevant after the kill
 	if !begun {
 		b.t.Fatalf("the restore does not begin: %s", out.String())
 	}
@@ -108,7 +109,7 @@ func (b *backup) interruptRestore(n, from *apitest.Node, backup, tombstones stri
 func checkRecovered(r *run) {
 	b := r.recovered
 	b.watchRevoked()
-	for _, key := range []string{"kept", "off"} { // if these keys were missing, rejecting their signatures would prove nothing
+	for _, key := range []string{"kept", "off"} { // these keys must exist, or rejecting their signatures would prove nothing
 		if reply := r.get(r.leader(), "transit/keys/"+key); reply.Status != 200 {
 			r.h.violated("%s did not come back: %s", key, reply)
 		}

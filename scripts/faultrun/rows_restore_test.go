@@ -24,8 +24,8 @@ const (
 // blocked for 15 s.
 const restoreTimeout = time.Minute
 
-// oldBackup saves a backup under load, revokes some of its contents, and restores it: first
-// normally, then with force while the leader is killed.
+// oldBackup saves a backup under load, and then revokes some of the tokens and keys in it. It
+// restores the backup normally at first, and then with force while the leader is killed.
 func oldBackup(r *run) {
 	b := newBackup(r)
 	b.revokeAndWatch()
@@ -52,7 +52,7 @@ func oldBackup(r *run) {
 	}
 }
 
-// backup is a saved backup and the changes made since.
+// backup holds a saved backup, and tracks the changes made to the cluster after it was saved.
 type backup struct {
 	*run
 	raw          []byte
@@ -60,14 +60,15 @@ type backup struct {
 	revokedItems []revoked
 	tokens       map[string]string // label → token
 	restores     int
-	midway       int // kills that interrupted a restore
+	midway       int // number of leader kills that interrupted a restore
 
 	stop  atomic.Bool
 	using sync.WaitGroup
 	asked atomic.Int64
 }
 
-// somePolicy returns a policy that can be recognized by its path.
+// somePolicy returns a policy with a rule for the given path. Tests use the path to tell policies
+// apart.
 func somePolicy(path string) object {
 	return object{"policy": "path \"" + path + "\" { capabilities = [\"read\"] }\n"}
 }
@@ -83,7 +84,7 @@ func newBackup(r *run) *backup {
 	n.Must("transit/keys/gone/config", object{"deletion_allowed": true})
 	n.Must("sys/policies/acl/lost", somePolicy("lost"))
 	n.Must("sys/policies/acl/other", somePolicy("before"))
-	for i := range b.pieces * 256 / 60 { // so that a restore takes a while
+	for i := range b.pieces * 256 / 60 { // pad the backup with large policies, so that a restore takes a while
 		long := somePolicy("long")
 		long["policy"] = fmt.Sprint(long["policy"]) + "#" + strings.Repeat("x", 60<<10)
 		n.Must("sys/policies/acl/long-"+strconv.Itoa(i), long)
@@ -148,7 +149,7 @@ func (b *backup) revokeSome() {
 				r, known := b.query(n, "POST", "transit/verify/"+key, b.root, object{"input": "aGk=", "signature": signature})
 				return r.At("data", "valid") == true, known, r
 			}})
-		if key != "kept" { // min_decryption_version does not prevent signing
+		if key != "kept" { // signing must fail too; "kept" is exempt because only its min_decryption_version was raised
 			b.revokedItems = append(b.revokedItems, revoked{"signing with version 1 of " + key, func(n *apitest.Node) (bool, bool, apitest.Reply) {
 				r, known := b.query(n, "POST", "transit/sign/"+key, b.root, object{"input": "aGk=", "key_version": 1})
 				return r.Status == 200, known, r
@@ -165,11 +166,12 @@ func (b *backup) revokeSome() {
 			return r.At("data", "active") == true, known, r
 		}})
 	for _, v := range b.revokedItems {
-		b.keepRevoked(v) // checked again at the end of the run
+		b.keepRevoked(v) // register v to be checked again at the end of the run
 	}
 }
 
-// watchRevoked keeps trying the revoked items on all nodes until b.stop is set.
+// watchRevoked keeps checking that all nodes reject the revoked tokens and keys, until b.stop is
+// set.
 func (b *backup) watchRevoked() {
 	for _, n := range b.members() {
 		b.using.Go(func() {
@@ -181,14 +183,15 @@ func (b *backup) watchRevoked() {
 	}
 }
 
-// query sends a request. known is false if the node was unavailable.
+// query sends a request to n. The boolean result is false if the node was unavailable.
 func (b *backup) query(n *apitest.Node, method, path, token string, body any) (reply apitest.Reply, known bool) {
 	c := client{r: b.run}
 	reply, err := c.send(n, method, path, token, body)
 	return reply, err == nil && reply.Status != 429 && reply.Status < 500
 }
 
-// expectRejected records a violation if n accepts v. known is false if the node was unavailable.
+// expectRejected fails the scenario if n accepts the revoked token or key v. It returns false if
+// the node was unavailable.
 func (b *backup) expectRejected(n *apitest.Node, v revoked) (known bool) {
 	alive, known, reply := v.use(n)
 	if alive {
@@ -213,14 +216,14 @@ func (b *backup) changeState() {
 }
 
 // restore restores the backup once, retrying on random nodes with one idempotency key. If kill is
-// positive, the leader is killed after that many chunks.
+// positive, the leader is killed once that many chunks of the backup have been restored.
 func (b *backup) restore(path string, kill int) {
 	b.t.Helper()
 	leader := b.leader()
 	from := b.others(leader)[b.rand.IntN(2)]
 	before := b.generation()
 	key, o := fmt.Sprintf("restore-%d-%d", b.seed, b.restores), op{kind: "restore", client: 91, call: b.h.now(), ret: never}
-	b.restoring.Add(1) // an odd count tells the workloads that a restore may revoke their tokens
+	b.restoring.Add(1) // the counter is odd during a restore, so that workloads know their tokens may be revoked
 	type outcome struct {
 		reply apitest.Reply
 		err   error

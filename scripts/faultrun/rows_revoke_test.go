@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// storm revokes many tokens during constant leader changes, and tries each on every node as soon as
-// its revocation returns.
+// storm is a scenario that revokes many tokens while the leader keeps changing. As soon as a
+// revocation returns, every node must reject the token.
 type storm struct {
 	*direct
 	count  int64

@@ -19,8 +19,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// rotating rotates many issuers as fast as allowed, while external verifiers cache each JWKS for
-// its full max-age.
+// rotating is a scenario that rotates the keys of many JWT issuers as fast as allowed. Meanwhile,
+// simulated external services verify tokens, and cache each JWKS for its full max-age.
 type rotating struct {
 	*direct
 	rotations atomic.Int64
@@ -91,7 +91,7 @@ func cutOff(r *run, n *apitest.Node) { r.isolate(n, 5*time.Second) }
 func (o *rotating) rotate(name string, random *rand.Rand) {
 	for i := 0; o.rotations.Load() < o.wanted && !o.r.over(); i++ {
 		key := fmt.Sprintf("rotate-%d-%s-%d", o.r.seed, name, i)
-		for try := 0; !o.r.over(); try++ { // a rotation is refused while the previous one is pending
+		for try := 0; !o.r.over(); try++ { // retry, since a rotation is refused while the previous one is pending
 			status, _, _ := o.send(o.any(random), "POST", "/v1/jwt/rotate/"+name, nil, "Idempotency-Key", key)
 			if status >= 200 && status < 300 {
 				o.rotations.Add(1)
@@ -165,7 +165,7 @@ func (v *verifier) fresh() bool {
 			if v.keys, err = parseJWKS(raw); err == nil {
 				v.fetched.Add(1)
 				v.until = asked.Add(time.Duration(age) * time.Second)
-				if age == 0 { // not cacheable: keep the keys just long enough for this verification
+				if age == 0 { // the JWKS is not cacheable, so keep it just long enough for this verification
 					v.until = time.Now().Add(10 * time.Millisecond)
 				}
 				continue

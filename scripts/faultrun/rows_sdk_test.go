@@ -20,8 +20,9 @@ func autoUnseal(r *run) []apitest.Option {
 	return []apitest.Option{apitest.SealedBy(fmt.Sprintf("seal \"transit\" {\n  address = %q\n  key_name = \"unseal\"\n  token = %q\n}\n", externalKMS.URL(), externalKMS.NewToken("default", "seal")))}
 }
 
-// programs simulates applications that share one SDK client configured with all addresses. Each
-// uses its own keys. They never retry, so every error that the SDK returns is a violation.
+// programs simulates applications that share one SDK client, which knows the addresses of all
+// nodes. Each application uses its own keys. The applications never retry, so any error from the
+// SDK fails the scenario.
 type programs struct {
 	r      *run
 	c      *sdk.Client
@@ -52,7 +53,7 @@ func rollingSDK(r *run) {
 		for _, n := range append(r.others(leader), leader) {
 			from := p.calls.Load()
 			at := time.Now()
-			n.Restart() // auto-unseals
+			n.Restart() // the node unseals itself through the external KMS
 			r.measureRecovery(at, r.others(n))
 			r.settle()
 			r.eventually("the programs go on", func() bool { return p.calls.Load() > from+100 })

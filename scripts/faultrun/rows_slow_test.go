@@ -36,8 +36,9 @@ func slowNetwork(r *run) {
 	r.settle()
 }
 
-// delayingProxy returns a proxy that delays both directions by 500 ms. Three chunks in ten get another 500
-// ms, as if retransmitted, and hold up the chunks behind them.
+// delayingProxy returns a proxy that delays traffic in both directions by 500 ms. To simulate
+// retransmission, it delays 30% of the data chunks by another 500 ms, which also holds up later
+// chunks.
 func delayingProxy(random *rand.Rand) func(in, out net.Conn) {
 	var mu sync.Mutex
 	late := func() time.Duration {
@@ -85,7 +86,7 @@ func delayed(from, to net.Conn, late func() time.Duration) {
 	}
 	_ = to.Close()
 	_ = from.Close()
-	for range pieces { // drain until the reader exits
+	for range pieces { // drain the channel, so that the reading goroutine can exit
 	}
 }
 
@@ -168,9 +169,9 @@ func lagCut(r *run) {
 		r.t.Fatal("the leader changed; run the scenario again")
 	}
 	cuts := &atomic.Int64{}
-	// Proxy the follower's connections to the leader too. The proxy below puts the follower's
-	// address on the leader's loopback, so replies on a direct connection would not reach the
-	// follower.
+	// Proxy both directions. The leader-to-follower proxy takes over the follower's IP address on
+	// the leader's loopback interface. If the follower connected directly, the leader's replies
+	// would never reach it.
 	stopBack := r.net.Proxy(n, leader, func(in, out net.Conn) { forward(in, out) })
 	stop := r.net.Proxy(leader, n, func(in, out net.Conn) {
 		if cuts.Load() >= 4 {

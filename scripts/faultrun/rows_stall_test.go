@@ -110,8 +110,8 @@ func (r *run) clearDiskFault(n *apitest.Node, how string) {
 	}
 }
 
-// serves reports whether a node is serving, and submits its shares if it is sealed. It tolerates
-// the node exiting.
+// serves reports whether a node is serving requests. If the node is sealed, serves submits the
+// unseal shares. The test does not fail if the node exits meanwhile.
 func (r *run) serves(n *apitest.Node) bool {
 	health, err := n.Send("GET", "sys/health?standbyok=true", "", nil)
 	if err == nil && health.At("sealed") == true {
