@@ -18,7 +18,8 @@ type batchResponse struct {
 	reference func(i int) string
 }
 
-// newBatchResponse pairs results with request items. reference returns an item's reference field.
+// newBatchResponse builds the response to a batch, where results[i] belongs to items[i]. The
+// reference callback returns the client's label for an item, which the response echoes.
 func newBatchResponse[T any](results []transit.Result, items []T, member func(b []byte, r *transit.Result) []byte, reference func(item *T) string) *batchResponse {
 	return &batchResponse{results, member, func(i int) string { return reference(&items[i]) }}
 }
@@ -61,7 +62,7 @@ func (a *batchResponse) sizeHint() int {
 
 // appendQuoted appends text as a JSON string.
 func appendQuoted(b []byte, text string) []byte {
-	b, _ = jsontext.AppendQuote(b, text) // fails only on invalid UTF-8, which it replaces
+	b, _ = jsontext.AppendQuote(b, text) // the only error is invalid UTF-8, and AppendQuote replaces those bytes
 	return b
 }
 

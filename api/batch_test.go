@@ -18,7 +18,8 @@ func FuzzBatchAnswer(f *testing.F) {
 	f.Add([]byte{}, uint32(0), false, "", "", uint8(0))
 	f.Add([]byte{0xff, 0}, uint32(1<<32-1), true, "a\"b\\c\x00\x7f\u2028<&>\xff", "\n", uint8(0b111))
 	f.Fuzz(func(t *testing.T, raw []byte, version uint32, valid bool, reference, warning string, failed uint8) {
-		reference = string(bytes.ToValidUTF8([]byte(reference), []byte("\ufffd"))) // decoded strings are always valid UTF-8
+		// A reference from a real JSON request is always valid UTF-8.
+		reference = string(bytes.ToValidUTF8([]byte(reference), []byte("\ufffd")))
 		warning = string(bytes.ToValidUTF8([]byte(warning), []byte("\ufffd")))
 		text := "vault:v1:" + base64.StdEncoding.EncodeToString(raw)
 		items := []wire.SignItem{{Reference: reference}, {}, {Reference: "x"}}

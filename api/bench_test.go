@@ -98,7 +98,8 @@ func cpuTime(b *testing.B) int64 {
 	return u.Utime.Nano() + u.Stime.Nano()
 }
 
-// bareVerb returns just the cryptography of an operation, or nil if it has no baseline.
+// bareVerb returns a function that performs only the cryptography of the named operation. It
+// returns nil if the operation has no baseline benchmark.
 func bareVerb(b *testing.B, verb string) func(in []byte) []byte {
 	switch verb {
 	case "sign":

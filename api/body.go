@@ -17,14 +17,14 @@ import (
 
 // Limits on request bodies. Sizes are in bytes.
 const (
-	publicBody  = 1 << 20  // routes that need no token
-	controlBody = 1 << 20  // administrative routes
-	dataBody    = 32 << 20 // routes that take inputs and batches
-	maxDepth    = 64       // JSON nesting levels
+	publicBody  = 1 << 20  // maximum body size on routes that need no token
+	controlBody = 1 << 20  // maximum body size on administrative routes
+	dataBody    = 32 << 20 // maximum body size on routes that process data, such as encrypt and sign
+	maxDepth    = 64       // maximum nesting depth of JSON
 
-	bodyBudget        = 544 << 20 // all authenticated bodies in flight; one address gets up to 256 MiB for large bodies
+	bodyBudget        = 544 << 20 // total memory for authenticated bodies; one address gets about half at most
 	smallBodyBudget   = 32 << 20  // the part of bodyBudget that is reserved for small bodies
-	publicBudget      = 32 << 20  // all unauthenticated bodies; separate, so that they cannot use up bodyBudget
+	publicBudget      = 32 << 20  // total memory for unauthenticated bodies, separate from bodyBudget
 	smallPublicBudget = 8 << 20
 )
 

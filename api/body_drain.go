@@ -17,7 +17,7 @@ func (rq *request) beforeBody() error {
 		if rq.route.timeout > quick {
 			rq.clearReadDeadline()
 		}
-	case rq.route.body == 0: // keep the read deadline: net/http still reads from a body that the route ignores
+	case rq.route.body == 0: // the route ignores the body, but net/http still reads it, so keep the read deadline
 	case rq.call != nil && rq.held == nil:
 		return rq.s.kms.Core.CheckPath(rq.call, rq.route.action)
 	}
@@ -40,11 +40,11 @@ const (
 )
 
 // abandonBody prepares to refuse a request whose body was not fully read. If the body may be long,
-// it schedules a drain.
+// it arranges for the rest to be drained after the response.
 //
-// Over HTTP/1, the connection is closed after the drain. Over HTTP/2, only the stream is reset, and
-// the drain serves to delay the reset. curl 7.88 drops a response body that arrives together with
-// the reset.
+// Over HTTP/1, the connection is closed after the drain. Over HTTP/2, only the stream is reset. The
+// drain delays that reset, because curl 7.88 drops a response body that arrives together with a
+// reset.
 func (rq *request) abandonBody() {
 	if rq.bodyRead || rq.r.Body == nil || rq.r.Body == http.NoBody {
 		return

@@ -95,7 +95,7 @@ func TestARefusalInTheMiddleOfABody(t *testing.T) {
 	}
 	for range 8 {
 		send(t, conn, fmt.Sprintf("%x\r\n%s\r\n", smallBody, strings.Repeat(" ", smallBody)))
-		time.Sleep(50 * time.Millisecond) // long enough for a server that does not drain to disconnect
+		time.Sleep(50 * time.Millisecond) // a server that did not drain the body would disconnect during this pause
 	}
 	send(t, conn, "0\r\n\r\n")
 	wantResponse(t, r, http.StatusRequestEntityTooLarge)
@@ -119,7 +119,8 @@ func TestARefusalOverHTTP2LeavesBeforeTheReset(t *testing.T) {
 	}
 }
 
-// Clients often connect in advance. The first request must still get the full time for its body.
+// Clients often open a connection well before they use it. That idle time must not shorten the read
+// timeout for the first request's body.
 func TestTheFirstBodyOfAConnection(t *testing.T) {
 	t.Parallel()
 	_, dial := listen(t, func(web *http.Server) {

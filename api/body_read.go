@@ -8,24 +8,26 @@ import (
 	"time"
 )
 
-// A body's memory reservation grows as bytes arrive, and these are its first two sizes. A client
-// that declares a large Content-Length but sends nothing therefore holds almost no memory.
+// The first two sizes of a request body's buffer, in bytes. The buffer grows only as data arrives,
+// so a client that declares a large Content-Length but sends nothing holds almost no memory.
 const (
 	tiny  = 4 << 10
-	block = 32 << 10 // the largest reservation from the small pool
+	block = 32 << 10 // also the most that one body may reserve from budget.small
 )
 
-// tinyBuffers and buffers pool read buffers of the two common sizes. Larger ones are not reused.
+// Pools of reusable buffers for request bodies, one for each of the two sizes above. Larger buffers
+// are not reused.
 var (
 	tinyBuffers = sync.Pool{New: func() any { return &body{buf: make([]byte, 0, tiny)} }}
 	buffers     = sync.Pool{New: func() any { return &body{buf: make([]byte, 0, block)} }}
 )
 
-// Time limits for reading headers and bodies, measured from the start of the request. A
-// connection's first request starts at connect time, and clients often connect in advance.
+// Time limits for reading headers and bodies, measured from the start of the request. For the first
+// request on a connection, the time runs from when the client connected, even if it sends the
+// request later.
 const (
 	headerTime    = 10 * time.Second
-	smallBody     = 1 << 20 // bytes
+	smallBody     = 1 << 20 // size in bytes above which a body gets largeBodyTime
 	smallBodyTime = 10 * time.Second
 	largeBodyTime = 60 * time.Second
 )
@@ -34,7 +36,7 @@ const (
 type body struct {
 	buf      []byte
 	reserved int64
-	from     *pool // the pool that holds the reservation
+	from     *pool // memory pool that the reserved bytes are charged to
 	by       holders
 }
 
@@ -56,7 +58,7 @@ func (rq *request) readBody(from *budget) (*body, error) {
 				return nil, errOverloaded
 			}
 			if b.reserved > smallBody {
-				rq.extendDeadlines() // for bodies without a Content-Length
+				rq.extendDeadlines() // a body without a Content-Length has turned out to be large
 			}
 			b = b.grow()
 		}
@@ -97,9 +99,9 @@ func (b *body) step(length int64) int64 {
 	return max(block, b.reserved/2)
 }
 
-// reserve adds step bytes to the body's reservation and reports whether it succeeded. If small is
-// true, it tries the small pool. The whole reservation moves to the large pool when the body
-// outgrows one block or the small pool has no room.
+// reserve reserves step more bytes of memory for the body and reports whether it succeeded. If
+// small is true, it tries the budget's small pool first. The whole reservation moves to the large
+// pool when the body outgrows 32 KiB or the small pool is full.
 func (b *body) reserve(step int64, of *budget, small bool) bool {
 	before := int64(0) // bytes to move out of the small pool
 	if b.from != &of.large {
@@ -119,7 +121,8 @@ func (b *body) reserve(step int64, of *budget, small bool) bool {
 	return true
 }
 
-// grow returns a body whose buffer has the reserved capacity. It may replace b.
+// grow enlarges the buffer to b.reserved bytes. The caller must use the returned body in place of
+// b.
 func (b *body) grow() *body {
 	switch {
 	case int64(cap(b.buf)) >= b.reserved:
@@ -169,7 +172,8 @@ func (rq *request) extendDeadlines() {
 	}
 }
 
-// body reads the request body, or returns the copy retained by an earlier attempt.
+// body reads the request body. If the server is retrying the request, it returns the body that the
+// first attempt read.
 func (rq *request) body(from *budget) (*body, error) {
 	if rq.held != nil {
 		return rq.held, nil

@@ -9,8 +9,8 @@ import (
 // budget limits the memory used by requests and responses in flight. Part of it is reserved for
 // small bodies, such as revocations, logins and unseal shares.
 type budget struct {
-	small pool // bodies of at most one block
-	large pool // all other bodies, and overflow from the small pool
+	small pool // memory for bodies of up to 32 KiB
+	large pool // memory for larger bodies, and for small ones when their pool is full
 }
 
 func newBudget(capacity, small int64) *budget {
@@ -30,7 +30,8 @@ type pool struct {
 
 const holderEntries = 4096
 
-// holders are the indexes in pool.held that a request is charged to. Zero means none.
+// holders identifies the source address and the token that a request's memory is charged to. Each
+// field is an index into pool.held, or 0 if there is no such holder.
 type holders struct{ source, token uint16 }
 
 func (p *pool) acquire(n int64, by holders) bool {
@@ -56,7 +57,8 @@ func (p *pool) release(n int64, by holders) {
 	}
 }
 
-// holders returns the entries for the request's source address and, if it has one, its token.
+// holders returns the indexes into pool.held for the request's source address and, if it has one,
+// its token.
 func (rq *request) holders() holders {
 	if rq.by == (holders{}) {
 		rq.by.source = rq.s.entry(rq.origin.Source())
@@ -74,16 +76,16 @@ func (s *Server) entry(holder string) uint16 {
 // workLimiter is a weighted semaphore that limits how many large requests are processed at once.
 // Processing such a request takes several times its body size in memory.
 type workLimiter struct {
-	next  chan struct{} // lets one request at a time collect units; two collecting at once could deadlock
+	next  chan struct{} // lock held while acquiring units; two requests with partial shares could deadlock
 	units chan struct{}
 }
 
 const (
-	workUnit     = 256 << 10 // body bytes per unit
+	workUnit     = 256 << 10 // a request needs one workLimiter unit for this many bytes of its body
 	maxWorkUnits = dataBody / workUnit
-	// bypassBudget is the total size, in bytes, of the bodies that may skip the workLimiter at
-	// once. Only bodies of up to 1 MiB qualify. The bypass saves them from waiting many seconds
-	// behind a batch of a thousand signatures.
+	// Requests with bodies of up to 1 MiB may bypass the workLimiter, so that they do not wait many
+	// seconds behind a large batch. bypassBudget limits the total size, in bytes, of such bodies in
+	// flight.
 	bypassBudget = 16 << 20
 )
 

@@ -1,17 +1,17 @@
 package api
 
-// reservation records the shared memory and work units that a request holds.
+// reservation records how much of the server's memory budget and workLimiter a request holds.
 type reservation struct {
 	by     holders
-	small  int64 // bytes from the small pool
-	large  int64 // bytes from the large pool, for the body and the response
-	units  int   // units from Server.work
-	bypass int64 // bytes from Server.bypass
+	small  int64 // bytes reserved in the memory pool for small bodies
+	large  int64 // bytes reserved in the memory pool for large bodies and responses
+	units  int   // weight held in the Server.work semaphore, which limits concurrent large requests
+	bypass int64 // bytes reserved in Server.bypass, the allowance for bodies that skip that semaphore
 }
 
-// retainMemory keeps the body's memory reserved until the response is sent, by moving the
-// reservation from b to the request. That accounts for the decoded request and the response, which
-// are about as large as the body.
+// retainMemory moves the memory reservation from b to the request, which holds it until the
+// response is sent. The reservation then covers the decoded request and the response, which are
+// about as large as the body.
 //
 // For a large body, retainMemory also waits for the workLimiter. It returns errOverloaded if that
 // wait times out.
@@ -39,9 +39,9 @@ func (rq *request) retainMemory(b *body) error {
 
 // reserveResponse reserves memory for a large response, or returns errOverloaded.
 //
-// The response reuses the memory that the request already holds, and may exceed it by an eighth.
-// Most responses therefore need no new reservation. A new reservation could fail if other uploads
-// have filled the pool, and the finished work would be wasted.
+// A response needs no new reservation if it is at most an eighth larger than the memory that the
+// request already holds. This allowance keeps most requests from failing on a full pool after their
+// work is done.
 func (rq *request) reserveResponse(length int) error {
 	n := int64(length) - rq.large - rq.large/8
 	if n <= 0 {
@@ -59,8 +59,9 @@ func (rq *request) reserve(n int64) error {
 	return nil
 }
 
-// doneWorking releases the request's work units and any retained body, so that the next large
-// request can start. Call it when only the response is left to send.
+// doneWorking releases the request's share of the workLimiter, so that the next large request can
+// start. It also frees a body that was kept for retries. Call it when only the response is left to
+// send.
 func (rq *request) doneWorking() {
 	if rq.held != nil {
 		rq.held.drop()

@@ -11,13 +11,13 @@ import (
 
 func (b *budget) used() int64 { return b.small.used.Load() + b.large.used.Load() }
 
-// fill reserves the entire budget without charging any holder.
+// fill reserves the entire budget without charging it to any address or token.
 func (b *budget) fill() bool {
 	return b.small.acquire(b.small.capacity, holders{}) && b.large.acquire(b.large.capacity, holders{})
 }
 
-// Greedy holders always leave room for the next one, and a token's limit applies across source
-// addresses.
+// A client that reserves all the memory it can still leaves room for the next client. A token's
+// limit applies across source addresses.
 func TestNobodyTakesAllOfAPool(t *testing.T) {
 	t.Parallel()
 	p := &pool{capacity: 1000}
@@ -70,7 +70,7 @@ func TestALongTurnKeepsNobodyWaiting(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := do(s, "POST", "/v1/transit/sign/web", rootToken, `{"input":"`+strings.Repeat("QUFB", smallBody/5)+`"}`)
-	if w.Code != http.StatusOK { // all units are still held, so waiting would end in a 503
+	if w.Code != http.StatusOK { // the workLimiter is still full, so a request that waited for it gets a 503
 		t.Errorf("status %d: %s", w.Code, w.Body)
 	}
 	s.work.release(units)

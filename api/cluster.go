@@ -9,8 +9,8 @@ import (
 	"github.com/signet-kms/signet/kms/members"
 )
 
-// Admitter asks the cluster member at the URL address to admit this node. caCert is PEM, or empty
-// to use the system roots.
+// Admitter asks a cluster member to admit this node. address is the member's API URL. caCert is a
+// PEM certificate for verifying the member, or empty to use the system roots.
 type Admitter func(ctx context.Context, address, caCert string, req *members.AdmitRequest) (*members.AdmitResponse, error)
 
 func joinCluster(rq *request, in *wire.JoinRequest) (bare[*wire.JoinResponse], error) {

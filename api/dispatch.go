@@ -43,11 +43,13 @@ func (s *Server) run(rq *request, observe observeFunc) {
 	returned = true
 }
 
-// maxRetries limits the retries in run. Only writes to a contended record need more than one.
+// maxRetries limits how often Server.run retries a request. One retry is enough unless concurrent
+// requests write the same record.
 const maxRetries = 8
 
-// parseConsistency reads the headers that specify how recent the state must be. They are ignored on
-// the gateway route, where the end user controls them.
+// parseConsistency reads the headers that specify how up to date this node must be to serve the
+// request. It ignores them on jwt/authorize, where a gateway forwards the headers of an untrusted
+// end user.
 func (rq *request) parseConsistency() error {
 	if rq.route.auth == gateway {
 		return nil
@@ -82,7 +84,7 @@ func (s *Server) attempt(rq *request) error {
 			return err
 		}
 		return rq.route.serve(rq)
-	case errs.IsStale(err): // not audited, because run retries it
+	case errs.IsStale(err): // Server.run retries the request, so this failure is not audited
 	case rq.route.auth == public || rq.call == nil:
 		s.kms.Core.Reject(rq.origin, nil, err)
 	default:
@@ -110,8 +112,8 @@ func (s *Server) authenticate(rq *request) error {
 	return rq.authenticateToken()
 }
 
-// begin starts a kms.Call on a state that is as recent as the consistency headers require. If
-// deferAudit is true, the call starts even while the audit log is unwritable.
+// begin starts a kms.Call once this node is as up to date as the request's consistency headers
+// require. If deferAudit is true, the call starts even while the audit log is unwritable.
 func (rq *request) begin(deferAudit bool) (*kms.Call, error) {
 	d := rq.consistency
 	d.DeferAudit, d.Previous = deferAudit, rq.call

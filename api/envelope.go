@@ -27,13 +27,13 @@ func (rq *request) enveloped(out any) any {
 		return e
 	}
 	both := map[string]jsontext.Value{}
-	for _, part := range []any{out, e} { // e goes last, so that a field of out named "data" cannot replace the envelope's
+	for _, part := range []any{out, e} { // the envelope goes last, so that its fields win if names collide
 		raw, err := json.Marshal(part)
 		if err == nil {
 			err = json.Unmarshal(raw, &both)
 		}
 		if err != nil {
-			return e // the caller will hit the same error and report it
+			return e // the caller gets the same error when it encodes e, and reports it
 		}
 	}
 	return both

@@ -48,7 +48,7 @@ func describeError(err error) (status int, code wire.Code, texts []string) {
 	status, code = known.Status(), wire.Code(known.Code())
 	switch {
 	case code == wire.NotFound && errors.Is(err, errs.NotFound) && err.Error() == errs.NotFound.Error():
-		return status, code, []string{} // Vault clients read an empty list as "not found"
+		return status, code, []string{} // Vault clients read an empty list of errors as "not found"
 	case code == wire.TokenNotFound && err.Error() == errs.TokenNotFound.Error():
 		return http.StatusForbidden, code, []string{err.Error()} // Vault's auth/token/lookup returns 403 for an unknown token
 	case code == wire.InvalidToken:
@@ -64,7 +64,7 @@ func retryAfter(status int, code wire.Code, err error) string {
 	case errors.As(err, &limited):
 		return strconv.FormatInt(limited.Seconds(), 10)
 	case code == wire.Sealed || code == wire.NotInitialized:
-		return "5" // an operator has to intervene
+		return "5" // ask for a longer wait, since an operator has to unseal or initialize the node
 	case status == http.StatusServiceUnavailable:
 		return "1"
 	}

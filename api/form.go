@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	formBody   = 256 << 10 // bytes; fits a fully escaped 64 KiB token with room to spare
+	formBody   = 256 << 10 // maximum size of a form in bytes; enough for a fully escaped 64 KiB token
 	formFields = 64
 )
 
@@ -59,7 +59,7 @@ func parseForm(body string) (map[string]string, error) {
 // every body as a form by default, so the body must also start with a field name.
 func isForm(contentType string, body []byte) bool {
 	body = bytes.TrimSpace(body)
-	if len(body) == 0 || body[0] == '{' { // the common case
+	if len(body) == 0 || body[0] == '{' { // the body is empty or JSON, as most are
 		return false
 	}
 	if typ, _, err := mime.ParseMediaType(contentType); err != nil || typ != "application/x-www-form-urlencoded" {
@@ -83,14 +83,15 @@ func formJSON(body []byte) ([]byte, error) {
 		}
 	}
 	out, err := json.Marshal(object)
-	if err != nil { // invalid UTF-8
+	if err != nil { // the form contains invalid UTF-8
 		return nil, errFormSyntax
 	}
 	return out, nil
 }
 
-// readForm reads the body and parses it as a form. Callers should hand an error to the kms
-// operation instead of returning it. The operation checks policy before it reports the error.
+// readForm reads the body and parses it as a form. If it fails, callers should pass the error to
+// the kms operation instead of returning it. That way, an unauthorized client gets a permission
+// error, not a parse error.
 func (rq *request) readForm() (map[string]string, error) {
 	typ, _, err := mime.ParseMediaType(rq.r.Header.Get("Content-Type"))
 	if err != nil || typ != "application/x-www-form-urlencoded" {

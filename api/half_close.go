@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// halfCloseWindow is how soon after a request an EOF counts as a half-close instead of a
-// disconnect. It is shorter than typical client timeouts.
+// halfCloseWindow is a period at the start of a request. An EOF during that period counts as a TCP
+// half-close, and a later one as a disconnect. The period is shorter than typical client timeouts.
 const halfCloseWindow = 250 * time.Millisecond
 
 // ignoringHalfClose returns a context that is canceled when the client disconnects. Over HTTP/1, it
@@ -22,7 +22,7 @@ func ignoringHalfClose(r *http.Request, window time.Duration) (context.Context, 
 	began := time.Now()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
 	if r.Context().Err() == nil {
-		context.AfterFunc(r.Context(), func() { // runs when the handler returns, at the latest
+		context.AfterFunc(r.Context(), func() { // no need to stop this: r's context ends when the handler returns
 			if time.Since(began) >= window {
 				cancel()
 			}

@@ -28,7 +28,7 @@ func TestInitOfAClientThatHalfCloses(t *testing.T) {
 	defer service.Close()
 	s := New(Config{Service: service, Logger: hclog.NewNullLogger()})
 	ctx, cancel := context.WithCancel(t.Context())
-	cancel() // as net/http does on EOF or a stream reset
+	cancel() // net/http cancels the request's context like this on EOF or a stream reset
 	for _, c := range []struct{ version, status int }{{2, http.StatusServiceUnavailable}, {1, http.StatusOK}} {
 		w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, "PUT", "/v1/sys/init", strings.NewReader("{}"))
 		r.ProtoMajor = c.version

@@ -6,7 +6,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// nothing is the request or response type of a route that has no such body.
+// nothing is the request or response type that stands for an empty body.
 type nothing struct{}
 
 // bare is a response sent without Vault's envelope.
@@ -15,8 +15,8 @@ type bare[T any] struct{ value T }
 // issued is a response whose auth block carries a token; its data is null.
 type issued struct{ auth *wire.Auth }
 
-// handle turns a typed function into a handler. It reads the body within the route's limit, decodes
-// it, calls do and writes the result.
+// handle turns a typed function into a handler. The handler reads the body within the route's
+// limit, decodes it, calls the function and writes the result.
 func handle[Req, Resp any](do func(rq *request, in *Req) (Resp, error)) handler {
 	return func(rq *request) error {
 		var in Req
@@ -35,7 +35,7 @@ func handle[Req, Resp any](do func(rq *request, in *Req) (Resp, error)) handler 
 	}
 }
 
-// decode reads the body into in, unless the route takes none.
+// decode reads the request body, if the route takes one, and decodes it into the given value.
 func (rq *request) decode(in any) error {
 	if _, none := in.(*nothing); none || rq.r.Body == nil || rq.r.Body == http.NoBody {
 		return rq.idempotent(nil)

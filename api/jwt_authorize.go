@@ -61,7 +61,7 @@ func cutGatewayPath(r *http.Request) (cut, ok bool) {
 			return false, false
 		}
 	}
-	kept := len(gatewayPath) + len(issuer) // this prefix contains no escapes
+	kept := len(gatewayPath) + len(issuer) // the path has no escapes up to here, so decoding does not move this offset
 	for segment := range strings.SplitSeq(r.URL.Path[kept+1:], "/") {
 		if segment == "." || segment == ".." {
 			return false, false
@@ -92,7 +92,7 @@ func queryDemands(query string) (d jwt.VerifyOptions, err error) {
 	}
 	for pair := range strings.SplitSeq(query, "&") {
 		if _, value, _ := strings.Cut(pair, "="); pair != "" && value == "" {
-			return d, errDemandEmpty // probably an unset variable in the gateway's configuration
+			return d, errDemandEmpty // an empty value probably comes from an unset variable in the gateway's configuration
 		}
 	}
 	for name, value := range form {
@@ -173,7 +173,7 @@ func authorizeJWT(rq *request) error {
 		return err
 	}
 	h := rq.w.Header()
-	delete(h, "Content-Type") // there is no body
+	delete(h, "Content-Type") // the response has no body
 	// The challenge does not reveal which check failed. The exception is scope (RFC 6750, section
 	// 3.1), which is reported only for an otherwise valid token.
 	challenge := `Bearer realm="` + rq.vars["issuer"] + `"` // issuer names need no escaping
@@ -196,8 +196,8 @@ func authorizeJWT(rq *request) error {
 	return nil
 }
 
-// setClaims passes the token's claims to the gateway. Every header is set, even if empty, so that a
-// gateway that copies them overwrites any that the end user forged.
+// setClaims puts the token's claims in response headers, which the gateway copies into the end
+// user's request. Even empty headers are set, so that they overwrite any that the end user forged.
 func setClaims(h http.Header, p *jwt.Decision) {
 	h["X-Signet-Subject"] = []string{plainHeader(p.Subject)}
 	h["X-Signet-Client-Id"] = []string{plainHeader(p.ClientID)}

@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
-// A value is either passed through unchanged or omitted.
+// plainHeader returns a claim value either unchanged or not at all.
 func TestPlainHeader(t *testing.T) {
 	t.Parallel()
 	for in, want := range map[string]string{
@@ -82,7 +82,8 @@ func TestBearer(t *testing.T) {
 	}
 }
 
-// No end-user path can change the route, or switch between the query and header forms.
+// A gateway may append the end user's path to the URL. That path must not change the route, nor
+// whether the token requirements are read from the query or the headers.
 func FuzzGatewayPath(f *testing.F) {
 	for _, seed := range []string{"/", "//", "/?audience=mine", "/..", "/%2e%2e/x", "/../../sys/health", "/a%2fb", `/a\b`, "/a%5cb", "/a%2Bb(c)", "/%00", "/ä", "*", "", "?audience=mine", "/.%2e/"} {
 		f.Add(seed)

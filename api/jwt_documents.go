@@ -54,7 +54,7 @@ func serveDocument(mediaType string, kind jwt.DocumentKind) func(rq *request) er
 		h["Content-Length"] = []string{strconv.Itoa(len(d.Body))}
 		rq.writeHeader(http.StatusOK)
 		if rq.r.Method == http.MethodGet {
-			_, _ = rq.w.Write(d.Body) // the client is gone if this fails
+			_, _ = rq.w.Write(d.Body) // a write error only means that the client disconnected
 		}
 		return nil
 	}

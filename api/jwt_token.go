@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
-// requestOf converts the wire request for one token.
+// requestOf converts the API input for one token to a jwt.SignRequest.
 func requestOf(in *wire.JWTSignInput) jwt.SignRequest {
 	out := jwt.SignRequest{Subject: in.Subject, Audience: in.Audience, Scope: in.Scope, NotBefore: in.NotBefore.Value, Claims: claimsOf(in)}
 	if in.TTL.Set {

@@ -31,7 +31,7 @@ func anyKey(typ stored.KeyType, versions int, bits uint, name string) transit.Ke
 		if typ.Asymmetric() {
 			v.Public = bytes.Repeat([]byte{byte(i)}, 91)
 		}
-		if has(3) { // versions: 1 active, 2 suspended, 3 retired, 4 exhausted
+		if has(3) { // make the versions active, suspended, retired and exhausted in turn
 			v.State = []stored.VersionState{stored.Active, stored.Suspended, stored.Retired, stored.Active}[i%4]
 			v.Encryptions = uint64(i%4/3) * stored.MaxEncryptions
 		}
@@ -58,7 +58,7 @@ func TestAKeyIsWrittenAsTheWireTypeSays(t *testing.T) {
 						t.Fatal(err)
 					}
 					got := appendEnvelope(keyResponse{k}, "r-1", nil)
-					if versions > 9 { // the JSON encoder sorts "10" before "2"
+					if versions > 9 { // ignore field order, because the JSON encoder puts version "10" before "2"
 						sorted := jsontext.Value(bytes.Clone(got))
 						again := jsontext.Value(want)
 						if sorted.Canonicalize() != nil || again.Canonicalize() != nil {

@@ -90,7 +90,8 @@ func deleteKey(rq *request, _ *nothing) (nothing, error) {
 	return nothing{}, rq.s.kms.Transit.DeleteKey(ctx, rq.call, rq.key(), grace, least)
 }
 
-// grace parses ?grace= as seconds or a duration such as 24h. It returns nil if it is absent.
+// grace parses ?grace= as seconds or a duration such as 24h. It returns nil if the parameter is
+// absent.
 func (rq *request) grace() (*time.Duration, error) {
 	if err := rq.refuseInBody("grace", "undelete"); err != nil {
 		return nil, err

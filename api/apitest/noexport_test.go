@@ -23,7 +23,7 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.RecordKeys(), apitest.Durability("os"))
 	types := []string{"ecdsa-p256", "ecdsa-p384", "ecdsa-p521", "ed25519", "rsa-2048", "aes256-gcm96", "aes128-gcm96", "chacha20-poly1305", "xchacha20-poly1305", "hmac"}
-	made := map[string]object{} // key → extra request fields
+	made := map[string]object{} // key name → extra fields for requests that use the key
 	for _, typ := range types {
 		n.Must("transit/keys/"+typ, object{"type": typ})
 		n.Must("sys/quotas/rate-limit/"+typ, object{"rate": 1e9})
@@ -46,7 +46,8 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 	call := func(route tableRoute, method, path string, key string) {
 		token := n.Root()
 		if strings.HasSuffix(path, "self") || strings.HasPrefix(path, "auth/token/") {
-			token = n.Must("auth/token/create", object{"policies": "root", "ttl": "1h"}).Text("auth", "client_token") // the call may revoke it
+			// Use a throwaway token, since the call may revoke it.
+			token = n.Must("auth/token/create", object{"policies": "root", "ttl": "1h"}).Text("auth", "client_token")
 		}
 		body := genericBody(n, made[key])
 		if path == "sys/verify-share" {
@@ -92,15 +93,15 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 	}
 	for _, route := range routeTable(t) {
 		if route.pattern == "sys/seal" {
-			continue // would seal the node; see TestSealDropsTheKeys
+			continue // this route would seal the node; TestSealDropsTheKeys covers it
 		}
 		if strings.Contains(route.pattern, "{issuer}") {
-			continue // see TestNoIssuerEndpointAnswersAPrivateKey
+			continue // TestNoIssuerEndpointAnswersAPrivateKey covers the issuer routes
 		}
 		for _, method := range route.methods {
 			for _, key := range types {
 				if strings.Contains(route.pattern, "/datakey/") && !encrypts(key) && key != "hmac" {
-					continue // these key types all get the same error
+					continue // datakey refuses all keys that cannot encrypt, so trying hmac is enough
 				}
 				for _, kind := range []string{"encryption-key", "signing-key", "hmac-key", "public-key"} {
 					call(route, method, route.fill("{name}", key, "{kind}", kind), key)
@@ -147,8 +148,8 @@ func genericBody(n *apitest.Node, key object) object {
 	return body
 }
 
-// keyScanner returns a scanner for every private key that the node generated, in all recorded
-// forms.
+// keyScanner returns a scanner that searches for the node's private keys. It reads them from the
+// file n.KeyRecord, where a test build of the server writes every key it generates.
 func keyScanner(t *testing.T, n *apitest.Node) *apitest.Scanner {
 	t.Helper()
 	content, err := os.ReadFile(n.KeyRecord())

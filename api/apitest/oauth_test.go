@@ -157,7 +157,7 @@ path "jwt/sign/acme/access" { capabilities = ["update"] }`)
 			t.Errorf("an unknown token: %s", r)
 		}
 	}
-	for range 2 { // idempotent
+	for range 2 { // revoking the token a second time also succeeds
 		if r := send(mine); r.Status != 200 || len(r.Body) != 0 || reasonOf(t, n, mine) != "revoked" {
 			t.Errorf("one's own token: %s", r)
 		}

@@ -12,17 +12,17 @@ type options struct {
 	shares, threshold int
 	stage             stage
 	durability        string
-	dataDir, auditDir string // default: in the test's temporary directory
-	cert, key         string // PEM files; "": plaintext
+	dataDir, auditDir string // both default to paths in the test's temporary directory
+	cert, key         string // paths of the TLS certificate and key; "" disables TLS
 	hooked            bool
 	clocked           bool
-	seal              string // seal blocks; "" means unsealing with shares
+	seal              string // seal blocks of the configuration; "" means unsealing with shares
 	audit             string // additional lines for the audit block
 	dev               bool
 	listen            string // API address; default: a new port at every start
 	network           *Network
-	under             string // see Under
-	binary            string // see Runs
+	under             string // parent directory of the cluster nodes' data and audit logs
+	binary            string // path of a server binary to run instead of the default build
 	connections       int    // max_connections; 0 means the default
 }
 
@@ -67,11 +67,11 @@ func TLS(cert, key string) Option { return func(o *options) { o.cert, o.key = ce
 // dir/ID/audit/signet, so that a test can mount file systems on the parent directories.
 func Under(dir string) Option { return func(o *options) { o.under = dir } }
 
-// In puts each cluster node in its own namespace of w.
+// In puts each cluster node in its own network namespace within the network w.
 func In(w *Network) Option { return func(o *options) { o.network = w } }
 
-// RecordKeys runs a server built with the signet_testhook tag. It writes every private key it
-// generates to KeyRecord, so that a test can scan for leaks.
+// RecordKeys runs a server built with the signet_testhook tag. That server writes every private key
+// it generates to the file [Node.KeyRecord], so that a test can scan for leaks.
 func RecordKeys() Option { return func(o *options) { o.hooked = true } }
 
 // Clocked runs a server built with the signet_testclock tag, which enables SetClock.

@@ -51,8 +51,8 @@ path "transit/*" { capabilities = ["read"] }`)
 	}
 }
 
-// Checking another token's access requires permission. Each caller asks by token, by accessor and
-// by policy names, on every route that supports it.
+// Checking another token's access requires permission. The test tries each way to say whose access
+// to check: a token, an accessor and a list of policy names.
 func TestPolicyCheckSaysNothingOfOthersWithoutTheRight(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -66,7 +66,8 @@ path "sys/capabilities-accessor" { capabilities = ["update", "sudo"] }`)
 path "sys/capabilities-accessor" { capabilities = ["update"] }
 `
 	n.Policy("reader", use+`path "sys/policies/acl/*" { capabilities = ["read"] }`)
-	n.Policy("half", use+`path "sys/policies/acl/secret" { capabilities = ["read"] }`) // cannot read the default policy
+	// "half" allows reading only the policy "secret".
+	n.Policy("half", use+`path "sys/policies/acl/secret" { capabilities = ["read"] }`)
 	n.Policy("none", use)
 	for _, c := range []struct {
 		policy string

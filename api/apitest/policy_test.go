@@ -43,7 +43,8 @@ func TestPoliciesAtVaultsOlderPath(t *testing.T) {
 	wantError(t, n.Get("sys/policy/web", n.Root()), 404, "not_found")
 }
 
-// The legacy path needs its own rules, but cannot bypass a deny on sys/policies/acl.
+// Access to the legacy path sys/policy must be granted separately. Such a grant cannot bypass a
+// deny on sys/policies/acl.
 func TestRulesForVaultsOlderPathOfPolicies(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -100,7 +101,8 @@ func TestPolicyInBase64(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
 	const text = "path \"transit/sign/web\"\n{\n  capabilities = [\"update\"]\n}\n"
-	utf16 := "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00" // PowerShell's "Unicode" encoding
+	// UTF-16 with a byte order mark, as PowerShell writes it.
+	utf16 := "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00"
 	for name, raw := range map[string]string{"plain": text, "utf-16": utf16} {
 		sent := base64.StdEncoding.EncodeToString([]byte(raw))
 		wantStatus(t, n.Do("PUT", "sys/policies/acl/"+name, n.Root(), object{"policy": sent[:40] + "\n" + sent[40:]}), 204)
@@ -177,7 +179,7 @@ func TestTheDefaultPolicy(t *testing.T) {
 			continue
 		}
 		for _, method := range route.methods {
-			if method == "HEAD" { // same as GET, with no body to check
+			if method == "HEAD" { // a HEAD response has no body to check
 				continue
 			}
 			r := n.Do(method, route.fill("{name}", "web", "{kind}", "signing-key"), token, nil)
@@ -222,7 +224,7 @@ path "transit/keys" { capabilities = ["list"] }
 	}{
 		{"POST", "transit/sign/web", token, 200}, {"POST", "transit/sign/web-2", token, 200}, {"POST", "transit/sign/web/sha2-256", token, 200},
 		{"POST", "transit/sign/secret", token, 403}, {"POST", "transit/sign/secret", both, 403}, {"POST", "transit//sign//secret", token, 403},
-		{"POST", "transit/sign/secret/", token, 403}, {"POST", "transit/verify/web", token, 403}, {"POST", "transit/keys/web/rotate", token, 403}, // web* wins because its wildcard comes later
+		{"POST", "transit/sign/secret/", token, 403}, {"POST", "transit/verify/web", token, 403}, {"POST", "transit/keys/web/rotate", token, 403}, // the rule keys/web* outranks keys/+/rotate
 		{"POST", "transit/keys/secret/rotate", token, 200}, {"POST", "transit/keys/web/config", token, 403}, {"GET", "transit/keys/web", token, 200},
 		{"GET", "transit/keys/web-2", token, 403}, {"GET", "transit/keys/secret", token, 403}, {"LIST", "transit/keys", token, 200},
 		{"GET", "transit/keys?list=true", token, 200}, {"POST", "transit/keys/fresh", token, 403}, {"POST", "transit/keys/web-3", token, 403}, {"DELETE", "transit/keys/web", token, 403},
@@ -246,7 +248,7 @@ path "transit/keys" { capabilities = ["list"] }
 	wantError(t, n.Post("transit/sign/web", token, sign), 403, "permission_denied")
 	creator := n.Allow("creator", "transit/keys/*", "create")
 	wantStatus(t, n.Post("transit/keys/made", creator, nil), 200)
-	wantError(t, n.Post("transit/keys/made", creator, nil), 403, "permission_denied") // an existing key needs update
+	wantError(t, n.Post("transit/keys/made", creator, nil), 403, "permission_denied") // the key now exists, so writing it needs the update capability
 }
 
 // The root policy cannot be written or deleted under any spelling.

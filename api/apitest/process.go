@@ -16,8 +16,8 @@ import (
 // buffer collects the output of a node's processes.
 type buffer = daemon.Log
 
-// EndWithTest arranges for cmd, which must not have started yet, to receive sig when the test
-// process exits. This also covers a test that times out, which runs no cleanups.
+// EndWithTest makes cmd receive sig when the test process exits. Unlike a cleanup function, this
+// also works if the test times out. Call it before starting cmd.
 func EndWithTest(cmd *exec.Cmd, sig syscall.Signal) { daemon.SignalOnParentExit(cmd, sig) }
 
 // Start starts the server and waits until it is ready.
@@ -87,11 +87,11 @@ func (n *Node) processOptions() daemon.Options {
 
 func (n *Node) clockFile() string { return filepath.Join(n.dir, "clock") }
 
-// SetClock offsets the clock of a Clocked node from the machine's. The offset may be negative, and
-// may change while the node is running.
+// SetClock sets how far the node's clock runs ahead of the machine's. The offset may be negative,
+// and may change while the node is running. The node must have the [Clocked] option.
 func (n *Node) SetClock(ahead time.Duration) {
 	n.t.Helper()
-	next := n.clockFile() + ".next" // replaced atomically, since the node may read it at any time
+	next := n.clockFile() + ".next" // write and then rename, so that the node never reads a partial file
 	err := os.WriteFile(next, []byte(ahead.String()), 0o600)
 	if err == nil {
 		err = os.Rename(next, n.clockFile())
@@ -171,8 +171,8 @@ func (n *Node) Stop() {
 	}
 }
 
-// Expect lets the node's log contain one of the strings that normally fail CheckAll (see alarms).
-// Use it in a test that provokes the error, for example with a failing disk.
+// Expect allows the given alarm in the node's log. An alarm is a log message that normally makes
+// CheckAll fail. Use Expect in a test that provokes the error, for example with a failing disk.
 func (n *Node) Expect(alarm string) { n.expected = alarm }
 
 // Exited reports whether the process has exited on its own. Call [Node.Exit] to get the exit

@@ -99,7 +99,7 @@ func TestProfilesThatAreRefused(t *testing.T) {
 	put := func(body any) apitest.Reply { return n.Do("PUT", "jwt/issuers/acme/profiles/p", n.Root(), body) }
 	for what, c := range map[string]struct {
 		body any
-		word string // expected in the error message
+		word string // text that the error message must contain
 	}{
 		"a typ that is none":       {object{"typ": "a b"}, "typ"},
 		"no time":                  {object{"max_ttl": "-1"}, "max_ttl"},
@@ -229,7 +229,8 @@ func TestAnIssuerHasUpTo256Profiles(t *testing.T) {
 	n.Must("jwt/issuers/acme/profiles/more", object{})
 }
 
-// Forced claims use metadata from the login. A caller cannot override it by creating a child token.
+// A profile can force a claim to a value from the login's metadata. A caller cannot change that
+// value by creating a child token with other metadata.
 func TestForcedClaimsAreNotOfTheCallersChoice(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

@@ -21,7 +21,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Source address, minimum duration and minimum size of a flood.
+// Parameters of the request floods in these tests. A flood comes from the address flooder. It lasts
+// at least floodTime and sends at least floodRequests requests.
 const (
 	flooder          = "127.0.0.2"
 	floodTime        = 3 * time.Second
@@ -97,7 +98,7 @@ func invalidRequests() []string {
 type floodResponses struct {
 	mu           sync.Mutex
 	byStatus     map[int]int
-	noRetryAfter int // 429 without a Retry-After of at least a second
+	noRetryAfter int // number of 429 responses whose Retry-After is missing or below one second
 }
 
 func (a *floodResponses) add(resp *http.Response) {
@@ -142,13 +143,13 @@ func flood(t *testing.T, n *apitest.Node, got *floodResponses) time.Duration {
 					return
 				}
 				if !long() && got.total() >= floodRequests {
-					time.Sleep(20 * time.Millisecond) // still about ten times floodRate over all connections
+					time.Sleep(20 * time.Millisecond) // slow down; the flood still runs at about ten times floodRate
 				}
 				if conn == nil {
 					var err error
 					if conn, err = connectFrom(flooder, address); err != nil {
 						conn = nil
-						continue // the node may limit connections
+						continue // the node may refuse a connection during the flood, so try again
 					}
 					_ = conn.SetDeadline(time.Now().Add(time.Minute))
 					in = bufio.NewReader(conn)
@@ -190,7 +191,8 @@ func TestAFloodFromOneAddress(t *testing.T) {
 			s.stop(t)
 			others := int64(got.total() - got.byStatus[429])
 			if limited {
-				// Allow one full bucket plus its refill during the flood.
+				// The rate limiter's token bucket admits an initial burst, and then floodRate
+				// requests per second.
 				if most := int64(floodRate * (took.Seconds() + 2)); others > most {
 					t.Errorf("%d requests of the flood came through in %s, want at most %d: %v", others, took, most, got.byStatus)
 				}
@@ -257,7 +259,7 @@ func checkFloodAudit(t *testing.T, n *apitest.Node, sent int64) {
 	}
 	content, err := os.ReadFile(n.AuditLog())
 	must(t, err)
-	const longest = 1 << 10 // bytes per record in this flood; the general limit is 32 KiB
+	const longest = 1 << 10 // maximum size in bytes of an audit record from this flood
 	size := 0
 	for line := range strings.Lines(string(content)) {
 		if strings.Contains(line, `"remote":"`+flooder+`"`) || strings.Contains(line, `"operation":"audit/refused"`) {
@@ -281,7 +283,7 @@ func TestAFloodOfSlowConnections(t *testing.T) {
 	dribble := func(begin string) {
 		conn, err := connectFrom(flooder, address)
 		if err != nil {
-			return // the node may limit connections
+			return // the node may refuse a connection during the flood
 		}
 		defer conn.Close()
 		open.Add(1)
@@ -299,9 +301,10 @@ func TestAFloodOfSlowConnections(t *testing.T) {
 	begun := []string{
 		"GET /v1/transit/keys/web HTTP/1.1\r\nHost: a\r\nX-Slow: ",                      // unfinished headers
 		requestHead("PUT", "/v1/sys/verify-share", "", mebibyte),                        // unfinished body
-		requestHead("POST", "/v1/transit/sign/web", "sgt.nonsense", 8<<10),              // body that the server drains
-		requestHead("POST", "/v1/transit/sign/web", n.Root(), 1<<20) + `{"input":"aGk=`, // authenticated body
-		strings.Repeat(requestHead("GET", "/v1/sys/seal-status", "", 0), 2000),          // responses that are never read
+		requestHead("POST", "/v1/transit/sign/web", "sgt.nonsense", 8<<10),              // unfinished body with an invalid token
+		requestHead("POST", "/v1/transit/sign/web", n.Root(), 1<<20) + `{"input":"aGk=`, // unfinished body with a valid token
+		// Requests whose responses are never read.
+		strings.Repeat(requestHead("GET", "/v1/sys/seal-status", "", 0), 2000),
 	}
 	for i := range 200 {
 		wg.Go(func() { dribble(begun[i%len(begun)]) })
@@ -309,7 +312,7 @@ func TestAFloodOfSlowConnections(t *testing.T) {
 	eventually(t, "many slow connections are open", func() bool { return open.Load() >= 50 })
 	s := startPacedSigner(t, n)
 	eventually(t, "100 signatures beside slow connections", func() bool { return s.signed.Load() >= 100 || s.failure.Load() != nil })
-	// A rate limit can still be configured.
+	// An operator can configure a rate limit while the slow connections are open.
 	wantStatus(t, n.Post("sys/quotas/rate-limit/strangers", n.Root(), object{"rate": floodRate}), 204)
 	before := s.signed.Load()
 	eventually(t, "50 signatures more", func() bool { return s.signed.Load() >= before+50 || s.failure.Load() != nil })
@@ -324,8 +327,8 @@ func TestAFloodOfSlowConnections(t *testing.T) {
 	wantStatus(t, n.Do("DELETE", "sys/quotas/rate-limit/strangers", n.Root(), nil), 204)
 }
 
-// A short and a long per-token rate limit both apply to one path. Other tokens are unaffected, and
-// the SDK honours Retry-After.
+// Two per-token rate limits, with a short and a long interval, both apply to one path. Other tokens
+// are unaffected, and the SDK honours Retry-After.
 func TestTwoWindowsOnOnePath(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()

@@ -109,7 +109,7 @@ func TestASurvivorRecoversTheCluster(t *testing.T) {
 	for _, n := range lost {
 		n.Start()
 	}
-	time.Sleep(2 * time.Second) // long enough for them to hold elections
+	time.Sleep(2 * time.Second) // give the lost nodes time to hold elections
 	if survivor.Get("sys/health", "").Status != 200 {
 		t.Error("the lost nodes disturb the survivor")
 	}
@@ -153,7 +153,7 @@ func TestTwoSurvivorsRecoverTheCluster(t *testing.T) {
 	c := apitest.NewCluster(t, 5)
 	behind := c.Followers()[0]
 	behind.Must("transit/keys/web", object{"type": "ed25519"})
-	behind.Kill() // it misses the following writes
+	behind.Kill() // this node misses the following writes
 	root := behind.Root()
 	leader := c.Leader()
 	leader.Must("transit/keys/late", object{"type": "ed25519"})
@@ -215,7 +215,7 @@ func TestTwoSurvivorsRecoverTheCluster(t *testing.T) {
 	c.Settle()
 	behind.Start()
 	c.Unseal(behind)
-	time.Sleep(2 * time.Second) // long enough for it to start an election
+	time.Sleep(2 * time.Second) // give the excluded node time to start an election
 	if behind.Get("sys/health?standbyok=true", "").Status == 200 || ahead.Get("sys/health", "").Status != 200 {
 		t.Error("the one that was given up serves, or disturbs the other")
 	}
@@ -282,7 +282,8 @@ func TestAFailedRecoveryIsAudited(t *testing.T) {
 	for _, n := range c.Nodes {
 		n.Kill()
 	}
-	// Make the recovery fail by putting a directory where it will rename its first file.
+	// Recovery writes the file raft/recovered. Make that fail by creating a directory of the same
+	// name.
 	must(t, os.Mkdir(filepath.Join(survivor.DataDir(), "raft", "recovered"), 0o700))
 	code, out := recoverNode(t, survivor, lost[0].ID()+"\n"+lost[1].ID()+"\n")
 	survivor.NoteOfflineCommand()

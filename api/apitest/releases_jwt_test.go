@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// issuance checks that the release's JWTs verify as before and that its issuers and applications
-// still work.
+// issuance checks that the earlier release's JWTs verify as before, and that its issuers and
+// applications still work.
 func (m *releaseManifest) issuance(t *testing.T, n *apitest.Node) {
 	t.Helper()
 	if (len(m.Issuers) > 0) != (m.Version >= "0.3.0") {
@@ -19,7 +19,7 @@ func (m *releaseManifest) issuance(t *testing.T, n *apitest.Node) {
 		want := token.Reason
 		if left := time.Until(token.Expires); left < time.Minute && want != "key_compromised" {
 			if left.Abs() < time.Minute {
-				continue // it may expire during the test
+				continue // the token is too close to its expiry to predict the result
 			}
 			want = "expired"
 		}

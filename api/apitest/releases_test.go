@@ -63,7 +63,8 @@ type releaseManifest struct {
 	} `json:"logins"`
 }
 
-// recordedExchange is a request made with the root token and the earlier release's response.
+// recordedExchange is a request and the response that an earlier release gave to it. The request
+// was made with the root token.
 type recordedExchange struct {
 	Method string          `json:"method"`
 	Path   string          `json:"path"`
@@ -177,7 +178,7 @@ func (a *recordedExchange) again(t *testing.T, n *apitest.Node) {
 	}
 	path := a.Path
 	if a.Method == "GET" && strings.HasPrefix(path, "transit/keys/") && !strings.Contains(path, "?") {
-		path += "?after=0" // earlier releases also listed versions below min_decryption_version
+		path += "?after=0" // ask for all key versions, which earlier releases listed by default
 	}
 	r := n.Do(a.Method, path, n.Root(), body)
 	if r.Status != a.Status || r.Code() != a.Code {
@@ -225,7 +226,7 @@ func (m *releaseManifest) tokens(t *testing.T, n *apitest.Node) {
 	for _, token := range m.Tokens {
 		remaining := time.Until(token.Expires)
 		if remaining.Abs() < time.Minute {
-			continue // it may expire during the test
+			continue // the token is too close to its expiry to predict the result
 		}
 		r := n.Get("auth/token/lookup-self", token.Token)
 		if remaining < 0 {
@@ -250,7 +251,7 @@ func (m *releaseManifest) checkNewWrites(t *testing.T, n *apitest.Node, log []by
 		k := &m.Keys[i]
 		checkRoundTrip(t, n, k.Name, k.Type, k.Latest)
 		if k.Type == "rsa-3072" || k.Type == "rsa-4096" {
-			continue // slow to generate, and rsa-2048 covers the same code
+			continue // large RSA keys are slow to rotate, and rsa-2048 covers the same code
 		}
 		k.Latest++
 		n.Must("transit/keys/"+k.Name+"/rotate", nil)

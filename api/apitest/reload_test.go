@@ -40,12 +40,13 @@ func TestHangupReloadsTheCertificate(t *testing.T) {
 	if !served(t, n).Equal(after) {
 		t.Error("a broken certificate replaced the one in use")
 	}
-	replace(t, cert, freshCert) // CheckAll connects to the node again
+	replace(t, cert, freshCert) // restore a valid certificate, because the final CheckAll connects to the node
 }
 
 func served(t *testing.T, n *apitest.Node) *x509.Certificate {
 	t.Helper()
-	conn, err := tls.Dial("tcp", n.Address(), &tls.Config{InsecureSkipVerify: true}) // only inspects the certificate
+	// The test only reads the certificate, so it skips verification.
+	conn, err := tls.Dial("tcp", n.Address(), &tls.Config{InsecureSkipVerify: true})
 	must(t, err)
 	defer conn.Close()
 	return conn.ConnectionState().PeerCertificates[0]
@@ -63,7 +64,8 @@ func TestHangupReloadsTheLogLevel(t *testing.T) {
 	n := apitest.New(t)
 	n.Configure(`log_level = "error"`)
 	must(t, syscall.Kill(n.Pid(), syscall.SIGHUP))
-	// Each reload logs a message at level info. Once the new level applies, SIGHUP logs nothing.
+	// Each reload logs a message at level info. Once the log level is error, that message no longer
+	// appears.
 	eventually(t, "nothing is logged at level error", func() bool {
 		before := n.Log()
 		must(t, syscall.Kill(n.Pid(), syscall.SIGHUP))

@@ -24,7 +24,8 @@ func TestUnreadAnswersAreBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	item := `{"plaintext":"` + strings.Repeat("QUFB", 5000) + `"}`
-	body := `{"batch_input":[` + strings.Repeat(item+",", 999) + item + `]}` // 20 MiB, with a response of similar size
+	// The request and its response are each about 20 MiB.
+	body := `{"batch_input":[` + strings.Repeat(item+",", 999) + item + `]}`
 	head := fmt.Sprintf("POST /v1/transit/encrypt/box HTTP/1.1\r\nHost: %s\r\nX-Vault-Token: %s\r\nContent-Length: %d\r\n\r\n", base.Host, n.Root(), len(body))
 	refused, waiting := 0, 0
 	var open []net.Conn

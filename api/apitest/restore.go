@@ -18,7 +18,7 @@ func (n *Node) Command(stdin string, args ...string) (code int, stdout, stderr s
 	cmd.Stdin = strings.NewReader(stdin)
 	var out, err bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &err
-	_ = cmd.Run() // reported through the exit code
+	_ = cmd.Run() // the caller checks the exit code
 	return cmd.ProcessState.ExitCode(), out.String(), err.String()
 }
 

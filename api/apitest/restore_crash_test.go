@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/client"
 )
 
-// fillState writes large policies until a restore of the state needs at least the given number of
-// pieces. A restore stages the state through the raft log in pieces of 256 KiB.
+// fillState enlarges the node's state by writing large policies. A restore sends the state through
+// the raft log in pieces of 256 KiB, and fillState writes enough for the given number of pieces.
 func fillState(n *apitest.Node, pieces int) {
 	text := `path "a" { capabilities = ["read"] }` + "\n#" + strings.Repeat("x", 60<<10)
 	for i := range pieces*256/60 + 1 {
@@ -46,8 +46,8 @@ func TestAKilledLeaderLeavesAWholeRestoreOrNone(t *testing.T) {
 	c.Leader().Must("sys/policies/acl/lost", object{"policy": `path "a" { capabilities = ["read"] }`})
 	raw := save(t, c.Leader())
 	for round, kill := range []struct {
-		when int  // kill once this many pieces are staged
-		here bool // kill the node that received the request instead of the leader
+		when int  // number of staged restore pieces at which a node is killed
+		here bool // true kills the follower that received the request; false kills the leader
 	}{{when: 4}, {when: 16}, {when: 3, here: true}} {
 		leader, from := c.Leader(), c.Followers()[0]
 		victim := leader
@@ -94,7 +94,7 @@ func TestAKilledLeaderLeavesAWholeRestoreOrNone(t *testing.T) {
 		c.Settle()
 		if stagedPieces(c.Leader()) > 0 {
 			wantError(t, c.Leader().Post(restorePath+"-force", root, raw), 503, "overloaded")
-			time.Sleep(16 * time.Second) // a dead node's staged pieces block other restores for this long
+			time.Sleep(16 * time.Second) // wait until the abandoned restore stops blocking new ones
 			wantStatus(t, c.Leader().Post(restorePath+"-force", root, raw), 200)
 		}
 	}
@@ -155,7 +155,8 @@ func TestAClientThatGoesAwayChangesNothing(t *testing.T) {
 	wantStatus(t, restore(n, raw), 200)
 }
 
-// cutReader returns raw, then calls end and fails.
+// cutReader simulates an interrupted upload. After the bytes in raw are read, it calls the end
+// callback and returns an error.
 type cutReader struct {
 	raw []byte
 	end func()

@@ -80,7 +80,7 @@ type retrier struct {
 	err          error
 	repeated     int
 	versions     []int64           // latest_version from each response
-	accessors    map[string]string // display name → accessor
+	accessors    map[string]string // display name of a created token → its accessor
 }
 
 // until retries a request with the same idempotency key until its outcome is known.

@@ -66,7 +66,8 @@ func TestARevocationThatFindsNothingWaitsToo(t *testing.T) {
 		r, _ := leader.Send("POST", "auth/token/revoke", root, object{"token": token})
 		first <- r
 	}()
-	// Wait until the first revocation has committed. It is then held at the revocation barrier.
+	// Wait until the first revocation has committed. Its response is still delayed by the
+	// revocation barrier.
 	for end := time.Now().Add(time.Second); time.Now().Before(end) && other.Get("auth/token/lookup-self", token).Status == 200; {
 		time.Sleep(5 * time.Millisecond)
 	}

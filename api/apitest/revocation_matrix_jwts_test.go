@@ -9,8 +9,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// jwtRevocations returns the cases for JWTs, with the signing key in each state. A suspended key is
-// reactivated after the revocation.
+// jwtRevocations returns the test cases that revoke a JWT, for each state of the key that signed
+// it. If the key is suspended, the case reactivates it after the revocation.
 func jwtRevocations() (rows []revocationCase) {
 	type given struct{ token, jti, client string }
 	ways := map[string]func(w *caseEnv, n *apitest.Node, g given) apitest.Reply{

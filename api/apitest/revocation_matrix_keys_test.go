@@ -6,7 +6,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// keyRevocations returns the cases for transit keys and for their latest and older versions.
+// keyRevocations returns the test cases that disable a transit key or one of its versions.
 func keyRevocations() (rows []revocationCase) {
 	config := func(w *caseEnv, n *apitest.Node, settings object) { n.Must("transit/keys/"+w.name+"/config", settings) }
 	state := func(to ...string) func(*caseEnv, *apitest.Node, int) {

@@ -2,8 +2,8 @@ package apitest_test
 
 import "github.com/signet-kms/signet/api/apitest"
 
-// loginRevocations returns the cases for applications, roles, secret IDs and the tokens obtained with
-// them.
+// loginRevocations returns the test cases that revoke applications, roles, secret IDs and the
+// tokens obtained with them.
 func loginRevocations() (rows []revocationCase) {
 	type given struct {
 		machine

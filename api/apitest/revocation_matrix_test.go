@@ -24,7 +24,7 @@ type caseEnv struct {
 	t    *testing.T
 	n    *apitest.Node // the node used for setup
 	root string
-	name string // unique to this case
+	name string // unique name for the objects that this case creates
 }
 
 // Every kind of revocation is in effect on all nodes when the request returns. It stays in effect

@@ -7,7 +7,7 @@ func acceptsToken(token string) func(*apitest.Node) bool {
 	return func(n *apitest.Node) bool { return n.Get("auth/token/lookup-self", token).Status == 200 }
 }
 
-// tokenRevocations returns the cases for tokens, policies and token roles.
+// tokenRevocations returns the test cases that revoke tokens, policies and token roles.
 func tokenRevocations() (rows []revocationCase) {
 	states := map[string]object{
 		"service": {}, "periodic": {"period": "1h"}, "orphan": {"no_parent": true}, "counted": {"num_uses": 1000}, "limited": {"explicit_max_ttl": "2h"},
@@ -26,7 +26,7 @@ func tokenRevocations() (rows []revocationCase) {
 	for state, settings := range states {
 		for way, revoke := range ways {
 			if state == "orphan" && way == "by its parent" {
-				continue // an orphan has no parent
+				continue
 			}
 			rows = append(rows, revocationCase{way: "a " + state + " token revoked " + way, give: func(w *caseEnv) (func(*apitest.Node), func(*apitest.Node) bool) {
 				parent := w.n.NewToken("taken-may")

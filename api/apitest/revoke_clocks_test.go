@@ -30,7 +30,7 @@ func TestRevocationsWhileClocksDiffer(t *testing.T) {
 		return token
 	}
 	// round issues a token on every node, runs the callback, and then revokes the tokens through
-	// the leader by the given claim.
+	// the leader. The argument "by" names the claim that selects the tokens: sub or client_id.
 	round := func(what, by string, between func()) {
 		t.Helper()
 		var before []string

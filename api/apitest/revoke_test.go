@@ -84,7 +84,7 @@ func TestRevokedTokensStayRevoked(t *testing.T) {
 	n.Unseal()
 	revoked = append(revoked, three)
 	check("after a restart")
-	for i := range 600 { // enough entries to trigger a snapshot on shutdown
+	for i := range 600 { // write enough raft entries to trigger a snapshot on shutdown
 		n.Must("jwt/revoke/acme", object{"jti": "j" + strings.Repeat("x", i)})
 	}
 	n.Restart()

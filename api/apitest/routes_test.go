@@ -13,10 +13,10 @@ import (
 // tableRoute is one row of package api's route table.
 type tableRoute struct {
 	methods []string
-	pattern string // below /v1/, with {mount}, {name}, {hash}, {policy}, {role}, {kind}, {version}, {source}, {bytes}
-	auth    string // the constant's name, such as "public" or "token"
+	pattern string // path below /v1/, with placeholders such as {mount} and {name}
+	auth    string // name of the route's authentication constant, such as "public" or "token"
 	action  string
-	timeout string // the constant's name, such as "quick" or "commit"
+	timeout string // name of the route's timeout constant, such as "quick" or "commit"
 }
 
 // routeTable parses the route table from the source of package api, so that tests cover new routes

@@ -105,12 +105,13 @@ type sdkLoad struct {
 	running sync.WaitGroup
 	workers []*sdkWorker
 
-	// The workers run at full speed until acked reaches burstUntil. After that they pause between
-	// calls, so that they do not use up the CPU while the test waits for the cluster.
+	// burstUntil is the number of acknowledged calls up to which the workers run at full speed.
+	// After that they pause between calls, to save CPU while the test waits for the cluster.
 	burstUntil atomic.Int64
 }
 
-// sdkWorker is the only writer of its keys. Its goroutine owns the fields until it exits.
+// sdkWorker sends requests for its own transit keys, which no other worker changes. Only its
+// goroutine may access the fields until that goroutine exits.
 type sdkWorker struct {
 	load    *sdkLoad
 	name    string
@@ -152,7 +153,7 @@ func newSDKLoad(t *testing.T, cluster *apitest.Cluster, workers int) *sdkLoad {
 	return load
 }
 
-// awaitProgress waits for enough further successful calls to cover every operation many times.
+// awaitProgress waits for 200 more successful calls, enough to run every operation many times.
 func (l *sdkLoad) awaitProgress() {
 	l.t.Helper()
 	l.awaitCalls(200)
@@ -163,10 +164,10 @@ func (l *sdkLoad) awaitCalls(calls int64) {
 	from := l.acked.Load()
 	l.burstUntil.Store(math.MaxInt64)
 	eventually(l.t, "the workers make progress", func() bool { return l.acked.Load() > from+calls })
-	l.burstUntil.Store(l.acked.Load() + calls) // so that a kill or stop that follows happens under full load
+	l.burstUntil.Store(l.acked.Load() + calls) // keep up the full load while the test stops or kills a node
 }
 
-// call runs do, records its duration and error, and reports whether it succeeded.
+// call runs the callback, records its duration and error, and reports whether it succeeded.
 func (w *sdkWorker) call(what string, do func(ctx context.Context, keys client.Transit) error) bool {
 	begin := time.Now()
 	err := do(context.Background(), w.load.c.Transit(""))

@@ -13,8 +13,9 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A node renews its transit seal token and warns if the token will expire. A second Signet issues
-// the tokens: a periodic one as in docs/auto-unseal.md, and one with a maximum TTL.
+// A node renews its transit seal token and warns if the token will expire. A second Signet server
+// acts as the external KMS. It issues a periodic token, as in docs/auto-unseal.md, and a token with
+// a maximum TTL.
 func TestSealTokenLifetime(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()
@@ -68,9 +69,9 @@ func TestSealTokenLifetime(t *testing.T) {
 	})
 }
 
-// retryStep calls act and polls check, starting over every ten seconds. A step can fail by chance
-// on a busy machine: a short-lived token may expire before it is renewed, or a slow renewal may
-// hide that the granted lifetime shrank.
+// retryStep calls act and then polls check until it passes. After ten seconds it starts over,
+// because a step can fail by chance on a busy machine. For example, a short-lived token may expire
+// before it is renewed.
 func retryStep(t *testing.T, act func(), check func() error) {
 	t.Helper()
 	var err error

@@ -24,8 +24,8 @@ const minSecret = 16
 // Scanner searches for leaked secrets: raw, in upper- and lower-case hex, and in both base64
 // alphabets at every alignment.
 type Scanner struct {
-	patterns map[uint64][]pattern // keyed by their first eight bytes
-	begins   [1 << 16]bool        // two-byte prefixes of all patterns; a fast filter
+	patterns map[uint64][]pattern // first eight bytes → patterns that start with them
+	begins   [1 << 16]bool        // set of the patterns' two-byte prefixes, used to skip most map lookups
 }
 
 type pattern struct {
@@ -112,7 +112,7 @@ func (s *Scanner) Files(dirs ...string) (found []string, files int, err error) {
 	for _, dir := range dirs {
 		err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 			if errors.Is(err, fs.ErrNotExist) {
-				return nil // a temporary file of a running node
+				return nil // a running node deleted the file during the walk
 			}
 			if err != nil {
 				return err
@@ -128,7 +128,7 @@ func (s *Scanner) Files(dirs ...string) (found []string, files int, err error) {
 				return nil
 			}
 			if zipped, err := gzip.NewReader(bytes.NewReader(content)); err == nil {
-				inside, _ := io.ReadAll(zipped) // the file may be incomplete
+				inside, _ := io.ReadAll(zipped) // ignore the error: a truncated file is scanned as far as it can be read
 				content = append(content, inside...)
 			}
 			files++
@@ -146,6 +146,6 @@ func (s *Scanner) Files(dirs ...string) (found []string, files int, err error) {
 
 func randomHex(n int) string {
 	b := make([]byte, n)
-	_, _ = rand.Read(b) // never fails
+	_, _ = rand.Read(b) // crypto/rand never returns an error
 	return hex.EncodeToString(b)
 }

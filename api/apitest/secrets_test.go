@@ -59,7 +59,7 @@ func TestNoSecretLeaks(t *testing.T) {
 	if len(w.answers) < 300 {
 		t.Errorf("%d answers were looked at", len(w.answers))
 	}
-	told := map[string]bool{} // location → already reported
+	told := map[string]bool{} // set of leak locations that were already reported
 	for _, a := range w.answers {
 		for _, what := range append(keys.Find(a.body), privateForms(a.body)...) {
 			t.Errorf("%s answers %s", a.what, what)
@@ -117,14 +117,14 @@ func checkPlantedSecrets(t *testing.T, n *apitest.Node, keys, tokens *apitest.Sc
 type watcher struct {
 	n       *apitest.Node
 	t       *testing.T
-	token   string // has only the default policy
+	token   string // an API token with only the default policy
 	jwt     string // a JWT signed by an issuer
 	answers []watched
 }
 
 type watched struct {
 	what   string
-	issues bool // the response is meant to contain a token
+	issues bool // true if the response issues a token, and so may contain it
 	body   []byte
 }
 
@@ -196,7 +196,8 @@ func (w *watcher) everydayWork() {
 		}
 		signature := ok(w.do("POST", "transit/sign/"+typ, root, object{"input": "aGk="})).Text("data", "signature")
 		ok(w.do("POST", "transit/verify/"+typ, root, object{"input": "aGk=", "signature": signature}))
-		if !strings.HasPrefix(typ, "rsa-3") && !strings.HasPrefix(typ, "rsa-4") { // slow to generate
+		if !strings.HasPrefix(typ, "rsa-3") && !strings.HasPrefix(typ, "rsa-4") {
+			// Rotate all but the large RSA keys, which are slow to generate.
 			ok(w.do("POST", "transit/keys/"+typ+"/rotate", root, nil))
 		}
 	}
@@ -358,7 +359,8 @@ func (w *watcher) misplaceInFields(secret string, send func(where, method, path 
 			body[field] = secret
 			send(fmt.Sprintf("field %s of %s", field, path), "POST", path, body)
 			last := apitest.Reply{Body: w.lastBody()}
-			if token := last.Text("auth", "client_token"); token != "" { // use it, so that its attributes reach the audit log
+			if token := last.Text("auth", "client_token"); token != "" {
+				// Use the new token, so that its attributes reach the audit log.
 				w.do("GET", "auth/token/lookup-self", token, nil)
 			}
 		}

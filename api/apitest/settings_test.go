@@ -55,7 +55,7 @@ func TestASettingIsTakenBack(t *testing.T) {
 		n.Must(c.path, c.set)
 		set := read()
 		// Clients send null for unset fields, so null changes nothing.
-		if c.path == c.read { // per-setting paths require their field
+		if c.path == c.read { // this route takes several settings, so each field is optional
 			n.Must(c.path, null)
 		}
 		for member, now := range c.set {

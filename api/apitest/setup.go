@@ -44,7 +44,7 @@ func (n *Node) AwaitUnsealed() {
 	n.t.Fatalf("apitest: the node did not auto-unseal: %s", r)
 }
 
-// SealBy replaces the seal blocks for the next start.
+// SealBy replaces the seal blocks in the node's configuration. They take effect at the next start.
 func (n *Node) SealBy(blocks string) {
 	n.t.Helper()
 	n.o.seal = blocks
@@ -88,7 +88,8 @@ func (n *Node) Allow(name, path string, capabilities ...string) string {
 	return n.NewToken(name)
 }
 
-// Must posts as root with DoRetrying, and expects success.
+// Must sends a POST with the root token and fails the test unless it succeeds. It retries like
+// DoRetrying.
 func (n *Node) Must(path string, body any) Reply {
 	n.t.Helper()
 	r := n.DoRetrying(http.MethodPost, path, n.root, body)

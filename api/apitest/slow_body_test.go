@@ -31,8 +31,8 @@ func (b *slowBody) Read(p []byte) (int, error) {
 	return b.rest.Read(p)
 }
 
-// A request is refused if its caller loses access between the headers and the body. This holds for
-// HTTP/1.1 and HTTP/2, on the revoking node and on others.
+// A request is refused if its caller loses access after sending the headers but before sending the
+// body. This holds for HTTP/1.1 and HTTP/2, whichever node handled the revocation.
 func TestABodyThatComesAfterTheRevocation(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()

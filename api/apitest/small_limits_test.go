@@ -10,13 +10,14 @@ import (
 // and rotates at 2^31, and nodes reserve encryptions in blocks of 2^12 to 2^20.
 const (
 	encryptionLimit = 1 << 15
-	rotateThreshold = 1 << 11 // far below the limit, to leave time for the rotation to finish
+	rotateThreshold = 1 << 11 // far below encryptionLimit, so that the key rotates before it is exhausted
 	encryptionBlock = 256
 )
 
-// smallLimits is a build with limits that a test can reach: a dead-server threshold as low as one
-// second, few encryptions per key version, and online restores of 512 KiB instead of 1 GiB. The
-// limits are unrelated, but share a build because each build takes seconds.
+// smallLimits is a server build with three limits lowered so that tests can reach them. Autopilot's
+// dead-server threshold may be one second. A key version allows only a few encryptions. An online
+// restore is limited to 512 KiB instead of 1 GiB. These unrelated limits share one build to save
+// compile time.
 var smallLimits = apitest.Changed(
 	apitest.Edit{File: "kms/members/autopilot_config.go", Old: "minDeadAfter         = time.Minute", New: "minDeadAfter  = time.Second"},
 	apitest.Edit{File: "kms/state/stored/key.go", Old: "MaxEncryptions    = 1 << 32", New: fmt.Sprint("MaxEncryptions    = ", encryptionLimit)},

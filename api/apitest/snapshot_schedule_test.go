@@ -61,7 +61,7 @@ func TestScheduledSnapshotsAreKept(t *testing.T) {
 	n := scheduledNode(t, dir)
 	seen := map[string]bool{}
 	eventually(t, "four snapshots came", func() bool {
-		n.Must("transit/keys/web", object{"type": "ed25519"}) // advance the index between snapshots
+		n.Must("transit/keys/web", object{"type": "ed25519"}) // advance the raft index, so that another snapshot is due
 		n.Must("sys/policies/acl/p", object{"policy": fmt.Sprintf(`path "p%d" { capabilities = ["read"] }`, len(seen))})
 		whole, all := scheduledIn(t, dir)
 		if all > 8 { // 2 unrelated files, 3 snapshots (2 retained, 1 new) and their 3 tombstone files
@@ -95,7 +95,7 @@ func TestScheduledSnapshotsAreKept(t *testing.T) {
 		t.Errorf("the tombstones are %v, %v", beside, err)
 	}
 	raw, err := os.ReadFile(whole[len(whole)-1])
-	if err != nil { // retention may have just deleted it
+	if err != nil { // the node may have just pruned this snapshot
 		t.Skip(err)
 	}
 	wantStatus(t, verify(n, raw), 200)
@@ -140,7 +140,7 @@ func TestNothingIsScheduledWithoutAChange(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "backups")
 	n := scheduledNode(t, dir)
 	eventually(t, "a snapshot comes", func() bool { whole, _ := scheduledIn(t, dir); return len(whole) > 0 })
-	time.Sleep(4 * time.Second) // several snapshot intervals
+	time.Sleep(4 * time.Second) // wait for several snapshot intervals
 	files := map[string]int{}
 	for line := range strings.Lines(n.Log()) {
 		if _, file, found := strings.Cut(line, "a scheduled snapshot is on disk: file="); found {
@@ -184,7 +184,7 @@ func TestScheduledSnapshotsAfterAClockWasAhead(t *testing.T) {
 		}
 		return len(written) >= len(ahead)+3
 	})
-	// Pruning follows the write, so an extra file exists briefly.
+	// The node prunes old snapshots only after it writes a new one, so wait for the deletions.
 	for _, path := range ahead {
 		eventually(t, path+" is gone", func() bool { _, err := os.Stat(path); return os.IsNotExist(err) })
 	}

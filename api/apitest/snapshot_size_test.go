@@ -29,7 +29,7 @@ func TestABackupThatIsTooLong(t *testing.T) {
 		}
 	}
 	const header = "X-Signet-Warning"
-	fill(0, 6) // below this build's restore limit of 512 KiB
+	fill(0, 6) // keep the state below this build's restore limit of 512 KiB
 	short := n.Get("sys/storage/raft/snapshot", n.Root())
 	if short.Header.Get(header) != "" || strings.Contains(string(verify(n, short.Body).Body), "long") {
 		t.Errorf("a warning of a backup that is not too long: %v", short.Header)

@@ -26,7 +26,7 @@ func TestThreeMonths(t *testing.T) {
 	n.Must("jwt/issuers/acme", object{"issuer": "https://acme.example", "jwks_max_age": "5s", "rotation": object{"period": "600h"}})
 	n.Must("jwt/issuers/acme/profiles/access", object{"typ": "JWT", "ttl": "480h", "max_ttl": "480h"})
 
-	var signatures []apitest.Reply // one per jump
+	var signatures []apitest.Reply // one sign response for each clock jump
 	var tokens []string
 	for leap := range 7 {
 		today := 15 * leap
@@ -56,7 +56,7 @@ func TestThreeMonths(t *testing.T) {
 			age := today - 15*i
 			check(fmt.Sprintf("JWT of %d days", age), c.Nodes[1].Must("jwt/verify/acme", object{"token": tokens[i], "audience": "api"}).At("data", "active"), age < 20)
 			check("signature", c.Nodes[2].Must("transit/verify/web", object{"input": "aGk=", "signature": signature.Text("data", "signature")}).At("data", "valid"), true)
-			if age != 45 { // at this age the record may still exist, if its log segment also has a later record
+			if age != 45 { // check every age but 45 days, when the audit record may or may not be pruned yet
 				check("its record", len(records(t, n, ofRequest(signature))) == 1, age < 40)
 			}
 		}

@@ -79,7 +79,7 @@ func TestDurabilityByTheOrderOfSystemCalls(t *testing.T) {
 // step matches a system call that must finish before the next step begins.
 type step struct {
 	call, file string
-	data       string // substrings of the strace output, separated by &
+	data       string // substrings that the call's strace line must contain, separated by &
 }
 
 // traced is a system call recorded by strace.
@@ -134,7 +134,7 @@ func (tr *trace) stop() {
 		return
 	}
 	time.Sleep(200 * time.Millisecond)        // the response can arrive before strace logs the end of its write
-	_ = tr.cmd.Process.Signal(syscall.SIGINT) // detaches
+	_ = tr.cmd.Process.Signal(syscall.SIGINT) // SIGINT makes strace detach from the node
 	_ = tr.cmd.Wait()
 	tr.read()
 }

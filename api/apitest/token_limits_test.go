@@ -31,7 +31,7 @@ func TestATokenOfCountedUses(t *testing.T) {
 		t.Errorf("after the first: %s", r)
 	}
 	wantError(t, n.Get("sys/mounts", token), 403, "permission_denied")
-	for _, path := range []string{"create", "create-orphan"} { // these refusals consume uses too
+	for _, path := range []string{"create", "create-orphan"} { // each refused request also consumes one of the token's uses
 		r := wantError(t, n.Post("auth/token/"+path, token, object{"policies": "default"}), 400, "bad_request")
 		wantText(t, r, "restricted use token cannot generate child tokens")
 	}

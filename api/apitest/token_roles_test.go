@@ -106,7 +106,8 @@ func TestRolesThatAreRefused(t *testing.T) {
 	wantError(t, n.Post("auth/token/roles/"+n.Root(), n.Root(), nil), 400, "bad_request")
 	wantError(t, n.Post("auth/token/roles/a%2fb", n.Root(), nil), 400, "bad_path")
 	wantError(t, n.Post("auth/token/roles/.a", n.Root(), nil), 400, "bad_path")
-	// A role may name a missing policy. The warning goes in a header because hvac requires a 204.
+	// A role may name a missing policy, which causes a warning. The warning goes in a header,
+	// because the Python client hvac requires a 204 with no body.
 	if r := wantStatus(t, n.Post("auth/token/roles/early", n.Root(), object{"allowed_policies": "later"}), 204); !strings.Contains(r.Header.Get(wire.HeaderWarning), `"later"`) {
 		t.Errorf("a role before its policy: %v", r.Header)
 	}

@@ -58,7 +58,7 @@ func TestLookupDescribesAToken(t *testing.T) {
 		"lookup": {"token": "nonsense"}, "lookup-accessor": {"accessor": "nonsense"}, "renew": {"token": "nonsense"}, "renew-accessor": {"accessor": ""},
 		"revoke-accessor": {}, "revoke-orphan": {"token": "nonsense"},
 	} {
-		status := 400 // except for lookup, where Vault clients expect 403
+		status := 400 // only lookup returns 403, which Vault clients expect there
 		if path == "lookup" {
 			status = 403
 		}
@@ -118,7 +118,8 @@ func TestAChildIsASubsetOfItsParent(t *testing.T) {
 	}
 	expiring := newToken(t, n, n.Root(), object{"policies": "root", "ttl": "1h"}).Text("auth", "client_token")
 	wantError(t, n.Post("auth/token/create", expiring, object{"policies": "root"}), 400, "bad_request")
-	for _, ttl := range []any{"9000000000", 9000000000, "2562047h"} { // 285 and 292 years
+	// These TTLs of 285 and 292 years could overflow the expiry time.
+	for _, ttl := range []any{"9000000000", 9000000000, "2562047h"} {
 		r := n.Post("auth/token/create", n.Root(), object{"policies": "root", "ttl": ttl})
 		if r.Status == 200 && !alive(n, r.Text("auth", "client_token")) {
 			t.Errorf("ttl %v: the token is dead on arrival: %s", ttl, r)

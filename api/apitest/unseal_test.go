@@ -231,7 +231,7 @@ func TestASealedNodeAnswersNothingElse(t *testing.T) {
 					continue
 				}
 				walked++
-				if method == "HEAD" { // no body to check
+				if method == "HEAD" { // a HEAD response has no body to check
 					wantStatus(t, r, 503)
 					continue
 				}

@@ -29,7 +29,7 @@ func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
 		c.Unseal(n)
 		c.Settle()
 		if i < 2 {
-			w.under(c.Nodes[i+1]) // still runs the last release
+			w.under(c.Nodes[i+1]) // test with a leader that has not been upgraded yet
 			w.under(n)
 		}
 	}
@@ -62,18 +62,19 @@ func (w *everyWrite) under(leader *apitest.Node) {
 	w.round++
 	for i, route := range w.routes {
 		if route.pattern == "sys/migrate-seal" {
-			continue // these nodes have no other seal configured
+			continue // these nodes have no second seal to migrate to
 		}
 		n := c.Nodes[(i+w.round)%len(c.Nodes)]
 		for _, method := range route.methods {
-			if method == "PUT" { // the same as POST
+			if method == "PUT" { // the server treats PUT as POST, which is already tested
 				continue
 			}
 			w.number++
 			what := method + " " + route.pattern + " at " + n.ID() + " while " + leader.ID() + " leads"
 			request := prepareWrite(t, n, route, method, w.number)
 			answer := n.DoRetrying(method, request.path, request.token, request.body)
-			if code := answer.Code(); answer.Status > 299 && code != "unsupported_path" && code != "cluster_level" { // both codes mean that the write is new in this release
+			// The two tolerated codes mean that the old release lacks this write.
+			if code := answer.Code(); answer.Status > 299 && code != "unsupported_path" && code != "cluster_level" {
 				t.Errorf("%s: %s", what, answer)
 			}
 		}

@@ -157,7 +157,7 @@ func compatUnknownFields(t *testing.T, n *apitest.Node) {
 func compatPaths(t *testing.T, n *apitest.Node) {
 	for _, path := range []string{"/v1//transit/sign//ec", "/v1/transit//sign/ec/", "/v1/transit/sign/ec//", "//v1/transit/sign/ec"} {
 		if strings.HasPrefix(path, "//") {
-			continue // net/http would parse a host name; TestHeads sends this form
+			continue // net/http would read "//v1" as a host name; TestHeads covers such paths
 		}
 		r := n.Do("POST", path, n.Root(), `{"input":"aGk="}`)
 		if r.Status != 200 || r.Header.Get("Location") != "" {

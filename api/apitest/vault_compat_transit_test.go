@@ -77,8 +77,9 @@ func compatKeyMap(t *testing.T, n *apitest.Node) {
 }
 
 func compatJWSMarshaling(t *testing.T, n *apitest.Node) {
-	for key, length := range map[string]int{"ec": 86, "ed": 86, "rsa": 342} { // unpadded base64 of 64, 64 and 256 bytes
-		for range 8 { // repeat, because a signature may lack the characters that distinguish base64url
+	// Key name → length of its signatures in unpadded base64.
+	for key, length := range map[string]int{"ec": 86, "ed": 86, "rsa": 342} {
+		for range 8 { // sign several times, because one signature may look the same in base64 and base64url
 			body := object{"input": "aGk=", "marshaling_algorithm": "jws"}
 			signature := n.Must("transit/sign/"+key, body).Text("data", "signature")
 			text := strings.TrimPrefix(signature, "vault:v1:")

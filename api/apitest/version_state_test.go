@@ -80,7 +80,8 @@ func makeVersion(n *apitest.Node, kind, name, state string) (number int64) {
 			lead = object{"lead_time": "1h"}
 		}
 		made := n.Must("jwt/issuers/"+name, object{"issuer": "https://" + name + ".example", "jwks_max_age": 1, "rotation": lead})
-		n.Must("jwt/issuers/"+name+"/profiles/access", object{}) // long-lived tokens keep retired versions from being destroyed
+		// The profile's token lifetime delays the destruction of retired versions.
+		n.Must("jwt/issuers/"+name+"/profiles/access", object{})
 		set := func(s string) { n.Must("jwt/issuers/"+name+"/state", object{"version": 1, "state": s}) }
 		switch state {
 		case "pending":

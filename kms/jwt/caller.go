@@ -10,16 +10,16 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// callerFacts returns the details of the issuer and the caller that go into a token's claims. Now,
-// JTI and Overhead are left unset.
+// callerFacts returns the details of the issuer and the caller that go into a token's claims. It
+// leaves the fields Now, JTI and Overhead unset.
 func callerFacts(c *node.Call, i *issuerView) *jose.Facts {
 	f := &jose.Facts{
 		Issuer: i.URL, Backdate: i.Leeway, ClientID: c.Caller.Application, Application: c.Caller.Application,
 	}
 	if c.Token.Path == stored.LoginPath {
-		// Token metadata can end up in a profile's forced claims, so the caller must not control
-		// it. An AppRole login takes its metadata from the role and the secret id. Any other token
-		// has whatever metadata its creator chose.
+		// Use the API token's metadata only if the token comes from an AppRole login, where the
+		// role and the secret id set it. The metadata can end up in JWT claims that the caller must
+		// not control, and the creator of any other token can choose it freely.
 		f.TokenMetadata = c.Token.Meta
 	}
 	if f.ClientID == "" {

@@ -24,8 +24,9 @@ import (
 // If the compromised version was signing, the pending version takes over. If none is pending, a new
 // version is generated. A dry run is audited but changes nothing.
 //
-// It needs update and sudo. Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest for an
-// unknown kid, errs.BadTransition if the version is already compromised or destroyed.
+// The caller needs the update and sudo capabilities. Errors: errs.IssuerNotFound, errs.KeyDeleted,
+// errs.BadRequest for an unknown kid, errs.BadTransition if the version is already compromised or
+// destroyed.
 func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name string, req wire.CompromiseRequest) (wire.CompromiseData, error) {
 	const operation = "jwt/compromise"
 	var out wire.CompromiseData
@@ -67,8 +68,8 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 	if _, err := s.finishScheduleChange(c, name, err); err != nil {
 		return wire.CompromiseData{}, err
 	}
-	// Build the response from the state after the write. An idempotent retry skips the callback
-	// above, but must get the same response.
+	// Build the response here and not in the callback above, because a retry with the same
+	// idempotency key skips the callback.
 	iv, err := findIssuer(c.View, name)
 	if err != nil {
 		return wire.CompromiseData{}, err

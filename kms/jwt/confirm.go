@@ -23,12 +23,12 @@ func (w *verifier) requireActive(t *checkedToken) {
 	w.active = append(w.active, activeToken{cmp.Or(t.token.Header.Typ, "JWT"), t.claims})
 }
 
-// stillActive checks the accepted tokens again in a newer state. It fails if any has been revoked
-// or no longer fits the required profile. See noLongerActive for the errors.
+// stillActive checks the tokens in w.active again, just before the response is sent. It fails if
+// any has been revoked or no longer fits the required profile. See noLongerActive for the errors.
 func (w *verifier) stillActive(now *node.Call) error {
 	i, err := findIssuer(now.View, w.issuer.Name)
 	if err != nil {
-		return nil // the node's own recheck of the key reports the deletion
+		return nil // the issuer was deleted; a separate check of its key fails the request
 	}
 	rules := w.rules
 	if rules != nil {
@@ -60,8 +60,8 @@ func (w *verifier) revokedSince(now *node.Call, i *issuerView, claims *jose.Clai
 }
 
 // noLongerActive returns the error for a token that became inactive during the request. Normally
-// this is errs.Busy, so that the client retries and gets the new verdict. But errs.Busy promises
-// that nothing changed, so a request that used up a single-use token gets errs.OutcomeUnknown.
+// this is errs.Busy, which tells the client that nothing changed and it can retry. If the request
+// has already used up a single-use token, the error is errs.OutcomeUnknown.
 func (w *verifier) noLongerActive() error {
 	if w.singleUse {
 		return errs.Errorf(errs.OutcomeUnknown, "the token was used up, but became inactive during the request; do not accept it")

@@ -40,7 +40,7 @@ func TestAVerdictIsWithheldWhenItsTokenStopsBeingActive(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		change        func(n *kmstest.Node, tokens []string)
-		introspection error // expected from introspection, which requires no profile
+		introspection error // error expected from Introspect, which ignores profiles
 	}{
 		"token": {func(n *kmstest.Node, tokens []string) {
 			for _, token := range tokens {

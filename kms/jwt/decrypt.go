@@ -19,13 +19,14 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// Decrypt decrypts a nested token and checks the inner token like [Service.Verify]. The JWE's kid
-// selects one of the transit keys named by the issuer's profiles. Anyone can encrypt to a public
-// key, so the content is revealed only if it is a token signed by this issuer. It needs update on
-// the issuer's path, and no capability on the transit key.
+// Decrypt decrypts a nested token (a signed JWT inside a JWE) and checks the inner token like
+// [Service.Verify]. The JWE's kid selects one of the transit keys named by the issuer's profiles.
+// Anyone can encrypt to a public key, so the content is revealed only if it is a token signed by
+// this issuer. The caller needs the update capability on the issuer's path, and none on the transit
+// key.
 //
-// The reason is malformed if the format is invalid or the content is not a signed token. All
-// decryption failures give bad_signature and cannot be told apart.
+// The verdict's reason is "malformed" if the format is invalid or the content is not a signed
+// token. All decryption failures give "bad_signature" and cannot be told apart.
 //
 // Errors: the same as Verify.
 func (s *Service) Decrypt(c *node.Call, issuer string, d VerifyOptions, token string) (Verdict, error) {
@@ -79,8 +80,8 @@ func (w *verifier) decrypt(a *gate.Admission, text string) (checkedToken, error)
 	})
 }
 
-// decryptJWE decrypts e with the transit key that its kid names. It can be called only once per
-// request, because the admission allows that key to be opened only once.
+// decryptJWE decrypts e with the transit key that its kid names. Call it at most once per request,
+// because a gate.Admission authorizes only one use of that key.
 //
 // An invalid JWE gives ReasonUnknownKey or ReasonBadSignature. An error means that the node failed.
 func (s *Service) decryptJWE(c *node.Call, a *gate.Admission, i *issuerView, e *jose.Encrypted) (string, jose.Reason, error) {
@@ -123,7 +124,7 @@ func hintSigned(c *node.Call, token string, reason jose.Reason) {
 
 // decryptionKey is a transit key named by a profile, with the algorithm that the profile uses.
 type decryptionKey struct {
-	key string // key name
+	key string // name of the transit key
 	alg jose.KeyAlg
 }
 
@@ -145,8 +146,8 @@ func listDecryptionKeys(i *issuerView) ([]decryptionKey, error) {
 	return slices.Compact(out), nil
 }
 
-// decryptRights returns a right to decrypt with each transit key that the issuer's profiles name. A
-// request uses at most one of these keys, selected by the token's kid.
+// decryptRights lists the transit keys that a request may need for decryption: all those named by
+// the issuer's profiles. The request uses at most one of them, selected by the token's kid.
 func decryptRights(c *node.Call, issuer string) []gate.Right {
 	i, err := findIssuer(c.View, issuer)
 	if err != nil {
@@ -154,7 +155,7 @@ func decryptRights(c *node.Call, issuer string) []gate.Right {
 	}
 	keys, err := i.decryptionKeys()
 	if err != nil {
-		return nil // findDecryptionVersion reports the error
+		return nil // findDecryptionVersion gets the same error later and reports it
 	}
 	out := make([]gate.Right, len(keys))
 	for n, k := range keys {
@@ -214,8 +215,8 @@ type kidIndex struct {
 	byKID map[string]uint32 // kid → version number
 }
 
-// numberOf returns the version number for kid. It uses an index because a key may have ten thousand
-// versions.
+// numberOf returns the number of the version of k that has the given kid. It uses a cached map,
+// because a key may have ten thousand versions.
 func (i *issuerView) numberOf(v *replica.View, k *stored.Key, kid string) (uint32, bool) {
 	if found, ok := i.kids.Load(k.Name); ok && found.(*kidIndex).key == k {
 		number, ok := found.(*kidIndex).byKID[kid]

@@ -47,7 +47,8 @@ func decrypted(n *kmstest.Node, issuer, token string, d jwt.VerifyOptions) jwt.V
 	return v
 }
 
-// encrypted encrypts arbitrary content to the public key of "rsa", as anyone could.
+// encrypted builds a JWE with arbitrary content for the transit key "rsa". It needs only the public
+// key, so anyone could do the same.
 func encrypted(n *kmstest.Node, kid, cty, content string, more map[gojose.HeaderKey]any) string {
 	n.T.Helper()
 	public, err := x509.ParsePKIXPublicKey(n.Latest("rsa").Public)
@@ -100,7 +101,7 @@ func TestATokenIsSignedAndThenEncrypted(t *testing.T) {
 			t.Errorf("%s: %+v", profile, v)
 		}
 		r := n.RecordsOf(c)
-		r = r[len(r)-1:] // skip the records of the AES key's encryption reservation
+		r = r[len(r)-1:] // keep only the last audit record; using an AES key can add earlier ones
 		if r[0].Fields["encrypted"] != "true" || r[0].Fields["encrypted_kid"] != e.Header.KID || r[0].Fields["encrypted_key"] != profile ||
 			r[0].KID != out[0].KID || r[0].Output != tokenHash(n, "acme", out[0].Token) {
 			t.Errorf("%s is recorded as %+v", profile, r)
@@ -221,7 +222,8 @@ func TestATransitCallerMakesNoToken(t *testing.T) {
 			t.Errorf("%s: %+v", content, v)
 		}
 	}
-	// With alg dir, the encrypted key must be empty and the tag must be valid.
+	// With direct encryption (alg "dir"), the JWE's encrypted key must be empty and its tag must be
+	// valid.
 	token := n.MustNest("acme", "aes")
 	if v := decrypted(n, "acme", segment(token, 1, "AAAA"), jwt.VerifyOptions{}); v.Reason != "malformed" {
 		t.Errorf("%+v", v)

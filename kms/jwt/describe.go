@@ -27,7 +27,7 @@ func describeIssuer(i *issuerView) wire.IssuerData {
 			Imported: v.Imported,
 		}
 	}
-	if !jose.Alg(i.Alg).Symmetric() { // a shared secret is never published
+	if !jose.Alg(i.Alg).Symmetric() { // only an asymmetric algorithm has public keys to publish
 		d.JWKSURI = i.jwksURI()
 	}
 	if i.signer != nil {

@@ -19,24 +19,24 @@ type DocumentKind int
 
 // The public documents.
 const (
-	DocumentJWKS   DocumentKind = iota // RFC 7517, section 5
-	DocumentOpenID                     // OpenID Connect Discovery 1.0, section 4; fields for verifiers only
-	DocumentOAuth                      // RFC 8414, section 3.2; fields for verifiers only
+	DocumentJWKS   DocumentKind = iota // the JSON Web Key Set (RFC 7517, section 5)
+	DocumentOpenID                     // OpenID provider metadata (OpenID Connect Discovery 1.0, section 4)
+	DocumentOAuth                      // OAuth authorization server metadata (RFC 8414, section 3.2)
 )
 
 // Document is an encoded public document. Its body is identical on every node.
 type Document struct {
-	Body   []byte // shared; do not modify
-	ETag   string // strong, quoted hash of Body (RFC 9110, section 8.8.3)
+	Body   []byte // the document as JSON; shared between requests, so do not modify it
+	ETag   string // strong entity tag: a hash of Body, in quotes (RFC 9110, section 8.8.3)
 	MaxAge int64  // cache lifetime in seconds; 0 means always revalidate
 }
 
-// documents holds the documents of one issuer revision, indexed by DocumentKind.
+// documents holds an issuer's encoded public documents, indexed by DocumentKind.
 type documents [3]Document
 
 // IssuerDocument returns one of an issuer's public documents. The request is unauthenticated, and
-// is counted in the audit log without a record of its own. It still takes a node.Call, which
-// ensures that the node is serving and so knows which keys are currently published.
+// the audit log only counts such requests. The node.Call ensures that this node is up to date
+// enough to know which keys are published.
 //
 // Errors: errs.NotFound for a missing or deleted issuer, possibly marked with errs.Stale; errors
 // from [node.Node.Confirm].
@@ -61,9 +61,9 @@ func (s *Service) IssuerDocument(c *node.Call, name string, kind DocumentKind) (
 // new key before it signs.
 func (i *issuerView) maxAge(now int64) int64 { return i.ServedMaxAge(i.pending, now) }
 
-// jwksURI returns the configured URL of the JWKS, or else derives a URL from the issuer's iss. An
-// imported issuer's iss may not be a safe URL to fetch keys from. In that case nothing is derived,
-// and the result is "".
+// jwksURI returns the configured URL of the JWKS, or else derives one from the issuer's iss value.
+// It returns "" if iss is not a safe URL to fetch keys from, which is possible only with an
+// imported key.
 func (i *issuerView) jwksURI() string {
 	if i.JWKSURI != "" || checkWebURL("issuer", i.URL, false) != nil {
 		return i.JWKSURI
@@ -80,8 +80,8 @@ func newDocuments(i *issuerView) *documents {
 	return &out
 }
 
-// jwks encodes the published versions in ascending order. The set is empty if the issuer signs with
-// a shared secret.
+// jwks encodes the issuer's published key versions as a JWKS, oldest first. The set is empty if the
+// issuer signs with a shared secret.
 func (i *issuerView) jwks() []byte {
 	var keys [][]byte
 	for _, v := range i.versions {

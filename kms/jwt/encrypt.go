@@ -21,8 +21,8 @@ const nestedType = "JWT"
 type recipient struct {
 	alg        jose.KeyAlg
 	enc        jose.Enc
-	jwk        *jose.JWK // always has a kid
-	transitKey string    // key name
+	jwk        *jose.JWK // public key of an external recipient; always has a kid
+	transitKey string    // name of a transit key in this cluster
 }
 
 // newRecipient parses a profile's encryption settings. It returns nil if there are none.
@@ -44,8 +44,8 @@ func newRecipient(e *jose.Encrypt) (*recipient, error) {
 	return to, err
 }
 
-// encryptRights returns the extra right that Sign needs if the profile encrypts tokens with an AES
-// transit key. It returns nil for other profiles, including those that encrypt to a public key.
+// encryptRights returns the right to use the profile's AES transit key, which Sign needs to encrypt
+// the tokens. It returns nil if the profile does not encrypt, or encrypts to a public key.
 func encryptRights(c *node.Call, issuer, profile string) []gate.Right {
 	i, err := findIssuer(c.View, issuer)
 	if err != nil || i.profiles[profile] == nil {
@@ -58,13 +58,13 @@ func encryptRights(c *node.Call, issuer, profile string) []gate.Right {
 	return []gate.Right{{Action: pass.Encrypt, Key: i.Mount + "/" + m.to.transitKey}}
 }
 
-// encrypter encrypts each token of one request separately.
+// encrypter encrypts the tokens of one request, each into its own JWE.
 type encrypter struct {
 	s       *Service
 	c       *node.Call
 	to      *recipient
 	jwk     *jose.JWK          // public key; nil when encrypting with an AES key
-	use     *keyring.Use       // the opened AES key
+	use     *keyring.Use       // handle for the AES key; nil when encrypting to a public key
 	version *stored.KeyVersion // transit key version; nil for an external recipient
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Internals for the tests that run on a whole node.
+// This file exports internals to the external test package, whose tests run a whole node.
 
 const MaxClearClaim = maxClearClaim
 
@@ -24,7 +24,8 @@ var (
 	ConsumeUse    = (*Service).consumeUse
 )
 
-// OverrideFirstVersion gives c a view in which the issuer has only its first version, in state s.
+// OverrideFirstVersion changes c.View so that the issuer's key has only its first version, in state
+// s.
 func OverrideFirstVersion(c *node.Call, i *issuerView, s stored.VersionState) {
 	v := *i.versions[0]
 	v.State = s

@@ -19,9 +19,9 @@ import (
 // maxKID is the maximum length of a user-supplied kid.
 const maxKID = 128
 
-// checkKID validates a user-supplied kid. A kid appears in token headers, the JWKS and commands, so
-// only the characters in common use are allowed: enough for both base64 alphabets, hex, names and
-// thumbprints. Error: errs.BadRequest.
+// checkKID validates a user-supplied kid. It restricts the characters, because a kid appears in
+// token headers, the JWKS and commands. The allowed set covers both base64 alphabets, hex and plain
+// names. Error: errs.BadRequest.
 func checkKID(kid string) error {
 	bad := len(kid) > maxKID || gate.LooksSecret(kid)
 	for i := 0; i < len(kid) && !bad; i++ {
@@ -46,7 +46,7 @@ func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admis
 		return nil, 0, err
 	}
 	v, size, err := s.transit.ImportVersion(ctx, c, a, at, typ, alg.MinKeySize(), i)
-	if errors.Is(err, keyring.ErrImport) { // the error names a key type, but the caller chose an alg
+	if errors.Is(err, keyring.ErrImport) { // add the requested alg, since the error names only the key type
 		err = fmt.Errorf("%w (alg is %s)", err, alg)
 	}
 	if err == nil && c.View.KIDTaken(at.Mount, at.Name, v.KID) {

@@ -17,7 +17,7 @@ import (
 // Form is an introspection (RFC 7662) or revocation (RFC 7009) request.
 type Form struct {
 	Token    string
-	Audience string // required audience; an extension, for introspection only
+	Audience string // audience that the token must have; a Signet extension to introspection
 	Err      error  // error from parsing the form, reported only after the policy check
 }
 
@@ -41,8 +41,8 @@ func (f *Form) check() error {
 const AudienceMetadata = "introspect_audience"
 
 // Introspect returns the response body defined in RFC 7662, section 2.2. If the token is inactive
-// for any reason, or the caller may not see it, the body is exactly {"active":false}. It needs
-// update, and does not use up a single-use token.
+// for any reason, or the caller may not see it, the body is exactly {"active":false}. The caller
+// needs the update capability. Introspection does not use up a single-use token.
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, f.Err.
 func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error) {
@@ -61,7 +61,8 @@ func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error
 		}
 		if t.reason == jose.ReasonNone && !mayIntrospect(c, t.claims) {
 			t.reason = jose.ReasonWrongAudience
-			w.active, c.Accepted = nil, nil // skip the recheck, whose failure would reveal an active token
+			// Cancel the final recheck: an error from it would reveal that the token was active.
+			w.active, c.Accepted = nil, nil
 		}
 		a.Record.Alg, a.Record.Input = i.Alg, s.node.Hash(gate.HashToken, i.UUID, []byte(f.Token))
 		a.Record.KID, a.Record.KeyVersion, a.Record.JTI = t.kid(), t.number(), t.jti()
@@ -100,7 +101,7 @@ func mayIntrospect(c *node.Call, claims *jose.Claims) bool {
 // requireAudience repeats the mayIntrospect check just before the response is sent, and withholds
 // the response if the check fails.
 func requireAudience(c *node.Call, claims *jose.Claims) {
-	if c.Caller.Application == "" && c.Login == nil { // a token, unlike an AppRole, never gains an application
+	if c.Caller.Application == "" && c.Login == nil { // this API token has no application and can never gain one
 		return
 	}
 	c.Require(func(now *node.Call) error {

@@ -13,29 +13,29 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// issuerView is one revision of an issuer, with the lookups that requests need precomputed. It is
-// immutable except for its lazily built fields.
+// issuerView is a stored issuer with precomputed lookups. Each change to the issuer produces a new
+// view. A view is immutable except for its lazily built fields.
 type issuerView struct {
 	*stored.Issuer
 	key      *stored.Key
-	signer   *stored.KeyVersion            // the signing version; nil if none is active
-	versions []*stored.KeyVersion          // all stored versions, oldest first
+	signer   *stored.KeyVersion            // key version that signs new tokens; nil if none is active
+	versions []*stored.KeyVersion          // all stored key versions, oldest first
 	byKID    map[string]*stored.KeyVersion // kid → version, including compromised ones
 	imported []*stored.KeyVersion          // imported versions, newest first
-	pending  *stored.KeyVersion            // published but not yet signing; may be nil
+	pending  *stored.KeyVersion            // key version that is published but does not sign yet, or nil
 	profiles map[string]*profileView       // name → profile
-	issued   issued.Key                    // derives the IDs of revocation and single-use entries
+	issued   issued.Key                    // key for deriving the IDs under which revoked and used tokens are stored
 
-	documents      func() *documents               // built on first use
-	decryptionKeys func() ([]decryptionKey, error) // built on first use
+	documents      func() *documents               // returns the public documents, built on first use
+	decryptionKeys func() ([]decryptionKey, error) // returns the profiles' transit keys, listed on first use
 	kids           *sync.Map                       // transit key name → *kidIndex
 }
 
-// profileView is a profile within one issuer revision.
+// profileView is a stored profile with its cached, compiled forms. It belongs to one issuerView.
 type profileView struct {
 	*stored.Profile
-	rules    func() (*jose.Rules, error)      // built on first use
-	compiled func() (*compiledProfile, error) // built on first use
+	rules    func() (*jose.Rules, error)      // returns the claim rules, compiled on first use
+	compiled func() (*compiledProfile, error) // returns the data needed for signing, built on first use
 }
 
 // issuerCache caches an issuerView for each issuer. Any change to an issuer replaces its
@@ -45,8 +45,8 @@ type issuerCache struct {
 	byName sync.Map // name → *issuerView
 }
 
-// carryIssuers sets up the issuer cache of the next state view, keeping the entries of unchanged
-// issuers.
+// carryIssuers sets next.IssuerCache when the replicated state changes. It keeps the entries from
+// prev whose issuers are unchanged.
 func carryIssuers(prev, next *replica.View) {
 	switch {
 	case prev == nil:

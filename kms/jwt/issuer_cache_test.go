@@ -73,8 +73,8 @@ func TestViewsOfIssuersFollowTheirRecords(t *testing.T) {
 	if old, _ := findIssuer(&before, "acme"); old.Revision != first.Revision || old.pending != nil {
 		t.Error("a request with an earlier state sees a later one")
 	}
-	// After a write, a request pairs the new state with the old cache. It must still see the new
-	// issuer.
+	// After a write, a request may use the new state together with the old issuer cache. It must
+	// still see the updated issuer.
 	if i, _ := findIssuer((&replica.View{State: v.State, IssuerCache: before.IssuerCache}), "acme"); i.Revision != next.Revision || i.pending == nil {
 		t.Error("a later state sees an earlier record")
 	}

@@ -21,7 +21,7 @@ const (
 	maxIssuers  = 1000
 )
 
-// writtenIssuer describes an issuer after this request's write.
+// writtenIssuer returns the description of an issuer that this request has just written.
 func writtenIssuer(c *node.Call, name string, result any) (wire.IssuerData, error) {
 	i, ok := result.(*stored.Issuer)
 	if !ok {
@@ -38,8 +38,8 @@ func (s *Service) lockIssuer(ctx context.Context, c *node.Call, name, operation 
 	return s.transit.LockKey(ctx, c, transit.KeyRef{Mount: issuerMount, Name: name}, operation)
 }
 
-// WriteIssuer creates an issuer and its key, or changes an existing issuer's settings. It needs
-// update; create is enough for a new issuer.
+// WriteIssuer creates an issuer and its key, or changes an existing issuer's settings. The caller
+// needs the update capability; create is enough for a new issuer.
 //
 // Errors: errs.BadRequest, errs.UnknownKeyType, errs.KeyDeleted for a deleted issuer.
 func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, req wire.IssuerRequest) (wire.IssuerData, error) {
@@ -185,7 +185,7 @@ func ifChanged[T comparable](old, now T) *T {
 	return &now
 }
 
-// ReadIssuer describes an issuer. It needs read. Error: errs.NotFound.
+// ReadIssuer describes an issuer. The caller needs the read capability. Error: errs.NotFound.
 func (s *Service) ReadIssuer(c *node.Call, name string) (wire.IssuerData, error) {
 	var out wire.IssuerData
 	err := s.node.Read(c, node.Operation{Name: "jwt/issuers/read", Need: policy.Read}, func(a *gate.Admission) error {
@@ -204,7 +204,7 @@ func (s *Service) ReadIssuer(c *node.Call, name string) (wire.IssuerData, error)
 }
 
 // ListIssuers returns the sorted names of the issuers that are not deleted, or errs.NotFound if
-// there are none. It needs list.
+// there are none. The caller needs the list capability.
 func (s *Service) ListIssuers(c *node.Call) ([]string, error) {
 	var names []string
 	err := s.node.Read(c, node.Operation{Name: "jwt/issuers/list", Need: policy.List}, func(*gate.Admission) error {

@@ -16,7 +16,8 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// deletedIssuer returns the error for a deleted issuer. The destruction time is stored in its key.
+// deletedIssuer returns the error for a deleted issuer. The message includes when the issuer's key
+// will be destroyed.
 func deletedIssuer(v *replica.View, i *stored.Issuer) error {
 	after := "its grace period"
 	if k := v.Key(i.Mount, i.Name); k != nil {
@@ -30,7 +31,7 @@ func deletedIssuer(v *replica.View, i *stored.Issuer) error {
 // defaults to the longer of the mount's grace period and transit.DefaultGrace. Deleting an issuer
 // twice changes nothing.
 //
-// It needs delete, and also sudo for a grace period below the default.
+// The caller needs the delete capability, and also sudo for a grace period below the default.
 // Errors: errs.IssuerNotFound, errs.DeletionNotAllowed, errs.BadRequest.
 func (s *Service) DeleteIssuer(ctx context.Context, c *node.Call, name string, grace *time.Duration) error {
 	need := policy.Delete
@@ -61,12 +62,12 @@ func (s *Service) DeleteIssuer(ctx context.Context, c *node.Call, name string, g
 	if err == nil && mount != "" {
 		s.transit.Evict(mount, name)
 	}
-	s.node.WakeScheduler() // a short grace period may end before the scheduler's next run
+	s.node.WakeScheduler() // the issuer may be due for destruction before the scheduler's next run
 	return err
 }
 
-// UndeleteIssuer restores a deleted issuer with its key and profiles. It needs update. Errors:
-// errs.IssuerNotFound, errs.BadRequest if it is not deleted.
+// UndeleteIssuer restores a deleted issuer with its key and profiles. The caller needs the update
+// capability. Errors: errs.IssuerNotFound, errs.BadRequest if it is not deleted.
 func (s *Service) UndeleteIssuer(ctx context.Context, c *node.Call, name string) (wire.IssuerData, error) {
 	result, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/issuers/undelete", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
@@ -85,8 +86,8 @@ func (s *Service) UndeleteIssuer(ctx context.Context, c *node.Call, name string)
 	return writtenIssuer(c, name, result)
 }
 
-// DeletedIssuers lists the issuers that are deleted but not yet destroyed, sorted by name. It needs
-// list. Error: errs.NotFound if there are none.
+// DeletedIssuers lists the issuers that are deleted but not yet destroyed, sorted by name. The
+// caller needs the list capability. Error: errs.NotFound if there are none.
 func (s *Service) DeletedIssuers(c *node.Call) (wire.DeletedIssuers, error) {
 	out := wire.DeletedIssuers{KeyInfo: map[string]wire.DeletedKey{}}
 	err := s.node.Read(c, node.Operation{Name: "jwt/issuers/list", Need: policy.List}, func(*gate.Admission) error {

@@ -14,8 +14,8 @@ import (
 )
 
 // SetIssuerState suspends or reactivates a version of an issuer's key, or destroys a retired or
-// compromised one. Other transitions belong to rotation and [Service.CompromiseVersion]. It needs
-// update, and also sudo to destroy.
+// compromised one. Other transitions belong to rotation and [Service.CompromiseVersion]. The caller
+// needs the update capability, and also sudo to destroy.
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, errs.BadTransition.
 func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string, req wire.VersionStateRequest) (wire.IssuerData, error) {

@@ -7,13 +7,13 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// compiledProfile is a profile prepared for issuing tokens with the current signing version. It is
-// built once per issuer revision.
+// compiledProfile is a profile prepared for issuing tokens with the current signing key version. It
+// is rebuilt whenever the issuer changes.
 type compiledProfile struct {
 	rules  *jose.Rules
-	header jose.Protected // empty if there is no signing version
+	header jose.Protected // JWS header for new tokens; empty if no key version can sign
 	sig    int            // signature size in bytes
-	to     *recipient     // nil if tokens are not encrypted
+	to     *recipient     // key that tokens are encrypted to; nil if they are not encrypted
 }
 
 // newCompiledProfile prepares a profile for signing. Profiles are validated before they are stored,
@@ -51,10 +51,11 @@ func signatureSize(alg jose.Alg, t stored.KeyType) int {
 	case stored.RSA4096:
 		return 512
 	}
-	return alg.Hash().Size() // an HMAC
+	return alg.Hash().Size() // an HMAC is as long as its hash
 }
 
-// compileProfile parses a definition and compiles its rules. Error: *jose.ProfileError.
+// compileProfile parses a profile's JSON definition and compiles its rules. Error:
+// *jose.ProfileError.
 func compileProfile(definition []byte) (*jose.Rules, error) {
 	p, err := jose.ParseProfile(definition)
 	if err != nil {

@@ -18,12 +18,12 @@ import (
 
 // Limits on profiles.
 const (
-	maxProfiles = 256       // per issuer
-	maxProfile  = 128 << 10 // bytes per definition
+	maxProfiles = 256       // maximum number of profiles per issuer
+	maxProfile  = 128 << 10 // maximum size of a profile's JSON definition, in bytes
 )
 
 // WriteProfile creates a profile or replaces it entirely. definition is a [jose.Profile] in JSON.
-// It needs update; create is enough for a new profile.
+// The caller needs the update capability; create is enough for a new profile.
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest naming the invalid field.
 func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name string, definition []byte) (wire.ProfileData, error) {
@@ -70,10 +70,11 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 	return describeProfile(p)
 }
 
-// repeatedProfile rebuilds the original response for a retried write. Someone else may have
-// replaced the definition since, and the caller may not be allowed to read the new one.
+// repeatedProfile rebuilds the original response for a retried write. It uses the definition from
+// the request, because the stored one may be newer and the caller may not be allowed to read it.
 func repeatedProfile(current *stored.Profile, definition []byte, written int64) (wire.ProfileData, error) {
-	p, err := newProfile(definition, func(*jose.Encrypt) error { return nil }) // the original request checked the key
+	// The first attempt validated the encryption key.
+	p, err := newProfile(definition, func(*jose.Encrypt) error { return nil })
 	if err != nil {
 		return wire.ProfileData{}, err
 	}
@@ -86,8 +87,8 @@ func noteProfile(a *gate.Admission, issuer, name string) {
 	a.Note("profile", name)
 }
 
-// newProfile validates a definition and returns the record to store. checkEncrypt validates the
-// encryption key.
+// newProfile validates a profile's JSON definition and returns the record to store. It calls
+// checkEncrypt to validate the encryption key.
 func newProfile(definition []byte, checkEncrypt func(*jose.Encrypt) error) (*stored.Profile, error) {
 	p, err := jose.ParseProfile(definition)
 	if err != nil {
@@ -163,8 +164,8 @@ func checkTransitKey(c *node.Call, mount string, e *jose.Encrypt) error {
 	return nil
 }
 
-// ReadProfile describes a profile. It needs read. Error: errs.NotFound, also if the issuer is
-// missing or deleted.
+// ReadProfile describes a profile. The caller needs the read capability. Error: errs.NotFound, also
+// if the issuer is missing or deleted.
 func (s *Service) ReadProfile(c *node.Call, issuer, name string) (wire.ProfileData, error) {
 	var out *stored.Profile
 	err := s.node.Read(c, node.Operation{Name: "jwt/profiles/read", Need: policy.Read}, func(a *gate.Admission) error {
@@ -182,8 +183,8 @@ func (s *Service) ReadProfile(c *node.Call, issuer, name string) (wire.ProfileDa
 	return describeProfile(out)
 }
 
-// ListProfiles returns the names of an issuer's profiles, sorted. It needs list.
-// Error: errs.NotFound when there are none, or no such issuer.
+// ListProfiles returns the names of an issuer's profiles, sorted. The caller needs the list
+// capability. Error: errs.NotFound when there are none, or no such issuer.
 func (s *Service) ListProfiles(c *node.Call, issuer string) ([]string, error) {
 	var names []string
 	err := s.node.Read(c, node.Operation{Name: "jwt/profiles/list", Need: policy.List}, func(a *gate.Admission) error {
@@ -200,8 +201,8 @@ func (s *Service) ListProfiles(c *node.Call, issuer string) ([]string, error) {
 	return names, err
 }
 
-// DeleteProfile removes a profile, if it exists. Tokens issued with it remain valid. It needs
-// delete. Errors: errs.IssuerNotFound, errs.KeyDeleted.
+// DeleteProfile removes a profile, if it exists. Tokens issued with it remain valid. The caller
+// needs the delete capability. Errors: errs.IssuerNotFound, errs.KeyDeleted.
 func (s *Service) DeleteProfile(ctx context.Context, c *node.Call, issuer, name string) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/profiles/delete", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		noteProfile(a, issuer, name)

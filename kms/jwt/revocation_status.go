@@ -7,9 +7,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/issued"
 )
 
-// entryOf returns the ID under which the state records that a token is revoked or used up. The ID
-// is derived from the jti. A token signed outside Signet may lack a jti, and is then identified by
-// its payload.
+// entryOf returns the ID under which a token's revocation or single use is stored. The ID is
+// derived from the jti. A token signed outside Signet may lack a jti, and is then identified by its
+// payload.
 func (i *issuerView) entryOf(claims *jose.Claims) issued.ID {
 	if claims.JTI != "" {
 		return i.issued.Token(claims.JTI)
@@ -22,7 +22,7 @@ func (i *issuerView) entryOf(claims *jose.Claims) issued.ID {
 func (s *Service) revoked(c *node.Call, i *issuerView, claims *jose.Claims) jose.Reason {
 	if claims.ClientID != "" {
 		if app := c.View.Application(claims.ClientID); app != nil && app.Blocked != 0 {
-			return jose.ReasonRevoked // until the application is unblocked
+			return jose.ReasonRevoked // an application's tokens count as revoked while it is blocked
 		}
 	}
 	found := i.revocationStatus(c.View, &issued.Claims{
@@ -31,7 +31,7 @@ func (s *Service) revoked(c *node.Call, i *issuerView, claims *jose.Claims) jose
 	switch {
 	case found.Revoked:
 		return jose.ReasonRevoked
-	case found.Spent: // applies even if this request does not ask for single use
+	case found.Spent: // an earlier single-use check used the token up for all verifiers
 		return jose.ReasonReplayed
 	case issuedBefore(claims, found.RevokedBefore):
 		return jose.ReasonRevoked
@@ -48,7 +48,7 @@ func issuedBefore(claims *jose.Claims, revokedBefore int64) bool {
 // revocationStatus looks up the revocations that apply to one of the issuer's tokens.
 func (i *issuerView) revocationStatus(v *replica.View, claims *issued.Claims) issued.Status {
 	found := v.RevocationStatus(&i.issued, claims)
-	if len(i.imported) != 0 { // an imported key's tokens may predate the issuer
+	if len(i.imported) != 0 { // with an imported key, even an application deleted before the issuer existed may have tokens
 		found.RevokedBefore = max(found.RevokedBefore, v.ApplicationDeleted(claims.Application))
 	}
 	return found

@@ -26,24 +26,25 @@ import (
 type RevokeRequest struct {
 	Token        string
 	JTI          string
-	Expires      int64 // with JTI: the token's exp; 0 assumes the issuer's longest token lifetime
+	Expires      int64 // exp of the token that JTI names; 0 assumes the issuer's longest token lifetime
 	Subject      string
 	ClientID     string
-	IssuedBefore int64 // with Subject or ClientID: Unix seconds; 0 revokes all tokens issued so far
+	IssuedBefore int64 // limits Subject or ClientID to tokens issued before this Unix time; 0 means now
 }
 
 // RevokeResult is the outcome of one RevokeRequest.
 type RevokeResult struct {
-	JTI          string    // set if a single token was revoked
-	IssuedBefore int64     // revoked-before time in Unix seconds; 0 for a single token
-	KeptUntil    time.Time // when all affected tokens have expired everywhere; zero if Expired
-	Expired      bool      // the token had already expired, so nothing was stored
-	Err          error     // wraps a sentinel; if set, the other fields are zero
+	JTI          string    // jti of the revoked token; empty for a revocation by subject or client
+	IssuedBefore int64     // tokens issued before this Unix time are revoked; 0 for a single token
+	KeptUntil    time.Time // time until which the revocation is stored; zero if Expired
+	Expired      bool      // true if the token had already expired, so nothing was stored
+	Err          error     // why this item failed; if set, the other fields are zero
 }
 
-// Revoke revokes tokens of an issuer. It needs update. Once it returns, no new request sees them as
-// active, even after a crash or a snapshot. For a single request it returns the item's error. In a
-// batch, each invalid item gets its own error and the rest are revoked in one command.
+// Revoke revokes tokens of an issuer. The caller needs the update capability. Once it returns, no
+// new request sees them as active, even after a crash or a snapshot. For a single request it
+// returns the item's error. In a batch, each invalid item gets its own error and the rest are
+// revoked in one command.
 //
 // Revoking by subject or client sets a revoked-before time, and tokens with an earlier iat are
 // rejected. If IssuedBefore is 0, that time is the start of the next second, which covers tokens
@@ -65,7 +66,7 @@ func (s *Service) Revoke(ctx context.Context, c *node.Call, issuer string, items
 	if err != nil {
 		return nil, err
 	}
-	if r.issuer == nil { // an idempotent retry skips r.command, but the response needs the items
+	if r.issuer == nil { // this is a retry that skipped r.command, so look the items up now
 		if err := r.find(issuer, nil); err != nil {
 			return nil, err
 		}
@@ -73,7 +74,7 @@ func (s *Service) Revoke(ctx context.Context, c *node.Call, issuer string, items
 	return r.results(), nil
 }
 
-// revoker resolves the items of one revocation request.
+// revoker turns the items of one Revoke call into a raft command and a result for each item.
 type revoker struct {
 	s      *Service
 	c      *node.Call
@@ -84,10 +85,11 @@ type revoker struct {
 	named  []string // client ids in the request
 }
 
-// revocation is a resolved RevokeRequest.
+// revocation holds what one RevokeRequest produces: the entry to store, the result and the audit
+// data.
 type revocation struct {
 	id      issued.ID
-	entry   state.Revocation // has no ID if there is nothing to revoke
+	entry   state.Revocation // entry to store; its ID is empty if there is nothing to revoke
 	exp     int64            // the token's expiry in Unix seconds; 0 if unknown
 	out     RevokeResult
 	audited audit.ItemHash
@@ -139,7 +141,8 @@ func (r *revoker) warnOfSpace() {
 	}
 }
 
-// find resolves every item. If u is nil, signatures are not checked.
+// find fills r.found with a revocation for each requested item. If u is nil, token signatures are
+// not checked.
 func (r *revoker) find(issuer string, u *keyring.Use) (err error) {
 	if r.issuer, err = findIssuer(r.c.View, issuer); err != nil {
 		return err
@@ -210,7 +213,7 @@ func (f *revocation) findJTI(r *revoker, it *RevokeRequest) {
 	f.entry = state.Revocation{ID: f.id[:], Exp: it.Expires}
 	switch {
 	case it.Expires > nowSeconds(r.c)+r.issuer.maxTokenLifetime()+jose.MaxLeeway:
-		f.entry.Exp = 0 // no token lives that long; use the longest lifetime instead
+		f.entry.Exp = 0 // the given exp is impossibly late; 0 selects the issuer's longest token lifetime
 	case it.Expires != 0 && expiredEverywhere(r.c, it.Expires):
 		f.entry, f.out.Expired = state.Revocation{}, true
 	}
@@ -218,7 +221,8 @@ func (f *revocation) findJTI(r *revoker, it *RevokeRequest) {
 }
 
 // expiredEverywhere reports whether all nodes reject a token that expires at exp, in Unix seconds.
-// It uses replicated time, because this node's clock may be ahead.
+// It compares exp with the timestamp of the replicated state, because this node's clock may be
+// ahead.
 func expiredEverywhere(c *node.Call, exp int64) bool {
 	return exp != 0 && exp+jose.MaxLeeway <= c.View.Time/int64(time.Second)
 }
@@ -291,13 +295,13 @@ func (r *revoker) results() []RevokeResult {
 		if out[n] = f.out; len(f.entry.ID) == 0 {
 			continue
 		}
-		if expiredEverywhere(r.c, f.exp) { // check again, because the write advanced replicated time
+		if expiredEverywhere(r.c, f.exp) { // the token turned out to be expired when the write was applied
 			out[n].Expired = true
 			continue
 		}
 		out[n].IssuedBefore = r.c.View.RevokedBefore(f.id)
 		until := r.c.View.KeptUntil(f.id)
-		if until == 0 { // only on a retry: the item was refused originally, or its entry has expired
+		if until == 0 { // this is a retry, and the revocation was never stored or has since expired
 			out[n] = RevokeResult{Err: errs.Errorf(errs.BadRequest, "no revocation is stored for this item; try again with another idempotency key")}
 			continue
 		}

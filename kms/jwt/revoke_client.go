@@ -16,8 +16,8 @@ import (
 )
 
 // RevokeByClient revokes a token as specified in RFC 7009, and returns once the revocation is
-// committed. It needs update. Revoking another client's token also needs update on
-// jwt/revoke/:issuer. An encrypted token is decrypted first.
+// committed. The caller needs the update capability. Revoking another client's token also needs
+// update on jwt/revoke/:issuer. An encrypted token is decrypted first.
 //
 // It succeeds without effect if the token is not this issuer's, or can never be accepted again.
 // Tokens of a suspended version are revoked normally, because the version may be reactivated.
@@ -56,8 +56,9 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 		if t != nil {
 			err = rejectOtherIssuer(c, i, t.claims)
 		}
-		// A token signed by a compromised version needs no revocation, unless it lacks a kid.
-		// Without a kid, it might still verify under another import of the same secret.
+		// A token signed by a compromised key version needs no revocation, unless it lacks a kid.
+		// Without a kid, it might still verify if the same secret was also imported as another
+		// version.
 		if err != nil || t == nil || t.version.State == stored.Compromised && t.token.Header.KID != "" {
 			return nil, err // a permanently invalid token counts as success (RFC 7009, section 2.2)
 		}
@@ -68,8 +69,8 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 		c.Require(func(now *node.Call) error { return mayRevoke(now, issuer, t.claims) })
 		exp := t.claims.Expires.Unix() + 1 // round a fractional exp up
 		id := i.entryOf(t.claims)
-		// Skip an already revoked token only if the stored entry outlasts it. A revocation by jti
-		// may have been stored with too early an expiry.
+		// Skip the write if the token has expired, or is already revoked for its whole lifetime. An
+		// earlier revocation by jti may end too soon, because its caller supplied the expiry.
 		revoked, _ := c.View.Issued(id)
 		if revoked && c.View.KeptUntil(id)/int64(time.Second) >= exp+jose.MaxLeeway || expiredEverywhere(c, exp) {
 			return nil, nil
@@ -110,7 +111,7 @@ func issuedToCaller(c *node.Call, claims *jose.Claims) bool {
 		return false
 	case c.Caller.Application != "":
 		return claims.ClientID == c.Caller.Application
-	case len(c.Token.Hash) == 0: // Basic authentication with a role that has no application
+	case len(c.Token.Hash) == 0: // the caller used HTTP Basic authentication, so no API token identifies it
 		return false
 	}
 	return claims.ClientID == anonymousClient(c.Token.Hash)

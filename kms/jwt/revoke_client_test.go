@@ -106,7 +106,8 @@ func signedClaims(n *kmstest.Node, claims map[string]any) string {
 	return token
 }
 
-// A token that has expired by this node's clock is still revoked, since other nodes may accept it.
+// A revocation is stored even if the token has expired by this node's clock, since other nodes may
+// still accept the token.
 func TestAClientRevokesWhatIsOverHereAlone(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -114,7 +115,7 @@ func TestAClientRevokesWhatIsOverHereAlone(t *testing.T) {
 	now := time.Now().Unix()
 	token := signedClaims(n, map[string]any{"iss": "https://acme.example", "jti": "old", "iat": now - 100, "exp": now - 2 - jose.MaxLeeway})
 	c := n.RootCall("jwt/revocation/acme")
-	behind := *c.View.State // put replicated time behind this node's clock
+	behind := *c.View.State // make the state's timestamp lag behind this node's clock
 	behind.Time -= 10 * int64(time.Second)
 	c.View = c.View.WithState(&behind)
 	if err := n.JWT.RevokeByClient(t.Context(), c, "acme", jwt.Form{Token: token}); err != nil {
@@ -164,7 +165,7 @@ func TestRevocationByAClient(t *testing.T) {
 		t.Fatal("a refused request revoked a token")
 	}
 	own := call("", may)
-	own.Token = n.RootCall("x").Token // the caller that the JWT was issued to
+	own.Token = n.RootCall("x").Token // act as the caller that the JWT was issued to
 	if err := as(own, token); err != nil || reason(n, "acme", token) != "revoked" {
 		t.Fatalf("the caller's own token: %v", err)
 	}

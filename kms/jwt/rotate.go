@@ -15,7 +15,8 @@ import (
 )
 
 // RotateIssuer publishes the next version of an issuer's key, generated or taken from req.Import.
-// The version starts signing after the lead time, when every verifier has it. It needs update.
+// The version starts signing after the lead time, when every verifier has it. The caller needs the
+// update capability.
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadTransition during another rotation. For an
 // import, also errs.BadRequest, errs.UnwrapFailed and errs.KeyRejected.
@@ -39,7 +40,7 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 		case err != nil:
 			return nil, err
 		case from != 0 && (iv.key.SignerNumber() != from || iv.pending != nil):
-			return nil, nil // another request rotated it first
+			return nil, nil // another request has already rotated the key
 		case iv.pending != nil:
 			p := iv.pending
 			return nil, errs.Errorf(errs.BadTransition, "a rotation of the issuer %s is under way: version %d becomes active after %s; cancel it to start again", name, p.Number, clock.Format(p.ActiveAt))
@@ -58,8 +59,8 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 }
 
 // CancelRotation removes an issuer's pending version from the JWKS and erases it. A pending version
-// has never signed. It needs update. Errors: errs.IssuerNotFound, errs.KeyDeleted,
-// errs.BadTransition if no version is pending.
+// has never signed. The caller needs the update capability. Errors: errs.IssuerNotFound,
+// errs.KeyDeleted, errs.BadTransition if no version is pending.
 func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string) (wire.RotationData, error) {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/rotation/cancel", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
@@ -77,9 +78,8 @@ func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string)
 	return s.finishScheduleChange(c, name, err)
 }
 
-// finishScheduleChange follows a write that changed an issuer's rotation schedule. It returns the
-// write's error, err, if there is one. On success it wakes the scheduler and returns the new
-// schedule.
+// finishScheduleChange completes a write that changed an issuer's rotation schedule. If the write
+// failed, it returns err. Otherwise it wakes the scheduler and returns the new schedule.
 func (s *Service) finishScheduleChange(c *node.Call, name string, err error) (wire.RotationData, error) {
 	if err != nil {
 		return wire.RotationData{}, err

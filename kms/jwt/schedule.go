@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Rotation describes the schedule of an issuer. It needs read. Errors:
+// Rotation returns an issuer's key rotation schedule. The caller needs the read capability. Errors:
 // errs.IssuerNotFound, errs.KeyDeleted.
 func (s *Service) Rotation(c *node.Call, name string) (wire.RotationData, error) {
 	var out wire.RotationData

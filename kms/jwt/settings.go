@@ -26,7 +26,8 @@ const (
 	DefaultMaxAge = 5 * time.Minute
 	DefaultLeeway = 30 * time.Second
 
-	// DefaultLead is a sentinel that selects a lead time of twice the JWKS max age.
+	// DefaultLead is a special value that selects the default lead time: twice the JWKS max age.
+	// The lead time is how long a new key version is published before it starts signing.
 	DefaultLead time.Duration = math.MinInt64
 )
 
@@ -39,7 +40,7 @@ const (
 	maxLeeway = time.Minute
 	maxPeriod = 10 * 365 * 24 * time.Hour
 
-	maxIssuerURL = 1024 // bytes
+	maxIssuerURL = 1024 // maximum length of an issuer's URL, in bytes
 )
 
 // keyTypeFor returns the key type and size for an algorithm. An empty requested type selects the
@@ -75,7 +76,7 @@ type settings struct {
 
 // apply copies the fields that are set in r, then validates the result.
 func (s *settings) apply(r *wire.IssuerRequest) error {
-	leadIsDefault := s.lead == 2*s.maxAge // an explicit value equal to the default counts as the default
+	leadIsDefault := s.lead == 2*s.maxAge // this lead time counts as the default even if it was set explicitly
 	lead := r.Rotation.LeadTime
 	if lead.Set && lead.Value == DefaultLead {
 		lead, leadIsDefault, s.lead = wire.Duration{}, true, 0
@@ -152,7 +153,7 @@ func checkWebURL(field, text string, query bool) error {
 	return nil
 }
 
-// checkURI validates only the characters and the length. Error: errs.BadRequest.
+// checkURI checks a URI's characters and length, but not its structure. Error: errs.BadRequest.
 func checkURI(field, text string) error {
 	bad := func(why string) error { return errs.Errorf(errs.BadRequest, "'%s' %s", field, why) }
 	if gate.LooksSecret(text) {

@@ -23,25 +23,26 @@ import (
 // SignRequest describes one token to issue.
 type SignRequest struct {
 	Subject   *string
-	Audience  []string // nil if not specified
+	Audience  []string // requested aud claim; nil if not specified
 	Scope     string
-	TTL       *time.Duration // nil selects the profile's TTL
-	NotBefore time.Duration  // relative to now
-	Claims    []byte         // a JSON object exactly as sent, or nil
+	TTL       *time.Duration // lifetime of the token; nil selects the profile's TTL
+	NotBefore time.Duration  // offset of the nbf claim from the time of issue
+	Claims    []byte         // additional claims, as the JSON object that the client sent, or nil
 }
 
 // SignResult is the outcome of one SignRequest.
 type SignResult struct {
 	Token   []byte // a compact JWS, or a compact JWE containing one
 	JTI     string
-	KID     string // identifies the signing version
+	KID     string // kid of the key version that signed the token
 	Expires time.Time
-	Err     error // wraps a sentinel; if set, the other fields are zero
+	Err     error // why this item failed; if set, the other fields are zero
 }
 
-// Sign issues tokens under one profile, and returns once their audit record is durable. It needs
-// update. context describes the end user's request and is only audited. In a batch each item gets
-// its own error; otherwise the item's error is returned directly.
+// Sign issues tokens under one profile, and returns once their audit record is durable. The caller
+// needs the update capability. The argument named context describes the end user's request, and
+// goes only to the audit log. In a batch each item gets its own error; otherwise the item's error
+// is returned directly.
 //
 // Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.NoSigningKey,
 // errs.ClaimNotAllowed, errs.BadRequest; errors from [transit.Service.Encrypt] if the profile
@@ -115,10 +116,10 @@ type minter struct {
 	encrypter *encrypter // nil if tokens are not encrypted
 	random    [16]byte
 	call      *node.Call
-	now       int64 // Unix seconds
+	now       int64 // time of issue, in Unix seconds
 }
 
-// mint issues one token into out and returns its audit entry.
+// mint issues one token, stores it in *out and returns its audit entry.
 func (w *minter) mint(req *SignRequest, out *SignResult) (audit.ItemHash, error) {
 	q := jose.Request{Audience: req.Audience, Scope: req.Scope, NotBefore: int64(req.NotBefore / time.Second), Claims: req.Claims}
 	if req.Subject != nil {
@@ -126,7 +127,7 @@ func (w *minter) mint(req *SignRequest, out *SignResult) (audit.ItemHash, error)
 	}
 	if req.TTL != nil {
 		if q.TTL = int64(*req.TTL / time.Second); q.TTL == 0 {
-			q.TTL = -1 // have the profile reject it; 0 would select the default TTL
+			q.TTL = -1 // an explicit zero TTL must be rejected, but 0 here would select the default
 		}
 	}
 	if req.NotBefore%time.Second != 0 || req.TTL != nil && *req.TTL%time.Second != 0 {
@@ -178,9 +179,9 @@ func notAllowed(err error, req *SignRequest) error {
 	return &refusedClaim{claim: claim.Claim, text: text}
 }
 
-// quoteTarget quotes an audience or a scope for an error message. These are often URLs too long for
-// [stateerr.Quote] to show, so plain URLs of up to 128 bytes are shown in full. A URL with user
-// info, a query or a fragment may hold a secret, and still goes through stateerr.Quote.
+// quoteTarget quotes an audience or a scope for an error message. It shows a plain URL of up to 128
+// bytes in full. Other values go through [stateerr.Quote], which hides long text. That includes
+// URLs with user info, a query or a fragment, since those may hold a secret.
 func quoteTarget(value string) string {
 	if len(value) > 128 || !strings.Contains(value, "://") || strings.ContainsAny(value, "@?#") || gate.LooksSecret(value) {
 		return stateerr.Quote(value)
@@ -195,7 +196,7 @@ func (r *refusedClaim) Error() string { return r.text }
 
 func (r *refusedClaim) Unwrap() error { return errs.ClaimNotAllowed }
 
-// noteClaim records which claim was refused.
+// noteClaim adds the name of the refused claim to the audit record.
 func noteClaim(a *gate.Admission, err error) {
 	var refused *refusedClaim
 	if errors.As(err, &refused) {
@@ -217,7 +218,7 @@ func (w *minter) batch(c *node.Call, a *gate.Admission, reqs []SignRequest, out 
 		audited[n], err = w.mint(&reqs[n], &out[n])
 		if err = translate.Error(err); err != nil {
 			if translate.Outcome(err) != audit.OutcomeRefused {
-				return err // a node failure fails the whole batch
+				return err // the node itself failed, so abort the whole batch
 			}
 			out[n], audited[n] = SignResult{Err: err}, audit.ItemHash{Code: errs.Code(err)}
 			c.NoteItemError(err)
@@ -229,7 +230,8 @@ func (w *minter) batch(c *node.Call, a *gate.Admission, reqs []SignRequest, out 
 }
 
 // dateNow returns the timestamp for a new token in Unix nanoseconds. It is never ahead of the
-// leader's clock, which timestamps revocations. Error: errs.NoLease.
+// leader's clock. The leader timestamps revocations, so a token dated later could escape one.
+// Error: errs.NoLease.
 func (s *Service) dateNow(c *node.Call) (int64, error) {
 	leader, err := s.store.Leases().LeaderTime()
 	if err != nil {

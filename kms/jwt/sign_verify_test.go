@@ -364,8 +364,8 @@ func TestTokensOfAProfileThatChangesMeanwhile(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		change func()
-		slow   error // expected if the change comes between authentication and signing
-		late   error // expected if the change comes during signing
+		slow   error // error expected if the change comes between authentication and signing
+		late   error // error expected if the change comes during signing
 	}{
 		{"another application", func() { n.Application("other", wire.ApplicationRequest{Metadata: map[string]string{"a": "b"}}) }, nil, nil},
 		{"the same profile", func() { n.Profile("acme", "access", before) }, nil, nil},

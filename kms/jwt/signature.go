@@ -9,7 +9,7 @@ import (
 // checkedToken is a parsed token and its verdict. claims is set only if the signature is valid.
 type checkedToken struct {
 	token   *jose.Token
-	version *stored.KeyVersion // found by kid, or by signature if there is no kid; may be nil
+	version *stored.KeyVersion // key version that matches the kid or, without a kid, the signature; may be nil
 	claims  *jose.Claims
 	reason  jose.Reason
 }
@@ -95,7 +95,7 @@ func (w *verifier) checkOtherImports(t *checkedToken) (jose.Reason, error) {
 		return jose.ReasonUnknownKey, nil
 	}
 	alg := jose.Alg(w.issuer.Alg)
-	if !alg.Symmetric() { // an issuer cannot import the same key pair twice
+	if !alg.Symmetric() { // only shared secrets can be imported twice, so there is nothing to check
 		return jose.ReasonNone, nil
 	}
 	for _, v := range w.issuer.imported {
@@ -103,7 +103,8 @@ func (w *verifier) checkOtherImports(t *checkedToken) (jose.Reason, error) {
 			continue
 		}
 		same := v.SameKey(t.version)
-		if !same && v.State != stored.Destroyed { // SameKey misses imports made below feature level 3
+		if !same && v.State != stored.Destroyed {
+			// SameKey cannot compare keys imported below feature level 3, so try the signature.
 			var err error
 			if same, err = w.use.VerifyJOSE(v, alg, t.token.SigningInput, t.token.Signature); err != nil {
 				return jose.ReasonNone, err

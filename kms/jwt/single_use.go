@@ -46,9 +46,9 @@ func (s *Service) consumeUse(c *node.Call, i *issuerView, t *checkedToken) (jose
 	case errors.Is(err, stateerr.ErrIssuedSpent):
 		reason, err = jose.ReasonReplayed, nil
 	case errors.Is(err, stateerr.ErrIssuedRevoked):
-		reason, err = jose.ReasonRevoked, nil // revoked after this request checked it
+		reason, err = jose.ReasonRevoked, nil // the token was revoked after this request checked it
 	case errors.Is(err, stateerr.ErrIssuedOver):
-		reason, err = jose.ReasonExpired, nil // expired after this request checked it
+		reason, err = jose.ReasonExpired, nil // the token expired after this request checked it
 	case err == nil && done.Result != true:
 		err = errs.Errorf(errs.OutcomeUnknown, "the token is used up, but it is unknown whether this was its first use")
 	}

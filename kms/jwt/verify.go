@@ -18,12 +18,12 @@ import (
 
 // VerifyOptions lists additional requirements for a token. The zero value accepts any token type.
 type VerifyOptions struct {
-	Audience  string        // must appear in aud
-	Typ       string        // must equal the typ header
-	Profile   string        // must match this profile's typ, audiences, subject, scopes and forced claims
-	Scope     string        // space-separated scopes, all required
+	Audience  string        // value that the aud claim must contain
+	Typ       string        // value that the typ header must have
+	Profile   string        // name of a profile whose typ and claim rules the token must satisfy
+	Scope     string        // space-separated scopes that the token must all have
 	MaxAge    time.Duration // maximum time since iat; 0 means no limit
-	SingleUse bool          // use the token up, so later checks fail; not allowed in a batch
+	SingleUse bool          // if true, verifying uses the token up; not allowed in a batch
 }
 
 // Verdict is the result of verifying one token.
@@ -32,11 +32,12 @@ type Verdict struct {
 	Reason string // why the token is inactive; a jose.Reason
 	Claims []byte // the token's payload, verbatim
 	Header []byte // the token's header, verbatim
-	Err    error  // wraps a sentinel; if set, the other fields are zero
+	Err    error  // why this item could not be checked; if set, the other fields are zero
 }
 
-// Verify checks tokens against an issuer's key. It needs update. An inactive token is not an error.
-// In a batch each item gets its own error; otherwise the item's error is returned directly.
+// Verify checks tokens against an issuer's key. The caller needs the update capability. An inactive
+// token is not an error. In a batch each item gets its own error; otherwise the item's error is
+// returned directly.
 //
 // Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.Unsupported,
 // errs.BadRequest; errs.VersionState if the key version was disabled during the request, and
@@ -81,17 +82,17 @@ type verifier struct {
 	c         *node.Call
 	issuer    *issuerView
 	use       *keyring.Use
-	typs      []string // the token's typ must match each; nil accepts any
+	typs      []string // required typ values, all of which must match; nil accepts any typ
 	required  jose.Requirements
-	singleUse bool        // use up an active token
+	singleUse bool        // if true, verifying an active token uses it up
 	rules     *jose.Rules // rules of the required profile, or nil
 
 	profile string        // name of the required profile
-	active  []activeToken // see requireActive
+	active  []activeToken // tokens found active, to be checked again before the response is sent
 }
 
-// newVerifier validates the options and returns a verifier. u must be open for pass.Verify. Errors:
-// errs.ProfileNotFound, errs.BadRequest.
+// newVerifier validates the options and returns a verifier. u is the issuer's key, opened for
+// verification. Errors: errs.ProfileNotFound, errs.BadRequest.
 func (s *Service) newVerifier(c *node.Call, i *issuerView, u *keyring.Use, d *VerifyOptions) (*verifier, error) {
 	w := &verifier{s: s, c: c, issuer: i, use: u, required: jose.Requirements{
 		Issuer: i.URL, Audience: d.Audience, Scope: d.Scope, MaxAge: int64(d.MaxAge / time.Second), Leeway: i.Leeway, Now: nowSeconds(c),
@@ -131,7 +132,7 @@ func (w *verifier) verifyAnd(text string, more func(t *checkedToken) jose.Reason
 		reason, err = w.checkClaims(&t)
 	}
 	if err == nil && reason == jose.ReasonNone {
-		w.c.AcceptsWith(t.version) // withhold the verdict if the key version is disabled meanwhile
+		w.c.AcceptsWith(t.version) // fail the request if this key version is disabled before the response is sent
 		w.requireActive(&t)
 	}
 	t.reason = reason
@@ -161,7 +162,7 @@ func (w *verifier) checkClaims(t *checkedToken) (jose.Reason, error) {
 		return reason, nil
 	}
 	if w.rules != nil && !w.rules.Fits(t.claims) {
-		return jose.ReasonWrongType, nil // issued under another profile, possibly with the same typ
+		return jose.ReasonWrongType, nil // the claims do not fit the required profile
 	}
 	if reason := w.s.revoked(w.c, w.issuer, t.claims); reason != jose.ReasonNone {
 		return reason, nil
@@ -177,9 +178,9 @@ func (w *verifier) checkClaims(t *checkedToken) (jose.Reason, error) {
 	return jose.ReasonNone, nil
 }
 
-// typeMatches reports whether typ is the type that the request requires. If the request requires
-// none, any type passes, even a type that no current profile uses. The token may come from a
-// deleted profile, or may have been signed before the key was imported.
+// typeMatches reports whether a token's typ is the one that the request requires. If the request
+// requires none, any typ passes. It need not belong to a current profile, because the token may
+// come from a deleted profile or predate the key's import.
 func (w *verifier) typeMatches(typ string) bool {
 	if typ == "" {
 		typ = "JWT" // typ is optional (RFC 7519, section 5.1), although Signet always sets it
@@ -222,7 +223,7 @@ func (w *verifier) batch(a *gate.Admission, tokens []string, out []Verdict) erro
 		t, err := w.verdict(text, &out[n])
 		if err = translate.Error(err); err != nil {
 			if translate.Outcome(err) != audit.OutcomeRefused {
-				return err // a node failure fails the whole batch
+				return err // the node itself failed, so abort the whole batch
 			}
 			out[n] = Verdict{Err: err}
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-const maxAPIAddress = 512 // in bytes; every member stores the address, and sys/leader publishes it
+const maxAPIAddress = 512 // maximum length of a member's API address, in bytes
 
 // CheckAPIAddress returns errs.BadRequest if clients could not use the address to reach a node's
 // API. An empty address is valid. The error omits the address, which may contain a password.

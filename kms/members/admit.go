@@ -25,20 +25,20 @@ import (
 // AdmitRequest is a node's request to join the cluster. It contains no secrets.
 type AdmitRequest struct {
 	TokenID     string `json:"token_id"` // id of the join token
-	Proof       []byte `json:"proof"`    // proves possession of the join token
+	Proof       []byte `json:"proof"`    // MAC that proves possession of the join token
 	NodeID      string `json:"node_id"`
 	Incarnation string `json:"incarnation"`
-	CSR         []byte `json:"csr"` // DER (RFC 2986)
+	CSR         []byte `json:"csr"` // the node's certificate signing request, in DER (RFC 2986)
 	Address     string `json:"cluster_addr"`
 	APIAddress  string `json:"api_addr"`
-	Level       uint64 `json:"level"` // feature level of the node's build
+	Level       uint64 `json:"level"` // highest feature level that the node's build supports
 }
 
 // AdmitResponse carries a new member's certificate and the membership. It contains no secrets.
 type AdmitResponse struct {
-	Certificate []byte `json:"certificate"` // DER
+	Certificate []byte `json:"certificate"` // the new member's certificate, in DER
 	Roster      []byte `json:"roster"`
-	Proof       []byte `json:"proof"` // proves that the cluster knows the join token
+	Proof       []byte `json:"proof"` // MAC that proves that the cluster knows the join token
 }
 
 // Admit adds a node with a valid join token to the cluster. Every node starts as a non-voting
@@ -133,7 +133,7 @@ func (s *Service) admitAsLeader(ctx context.Context, o node.Origin, req *AdmitRe
 		if err != nil {
 			return nil, err
 		}
-		if req.Level < membership.Level { // checked here to avoid a race with raiseLevel
+		if req.Level < membership.Level { // the node is too old; an earlier check could race with raiseLevel
 			return nil, errs.Errorf(errs.ClusterLevel, "the cluster is at feature level %d, and node %s knows levels up to %d: upgrade it to the version that the other nodes run", membership.Level, req.NodeID, req.Level)
 		}
 		m := raftstore.Member{
@@ -201,7 +201,7 @@ func (s *Service) checkAdmit(c *node.Call, req *AdmitRequest) (*stored.JoinToken
 		return nil, nil, refused // the member that used this token was removed or replaced
 	case m == nil:
 	case m.Removed && m.Incarnation == req.Incarnation:
-		return nil, nil, refused // removal is permanent, even with a new token
+		return nil, nil, refused // a removed node cannot rejoin with its old data, even with a new token
 	case !m.Removed && m.Incarnation != req.Incarnation:
 		return nil, nil, fmt.Errorf("%w: node %s is a member already, with other data; remove it first, or choose another id", errs.BadRequest, req.NodeID)
 	}

@@ -14,15 +14,15 @@ import (
 type memberHealth struct {
 	NodeID       string
 	Incarnation  string
-	Voter        bool // currently a voter
-	WillVote     bool // intended to be a voter
+	Voter        bool // true if the member votes in raft now
+	WillVote     bool // true if the member is meant to vote, even if not promoted yet
 	Leader       bool
 	Address      string
-	Status       *replica.MemberStatus // nil if the member did not respond to the last poll
-	LastContact  time.Duration         // see MemberHealth.LastContact
+	Status       *replica.MemberStatus // the member's response to the last poll; nil if there was none
+	LastContact  time.Duration         // time since the member and the leader were last in contact
 	Healthy      bool
 	Since        time.Time // when this leader last saw Healthy change
-	lastResponse time.Time // time of the last response, or else of this leader's first poll
+	lastResponse time.Time // when the member last responded; if it never did, when it was first polled
 }
 
 // evaluateHealth derives each member's health from the latest poll (seen), the previous result
@@ -31,7 +31,8 @@ func evaluateHealth(before []memberHealth, seen []MemberInfo, leader replica.Mem
 	out := make([]memberHealth, len(seen))
 	for i, m := range seen {
 		h := memberHealth{NodeID: m.NodeID, Incarnation: m.Incarnation, Voter: m.Voter, WillVote: m.WillVote, Leader: m.Leader, Address: m.Address, Status: m.Status, Since: now, lastResponse: now}
-		// Match the incarnation too, so that a replacement does not inherit a dead node's history.
+		// A new node may reuse a dead node's id, but must not inherit its health history.
+		// Incarnation tells the two apart.
 		j := slices.IndexFunc(before, func(o memberHealth) bool { return o.NodeID == m.NodeID && o.Incarnation == m.Incarnation })
 		switch st := m.Status; {
 		case st == nil:
@@ -81,7 +82,7 @@ func planChanges(members []memberHealth, cfg stored.Autopilot, now time.Time) (p
 		dead := m.Status == nil && !m.Leader && now.Sub(m.lastResponse) >= time.Duration(cfg.DeadAfter)
 		switch {
 		case !dead || m.Voter && !canRemoveVoter:
-		case remove == nil, remove.Voter && !m.Voter: // prefer a non-voter, which does not affect quorum
+		case remove == nil, remove.Voter && !m.Voter: // prefer to remove a non-voter, since that does not affect quorum
 			remove = m
 		}
 	}
@@ -92,7 +93,7 @@ func planChanges(members []memberHealth, cfg stored.Autopilot, now time.Time) (p
 // protocol; clients get a wire.AutopilotState.
 type AutopilotState struct {
 	Leader           string         `json:"leader"`
-	Healthy          bool           `json:"healthy"`           // all members are healthy
+	Healthy          bool           `json:"healthy"`           // true if all members are healthy
 	FailureTolerance int            `json:"failure_tolerance"` // number of voters that can fail without stopping writes
 	Members          []MemberHealth `json:"members"`
 }
@@ -104,10 +105,10 @@ type MemberHealth struct {
 	Address     string        `json:"address"`
 	Voter       bool          `json:"voter"`
 	Leader      bool          `json:"leader"`
-	Alive       bool          `json:"alive"` // responded to the last poll
+	Alive       bool          `json:"alive"` // true if the member responded to the last poll
 	Healthy     bool          `json:"healthy"`
 	Since       time.Time     `json:"since"`        // when Healthy last changed, by the leader's clock
-	LastContact time.Duration `json:"last_contact"` // time since it heard from the leader; if not Alive, since its last response
+	LastContact time.Duration `json:"last_contact"` // time since the member heard from the leader or, if not Alive, last responded
 	Term        uint64        `json:"term"`
 	LastIndex   uint64        `json:"last_index"`
 	Version     string        `json:"version"`
@@ -138,7 +139,7 @@ func summarizeHealth(members []memberHealth) *AutopilotState {
 	return out
 }
 
-// describeHealth converts the leader's findings to Vault's format.
+// describeHealth converts an AutopilotState to Vault's response format.
 func describeHealth(st *AutopilotState) *wire.AutopilotState {
 	out := &wire.AutopilotState{Healthy: st.Healthy, FailureTolerance: st.FailureTolerance, Leader: st.Leader, Voters: []string{}, Servers: map[string]wire.AutopilotServer{}}
 	for _, m := range st.Members {

@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// AutopilotState returns the leader's view of the cluster's health. Any node accepts the call. It
-// needs read on sys/storage/raft/autopilot/state. Error: errs.NoLeader.
+// AutopilotState returns the leader's view of the cluster's health. Any node accepts the call. The
+// caller needs the read capability on sys/storage/raft/autopilot/state. Error: errs.NoLeader.
 func (s *Service) AutopilotState(ctx context.Context, c *node.Call) (out *wire.AutopilotState, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/storage/raft/autopilot/state", Need: policy.Read}, func(*gate.Admission) error {
 		health, err := s.autopilot.health(ctx, c.View)
@@ -27,7 +27,7 @@ func (s *Service) AutopilotState(ctx context.Context, c *node.Call) (out *wire.A
 	return out, err
 }
 
-// ReadAutopilot returns the current autopilot settings. It needs read on
+// ReadAutopilot returns the current autopilot settings. The caller needs the read capability on
 // sys/storage/raft/autopilot/configuration.
 func (s *Service) ReadAutopilot(c *node.Call) (out wire.AutopilotConfig, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/storage/raft/autopilot/configuration", Need: policy.Read}, func(*gate.Admission) error {
@@ -45,8 +45,8 @@ func (s *Service) ReadAutopilot(c *node.Call) (out wire.AutopilotConfig, err err
 	return out, err
 }
 
-// ConfigAutopilot updates the autopilot settings. It needs update and sudo on
-// sys/storage/raft/autopilot/configuration, since the settings can cause nodes to be removed.
+// ConfigAutopilot updates the autopilot settings. The caller needs the update and sudo capabilities
+// on sys/storage/raft/autopilot/configuration, since the settings can cause nodes to be removed.
 // Error: errs.BadRequest.
 func (s *Service) ConfigAutopilot(ctx context.Context, c *node.Call, req wire.AutopilotConfigRequest) error {
 	v := node.Operation{Name: "sys/storage/raft/autopilot/configuration", Need: policy.Update | policy.Sudo}
@@ -99,7 +99,7 @@ func setCount(to *uint64, from wire.Int) error {
 const (
 	minDeadAfter         = time.Minute
 	maxAutopilotDuration = 365 * 24 * time.Hour
-	minMinQuorum         = 3 // applies only if cleanup is enabled
+	minMinQuorum         = 3 // lowest min_quorum allowed with cleanup_dead_servers
 	maxTrailing          = 1 << 32
 	minLastContact       = time.Millisecond
 )
@@ -120,7 +120,7 @@ func checkAutopilot(a stored.Autopilot) error {
 		return bad("server_stabilization_time must not be negative")
 	case a.MaxTrailing < 1 || a.MaxTrailing > maxTrailing:
 		return bad("max_trailing_logs must be 1 to %d", uint64(maxTrailing))
-	case a.MinQuorum > maxVoters: // would silently prevent cleanup from ever removing a voter
+	case a.MinQuorum > maxVoters: // with such a value, autopilot could never remove a dead voter
 		return bad("min_quorum must be at most %d, the maximum number of voters", maxVoters)
 	case a.Cleanup && a.MinQuorum < minMinQuorum:
 		return bad("cleanup_dead_servers needs a min_quorum of at least %d", minMinQuorum)

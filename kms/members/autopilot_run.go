@@ -24,22 +24,22 @@ const (
 	pollInterval     = 2 * time.Second
 
 	maxPollGap       = 30 * time.Second // health history is discarded after this long without a poll
-	removeRetryDelay = time.Minute      // wait after a failed removal
+	removeRetryDelay = time.Minute      // delay before retrying the removal of a dead member
 )
 
 // autopilot runs on the leader. It checks the health of the members, promotes those that have
 // caught up and removes dead ones.
 type autopilot struct {
 	node    *node.Node
-	service *Service // changes the membership
+	service *Service // service that carries out the membership changes
 
 	published atomic.Pointer[[]memberHealth] // result of the last health check, read by API requests
 
-	// Only the goroutine of Service.Run uses these.
+	// Only the goroutine that runs Service.Run uses the fields below.
 	lastPoll          time.Time      // time of the last health check
-	members           []memberHealth // its result; nil before the first one
-	promotionPending  bool           // a member is waiting for promotion
-	lastFailedRemoval time.Time      // time of the last failed removal
+	members           []memberHealth // result of the last health check; nil before the first one
+	promotionPending  bool           // true if a member is waiting for promotion
+	lastFailedRemoval time.Time      // when the removal of a dead member last failed
 }
 
 // step polls the members if a poll is due, and carries out the promotions and the removal that
@@ -119,7 +119,8 @@ func (p *autopilot) promote(ctx context.Context, id string) {
 	p.node.Audit.AppendLate(rec)
 }
 
-// removeDead removes a member like RemoveMember, with autopilot as the audited caller.
+// removeDead removes a dead member, as RemoveMember does. The audit records name autopilot as the
+// caller.
 func (p *autopilot) removeDead(ctx context.Context, m *memberHealth) error {
 	c, err := p.node.BeginAsNode("autopilot", "PUT", "sys/storage/raft/remove-peer")
 	if err != nil {
@@ -141,7 +142,7 @@ func (p *autopilot) removeDead(ctx context.Context, m *memberHealth) error {
 	// Recheck min_quorum, because another node may have been removed since the poll.
 	_, err = p.service.changeAsLeader(ctx, &memberChange{Kind: memberRemove, NodeID: m.NodeID, Proposal: id, minVoters: int(c.View.AutopilotNow().MinQuorum)})
 	err = translate.Error(err)
-	_ = p.node.Record(a, err) // too late to undo; a failed audit write is retried later
+	_ = p.node.Record(a, err) // the removal cannot be undone, and a failed audit write is retried later
 	if err != nil {
 		p.node.Log.Warn("could not remove a dead node, trying again in a while", "node", m.NodeID, "silent_for", silent, "error", err)
 	} else {
@@ -177,7 +178,7 @@ func (p *autopilot) health(ctx context.Context, v *replica.View) (*AutopilotStat
 	return summarizeHealth(members), nil
 }
 
-// handleState serves opAutopilot.
+// handleState answers a follower's request for the cluster's health (opAutopilot).
 func (p *autopilot) handleState(ctx context.Context, _ string, _ []byte) ([]byte, error) {
 	v := p.node.Replica.View()
 	if v == nil || !p.node.Proposer.Leading() {

@@ -99,8 +99,8 @@ func (s *Service) checkCaller(m *memberChange) error {
 	if v == nil {
 		return errs.Sealed
 	}
-	// Check expiry against the local clock too. The time in the state advances only with writes, so
-	// it falls behind on an idle cluster.
+	// Check the token's expiry against the local clock too. The replicated state's timestamp
+	// advances only with writes, so it falls behind on an idle cluster.
 	if len(m.Caller) != 0 && !access.TokenAlive(v, v.Token(m.Caller), max(clock.Now().UnixNano(), v.Time)) {
 		return stateerr.ErrCallerGone
 	}
@@ -135,11 +135,12 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 		return machine.Applied{}, fmt.Errorf("%w: without node %s there would be %d voters, and min_quorum is %d", errs.BadRequest, nodeID, len(others), m.minVoters)
 	}
 	if votes && kind != memberPromote {
-		noMajority := s.checkMajority(ctx, others, nodeID) // may wait for unresponsive voters
+		noMajority := s.checkMajority(ctx, others, nodeID) // this can take a while, so the caller is checked afterwards
 		if err := errs.First(s.checkCaller(m), noMajority); err != nil {
 			return machine.Applied{}, err
 		}
-		if nodeID == s.store.Identity().NodeID { // the next leader completes the change
+		if nodeID == s.store.Identity().NodeID {
+			// The target is this leader: step down and let the next leader make the change.
 			if err := s.transferTo(ctx, ""); err != nil {
 				return machine.Applied{}, err
 			}
@@ -157,7 +158,7 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 			err = s.store.Demote(ctx, nodeID)
 		}
 	case memberPromote:
-		next.Suffrage = raftstore.Voter // autopilot updates raft once the node has caught up
+		next.Suffrage = raftstore.Voter // autopilot promotes the node in raft once it has caught up
 		err = checkVoterLimit(membership, nodeID)
 	}
 	if err != nil {

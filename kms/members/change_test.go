@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/members"
 )
 
-// A node that is removed or demoted between autopilot's poll and its promotion must not be
-// promoted, because raft would add an unknown node to its configuration.
+// Autopilot must not promote a node that was removed or demoted after the last poll. Promoting a
+// removed node would add it back to raft's configuration.
 func TestWhoWasRemovedGetsNoVote(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

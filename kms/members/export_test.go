@@ -2,7 +2,7 @@ package members
 
 import "context"
 
-// Internals for the tests that run on a whole node.
+// This file exports internals to the external test package, whose tests run a whole node.
 
 const (
 	JoinEvictAfter  = joinEvictAfter
@@ -15,14 +15,14 @@ const (
 	MemberTransfer = memberTransfer
 )
 
-// Joining and addresses.
+// Internals for the tests of joins and member addresses.
 var (
 	CheckAdmit     = (*Service).checkAdmit
 	HandleAnnounce = (*Service).handleAnnounce
 	Proof          = (*AdmitRequest).proof
 )
 
-// Membership changes.
+// Internals for the tests of membership changes.
 var (
 	ChangeAsLeader    = (*Service).changeAsLeader
 	ChangeMessageName = changeMessageName

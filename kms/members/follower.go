@@ -14,10 +14,11 @@ import (
 // probeAfter is how long a node goes without a leader before it probes its peers.
 const probeAfter = 2 * time.Second
 
-// announceOrProbe tells the leader this follower's addresses if the membership has outdated ones.
+// announceOrProbe sends this follower's addresses to the leader if those in the membership are
+// outdated.
 //
-// If the addresses are current but no leader is known, it probes a peer instead. A non-voter never
-// requests votes, so without the probe it would not notice that its peers reject it.
+// Otherwise, if no leader is known, it contacts a peer to find out whether this node was removed. A
+// voter learns that from refused vote requests, but a non-voter never sends any.
 func (s *Service) announceOrProbe(ctx context.Context) {
 	membership := s.store.MemberList()
 	if membership == nil || s.store.Leading() {

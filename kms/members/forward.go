@@ -31,11 +31,11 @@ type memberChange struct {
 	Origin   node.Origin  `json:"origin"`
 	Name     string       `json:"name"`             // caller's display name, for the leader's audit record
 	Accessor string       `json:"accessor"`         // accessor of the caller's token
-	Caller   []byte       `json:"caller"`           // see node.Call.Authority
-	Rights   uint64       `json:"rights,omitempty"` // see node.Call.Rights; 0 from a node at feature level 1
+	Caller   []byte       `json:"caller"`           // hash of the token that must still be valid; see node.Call.Authority
+	Rights   uint64       `json:"rights,omitempty"` // revision of the policies that allowed the change; 0 from older releases
 
 	minVoters int  // number of voters that must remain; 0 requires only a majority
-	begun     bool // raft's configuration has changed, so the caller is not checked again
+	begun     bool // true once raft's configuration has changed; the caller is then not checked again
 }
 
 func newMemberChange(c *node.Call, kind, nodeID string) *memberChange {
@@ -44,7 +44,7 @@ func newMemberChange(c *node.Call, kind, nodeID string) *memberChange {
 
 // changeResponse is the leader's response to a memberChange.
 type changeResponse struct {
-	Index uint64 `json:"index"` // state index that includes the change
+	Index uint64 `json:"index"` // raft index at which the change is visible
 }
 
 // leaderWaitTimeout is how long a membership change waits for a leader.
@@ -155,9 +155,10 @@ func (s *Service) runForwarded(ctx context.Context, a *gate.Admission, m *member
 		_, err = s.changeAsLeader(ctx, m)
 	}
 	err = translate.Error(err)
-	_ = s.node.Record(a, err) // too late to undo; a failed audit write is retried later
+	_ = s.node.Record(a, err) // the change cannot be undone, and a failed audit write is retried later
 	return err
 }
 
-// changeMessageName separates an encrypted memberChange from other barrier ciphertexts.
+// changeMessageName is the name under which the barrier encrypts a memberChange. It keeps other
+// barrier ciphertexts from being accepted as such a message.
 var changeMessageName = barrier.Name{Kind: "member change"}

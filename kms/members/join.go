@@ -27,7 +27,7 @@ import (
 // Errors: errs.Initialized, errs.BadRequest, errs.Busy, and the callback's errors.
 func (s *Service) Join(ctx context.Context, o node.Origin, token string, send func(context.Context, *AdmitRequest) (*AdmitResponse, error)) error {
 	err := s.join(ctx, o.Source(), token, send)
-	if err != nil { // anyone can cause failures, so use Reject, whose audit records are rate limited
+	if err != nil { // anyone can make a join fail, so audit it with Reject, which is rate limited
 		s.node.Reject(o, nil, err)
 		return err
 	}

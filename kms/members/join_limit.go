@@ -22,7 +22,7 @@ const (
 // value is ready to use.
 type joinLimiter struct {
 	mu       sync.Mutex
-	attempts []*joinAttempt // oldest first
+	attempts []*joinAttempt // join attempts in progress, oldest first
 }
 
 type joinAttempt struct {
@@ -54,8 +54,9 @@ func (l *joinLimiter) acquire(ctx context.Context, source string, now time.Time)
 	}, nil
 }
 
-// makeRoom reports whether another matching attempt fits within limit. At the limit it evicts the
-// oldest matching attempt, if that is old enough.
+// makeRoom reports whether a new join attempt fits within limit. It counts only the attempts for
+// which the callback returns true. At the limit, it evicts the oldest of those if that one is old
+// enough.
 func (l *joinLimiter) makeRoom(limit int, matches func(*joinAttempt) bool, now time.Time) bool {
 	n := 0
 	for _, a := range l.attempts {

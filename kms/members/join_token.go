@@ -32,8 +32,8 @@ const (
 var memberID = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
 
 // CreateJoinToken creates an expiring join token that is bound to a node id, a role (voter or
-// replica) and the cluster's CA. It needs update and sudo on sys/storage/raft/join-token. Error:
-// errs.BadRequest.
+// replica) and the cluster's CA. The caller needs the update and sudo capabilities on
+// sys/storage/raft/join-token. Error: errs.BadRequest.
 func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req wire.JoinTokenRequest) (*wire.JoinTokenData, error) {
 	s.awaitCA(ctx)
 	var out *wire.JoinTokenData
@@ -50,9 +50,9 @@ func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req wire.Jo
 			return nil, fmt.Errorf("%w: node_id must be the id of the joining node: letters, digits, '.', '_' and '-'", errs.BadRequest)
 		case ttl < time.Minute || ttl > maxJoinTokenTTL:
 			return nil, fmt.Errorf("%w: a join token's ttl must be a minute to a day, not %v", errs.BadRequest, ttl)
-		case s.cfg.Store.Listen == "": // a CA alone does not prove that the cluster port is still configured
+		case s.cfg.Store.Listen == "": // the cluster port is not configured, although a CA may remain from an earlier run
 			return nil, fmt.Errorf("%w: this cluster has no cluster port: set cluster_addr on its node and start it again", errs.BadRequest)
-		case len(membership.CA) == 0: // see ensureCA
+		case len(membership.CA) == 0: // the leader has not created the cluster's CA yet; see ensureCA
 			return nil, errs.Errorf(errs.NoLeader, "the cluster port is being set up; try again shortly")
 		}
 		if m := membership.Member(req.NodeID); m != nil && !m.Removed {
@@ -134,8 +134,8 @@ func parseJoinToken(token string) (id string, secret []byte, pin [32]byte, err e
 	return parts[1], secret, [32]byte(pinned), nil
 }
 
-// JoinTokens lists the unexpired join tokens, oldest first. It needs list and sudo on
-// sys/storage/raft/join-token. Error: errs.NotFound if there are none.
+// JoinTokens lists the unexpired join tokens, oldest first. The caller needs the list and sudo
+// capabilities on sys/storage/raft/join-token. Error: errs.NotFound if there are none.
 func (s *Service) JoinTokens(c *node.Call) (out wire.JoinTokenList, err error) {
 	out.KeyInfo = map[string]wire.JoinTokenInfo{}
 	err = s.node.Read(c, node.Operation{Name: "sys/storage/raft/join-token/list", Need: policy.List | policy.Sudo}, func(*gate.Admission) error {
@@ -158,8 +158,9 @@ func (s *Service) JoinTokens(c *node.Call) (out wire.JoinTokenList, err error) {
 	return out, err
 }
 
-// DeleteJoinToken revokes a join token. A node that already joined with it remains a member. It
-// needs delete and sudo on sys/storage/raft/join-token/ID. Error: errs.NotFound.
+// DeleteJoinToken revokes a join token. A node that already joined with it remains a member. The
+// caller needs the delete and sudo capabilities on sys/storage/raft/join-token/ID. Error:
+// errs.NotFound.
 func (s *Service) DeleteJoinToken(ctx context.Context, c *node.Call, id string) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/storage/raft/join-token/delete", Need: policy.Delete | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		a.Note("join_token", id)

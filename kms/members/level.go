@@ -10,11 +10,11 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// raiseLevel raises the cluster's feature level to the highest that all members support. Every
-// member must report its level, because an unreachable member may run an older build.
+// raiseLevel raises the cluster's feature level to the highest that all members support. It polls
+// the members and needs an answer from each, because an unreachable member may run an older build.
 //
-// If a node joins during the poll, the membership version changes and the state machine refuses the
-// raise. A member that is later downgraded stops when it reaches the raise in its log.
+// If a node joins during the poll, the state machine refuses the command. A member that is later
+// downgraded stops when it reaches the command in its raft log.
 func (s *Service) raiseLevel(ctx context.Context, v *replica.View) error {
 	if v.Membership.Level >= state.Level || time.Since(s.loop.lastLevelPoll) < levelPollInterval {
 		return nil

@@ -21,15 +21,15 @@ type MemberInfo struct {
 	Incarnation string
 	Address     string
 	APIAddress  string
-	Voter       bool // currently a voter
-	WillVote    bool // intended to be a voter
+	Voter       bool // true if the node votes in raft now
+	WillVote    bool // true if the node is meant to vote, even if not promoted yet
 	Leader      bool
-	Status      *replica.MemberStatus // nil if the node did not respond
+	Status      *replica.MemberStatus // status reported by the node; nil if it did not respond
 }
 
-// List returns the nodes of the cluster. It needs read on sys/storage/raft/configuration. If digest
-// is set, each unsealed node also reports the SHA-256 of its state, which must be equal for nodes
-// at the same index.
+// List returns the nodes of the cluster. The caller needs the read capability on
+// sys/storage/raft/configuration. If digest is set, each unsealed node also reports the SHA-256 of
+// its state, which must be equal for nodes at the same index.
 func (s *Service) List(ctx context.Context, c *node.Call, digest bool) (out wire.RaftConfiguration, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/storage/raft/configuration", Need: policy.Read}, func(*gate.Admission) error {
 		list, err := s.listMembers(ctx, digest)
@@ -50,7 +50,8 @@ func (s *Service) List(ctx context.Context, c *node.Call, digest bool) (out wire
 	return out, err
 }
 
-// HAStatus lists the nodes in the format of sys/ha-status. It needs read on that path.
+// HAStatus lists the nodes in the format of sys/ha-status. The caller needs the read capability on
+// that path.
 func (s *Service) HAStatus(ctx context.Context, c *node.Call) (nodes []wire.HANode, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/ha-status", Need: policy.Read}, func(*gate.Admission) error {
 		list, err := s.listMembers(ctx, false)

@@ -12,23 +12,23 @@ import (
 
 // loopState is the state that Run keeps between iterations. No other goroutine uses it.
 type loopState struct {
-	lastAnnounce       time.Time // last announcement or probe
-	lastTransfer       time.Time // last automatic attempt to transfer leadership
-	lastConfirmFailure time.Time // last failure of confirmMembership
-	lastSlowTransfer   time.Time // last attempt to transfer leadership because of a slow disk
-	wrongClockSince    time.Time // since when this leader's clock is wrong with no better voter known, or zero
-	lastClockWarning   time.Time // last warning about the wrong clock
-	lastSuccessor      string    // node to which this one last transferred leadership
-	peerCursor         int       // round-robin position of pickPeer
+	lastAnnounce       time.Time // when announceOrProbe last contacted a peer
+	lastTransfer       time.Time // when this node last tried an automatic leadership transfer
+	lastConfirmFailure time.Time // when confirmMembership last failed
+	lastSlowTransfer   time.Time // when this node last tried a transfer because its disk was slow
+	wrongClockSince    time.Time // when this leader began waiting for a successor with a correct clock, or zero
+	lastClockWarning   time.Time // when this node last warned that its clock is wrong
+	lastSuccessor      string    // id of the node that this node last transferred leadership to
+	peerCursor         int       // position in the member list, from which pickPeer picks peers in turn
 
-	lastLevelPoll time.Time // last poll of the members' feature levels
-	levelBlockers string    // members last logged as blocking a higher feature level
+	lastLevelPoll time.Time // when this leader last polled the members' feature levels
+	levelBlockers string    // members that block a higher feature level, as last written to the log
 }
 
 // Run tracks leadership and does the background work of a leader or follower until ctx ends.
 //
-// A leader numbers its commands within a command epoch, and cannot write until it has opened such
-// an epoch. Run does that whenever the node becomes an unsealed leader.
+// Before a new leader can write, it must open a command epoch: a fresh sequence of numbers for its
+// raft commands. Run opens one whenever the node becomes an unsealed leader.
 func (s *Service) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		if !s.replica.Replayed.Load() && s.store.Leading() && s.store.Barrier(ctx) == nil {
@@ -52,11 +52,11 @@ func (s *Service) Run(ctx context.Context) {
 		s.proposer.EndEpoch() // a command epoch may remain open from an earlier raft term
 		s.autopilot.reset()
 		if err := s.proposer.OpenEpoch(ctx); err == nil {
-			s.node.WakeScheduler() // work may have become due while there was no leader
+			s.node.WakeScheduler() // scheduled tasks may have become due while there was no leader
 		} else if ctx.Err() == nil {
 			s.log.Warn("could not take up leadership, trying again", "error", err)
 			s.transferIfUnfit(ctx)
-			if !errors.Is(translate.Error(err), errs.NoLeader) { // retry NoLeader at once: this node may lead again
+			if !errors.Is(translate.Error(err), errs.NoLeader) { // back off after any error other than lost leadership
 				clock.Sleep(ctx, time.Second)
 			}
 		}

@@ -39,9 +39,10 @@ func (s *Service) attachMembership(next *raftstore.MemberList, cmd state.Command
 	return &machine.WithMembership{Command: cmd, Record: machine.ClearRecord{Body: body, MAC: mac}}, nil
 }
 
-// reconcile runs the leader's periodic tasks: it raises the feature level, commits a recovery,
-// maintains the CA and its own addresses, and runs autopilot. Each call does a bounded amount of
-// work, because Run must react promptly when leadership is lost or regained.
+// reconcile runs the leader's periodic tasks. It raises the feature level, completes any quorum
+// recovery, maintains the cluster's CA and this node's addresses, and runs autopilot. Each call
+// does a bounded amount of work, because Run must react promptly when leadership is lost or
+// regained.
 func (s *Service) reconcile(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
 	defer cancel()
@@ -64,7 +65,8 @@ func (s *Service) reconcile(ctx context.Context) {
 	s.autopilot.step(ctx, v)
 }
 
-// reconcileTimeout exceeds the longest wait for a membership change to take effect on all nodes.
+// reconcileTimeout limits the leader's periodic tasks. It is long enough for a membership change to
+// take effect on all nodes.
 const reconcileTimeout = 5 * time.Second
 
 // ensureCA creates the cluster's CA, issues this node's certificate, or updates this node's
@@ -74,7 +76,7 @@ func (s *Service) ensureCA(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	v := s.replica.View() // read after the membership, so that v has the key of the membership's CA
+	v := s.replica.View() // read the state second, so that it has the key of any CA in the membership
 	if v == nil {
 		return errs.Sealed
 	}

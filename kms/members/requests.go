@@ -18,27 +18,29 @@ import (
 // join token. The call returns once the removed node can no longer serve. The request may be sent
 // to any node except the one being removed.
 //
-// It needs update and sudo on sys/storage/raft/remove-peer. Errors: errs.NotFound; errs.NoLeader;
-// errs.BadRequest if the target is the last voter, is needed for a majority, or is this node.
+// The caller needs the update and sudo capabilities on sys/storage/raft/remove-peer. Errors:
+// errs.NotFound; errs.NoLeader; errs.BadRequest if the target is the last voter, is needed for a
+// majority, or is this node.
 func (s *Service) RemoveMember(ctx context.Context, c *node.Call, req wire.MemberRequest) error {
 	return s.changeMember(ctx, c, "sys/storage/raft/remove-peer", memberRemove, req.ServerID)
 }
 
 // PromoteMember marks a replica to become a voter once it has caught up. Any node accepts the call.
-// It needs update and sudo on sys/storage/raft/promote. Errors: errs.NotFound, errs.NoLeader.
+// The caller needs the update and sudo capabilities on sys/storage/raft/promote. Errors:
+// errs.NotFound, errs.NoLeader.
 func (s *Service) PromoteMember(ctx context.Context, c *node.Call, req wire.MemberRequest) error {
 	return s.changeMember(ctx, c, "sys/storage/raft/promote", memberPromote, req.ServerID)
 }
 
-// DemoteMember turns a voter into a replica. Any node accepts the call. It needs update and sudo on
-// sys/storage/raft/demote. Errors: errs.NotFound; errs.NoLeader; errs.BadRequest if the target is
-// the last voter or is needed for a majority.
+// DemoteMember turns a voter into a replica. Any node accepts the call. The caller needs the update
+// and sudo capabilities on sys/storage/raft/demote. Errors: errs.NotFound; errs.NoLeader;
+// errs.BadRequest if the target is the last voter or is needed for a majority.
 func (s *Service) DemoteMember(ctx context.Context, c *node.Call, req wire.MemberRequest) error {
 	return s.changeMember(ctx, c, "sys/storage/raft/demote", memberDemote, req.ServerID)
 }
 
-// changeMember authorizes and audits a membership change, and has the leader carry it out. A remote
-// leader writes its own audit records, which name this node.
+// changeMember authorizes and audits a membership change, and has the leader carry it out. If
+// another node is the leader, that node also audits the change and records who forwarded it.
 func (s *Service) changeMember(ctx context.Context, c *node.Call, operation, kind, nodeID string) error {
 	if err := s.node.Fence(ctx, c); err != nil {
 		s.node.Reject(c.Origin, c, err)
@@ -79,9 +81,10 @@ func (s *Service) changeMember(ctx context.Context, c *node.Call, operation, kin
 	return err
 }
 
-// TransferLeadership transfers leadership to req.ServerID or, if that is empty, to the most up-to-date voter.
-// Requests in flight complete. Any node accepts the call. It needs update and sudo on
-// sys/step-down. Errors: errs.NotFound, errs.BadRequest, errs.Busy, errs.NoLeader.
+// TransferLeadership transfers leadership to req.ServerID or, if that is empty, to the most
+// up-to-date voter. Requests in flight complete. Any node accepts the call. The caller needs the
+// update and sudo capabilities on sys/step-down. Errors: errs.NotFound, errs.BadRequest, errs.Busy,
+// errs.NoLeader.
 func (s *Service) TransferLeadership(ctx context.Context, c *node.Call, req wire.StepDownRequest) error {
 	a, err := s.node.Admit(c, node.Operation{Name: "sys/step-down", Need: policy.Update | policy.Sudo, DeferAudit: true})
 	if err != nil {
@@ -94,5 +97,5 @@ func (s *Service) TransferLeadership(ctx context.Context, c *node.Call, req wire
 		return s.transferForCaller(ctx, m)
 	})
 	err = translate.Error(err)
-	return errs.First(s.node.Record(a, err), err) // no recheck of the caller: the response has no data to withhold
+	return errs.First(s.node.Record(a, err), err) // the response has no data, so the caller's token is not checked again
 }

@@ -12,13 +12,14 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// membershipRequest carries the index of the last membership record in the sender's log.
+// membershipRequest asks a peer which membership record is current. Index is the raft index of the
+// last such record in the sender's log.
 type membershipRequest struct {
 	Index uint64 `json:"index"`
 }
 
-// membershipResponse identifies the membership record that is current at Index, which is at least
-// the requested index.
+// membershipResponse carries the hash of the membership record that is current at raft index Index.
+// That index is at least the one in the request.
 type membershipResponse struct {
 	SHA256 []byte `json:"sha256"`
 	Index  uint64 `json:"index"`
@@ -69,7 +70,8 @@ func (s *Service) queryMembership(ctx context.Context, member string, last uint6
 	return s.machine.ConfirmMembership([sha256.Size]byte(resp.SHA256), resp.Index)
 }
 
-// handleMembership serves opMembership. It first waits for this node to apply the requested index.
+// handleMembership tells a sealed peer which membership record is current (opMembership). It first
+// waits for this node to apply the raft index in the request.
 func (s *Service) handleMembership(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	var in membershipRequest
 	if json.Unmarshal(body, &in) != nil {

@@ -39,7 +39,7 @@ const (
 	opMembership = "roster"    // a sealed member asks which membership record is current
 )
 
-// New returns the service of a node that has not been unsealed yet.
+// New returns the membership service for n. Call it before the node is unsealed.
 func New(n *node.Node) *Service {
 	s := &Service{
 		node:     n,

@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// checkCanLead returns an error if this node is unable to act as leader. planTransfer checks for a
-// wrong clock separately.
+// checkCanLead returns an error if this node is unable to act as leader. It does not check the
+// node's clock; planTransfer does that.
 func (s *Service) checkCanLead() error {
 	if !s.proposer.Unsealed() {
 		return errs.Sealed
@@ -29,11 +29,11 @@ func (s *Service) checkCanLead() error {
 
 // transferPlan describes why a leader should step down and which voters may succeed it.
 type transferPlan struct {
-	reason        error    // nil if the node should remain leader
-	slow          bool     // the successor must not have a slow disk too
+	reason        error    // why the leader should step down; nil if it should not
+	slow          bool     // true if the reason is a slow disk; voters with slow disks are then skipped
 	preferred     []string // voters with correct clocks, which are tried first; nil if unknown
-	onlyPreferred bool     // try no other voters
-	roundRobin    bool     // try all voters, starting after the previous successor
+	onlyPreferred bool     // if true, only the preferred voters are tried
+	roundRobin    bool     // if true, all voters are tried, starting after the one chosen last time
 }
 
 // planTransfer decides whether this leader should step down.
@@ -121,9 +121,10 @@ func (s *Service) transferIfUnfit(ctx context.Context) {
 	s.log.Warn("this node cannot lead, and no other voter can take over", "why", plan.reason)
 }
 
-// order returns the candidates in the order to try them. last is the previous successor.
+// order returns the candidates for leadership in the order to try them. last is the id of the node
+// that was chosen for the previous transfer.
 func (plan transferPlan) order(servers []raftstore.Server, last string) (out []raftstore.Server) {
-	if plan.roundRobin { // servers is sorted by node id
+	if plan.roundRobin { // rotate the list, which is sorted by node id, to start after last
 		i := slices.IndexFunc(servers, func(o raftstore.Server) bool { return o.NodeID > last })
 		i = max(i, 0)
 		return append(slices.Clone(servers[i:]), servers[:i]...)

@@ -6,7 +6,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// An unfit leader tries its possible successors in the order that its plan requires.
+// A leader that must step down tries its possible successors in the order that its transferPlan
+// requires.
 func TestWhomALeaderGivesTheLead(t *testing.T) {
 	t.Parallel()
 	var servers []raftstore.Server

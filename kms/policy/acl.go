@@ -29,11 +29,11 @@ type ACL struct {
 	wild  *node             // the rules with wildcards, nil if there are none
 }
 
-// grant is the merged rule of one pattern.
+// grant is the rule for one path pattern, merged from all policies that contain the pattern.
 type grant struct {
 	caps    Capability
 	pattern string
-	policy  string // source policy; see Decision.Policy
+	policy  string // name of the policy with the rule, or a comma-separated list; see Decision.Policy
 	wild    wildcard
 }
 
@@ -110,13 +110,13 @@ func (a *ACL) Decide(path string) Decision {
 	return a.find(path).decision()
 }
 
-// DecideList finds the rule for listing path, which may have a trailing slash. The path is tried
-// both with and without the slash.
+// DecideList finds the rule for listing path. It tries the path both with and without a trailing
+// slash.
 //
-// An exact rule always wins, and the form with the slash is tried first. Without an exact rule, the
-// best wildcard rule for either form is checked. If it does not allow listing, it decides. If it
-// does, it yields to the best rule for the form with the slash, if any, because a listing reveals
-// the path's children.
+// An exact rule always wins, and the form with the slash is tried first. Otherwise, DecideList
+// takes the best wildcard rule for either form. If that rule does not allow listing, the listing is
+// refused. If it does, the best rule for the form with the slash still takes precedence, because a
+// listing reveals the path's children.
 //
 // For example, a deny on "a/b/*" blocks listing "a/b" even if "a/*" allows it. A deny on "a/*"
 // blocks it even if "a/+" allows it.

@@ -39,8 +39,8 @@ func (c Caller) Capabilities(path string) Capability {
 	return c.ACL.limitByOriginal(path, c.ACL.Capabilities(path))
 }
 
-// limitByOriginal restricts caps if path is an alias (see originalPath). It removes the
-// capabilities that the rules disallow on the original path.
+// limitByOriginal applies when path is an alias, that is, a second path for an endpoint. It removes
+// from caps any capability that the rules disallow on the endpoint's original path.
 func (a *ACL) limitByOriginal(path string, caps Capability) Capability {
 	if other, _ := originalPath(path, 0); other == "" {
 		return caps
@@ -67,8 +67,9 @@ func (a *ACL) allowOriginal(path string, need Capability) bool {
 	return d.Pattern == "" || d.Capabilities.Has(need)
 }
 
-// originalPath maps an alias, a second path added to an endpoint later, to the endpoint's original
-// path and the capability needed there. It returns "" if path is not an alias.
+// originalPath maps an alias to its endpoint's original path and the capability needed there. An
+// alias is a second path that the endpoint gained in a later release. The result is "" if path is
+// not an alias.
 //
 // An older policy may allow sys/* and restrict only the original path. The rules for that path also
 // apply to the alias, so that the alias cannot bypass the restriction.

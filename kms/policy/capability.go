@@ -62,7 +62,8 @@ func (c Capability) Strings() []string {
 // String returns the result of Strings, joined with commas.
 func (c Capability) String() string { return strings.Join(c.Strings(), ",") }
 
-// list is like Strings without the special cases, so an empty set gives an empty list.
+// list returns the names of the capabilities in c. Unlike Strings, it never reduces the result to
+// "deny" or "root", so an empty set gives an empty list.
 func (c Capability) list() []string {
 	var out []string
 	for _, w := range words {

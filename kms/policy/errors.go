@@ -19,9 +19,9 @@ var (
 // SyntaxError is an error in a policy's text. It matches ErrInvalid.
 type SyntaxError struct {
 	Policy string // the policy's name
-	Line   int    // 1-based
-	Column int    // 1-based, in characters
-	Text   string // the problem and the valid alternatives
+	Line   int    // line number, starting at 1
+	Column int    // column in characters, starting at 1
+	Text   string // description of the problem and the valid alternatives
 }
 
 // Error returns "name:line:column: text".
@@ -35,7 +35,7 @@ func (e *SyntaxError) Is(target error) bool { return target == ErrInvalid }
 // quote formats untrusted policy text for an error message. It escapes control characters, so that
 // they cannot forge a log line, and truncates long input.
 func quote(word string) string {
-	const limit = 24 // too short to reveal a 47-character token pasted by mistake
+	const limit = 24 // longer text is truncated, so a token pasted by mistake is not revealed
 	if len(word) > limit {
 		return fmt.Sprintf("%+q…", word[:limit/2])
 	}

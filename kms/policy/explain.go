@@ -26,7 +26,7 @@ type Rule struct {
 // OverriddenRule is a rule that matches a path but is overridden by the deciding rule.
 type OverriddenRule struct {
 	Rule
-	Why string // why it lost, in terms of the priority order documented on ACL
+	Why string // why the deciding rule outranks this one; see the priority order on ACL
 }
 
 // Explanation describes the decision for a path, the deciding rule and why that rule won. Its
@@ -104,7 +104,7 @@ type explainer struct {
 	Explanation
 	acl       *ACL
 	rules     []*grant // the rules of all policies, unmerged
-	spellings []string // forms of the path; a listing has two, with the trailing slash first
+	spellings []string // the path; for a listing, first with and then without a trailing slash
 }
 
 // rulesOf returns the rules of all policies, with parsed wildcards and without merging.
@@ -138,16 +138,16 @@ func (g *grant) matchesAll(path string) bool {
 	return ok && g.wild.matches(rest)
 }
 
-// findOthers records the matching rules that did not decide. It returns the best one whose pattern
-// differs from the deciding rule's, or nil.
+// findOthers records the rules that match the path but were overridden. It returns the
+// highest-ranked of them that does not share the deciding rule's pattern, or nil.
 func (x *explainer) findOthers() (runnerUp *grant) {
 	if x.Rule.Pattern == "" {
 		return nil
 	}
 	var losers []*grant
 	for _, g := range x.rules {
-		// Rules with the winning pattern were merged into the decision, so they are not losers. The
-		// exception is a grant that another policy's deny cancelled.
+		// A rule with the winning pattern was merged into the decision, so it normally does not
+		// count as overridden. It does count if another policy denies the same pattern.
 		cancelled := x.Rule.Capabilities&Deny != 0 && g.caps&Deny == 0
 		if (g.pattern != x.Rule.Pattern || cancelled) && slices.ContainsFunc(x.spellings, g.matchesAll) {
 			losers = append(losers, g)
@@ -202,7 +202,7 @@ var criteria = [...]struct{ lost, won string }{
 // decidedBy returns the criterion by which winner outranks another matching rule.
 func decidedBy(winner, other *grant) criterion {
 	order, by := compare(winner, other)
-	if order > 0 { // a lower-ranked rule can win only in a listing; see ACL.DecideList
+	if order > 0 { // the winner ranks lower, which happens only in a listing; see ACL.DecideList
 		return withSlash
 	}
 	return by
@@ -215,7 +215,7 @@ func compare(a, b *grant) (int, criterion) {
 	switch {
 	case a.pattern == b.pattern:
 		return 0, samePattern
-	case aExact && bExact: // a listing path with and without its trailing slash
+	case aExact && bExact: // the two patterns differ only in a trailing slash
 		return cmp.Compare(len(b.pattern), len(a.pattern)), withSlash
 	case aExact:
 		return -1, noWildcard

@@ -20,7 +20,8 @@ const (
 // maxHintsPerKind keeps a policy with many similar rules from crowding out the useful hint.
 const maxHintsPerKind = 2
 
-// nearMiss describes how g, which grants the needed capabilities, narrowly misses the path.
+// nearMiss describes how rule g almost matches the path. g is a rule that would allow the request
+// if it matched.
 func (x *explainer) nearMiss(g *grant) (miss, string) {
 	for _, path := range x.spellings {
 		if g.matchesAll(path) {
@@ -70,7 +71,7 @@ func childOf(pattern, path string) bool {
 	return (&grant{pattern: parent, wild: newWildcard(parent)}).matchesAll(path)
 }
 
-// matchesFolded matches case-insensitively. Both arguments are ASCII; see inPath.
+// matchesFolded reports whether pattern matches path, ignoring case. Both arguments must be ASCII.
 func matchesFolded(pattern, path string) bool {
 	pattern = strings.ToLower(pattern)
 	return (&grant{pattern: pattern, wild: newWildcard(pattern)}).matchesAll(strings.ToLower(path))

@@ -29,7 +29,7 @@ func TestExplainSaysWhichRuleDecidedAndWhy(t *testing.T) {
 		texts   []string
 		allowed bool
 		reason  string
-		others  []string // formatted as "policy pattern: why"
+		others  []string // expected overridden rules, each as "policy pattern: why"
 	}{
 		{"no policy", "a/b", Read, nil, false, "no rule matches this path, so it is denied by default", nil},
 		{"alone", "a/b", Read, []string{allow("a/*", "read")}, true, `the rule "a/*" of the policy p0 allows read, and no other rule matches`, nil},
@@ -102,7 +102,7 @@ func TestExplainHints(t *testing.T) {
 		name, path string
 		need       Capability
 		text       string
-		want       string // must appear in exactly one hint; "" expects no hints
+		want       string // text that exactly one hint must contain; "" expects no hints
 	}{
 		{"allowed", "a/b", Read, allow("a/b", "read", "a/b/", "list", "A/B", "read"), ""},
 		{"nothing near", "a/b", Read, allow("x/y", "read"), ""},
@@ -160,8 +160,8 @@ func TestExplainIsBounded(t *testing.T) {
 	}
 }
 
-// checkExplanation checks that an Explanation is self-consistent and agrees with the ACL and the
-// reference.
+// checkExplanation checks that an Explanation is self-consistent and agrees with both the ACL and
+// the tests' reference implementation.
 func checkExplanation(tb interface{ Fatalf(string, ...any) }, ps []*Policy, path string, need Capability) {
 	e, a := Explain(ps, path, need), Compile(ps...)
 	listing := need&List != 0 || need == 0 && strings.HasSuffix(path, "/")
@@ -207,7 +207,8 @@ func checkOthers(tb interface{ Fatalf(string, ...any) }, ps []*Policy, e Explana
 	}
 	before := e.Rule.Pattern
 	for i, o := range e.Others {
-		// For a listing, the deciding rule may rank below rules that match only without the slash.
+		// In a listing, a rule that matches the path with a trailing slash can beat a higher-ranked
+		// rule that matches only without it.
 		slashFirst := i == 0 && len(spellings) == 2 && refMatches(before, spellings[:1]) && !refMatches(o.Pattern, spellings[:1])
 		if !refMatches(o.Pattern, spellings) || refWorse(before, o.Pattern, spellings) && !slashFirst || o.Why == "" {
 			tb.Fatalf("%q: %q is ranked before %+v", e.Path, before, o)

@@ -44,7 +44,7 @@ func describeRule(pattern, policies string) string {
 	return fmt.Sprintf("the rule %q of the policy %s", pattern, policies)
 }
 
-// inWords lists capabilities for a sentence.
+// inWords returns the names of the capabilities, separated by commas, for use in a sentence.
 func inWords(c Capability) string { return strings.Join(c.list(), ", ") }
 
 // findHints looks for common mistakes in the path or the rules.
@@ -99,7 +99,7 @@ func (x *explainer) hintShape() {
 	}
 }
 
-// hintCapability adds hints for a rule that matches but grants other capabilities.
+// hintCapability adds hints for a rule that matches the path but lacks the needed capabilities.
 func (x *explainer) hintCapability() {
 	given := x.Rule.Capabilities
 	if x.Need&Update != 0 && given&(Create|Update) == Create {

@@ -19,7 +19,7 @@ const (
 type token struct {
 	kind tokenKind
 	at   int
-	text string // the word, or the unquoted string
+	text string // text of a word, or content of a string without its quotes
 }
 
 // isName reports whether the token can be a name. Vault also accepts quoted names.
@@ -95,7 +95,8 @@ func (h *hclReader) quoted() error {
 		case '\\':
 			i++
 		case '\n':
-			if other := strings.IndexAny(h.text[at:i], otherQuotes); other >= 0 { // probably meant as the closing quote
+			if other := strings.IndexAny(h.text[at:i], otherQuotes); other >= 0 {
+				// The string was probably closed with the wrong kind of quote.
 				return h.errorAt(at+other, "%s", refusedText(h.text[at+other:]))
 			}
 			return h.errorAt(at, "the string has no end on its line: a quote is missing")

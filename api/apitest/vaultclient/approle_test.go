@@ -61,7 +61,8 @@ func TestAppRole(t *testing.T) {
 	must[*secret](t)(own.Logical().Write("transit/sign/web", object{"input": "aGk="}))
 
 	must[*secret](t)(approleLogin(t.Context(), withToken(t, c, ""), roleID, secretID))
-	_, err := approleLogin(t.Context(), withToken(t, c, ""), roleID, secretID) // exceeds the secret ID's use limit
+	// This login exceeds the secret ID's use limit.
+	_, err := approleLogin(t.Context(), withToken(t, c, ""), roleID, secretID)
 	var refused *responseError
 	if !errors.As(err, &refused) || refused.StatusCode != 400 || !strings.Contains(err.Error(), "invalid role or secret ID") {
 		t.Errorf("an exhausted secret ID: %v", err)

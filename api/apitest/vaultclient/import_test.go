@@ -15,7 +15,8 @@ import (
 	"testing"
 )
 
-// opensslWrap wraps a key with openssl, whose AES-KWP is independent of both client and server.
+// opensslWrap wraps a key for import. It uses openssl, so that the server is tested against an
+// independent implementation of AES-KWP.
 func opensslWrap(t *testing.T, public string, key []byte) string {
 	t.Helper()
 	block, _ := pem.Decode([]byte(public))

@@ -28,7 +28,7 @@ func TestKeysOverLogical(t *testing.T) {
 	}
 	_, err := l.Write("transit/keys/web", object{"type": "ecdsa-p256"})
 	wantNil(t, err)
-	_, err = l.Write("transit/keys/box", nil) // no body selects Vault's default key type
+	_, err = l.Write("transit/keys/box", nil) // without a body, the key gets Vault's default type
 	wantNil(t, err)
 	_, err = l.Write("transit/keys/web/rotate", nil)
 	wantNil(t, err)
