@@ -2,26 +2,26 @@ package wire
 
 // Output formats for random bytes and hashes.
 const (
-	FormatBase64 = "base64" // default for random
-	FormatHex    = "hex"    // default for hash
+	FormatBase64 = "base64" // default format of the random endpoint
+	FormatHex    = "hex"    // default format of the hash endpoint
 )
 
 // Size limits for the random endpoint, in bytes.
 const (
-	MaxRandom      = 128 << 10 // per request or batch item
-	MaxRandomBatch = 1 << 20   // per batch
+	MaxRandom      = 128 << 10 // limit for one request or one batch item
+	MaxRandomBatch = 1 << 20   // limit for all items of a batch together
 )
 
 // RandomRequest is the body of POST <mount>/random[/:source][/:bytes]. Path parameters take
 // precedence over the body.
 type RandomRequest struct {
-	Bytes      Int               `json:"bytes,omitzero"`  // 32 if absent
+	Bytes      Int               `json:"bytes,omitzero"`  // number of random bytes; the default is 32
 	Format     string            `json:"format,omitzero"` // "base64" (default) or "hex"
 	Source     string            `json:"source,omitzero"` // "platform" (default) or "all"; they are equivalent
 	BatchInput Batch[RandomItem] `json:"batch_input,omitzero"`
 }
 
-// RandomItem is one value in a batch.
+// RandomItem requests one random value in a batch.
 type RandomItem struct {
 	Bytes     Int    `json:"bytes,omitzero"`
 	Format    string `json:"format,omitzero"` // defaults to the request's format

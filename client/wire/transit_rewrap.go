@@ -26,7 +26,7 @@ type RewrapItem struct {
 // DataKeyRequest is the body of POST <mount>/datakey/plaintext/:name or
 // <mount>/datakey/wrapped/:name.
 type DataKeyRequest struct {
-	Bits           Int   `json:"bits,omitzero"` // 128, 256 (the default) or 512
+	Bits           Int   `json:"bits,omitzero"` // size of the data key: 128, 256 (the default) or 512
 	AssociatedData Bytes `json:"associated_data,omitzero"`
 	Context        Bytes `json:"context,omitzero"`
 	Nonce          Bytes `json:"nonce,omitzero"`
@@ -36,6 +36,6 @@ type DataKeyRequest struct {
 // DataKeyData is the response data for a [DataKeyRequest]. The wrapped endpoint omits Plaintext.
 type DataKeyData struct {
 	Plaintext  Bytes  `json:"plaintext,omitzero"`
-	Ciphertext string `json:"ciphertext"` // vault:v<N>:<base64>
+	Ciphertext string `json:"ciphertext"` // the encrypted data key, as vault:v<N>:<base64>
 	KeyVersion int    `json:"key_version"`
 }

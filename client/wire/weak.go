@@ -7,8 +7,9 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Errors returned by the weakly typed values. They never include the value, which may be a secret
-// sent in the wrong field. The calling decoder adds the field name.
+// Decoding errors of Int, Bool and the other types that accept several JSON forms. The errors never
+// quote the input, which may be a secret sent in the wrong field. The calling decoder adds the
+// field name.
 var (
 	ErrWantInt      = errors.New("want a whole number, as a number or as text")
 	ErrWantNumber   = errors.New("want a number, as a number or as text")
@@ -30,7 +31,7 @@ type Int struct {
 	Set   bool
 }
 
-// IntOf returns its argument as a present Int.
+// IntOf returns an Int that is set to n.
 func IntOf(n int) Int { return Int{Value: int64(n), Set: true} }
 
 // IsZero reports whether the field was absent, for omitzero.
@@ -69,7 +70,7 @@ type Bool struct {
 	Set   bool
 }
 
-// BoolOf returns its argument as a present Bool.
+// BoolOf returns a Bool that is set to b.
 func BoolOf(b bool) Bool { return Bool{Value: b, Set: true} }
 
 // IsZero reports whether the field was absent, for omitzero.

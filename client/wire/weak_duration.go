@@ -13,7 +13,7 @@ type Duration struct {
 	Set   bool
 }
 
-// DurationOf returns its argument as a present Duration.
+// DurationOf returns a Duration that is set to d.
 func DurationOf(d time.Duration) Duration { return Duration{Value: d, Set: true} }
 
 // IsZero reports whether the field was absent, for omitzero.
@@ -38,8 +38,8 @@ func (d *Duration) UnmarshalJSON(raw []byte) error {
 	return nil
 }
 
-// MarshalJSON writes whole seconds as a number and anything finer as a Go
-// duration; null for an absent value.
+// MarshalJSON writes a number if d is a whole number of seconds, and a Go duration string
+// otherwise. It writes null for an absent value.
 func (d Duration) MarshalJSON() ([]byte, error) {
 	switch {
 	case !d.Set:

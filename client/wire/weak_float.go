@@ -14,7 +14,7 @@ type Float struct {
 	Set   bool
 }
 
-// FloatOf returns its argument as a present Float.
+// FloatOf returns a Float that is set to f.
 func FloatOf(f float64) Float { return Float{Value: f, Set: true} }
 
 // IsZero reports whether the field was absent, for omitzero.
@@ -47,8 +47,8 @@ func (f Float) MarshalJSON() ([]byte, error) {
 	return strconv.AppendFloat(nil, f.Value, 'g', -1, 64), nil
 }
 
-// ParseFloat reads the text of a JSON number (RFC 8259 section 6): no "+", no
-// leading zeros, no "inf", no hexadecimal. It returns [ErrWantNumber].
+// ParseFloat parses a JSON number (RFC 8259 section 6). It returns [ErrWantNumber] for any other
+// text, including a "+" sign, leading zeros, "inf" and hexadecimal.
 func ParseFloat(text string) (float64, error) {
 	v := jsontext.Value(text)
 	if c := text[:min(1, len(text))]; c == "" || c != "-" && (c < "0" || c > "9") || !v.IsValid() {
@@ -56,7 +56,7 @@ func ParseFloat(text string) (float64, error) {
 	}
 	f, err := strconv.ParseFloat(text, 64)
 	if err != nil {
-		return 0, ErrWantNumber // trailing space, or out of range
+		return 0, ErrWantNumber // the number has trailing space or is out of range
 	}
 	return f, nil
 }

@@ -33,7 +33,7 @@ func (l *StringList) UnmarshalJSON(raw []byte) error {
 }
 
 func (l *StringList) fromArray(raw []byte) error {
-	// *string distinguishes a null element, which is invalid, from "".
+	// Decode into pointers, so that an invalid null element is not mistaken for "".
 	var members []*string
 	if err := json.Unmarshal(raw, &members); err != nil {
 		return ErrWantList
@@ -63,8 +63,8 @@ func splitCommas(text string) StringList {
 // field and null decode to nil; {} and "" decode to an empty, non-nil map.
 type Map map[string]string
 
-// UnmarshalJSON returns [ErrWantMap] for unsupported forms, including null, list or object values.
-// The calling decoder decides whether duplicate names are allowed; if so, the last one wins.
+// UnmarshalJSON returns [ErrWantMap] for unsupported forms, such as a member whose value is null, a
+// list or an object. If the calling decoder allows duplicate names, the last duplicate wins.
 func (m *Map) UnmarshalJSON(raw []byte) error {
 	switch jsontext.Value(raw).Kind() {
 	case 'n':

@@ -10,7 +10,7 @@ import (
 	"github.com/go-json-experiment/json"
 )
 
-// all holds one field of each weak type, as a request would.
+// all is a sample request with one field of each weakly decoded type.
 type all struct {
 	I Int        `json:"i,omitzero"`
 	B Bool       `json:"b,omitzero"`

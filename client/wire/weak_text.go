@@ -9,7 +9,7 @@ type String struct {
 	Set   bool
 }
 
-// StringOf returns its argument as a present String.
+// StringOf returns a String that is set to s.
 func StringOf(s string) String { return String{Value: s, Set: true} }
 
 // IsZero reports whether the field was absent, for omitzero.
@@ -25,7 +25,7 @@ func (s *String) UnmarshalJSON(raw []byte) error {
 	return nil
 }
 
-// MarshalJSON writes text, or null for an absent value.
+// MarshalJSON writes a JSON string, or null for an absent value.
 func (s String) MarshalJSON() ([]byte, error) {
 	if !s.Set {
 		return []byte("null"), nil

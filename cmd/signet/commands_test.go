@@ -62,7 +62,7 @@ func TestEveryCommand(t *testing.T) {
 			}
 			for _, name := range []string{"token", "share", "key", "secret"} {
 				if cmd.Name() == "bench" && name == "key" {
-					continue // a key name, not a secret
+					continue // bench's --key takes a key name, not a secret
 				}
 				if cmd.Flags().Lookup(name) != nil {
 					t.Errorf("%s takes --%s from the command line", cmd.CommandPath(), name)

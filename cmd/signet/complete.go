@@ -62,8 +62,8 @@ func addCompletion(c *cli.Env, cmd *cobra.Command) {
 	})
 }
 
-// placeholders returns the placeholders in cmd's usage line, such as KEY or FILE. NAME is prefixed
-// with the parent command, as in "policy NAME".
+// placeholders returns the placeholders in cmd's usage line, such as KEY or FILE. The generic
+// placeholder NAME is returned with the parent command's name, as in "policy NAME".
 func placeholders(cmd *cobra.Command) []string {
 	options := regexp.MustCompile(`\{[^}]*\}|\[?-[^ ]+( [A-Z]+\]?)?`)
 	word := regexp.MustCompile(`[A-Z][A-Z_]+`)
@@ -100,7 +100,7 @@ func complete(c *cli.Env, cmd *cobra.Command, word string, before []string, begu
 	defer cl.Close()
 	ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
 	defer cancel()
-	found, _ := list(ctx, cl, cmd, before) // on error, such as no list permission, offer nothing
+	found, _ := list(ctx, cl, cmd, before) // errors, such as a missing permission, just yield no candidates
 	found = slices.DeleteFunc(found, func(name string) bool { return !strings.HasPrefix(name, begun) || cli.Printable(name) != name })
 	return found, cobra.ShellCompDirectiveNoFileComp
 }
@@ -183,7 +183,7 @@ func versionsOf(ctx context.Context, cl *client.Client, cmd *cobra.Command, befo
 	return slices.Sorted(maps.Keys(key.Keys)), err
 }
 
-// kidsOf lists the kids of the issuer named by the first argument.
+// kidsOf lists the key IDs of the issuer named by the first argument.
 func kidsOf(ctx context.Context, cl *client.Client, _ *cobra.Command, before []string) ([]string, error) {
 	issuer, err := cl.JWT().ReadIssuer(ctx, before[0])
 	var kids []string

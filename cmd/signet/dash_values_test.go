@@ -36,8 +36,8 @@ func TestEveryArgumentMayBeginWithADash(t *testing.T) {
 	walk(root)
 }
 
-// Several flags can arrive as one word, from "$flags" in any shell or from $flags in zsh. Such a
-// word must not be mistaken for a positional argument.
+// A shell can pass several flags as one word, for example from a quoted "$flags". Such a word must
+// not be mistaken for a positional argument.
 func TestFlagsInOneWordAreNoArgument(t *testing.T) {
 	t.Parallel()
 	for _, word := range []string{"-o json", "--dry-run --output json", "--dry-run\r", "-force\r"} {
@@ -49,7 +49,7 @@ func TestFlagsInOneWordAreNoArgument(t *testing.T) {
 }
 
 func TestDashValuesAmongFlags(t *testing.T) {
-	t.Setenv("SIGNET_ADDR", "ftp://") // valid command lines fail on this address before sending anything
+	t.Setenv("SIGNET_ADDR", "ftp://") // this invalid address keeps the commands from sending requests
 	t.Setenv("SIGNET_FORMAT", "")
 	const parsed = "SIGNET_ADDR is"
 	for line, want := range map[string]string{

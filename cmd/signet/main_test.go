@@ -119,8 +119,7 @@ func schemeCommand(ts *testscript.TestScript, neg bool, args []string) {
 //
 //	code N COMMAND ARG...
 //
-// Unlike `! exec`, it checks the code, and tells a panic from a usage error, which both exit with
-// 2.
+// A panic fails the test, even though it has the same exit code (2) as a usage error.
 func codeCommand(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: code N COMMAND ARG...")
@@ -149,10 +148,10 @@ func daemonCommand(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Setenv("SIGNET_ADDR", address)
 }
 
-// startDaemon runs `signet server` with args in dir until stop is called, and
-// returns the address of its ready line.
+// startDaemon runs `signet server` with args in dir until stop is called. It returns the address
+// that the server prints when it is ready.
 func startDaemon(dir string, args ...string) (address string, stop func(), err error) {
-	path, err := exec.LookPath("signet") // installed by TestMain
+	path, err := exec.LookPath("signet") // TestMain puts signet on the PATH
 	if err != nil {
 		return "", func() {}, err
 	}
@@ -160,7 +159,7 @@ func startDaemon(dir string, args ...string) (address string, stop func(), err e
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "HOME="+dir, "TMPDIR="+dir)
 	apitest.EndWithTest(cmd, syscall.SIGKILL)
-	var logs bytes.Buffer // read only after Wait
+	var logs bytes.Buffer // must not be read until the process has exited
 	cmd.Stderr = &logs
 	stdout, err := cmd.StdoutPipe()
 	if err != nil {

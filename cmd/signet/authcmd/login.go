@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// errBadLogin refers to the token just entered, not to one in the environment.
+// errBadLogin means that the server rejected the token that the user just entered.
 var errBadLogin = errors.New("the server does not know this token, and nothing was stored")
 
 func newLoginCommand(c *cli.Env) *cobra.Command {

@@ -11,7 +11,8 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// maxPolicy exceeds the server's limit, so that the user sees the server's error.
+// maxPolicy is the size limit for a policy file, in bytes. It is higher than the server's limit, so
+// that an oversized policy gets the server's error message.
 const maxPolicy = 1 << 20
 
 func newPolicyCommand(c *cli.Env) *cobra.Command {
@@ -53,7 +54,7 @@ func newPolicyReadCommand(c *cli.Env) *cobra.Command {
 			return err
 		}
 		return c.Print(wire.PolicyData{Name: args[0], Policy: text}, func(w io.Writer) error {
-			// Print it unquoted, so that it can be saved to a file.
+			// Print the policy unquoted, so that the output can be saved as a policy file.
 			_, err := io.WriteString(w, strings.TrimRight(text, "\n")+"\n")
 			return err
 		})

@@ -108,7 +108,7 @@ func invalidPolicy(c *cli.Env, file string, err error) error {
 		file = "stdin"
 	}
 	text := strings.Join(apiErr.Errors, "; ")
-	if place, ok := strings.CutPrefix(text, "policy:"); ok { // the server's name for an unnamed policy
+	if place, ok := strings.CutPrefix(text, "policy:"); ok { // replace the server's placeholder with the file name
 		text = file + ":" + place
 	}
 	out := struct {
@@ -121,7 +121,8 @@ func invalidPolicy(c *cli.Env, file string, err error) error {
 	return cli.ErrVerdict
 }
 
-// policyVerdict shows the verdict, the reason, other matching rules and hints.
+// policyVerdict returns a function that prints the result of a policy check: the verdict, its
+// reason, other matching rules and hints.
 func policyVerdict(d wire.PolicyCheckData) func(io.Writer) error {
 	return func(w io.Writer) error {
 		word := "denied"

@@ -19,7 +19,7 @@ func newTokenCommand(c *cli.Env) *cobra.Command {
 // tokenSelector identifies the token that a command acts on.
 type tokenSelector struct {
 	accessor *string
-	stdin    bool // "-" was given: read the token from stdin
+	stdin    bool // whether to read the token from stdin (the argument was "-")
 }
 
 // tokenArgs adds --accessor to cmd and accepts "-" as its only argument.

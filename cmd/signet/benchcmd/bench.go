@@ -104,7 +104,7 @@ func (o *benchOptions) check(cmd *cobra.Command, name string) (benchOp, error) {
 		wrong = fmt.Sprintf("--batch is up to %d, not %d", wire.MaxBatch, o.batch)
 	case o.size < 0 || o.size > cli.MaxInput/2/max(o.batch, 1):
 		wrong = fmt.Sprintf("--size is up to %d with this --batch, not %d", cli.MaxInput/2/max(o.batch, 1), o.size)
-	case o.rate != 0 && !(o.rate >= minBenchRate && o.rate <= maxBenchRate): // also rejects NaN
+	case o.rate != 0 && !(o.rate >= minBenchRate && o.rate <= maxBenchRate): // the negated range check also catches NaN
 		wrong = fmt.Sprintf("--rate is %v to %d, or 0 for none, not %v", minBenchRate, maxBenchRate, o.rate)
 	}
 	if wrong != "" {
@@ -170,9 +170,8 @@ func runBench(ctx context.Context, c *cli.Env, op benchOp, o benchOptions) error
 	return report.failure(cmp.Or(run.FirstError, ctx.Err(), errNothingMeasured), c.Note)
 }
 
-// failure decides whether the whole run failed. It returns the run's first error if no operation
-// succeeded or most operations failed, and nil in all other cases. The figures of such a run would
-// measure error handling instead of the operation.
+// failure returns the run's first error if no operation succeeded or most operations failed. Such a
+// run has measured error handling instead of the operation. For any other run it returns nil.
 func (b *benchReport) failure(first error, note func(string)) error {
 	if b.Operations > 0 && b.Operations >= b.ErrorCount {
 		return nil

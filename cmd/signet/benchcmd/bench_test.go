@@ -18,7 +18,7 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/loadgen"
 )
 
-// newRun returns a run that lasts until its work cancels ctx.
+// newRun returns a run that continues until the test cancels its context.
 func newRun(workers int, work benchWork) *loadgen.Run {
 	return newBenchRun(work, benchOptions{duration: time.Hour, concurrency: workers}, func(string) {})
 }
@@ -39,7 +39,7 @@ func TestBenchCountsErrorsByCodeAndGoesOn(t *testing.T) {
 			return nil, proxy
 		case 5:
 			return nil, item
-		case 8: // operation 1 was the warm-up, so only 6 and 7 count as successes
+		case 8: // end the run; operations 6 and 7 succeeded, and 1 was the uncounted warm-up
 			cancel()
 			return nil, ctx.Err()
 		}
@@ -152,7 +152,7 @@ func TestBenchAtARateCountsTheWait(t *testing.T) {
 	defer cancel()
 	var n atomic.Int64
 	r := newRun(1, benchWork{do: func(context.Context) ([]string, error) {
-		switch n.Add(1) { // 1 is the warm-up
+		switch n.Add(1) { // operation 1 is the warm-up
 		case 2:
 			time.Sleep(300 * time.Millisecond)
 		case 4:
@@ -164,7 +164,8 @@ func TestBenchAtARateCountsTheWait(t *testing.T) {
 	if err := r.Execute(ctx); err != nil {
 		t.Fatal(err)
 	}
-	// The operations scheduled for 50 and 100 ms started after 300 ms.
+	// The 300 ms stall delayed the operations due at 50 and 100 ms, so all three latencies are at
+	// least 200 ms.
 	if r.Latency.Count() != 3 || r.Latency.Percentile(0) < 200*time.Millisecond {
 		t.Errorf("%d operations, the shortest %v", r.Latency.Count(), r.Latency.Percentile(0))
 	}

@@ -58,8 +58,8 @@ type benchTarget struct {
 	keys   client.Transit
 	key    string
 	sign   wire.SignOptions
-	inputs [][]byte // random, one for each item
-	batch  bool     // send the inputs as batch_input
+	inputs [][]byte // random input data, one slice per batch item
+	batch  bool     // whether to send the inputs as batch_input
 	token  benchToken
 	items  int // tokens per batch; 0 means no batching
 }

@@ -39,7 +39,8 @@ func benchJWTSign(_ context.Context, t *benchTarget) (benchWork, error) {
 	return benchWork{do: t.issueAll, check: t.checkTokens}, nil
 }
 
-// benchJWTVerify verifies the same tokens until they expire, and then new ones.
+// benchJWTVerify prepares an operation that repeatedly verifies the same tokens. It replaces the
+// tokens when they expire.
 func benchJWTVerify(ctx context.Context, t *benchTarget) (benchWork, error) {
 	tokens, err := t.issueAll(ctx)
 	var mu sync.Mutex // held while issuing replacement tokens
@@ -96,7 +97,7 @@ func (t *benchTarget) checkTokens(ctx context.Context, tokens []string) error {
 	return err
 }
 
-// errExpired is the errWrongAnswer for an expired token.
+// errExpired reports an expired token. It wraps errWrongAnswer.
 var errExpired = fmt.Errorf("%w: a token is not active: expired", errWrongAnswer)
 
 func activeToken(v wire.JWTVerifyData, err error) error {

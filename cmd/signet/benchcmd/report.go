@@ -32,13 +32,13 @@ type benchReport struct {
 	Rate        float64           `json:"rate,omitzero"`  // maximum operations per second
 	Seconds     float64           `json:"seconds"`
 	Interrupted bool              `json:"interrupted"`
-	Operations  uint64            `json:"operations"` // successful operations only
+	Operations  uint64            `json:"operations"` // number of successful operations
 	PerSecond   float64           `json:"operations_per_second"`
 	Items       uint64            `json:"items"`
 	ItemsPerSec float64           `json:"items_per_second"`
 	LatencyUS   benchLatency      `json:"latency_us"`
 	ErrorCount  uint64            `json:"error_count"`
-	Errors      map[string]uint64 `json:"errors"` // code → count
+	Errors      map[string]uint64 `json:"errors"` // error code → number of failures
 }
 
 // benchLatency holds the latency of successful operations, in microseconds.
@@ -115,8 +115,8 @@ func errorCode(err error) string {
 	return "network"
 }
 
-// progressTo returns a function that prints the progress of r. On a terminal it overwrites the
-// previous line, and wipe erases the last one.
+// progressTo returns two functions. The first prints a progress line for r, overwriting the
+// previous line if w is a terminal. The second erases that line from the terminal.
 func progressTo(w io.Writer, r *loadgen.Run) (progress, wipe func()) {
 	f, _ := w.(*os.File)
 	inPlace := f != nil && term.IsTerminal(int(f.Fd()))

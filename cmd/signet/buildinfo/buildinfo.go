@@ -22,7 +22,7 @@ const Version = "0.5.0" + clock.Build
 type buildInfo struct {
 	Version  string `json:"version"`
 	Commit   string `json:"commit"`   // commit hash or tag; "" if built without version control
-	Modified bool   `json:"modified"` // the checkout had uncommitted changes
+	Modified bool   `json:"modified"` // whether the checkout had uncommitted changes
 	Time     string `json:"time"`     // commit time, RFC 3339
 	Go       string `json:"go"`
 	Platform string `json:"platform"`
@@ -51,7 +51,7 @@ func (b *buildInfo) from(info *debug.BuildInfo) {
 		}
 	}
 	moduleVersion := info.Main.Version
-	if b.Commit != "" || !strings.HasPrefix(moduleVersion, "v") { // an unversioned build reports "(devel)"
+	if b.Commit != "" || !strings.HasPrefix(moduleVersion, "v") { // the commit is known, or there is no module version
 		return
 	}
 	b.Commit = moduleVersion

@@ -18,7 +18,7 @@ import (
 type Env struct {
 	Stdin          *os.File
 	Stdout, Stderr io.Writer
-	output         string // value of -o; "" means SIGNET_FORMAT
+	output         string // output format from -o; if empty, $SIGNET_FORMAT applies
 }
 
 // Connect returns a client configured from the environment. It retries less than the SDK's
@@ -31,7 +31,7 @@ func (c *Env) Connect() (*client.Client, error) {
 func (c *Env) ConnectWith(cfg client.Config) (*client.Client, error) {
 	cfg.Retry = client.Retry{Attempts: 3, MaxWait: time.Second}
 	if several := len(cfg.Addresses); several > 1 {
-		cfg.Retry.Attempts = 6 * several // enough to outlast an election, which takes seconds
+		cfg.Retry.Attempts = 6 * several // retry long enough to outlast a leader election
 	}
 	cfg.Warn = func(text string) { c.Note("warning: " + text) }
 	return client.New(cfg)
@@ -57,7 +57,8 @@ func (c *Env) Action(cmd *cobra.Command, do func(ctx context.Context, args []str
 	return cmd
 }
 
-// ExactArgs requires one argument for each of names, which are used in the error message.
+// ExactArgs returns a validator that requires exactly len(names) arguments. The names appear in its
+// error message.
 func ExactArgs(names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
@@ -86,7 +87,7 @@ func SubcommandRequired(cmd *cobra.Command, args []string) error {
 func Group(use, short string, commands ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: use, Short: short, Args: SubcommandRequired,
-		RunE: func(*cobra.Command, []string) error { return nil }, // not reached: Args always fails
+		RunE: func(*cobra.Command, []string) error { return nil }, // never runs, because the Args check always fails
 	}
 	cmd.AddCommand(commands...)
 	return cmd
@@ -106,7 +107,8 @@ func (c *Env) Execute(root *cobra.Command, args []string) int {
 		if args := cmd.Flags().Args(); cmd.HasSubCommands() && len(args) > 0 {
 			return unknownCommand(cmd, args[0])
 		}
-		// Do not echo text attached to an unknown shorthand, as in -tTOKEN.
+		// Cut the user's input from the error message: an unknown flag such as -tTOKEN may contain
+		// a secret.
 		text, _, _ := strings.Cut(err.Error(), " in -")
 		return flagError(cmd, text)
 	})

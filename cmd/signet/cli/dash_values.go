@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// WithDashValues lets a positional argument start with a dash, as one in 64 key IDs (kids) does. If
-// the command line has such an argument, all positional arguments are moved behind "--". Other
-// command lines are returned unchanged.
+// WithDashValues rewrites a command line so that a positional argument may start with a dash. One
+// in 64 key IDs (kids) starts with a dash. If the line has such an argument, all positional
+// arguments are moved after "--". Other lines are returned unchanged.
 //
 // A word with a leading dash counts as an argument if it does not look like a flag and the command
 // accepts another argument.
@@ -37,7 +37,7 @@ func WithDashValues(root *cobra.Command, line []string) []string {
 			flags = append(flags, word)
 		case !known && !looksLikeFlag(word):
 			args, found = append(args, word), true
-		case found: // a bad flag: drop the earlier dash argument, so that the error names this flag
+		case found: // word is an invalid flag; omit the earlier arguments, so that cobra's error names word
 			return slices.Concat(path, flags, words[i:])
 		default:
 			return line
@@ -64,21 +64,21 @@ func lookUpFlag(cmd *cobra.Command, word string) (known, takesNext bool) {
 		return false, false
 	case attached == "":
 		return true, f.NoOptDefVal == ""
-	case f.Name == "output" || f.Name == "help": // a kid may begin with -o or -h
+	case f.Name == "output" || f.Name == "help": // word starts with -o or -h, but it may be a key ID
 		return looksLikeFlag(word), false
 	}
 	return true, false
 }
 
-// flagForm matches words that were probably meant as flags. Random key IDs are long and mix cases
-// and digits, so fewer than one in 10^15 matches.
+// flagForm matches words that were probably meant as flags. The chance that a random key ID matches
+// is below 1 in 10^15, because key IDs are long and mix cases and digits.
 var flagForm = regexp.MustCompile(`^(?:` +
 	`-[a-z_-]+=?$` + // -dry-run, --dry_run, -ttl=$UNSET
 	`|-\S*\s` + // "-o json" in one word
 	`|-[A-Za-z_-]{1,15}$` + // -V, -dryRun
 	`|--.{1,18}$` + // --sha256
-	`|--?[A-Za-z][\w-]*=[^=]` + // -ttl=1h, but not the padding of base64
-	`|-.*(?:sg[ts]|sgj1|hvs)\.` + // -tTOKEN, which must not be sent as a name or echoed
+	`|--?[A-Za-z][\w-]*=[^=]` + // -ttl=1h, but not base64 that ends in "="
+	`|-.*(?:sg[ts]|sgj1|hvs)\.` + // -tTOKEN; as an argument, the token could be sent or echoed
 	`)`)
 
 func looksLikeFlag(word string) bool { return flagForm.MatchString(word) }

@@ -27,7 +27,7 @@ type usageError struct{ text, hint string }
 
 func (e *usageError) Error() string { return e.text }
 
-// UsageError returns an error with exit code 2. hint, if not empty, suggests a fix.
+// UsageError returns an error that causes exit code 2. The optional hint suggests a fix.
 func UsageError(text, hint string) error { return &usageError{text, hint} }
 
 // Usage returns a UsageError whose hint points to the help of cmd.
@@ -35,7 +35,7 @@ func Usage(cmd *cobra.Command, text string) error {
 	return UsageError(text, fmt.Sprintf("see: %s --help", cmd.CommandPath()))
 }
 
-// WithHints attaches command-specific hints to err. They replace the hints for its error code.
+// WithHints attaches command-specific hints to err. They are printed instead of the default hints.
 func WithHints(err error, hints ...string) error { return &hintedError{err, hints} }
 
 // hintedError is the error type returned by WithHints.
@@ -61,7 +61,8 @@ func CodeOf(err error) wire.Code {
 var ErrUnsupportedOS = WithHints(errors.New("a node runs only on Linux and macOS"),
 	"every other command works here: set SIGNET_ADDR to the node's address")
 
-// ErrVerdict sets exit code 4 after a command has printed a negative result.
+// ErrVerdict causes exit code 4. A command returns it after printing a negative result, such as an
+// invalid signature.
 var ErrVerdict = errors.New("the verdict is negative")
 
 // ErrSealedShown sets exit code 3 after a command has printed that the server is sealed.

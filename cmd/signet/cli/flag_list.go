@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// SetLists copies the list flags that were set into lists, which maps flag names to
-// destinations. An empty value clears the list.
+// SetLists copies each list flag that the user gave to its destination, lists[flag name]. A flag
+// with an empty value clears its destination.
 func SetLists(cmd *cobra.Command, lists map[string]*wire.StringList) error {
 	for name, list := range lists {
 		if !cmd.Flags().Changed(name) {

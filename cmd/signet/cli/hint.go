@@ -26,7 +26,7 @@ func DescribeResponse(err *client.Error) string {
 	case wire.InvalidToken:
 		return "permission denied: the token is not valid (any more)"
 	case wire.DeletionNotAllowed:
-		if k := parseKeyPath(err.Path); k.Name != "" { // Vault's message calls the key a "policy"
+		if k := parseKeyPath(err.Path); k.Name != "" { // replace Vault's wording, which calls the key a "policy"
 			return "the settings of the key " + k.Name + " do not allow its deletion"
 		}
 	}
@@ -108,7 +108,7 @@ func optionalHint(hint string) []string {
 	return []string{hint}
 }
 
-// AddressInUse describes the server address for messages.
+// AddressInUse returns the configured server address, formatted for messages.
 func AddressInUse() string {
 	if address := os.Getenv("SIGNET_ADDR"); address != "" {
 		return address
@@ -232,7 +232,7 @@ func hintsForResponse(err *client.Error) []string {
 	case wire.BodyTooLarge:
 		return []string{"sign the hash of the input instead, with --prehashed"}
 	}
-	if strings.HasPrefix(string(err.Code), "share_") && err.Path == "sys/unseal" { // the message already explains the problem
+	if strings.HasPrefix(string(err.Code), "share_") && err.Path == "sys/unseal" { // the server rejected an unseal share
 		return []string{"it did not count; check a share without using it: signet operator verify-share"}
 	}
 	if err.Code == "" && strings.Contains(strings.Join(err.Errors, " "), "HTTPS server") {

@@ -51,8 +51,8 @@ func issuerHints(err *client.Error) []string {
 	return nil
 }
 
-// issuerCapability returns the capability required on a jwt/ path, or "" if it follows from the
-// HTTP method alone.
+// issuerCapability returns the policy capability that a failed jwt/ request requires. It returns ""
+// if the HTTP method alone determines the capability.
 func issuerCapability(err *client.Error) string {
 	if !strings.HasPrefix(err.Path, "jwt/issuers") {
 		return ""

@@ -11,10 +11,10 @@ import (
 
 // KeyPath is a parsed transit request path.
 type KeyPath struct {
-	Mount string // "transit", "team/eu"
-	verb  string // "keys", "sign"; "" if this is not a transit path
+	Mount string // mount path, such as "transit" or "team/eu"
+	verb  string // segment after the mount, such as "keys" or "sign"; "" if this is not a transit path
 	Name  string // key name, if any
-	rest  string // after the name: "", "config"
+	rest  string // path after the key name, such as "config"; may be empty
 }
 
 // parseKeyPath parses a path such as transit/keys/web/config. The first segment is never taken as
@@ -115,8 +115,8 @@ func listHint(path string) string {
 	return ""
 }
 
-// loginCapability returns the capability required on application, AppRole and token role paths, or
-// "" if it follows from the HTTP method alone.
+// loginCapability returns the policy capability that a failed application, AppRole or token role
+// request requires. It returns "" if the HTTP method alone determines the capability.
 func loginCapability(err *client.Error) string {
 	for _, prefix := range []string{"identity/applications", "auth/approle/role", "auth/token/roles"} {
 		rest, ok := strings.CutPrefix(err.Path, prefix)

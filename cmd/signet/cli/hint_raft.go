@@ -53,8 +53,8 @@ func snapshotHints(err *client.Error) []string {
 	return nil
 }
 
-// raftCapability returns the capability required on raft paths, or "" if it follows from the HTTP
-// method alone.
+// raftCapability returns the policy capability that a failed raft request requires. It returns ""
+// if the HTTP method alone determines the capability.
 func raftCapability(err *client.Error) string {
 	endpoint, ok := strings.CutPrefix(err.Path, raftPaths)
 	switch reading := err.Method == http.MethodGet; {

@@ -31,7 +31,8 @@ func commandContext(cmd *cobra.Command) (context.Context, error) {
 	return client.WithIdempotencyKey(cmd.Context(), key), nil
 }
 
-// validIdempotencyKey applies the server's rule, so that a bad key is rejected before sending.
+// validIdempotencyKey reports whether the server would accept key, so that a bad key is rejected
+// before sending.
 func validIdempotencyKey(key string) bool {
 	other := func(r rune) bool { return r < ' ' || r > '~' }
 	return key != "" && len(key) <= 255 && !strings.ContainsFunc(key, other) && strings.TrimSpace(key) == key

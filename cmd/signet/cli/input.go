@@ -51,7 +51,7 @@ func (c *Env) ReadInput(name string, limit int64) ([]byte, error) {
 	content, err := io.ReadAll(io.LimitReader(from, limit+1))
 	if err != nil {
 		if at := (*fs.PathError)(nil); errors.As(err, &at) {
-			err = at.Err // avoid naming the file twice
+			err = at.Err // the message below already names the file
 		}
 		return nil, UsageError(fmt.Sprintf("read %s: %v", shown, err), "")
 	}
@@ -69,7 +69,8 @@ func OpenToOthers(info os.FileInfo) bool {
 	return runtime.GOOS != "windows" && info.Mode().Perm()&0o077 != 0
 }
 
-// IsFile reports whether text names an existing file. A token or signature never does.
+// IsFile reports whether text is the name of an existing file, rather than a literal token or
+// signature.
 func IsFile(text string) bool {
 	info, err := os.Stat(savedtext.ExpandHome(text))
 	return err == nil && !info.IsDir()

@@ -14,7 +14,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Format returns "table" or "json".
+// Format returns the selected output format, "table" or "json".
 func (c *Env) Format() (string, error) {
 	format, from := c.output, "--output"
 	if format == "" {
@@ -57,7 +57,7 @@ func (c *Env) PrintVerdict(value any, positive bool, table func(io.Writer) error
 	return ErrVerdict
 }
 
-// wrapWriteError adds context to an error from writing a result. A lost result must fail the command.
+// wrapWriteError adds context to an error from writing a command's result.
 func wrapWriteError(err error) error {
 	if err != nil {
 		return fmt.Errorf("write the result: %w", err)
@@ -65,7 +65,7 @@ func wrapWriteError(err error) error {
 	return nil
 }
 
-// Line returns a table with a single line.
+// Line returns a function that writes text as a single line, for use with [Env.Print].
 func Line(text string) func(io.Writer) error {
 	return func(w io.Writer) error {
 		_, err := io.WriteString(w, text+"\n")
@@ -73,7 +73,7 @@ func Line(text string) func(io.Writer) error {
 	}
 }
 
-// Lines returns a table with one name per line.
+// Lines returns a function that writes one name per line, for use with [Env.Print].
 func Lines(names []string) func(io.Writer) error {
 	return func(w io.Writer) error {
 		for _, name := range names {
@@ -88,7 +88,7 @@ func Lines(names []string) func(io.Writer) error {
 // A Row holds the cells of one table line.
 type Row []any
 
-// Columns returns a table of aligned columns.
+// Columns returns a function that writes rows in aligned columns, for use with [Env.Print].
 func Columns(rows ...Row) func(io.Writer) error {
 	return func(w io.Writer) error {
 		tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
@@ -127,7 +127,7 @@ func Cell(cell any) string {
 	}
 }
 
-// Seconds formats n seconds as a duration. If n is 0, it returns the placeholder text in none.
+// Seconds formats n seconds as a duration. If n is 0, it returns the second argument instead.
 func Seconds(n int64, none string) string {
 	if n == 0 {
 		return none

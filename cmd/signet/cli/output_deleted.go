@@ -27,7 +27,7 @@ func DeletedTable(gone wire.DeletedKeys) func(io.Writer) error {
 // DeleteResult is the result of signet key delete and signet issuer delete.
 type DeleteResult struct {
 	Deleted     string     `json:"deleted"`
-	DestroyTime *time.Time `json:"destroy_time,omitzero"` // nil if the caller lacks list permission
+	DestroyTime *time.Time `json:"destroy_time,omitzero"` // nil if the user may not list deleted keys or issuers
 	Destroyed   bool       `json:"destroyed"`
 }
 

@@ -12,10 +12,10 @@ import (
 
 // PrintOnce is like Print, for a secret that the server returns only once. If stdout fails, for
 // example on a full disk or closed pipe, it shows the secret on the terminal. If there is no
-// terminal either, it returns an error with the lost argument as its hint. That hint should explain
-// how to clean up.
+// terminal either, it returns an error. The last argument is the hint for that error, and should
+// explain how to invalidate the lost secret.
 func (c *Env) PrintOnce(value any, table func(io.Writer) error, lost string) error {
-	signal.Ignore(syscall.SIGPIPE) // get a write error instead of being killed
+	signal.Ignore(syscall.SIGPIPE) // a closed pipe must cause a write error, not kill the process
 	err := c.Print(value, table)
 	if err == nil {
 		return nil

@@ -15,7 +15,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// maxSecret bounds a line that holds a share or a token.
+// maxSecret is the maximum length of a piped share or token, in bytes.
 const maxSecret = 4096
 
 // SecretFromStdin validates the arguments of a command that reads a secret from stdin. It accepts
@@ -47,8 +47,9 @@ func (c *Env) ReadSecret(ctx context.Context, kind string) (client.Secret, error
 // Interactive reports whether stdin is a terminal.
 func (c *Env) Interactive() bool { return term.IsTerminal(int(c.Stdin.Fd())) }
 
-// PipedSecrets reads one or more secrets from stdin, one per line. It also accepts the whole output
-// of "operator init", and then takes the lines whose label matches kind, such as "share".
+// PipedSecrets reads one or more secrets from stdin, one per line. The input may also be the whole
+// output of "operator init". In that case only the lines labeled with the given kind, such as
+// "share", are used.
 func (c *Env) PipedSecrets(kind string) ([]client.Secret, error) {
 	raw, err := c.ReadText("-", 256*maxSecret)
 	if err != nil {
@@ -115,8 +116,8 @@ func (c *Env) PromptSecret(ctx context.Context, kind string) (client.Secret, err
 	}
 }
 
-// parseSecret extracts the secret from an input line. Secret ids are only trimmed, because custom
-// ones may contain any character.
+// parseSecret extracts the secret from an input line. For an AppRole secret id it only trims the
+// line, because a custom secret id may contain any character.
 func parseSecret(kind, line string) string {
 	if kind == "secret id" {
 		return strings.TrimSpace(line)

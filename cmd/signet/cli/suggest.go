@@ -32,7 +32,7 @@ func vaultEquivalent(command string) string {
 func synonymCommand(cmd *cobra.Command, word string) string {
 	for _, synonym := range []struct {
 		words      []string
-		candidates []string // the first one that exists is suggested
+		candidates []string // subcommand names; the first one that cmd has is suggested
 	}{
 		{[]string{"ls", "dir"}, []string{"list"}},
 		{[]string{"get", "show", "cat", "describe", "info", "view"}, []string{"read", "lookup"}},

@@ -33,7 +33,7 @@ func onJWT(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, j client
 	})
 }
 
-// onIssuer sets cmd's action to a call that returns an issuer, and prints the issuer.
+// onIssuer makes cmd run the given function and print the issuer that it returns.
 func onIssuer(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error)) *cobra.Command {
 	cmd.Args = cli.ExactArgs("NAME")
 	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
@@ -180,7 +180,8 @@ period under seven days requires the sudo capability.`,
 			return err
 		}
 		out, message := cli.DeleteResult{Deleted: args[0]}, "deleted: "+cli.Printable(args[0])
-		// The delete succeeded. Ignore errors here: the caller may lack list permission.
+		// Look up when the issuer will be destroyed. Ignore errors: the delete has succeeded, and
+		// the user may lack list permission.
 		if gone, err := j.DeletedIssuers(ctx); err == nil {
 			if i, there := gone.KeyInfo[args[0]]; there {
 				out.DestroyTime = &i.DestroyTime

@@ -15,8 +15,7 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/keyfile"
 )
 
-// onRotation sets cmd's action to a call that returns a rotation schedule, and prints the
-// schedule.
+// onRotation makes cmd run the given function and print the rotation schedule that it returns.
 func onRotation(c *cli.Env, cmd *cobra.Command, do func(j client.JWT, ctx context.Context, issuer string) (wire.RotationData, error)) *cobra.Command {
 	cmd.Args = cli.ExactArgs("NAME")
 	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
@@ -69,7 +68,7 @@ func newIssuerCancelCommand(c *cli.Env) *cobra.Command {
 	return onRotation(c, cli.Idempotent(&cobra.Command{Use: "cancel-rotation NAME", Short: "withdraw a published key before it starts signing"}), client.JWT.CancelRotation)
 }
 
-// rotationTable shows the timeline, with each event's time relative to now.
+// rotationTable shows an issuer's key rotation events, with each event's time relative to now.
 func rotationTable(d wire.RotationData, now time.Time) func(io.Writer) error {
 	return func(w io.Writer) error {
 		active := "none: nothing is signed"

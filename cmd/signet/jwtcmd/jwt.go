@@ -21,7 +21,8 @@ func NewCommand(c *cli.Env, decode *cobra.Command) *cobra.Command {
 		newJWTSignCommand(c), newJWTVerifyCommand(c), newJWTDecryptCommand(c), newJWTRevokeCommand(c), newJWTIntrospectCommand(c), decode)
 }
 
-// TokenArgs accepts the named arguments followed by an optional token, file name or "-".
+// TokenArgs returns a validator that requires one argument per name. One more argument may follow:
+// a token, a file name or "-".
 func TokenArgs(names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {

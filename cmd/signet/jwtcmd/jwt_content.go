@@ -18,8 +18,8 @@ func TokenRows(header, claims []byte, now time.Time) []cli.Row {
 	})...)
 }
 
-// objectRows returns a row for each member of a JSON object, or nil for other values. format may
-// override how a value is shown.
+// objectRows returns a row for each member of a JSON object, or nil if the input is not an object.
+// The format callback may override how a member's value is shown.
 func objectRows(prefix string, object []byte, format func(name string, value jsontext.Value) (string, bool)) []cli.Row {
 	var rows []cli.Row
 	dec := jsontext.NewDecoder(bytes.NewReader(object), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))

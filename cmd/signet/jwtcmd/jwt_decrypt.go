@@ -45,7 +45,7 @@ func decryptedTable(d wire.JWTDecryptData, now time.Time) func(io.Writer) error 
 	return cli.Columns(append([]cli.Row{{"active", "yes"}, {"signed", "yes"}, {"encrypted", "yes"}}, TokenRows(d.Header, d.Claims, now)...)...)
 }
 
-// decryptReasonText is like reasonText, but also covers decryption failures.
+// decryptReasonText explains why an encrypted token could not be decrypted or is not active.
 func decryptReasonText(reason wire.JWTReason) string {
 	switch reason {
 	case wire.ReasonMalformed:

@@ -117,7 +117,7 @@ func (f *jwtSignFlags) claimsJSON(c *cli.Env) (jsontext.Value, error) {
 	return out, nil
 }
 
-// claimMember turns NAME=TEXT or NAME:=JSON into a member of an object.
+// claimMember converts NAME=TEXT or NAME:=JSON to the JSON text "NAME":value.
 func claimMember(claim string) ([]byte, error) {
 	name, value, ok := strings.Cut(claim, "=")
 	raw := strings.HasSuffix(name, ":")

@@ -35,7 +35,7 @@ content. Exits with 4 if it is not valid. Without TOKEN, reads from stdin.`,
 	})
 }
 
-// requirementFlags adds the flags that set requirements for a token.
+// requirementFlags adds flags for the conditions that a token must meet to pass verification.
 func requirementFlags(cmd *cobra.Command, req *wire.JWTVerifyRequest) {
 	flags := cmd.Flags()
 	flags.StringVar(&req.Audience, "aud", "", "required `audience`")

@@ -26,7 +26,8 @@ func NewProfileCommand(c *cli.Env) *cobra.Command {
 		newProfileWriteCommand(c), newProfileReadCommand(c), newProfileListCommand(c), newProfileDeleteCommand(c))
 }
 
-// maxProfile exceeds the server's limit, so that the user sees the server's error.
+// maxProfile is the size limit for a profile file, in bytes. It is higher than the server's limit,
+// so that an oversized profile gets the server's error message.
 const maxProfile = 1 << 20
 
 func newProfileWriteCommand(c *cli.Env) *cobra.Command {
@@ -93,7 +94,8 @@ func addProfileFlags(cmd *cobra.Command, p *wire.Profile) {
 	f.StringArrayVar(&p.AuditClaims, "audit-claim", nil, "`claim` to record unhashed in the audit log (repeatable)")
 }
 
-// changedProfileFlag returns the name of a flag that was given and sets profile content, or "".
+// changedProfileFlag checks whether the user set any profile field with a flag. It returns the name
+// of one such flag, or "".
 func changedProfileFlag(cmd *cobra.Command) string {
 	for _, name := range []string{
 		"typ", "ttl", "max-ttl", "max-nbf", "subject", "audience", "scope", "require", "allow", "forbid", "force", "audit-claim", "no-claims",
@@ -217,7 +219,7 @@ func forcedText(forced map[string]jsontext.Value) (out []string) {
 	return out
 }
 
-// forcedFlag collects claim=JSON pairs.
+// forcedFlag is a repeatable flag that collects a profile's forced claims, each given as NAME=JSON.
 type forcedFlag struct{ to *map[string]jsontext.Value }
 
 func (f forcedFlag) String() string { return "" }

@@ -11,7 +11,8 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/keyfile"
 )
 
-// maxRecipient exceeds the server's limit, so that the user sees the server's error.
+// maxRecipient is the size limit for a recipient's key file, in bytes. It is higher than the
+// server's limit, so that an oversized key gets the server's error message.
 const maxRecipient = 64 << 10
 
 // encryptFlags select the key and algorithms for encrypting signed tokens.

@@ -169,7 +169,8 @@ func readJWK(text []byte) (key jose.JSONWebKey, err error) {
 	return key, nil
 }
 
-// SingleJWK returns text if it is a JWK, or the only key if it is a JWK set (RFC 7517, section 5).
+// SingleJWK extracts the key from a JWK set (RFC 7517, section 5) that holds exactly one. A plain
+// JWK is returned unchanged.
 func SingleJWK(text []byte) ([]byte, error) {
 	if mistake := savedtext.DescribeJSONError(text); mistake != "" {
 		return nil, cli.UsageError("the file looks like a JWK but is not valid JSON: "+mistake, "")
@@ -205,7 +206,7 @@ func parseSecret(content []byte) (secret []byte, exact bool, err error) {
 	text := decodeTextSecret(content)
 	line := strings.TrimRight(string(text), "\r\n")
 	switch {
-	case text == nil: // random bytes
+	case text == nil: // the file is binary, so its bytes are the key
 		return content, false, nil
 	case bytes.Contains(text, []byte("-----BEGIN ")):
 		return nil, false, cli.UsageError("a symmetric key must be raw bytes, but this is PEM", "set --type or --alg to match the key")
@@ -227,14 +228,14 @@ func parseSecret(content []byte) (secret []byte, exact bool, err error) {
 	return text, false, nil
 }
 
-// settingLine matches a NAME=value line, although a real secret could look the same.
+// settingLine matches a NAME=value line from a settings file. It can also match a real secret.
 var settingLine = regexp.MustCompile(`^(?:export\s+|set\s+)?[A-Z][A-Z0-9_]*=[^=]`)
 
 const bareSecretHint = "put only the secret in the file; if the whole file is the secret, pass --line-break keep"
 
-// decodeTextSecret decodes a text secret, removing Notepad's byte order mark and PowerShell's UTF-16.
-// It returns nil for binary data. UTF-16 is accepted only if every character is printable
-// Latin-1, so that random bytes are not mistaken for text.
+// decodeTextSecret removes a byte order mark (written by Notepad) and decodes UTF-16 (written by
+// PowerShell). It returns nil for binary data. UTF-16 is accepted only if every character is
+// printable Latin-1, so that random bytes are not mistaken for text.
 func decodeTextSecret(content []byte) []byte {
 	content = bytes.TrimPrefix(content, []byte("\xef\xbb\xbf"))
 	text, err := savedtext.Decode(content)

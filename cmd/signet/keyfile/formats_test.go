@@ -97,8 +97,8 @@ func asUTF16(text string) string {
 	return string(out)
 }
 
-// Every text encoding of a secret yields the same key, and binary secrets are unchanged.
-// Ambiguous input is rejected without being quoted.
+// Every text encoding of a secret yields the same key, and binary secrets are unchanged. Ambiguous
+// input is rejected, and the error does not reveal it.
 func TestFormsOfSecrets(t *testing.T) {
 	t.Parallel()
 	const secret = "Grüße, canary with = and spaces"

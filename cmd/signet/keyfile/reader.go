@@ -28,7 +28,7 @@ func Symmetric(typ string) bool {
 // A Reader reads key files for one command.
 type Reader struct {
 	env       *cli.Env
-	lineBreak string // value of --line-break; "" means ask
+	lineBreak string // --line-break: how to treat a secret's trailing newline; if empty, ask the user
 }
 
 // NewReader adds --line-break to cmd and returns a Reader that obeys it.

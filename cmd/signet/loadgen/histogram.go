@@ -11,14 +11,14 @@ import (
 // so a percentile is overestimated by at most 1/64. It takes 20 KiB and is safe for concurrent use.
 type Histogram struct {
 	buckets [histogramBuckets]atomic.Uint64
-	sum     atomic.Uint64 // nanoseconds
+	sum     atomic.Uint64 // sum of all durations, in nanoseconds
 	longest atomic.Int64
 }
 
 const (
 	subBits          = 6
 	subBuckets       = 1 << subBits
-	longestBits      = 42 // 2^42 ns is 73 minutes, longer than any run
+	longestBits      = 42 // buckets reach up to 2^42 ns (73 minutes), longer than any run
 	histogramBuckets = (longestBits - subBits + 1) * subBuckets
 )
 
@@ -33,7 +33,7 @@ func bucketOf(d time.Duration) int {
 	return min(octave*subBuckets+int(n>>(octave-1))&(subBuckets-1), histogramBuckets-1)
 }
 
-// bucketEnd returns the longest duration of a bucket.
+// bucketEnd returns the longest duration that falls into bucket i.
 func bucketEnd(i int) time.Duration {
 	octave := i / subBuckets
 	if octave == 0 {
@@ -73,7 +73,8 @@ func (h *Histogram) Mean() time.Duration {
 // Max returns the longest duration.
 func (h *Histogram) Max() time.Duration { return time.Duration(h.longest.Load()) }
 
-// Percentile returns the quantile p, from 0 to 1, or 0 if h is empty. It never exceeds Max.
+// Percentile returns the duration at quantile p, where 0 <= p <= 1. The result never exceeds Max,
+// and is 0 if h is empty.
 func (h *Histogram) Percentile(p float64) time.Duration {
 	n := h.Count()
 	rank := max(uint64(math.Ceil(p*float64(n))), 1)

@@ -14,12 +14,12 @@ import (
 	"time"
 )
 
-// Config describes a load. Workers and Do are required.
+// Config describes the load to generate. The Workers and Do fields are required.
 type Config struct {
 	Workers  int
-	WarmUp   time.Duration // unpaced load before the measurement; only its failures are counted
+	WarmUp   time.Duration // length of the warm-up, which has no rate limit and records only failures
 	Duration time.Duration // length of the measurement
-	Interval time.Duration // between operations, across all workers; 0 means no rate limit
+	Interval time.Duration // time between operation starts, across all workers; 0 means no rate limit
 
 	// MinOps is the number of operations that each worker attempts even if Duration has passed.
 	// It keeps a short run on a busy machine from measuring nothing.
@@ -29,7 +29,7 @@ type Config struct {
 	Grace time.Duration
 
 	// Do performs one operation. If verify is true, Do must check the response in full. Each worker
-	// sets verify until its first success, and that success is not counted.
+	// passes verify=true until its first success, and that success is not counted.
 	Do func(ctx context.Context, worker int, verify bool) error
 	// Fatal reports whether an error from Do aborts the run. Other errors are only counted.
 	Fatal func(error) bool
@@ -41,22 +41,22 @@ type Config struct {
 	OnProgress func()
 }
 
-// A Run is a single execution of a load. OnProgress may read Began, Latency and Failed. The other
-// results are valid once Execute has returned.
+// A Run executes a Config once and holds the results. The OnProgress callback may read the fields
+// Began, Latency and Failed. The other results are valid once Execute has returned.
 type Run struct {
 	Config
 
 	Began   time.Time
-	Elapsed time.Duration // from Began until the last worker finished
-	Latency Histogram     // successful operations
+	Elapsed time.Duration // time from Began until the last worker finished
+	Latency Histogram     // latencies of the successful operations
 	Failed  atomic.Uint64
 
-	verified []bool       // worker → one of its responses has been verified
-	nextSlot atomic.Int64 // index of the next operation in the Interval schedule
+	verified []bool       // for each worker, whether one of its responses has been verified
+	nextSlot atomic.Int64 // number of the next operation; operation n is due at Began + n*Interval
 	cancel   func()
 
 	mu         sync.Mutex        // guards the fields below while workers run
-	Errors     map[string]uint64 // code → count
+	Errors     map[string]uint64 // error code → number of failures
 	FirstError error
 	fatal      error
 }
@@ -149,8 +149,8 @@ func (r *Run) awaitSlot(ctx context.Context, required bool) (due time.Time, ok b
 	return due, true
 }
 
-// attempt performs one operation and records its outcome. Latency is measured from the due time.
-// During warm-up that time is zero, and no latency is recorded.
+// attempt performs one operation and records its outcome. Latency is measured from the due
+// argument. During warm-up, due is the zero time and no latency is recorded.
 func (r *Run) attempt(ctx context.Context, worker int, due time.Time) {
 	err := r.Do(ctx, worker, !r.verified[worker])
 	switch {
@@ -193,7 +193,7 @@ func (r *Run) countError(code string, err error) {
 	}
 }
 
-// Sleep waits for d. If ctx is done first, it returns the cause.
+// Sleep waits for d. If ctx is done first, it returns context.Cause(ctx).
 func Sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-ctx.Done():

@@ -17,9 +17,9 @@ import (
 type DecodedJWT struct {
 	Header    []byte
 	Claims    []byte
-	Encrypted bool     // a JWE: its claims cannot be read without a key
-	Malformed bool     // not a token: it has neither 3 nor 5 segments, or its header or claims are unreadable
-	Problems  []string // violated format rules
+	Encrypted bool     // whether the token is a JWE, whose claims cannot be read without a key
+	Malformed bool     // whether the input has the wrong number of segments, or an unreadable header or claims
+	Problems  []string // one message for each format rule that the token violates
 }
 
 // DecodeJWT parses a compact token without verifying it. It decodes as much as possible and lists
@@ -115,9 +115,11 @@ func (d *DecodedJWT) claims() {
 	d.object(d.Claims, check, "exp", `"exp":1`)
 }
 
-// object records the problems of a JSON object. The check function stops at the first problem, so
-// after a failure each member is checked in an object of its own. Those objects need the one
-// required member too: "must" is its name, and "good" is a valid example.
+// object records all problems that the check function finds in a JSON object. That function stops
+// at the first problem, so after a failure each member is checked separately.
+//
+// Every object has one required member, which is added to each separate check. The "must" argument
+// is that member's name, and "good" is a valid example of it.
 func (d *DecodedJWT) object(raw []byte, check func([]byte) error, must, good string) {
 	if raw == nil {
 		return
@@ -141,7 +143,7 @@ func (d *DecodedJWT) object(raw []byte, check func([]byte) error, must, good str
 	if err := check([]byte("{}")); !seen && jsontext.Value(raw).Kind() == '{' && err != nil {
 		d.problem(shorten(err))
 	}
-	if len(d.Problems) == found { // no single member is at fault: not an object, or a duplicate name
+	if len(d.Problems) == found { // no single member is at fault: raw is not an object or has a duplicate name
 		d.problem(shorten(whole))
 	}
 }

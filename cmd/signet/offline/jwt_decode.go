@@ -16,12 +16,12 @@ import (
 
 // decodeResult is the result of signet jwt decode.
 type decodeResult struct {
-	Verified  bool           `json:"verified"`           // always false
-	Malformed bool           `json:"malformed,omitzero"` // not a token; the other fields hold the readable parts
+	Verified  bool           `json:"verified"`           // always false, because decoding checks no signature
+	Malformed bool           `json:"malformed,omitzero"` // true if the input is not a token; its readable parts are still shown
 	Encrypted bool           `json:"encrypted,omitzero"`
 	Header    jsontext.Value `json:"header,omitzero"`
 	Claims    jsontext.Value `json:"claims,omitzero"`
-	Problems  []string       `json:"problems"` // violated format rules
+	Problems  []string       `json:"problems"` // one message for each format rule that the token violates
 }
 
 // NewJWTDecodeCommand returns "signet jwt decode".
@@ -56,7 +56,7 @@ Exits with 2 if the input is not a token. Without TOKEN, reads from stdin.`,
 
 func (d *decodeResult) write(w io.Writer, now time.Time) error {
 	if d.Malformed && d.Header == nil && d.Claims == nil {
-		return nil // the error message covers it
+		return nil // nothing is readable, and the command's error will say why
 	}
 	text := "UNVERIFIED: the content below has not been checked"
 	if d.Encrypted {

@@ -56,7 +56,7 @@ func TestDecodeTellsEachBrokenRule(t *testing.T) {
 	}
 }
 
-// Malformed is set only for unreadable input, not for mere rule violations.
+// Malformed is set only for unreadable input, not for a readable token that violates a format rule.
 func TestDecodeTellsWhatIsNoToken(t *testing.T) {
 	t.Parallel()
 	h, c := encode(goodHeader), encode(goodClaims)
@@ -82,7 +82,7 @@ func TestDecodeTellsWhatIsNoToken(t *testing.T) {
 	}
 }
 
-// DecodeJWT reports no problems exactly when the server's parser accepts the token.
+// DecodeJWT reports problems if and only if the server's parser rejects the token.
 func FuzzDecodeJWT(f *testing.F) {
 	f.Add(encode(goodHeader) + "." + encode(goodClaims) + ".c2ln")
 	f.Add(encode(`{"alg":"none"}`) + "." + encode(`{"exp":1,"exp":2}`) + ".")

@@ -18,8 +18,8 @@ type Snapshot struct {
 	ClusterEpoch    uint64    `json:"cluster_epoch"`
 	Index           uint64    `json:"index"`
 	Term            uint64    `json:"term"` // version of the encryption barrier's key; not a raft term
-	Time            time.Time `json:"time"` // last state change
-	Made            time.Time `json:"made"` // start of the backup, by Node's clock
+	Time            time.Time `json:"time"` // time of the last change that the backup includes
+	Made            time.Time `json:"made"` // when the backup began, by the writing node's clock
 	Node            string    `json:"node"` // node that wrote the backup
 	Software        string    `json:"software"`
 	Shares          int       `json:"shares"`
@@ -30,8 +30,8 @@ type Snapshot struct {
 	SHA256          string    `json:"sha256"`     // hash of the whole file, in hex
 }
 
-// InspectSnapshot reads a whole backup and verifies its embedded checksums. A forged file can
-// pass; only a server can authenticate a backup. It returns backup.ErrFormat or an error from r.
+// InspectSnapshot reads a whole backup and verifies its embedded checksums. A forged file can pass;
+// only a server can authenticate a backup. Errors: backup.ErrFormat, read errors from r.
 func InspectSnapshot(r io.Reader) (*Snapshot, error) {
 	whole := sha256.New()
 	in := bufio.NewReader(io.TeeReader(r, whole))

@@ -24,7 +24,7 @@ operator snapshot verify'.`,
 		if err != nil {
 			return err
 		}
-		defer func() { _ = f.Close() }() // opened read-only
+		defer func() { _ = f.Close() }()
 		s, err := InspectSnapshot(f)
 		if err != nil {
 			return fmt.Errorf("%s: %w", cli.Printable(args[0]), err)

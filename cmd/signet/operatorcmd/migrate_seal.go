@@ -60,9 +60,9 @@ func migrationText(m wire.SealMigration) string {
 	return "the server unseals by itself with " + strings.Join(names, ", or ") + "; the shares still unseal it"
 }
 
-// connectForWrapping returns a client for requests that wrap the root key with an external KMS. In
-// the worst case, three seals each make five calls that take a minute each. The client waits longer
-// than that, so that the server times out before the client does.
+// connectForWrapping returns a client with a long timeout, for requests that wrap the root key with
+// an external KMS. The server may need up to 15 minutes: three seals, five calls per seal, one
+// minute per call. The client waits longer, so that the server times out first.
 func connectForWrapping(c *cli.Env) (*client.Client, error) {
 	cfg := client.FromEnvironment()
 	cfg.Timeout = 16 * time.Minute

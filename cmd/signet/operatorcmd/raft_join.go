@@ -41,7 +41,7 @@ cannot be tricked into joining a different one.`,
 			"revoke the lost join token: signet operator raft revoke-join-token "+cli.Printable(made.ID)); err != nil {
 			return err
 		}
-		if format, _ := c.Format(); format == "table" { // notes go to stderr, so a pipe gets only the token
+		if format, _ := c.Format(); format == "table" { // print instructions to stderr; stdout gets only the token
 			c.Note("node " + cli.Printable(made.NodeID) + " can join with it until " + cli.Cell(made.ExpiresAt) + ", once; either")
 			c.Note("  put it into a file of mode 0600 on that node, and name that as join_token_file in raft { retry_join { … } },")
 			c.Note("  or pipe it, on that node, into: signet operator raft join --leader URL")

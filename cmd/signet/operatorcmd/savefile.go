@@ -38,7 +38,7 @@ func saveFile(path string, write func(io.Writer) error) (size int64, err error) 
 	}
 	defer func() {
 		if err != nil {
-			_ = f.Close() // may already be closed
+			_ = f.Close() // f may already be closed
 			_ = os.Remove(f.Name())
 		}
 	}()
@@ -65,7 +65,7 @@ func saveFile(path string, write func(io.Writer) error) (size int64, err error) 
 	} else if err != nil {
 		return 0, err
 	}
-	_ = f.Close() // already synced
+	_ = f.Close() // the data is already synced, so an error does not matter
 	return info.Size(), syncDir(dir)
 }
 
@@ -77,7 +77,7 @@ func fileExists(path string) error {
 func renameNoReplace(temp, path string) error {
 	err := os.Link(temp, path)
 	if err == nil {
-		_ = os.Remove(temp) // on failure, the next save removes it
+		_ = os.Remove(temp) // if this fails, the next save removes the temporary file
 		return nil
 	}
 	if errors.Is(err, os.ErrExist) {

@@ -8,8 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// removeStale removes the regular files named prefix+N that no process has locked with
-// lockPartial. It ignores errors, since leftover files are harmless.
+// removeStale removes abandoned partial files, whose names are prefix followed by a number. It
+// skips files that are locked (see lockPartial). It ignores errors, since leftover files are
+// harmless.
 func removeStale(prefix string) {
 	dir, base := filepath.Split(prefix)
 	entries, err := os.ReadDir(filepath.Clean(dir)) // Clean turns "" into "."

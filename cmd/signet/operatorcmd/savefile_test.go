@@ -56,8 +56,8 @@ func TestSaveFile(t *testing.T) {
 	}
 }
 
-// checkPartialCleanup checks that a save removes abandoned partial files, but keeps locked ones and similar
-// names.
+// checkPartialCleanup checks that a save removes abandoned partial files. Locked files, and
+// unrelated files with similar names, must remain.
 func checkPartialCleanup(t *testing.T, path string) {
 	t.Helper()
 	dir := filepath.Dir(path)
@@ -72,7 +72,7 @@ func checkPartialCleanup(t *testing.T, path string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = living.Close() }() // read only
+	defer func() { _ = living.Close() }()
 	if err := lockPartial(living); err != nil {
 		t.Fatal(err)
 	}
@@ -114,7 +114,7 @@ func TestSaveFileAtOnce(t *testing.T) {
 			content := strconv.Itoa(i)
 			_, err := saveFile(path, func(w io.Writer) error {
 				ready.Done()
-				ready.Wait() // all writers have passed the existence check
+				ready.Wait() // wait until every writer has found that the file does not exist yet
 				_, err := io.WriteString(w, content)
 				return err
 			})

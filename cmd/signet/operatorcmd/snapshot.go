@@ -61,7 +61,7 @@ update and sudo on sys/storage/raft/snapshot-verify.`,
 		if err != nil {
 			return err
 		}
-		defer func() { _ = f.Close() }() // opened read-only
+		defer func() { _ = f.Close() }()
 		cl, err := c.Connect()
 		if err != nil {
 			return err

@@ -62,7 +62,7 @@ revocations made after the backup. Without it, --accept-resurrection is required
 		if err != nil {
 			return err
 		}
-		defer func() { _ = f.Close() }() // opened read-only
+		defer func() { _ = f.Close() }()
 		if !*dry && !*yes {
 			if err := confirmRestore(ctx, c, args[0]); err != nil {
 				return err

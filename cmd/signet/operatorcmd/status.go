@@ -104,7 +104,7 @@ func (s status) lease() string {
 	return "held"
 }
 
-// level returns the cluster's feature level, which a sealed node does not know.
+// level formats the cluster's feature level. A sealed node does not know the level.
 func (s status) level() string {
 	if s.Health.Sealed || !s.Health.Initialized {
 		return ""

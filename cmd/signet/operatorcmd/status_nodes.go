@@ -18,8 +18,8 @@ type nodeStatus struct {
 	err error
 }
 
-// showStatuses queries each address in cfg separately. It returns the first node's error if none
-// responds, and cli.ErrSealedShown if any is sealed.
+// showStatuses prints the status of each node in cfg. If no node responds, it returns the first
+// node's error. If any node is sealed, it returns cli.ErrSealedShown.
 func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 	nodes := make([]nodeStatus, len(cfg.Addresses))
 	var wg sync.WaitGroup

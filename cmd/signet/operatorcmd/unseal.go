@@ -140,8 +140,8 @@ cluster keep serving until each is sealed separately.`,
 	})
 }
 
-// targetSuffix returns ": ADDRESS" for the node that a single-node command was sent to, or "" if
-// only one address is configured.
+// targetSuffix returns ": ADDRESS", a message suffix that tells the user which node received the
+// command. It returns "" if only one address is configured.
 func targetSuffix() string {
 	if nodes := client.FromEnvironment().Addresses; len(nodes) > 1 {
 		return ": " + cli.Printable(nodes[0])

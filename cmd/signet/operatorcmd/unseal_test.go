@@ -17,9 +17,9 @@ func TestAShareIsGivenAgainToANodeThatHasJustStarted(t *testing.T) {
 	t.Parallel()
 	for _, row := range []struct {
 		why   string
-		fails int // number of error responses
+		fails int // number of requests that the server fails before it succeeds
 		good  bool
-		most  int // maximum number of requests
+		most  int // maximum number of requests that the client may send
 	}{
 		{"the node has just started and has not replayed its log yet; try again shortly", 5, true, 6},
 		{"the cluster has had no leader for 20s", 5, false, 4},

@@ -28,7 +28,8 @@ func (c *serverConfig) startAutoUnseal(ctx context.Context, logger hclog.Logger,
 	}
 }
 
-// tokenLogger logs the warning about a seal's token when it changes, and hourly while it lasts.
+// tokenLogger returns a callback that logs warnings about a transit seal's token. A new warning is
+// logged at once, and an unchanged warning once an hour.
 func tokenLogger(logger hclog.Logger) func(seal.TokenStatus) {
 	var last string
 	var loggedAt time.Time

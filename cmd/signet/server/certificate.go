@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// certificateCheckInterval is how often the validity period is checked. A single timer for
-	// the expiry would miss clock changes and system sleep.
+	// certificateCheckInterval is how often the certificate's validity dates are checked. Polling
+	// is needed because a timer set for the expiry would miss clock changes and system sleep.
 	certificateCheckInterval = 15 * time.Second
 	// longestExpiryNotice caps how long before expiry the warnings begin. Normally they begin when
 	// a quarter of the certificate's lifetime is left. Automatic renewal usually happens earlier,
@@ -24,16 +24,16 @@ const (
 
 // servedCertificate holds the listener's certificate, replaces it and warns of its expiry.
 type servedCertificate struct {
-	current atomic.Pointer[keyPair] // nil without TLS
+	current atomic.Pointer[keyPair] // the certificate being served; nil without TLS
 
 	mu      sync.Mutex
-	pending *keyPair                            // rejected by the last reload because of its validity period
+	pending *keyPair                            // certificate that the last reload rejected because of its validity dates
 	warned  map[*x509.Certificate]expiryWarning // certificate in the current chain → last warning
 }
 
 type expiryWarning struct {
 	text string
-	at   time.Time // without a monotonic reading
+	at   time.Time // when the warning was logged, by the wall clock only
 }
 
 // get implements tls.Config.GetCertificate.
@@ -41,9 +41,9 @@ func (s *servedCertificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) 
 	return s.current.Load().tls, nil
 }
 
-// replace starts serving p to new connections. If p is rejected because of its validity period, it
-// is saved in s.pending, and s.check installs it once it becomes valid. This matters when the
-// issuer's clock is a few seconds ahead of ours, because no second SIGHUP will come.
+// replace starts serving p to new connections. If p is rejected because of its validity dates, it
+// is saved in s.pending, and s.check installs it once it becomes valid. A fresh certificate from a
+// CA whose clock is slightly ahead therefore needs no second reload.
 func (s *servedCertificate) replace(logger hclog.Logger, p *keyPair, now time.Time) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -51,15 +51,15 @@ type serverConfig struct {
 
 	file       string          // path of the configuration file; "" for a development node
 	body       *hclsyntax.Body // parsed file; nil if it is not valid HCL
-	incomplete bool            // some fields could not be decoded
+	incomplete bool            // whether some fields could not be decoded
 	dev        bool
 	rootToken  string         // value of --dev-root-token
-	temporary  bool           // remove DataDir on exit
+	temporary  bool           // whether to remove DataDir on exit
 	listener   listenerConfig // the listener block, with defaults applied
 	cert       servedCertificate
-	refused    atomic.Uint64 // connections over the limit; see limitedListener
+	refused    atomic.Uint64 // number of connections that exceeded the limit; see limitedListener
 
-	wrappers []seal.Wrapper  // one per auto-unseal block, in file order
+	wrappers []seal.Wrapper  // one wrapper per auto-unseal block, in file order
 	renewed  []*wrap.Transit // the wrappers whose token needs renewing
 }
 
@@ -71,7 +71,7 @@ type listenerConfig struct {
 	TLSDisable  bool   `hcl:"tls_disable,optional"`
 
 	MaxConnections int `hcl:"max_connections,optional"`
-	MaxPerSource   int `hcl:"max_connections_per_source,optional"` // a source is an IPv4 address or an IPv6 /64
+	MaxPerSource   int `hcl:"max_connections_per_source,optional"` // connection limit per IPv4 address or IPv6 /64
 }
 
 const defaultListen = "127.0.0.1:8200"
@@ -104,10 +104,10 @@ func (c *serverConfig) read() error {
 		return fmt.Errorf("configuration: %w", err)
 	}
 	if decoded, err := savedtext.Decode(text); err == nil {
-		text = decoded // undecodable text is left to HCL, which allows it in comments and reports it elsewhere
+		text = decoded // if decoding fails, the HCL parser reports any invalid bytes outside comments
 	}
 	if !bytes.Contains(text, []byte("\n")) {
-		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n")) // classic Mac OS line endings
+		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n")) // convert classic Mac OS line endings
 	}
 	file, found := hclsyntax.ParseConfig(text, c.file, hcl.InitialPos)
 	if found.HasErrors() {
@@ -211,7 +211,7 @@ func (c *serverConfig) checkCluster() error {
 // clusterPort returns the host:port of cluster_addr. The port defaults to 8201.
 func (c *serverConfig) clusterPort() string {
 	if c.ClusterAddr == "" || c.dev {
-		return "" // no cluster listener
+		return "" // this node has no cluster listener
 	}
 	u, err := url.Parse(c.ClusterAddr)
 	if err != nil {

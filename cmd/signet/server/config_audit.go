@@ -17,7 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 )
 
-// auditConfig is the audit block. audit.Options has the defaults.
+// auditConfig is the audit block of the configuration file. See audit.Options for the defaults.
 type auditConfig struct {
 	Path        string `hcl:"path,optional"`
 	Durability  string `hcl:"durability,optional"`
@@ -31,8 +31,8 @@ type auditConfig struct {
 	parsed audit.Options
 }
 
-// Size limits for the audit block. Segments have a maximum size because the node copies a segment
-// that logrotate has moved, and requests wait during that copy.
+// Size limits for the audit log, in bytes. A segment is one log file. When logrotate moves a
+// segment, the node copies it while requests wait; maxSegment bounds that wait.
 const (
 	minSegment = 64 << 10
 	maxSegment = 1 << 30
@@ -63,7 +63,7 @@ func (c *serverConfig) completeAudit() error {
 		found = errors.Join(found, fieldErrorf("keep_size", "%q is less than 1MiB", a.KeepSize))
 	}
 	if o.GID != nil && a.Mode == "" {
-		o.Mode = 0o640 // a configured group is meant to read the log
+		o.Mode = 0o640 // let the configured group read the log
 	}
 	return found
 }
@@ -113,8 +113,8 @@ func parseGroup(text string) (*int, error) {
 	return new(int(gid)), nil
 }
 
-// parseRetention is like parseAge, but rejects "6m": reading months as minutes would delete
-// records.
+// parseRetention is like parseAge, but rejects values such as "6m". The user may mean months, and
+// taking them as minutes would delete audit records early.
 func parseRetention(text string) (time.Duration, error) {
 	if _, unit, ok := splitUnit(text); ok && unit == "m" {
 		return 0, errors.New(`could be minutes or months; write hours or days, such as "180d"`)

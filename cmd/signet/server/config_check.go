@@ -40,17 +40,18 @@ func checkConfig(f serverFlags, stdout io.Writer) error {
 func (c *serverConfig) checkFiles() error {
 	dataDir := c.checkDirectory("data_dir", c.DataDir)
 	found := []error{c.refuseDevData(), c.checkNodeID(), dataDir}
-	if dataDir == nil || filepath.Dir(c.Audit.Path) != filepath.Clean(c.DataDir) { // do not repeat a data_dir error for its subdirectory
+	if dataDir == nil || filepath.Dir(c.Audit.Path) != filepath.Clean(c.DataDir) { // checking the audit path will not repeat a data_dir error
 		found = append(found, c.checkDirectory("path", c.Audit.Path))
 	}
 	if l := c.listener; !l.TLSDisable && l.TLSCertFile != "" && l.TLSKeyFile != "" {
 		err := c.loadTLS()
-		if err == nil { // unlike startup, --check rejects an expired certificate
+		if err == nil { // the certificate loaded; unlike startup, --check also rejects it if it has expired
 			err = checkDates(clock.Now(), c.cert.current.Load().chain[0])
 		}
 		found = append(found, err)
 	}
-	// A node that has already joined needs no join token.
+	// Check the retry_join files only if the node has not joined yet, that is, it has no stored
+	// member list.
 	if _, err := os.Stat(filepath.Join(c.DataDir, "raft", "roster")); c.Raft != nil && errors.Is(err, os.ErrNotExist) {
 		for _, at := range c.Raft.RetryJoin {
 			if _, err := cli.ReadSecretFile(at.JoinTokenFile); err != nil {
@@ -81,7 +82,7 @@ func (c *serverConfig) checkFiles() error {
 func (c *serverConfig) checkNodeID() error {
 	id, err := raftstore.NodeIDOf(filepath.Join(c.DataDir, "raft"))
 	if err != nil || id == "" || c.NodeID == "" || c.NodeID == id {
-		return nil // startup reports other problems with the directory
+		return nil // a read error is ignored here, because startup reports it
 	}
 	return fieldErrorf("node_id", "the data directory belongs to the node %q and its id cannot change: use that id, or leave node_id out", id)
 }

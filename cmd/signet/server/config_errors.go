@@ -19,7 +19,7 @@ import (
 type fieldError struct {
 	field string
 	err   error
-	block [2]string // type and label of the enclosing block; empty matches any
+	block [2]string // type and label of the block that contains the field; empty means any block
 }
 
 func (e *fieldError) Error() string { return e.field + ": " + e.err.Error() }
@@ -54,8 +54,8 @@ func syntaxErrors(err error) []error {
 	return out
 }
 
-// lineError is an error at a line of the configuration file. line is 0 if the field is not in the
-// file.
+// lineError is an error with a line number in the configuration file. The number is 0 if the error
+// concerns a field that the file does not set.
 type lineError struct {
 	file string
 	line int
@@ -107,9 +107,9 @@ func lineIn(body *hclsyntax.Body, field string, block [2]string, inside bool) in
 	return first
 }
 
-// collectErrors merges the syntax errors and the validation errors joined in err into one list,
-// sorted by line. It drops validation errors that a syntax error may have caused: those on the same
-// line, and those without a line.
+// collectErrors returns all syntax and validation errors as one list, sorted by line. The err
+// argument holds the joined validation errors. If there are syntax errors, it drops the validation
+// errors that they may have caused: those on the same line, and those without a line.
 func (c *serverConfig) collectErrors(syntax []error, err error) error {
 	all := slices.Clone(syntax)
 	for _, one := range flattenErrors(err) {

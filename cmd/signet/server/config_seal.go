@@ -133,8 +133,9 @@ func (c *serverConfig) newTransit(b *sealConfig, timeout time.Duration) (seal.Wr
 	return t, nil
 }
 
-// isOwnAddress reports whether address points to this node. It does not resolve host names, because
-// DNS can change. The identity of the external KMS is checked later, when the root key is wrapped.
+// isOwnAddress reports whether a seal's address points to this node itself. It does not resolve
+// host names, because DNS can change. As a second safeguard, the identity of the external KMS is
+// checked when the root key is wrapped.
 func (c *serverConfig) isOwnAddress(address string) bool {
 	u, err := url.Parse(address)
 	if err != nil {

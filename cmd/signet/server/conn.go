@@ -13,15 +13,15 @@ import (
 	"github.com/signet-kms/signet/api"
 )
 
-// limitedConn is a connection tracked by a limitedListener. Its times come from
-// limitedListener.now.
+// limitedConn is a connection tracked by a limitedListener. Its timestamps are nanoseconds since
+// the listener started.
 type limitedConn struct {
 	net.Conn
 	l        *limitedListener
 	source   netip.Prefix
-	accepted int64        // time of Accept
-	reserved bool         // accepted over the limit, so it may serve only health checks
-	idle     atomic.Int64 // time it became idle; 0 while serving a request
+	accepted int64        // when the connection was accepted
+	reserved bool         // true if accepted over the limit, in which case it serves only health checks
+	idle     atomic.Int64 // when the connection became idle; 0 while it serves a request
 }
 
 func (c *limitedConn) Close() error {
@@ -38,8 +38,8 @@ func (c *limitedConn) CloseWrite() error {
 	return nil
 }
 
-// trackConnections makes web record when connections become idle, and restricts reserved connections to
-// health checks.
+// trackConnections makes the HTTP server record when connections become idle. It also restricts
+// connections that were accepted over the limit to health checks.
 func trackConnections(web *http.Server) {
 	web.ConnState = func(conn net.Conn, state http.ConnState) {
 		c := asLimitedConn(conn)

@@ -16,9 +16,9 @@ const defaultConnections = 4096
 
 // limitedListener limits the number of open connections, in total and per source address.
 //
-// A source may hold at most perSource connections. It also may not take more than it leaves free,
-// which keeps room for new sources. So a single source gets half of the total, and two sources get
-// a third each.
+// A source may hold at most perSource connections. To keep room for new sources, it also may not
+// hold more connections than there are free slots. So a single source gets half of the total, and
+// two sources get a third each.
 //
 // A new connection that exceeds a limit evicts the longest-idle connection. If none is idle, the
 // new connection goes into a small reserve that serves only health checks.
@@ -33,8 +33,8 @@ type limitedListener struct {
 	reserve connections
 }
 
-// Limits for the reserve. Its connections serve one request each, and the oldest is evicted
-// first.
+// Size limits for the reserve, the extra connections allowed for health checks. Each of these
+// serves one request, and the oldest is evicted first.
 const (
 	reserveSize      = 64
 	reservePerSource = 8

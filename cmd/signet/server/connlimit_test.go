@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// accepted runs Accept until the listener is closed.
+// accepted returns a channel that receives every connection that l accepts.
 func accepted(l net.Listener) <-chan net.Conn {
 	out := make(chan net.Conn)
 	go func() {
@@ -48,8 +48,9 @@ func isClosed(t *testing.T, conn net.Conn) {
 	}
 }
 
-// limited returns a limitedListener and a function that connects to it from a given source. dial
-// returns both ends and marks the accepted one as busy.
+// limited returns a limitedListener and a dial function that connects to it from a given source
+// address. The dial function returns both ends of the connection and marks the server's end as
+// busy.
 func limited(t *testing.T, most, perSource int) (l *limitedListener, refused *atomic.Uint64, dial func(source string) (client net.Conn, c *limitedConn)) {
 	t.Helper()
 	tcp, err := net.Listen("tcp", "127.0.0.1:0")
@@ -109,7 +110,7 @@ func TestIdleConnectionsMakeRoom(t *testing.T) {
 	var clients []net.Conn
 	for i := range 4 {
 		client, c := dial("127.0.0.2")
-		c.idle.Store(int64(100 - i)) // the last one has been idle longest
+		c.idle.Store(int64(100 - i)) // the last connection has been idle longest
 		clients = append(clients, client)
 	}
 	if _, c := dial("127.0.0.2"); c.reserved {
@@ -132,7 +133,8 @@ func TestIdleConnectionsMakeRoom(t *testing.T) {
 	}
 }
 
-// The reserve never fills up. A source at its limit loses its own oldest connection.
+// The reserve for health checks always accepts a new connection. A source at its limit loses its
+// own oldest connection.
 func TestTheReserveHasRoom(t *testing.T) {
 	t.Parallel()
 	l, _, dial := limited(t, 2, 1)

@@ -33,7 +33,7 @@ func (c *serverConfig) makeDataDir() error {
 	return nil
 }
 
-// warnAboutDataDir logs a mode or an owner that is probably a mistake.
+// warnAboutDataDir logs a warning if the data directory's mode or owner is probably a mistake.
 func (c *serverConfig) warnAboutDataDir(logger hclog.Logger) {
 	if info, err := os.Stat(c.DataDir); err == nil && info.Mode()&0o006 != 0 {
 		logger.Warn("the data directory is open to other users; run chmod o-rwx on it unless they need it", "data_dir", c.DataDir, "mode", fmt.Sprintf("%04o", info.Mode().Perm()))
@@ -55,7 +55,7 @@ func (c *serverConfig) checkOwner(command string) error {
 	for _, dir := range []string{c.DataDir, filepath.Join(c.DataDir, "raft")} {
 		info, err := os.Stat(dir)
 		if err != nil {
-			continue // missing, or reported when it is opened
+			continue // the directory is missing, or opening it will report the error
 		}
 		if owner := info.Sys().(*syscall.Stat_t); owner.Uid != 0 {
 			return cli.WithHints(fmt.Errorf("%s belongs to user %d, who could not read files that root creates there", dir, owner.Uid),

@@ -45,7 +45,7 @@ func drain(logger hclog.Logger, service *kms.Service, server *api.Server, web *h
 	case <-finished:
 	}
 	select {
-	case err := <-fatal: // raised by the last request
+	case err := <-fatal: // one of the last requests caused a fatal error
 		return err
 	default:
 		return nil

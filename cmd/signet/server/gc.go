@@ -28,19 +28,19 @@ import (
 // Above 200 MiB live, the headroom is gcHugeRoom bytes or gcHugeHeap percent, whichever is more. A
 // node with a large state then does not need several times that much memory under load.
 const (
-	smallHeap    = 48 << 20 // bytes live
+	smallHeap    = 48 << 20 // live bytes up to which a heap counts as small
 	gcSmallHeap  = 300
 	gcLargeHeap  = 150
 	gcInterval   = 2 * time.Second
 	gcHysteresis = smallHeap / 4
 
-	gcBusy     = 2         // collections per gcInterval that count as busy
-	gcBusyRoom = 160 << 20 // bytes
-	gcBusyHeap = 1000      // percent, at most
-	gcStep     = 50        // percent; smaller changes are ignored
+	gcBusy     = 2         // a node is busy at this many collections per gcInterval
+	gcBusyRoom = 160 << 20 // headroom for a busy node, in bytes
+	gcBusyHeap = 1000      // highest GC target for a busy node, in percent
+	gcStep     = 50        // smallest change to a busy node's GC target, in percentage points
 
-	gcHugeRoom = 300 << 20 // bytes
-	gcHugeHeap = 30        // percent, at least
+	gcHugeRoom = 300 << 20 // headroom for a huge heap, in bytes
+	gcHugeHeap = 30        // lowest GC target for a huge heap, in percent
 )
 
 // tuneGC adjusts the GC target as the heap grows and shrinks, until stop is called. It does
@@ -93,7 +93,7 @@ func tuneGC() (stop func()) {
 func watchCollections(collected chan<- struct{}) (watched *atomic.Bool) {
 	watched = new(atomic.Bool)
 	watched.Store(true)
-	type canary struct{ _ [16]byte } // large enough to bypass the tiny allocator
+	type canary struct{ _ [16]byte } // smaller objects share an allocation, so their finalizers may never run
 	var again func(*canary)
 	again = func(c *canary) {
 		if !watched.Load() {
@@ -109,8 +109,8 @@ func watchCollections(collected chan<- struct{}) (watched *atomic.Bool) {
 	return watched
 }
 
-// gcPercent returns the next GC target, given the current one, the live bytes and the collections
-// since the last tick. Hysteresis keeps it stable near a threshold.
+// gcPercent returns the next GC target. Its arguments are the current target, the live heap in
+// bytes and the number of recent collections. Hysteresis keeps the target stable near a threshold.
 func gcPercent(current int, live, cycles uint64) int {
 	if huge := 100 * gcHugeRoom / max(live, 1); huge < gcLargeHeap {
 		return max(int(huge), gcHugeHeap)
@@ -121,7 +121,7 @@ func gcPercent(current int, live, cycles uint64) int {
 	}
 	busy := int(min(gcBusyHeap, 100*gcBusyRoom/max(live, 1)))
 	switch {
-	case cycles*uint64(current) < gcBusy*uint64(quiet) || busy <= quiet: // not busy even at the quiet target, or the busy target is no higher
+	case cycles*uint64(current) < gcBusy*uint64(quiet) || busy <= quiet: // the quiet target causes few collections, or is at least as high
 		return quiet
 	case current > quiet && max(current-busy, busy-current) < gcStep:
 		return current

@@ -40,7 +40,7 @@ func lockIfUnlimited(lock func() error) error {
 	during := unix.Rlimit{Cur: limit.Max, Max: limit.Max}
 	if limit.Max != unix.RLIM_INFINITY {
 		during.Cur = 0
-		defer func() { _ = unix.Setrlimit(unix.RLIMIT_MEMLOCK, &limit) }() // restore the limit, which the commands of exec seals inherit
+		defer func() { _ = unix.Setrlimit(unix.RLIMIT_MEMLOCK, &limit) }() // restore the limit, because child processes (exec seals) inherit it
 	}
 	if err := unix.Setrlimit(unix.RLIMIT_MEMLOCK, &during); err != nil {
 		return err

@@ -7,10 +7,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Locking one page simulates a node that initially fits under the limit. The test is not
-// parallel, because the limit is process-wide.
+// Locking must fail under a finite RLIMIT_MEMLOCK, even for a single page that fits the limit. The
+// test is not parallel, because the limit is process-wide.
 func TestMemoryIsNotLockedUnderAFiniteLimit(t *testing.T) {
-	runtime.LockOSThread() // never unlocked: the thread loses a capability, and ends with the test
+	runtime.LockOSThread() // this thread drops a capability, so it stays locked and exits with the test
 	var before, after unix.Rlimit
 	noErrors(t, unix.Getrlimit(unix.RLIMIT_MEMLOCK, &before))
 	page := make([]byte, 1)

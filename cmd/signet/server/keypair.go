@@ -15,7 +15,7 @@ import (
 // keyPair is the listener's certificate chain and private key. It is immutable.
 type keyPair struct {
 	tls               *tls.Certificate
-	chain             []*x509.Certificate // the leaf first
+	chain             []*x509.Certificate // parsed certificates, leaf first
 	certFile, keyFile string
 }
 
