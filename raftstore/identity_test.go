@@ -69,7 +69,8 @@ func TestNodeIDMismatch(t *testing.T) {
 	}
 }
 
-// A lost or damaged identity is never regenerated if the node has state.
+// A node that already has data never generates a new identity, even if its identity is lost or
+// damaged.
 func TestDamagedIdentity(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -15,7 +15,7 @@ type leadership struct {
 	leading bool
 	term    uint64        // term at the time of the notification
 	since   time.Time     // when leadership was gained; zero if not the leader
-	changed chan struct{} // closed and replaced at each change
+	changed chan struct{} // closed and replaced whenever leadership is gained or lost
 
 	leaderless atomic.Pointer[time.Time] // when this node first found no leader; nil while it knows a leader
 }
@@ -37,9 +37,10 @@ func (l *leadership) get() (leading bool, term uint64, since time.Time, changed 
 	return l.leading, l.term, l.since, l.changed
 }
 
-// watchLeadership receives raft's leadership notifications until the store stops. Raft blocks until
+// watchLeadership records raft's leadership notifications until the store stops. Raft blocks until
 // each is received, so none is lost. A notification carries no term, so the term is read
-// afterwards. If it has advanced by then, this node is not the leader of the newer term.
+// afterwards. A newer term may be recorded that way, but leaderState also checks that raft is still
+// the leader.
 func (s *Store) watchLeadership(r *raft.Raft, notices <-chan bool) {
 	for {
 		select {
@@ -78,7 +79,7 @@ func (s *Store) LeadingTerm() (term uint64, leads bool) {
 }
 
 // LeaderSince returns when this node became the leader, or the zero time if it is not the leader.
-// The monotonic reading does not advance while the host is suspended.
+// Calling time.Since on the result does not count time during which the host was suspended.
 func (s *Store) LeaderSince() time.Time {
 	_, since, _, _ := s.leaderState()
 	return since
@@ -100,8 +101,8 @@ func (s *Store) Leader() (id, address string) {
 	return string(i), string(a)
 }
 
-// Leaderless returns how long this node has been without a leader, or 0 if it has one. It counts
-// from the first call of Leader that found none; background work calls Leader regularly.
+// Leaderless returns how long this node has been without a leader, or 0 if it has one. The result
+// depends on regular calls of Store.Leader, which records when the leader first went missing.
 func (s *Store) Leaderless() time.Duration {
 	if at := s.leader.leaderless.Load(); at != nil {
 		return time.Since(*at)

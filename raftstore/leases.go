@@ -18,7 +18,7 @@ import (
 const (
 	opEcho  = "echo"  // the leader asks a voter for its term; works while sealed
 	opLease = "lease" // a holder asks the leader for a lease
-	opIndex = "index" // the leader waits for a holder to reach an index
+	opIndex = "index" // the leader asks a lease holder to respond once it has applied an index
 )
 
 // Leases manages this node's serving lease and, on the leader, grants leases to all nodes. It has
@@ -26,23 +26,23 @@ const (
 type Leases struct {
 	store *Store
 	cell  lease.Cell
-	sole  atomic.Bool                                   // this node is the only member there has ever been: see StartGranting
+	sole  atomic.Bool                                   // true if this node is the leader and has always been the only member
 	index func() uint64                                 // returns the state index that new requests see
 	reach func(ctx context.Context, index uint64) error // waits until the state reaches index
-	wake  chan struct{}                                 // triggers a renewal; capacity 1
+	wake  chan struct{}                                 // a send triggers an immediate lease renewal; capacity 1
 
 	mu       sync.Mutex // guards the fields below; never held while waiting
-	life     lease.Life // 0 while the node is not serving
+	life     lease.Life // random id chosen by Serve; 0 while the node is not serving
 	holder   lease.Holder
-	inFlight *renewal // the request in flight
-	next     *renewal // the next request, shared by callers that arrived during inFlight
+	inFlight *renewal // the lease request in flight, or nil
+	next     *renewal // the lease request to send after inFlight; all new callers share it
 
 	leader *leaseLeader // nil unless this node is granting leases
 
-	datedUntil int64 // see DatedUntil
+	datedUntil int64 // upper bound on timestamps taken from an earlier leader clock; see DatedUntil
 
-	leaderIndex atomic.Uint64          // see LeaderIndex
-	clockError  atomic.Pointer[string] // the leader's complaint about our clock, or nil
+	leaderIndex atomic.Uint64          // the leader's state index as of the last renewal
+	clockError  atomic.Pointer[string] // the leader's error if it refused a lease because our clock is wrong, or nil
 	lastClock   atomic.Pointer[leaderClock]
 }
 
@@ -89,8 +89,8 @@ func (l *Leases) renewSoon() {
 	}
 }
 
-// LongestLease is the longest time that a node may keep serving from older state after a command
-// that needs a revocation barrier.
+// LongestLease is the longest that a serving lease can last. It bounds how long a node can keep
+// serving without having applied a revocation.
 const LongestLease = lease.Booking
 
 // Errors returned by Valid.
@@ -109,8 +109,8 @@ func (l *Leases) Valid(index uint64) error {
 }
 
 // Held reports whether the node still has its serving lease. Call it before responding to a request
-// that Valid admitted. It ignores the state index, because a revocation that arrived after Valid is
-// concurrent with the request and need not affect it.
+// that Valid admitted. Unlike Valid, it ignores the state index: a revocation need not affect a
+// request that had already started.
 func (l *Leases) Held() bool { return l.Valid(^uint64(0)) == nil }
 
 // Remaining returns the time until the lease expires.
@@ -146,9 +146,9 @@ func (l *Leases) stopped() bool {
 	return l.life == 0
 }
 
-// Fence returns the leader's state index, which covers every write that any node acknowledged
-// before the call. The leader first confirms its leadership with a majority. Fence also renews the
-// lease, and returns an error if it cannot.
+// Fence renews the lease and returns the leader's state index. The state at that index includes
+// every write that any node acknowledged before the call, because the leader first confirms its
+// leadership with a majority. Fence returns an error if the renewal fails.
 func (l *Leases) Fence(ctx context.Context) (uint64, error) {
 	l.mu.Lock()
 	if l.life == 0 {
@@ -225,7 +225,7 @@ func (l *Leases) renew(ctx context.Context) (uint64, error) {
 	if errors.As(err, &refused) && refused.Code == codeClock {
 		l.clockError.Store(&refused.Text)
 	} else {
-		l.clockError.Store(nil) // success, or a failure unrelated to the clock
+		l.clockError.Store(nil) // the leader did not object to our clock
 	}
 	if err != nil {
 		return 0, err
@@ -275,7 +275,8 @@ func (l *Leases) callPeer(ctx context.Context, id, op string, in, out any) error
 	return nil
 }
 
-// handle serves the peer operations of the lease protocol. done is false for any other operation.
+// handle serves the peer operations of the lease protocol. It returns done=false for any other
+// operation.
 func (l *Leases) handle(ctx context.Context, from, op string, body []byte) (out []byte, done bool, err error) {
 	var result any
 	switch op {
@@ -301,8 +302,9 @@ func (l *Leases) handle(ctx context.Context, from, op string, body []byte) (out 
 
 var errBadMessage = &PeerError{"bad_message", "this version cannot decode the message"}
 
-// echo answers a round with this voter's term. Safety requires that the term is read after the
-// request arrives, and that raft raises its term before it sends a vote in that term.
+// echo returns this voter's raft term to a leader that is confirming its leadership. For safety,
+// the term must be read after the request arrives. The answer reflects all of this node's votes,
+// because raft raises its term before it votes.
 func (l *Leases) echo(body []byte) (lease.Echo, error) {
 	var round lease.RoundNonce
 	if json.Unmarshal(body, &round) != nil {

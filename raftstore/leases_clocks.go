@@ -7,11 +7,10 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// KnowsClocks reports whether this leader has enough clock offsets to decide which wall clocks are
-// wrong. Two differing clocks out of three are not enough at first, because the third decides which
-// is right. The leader can decide once all voters have reported, or once a majority agrees
-// (counting itself). After waiting for one lease duration, it settles for reports from any
-// majority.
+// KnowsClocks reports whether this leader has heard from enough voters to decide which wall clocks
+// are wrong. That is the case once all voters have reported their clocks, or once a majority of the
+// clocks agree, counting the leader's. After one lease duration, reports from any majority are
+// enough, even if they disagree.
 func (l *Leases) KnowsClocks() bool {
 	g := l.currentLeader()
 	if g == nil {
@@ -72,7 +71,8 @@ func (g *leaseLeader) rightClocks(voters []string, now lease.Instant) []string {
 // serves. The limit exists because token expiry depends on that clock.
 const MaxClockOffset = 5 * time.Second
 
-// codeClock is the PeerError code for a holder whose clock exceeds MaxClockOffset.
+// codeClock is the PeerError code for refusing a lease to a node whose clock is off by more than
+// MaxClockOffset.
 const codeClock = "clock_wrong"
 
 // excessiveOffset returns a node's clock offset from the voters' median if it is known to exceed
@@ -110,11 +110,11 @@ func (l *Leases) ForgetClocks() {
 }
 
 // ClockOffset returns how far this leader's wall clock is behind the voters' median, or 0 on a
-// follower. The result must not be cached. It is 0 until the other nodes report, and a stale 0
-// would let the leader timestamp a command with a clock that has just jumped.
+// follower. It also returns 0 until the other nodes have reported their clocks. Do not cache the
+// result: a stale 0 would let the leader timestamp a command with a clock that has just jumped.
 func (l *Leases) ClockOffset() time.Duration {
 	if l.sole.Load() {
-		return 0 // there is no other clock
+		return 0 // a single node has no other clock to compare with
 	}
 	g := l.currentLeader()
 	if g == nil {

@@ -18,9 +18,9 @@ func TestALeaderNamesRightClocksWhenItCanTell(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		voters  int
-		offsets map[string]time.Duration // a is the leader
+		offsets map[string]time.Duration // node → its clock offset from the leader, node "a"
 		after   time.Duration            // time spent collecting offsets
-		want    string                   // "?" if undecided
+		want    string                   // nodes whose clocks are judged correct; "?" if undecided
 	}{
 		{"nothing known", 3, nil, time.Minute, "?"},
 		{"its own alone", 3, map[string]time.Duration{"a": 0}, time.Minute, "?"},

@@ -13,9 +13,9 @@ import (
 // leaderClock is a reading of a leader's wall clock.
 type leaderClock struct {
 	term     uint64
-	wall     int64         // Unix nanoseconds; 0 if the leader runs an older release
-	sent     lease.Instant // local time before the reading
-	received lease.Instant // local time after the reading
+	wall     int64         // the leader's time in Unix nanoseconds; 0 if its release is too old to send it
+	sent     lease.Instant // local time when the reading was requested
+	received lease.Instant // local time when the reading arrived
 }
 
 // earliest returns a lower bound on the leader's clock at the given instant. It allows for a local
@@ -48,9 +48,9 @@ func (l *Leases) LeaderTime() (int64, error) {
 	return c.earliest(now), nil
 }
 
-// DatedUntil returns an upper bound, in Unix nanoseconds, on the timestamps that nodes may have
-// taken from an earlier clock. An earlier clock is a previous leader's, or this leader's before it
-// was set back.
+// DatedUntil returns the latest timestamp that any node may have taken from an outdated leader
+// clock, in Unix nanoseconds. A leader clock becomes outdated when the leader changes or the clock
+// is set back.
 func (l *Leases) DatedUntil() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -60,7 +60,7 @@ func (l *Leases) DatedUntil() int64 {
 	return l.datedUntil
 }
 
-// ownClock returns a reading of this node's clock as the leader of term.
+// ownClock reads this node's wall clock. The node must be the leader of the given term.
 func (l *Leases) ownClock(term uint64) *leaderClock {
 	asked := bootTime()
 	return &leaderClock{term, l.store.opts.Now().UnixNano(), asked, bootTime()}
@@ -76,9 +76,9 @@ const clockSlack = 50 * time.Millisecond
 func (l *Leases) compareClock(c *leaderClock) {
 	old := l.lastClock.Load()
 	over := c.received + lease.Instant(lease.Booking)
-	most := c.wall + int64(2*MaxClockOffset+lease.Booking) // upper bound for any tolerated clock
+	most := c.wall + int64(2*MaxClockOffset+lease.Booking) // latest timestamp possible from any clock within MaxClockOffset
 	switch {
-	case old == nil || old.wall == 0 || c.term > old.term+1: // this node may have missed a leader
+	case old == nil || old.wall == 0 || c.term > old.term+1: // the previous leader's clock is unknown
 		l.datedUntil = max(l.datedUntil, most)
 	case c.term != old.term:
 		l.datedUntil = max(l.datedUntil, min(most, old.latest(over)))

@@ -22,7 +22,7 @@ type leaseLeader struct {
 	grantor      lease.Grantor
 	waiters      map[lease.Nonce]chan lease.Grant
 	reports      map[string]*reportRequests // holder → report requests in flight
-	waits        []*barrierWait             // sorted by index
+	waits        []*barrierWait             // pending revocation barriers, sorted by index
 	offsetsSince lease.Instant              // when collection of clock offsets started
 }
 
@@ -42,7 +42,7 @@ type barrierWait struct {
 // Set alone if no other node was ever a member before that command. No other node can then have
 // changed the state, so this node needs no lease until a member is added.
 func (l *Leases) StartGranting(term, epoch uint64, alone bool) error {
-	gained := bootTime() // any time after the election is safe for Leadership.Gained
+	gained := bootTime() // later than the actual election, which only lengthens the wait for old leases
 	if now, leads := l.store.LeadingTerm(); !leads || now != term {
 		return ErrNotLeader
 	}
@@ -66,7 +66,7 @@ func (l *Leases) StartGranting(term, epoch uint64, alone bool) error {
 	g.grantor.Open(epoch, alone)
 	l.leader = g
 	l.sole.Store(alone && len(members) == 1)
-	if alone { // no other leader's clock has ever been used
+	if alone { // there has never been another leader, so only this node's clock was used
 		l.lastClock.Store(l.ownClock(term))
 	}
 	l.renewSoon()
@@ -163,10 +163,12 @@ func (l *Leases) handleRequest(ctx context.Context, from string, r lease.Request
 	}
 }
 
-// beginRound starts a round if one is due, and asks the voters for their terms.
+// beginRound asks the voters to confirm this leader's term, if lease requests are waiting and a new
+// round may start.
 func (g *leaseLeader) beginRound() {
 	g.mu.Lock()
-	// Read under the lock, so that the voter list is newer than every request in the round.
+	// Read the voters under the lock, so that no lease request can arrive between this read and
+	// Begin.
 	_, voters, err := g.members()
 	if err != nil {
 		g.mu.Unlock()
@@ -193,13 +195,14 @@ func (g *leaseLeader) beginRound() {
 	}
 }
 
-// handleEcho records a voter's answer. If that completes a majority, it delivers the grants.
+// handleEcho records a voter's term. Once a majority has confirmed the leader's term, it grants the
+// waiting lease requests.
 func (g *leaseLeader) handleEcho(voter string, e lease.Echo) {
 	g.mu.Lock()
 	grants, err := g.grantor.Echo(voter, e, bootTime())
 	for _, grant := range grants {
 		if waiter := g.waiters[grant.Nonce]; waiter != nil {
-			waiter <- grant // never blocks: each nonce is granted once
+			waiter <- grant // never blocks: the channel is buffered and gets only one grant
 			delete(g.waiters, grant.Nonce)
 		}
 	}
@@ -224,7 +227,8 @@ func (l *Leases) Barrier(ctx context.Context, index uint64) (time.Duration, erro
 	if g == nil {
 		return 0, errNotLeading
 	}
-	// If this node is still the leader of g.term, no later leader can have written the entry.
+	// Check that this node still leads g.term. That proves that no later leader wrote the entry at
+	// index.
 	if term, leads := l.store.LeadingTerm(); !leads || term != g.term {
 		return 0, errNotLeading
 	}
@@ -245,7 +249,7 @@ func (l *Leases) Barrier(ctx context.Context, index uint64) (time.Duration, erro
 	wait := g.finishBarriers()
 	g.mu.Unlock()
 	select {
-	case <-w.done: // already done, as on a single node
+	case <-w.done: // the barrier finished immediately, as it does on a single node
 		return time.Since(began), w.err
 	default:
 	}
@@ -277,7 +281,7 @@ func (g *leaseLeader) finishBarriers() time.Duration {
 		wait, err := g.grantor.Barrier(lease.Command{Term: g.grantor.Term(), Index: w.index}, now)
 		if err == nil && !wait.Done {
 			for _, holder := range wait.Pending {
-				g.requestReport(holder, g.waits[len(g.waits)-1].index) // the highest index covers all waiting barriers
+				g.requestReport(holder, g.waits[len(g.waits)-1].index) // ask for the highest index, so that one report serves all barriers
 			}
 			return time.Duration(wait.Until-now) + time.Millisecond
 		}
@@ -285,7 +289,7 @@ func (g *leaseLeader) finishBarriers() time.Duration {
 		close(w.done)
 		g.waits = g.waits[1:]
 	}
-	return lease.Booking // the caller's barrier is done; any delay will do
+	return lease.Booking // no barrier is waiting, so the delay does not matter
 }
 
 // removeWait unregisters a barrier whose caller has returned.

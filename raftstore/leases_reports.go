@@ -7,7 +7,8 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// reportRequests tracks the report requests in flight to one holder.
+// reportRequests tracks the leader's pending requests for one lease holder to report its applied
+// index.
 type reportRequests struct {
 	inFlight int
 	index    uint64 // highest index requested
@@ -31,7 +32,7 @@ func (g *leaseLeader) requestReport(holder string, index uint64) {
 		p = &reportRequests{}
 		g.reports[holder] = p
 	}
-	if p.inFlight > 0 && index <= p.index || p.inFlight == maxReportRequests { // retried when a request ends
+	if p.inFlight > 0 && index <= p.index || p.inFlight == maxReportRequests { // redundant, or at the limit until a request ends
 		return
 	}
 	p.inFlight++
@@ -52,11 +53,11 @@ func (g *leaseLeader) fetchReport(holder string, p *reportRequests, index uint64
 	if err == nil {
 		g.grantor.Report(holder, report)
 	}
-	if p.index == index { // allow a retry for this index
+	if p.index == index { // this was the latest request, so allow its index to be requested again
 		p.index = 0
 	}
 	if p.inFlight--; p.inFlight == 0 {
 		delete(g.reports, holder)
 	}
-	g.finishBarriers() // asks again if barriers are still waiting
+	g.finishBarriers() // this also sends new requests for barriers that are still waiting
 }

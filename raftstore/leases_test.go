@@ -185,7 +185,7 @@ func TestALeaseNeedsTheWordOfAMajority(t *testing.T) {
 	skipIfShort(t, "waits for leases to expire")
 	c, states := leased(t, 3)
 	leader := c.stores[0]
-	leader.peers.client.Transport.(*http.Transport).RegisterProtocol("https", unreachable{}) // raft traffic is unaffected
+	leader.peers.client.Transport.(*http.Transport).RegisterProtocol("https", unreachable{}) // fail peer requests, but not raft's own RPCs
 	waitFor(t, "the leader stops serving", func() bool { return leader.Leases().Valid(states[0].at()) != nil })
 	if _, leads := leader.LeadingTerm(); !leads {
 		t.Fatal("leadership was lost, so the test is inconclusive")

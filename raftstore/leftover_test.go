@@ -11,9 +11,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// newScripted returns a cluster whose node1 is outside raft's configuration, so it never starts an
-// election and gets no raft traffic. The test sends it RPCs through the returned transport of
-// node0.
+// newScripted returns a two-node cluster and node0's transport, through which the test sends RPCs
+// to node1. Since node1 is not in raft's configuration, it gets no other RPCs and never starts an
+// election.
 func newScripted(t *testing.T) (c *mesh, leader *transport) {
 	t.Helper()
 	c = newMesh(t, 1)
@@ -26,7 +26,8 @@ func newScripted(t *testing.T) (c *mesh, leader *transport) {
 
 type appendFunc = func(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error
 
-// appendOf builds an append from node0 that follows the entry at prev and prevTerm.
+// appendOf builds an AppendEntries request from node0. The preceding entry has index prev and term
+// prevTerm.
 func appendOf(term, prev, prevTerm, commit uint64, entries ...string) *raft.AppendEntriesRequest {
 	a := &raft.AppendEntriesRequest{
 		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("node0"), Addr: []byte("node0")},
@@ -69,13 +70,13 @@ func TestALeftoverIsNotCommitted(t *testing.T) {
 	}
 }
 
-// A node on an older release applies an uncommitted leftover entry and stops. The error advises a
-// restart, after which the node matches the cluster.
+// A node on an older release may apply an uncommitted entry from a previous leader, and then stops
+// with an error. The error advises a restart, after which the node matches the cluster.
 func TestANodeThatAppliedALeftoverStartsAgain(t *testing.T) {
 	t.Parallel()
 	c, leader := newScripted(t)
 	must(t, c.stores[1].Join(c.memberList, c.ca.sign(t, "node1", c.stores[1].identity.Public)))
-	passedOn := func(a *raft.AppendEntriesRequest) bool { // bypasses cappedCommitIndex
+	passedOn := func(a *raft.AppendEntriesRequest) bool { // delivers a without capping its commit index, like an older release
 		answer := make(chan raft.RPCResponse, 1)
 		c.stores[1].transport.(*transport).incoming <- raft.RPC{Command: a, RespChan: answer}
 		return (<-answer).Response.(*raft.AppendEntriesResponse).Success
@@ -93,7 +94,7 @@ func TestANodeThatAppliedALeftoverStartsAgain(t *testing.T) {
 		t.Errorf("it advises: %v", err)
 	}
 	must(t, c.stores[1].Close())
-	must(t, writeMark(c.stores[1].dir, appliedFile, 1)) // appliedFile lags, and is not updated after a failure
+	must(t, writeMark(c.stores[1].dir, appliedFile, 1)) // in production, the recorded applied index lags and is not updated after a failure
 	c.open(1)
 	c.admit(1)
 	c.publishMemberList()
@@ -104,7 +105,8 @@ func TestANodeThatAppliedALeftoverStartsAgain(t *testing.T) {
 	waitFor(t, "the follower applies the committed entries", func() bool { return slices.Equal(c.machines[1].read(), []string{"one", "two", "three"}) })
 }
 
-// The leader caps the commit index that it sends, because followers on older releases do not.
+// The leader never sends a commit index beyond the last entry that the request covers. Followers on
+// older releases do not enforce this limit themselves.
 func TestAnAppendCommitsNoMoreThanItNames(t *testing.T) {
 	t.Parallel()
 	c, leader := newScripted(t)
@@ -118,7 +120,7 @@ func TestAnAppendCommitsNoMoreThanItNames(t *testing.T) {
 	go func() { conns <- <-port.raft }()
 	for _, at := range []struct {
 		sent *raft.AppendEntriesRequest
-		want uint64 // the commit index that arrives
+		want uint64 // commit index that the follower should receive
 	}{
 		{appendOf(6, 7, 5, 9), 7},
 		{appendOf(6, 7, 5, 9, "a"), 8},

@@ -9,9 +9,9 @@ type cachedLog struct {
 	store *Store
 }
 
-// GetLog implements raft.LogStore. It reports entries before a gap in the log as compacted. Raft
-// leaves such entries behind when it installs a snapshot, and they may never have been committed.
-// If this node became the leader, raft would replicate them as committed.
+// GetLog implements raft.LogStore. Installing a snapshot can leave a gap in the log, and the
+// entries before the gap may never have been committed. GetLog reports them as compacted.
+// Otherwise, raft would replicate them as committed if this node became the leader.
 func (c cachedLog) GetLog(index uint64, l *raft.Log) error {
 	if index < c.store.logStore.runStart.Load() {
 		return raft.ErrLogNotFound

@@ -6,7 +6,8 @@ import (
 	"weak"
 )
 
-// largeResults returns a newly allocated result for each entry, as kms does with its state.
+// largeResults is a state machine that allocates a new result for each entry, as the one in package
+// kms does.
 type largeResults struct{ *recorder }
 
 func (largeResults) Apply(uint64, []byte) any { return new([1024]byte) }

@@ -22,14 +22,14 @@ type logStore struct {
 	db      storage
 	path    string
 	fail    func(error)
-	broken  atomic.Bool  // a write has failed
-	latency writeLatency // measures StoreLogs
+	broken  atomic.Bool  // true once a write has failed
+	latency writeLatency // tracks how long StoreLogs calls take
 
-	runStart atomic.Uint64 // first index after the last gap: see cachedLog.GetLog
+	runStart atomic.Uint64 // index from which the log has no gaps; see cachedLog.GetLog
 	last     uint64        // last index stored; used only by StoreLogs
 
 	applied  func() uint64     // returns the last index passed to the state machine
-	appended func(bytes int64) // optional; receives each batch's size; set before raft starts
+	appended func(bytes int64) // optional callback for the size of each stored batch; set before raft starts
 }
 
 // storage is the part of logfile.DB that logStore uses. Tests wrap it to inject disk faults.
@@ -48,7 +48,8 @@ func openLogStore(d *dataDir, fail func(error)) (*logStore, logfile.Summary, err
 		return nil, logfile.Summary{}, err
 	}
 	if !exists {
-		// bbolt does not create files atomically and does not sync the directory.
+		// Create the file under a temporary name, because bbolt neither creates it atomically nor
+		// syncs the directory.
 		bolt, err := openBolt(path + tempSuffix)
 		if err != nil {
 			return nil, logfile.Summary{}, err
@@ -127,10 +128,11 @@ func (r *logStore) write(f func() error) error {
 // raft's goroutines must use runIsolated.
 func (r *logStore) halt() { runtime.Goexit() }
 
-// runIsolated runs f in its own goroutine and waits for it, so that halt does not end the caller.
+// runIsolated runs f in its own goroutine and waits for it. If f calls logStore.halt, only that
+// goroutine exits.
 func runIsolated(f func() error) (err error) {
 	done := make(chan struct{})
-	err = ErrStorageFailed // the result if f is halted
+	err = ErrStorageFailed // returned if logStore.halt ends the goroutine before f returns
 	go func() {
 		defer close(done)
 		defer func() {
@@ -156,8 +158,8 @@ func (r *logStore) LastIndex() (i uint64, err error) {
 	return i, err
 }
 
-// GetLog implements raft.LogStore. An entry that exists but cannot be read stops the node. Given
-// the error, raft would either panic or wrongly conclude that a follower is behind.
+// GetLog implements raft.LogStore. An entry that exists but cannot be read stops the node. If the
+// error were returned, raft would either panic or wrongly conclude that a follower is behind.
 func (r *logStore) GetLog(index uint64, l *raft.Log) error {
 	err := catchPanic(func() error {
 		if err := r.db.GetLog(index, l); err != nil {
@@ -175,8 +177,8 @@ func (r *logStore) GetLog(index uint64, l *raft.Log) error {
 // StoreLog implements raft.LogStore.
 func (r *logStore) StoreLog(l *raft.Log) error { return r.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs implements raft.LogStore. It adds checksums to copies, because raft keeps using the
-// originals.
+// StoreLogs implements raft.LogStore. It copies the entries before adding checksums, because raft
+// keeps using the originals.
 func (r *logStore) StoreLogs(logs []*raft.Log) error {
 	copies, summed := make([]raft.Log, len(logs)), make([]*raft.Log, len(logs))
 	for i, l := range logs {
@@ -202,8 +204,8 @@ func (r *logStore) StoreLogs(logs []*raft.Log) error {
 }
 
 // DeleteRange implements raft.LogStore. Raft deletes either a prefix covered by a snapshot or a
-// suffix that conflicts with the leader. If the suffix includes applied entries, a majority must
-// have lost them. DeleteRange then keeps the entries and stops the node.
+// suffix that conflicts with the leader. A conflict with already applied entries means that a
+// majority has lost committed data. DeleteRange then keeps the entries and stops the node.
 func (r *logStore) DeleteRange(min, max uint64) error {
 	if min <= r.applied() {
 		if last, err := r.LastIndex(); err == nil && max >= last {

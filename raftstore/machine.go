@@ -29,15 +29,15 @@ type Machine interface {
 // Entry is one committed entry of the log.
 type Entry struct {
 	Index uint64
-	Data  []byte // may be retained, must not be modified
+	Data  []byte // the entry's payload; the Machine may retain it but must not modify it
 }
 
 // BatchMachine is an optional interface for a Machine that can apply entries in batches.
 type BatchMachine interface {
 	Machine
 
-	// ApplyBatch applies entries in order and returns one result for each. A *Fatal must be the
-	// last result; the outcome of that entry and all later ones is unknown.
+	// ApplyBatch applies entries in order and returns one result for each. It must stop after a
+	// *Fatal result; the outcome of that entry and all later ones is then unknown.
 	ApplyBatch(entries []Entry) []any
 }
 
@@ -55,11 +55,11 @@ type Snapshot interface {
 type adapter struct {
 	machine   Machine
 	fail      func(*Fatal)
-	committed func(*raft.Log) // optional; receives a batch's last entry before it is applied
+	committed func(*raft.Log) // optional callback; gets the last entry of each batch before the batch is applied
 
-	mu       sync.Mutex // guards the fields below; NewRaft and raft's FSM goroutine both call in
+	mu       sync.Mutex // guards the fields below, which both raft.NewRaft and raft's FSM goroutine use
 	failed   *Fatal
-	hasState bool // the machine has state to snapshot
+	hasState bool // whether the machine has any state to snapshot
 }
 
 // Apply implements raft.FSM.
@@ -131,7 +131,7 @@ func (a *adapter) Snapshot() (raft.FSMSnapshot, error) {
 	var refusal error
 	err := a.call(func() error {
 		var fatal *Fatal
-		if !a.hasState { // only raft's internal entries so far
+		if !a.hasState { // the log has held only raft's internal entries so far
 			refusal = raft.ErrNothingNewToSnapshot
 			return nil
 		}

@@ -23,17 +23,17 @@ const MaxMembers = 256
 // Member is one node in a MemberList. It holds no secrets.
 type Member struct {
 	NodeID      string `json:"node_id"`
-	Incarnation string `json:"incarnation"` // see Identity
-	TLSKey      []byte `json:"tls_key"`     // DER SubjectPublicKeyInfo (RFC 5280, section 4.1)
+	Incarnation string `json:"incarnation"` // random id that changes when the node's data directory is wiped
+	TLSKey      []byte `json:"tls_key"`     // the node's public key, as DER SubjectPublicKeyInfo (RFC 5280, section 4.1)
 	Address     string `json:"address"`     // host:port of the cluster port; "" for a node without one
 	APIAddress  string `json:"api_address,omitempty"`
-	Suffrage    string `json:"suffrage"` // Voter or Replica, as last requested
-	Removed     bool   `json:"removed"`  // may not connect; a new incarnation may reuse the id
+	Suffrage    string `json:"suffrage"` // the role last requested for the node: Voter or Replica
+	Removed     bool   `json:"removed"`  // if true, the node may not connect; a wiped node may rejoin under its id
 }
 
 // MemberList is the cluster's member list. It is committed to the log and also stored in a file,
-// because a starting node must know its peers before it can replicate from them. The caller
-// authenticates it; this package only enforces it.
+// because a starting node must know its peers before it can replicate from them. This package
+// trusts the list, so the caller must verify that it is authentic.
 type MemberList struct {
 	ClusterID string   `json:"cluster_id"`
 	Epoch     uint64   `json:"epoch"`   // incremented by each quorum recovery: see Recovery
@@ -44,8 +44,8 @@ type MemberList struct {
 	Level uint64 `json:"level,omitempty"` // feature level that every member must support
 }
 
-// ParseMemberList decodes and validates the output of Marshal. It also accepts the bare member
-// array written before 0.4.0, as version 0.
+// ParseMemberList decodes and validates the output of Marshal. Releases before 0.4.0 wrote a bare
+// array of members, which is read as a list with Version 0.
 func ParseMemberList(b []byte) (*MemberList, error) {
 	r := &MemberList{}
 	var err error
@@ -113,7 +113,7 @@ func CheckLevel(memberList []byte, known uint64) error {
 	var r struct {
 		Level uint64 `json:"level"`
 	}
-	_ = json.Unmarshal(memberList, &r) // ParseMemberList reports malformed input
+	_ = json.Unmarshal(memberList, &r) // ignore malformed input here; ParseMemberList reports it
 	return checkLevel(r.Level, known)
 }
 

@@ -16,7 +16,7 @@ func TestOldRostersAreIgnored(t *testing.T) {
 	if got := c.stores[0].MemberList().Version; got != c.memberList.Version {
 		t.Errorf("version %d, want %d", got, c.memberList.Version)
 	}
-	// A different list with the same version is the committed one, and replaces the stored list.
+	// A list with the same version but different content replaces the stored list.
 	same := *c.memberList
 	same.Members = slices.Clone(same.Members)
 	same.Members[0].APIAddress = "https://elsewhere:1"

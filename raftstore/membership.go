@@ -41,8 +41,8 @@ func (s *Store) MemberList() *MemberList {
 }
 
 // SetMemberList stores a member list durably and starts enforcing it. A list with an older epoch or
-// version is ignored. A list with the same version replaces the current one, because the committed
-// list may differ from the one that a recovery wrote. SetMemberList does nothing without a cluster
+// version is ignored. A list with the same version is accepted, so that the committed list can
+// replace the one written during a quorum recovery. SetMemberList does nothing without a cluster
 // port.
 func (s *Store) SetMemberList(r *MemberList) error {
 	if s.port == nil {
@@ -129,7 +129,7 @@ func (s *Store) Join(r *MemberList, certificate []byte) error {
 	if err := s.SetCertificate(certificate, r.CA); err != nil {
 		return err
 	}
-	if err := s.SetMemberList(r); err != nil { // must come last, because this write commits the join
+	if err := s.SetMemberList(r); err != nil { // storing the list completes the join, so it must come last
 		return err
 	}
 	return s.start()
@@ -162,7 +162,7 @@ func (s *Store) Servers() ([]Server, error) {
 // AddReplica adds a non-voting node and waits until the change is committed. It is idempotent and
 // works only on the leader. Errors: ErrNotLeader, ErrUnknownOutcome, ctx.Err().
 func (s *Store) AddReplica(ctx context.Context, nodeID string) error {
-	s.leases.sole.Store(false) // require a serving lease before a second member can exist
+	s.leases.sole.Store(false) // stop serving without a lease, which is safe only for a single node
 	return s.reconfigure(ctx, func(r *raft.Raft) raft.IndexFuture {
 		return r.AddNonvoter(raft.ServerID(nodeID), raft.ServerAddress(nodeID), 0, membershipTimeout)
 	})

@@ -7,23 +7,23 @@ import (
 )
 
 // newCollector routes the metrics of raft and its log store to a new collector, with the prefix
-// signet_raft_. The compat packages use the same build tag as raft, so both always select the same
-// go-metrics library.
+// signet_raft_. It uses the go-metrics compat packages, which select the same go-metrics
+// implementation as raft does.
 //
 // That library has one global sink. If a process opens several stores, the last one collects the
 // metrics of all.
 func newCollector() (prometheus.Collector, error) {
 	// The sink always registers itself, so give it a throwaway registry. The caller of
-	// Store.Collector picks the real one.
+	// Store.Collector adds it to the real registry.
 	sink, err := gmprom.NewPrometheusSinkFrom(gmprom.PrometheusOpts{Registerer: prometheus.NewRegistry()})
 	if err != nil {
 		return nil, err
 	}
 	conf := metrics.DefaultConfig("signet")
 	conf.EnableHostname = false
-	conf.EnableRuntimeMetrics = false // client_golang reports these already, and enabling them leaks a goroutine
-	// raft-boltdb samples this for every entry, which is costly. The mean size follows from
-	// logBatchSize and logsPerBatch.
+	conf.EnableRuntimeMetrics = false // the Prometheus client already reports runtime metrics, and this option leaks a goroutine
+	// Drop the logSize metric, which is costly because raft-boltdb samples it for every entry. The
+	// mean entry size can be computed from logBatchSize and logsPerBatch.
 	conf.BlockedPrefixes = []string{"signet.raft.boltdb.logSize"}
 	if _, err := metrics.NewGlobal(conf, sink); err != nil {
 		return nil, err
@@ -31,8 +31,8 @@ func newCollector() (prometheus.Collector, error) {
 	return collector{sink}, nil
 }
 
-// collector hides the sink's Describe, which names a metric that it never reports. A registry
-// accepts any metrics from a collector that describes none.
+// collector wraps the sink to hide its Describe method, which declares only a metric that is never
+// reported. If a collector declares no metrics, a Prometheus registry accepts all that it reports.
 type collector struct{ sink prometheus.Collector }
 
 func (collector) Describe(chan<- *prometheus.Desc)       {}

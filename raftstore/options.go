@@ -59,26 +59,28 @@ type Options struct {
 	// Dev shortens raft's timings to 50 ms.
 	Dev bool
 
-	// Logger receives messages for the operator and keeps its name. If nil, nothing is logged.
+	// Logger receives messages for the operator. The store does not rename it. If nil, nothing is
+	// logged.
 	Logger hclog.Logger
 
-	// SnapshotThreshold is the minimum number of entries between snapshots; a large state raises it
-	// (see snapshotThreshold). The default is 8192.
+	// SnapshotThreshold is the minimum number of log entries between snapshots. The default is
+	// 8192. The store waits for more entries if the state is large (see snapshotThreshold).
 	SnapshotThreshold uint64
 
-	// SnapshotInterval is the minimum time between checks for a due snapshot; the maximum is twice
-	// that. The default of 5 s keeps the replay after a crash short even under heavy writes.
+	// SnapshotInterval is how often to check whether a snapshot is due. Each wait lasts one to two
+	// intervals. The default of 5 s keeps the replay after a crash short even under heavy writes.
 	SnapshotInterval time.Duration
 
-	// TrailingLogs is the number of entries kept before a snapshot for followers that lag slightly.
-	// The default is 512.
+	// TrailingLogs is the number of log entries that compaction keeps, so that a slightly lagging
+	// follower can catch up without a snapshot. The default is 512.
 	TrailingLogs uint64
 
 	// commitTimeout is the idle time after which raft resends the commit index. The default is
 	// raft's 50 ms. Followers normally learn it sooner, from commitNotifier.
 	commitTimeout time.Duration
 
-	// Now is the wall clock, which members compare with each other. The default is time.Now.
+	// Now returns the wall clock time. Members compare their times to detect a wrong clock. The
+	// default is time.Now.
 	Now func() time.Time
 }
 
@@ -136,9 +138,9 @@ func (o Options) raftConfig(nodeID string, notify chan<- bool, logger hclog.Logg
 	// DESIGN.md, "How long an election takes".
 	c.HeartbeatTimeout, c.ElectionTimeout = o.heartbeat(), o.heartbeat()
 
-	// Buffer raft's apply channel. Callers number their entries and therefore submit them one at a
-	// time. Without the buffer, each entry would be written and synced separately
-	// (BenchmarkPropose: 2.5 ms per entry instead of 0.15 ms).
+	// Buffer raft's apply channel, so that raft can batch entries that are submitted one at a time.
+	// Without the buffer, each entry would be written and synced separately (BenchmarkPropose: 2.5
+	// ms per entry instead of 0.15 ms).
 	c.BatchApplyCh = true
 
 	if o.Dev {

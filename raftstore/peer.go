@@ -40,7 +40,7 @@ var (
 
 const (
 	headerCode    = "Signet-Code"
-	headerTimeout = "Signet-Patience" // milliseconds
+	headerTimeout = "Signet-Patience" // HTTP header with the caller's timeout, in milliseconds
 	opPrefix      = "/"
 )
 
@@ -149,7 +149,7 @@ func (ps *peers) call(ctx context.Context, id, op string, body []byte) ([]byte, 
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotDelivered, err)
 	}
-	r.GetBody = nil // prevents retries by the transport: see ErrNoAnswer
+	r.GetBody = nil // keep net/http from resending a request that the peer may have executed
 	if deadline, ok := ctx.Deadline(); ok {
 		r.Header.Set(headerTimeout, fmt.Sprint(max(1, time.Until(deadline).Milliseconds())))
 	}

@@ -47,7 +47,7 @@ func TestARequestThatTimedOutIsNotDelivered(t *testing.T) {
 type stallingProxy struct {
 	address string
 	moving  sync.RWMutex
-	ended   atomic.Int32 // connections that the sender closed
+	ended   atomic.Int32 // number of connections that the sender has closed
 }
 
 func newStallingProxy(t *testing.T, to string) *stallingProxy {
@@ -91,7 +91,7 @@ func (s *stallingProxy) forward(out, in net.Conn) {
 			s.ended.Add(1)
 			return
 		}
-		s.moving.RLock() // blocks while stalled
+		s.moving.RLock() // blocks while the proxy is paused
 		_, err = out.Write(b[:n])
 		s.moving.RUnlock()
 		if err != nil {

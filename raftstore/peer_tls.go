@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// ALPN protocols of the cluster port. The handshake also checks the TLS server name, which holds
-// the cluster id and epoch. A quorum recovery advances the epoch, so the nodes that it declared
-// dead are rejected if they come back.
+// ALPN protocols of the cluster port. Peers must also agree on the TLS server name, which holds the
+// cluster id and epoch. A quorum recovery advances the epoch, so nodes left out of the recovery
+// cannot reconnect.
 const (
 	alpnRaft = "signet-raft/1" // raft RPCs
 	alpnPeer = "signet-peer/1" // peer requests: see CallPeer
@@ -39,7 +39,7 @@ func (p *port) tlsConfig(wanted string, protocols ...string) (*tls.Config, error
 		ServerName:             memberList.serverName(),
 		NextProtos:             protocols,
 		ClientAuth:             tls.RequireAnyClientCert,
-		InsecureSkipVerify:     true, // VerifyConnection verifies instead: names are node ids, not hosts
+		InsecureSkipVerify:     true, // certificates name node ids, not hosts, so VerifyConnection checks them
 		SessionTicketsDisabled: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			if cs.ServerName != memberList.serverName() {
@@ -86,8 +86,8 @@ func peerOf(conn *tls.Conn) string {
 	return conn.ConnectionState().PeerCertificates[0].Subject.CommonName
 }
 
-// CheckCertificate returns an error unless ca issued the certificate der for this node's id and
-// key.
+// CheckCertificate returns an error unless the given certificate was issued by ca for this node's
+// id and key.
 func (i Identity) CheckCertificate(der, ca []byte) error {
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {

@@ -25,12 +25,12 @@ type port struct {
 	identity   Identity
 	listener   net.Listener
 	raft       chan net.Conn    // accepted raft connections
-	peers      chan net.Conn    // accepted peer request connections
+	peers      chan net.Conn    // accepted connections that carry peer requests
 	handshakes handshakeLimiter // incoming handshakes in progress
-	refusals   refusals         // whether peers accept our certificate
+	refusals   refusals         // tracks which peers accept or refuse our certificate
 
 	closing chan struct{}
-	ctx     context.Context // canceled when closing is closed
+	ctx     context.Context // canceled when the port closes
 	cancel  context.CancelFunc
 	once    sync.Once
 	done    sync.WaitGroup
@@ -38,7 +38,7 @@ type port struct {
 	mu         sync.Mutex // guards the fields below
 	memberList *MemberList
 	cert       *tls.Certificate
-	conns      map[net.Conn]*Member // connection → member, as listed at handshake time
+	conns      map[net.Conn]*Member // open connection → the peer's member list entry at handshake time
 }
 
 const handshakeTimeout = 5 * time.Second
@@ -62,7 +62,8 @@ func openPort(o Options, d *dataDir, id Identity, log hclog.Logger) (*port, erro
 	return p, nil
 }
 
-// load reads the stored member list and certificate, if any. level is Options.Level.
+// load reads the stored member list and certificate, if any. The argument is the highest supported
+// feature level.
 func (p *port) load(level uint64) error {
 	memberList, err := readMemberList(p.dir, level)
 	if err != nil {
@@ -80,8 +81,8 @@ func (p *port) load(level uint64) error {
 	return err
 }
 
-// readMemberList returns the stored member list, or nil if there is none. Errors: ErrLevel if its
-// feature level exceeds level, ErrIdentity, file system errors.
+// readMemberList returns the stored member list, or nil if there is none. Errors: ErrLevel if the
+// list needs a higher feature level than the given one, ErrIdentity, file system errors.
 func readMemberList(d *dataDir, level uint64) (*MemberList, error) {
 	b, err := os.ReadFile(d.file(memberListFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -118,7 +119,7 @@ func (p *port) setMemberList(r *MemberList) {
 		}
 	}
 	p.mu.Unlock()
-	for _, conn := range gone { // Close takes p.mu
+	for _, conn := range gone { // close outside the lock, because Close takes p.mu
 		_ = conn.Close()
 	}
 }
@@ -136,7 +137,7 @@ func (p *port) accept() {
 			select {
 			case <-p.closing:
 				return
-			case <-time.After(100 * time.Millisecond): // possibly out of file descriptors
+			case <-time.After(100 * time.Millisecond): // pause before retrying; file descriptors may have run out
 				continue
 			}
 		}
@@ -191,7 +192,7 @@ type peerConn struct {
 	*tls.Conn
 	port        *port
 	id          string
-	verdictSeen atomic.Bool // the peer has sent data or rejected our certificate
+	verdictSeen atomic.Bool // true once we know whether the peer accepted our certificate
 }
 
 func (c *peerConn) Close() error {
@@ -296,7 +297,7 @@ func (a nodeAddr) String() string { return string(a) }
 
 func (s streams) Accept() (net.Conn, error) { return acceptFrom(s.port, s.raft) }
 func (s streams) Addr() net.Addr            { return nodeAddr(s.identity.NodeID) }
-func (s streams) Close() error              { return nil } // the store closes the port
+func (s streams) Close() error              { return nil } // does nothing, because the Store closes the port itself
 
 func (s streams) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)

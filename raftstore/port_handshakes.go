@@ -9,8 +9,9 @@ import (
 const maxHandshakes = 64
 
 // handshakeLimiter tracks accepted connections that have not completed the TLS handshake, oldest
-// first. Over the limit, it closes the oldest connection of the host that has the most. Idle
-// connections therefore cannot lock out members, whose handshakes take a few milliseconds.
+// first. Over the limit, it finds the host with the most such connections and closes that host's
+// oldest. Idle connections therefore cannot lock out members, whose handshakes take a few
+// milliseconds.
 type handshakeLimiter struct {
 	mu    sync.Mutex
 	conns []net.Conn
@@ -34,7 +35,7 @@ func (g *handshakeLimiter) begin(conn net.Conn) {
 			worst = i
 		}
 	}
-	_ = g.conns[worst].Close() // its handshake fails
+	_ = g.conns[worst].Close() // closing aborts the connection's handshake
 	g.conns = append(g.conns[:worst:worst], g.conns[worst+1:]...)
 }
 

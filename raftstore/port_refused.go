@@ -23,15 +23,16 @@ type verdict struct {
 }
 
 const (
-	// minRefusalPeriod is how long refusals must persist to count. A newly admitted node may
-	// connect before all members know about it.
+	// minRefusalPeriod is how long a member must keep refusing our certificate before the refusal
+	// counts. Brief refusals are normal, because a new node may connect before all members know
+	// about it.
 	minRefusalPeriod = 2 * time.Second
-	// verdictTTL is how long a verdict stays valid. Elections are retried several times a second,
-	// which refreshes it.
+	// verdictTTL is how long an acceptance or refusal is remembered. A refused node retries
+	// elections several times a second, so a lasting refusal never expires.
 	verdictTTL = 30 * time.Second
 )
 
-// record stores a member's verdict.
+// record notes whether the given member refused or accepted our certificate.
 func (r *refusals) record(id string, refused bool, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -63,8 +64,9 @@ func (r *refusals) all(now time.Time) bool {
 	return refused
 }
 
-// certificateRefused reports whether err is the TLS alert that a peer sends when verify fails. In
-// TLS 1.3 it arrives with the first read, and crypto/tls has no exported type for it.
+// certificateRefused reports whether err is the TLS alert that a peer sends when it rejects our
+// certificate. In TLS 1.3 the alert arrives with the first read. Package crypto/tls exports no type
+// for it.
 func certificateRefused(err error) bool {
 	alert := (*net.OpError)(nil)
 	return errors.As(err, &alert) && alert.Op == "remote error" && alert.Err != nil && alert.Err.Error() == "tls: bad certificate"

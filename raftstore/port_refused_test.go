@@ -19,14 +19,14 @@ func TestOnlyLastingRefusalsOfAllCount(t *testing.T) {
 		refused bool
 		want    bool
 	}{
-		{0, "n1", true, false}, // peers may not know this node yet
+		{0, "n1", true, false}, // a first refusal does not count: n1 may not know this node yet
 		{time.Second, "n1", true, false},
 		{time.Second, "n1", true, true},
-		{time.Second, "n2", false, false}, // one peer accepts it
+		{time.Second, "n2", false, false}, // n2 accepts the certificate, which outweighs n1's refusal
 		{time.Second, "n1", true, false},
-		{30 * time.Second, "n1", true, true}, // that acceptance has expired
+		{30 * time.Second, "n1", true, true}, // n2's acceptance has expired
 		{time.Second, "n1", false, false},
-		{time.Second, "n1", true, false}, // the refusal period restarts
+		{time.Second, "n1", true, false}, // a new refusal must again last minRefusalPeriod to count
 		{31 * time.Second, "n1", true, false},
 	} {
 		now = now.Add(step.after)

@@ -66,7 +66,7 @@ func TestPeersAskEachOther(t *testing.T) {
 			return nil, errors.New("secret detail")
 		case "hang":
 			<-ctx.Done()
-			<-callerGaveUp // otherwise the response would race with the caller's timeout
+			<-callerGaveUp // wait, so that the response cannot race with the caller's timeout
 			return nil, ctx.Err()
 		}
 		return append([]byte(from+" "+op+" "), body...), nil
@@ -103,8 +103,8 @@ func TestPeersAskEachOther(t *testing.T) {
 	}
 }
 
-// The cluster port requires TLS 1.3, the current epoch, and a certificate from the cluster's CA for
-// a member's listed key.
+// The cluster port requires TLS 1.3 and the current cluster epoch. The client's certificate must
+// come from the cluster's CA and hold a key that is in the member list.
 func TestStrangersAreRefusedOnTheClusterPort(t *testing.T) {
 	t.Parallel()
 	c := newMesh(t, 2)
@@ -216,7 +216,7 @@ func TestARemovedNodeIsHungUpOn(t *testing.T) {
 	if _, err := c.stores[2].CallPeer(testContext(t), "node0", "x", nil); err == nil {
 		t.Error("a removed node is answered")
 	}
-	time.Sleep(3 * time.Second) // long enough for it to attempt an election
+	time.Sleep(3 * time.Second) // give the removed node time to attempt an election
 	propose(t, c.stores[0], "two")
 	if now := c.stores[0].Term(); now != term || !c.stores[0].Leading() {
 		t.Errorf("a removed node disturbed the others: term %d, before %d", now, term)

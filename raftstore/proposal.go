@@ -35,8 +35,8 @@ func (p *Proposal) finish(result any, err error) {
 	close(p.done)
 }
 
-// admit rejects entries that cannot succeed before they reach raft. On success the caller must call
-// s.proposals.Done.
+// admit checks an entry before it is passed to raft, and rejects it if it cannot succeed. On
+// success the caller must call s.proposals.Done.
 func (s *Store) admit(data []byte) (*node, error) {
 	switch {
 	case len(data) == 0:
@@ -44,7 +44,7 @@ func (s *Store) admit(data []byte) (*node, error) {
 	case len(data) > MaxEntry:
 		return nil, notProposed(fmt.Errorf("%w: %d bytes exceed the limit of %d", ErrTooLarge, len(data), MaxEntry))
 	}
-	// A failed log write stops the node, whereas rejecting the entry here keeps it running.
+	// Reject the entry if the disk is nearly full, because a failed log write would stop the node.
 	switch room, err := s.space.hasRoom(s.reserve, s.dir.free); {
 	case err != nil:
 		return nil, notProposed(err)
@@ -105,7 +105,7 @@ func (p *Proposal) Wait(ctx context.Context) (any, error) {
 		cause = ErrClosed
 	}
 	select {
-	case <-p.done: // prefer the result if both are ready
+	case <-p.done: // ctx has ended, but the result is ready too, so prefer it
 		return p.result, p.err
 	default:
 		return nil, unknownOutcome(cause)
@@ -127,12 +127,12 @@ func outcome(future raft.ApplyFuture) (any, error) {
 	case err == nil:
 		return result(future.Response())
 
-	// Returned before the append by a follower, a candidate, or a leader that has just removed
-	// itself.
+	// The entry was not appended: this node is a follower, a candidate, or a leader that has just
+	// removed itself.
 	case errors.Is(err, raft.ErrNotLeader):
 		return nil, ErrNotLeader
 
-	// Returned before the append during a leadership transfer.
+	// The entry was not appended, because a leadership transfer is in progress.
 	case errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		return nil, notProposed(err)
 

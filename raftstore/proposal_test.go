@@ -139,7 +139,7 @@ func TestCloseWithProposalsUnderWay(t *testing.T) {
 	<-b.blocked
 	closed := make(chan error)
 	go func() { closed <- s.Close() }()
-	for s.raft.Load().State() != raft.Shutdown { // until Close stops draining
+	for s.raft.Load().State() != raft.Shutdown { // wait until Close gives up on the proposal and shuts raft down
 		runtime.Gosched()
 	}
 	_, err := s.Propose(testContext(t), []byte("late"))
@@ -152,7 +152,7 @@ func TestCloseWithProposalsUnderWay(t *testing.T) {
 		t.Errorf("%v, %v", got, err)
 	}
 	again := newRecorder()
-	again.block = b.block // already closed
+	again.block = b.block // this channel is already closed, so the replay does not block
 	openLeader(t, dir, again)
 	if got := again.read(); len(got) != 1 || got[0] != "block:" {
 		t.Errorf("replayed %q", got)
@@ -166,7 +166,7 @@ func TestOutcomes(t *testing.T) {
 	for _, c := range []struct {
 		err      error
 		response any
-		want     error // nil: applied
+		want     error // expected error; nil if the entry was applied
 	}{
 		{nil, "result", nil},
 		{nil, refusal, refusal},

@@ -2,19 +2,20 @@ package lease
 
 import "slices"
 
-// Limits on bookings, the leader's records of granted leases. Each restart of a node begins a new
-// Life. A node that exceeds maxLives gets no lease until its earlier bookings expire.
+// Limits on bookings, the leader's records of granted leases. Bookings are grouped by Life, an id
+// that changes whenever a node restarts. A node that exceeds maxLives gets no lease until its
+// earlier bookings expire.
 const (
-	maxLives  = 4 // Life values booked per holder
-	maxLeases = 8 // bookings per Life; beyond this, the oldest are merged
+	maxLives  = 4 // maximum number of Life ids with bookings, per node
+	maxLeases = 8 // maximum number of bookings per Life; beyond this, the oldest are merged
 )
 
-// lifeBookings holds the bookings of one holder during one Life.
+// lifeBookings records the leases granted to one node since it started or was unsealed (one Life).
 type lifeBookings struct {
 	holder   string
 	life     Life
-	reported uint64    // highest index that the holder reported
-	leases   []booking // sorted by min
+	reported uint64    // highest applied index that the holder reported
+	leases   []booking // granted leases, sorted by minimum index
 }
 
 // booking is the leader's record of a lease that a holder may have: the lease's minimum index, and
@@ -48,7 +49,8 @@ func (g *Grantor) book(a arrival, b booking) bool {
 	case last >= 0 && l.leases[last].min == b.min:
 		l.leases[last].until = max(l.leases[last].until, b.until)
 	case len(l.leases) == maxLeases:
-		// Merge the two oldest: the lower index and the later expiry cover both.
+		// Make room by merging the two oldest bookings. Keeping the lower index and the later
+		// expiry ensures that no revocation barrier finishes early.
 		l.leases[1] = booking{l.leases[0].min, max(l.leases[0].until, l.leases[1].until)}
 		l.leases = append(l.leases[1:], b)
 	default:
@@ -57,8 +59,8 @@ func (g *Grantor) book(a arrival, b booking) bool {
 	return true
 }
 
-// Report records a holder's state index. It applies only to r.Life, because the holder may restart
-// from an older state.
+// Report records the index that a lease holder has applied. The report counts only for leases with
+// the same Life, because a holder may restart from an older state.
 func (g *Grantor) Report(holder string, r Report) {
 	for i := range g.booked {
 		if l := &g.booked[i]; l.holder == holder && l.life == r.Life {
@@ -67,7 +69,8 @@ func (g *Grantor) Report(holder string, r Report) {
 	}
 }
 
-// Forget removes expired bookings. Grants and barriers also call it.
+// Forget removes the records of expired leases. The grant and Barrier methods call it
+// automatically.
 func (g *Grantor) Forget(now Instant) {
 	for i := range g.booked {
 		l := &g.booked[i]
@@ -78,9 +81,9 @@ func (g *Grantor) Forget(now Instant) {
 
 // Wait is the status of a revocation barrier.
 type Wait struct {
-	Done    bool     // no node can still serve from a state without the command
-	Until   Instant  // if not done: when the barrier will finish even without reports
-	Pending []string // if not done: the holders whose reports could finish it sooner
+	Done    bool     // true once every node has either applied the command or lost the right to serve without it
+	Until   Instant  // if not done: when the last lease that blocks the barrier expires
+	Pending []string // if not done: the nodes that have yet to report applying the command
 }
 
 // Barrier checks the revocation barrier for command b. The barrier is done once no node can serve

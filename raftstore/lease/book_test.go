@@ -24,8 +24,8 @@ func TestBarrierEndsWithTheLastReport(t *testing.T) {
 		if err != nil || w.Done || w.Until != at(Booking) || !slices.Equal(w.Pending, voters[i:]) {
 			t.Fatalf("before the report of %s: %+v, %v", h, w, err)
 		}
-		g.Report(h, Report{7, 10}) // index too low
-		g.Report(h, Report{8, 11}) // wrong life
+		g.Report(h, Report{7, 10}) // does not count: the index is too low
+		g.Report(h, Report{8, 11}) // does not count: the Life differs from the lease's
 		g.Report("x", Report{7, 11})
 		g.Report(h, Report{7, 11})
 	}
@@ -102,9 +102,9 @@ func TestManyLives(t *testing.T) {
 	}
 }
 
-// TestBookProperty sends random messages to a Grantor and compares its barriers with an unbounded
-// record of all grants. The Grantor may wait longer but never shorter, and its memory must stay
-// bounded.
+// TestBookProperty sends random messages to a Grantor and to a reference model that remembers every
+// grant. The Grantor's revocation barriers must never finish before the model's, and its memory
+// must stay bounded.
 func TestBookProperty(t *testing.T) {
 	t.Parallel()
 	type full struct {

@@ -10,7 +10,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(400) // most allocations of a search stay live
+	debug.SetGCPercent(400) // collect less often, since a search frees little memory
 	m.Run()
 }
 

@@ -6,7 +6,7 @@ import "slices"
 type Leadership struct {
 	Self   string
 	Term   uint64
-	Gained Instant // must not be earlier than the election win; later is safe
+	Gained Instant // when the node won the election; a later time is safe, an earlier one is not
 }
 
 // Grantor is the leader's side of the protocol. Create a new one after every election, and guard it
@@ -14,10 +14,10 @@ type Leadership struct {
 // receives.
 type Grantor struct {
 	leadership Leadership
-	open       bool     // the term's first command is applied
-	deposed    bool     // a voter reported a later term
-	alone      bool     // no other node can hold a lease from an earlier term
-	min        uint64   // minimum index of new grants; never decreases
+	open       bool     // whether Open has enabled grants
+	deposed    bool     // whether a voter has reported a later term
+	alone      bool     // true if no other node can hold a lease from an earlier term
+	min        uint64   // lowest state index that new leases allow serving from; never decreases
 	members    []string // nodes that may hold a lease, sorted
 	waiting    []arrival
 	round      round
@@ -25,8 +25,8 @@ type Grantor struct {
 	offsets    []offset
 }
 
-// arrival is a lease request waiting for a round to confirm leadership. Grantor.waiting and
-// round.serves each hold at most one arrival per holder.
+// arrival is a lease request that waits for the voters to confirm this node's leadership.
+// Grantor.waiting and round.serves each hold at most one arrival per requesting node.
 type arrival struct {
 	holder  string
 	request Request
@@ -38,8 +38,8 @@ type arrival struct {
 type round struct {
 	nonce  RoundNonce
 	began  Instant
-	voters []string // sorted
-	echoed []bool   // parallel to voters
+	voters []string // ids of the voters that were asked, sorted
+	echoed []bool   // echoed[i] is true once voters[i] has confirmed the term
 	serves []arrival
 }
 
@@ -47,19 +47,19 @@ type round struct {
 func NewGrantor(l Leadership) Grantor { return Grantor{leadership: l} }
 
 // Open enables grants. Call it once the state machine has applied this term's first command, and
-// pass that command's index as epoch. Every grant requires at least that index, and so covers all
-// commands of earlier leaders.
+// pass that command's index as epoch. Every lease will require a state at that index or later,
+// which includes all commands of earlier leaders.
 //
 // The alone flag lets revocation barriers skip the wait for leases from earlier terms. Set it only
-// if two conditions hold. No other node, voter or replica, was ever a member up to that command.
-// And this node's Holder dropped its lease after the election.
+// if this node has always been the sole member, counting replicas. Its own Holder must also have
+// dropped its lease after the election.
 func (g *Grantor) Open(epoch uint64, alone bool) {
 	g.open, g.alone = true, alone
 	g.Raise(epoch)
 }
 
 // SetMembers sets the nodes that may hold a lease: voters and replicas, including the leader. A
-// removed node gets no more grants, but its bookings stay until they expire.
+// removed node gets no new leases, but its existing leases stay on record until they expire.
 func (g *Grantor) SetMembers(members []string) {
 	g.members = sorted(members)
 	g.waiting = slices.DeleteFunc(g.waiting, func(a arrival) bool { return !g.member(a.holder) })
@@ -71,8 +71,8 @@ func (g *Grantor) member(id string) bool {
 	return ok
 }
 
-// Raise makes every later grant require at least index. Call it after applying a command that needs
-// a revocation barrier. It never lowers the minimum.
+// Raise makes every later lease require a state at index or newer. Call it after applying a command
+// that needs a revocation barrier. It never lowers the required index.
 func (g *Grantor) Raise(index uint64) { g.min = max(g.min, index) }
 
 // MinIndex returns the minimum index that the next grant will carry.
@@ -103,9 +103,9 @@ func (g *Grantor) Arrive(holder string, r Request, now Instant, wall int64) erro
 	return nil
 }
 
-// Begin starts a round for all queued requests and returns the voters to ask. Pass the voters of
-// raft's latest configuration, committed or not. Hold the lock from reading them until this call,
-// so that no request arrives in between.
+// Begin starts a round to confirm leadership for all queued lease requests, and returns the voters
+// to ask. Pass the voters of raft's latest configuration, committed or not. Read that configuration
+// and call Begin without releasing the Grantor's lock, so that no request arrives in between.
 //
 // Begin returns false before Open, after the leader was deposed, or if no request is waiting. It
 // also returns false while a round with the same voters has run for less than RoundTimeout. Any
@@ -150,11 +150,11 @@ func (g *Grantor) Running() (Round, bool) {
 
 func (g *Grantor) running() bool { return len(g.round.voters) > 0 }
 
-// Waiting reports whether a request is waiting for a round to start.
+// Waiting reports whether any lease request is queued for the next call of Begin.
 func (g *Grantor) Waiting() bool { return len(g.waiting) > 0 }
 
-// Echo records a voter's answer to the current round. Once a majority has answered, it books the
-// grants and returns them for sending.
+// Echo records a voter's answer to the current round. Once a majority has confirmed the leader's
+// term, Echo grants the requested leases and returns the grants for sending.
 //
 // The leader is not counted automatically, because it may have voted for another node. It must call
 // Echo for itself, with a term read after the round began. Errors: ErrStaleEcho, ErrDeposed.

@@ -19,7 +19,8 @@ func leading(n int) (Grantor, []string) {
 
 func request(seq uint64) Request { return Request{Nonce: Nonce{7, seq}, Index: 10} }
 
-// granted runs a complete round at now and returns its grants.
+// granted has the voters confirm g's leadership at the given time, and returns the resulting
+// grants.
 func granted(t *testing.T, g *Grantor, voters []string, now Instant) []Grant {
 	t.Helper()
 	r, ok := g.Begin(voters, now)

@@ -1,7 +1,7 @@
 package lease
 
-// maxSent is the number of unanswered requests that a holder remembers: the regular renewals of one
-// lease duration, plus a few early ones.
+// maxSent is the number of unanswered lease requests that a Holder remembers. It is enough for all
+// regular renewals within one lease duration, plus a few extra requests.
 const maxSent = 8
 
 // Holder is a serving node's side of the protocol. The caller must guard it with a lock.
@@ -9,23 +9,23 @@ type Holder struct {
 	life  Life
 	seq   uint64 // sequence number of the last request
 	term  uint64 // highest term of any grant; never decreases
-	floor uint64 // lowest index to serve from, raised by grants and reports
+	floor uint64 // lowest state index that the node may serve from; raised by Grant and Report
 	lease Lease
 	sent  []sent // unanswered requests, oldest first
 }
 
 type sent struct {
 	seq uint64
-	at  Instant // read before the request was sent
+	at  Instant // local time just before the request was sent
 }
 
 // NewHolder returns a Holder that has no lease yet.
 func NewHolder(life Life) Holder { return Holder{life: life} }
 
-// Request returns the next request to send to the presumed leader. The request makes the same
-// promise as Report, so pass the position of the state that the node already serves from. The lease
-// will count from the now argument, so read that time before sending. The wall argument is the
-// node's wall clock in Unix nanoseconds.
+// Request returns the next lease request to send to the leader. The request doubles as a [Report],
+// so the first argument must be the log position that the node already serves from. The lease will
+// start at the now argument, so read that time before sending. The wall argument is the node's wall
+// clock in Unix nanoseconds.
 func (h *Holder) Request(at At, now Instant, wall int64) Request {
 	if len(h.sent) == maxSent {
 		h.sent = h.sent[1:]
@@ -44,8 +44,8 @@ func (h *Holder) Report(at At) Report {
 	return Report{Life: h.life, Index: at.Index}
 }
 
-// Grant accepts a lease, which counts from the time of the matching request. Errors:
-// ErrUnknownNonce, ErrLowerTerm, ErrLate.
+// Grant accepts a lease from the leader. The lease's duration is counted from when it was
+// requested. Errors: ErrUnknownNonce, ErrLowerTerm, ErrLate.
 func (h *Holder) Grant(g Grant, now Instant) error {
 	if g.Nonce.Life != h.life {
 		return ErrUnknownNonce
@@ -77,7 +77,7 @@ func (h *Holder) Drop() {
 	h.lease, h.sent = Lease{}, nil
 }
 
-// Lease returns the lease to publish.
+// Lease returns a copy of the current lease, for passing to Cell.Publish.
 func (h *Holder) Lease() Lease {
 	l := h.lease
 	l.min = h.floor

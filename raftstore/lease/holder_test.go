@@ -10,8 +10,8 @@ import (
 
 func at(d time.Duration) Instant { return Instant(100*time.Second + d) }
 
-// leased returns a Holder with life 7 and a lease requested at second 100, with term 3 and minimum
-// index 10.
+// leased returns a Holder whose Life is 7. Its lease was requested at second 100, and has term 3
+// and minimum index 10.
 func leased(t *testing.T) Holder {
 	t.Helper()
 	h := NewHolder(7)
@@ -64,8 +64,8 @@ func TestNoLeaseAtFirst(t *testing.T) {
 	}
 }
 
-// A goroutine that read the clock first and then paused would check the lease against an outdated
-// time.
+// Cell.Valid must load the lease before it reads the clock. Otherwise a goroutine that paused in
+// between would check the lease against an outdated time.
 func TestCellReadsTheClockAfterTheLease(t *testing.T) {
 	t.Parallel()
 	h := leased(t)
@@ -178,7 +178,7 @@ func TestHolderProperty(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := NewHolder(1)
 		now := at(0)
-		asked := map[uint64]Instant{} // seq → time, for every request
+		asked := map[uint64]Instant{} // request's sequence number → when it was sent
 		var until Instant
 		var term, least uint64
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {

@@ -14,7 +14,7 @@ type Lease struct {
 // Valid returns nil if the node may respond from the state at index. The caller must load the lease
 // first and read the time afterwards. Errors: ErrNoLease, ErrBehind.
 func (l *Lease) Valid(now Instant, index uint64) error {
-	// If now precedes the lease, the clock went backwards and cannot be trusted.
+	// A time before the lease's start means that the clock went backwards and cannot be trusted.
 	if l == nil || now < l.from || now >= l.until {
 		return ErrNoLease
 	}
@@ -36,8 +36,9 @@ func (l *Lease) Until() Instant { return l.until }
 // Cell publishes a Holder's lease to request goroutines. The zero Cell holds no lease.
 type Cell struct{ p atomic.Pointer[Lease] }
 
-// Publish makes l the current lease. Call it after every Holder method that can change the lease. A
-// Request or Report promises that older state is rejected, so publish before sending either.
+// Publish makes l the current lease. Call it after every Holder method that can change the lease.
+// Call it before sending a Request or Report, because those messages tell the leader that the
+// lease's new minimum index is already enforced.
 func (c *Cell) Publish(l Lease) { c.p.Store(&l) }
 
 // Load returns the last published lease, or the zero Lease. It never returns nil.
@@ -48,8 +49,8 @@ func (c *Cell) Load() *Lease {
 	return &Lease{}
 }
 
-// Valid checks the current lease, reading the clock after loading it. In the opposite order, a
-// goroutine that paused in between would check the lease against an outdated time.
+// Valid loads the current lease, then reads the clock, and calls [Lease.Valid]. If it read the
+// clock first, a goroutine that paused in between would check the lease against an outdated time.
 func (c *Cell) Valid(clock func() Instant, index uint64) error {
 	l := c.p.Load()
 	return l.Valid(clock(), index)

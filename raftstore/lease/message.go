@@ -1,8 +1,8 @@
 package lease
 
-// Life identifies one serving period of a node and must never repeat. The caller picks a random
-// value for each process start and each unseal, because the state may then restart from an older
-// snapshot.
+// Life is a random id that a node picks each time it starts or is unsealed. It must never repeat.
+// At those moments the node's state may go back to an older snapshot, so its earlier reports must
+// stop counting.
 type Life uint64
 
 // Nonce identifies one request. It is never reused.
@@ -11,10 +11,11 @@ type Nonce struct {
 	Seq  uint64
 }
 
-// At is the log position of one version of the state. Both fields must come from the same version.
+// At is a state's position in the raft log. Both fields must be read from the same version of the
+// state.
 type At struct {
-	Index   uint64 // last command applied
-	Barrier uint64 // last applied command that needs a revocation barrier; at most Index
+	Index   uint64 // index of the last applied command
+	Barrier uint64 // index of the last applied command that needs a revocation barrier; at most Index
 }
 
 // Request asks the leader for a lease. Like Report, it also carries the holder's state index.
@@ -24,9 +25,10 @@ type Request struct {
 	Wall  int64 // the holder's wall clock in Unix nanoseconds
 }
 
-// Report makes two promises to the leader, which hold for the rest of this Life. New client
-// requests see the state at Index or later. And if a command up to Index needs a revocation
-// barrier, Valid rejects every state that lacks the command.
+// Report tells the leader that a lease holder has applied the log up to Index. The holder makes two
+// promises, which last until its Life changes. First, new client requests see the state at Index or
+// later. Second, if a command up to Index needs a revocation barrier, Lease.Valid rejects every
+// state that lacks the command.
 type Report struct {
 	Life  Life
 	Index uint64
@@ -40,20 +42,21 @@ type Grant struct {
 	MinIndex uint64 // lowest index that the holder may serve from
 }
 
-// RoundNonce identifies one round of echoes. A term has only one leader, so the pair is unique.
+// RoundNonce identifies a [Round] by term and sequence number. The pair is unique, because a term
+// has only one leader.
 type RoundNonce struct {
 	Term uint64
 	Seq  uint64
 }
 
-// Round describes a round of echoes in progress.
+// Round is an attempt by the leader to confirm its leadership by asking the voters for their terms.
 type Round struct {
 	Nonce RoundNonce
 	Ask   []string // voters that have not answered yet, which may include the leader
 }
 
-// Echo is a voter's answer to a round: its current raft term. The voter must read the term after
-// the leader's request arrives. The term must be at least as high as that of any vote it has sent.
+// Echo is a voter's answer to a [Round]: its current raft term. The voter must read the term after
+// the leader's request arrives, and must not have voted in any later term.
 type Echo struct {
 	Round RoundNonce
 	Term  uint64

@@ -2,8 +2,9 @@ package lease
 
 import "encoding/binary"
 
-// encoder serializes everything that affects a world's future. Instants are relative to their
-// node's clock, so worlds that differ only in absolute time are equal.
+// encoder serializes a model state (a world), so that the search can recognize duplicates. Times
+// are encoded relative to their node's clock, so states that differ only in absolute time are
+// equal.
 type encoder struct {
 	b   []byte
 	now Instant

@@ -11,29 +11,29 @@ type kind uint8
 const (
 	doAsk       kind = iota // node a asks leader b for a lease
 	doDeliver               // message number a arrives
-	doBegin                 // leader a begins a round
-	doCommand               // leader a appends a barrier-class command
+	doBegin                 // leader a asks the voters to confirm its term
+	doCommand               // leader a appends a command that needs a revocation barrier
 	doChange                // leader a promotes or demotes node b
 	doReplicate             // leader a replicates its log to node b
 	doCommit                // leader a advances its commit index
 	doApply                 // node a applies up to its commit index
 	doElect                 // node a wins an election with the votes of the set b
 	doCrash                 // node a restarts from a snapshot at index b
-	doReport                // node a reports to leader b
+	doReport                // node a reports its applied index to leader b
 	doTake                  // node a starts a client request: checks the lease, reads the state
 	doAnswer                // node a rechecks the lease and responds to the client
-	doTick                  // clocks advance by steps[a] at rates[b]; if a is -1, to the next expiry
-	doDrop                  // node a drops its lease (walks only)
-	doRepeat                // message number a arrives and stays in the network (walks only)
+	doTick                  // time advances by steps[a] (to the next expiry if a is -1), with clock rates rates[b]
+	doDrop                  // node a drops its lease (only in random walks)
+	doRepeat                // message number a arrives and may arrive again (only in random walks)
 )
 
-// action is one step of a world.
+// action is one step of the model. The meaning of the operands a and b depends on the kind.
 type action struct {
 	kind kind
 	a, b int8
 }
 
-// actions lists every step that is possible and within the scope.
+// actions appends to out every step that is possible now and stays within the search bounds.
 func (w *world) actions(out []action) []action {
 	add := func(k kind, a, b int) { out = append(out, action{k, int8(a), int8(b)}) }
 	for i := range w.msgs {
@@ -98,7 +98,7 @@ func (w *world) leaderActions(i int, out []action) []action {
 		out = append(out, action{doBegin, int8(i), 0})
 	}
 	if n.term != n.grantor.leadership.Term {
-		return out // raft has stepped down, but the Grantor does not know
+		return out // the node is no longer raft's leader, although its Grantor still runs
 	}
 	if w.used.commands < w.commands && n.applied >= n.epoch {
 		out = append(out, action{doCommand, int8(i), 0})
@@ -165,8 +165,8 @@ func upToDate(a, b []entry) bool {
 	return x > y || x == y && len(a) >= len(b)
 }
 
-// do performs one step. An election is modeled as a single step. This hides no violation, because a
-// voter that voted earlier would only stop confirming the old leader sooner.
+// do performs one step. A whole election is a single step. Modeling each vote separately would find
+// no more violations: an early vote only makes the voter stop confirming the old leader sooner.
 func (w *world) do(a action) {
 	i := int(a.a)
 	switch a.kind {
@@ -220,13 +220,13 @@ func (w *world) do(a action) {
 	w.normalize()
 }
 
-// settle prunes most of the search. It immediately performs the steps for which a delay cannot
-// cause a violation.
+// settle shrinks the search by performing some steps immediately. Delaying these steps could not
+// reveal any further violation.
 //
 // A round starts as soon as a request arrives, and the voters read their terms as early as
-// possible. This is the worst case: terms only grow, so waiting could only turn a confirming echo
-// into one that deposes the leader. The leader also learns of commits at once, since a delay would
-// only postpone revocation barriers. Replacing a round remains a separate step.
+// possible. This is the worst case: terms only grow, so a later answer is less likely to confirm
+// the leader. The leader also learns of commits at once, since a delay would only postpone
+// revocation barriers. Replacing a round remains a separate step.
 func (w *world) settle() {
 	for i := range w.nodes {
 		n := &w.nodes[i]

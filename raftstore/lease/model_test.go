@@ -8,45 +8,45 @@ import "slices"
 
 // rules selects protocol rules to break. The zero value is the correct protocol.
 type rules struct {
-	noRound    bool // grant without a round of echoes
-	joinRound  bool // new requests join a running round
-	noSlack    bool // bookings last only as long as the lease
+	noRound    bool // the leader grants leases without confirming its term with the voters
+	joinRound  bool // a lease request relies on a confirmation round that began before it arrived
+	noSlack    bool // the leader allows no margin for clock drift in lease expiry
 	noWait     bool // a new leader does not wait for older leases
 	lowerTerms bool // a holder accepts grants from lower terms
 	once       bool // the lease is not rechecked before responding
-	staleMin   bool // grants require only the term's first command
-	selfEcho   bool // the leader counts itself without reading its term
-	anyLife    bool // a report counts for all lives of its sender
-	noFloor    bool // a report does not affect requests in progress
+	staleMin   bool // a lease's minimum index stays at the term's first command
+	selfEcho   bool // the leader counts itself toward the majority without rechecking its term
+	anyLife    bool // a node's reported index still counts after the node restarts
+	noFloor    bool // reporting an index does not stop client requests that hold older state
 	laterTerm  bool // a deposed leader finishes its successor's barriers
 	noEpoch    bool // a leader grants before its term's first command is applied
-	anyEcho    bool // echoes of earlier rounds count
+	anyEcho    bool // voters' answers to earlier rounds count for the current round
 	keepLease  bool // a sole member keeps the lease from its previous term
 	oldVoters  bool // rounds use the voters from the time of the election
 }
 
-// scope bounds a world: how many nodes, and how often each event may happen.
+// scope holds the bounds of a search: the number of nodes, and how often each event may happen.
 type scope struct {
 	name      string
 	voters    int
 	nodes     int
-	asks      int   // lease requests per node
-	elections int   // not counting the first
-	commands  int   // commands that need a revocation barrier, besides each leader's first
-	changes   int   // promotions and demotions
-	crashes   int   // restarts
-	ticks     int   // clock advances
-	slots     bool  // model client requests too
-	reports   bool  // model standalone reports too
+	asks      int   // maximum number of lease requests per node
+	elections int   // maximum number of elections after the initial one
+	commands  int   // maximum number of commands, not counting the first of each term
+	changes   int   // maximum number of promotions and demotions
+	crashes   int   // maximum number of node restarts
+	ticks     int   // maximum number of times that the clocks advance
+	slots     bool  // whether to model client requests
+	reports   bool  // whether nodes also report their index outside of lease requests
 	steps     []int // possible clock advances, in tenths of a second
 	rates     [][]int
 	only      []int // nodes that request leases; nil means all
 	targets   []int // nodes that receive requests; nil means all
 	elects    []int // nodes that can be elected; nil means all voters
-	early     bool  // requests may go to nodes that are not the leader yet
-	alone     bool  // leaders call Open with alone set
-	free      bool  // do not prune: skip world.settle and keep obsolete messages
-	wide      bool  // too large to search exhaustively in a normal run
+	early     bool  // whether lease requests may go to nodes that are not the leader yet
+	alone     bool  // the alone argument that leaders pass to Grantor.Open
+	free      bool  // whether to disable pruning (world.settle and the removal of obsolete messages)
+	wide      bool  // whether the scope is too large to search exhaustively in a normal run
 }
 
 const (
@@ -76,25 +76,25 @@ type msg struct {
 
 type node struct {
 	clock   Instant
-	term    uint64  // raft term; persistent
-	log     []entry // persistent; log[i] has index i+1
+	term    uint64  // raft term; survives a crash
+	log     []entry // raft log; survives a crash; log[i] has index i+1
 	commit  int     // commit index
 	applied int
 	lives   int
-	told    int // highest index reported directly
+	told    int // highest index that the node has sent in a Report message
 	peak    uint64
 	holder  Holder
-	leads   bool // has a Grantor; may be true on several nodes
+	leads   bool // whether the node acts as a leader; may be true on several nodes at once
 	epoch   int
-	voters  uint64 // voters at the time of its election
+	voters  uint64 // bit set of the voters when this node was elected
 	grantor Grantor
 	match   []int // as leader: each follower's match index
 	asked   int
 	slot    int    // state index seen by the client request in progress, or -1
-	views   uint64 // bit set of all state indexes since the last restart
+	views   uint64 // bit i is set if the node's state has been at index i since the last restart
 }
 
-// entry is a log entry and the voter configuration in effect from it on.
+// entry is a raft log entry. It includes the set of voters as of that entry.
 type entry struct {
 	term   uint64
 	voters uint64 // bit set of nodes
@@ -107,7 +107,7 @@ type world struct {
 	rules
 	nodes    []node
 	msgs     []msg
-	returned int // highest command whose barrier was done
+	returned int // highest log index whose revocation barrier has finished
 	used     struct{ elections, commands, changes, crashes, ticks int }
 	bad      string // the violated invariant, if any
 }
@@ -116,8 +116,8 @@ func ids(n int) []string { return []string{"a", "b", "c", "d", "e"}[:n] }
 
 func number(id string) int { return int(id[0] - 'a') }
 
-// newWorld returns a world in which node a has long been the leader and all nodes have applied its
-// first command.
+// newWorld returns the model's initial state. Node "a" has long been the leader, and all nodes have
+// applied its first command.
 func newWorld(s *scope, r rules) *world {
 	w := &world{scope: s, rules: r, returned: 1}
 	for i := range s.nodes {
@@ -188,7 +188,7 @@ func (w *world) normalize() {
 		}
 	}
 	if w.free {
-		w.msgs = w.msgs[max(len(w.msgs)-40, 0):] // the oldest are lost
+		w.msgs = w.msgs[max(len(w.msgs)-40, 0):] // the network drops all but the newest 40 messages
 		return
 	}
 	w.msgs = slices.DeleteFunc(w.msgs, w.obsolete)

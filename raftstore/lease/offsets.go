@@ -26,9 +26,9 @@ func (g *Grantor) noteOffset(node string, theirs int64, now Instant, ours int64)
 	}
 }
 
-// Offsets returns how far each voter's wall clock was ahead of the leader's, for the voters that
-// requested a lease in the last five seconds. That includes the leader, with an offset near zero,
-// if it requests leases too.
+// Offsets returns how far each voter's wall clock was ahead of the leader's. It covers only voters
+// that requested a lease in the last five seconds. The leader itself may be among them, with an
+// offset near zero.
 func (g *Grantor) Offsets(voters []string, now Instant) []time.Duration {
 	var offsets []time.Duration
 	for _, o := range g.offsets {
@@ -43,7 +43,8 @@ func (g *Grantor) Offsets(voters []string, now Instant) []time.Duration {
 func (g *Grantor) ForgetOffsets() { g.offsets = nil }
 
 // Agree reports whether a majority of the voters have clock offsets within the given distance of
-// each other. If so, the median lies in that majority's range, whatever the missing offsets are.
+// each other. If so, the voters that have not reported cannot move the median outside that
+// majority's range.
 func Agree(offsets []time.Duration, voters int, within time.Duration) bool {
 	majority := voters/2 + 1
 	s := slices.Clone(offsets)

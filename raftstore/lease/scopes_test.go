@@ -39,7 +39,7 @@ func scopes() []scope {
 	}
 }
 
-// wider returns variants of s for the long run, each with one bound relaxed.
+// wider returns variants of s that each relax one bound. They take longer to search.
 func wider(s scope) []scope {
 	later, asks, elections, crashes, others := s, s, s, s, s
 	later.name, later.ticks = s.name+", later", s.ticks+1
@@ -50,13 +50,13 @@ func wider(s scope) []scope {
 	return []scope{later, asks, elections, crashes, others}
 }
 
-// TestExplore checks every world in each scope. In a scope that is too large it checks the worlds
-// closest to the start.
+// TestExplore checks every reachable model state within each set of bounds. If there are too many
+// states, it checks those that take the fewest steps to reach.
 func TestExplore(t *testing.T) {
 	t.Parallel()
 	for _, s := range scopes() {
 		t.Run(s.name, func(t *testing.T) {
-			if !long() { // long searches need too much memory to run side by side
+			if !long() { // only short searches run in parallel; long ones need too much memory
 				t.Parallel()
 			}
 			limit, rates := 100_000, worst(s.nodes)
@@ -64,7 +64,7 @@ func TestExplore(t *testing.T) {
 				limit, rates = 500_000, allRates(s.nodes)
 			} else if testing.Short() {
 				limit = 3_000
-			} else if raceEnabled { // the race detector finds nothing in a sequential search
+			} else if raceEnabled { // search less: the race detector is slow and finds nothing in sequential code
 				limit = 10_000
 			}
 			for _, r := range rates {
@@ -84,7 +84,8 @@ func TestExplore(t *testing.T) {
 	}
 }
 
-// TestExploreFurther checks the worlds closest to the start in wider scopes.
+// TestExploreFurther repeats the search with relaxed bounds. It checks the model states that take
+// the fewest steps to reach.
 func TestExploreFurther(t *testing.T) {
 	if !long() {
 		t.Skip("takes minutes; SIGNET_TEST_LONG=1 runs it")
@@ -103,8 +104,8 @@ func TestExploreFurther(t *testing.T) {
 	}
 }
 
-// worst returns the worst-case rates: fast for the leaders and slow for the last node, which
-// requests leases.
+// worst returns the worst-case clock rates. The last node, which requests leases, is slow, and the
+// leaders are fast.
 func worst(n int) [][]int {
 	rates := make([]int, n)
 	for i := range rates {

@@ -9,8 +9,8 @@ import (
 // leader's clock runs 10% faster than the holder's.
 const (
 	// Duration is how long a lease lasts on the holder's clock, counted from just before the
-	// request. All nodes must use the same value, and stored.RetirementLag depends on it, so a
-	// change needs a new feature level.
+	// request. Changing it needs a new cluster feature level, because all nodes must use the same
+	// value. The constant stored.RetirementLag also depends on it.
 	Duration = 2 * time.Second
 
 	// Booking is how long the leader assumes that a lease lasts, counted on its own clock from the
@@ -20,8 +20,8 @@ const (
 	// Renewal is the interval between a holder's requests.
 	Renewal = 500 * time.Millisecond
 
-	// RoundTimeout is how long a round of echoes may delay newer requests before another round can
-	// replace it.
+	// RoundTimeout is how long the leader waits for the voters to confirm its term before it may
+	// start a new [Round].
 	RoundTimeout = time.Second
 )
 

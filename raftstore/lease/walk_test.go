@@ -8,13 +8,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-// walker takes random steps without pruning: messages arrive late, twice or after they became
+// walker drives the model with random steps. Messages may arrive late, twice or after they became
 // obsolete, and clock rates keep changing.
 type walker struct {
 	pick  func(n int) int // returns a number in [0, n)
 	lines []string
-	done  int // barriers finished
-	taken int // leases acquired
+	done  int // number of revocation barriers that finished
+	taken int // number of leases that nodes acquired
 }
 
 func (k *walker) walk(r rules, steps int) string {
@@ -47,8 +47,8 @@ func (k *walker) walk(r rules, steps int) string {
 	return ""
 }
 
-// next picks the kind of step first, so that rare kinds are not crowded out. It favors deliveries,
-// mostly of recent messages, and seldom picks crashes or elections.
+// next picks a random step. It chooses the kind of step first, so that rare kinds are not crowded
+// out. It favors deliveries, mostly of recent messages, and seldom picks crashes or elections.
 func (k *walker) next(w *world) action {
 	kinds := map[kind][]action{}
 	var order []kind

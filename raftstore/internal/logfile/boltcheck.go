@@ -15,12 +15,12 @@ import (
 const (
 	boltMagic      = 0xED0CDAED
 	boltVersion    = 2
-	boltNoFreelist = ^uint64(0) // free list page id if the list is not stored
+	boltNoFreelist = ^uint64(0) // page id that means "no free list is stored"
 
-	boltHeaderSize  = 16 // page: id 8, kind 2, count 2, overflow 4
-	boltElementSize = 16 // leaf: flags 4, position 4, key size 4, value size 4; branch: position 4, key size 4, page 8
-	boltMetaSize    = 64 // magic 4, version 4, page size 4, flags 4, root 8, sequence 8, free list 8, pages 8, transaction 8, FNV-64a of these 8
-	boltBucketSize  = 16 // root page 8, sequence 8; if the root page is 0, an inline page follows
+	boltHeaderSize  = 16 // page header, in bytes: id 8, kind 2, count 2, overflow 4
+	boltElementSize = 16 // leaf element, in bytes: flags 4, position 4, key size 4, value size 4; branch: position 4, key size 4, page 8
+	boltMetaSize    = 64 // meta fields, in bytes: magic 4, version 4, page size 4, flags 4, root 8, sequence 8, free list 8, pages 8, transaction 8, FNV-64a checksum 8
+	boltBucketSize  = 16 // bucket header, in bytes: root page 8, sequence 8; if the root page is 0, an inline page follows
 
 	boltBranch = 1
 	boltLeaf   = 2
@@ -35,7 +35,7 @@ const (
 type boltCheck struct {
 	file     io.ReaderAt
 	pageSize int64
-	pages    uint64              // page count, used or free; all ids are below it
+	pages    uint64              // number of pages, used or free; every page id must be lower
 	seen     map[uint64]struct{} // pages already visited
 	visit    func(bucket string, key, value []byte) error
 
@@ -126,7 +126,8 @@ func (c *boltCheck) meta(offset int64) (m boltMeta, err error) {
 	return m, nil
 }
 
-// bucketRoot walks a bucket, given its value in the root bucket.
+// bucketRoot walks one bucket. The value argument is that bucket's header, as stored in the root
+// bucket.
 func (c *boltCheck) bucketRoot(value []byte) error {
 	if len(value) < boltBucketSize {
 		return errors.New("truncated header")
@@ -159,7 +160,7 @@ func (c *boltCheck) page(id uint64, min []byte, flags uint32) error {
 	if err != nil {
 		return fmt.Errorf("page %d: %w", id, err)
 	}
-	// bbolt never allocates more pages than the content needs.
+	// bbolt never allocates more pages than the content needs, so a spare page indicates damage.
 	if int64(end) <= int64(len(buf))-c.pageSize {
 		return fmt.Errorf("page %d: longer than its content", id)
 	}
@@ -231,7 +232,7 @@ type boltElements struct {
 
 type boltElement struct {
 	flags      uint32
-	child      uint64 // branch elements only
+	child      uint64 // id of the child page; set only for branch elements
 	key, value []byte
 }
 
@@ -248,7 +249,7 @@ func parseElements(buf []byte) (p boltElements, end int, err error) {
 	if end > len(buf) || p.kind == boltBranch && count == 0 {
 		return p, 0, fmt.Errorf("%d elements do not fit", count)
 	}
-	// The checks below cannot distinguish a zeroed count from an empty page.
+	// If damage has zeroed the element count, the checks below would accept the page as empty.
 	if count == 0 && len(bytes.TrimRight(buf[end:], "\x00")) > 0 {
 		return p, 0, errors.New("element count is zero but the page is not empty")
 	}

@@ -81,13 +81,13 @@ func TestEveryFlippedBitIsNoticed(t *testing.T) {
 	var offsets []int
 	rng := rand.New(rand.NewPCG(1, 2))
 	for page := 0; page < len(file); page += os.Getpagesize() {
-		file[page+8] ^= 0x80 // the page type
+		file[page+8] ^= 0x80 // damage the page type to find out whether the page is in use
 		_, err := dump(file)
 		file[page+8] ^= 0x80
 		if page >= 2*os.Getpagesize() && err == nil {
-			continue // not in use
+			continue // the damage went unnoticed, so the page is not in use
 		}
-		for at := range 96 { // header and element table
+		for at := range 96 { // cover the page header and the start of the element table
 			offsets = append(offsets, page+at)
 		}
 		for range 60 {
@@ -136,11 +136,11 @@ func TestSoundFilesPass(t *testing.T) {
 				batch = append(batch, &raft.Log{Index: last, Term: last / 100, Data: make([]byte, size)})
 			}
 			err = r.StoreLogs(batch)
-		case n < 8 && last >= first: // compaction, sometimes of the whole log
+		case n < 8 && last >= first: // delete a prefix or the whole log, as compaction does
 			to := first + rng.Uint64N(last-first+1)
 			err = r.DeleteRange(first, to)
 			first = to + 1
-		case n < 9 && last >= first: // a conflicting suffix
+		case n < 9 && last >= first: // delete a suffix, as raft does after a conflict
 			from := first + rng.Uint64N(last-first+1)
 			err = r.DeleteRange(from, last)
 			last = from - 1
@@ -166,7 +166,8 @@ func TestSoundFilesPass(t *testing.T) {
 	}
 }
 
-// aSmallLogFile returns a compact fuzzing seed: 1 KiB pages, truncated after the last one in use.
+// aSmallLogFile returns a small log file to seed the fuzzer. It has 1 KiB pages and ends after the
+// last page in use.
 func aSmallLogFile(t testing.TB) []byte {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), logFile)

@@ -11,21 +11,21 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// sumSize is the length in bytes of a checksum, a truncated SHA-256. Checksums detect corruption,
-// not tampering; proposers authenticate the contents of their entries.
+// sumSize is the length in bytes of a checksum, a truncated SHA-256. Checksums detect corruption
+// only. Detecting tampering is up to the code that proposes the entries.
 const sumSize = 16
 
 // Summary describes the entries in a log file.
 type Summary struct {
-	RunStart uint64 // first index after the last gap; 0 if the log is empty
+	RunStart uint64 // index from which the entries are contiguous up to Last; 0 if the log is empty
 	Last     uint64 // last index; 0 if the log is empty
 	lastTerm uint64
 	entries  int64
 	bytes    int64 // total size of the entries' data
 }
 
-// BytesAfter estimates the total size of the entries after index, assuming equal sizes. It excludes
-// earlier entries, which the log may keep for followers or may not have compacted yet.
+// BytesAfter estimates the total size of the log entries after index. It assumes that all entries
+// have the same size.
 func (s Summary) BytesAfter(index uint64) int64 {
 	if s.Last <= index {
 		return 0
@@ -62,7 +62,7 @@ func Check(path string) (summary Summary, err error) {
 // recordCheck verifies records, which it must receive in key order.
 type recordCheck struct {
 	Summary
-	handle codec.MsgpackHandle // caches type information
+	handle codec.MsgpackHandle // reused for all records, because it caches type information
 }
 
 // record verifies one record and adds it to the summary.
@@ -103,8 +103,8 @@ func (s *Summary) CheckContinues(index uint64) error {
 	return nil
 }
 
-// EntrySum returns the checksum of every field of l that raft acts on. It is stored in
-// l.Extensions, which raft reserves for middleware.
+// EntrySum returns a checksum over the fields of l that affect raft's behavior. The checksum is
+// stored in l.Extensions, which raft reserves for middleware.
 func EntrySum(l *raft.Log) []byte {
 	h := sha256.New()
 	var head [17]byte

@@ -13,13 +13,13 @@ type DB = raftboltdb.BoltStore
 // ErrKeyNotFound is returned for a key that is not in the stable store.
 var ErrKeyNotFound = raftboltdb.ErrKeyNotFound
 
-// Open opens the log file at path, creating it if necessary. Every transaction is synced. The
-// free list is rebuilt from the pages in use rather than stored, because a damaged one could mark
-// a live page as free.
+// Open opens the log file at path, creating it if necessary. Every transaction is synced. bbolt's
+// list of free pages is rebuilt at each open instead of being stored, because a damaged list could
+// mark a live page as free.
 func Open(path string) (*DB, error) {
 	return raftboltdb.New(raftboltdb.Options{
 		Path:                    path,
-		MsgpackUseNewTimeFormat: true, // the format of existing files
+		MsgpackUseNewTimeFormat: true, // existing log files use this time format
 		BoltOptions: &bbolt.Options{
 			Timeout:        time.Second,
 			NoFreelistSync: true,

@@ -51,7 +51,7 @@ func TestWhatIsReadFromTheLogIsItsOwn(t *testing.T) {
 	if err := errors.Join(err, b.GetLog(1, &l), b.DeleteRange(1, 1), b.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(l.Data, data) || !bytes.Equal(value, data) { // faults if they point into the mmap
+	if !bytes.Equal(l.Data, data) || !bytes.Equal(value, data) { // this comparison faults if the slices point into bbolt's mmap
 		t.Error("a returned value changed with the file")
 	}
 }

@@ -20,8 +20,9 @@ func TestTheLogIsCheckedAsItIsOnDisk(t *testing.T) {
 	f, err := os.Open(path)
 	must(t, err)
 	defer f.Close()
-	// Decide by a majority of runs: the thread may also page in the test binary, and the kernel may
-	// keep a busy page cached.
+	// readsDisk reports whether the given function reads from disk in most of several runs. A
+	// single run is unreliable: the thread may page in the test binary, or the kernel may keep a
+	// page cached.
 	readsDisk := func(read func() error) bool {
 		const runs = 9
 		counted := 0
@@ -36,7 +37,8 @@ func TestTheLogIsCheckedAsItIsOnDisk(t *testing.T) {
 		}
 		return counted > runs/2
 	}
-	// tmpfs, ZFS and some sandboxes count no reads; there the check only has to succeed.
+	// tmpfs, ZFS and some sandboxes do not count disk reads. On those, the test only requires that
+	// Check succeeds.
 	countable := readsDisk(func() error {
 		_ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED)
 		_, err := os.ReadFile(path)
