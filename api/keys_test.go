@@ -189,7 +189,7 @@ func TestAnHMACKeyWithoutASizeSaysWhichItHas(t *testing.T) {
 	}
 }
 
-// Clients match on Vault's wording of these errors.
+// These errors must begin with Vault's wording, because clients recognize them by their text.
 func TestErrorsBeginAsVaults(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

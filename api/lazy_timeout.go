@@ -9,11 +9,11 @@ import (
 // lazyTimeoutContext is like context.WithTimeout, but creates its timer on the first call to Done.
 // Most operations only read the deadline and never wait.
 type lazyTimeoutContext struct {
-	parent context.Context // canceled by net/http on disconnect, or when the handler returns
+	parent context.Context // the request's context; canceled on disconnect or when the handler returns
 	until  time.Time
 
 	mu     sync.Mutex
-	timed  context.Context // nil until Done is called
+	timed  context.Context // child of parent that owns the timer; nil until Done is called
 	cancel context.CancelFunc
 }
 
@@ -63,8 +63,8 @@ func (p *lazyTimeoutContext) Err() error {
 	return nil
 }
 
-// Value delegates to the timed context if it exists, because package context uses Value to find the
-// cancelable parent of a new child.
+// Value delegates to p.timed once that exists. The context package relies on this: when it derives
+// a child context, it calls Value to find the cancelable parent.
 func (p *lazyTimeoutContext) Value(key any) any {
 	p.mu.Lock()
 	timed := p.timed

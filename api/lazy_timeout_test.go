@@ -86,7 +86,7 @@ func TestPatienceHandsOn(t *testing.T) {
 	if free.Err() != nil || free.Done() != nil {
 		t.Error("the detached context was canceled")
 	}
-	newLazyTimeoutContext(parent, time.Hour).end() // safe without a timer
+	newLazyTimeoutContext(parent, time.Hour).end() // end must work even if no timer was created
 }
 
 func BenchmarkPatience(b *testing.B) {

@@ -15,9 +15,9 @@ import (
 // unrouted is the operation label for requests refused before routing.
 const unrouted = "unrouted"
 
-// Outcome labels for failures whose responses carry no error code. The last two mean that
-// jwt/authorize rejected an end user's token. A problem with the gateway's own token is counted
-// under its usual error code.
+// Metric labels for failures whose responses carry no error code. The last two mean that the
+// jwt/authorize route rejected an end user's JWT. If the calling gateway fails to authenticate
+// itself, the label is the usual error code.
 const (
 	outcomeAborted           wire.Code = "aborted"
 	outcomeUnauthorized      wire.Code = "unauthorized"
@@ -44,7 +44,7 @@ func newMetrics(cfg Config) *metrics {
 		}, []string{"operation"}),
 	}
 	public, private := cfg.Service.Collectors()
-	if expiry := cfg.CertificateExpiry; expiry != nil { // public, because every TLS handshake reveals it
+	if expiry := cfg.CertificateExpiry; expiry != nil { // the expiry is no secret: every TLS handshake reveals it
 		public = append(public, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "signet_tls_certificate_expiry_timestamp_seconds", Help: "Earliest expiry in the certificate chain that the API serves.",
 		}, func() float64 { return float64(expiry().Unix()) }))
@@ -68,8 +68,8 @@ func newMetrics(cfg Config) *metrics {
 // observeFunc counts one request; code is "" for a success.
 type observeFunc func(d time.Duration, code wire.Code)
 
-// observer returns the observeFunc for an operation. It resolves the success counter in advance,
-// because the label lookup would double the cost.
+// observer returns the observeFunc for an operation. It looks up the success counter once, because
+// a lookup per request would double the cost of counting.
 func (m *metrics) observer(operation string) observeFunc {
 	ok, duration := m.requests.WithLabelValues(operation, ""), m.durations.WithLabelValues(operation)
 	return func(d time.Duration, code wire.Code) {
@@ -82,8 +82,9 @@ func (m *metrics) observer(operation string) observeFunc {
 	}
 }
 
-// serveMetrics requires a token with read on sys/metrics, unless PublicMetrics is set. A sealed
-// node cannot check tokens, so it serves a reduced set to anyone.
+// serveMetrics serves the Prometheus metrics. Unless PublicMetrics is set, the caller needs the
+// read capability on sys/metrics. A sealed node cannot check tokens, so it serves a reduced set to
+// anyone.
 func serveMetrics(rq *request) error {
 	m := rq.s.metrics
 	if rq.s.kms.Sealing.Sealed() {

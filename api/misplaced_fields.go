@@ -17,7 +17,7 @@ import (
 // A known field has no effect if it is sent in the wrong part of the request. The response points
 // this out, so that the client does not assume the field was applied.
 
-// warnOfQuery warns about body fields that a POST or PUT sent in the query.
+// warnOfQuery adds a warning if the query of a POST or PUT has fields that belong in the body.
 func (rq *request) warnOfQuery(in any) {
 	if rq.r.URL.RawQuery == "" || rq.r.Method != http.MethodPost && rq.r.Method != http.MethodPut {
 		return
@@ -48,7 +48,7 @@ func (rq *request) refuseInBody(names ...string) error {
 	}
 	defer rq.releaseBody(b)
 	var fields map[string]jsontext.Value
-	notJSON := json.Unmarshal(b.buf, &fields, lenient) != nil // a form, or JSON whose quotes a shell removed
+	notJSON := json.Unmarshal(b.buf, &fields, lenient) != nil // true for a form, or for JSON that lost its quotes
 	for _, name := range names {
 		inBody := fields[name] != nil || notJSON && bytes.Contains(b.buf, []byte(name))
 		if inBody && !rq.r.URL.Query().Has(name) {

@@ -93,7 +93,7 @@ func TestTheGracePeriodOfAMount(t *testing.T) {
 	if got := ask(t, s, "GET", config, "", 200); got["deletion_grace_period"] != 0.0 {
 		t.Errorf("read back: %v", got)
 	}
-	ask(t, s, "DELETE", "transit/keys/k", "", 204) // already deleted, so it keeps its original grace period
+	ask(t, s, "DELETE", "transit/keys/k", "", 204) // a second delete keeps the key's original grace period
 	ask(t, s, "POST", "transit/keys/k/undelete", "", 200)
 	ask(t, s, "DELETE", "transit/keys/k", "", 204)
 	remake(200)
@@ -118,8 +118,8 @@ func TestTheGracePeriodOfAMount(t *testing.T) {
 			t.Errorf("%s: %d %s", body, w.Code, w.Body)
 		}
 	}
-	// Shortening requires sudo even if the new period is longer than the default. This holds for
-	// the mount's setting and for ?grace= on a single key.
+	// Shortening the grace period requires sudo even if the result is still longer than the
+	// default. This applies both to the mount's setting and to ?grace= when one key is deleted.
 	ask(t, s, "POST", config, `{"deletion_grace_period":"240h"}`, 200)
 	if w := do(s, "POST", "/v1/"+config, made.Auth.Client_token, `{"deletion_grace_period":"200h"}`); w.Code != 403 {
 		t.Errorf("shortened without sudo: %d %s", w.Code, w.Body)
@@ -135,7 +135,8 @@ func TestTheGracePeriodOfAMount(t *testing.T) {
 	ask(t, s, "POST", "transit/keys/kept/undelete", "", 200)
 }
 
-// An issuer's key belongs to the mount, so the mount's longer grace period protects it too.
+// A JWT issuer's key lives in the transit mount, so the mount's deletion grace period applies to it
+// too.
 func TestTheGracePeriodOfAMountHoldsForIssuers(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -200,7 +201,7 @@ func TestFormsAreReadOnVaultsPaths(t *testing.T) {
 		{"auth/token/create", form, "policies=a&policies=b", 200, `"token_policies":["a","b","default"]`},
 		{"transit/sign/k", form, "input=%zz", 400, "the body is not a form"},
 		{"transit/sign/k", "text/plain", "input=aGk=", 400, "not a JSON object"},
-		{"sys/policies/check", form, "path=x", 400, "not a JSON object"}, // Signet's own paths take no forms
+		{"sys/policies/check", form, "path=x", 400, "not a JSON object"}, // Signet-only routes refuse form-encoded bodies
 	} {
 		if w := post(c.path, c.contentType, c.body); w.Code != c.status || !strings.Contains(w.Body.String(), c.want) {
 			t.Errorf("%s %q: %d %s", c.path, c.body, w.Code, w.Body)

@@ -87,7 +87,7 @@ func basicCredentials(text string) (id, secret string, err error) {
 type oauthError struct {
 	Error       string    `json:"error"`
 	Description string    `json:"error_description,omitzero"`
-	Errors      []string  `json:"errors"` // Signet's standard error fields start here
+	Errors      []string  `json:"errors"` // this field and the next two are Signet's usual error fields
 	Code        wire.Code `json:"code"`
 	RequestID   string    `json:"request_id"`
 }

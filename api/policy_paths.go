@@ -16,7 +16,7 @@ const keyMount = "transit"
 func (t *router) serves(rule string) bool {
 	rest, glob := strings.CutSuffix(rule, "*")
 	if auth.PolicyPath(rest) != rest {
-		return false // request paths have their policy name lower-cased, so this rule can never match
+		return false // policy names in request paths are lower-cased, so a rule with upper case there never matches
 	}
 	words := strings.Split(rest, "/")
 	if last := len(words) - 1; !glob && words[last] == "" {
@@ -48,7 +48,7 @@ func (p *pattern) matchesRule(words []string, glob bool) bool {
 	for i, word := range words {
 		begins := glob && i == len(words)-1
 		if i == len(segments) {
-			return begins && word == "" // "path/*" covers a LIST of path
+			return begins && word == "" // the rule "x/*" also matches a LIST request for x
 		}
 		segment := segments[i]
 		if i == 0 && isVariable(segment) {

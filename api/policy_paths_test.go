@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A rule is reported as unserved only if no request path can match it.
+// router.serves must return false for a policy rule only if no request path can match the rule.
 func TestRulesForPathsThatNothingServes(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

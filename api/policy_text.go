@@ -12,16 +12,16 @@ import (
 	"github.com/signet-kms/signet/kms/auth"
 )
 
-// escapedRule matches a path rule that follows a backslash and an "n" instead of a real line break.
-// If such a policy parses, the rule is part of a comment and has no effect.
+// escapedRule matches a path rule that is preceded by an escaped line break instead of a real one.
+// Such a policy parses only if the rule has ended up inside a comment, where it has no effect.
 var escapedRule = regexp.MustCompile(`\\n(?:\\t|[ \t])*path[ \t]*\\?"`)
 
 // policyText extracts the policy text from the value a client sent. Like Vault, it accepts base64.
 // It also accepts the common output of tools: a JSON string, a JSON object with a policy field, or
 // text whose line breaks are still escaped.
 //
-// None of these forms defines any rule as it stands, so decoding them cannot alter a working
-// policy.
+// Decoding cannot alter a working policy, because none of these forms would yield a rule if it were
+// parsed directly.
 func policyText(sent string) string {
 	text := strings.TrimSpace(sent)
 	if raw, err := base64.StdEncoding.DecodeString(text); err == nil && len(raw) > 0 {
@@ -30,7 +30,7 @@ func policyText(sent string) string {
 		}
 	}
 	var printed struct {
-		Path   any // set if the object is a JSON policy instead of a wrapper
+		Path   any // non-nil if the object is itself a policy in JSON syntax
 		Policy string
 		Data   struct{ Policy string }
 	}

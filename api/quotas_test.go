@@ -56,7 +56,8 @@ func TestQuotaBodies(t *testing.T) {
 	}
 }
 
-// from sends a request from the address remote. headers are name and value pairs.
+// from sends a request that appears to come from the given remote address. The headers are
+// alternating names and values.
 func from(s *Server, remote, method, target, body string, headers ...string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(method, target, strings.NewReader(body))
 	r.RemoteAddr = remote
@@ -136,7 +137,8 @@ func TestOverTheLimitOfASource(t *testing.T) {
 	}
 }
 
-// A per-token limit counts only valid tokens, covers metrics, and applies before the body is read.
+// A per-token rate limit counts only requests with a valid token. It also applies to the metrics
+// route, and is enforced before the body is read.
 func TestOverTheLimitOfAToken(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -169,8 +171,8 @@ func TestOverTheLimitOfAToken(t *testing.T) {
 	}
 }
 
-// When a request is refused, the connection stays open if the body is short and is closed if the
-// body is long. To keep a connection open, net/http has to read the body before responding.
+// Refusing a request with a long body closes the connection, because net/http would otherwise have
+// to read the whole body first. With a short body, the connection stays open.
 func TestLongBodiesEndTheConnection(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -186,7 +188,7 @@ func TestLongBodiesEndTheConnection(t *testing.T) {
 	}
 }
 
-// The throttle on wrong shares also sets Retry-After.
+// A client that is throttled for sending wrong unseal shares gets a Retry-After header.
 func TestWrongSharesSayWhen(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -212,8 +214,9 @@ func TestAQuotaIsWrittenOnce(t *testing.T) {
 	}
 }
 
-// isRemainder reports whether retryAfter, in seconds, could be the time left in a rate-limit
-// interval. The interval started at some point between the time in began and now.
+// isRemainder reports whether retryAfter, in seconds, is a plausible wait for the end of a
+// rate-limit interval. The last argument is the earliest time at which the interval can have
+// started.
 func isRemainder(retryAfter string, interval time.Duration, began time.Time) bool {
 	seconds, err := strconv.Atoi(retryAfter)
 	left := time.Duration(seconds) * time.Second

@@ -53,7 +53,7 @@ func TestTheLastPartOfALongAnswerIsConfirmed(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	token := childToken(t, s, `{}`)
-	r := httptest.NewRequest("POST", "/v1/transit/random/90000", nil) // two chunks
+	r := httptest.NewRequest("POST", "/v1/transit/random/90000", nil) // the response is sent in two chunks
 	r.Header.Set(wire.HeaderToken, token)
 	w := stalledWriter{httptest.NewRecorder(), func() { do(s, "POST", "/v1/auth/token/revoke-self", token, "") }}
 	defer func() {
@@ -64,8 +64,8 @@ func TestTheLastPartOfALongAnswerIsConfirmed(t *testing.T) {
 	s.ServeHTTP(w, r)
 }
 
-// If the caller's token is used up while the form is arriving, the status must be 401. An OAuth
-// client gets a new token after a 401, but gives up after a 403.
+// If the caller's token runs out of uses while the request body is still arriving, the status must
+// be 401. An OAuth client gets a new token after a 401, but gives up after a 403.
 func TestAFormWhoseTokenIsUsedUpMeanwhile(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

@@ -143,7 +143,7 @@ func (s *source) route(out *strings.Builder, r *route, handler string) {
 		case "KeyInfo", "transit.KeyInfo":
 			response = "wire.KeyData"
 		case "issued":
-			response = "wire.Auth" // in the auth block, as in Vault
+			response = "wire.Auth" // as in Vault, the token is in the response's "auth" field
 		}
 		table("response", s.members(response))
 	}

@@ -16,9 +16,9 @@ import (
 
 // Limits that protect against clients that read large responses slowly.
 const (
-	largeResponse     = 64 << 10         // bytes; longer responses count against the memory budget
+	largeResponse     = 64 << 10         // responses over this many bytes count against the memory budget
 	largeResponseTime = 10 * time.Second // base time allowed for writing a large response
-	minReadRate       = 256 << 10        // a response gets one more second for each multiple of this size, in bytes
+	minReadRate       = 256 << 10        // bytes per second; size/minReadRate is added to largeResponseTime
 )
 
 // mayWithhold reports whether the response may be dropped, for example for lack of memory. That is
@@ -45,7 +45,7 @@ func (rq *request) reply(out any) {
 		}
 		rq.writeHeader(http.StatusNoContent)
 	case transit.KeyInfo:
-		if rq.route.own { // on Signet's own paths, rq.enveloped may add fields to the data (see withEffect)
+		if rq.route.own { // a Signet-only route, where rq.enveloped may add fields to the response
 			rq.write(status, rq.enveloped(jsontext.Value(v.AppendJSON(nil))))
 			return
 		}
@@ -136,7 +136,7 @@ func (rq *request) send(status int, out []byte) {
 		_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(min(timeout, writeTimeout)))
 		rq.doneWorking()
 	}
-	if rq.needsDrain { // with a Content-Length, the client need not wait for the drain to finish
+	if rq.needsDrain { // the request body is still to be discarded; the client need not wait for that
 		rq.w.Header().Set("Content-Length", strconv.Itoa(len(out)+1))
 	}
 	rq.writeHeader(status)
@@ -146,7 +146,7 @@ func (rq *request) send(status int, out []byte) {
 	if len(out) > largeResponse {
 		out = rq.sendChunks(out)
 	}
-	_, _ = rq.w.Write(append(out, '\n')) // on failure the client is gone; the audit record remains
+	_, _ = rq.w.Write(append(out, '\n')) // an error means that the client is gone
 }
 
 // sendChunks writes a large response except for the last chunk, which it returns. Sending can take
@@ -160,7 +160,7 @@ func (rq *request) sendChunks(out []byte) (end []byte) {
 				rq.s.kms.Core.Withhold(rq.call, err)
 				rq.abort()
 			}
-			if time.Since(began) > time.Second { // the node waited for its serving lease; restart the client's deadline
+			if time.Since(began) > time.Second { // the check was slow, so give the client a new deadline
 				_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(writeTimeout))
 			}
 		}
@@ -175,8 +175,9 @@ func (rq *request) sendChunks(out []byte) (end []byte) {
 	}
 }
 
-// writeHeader sends the status and headers, including the state index. The gateway route omits the
-// state headers, because a gateway may forward them to end users.
+// writeHeader sends the status and headers, including the X-Signet-Index header. On the
+// jwt/authorize route it omits the headers about the cluster's state, because a gateway may forward
+// them to end users.
 func (rq *request) writeHeader(status int) {
 	if c := rq.call; c != nil && rq.route.auth != gateway {
 		h := rq.w.Header()
@@ -213,7 +214,7 @@ func (rq *request) withEffect(out any) any {
 		return out
 	}
 	effect := wire.Effective{Effective: wire.Everywhere, BarrierMS: milliseconds(took)}
-	if has.Effective != "" { // already set by the operation
+	if has.Effective != "" { // out already has the "effective" field
 		effect.Effective = ""
 	}
 	more, err := json.Marshal(&effect)

@@ -7,8 +7,9 @@ import (
 	"github.com/gorilla/mux"
 )
 
-// router finds the routes for a path with gorilla/mux. mux tries one regular expression per
-// pattern, in order, so the patterns are split into small groups with a mux.Router each.
+// router finds the routes for a path. It uses gorilla/mux, which tries one regular expression after
+// another. To keep that fast, the patterns are split into small groups, each with its own
+// mux.Router.
 type router struct {
 	groups  map[routeGroup]*mux.Router
 	byRoute map[*mux.Route]*pattern
@@ -32,9 +33,9 @@ func routeGroupOf(path string) (g routeGroup) {
 
 // pattern is one path pattern with the routes of all its methods.
 type pattern struct {
-	segments []string            // includes the leading "v1", if any
-	methods  map[string]endpoint // by HTTP method
-	allowed  string              // for the Allow header
+	segments []string            // the pattern split at slashes, including any leading "v1"
+	methods  map[string]endpoint // HTTP method → endpoint
+	allowed  string              // value of the Allow header
 }
 
 // endpoint is a route with its metrics.

@@ -9,23 +9,23 @@ type authKind string
 
 const (
 	public authKind = "public" // no authentication
-	token  authKind = "token"  // a valid token; the operation checks policy
-	always authKind = "always" // like token, but works while the audit log is unavailable
+	token  authKind = "token"  // a valid token is required; the operation itself checks the policies
+	always authKind = "always" // a valid token is required; the route works even if the audit log fails
 	client authKind = "client" // a valid token or application credentials; errors use the OAuth format
 
-	gateway authKind = "gateway" // a valid token in X-Vault-Token only; Authorization belongs to the end user
+	gateway authKind = "gateway" // the token must be in X-Vault-Token; Authorization has the end user's JWT
 )
 
 // route is one row of the route table.
 type route struct {
-	methods string        // space separated; LIST can also be sent as GET ?list=true
+	methods string        // HTTP methods, separated by spaces; LIST also matches GET ?list=true
 	pattern string        // path below /v1/, with {variables}
 	body    int64         // size limit of the request body, in bytes
-	timeout time.Duration // how long the operation may wait
+	timeout time.Duration // timeout of the request's context
 	auth    authKind
-	own     bool   // signetAPI or vaultAPI
-	action  string // names the operation in metrics, and in the audit log if the body is refused unread
-	doc     string // for docs/api.md
+	own     bool   // true (signetAPI) if only Signet has this route, false (vaultAPI) if Vault does too
+	action  string // operation name for metrics, and for auditing a request whose body is refused
+	doc     string // description of the route in docs/api.md
 	serve   handler
 }
 
@@ -43,11 +43,11 @@ const (
 const noBody = 0
 
 const (
-	quick  = 10 * time.Second // served from memory; waits only for the audit log
-	commit = 15 * time.Second // waits for a raft commit
-	making = 45 * time.Second // generates keys or sets up the cluster
+	quick  = 10 * time.Second // timeout for requests that are served from memory
+	commit = 15 * time.Second // timeout for requests that wait for a raft commit
+	making = 45 * time.Second // timeout for requests that generate keys or set up the cluster
 
-	streaming = 2 * time.Hour // unbounded request or response; see also streamIdleTimeout
+	streaming = 2 * time.Hour // timeout for uploads and downloads of unlimited size; see also streamIdleTimeout
 )
 
 // routes returns every endpoint below /v1/. If several patterns match a path, the first one wins.
@@ -55,12 +55,13 @@ const (
 //
 //	methods, pattern, body limit, timeout, authentication, API, action, documentation, handler
 //
-// A handler is either an adapter from adapters.go around the method that does the work, such as
-// read(k.Sealing.KeyStatus), or a function of this package.
+// Many handlers are service methods wrapped in an adapter from adapters.go, such as
+// read(k.Sealing.KeyStatus). The others are functions of this package.
 func (s *Server) routes() []*route {
 	k := s.kms
 	return []*route{
-		// JWTs. These precede transit, whose {mount} would match "jwt".
+		// JWTs. These routes must come before the transit routes, where {mount} would also match
+		// "jwt".
 		{"POST PUT", "jwt/sign/{issuer}/{profile}", dataBody, quick, token, signetAPI, "jwt/sign", "Issue a JWT, or a batch of JWTs.", handle(signJWT)},
 		{"POST PUT", "jwt/verify/{issuer}", dataBody, quick, token, signetAPI, "jwt/verify", "Verify a JWT, or a batch of JWTs.", handle(verifyJWT)},
 		{"POST PUT", "jwt/decrypt/{issuer}", dataBody, quick, token, signetAPI, "jwt/decrypt", "Decrypt a nested JWT and verify the signed token inside it.", handle(decryptJWT)},

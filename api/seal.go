@@ -14,11 +14,11 @@ func migrateSeal(rq *request, in *wire.MigrateSealRequest) (wire.SealMigration, 
 	return rq.s.kms.Sealing.MigrateSeal(ctx, rq.call, in.To)
 }
 
-// wrappingContext returns the context for a request that wraps the root key. Its timeout is the
-// route's timeout plus the time that the configured seals may take.
+// wrappingContext returns the context for a request that has an external KMS encrypt the root key.
+// It extends the route's timeout by the time allowed for the KMS calls.
 func (rq *request) wrappingContext(client context.Context) (context.Context, context.CancelFunc) {
 	limit := rq.route.timeout + rq.s.kms.Sealing.MaxWrapTime()
-	_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(limit + writeTimeout)) // on failure the server's default applies
+	_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(limit + writeTimeout)) // on error the old deadline stays
 	return context.WithTimeout(client, limit)
 }
 

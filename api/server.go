@@ -46,12 +46,12 @@ type Server struct {
 	kms    *kms.Service
 	log    hclog.Logger
 	router router
-	seed   maphash.Seed // for hashing sources and tokens to pool entries
+	seed   maphash.Seed // seed for hashing a source address or token to its slot in a memory pool
 
-	bodies       *budget     // memory for authenticated requests
-	publicBodies *budget     // memory for unauthenticated requests
+	bodies       *budget     // memory budget for authenticated requests
+	publicBodies *budget     // memory budget for unauthenticated requests
 	work         workLimiter // limits concurrent large requests
-	bypass       pool        // see bypassBudget
+	bypass       pool        // memory for small requests that skip the work limiter
 	draining     atomic.Bool
 	metrics      *metrics
 }
@@ -90,18 +90,18 @@ type request struct {
 	w             http.ResponseWriter
 	r             *http.Request
 	route         *route
-	vars          map[string]string // variables of the pattern, by name
+	vars          map[string]string // values of the route's path variables, by name
 	origin        kms.Origin
-	call          *kms.Call // nil on public routes
-	token         string    // the caller's token, which lookup-self and renew-self echo
+	call          *kms.Call // the request's state in package kms; nil on public routes
+	token         string    // the caller's token, kept for the responses of lookup-self and renew-self
 	status        int       // HTTP status on success; 0 means 200
-	outcome       wire.Code // metrics label; empty on success
-	gatewaySuffix bool      // cutGatewayPath removed an end user's path
+	outcome       wire.Code // error code under which the request is counted in metrics; empty on success
+	gatewaySuffix bool      // a gateway had appended an end user's path to the URL; see cutGatewayPath
 	consistency   kms.BeginOptions
-	held          *body     // the body, if retained for a retry
-	index         [1]string // backs the X-Signet-Index header, to avoid an allocation
-	warned        []string  // warnings about the form of the request
-	reservation             // released after the response is sent
+	held          *body     // the request body, if it is kept so that the operation can be retried
+	index         [1]string // storage for the X-Signet-Index header's value, to avoid an allocation
+	warned        []string  // warnings for the client, such as about ignored fields
+	reservation             // resources reserved for this request until the response is sent
 
 	extended   bool // extendDeadlines was called
 	bodyRead   bool // the body was read to the end
@@ -141,7 +141,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	for name, value := range vars {
-		if name != "policy" && !validName(value) { // policy names have their own rules
+		if name != "policy" && !validName(value) { // policy names are exempt from validName
 			rq.refuse(errName)
 			return
 		}
@@ -153,7 +153,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // recoverPanic logs a panic and aborts the connection, so that the client cannot mistake a partial
 // response for a complete one.
 func (s *Server) recoverPanic() {
-	if bug := recover(); bug == http.ErrAbortHandler { // a deliberate abort
+	if bug := recover(); bug == http.ErrAbortHandler { // the handler aborted on purpose; see request.abort
 		panic(bug)
 	} else if bug != nil {
 		s.log.Error("a request panicked; this is a bug", "panic", bug, "stack", string(debug.Stack()))
@@ -181,7 +181,7 @@ func (s *Server) normalize(rq *request) error {
 	}
 	path, ok := canonical(r)
 	if !ok || strings.HasPrefix(path, gatewayPath) && path != r.URL.Path {
-		return errBadPath // gateway paths must be exact, because a slash selects the form (see jwt_authorize.go)
+		return errBadPath // jwt/authorize paths must already be canonical: an extra slash changes their meaning
 	}
 	if below, ok := strings.CutPrefix(path, "/v1/"); ok {
 		if spelled := auth.PolicyPath(below); spelled != below {
@@ -197,7 +197,7 @@ func (s *Server) normalize(rq *request) error {
 		return errWrapping
 	}
 	if gatewaySuffix {
-		// The end user controls the method and query, so ignore both.
+		// The gateway copied the method and query from the end user's request, so ignore both.
 		rq.gatewaySuffix, rq.origin.Method = true, http.MethodPost
 		return nil
 	}
@@ -209,8 +209,8 @@ func (s *Server) normalize(rq *request) error {
 
 const methodList = "LIST"
 
-// methodOf returns the request's method, or "OTHER" if it is nonstandard. The method goes into the
-// audit log, and an arbitrary one could be a misplaced token.
+// methodOf returns the request's method for the audit log. A nonstandard method becomes "OTHER",
+// because it could be a token that the client put there by mistake.
 func methodOf(r *http.Request) string {
 	switch r.Method {
 	case http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodDelete, http.MethodPatch,

@@ -42,18 +42,19 @@ func defaultsOf(in any) any {
 	return nil
 }
 
-// resetEmptySettings resets each setting that body gives as "" to its default in the decoded
-// request. Vault users reset a setting that way, as in `vault write … token_period=`.
+// resetEmptySettings finds the settings whose value in body is "", and sets them to their defaults
+// in the decoded request. Vault users reset a setting that way, as in `vault write …
+// token_period=`.
 //
 // This is a separate step because the decoder treats "" as absent. A null does not reset a setting,
 // because clients send null for fields that they leave unset.
 func resetEmptySettings(body []byte, in any) {
 	defaults := reflect.ValueOf(defaultsOf(in))
-	if !defaults.IsValid() { // the common case
+	if !defaults.IsValid() { // this type of request has no settings
 		return
 	}
 	var members map[string]jsontext.Value
-	if json.Unmarshal(body, &members, lenient) != nil { // e.g. an absent nested object
+	if json.Unmarshal(body, &members, lenient) != nil { // body is not an object, or is absent
 		return
 	}
 	settings := reflect.ValueOf(in).Elem()

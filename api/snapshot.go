@@ -35,7 +35,8 @@ func saveSnapshot(rq *request) error {
 	return nil
 }
 
-// saveTombstones streams a tombstones file. Its last line marks it as complete.
+// saveTombstones streams a tombstones file. The file ends with a marker line, so the client can
+// detect an incomplete download.
 func saveTombstones(rq *request) error {
 	ctx, cancel := rq.context()
 	defer cancel()
@@ -60,7 +61,7 @@ type idleTimeoutWriter struct {
 }
 
 func (p *idleTimeoutWriter) Write(b []byte) (int, error) {
-	_ = p.control.SetWriteDeadline(time.Now().Add(streamIdleTimeout)) // on failure the server's default applies
+	_ = p.control.SetWriteDeadline(time.Now().Add(streamIdleTimeout)) // on error the old deadline stays
 	return p.w.Write(b)
 }
 
@@ -71,12 +72,13 @@ type idleTimeoutReader struct {
 }
 
 func (p *idleTimeoutReader) Read(b []byte) (int, error) {
-	_ = p.control.SetReadDeadline(time.Now().Add(streamIdleTimeout)) // on failure the server's default applies
+	_ = p.control.SetReadDeadline(time.Now().Add(streamIdleTimeout)) // on error the old deadline stays
 	n, err := p.r.Read(b)
 	switch {
 	case err == nil:
 	case errors.Is(err, io.EOF):
-		// net/http keeps reading to detect a disconnect, and would mistake a timeout for one.
+		// Clear the deadline. After the body ends, net/http keeps reading from the connection, and
+		// it would treat a timeout as a client disconnect.
 		_ = p.control.SetReadDeadline(time.Time{})
 	default:
 		err = errBodyBroken

@@ -16,10 +16,10 @@ import (
 // request and response types, and error codes.
 type source struct {
 	funcs map[string]*ast.FuncDecl // functions of this package, and methods such as "auth.ReadRoleID"
-	types map[string]*ast.TypeSpec // by qualified name, such as "wire.Keys"
+	types map[string]*ast.TypeSpec // qualified name, such as "wire.Keys" → type declaration
 	codes []code
 
-	sentinels []sentinel // declared in package errs
+	sentinels []sentinel // the sentinel errors of package errs
 }
 
 // code is an error code with the doc comments of its constant and its const block.
@@ -93,7 +93,8 @@ func statusNumber(constant string) string {
 	return ""
 }
 
-// documented splits the comment of a code, "Name (status): meaning". The status is optional.
+// documented parses c's doc comment, which has the form "Name (status): meaning". The status is
+// optional.
 func (c code) documented() (status, meaning string) {
 	head, meaning, _ := strings.Cut(c.doc, ": ")
 	_, status, _ = strings.Cut(strings.TrimSuffix(head, ")"), "(")
@@ -109,7 +110,7 @@ func (s *source) addCode(d *ast.GenDecl, v *ast.ValueSpec) {
 		return
 	}
 	doc, group := v.Doc.Text(), d.Doc.Text()
-	if doc == "" { // a standalone constant
+	if doc == "" { // the constant is not in a const block
 		doc, group = group, ""
 	}
 	s.codes = append(s.codes, code{"wire." + v.Names[0].Name, strings.Trim(text.Value, `"`), oneLine(group), oneLine(doc)})
@@ -128,7 +129,7 @@ func (s *source) handlers(t *testing.T) (names []string) {
 			serve = call.Args[0]
 		}
 		name := exprName(serve)
-		if parts := strings.Split(name, "."); len(parts) == 3 { // k.Auth.ReadRoleID
+		if parts := strings.Split(name, "."); len(parts) == 3 { // a service method, such as k.Auth.ReadRoleID
 			name = strings.ToLower(parts[1]) + "." + parts[2]
 		}
 		names = append(names, name)
@@ -137,8 +138,8 @@ func (s *source) handlers(t *testing.T) (names []string) {
 	return names
 }
 
-// responses returns the names of a handler's response types. If the handler returns any, they are
-// inferred from its body.
+// responses returns the names of a handler's response types. If the declared result type is `any`,
+// the types are inferred from the handler's body.
 func (s *source) responses(handler string) (out []string) {
 	f := s.funcs[handler]
 	if f == nil || f.Type.Results == nil || len(f.Type.Results.List) != 2 {
@@ -151,7 +152,7 @@ func (s *source) responses(handler string) (out []string) {
 		return []string{name}
 	}
 	ast.Inspect(f.Body, func(n ast.Node) bool {
-		if ret, ok := n.(*ast.ReturnStmt); ok && len(ret.Results) == 1 { // the handler may delegate
+		if ret, ok := n.(*ast.ReturnStmt); ok && len(ret.Results) == 1 { // the result may come from another handler
 			if call, ok := ret.Results[0].(*ast.CallExpr); ok {
 				out = append(out, s.responses(exprName(call.Fun))...)
 			}

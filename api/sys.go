@@ -128,7 +128,7 @@ func health(rq *request, _ *nothing) (bare[*wire.Health], error) {
 	default:
 		rq.status = status("activecode", http.StatusOK)
 	}
-	if !h.Serving || h.Reason == string(reasonStopping) { // the metrics count a serving standby as a success, despite its 429
+	if !h.Serving || h.Reason == string(reasonStopping) { // the metrics count only these cases as failures
 		rq.outcome = wire.Code(h.Reason)
 	}
 	out := &wire.Health{

@@ -85,8 +85,8 @@ func lookupAccessor(rq *request, in *wire.AccessorRequest) (*wire.TokenData, err
 	return lookupToken(rq, byAccessor(in.Accessor), "")
 }
 
-// byAccessor refers to a token by accessor. An empty accessor matches no token, instead of falling
-// back to another kind of reference.
+// byAccessor returns a reference to the token with the given accessor. An empty accessor would
+// count as unset, so it is replaced with a space, which matches no token.
 func byAccessor(accessor string) auth.TokenRef {
 	if accessor == "" {
 		accessor = " "

@@ -132,11 +132,12 @@ func decrypt(rq *request, in *wire.DecryptRequest) (any, error) {
 	return out, nil
 }
 
-// setBatchStatus sets the HTTP status of a batch in which items failed. The last argument is the
-// default status. The client can override it with partial_failure_response_code, which is passed as
-// asked.
+// setBatchStatus sets the HTTP status of a batch in which items failed. It uses the client's
+// partial_failure_response_code (`asked`) if there is one, and else the default status
+// (`otherwise`).
 //
-// If every item failed, the override applies only when the default is 200, as it is for rewrap.
+// If every item failed, the client's choice applies only when the default is 200, as it is for
+// rewrap.
 func (rq *request) setBatchStatus(results []transit.Result, asked wire.Int, otherwise int) {
 	failed := 0
 	for _, r := range results {

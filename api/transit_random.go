@@ -13,7 +13,7 @@ const defaultRandom = 32
 func random(rq *request, in *wire.RandomRequest) (any, error) {
 	source, count := rq.vars["source"], rq.vars["bytes"]
 	switch count {
-	case "platform", "all", "seal": // as in Vault, a single segment is either a source or a count
+	case "platform", "all", "seal": // the path names a source instead of a byte count, as Vault allows
 		source, count = count, ""
 	}
 	if source == "" {
@@ -23,7 +23,7 @@ func random(rq *request, in *wire.RandomRequest) (any, error) {
 	if count != "" {
 		n, err := strconv.ParseInt(count, 10, 64)
 		if err != nil {
-			n = 0 // refused later as out of range
+			n = 0 // Transit.Random will refuse 0 as out of range
 		}
 		item.Count = n
 	}

@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	maxIgnoredNames  = 10   // field names listed in one warning
+	maxIgnoredNames  = 10   // maximum number of field names listed in one warning
 	maxUnknownFields = 1000 // the search stops after this many unknown fields
 )
 
 // ignored collects the unknown fields of a request.
 type ignored struct {
-	names  []string // without duplicates
+	names  []string // distinct names of the unknown fields
 	hidden int      // number of names omitted because they could be misplaced secrets
 	more   bool     // there were more than maxIgnoredNames names
 	seen   int
@@ -115,8 +115,8 @@ func (g *ignored) add(name string) bool {
 	return g.seen < maxUnknownFields
 }
 
-// fieldName matches plausible field names. It excludes tokens, shares and passwords sent as a name
-// by mistake, which are longer or contain digits.
+// fieldName matches plausible field names. A client may send a token, unseal share or password as a
+// name by mistake. Such secrets do not match, because they are too long or contain digits.
 var fieldName = regexp.MustCompile(`^([A-Za-z_-]{1,20}|[a-z_]{21,40})$`)
 
 // safeToEcho reports whether name may appear in a response.
@@ -148,10 +148,10 @@ func (g *ignored) warning() string {
 	return b.String()
 }
 
-// sent describes a top-level field that applies only to non-batch requests.
+// sent records whether the client sent a top-level field that batch requests ignore.
 type sent struct {
 	name    string
-	present bool // the request has a non-empty value for it
+	present bool // the field has a non-empty value in the request
 }
 
 func filled(b wire.Bytes) bool {

@@ -78,7 +78,7 @@ func TestTheMistakeInABodyHasItsPlace(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	for path, body := range map[string]string{
-		"sys/policies/check": "{\n  \"unknown\": 1,\n}", // refuses unknown fields
+		"sys/policies/check": "{\n  \"unknown\": 1,\n}", // this route refuses unknown fields
 		"transit/keys/k":     "{\n  \"key_size\": [],\n}",
 		"transit/random":     "{\n  \"unknown\": 1,\n}",
 	} {

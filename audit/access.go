@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// directoryMode returns a directory mode that admits everyone who can read files with the given
-// mode.
+// directoryMode derives the log directory's mode from the mode of its files. Anyone who may read
+// the files may also enter the directory.
 func directoryMode(files fs.FileMode) fs.FileMode { return files | files&0o444>>2 }
 
 // setAccess gives a file the configured mode and group.

@@ -10,12 +10,12 @@ import (
 )
 
 const (
-	archivePeriod = time.Minute        // interval between calls of archiver.round; a rotation adds a call
+	archivePeriod = time.Minute        // interval between the archiver's periodic passes over the segments
 	recheckPeriod = 7 * 24 * time.Hour // interval between checks of the same compressed segment
 
-	// Compression is deferred while more than busyRate records per second are written, to leave the
-	// CPU to requests. It runs anyway once the backlog exceeds maxBacklog bytes or less than
-	// shortSpace bytes are free.
+	// While more than busyRate records per second are written, compression is deferred to leave the
+	// CPU to requests. It runs anyway if the uncompressed segments exceed maxBacklog bytes, or if
+	// free disk space falls below shortSpace bytes.
 	busyRate   = 2000
 	maxBacklog = 1 << 30
 	shortSpace = 1 << 30
@@ -33,18 +33,18 @@ type archiver struct {
 
 	mu      sync.Mutex
 	active  uint64         // first seq of the active segment; earlier segments have been rotated
-	rotated bool           // the log has rotated since the last round
-	fresh   []freshSegment // recently rotated segments, kept for restoreCut
+	rotated bool           // a rotation has happened, so archiver.round must run again
+	fresh   []freshSegment // recently rotated segments whose last lines are still in memory
 	totals  archiveTotals
 
-	working sync.Mutex           // held during a round; guards the rest
-	checked map[uint64]time.Time // first seq → time of the segment's last full read
-	damaged map[uint64]bool      // first seq → the segment failed its last check
+	working sync.Mutex           // held while archiver.round runs; guards the fields below
+	checked map[uint64]time.Time // segment's first seq → time when the segment was last checked
+	damaged map[uint64]bool      // segment's first seq → whether the segment failed its last check
 	clock   steadyClock
 	short   bool // the low-space warning has been logged
 }
 
-// archiveTotals describe the rotated segments as of the archiver's last round.
+// archiveTotals holds statistics about the rotated segments. archiver.round updates them.
 type archiveTotals struct {
 	segments, damaged int
 	size              int64
@@ -151,7 +151,8 @@ func (a *archiver) uncompressed(s segment) bool {
 	return (s.has(plainSuffix) || !s.has(indexSuffix)) && !a.damaged[s.first]
 }
 
-// urgent reports whether compression cannot wait, and warns when space gets short.
+// urgent reports whether compression must run even if the log is busy. It also logs a warning when
+// disk space runs low.
 func (a *archiver) urgent(segments []segment) bool {
 	free, err := a.dir.free()
 	short := err == nil && free < shortSpace
@@ -174,7 +175,7 @@ func (a *archiver) urgent(segments []segment) bool {
 func (a *archiver) compress(ctx context.Context, s segment) segment {
 	need := s.size
 	if s.has(plainSuffix) {
-		need = s.size/4 + min(s.size/4, shortSpace) // allow for batch records, whose hashes compress poorly
+		need = s.size/4 + min(s.size/4, shortSpace) // overestimate the output size: hashes compress poorly
 	}
 	if free, err := a.dir.free(); err == nil && free < need+resumeSpace {
 		a.failed("not compressing an audit log segment: the remaining space is reserved for new records", syscall.ENOSPC)

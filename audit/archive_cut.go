@@ -22,9 +22,8 @@ type freshSegment struct {
 	closed time.Time
 }
 
-// noteRotation notifies the archiver of a rotation. The argument active is the first seq of the new
-// segment. The argument closed is the first seq of the old segment, or 0 if there was none, and
-// lines holds the old segment's tail.
+// noteRotation notifies the archiver of a rotation. It takes the first seq of the new segment, the
+// first seq of the old segment (0 if there was none), and the old segment's last lines.
 func (a *archiver) noteRotation(active, closed uint64, lines recent) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -112,7 +111,7 @@ func (a *archiver) recordCut(missing Span) {
 	a.log.AppendLate(&Record{Type: TypeNode, Operation: opCut, Outcome: OutcomeOK, Detail: missingDetail, Fields: map[string]string{"missing": missing.String()}})
 }
 
-// listAgain schedules another round.
+// listAgain makes the archiver go over the segments again on its next tick.
 func (a *archiver) listAgain() {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -102,7 +102,7 @@ func TestPruningBySize(t *testing.T) {
 		must(t, os.WriteFile(filepath.Join(logDir(l), name), make([]byte, 5000), 0o600))
 	}
 	for range 8 {
-		appendBytes(t, l, 30_000) // exceeds KeepSize until it is compressed
+		appendBytes(t, l, 30_000) // this much data exceeds KeepSize until it is compressed
 		mustRotate(t, l)
 	}
 	archiveNow(t, l)

@@ -88,7 +88,7 @@ func BenchmarkAppendOS(b *testing.B) {
 // goroutines that sign between appends, as the server does.
 func BenchmarkAppendSync(b *testing.B) { benchLoad(b, DurabilitySync) }
 
-// BenchmarkAppendOSLoad is the same without waiting for the disk.
+// BenchmarkAppendOSLoad is like BenchmarkAppendSync, but does not wait for the disk.
 func BenchmarkAppendOSLoad(b *testing.B) { benchLoad(b, DurabilityOS) }
 
 func benchLoad(b *testing.B, d Durability) {
@@ -104,7 +104,7 @@ func benchLoad(b *testing.B, d Durability) {
 		for w := range 16 {
 			wg.Go(func() {
 				for range (n + w) / 16 {
-					for range 3 { // about the CPU time of a whole request
+					for range 3 { // three signatures take about as much CPU time as a whole request
 						ecdsa.SignASN1(rand.Reader, key, digest[:])
 					}
 					each()

@@ -16,8 +16,8 @@ func (l *Log) Close() error {
 	return l.journal.close()
 }
 
-// close rejects new appends, waits for those in progress and closes the file. The housekeeper must
-// have stopped.
+// close rejects new appends, waits for those in progress and closes the file. The caller must stop
+// the housekeeper goroutine first.
 func (j *journal) close() error {
 	j.mu.Lock()
 	j.closed = &unavailable{reason: ErrClosed}

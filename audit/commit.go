@@ -6,71 +6,74 @@ import (
 	"time"
 )
 
-// journal implements group commit. Appenders add their records to a shared buffer under mu. One of
-// them, the group's leader, writes the buffer while the next group fills, then passes the file to
-// the next leader. There is no committer goroutine, so an uncontended append writes immediately.
+// journal implements group commit. Concurrent appenders form a group by adding their records to a
+// shared buffer. One of them, the group's leader, writes the buffer while the next group forms. It
+// then passes ownership of the file to the next group's leader. There is no committer goroutine, so
+// an uncontended append writes immediately.
 type journal struct {
 	file *file
-	sync bool // fdatasync every group
+	sync bool // whether each write is followed by fdatasync
 	now  func() time.Time
 	node string
 
-	wake  chan struct{} // cap 1: wakes the housekeeper
-	fatal chan error    // cap 1: receives the first fatal error
+	wake  chan struct{} // wakes the housekeeper goroutine; capacity 1
+	fatal chan error    // receives the first fatal error; capacity 1
 
-	flushing sync.Mutex // one flush at a time
+	flushing sync.Mutex // serializes calls of journal.flush
 
-	// mu is held for copying into memory, never across a system call.
+	// mu guards the fields below. It is never held across a system call.
 	mu      sync.Mutex
-	idle    sync.Cond    // signalled when writing becomes false
+	idle    sync.Cond    // signalled when j.writing becomes false
 	writing bool         // a goroutine has exclusive use of j.file and j.spare
-	buf     []byte       // lines of the pending group, without seqs
-	n       int          // records in buf
-	pending *commitGroup // the pending group; nil until an appender joins
+	buf     []byte       // lines waiting to be written, still without sequence numbers
+	n       int          // number of records in buf
+	pending *commitGroup // the group that will be written next; nil until an appender joins it
 	freed   *commitGroup // a finished group, kept for reuse
-	spare   []byte       // second buffer, owned by the current writer
+	spare   []byte       // buffer that replaces buf when a write starts; owned by the writing goroutine
 	stamp   stamper
 	end     mark      // copy of file.end, updated by journal.release
 	began   time.Time // copy of file.began, updated by journal.release
 
 	err        error // why appends are refused (wraps ErrUnavailable); nil when healthy
-	recovering error // previous value of err while recovery writes its first group
-	dead       bool  // err is permanent
-	closed     error // returned by appends after close; nil until then
-	refused    int64 // requests refused since the failure began
+	recovering error // the failure being recovered from; set only during the recovery's first write
+	dead       bool  // the failure in j.err is permanent
+	closed     error // error that appends return once the journal is closed; nil until then
+	refused    int64 // number of requests refused since the failure began
 	failedAt   time.Time
 
 	late      []lateRecord // records that AppendLate buffered during a failure, oldest first
 	lateBytes int
-	lateLost  int64 // late records that had to be dropped
+	lateLost  int64 // number of records that AppendLate had to drop
 
 	stats Stats
 }
 
 // commitGroup is the state shared by the appenders whose records are written together.
 type commitGroup struct {
-	hasLeader  bool          // an appender has taken on writing this group
-	wakeLeader chan struct{} // cap 1: passes the file to the waiting leader
-	done       chan struct{} // closed once err is final; nil if no appender waits for the leader
+	hasLeader  bool          // one appender, the leader, is responsible for writing this group
+	wakeLeader chan struct{} // tells the waiting leader that it now owns the file; capacity 1
+	done       chan struct{} // closed when the commit has ended; nil if the leader is the only appender
 	err        error
 	first      uint64    // seq of the first record; valid after a successful commit
-	requests   int64     // Append calls in the group
-	rotation   *rotation // rotation requested after this group, or nil
+	requests   int64     // number of Append calls in the group
+	rotation   *rotation // rotation to perform after this group is written, or nil
 }
 
 // rotation is a request to rotate the active segment, and its result.
 type rotation struct {
 	reason Reason
-	active uint64 // first seq of the active segment afterwards
+	active uint64 // first seq of the segment that is active after the rotation
 	err    error
 }
 
-// keepBuffer is the largest capacity at which a group's buffer is reused.
+// keepBuffer is the capacity, in bytes, above which a buffer is discarded instead of reused.
 const keepBuffer = 1 << 20
 
-// append commits the encoded records in p consecutively and sets Seq, Time and Node in recs. recs
-// holds either the same records as p or none. A failure adds the requests argument to the count of
-// refused requests. The log passes 0 for its own records.
+// append commits the encoded records in p consecutively. recs is optional: it holds the same
+// records unencoded, and append sets their Seq, Time and Node.
+//
+// The last argument is the number of requests to count as refused if the append fails. It is 0 for
+// records that the log generates itself.
 func (j *journal) append(p *pack, recs []*Record, requests int64) error {
 	j.mu.Lock()
 	if err := j.refusal(); err != nil {
@@ -118,7 +121,7 @@ func (j *journal) rotate(reason Reason) (active uint64, err error) {
 // first record. The caller must hold mu, which await releases.
 func (j *journal) await(t *commitGroup) (first uint64, err error) {
 	switch {
-	case t.hasLeader: // wait for the leader
+	case t.hasLeader: // another goroutine will write t, so wait for it
 		if t.done == nil {
 			t.done = make(chan struct{})
 		}
@@ -126,7 +129,7 @@ func (j *journal) await(t *commitGroup) (first uint64, err error) {
 		j.mu.Unlock()
 		<-done
 		return t.first, t.err
-	case j.writing: // become the leader and wait for the previous group
+	case j.writing: // the file is in use: become t's leader and wait for the file
 		t.hasLeader = true
 		t.wakeLeader = make(chan struct{}, 1)
 		j.mu.Unlock()
@@ -179,7 +182,7 @@ func (j *journal) commit(t *commitGroup) (first uint64, err error) {
 	}
 	j.mu.Lock()
 	b, n := j.takePending()
-	if err = j.err; err == nil { // after a failed group, nothing is written until recovery has run
+	if err = j.err; err == nil { // the log is healthy, so the group may be written
 		first, err = j.write(b, n, t.rotation)
 	}
 	if err != nil {
@@ -200,7 +203,7 @@ func (j *journal) commit(t *commitGroup) (first uint64, err error) {
 }
 
 // takePending empties the pending group and returns its lines and their count. The caller must hold
-// mu and own spare.
+// mu and have exclusive use of j.spare.
 func (j *journal) takePending() (b []byte, n int) {
 	b, n = j.buf, j.n
 	j.buf, j.spare, j.n, j.pending = j.spare[:0], nil, 0, nil
@@ -232,7 +235,7 @@ func (j *journal) write(b []byte, n int, asked *rotation) (first uint64, err err
 	if err != nil {
 		return 0, j.fail(err)
 	}
-	if j.dead || n == 0 { // j.dead is set here if a background sync failed during the write
+	if j.dead || n == 0 { // a background sync failed in the meantime, or there was nothing to write
 		return 0, j.err
 	}
 	j.stats.Records += uint64(n)
@@ -246,8 +249,8 @@ func (j *journal) write(b []byte, n int, asked *rotation) (first uint64, err err
 	return first, nil
 }
 
-// fail marks the log unavailable and returns the error to give appenders. The pending group fails
-// too, because its leader will find err set. The caller must hold mu.
+// fail marks the log unavailable and returns the error to give appenders. The group that is waiting
+// to be written fails too, because commit checks j.err first. The caller must hold mu.
 func (j *journal) fail(reason error) error {
 	if j.dead {
 		return j.err
@@ -272,9 +275,9 @@ func (j *journal) wakeHousekeeper() {
 	}
 }
 
-// tryAcquire gives the housekeeper ownership of the file until it calls release. It fails if a
-// write is in progress. The housekeeper can then skip checking the file, because every write does
-// so. The caller must hold mu.
+// tryAcquire tries to take exclusive use of the file, which lasts until release is called. It
+// returns false if a write is in progress, or if the journal is closed or has failed permanently.
+// The caller must hold mu.
 func (j *journal) tryAcquire() bool {
 	if j.writing || j.dead || j.closed != nil {
 		return false

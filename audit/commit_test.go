@@ -44,7 +44,7 @@ func TestConcurrentAppend(t *testing.T) {
 			// Acknowledged records are readable before Close.
 			recs := readLog(t, logPath(l))
 			seen := make(map[string]int)
-			for i := 1; i < len(recs); { // after audit/open
+			for i := 1; i < len(recs); { // skip recs[0], the audit/open record
 				first := recs[i]
 				seen[first.RequestID]++
 				for k := range first.Items {
@@ -125,8 +125,8 @@ func TestGroupsForm(t *testing.T) {
 	}
 }
 
-// A group queued behind a failed one is refused even if it could be written, because recovery must
-// run first.
+// When a write fails, the appends queued behind it are refused too, even if they could be written.
+// The log must recover first.
 func TestFailureRefusesTheNextGroup(t *testing.T) {
 	t.Parallel()
 	l := mustOpen(t, Options{})
@@ -219,8 +219,8 @@ func TestCloseUnderLoad(t *testing.T) {
 	}
 }
 
-// The hot path allocates only the path argument of lstat. (Under the race detector, sync.Pool
-// randomly drops items.)
+// Append's only allocation is the path that it passes to lstat. This does not hold under the race
+// detector, where sync.Pool randomly drops items.
 func TestAppendAllocates(t *testing.T) {
 	l := mustOpen(t, Options{})
 	r := full()

@@ -67,7 +67,7 @@ func (d *directory) size(name string) int64 {
 func writeMembers(ctx context.Context, w *os.File, dir fs.FS, first uint64) (*index, error) {
 	x := &index{Format: indexFormat}
 	buffered := bufio.NewWriterSize(w, 256<<10)
-	zip, _ := gzip.NewWriterLevel(buffered, gzip.BestSpeed) // the level is valid
+	zip, _ := gzip.NewWriterLevel(buffered, gzip.BestSpeed) // cannot fail: the compression level is valid
 	endMember := func() (err error) {
 		if err := errors.Join(ctx.Err(), zip.Close(), buffered.Flush()); err != nil {
 			return err

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// counts tracks public reads since the last summary record.
+// counts holds the numbers of unauthenticated reads, such as health checks, since the last summary
+// record was written.
 type counts struct {
 	mu    sync.Mutex
 	names tally
@@ -30,7 +31,8 @@ func (l *Log) Count(name string) {
 	c.names.add(name, 1)
 }
 
-// recordCounts writes the counts, and keeps them when they cannot be written.
+// recordCounts writes a summary record of the reads counted by Count. If the write fails, the
+// counts are kept for the next attempt.
 func (l *Log) recordCounts() {
 	c := &l.counts
 	c.mu.Lock()

@@ -13,7 +13,8 @@ import (
 	"testing"
 )
 
-// crashEnv makes the test binary run crashChild, in the directory of the log.
+// crashEnv is the environment variable that makes the test binary run crashChild. The child keeps
+// its log in the working directory.
 const crashEnv = "SIGNET_AUDIT_TEST_CRASH"
 
 // crashChild goes through one rotation and one compression, and prints the seq of each
@@ -58,7 +59,7 @@ func traceChild(t *testing.T, dir, scenario string, args ...string) (acknowledge
 	cmd := exec.Command("strace", append(args, "-f", "-qq", "-e", "signal=none", self)...)
 	var calls strings.Builder
 	cmd.Dir, cmd.Env, cmd.Stderr = dir, append(os.Environ(), crashEnv+"="+scenario, "GORACE=atexit_sleep_ms=0"), &calls
-	out, _ := cmd.Output() // it may be killed
+	out, _ := cmd.Output() // an error is expected when strace kills the child
 	return strings.Fields(string(out)), calls.String()
 }
 
@@ -102,8 +103,9 @@ func TestEveryStepOfARotationIsInterrupted(t *testing.T) {
 	}
 }
 
-// The page cache is dropped before the log is checked. Each file is synced before it is renamed.
-// After each rename the directory is synced, before the next step or acknowledgement.
+// The test checks the order of system calls. Open must drop the page cache before it reads the log.
+// Each file must be synced before it is renamed. The directory must be synced after each rename,
+// before the log continues.
 func TestOrderOfCallsInARotation(t *testing.T) {
 	dir := t.TempDir()
 	must(t, mustOpen(t, Options{Dir: dir}).Close())

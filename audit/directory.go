@@ -15,7 +15,7 @@ import (
 type directory struct {
 	*os.Root
 	path string
-	self *os.File    // carries the flock
+	self *os.File    // the open directory, on which the flock is held
 	mode fs.FileMode // mode of log files
 	gid  int         // group of log files; -1 for the system default
 }
@@ -89,7 +89,7 @@ func (d *directory) openRegular(name string, flags int) (*os.File, error) {
 // create creates a temporary file with the configured mode and group, fills it, syncs it and
 // returns it open for appending. On error it removes the file.
 func (d *directory) create(name string, fill func(*os.File) error) (*os.File, error) {
-	_ = d.Remove(name) // if this fails, O_EXCL reports it
+	_ = d.Remove(name) // if a leftover file cannot be removed, the exclusive create below fails
 	f, err := d.openRegular(name, unix.O_RDWR|unix.O_CREAT|unix.O_EXCL|unix.O_APPEND)
 	if err != nil {
 		return nil, err
@@ -122,7 +122,7 @@ func (d *directory) sync() error { return d.self.Sync() }
 func (d *directory) syncOwnName() error {
 	parent, err := os.Open(filepath.Dir(filepath.Clean(d.path)))
 	if err != nil {
-		return nil // we cannot read the parent, so assume that someone else created the directory
+		return nil // we cannot read the parent, so we probably did not create the entry and need not sync it
 	}
 	defer parent.Close()
 	return parent.Sync()

@@ -45,7 +45,8 @@ func TestDiskFull(t *testing.T) {
 	}
 }
 
-// fillSlack appends until the last free bytes of the file's last page are gone.
+// fillSlack appends records until an append fails. Even on a full disk, the file's last page still
+// has room for a few.
 func fillSlack(t *testing.T, l *Log) (acked int) {
 	t.Helper()
 	for ; acked < 10_000; acked++ {
@@ -147,7 +148,7 @@ func TestOpenOnFullDisk(t *testing.T) {
 	free := fill(t, mount)
 	fillSlack(t, l)
 	l.Close()
-	if err := os.Truncate(logPath(l), fileSize(t, l)-3); err != nil { // a torn tail, too
+	if err := os.Truncate(logPath(l), fileSize(t, l)-3); err != nil { // also leave the last record incomplete
 		t.Fatal(err)
 	}
 	l = mustOpen(t, Options{Dir: dir})
@@ -162,8 +163,8 @@ func TestOpenOnFullDisk(t *testing.T) {
 	}
 }
 
-// Late records are buffered during a failure. Recovery writes them in order, with their original
-// times, before audit/resumed.
+// AppendLate buffers records while the log is failing. Recovery writes them in order, with their
+// original times, before the audit/resumed record.
 func TestLate(t *testing.T) {
 	t.Parallel()
 	c := newClock()
@@ -199,7 +200,7 @@ func TestLate(t *testing.T) {
 	}
 }
 
-// Late records that overflow the buffer are counted, and the count is recorded.
+// Records that overflow AppendLate's buffer are counted, and the count is written to the log.
 func TestLateBound(t *testing.T) {
 	t.Parallel()
 	l := mustOpen(t, Options{})
@@ -219,7 +220,7 @@ func TestLateBound(t *testing.T) {
 	if f := find(recs, "audit/resumed")[0].Fields; f["late_records_lost"] != "7" {
 		t.Errorf("notice says %v", f)
 	}
-	// The byte limit applies too.
+	// The buffer is also limited in bytes.
 	takeAway(t, l)
 	for range maxLateBytes/MaxRecord + 50 {
 		l.AppendLate(&Record{Path: strings.Repeat("x", MaxRecord-200)})
@@ -232,8 +233,8 @@ func TestLateBound(t *testing.T) {
 	}
 }
 
-// If the freed space is too small for the backlog, no late record is lost and Err keeps reporting
-// the failure.
+// If too little space is freed for the records that AppendLate buffered, none of them is lost and
+// Err keeps reporting the failure.
 func TestRecoveryFails(t *testing.T) {
 	t.Parallel()
 	mount := tmpfs(t, "1m")
@@ -251,7 +252,7 @@ func TestRecoveryFails(t *testing.T) {
 			t.Fatal("Err showed hope")
 		}
 	}
-	// LatePending excludes the records during a recovery attempt.
+	// Poll, because LatePending drops briefly during each recovery attempt.
 	eventually(t, "all late records wait again", func() bool { return l.Stats().LatePending == n })
 	resize(t, mount, "16m")
 	eventually(t, "service resumes", func() bool { return l.Err() == nil })
@@ -263,7 +264,7 @@ func TestRecoveryFails(t *testing.T) {
 	}
 }
 
-// Late records that race with a recovery are not lost.
+// AppendLate loses no records when it races with a recovery.
 func TestLateUnderRace(t *testing.T) {
 	t.Parallel()
 	l := mustOpen(t, Options{})

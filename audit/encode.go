@@ -7,25 +7,28 @@ import (
 	"unicode/utf8"
 )
 
-// A line consists of a stamp, {"seq":…,"time":"…", and a body that runs through the closing brace
-// and newline. The appender encodes the body before taking any lock. The time is added under the
-// lock that orders records. The seq is added when the group is written, so that a segment header
-// can be inserted between any two groups.
+// Each line has two parts. The stamp is the prefix with the "seq" and "time" fields. The body is
+// the rest, including the newline.
+//
+// The appender encodes the body before taking any lock. The time is added under the lock that
+// orders records. The seq is added last, just before the write, because a rotation may first use up
+// a seq for the new segment's header.
 
-// maxStamp is the longest stamp: a seq of 20 digits and a time of 30 characters.
+// maxStamp is the maximum length of a line's prefix, with a seq of 20 digits and a time of 30
+// characters.
 const maxStamp = len(`{"seq":,"time":""`) + 20 + 30
 
-// stampSeconds is the part of a time stamp that changes once a second.
+// stampSeconds is the time layout for a timestamp without its fractional seconds.
 const stampSeconds = "2006-01-02T15:04:05"
 
 // stamper formats timestamps. It caches the current second's text to avoid calendar arithmetic. The
 // zero value is ready to use.
 type stamper struct {
 	second int64
-	text   []byte // second, formatted; empty before first use
+	text   []byte // cached text of the current second; empty before first use
 }
 
-// appendSeq begins a line.
+// appendSeq appends the start of a line: the opening brace and the "seq" field.
 func appendSeq(b []byte, seq uint64) []byte {
 	return strconv.AppendUint(append(b, `{"seq":`...), seq, 10)
 }
@@ -56,7 +59,7 @@ func appendBody(b []byte, r *Record, node string) []byte {
 			return b
 		}
 	}
-	// The loop ends at a limit of 32 bytes per field at the latest; see shrink.
+	// This loop terminates, because every record fits once its fields are cut to 32 bytes.
 	for limit := 8192; ; limit /= 4 {
 		cut, lost := shrink(r, limit)
 		b = appendFields(b[:start], cut, node[:min(len(node), limit)], lost)
@@ -175,7 +178,8 @@ func appendClaims(b []byte, claims []Claim) []byte {
 	return append(b, '}')
 }
 
-// appendMap writes the keys in byte order. They are valid UTF-8: see validKeys.
+// appendMap appends m as a JSON object with sorted keys. The keys must be valid UTF-8; see
+// validKeys.
 func appendMap(b []byte, m map[string]string) []byte {
 	if len(m) == 0 {
 		return b

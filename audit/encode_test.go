@@ -58,7 +58,7 @@ func TestEveryFieldIsWritten(t *testing.T) {
 	for i := range typ.NumField() {
 		name := typ.Field(i).Name
 		if name == "Seq" || name == "Time" || name == "Node" {
-			continue // set by the log
+			continue // the log sets these fields itself
 		}
 		var r Record
 		reflect.ValueOf(&r).Elem().Field(i).Set(from.Field(i))
@@ -117,7 +117,7 @@ func hostile(s string) Record {
 	}
 }
 
-// jsonText is s as encoding/json would keep it: invalid UTF-8 replaced.
+// jsonText returns s with invalid UTF-8 replaced the way encoding/json replaces it.
 func jsonText(s string) string {
 	b, _ := json.Marshal(s)
 	var back string
@@ -208,7 +208,7 @@ func TestOversized(t *testing.T) {
 	}
 }
 
-// Adding claims to a token cannot push the leading claims out of its record.
+// If a token has too many claims for one audit record, the record keeps the first ones.
 func TestTheFirstClaimsStay(t *testing.T) {
 	t.Parallel()
 	claims := []Claim{{"sub", "user:1"}, {"role", "clerk"}}

@@ -13,8 +13,8 @@ var (
 	// ErrLost means that a record will never be written because the log has failed permanently.
 	ErrLost = errors.New("the record is lost")
 
-	// ErrCorrupt is returned by Open and Read if the log contains a line that this package did not
-	// write at that position. Use errors.As with *CorruptError to locate it.
+	// ErrCorrupt is returned by Open and Read if a line of the log is malformed or out of sequence.
+	// Use errors.As with *CorruptError to locate the line.
 	ErrCorrupt = errors.New("audit log corrupt")
 
 	// ErrTorn is returned by Read if the log ends in the middle of a record. That record was never

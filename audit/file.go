@@ -13,8 +13,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// file is the active segment. It assigns seqs to records. Only the journal's current writer may
-// call its methods, except for flush.
+// file is the active segment, the file that new records go to. It assigns their sequence numbers
+// (seqs). Except for flush, its methods may be called only by the goroutine that is writing for the
+// journal.
 type file struct {
 	o       Options
 	dir     *directory
@@ -23,24 +24,24 @@ type file struct {
 	events  events
 
 	swap sync.Mutex // held while f.log and f.fd are replaced, and during flush
-	log  *os.File   // O_APPEND
-	fd   int        // descriptor of log
+	log  *os.File   // the active segment, opened with O_APPEND
+	fd   int        // file descriptor of f.log
 	dev  uint64     // dev and ino identify the file uniquely while it is open
 	ino  uint64
 
 	end      mark                 // end of the last record written successfully
 	synced   mark                 // end of the last record known to be on disk
 	flushed  atomic.Pointer[mark] // end of the last record synced by flush
-	began    time.Time            // time of the first record, without a monotonic reading
+	began    time.Time            // time of the segment's first record, without a monotonic clock reading
 	tail     int64                // number of bytes that a failed write left after f.end
 	full     bool                 // the last failure was a full disk
-	group    []byte               // buffer for numbered lines
+	group    []byte               // reusable output buffer of f.number
 	recent   recent
 	position positionFile
 
-	startupHeader  header    // has a reason if Open scheduled a rotation for before the first write
+	startupHeader  header    // header for a rotation that Open scheduled; its reason is "" if none is pending
 	skipTo         uint64    // highest seq that lost records may have used; numbering resumes after it
-	rotationFailed time.Time // when a size, age or manual rotation last failed
+	rotationFailed time.Time // time of the last failed rotation that was due to size, age or an operator
 }
 
 // After the disk fills, the log stays unavailable until resumeSpace bytes are free. This keeps it
@@ -52,11 +53,11 @@ const (
 )
 
 // commit assigns seqs to lines, appends them to the log and returns the first seq. If sync is set,
-// it waits for the disk. It succeeds only once the lines are in a segment. After an error, either
-// the file is unchanged or f.tail is the number of bytes that heal must truncate.
+// it waits for the disk. It succeeds only once the lines are in a segment. After an error, f.tail
+// is the number of written bytes that still have to be truncated.
 //
-// The file is checked after the write, so that the check covers these records. The file is opened
-// with O_APPEND, so a change by another program shows up in its size.
+// Another program may move or truncate the file at any time. commit checks for that after the
+// write, so that it notices if these lines were affected.
 func (f *file) commit(lines []byte, sync bool) (first uint64, err error) {
 	if f.startupHeader.reason != "" {
 		if err := f.inspect(); err != nil {
@@ -108,9 +109,11 @@ func (f *file) number(lines []byte) ([]byte, mark) {
 	return b, end
 }
 
-// savePosition updates the position file. Call it before a write, with the highest seq that the
-// write will use. It saves nothing while a startup rotation is pending, because until then the old
-// position is the only trace of the missing records.
+// savePosition updates the position file, which lets the next Open detect lost records. Call it
+// before a write, with the highest seq that the write will use.
+//
+// It saves nothing while a rotation scheduled by Open is pending. Until that rotation, the old
+// position is the only evidence that records were lost.
 func (f *file) savePosition(numbered uint64) {
 	if m := f.flushed.Load(); m != nil && m.seq > f.synced.seq {
 		f.synced = *m
@@ -125,7 +128,7 @@ func (f *file) use(log *os.File) error {
 	f.swap.Lock()
 	defer f.swap.Unlock()
 	if f.log != nil {
-		_ = f.log.Close() // already synced
+		_ = f.log.Close() // the file is already synced, so an error loses nothing
 	}
 	f.log, f.fd = log, int(log.Fd())
 	var st unix.Stat_t
@@ -213,13 +216,16 @@ func (f *file) check(size int64) error {
 	}
 }
 
-// emptied reports whether an unexpected size means that the file was truncated to zero. The size is
-// then 0 if the truncation followed the last write, or the length of that write if it came first.
-// After a partial truncation the file must not be replaced, because the records left in it may
-// exist nowhere else.
+// emptied reports whether an unexpected file size means that another program truncated the file to
+// zero. If that happened after our last write, the size is 0. If it happened before, the size is
+// the length of that write.
+//
+// A partial truncation does not count. An emptied file gets replaced, which would destroy any
+// records left in it.
 func emptied(size, written int64) bool { return size == 0 || size == written }
 
-// inspect ensures that the active segment is at its path, rotating if necessary.
+// inspect checks whether another program has moved or emptied the active segment, and rotates if
+// so. It also performs any rotation that Open scheduled.
 func (f *file) inspect() error {
 	var err error
 	if f.startupHeader.reason != "" {
@@ -240,7 +246,7 @@ func (f *file) rollback() {
 		return
 	}
 	if before := st.Size - f.tail; (before == f.end.size || before == 0) && unix.Ftruncate(f.fd, before) != nil {
-		return // heal tries again
+		return // keep f.tail, so that f.heal retries the truncation
 	}
 	f.tail = 0
 }

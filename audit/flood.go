@@ -9,12 +9,12 @@ import (
 
 // Limits on recording refused, unauthenticated requests.
 const (
-	perSource  = 10      // records per second, and burst, for one source
-	perNode    = 100     // records per second, and burst, for all sources together
-	maxSources = 4096    // number of sources tracked
-	maxQueue   = 1 << 20 // bytes queued for the housekeeper
+	perSource  = 10      // rate (records per second) and burst size for one source address
+	perNode    = 100     // rate (records per second) and burst size for all sources together
+	maxSources = 4096    // maximum number of source addresses tracked
+	maxQueue   = 1 << 20 // maximum bytes of records waiting to be written
 
-	// Bytes per hour. The burst is a quarter of that.
+	// These limits are in bytes per hour. A quarter of each may be used in one burst.
 	bytesPerSource = 1 << 20
 	bytesPerNode   = 16 << 20
 )
@@ -39,15 +39,15 @@ func (a allowance) unused(now time.Time) bool {
 type flood struct {
 	mu         sync.Mutex
 	all        allowance
-	sources    map[string]allowance // address → limits; see sweep
-	queue      pack                 // records for the housekeeper to write
-	queued     []string             // error codes of queued records, counted if the write fails
+	sources    map[string]allowance // source address → its rate limiters
+	queue      pack                 // records waiting to be written in the background
+	queued     []string             // error codes of the queued records, for the summary if their write fails
 	low        bool                 // disk space is low, so requests are only counted
-	count      int64                // requests suppressed since the last summary
-	since      time.Time            // time of the first of those requests
-	codes      tally                // those requests by error code
+	count      int64                // number of requests left unrecorded since the last summary record
+	since      time.Time            // time of the first unrecorded request since the last summary
+	codes      tally                // number of unrecorded requests per error code
 	summary    time.Time            // time of the last summary
-	suppressed uint64               // requests suppressed since Open
+	suppressed uint64               // total number of requests left unrecorded since Open
 }
 
 func (f *flood) init() {
@@ -84,9 +84,9 @@ func (l *Log) Refuse(rec *Record, from string) {
 	l.journal.wakeHousekeeper()
 }
 
-// allow reports whether the source's and the node's limits permit another record. The source is
-// charged first, so a flooding source exhausts only its own share. New sources are denied when the
-// table is full. The caller must hold mu.
+// allow reports whether the per-source and node-wide rate limits permit another record. The
+// per-source limit is checked first, so that one source cannot use up the node-wide limit. New
+// sources are denied once maxSources are tracked. The caller must hold mu.
 func (f *flood) allow(from string, now time.Time) bool {
 	s, known := f.sources[from]
 	if !known {
@@ -99,8 +99,8 @@ func (f *flood) allow(from string, now time.Time) bool {
 	return s.records.AllowN(now, 1) && f.all.records.AllowN(now, 1)
 }
 
-// sweep drops sources whose buckets are full, since they are equivalent to new ones. The caller
-// must hold mu.
+// sweep forgets sources whose token buckets have refilled, since a new entry would behave the same.
+// The caller must hold mu.
 func (f *flood) sweep(now time.Time) {
 	for from, s := range f.sources {
 		if s.unused(now) {

@@ -122,7 +122,7 @@ func TestRefuseWhileFailing(t *testing.T) {
 	l.drain()
 	l.tick(c.Now())
 	putBack(t, l)
-	resumed(t, l, 1) // unauthenticated requests are counted separately
+	resumed(t, l, 1) // the audit/resumed record counts the failed Append, but not the Refuse calls
 	c.add(time.Second)
 	l.tick(c.Now())
 	if single, counted, _ := loggedRefusals(t, l); single != 0 || counted != 8 {
@@ -247,7 +247,8 @@ func TestCount(t *testing.T) {
 	}
 }
 
-// Long records exhaust their source's byte limit before the node's.
+// A source that causes long records reaches its own byte limit before it can use up the node-wide
+// limit.
 func TestRefusalsHaveABudgetOfBytes(t *testing.T) {
 	t.Parallel()
 	for sources, perHour := range map[int]int64{1: bytesPerSource, 40: bytesPerNode} {

@@ -39,9 +39,9 @@ type hashState struct {
 	text   [len(HashPrefix) + 2*sha256.Size]byte
 }
 
-// newHashKey derives the hashing key from the audit key. Release 0.4 hashes arbitrary text directly
-// under the audit key. If we used the same key, an attacker could have an old node compute our
-// hashes during a rolling upgrade.
+// newHashKey derives the hashing key from the audit key. The two must differ, because release 0.4
+// hashes arbitrary text directly with the audit key. During a rolling upgrade, an attacker could
+// otherwise make a 0.4 node compute this release's hashes.
 //
 // Sealing does not wipe the derived key, because a concurrent Hash may still be reading it. It is
 // garbage collected with the last HMAC state.

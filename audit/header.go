@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-// Operations of the records that the log writes about its segments.
+// Values of Record.Operation for the records that the log writes about its own segments.
 const (
-	opSegment = "audit/segment" // header: the first line of every segment except the first
-	opCut     = "audit/cut"     // a segment was emptied just after its rotation
+	opSegment = "audit/segment" // the header record that starts a new segment after a rotation
+	opCut     = "audit/cut"     // another program emptied a segment just after its rotation
 	opPrune   = "audit/prune"
 	opDamaged = "audit/damaged"
 )
 
-// segmentFormat is the field "format" of a header.
+// segmentFormat is the format version that is written in each segment's header.
 const segmentFormat = "1"
 
 // Reason is the cause of a rotation. It is recorded in the new segment's header.
@@ -30,12 +30,12 @@ const (
 const (
 	reasonSize  Reason = "size"
 	reasonAge   Reason = "age"
-	reasonMoved Reason = "moved" // renamed, removed or replaced by another program
-	reasonCut   Reason = "cut"   // emptied by another program
+	reasonMoved Reason = "moved" // another program renamed, removed or replaced the file
+	reasonCut   Reason = "cut"   // another program emptied the file
 	reasonStart Reason = "start" // the file changed while the node was down
 )
 
-// Span is a range of seqs, both ends included.
+// Span is an inclusive range of record sequence numbers.
 type Span struct{ From, To uint64 }
 
 func (s Span) String() string { return fmt.Sprintf("%d-%d", s.From, s.To) }
@@ -81,8 +81,8 @@ func parseSpans(text string) (s spans) {
 type header struct {
 	reason   Reason
 	previous uint64 // first seq of the preceding segment; 0 if there was none
-	missing  spans  // seqs that are in no segment
-	foreign  string // new name of a file that another program put at the log's path
+	missing  spans  // sequence numbers of records that were lost
+	foreign  string // if an unexpected file was found at the log's path, the name it was moved to
 }
 
 const missingDetail = "the missing records are in no segment: another program moved or cut the file, and only its copy can have them"

@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 		crashChild(scenario)
 		os.Exit(0)
 	}
-	goleak.VerifyTestMain(m) // Close leaves nothing running
+	goleak.VerifyTestMain(m) // checks that Log.Close leaves no goroutine running
 }
 
 // mustOpen opens a log. It defaults to DurabilityOS, which is faster.
@@ -177,8 +177,8 @@ func readDir(t testing.TB, dir string, copies ...string) []Parsed {
 	return recs
 }
 
-// withGaps reads a log that may have gaps. It fails the test if the log does not record one of
-// them.
+// withGaps reads a log in which records may be missing. It fails the test unless the log itself
+// reports every gap.
 func withGaps(t testing.TB, dir string, copies ...string) []Parsed {
 	t.Helper()
 	recs, r := verified(t, dir, copies...)

@@ -7,9 +7,9 @@ import (
 
 // Intervals of the housekeeper's tasks.
 const (
-	tickPeriod  = time.Second            // check the file and free space, write summaries
-	probePeriod = 250 * time.Millisecond // try to recover, only while failing
-	flushPeriod = 5 * time.Second        // sync the file with DurabilityOS
+	tickPeriod  = time.Second            // how often to check the file and free space, and write summaries
+	probePeriod = 250 * time.Millisecond // how often to attempt recovery while the log is failing
+	flushPeriod = 5 * time.Second        // how often to sync the file if the durability is DurabilityOS
 )
 
 // housekeeper is the state of the goroutine that does background work on the active segment.
@@ -17,11 +17,11 @@ type housekeeper struct {
 	quit, done chan struct{}
 	once       sync.Once
 
-	mu      sync.Mutex // one tick at a time
-	counted time.Time  // last summary of public reads
-	flushed time.Time  // last flush
+	mu      sync.Mutex // serializes calls of Log.tick
+	counted time.Time  // when the counts of public reads were last written
+	flushed time.Time  // when the file was last flushed
 
-	lastLogged error // the failure last logged; owned by the goroutine
+	lastLogged error // the failure that Log.report saw last; used only by the housekeeper goroutine
 }
 
 func (k *housekeeper) init(now time.Time) {
@@ -43,7 +43,7 @@ func (l *Log) runHousekeeper() {
 	defer close(l.housekeeper.done)
 	tick := time.NewTicker(tickPeriod)
 	defer tick.Stop()
-	var probe <-chan time.Time // set while failing
+	var probe <-chan time.Time // timer for the next recovery attempt; nil while the log works
 	for {
 		select {
 		case <-l.housekeeper.quit:
@@ -86,7 +86,8 @@ func (l *Log) tick(now time.Time) {
 	}
 }
 
-// measure updates the free space. If it cannot be measured, it is not considered low.
+// measure records the free disk space and whether it is low. If measuring fails, space is assumed
+// to be sufficient.
 func (l *Log) measure() {
 	free, err := l.journal.file.dir.free()
 	if err == nil {

@@ -10,8 +10,8 @@ import (
 // indexFormat is the index format version. An index with another version is rebuilt.
 const indexFormat = 1
 
-// index describes a compressed segment. It can be rebuilt from the segment and is not audit
-// evidence.
+// index describes the gzip members of a compressed segment. Losing it loses no audit data, because
+// it can be rebuilt from the segment.
 type index struct {
 	Format  int      `json:"format"`
 	Size    int64    `json:"size"` // compressed size in bytes
@@ -23,11 +23,11 @@ type index struct {
 type member struct {
 	Offset int64     `json:"offset"` // byte offset in the compressed file
 	First  uint64    `json:"first_seq"`
-	Oldest time.Time `json:"oldest"` // late records and clock steps can put times out of order
+	Oldest time.Time `json:"oldest"` // earliest time of any record, not necessarily the first record's
 	Newest time.Time `json:"newest"`
 }
 
-// add adds a record to the last member.
+// add updates the index for a record that was written to the last gzip member.
 func (x *index) add(rec *Parsed) {
 	m := &x.Members[len(x.Members)-1]
 	if m.First == rec.Seq || rec.Time.Before(m.Oldest) {

@@ -15,7 +15,7 @@ type Log struct {
 	journal     *journal
 	now         func() time.Time
 	logger      hclog.Logger
-	key         atomic.Pointer[hashKey] // nil while sealed
+	key         atomic.Pointer[hashKey] // the key for Hash; nil while the node is sealed
 	flood       flood
 	counts      counts
 	packs       sync.Pool // holds *pack
@@ -36,7 +36,7 @@ func Open(o Options) (*Log, error) {
 		return nil, err
 	}
 	f, torn, err := openFile(o)
-	if errors.Is(err, errSize) { // copytruncate emptied the file during the scan
+	if errors.Is(err, errSize) { // the size changed while openFile was reading, as with logrotate's copytruncate
 		f, torn, err = openFile(o)
 	}
 	if err != nil {
@@ -137,10 +137,10 @@ func (l *Log) Err() error {
 // state unknown. Every later Append fails and the process must exit.
 func (l *Log) Fatal() <-chan error { return l.journal.fatal }
 
-// pack holds the encoded bodies of one Append.
+// pack holds the encoded records of one Append call, still without their seq and time.
 type pack struct {
 	buf  []byte
-	ends []int // end offset of each body in buf
+	ends []int // end offset of each record in buf
 }
 
 func (p *pack) body(i int) []byte {

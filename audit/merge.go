@@ -20,11 +20,11 @@ type merger struct {
 	reading []*part // open files, each positioned at a record
 }
 
-// part is one file of a merger.
+// part is one of the files that a merger reads.
 type part struct {
 	kind  partKind
 	path  string // file path; for a rotated segment not yet opened, its directory
-	first uint64 // first seq; 0 until known
+	first uint64 // seq of the file's first record; 0 until known
 	file  io.ReadCloser
 	*scanner
 }
@@ -33,8 +33,8 @@ type partKind int
 
 const (
 	closedPart partKind = iota
-	activePart          // may be empty or end within a record
-	copiedPart          // may be empty or end within a record
+	activePart          // the active segment; it may be empty or end in the middle of a record
+	copiedPart          // a copy made by another program; it too may be empty or end mid-record
 )
 
 func (m *merger) addActive(path string) error {
@@ -74,7 +74,7 @@ func (m *merger) addCopy(path string) error {
 	if m.report.Files++; !ok {
 		return err
 	}
-	if !info.Mode().IsRegular() { // a pipe cannot be opened twice
+	if !info.Mode().IsRegular() { // keep the file open: it may be a pipe, which cannot be reopened
 		m.reading = append(m.reading, p)
 		return nil
 	}
@@ -88,7 +88,7 @@ func (m *merger) open(p *part) (ok bool, err error) {
 		var name string
 		p.file, name, err = openSegment(os.DirFS(p.path), p.first)
 		if p.path = filepath.Join(p.path, name); errors.Is(err, fs.ErrNotExist) {
-			return false, nil // pruned since the listing, or else reported later as a gap
+			return false, nil // the segment was probably just pruned; if not, the gap is reported later
 		}
 	} else {
 		p.file, err = os.Open(p.path)
@@ -104,7 +104,7 @@ func (m *merger) open(p *part) (ok bool, err error) {
 	return m.advance(p), nil
 }
 
-// advance moves a part to its next record, or closes it and returns false.
+// advance moves p to its next record. If there is none, it closes p and returns false.
 func (m *merger) advance(p *part) bool {
 	switch {
 	case p.scan():

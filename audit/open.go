@@ -12,8 +12,9 @@ import (
 	"time"
 )
 
-// scanAtLeast is how many bytes at the end of the active segment Open checks. Unsynced data is
-// always checked, and the archiver checks the rest later.
+// scanAtLeast is the minimum number of bytes that Open checks at the end of the active segment.
+// Open checks more if needed to cover all unsynced data. The archiver checks the whole segment
+// after its rotation.
 const scanAtLeast = 8 << 20
 
 // openFile locks the directory, finishes any rotation interrupted by a crash, and opens the active
@@ -57,7 +58,7 @@ func openFile(o Options) (_ *file, torn int64, err error) {
 // enough, because the file may be moved to another directory while a node is still writing to it.
 func (f *file) openActive() error {
 	if there, err := f.dir.Lstat(fileName); err == nil && isEmptyFile(there) {
-		_ = f.dir.Remove(fileName) // logrotate may have created it with another owner
+		_ = f.dir.Remove(fileName) // recreate the empty file: logrotate may have given it another owner
 	}
 	log, err := f.dir.openRegular(fileName, os.O_RDWR|os.O_CREATE|os.O_APPEND)
 	if err != nil {
@@ -136,8 +137,8 @@ func (f *file) resume(saved position, segments []segment) (torn int64, err error
 			return 0, err
 		}
 	}
-	// The file may start later than expected. That happens if copytruncate emptied it, and the node
-	// wrote one more group and was killed before it noticed.
+	// The file's first seq may be higher than expected. That happens if logrotate emptied the file,
+	// and the node then wrote more records but was killed before it noticed the truncation.
 	begins := expected
 	if first.Seq > expected && (newest != 0 || saved != position{}) {
 		begins = first.Seq
@@ -184,13 +185,14 @@ func (f *file) scan(first uint64, unsynced int64) (torn int64, err error) {
 		return 0, err
 	}
 	from := max(0, min(unsynced-1, info.Size()-scanAtLeast))
-	// After a failed fdatasync the page cache shows bytes that the disk does not have.
+	// Drop the page cache, so that the scan reads from disk. After a failed fdatasync, the cache
+	// can hold bytes that never reached the disk.
 	if err := dropCache(f.fd, max(0, from-scanAtLeast)); err != nil {
 		f.o.Logger.Warn("the page cache of the audit log could not be dropped", "error", err)
 	}
 	s := f.scanFrom(from, info.Size(), first)
 	if from > 0 && (s.lines == 0 || errors.Is(s.err, ErrCorrupt)) {
-		s = f.scanFrom(0, info.Size(), first) // rescan to get the line number
+		s = f.scanFrom(0, info.Size(), first) // rescan from the start, so that an error has the right line number
 	}
 	if s.err != nil && !errors.Is(s.err, ErrTorn) {
 		return 0, s.err
@@ -214,7 +216,7 @@ func (f *file) scan(first uint64, unsynced int64) (torn int64, err error) {
 func (f *file) scanFrom(offset, size int64, first uint64) *scanner {
 	s := newScanner(io.NewSectionReader(f.log, offset, size-offset), first)
 	if offset > 0 {
-		_, skipped, _ := s.readLine() // scan will hit any error again
+		_, skipped, _ := s.readLine() // a read error will recur in s.scan below
 		s.next, s.offset = 0, offset+skipped
 	}
 	for progress := f.progress(); s.scan(); {

@@ -87,7 +87,7 @@ func TestOpenLocks(t *testing.T) {
 	if _, err := Open(Options{Dir: dir}); !errors.Is(err, ErrLocked) {
 		t.Errorf("second Open: %v", err)
 	}
-	// The file moved into another directory is still in use.
+	// An open log file stays locked even after it is moved to another directory.
 	other := t.TempDir()
 	if err := os.Rename(logPath(l), filepath.Join(other, fileName)); err != nil {
 		t.Fatal(err)
@@ -127,7 +127,7 @@ func TestReopen(t *testing.T) {
 		if !errors.Is(err, ErrUnavailable) || !errors.Is(err, ErrClosed) || r.Seq != 0 {
 			t.Errorf("Append after Close: %v", err)
 		}
-		l.AppendLate(&r) // must return
+		l.AppendLate(&r) // this must not block on a closed log
 		if !errors.Is(l.Err(), ErrClosed) {
 			t.Errorf("Err after Close: %v", l.Err())
 		}

@@ -14,7 +14,7 @@ import (
 type Durability string
 
 const (
-	// DurabilitySync waits for the disk, with one fdatasync per group. It is the default.
+	// DurabilitySync waits for the disk. Concurrent appends share one fdatasync. It is the default.
 	DurabilitySync Durability = "sync"
 
 	// DurabilityOS waits only for the page cache, which survives a process crash but not a power
@@ -26,7 +26,7 @@ const (
 type Options struct {
 	Dir        string // log directory, created if missing
 	Durability Durability
-	Node       string           // written into every record
+	Node       string           // name of this node, written into every record
 	Logger     hclog.Logger     // default: no logging
 	Now        func() time.Time // default: time.Now
 
@@ -36,7 +36,7 @@ type Options struct {
 	RotateSize  int64         // size in bytes at which a segment is rotated; default 64 MiB
 	RotateEvery time.Duration // age at which a segment is rotated; default 24 hours
 	KeepSize    int64         // total bytes of rotated segments to retain; 0 for no limit
-	KeepFor     time.Duration // retention after a segment's newest record; 0 for no limit
+	KeepFor     time.Duration // how long to keep a segment, counted from its newest record; 0 for no limit
 }
 
 // complete validates the options and fills in defaults.
