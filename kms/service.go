@@ -19,9 +19,9 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// Service holds the parts of one node. Operations are methods of the parts.
+// Service bundles the subsystems of one node. Each API operation is a method of one subsystem.
 type Service struct {
-	Core *node.Node // begins, authenticates and rejects requests
+	Core *node.Node // request handling that all subsystems share, such as authentication
 
 	Transit  *transit.Service
 	JWT      *jwt.Service
@@ -68,7 +68,7 @@ func (s *Service) Close() error {
 	return errors.Join(s.Core.Store.Close(), s.Core.Audit.Close())
 }
 
-// Collectors returns the metrics of all parts. The public ones may be served without a token.
+// Collectors returns the metrics of all subsystems. The public ones may be served without a token.
 func (s *Service) Collectors() (public, private []prometheus.Collector) {
 	public, private = s.Sys.Collectors()
 	private = append(private, s.Quota.Collector())

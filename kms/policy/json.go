@@ -19,7 +19,7 @@ func (p *parser) parseJSON() error {
 		switch key {
 		case "path":
 			return j.objects("path", j.pathRule)
-		case "name": // ignored
+		case "name": // a name is allowed, but its value is ignored
 			_, _, err := j.str(key, "")
 			return err
 		}
@@ -138,8 +138,8 @@ func (j *jsonReader) members(at int, tok json.Token, desc string, member func(at
 	return err
 }
 
-// str parses one string. The parameters are used only in the error message, to describe the value
-// and optionally list the valid choices.
+// str parses one string. Its arguments are for the error message: a description of the expected
+// value, and an optional list of valid choices.
 func (j *jsonReader) str(desc, allowed string) (int, string, error) {
 	at, tok, err := j.next()
 	if err != nil {

@@ -11,12 +11,12 @@ import (
 type wildcard struct {
 	head     string   // text before the first wildcard
 	literals []string // text after each '+', up to the next wildcard
-	glob     bool     // ends in '*'
+	glob     bool     // whether the pattern ends in '*'
 }
 
 func newWildcard(pattern string) wildcard {
 	rest, glob := strings.CutSuffix(pattern, "*")
-	parts := strings.Split(rest, "+") // '+' is always a whole segment
+	parts := strings.Split(rest, "+") // in a valid pattern, every '+' is a wildcard
 	return wildcard{head: parts[0], literals: parts[1:], glob: glob}
 }
 
@@ -42,16 +42,18 @@ func (w *wildcard) matches(rest string) bool {
 	return w.glob
 }
 
-// node is a node in a radix tree keyed by wildcard.head. It holds the rules with that head, in
-// priority order. Deeper nodes outrank their ancestors, so matching climbs from the deepest node on
-// the path and takes the first rule that matches.
+// node is a node in a radix tree of wildcard rules. A rule's key is its head, the text before its
+// first wildcard. Each node holds the rules with one head, in priority order.
+//
+// A longer head has higher priority. A lookup therefore starts at the deepest node on the request's
+// path, moves towards the root, and takes the first rule that matches.
 type node struct {
 	edge     string   // label of the edge from the parent
-	rules    []*grant // empty if the node only branches
+	rules    []*grant // rules whose head ends at this node; may be empty
 	depth    int      // length of the node's full prefix
 	up       *node    // nearest ancestor that has rules
 	first    string   // the first byte of each child's edge
-	children []*node  // children[i] starts with first[i]
+	children []*node  // child nodes; the edge of children[i] starts with first[i]
 }
 
 // newTree builds the tree of wildcard rules. It returns nil if there are none.
@@ -94,7 +96,8 @@ func (n *node) fill(rules []*grant, up *node) {
 	}
 }
 
-// comparePriority orders rules with the same head, highest priority first; see ACL.
+// comparePriority orders rules that have the same text before their first wildcard, highest
+// priority first. The order is documented on ACL.
 func comparePriority(a, b *grant) int {
 	if a.wild.glob != b.wild.glob {
 		if b.wild.glob {
@@ -109,8 +112,9 @@ func comparePriority(a, b *grant) int {
 	)
 }
 
-// findWild returns the highest-priority wildcard rule that matches either argument. For a listing,
-// bare is the path without its trailing slash. For other requests, the two arguments are equal.
+// findWild returns the highest-priority wildcard rule that matches either form of a request's path.
+// For a LIST request, the forms are with and without the trailing slash. For other requests, the
+// two arguments are equal.
 func (a *ACL) findWild(path, bare string) *grant {
 	for n := a.wild.deepest(path); n != nil; n = n.up {
 		for _, g := range n.rules {

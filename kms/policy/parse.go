@@ -10,8 +10,8 @@ import (
 
 // Policy size limits, which bound the cost of Parse and Compile on untrusted input.
 const (
-	MaxText  = 64 << 10 // bytes of text
-	MaxRules = 1024     // path blocks
+	MaxText  = 64 << 10 // maximum length of a policy's text, in bytes
+	MaxRules = 1024     // maximum number of path blocks in a policy
 )
 
 // Policy is a parsed policy: a name and rules. It is immutable, so it may be
@@ -21,7 +21,8 @@ type Policy struct {
 	rules []rule // sorted, with one rule per pattern
 }
 
-// rule grants capabilities on the paths that match a pattern. Deny is never combined with others.
+// rule grants capabilities on the paths that match a pattern. A rule with Deny has no other
+// capability.
 type rule struct {
 	pattern string
 	caps    Capability
@@ -44,7 +45,7 @@ func Parse(name, text string) (*Policy, error) {
 	if err := ValidName(name); err != nil {
 		return nil, err
 	}
-	name, _ = CanonicalName(name) // ValidName has accepted it
+	name, _ = CanonicalName(name) // cannot fail, because ValidName has accepted the name
 	p := parser{name: name, text: strings.TrimPrefix(text, "\ufeff")}
 	if err := p.checkText(); err != nil {
 		return nil, err
@@ -64,7 +65,7 @@ func Parse(name, text string) (*Policy, error) {
 // parser collects a policy's rules in source order.
 type parser struct {
 	name  string
-	text  string // without a byte order mark
+	text  string // the policy's text, without any byte order mark
 	rules []rule
 }
 
@@ -90,7 +91,8 @@ func (p *parser) checkText() error {
 	return nil
 }
 
-// add validates and records one rule. at is the byte offset of its path.
+// add validates and records one rule. The first argument is the byte offset of the rule's path in
+// the policy text.
 func (p *parser) add(at int, pattern string, caps Capability) error {
 	if len(p.rules) == MaxRules {
 		return p.errorAt(at, "a policy must not have more than %d paths", MaxRules)
@@ -115,7 +117,7 @@ func (p *parser) capability(at int, word string) (Capability, error) {
 	return c, nil
 }
 
-// shorthand parses the value of a policy attribute.
+// shorthand returns the capabilities for Vault's short form, such as policy = "read".
 func (p *parser) shorthand(at int, word string) (Capability, error) {
 	c, ok := shorthandOf(word)
 	if !ok {
@@ -146,13 +148,14 @@ func (p *parser) errorAt(at int, format string, args ...any) error {
 	return &SyntaxError{Policy: p.name, Line: line, Column: column, Text: fmt.Sprintf(format, args...)}
 }
 
-// Valid alternatives, listed in errors about unknown names.
+// Lists of valid names, for use in error messages.
 const (
 	attributeWords = "capabilities, policy"
 	blockWords     = `path "…" { … }`
 )
 
-// isAttribute reports whether name is allowed in a path block. The comment attribute is ignored.
+// isAttribute reports whether name is allowed in a path block. "comment" is allowed but has no
+// effect.
 func isAttribute(name string) bool {
 	return name == "capabilities" || name == "policy" || name == "comment"
 }

@@ -78,13 +78,13 @@ func TestParseAccepts(t *testing.T) {
 	}
 }
 
-// If accepted, each of these policies would not be enforced as written.
+// Parse must refuse these policies, because they could not be enforced as written.
 func TestParseRefuses(t *testing.T) {
 	t.Parallel()
 	in := func(body string) string { return "path \"a\" {\n" + body + "\n}" }
 	caps := func(value string) string { return in("capabilities = " + value) }
 	for _, c := range []struct{ name, text, want string }{
-		// names
+		// Invalid block and attribute names.
 		{"unknown block", `pth "a" { policy = "read" }`, `1:1: unknown name "pth"; allowed here: path`},
 		{"unknown top attribute", "owner = \"x\"", `1:1: unknown name "owner"`},
 		{"path as attribute", `path = "a"`, `1:1: a block must be path "…" { … } with one path`},
@@ -99,7 +99,7 @@ func TestParseRefuses(t *testing.T) {
 		{"mfa_methods", in(`mfa_methods = ["x"]`), "2:1: mfa_methods is not supported"},
 		{"expiration", in(`expiration = "2030-01-01"`), "2:1: expiration is not supported"},
 		{"block in a path", in("other \"x\" {\n}"), `2:1: unknown name "other"`},
-		// capabilities
+		// Invalid capabilities.
 		{"unknown capability", caps(`["read", "wrtie"]`), `2:25: unknown capability "wrtie"; allowed: create, delete, deny`},
 		{"upper case capability", caps(`["Read"]`), `unknown capability "Read"`},
 		{"root as capability", caps(`["root"]`), `unknown capability "root"`},
@@ -118,10 +118,10 @@ func TestParseRefuses(t *testing.T) {
 		{"capabilities as a block", in(`capabilities { }`), `2:14: capabilities is followed by =`},
 		{"no comma in a list", caps(`["read" "list"]`), "2:24: a comma or ] must follow a capability"},
 		{"two commas", in(`policy = "read",, comment = "x"`), "2:17: a path's block holds"},
-		// labels
+		// Invalid block labels.
 		{"no label", `path { policy = "read" }`, "1:1: a block must be path"},
 		{"two labels", `path "a" "b" { policy = "read" }`, "1:1: a block must be path"},
-		// expressions
+		// Values that are not string literals.
 		{"interpolation", caps(`["${"read"}"]`), `2:18: "${" is not allowed: a policy holds literal strings only`},
 		{"interpolated path", `path "a/${b}" { policy = "read" }`, `1:9: "${" is not allowed`},
 		{"template control", caps(`["%{if true}read%{endif}"]`), `unknown capability "%{if true}r`},
@@ -137,7 +137,7 @@ func TestParseRefuses(t *testing.T) {
 		{"long number", caps(strings.Repeat("9", 5000)), "is not allowed"},
 		{"escaped interpolation", `path "a/$${b}" { policy = "read" }`, `"${" is not allowed`},
 		{"unknown escape", `path "a\q" { policy = "read" }`, `1:6: the string has a \ that begins no known escape`},
-		// shape
+		// Malformed structure.
 		{"unclosed block", `path "a" {`, "1:11: the text ends too early"},
 		{"unclosed block before another", "path \"a\" {\n policy = \"read\"\npath \"b\" {}", "3:1: a rule begins here, but the previous one is not closed: } is missing"},
 		{"a dash of an editor", `path "a–b" {}`, `1:6: path "a\u2013b": a path must not hold the character "\u2013"`},
@@ -156,7 +156,7 @@ func TestParseRefuses(t *testing.T) {
 		{"curly quotes on a value", `path "a" { capabilities = [“read”] }`, "1:28: “ is not a valid quote"},
 		{"semicolon", `path "a" { policy = "read"; }`, `";" is not allowed`},
 		{"newline in a string", "path \"a\nb\" { policy = \"read\" }", "1:6: the string has no end on its line: a quote is missing"},
-		// characters
+		// Forbidden characters.
 		{"NUL", "path \"a\x00\" { policy = \"read\" }", "1:8: the character U+0000 is not allowed"},
 		{"lone carriage return", "# a\rpath \"a\" { policy = \"read\" }", "1:4: a carriage return"},
 		{"not UTF-8", "# \xff", "1:3: the text is not UTF-8"},

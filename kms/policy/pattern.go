@@ -64,9 +64,9 @@ func checkSegments(p string) error {
 	return nil
 }
 
-// canonicalPath reports whether path is in the form the API produces: no leading slash, no empty
-// segment except after a trailing slash, no "." or "..", and only bytes in inPath. Matching other
-// forms would give a resource a second name that its rules do not cover.
+// canonicalPath reports whether path is in the form that the API produces. That form has no leading
+// or doubled slash, no "." or ".." segment, and only bytes that inPath allows. Accepting other
+// spellings would let a request bypass the rules for its path.
 func canonicalPath(path string) bool {
 	if path == "" || path[0] == '/' || strings.Contains(path, "//") {
 		return false

@@ -32,7 +32,7 @@ func refMatch(pattern, path string) bool {
 	return true
 }
 
-func refCompare(a, b string) int { // positive if a has higher priority
+func refCompare(a, b string) int { // the result is positive if pattern a outranks pattern b
 	place := func(p string) int { return strings.IndexAny(p, "+*") }
 	star := func(p string) int { return strings.Count(p, "*") }
 	plus := func(p string) int { return strings.Count(p, "+") }
@@ -63,9 +63,10 @@ func refDecide(patterns []string, spellings ...string) string {
 	return slices.MaxFunc(matching, refCompare)
 }
 
-// refDecideList is the reference for ACL.DecideList. It finds the best rule for the path with or
-// without a trailing slash. That rule decides if it is exact or does not allow listing. In all
-// other cases a rule that matches with the slash is preferred, as in Vault.
+// refDecideList is the reference implementation of ACL.DecideList. It first finds the best rule
+// that matches the path with or without a trailing slash. That rule wins, unless it is a wildcard
+// rule that allows listing. In that case, as in Vault, the best rule for the path with the slash
+// wins, if there is one.
 func refDecideList(patterns []string, caps map[string]Capability, path string) string {
 	bare := strings.TrimSuffix(path, "/")
 	first := refDecide(patterns, bare+"/", bare)

@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// quotaSet holds a limiter for each quota. Successive states share one set until a quota changes.
+// quotaSet holds a limiter for each quota. It is rebuilt only when a quota changes.
 //
 // Each list is sorted by quota name. To avoid deadlock, limiters must be locked in the order of the
 // fields below, and then by name.
@@ -32,7 +32,8 @@ func quotasOf(v *replica.View) *quotaSet {
 	return set
 }
 
-// carryQuotas sets up the limiters of the next state view. Unchanged quotas keep their counters.
+// carryQuotas carries the limiters over from one version of the replicated state to the next.
+// Unchanged quotas keep their counters.
 func carryQuotas(prev, next *replica.View) {
 	switch {
 	case prev == nil:
@@ -137,7 +138,8 @@ func neverLimited(path string) bool {
 // remove a quota that locks everyone out.
 func isQuotaAdminPath(path string) bool { return strings.HasPrefix(path, "sys/quotas/") }
 
-// scope pairs the limiters of one kind (source, token or application) with a caller's bucket key.
+// scope holds the limiters of one kind (per source, token or application), and the key that
+// identifies the caller to them.
 type scope struct {
 	limiters []*limiter
 	key      string
@@ -155,7 +157,7 @@ func admit(path string, now int64, scopes ...scope) error {
 	var (
 		buf       [8]hold // avoids an allocation in the common case
 		holds     = buf[:0]
-		strictest *limiter // the refusing limiter with the longest wait
+		strictest *limiter // of the limiters that refuse the request, the one with the longest wait
 		label     string
 		wait      int64
 	)

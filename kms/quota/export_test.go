@@ -1,5 +1,5 @@
 package quota
 
-// Internals for the tests that run on a whole node.
+// This file exports internals to the external test package.
 
 const MaxQuotas = maxQuotas

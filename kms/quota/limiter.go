@@ -12,23 +12,24 @@ import (
 // limiter enforces one quota, with a bucket for each source, token or application. All times are
 // nanoseconds on a monotonic clock.
 //
-// Buckets follow the generic cell rate algorithm (ITU-T I.371). Each request costs a fixed amount
-// of time, and a bucket holds enough for one interval's requests. A caller therefore gets at most
-// burst + w/cost requests in any window of length w.
+// It uses the generic cell rate algorithm (ITU-T I.371), a token bucket whose level is measured in
+// time. A bucket refills as time passes, and each request removes a fixed cost. A full bucket
+// allows a burst of one interval's requests. A caller therefore gets at most burst + w/cost
+// requests in any window of length w.
 type limiter struct {
 	quota       stored.Quota
 	path        quotaPath
-	cost        int64 // time that one request takes from a bucket
-	capacity    int64 // time that a full bucket holds
+	cost        int64 // nanoseconds that a bucket needs to refill after one request
+	capacity    int64 // nanoseconds that an empty bucket needs to refill completely
 	block       int64
 	bucketLimit int // maximum number of buckets
 
 	refused atomic.Uint64
 
-	mu       sync.Mutex // guards the fields below; held for a lookup, or a sweep once a second
+	mu       sync.Mutex // guards the fields below
 	buckets  map[string]*bucket
-	overflow bucket // shared by callers that do not fit in buckets
-	sweepAt  int64  // earliest time of the next sweep
+	overflow bucket // bucket shared by new callers while the map is at bucketLimit
+	sweepAt  int64  // earliest time of the next scan for idle buckets
 }
 
 // bucket tracks one caller's remaining capacity. The zero value is a full bucket.
@@ -96,9 +97,10 @@ func (l *limiter) wait(b *bucket, now int64) int64 {
 // consume charges one request to b. Call it only if l.wait returned 0. l.mu must be held.
 func (l *limiter) consume(b *bucket, now int64) { b.fullAt = max(b.fullAt, now) + l.cost }
 
-// startBlock starts the block interval for a caller that exceeded the limit, and returns the new
-// wait. It does not extend a running block. The overflow bucket is never blocked, because one
-// caller could then lock out all the others sharing it. l.mu must be held.
+// startBlock blocks a caller that exceeded the limit for the quota's block_interval, and returns
+// how long the caller must now wait. It does not extend a running block. The overflow bucket is
+// never blocked, because one caller could then lock out all the others sharing it. l.mu must be
+// held.
 func (l *limiter) startBlock(b *bucket, now int64) int64 {
 	if b != &l.overflow && b.blockedUntil <= now && l.block > 0 {
 		b.blockedUntil = now + l.block

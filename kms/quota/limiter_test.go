@@ -49,8 +49,9 @@ func retryAt(t testing.TB, list []*limiter, path, key string, now int64) int64 {
 	return now + int64(e.After)
 }
 
-// Checks two quotas against a model that records every request. No window admits more than burst +
-// rate × length, every refusal is justified, and retry times are exact to the nanosecond.
+// The test checks two quotas against a model that records every request. No time window may admit
+// more than the burst plus the rate times the window's length. Every refusal must be justified, and
+// retry times must be exact to the nanosecond.
 func TestNoWindowHoldsMoreThanItsQuota(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(24) {
@@ -73,7 +74,7 @@ func TestNoWindowHoldsMoreThanItsQuota(t *testing.T) {
 			case 2:
 				now += rng.Int64N(max(list[1].cost, 1))
 			case 3:
-				now = max(now, promised-1) // one nanosecond too early
+				now = max(now, promised-1) // retry one nanosecond before the promised time
 			case 4:
 				now = max(now, promised)
 			}
@@ -143,7 +144,7 @@ func TestARefusedRequestCountsNowhere(t *testing.T) {
 	t.Parallel()
 	list := limiters(quotaOf("narrow", 1, sec), quotaOf("wide", 5, 3600*sec))
 	for range 100 {
-		_ = retryAt(t, list, "x", "k", 0) // only the first is admitted
+		_ = retryAt(t, list, "x", "k", 0) // only the first request is admitted
 	}
 	for i := int64(1); i < 5; i++ {
 		if retryAt(t, list, "x", "k", i*sec) != 0 {
@@ -200,7 +201,8 @@ func TestABlockRefusesEverythingForItsTime(t *testing.T) {
 	}
 }
 
-// New callers replace idle ones in a full bucket map. If none is idle, they share one bucket.
+// When the bucket map is full, new callers replace idle ones. If no caller is idle, the new callers
+// share one bucket.
 func TestBucketsAreBounded(t *testing.T) {
 	t.Parallel()
 	l := newLimiter(quotaOf("q", 2, sec), 100)
@@ -241,7 +243,8 @@ func TestBucketsAreBounded(t *testing.T) {
 	}
 }
 
-// With a frozen clock, concurrent callers get exactly the burst.
+// While the clock stands still, the number of concurrent requests admitted is exactly the burst
+// size.
 func TestLimiterUnderRace(t *testing.T) {
 	t.Parallel()
 	list := limiters(quotaOf("a", 50, sec), quotaOf("b", 70, sec))

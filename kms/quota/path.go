@@ -15,7 +15,7 @@ import (
 //	                   ignored, since Vault writes mounts both ways
 type quotaPath struct {
 	text string
-	glob bool // text matches as a plain prefix
+	glob bool // the quota's path ended in '*', so it matches by prefix
 }
 
 func newQuotaPath(path string) quotaPath {

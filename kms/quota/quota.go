@@ -21,7 +21,7 @@ import (
 const (
 	maxQuotas    = 128
 	minInterval  = time.Millisecond
-	maxQuotaTime = 24 * time.Hour // bounds interval, block_interval and interval/rate
+	maxQuotaTime = 24 * time.Hour // upper limit for interval, block_interval, and interval divided by rate
 )
 
 // Write creates or replaces a rate limit, effective from the next request. A request must pass
@@ -156,8 +156,9 @@ func (s *Service) ReadConfig(c *node.Call) (wire.QuotaConfig, error) {
 	return wire.QuotaConfig{ExemptPaths: []string{}}, s.node.Read(c, node.Operation{Name: "sys/quotas/read", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error { return nil })
 }
 
-// WriteConfig accepts a request that matches the fixed global settings, and otherwise returns
-// errs.Unsupported. It requires the update and sudo capabilities.
+// WriteConfig exists for compatibility with Vault: the global quota settings cannot be changed. It
+// returns errs.Unsupported unless the request matches them. It requires the update and sudo
+// capabilities.
 func (s *Service) WriteConfig(_ context.Context, c *node.Call, req wire.QuotaConfigRequest) error {
 	return s.node.Read(c, node.Operation{Name: "sys/quotas/write", Need: policy.Update | policy.Sudo}, func(*gate.Admission) error {
 		switch {

@@ -41,7 +41,7 @@ func TestQuotaLifeCycle(t *testing.T) {
 	if names, err := list(); err != nil || fmt.Sprint(names) != "[all api]" {
 		t.Fatal(names, err)
 	}
-	for range 2 { // deleting a missing quota succeeds
+	for range 2 { // the second delete must succeed too
 		if err := n.Quota.Delete(t.Context(), n.RootCall("sys/quotas/rate-limit/api"), "api"); err != nil {
 			t.Fatal(err)
 		}
@@ -107,7 +107,7 @@ func TestQuotasThatAreRefused(t *testing.T) {
 	n.MustWriteQuota(kmstest.Quota{Name: "least", Rate: 1, Interval: 24 * time.Hour, Block: 24 * time.Hour, Path: "transit/sign/*"})
 }
 
-// At the limit, a quota can be replaced but not added.
+// Once the maximum number of quotas exists, one can be replaced but none can be added.
 func TestTheNumberOfQuotasIsBounded(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -153,8 +153,8 @@ func TestQuotasNeedSudo(t *testing.T) {
 	}
 }
 
-// Counters survive writing another quota or rewriting the same one. Changing the quota or sealing
-// the node resets them.
+// A quota keeps its counters when another quota is written, or when it is rewritten unchanged.
+// Changing the quota or sealing the node resets them.
 func TestCountsOutliveOtherWrites(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -280,8 +280,8 @@ func TestTokensAreCountedApart(t *testing.T) {
 	}
 }
 
-// Audit records for a token's refused requests are rate limited, as for unauthenticated clients,
-// and include the token's accessor.
+// A token that is over its rate limit cannot flood the audit log: only some of its refused requests
+// get a record. Those records include the token's accessor.
 func TestRefusalsOfATokenAreBoundedInTheLog(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -291,7 +291,7 @@ func TestRefusalsOfATokenAreBoundedInTheLog(t *testing.T) {
 		n.Core.Reject(c.Origin, c, &errs.Limited{Text: "too many", After: time.Second})
 	}
 	limit := 15 + 12*int(time.Since(began).Seconds()+2)
-	time.Sleep(50 * time.Millisecond) // let queued records reach the log; a slow writer cannot fail this upper bound
+	time.Sleep(50 * time.Millisecond) // let queued records reach the log
 	log := string(n.AuditLog())
 	if grown := strings.Count(log, "\n") - before; grown > limit {
 		t.Errorf("1000 refusals of one token made %d records, want at most %d", grown, limit)

@@ -12,7 +12,7 @@ type Service struct {
 	node    *node.Node
 	replica *replica.Replica
 
-	started time.Time // origin of the limiters' monotonic clock
+	started time.Time // the limiters measure time from this instant
 }
 
 // New returns the quota service for n. Call it before the node is unsealed.

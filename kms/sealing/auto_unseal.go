@@ -18,7 +18,7 @@ import (
 
 // autoUnsealState records why auto-unseal has not succeeded yet.
 type autoUnsealState struct {
-	reason   atomic.Pointer[string] // shown to operators; nil if the node is not waiting
+	reason   atomic.Pointer[string] // why the node is waiting for auto-unseal; nil if it is not waiting
 	failures atomic.Uint64          // failed unwrap attempts since the process started
 	disabled atomic.Bool            // an operator sealed the node, so only shares may unseal it
 }
@@ -69,8 +69,8 @@ func (s *Service) AutoUnseal(ctx context.Context) {
 		s.awaitRecord(ctx, newest, wait)
 		wait = min(2*wait, maxUnwrapWait)
 	}
-	// Clear the waiting reason in the seal status, unless a concurrent call to Seal has replaced
-	// it.
+	// Once unsealed, stop reporting why the node was waiting. CompareAndSwap preserves a new reason
+	// that a concurrent call to Seal may have stored.
 	if reason := s.autoUnseal.reason.Load(); s.replica.View() != nil && !s.autoUnseal.disabled.Load() {
 		s.autoUnseal.reason.CompareAndSwap(reason, nil)
 	}
@@ -114,10 +114,9 @@ func (s *Service) tryAutoUnseal(ctx context.Context) error {
 	return errs.SealFailures(failures)
 }
 
-// unwrap asks the external KMS w to unwrap the root key. It tries the newest seal record in the
-// log, and falls back to the base record, from which log replay starts. A sealed node cannot tell
-// whether the newest record took effect. Either record will do, because both wrap the same root
-// key.
+// unwrap asks the external KMS w to decrypt the root key. It tries the newest seal record in the
+// raft log first. A sealed node cannot tell whether that record took effect, so it falls back to
+// the base record, the one in effect where log replay starts. Both contain the same root key.
 func (s *Service) unwrap(ctx context.Context, w seal.Wrapper, base, newest *seal.Record) (*seal.Opened, error) {
 	opened, err := base.Unwrap(ctx, w, newest)
 	if err == nil {
@@ -134,7 +133,8 @@ func (s *Service) unwrap(ctx context.Context, w seal.Wrapper, base, newest *seal
 	return nil, err
 }
 
-// finishAutoUnseal unseals the node, unless it was unsealed, sealed or stopped during the unwrap.
+// finishAutoUnseal unseals the node with the decrypted root key. It does nothing if the node was
+// unsealed, sealed by an operator or stopped while it waited for the external KMS.
 func (s *Service) finishAutoUnseal(ctx context.Context, w seal.Wrapper, opened *seal.Opened) error {
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
@@ -147,7 +147,7 @@ func (s *Service) finishAutoUnseal(ctx context.Context, w seal.Wrapper, opened *
 		s.log.Error("the root key was unwrapped, but unsealing failed", "error", err)
 		return err
 	}
-	// The node is unsealed even if it cannot serve yet, so discard any submitted shares.
+	// The node is now unsealed, so discard any shares that operators have submitted.
 	if s.ceremony.unsealing != nil {
 		s.ceremony.unsealing.Reset()
 		s.ceremony.unsealing = nil

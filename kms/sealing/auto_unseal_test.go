@@ -19,7 +19,7 @@ func TestUnattendedUnsealEndsWithAnyUnseal(t *testing.T) {
 	for wrapper.calls.Load() == 0 {
 		time.Sleep(time.Millisecond)
 	}
-	n.Unseal() // with the share
+	n.Unseal() // unseal manually, with the share
 	running.Wait()
 	if st := n.Sealing.SealStatus(); st.Sealed || st.Waiting != "" || !st.Recovery || st.Type != "exec" {
 		t.Errorf("%+v", st)
@@ -28,14 +28,15 @@ func TestUnattendedUnsealEndsWithAnyUnseal(t *testing.T) {
 	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil {
 		t.Fatal(err)
 	}
-	n.Sealing.AutoUnseal(t.Context()) // returns at once
+	n.Sealing.AutoUnseal(t.Context()) // returns at once, because an operator sealed the node
 	if st := n.Sealing.SealStatus(); !st.Sealed || !strings.Contains(st.Waiting, "an operator sealed") {
 		t.Errorf("%+v", st)
 	}
 	n.Unseal()
 }
 
-// A pending unwrap has no effect once an operator has sealed the node or unsealed it with shares.
+// A late response from the external KMS has no effect once an operator has sealed the node or
+// unsealed it with shares.
 func TestUnwrapThatComesTooLate(t *testing.T) {
 	t.Parallel()
 	for _, seals := range []bool{true, false} {

@@ -51,13 +51,11 @@ func (s *Service) RotateBarrierKey(ctx context.Context, c *node.Call) (wire.Barr
 	return s.rotateIfDue(ctx, c, nil)
 }
 
-// rotateIfDue rotates the barrier key if the callback returns true for the latest state. A nil
-// callback always rotates.
+// rotateIfDue rotates the barrier key if the callback is nil or returns true for the latest state.
 //
 // Two rotations must not create the same key version. They therefore run one at a time, and each
-// waits for raft to apply all pending entries, including any earlier rotation with an unknown
-// outcome. A leadership change can still put a duplicate in the log. The state machine then refuses
-// the duplicate along with its seal record.
+// first waits for raft to apply all pending entries. After a leadership change, two rotations may
+// still propose the same version. The state machine then refuses the second.
 func (s *Service) rotateIfDue(ctx context.Context, c *node.Call, due func(*state.State) bool) (wire.BarrierStatus, error) {
 	release := func() {}
 	defer func() { release() }()
@@ -86,9 +84,9 @@ func (s *Service) rotateIfDue(ctx context.Context, c *node.Call, due func(*state
 	return barrierStatus(c.View.State), nil
 }
 
-// lockSealRecord excludes other seal record changes on this node until release is called, and waits
-// for raft to apply all pending entries. The caller must call release even after an error. Errors:
-// errs.Busy, errs.NoLeader.
+// lockSealRecord takes this node's lock for changing the seal record, then waits for raft to apply
+// all pending entries. The caller must call release even after an error. Errors: errs.Busy,
+// errs.NoLeader.
 func (s *Service) lockSealRecord(ctx context.Context) (release func(), err error) {
 	ctx, cancel := replica.Detach(ctx)
 	defer cancel()
@@ -99,9 +97,9 @@ func (s *Service) lockSealRecord(ctx context.Context) (release func(), err error
 		return func() {}, errs.Errorf(errs.Busy, "another change of the seal is under way; nothing was done, try again shortly")
 	}
 	if s.replica.RemoteLeader() != "" {
-		// Only the leader can call raft.Barrier. A follower has already caught up in Node.Fence. If
-		// its change races with another node's, the state machine's version check refuses the later
-		// one.
+		// This node is a follower, so it cannot call raft.Barrier. It has already caught up with
+		// the leader earlier in the request (Node.Fence). If two nodes change the seal record at
+		// once, the state machine refuses the second change.
 		return release, nil
 	}
 	if err := s.store.Barrier(ctx); err != nil {

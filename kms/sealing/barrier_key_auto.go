@@ -36,8 +36,8 @@ func (s *Service) wakeRotationIfDue(st *state.State) {
 	}
 }
 
-// RunBarrierRotation rotates the barrier key automatically until ctx ends. It notices the usage
-// limit immediately, and the age limit within rotationCheckInterval.
+// RunBarrierRotation rotates the barrier key automatically until ctx ends. A key that reaches its
+// usage limit is rotated immediately. The key's age is checked every rotationCheckInterval.
 func (s *Service) RunBarrierRotation(ctx context.Context) {
 	for ctx.Err() == nil {
 		s.awaitRotationCheck(ctx)

@@ -101,7 +101,7 @@ func TestTermsRotateAndOldOnesOpen(t *testing.T) {
 			t.Fatalf("key version %d after %d rotations", st.Term, i+1)
 		}
 	}
-	n.Restart() // from a snapshot and the log after it
+	n.Restart() // restores the snapshot, then replays the log after it
 	check("restarted")
 	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil {
 		t.Fatal(err)
@@ -318,7 +318,7 @@ func TestSnapshotsAmongRotations(t *testing.T) {
 				case <-stop:
 					return
 				default:
-					_ = n.Core.Store.Snapshot(context.Background()) // fails if nothing has changed
+					_ = n.Core.Store.Snapshot(context.Background()) // an error is expected if nothing changed since the last snapshot
 				}
 			}
 		})

@@ -4,7 +4,7 @@ import (
 	"time"
 )
 
-// Internals for the tests that run on a whole node.
+// This file exports internals to the external test package.
 
 const (
 	MaxRotationInterval = maxRotationInterval

@@ -29,8 +29,8 @@ import (
 type InitRequest struct {
 	Shares    int
 	Threshold int
-	Recovery  bool   // the counts refer to recovery shares, as required when a seal is configured
-	RootToken string // development mode only; generated if empty
+	Recovery  bool   // Shares and Threshold refer to recovery shares; required with auto-unseal
+	RootToken string // root token to use, in development mode only; generated if empty
 }
 
 // InitResult holds the secrets of a new cluster. They are returned once and never stored.
@@ -103,7 +103,7 @@ func (s *Service) checkShareKind(req InitRequest) error {
 
 func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitRequest) (*InitResult, error) {
 	if s.cfg.Dev {
-		ctx = context.WithoutCancel(ctx) // a dev server stores its own share, so there is no response to lose
+		ctx = context.WithoutCancel(ctx) // a dev server keeps its own share, so init may finish without the client
 	}
 	now := clock.Now().UnixNano()
 	cluster := stored.Cluster{
@@ -148,24 +148,26 @@ func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitReques
 	return &InitResult{Shares: shares, Recovery: record.AutoUnseal(), RootToken: root}, nil
 }
 
-// commitGenesis writes the cluster's first log entry. It gives up if the request has already ended:
-// the response carries the only copy of the shares, so nobody could unseal the cluster. A raft call
-// that has started is not cancelled with the request, so that its outcome is known.
+// commitGenesis writes the cluster's first log entry.
+//
+// It gives up if the request has already ended. The response carries the only copy of the shares,
+// so without it nobody could unseal the cluster. Once a raft call has started, though,
+// commitGenesis waits for its outcome even if the request ends.
 func (s *Service) commitGenesis(request context.Context, entry []byte) error {
 	if err := initAbandoned(request); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(request), 30*time.Second)
 	defer cancel()
-	// After a crash between Bootstrap and Propose, the node is bootstrapped but has no seal record.
-	// Init resumes from there.
+	// Raft may already be bootstrapped, if an earlier Init crashed before it wrote its entry. That
+	// is not an error.
 	if err := s.store.Bootstrap(ctx); err != nil && !errors.Is(err, raftstore.ErrBootstrapped) {
 		return err
 	}
 	if err := s.store.WaitLeader(ctx); err != nil {
 		return fmt.Errorf("%w: %w", errs.NoLeader, err)
 	}
-	// An earlier init with an unknown outcome may still be pending.
+	// Wait for pending entries, because the entry of an earlier Init may still commit.
 	if err := s.store.Barrier(ctx); err != nil {
 		return translate.Error(err)
 	}
@@ -193,7 +195,7 @@ func initAbandoned(request context.Context) error {
 func (s *Service) firstSeal(ctx context.Context, o node.Origin, created *seal.Record, opened *seal.Opened) (*seal.Record, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(s.node.Running, cancel)() // cancel at shutdown, when the shares could not be returned
+	defer context.AfterFunc(s.node.Running, cancel)() // cancel at shutdown: the client would never get the shares
 	wrappings, err := s.wrap(ctx, s.node.NewRecord(o, "seal/wrap"), opened, s.cfg.Seals, created.ClusterID)
 	if err = errs.First(initAbandoned(ctx), err); err != nil {
 		return nil, err

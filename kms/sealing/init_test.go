@@ -27,7 +27,7 @@ func (w watchedSeal) Wrap(ctx context.Context, secret, binding []byte) (seal.Wra
 	return w.reversingSeal.Wrap(ctx, secret, binding)
 }
 
-// endsWhen is a context that counts as cancelled once ended reports true.
+// endsWhen is a context that counts as cancelled once its callback returns true.
 type endsWhen struct {
 	context.Context
 	ended func() bool

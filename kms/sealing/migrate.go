@@ -36,7 +36,8 @@ func (s *Service) MaxWrapTime() time.Duration {
 	return total
 }
 
-// clusterIdentifier is a wrapper that can identify the Signet or Vault cluster it calls.
+// clusterIdentifier is implemented by a seal.Wrapper whose external KMS is a Signet or Vault
+// cluster.
 type clusterIdentifier interface {
 	// Cluster returns the cluster id of the external KMS, or "" if it has none.
 	Cluster(ctx context.Context) (string, error)

@@ -14,7 +14,7 @@ import (
 func TestNoSealNoMigration(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	for _, to := range []string{"transit", ""} { // an empty target does not mean shamir
+	for _, to := range []string{"transit", ""} { // an empty seal type must not be taken for "shamir"
 		if _, err := n.Sealing.MigrateSeal(t.Context(), n.RootCall("sys/migrate-seal"), to); !errors.Is(err, errs.BadRequest) {
 			t.Error(err)
 		}
@@ -23,7 +23,7 @@ func TestNoSealNoMigration(t *testing.T) {
 	if err != nil || done.Type != seal.TypeShamir || done.Revision != 0 || len(done.Wrappings) != 0 {
 		t.Errorf("%+v, %v", done, err)
 	}
-	n.Sealing.AutoUnseal(t.Context()) // nothing to do
+	n.Sealing.AutoUnseal(t.Context()) // returns at once, because no seal is configured
 }
 
 // Concurrent seal migrations and barrier key rotations all succeed, and auto-unseal still works.
@@ -61,5 +61,5 @@ func TestMigrationsAmongRotations(t *testing.T) {
 	if again.Sealing.Sealed() {
 		t.Error("auto-unseal failed after the restart")
 	}
-	n.Service = again.Service // so that the cleanup closes the new service
+	n.Service = again.Service // make the test's cleanup close the new service
 }

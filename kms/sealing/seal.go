@@ -55,7 +55,7 @@ func (s *Service) Seal(c *node.Call) error {
 
 // sealNow seals the node if it is unsealed. The caller must hold node.Lifecycle.
 func (s *Service) sealNow() error {
-	s.replica.Sealing.Store(true) // aborts proposals that are waiting for a sequence number
+	s.replica.Sealing.Store(true) // aborts writes that are still queued for raft
 	defer s.replica.Sealing.Store(false)
 	if !s.stopServing() {
 		return nil
@@ -70,8 +70,8 @@ func (s *Service) sealNow() error {
 	return err
 }
 
-// sealAtStop is like sealNow but skips the steps whose cost grows with the state. The process is
-// about to exit, so it will not unseal again or need the memory back.
+// sealAtStop is a faster sealNow for shutdown. It skips the steps that are slow for a large state.
+// They only free memory and prepare for another unseal, which an exiting process does not need.
 func (s *Service) sealAtStop() {
 	s.replica.Sealing.Store(true)
 	defer s.replica.Sealing.Store(false)
@@ -82,8 +82,8 @@ func (s *Service) sealAtStop() {
 	s.audit.SetHashKey(nil)
 }
 
-// stopServing stops responses and proposals and drops the decrypted keys. It reports whether the
-// node was unsealed.
+// stopServing makes the node stop answering requests and proposing writes, and drops the decrypted
+// keys. It reports whether the node was unsealed before the call.
 func (s *Service) stopServing() bool {
 	if !s.proposer.EndServing() {
 		return false

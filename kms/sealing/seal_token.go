@@ -12,7 +12,8 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-// tokenHolder is a wrapper that renews a token of its external KMS.
+// tokenHolder is implemented by a seal.Wrapper that authenticates to its external KMS with a
+// renewable token.
 type tokenHolder interface {
 	TokenStatus() (seal.TokenStatus, bool)
 }
@@ -31,11 +32,11 @@ func (s *Service) sealTokens() iter.Seq2[seal.Wrapper, seal.TokenStatus] {
 }
 
 // SealTokens reports on the tokens that the configured seals use to authenticate to their external
-// KMS. It returns the shortest known TTL in seconds, or nil if there is none, and all warnings. It
+// KMS. It returns the shortest known TTL in seconds (nil if none is known) and any warnings. It
 // does not contact any KMS.
 //
-// The result is public. It omits the seals' names, because by default a name is the path of the
-// seal's key.
+// Unauthenticated clients see the result. It therefore omits the seals' names, which by default
+// reveal the key's path in the external KMS.
 func (s *Service) SealTokens() (ttl *int64, warning string) {
 	var warnings []string
 	for w, status := range s.sealTokens() {

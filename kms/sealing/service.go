@@ -30,8 +30,8 @@ type Service struct {
 	cfg      config.Config
 	members  *members.Service
 
-	ceremony struct { // guarded by node.Lifecycle
-		unsealing *seal.Unsealing // nil if no unseal is in progress
+	ceremony struct { // state of unsealing with shares; guarded by node.Lifecycle
+		unsealing *seal.Unsealing // the shares submitted so far; nil if no unseal is in progress
 		sources   shareSources
 		wrong     wrongShares
 	}

@@ -13,12 +13,12 @@ type SealStatus struct {
 	Shares      int
 	Progress    int
 	Nonce       string // identifies the unseal in progress
-	ClusterName string // known once unsealed
+	ClusterName string // empty while the node is sealed
 	ClusterID   string
 	Version     string
 	Recovery    bool   // the cluster uses auto-unseal, so the shares are recovery shares
-	Migration   bool   // the root key's wrappings differ from the configured seals
-	Waiting     string // why auto-unseal has not succeeded; empty if it has or is not configured
+	Migration   bool   // the configured seals are not the ones that currently protect the root key
+	Waiting     string // why the node is still waiting for auto-unseal; empty if it is not waiting
 }
 
 // SealStatus returns the status of the seal. It needs no token and does not block.
@@ -46,7 +46,8 @@ func (s *Service) SealStatus() SealStatus {
 // Sealed reports whether the node is sealed.
 func (s *Service) Sealed() bool { return s.replica.View() == nil }
 
-// migrationDue reports whether the record's wrappings differ from the configured seals.
+// migrationDue reports whether the configured seals differ from the seals that wrapped the root key
+// in r.
 func (s *Service) migrationDue(r *seal.Record) bool {
 	if r == nil {
 		return false

@@ -136,9 +136,9 @@ func (s *Service) VerifyShare(o node.Origin, share string) (seal.ShareInfo, erro
 	return info, err
 }
 
-// auditDisasterRestore writes the audit record of a disaster-recovery restore, at the first unseal
-// after that restore. It recognizes that unseal by the state still being at the restore's index.
-// The record is written or queued before the node can propose any command.
+// auditDisasterRestore writes the audit record for a disaster-recovery restore, which runs offline.
+// It is called at unseal, before the node can propose commands. It writes the record only if no
+// command has been applied since the restore.
 func (s *Service) auditDisasterRestore(st *state.State) {
 	r := st.DisasterRecovery
 	if r == nil || st.Index != r.At {

@@ -13,7 +13,7 @@ import (
 // come from one of those addresses or include a valid share. Without this rule, anyone who can
 // reach the port could keep the node sealed by resetting it repeatedly.
 type shareSources struct {
-	seen map[string]bool // keyed by node.Origin.Source, like quotas
+	seen map[string]bool // set of addresses, in the form of node.Origin.Source
 	last time.Time       // when the last new valid share arrived
 }
 
@@ -55,7 +55,7 @@ func (s *Service) ResetUnseal(o node.Origin, nonce, share string) (SealStatus, e
 		s.node.Count("sys/unseal-reset")
 		return s.SealStatus(), nil
 	}
-	s.ceremony.unsealing.Reset() // overwrites the shares
+	s.ceremony.unsealing.Reset() // wipes the submitted shares from memory
 	s.ceremony.unsealing = nil
 	s.progress.Store(nil)
 	rec := s.node.NewRecord(o, "sys/unseal-reset")

@@ -19,8 +19,9 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Names to which the encryption barrier binds the encrypted parts of a backup. Raft snapshots use
-// different names, so their ciphertext cannot be passed off as a backup, or vice versa.
+// Each encrypted part of a backup is bound to one of these names, and decrypts only under that
+// name. Raft snapshots use different names, so their ciphertext cannot be passed off as a backup,
+// or vice versa.
 const (
 	backupState = "backup state"
 	backupSums  = "backup checksums"
@@ -30,7 +31,7 @@ const (
 // encrypted, and the cluster's unseal shares decrypt it. It is as sensitive as the data directory.
 type Backup struct {
 	s    *Service
-	c    *node.Call // nil for a scheduled backup
+	c    *node.Call // the request for this backup; nil for a scheduled backup
 	meta backup.Meta
 	snap *machine.Snapshot
 	size int64 // cached result of plaintextSize
@@ -58,7 +59,8 @@ func (s *Service) Backup(ctx context.Context, c *node.Call) (*Backup, error) {
 	return b, nil
 }
 
-// newBackup captures the current state, which only copies a few pointers.
+// newBackup captures the current state. That is cheap, because the state is immutable and need not
+// be copied.
 func (s *Service) newBackup() (*Backup, error) {
 	taken, err := s.machine.Snapshot()
 	if err != nil {
@@ -115,8 +117,8 @@ func (b *Backup) write(w io.Writer) error {
 	return backup.Write(w, content)
 }
 
-// encrypt encrypts the callback's output and sends it to w. It uses the barrier key version that is
-// active in the seal record stored with the backup.
+// encrypt encrypts the callback's output and sends it to w. It uses the barrier key version that
+// was active when the backup's state was captured.
 func (b *Backup) encrypt(w io.Writer, name barrier.Name, write func(io.Writer) error) error {
 	stream, err := b.snap.Barrier.SealStreamUnder(b.snap.KeyVersion, w, name)
 	if err != nil {
@@ -154,10 +156,11 @@ func (b *Backup) Warning() string {
 	return sizeWarning(b.snap.State, size, b.snap.State.Membership.Level)
 }
 
-// sizeWarning implements Warning for a cluster at the given feature level. The limit applies only
-// to the part of the state that a restore replicates, which is expensive to measure. The size
-// argument is an upper bound on that part, so the measurement is skipped if size is within the
-// limit.
+// sizeWarning returns a warning if st is too large to restore into a running cluster at the given
+// feature level. size is the encoded size of all of st.
+//
+// Only part of the state counts towards the limit. Measuring that part is expensive, so it is done
+// only if the whole state exceeds the limit.
 func sizeWarning(st *state.State, size int64, level uint64) string {
 	limit := state.MaxRestorable(level)
 	if size <= limit {

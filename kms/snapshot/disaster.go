@@ -35,7 +35,7 @@ type DisasterRestore struct {
 	now        time.Time
 	file       io.ReadSeeker
 	size       int64
-	onProgress func(step string, done, total int64) // counts are in bytes
+	onProgress func(step string, done, total int64) // progress callback; done and total are in bytes
 	info       BackupFile
 	meta       *backup.Meta
 
@@ -178,8 +178,8 @@ func (r *DisasterRestore) CanUnwrap() bool { return len(r.cfg.Seals) > 0 && r.re
 // that Commit would make. It writes nothing.
 //
 // Without a tombstones file, the restore undoes all revocations and deletions since the backup. The
-// caller must acknowledge this by passing true. With a tombstones file, it must pass false.
-// Errors: errs.BadSnapshot, errs.BadRequest.
+// caller must acknowledge this by setting accept to true. With a tombstones file, accept must be
+// false. Errors: errs.BadSnapshot, errs.BadRequest.
 func (r *DisasterRestore) Prepare(accept bool) (*Changes, error) {
 	switch {
 	case r.opened == nil:
@@ -197,7 +197,7 @@ func (r *DisasterRestore) Prepare(accept bool) (*Changes, error) {
 	if err := from.classify(err); err != nil {
 		return nil, err
 	}
-	if !bytes.Equal(sum.Sum(nil), r.info.SHA256) { // must be the bytes that NewDisasterRestore read
+	if !bytes.Equal(sum.Sum(nil), r.info.SHA256) { // the file changed since NewDisasterRestore read it
 		return nil, errs.Errorf(errs.BadSnapshot, "it changed while it was read")
 	}
 	if level := b.state.Membership.Level; level > state.Level {
@@ -209,7 +209,7 @@ func (r *DisasterRestore) Prepare(accept bool) (*Changes, error) {
 			return nil, err
 		}
 	}
-	// This is a dry run, so use placeholders for values that depend on the new directory.
+	// This is a dry run, so use placeholders for the values that Commit will create.
 	_, report, err := state.DisasterRestore(r.state, r.params(stored.Token{Hash: make([]byte, 32), Accessor: "none"}))
 	return report, r.classify(err)
 }
@@ -221,7 +221,7 @@ func (r *DisasterRestore) classify(err error) error {
 	return err
 }
 
-// params returns the restore parameters that do not depend on the new directory.
+// params returns the restore parameters that are known before the new data directory exists.
 func (r *DisasterRestore) params(root stored.Token) *state.DisasterRestoreParams {
 	out := &state.DisasterRestoreParams{Now: r.now.UnixNano(), Root: root, DisasterRecovery: stored.DisasterRecovery{Backup: r.info.SHA256, Epoch: r.epoch()}}
 	if r.tombstones != nil {
@@ -230,8 +230,8 @@ func (r *DisasterRestore) params(root stored.Token) *state.DisasterRestoreParams
 	return out
 }
 
-// epoch returns the new cluster's epoch. Together with the new CA, it locks out members of the
-// former cluster.
+// epoch returns the new cluster's epoch, which is higher than the former cluster's. The higher
+// epoch and a new CA keep the former cluster's nodes out.
 func (r *DisasterRestore) epoch() uint64 {
 	epoch := max(1, r.membership.Epoch)
 	if r.tombstones != nil {
@@ -248,18 +248,17 @@ type RestoredCluster struct {
 	Index      uint64
 	Generation uint64
 	KeyVersion uint64           // barrier key version
-	RootToken  credential.Token // the only valid token; returned once
+	RootToken  credential.Token // the new cluster's only valid token; it cannot be retrieved later
 }
 
-// Commit writes the data directory, which is complete if it succeeds. After an error, the restore
-// can be repeated from the start. Errors: raftstore.ErrNotEmpty, raftstore.ErrLocked, file system
-// errors.
+// Commit writes the new data directory. After an error, the restore can be repeated from the start.
+// Errors: raftstore.ErrNotEmpty, raftstore.ErrLocked, file system errors.
 func (r *DisasterRestore) Commit() (*RestoredCluster, error) {
 	if r.state == nil {
 		return nil, errs.Sealed
 	}
-	// Rotate the barrier key, so that the former cluster cannot decrypt this cluster's new data.
-	// Nor can this cluster decrypt data under key versions that the former cluster added later.
+	// Rotate the barrier key, so that the former cluster's keys cannot decrypt the new cluster's
+	// data. Likewise, the new cluster has none of the keys that the former cluster creates later.
 	record, err := r.opened.NextKeyVersion(r.now.UnixNano())
 	if err != nil {
 		return nil, err

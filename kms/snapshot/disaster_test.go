@@ -40,7 +40,7 @@ func TestABackupThatChangesWhileItIsRead(t *testing.T) {
 		}
 		return out.Bytes()
 	}
-	first, second := save(), save() // same index, different nonces
+	first, second := save(), save() // two backups of one state, whose bytes differ because of random nonces
 	prepare := func(second []byte) error {
 		file := &swappedFile{Reader: bytes.NewReader(first)}
 		r, err := snapshot.NewDisasterRestore(n.Core.Config, file, nil)

@@ -9,7 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// Internals for the tests that run on a whole node.
+// This file exports internals to the external test package.
 
 var NewBackup = (*Service).newBackup
 

@@ -27,7 +27,8 @@ import (
 type RestoreOptions struct {
 	DryRun bool // report the changes without making them
 	Force  bool // accept a backup that predates an earlier restore
-	// IdempotencyKey is optional; see node.Call.Idempotent. The backup counts as the request body.
+	// IdempotencyKey, if set, makes it safe to repeat the request with the same backup. See
+	// node.Call.Idempotent.
 	IdempotencyKey string
 	// ParseError is the error from parsing the request, if any. It is returned only to a caller who is
 	// allowed to restore.
@@ -105,12 +106,13 @@ type restoreJob struct {
 	a      *gate.Admission
 	o      RestoreOptions
 	b      *openedBackup
-	pieces [][]byte // the encoded state, split for staging
+	pieces [][]byte // the backup's encoded state, split into pieces that each fit in a raft entry
 	sum    []byte   // SHA-256 of the concatenated pieces
 	out    *wire.SnapshotRestore
 }
 
-// read reads the whole backup and runs every check that is possible before the first proposal.
+// read reads the whole backup and runs every check that is possible before anything is written to
+// raft.
 func (j *restoreJob) read(ctx context.Context, r io.Reader) error {
 	file := sha256.New()
 	var err error
@@ -131,7 +133,8 @@ func (j *restoreJob) read(ctx context.Context, r io.Reader) error {
 	if err := j.reauthorize(ctx); err != nil {
 		return err
 	}
-	// Every node must be able to decode the staged state, which is in this build's format.
+	// The backup's state will be replicated in this build's format, so wait until every node
+	// supports that format.
 	if err := j.s.replica.AwaitLevel(ctx, &state.StageRestore{}); err != nil {
 		return err
 	}
@@ -140,7 +143,7 @@ func (j *restoreJob) read(ctx context.Context, r io.Reader) error {
 			return err
 		}
 		if j.c.EarlierResult() != nil {
-			return nil // a repeated request succeeds again, regardless of later changes
+			return nil // this request repeats one that succeeded, so skip the checks
 		}
 	}
 	if err := state.MayRestore(j.c.View.State, j.b.state, j.o.Force); err != nil {
@@ -175,8 +178,9 @@ func (j *restoreJob) explain(err error) error {
 	return err
 }
 
-// encode splits the state into pieces for staging. It first checks that the encoding can be
-// decoded, because a decoding failure at commit would stop every node.
+// encode encodes the backup's state and splits it into pieces for replication. It checks that the
+// encoding can be decoded, because a failure to decode it in the state machine would stop every
+// node.
 func (j *restoreJob) encode(ctx context.Context) error {
 	if w := sizeWarning(j.b.state, j.b.meta.StateSize, state.Level); w != "" {
 		return errs.Errorf(errs.BadSnapshot, "%s", w)
@@ -196,8 +200,9 @@ func (j *restoreJob) encode(ctx context.Context) error {
 	return j.s.replica.AwaitLevel(ctx, &state.StageRestore{Of: uint32(len(j.pieces))})
 }
 
-// caller returns the hash of the token that survives the restore. Normally that is the caller's
-// token. If this request used that token up, its parent survives instead.
+// caller returns the hash of the token that must stay valid after the restore, so that the operator
+// keeps access. Normally that is the request's token. If the request consumed that token's last
+// use, it is the parent token.
 func (j *restoreJob) caller() []byte {
 	t := j.c.Token
 	if j.c.View.Token(t.Hash) == nil && len(t.Parent) == len(t.Hash) {
@@ -217,7 +222,7 @@ func (j *restoreJob) run(ctx context.Context) (*wire.SnapshotRestore, error) {
 	_, _ = rand.Read(id) // never returns an error; crypto/rand crashes instead
 	err := j.stage(ctx, id)
 	if err == nil {
-		err = translate.Error(j.reauthorize(ctx)) // staging may have taken a long time
+		err = translate.Error(j.reauthorize(ctx)) // the caller may have lost access during replication
 	}
 	var done machine.Applied
 	if err == nil {
@@ -248,14 +253,16 @@ func (j *restoreJob) run(ctx context.Context) (*wire.SnapshotRestore, error) {
 	return j.out, nil
 }
 
-// Timeouts for staging one piece and for the commit, during which every node runs the merge.
+// Timeouts for replicating one piece of a backup, and for the final command that merges the backup
+// into every node's state.
 const (
 	stageTimeout          = 30 * time.Second
 	commitTimeout         = 2 * time.Minute
-	commitTimeoutPerPiece = 100 * time.Millisecond // added to commitTimeout
+	commitTimeoutPerPiece = 100 * time.Millisecond // added to commitTimeout for each piece
 )
 
-// stage replicates the pieces. They have no effect until the commit, so a failure changes nothing.
+// stage replicates the pieces of the backup through raft. They have no effect until a final command
+// applies them, so a failure here changes nothing.
 func (j *restoreJob) stage(ctx context.Context, id []byte) error {
 	for i, piece := range j.pieces {
 		err := j.stageOne(ctx, &state.StageRestore{ID: id, Number: uint32(i), Of: uint32(len(j.pieces)), Data: piece})
@@ -278,7 +285,8 @@ func (j *restoreJob) stageOne(ctx context.Context, piece *state.StageRestore) er
 	return err
 }
 
-// abort tries to discard the staged pieces. If it fails, they expire soon.
+// abort tries to discard the pieces of the backup that were already replicated. If it fails, they
+// expire soon anyway.
 func (j *restoreJob) abort(ctx context.Context, id []byte) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()

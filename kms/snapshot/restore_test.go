@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 )
 
-// A restore checks policy again after staging.
+// A restore checks the caller's policies again after the backup has been replicated.
 func TestAPolicyOvertakesWhatTakesLong(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -23,12 +23,13 @@ const scheduleRetry = time.Minute
 // scheduleStats holds the metrics of scheduled backups.
 type scheduleStats struct {
 	succeeded, failed atomic.Uint64
-	lastTime, size    atomic.Int64 // last successful backup, in Unix seconds and bytes
+	lastTime, size    atomic.Int64 // time (Unix seconds) and size (bytes) of the last successful backup
 	tooLong           atomic.Bool  // the last backup is too large to restore into a running cluster
 }
 
 // RunSchedule writes backups at the configured interval while this node is the leader. A new leader
-// considers only its own directory, so a leadership change may cause an extra backup.
+// looks for earlier backups only in its own backup directory, so a leadership change may cause an
+// extra backup.
 func (s *Service) RunSchedule(ctx context.Context) {
 	plan := s.cfg.Snapshots
 	if plan.Every == 0 {
@@ -59,8 +60,8 @@ func (s *Service) RunSchedule(ctx context.Context) {
 	}
 }
 
-// scheduledBackup writes a backup and the tombstones of the same state. It removes old backups only
-// after reading both files back.
+// scheduledBackup writes a backup and a matching tombstones file. It removes old backups only after
+// it has read both new files back.
 func (s *Service) scheduledBackup() (name string, size int64, err error) {
 	dir := s.cfg.Snapshots.Dir
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -76,7 +77,7 @@ func (s *Service) scheduledBackup() (name string, size int64, err error) {
 	s.scheduled.tooLong.Store(warning != "")
 	path, t := filepath.Join(dir, name), b.tombstones()
 	if isIntact(path, readBack) && isIntact(filepath.Join(dir, t.Name()), readTombstonesBack) {
-		return name, 0, errNothingNew // the file name includes the raft index, so nothing has changed
+		return name, 0, errNothingNew // intact files for this raft index already exist
 	}
 	record := &audit.Record{
 		Type: audit.TypeNode, Operation: "node/snapshot", Outcome: audit.OutcomeOK, Fields: map[string]string{"index": fmt.Sprint(b.meta.Index)},

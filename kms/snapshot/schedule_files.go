@@ -22,7 +22,7 @@ func isIntact(path string, read func(io.Reader) error) bool {
 	if err != nil {
 		return false
 	}
-	defer func() { _ = f.Close() }() // read only
+	defer func() { _ = f.Close() }()
 	return read(f) == nil
 }
 
@@ -32,13 +32,13 @@ const partialSuffix = ".partial"
 // it has been synced and read back. The temporary name is unique, so it cannot collide with a crash
 // leftover or with another node that shares the directory.
 func writeVerified(path string, write func(io.Writer) error, read func(io.Reader) error) (size int64, err error) {
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*"+partialSuffix) // 0600
+	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*"+partialSuffix) // CreateTemp uses mode 0600
 	if err != nil {
 		return 0, err
 	}
 	defer func() {
 		if err != nil {
-			_ = f.Close() // may already be closed
+			_ = f.Close() // f may already be closed, so ignore the error
 			_ = os.Remove(f.Name())
 		}
 	}()
@@ -139,7 +139,8 @@ func (s *Service) prune(dir, written, clusterID string) error {
 			others = append(others, file{name, m})
 		}
 	}
-	// Do not sort by name: a clock that was once ahead leaves names with future times.
+	// Sort by position in the raft log. The times in the file names are unreliable, because the
+	// clock may have been wrong.
 	slices.SortStableFunc(others, func(a, b file) int { return comparePositions(a.meta, b.meta) })
 	for ; len(others) > max(0, s.cfg.Snapshots.Keep-1); others = others[1:] {
 		// Remove the tombstones file before its backup. Pruning only lists backups, so a tombstones
@@ -169,7 +170,7 @@ func readMeta(path string) *backup.Meta {
 	if err != nil {
 		return nil
 	}
-	defer f.Close() // read only
+	defer f.Close()
 	b, err := backup.NewReader(f)
 	if err != nil {
 		return nil
@@ -180,13 +181,14 @@ func readMeta(path string) *backup.Meta {
 // stalePartial is how long a temporary file must be unmodified to count as a crash leftover.
 const stalePartial = 10 * time.Minute
 
-// removePartial removes crash leftovers, but not files that another node is still writing.
+// removePartial removes temporary files left by a crash. It spares recent ones, which another node
+// may still be writing.
 func removePartial(dir string) {
 	for _, kind := range []string{backupSuffix, tombstonesSuffix} {
-		left, _ := filepath.Glob(filepath.Join(dir, "signet-*"+kind+"*"+partialSuffix)) // the pattern is valid
+		left, _ := filepath.Glob(filepath.Join(dir, "signet-*"+kind+"*"+partialSuffix)) // cannot fail: the pattern is valid
 		for _, path := range left {
 			if info, err := os.Stat(path); err == nil && time.Since(info.ModTime()) > stalePartial {
-				_ = os.Remove(path) // a leftover is harmless
+				_ = os.Remove(path) // a failure only leaves a harmless file behind
 			}
 		}
 	}

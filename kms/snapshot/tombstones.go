@@ -21,7 +21,8 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// sealedTombstones is the name to which the encryption barrier binds a tombstones file's checksum.
+// sealedTombstones is the name under which a tombstones file's checksum is encrypted. The checksum
+// decrypts only under the same name.
 const sealedTombstones = "tombstones"
 
 func tombstonesName(m *backup.TombstonesMeta) barrier.Name {
@@ -143,8 +144,10 @@ func (t *parsedTombstones) olderThan(m *backup.Meta) bool {
 }
 
 // authenticate verifies that the backup's cluster wrote the tombstones, and returns
-// errs.BadSnapshot if not. The argument must hold that cluster's root key. As a side effect, it is
-// updated with the barrier key versions from the seal record in the tombstones file.
+// errs.BadSnapshot if not. The argument must hold that cluster's root key.
+//
+// The tombstones file may carry newer barrier key versions than the backup. authenticate adds them
+// to its argument.
 func (t *parsedTombstones) authenticate(opened *seal.Opened) error {
 	if err := opened.AdvanceTo(t.record); err != nil {
 		if t.record.Generation != 0 && errors.Is(err, seal.ErrNotSuccessor) {

@@ -80,8 +80,8 @@ func (s *Service) openBackup(r io.Reader, clusterID string) (*openedBackup, erro
 	return b, from.classify(err)
 }
 
-// quoteID formats an id from an unverified file for an error message. A UUID is shown verbatim,
-// since no secret has that form.
+// quoteID formats an id from an unverified file for an error message. Only a UUID is shown
+// verbatim, because any other text could be a secret.
 func quoteID(id string) string {
 	if uuidForm.MatchString(id) {
 		return id
@@ -129,8 +129,8 @@ func readBackup(r io.Reader, bar *barrier.Barrier, clusterID string) (*openedBac
 	return &openedBackup{b.Meta, record, st}, nil
 }
 
-// checkMetadata verifies that the backup's unencrypted parts match its state, and returns the seal
-// record. The checksums are authenticated, so only a bug can cause a mismatch.
+// checkMetadata verifies that the backup's unencrypted parts match its decrypted state, and returns
+// the seal record. Tampering has already been ruled out, so a mismatch indicates a bug.
 func checkMetadata(b *backup.Reader, st *state.State) (*seal.Record, error) {
 	record, err := seal.ParseRecord(b.Seal)
 	if err != nil {
@@ -151,7 +151,7 @@ func checkMetadata(b *backup.Reader, st *state.State) (*seal.Record, error) {
 // sourceReader remembers read errors, so that they are not reported as a damaged backup.
 type sourceReader struct {
 	r   io.Reader
-	err error // never io.EOF
+	err error // error from the underlying reader, other than io.EOF
 }
 
 func (w *sourceReader) Read(p []byte) (int, error) {
@@ -162,7 +162,8 @@ func (w *sourceReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// classify converts an error from decoding a backup to an API error. Read errors take precedence.
+// classify converts an error from decoding a backup to an API error. If the underlying reader
+// failed, it returns that error instead.
 func (w *sourceReader) classify(err error) error {
 	corrupt := (*stateerr.Corruption)(nil)
 	known := (*errs.Error)(nil)

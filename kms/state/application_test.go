@@ -97,7 +97,7 @@ func TestApplicationStates(t *testing.T) {
 	if a := m.s.Application("web"); a.Blocked != at || a.Reason != "two" {
 		t.Errorf("blocked again: %+v", a)
 	}
-	// Updating an application ignores the command's timestamps and keeps the block.
+	// An update ignores the timestamps in the command, and a blocked application stays blocked.
 	c := application("web")
 	c.Application.Activated, c.Application.Created = 7, 7
 	m.ok(c)
@@ -239,7 +239,8 @@ func TestSecretIDsExpireByReplicatedTimeOnly(t *testing.T) {
 	if m.s.SecretID("role", hash("s")) != nil || m.s.NextExpiry() != 900 {
 		t.Fatal("an expired secret id is still there")
 	}
-	// Expired secret IDs are refused even when there are too many for one command to remove.
+	// Each command removes at most expireBatch expired secret IDs. Any that remain must still be
+	// refused.
 	for i := range expireBatch + 1 {
 		m.ok(secretID("role", fmt.Sprint("s", i), 0, 600+int64(i)))
 	}
@@ -306,8 +307,8 @@ func TestCredentialsSentTwiceHaveOneEffect(t *testing.T) {
 	}
 }
 
-// Deleting an application revokes its JWTs. After the deletion there is no application to block,
-// and a new one could reuse the name.
+// Deleting an application must revoke its JWTs. They could not be stopped later by blocking the
+// application, and a new application with the same name would inherit them.
 func TestADeletedApplicationHasNoTokensOfIssuers(t *testing.T) {
 	t.Parallel()
 	m, acme := issuing(t, "acme")
@@ -342,7 +343,8 @@ func TestADeletedApplicationHasNoTokensOfIssuers(t *testing.T) {
 	}
 }
 
-// The revoked-before time covers tokens issued by a previous leader whose clock was ahead.
+// Revoking all JWTs issued so far must include those with a future iat, which a previous leader may
+// have issued if its clock was ahead.
 func TestACutOffIsBehindEveryToken(t *testing.T) {
 	t.Parallel()
 	m, i := issuing(t, "acme")

@@ -31,11 +31,11 @@ func NewApplier(s *State) *Applier { return &Applier{newTxn(s)} }
 
 // Apply applies one command at the given log index and returns its result.
 //
-// A duplicate, recognised by its proposal ID or idempotency key, has no effect. Apply returns a Replay holding the
-// original result, or the original refusal.
+// A duplicate, recognised by its proposal ID or idempotency key, has no effect. Apply returns a
+// Replay holding the original result, or the original refusal.
 //
-// A stateerr.Refusal is a normal outcome. The command changes no record, but the index, command number and time
-// advance, and the proposal is recorded. ErrOvertaken is an exception: only Index and TermUses advance.
+// A stateerr.Refusal is a normal outcome. A refused command changes only bookkeeping: the log index, the command
+// number, the time and the record of proposals. After ErrOvertaken, only State.Index and State.TermUses change.
 //
 // After a *stateerr.Corruption the Applier is unusable and the node must stop.
 func (a *Applier) Apply(index uint64, n *Numbered) (any, error) {
@@ -101,12 +101,12 @@ func (tx *txn) begin(index uint64, n *Numbered) {
 // recorded in State.Leapt. Such a jump means that the cluster was idle or that a clock was changed.
 const Leap = 10 * 60 * 1e9
 
-// checkOrder requires n's number (Epoch, Seq) to be greater than the previous command's. Each new leader opens a new
+// checkOrder requires n's number (Epoch, Seq) to be greater than the previous command's. Each new leader starts a new
 // epoch. Gaps are allowed, because a leader may lose a proposal after numbering it.
 //
-// A node can lose and regain leadership between numbering a command and handing it to raft. The command then belongs
-// to a past epoch, or opens an epoch that is already open. That must not stop the cluster, so it is a refusal rather
-// than corruption. It cannot be a forgery: commands are sealed, so only a member can produce one.
+// A command with an outdated epoch is only refused (ErrOvertaken), while other violations count as corruption. An
+// outdated epoch occurs when a node numbers a command, then loses and regains leadership before passing it to raft. It
+// cannot be a forgery, because only members have the key that encrypts commands.
 func checkOrder(s *State, n *Numbered) error {
 	_, genesis := n.Command.(*Genesis)
 	if s.Cluster.ID == "" && !genesis {

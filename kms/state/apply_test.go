@@ -44,8 +44,8 @@ func TestNumbersThatDoNotFollowAreCorruption(t *testing.T) {
 	}
 }
 
-// Commands numbered by a deposed leader, including its Epoch command, have no effect and do not
-// stop the node.
+// Commands from a deposed leader have no effect and do not stop the node. That includes the Epoch
+// command with which its leadership began.
 func TestOvertakenCommandsAreRefused(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

@@ -11,16 +11,16 @@ import (
 // basisLevel is the feature level that introduced Basis.
 const basisLevel uint64 = 2
 
-// Basis identifies the record a command was built from, for optimistic concurrency control. A request reads a record
-// and builds a command that modifies it or grants something it allows. If the record changes before the command is
-// applied, the command is refused with ErrStale and the request must be evaluated again.
+// Basis is a hash of the record that a request read before building its command. It provides
+// optimistic concurrency control: if the record changes before the command is applied, the command
+// is refused with ErrStale and the request must be evaluated again.
 //
 // The zero value skips the check. Below feature level 2, no command carries a Basis.
 type Basis struct {
-	Sum []byte `codec:"f,omitempty"` // SHA-256 of the record's canonical encoding, or of no bytes if it did not exist
+	Sum []byte `codec:"f,omitempty"` // SHA-256 of the encoded record; a missing record is hashed as empty input
 }
 
-// BasedOn returns the Basis for record, which is nil if the record does not exist.
+// BasedOn returns the Basis for a record. Pass nil for a record that does not exist.
 func BasedOn[T any](record *T) Basis {
 	var encoded []byte
 	if record != nil {

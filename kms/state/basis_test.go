@@ -62,7 +62,7 @@ func basedCommands() []basisCase {
 	}
 }
 
-// A command is refused if and only if its basis record has changed.
+// A command is refused if and only if the record that it was built from has changed.
 func TestWhatWasMadeFromAnOldRecordIsRefused(t *testing.T) {
 	t.Parallel()
 	for _, c := range basedCommands() {
@@ -119,8 +119,8 @@ func TestABasisIsLeftOutBelowItsLevel(t *testing.T) {
 	}
 }
 
-// Deleting a missing application skips the token scan. The test plants a token that a scan would
-// find.
+// Deleting an application that does not exist must not scan the tokens. To detect a scan, the test
+// plants a token that a scan would find.
 func TestDeletingNoApplicationLooksAtNoToken(t *testing.T) {
 	t.Parallel()
 	for level, want := range []int{1, 1, 0} {

@@ -6,14 +6,14 @@ import (
 )
 
 // checkCaller checks that the token that authorised a command is still valid. A write may be applied seconds after it
-// was authorised, for example across an election. A revocation applied in between must stop the write.
+// was authorised, and a revocation in between must stop it. A token whose last use went to this request is accepted.
 //
-// This package cannot evaluate policies. If one of the token's policies has changed, the command is refused with
-// ErrStale and its node authorises the request again. A token whose last use went to this request is accepted.
+// This package cannot evaluate policies. If one of the token's policies has changed, the command is
+// refused with ErrStale, and the node that received the request authorises it again.
 //
-// Apply skips this check for duplicates, so that a caller that revoked its own token still gets the response.
-// Internal commands, logins, joins and all commands written below feature level 1 have no caller.
-// Errors: ErrCallerGone, ErrApplicationBlocked, ErrStale.
+// Internal commands, logins, joins and commands written below feature level 1 carry no token and
+// always pass. Apply does not check duplicates, so that a retry still gets its response after the
+// caller revoked its own token. Errors: ErrCallerGone, ErrApplicationBlocked, ErrStale.
 func (tx *txn) checkCaller(n *Numbered) error {
 	if len(n.Caller) == 0 {
 		return nil
@@ -36,8 +36,8 @@ func (tx *txn) checkCaller(n *Numbered) error {
 	return nil
 }
 
-// CheckCaller runs checkCaller against s, for changes that start outside the state machine. The arguments are a token
-// hash and a policy revision, as in Numbered.Caller and Numbered.Rights.
+// CheckCaller checks that a token is still valid and its policies are unchanged, as Apply does for commands. It is for
+// changes made outside the state machine. The arguments are the token's hash and an earlier result of State.Rights.
 func (s *State) CheckCaller(caller []byte, rights uint64) error {
 	return newTxn(s).checkCaller(&Numbered{Caller: caller, Rights: rights})
 }

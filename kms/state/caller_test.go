@@ -84,7 +84,7 @@ func TestACallersTimeAndApplication(t *testing.T) {
 	}
 }
 
-// TestGoldenCaller guards the bytes of a command with a caller.
+// TestGoldenCaller pins the encoding of a command whose Caller field is set.
 func TestGoldenCaller(t *testing.T) {
 	t.Parallel()
 	golden(t, "caller", &Numbered{
@@ -176,7 +176,7 @@ func TestTheLastUseOfARevokedTokenWritesNothing(t *testing.T) {
 		t.Errorf("of a blocked application: %v", err)
 	}
 	m = begin()
-	m.now += 150 * 1e9 // longer than the usual request limit: a minute to run and a minute to respond
+	m.now += 150 * 1e9 // 150 seconds is longer than a normal request can last
 	m.ok(&Tick{})
 	if err := write(m); err != nil {
 		t.Errorf("a last use that takes long: %v", err)
@@ -187,7 +187,7 @@ func TestTheLastUseOfARevokedTokenWritesNothing(t *testing.T) {
 	if m.s.Token(hash("a")) != nil {
 		t.Error("an exhausted token stays")
 	}
-	long := token("b", "", 0) // used for a long request, such as a restore
+	long := token("b", "", 0) // this token makes a long request, such as a restore
 	long.Token.Uses = 1
 	m.ok(long)
 	m.ok(&UseToken{Hash: hash("b"), Keep: 3600 * 1e9})

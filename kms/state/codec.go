@@ -11,9 +11,9 @@ import (
 // ID, and the caller.
 type Numbered struct {
 	Epoch    uint64       // increases with each new leader; see the Epoch command
-	Seq      uint64       // position in the epoch; the Epoch command itself is 0
+	Seq      uint64       // sequence number of the command within its epoch, starting at 0
 	At       int64        // the leader's time, unix nanoseconds
-	Proposal []byte       // 16 random bytes
+	Proposal []byte       // proposal ID (16 random bytes), used to detect duplicates
 	Again    bool         // the proposal is a retry and may already have been applied
 	Once     *stored.Once // idempotency key; nil if the request had none
 	Caller   []byte       // hash of the authorising token, or nil; see checkCaller
@@ -35,7 +35,7 @@ type envelope struct {
 	Rights   uint64       `codec:"r,omitempty"` // since feature level 2
 }
 
-// Encode returns the bytes of n, to be sealed and proposed.
+// Encode serializes n. The result must be encrypted before it is proposed to raft.
 func Encode(n *Numbered) ([]byte, error) {
 	body, err := msgpack.Encode(n.Command)
 	if err != nil {

@@ -36,7 +36,7 @@ func (e *envelope) DecodeFrom(b []byte) bool {
 		case 'a':
 			out.Again = r.TrueIf()
 		case 'b':
-			out.Body = r.BytesView() // no copy needed: Decode parses it immediately
+			out.Body = r.BytesView() // Body may alias the input, because Decode parses it immediately
 		case 'c':
 			out.Caller = r.BytesIf()
 		case 'e':

@@ -47,7 +47,7 @@ func with(fields []field, i int, f field) []field {
 	return slices.Insert(slices.Clone(fields), i, f)
 }
 
-// refuses requires both decoders to reject b.
+// refuses checks that both the fast and the reflective decoder reject b.
 func refuses(t *testing.T, blank func() msgpack.FastCodec, desc string, b []byte) {
 	t.Helper()
 	checkAgree(t, blank, b)
@@ -76,8 +76,8 @@ func refusesOthers(t *testing.T, blank func() msgpack.FastCodec, fields []field,
 	refuses(t, blank, "with something behind it", append(place(good), mpNil))
 }
 
-// The fast decoder does not re-encode and compare, so it must reject each non-canonical form
-// explicitly.
+// The reflective decoder detects non-canonical input by re-encoding it. The fast decoder does not,
+// so it must reject each non-canonical form explicitly.
 func TestByHandTakesNoSecondSpellingOfAnEnvelope(t *testing.T) {
 	t.Parallel()
 	blank := func() msgpack.FastCodec { return &envelope{} }
@@ -179,10 +179,10 @@ func TestByHandIsWhatCodecWrites(t *testing.T) {
 			if err := msgpack.DecodeReflect(want, codec); err != nil {
 				t.Fatal(err)
 			}
-			if !reflect.DeepEqual(hand, codec) { // not compared with v, whose empty fields may decode as nil
+			if !reflect.DeepEqual(hand, codec) { // the two decoders disagree
 				t.Fatalf("%+v became\n%+v by hand and\n%+v by codec", v, hand, codec)
 			}
-			if e, ok := hand.(*envelope); ok { // Body aliases the input
+			if e, ok := hand.(*envelope); ok { // an envelope's Body is allowed to alias the input, so copy it
 				e.Body = bytes.Clone(e.Body)
 			}
 			before := bytes.Clone(want)

@@ -90,7 +90,7 @@ const (
 type kindInfo struct {
 	new     func() Command // returns an empty command to decode into
 	level   uint64         // the feature level that introduced the command
-	barrier bool           // requests wait for the revocation barrier; see BarrierClass
+	barrier bool           // the response waits until no node can serve older state; see BarrierClass
 }
 
 const withBarrier, noBarrier = true, false
@@ -152,7 +152,7 @@ var kinds = [...]kindInfo{
 	KindMigrateSeal:         {empty[MigrateSeal], 1, noBarrier},
 	KindAbortRestore:        {empty[AbortRestore], 1, noBarrier},
 	KindEnableRestored:      {empty[EnableRestored], 1, withBarrier},
-	KindSetClusterLevel:     {empty[SetClusterLevel], 0, noBarrier}, // level 0 is safe: every multi-node build knows this command
+	KindSetClusterLevel:     {empty[SetClusterLevel], 0, noBarrier}, // every build that supports clusters knows this command
 	KindStageRestore:        {empty[StageRestore], 1, noBarrier},
 	KindCommitRestore:       {empty[CommitRestore], 1, withBarrier},
 	KindConfigMount:         {empty[ConfigMount], 2, noBarrier},
@@ -238,8 +238,8 @@ func newCommand(k Kind) (Command, bool) {
 // from an earlier state.
 func BarrierClass(k Kind) bool { return int(k) < len(kinds) && kinds[k].barrier }
 
-// SingleKeyID returns the ID of the only key that c's effect and response depend on, or "" if c is not limited to one
-// key. Commands with different IDs cannot observe each other, so they can be applied in one batch.
+// SingleKeyID returns the ID of the key that c operates on, or "" if c depends on more than that
+// one key. Commands with different key IDs are independent, so they can be applied in one batch.
 func SingleKeyID(c Command) string {
 	switch c := c.(type) {
 	case *RotateKey:

@@ -29,7 +29,7 @@ func (c *DeletePolicy) apply(tx *txn) error {
 	return nil
 }
 
-// PutTokenRole writes a token role. Basis: the previous role. Result: nil.
+// PutTokenRole writes a token role. Its Basis is a hash of the role being replaced. Result: nil.
 type PutTokenRole struct {
 	Role stored.TokenRole `codec:"r"`
 	Basis
@@ -48,7 +48,7 @@ func (c *PutTokenRole) apply(tx *txn) error {
 	return nil
 }
 
-// minLevel also checks TokenType, which was added at the same feature level as Basis.
+// A role's TokenType needs the same feature level as a Basis, because both were added together.
 
 func (c *PutTokenRole) minLevel() uint64 {
 	return max(c.Basis.minLevel(), levelIf(c.Role.TokenType != "", basisLevel))

@@ -7,7 +7,7 @@ import (
 )
 
 // PutApplication creates or updates an application. An update keeps the times of creation and first login, and a
-// blocked application stays blocked. Basis: the previous application. Result: *Application.
+// blocked application stays blocked. Its Basis is a hash of the application being replaced. Result: *Application.
 type PutApplication struct {
 	Application stored.Application `codec:"a"`
 	Basis
@@ -75,8 +75,8 @@ type DeleteApplication struct {
 	Dated int64  `codec:"d,omitempty"` // latest iat that an existing JWT can have; see Dating
 }
 
-// apply scans all tokens. An index would slow down every login and every unseal, and applications
-// are rarely deleted.
+// apply scans all tokens to find the application's. An index by application would slow down every
+// login and every unseal, and applications are rarely deleted.
 func (c *DeleteApplication) apply(tx *txn) error {
 	if len(rolesOf(tx.approles.Root(), c.Name)) != 0 {
 		return stateerr.ErrApplicationInUse
@@ -84,7 +84,7 @@ func (c *DeleteApplication) apply(tx *txn) error {
 	_, existed := tx.applications.Delete([]byte(c.Name))
 	if tx.atLevel(2) {
 		if !existed {
-			tx.result = 0 // a missing application has no tokens; see insertToken
+			tx.result = 0 // no token can belong to an application that does not exist
 			return nil
 		}
 		tx.revokeApplicationJWTs(c.Name, tx.issuedBefore(c.Dated)+stored.RetirementLag)
@@ -136,8 +136,8 @@ func (tx *txn) revokeApplicationJWTs(name string, before int64) {
 	if !tx.atLevel(3) {
 		return
 	}
-	// A destroyed issuer's JWTs verify again if its key is imported into a new issuer. The destroyed issuer's URL is
-	// no longer known, so add one revocation entry that is not tied to any issuer.
+	// Also revoke JWTs from destroyed issuers, which would verify again if the key were imported into a new issuer.
+	// Those issuers' URLs are no longer known, so add one revocation entry that is not tied to any issuer.
 	tx.tombstones.Root().Walk(func(_ []byte, t *stored.Tombstone) bool {
 		if len(t.KIDs) == 0 {
 			return false

@@ -5,7 +5,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// PutAppRole writes a role and keeps its secret IDs. Basis: the previous role. Result: nil.
+// PutAppRole writes a role and keeps its secret IDs. Its Basis is a hash of the role being replaced. Result: nil.
 type PutAppRole struct {
 	Role stored.AppRole `codec:"r"`
 	Basis
@@ -69,7 +69,7 @@ func (c *DeleteAppRole) apply(tx *txn) error {
 	return nil
 }
 
-// CreateSecretID stores a new secret ID. Basis: its role. Result: nil.
+// CreateSecretID stores a new secret ID. Its Basis is a hash of the AppRole that the secret ID is for. Result: nil.
 type CreateSecretID struct {
 	SecretID stored.SecretID `codec:"s"`
 	Basis
@@ -85,7 +85,7 @@ func (c *CreateSecretID) apply(tx *txn) error {
 		return err
 	}
 	if !ok || r.NoSecretID {
-		return stateerr.ErrRoleMissing // deleted or changed since the request read it
+		return stateerr.ErrRoleMissing // the role was deleted or changed after the request read it
 	}
 	path := stored.SecretPath(s.Role, s.Hash)
 	if _, exists := tx.secretIDs.Get(path); exists {
@@ -124,7 +124,7 @@ func (c *DeleteSecretID) apply(tx *txn) error {
 // the role requires none.
 type LoginAppRole struct {
 	Role   string       `codec:"r"`
-	RoleID string       `codec:"i"`           // must still match the role
+	RoleID string       `codec:"i"`           // role ID that the client presented; checked again when the command is applied
 	Hash   []byte       `codec:"h,omitempty"` // hash of the secret ID; empty if the role requires none
 	Token  stored.Token `codec:"t"`
 }
@@ -135,7 +135,7 @@ func (c *LoginAppRole) apply(tx *txn) error {
 		return err
 	}
 	if c.Token.Application != r.Application {
-		return stateerr.ErrLogin // the role has since moved to another application
+		return stateerr.ErrLogin // the role moved to another application after the request read it
 	}
 	a, _ := tx.applications.Get([]byte(r.Application))
 	if !r.Grants(a, s, &c.Token) {
@@ -190,8 +190,8 @@ func (tx *txn) expireSecretIDs() {
 	}
 }
 
-// checkLogin looks up a login's role and secret ID and checks them again, since they may have
-// become invalid after the node checked them. The secret ID is nil if the role requires none.
+// checkLogin looks up and validates a login's role and secret ID. The node that received the login did so too, but
+// either may have become invalid since. The returned secret ID is nil if the role requires none.
 func (tx *txn) checkLogin(role, roleID string, hash []byte) (*stored.AppRole, *stored.SecretID, error) {
 	r, ok := tx.approles.Get([]byte(role))
 	if !ok || r.RoleID != roleID || r.NoSecretID != (len(hash) == 0) {
@@ -217,7 +217,7 @@ func (tx *txn) useSecretID(old *stored.SecretID) {
 	s := *old
 	tx.result = &s
 	switch {
-	case s.Uses == 0: // unlimited
+	case s.Uses == 0: // the secret ID has no use limit
 	case s.Uses == 1:
 		s.Uses = 0
 		tx.removeSecretID(old)

@@ -7,7 +7,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Epoch is a new leader's first command. It opens a higher epoch, in which later commands are numbered from 1.
+// Epoch is a new leader's first command. It raises the epoch number and restarts the numbering of
+// commands, so that late commands from an earlier leader can be recognised.
 type Epoch struct{}
 
 func (*Epoch) apply(*txn) error { return nil }
@@ -42,8 +43,7 @@ func (c *Genesis) apply(tx *txn) error {
 	return tx.insertToken(c.Root)
 }
 
-// SetAutopilot replaces the autopilot settings. Basis: the previous Membership.Autopilot. Result:
-// nil.
+// SetAutopilot replaces the autopilot settings. Its Basis is a hash of the settings being replaced. Result: nil.
 type SetAutopilot struct {
 	Config stored.Autopilot `codec:"c"`
 	Basis
@@ -63,9 +63,9 @@ func (c *SetAutopilot) downgrade(uint64) Command { d := *c; d.Basis = Basis{}; r
 // MaxJoinTokens limits the number of stored join tokens.
 const MaxJoinTokens = 64
 
-// SetMembership activates the membership record that its log entry also carries. Version must be the current version
-// plus one. If JoinToken is set, the token is marked as used by the node that Incarnation identifies. Only that node
-// may use the token again. Result: nil.
+// SetMembership activates a new membership record, which is stored next to the command in the same log entry. Version
+// must be the current version plus one. If JoinToken is set, that token is bound to the joining node, which Incarnation
+// identifies. No other node can use the token afterwards. Result: nil.
 type SetMembership struct {
 	Version     uint64        `codec:"v"`
 	CAKey       stored.Secret `codec:"k,omitempty"` // set only if the cluster has no CA key yet
@@ -88,7 +88,7 @@ func (c *SetMembership) apply(tx *txn) error {
 		tokens[i].Used = c.Incarnation
 	}
 	if len(c.CAKey) != 0 && len(m.CAKey) != 0 {
-		return stateerr.ErrMembershipChanged // another leader created a CA key first (earlier builds treated this as fatal)
+		return stateerr.ErrMembershipChanged // another leader created a CA key first
 	}
 	m.Version, m.JoinTokens = c.Version, tokens
 	if len(c.CAKey) != 0 {
@@ -139,7 +139,7 @@ type SetClusterLevel struct {
 func (c *SetClusterLevel) apply(tx *txn) error {
 	m := &tx.next.Membership
 	switch {
-	case c.Version != m.Version+1: // a member may have joined since the leader checked their feature levels
+	case c.Version != m.Version+1: // the membership changed, and a new member might not support the level
 		return stateerr.ErrMembershipChanged
 	case c.Level <= m.Level:
 		return stateerr.ErrLevelFalls

@@ -5,8 +5,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// AwaitsEnable reports whether a disaster-recovery restore suspended v and it is still waiting for EnableRestored.
-// Automatic rotation is paused meanwhile, so that a disabled key does not gain a usable version.
+// AwaitsEnable reports whether v is still suspended because of a disaster-recovery restore; see EnableRestored. Such a
+// key is not rotated automatically, because the new version would make it usable again.
 func (s *State) AwaitsEnable(v *stored.KeyVersion) bool { return s.DisasterRecovery.Suspended(v) }
 
 // EnableRestored re-enables the versions of a key that a disaster-recovery restore suspended,
@@ -44,7 +44,7 @@ func (c *EnableRestored) apply(tx *txn) error {
 	return nil
 }
 
-// replayResult returns 0: the original proposal already enabled the versions.
+// replayResult returns the result for a duplicate command: 0, because the original already enabled the versions.
 func (*EnableRestored) replayResult(*txn) any { return 0 }
 
 // Restored calls fn for each key that has versions waiting for EnableRestored, passing their count.

@@ -8,7 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// keepDestroyed limits how many records of destroyed versions an issuer's key keeps.
+// keepDestroyed is the number of versions of an issuer's key above which records of destroyed versions are dropped.
 const keepDestroyed = 64
 
 // CreateIssuer creates an issuer and its key. The first version is active immediately. Result:
@@ -58,7 +58,7 @@ func (c *CreateIssuer) apply(tx *txn) error {
 	i.Revision, i.Marks, i.Deleted, i.ByURL = 0, i.BaseMarks(), 0, tx.atLevel(2)
 	tx.putVersion(&v)
 	if v.Imported && tx.atLevel(2) {
-		tx.extendRevokedBefore(&i) // an earlier issuer with this URL may have left revoked-before entries
+		tx.extendRevokedBefore(&i) // existing revocations must outlast the tokens that the imported key signed
 	}
 	tx.keys.Insert(path, &k)
 	tx.putIssuer(&i)
@@ -87,8 +87,8 @@ func urlTaken(issuers *btree.Node[*stored.Issuer], url string) bool {
 	return taken
 }
 
-// ConfigIssuer updates an issuer's settings. Nil fields are left unchanged. Basis: the previous
-// issuer, since the new values were validated against its other settings. Result: *Issuer.
+// ConfigIssuer updates an issuer's settings. Nil fields are left unchanged. Its Basis is a hash of the issuer before
+// the update, because the new values were validated against the issuer's other settings. Result: *Issuer.
 type ConfigIssuer struct {
 	Name            string  `codec:"n"`
 	JWKSURI         *string `codec:"j,omitempty"`
@@ -145,8 +145,8 @@ func setIfPresent[T any](to *T, from *T) {
 // Result: *Issuer.
 type DeleteIssuer struct {
 	Name  string `codec:"n"`
-	Grace int64  `codec:"g,omitempty"` // nanoseconds
-	Basis        // the mount that Grace was checked against
+	Grace int64  `codec:"g,omitempty"` // grace period in nanoseconds
+	Basis        // hash of the mount, whose settings were used to validate Grace
 }
 
 func (c *DeleteIssuer) apply(tx *txn) error {
@@ -200,7 +200,7 @@ func (c *UndeleteIssuer) apply(tx *txn) error {
 	return nil
 }
 
-// PutProfile writes a profile. Basis: the previous profile. Result: *Issuer.
+// PutProfile writes an issuer's profile. Its Basis is a hash of the profile being replaced. Result: *Issuer.
 type PutProfile struct {
 	Profile stored.Profile `codec:"p"`
 	Basis
@@ -243,7 +243,7 @@ func (c *DeleteProfile) apply(tx *txn) error {
 	if _, existed := tx.profiles.Delete(stored.ProfilePath(c.Issuer, c.Name)); !existed {
 		return stateerr.ErrProfileMissing
 	}
-	i := *old // i.Marks keeps the profile's limits, because its tokens may still be valid
+	i := *old // do not lower the token lifetime bounds in i.Marks: the profile's tokens may still be valid
 	tx.putIssuer(&i)
 	return nil
 }

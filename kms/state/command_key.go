@@ -134,8 +134,8 @@ func (c *ConfigKey) apply(tx *txn) error {
 	if c.MinDecryption != nil {
 		k.MinDecryption = max(*c.MinDecryption, k.MinAvailable)
 		if *c.MinDecryption != 0 && tx.atLevel(2) && k.MinAvailable == tx.firstVersion(k.Mount, k.Name) {
-			// No version was trimmed, so keep the requested value even if it is below MinAvailable. That can happen
-			// when the key continues the version numbers of a destroyed key with the same name.
+			// A recreated key continues its predecessor's version numbers, so MinAvailable can exceed 1 although
+			// nothing was trimmed. In that case, store the requested value even if it is below MinAvailable.
 			k.MinDecryption = *c.MinDecryption
 		}
 	}
@@ -167,8 +167,8 @@ func (c *ConfigKey) replayResult(tx *txn) any { return tx.keyResult(c.Mount, c.N
 type DeleteKey struct {
 	Mount string `codec:"m"`
 	Name  string `codec:"n"`
-	Grace int64  `codec:"g,omitempty"` // nanoseconds
-	Basis        // the mount that Grace was checked against
+	Grace int64  `codec:"g,omitempty"` // grace period in nanoseconds
+	Basis        // hash of the mount, whose settings were used to validate Grace
 }
 
 func (c *DeleteKey) apply(tx *txn) error {
@@ -265,8 +265,7 @@ func (c *TrimKey) apply(tx *txn) error {
 	if err != nil {
 		return err
 	}
-	// While MinEncryption is 0, clients can still request any old version by number, so the
-	// operator must raise it before trimming.
+	// A MinEncryption of 0 prevents trimming on purpose, because it lets clients encrypt with any old version.
 	if c.MinAvailable < old.MinAvailable || c.MinAvailable > old.MinDecryption || c.MinAvailable > old.MinEncryption {
 		return stateerr.ErrBadTrim
 	}
@@ -281,9 +280,8 @@ func (c *TrimKey) apply(tx *txn) error {
 
 func (c *TrimKey) replayResult(tx *txn) any { return tx.keyResult(c.Mount, c.Name) }
 
-// ReserveEncryptions counts encryptions against a key version before they are performed. A node
-// that stops with part of a reservation unused causes an overcount, never an undercount. Result:
-// *KeyVersion.
+// ReserveEncryptions adds to a key version's encryption count before the encryptions are performed. If a node stops
+// before using its whole reservation, the count is too high, but it is never too low. Result: *KeyVersion.
 type ReserveEncryptions struct {
 	Mount  string `codec:"m"`
 	Name   string `codec:"n"`

@@ -8,7 +8,7 @@ import (
 // ConfigMount changes the settings of a mount. Result: nil.
 type ConfigMount struct {
 	UUID  string `codec:"u"`
-	Grace int64  `codec:"g"` // see Mount.Grace
+	Grace int64  `codec:"g"` // grace period for deleted keys; see stored.Mount.Grace
 	Basis
 }
 

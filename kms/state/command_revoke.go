@@ -45,10 +45,10 @@ type RevokeIssued struct {
 
 // Revocation is one entry of RevokeIssued.
 type Revocation struct {
-	ID     []byte `codec:"d"`           // 16 bytes; see issued.Key
-	CutOff bool   `codec:"c,omitempty"` // ID identifies a subject or application rather than a token
-	Before int64  `codec:"b,omitempty"` // with CutOff: revoked-before time in Unix seconds; 0 means now
-	Exp    int64  `codec:"x,omitempty"` // without CutOff: token expiry in Unix seconds; 0 if unknown
+	ID     []byte `codec:"d"`           // 16-byte ID of the token, subject or application; see issued.Key
+	CutOff bool   `codec:"c,omitempty"` // true if ID identifies a subject or application, false for a single token
+	Before int64  `codec:"b,omitempty"` // if CutOff is set, JWTs issued before this Unix second are revoked; 0 means now
+	Exp    int64  `codec:"x,omitempty"` // if CutOff is not set, the token's expiry in Unix seconds; 0 if unknown
 }
 
 // MaxRevocations is the maximum number of entries in a RevokeIssued.
@@ -56,7 +56,7 @@ const MaxRevocations = 1000
 
 // Kept is the result for one entry of a RevokeIssued.
 type Kept struct {
-	CutOff int64 // effective revoked-before time in Unix seconds; 0 for a token
+	CutOff int64 // JWTs issued before this Unix second are revoked; 0 if the entry is for a single token
 	Until  int64 // when the entry expires, in Unix nanoseconds
 }
 
@@ -144,8 +144,8 @@ func (c *RevokeIssued) downgrade(uint64) Command { return c.DatedUntil(0) }
 type SpendIssued struct {
 	Issuer string `codec:"i"`
 	UUID   string `codec:"u"` // the issuer's UUID
-	ID     []byte `codec:"d"` // 16 bytes; see issued.Key
-	Exp    int64  `codec:"x"` // Unix seconds
+	ID     []byte `codec:"d"` // 16-byte ID of the token; see issued.Key
+	Exp    int64  `codec:"x"` // the token's expiry in Unix seconds
 }
 
 func (c *SpendIssued) apply(tx *txn) error {
@@ -153,7 +153,7 @@ func (c *SpendIssued) apply(tx *txn) error {
 		return err
 	}
 	if tx.next.Time >= secondsToNanos(c.Exp+issuedLeeway) {
-		return stateerr.ErrIssuedOver // the record of an earlier use may already have been dropped
+		return stateerr.ErrIssuedOver // the token has expired, so an earlier use may no longer be on record
 	}
 	id := issued.ID(c.ID)
 	switch _, mark, _ := tx.issued.Table().Get(&id); {
@@ -167,7 +167,7 @@ func (c *SpendIssued) apply(tx *txn) error {
 	return nil
 }
 
-// replayResult returns true: a proposal that succeeded earlier was the token's first use.
+// replayResult returns true for a duplicate command, because a retry is not a second use of the token.
 func (*SpendIssued) replayResult(*txn) any { return true }
 
 func (c *SpendIssued) validate() error {
@@ -222,8 +222,8 @@ func (tx *txn) retentionForIssuer(i *stored.Issuer) uint32 {
 	return issued.CeilMinutes(addSaturating(tx.lastAccepted(i), (issuedLeeway+issuedMargin)*1e9))
 }
 
-// retentionForRevocation returns the expiry of a new revocation entry for i. If i has an imported version that has
-// not retired, this is at least maxRetention: such a version also accepts tokens that outlive its FormerTTL.
+// retentionForRevocation returns the expiry of a new revocation entry for i. While i uses an imported key version,
+// tokens signed elsewhere may live longer than declared. The result is then at least maxRetention.
 func (tx *txn) retentionForRevocation(i *stored.Issuer) uint32 {
 	until := tx.retentionForIssuer(i)
 	for _, v := range tx.versionsOf(i.Mount, i.Name) {
@@ -239,9 +239,9 @@ func (tx *txn) maxRetention() uint32 {
 	return issued.CeilMinutes(addSaturating(tx.next.Time, stored.Nanos(stored.MaxFormerTTL)))
 }
 
-// extendRevokedBefore keeps revoked-before entries until the tokens of a newly imported key have expired. Tokens that
-// the key signed before the import may outlive the existing entries. An entry does not reveal its issuer, so the
-// entries of all issuers are extended.
+// extendRevokedBefore is called when a key is imported into i. Tokens signed before the import could outlive the
+// entries that revoke them by subject or application, so it keeps those entries until the tokens have expired. An entry
+// does not reveal its issuer, so the entries of all issuers are extended.
 func (tx *txn) extendRevokedBefore(i *stored.Issuer) {
 	tx.issued.ExtendRevokedBefore(tx.retentionForIssuer(i))
 }

@@ -5,8 +5,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// RotateIssuer publishes the next version of an issuer's key. The version stays pending for the issuer's lead time.
-// Like every change to an issuer's key versions, this increments the issuer's revision. Result: *Issuer.
+// RotateIssuer publishes the next version of an issuer's key. The version is pending, and does not sign, until the
+// issuer's lead time has passed. The command also increments the issuer's revision. Result: *Issuer.
 type RotateIssuer struct {
 	Issuer  string            `codec:"i"`
 	Version stored.KeyVersion `codec:"v"`
@@ -172,7 +172,7 @@ func (c *CompromiseVersion) apply(tx *txn) error {
 	bad := *v
 	bad.State, bad.Compromised, bad.RemoveAt = stored.Compromised, tx.next.Time, tx.next.Time+tx.next.Lifetime(&i, v)
 	if v.RemoveAt != 0 {
-		bad.RemoveAt = v.RemoveAt // keep the removal time: the version has signed nothing since it retired
+		bad.RemoveAt = v.RemoveAt // v had already stopped signing, so its scheduled removal time still holds
 	}
 	tx.putVersion(&bad)
 	tx.banKID(&i, &bad)
@@ -218,8 +218,8 @@ func (tx *txn) retire(i *stored.Issuer, v *stored.KeyVersion) {
 	tx.putVersion(&r)
 }
 
-// postponeRemovals delays every scheduled removal of i's versions by the given nanoseconds. It is called when the
-// leeway is raised, because tokens of retired versions are then accepted for longer.
+// postponeRemovals keeps i's retired key versions published for the given number of extra nanoseconds. It is called
+// when the issuer's leeway for expired tokens is raised, because their tokens are then accepted for longer.
 func (tx *txn) postponeRemovals(i *stored.Issuer, more int64) {
 	for _, v := range tx.versionsOf(i.Mount, i.Name) {
 		if v.RemoveAt != 0 && v.State != stored.Destroyed {
@@ -230,8 +230,8 @@ func (tx *txn) postponeRemovals(i *stored.Issuer, more int64) {
 	}
 }
 
-// destroyVersion erases v's private key and keeps its record. If the key has more than
-// keepDestroyed records, the oldest destroyed ones are dropped.
+// destroyVersion erases v's private key but keeps v's metadata. If k then has more than
+// keepDestroyed versions, the oldest destroyed versions are dropped entirely.
 func (tx *txn) destroyVersion(k *stored.Key, v *stored.KeyVersion) {
 	tx.erase(v)
 	all := tx.versionsOf(k.Mount, k.Name)
@@ -243,6 +243,6 @@ func (tx *txn) destroyVersion(k *stored.Key, v *stored.KeyVersion) {
 			i, excess = i-1, excess-1
 		}
 	}
-	k.MinAvailable = max(k.MinAvailable, all[0].Number) // at least one record remains
+	k.MinAvailable = max(k.MinAvailable, all[0].Number) // the loop above never empties the slice
 	k.MinDecryption = max(k.MinDecryption, k.MinAvailable)
 }

@@ -5,9 +5,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// MigrateSeal changes which wrapping providers, if any, protect the root key. It activates the seal record that its
-// log entry also carries. Revision must be the current revision plus one, and Term the current barrier key version.
-// These checks refuse the second of two concurrent changes to the seal record. Result: nil.
+// MigrateSeal changes which wrapping providers, if any, protect the root key. It activates a new seal record, which is
+// stored in the same log entry. Revision must be the current revision plus one, and Term must be the current barrier
+// key version. If two changes to the seal record race, these checks refuse the second. Result: nil.
 type MigrateSeal struct {
 	Revision uint64 `codec:"r"`
 	Term     uint64 `codec:"t"`
@@ -25,7 +25,7 @@ func (c *MigrateSeal) apply(tx *txn) error {
 // itself is in the seal record of the same log entry. Result: nil.
 type RotateTerm struct {
 	Term uint64 `codec:"t"`
-	Seal uint64 `codec:"s,omitempty"` // seal revision that the new seal record was derived from
+	Seal uint64 `codec:"s,omitempty"` // State.SealRevision at the time the new seal record was built
 }
 
 func (c *RotateTerm) apply(tx *txn) error {
@@ -39,8 +39,8 @@ func (c *RotateTerm) apply(tx *txn) error {
 	return nil
 }
 
-// ConfigRotation configures automatic rotation of the barrier key. Basis: the previous settings.
-// Result: nil.
+// ConfigRotation configures automatic rotation of the barrier key. Its Basis is a hash of the
+// settings being replaced. Result: nil.
 type ConfigRotation struct {
 	Rotation stored.Rotation `codec:"r"`
 	Basis

@@ -5,7 +5,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// CreateToken stores a new token. Basis: the token role used to create it. Result: nil.
+// CreateToken stores a new token. Its Basis is a hash of the token role used to create the token. Result: nil.
 type CreateToken struct {
 	Token stored.Token `codec:"t"`
 	Basis
@@ -23,12 +23,12 @@ func (c *CreateToken) recordOnce(r *stored.OnceRecord) { r.Accessor = c.Token.Ac
 
 func (c *CreateToken) downgrade(uint64) Command { d := *c; d.Basis = Basis{}; return &d }
 
-// RenewToken changes a token's expiry. Basis: for a login token, the AppRole that sets the renewal
-// period. Result: *Token.
+// RenewToken changes a token's expiry. If the token came from an AppRole login, the command's Basis
+// is a hash of that role, which determines the renewal period. Result: *Token.
 type RenewToken struct {
 	Hash   []byte `codec:"h"`
-	Expire int64  `codec:"e"`           // unix nanoseconds
-	Role   string `codec:"r,omitempty"` // name of that AppRole; "" unless the token came from a login
+	Expire int64  `codec:"e"`           // new expiry in Unix nanoseconds
+	Role   string `codec:"r,omitempty"` // name of the token's AppRole; "" unless the token came from a login
 	Basis
 }
 
@@ -38,7 +38,7 @@ func (c *RenewToken) apply(tx *txn) error {
 		return stateerr.ErrTokenMissing
 	}
 	if !old.Renewable && tx.atLevel(2) {
-		return stateerr.ErrStale // its role was deleted after the request read it
+		return stateerr.ErrStale // the token's role was deleted after the request checked the token
 	}
 	role, _ := tx.approles.Get([]byte(c.Role))
 	if err := checkBasis(c.Basis, role); err != nil {
@@ -66,7 +66,7 @@ func (c *RenewToken) downgrade(uint64) Command { d := *c; d.Basis, d.Role = Basi
 // request. It is removed after three minutes, or after the Keep duration if longer. Result: the updated *Token.
 type UseToken struct {
 	Hash []byte `codec:"h"`
-	Keep int64  `codec:"k,omitempty"` // nanoseconds; 0 for three minutes
+	Keep int64  `codec:"k,omitempty"` // nanoseconds to keep the token after its last use; 0 for three minutes
 }
 
 func (c *UseToken) apply(tx *txn) error {
@@ -77,7 +77,7 @@ func (c *UseToken) apply(tx *txn) error {
 	t := *old
 	tx.result = &t
 	switch {
-	case t.Uses == 0: // unlimited
+	case t.Uses == 0: // the token has no use limit
 	case t.Uses == 1:
 		t.Uses = 0
 		if !tx.atLevel(2) {
@@ -156,7 +156,7 @@ func (tx *txn) tokenResult(hash []byte) any {
 	switch {
 	case !ok:
 		return nil
-	case t.Exhausted(): // stored with Uses -1, but the last UseToken returned 0
+	case t.Exhausted(): // a used-up token is stored with Uses == -1, but is reported with 0
 		last := *t
 		last.Uses = 0
 		return &last

@@ -111,7 +111,7 @@ func (n *Node[T]) walk(first []byte, fn func([]byte, T) bool) (stopped bool) {
 		if stopped {
 			return true
 		}
-		first = nil // all later keys are greater
+		first = nil // the remaining subtrees hold only greater keys, so they need no lower bound
 	}
 	return false
 }

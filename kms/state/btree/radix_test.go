@@ -9,8 +9,8 @@ import (
 	iradix "github.com/hashicorp/go-immutable-radix/v2"
 )
 
-// Earlier releases keep the state in radix trees. Both must produce the same results and snapshots
-// during a rolling upgrade.
+// Earlier releases keep the state in radix trees. They run alongside this one during a rolling
+// upgrade, so the B+ tree must give the same results as a radix tree.
 func TestSameResultsAsARadixTree(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))

@@ -13,8 +13,8 @@ type owner struct{ _ byte }
 // Txn builds a new Tree from an existing one. It remains usable after Commit and is not safe for
 // concurrent use.
 type Txn[T any] struct {
-	tree  *Tree[T] // private to the Txn while owner is set
-	owner *owner   // nil if there are no uncommitted changes
+	tree  *Tree[T] // the current tree; shared with no reader while there are uncommitted changes
+	owner *owner   // marks the nodes created since the last commit; nil if there are no changes
 }
 
 // Root returns the root with all changes so far. It is valid until the next change: do
@@ -24,7 +24,7 @@ func (t *Txn[T]) Root() *Node[T] { return t.tree.root }
 // Get returns the value of key, and whether there is one.
 func (t *Txn[T]) Get(key []byte) (T, bool) { return t.tree.Get(key) }
 
-// Commit returns the tree with all changes so far. Later ones do not affect it.
+// Commit returns the tree with all changes so far. Later changes do not affect the returned tree.
 func (t *Txn[T]) Commit() *Tree[T] {
 	t.owner = nil
 	return t.tree
