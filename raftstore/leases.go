@@ -108,9 +108,8 @@ func (l *Leases) Valid(index uint64) error {
 	return l.cell.Valid(bootTime, index)
 }
 
-// Held reports whether the node still has its serving lease. Call it before responding to a request
-// that Valid admitted. Unlike Valid, it ignores the state index: a revocation need not affect a
-// request that had already started.
+// Held reports whether the node has an unexpired serving lease. Unlike Valid, it does not check
+// that the state is recent enough to serve from.
 func (l *Leases) Held() bool { return l.Valid(^uint64(0)) == nil }
 
 // Remaining returns the time until the lease expires.
