@@ -8,12 +8,14 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// The adapters in this file turn a method of a kms package into a handler, so that its route is
-// one line of the table. Pick the one with the method's signature. A route that needs more, such
-// as query parameters or a special status, passes a function of its own to handle.
+// The adapters in this file turn a method from one of the kms packages into an HTTP handler. This
+// keeps each entry in the route table to one line. Pick the adapter that matches the method's
+// signature. If a route needs more, such as query parameters or a special status, call [handle]
+// directly.
 
-// objectName is the type of the name that an adapter takes from the path. A transit.KeyRef is built
-// from {mount} and {name}. A string is the value of the pattern's only variable.
+// objectName identifies the object that a request's URL path refers to. For transit keys it is a
+// transit.KeyRef, built from the path variables {mount} and {name}. Otherwise it is a string, and
+// the route must have exactly one path variable.
 type objectName interface{ string | transit.KeyRef }
 
 func nameInPath[Name objectName](rq *request) (name Name) {
@@ -99,8 +101,8 @@ func updateNamed[Name objectName, Req any](method func(context.Context, *kms.Cal
 	})
 }
 
-// trigger adapts a method that needs only the name from the path, such as a key rotation. The body
-// is still decoded, and any field in it is treated as unknown.
+// trigger adapts a method whose only input is the name in the URL path, such as a key rotation. The
+// request body is still decoded, as an object with no known fields.
 func trigger[Name objectName, Resp any](method func(context.Context, *kms.Call, Name) (Resp, error)) handler {
 	return handle(func(rq *request, _ *struct{}) (Resp, error) {
 		ctx, cancel := rq.context()

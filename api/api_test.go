@@ -101,12 +101,12 @@ func TestRouteTable(t *testing.T) {
 	}
 }
 
-// Making a route public must be deliberate, so it has to be listed here too.
+// Every public route must be listed in this test, so that no route becomes public by accident.
 func TestOnlyNamedRoutesArePublic(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	allowed := []string{"sys/health", "sys/init", "sys/seal-status", "sys/unseal", "sys/verify-share", "sys/leader", "sys/metrics", "auth/approle/login",
-		"sys/storage/raft/join", "sys/storage/raft/admit"} // both require a join token
+		"sys/storage/raft/join", "sys/storage/raft/admit"} // these two routes check a join token instead
 	for _, r := range s.routes() {
 		if r.auth == public && !slices.Contains(allowed, r.pattern) {
 			t.Errorf("%s %s needs no token", r.methods, r.pattern)
@@ -119,7 +119,7 @@ func concrete(pattern string) string {
 	return "/v1/" + strings.NewReplacer("{mount}", "transit", "{name}", "k", "{hash}", "sha2-256", "{policy}", "p", "{role}", "r", "{kind}", "signing-key", "{version}", "1", "{bytes}", "16", "{source}", "platform", "{issuer}", "acme", "{profile}", "access").Replace(pattern)
 }
 
-// TestEveryRouteNeedsItsToken walks the table without a token and with a bad one.
+// Every route that requires a token rejects requests with a missing or invalid token.
 func TestEveryRouteNeedsItsToken(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -128,7 +128,7 @@ func TestEveryRouteNeedsItsToken(t *testing.T) {
 			for _, tok := range []string{"", "sgt.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"} {
 				w := do(s, m, concrete(r.pattern), tok, "{")
 				denied := w.Code == http.StatusForbidden && (m == "HEAD" || strings.Contains(w.Body.String(), "permission denied"))
-				if r.auth == client { // RFC 6749, section 5.2
+				if r.auth == client { // the route authenticates OAuth clients, so it returns 401 (RFC 6749, section 5.2)
 					denied = w.Code == http.StatusUnauthorized && strings.Contains(w.Body.String(), `"error":"invalid_client"`) && w.Header().Get("WWW-Authenticate") != ""
 				}
 				if (r.auth != public || r.pattern == "sys/metrics") != denied {
@@ -153,7 +153,7 @@ func TestNoRouteAnswersWithoutPolicy(t *testing.T) {
 		for m := range strings.FieldsSeq(r.methods) {
 			body := `{"policies":["default"],"accessor":"x","input":"AAAA"}`
 			if r.own {
-				body = "{}" // these routes refuse unknown fields
+				body = "{}" // Signet-specific routes reject unknown fields
 			}
 			w := do(s, m, concrete(r.pattern), powerless, body)
 			if w.Code != http.StatusForbidden || m != "HEAD" && !strings.Contains(w.Body.String(), `"permission_denied"`) {
@@ -231,7 +231,7 @@ func TestBodies(t *testing.T) {
 		want       int
 		code       wire.Code
 	}{
-		{"empty body", "", 400, wire.BadRequest}, // the only error is the missing input
+		{"empty body", "", 400, wire.BadRequest}, // an empty body is accepted, but the "input" field is required
 		{"null body", "null", 400, wire.BadRequest},
 		{"object without fields", " {} ", 400, wire.BadRequest},
 		{"unknown fields are ignored", `{"input":"AAAA","inptu":1,"nested":{"a":[1,{}]}}`, 200, ""},
@@ -340,7 +340,7 @@ func (f failing) Read([]byte) (int, error) {
 	return 0, io.EOF
 }
 
-// A Content-Length alone must not reserve memory.
+// Memory for a request body is reserved as its bytes arrive, not when Content-Length declares them.
 func TestABodyIsBookedAsItArrives(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

@@ -9,8 +9,8 @@ import (
 type ExistingData struct {
 	DataDir, AuditDir string
 	RootToken         string
-	Shares            []string // hex; exactly enough to unseal
-	Killed            []bool   // for each process that opened the audit log, whether it was killed
+	Shares            []string // hex-encoded unseal shares, exactly as many as the threshold
+	Killed            []bool   // Killed[i] is true if the i-th process to open the audit log was killed
 }
 
 // Adopt starts a sealed node on existing directories. The end-of-test checks also cover the earlier

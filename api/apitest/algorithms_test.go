@@ -6,7 +6,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/rsa"
-	_ "crypto/sha3" // registers the hashes that crypto.Hash names
+	_ "crypto/sha3" // makes the SHA-3 hashes available through crypto.Hash
 	"encoding/base64"
 	"fmt"
 	"maps"
@@ -101,7 +101,7 @@ func rsaCombinations(name string, body object, input []byte, h crypto.Hash, dige
 	pss := func(salt int) func(crypto.PublicKey, []byte) bool {
 		return func(key crypto.PublicKey, sig []byte) bool {
 			k := key.(*rsa.PublicKey)
-			if salt == 0 { // maximum salt length
+			if salt == 0 { // 0 stands for the maximum salt length
 				salt = k.Size() - h.Size() - 2
 			}
 			return rsa.VerifyPSS(k, h, digest, sig, &rsa.PSSOptions{SaltLength: salt}) == nil
@@ -168,9 +168,9 @@ func signAll(t *testing.T, n *apitest.Node, key string, all []combination) []str
 		body["input"] = b64(string(c.input))
 		path := "transit/sign/" + key
 		if hash, ok := body["hash_algorithm"].(string); ok && i%2 == 1 {
-			delete(body, "hash_algorithm") // the hash can also be given in the path
+			delete(body, "hash_algorithm") // test the two other ways to select the hash
 			if i%4 == 1 {
-				body["algorithm"] = hash // or under its legacy field name
+				body["algorithm"] = hash // "algorithm" is the legacy name of "hash_algorithm"
 			} else {
 				path += "/" + hash
 			}
@@ -207,7 +207,7 @@ func verifyAll(t *testing.T, n *apitest.Node, key string, all []combination, sig
 			t.Errorf("%s: a changed input verifies", c.name)
 		}
 		if i%3 != 0 {
-			continue // the remaining checks do not depend on the options
+			continue // the checks below do not depend on the signing options, so a sample is enough
 		}
 		raw := signatureBytes(t, signatures[i], 1, c.enc)
 		raw[len(raw)-1] ^= 1
@@ -264,7 +264,7 @@ func TestEveryJOSEAlgorithmVerifiesInGoJose(t *testing.T) {
 		t.Run(c.alg, func(t *testing.T) {
 			n.Must("transit/keys/"+c.typ, object{"type": c.typ})
 			key := publicKey(t, n.Get("transit/keys/"+c.typ, n.Root()), 1)
-			for i := range 10 { // repeat, because R or S only occasionally has leading zeros
+			for i := range 10 { // sign repeatedly, because an ECDSA R or S value only occasionally has leading zeros
 				input := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"`+c.alg+`"}`)) + "." + base64.RawURLEncoding.EncodeToString([]byte(strconv.Itoa(i)))
 				body := object{"input": b64(input), "marshaling_algorithm": "jws"}
 				maps.Copy(body, c.options)

@@ -21,8 +21,8 @@ func TestApplications(t *testing.T) {
 	wantError(t, n.Do("LIST", "identity/applications", root, nil), 404, "not_found")
 	wantError(t, n.Get(appAt+"web", root), 404, "not_found")
 	wantStatus(t, n.Do("DELETE", appAt+"web", root, nil), 204)
-	// A write normally returns no body. This one names a missing policy, so it returns a warning,
-	// as Vault does for tokens.
+	// Writing an application normally returns no body. This request names a policy that does not
+	// exist, so the response carries a warning. Vault does the same when it creates a token.
 	if r := wantStatus(t, n.Do("PUT", appAt+"early", root, object{"policies": "b"}), 200); !strings.Contains(fmt.Sprint(r.At("warnings")), `no policy of the name "b"`) {
 		t.Errorf("%s", r)
 	}
@@ -69,7 +69,7 @@ func TestApplications(t *testing.T) {
 	wantError(t, n.Get("auth/token/lookup-self", token), 403, "invalid_token")
 }
 
-// Blocking an application affects all its credentials from the next request on. The check precedes
+// Blocking an application disables all its credentials at once. The block is checked before any
 // policy, so allowed and forbidden paths return the same error.
 func TestABlockedApplicationIsRefusedEverything(t *testing.T) {
 	t.Parallel()

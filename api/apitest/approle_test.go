@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// A role can be created, read under Vault's field names, updated field by field or through the
-// per-setting paths, listed and deleted.
+// An AppRole can be created, read, updated, listed and deleted. Reads use Vault's field names. A
+// single setting can be updated through the role's path or through that setting's own path.
 func TestAppRoles(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -303,7 +303,8 @@ func TestNoLoginGivesRoot(t *testing.T) {
 	wantError(t, n.Get("sys/mounts", m.token(t, n)), 403, "permission_denied")
 }
 
-// Successful logins never exceed the secret ID's use count, despite concurrency and kills.
+// A secret ID never allows more logins than its use limit, even if the logins are concurrent and
+// the node is killed.
 func TestNoKillGivesALoginBack(t *testing.T) {
 	skipIfShort(t, needsProcesses)
 	t.Parallel()
@@ -354,8 +355,9 @@ func TestNoKillGivesALoginBack(t *testing.T) {
 	})
 }
 
-// Logins are refused when the audit log has less than 64 MiB free, because they are the only write
-// that an unauthenticated client can trigger. Requests with a token still work.
+// Logins are refused when the audit log's disk has less than 64 MiB free. This saves the remaining
+// space for requests with a token: a login is the only write that an unauthenticated client can
+// trigger.
 func TestLittleSpaceForTheLogRefusesLogins(t *testing.T) {
 	t.Parallel()
 	mount := tmpfs(t, "48m")
@@ -363,7 +365,8 @@ func TestLittleSpaceForTheLogRefusesLogins(t *testing.T) {
 	n.Must("transit/keys/web", object{"type": "ed25519"})
 	m := newMachine(t, n, "web", object{"secret_id_num_uses": 1})
 	wantText(t, wantError(t, m.login(n), 503, "audit_unavailable"), "only requests with a token")
-	wantError(t, n.Do("PUT", "auth/approle/login", "", object{"role_id": "x"}), 503, "audit_unavailable") // same response for bad credentials
+	// Invalid credentials get the same response.
+	wantError(t, n.Do("PUT", "auth/approle/login", "", object{"role_id": "x"}), 503, "audit_unavailable")
 	wantData(t, "the secret id", n.Post(roleAt+"web/secret-id/lookup", n.Root(), object{"secret_id": m.secretID}), map[string]string{"secret_id_num_uses": "1"})
 	wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200)
 	limited := newToken(t, n, n.Root(), object{"policies": "default", "num_uses": 1}).Text("auth", "client_token")

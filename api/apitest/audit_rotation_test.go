@@ -16,7 +16,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// rotations counts the segment headers in a node's audit log by rotation reason.
+// rotations returns how often a node's audit log was rotated, by reason. It reads the reason from
+// the header of each log segment.
 func rotations(t *testing.T, n *apitest.Node) map[string]int {
 	t.Helper()
 	reasons := map[string]int{}
@@ -48,8 +49,8 @@ func TestLogrotateUnderLoad(t *testing.T) {
 			for i := range times {
 				next := s.signed.Load() + int64(20+i*97%450)
 				eventually(t, "the clients sign", func() bool { return s.signed.Load() > next })
-				// logrotate complains if the node rotates at the same moment. That is tolerated,
-				// because CheckAll detects lost records.
+				// logrotate can fail if the node rotates the audit log at the same moment. The test
+				// tolerates the failure, because CheckAll would detect any lost record.
 				if out, err := exec.Command("logrotate", "--force", "--state", config+".state", config).CombinedOutput(); err != nil || len(out) > 0 {
 					t.Logf("logrotate: %v: %s", err, out)
 				}

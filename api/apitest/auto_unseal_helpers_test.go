@@ -32,7 +32,7 @@ type externalKMS struct {
 	token   string
 	mu      sync.Mutex // guards the fields below
 	block   func(w http.ResponseWriter, r *http.Request) bool
-	wrapped []byte // the last root key that was wrapped, 48 bytes
+	wrapped []byte // the last root key (48 bytes) that a node sent for wrapping
 	calls   []string
 }
 
@@ -81,7 +81,7 @@ func (s *externalKMS) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	proxy := httputil.NewSingleHostReverseProxy(to)
-	proxy.ErrorLog = log.New(io.Discard, "", 0) // a killed node drops its connection
+	proxy.ErrorLog = log.New(io.Discard, "", 0) // proxy errors are expected when a test kills a node
 	proxy.ServeHTTP(w, r)
 }
 
@@ -129,8 +129,8 @@ func (s *externalKMS) lastKey() []byte {
 	return bytes.Clone(s.wrapped)
 }
 
-// watch registers secrets for the leak checks. The root key that n sent for wrapping must not leak
-// from n or from the external KMS. The seal's token must not leak from n.
+// watch registers secrets that must not appear in files or logs. The root key of n is registered
+// with both n and the external KMS. The token for the external KMS is registered only with n.
 func (s *externalKMS) watch(n *apitest.Node) {
 	s.t.Helper()
 	raw := s.lastKey()
@@ -162,7 +162,7 @@ func (s *externalKMS) hclOf(key, token string, fields ...string) string {
 func script(t *testing.T, name, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
-	must(t, os.Chmod(filepath.Dir(path), 0o700)) // regardless of umask
+	must(t, os.Chmod(filepath.Dir(path), 0o700)) // make the directory private, whatever the umask is
 	if err := os.WriteFile(path, []byte("#!/bin/sh\n"+text+"\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -207,8 +207,8 @@ func awaitUnsealError(t *testing.T, n *apitest.Node, why string) {
 	t.Fatalf("want it to wait for %q: %s", why, r)
 }
 
-// unsealedBy counts auto-unseal attempts in the audit log. It returns the successes of the named
-// seal and the failures of all seals.
+// unsealedBy counts auto-unseal attempts in the audit log. ok counts successes of the named seal
+// only; failed counts failures of any seal.
 func unsealedBy(t *testing.T, n *apitest.Node, seal string) (ok, failed int) {
 	t.Helper()
 	recs, err := n.Audit()

@@ -22,7 +22,8 @@ func TestTransitSealUnsealsByItself(t *testing.T) {
 		again()
 		n.AwaitUnsealed()
 		wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200)
-		wantStatus(t, n.Post("sys/rotate", n.Root(), nil), 204) // changes the seal record but not the wrapped key
+		// Rotating the barrier key must leave the wrapped root key usable for the next unseal.
+		wantStatus(t, n.Post("sys/rotate", n.Root(), nil), 204)
 		if ok, failed := unsealedBy(t, n, "transit"); ok != i+2 || failed != 0 {
 			t.Errorf("%d unseals are recorded and %d failures, want %d", ok, failed, i+2)
 		}
@@ -35,8 +36,8 @@ func TestTransitSealUnsealsByItself(t *testing.T) {
 	if r := n.Get("sys/init", ""); r.At("initialized") != true {
 		t.Errorf("%s", r)
 	}
-	// Six decrypts: two to check the new wrapping, with and without associated data, and four to
-	// unseal.
+	// Expect six decrypt calls. Initialization makes two to test the wrapped root key, with and
+	// without associated data. Each of the four unseals makes one.
 	if external.called("transit/encrypt/unseal") != 1 || external.called("transit/decrypt/unseal") != 6 {
 		t.Errorf("%d times wrapped, %d times unwrapped", external.called("transit/encrypt/unseal"), external.called("transit/decrypt/unseal"))
 	}
@@ -60,7 +61,7 @@ func TestInitOfASealedByNode(t *testing.T) {
 		t.Errorf("a cluster was made without its seal: %s", r)
 	}
 	external.on(nil)
-	n.Init() // as Vault clients do
+	n.Init()
 	n.AwaitUnsealed()
 	if len(n.Shares()) != 3 {
 		t.Errorf("%d recovery shares", len(n.Shares()))
@@ -88,7 +89,8 @@ func TestTheOtherSideIsDownAtTheStart(t *testing.T) {
 	if !strings.Contains(string(r.Body), "signet_seal_unwrap_failures_total ") || strings.Contains(string(r.Body), "signet_seal_unwrap_failures_total 0\n") {
 		t.Errorf("no failures are counted: %s", r.Body)
 	}
-	external.on(func(w http.ResponseWriter, r *http.Request) bool { // drop the connection
+	// Make the external KMS drop every connection.
+	external.on(func(w http.ResponseWriter, r *http.Request) bool {
 		if c, _, err := w.(http.Hijacker).Hijack(); err == nil {
 			_ = c.Close()
 		}
@@ -147,7 +149,8 @@ func TestSharesUnsealWhileTheOtherSideIsDown(t *testing.T) {
 	external.watch(n)
 }
 
-// Each seal misconfiguration is reported specifically, and shares still unseal the node.
+// Each kind of seal misconfiguration has its own error message. Recovery shares still unseal the
+// node.
 func TestWrongKeyWrongTokenWrongCluster(t *testing.T) {
 	skipIfShort(t, needsProcesses)
 	t.Parallel()

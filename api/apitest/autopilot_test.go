@@ -60,7 +60,7 @@ func TestTheSettingsOfAutopilot(t *testing.T) {
 	same("after a restart", settings)
 
 	reader := n.Allow("reads", "sys/storage/raft/*", "read")
-	writer := n.Allow("writes", "sys/storage/raft/*", "update", "create") // no sudo
+	writer := n.Allow("writes", "sys/storage/raft/*", "update", "create") // this token lacks the sudo capability
 	wantError(t, n.Post(autopilotConfig, writer, object{"min_quorum": 5}), 403, "permission_denied")
 	wantError(t, n.Get(autopilotState, writer), 403, "permission_denied")
 	wantError(t, n.Get(autopilotConfig, writer), 403, "permission_denied")
@@ -105,7 +105,8 @@ func TestDeadNodesAreCleanedUp(t *testing.T) {
 	if m := member(t, asker, dead.ID()); m == nil {
 		t.Fatal("a dead node was removed, and nobody asked for it")
 	}
-	// With four voters, the dead node stays at min_quorum 4 and is removed at min_quorum 3.
+	// Removing the dead node would leave three voters, so min_quorum 4 forbids it and min_quorum 3
+	// allows it.
 	set := func(body object) { wantStatus(t, asker.Post(autopilotConfig, root, body), 204) }
 	set(object{"cleanup_dead_servers": true, "min_quorum": 4, "dead_server_last_contact_threshold": 1})
 	for range 3 {
@@ -125,7 +126,8 @@ func TestDeadNodesAreCleanedUp(t *testing.T) {
 	}
 	wantStatus(t, asker.Post("transit/keys/after", root, object{"type": "ed25519"}), 200)
 
-	// With three voters left, a second dead node is not removed, before or after it returns.
+	// Only three voters are left, so autopilot must not remove a second node that dies and later
+	// restarts.
 	second.Kill()
 	c.Eventually("the second dead node shows", func() bool {
 		return asker.Get(autopilotState, root).At("data", "servers", second.ID(), "node_status") == "failed"
@@ -140,14 +142,14 @@ func TestDeadNodesAreCleanedUp(t *testing.T) {
 	if got := removals(t, leader); len(got) != 1 {
 		t.Errorf("%d removals", len(got))
 	}
-	dead.Start() // it is unaware of its removal, and no peer contacts it
+	dead.Start() // this node does not know that it was removed, and no peer contacts it
 	if r := dead.Get("sys/health", ""); r.Status != 503 {
 		t.Errorf("a removed node says %s", r)
 	}
 	dead.Stop()
 }
 
-// removals returns a node's audit outcome records for peer removals.
+// removals returns the records in a node's audit log that give the outcome of a peer removal.
 func removals(t *testing.T, n *apitest.Node) []audit.Parsed {
 	t.Helper()
 	recs, err := n.Audit()

@@ -46,7 +46,7 @@ func (r *rotator) run(n *apitest.Node) {
 			r.maybe.Add(1)
 			return
 		case reply.Status == 503:
-			return // sealed or stopping, so the rotation did not happen
+			return // the node is sealed or stopping, so the rotation did not happen
 		default:
 			r.err = &refusal{reply}
 			return

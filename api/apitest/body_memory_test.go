@@ -26,8 +26,8 @@ func TestLargeRequestsTakeTheMemoryThatTheyBooked(t *testing.T) {
 		"batch": `{"batch_input":[` + strings.Repeat(item+",", 999) + item + `]}`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			// A busy machine delays garbage collection and can inflate one measurement. A real
-			// regression inflates all of them.
+			// Measure up to three times. A busy machine can delay garbage collection and inflate
+			// one measurement, but a real regression inflates all three.
 			const limit, attempts = 800, 3
 			for range attempts {
 				peak := peakMemoryOfEncrypts(t, body)
@@ -48,7 +48,7 @@ func peakMemoryOfEncrypts(t *testing.T, body string) int {
 	n := apitest.New(t, apitest.Durability("os"))
 	n.Must("transit/keys/box", object{"type": "aes256-gcm96"})
 	defer n.Stop()
-	client := &http.Client{Transport: n.Transport()} // unlike n.Send, it does not record responses
+	client := &http.Client{Transport: n.Transport()} // bypass n.Send, which would record every response
 	encrypt := func() (int, error) {
 		req, err := http.NewRequest("POST", n.URL()+"/v1/transit/encrypt/box", strings.NewReader(body))
 		if err != nil {

@@ -12,11 +12,12 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Body limits also apply to the streams of one HTTP/2 connection. Stalled bodies block no other
-// client, and a refusal arrives while the body is still being sent.
+// Request body limits also apply to the streams of one HTTP/2 connection. A client that stalls in
+// the middle of its bodies blocks no other client. An error response arrives even while the body is
+// still being sent.
 //
-// The test ends by revoking the stalling client's token. It uses a follower, to show that
-// forwarding to the leader still works too.
+// The test runs against a follower. Its last step, a token revocation, therefore shows that the
+// node can still forward writes to the leader.
 func TestHalfSentBodiesOverHTTP2(t *testing.T) {
 	skipIfShort(t, needsLoad)
 	t.Parallel()
@@ -58,9 +59,9 @@ func TestHalfSentBodiesOverHTTP2(t *testing.T) {
 			}
 			_ = r.Close()
 		}()
-		_, _ = io.WriteString(w, quarter) // the rest is never sent
+		_, _ = io.WriteString(w, quarter) // the rest of the body is never sent
 	}
-	time.Sleep(200 * time.Millisecond) // let the server read them
+	time.Sleep(200 * time.Millisecond) // let the server read the partial bodies
 	wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200)
 	wantStatus(t, n.Post("auth/token/revoke", n.Root(), object{"token": token}), 204)
 	wantStatus(t, n.Get("sys/health?standbyok=true", ""), 200)

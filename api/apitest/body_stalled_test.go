@@ -26,8 +26,8 @@ func dialRawFrom(t *testing.T, n *apitest.Node, source, text string) net.Conn {
 	return conn
 }
 
-// One token sends the first quarter of eight large bodies and stalls. Other clients are unaffected,
-// and the token can still be revoked.
+// A client sends the first quarter of eight large request bodies and then stalls. Other clients are
+// unaffected, and the stalling client's token can still be revoked.
 func TestHalfSentBodiesOfOneTokenStopNobodyElse(t *testing.T) {
 	skipIfShort(t, needsLoad)
 	t.Parallel()
@@ -38,7 +38,7 @@ func TestHalfSentBodiesOfOneTokenStopNobodyElse(t *testing.T) {
 		for range 8 {
 			dialRawFrom(t, n, "127.0.0.2", requestHead("POST", "/v1/transit/sign/web", token, 32*mebibyte-1)+quarter)
 		}
-		time.Sleep(200 * time.Millisecond) // let the server read them
+		time.Sleep(200 * time.Millisecond) // let the server read the partial bodies
 		for what, r := range map[string]apitest.Reply{
 			"sign":              n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}),
 			"login":             m.login(n),
@@ -59,12 +59,12 @@ func TestHalfSentBodiesOfStrangersStopNoUnseal(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"), apitest.Shares(3, 2))
 	m := newMachine(t, n, "shop", object{"token_policies": "default"})
-	n.Restart() // sealed
+	n.Restart() // the restart leaves the node sealed
 	part := strings.Repeat(" ", 330<<10)
 	for range 40 {
 		dialRawFrom(t, n, "127.0.0.2", requestHead("PUT", "/v1/sys/unseal", "", mebibyte-1)+part)
 	}
-	time.Sleep(200 * time.Millisecond) // let the server read them
+	time.Sleep(200 * time.Millisecond) // let the server read the partial bodies
 	for i, share := range n.Shares()[:2] {
 		if r := wantStatus(t, n.Share(share), 200); r.At("sealed") != (i == 0) {
 			t.Errorf("after share %d: %s", i+1, r)
@@ -92,7 +92,9 @@ func TestARefusalOfALargeBodyIsReadable(t *testing.T) {
 	for what, c := range cases {
 		conns[what] = dialRaw(t, n, requestHead("POST", c.path, c.token, int64(len(body))))
 	}
-	time.Sleep(700 * time.Millisecond) // a server that does not drain the body would close by now
+	// Delay the bodies. A faulty server that does not wait for them closes the connections
+	// meanwhile.
+	time.Sleep(700 * time.Millisecond)
 	for what, c := range cases {
 		conn := conns[what]
 		if _, err := io.WriteString(conn, body); err != nil {

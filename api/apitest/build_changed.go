@@ -54,7 +54,7 @@ func overlayOf(dir string, edits []Edit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	sources := map[string]string{} // path → content
+	sources := map[string]string{} // source file path → edited content
 	for _, e := range edits {
 		path := filepath.Join(root, e.File)
 		if _, seen := sources[path]; !seen {

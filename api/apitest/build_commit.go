@@ -11,10 +11,10 @@ import (
 	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-// errNoHistory is returned in shallow clones and source archives.
+// errNoHistory means that a commit is not available, as in a shallow clone or a source archive.
 var errNoHistory = errors.New("the commit is not in the history of this checkout")
 
-// Commit returns the server as of a commit. It is built on first use.
+// Commit returns a server binary built from the given git commit. It is built on first use.
 func Commit(hash string) *Release {
 	return &Release{sync.OnceValues(func() (string, error) { return buildCommit(hash) })}
 }

@@ -56,8 +56,8 @@ func (n *Node) Audit() ([]audit.Parsed, error) {
 	return recs, report.Err()
 }
 
-// checker compares a node's ledger with its state, files and log. Each method returns the
-// violations that it finds.
+// checker compares the responses that the harness recorded for a node with that node's state, files
+// and log. Each method returns the violations that it finds.
 type checker struct{ node *Node }
 
 // liveProblems runs the checks that need a running node.
@@ -69,7 +69,7 @@ func (c checker) liveProblems() []string {
 	return append(out, c.lostEffects()...)
 }
 
-// lostEffects returns the registered effects whose Verify check fails.
+// lostEffects reports acknowledged operations whose result is gone, according to [Effect.Verify].
 func (c checker) lostEffects() []string {
 	c.node.mu.Lock()
 	effects := append([]Effect(nil), c.node.effects...)
@@ -110,10 +110,12 @@ func (c checker) healthProblems() []string {
 	}
 	reason, _ := health.At("reason").(string)
 	if c.node.clusterAddr != "" && code == http.StatusOK && (reason == "no_leader" || reason == "no_lease") {
-		code = http.StatusServiceUnavailable // the other nodes may have been stopped first
+		// This is not a fault: the test may already have stopped the rest of the cluster.
+		code = http.StatusServiceUnavailable
 	}
 	want(health.Status == code, "health should be %d", code)
-	// A standby may also report a reason, which explains why it cannot become leader.
+	// A 200 response must have no reason, and a failure must have one. For a standby (429) the
+	// reason is optional, and explains why the node cannot become leader.
 	want(reason == "" || code != http.StatusOK, "health returns 200 with a failure reason")
 	want(reason != "" || code == http.StatusOK || code == http.StatusTooManyRequests, "health fails without a reason")
 	return out
@@ -141,8 +143,9 @@ func (c checker) fileProblems() []string {
 	return append(out, openIntents(recs, c.node.lives)...)
 }
 
-// withoutPendingIntents drops the intent records that are less than a minute old and have no
-// outcome record. On a running node, those writes may still be in progress.
+// withoutPendingIntents drops the audit records of writes that may still be in progress. A write
+// logs an intent record first and an outcome record when it finishes. An intent counts as pending
+// if it is less than a minute old and has no outcome.
 func withoutPendingIntents(recs []audit.Parsed) []audit.Parsed {
 	outcomes := map[string]bool{}
 	for _, r := range recs {
@@ -198,7 +201,7 @@ func modeProblems(dirs ...string) []string {
 	for _, dir := range dirs {
 		err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 			if errors.Is(err, fs.ErrNotExist) {
-				return nil // a temporary file of a running node
+				return nil // a running node removed a temporary file during the walk
 			}
 			if err != nil {
 				return err

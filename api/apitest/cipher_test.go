@@ -3,7 +3,7 @@ package apitest_test
 import (
 	"crypto/aes"
 	"crypto/cipher"
-	_ "crypto/sha3" // registers the hashes that crypto.Hash names
+	_ "crypto/sha3" // makes the SHA-3 hashes available through crypto.Hash
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
@@ -23,8 +23,8 @@ func ciphers() []string {
 	return []string{"aes128-gcm96", "aes256-gcm96", "chacha20-poly1305", "xchacha20-poly1305"}
 }
 
-// referenceAEAD builds an AEAD without Signet's code, from version 1 of the key named typ. The keys
-// map comes from recordedKeys.
+// referenceAEAD builds an AEAD without using Signet's code. typ is both the type and the name of a
+// transit key. Version 1 of that key is looked up in keys, which comes from recordedKeys.
 func referenceAEAD(t *testing.T, typ string, keys map[string][]byte) cipher.AEAD {
 	t.Helper()
 	var aead cipher.AEAD
@@ -144,8 +144,8 @@ func checkRewrap(t *testing.T, n *apitest.Node, typ string) {
 	n.Must("transit/keys/"+typ+"/config", object{"min_decryption_version": 1})
 }
 
-// operationRecords returns a request's audit records. It omits the extra records written when the
-// request made the node reserve encryptions against the key's nonce limit.
+// operationRecords returns a request's audit records, except transit/reserve-encryptions records.
+// Those are a side effect of enforcing a key's encryption limit.
 func operationRecords(t *testing.T, n *apitest.Node, r apitest.Reply) []audit.Parsed {
 	t.Helper()
 	return records(t, n, func(rec audit.Parsed) bool {
@@ -208,7 +208,7 @@ func TestShortNoncesAreBooked(t *testing.T) {
 		}
 	}
 	for _, typ := range ciphers() {
-		want := 3 // encrypt, rewrap and datakey each used a different version
+		want := 3 // one reservation per key version, and the loop above used three versions
 		if typ == "xchacha20-poly1305" {
 			want = 0
 		}
@@ -401,7 +401,8 @@ func TestEncryption(t *testing.T) {
 		}
 		n.Must("transit/keys/turn/config", object{"min_decryption_version": 2})
 		wantError(t, n.Post("transit/decrypt/turn", n.Root(), object{"ciphertext": old}), 400, "version_too_old")
-		wantError(t, n.Post("transit/encrypt/turn", n.Root(), object{"plaintext": "aGk=", "key_version": 1}), 400, "version_too_old") // the result could not be decrypted
+		// Version 1 may no longer encrypt either, because its ciphertext could not be decrypted.
+		wantError(t, n.Post("transit/encrypt/turn", n.Root(), object{"plaintext": "aGk=", "key_version": 1}), 400, "version_too_old")
 		n.Must("transit/keys/turn/config", object{"min_encryption_version": 2})
 		wantError(t, n.Post("transit/encrypt/turn", n.Root(), object{"plaintext": "aGk=", "key_version": 1}), 400, "version_too_old")
 		wantError(t, n.Post("transit/decrypt/turn", n.Root(), object{"ciphertext": strings.Replace(old, ":v1:", ":v3:", 1)}), 400, "version_too_new")

@@ -91,7 +91,7 @@ func (c *Cluster) JoinToken(id string, replica bool) string {
 	return token
 }
 
-// Join starts n if necessary, joins it through its API and unseals it.
+// Join starts n if necessary, asks it to join the cluster, and unseals it.
 func (c *Cluster) Join(n *Node, replica bool) {
 	c.t.Helper()
 	leader := c.Leader()

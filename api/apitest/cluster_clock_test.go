@@ -44,8 +44,8 @@ func TestNodesWithWrongClocks(t *testing.T) {
 		}
 	}
 
-	// A follower with a wrong clock would misjudge expiry. It therefore gets no new read lease from
-	// the leader, and stops serving.
+	// A follower with a wrong clock would misjudge which tokens have expired. The leader therefore
+	// stops renewing the lease that lets the follower serve requests.
 	for _, off := range []time.Duration{time.Hour, -time.Hour} {
 		f[0].SetClock(off)
 		c.Eventually("it does not answer by a wrong clock", func() bool {
@@ -57,7 +57,7 @@ func TestNodesWithWrongClocks(t *testing.T) {
 		c.Eventually("it serves again", func() bool { return f[0].Get("sys/health?standbyok=true", "").Status == 200 })
 	}
 
-	// Step the leader's clock while all nodes accept writes.
+	// Make the leader's clock jump while clients write through all nodes.
 	var writers sync.WaitGroup
 	end := time.Now().Add(3 * time.Second)
 	for _, n := range c.Nodes {
@@ -81,8 +81,8 @@ func TestNodesWithWrongClocks(t *testing.T) {
 }
 
 // A leader with a wrong clock must eventually transfer leadership, even if it can reach only one
-// follower. With only two clocks to compare, the leader cannot tell which is wrong. No election
-// replaces it, because that follower keeps following.
+// follower. This case is hard because the leader cannot tell which of the two clocks is wrong. Raft
+// does not replace the leader either, because the two nodes still form a quorum.
 func TestALeaderWithAWrongClockThatHearsOneOther(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()

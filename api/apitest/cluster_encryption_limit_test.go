@@ -16,7 +16,7 @@ import (
 type encryptions struct {
 	mu    sync.Mutex
 	made  map[int]int // key version → successful encryptions
-	spent int         // refusals because the version was exhausted
+	spent int         // number of requests refused because the key version reached its encryption limit
 	other []string    // all other errors
 }
 
@@ -69,10 +69,10 @@ func (e *encryptions) note(r apitest.Reply, last int) (over bool) {
 	return over
 }
 
-// Three nodes encrypt with one key concurrently. Each node reserves encryptions before it performs
-// them, so together they never exceed the nonce limit. A version that reaches the rotation
-// threshold is rotated exactly once, and early enough that no request is refused. This holds even
-// if the leader is killed.
+// Three nodes encrypt with one key concurrently. Each node reserves its encryptions in advance, so
+// together they never exceed a key version's encryption limit. When a version nears that limit, the
+// key is rotated exactly once, and early enough that no request is refused. This holds even if the
+// leader is killed.
 func TestNodesDoNotUseAKeyUpTogether(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -81,7 +81,7 @@ func TestNodesDoNotUseAKeyUpTogether(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer stop()
 
-	// An imported key does not rotate automatically, so it reaches the limit.
+	// An imported key does not rotate automatically, so it reaches its encryption limit.
 	o := importer{t, c.Leader()}
 	o.n.Must("transit/keys/from-elsewhere/import", object{"type": "aes256-gcm96", "ciphertext": o.wrapped(randomBytes(32))})
 	done := encrypt(ctx, c, "from-elsewhere", 200, 2)

@@ -70,8 +70,8 @@ func TestWhatIsDueIsDoneOnce(t *testing.T) {
 		}
 	}
 	for _, what := range []string{"auto-rotate auto", "auto-destroy gone-0", "auto-destroy gone-1", "auto-destroy gone-2"} {
-		// A destruction may be counted zero times: the killed leader may have written its intent
-		// record but not its outcome record.
+		// No action may run twice. A key destruction may be missing from the count, because the
+		// leader may have been killed before it audited the outcome.
 		if done[what] > 1 || done[what] == 0 && what == "auto-rotate auto" {
 			t.Errorf("%s: done %d times", what, done[what])
 		}

@@ -8,8 +8,9 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A follower syncs an entry before acknowledging it, so a committed entry is on a majority of
-// disks. The test uses strace because kill -9 cannot show this.
+// A follower syncs a raft log entry to disk before acknowledging it. The test watches the system
+// calls with strace. Killing the node would prove nothing, because unsynced writes survive in the
+// page cache.
 func TestAFollowerSyncsBeforeItAcknowledges(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -40,8 +41,8 @@ func TestAFollowerSyncsBeforeItAcknowledges(t *testing.T) {
 	}
 }
 
-// A follower syncs the audit record before it responds, and syncs a write's intent record before it
-// forwards the write to the leader.
+// A follower syncs a request's audit record to disk before it responds. For a write, it also syncs
+// an "intent" audit record before it forwards the write to the leader.
 func TestAFollowerRecordsBeforeItAnswers(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -50,7 +51,8 @@ func TestAFollowerRecordsBeforeItAnswers(t *testing.T) {
 	follower := c.Followers()[0]
 	follower.Must("transit/keys/web", object{"type": "ecdsa-p256"})
 	tr := startTrace(t, strace, follower)
-	var signs []apitest.Reply // several, because a single one could be ordered correctly by chance
+	// Sign several times, because a single sync could precede its response by chance.
+	var signs []apitest.Reply
 	for range 10 {
 		signs = append(signs, follower.Must("transit/sign/web", object{"input": b64("traced")}))
 	}

@@ -54,8 +54,8 @@ func noFalseNegative(t *testing.T, c *apitest.Cluster) {
 			wantStatus(t, f.Post("auth/approle/login", "", object{"role_id": id, "secret_id": secret}), 200)
 		}
 	}
-	// A follower that finds no object retries internally, in case its state was stale. If the
-	// object really is missing, the request must still be audited only once.
+	// When a follower cannot find an object, it runs the request again in case its state was stale.
+	// Even so, a request for a missing object must be audited only once.
 	f := c.Followers()[0]
 	for _, gone := range []struct {
 		reply apitest.Reply
@@ -87,8 +87,9 @@ func indexesOnTheWire(t *testing.T, c *apitest.Cluster) {
 	leader, root := c.Leader(), c.Nodes[0].Root()
 	for round := range 10 {
 		for _, f := range c.Followers() {
-			// A follower catches up by itself only when a request fails. A LIST on stale state
-			// succeeds, so it needs one of the headers below to be sure of seeing the write.
+			// By default, a follower checks for stale state only when a request fails. A LIST
+			// succeeds even on stale state, so it needs one of the headers below to be sure of
+			// seeing the new key.
 			name := fmt.Sprintf("index-%d-%s", round, f.ID())
 			w := leader.Must("transit/keys/"+name, object{"type": "aes256-gcm96"})
 			at := indexOf(t, w)
@@ -105,7 +106,7 @@ func indexesOnTheWire(t *testing.T, c *apitest.Cluster) {
 	}
 	for _, n := range c.Nodes {
 		r := n.Do("GET", "transit/keys/index-0-x", root, nil, "X-Signet-Index", "999999999")
-		wantError(t, r, 412, "index_unknown") // beyond the leader's index
+		wantError(t, r, 412, "index_unknown") // the requested index is higher than the leader's
 		for _, bad := range [][]string{{"X-Signet-Index", "x"}, {"X-Signet-Index", "-1"}, {"X-Signet-Index", "+1"}, {"X-Signet-Index", ""}, {"X-Signet-Index", "18446744073709551616"},
 			{"X-Signet-Index", "1", "X-Signet-Index", "1"}, {"X-Signet-Consistency", "eventual"}, {"X-Signet-Consistency", ""}} {
 			wantError(t, n.Do("GET", "auth/token/lookup-self", root, nil, bad...), 400, "bad_request")

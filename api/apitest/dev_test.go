@@ -20,7 +20,7 @@ import (
 func TestANewcomerSignsAJWTWithCurl(t *testing.T) {
 	t.Parallel()
 	n := apitest.Dev(t)
-	form := []string{"Content-Type", "application/x-www-form-urlencoded"} // as sent by curl -d
+	form := []string{"Content-Type", "application/x-www-form-urlencoded"} // curl -d sends this header
 	made := wantStatus(t, n.Do("POST", "transit/keys/web", n.Root(), `{"type":"ecdsa-p256"}`, form...), 200)
 	kid := made.Text("data", "keys", "1", "kid")
 	if kid == "" {
@@ -104,8 +104,8 @@ func TestADevNodeLeavesNothing(t *testing.T) {
 	}
 }
 
-// A development node with a data directory keeps its keys across restarts. Development nodes and
-// configured nodes refuse each other's directories.
+// A development node with a data directory keeps its keys across restarts. A development node
+// refuses a regular node's data directory, and vice versa.
 func TestADevNodeWithADataDirectory(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "dev")

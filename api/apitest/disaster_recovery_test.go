@@ -29,9 +29,9 @@ func sign(n *apitest.Node, key string) apitest.Reply {
 	return n.Post("transit/sign/"+key, n.Root(), object{"input": b64("hi")})
 }
 
-// A lost cluster is rebuilt from a backup and a newer tombstone file. Keys that were destroyed or
-// compromised after the backup stay that way, and all old tokens are invalid. The remaining keys
-// are unusable until re-enabled. New nodes join normally.
+// A lost cluster is rebuilt from a backup and a newer tombstone file, which lists destroyed and
+// compromised keys. The restore does not bring those keys back, and all old tokens are invalid. The
+// remaining keys are unusable until an operator re-enables them. New nodes join normally.
 func TestALostClusterComesBack(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -74,8 +74,8 @@ func TestALostClusterComesBack(t *testing.T) {
 	wantError(t, back.Post("transit/verify/bad", back.Root(), object{"input": b64("hi"), "signature": signedBad}), 400, "version_state")
 	wantError(t, setVersion(back, "web", 2, "active"), 400, "bad_transition")
 
-	// Re-enabled versions verify and decrypt again. They cannot encrypt, because the backup does
-	// not show how many encryptions they performed after it was taken.
+	// Re-enabled key versions verify and decrypt again, but cannot encrypt. They may have reached
+	// their encryption limit after the backup was taken.
 	wantStatus(t, setVersion(back, "web", 1, "active"), 200)
 	wantStatus(t, setVersion(back, "box", 1, "active"), 200)
 	if r := wantStatus(t, back.Post("transit/verify/web", back.Root(), object{"input": b64("hi"), "signature": signed}), 200); r.At("data", "valid") != true {
@@ -143,7 +143,7 @@ func TestTheFormerClusterIsRefused(t *testing.T) {
 	}
 	// Restore under the ID and address of a former member.
 	lone := gone.RestoreFrom(from, backup, "--accept-resurrection")
-	time.Sleep(2 * time.Second) // let the former peers send it votes and log entries
+	time.Sleep(2 * time.Second) // give the former peers time to send raft messages to the restored node
 	if r := gone.Get("sys/storage/raft/configuration", gone.Root()); gone.Get("sys/health", "").Status != 200 || strings.Count(string(r.Body), `"node_id"`) != 1 {
 		t.Errorf("the former cluster reached it: %s", r)
 	}
@@ -248,9 +248,9 @@ func TestTombstonesAskForTheirRight(t *testing.T) {
 	wantError(t, n.Get("sys/storage/raft/tombstones", n.Root()), 503, "sealed")
 }
 
-// After a disaster-recovery restore, revocations also cover JWTs that the backup cannot account
-// for. The test uses two: one of an application that was created and blocked after the backup, and
-// one with a longer TTL than any profile in the backup allows.
+// After a disaster-recovery restore, revocation also works for JWTs that were issued after the
+// backup. The test uses two JWTs. The first belongs to a blocked application that is not in the
+// backup. The second has a longer TTL than any profile in the backup allows.
 func TestTombstonesTellWhatTheBackupDoesNotKnow(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -285,7 +285,7 @@ func TestTombstonesTellWhatTheBackupDoesNotKnow(t *testing.T) {
 	short := back.Must("auth/token/create", object{"ttl": "1h"}).Text("auth", "client_token")
 	back.SetClock(3 * time.Hour)
 	eventually(t, "three hours are over", func() bool { return back.Get("auth/token/lookup-self", short).Status == 403 })
-	back.Must("transit/keys/later", nil) // a write prunes expired revocations
+	back.Must("transit/keys/later", nil) // any write makes the node prune expired revocations
 	if got := reason(long); got != "revoked" {
 		t.Errorf("a revoked token, hours later: %q", got)
 	}

@@ -125,8 +125,8 @@ func versions(t *testing.T, n *apitest.Node) int64 {
 	return number(t, wantStatus(t, n.Get("transit/keys/web", n.Root()), 200), "data", "latest_version")
 }
 
-// The audit log's disk fills up while clients sign. The node returns no signature without a record,
-// reports the problem, and recovers automatically once space is freed.
+// The audit log's disk fills up while clients sign. The node never returns an unaudited signature.
+// It reports the problem, and recovers automatically once space is freed.
 func TestAFullDiskUnderTheAuditLog(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()
@@ -173,7 +173,7 @@ func TestAFullDiskDoesNotStopTheOperator(t *testing.T) {
 	free := fillDisk(t, mount)
 	n.Start()
 	wantStatus(t, n.Get("sys/seal-status", ""), 200)
-	for range 20 { // these records fill the file's last block
+	for range 20 { // write enough audit records to fill the log file's last disk block
 		wantStatus(t, n.Do("PUT", "sys/verify-share", "", object{"key": n.Shares()[0]}), 200)
 	}
 	wantStatus(t, n.Share(n.Shares()[0]), 200)
@@ -242,8 +242,8 @@ func TestTheAuditLogIsDeletedForGood(t *testing.T) {
 	wantResumed(t, n)
 }
 
-// If another process appends to or truncates the audit log, the running node refuses requests. It
-// then refuses to start and names the corrupt line.
+// If another process appends to or truncates the audit log, the running node refuses requests. A
+// restart then fails with an error that names the corrupt line.
 func TestTheAuditLogIsChangedByAnother(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()
@@ -272,7 +272,7 @@ func TestTheAuditLogIsChangedByAnother(t *testing.T) {
 	if out := n.StartRefused(); !strings.Contains(out, "audit log corrupt") || !strings.Contains(out, "line 1 ") {
 		t.Errorf("a log that was cut off: %s", out)
 	}
-	must(t, os.Rename(n.AuditDir(), n.AuditDir()+".cut")) // as an operator would, to keep the evidence
+	must(t, os.Rename(n.AuditDir(), n.AuditDir()+".cut")) // move the damaged log aside, as an operator would
 	n.Forget()
 	n.Start()
 	n.Unseal()
@@ -294,12 +294,12 @@ func appendTo(t *testing.T, path, text string) {
 func TestAFullDiskUnderTheData(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()
-	mount := tmpfs(t, "40m") // large enough for the free space that the raft store keeps in reserve
+	mount := tmpfs(t, "40m") // the size allows for the free space that the raft store keeps in reserve
 	n := nodeWithKeys(t, apitest.DataDir(filepath.Join(mount, "data")))
 	free := fillDisk(t, mount)
 	made := []string{}
 	refusedAt := -1
-	for i := range 200 { // early writes may still fit in the store's preallocated space
+	for i := range 200 { // keep writing, because the first writes may fit in the raft store's preallocated space
 		name := "k" + strconv.Itoa(i)
 		r := n.Post("transit/keys/"+name, n.Root(), object{"type": "ed25519"})
 		if r.Status == 200 {

@@ -15,10 +15,10 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// The commands in the documentation work. Each page's sh blocks run in order in one shell, against
-// a development node unless the page starts its own server. A line ending in "# refused" must fail.
-// HTML comments that begin with "test:" hold extra steps that a reader would do by hand. Blocks
-// marked console are not run.
+// This test runs the commands in the documentation. Each page's "sh" code blocks run in order in
+// one shell; "console" blocks are skipped. The commands use a development node, unless the page
+// starts its own server. A line ending in "# refused" must fail. HTML comments that begin with
+// "test:" hold extra steps that a reader would do by hand.
 func TestCommandsOfThePages(t *testing.T) {
 	skipIfShort(t, needsProcesses)
 	t.Parallel()

@@ -28,7 +28,7 @@ func TestAStopFinishesWhatIsUnderWay(t *testing.T) {
 	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
-		n.Stop() // expects exit status 0
+		n.Stop() // Stop fails the test unless the exit status is 0
 	}()
 	eventually(t, "the node takes no connection any more", func() bool {
 		conn, err := net.Dial("tcp", address)
@@ -83,8 +83,8 @@ func TestAStopOfANodeThatIsFull(t *testing.T) {
 	n.Stop()
 }
 
-// Two source addresses cannot lock out other clients with idle connections or unfinished requests.
-// Health checks work even at the connection limit.
+// Clients at two IP addresses hold many idle connections or unfinished requests. This must not lock
+// out other clients. Health checks work even at the connection limit.
 func TestConnectionsLeaveRoomForOthers(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()
@@ -108,7 +108,8 @@ func TestConnectionsLeaveRoomForOthers(t *testing.T) {
 	}
 	works("silent connections")
 
-	// busy starts a request and never sends the body. 100 Continue shows that it was admitted.
+	// busy starts a request, never sends its body, and returns the response status. Status 100
+	// (Continue) means that the server accepted the request.
 	busy := func(source string) (status int) {
 		conn := dialFrom(t, n, source)
 		must(t, conn.SetDeadline(time.Now().Add(60*time.Second)))
@@ -173,7 +174,7 @@ func TestSlowRequestsAreCutOff(t *testing.T) {
 			conn := dialRaw(t, n, c.text)
 			must(t, conn.SetDeadline(time.Now().Add(c.bound)))
 			go func() {
-				for { // until the server or the test closes the connection
+				for { // send bytes until the server or the test closes the connection
 					if _, err := io.WriteString(conn, "a"); err != nil {
 						return
 					}

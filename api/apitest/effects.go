@@ -8,16 +8,16 @@ import (
 
 // Effect is an operation that the server has acknowledged.
 type Effect struct {
-	Description string            // for failure messages
-	RequestID   string            // from the response; may be empty
+	Description string            // text that identifies the operation in failure messages
+	RequestID   string            // request ID from the response; may be empty
 	Operation   string            // operation name in the audit log; "" matches any
 	Output      bool              // whether the audit record must contain a keyed hash of the output
-	Verify      func(*Node) error // checks on an unsealed node that the effect persists; optional
+	Verify      func(*Node) error // optional check that the result still exists; called on an unsealed node
 }
 
 // replied is a response received by Send.
 type replied struct {
-	method, path string // the path without /v1/
+	method, path string // the request's method, and its path without /v1/
 	id           string // request ID; "" if the response had no body
 	code         string // error code; "" on success
 }
@@ -61,11 +61,13 @@ func missingRecords(recs []audit.Parsed, effects []Effect, replies []replied, fa
 
 // checkErrorRecord compares an error response with its audit records.
 //
-// Most errors may have no record, because records of unauthenticated requests are rate-limited. A
-// permission_denied error must have one, because its caller was authenticated.
+// A missing record is usually tolerated, because the node rate-limits the records of
+// unauthenticated requests. A permission_denied error must have a record, because its caller was
+// authenticated.
 //
-// If the audit log failed during the test, the two error codes that this causes are not checked.
-// The record may be missing, or may have reached the disk although the client got an error.
+// failed is true if the audit log became unwritable during the test. In that case,
+// audit_unavailable and outcome_unknown errors are skipped: their records may or may not have
+// reached the disk.
 func (r *replied) checkErrorRecord(recs []audit.Parsed, failed bool) []string {
 	if failed && (r.code == "audit_unavailable" || r.code == "outcome_unknown") {
 		return nil
@@ -94,11 +96,11 @@ func (e *Effect) recordedIn(recs []audit.Parsed) bool {
 	return false
 }
 
-// openIntents reports intent records that have no outcome record. Only a killed process may leave
-// such records. Each process writes one audit/open record when it starts, and lives[i] is true if
-// the i-th process was killed.
+// openIntents reports writes that have an "intent" audit record but no "outcome" record. This is
+// allowed only if the server process was killed. lives[i] is true if the i-th process was killed.
+// In recs, an audit/open record marks the start of each process.
 func openIntents(recs []audit.Parsed, lives []bool) []string {
-	open := map[string]string{} // request and proposal ID → operation
+	open := map[string]string{} // request ID and proposal ID of an unfinished write → operation name
 	life := -1
 	var out []string
 	settle := func() {

@@ -84,7 +84,7 @@ func TestBadCommands(t *testing.T) {
 		awaitUnsealError(t, n, c.why)
 		n.Unseal()
 		if strings.Contains(c.text, child) {
-			n.Stop() // so that the command is not run again
+			n.Stop() // keep the node from running the unwrap command again
 			awaitExit(t, child)
 			n.Start()
 			n.Unseal()
@@ -129,7 +129,7 @@ func TestSealConfigurationsThatAreRefused(t *testing.T) {
 	skipIfShort(t, needsProcesses)
 	t.Parallel()
 	dir := t.TempDir()
-	must(t, os.Chmod(dir, 0o700)) // regardless of umask
+	must(t, os.Chmod(dir, 0o700)) // make the directory private, whatever the umask is
 	loose := filepath.Join(dir, "loose")
 	must(t, os.WriteFile(loose, []byte("#!/bin/sh\n"), 0o700))
 	must(t, os.Chmod(loose, 0o722))

@@ -7,8 +7,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// nextRelease is a build one feature level ahead. It writes rate limits with a command that the
-// current build does not know.
+// nextRelease simulates a future release, whose feature level is one higher. It stores rate limits
+// with a new raft command that the current build does not know.
 var nextRelease = apitest.Changed(
 	apitest.Edit{File: "kms/state/level.go", Old: "const Level uint64 = 3\n", New: "const Level uint64 = 4\n"},
 	apitest.Edit{File: "kms/state/command.go", Old: "\tKindPutQuota ", New: "\tKindPutNextQuota Kind = 250\n\tKindPutQuota "},
@@ -27,8 +27,8 @@ func (c *PutNextQuota) apply(tx *txn) error { return (&PutQuota{c.Quota}).apply(
 
 const tooOld = "this build is too old for the cluster"
 
-// A cluster is upgraded node by node under load. A new feature is refused until the last node is
-// upgraded. After that, the old build is refused.
+// A cluster is upgraded node by node under load. A new feature is unavailable until the last node
+// is upgraded. After that, nodes can no longer run the old build.
 func TestRollingUpgrade(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -59,10 +59,10 @@ func TestRollingUpgrade(t *testing.T) {
 			wantText(t, r, "feature level 4 of the cluster, which is at 3")
 			wantText(t, r, "node "+old.ID()+" (version ")
 		}
-		wantStatus(t, limit(old), 204) // the old command still works
+		wantStatus(t, limit(old), 204) // a node with the old build can still set a rate limit
 	}
-	// Let a node with the old build lead, then one with the new build. Each must learn the other
-	// nodes' feature levels from their reports.
+	// Transfer leadership to a node with the old build, then to one with the new build. Each new
+	// leader must learn which feature levels the other nodes support.
 	for _, n := range []*apitest.Node{c.Nodes[2], c.Nodes[0]} {
 		c.TransferTo(n)
 		load.awaitCalls(30)
@@ -99,7 +99,7 @@ func TestRollingUpgrade(t *testing.T) {
 	stranger.Stop()
 	stranger.RunWith(next)
 	stranger.Start()
-	wantStatus(t, requestJoin(stranger, leader, token), 200) // the refusal did not consume the token
+	wantStatus(t, requestJoin(stranger, leader, token), 200) // the failed attempt did not use up the join token
 	c.Admitted(stranger)
 	c.Settle()
 }
@@ -117,7 +117,8 @@ func TestUpgradeOfANodeAlone(t *testing.T) {
 	n.RunWith(next)
 	n.Start()
 	n.Unseal()
-	wantStatus(t, n.Post("sys/quotas/rate-limit/all", n.Root(), object{"rate": 1e8}), 204) // the request waits for the level to rise
+	// This request needs the new feature level, and waits until the node has raised it.
+	wantStatus(t, n.Post("sys/quotas/rate-limit/all", n.Root(), object{"rate": 1e8}), 204)
 	if h := n.Get("sys/health", ""); number(t, h, "feature_level") != 4 {
 		t.Errorf("health: %s", h)
 	}

@@ -24,7 +24,7 @@ type floodRequest struct {
 	method, path, body string
 	token              string
 	status             int    // expected status, or 0 for any
-	code               string // expected audit code, or "" if no record is required
+	code               string // error code expected in the audit record, or "" if no record is required
 }
 
 // Unauthenticated clients cannot disable a node by filling its audit log. The log grows at a
@@ -56,7 +56,7 @@ func floodWhileSigning(t *testing.T, floods []floodRequest) {
 	before := len(records(t, n, func(audit.Parsed) bool { return true }))
 	s := startSigners(n, 1, 10*time.Millisecond)
 	start := time.Now()
-	wanted := map[string]int64{} // code → requests that must be recorded or counted
+	wanted := map[string]int64{} // error code → number of requests that the audit log must account for
 	for _, f := range floods {
 		if other := sendMany(n, f.count, f.method, f.path, f.token, f.body, f.status); other != "" {
 			t.Errorf("%s: an answer of the flood: %s", f.name, other)
@@ -73,7 +73,7 @@ func floodWhileSigning(t *testing.T, floods []floodRequest) {
 		for _, r := range records(t, n, func(audit.Parsed) bool { return true })[before:] {
 			if r.Operation == "audit/refused" {
 				for code, count := range r.Fields {
-					if c, err := strconv.ParseInt(count, 10, 64); err == nil { // skips the "since" field
+					if c, err := strconv.ParseInt(count, 10, 64); err == nil { // the field is a count, not the "since" timestamp
 						counted[code] += c
 					}
 				}
@@ -88,9 +88,9 @@ func floodWhileSigning(t *testing.T, floods []floodRequest) {
 		}
 		return true
 	})
-	// The flood may add a burst of 10 records, then 10 records and one summary per second. The
-	// bound also leaves room for the signer's records and for those that the node writes once a
-	// minute.
+	// The audit rate limit allows the flood an initial burst of 10 records, then 10 records and one
+	// summary per second. The limit checked here also allows for the signing client's records, and
+	// for those that the node writes once a minute.
 	seconds := int64(time.Since(start).Seconds()) + 1
 	grown := int64(len(records(t, n, func(audit.Parsed) bool { return true })) - before)
 	if bound := 25 + 12*seconds + signed; grown > bound {

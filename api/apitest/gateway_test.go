@@ -24,8 +24,8 @@ func setUpGateway(t *testing.T, n *apitest.Node) (gateway string) {
 	return newToken(t, n, n.Root(), object{"policies": "gateway", "no_default_policy": true}).Text("auth", "client_token")
 }
 
-// mintJWT returns a JWT from "acme" for api://orders. With the "access" profile it has the scope
-// orders:read. The last argument adds or overrides request fields.
+// mintJWT returns a JWT from the issuer "acme" for the audience api://orders. With the "access"
+// profile, the JWT has the scope orders:read. The last argument adds or overrides request fields.
 func mintJWT(n *apitest.Node, profile string, more object) string {
 	body := object{"sub": "user:1", "aud": "api://orders"}
 	if profile == "access" {
@@ -77,8 +77,8 @@ func TestAGatewayIsToldWhoAsks(t *testing.T) {
 			t.Errorf("%v for %s", r.Header, claims)
 		}
 	}
-	// This token has no scope. The scope header is sent anyway, empty, so that the gateway
-	// overwrites any value forged by the end user.
+	// This token has no scope. The response must still include an empty scope header, so that the
+	// gateway overwrites any value forged by the end user.
 	r := wantStatus(t, n.Do("GET", "jwt/authorize/acme", gateway, nil, "Authorization", "Bearer "+mintJWT(n, "id", nil)), 200)
 	if got, there := r.Header["X-Signet-Scope"]; !there || got[0] != "" {
 		t.Errorf("headers %v", r.Header)
@@ -90,7 +90,8 @@ func TestAGatewayIsToldWhoAsks(t *testing.T) {
 	}
 }
 
-// Claim values cannot inject headers or be normalized into a different value.
+// Claims are passed to the gateway in HTTP headers. A claim's value must not be able to inject
+// another header, or be changed by header normalization.
 func TestClaimsThatNoHeaderCarries(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -254,8 +255,9 @@ func TestTheWireOfEnvoy(t *testing.T) {
 			t.Errorf("what an end user asks for is in the record: %+v", rec)
 		}
 	}
-	// The end user chooses the appended path. It is rejected if a proxy could normalize it to
-	// another endpoint, or if it would let the end user choose the required audience or scope.
+	// Envoy appends the end user's path to the endpoint, so that part of the URL is untrusted. The
+	// node rejects a path that a proxy could normalize to another endpoint. It also rejects a path
+	// that would select the required audience or scope.
 	for asked, want := range map[string]int{
 		"/../../../sys/health": 400, "/%2e%2E/x": 400, "/..": 400, "/.": 400, "/a%2Fb": 400, `/a\b`: 400, "/a%5Cb": 400, "/%0d%0a": 400, "/%00": 400,
 		"": 405, "?audience=api://orders": 405, "*": 400, "%2f": 400, "/../acme": 400,

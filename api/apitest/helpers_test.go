@@ -56,8 +56,9 @@ func wantStatus(t *testing.T, r apitest.Reply, status int) apitest.Reply {
 	return r
 }
 
-// wantError checks the status, the code and the standard error shape: errors, code and request_id.
-// An idempotency_spent error also carries the accessor of the original token.
+// wantError checks a response's status and error code. It also checks that the body has the
+// standard fields "errors", "code" and "request_id". An idempotency_spent error must additionally
+// give the accessor of the credential that the first request created.
 func wantError(t *testing.T, r apitest.Reply, status int, code string) apitest.Reply {
 	t.Helper()
 	var body map[string]json.RawMessage
@@ -76,7 +77,7 @@ func wantError(t *testing.T, r apitest.Reply, status int, code string) apitest.R
 			t.Errorf("no accessor of what was made: %s", r)
 		}
 	}
-	if _, oauth := body["error"]; oauth { // the two OAuth endpoints add the fields of RFC 6749, section 5.2
+	if _, oauth := body["error"]; oauth { // this is an OAuth error, which has two more fields (RFC 6749, section 5.2)
 		members = 5
 	}
 	if err := json.Unmarshal(r.Body, &form); err != nil || form.Errors == nil || form.RequestID == "" || len(body) != members {
@@ -168,7 +169,7 @@ func signatureBytes(t *testing.T, signature string, version int, enc *base64.Enc
 	return raw
 }
 
-// derOf turns R || S into ASN.1.
+// derOf converts an ECDSA signature from the raw form R || S to ASN.1 DER.
 func derOf(t *testing.T, raw []byte) []byte {
 	t.Helper()
 	half := len(raw) / 2
@@ -229,7 +230,8 @@ func eventually(t *testing.T, what string, cond func() bool) {
 	}
 }
 
-// storedData returns a response's data without the fields that describe the revocation barrier.
+// storedData returns a response's data without "effective" and "barrier_ms". Those fields are not
+// stored; they describe the wait for a change to reach all nodes.
 func storedData(r apitest.Reply) any {
 	data, _ := r.At("data").(map[string]any)
 	data = maps.Clone(data)

@@ -28,16 +28,16 @@ type Reply struct {
 type httpClient struct {
 	t       testing.TB
 	http    *http.Client
-	baseURL func() string                      // returns "" while the node is stopped
-	observe func(method, path string, r Reply) // called with every response
+	baseURL func() string                      // returns the node's URL, or "" while the node is stopped
+	observe func(method, path string, r Reply) // callback that receives every response
 }
 
 // Send sends one request and reads the response. path is relative to /v1/, or sent verbatim if it
 // starts with a slash. A string, []byte or io.Reader body is sent as is, and any other non-nil body
 // as JSON. headers alternates names and values.
 //
-// Send registers the response and any token or secret ID in it, so that CheckAll can find its audit
-// record and scan for leaks.
+// Send remembers the response. CheckAll later looks for the matching audit record, and checks that
+// no token or secret ID from the response has leaked.
 func (c *httpClient) Send(method, path, token string, body any, headers ...string) (Reply, error) {
 	return c.SendContext(context.Background(), method, path, token, body, headers...)
 }
@@ -55,7 +55,7 @@ func (c *httpClient) SendContext(ctx context.Context, method, path, token string
 	if err != nil {
 		return Reply{}, err
 	}
-	u.Opaque = path // sent without being cleaned or escaped
+	u.Opaque = path // Opaque keeps net/http from cleaning or escaping the path
 	content, err := encode(body)
 	if err != nil {
 		return Reply{}, err
@@ -127,8 +127,9 @@ func (c *httpClient) Post(path, token string, body any) Reply {
 	return c.Do(http.MethodPost, path, token, body)
 }
 
-// DoRetrying is like Do, but retries no_lease and no_leader for up to 30 s, as real clients do.
-// Both codes mean that the request had no effect, and both occur on a busy machine.
+// DoRetrying is like Do, but retries on the error codes no_lease and no_leader for up to 30 s, as
+// real clients do. A busy machine can cause either error. Retrying is safe, because the request had
+// no effect.
 func (c *httpClient) DoRetrying(method, path, token string, body any) Reply {
 	c.t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {

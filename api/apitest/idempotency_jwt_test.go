@@ -7,8 +7,9 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// prepareIssuer is prepareWrite for the JWT routes. It uses name for both issuer and profile,
-// returns the request body, and reports whether it knows the route.
+// prepareIssuer creates the prerequisites of a JWT write route and returns a valid request body.
+// Any issuer or profile that it creates gets the given name. known is false if the route is not one
+// that it handles.
 func prepareIssuer(t *testing.T, n *apitest.Node, r tableRoute, name string, deleting bool) (body any, known bool) {
 	t.Helper()
 	settings := object{"issuer": "https://" + name + ".example", "deletion_allowed": true}

@@ -18,12 +18,12 @@ const idempotencyHeader = "Idempotency-Key"
 type write struct {
 	path, token string
 	body        any
-	spends      bool // creates a credential that is returned only once
-	ends        bool // revokes the caller's own token
+	spends      bool // whether the request creates a credential that is returned only once
+	ends        bool // whether the request revokes the caller's own token
 }
 
 // prepareWrite creates the prerequisites of a write route and returns a valid request. The number
-// goes into the names of the objects that it creates, so that calls do not collide.
+// argument makes the names of the created objects unique.
 func prepareWrite(t *testing.T, n *apitest.Node, r tableRoute, method string, number int) write {
 	t.Helper()
 	name := fmt.Sprintf("once-%d", number)
@@ -120,7 +120,8 @@ func prepareWrite(t *testing.T, n *apitest.Node, r tableRoute, method string, nu
 	return w
 }
 
-// prepareRole is prepareWrite for the AppRole routes.
+// prepareRole creates the prerequisites of an AppRole write route and makes w a valid request for
+// it.
 func (w *write) prepareRole(t *testing.T, n *apitest.Node, name, below string, deleting bool) {
 	t.Helper()
 	role := "auth/approle/role/" + name
@@ -165,17 +166,20 @@ func writeRoutes(t *testing.T) []tableRoute {
 		switch {
 		case r.auth != "token" || r.timeout == "quick" || r.timeout == "streaming":
 			return true
-		case r.pattern == "{mount}/wrapping_key": // a read that creates the key on first use; see TestThereIsOneWrappingKey
+		// This route is a read, although its first call creates the wrapping key.
+		// TestThereIsOneWrappingKey covers it.
+		case r.pattern == "{mount}/wrapping_key":
 			return true
 		case strings.HasPrefix(r.pattern, "sys/storage/raft/"):
 			return !strings.Contains(r.pattern, "autopilot")
 		}
-		return r.pattern == "sys/step-down" || r.pattern == "sys/audit-rotate" // neither changes the state
+		return r.pattern == "sys/step-down" || r.pattern == "sys/audit-rotate" // these routes change no stored state
 	})
 }
 
-// Every write is sent twice with the same idempotency key. The second request has no effect. It
-// returns the first response, unless the write issued a credential or revoked the caller's token.
+// Every write is sent twice with the same idempotency key. The second request has no effect and
+// normally gets a replay of the first response. There is no replay if the write issued a credential
+// or revoked the caller's token.
 func TestEveryWriteSentTwiceHasOneEffect(t *testing.T) {
 	skipIfShort(t, needsRSA)
 	t.Parallel()
@@ -230,8 +234,8 @@ func TestEveryWriteSentTwiceHasOneEffect(t *testing.T) {
 	}
 }
 
-// withoutTimes returns a response's data without the revocation barrier fields, which a replayed
-// response omits.
+// withoutTimes returns a response's data without the fields that describe the wait for a change to
+// reach all nodes. A replayed response omits those fields.
 func withoutTimes(r apitest.Reply) any {
 	data, is := r.At("data").(map[string]any)
 	if !is {
@@ -286,7 +290,7 @@ func TestAnIdempotencyKeyBelongsToOneRequestOfOneCaller(t *testing.T) {
 	n.Policy("rotator", `path "transit/keys/web/rotate" { capabilities = ["read"] }`)
 	wantError(t, rotate(other, nil, idempotencyHeader, "k"), 403, "permission_denied")
 
-	// Requests that change no state ignore the key.
+	// Requests that change no state ignore the idempotency key.
 	sign := func() string {
 		return wantStatus(t, n.Do("POST", "transit/sign/web", n.Root(), object{"input": "aGk="}, idempotencyHeader, "s"), 200).Text("data", "signature")
 	}
@@ -297,7 +301,8 @@ func TestAnIdempotencyKeyBelongsToOneRequestOfOneCaller(t *testing.T) {
 	wantStatus(t, n.Do("GET", "transit/keys/web", n.Root(), nil, idempotencyHeader, "s"), 200)
 	wantStatus(t, rotate(n.Root(), nil, idempotencyHeader, "s"), 200)
 
-	// Refusals are not remembered, so a retry succeeds once the cause is fixed.
+	// A refused request does not use up its idempotency key, so a retry succeeds once the cause is
+	// fixed.
 	early := func() apitest.Reply {
 		return n.Do("POST", "transit/keys/late/rotate", n.Root(), nil, idempotencyHeader, "e")
 	}
@@ -306,7 +311,8 @@ func TestAnIdempotencyKeyBelongsToOneRequestOfOneCaller(t *testing.T) {
 	wantStatus(t, early(), 200)
 }
 
-// A no-op write is remembered too, so retrying it does not undo another client's later change.
+// The idempotency key of a write is stored even if the write changed nothing. Otherwise a retry
+// could undo a change that another client made in the meantime.
 func TestARepeatOfWhatChangedNothingUndoesNothing(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -317,7 +323,7 @@ func TestARepeatOfWhatChangedNothingUndoesNothing(t *testing.T) {
 	for i, c := range []struct {
 		method, path string
 		body         any
-		since        func() // another client's change between the two attempts
+		since        func() // makes another client's change between the request and its retry
 		read         string
 		member, want string
 	}{

@@ -11,7 +11,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// importTemplate holds the files and credentials of a stopped node that has a wrapping key.
+// importTemplate holds the files and credentials of a stopped node that has already generated its
+// wrapping key for key imports. newImportNode starts copies of that node.
 var importTemplate struct {
 	sync.Mutex
 	data, audit map[string][]byte

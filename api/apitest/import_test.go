@@ -226,14 +226,16 @@ func TestKeysThatAreNotImported(t *testing.T) {
 	}
 }
 
-// An issuer with an imported key verifies the previous signer's tokens, and its new tokens verify
-// against the same public key.
+// An issuer with an imported key verifies tokens that the key signed before the import. The
+// issuer's new tokens verify against the same public key.
 func TestAnIssuerGoesOnWithAnImportedKey(t *testing.T) {
 	skipIfShort(t, needsRSA)
 	t.Parallel()
 	n := newImportNode(t)
 	o := importer{t, n}
-	var afterActivation []func() // checks that run after the loop, so that all rotation lead times elapse together
+	// These checks must wait until a rotated key becomes active. They run after the loop, so that
+	// the waits of all cases overlap.
+	var afterActivation []func()
 	for _, c := range []struct {
 		alg, kid string
 		key      any
@@ -275,7 +277,7 @@ func TestAnIssuerGoesOnWithAnImportedKey(t *testing.T) {
 			verifyExternally(t, n, name, c.alg, kid, now.Text("data", "token"))
 		}
 		wantText(t, wantError(t, n.Post("jwt/rotate/"+name, n.Root(), object{"import": object{"ciphertext": o.wrapped(c.next), "kid": kid}}), 400, "bad_request"), "has, or had, this kid")
-		if c.alg != "HS512" { // HMAC keys have no public key to compare
+		if c.alg != "HS512" { // the key is asymmetric, so the node can recognize a duplicate by its public key
 			wantText(t, wantError(t, n.Post("jwt/rotate/"+name, n.Root(), object{"import": object{"ciphertext": o.wrapped(c.key), "kid": "other"}}), 400, "bad_request"), "is version 1 of "+name)
 		}
 		r = n.Must("jwt/rotate/"+name, object{"import": object{"ciphertext": o.wrapped(c.next), "kid": "next-of-" + name}})
@@ -292,7 +294,7 @@ func TestAnIssuerGoesOnWithAnImportedKey(t *testing.T) {
 					t.Errorf("%s: after the rotation: %s", c.alg, r)
 				}
 			}
-			n.Must("jwt/rotate/"+name, nil) // a generated version can follow an imported one
+			n.Must("jwt/rotate/"+name, nil) // without "import", the node generates the next key version itself
 			if r := n.Get("transit/keys/"+name, n.Root()); r.At("data", "imported_key") != false {
 				t.Errorf("%s: %s", c.alg, r)
 			}

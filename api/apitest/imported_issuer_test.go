@@ -147,8 +147,8 @@ func TestTokensAsOtherLibrariesWriteThem(t *testing.T) {
 	}
 }
 
-// A token without a kid is checked only against imported keys. After a rotation, those keys keep
-// verifying for as long as their tokens can live. A token cannot select a different key or
+// A token without a kid header is checked only against imported keys. After a rotation, those keys
+// keep verifying until their tokens have expired. A token cannot select a different key or
 // algorithm.
 func TestWhichKeySignedATokenWithoutAKID(t *testing.T) {
 	skipIfShort(t, needsRSA)
@@ -200,7 +200,8 @@ func TestWhichKeySignedATokenWithoutAKID(t *testing.T) {
 	}
 }
 
-// A caller may set the scp claim if the profile allows it, but the claim grants no scope.
+// Some JWT libraries put scopes in an "scp" claim. A caller may add that claim to a token that
+// Signet signs, but gains no scope from it.
 func TestNobodyGivesHimselfScopes(t *testing.T) {
 	skipIfShort(t, needsRSA)
 	t.Parallel()

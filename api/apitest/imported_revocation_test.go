@@ -13,7 +13,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// Revocation and compromise also cover tokens that an imported key signed outside Signet.
+// Tokens that an imported key signed outside Signet can be revoked. Marking the key as compromised
+// also invalidates them.
 func TestRevocationsUnderImportedKeys(t *testing.T) {
 	skipIfShort(t, needsRSA)
 	t.Parallel()

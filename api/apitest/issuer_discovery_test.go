@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// documentPaths returns the paths of an issuer's public documents.
+// documentPaths returns the paths of an issuer's JWKS and discovery metadata.
 func documentPaths(issuer string) []string {
 	base := "/issuers/" + issuer
 	return []string{base + "/jwks.json", base + "/.well-known/openid-configuration", "/.well-known/oauth-authorization-server" + base}
@@ -43,7 +43,7 @@ func TestPublicDocuments(t *testing.T) {
 				t.Errorf("%s %s: %d bytes, of %s", method, path, len(r.Body), r.Header.Get("Content-Length"))
 			}
 		}
-		// The token is ignored, even if it is invalid.
+		// These paths are public, so even an invalid token is ignored.
 		wantStatus(t, n.Get(path, "sgt.nonsense"), 200)
 		wantError(t, n.Do("POST", path, n.Root(), object{}), 405, "method_not_allowed")
 		wantError(t, n.Do("DELETE", path, n.Root(), nil), 405, "method_not_allowed")
@@ -123,7 +123,7 @@ func TestOAuthClientsFindTheEndpoints(t *testing.T) {
 	}
 }
 
-// Public documents allow cross-origin requests. No other route does.
+// Only an issuer's JWKS and discovery metadata allow cross-origin requests.
 func TestOnlyPublicDocumentsAreForOtherOrigins(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

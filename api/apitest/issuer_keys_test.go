@@ -33,7 +33,7 @@ func TestTransitRefusesTheKeysOfIssuers(t *testing.T) {
 			for name := range before {
 				path := route.fill("{name}", name, "{kind}", "signing-key")
 				r := n.Do(method, path, n.Root(), body)
-				if strings.HasSuffix(path, "/state") { // Signet-specific routes reject unknown fields
+				if strings.HasSuffix(path, "/state") { // this route rejects unknown fields, so it needs its own body
 					r = n.Do(method, path, n.Root(), object{"version": 1, "state": "suspended"})
 				}
 				switch {

@@ -12,7 +12,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// newFastIssuer creates an issuer with a rotation lead time of two seconds.
+// newFastIssuer creates an issuer whose new key versions start signing two seconds after a
+// rotation.
 func newFastIssuer(n *apitest.Node, name string) {
 	n.Must("jwt/issuers/"+name, object{
 		"issuer": "https://" + name + ".example", "jwks_max_age": 1, "leeway": 0, "rotation": object{"lead_time": 2}, "deletion_allowed": true,
@@ -121,14 +122,16 @@ func TestARotationFromPublicationToRemoval(t *testing.T) {
 	if v := n.Must("jwt/verify/acme", object{"token": old, "audience": "api"}); v.At("data", "active") == false && v.Text("data", "reason") != "expired" {
 		t.Errorf("an earlier token: %s", v)
 	}
-	awaitState(t, n, "acme", 1, "destroyed") // takes about seven seconds
+	awaitState(t, n, "acme", 1, "destroyed") // this wait takes about seven seconds
 	if served, _ := published(t, n, "acme"); served[kid] || !served[kids[2]] {
 		t.Errorf("served %v", served)
 	}
 	for _, operation := range []string{"jwt/rotate", "jwt/activate", "jwt/unpublish"} {
 		var types []string
 		for deadline := time.Now().Add(10 * time.Second); len(types) < 2 && time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-			types = nil // poll, because the outcome record is written after the change becomes visible
+			// The audit log is polled, because the outcome is recorded only after the change is
+			// visible.
+			types = nil
 			for _, rec := range records(t, n, func(r audit.Parsed) bool { return r.Operation == operation && r.Outcome != audit.OutcomeRefused }) {
 				types = append(types, rec.Type)
 			}
@@ -139,8 +142,8 @@ func TestARotationFromPublicationToRemoval(t *testing.T) {
 	}
 }
 
-// A pending key version becomes due while the node is down or sealed. The node activates the
-// version once it serves again, but never before the scheduled time.
+// A new key version is scheduled to become active while the node is down or sealed. The node
+// activates the version once it serves again, but never before the scheduled time.
 func TestAnActivationIsDoneWhenTheNodeIsBack(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()
@@ -258,7 +261,7 @@ func TestACompromisedVersionIsOver(t *testing.T) {
 	n.Start()
 	n.Unseal()
 	check()
-	// A pending version, if there is one, takes over.
+	// If a newer key version is waiting for activation, it replaces the compromised version.
 	n.Must("jwt/rotate/acme", nil)
 	_, kids := versionsOf(n, "acme")
 	if r := n.Must("jwt/compromise/acme", object{"kid": kids[2]}); r.Text("data", "next_kid") != kids[3] {

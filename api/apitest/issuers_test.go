@@ -193,10 +193,15 @@ func TestIssuerSettingsChangeAlone(t *testing.T) {
 			t.Errorf("age %d, lead %d, period %d, want %d, %d, %d", a, l, p, age, lead, period)
 		}
 	}
-	want(put(object{"jwks_max_age": "10m"}), 600, 1200, 0)                     // the default lead time grows to twice the max age
-	want(put(object{"jwks_max_age": "1m"}), 60, 1200, 0)                       // a lower max age leaves the lead time unchanged
-	wantError(t, put(object{"jwks_max_age": "11m"}), 400, "bad_request")       // the lead time now counts as custom, and is too short
-	want(put(object{"rotation": object{"period": "720h"}}), 60, 1200, 2592000) // changes only the period
+	// The lead time is how long a new key is published before it signs. While it has its default
+	// value, it grows automatically to twice jwks_max_age.
+	want(put(object{"jwks_max_age": "10m"}), 600, 1200, 0)
+	// Lowering jwks_max_age leaves the lead time unchanged.
+	want(put(object{"jwks_max_age": "1m"}), 60, 1200, 0)
+	// The lead time now differs from the default, so it no longer grows, and is too short for 11m.
+	wantError(t, put(object{"jwks_max_age": "11m"}), 400, "bad_request")
+	// Setting the rotation period leaves the other values unchanged.
+	want(put(object{"rotation": object{"period": "720h"}}), 60, 1200, 2592000)
 	want(put(object{"rotation": object{"lead_time": "2m"}, "deletion_allowed": true}), 60, 120, 2592000)
 	r := put(object{"jwks_uri": "https://cdn.example/k?v=1", "rotation": object{"period": 0}})
 	want(r, 60, 120, 0)
@@ -239,7 +244,8 @@ func TestADeletedIssuerComesBackWhole(t *testing.T) {
 	wantError(t, n.Do("PUT", "jwt/issuers/acme", n.Root(), object{"leeway": 1}), 400, "key_deleted")
 	wantError(t, n.Do("PUT", "jwt/issuers/acme/profiles/x", n.Root(), object{}), 400, "key_deleted")
 	wantError(t, n.Do("DELETE", "jwt/issuers/acme/profiles/access", n.Root(), nil), 400, "key_deleted")
-	wantError(t, n.Do("PUT", "jwt/issuers/b", n.Root(), object{"issuer": "https://acme.example"}), 400, "bad_request") // its URL stays reserved
+	// The deleted issuer's URL stays reserved.
+	wantError(t, n.Do("PUT", "jwt/issuers/b", n.Root(), object{"issuer": "https://acme.example"}), 400, "bad_request")
 	wantError(t, n.Post("transit/keys/acme/undelete", n.Root(), nil), 400, "key_bound_to_issuer")
 	wantError(t, n.Do("DELETE", "transit/keys/acme?grace=0", n.Root(), nil), 400, "key_bound_to_issuer")
 	if r := wantStatus(t, n.Do("GET", "jwt/issuers?list=true&deleted=true", n.Root(), nil), 200); r.At("data", "key_info", "acme", "destroy_time") == nil {
@@ -267,7 +273,7 @@ func TestADeletedIssuerIsDestroyedWithItsKey(t *testing.T) {
 	})
 	wantError(t, n.Post("jwt/issuers/acme/undelete", n.Root(), nil), 400, "issuer_not_found")
 	wantError(t, n.Get("transit/keys/acme", n.Root()), 404, "not_found")
-	r := newIssuer(t, n, "acme", nil) // version numbers continue
+	r := newIssuer(t, n, "acme", nil) // the recreated issuer does not reuse key version 1
 	if v := versionOf(r, 0); fmt.Sprint(v["version"]) != "2" || number(t, r, "data", "active_version") != 2 {
 		t.Errorf("%s", r)
 	}

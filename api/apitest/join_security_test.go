@@ -25,7 +25,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// joinProxy stands in for a cluster node at a trusted address and records all requests.
+// joinProxy poses as the cluster node that a joining node contacts. It records all requests.
 type joinProxy struct {
 	mu    sync.Mutex
 	heard []byte
@@ -120,7 +120,8 @@ func nodeCSR(t *testing.T, key *ecdsa.PrivateKey, id string) []byte {
 	return csr
 }
 
-// joinProof returns the HMAC over the join request's fields that proves possession of the token.
+// joinProof returns an HMAC over the fields of a join request. The HMAC proves that the sender has
+// the join token.
 func joinProof(t *testing.T, token string, said ...string) []byte {
 	t.Helper()
 	parts := strings.Split(token, ".")
@@ -172,8 +173,8 @@ func TestAUsedJoinTokenChangesNothing(t *testing.T) {
 	stranger, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
 	own, other := nodeCSR(t, key.(*ecdsa.PrivateKey), "n2"), nodeCSR(t, stranger, "n2")
-	wantError(t, ask(other, proof(other)), 400, "invalid_credentials") // has the token but a different key
-	wantError(t, ask(other, proof(own)), 400, "invalid_credentials")   // replays the node's proof
+	wantError(t, ask(other, proof(other)), 400, "invalid_credentials") // an attacker has the join token but not n2's key
+	wantError(t, ask(other, proof(own)), 400, "invalid_credentials")   // an attacker replays n2's proof with another key
 	wantError(t, ask(own, nil), 400, "invalid_credentials")
 	wantStatus(t, ask(own, proof(own)), 200) // the node itself may retry after a lost response
 	if m := member(t, first, "n2"); m["will_vote"] != false || m["voter"] != false {
@@ -195,7 +196,7 @@ func TestStrangersWhoAskForAJoinDoNotFillTheLog(t *testing.T) {
 			t.Fatalf("request %d joined: %s", i, r)
 		}
 	}
-	most := 20 + int(11*time.Since(began).Seconds()) // the audit rate limit for unauthenticated clients
+	most := 20 + int(11*time.Since(began).Seconds()) // number of records that the audit rate limit allows
 	recs, err := n.Audit()
 	must(t, err)
 	wrote := 0
@@ -209,7 +210,8 @@ func TestStrangersWhoAskForAJoinDoNotFillTheLog(t *testing.T) {
 	}
 }
 
-// A follower audits a failed admission itself, because the request may never reach the leader.
+// A follower that rejects a join request audits the failure itself, because the request may never
+// reach the leader.
 func TestAFollowerAuditsAFailedAdmission(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -218,7 +220,7 @@ func TestAFollowerAuditsAFailedAdmission(t *testing.T) {
 	if r.Code() != "invalid_credentials" {
 		t.Fatalf("got %s, want invalid_credentials", r)
 	}
-	follower.Stop() // flushes the audit log
+	follower.Stop() // stopping the node flushes its audit log
 	recs, err := follower.Audit()
 	must(t, err)
 	for _, rec := range recs {

@@ -100,13 +100,13 @@ func TestJoinRefusals(t *testing.T) {
 	n := a.Add("n2")
 	n.Start()
 	good, others := a.JoinToken("n2", false), b.JoinToken("n2", false)
-	again := a.JoinToken("n2", false) // issued before n2 is a member
+	again := a.JoinToken("n2", false) // a spare token, which must be issued before n2 is a member
 
 	wantText(t, wantError(t, requestJoin(n, first, "nonsense"), 400, "bad_request"), "malformed join token")
 	wantText(t, wantError(t, requestJoin(n, first, ""), 400, "bad_request"), "join_token is missing")
-	wantError(t, requestJoin(n, first, others), 400, "invalid_credentials")                  // another cluster's token
-	wantError(t, requestJoin(n, b.Nodes[0], good), 400, "invalid_credentials")               // sent to the wrong cluster
-	wantError(t, requestJoin(n, first, good[:10]+"A"+good[11:]), 400, "invalid_credentials") // unknown token ID
+	wantError(t, requestJoin(n, first, others), 400, "invalid_credentials")                  // the token is from another cluster
+	wantError(t, requestJoin(n, b.Nodes[0], good), 400, "invalid_credentials")               // the request goes to the wrong cluster
+	wantError(t, requestJoin(n, first, good[:10]+"A"+good[11:]), 400, "invalid_credentials") // the token's ID is unknown
 	wantError(t, requestJoin(n, first, a.JoinToken("n7", false)), 400, "invalid_credentials")
 	forged := good[:strings.LastIndex(good, ".")] + others[strings.LastIndex(others, "."):]
 	wantText(t, wantError(t, requestJoin(n, first, forged), 400, "invalid_credentials"), "not in the cluster that issued the join token")
@@ -208,7 +208,8 @@ func TestHAStatus(t *testing.T) {
 	wantError(t, c.Nodes[1].Get("sys/ha-status", weak), 403, "permission_denied")
 }
 
-// A join token passed by mistake in place of its ID is not logged.
+// If an operator passes a secret join token where the token's ID is expected, the secret is not
+// logged.
 func TestAJoinTokenInThePlaceOfItsID(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
@@ -248,7 +249,8 @@ func TestJoinTokensAreListedAndRevoked(t *testing.T) {
 		}
 	}
 	wantError(t, f.Do("DELETE", path+"/"+id, maker, nil), 403, "permission_denied")
-	wantError(t, f.Do("LIST", path, f.Allow("lists", path, "list"), nil), 403, "permission_denied") // without sudo
+	// Listing join tokens also requires sudo.
+	wantError(t, f.Do("LIST", path, f.Allow("lists", path, "list"), nil), 403, "permission_denied")
 	wantError(t, f.Do("DELETE", path+"/nothing", root, nil), 404, "not_found")
 	for range 2 { // a repeat with the same idempotency key also succeeds
 		wantStatus(t, f.Do("DELETE", path+"/"+id, root, nil, idempotencyHeader, "revoke"), 204)

@@ -121,7 +121,7 @@ func TestWhatAProfileRefuses(t *testing.T) {
 		"no batch":             {`{"batch_input":{}}`, "bad_request", "batch_input"},
 	} {
 		r := wantError(t, n.Do("POST", "jwt/sign/acme/access", n.Root(), c.body), 400, c.code)
-		// Errors may quote audiences and scopes, but no other values.
+		// An error message may quote the requested audience or scope, but no other claim value.
 		if !strings.Contains(r.Errors(), c.says) || c.says != canary && strings.Contains(string(r.Body), canary) {
 			t.Errorf("%s: %s", name, r)
 		}

@@ -59,7 +59,7 @@ func TestRefusalsOfDeleteUndeleteAndTrim(t *testing.T) {
 	wantError(t, n.Post("transit/keys/none/undelete", n.Root(), nil), 400, "key_not_found")
 	wantText(t, wantError(t, n.Post(path+"/undelete", n.Root(), nil), 400, "bad_request"), "not deleted")
 
-	wantStatus(t, deleteKey(n, path, deleter), 204) // the default of seven days needs no sudo
+	wantStatus(t, deleteKey(n, path, deleter), 204) // the default grace period of seven days needs no sudo
 	wantStatus(t, deleteKey(n, path, deleter), 204) // deleting again is not an error
 	wantText(t, wantError(t, deleteKey(n, path+"?grace=30d", n.Root()), 400, "bad_request"), "deleted already")
 	wantError(t, n.Post(path+"/undelete", deleter, nil), 403, "permission_denied")
@@ -114,7 +114,7 @@ func TestADeletedKeyIsRefusedEverywhere(t *testing.T) {
 					wantError(t, n.Do(method, path, n.Root(), nil), 400, "export_refused")
 				case method == "GET":
 					wantText(t, wantError(t, n.Do(method, path, n.Root(), nil), 404, "not_found"), "undeleted")
-				case strings.HasSuffix(path, "/state"): // rejects unknown fields
+				case strings.HasSuffix(path, "/state"): // this route rejects unknown fields, so it needs its own body
 					wantText(t, wantError(t, n.Do(method, path, n.Root(), object{"version": 1, "state": "suspended"}), 400, "key_deleted"), "undelete")
 					refused++
 				default:
@@ -275,7 +275,8 @@ func TestAThousandVersions(t *testing.T) {
 		t.Errorf("one version: %s", one)
 	}
 	r := n.Must("transit/sign/web", object{"input": "aGk=", "key_version": 1})
-	if r.Text("data", "signature") != first { // ed25519 is deterministic
+	// Ed25519 is deterministic, so the same key version must produce the same signature.
+	if r.Text("data", "signature") != first {
 		t.Errorf("version 1 signs %s, did sign %s", r, first)
 	}
 	if r := n.Must("transit/verify/web", object{"input": "aGk=", "signature": first}); r.At("data", "valid") != true {

@@ -30,7 +30,7 @@ func TestKillLosesNothingThatWasAcknowledged(t *testing.T) {
 		rounds = 50
 	}
 	n := apitest.New(t)
-	done := map[string]int{} // operation → acknowledged count
+	done := map[string]int{} // operation name → number of acknowledged requests
 	for round := range rounds {
 		interrupt(t, n, round, done, func() {
 			n.Kill()
@@ -45,8 +45,8 @@ func TestKillLosesNothingThatWasAcknowledged(t *testing.T) {
 	}
 }
 
-// Stopping or sealing a node under load loses no acknowledged write. Because the node is never
-// killed, CheckAll also requires an outcome record for every intent record.
+// Stopping or sealing a node under load loses no acknowledged write. The node is never killed here,
+// so CheckAll also requires the audit log to hold the outcome of every write that began.
 func TestStopAndSealLoseNothingThatWasAcknowledged(t *testing.T) {
 	skipIfShort(t, needsProcesses)
 	t.Parallel()
@@ -109,26 +109,26 @@ type worker struct {
 	n    *apitest.Node
 	name string
 	root string
-	err  error // an unexpected response
+	err  error // the unexpected error response that stopped the worker, if any
 
-	certain bool           // the last write failed with a code that guarantees no effect
-	all     *atomic.Int64  // acknowledged requests across all workers
-	done    map[string]int // operation → acknowledged count
+	certain bool           // whether the last, failed request is known to have had no effect
+	all     *atomic.Int64  // number of acknowledged requests of all workers
+	done    map[string]int // operation name → number of acknowledged requests
 
 	order      []string            // key names in creation order
-	maybeKey   string              // key with a create or rotate in flight
-	keys       map[string][]string // key → public keys of its versions, from 1
-	minimum    map[string]int64    // key → acknowledged min_decryption_version
-	maybeMin   string              // key with a config change in flight
+	maybeKey   string              // name of the key whose creation or rotation is not yet acknowledged
+	keys       map[string][]string // key name → public key of each version, oldest first
+	minimum    map[string]int64    // key name → acknowledged min_decryption_version
+	maybeMin   string              // name of the key whose new minimum is not yet acknowledged
 	policy     string              // last acknowledged policy text, or ""
-	maybe      string              // policy text in flight
+	maybe      string              // policy text that was sent but is not yet acknowledged
 	tokens     map[string]bool     // token → whether it is still valid
-	maybeToken string              // token with a revocation in flight
+	maybeToken string              // token whose revocation is not yet acknowledged
 	signatures []cryptoOutput
-	boxes      []cryptoOutput // ciphertexts
+	boxes      []cryptoOutput // ciphertexts that the node returned
 }
 
-// cryptoOutput is a signature or ciphertext of input.
+// cryptoOutput records a signature or ciphertext, with the key version and input that produced it.
 type cryptoOutput struct {
 	key, text string
 	version   int

@@ -19,8 +19,9 @@ func transferQuickly(t *testing.T, c *apitest.Cluster, through, n *apitest.Node)
 	})
 }
 
-// wantStillServing writes through n, waits for the existing read leases to expire, and checks that
-// all nodes still serve.
+// wantStillServing checks that the leader keeps renewing the read leases that nodes need in order
+// to serve. It writes through n, waits for the current leases to expire, and checks that all nodes
+// still serve.
 func wantStillServing(t *testing.T, c *apitest.Cluster, n *apitest.Node, key string) {
 	t.Helper()
 	alive := func() {
@@ -76,7 +77,7 @@ func stopAndLead(t *testing.T, c *apitest.Cluster, i int) {
 		return err == nil && r.Status == 200
 	})
 	given := make(chan bool, 1)
-	go func() { // retry until the frozen node responds
+	go func() { // keep trying to transfer leadership back to the frozen node
 		for end := time.Now().Add(10 * time.Second); time.Now().Before(end); {
 			r, err := others[1].Send(http.MethodPut, "sys/step-down", root, serverID(home.ID()))
 			if err == nil && r.Status == 204 {

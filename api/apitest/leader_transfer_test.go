@@ -37,7 +37,8 @@ func TestANewLeaderRefusesNoRequest(t *testing.T) {
 			withRefusals++
 		}
 	}
-	if withRefusals >= transfers/2 { // a stalled machine can occasionally lose a lease
+	// Tolerate a few refusals, because a read lease can also expire when the test machine stalls.
+	if withRefusals >= transfers/2 {
 		t.Errorf("requests were refused in %d of %d transfers", withRefusals, transfers)
 	}
 	t.Logf("%d of %d transfers with refusals", withRefusals, transfers)

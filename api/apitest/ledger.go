@@ -11,17 +11,17 @@ import (
 // ledger holds the harness's observations of a node. The checker compares them with the node's
 // state, files and log.
 type ledger struct {
-	lives []bool // for each process started, whether it was killed
+	lives []bool // lives[i] is true if the node's i-th process was killed
 
 	mu      sync.Mutex // guards the fields below
 	effects []Effect
 	replies []replied
-	secrets map[string]string // issued secret → description
+	secrets map[string]string // secret issued by the node → its description in failure messages
 }
 
-// Acked registers an operation that the server acknowledged. CheckAll then looks for its audit
-// record and calls e.Verify. If a test only needs some audit record to exist, it can omit Acked:
-// Send registers every response for that check.
+// Acked registers an operation that the server acknowledged. CheckAll then looks for the
+// operation's audit record and calls e.Verify. Even without Acked, CheckAll checks that responses
+// received through Send were audited.
 func (l *ledger) Acked(e Effect) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -116,8 +116,8 @@ func (l *ledger) Scanner() *Scanner {
 // NoteOfflineCommand tells the harness that an offline command opened the audit log and exited cleanly.
 func (l *ledger) NoteOfflineCommand() { l.lives = append(l.lives, false) }
 
-// markKilled records that the last process did not shut down cleanly, and so may have left an
-// intent without an outcome.
+// markKilled records that the node's latest process did not shut down cleanly. Its audit log may
+// therefore lack the outcome of some writes.
 func (l *ledger) markKilled() {
 	if last := len(l.lives) - 1; last >= 0 {
 		l.lives[last] = true

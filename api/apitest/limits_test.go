@@ -69,7 +69,7 @@ func TestBodiesAreJudgedByTheirHead(t *testing.T) {
 		wantError(t, readReply(t, dialRaw(t, n, c.head)), c.status, c.code)
 	}
 	over := io.LimitReader(endless('x'), 33*mebibyte)
-	r, err := n.Send("POST", "transit/sign/web", n.Root(), over) // chunked, so no Content-Length
+	r, err := n.Send("POST", "transit/sign/web", n.Root(), over) // the body is chunked, so its size is not declared
 	if err == nil {
 		wantError(t, r, 413, "body_too_large")
 	} else if !errors.Is(err, io.EOF) && !strings.Contains(err.Error(), "reset") && !strings.Contains(err.Error(), "broken pipe") {
@@ -92,8 +92,8 @@ func (e endless) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// A declared Content-Length reserves no memory, so no client can exhaust the body budget without
-// sending data.
+// The server reserves no memory for a declared Content-Length. A client therefore cannot use up the
+// memory budget for request bodies without sending data.
 func TestPromisedBodiesCostNothing(t *testing.T) {
 	skipIfShort(t, needsLoad)
 	t.Parallel()
@@ -122,7 +122,7 @@ func TestBodiesShareABudget(t *testing.T) {
 			conn := dialRaw(t, n, requestHead("POST", path, token, int64(size*mebibyte)))
 			for range size - 1 {
 				if _, err := io.WriteString(conn, part); err != nil {
-					break // refused partway through
+					break // the server refused the request before the body was complete
 				}
 			}
 			_, _ = io.WriteString(conn, part[1:]) // withhold the last byte
@@ -156,7 +156,7 @@ func TestBodiesShareABudget(t *testing.T) {
 		t.Errorf("a caller gets %d while strangers hold bodies", got)
 	}
 	release(strangers)
-	if long() { // takes 256 MiB of memory
+	if long() { // this part needs 256 MiB of memory, so only long test runs include it
 		refused, callers := hold(11, 31, "/v1/transit/sign/web", n.Root())
 		if !refused {
 			t.Error("340 MiB of callers' bodies are held in memory")
@@ -183,7 +183,7 @@ func TestABatchIsBoundedWhileItIsRead(t *testing.T) {
 		}
 	}
 	if os.Getenv("SIGNET_TEST_RACE") == "1" {
-		return // the race detector dominates memory use
+		return // the race detector's overhead would distort the memory measurement
 	}
 	if peak := peakMemory(t, n); peak > 300 {
 		t.Errorf("the node took %d MiB for a batch that it refused", peak)

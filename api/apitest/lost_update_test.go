@@ -54,10 +54,10 @@ path "jwt/*" { capabilities = ["create"] }`})
 	remove := func(node int, path string) racer { return racer{node, root, "DELETE", path, nil} }
 	type race struct {
 		name string
-		path string // %d, if present, stands for the attempt number
+		path string // API path of the record; any %d is replaced by the attempt number
 		at   func(i int) (before object, one, two racer)
 		want map[string]string // expected data fields; dots separate nested names
-		gone bool              // a deleted record is also acceptable
+		gone bool              // whether the record may also end up deleted
 	}
 	var races []race
 	for _, kind := range []struct{ name, path, policies, other, value, is string }{
@@ -153,7 +153,7 @@ func TestTwoNodesChangeTheSameAtOnce(t *testing.T) {
 	leader.Must("jwt/issuers/acme", object{"issuer": "https://acme.example"})
 	nothing := [2]object{}
 	for _, change := range []struct {
-		method, path string // NAME is replaced in each attempt
+		method, path string // "NAME" in the path is replaced by a new name in each attempt
 		bodies       [2]object
 		before       func(name string)
 	}{

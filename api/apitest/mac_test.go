@@ -24,8 +24,8 @@ func fastKeyTypes() []string {
 	return []string{"ecdsa-p256", "ecdsa-p384", "ecdsa-p521", "ed25519", "rsa-2048", "aes256-gcm96", "aes128-gcm96", "chacha20-poly1305", "xchacha20-poly1305", "hmac"}
 }
 
-// recordedKeys returns the private keys that a node with the RecordKeys option has generated. The
-// map is indexed by "name/version form", such as "mac/1 hmac".
+// recordedKeys returns the private keys that n has generated. The node needs the RecordKeys option.
+// Map keys look like "mac/1 hmac": the key's name, its version, and the kind of key material.
 func recordedKeys(t *testing.T, n *apitest.Node) map[string][]byte {
 	t.Helper()
 	content, err := os.ReadFile(n.KeyRecord())
@@ -75,7 +75,7 @@ func TestEveryHMACIsTheStandardLibrarys(t *testing.T) {
 					body["algorithm"] = hash
 				}
 				if version == 1 {
-					body["key_version"] = "1" // as a string
+					body["key_version"] = "1" // the version may also be sent as a string
 				}
 				r := n.Must(path, body)
 				if got := r.Text("data", "hmac"); got != want || len(r.At("data").(map[string]any)) != 1 {

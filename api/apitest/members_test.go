@@ -32,7 +32,7 @@ func TestMembersAreChangedFromAnyNode(t *testing.T) {
 	followers := c.Followers()
 	f1, f2, root := followers[0], followers[1], c.Nodes[0].Root()
 
-	weak := f1.Allow("members", "sys/storage/raft/*", "update", "read") // no sudo
+	weak := f1.Allow("members", "sys/storage/raft/*", "update", "read") // this token lacks the sudo capability
 	for _, path := range []string{"remove-peer", "promote", "demote"} {
 		wantError(t, f1.Post("sys/storage/raft/"+path, weak, serverID(f2.ID())), 403, "permission_denied")
 		refused := wantError(t, f1.Post("sys/storage/raft/"+path, root, serverID("nobody")), 404, "not_found")
@@ -126,7 +126,7 @@ func TestNodesAreRemoved(t *testing.T) {
 	}
 	wantStatus(t, leader.Get("auth/token/lookup-self", root), 503)
 	leader.Stop()
-	leader.Start() // sealed
+	leader.Start() // the removed node starts sealed
 	eventually(t, "a removed node that was started again says why it serves nothing", func() bool {
 		h := leader.Get("sys/health", "")
 		return h.Status == 503 && strings.Contains(h.Text("why"), "was removed from the cluster")
@@ -170,7 +170,7 @@ func TestAVoteWithoutWhichThereIsNoMajorityIsNotTaken(t *testing.T) {
 	}
 	wantStatus(t, f[0].Post("sys/storage/raft/remove-peer", root, serverID(f[1].ID())), 204) // the dead node can be removed
 	wantStatus(t, f[0].Post("transit/keys/two", root, object{"type": "ed25519"}), 200)
-	f[1].Start() // it is unaware of its removal, and no peer contacts it
+	f[1].Start() // this node does not know that it was removed, and no peer contacts it
 	if r := f[1].Get("sys/health", ""); r.Status != 503 {
 		t.Errorf("a removed node says %s", r)
 	}

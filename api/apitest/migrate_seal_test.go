@@ -13,7 +13,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// wantMigrated checks the seal type, revision and wrappings in a migration response.
+// wantMigrated checks a seal migration's response: the seal type, the revision, and the list of
+// seals that wrap the root key.
 func wantMigrated(t *testing.T, r apitest.Reply, typ string, revision int, names ...string) {
 	t.Helper()
 	wantStatus(t, r, 200)
@@ -40,7 +41,8 @@ func TestMigrations(t *testing.T) {
 		t.Helper()
 		wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200)
 	}
-	wantMigrated(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "shamir"}), "shamir", 0) // nothing to do
+	// The node already uses Shamir, so this migration changes nothing.
+	wantMigrated(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "shamir"}), "shamir", 0)
 	wantText(t, wantError(t, n.Post("sys/migrate-seal", n.Root(), nil), 400, "bad_request"), "has no seal, and nothing was changed")
 	wantError(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "transit"}), 400, "bad_request")
 	wantError(t, n.Post("sys/migrate-seal", n.Root(), object{"to": "transit", "key": "x"}), 400, "unknown_field")
@@ -84,7 +86,7 @@ func TestMigrations(t *testing.T) {
 	wantMigrated(t, n.Post("sys/migrate-seal", n.Root(), nil), "transit", 3, "transit transit/unseal", "exec exec")
 	external.close()
 	n.Restart()
-	n.AwaitUnsealed() // by the exec seal
+	n.AwaitUnsealed() // the external KMS is down, so the exec seal must unseal the node
 	if ok, _ := unsealedBy(t, n, "exec"); ok != 1 {
 		t.Errorf("%d unseals by exec", ok)
 	}
@@ -121,7 +123,8 @@ func migrationsAreRecorded(t *testing.T, n *apitest.Node) {
 		"transit to transit transit/unseal, exec exec; transit to exec exec; exec to shamir" {
 		t.Errorf("recorded migrations: %s", got)
 	}
-	if len(wraps) != 5 { // four successful attempts and one failed attempt
+	// Expect five attempts to wrap the root key: four that succeeded and one that failed.
+	if len(wraps) != 5 {
 		t.Errorf("recorded wrappings: %q", wraps)
 	}
 }
@@ -182,7 +185,7 @@ func TestKillInAMigration(t *testing.T) {
 			n.AwaitUnsealed()
 			wantStatus(t, n.Do("PUT", "sys/seal", n.Root(), nil), 204)
 		}
-		n.Unseal() // shares work in either case
+		n.Unseal() // the shares work whether or not the migration completed
 		wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200)
 		st := n.Get("sys/seal-status", "")
 		if wrapped := st.Text("type") == "transit"; wrapped != byItself {

@@ -30,8 +30,8 @@ func newNamespace() (*os.File, error) {
 // inNamespace runs the callback on a thread that has entered ns. Sockets and processes that the
 // callback creates belong to ns.
 //
-// Afterwards the thread returns to its original namespace. It must not exit instead, because the
-// processes that it started would receive their parent-death signal.
+// Afterwards the thread returns to its original namespace. Discarding the thread is not an option:
+// when a thread exits, Linux sends the parent-death signal to the processes that it started.
 func inNamespace(ns *os.File, do func() error) error {
 	if ns == nil {
 		return do()

@@ -22,8 +22,9 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// Two independent libraries decrypt nested tokens with the recipient's private key. The inner token
-// verifies against the issuer's published keys.
+// A nested token is a signed JWT that is then encrypted for a recipient. Two independent libraries
+// decrypt such tokens with the recipient's private key. The inner JWT verifies against the issuer's
+// published keys.
 func TestRecipientsDecryptTheirTokens(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -46,7 +47,7 @@ func TestRecipientsDecryptTheirTokens(t *testing.T) {
 				}
 			}
 			recipient, kid := recipientOf(t, key.Public(), at == 0), "r1"
-			if at != 0 { // the JWK has no kid
+			if at != 0 { // the recipient's JWK has no kid, so its thumbprint is used
 				kid = thumbprint(t, key.Public())
 			}
 			n.Must("jwt/issuers/acme/profiles/access", object{"encrypt": object{"recipient": recipient, "alg": alg, "enc": enc}})
@@ -159,8 +160,8 @@ func TestTokensThatOthersEncrypted(t *testing.T) {
 	want("jwx", string(token))
 }
 
-// jwt/decrypt needs no permission on the transit key, and permission to mint does not allow
-// decrypting. Neither the token nor its claims are logged.
+// jwt/decrypt needs no permission on the transit key. Permission to sign tokens does not allow
+// decrypting them. Neither the token nor its claims are logged.
 func TestNestedTokensByPolicy(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

@@ -27,7 +27,8 @@ type Network struct {
 	cuts  map[[2]int]bool
 }
 
-// NewNetwork creates an empty network. It skips the test if that is not permitted.
+// NewNetwork creates an empty network. It skips the test if this process may not create network
+// namespaces.
 func NewNetwork(t testing.TB) *Network {
 	t.Helper()
 	if _, err := exec.LookPath("ip"); err != nil {
@@ -136,9 +137,9 @@ func (n *Node) dial(ctx context.Context, network, address string) (conn net.Conn
 	return conn, err
 }
 
-// apiFrom returns a URL at which n can reach the other node's API. Within a Network, that API is
-// plaintext and listens only on its own namespace's loopback, so apiFrom starts a proxy on n's
-// loopback.
+// apiFrom returns a URL at which n can reach the other node's API. Within a Network, each API
+// listens only on the loopback of its own namespace. In that case apiFrom starts a proxy in n's
+// namespace and returns the proxy's URL.
 func (n *Node) apiFrom(other *Node) string {
 	n.t.Helper()
 	if n.namespace == nil {
@@ -182,7 +183,8 @@ func (n *Node) apiFrom(other *Node) string {
 func (w *Network) Proxy(from, to *Node, carry func(in, out net.Conn)) (stop func()) {
 	w.t.Helper()
 	host := networkHost(to.place)
-	// Assign the peer's address to the sender's loopback, where the proxy listens.
+	// Add the destination's IP address to the sending node's loopback interface, so that the
+	// sender's connections reach the proxy instead.
 	w.ip(from.namespace, "addr add "+host+"/32 dev lo")
 	var l net.Listener
 	err := inNamespace(from.namespace, func() (err error) {

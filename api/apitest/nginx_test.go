@@ -38,7 +38,8 @@ func newGatewayFixture(t *testing.T) *gatewayFixture {
 	return x
 }
 
-// committed returns a configuration from testdata/gateway with its three addresses replaced.
+// committed returns a configuration file from testdata/gateway. It substitutes this test's
+// addresses for those of the gateway, the application and Signet.
 func (x *gatewayFixture) committed(name string, n *apitest.Node) []byte {
 	x.t.Helper()
 	conf, err := os.ReadFile(filepath.Join(gatewayConfs, name))
@@ -122,7 +123,7 @@ func (x *gatewayFixture) ask(method, path string, headers ...string) (*http.Resp
 	select {
 	case h := <-x.seen:
 		return r, h
-	default: // the application records a request before it responds
+	default: // the request never reached the application, which sends to x.seen before it responds
 		return r, nil
 	}
 }
@@ -182,7 +183,8 @@ func TestNginxInFront(t *testing.T) {
 		t.Errorf("two headers: status %d", r.StatusCode)
 	}
 
-	// Operational failures must deny the request, but not with 401, which would blame the end user.
+	// If Signet cannot check the token, the gateway must deny the request. The status must not be
+	// 401, which would blame the end user.
 	n.Must("sys/policies/acl/gateway", object{"policy": `path "jwt/authorize/acme" { capabilities = ["deny"] }`})
 	x.refuses("a gateway without its policy", 403, "", "/", bearer(good))
 	n.Must("sys/policies/acl/gateway", object{"policy": `path "jwt/authorize/acme" { capabilities = ["update"] }`})

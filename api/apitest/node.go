@@ -21,28 +21,28 @@ import (
 // Methods fail the test on harness errors. Send and Acked may be called from any goroutine, all
 // others only from the test's.
 type Node struct {
-	httpClient // Send, Do, Get, Post
-	ledger     // Acked, TrackSecret, Scanner
+	httpClient // provides the request methods, such as Send and Do
+	ledger     // records responses and secrets for CheckAll
 
 	t    testing.TB
 	o    options
-	dir  string // holds ConfigFile, KeyRecord and, by default, the data and audit directories
+	dir  string // directory for the node's files, by default including its data and audit log
 	root string
 	keys []string // unseal shares in hex
 
 	id          string   // node ID; "" for a standalone node
-	clusterAddr string   // host:port
-	place       int      // index in its Network, starting at 1
+	clusterAddr string   // host:port for cluster traffic
+	place       int      // the node's index in its Network, starting at 1
 	namespace   *os.File // network namespace; nil outside a Network
 
-	log *buffer // stderr and stdout of all processes
+	log *buffer // the node's stdout and stderr, across restarts
 
-	binary string // overrides the default binary
+	binary string // path of the server binary; "" selects the default
 
 	expected string // an error string that CheckAll tolerates in the log; see Expect
 
 	procMu sync.Mutex      // guards proc
-	proc   *daemon.Process // nil while stopped
+	proc   *daemon.Process // the current server process; nil while the node is stopped
 }
 
 // New starts, initializes and unseals a node, and checks it when the test ends. By default the node
@@ -67,8 +67,8 @@ func New(t testing.TB, opts ...Option) *Node {
 	return n
 }
 
-// Dev starts `signet server --dev` with a root token long enough for the leak scan. Its data is
-// deleted when the process exits.
+// Dev starts `signet server --dev`. It uses a long root token, so that CheckAll can reliably search
+// for leaked copies. The node's data is deleted when its process exits.
 func Dev(t testing.TB) *Node {
 	t.Helper()
 	n := newNode(t, []Option{func(o *options) { o.dev = true }})
@@ -104,7 +104,7 @@ func newNode(t testing.TB, opts []Option) *Node {
 func (n *Node) Transport() *http.Transport {
 	tr := &http.Transport{
 		MaxIdleConnsPerHost: 32, DisableCompression: true, DialContext: n.dial,
-		ExpectContinueTimeout: time.Minute, // always wait for a requested 100 Continue
+		ExpectContinueTimeout: time.Minute, // after "Expect: 100-continue", hold the body until the server asks for it
 	}
 	if n.o.cert == "" {
 		return tr

@@ -14,8 +14,8 @@ import (
 
 // BuildOptions selects the program to build. The zero value is the server in this checkout.
 type BuildOptions struct {
-	Dir     string   // module root; default: [ModuleRoot]
-	Package string   // default: ./cmd/signet
+	Dir     string   // root directory of the module to build in; default: [ModuleRoot]
+	Package string   // main package to build; default: ./cmd/signet
 	Flags   []string // additional flags for go build
 }
 
@@ -101,7 +101,7 @@ func TrackSources(packages ...string) error {
 	return nil
 }
 
-var keptOpen sync.Map // set of io.Closer
+var keptOpen sync.Map // its keys are the io.Closers passed to keepOpen
 
 // keepOpen prevents the garbage collector from closing c.
 func keepOpen(c io.Closer) { keptOpen.Store(c, nil) }

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-const maxResponse = 64 << 20 // bytes
+const maxResponse = 64 << 20 // maximum size of a response body, in bytes
 
 // A Client sends JSON requests to one server. Unlike the SDK it never retries and makes no
 // assumptions about the server's version. It is safe for concurrent use.

@@ -11,20 +11,20 @@ import (
 	"strings"
 )
 
-// Config is a server configuration. The zero value is a single plaintext node that keeps its files
-// in its working directory and gets a new port from the kernel at every start.
+// Config is a server configuration. The zero value describes a single node without TLS. That node
+// keeps its files in its working directory and listens on a new free port at every start.
 type Config struct {
 	DataDir, AuditDir string
-	Durability        string // of the audit log: "sync" or "os"
+	Durability        string // durability mode of the audit log: "sync" or "os"
 	Listen            string // host:port of the API
-	TLSCert, TLSKey   string // PEM files
+	TLSCert, TLSKey   string // paths of the API's certificate and private key, in PEM
 	MaxConnections    int
 
 	NodeID      string
-	ClusterAddr string // host:port; makes the node a cluster member and requires Listen
+	ClusterAddr string // host:port for cluster traffic, or "" for a standalone node; requires Listen
 
-	AuditHCL string // additional lines for the audit block
-	ExtraHCL string // additional top-level lines
+	AuditHCL string // additional HCL lines for the audit block
+	ExtraHCL string // additional HCL lines for the top level of the file
 }
 
 // Write creates dir if necessary and writes the configuration to signet.hcl in it.
@@ -69,13 +69,14 @@ func DevArgs(rootToken string) []string {
 // ReserveAddress returns a free loopback address for a server that must keep its port across
 // restarts.
 //
-// Two measures keep the port free while that server is down. The port is below 32768, so the kernel
-// never assigns it automatically. This process also binds the UDP port of the same number until it
-// exits, which makes ReserveAddress skip the port in every process.
+// Two measures keep the TCP port free while that server is down. First, the port is below 32768, so
+// the kernel never assigns it automatically. Second, this process holds the UDP port of the same
+// number as a lock until it exits. Other calls to ReserveAddress, in any process, skip locked
+// ports.
 func ReserveAddress() (address string, err error) {
 	for range 1000 {
 		var b [2]byte
-		_, _ = rand.Read(b[:]) // never fails
+		_, _ = rand.Read(b[:]) // rand.Read never fails
 		address = fmt.Sprintf("127.0.0.1:%d", 10000+binary.BigEndian.Uint16(b[:])%20000)
 		if err = reserve(address); err == nil {
 			return address, nil

@@ -26,7 +26,7 @@ func TestStopReportsTheExitStatus(t *testing.T) {
 	if err := p.Stop(StopTimeout); err == nil || p.State().ExitCode() != 4 {
 		t.Errorf("got %v, want exit status 4", err)
 	}
-	p.Kill() // harmless after the exit
+	p.Kill() // killing a process that has exited must be harmless
 }
 
 func TestReadyLineSplitAcrossWrites(t *testing.T) {

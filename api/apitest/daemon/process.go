@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// Timeouts that leave room for a busy machine.
+// These timeouts are long enough for a busy machine.
 const (
 	StartTimeout = 60 * time.Second
 	StopTimeout  = 40 * time.Second
@@ -23,8 +23,8 @@ type Options struct {
 	Binary string
 	Args   []string
 	Dir    string   // working directory; created if necessary
-	Env    []string // added to the caller's environment
-	Log    *Log     // receives stdout and stderr; successive processes may share one
+	Env    []string // environment variables, in addition to those of the calling process
+	Log    *Log     // destination of stdout and stderr; may be reused for later processes
 
 	// Launch wraps the call that creates the process, for example to enter a network namespace.
 	Launch func(start func() error) error
@@ -32,8 +32,8 @@ type Options struct {
 
 // A Process is a server that has been started.
 type Process struct {
-	URL         string        // from the ready line
-	StartupTime time.Duration // from exec to the ready line
+	URL         string        // base URL of the API, as printed by the server when it became ready
+	StartupTime time.Duration // time from starting the process until it reported being ready
 	Log         *Log
 
 	cmd    *exec.Cmd
@@ -104,7 +104,7 @@ func (p *Process) State() *os.ProcessState {
 
 // Stop sends SIGTERM. It returns an error unless the process exits with status 0 within timeout.
 func (p *Process) Stop(timeout time.Duration) error {
-	_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may have exited already
+	_ = p.cmd.Process.Signal(syscall.SIGTERM) // the process may have exited already
 	if err := p.Wait(timeout); err != nil || p.err == nil {
 		return err
 	}
@@ -138,10 +138,11 @@ func (p *Process) withLog(err error) error {
 	return fmt.Errorf("%w\n%s", err, log[max(0, len(log)-1000):])
 }
 
-// readyWriter copies a server's stdout to its log and extracts the URL from the ready line.
+// readyWriter copies a server's stdout to its log. It also extracts the URL from the "NAME ready
+// addr=URL" line.
 type readyWriter struct {
 	log     *Log
-	partial string // the last line, until it is complete
+	partial string // output received since the last newline
 	url     chan string
 }
 

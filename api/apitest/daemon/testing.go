@@ -31,8 +31,8 @@ func StartForTest(t testing.TB, args ...string) *Process {
 	return p
 }
 
-// PrintIfFailed prints the log if t has failed. Without -v it writes directly to stderr. The test's
-// own messages are buffered, so they then appear after the log, where they are easy to find.
+// PrintIfFailed prints the log if t has failed. Without -v it bypasses t.Log and writes to stderr,
+// so that the test's failure messages come last and are easy to find.
 func (l *Log) PrintIfFailed(t testing.TB, name string) {
 	if !t.Failed() {
 		return
